@@ -12,7 +12,7 @@ weir_layer(jepsen/nemesis SOURCES nemesis/nemesis.c nemesis/faults.c nemesis/fau
   nemesis/faults_disk.c nemesis/faults_clock.c nemesis/faults_member.c nemesis/faults_vote.c nemesis/faults_deposed.c
   nemesis/faults_clone.c nemesis/faults_relay.c nemesis/faults_homes.c
   DEPS jepsen/hosts jepsen/history base PKGS jansson)
-weir_layer(jepsen/workloads SOURCES workloads/clients.c workloads/near.c workloads/log.c workloads/registers.c workloads/web.c workloads/ledger.c workloads/chat.c workloads/chat_wire.c workloads/sessions.c
+weir_layer(jepsen/workloads SOURCES workloads/clients.c workloads/near.c workloads/log.c workloads/log_weir.c workloads/registers.c workloads/web.c workloads/ledger.c workloads/chat.c workloads/chat_wire.c workloads/sessions.c
   workloads/hls.c workloads/encoder.c workloads/stage.c workloads/publisher.c workloads/reader.c workloads/archive.c workloads/copies.c workloads/editor.c workloads/lifecycle.c workloads/player.c workloads/prober.c workloads/broadcast.c
   DEPS jepsen/hosts jepsen/history clients/log log net proto config base PKGS jansson libsodium)
 weir_layer(jepsen/control SOURCES control/summary.c DEPS jepsen/history)
@@ -20,6 +20,12 @@ add_executable(weir-jepsen control/division.c control/main.c control/matrix.c co
 add_dependencies(weir-jepsen weir_names)
 target_link_libraries(weir-jepsen PRIVATE weir_flags weir_jepsen_control weir_jepsen_workloads weir_jepsen_nemesis weir_jepsen_hosts
   weir_jepsen_history weir_clients_log weir_net weir_proto weir_log weir_base PkgConfig::jansson m)
+pkg_check_modules(rdkafka IMPORTED_TARGET rdkafka)
+if(rdkafka_FOUND)
+  target_sources(weir_jepsen_workloads PRIVATE workloads/log_kafka.c)
+  target_link_libraries(weir_jepsen_workloads PRIVATE PkgConfig::rdkafka)
+  target_compile_definitions(weir-jepsen PRIVATE JEPSEN_HAS_RDKAFKA)
+endif()
 pkg_check_modules(netfilter_queue IMPORTED_TARGET libnetfilter_queue)
 if(netfilter_queue_FOUND)
   add_executable(weir-jepsen-delay hosts/delay.c)

@@ -15,9 +15,13 @@
 #include "jepsen/control/run.h"
 #include "jepsen/control/summary.h"
 
-static const struct workload *const workloads[] = {
-    &workload_log,     &workload_register,  &workload_ledger,   &workload_chat,
-    &workload_session, &workload_lifecycle, &workload_broadcast};
+static const struct workload *const workloads[] = {&workload_log,
+#ifdef JEPSEN_HAS_RDKAFKA
+                                                   &workload_log_kafka,
+#endif
+                                                   &workload_register,  &workload_ledger,
+                                                   &workload_chat,      &workload_session,
+                                                   &workload_lifecycle, &workload_broadcast};
 #define FAULT_RUNS  10 /* seeds that are tried */
 #define N_WORKLOADS (sizeof(workloads) / sizeof(workloads[0]))
 
@@ -44,7 +48,7 @@ static int usage(void)
         "  --all          every workload under every nemesis, one after the other; --for ends it "
         "earlier\n"
         "  --report DIR.. the tables of all runs in those folders (of jepsen/store)\n"
-        "  --slice        every workload once, each with another fault, as in CI\n"
+        "  --slice        each workload but log-kafka once, with another fault, as in CI\n"
         "  --other FILE   another build of weir, for upgrades\n"
         "  --fault F      nodes break a promise on purpose: F of base/fault.h, several separated "
         "by "
@@ -99,6 +103,16 @@ static const struct workload *find(const char *name, size_t len)
         }
     }
     return NULL;
+}
+
+/* The slice has no time for the log's second protocol. */
+static void take_slice(struct matrix_options *o)
+{
+    for (size_t i = 0; i < N_WORKLOADS; i++) {
+        if (!workloads[i]->kafka) {
+            o->workloads[o->n_workloads++] = workloads[i];
+        }
+    }
 }
 
 /* Names separated by commas; "all": every one. 0, or -1. */
@@ -260,7 +274,10 @@ static int take_option(struct asked *asked, int c)
         return 0;
     case OPT_SLICE:
         o->slice = true;
-        return o->n_workloads == 0 ? take_workloads(o, "all") : 0;
+        if (o->n_workloads == 0) {
+            take_slice(o);
+        }
+        return 0;
     case OPT_PLAIN:
         o->run.plain = true;
         return 0;

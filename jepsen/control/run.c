@@ -526,6 +526,7 @@ static int raise_cluster(struct run *run, struct error *err)
         .loses_homes = nemesis_loses_homes(o->nemesis),
         .upgrades = nemesis_upgrades(o->nemesis) && o->other != NULL,
         .config = o->workload->config,
+        .kafka = o->workload->kafka,
         .roles = o->workload->roles};
     int rv = hosts_open(&run->hosts, &hosts, err);
     for (unsigned i = 0; rv == 0 && i < o->nodes; i++) {

@@ -398,9 +398,15 @@ bool host_has_log(const struct hosts *h, const struct host *host)
 void host_describe(const struct hosts *h, const struct host *host, char *out, size_t size)
 {
     const char *at = host->address;
+    char rest[64] = "";
+    if (!host_has_log(h, host)) {
+        (void)snprintf(rest, sizeof(rest), " log=no");
+    } else if (h->kafka) {
+        (void)snprintf(rest, sizeof(rest), " kafka=%s:%d", at, HOST_PORT_KAFKA);
+    }
     (void)snprintf(out, size, "%s id=%u peer=%s:%d broker=%s:%d http=%s:%d rtmp=%s:%d%s",
                    host->name, host->number, at, HOST_PORT_PEER, at, HOST_PORT_LOG, at,
-                   HOST_PORT_HTTP, at, HOST_PORT_RTMP, host_has_log(h, host) ? "" : " log=no");
+                   HOST_PORT_HTTP, at, HOST_PORT_RTMP, rest);
 }
 
 static void put_node(FILE *f, const struct hosts *h, const struct host *host)
@@ -587,6 +593,7 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
     h->upgrades = o->upgrades;
     h->loses_homes = o->loses_homes;
     h->roles = o->roles;
+    h->kafka = o->kafka;
     h->fake_clock = o->fake_clock;
     h->tls = o->tls;
     h->network = o->network;

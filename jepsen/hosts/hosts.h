@@ -37,6 +37,7 @@
 #define RELAYS_MAX        5
 #define HOST_PORT_PEER    7401
 #define HOST_PORT_LOG     7402
+#define HOST_PORT_KAFKA   9092
 #define HOST_PORT_HTTP    7480
 #define HOST_PORT_RTMP    1935
 
@@ -69,6 +70,7 @@ struct hosts {
     char config[2048]; /* common to all nodes; without names and addresses */
     const char *roles; /* of the nodes of a cluster that is not divided; NULL: all */
     bool divided, upgrades, loses_homes;
+    bool kafka; /* nodes with the log serve Kafka's protocol */
     struct host at[HOSTS_MAX];
     unsigned n;
     unsigned founders; /* the first ones; the others join when the nemesis adds them */
@@ -92,6 +94,7 @@ struct hosts_options {
     bool upgrades;      /* `program` is an older build, which may not know homes */
     const char *config; /* lines of configuration for all nodes */
     const char *roles;  /* struct hosts */
+    bool kafka;         /* struct hosts */
 };
 /* Capabilities of this machine, with the reason for each missing one. Found by trying. */
 struct hosts_means {

@@ -45,6 +45,7 @@ struct workload {
     bool views;          /* nodes have the roles that fold the log */
     bool media;          /* the workload broadcasts: nodes transcode */
     bool relays;         /* its viewers can use relays: hosts_edge */
+    bool kafka;          /* nodes serve Kafka's protocol, without a log-in */
     unsigned processes;  /* default, for up to five nodes; each further node adds one */
     uint32_t pause_us;   /* of a process between two operations, mean */
     /* Called when the cluster serves. Creates clients, accounts, channels. `started` may come
@@ -55,8 +56,8 @@ struct workload {
     /* Releases everything, then calls run_stopped. */
     void (*stop)(void *state);
 };
-extern const struct workload workload_log, workload_register, workload_ledger, workload_chat,
-    workload_session, workload_lifecycle, workload_broadcast;
+extern const struct workload workload_log, workload_log_kafka, workload_register, workload_ledger,
+    workload_chat, workload_session, workload_lifecycle, workload_broadcast;
 
 /* --- The run, for workloads --- */
 

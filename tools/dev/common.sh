@@ -32,10 +32,12 @@ declare -A PACKAGES=(
         groff-base strace kcat python3-confluent-kafka python3-kafka"
     [trial]="curl ffmpeg jq iproute2 git"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
-    [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev"
+    [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev
+        librdkafka-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
     [players]="mpv vlc-bin vlc-plugin-base streamlink"
-    [bench]="curl iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium"
+    [bench]="curl iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server nghttp2-client wrk chromium
+        librdkafka-dev"
 )
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one there.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
