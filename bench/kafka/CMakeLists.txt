@@ -1,0 +1,5 @@
+pkg_check_modules(rdkafka IMPORTED_TARGET rdkafka)
+if(rdkafka_FOUND)
+  add_executable(kafka_load load.c)
+  target_link_libraries(kafka_load PRIVATE weir_flags weir_clients_cli PkgConfig::rdkafka)
+endif()
