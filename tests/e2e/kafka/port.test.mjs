@@ -10,6 +10,7 @@ import { until } from '../lib/cluster.mjs';
 import { int32, kcat, rawConnection, requestFrame, startKafka, string } from '../lib/kafka.mjs';
 
 const MIB = 1 << 20;
+const FETCH = 1;
 const METADATA = 3;
 const API_VERSIONS = 18;
 const UNSUPPORTED_VERSION = 35;
@@ -156,6 +157,25 @@ test('incomplete frames take limited memory, and small requests are still served
   assert.ok((await heldBytes(node)) <= 257 * MIB);
   for (const socket of sockets) socket.destroy();
   await until('the memory is free', async () => (await heldBytes(node)) === 0);
+});
+
+test('a fetch stops counting towards min_bytes when it has read a full answer', async () => {
+  const size = MIB / 2;
+  await kcat(cluster, ['-P', '-t', 'deeds', '-p', '0'], `${'x'.repeat(size)}\n`);
+  // Only one byte counts for each mention of the partition, so min_bytes is never reached.
+  const partition = Buffer.concat([int32(0), Buffer.alloc(8), int32(1)]);
+  const limits = [int32(-1), int32(300_000), int32(MIB), int32(MIB), Buffer.alloc(1)];
+  const topics = [int32(1), string('deeds'), int32(100), ...Array(100).fill(partition)];
+  await until('the batch from the leader', async () => {
+    const { leader } = (await metadata(cluster.nodes[0], '-t', 'deeds')).topics[0].partitions[0];
+    const node = cluster.nodes.find(({ id }) => id === leader >> 4);
+    if (!node) return false;
+    const socket = await rawConnection({ ports: { kafka: portOf(node, leader % 16) } });
+    socket.write(requestFrame(FETCH, 4, 1, ...limits, ...topics));
+    const reply = await socket.next();
+    socket.destroy();
+    return reply.length > size;
+  });
 });
 
 test('a killed node leaves the list of brokers, and its partitions get other leaders', async () => {

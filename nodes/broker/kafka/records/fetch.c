@@ -164,13 +164,14 @@ static bool is_empty_end(const uint8_t *batches, size_t n)
     return batch_parse(batches, n, &info, NULL) == 0 && info.record_count == 0;
 }
 
-/* Counts what has arrived since the last call, as far as it matters for min_bytes. */
+/* Counts what has arrived since the last call, as far as it matters for min_bytes. A batch is read
+ * whole even if little of it counts, so the size of a full answer is always enough. */
 static bool has_min_bytes(struct fetch_job *job, size_t min_bytes)
 {
     struct bytes scratch;
-    size_t sum = 0;
+    size_t sum = 0, read_bytes = 0;
     bytes_init(&scratch, BUFFER_BYTES_MAX);
-    for (size_t i = 0; i < job->n && sum < min_bytes; i++) {
+    for (size_t i = 0; i < job->n && sum < min_bytes && read_bytes < ANSWER_BYTES_MAX; i++) {
         struct source *s = &job->sources[i];
         size_t limit = MAX(MIN(partition_bytes_max(s), min_bytes), 1);
         while (s->counted_bytes < limit && has_batches(s, s->counted_upto)) {
@@ -182,9 +183,10 @@ static bool has_min_bytes(struct fetch_job *job, size_t min_bytes)
             s->counted_bytes += n;
         }
         sum += MIN(s->counted_bytes, MAX(partition_bytes_max(s), 1));
+        read_bytes += s->counted_bytes;
     }
     bytes_close(&scratch);
-    return sum >= min_bytes;
+    return sum >= min_bytes || read_bytes >= ANSWER_BYTES_MAX;
 }
 
 struct answer {
