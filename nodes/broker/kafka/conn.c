@@ -10,6 +10,10 @@
 
 /* Small replies are collected, and one large one may follow. */
 #define OUTPUT_MAX (2 * (size_t)KAFKA_RESPONSE_MAX)
+/* Small frames are always read, but may have large replies. While all connections hold more than
+ * the first limit, one that holds more than the second is closed. */
+#define OVERLOAD_BYTES      (2 * (size_t)KAFKA_MEMORY_MAX)
+#define OVERLOAD_CONN_BYTES (2 * (size_t)KAFKA_SMALL_FRAME_MAX)
 
 static uint64_t now_ns(const struct kafka_conn *c)
 {
@@ -184,6 +188,8 @@ void kafka_conn_close(struct kafka_conn *c, const char *reason)
     for (struct list *el = list_pop(&c->queued); el != NULL; el = list_pop(&c->queued)) {
         kafka_request_free(list_entry(el, struct kafka_request, link));
     }
+    count_memory(c, c->unsent.len, 0);
+    bytes_close(&c->unsent);
     cancel_started(c, true);
     env_stream_close(c->stream, on_stream_closed, c);
 }
@@ -322,6 +328,9 @@ static void advance(struct env_defer *defer)
     }
     if (c->session.access.kind != ACCESS_NOBODY) {
         admission_leave(&c->server->admission, &c->admission_entry);
+    }
+    if (c->server->memory_bytes > OVERLOAD_BYTES && c->memory_bytes > OVERLOAD_CONN_BYTES) {
+        kafka_conn_close(c, "requests and unsent replies exceed 512 MiB");
     }
     send_output(c);
     if (is_finished(c)) {
