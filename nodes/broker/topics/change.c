@@ -209,6 +209,8 @@ static void pack_change(struct bytes *out, const struct topic_change *change)
     m.action = change->action;
     m.partitions = change->partitions;
     m.replicas = change->replicas;
+    m.assignment = change->assignment;
+    m.n_assignment = change->n_assignment;
     if (change->name != NULL) {
         m.name = message_text(change->name);
     } else {

@@ -30,6 +30,9 @@ struct topic_change {
     /* Of a creation; 0 or -1: the cluster's. A topic never gets fewer than that, and can't get
      * more. */
     int32_t replicas;
+    /* For each new partition, the ids of `replicas` nodes. Empty: the controller chooses. */
+    uint32_t *assignment;
+    size_t n_assignment;
     const struct topic_setting_change *settings;
     unsigned n_settings;
 };
@@ -44,6 +47,7 @@ enum topic_outcome {
     TOPIC_EXISTS = 36,
     TOPIC_BAD_PARTITIONS = 37,
     TOPIC_BAD_REPLICAS = 38,
+    TOPIC_BAD_ASSIGNMENT = 39,
     TOPIC_BAD_SETTING = 40,
     TOPIC_BAD_REQUEST = 42,
     TOPIC_FORBIDDEN = 44, /* a limit, a log.topic line, or a node that is not upgraded */

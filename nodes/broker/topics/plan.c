@@ -62,7 +62,67 @@ static void place(const struct planning *p, uint32_t position, struct cluster_pl
     }
 }
 
-static int add_partitions(struct planning *p, int32_t total, struct error *why)
+/* In p->ids; n_ids if it is no active node with the log. */
+static unsigned position_of(const struct planning *p, uint32_t node_id)
+{
+    unsigned at = 0;
+    while (at < p->n_ids && p->ids[at] != node_id) {
+        at++;
+    }
+    return at;
+}
+
+/* Puts the client's nodes in front of those that place() has chosen. */
+static int assign(const struct planning *p, const uint32_t *nodes, unsigned n,
+                  struct cluster_placement *placement, struct error *why)
+{
+    struct cluster_placement assigned = {0};
+    for (unsigned i = 0; i < n; i++) {
+        if (position_of(p, nodes[i]) == p->n_ids ||
+            cluster_ids_have(&assigned.replicas, nodes[i])) {
+            return error_set(why, TOPIC_BAD_ASSIGNMENT,
+                             "The replicas of a partition must be on different, active nodes");
+        }
+        cluster_ids_add(&assigned.replicas, nodes[i]);
+    }
+    for (unsigned i = 0; assigned.replicas.n < replicas_of(p); i++) {
+        cluster_ids_add(&assigned.replicas, placement->replicas.at[i]);
+    }
+    for (unsigned i = 0; i < assigned.replicas.n; i++) {
+        if (position_of(p, assigned.replicas.at[i]) < p->n_usable) {
+            cluster_ids_add(&assigned.founders, assigned.replicas.at[i]);
+        }
+    }
+    if (assigned.founders.n <= replicas_of(p) / 2) {
+        return error_set(why, TOPIC_BAD_ASSIGNMENT,
+                         "Too few of the assigned nodes can take a new partition now");
+    }
+    *placement = assigned;
+    return 0;
+}
+
+static int place_new(struct planning *p, const Weir__TopicChange *m, uint32_t more,
+                     struct error *why)
+{
+    size_t each = m->n_assignment > 0 ? (size_t)m->replicas : 0;
+    if (each > replicas_of(p) || m->n_assignment != each * more) {
+        return error_set(why, TOPIC_BAD_ASSIGNMENT,
+                         "The assignment must have %u new partitions, with up to %u replicas each",
+                         more, replicas_of(p));
+    }
+    int rv = 0;
+    for (uint32_t i = 0; i < more && rv == 0; i++) {
+        struct cluster_placement *placement = &p->placements[p->topic.partitions++];
+        place(p, p->n_partitions + i, placement);
+        if (each > 0) {
+            rv = assign(p, &m->assignment[i * each], (unsigned)each, placement, why);
+        }
+    }
+    return rv;
+}
+
+static int add_partitions(struct planning *p, const Weir__TopicChange *m, int32_t total,
+                          struct error *why)
 {
     struct created_topic *t = &p->topic;
     if (total <= 0 || total > TOPIC_PARTITIONS_MAX) {
@@ -85,10 +145,7 @@ static int add_partitions(struct planning *p, int32_t total, struct error *why)
                          "Only %u nodes can take a new partition now; %u are needed", p->n_usable,
                          replicas_of(p) / 2 + 1);
     }
-    for (uint32_t i = 0; i < more; i++) {
-        place(p, p->n_partitions + i, &p->placements[t->partitions++]);
-    }
-    return 0;
+    return place_new(p, m, more, why);
 }
 
 /* --- One change --- */
@@ -164,7 +221,7 @@ static int plan_create(struct planning *p, const Weir__TopicChange *m, struct er
     if (rv != 0) {
         return rv;
     }
-    return add_partitions(p, m->partitions == -1 ? 1 : m->partitions, why);
+    return add_partitions(p, m, m->partitions == -1 ? 1 : m->partitions, why);
 }
 
 static const struct topic *topic_of(const struct broker *b, const Weir__TopicChange *m)
@@ -215,7 +272,7 @@ static int plan_existing(struct planning *p, const Weir__TopicChange *m, struct 
     case TOPIC_CONFIGURE:
         return change_settings(&p->topic.settings, m, why);
     case TOPIC_ENLARGE:
-        return add_partitions(p, m->partitions, why);
+        return add_partitions(p, m, m->partitions, why);
     case TOPIC_DELETE:
         return 0;
     default:

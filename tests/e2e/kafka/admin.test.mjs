@@ -223,6 +223,21 @@ test('kafkajs creates, enlarges, configures and deletes a topic', async () => {
   await becomes('the deletion', () => isListed('clicks'), false);
 });
 
+test('a manual assignment decides the order of the replicas', async () => {
+  const assigned = (...lists) => ({
+    replicaAssignment: lists.map((replicas, partition) => ({ partition, replicas })),
+  });
+  await create('placed', assigned([48, 32, 16], [33, 17, 49]));
+  const topicPartitions = [{ topic: 'placed', count: 3, assignments: [[16, 48]] }];
+  await admin.createPartitions({ topicPartitions, timeout: PATIENCE_MS });
+  const nodes = async () => (await describe('placed')).placements.map((p) => p.replicas.join());
+  await becomes('the replicas', nodes, ['n3,n2,n1', 'n2,n1,n3', 'n1,n3,n2']);
+  for (const lists of [[[16, 99]], [[16, 17]], [[16], [16, 32]], [[-1]]]) {
+    const isRefused = ({ errors }) => errors[0].type === 'INVALID_REPLICA_ASSIGNMENT';
+    await assert.rejects(create('misplaced', assigned(...lists)), isRefused);
+  }
+});
+
 // --- Settings ---
 
 async function configs(type, name, configNames) {

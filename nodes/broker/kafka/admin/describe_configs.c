@@ -148,7 +148,6 @@ static void add_topic_defaults(struct listing *l)
         [TOPIC_TIMESTAMP_TYPE] = "log.message.timestamp.type",
         [TOPIC_TIMESTAMP_BEFORE_MAX_MS] = "log.message.timestamp.before.max.ms",
         [TOPIC_TIMESTAMP_AFTER_MAX_MS] = "log.message.timestamp.after.max.ms",
-        [TOPIC_MAX_MESSAGE_BYTES] = "message.max.bytes",
     };
     for (unsigned id = 0; id < TOPIC_SETTINGS_IN_EFFECT; id++) {
         const struct topic_setting *row = &topic_setting_table[id];
@@ -182,6 +181,8 @@ static void add_broker_settings(struct listing *l, int32_t id)
                "Follows kafka.group_delay_ms.");
     add_number(l, "offsets.retention.minutes", config->log_group_retain_ms / MS_PER_MINUTE,
                "Follows log.group_retain_ms.");
+    add_number(l, "message.max.bytes", (config->log_batch_kib_max << 10U) + BROKER_BATCH_EXTRA,
+               "Follows log.batch_kib_max.");
     add_number(l, "socket.request.max.bytes", KAFKA_FRAME_MAX, "The largest request.");
     add_topic_defaults(l);
 }

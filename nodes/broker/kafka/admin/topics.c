@@ -1,7 +1,4 @@
-/* CreateTopics, DeleteTopics and CreatePartitions.
- *
- * Weir places all partitions itself. Of a client's assignment, only the numbers of partitions and
- * of replicas count. */
+/* CreateTopics, DeleteTopics and CreatePartitions. */
 #include <string.h>
 
 #include "nodes/broker/broker_priv.h"
@@ -10,6 +7,33 @@
 #include "nodes/broker/kafka/handlers.h"
 
 #define UNSPECIFIED (-1)
+
+/* --- Assignments. Of a broker only the node counts: a partition's shard is fixed. --- */
+
+/* Sets the nodes of one of `count` new partitions. False: refused, or the arena is full. */
+static bool assign(struct admin_entry entry, struct topic_change *change, size_t partition,
+                   size_t count, const int32_t *brokers, size_t n_brokers)
+{
+    if (change->assignment == NULL) {
+        change->replicas = (int32_t)n_brokers;
+        change->n_assignment = count * n_brokers;
+    }
+    if (n_brokers == 0 || n_brokers > CLUSTER_REPLICAS_MAX ||
+        n_brokers != (size_t)change->replicas) {
+        admin_refuse(entry, KAFKA_INVALID_REPLICA_ASSIGNMENT,
+                     "an assignment gives all partitions equally many brokers, from 1 to %d",
+                     CLUSTER_REPLICAS_MAX);
+        return false;
+    }
+    if (change->assignment == NULL) {
+        change->assignment =
+            kafka_arena_alloc(&entry.request->arena, change->n_assignment, sizeof(uint32_t));
+    }
+    for (size_t i = 0; change->assignment != NULL && i < n_brokers; i++) {
+        change->assignment[partition * n_brokers + i] = (uint32_t)brokers[i] / SHARDS_MAX;
+    }
+    return change->assignment != NULL;
+}
 
 /* --- CreateTopics --- */
 
@@ -39,35 +63,29 @@ static void on_created(struct admin_entry entry, const struct topic_result *resu
     }
 }
 
-static bool count_assignments(struct admin_entry entry,
-                              const struct kafka_create_topics_request_topic *in,
-                              struct topic_change *change)
+static bool assign_all(struct admin_entry entry, const struct kafka_create_topics_request_topic *in,
+                       struct topic_change *change)
 {
     if (in->num_partitions != UNSPECIFIED || in->replication_factor != UNSPECIFIED) {
         admin_refuse(entry, KAFKA_INVALID_REQUEST,
                      "with an assignment, the partitions and the replication factor must be -1");
         return false;
     }
-    if (in->n_assignments > TOPIC_PARTITIONS_MAX) {
-        admin_refuse(entry, KAFKA_INVALID_PARTITIONS, "a topic has at most %d partitions",
-                     TOPIC_PARTITIONS_MAX);
-        return false;
-    }
-    bool is_assigned[TOPIC_PARTITIONS_MAX] = {false};
-    size_t replicas = in->assignments[0].n_broker_ids;
+    /* A repeated partition leaves another one without nodes, which the controller refuses. */
     for (size_t i = 0; i < in->n_assignments; i++) {
-        size_t partition = (size_t)in->assignments[i].partition_index;
-        if (partition >= in->n_assignments || is_assigned[partition] || replicas == 0 ||
-            in->assignments[i].n_broker_ids != replicas) {
-            admin_refuse(
-                entry, KAFKA_INVALID_REPLICA_ASSIGNMENT,
-                "an assignment lists each partition from 0 on once, with equally many brokers");
+        const struct kafka_create_topics_request_assignment *one = &in->assignments[i];
+        size_t partition = (size_t)one->partition_index;
+        if (partition >= in->n_assignments) {
+            admin_refuse(entry, KAFKA_INVALID_REPLICA_ASSIGNMENT,
+                         "the partitions of an assignment count from 0, without gaps");
             return false;
         }
-        is_assigned[partition] = true;
+        if (!assign(entry, change, partition, in->n_assignments, one->broker_ids,
+                    one->n_broker_ids)) {
+            return false;
+        }
     }
     change->partitions = (int32_t)in->n_assignments;
-    change->replicas = (int32_t)replicas;
     return true;
 }
 
@@ -81,7 +99,7 @@ static void add_creation(struct admin_changes *c, struct admin_entry entry,
         .replicas = in->replication_factor,
     };
     if (!admin_may(entry, ACCESS_CREATE, in->name) ||
-        (in->n_assignments > 0 && !count_assignments(entry, in, &change))) {
+        (in->n_assignments > 0 && !assign_all(entry, in, &change))) {
         return;
     }
     if (change.replicas == 0) {
@@ -202,16 +220,14 @@ static void add_enlargement(struct admin_changes *c, struct admin_entry entry,
     if (!admin_may(entry, ACCESS_ALTER, in->name)) {
         return;
     }
-    const struct topic *topic = broker_topic(c->request->broker, in->name);
-    int64_t added = topic == NULL ? 0 : (int64_t)in->count - topic->partitions;
-    if (in->n_assignments > 0 && added > 0 && in->n_assignments != (size_t)added) {
-        admin_refuse(entry, KAFKA_INVALID_REPLICA_ASSIGNMENT,
-                     "the assignment has %zu partitions, but %lld are added", in->n_assignments,
-                     (long long)added);
-        return;
-    }
     struct topic_change change = {
         .action = TOPIC_ENLARGE, .name = in->name, .partitions = in->count};
+    for (size_t i = 0; i < in->n_assignments; i++) {
+        if (!assign(entry, &change, i, in->n_assignments, in->assignments[i].broker_ids,
+                    in->assignments[i].n_broker_ids)) {
+            return;
+        }
+    }
     admin_changes_add(c, entry, &change);
 }
 
