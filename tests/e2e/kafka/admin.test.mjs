@@ -46,16 +46,17 @@ async function becomes(what, read, expected) {
 }
 
 async function command(args, input = '') {
-  const child = new Child(weir, [...args, '--config', cluster.nodes[0].config], { stdio: 'pipe' });
+  const options = ['--config', cluster.nodes[0].config, '--timeout', String(PATIENCE_MS)];
+  const child = new Child(weir, [...args, ...options], { stdio: 'pipe' });
   child.stdin.on('error', () => {}).end(input);
   return { code: (await child.ended).code, out: child.out, err: child.err };
 }
 
-const topicCommand = (args, input) => command(['topic', ...args, '--timeout', '120000'], input);
-const describe = async (name) => JSON.parse(await cluster.cli('topic', 'describe', name, '--json'));
+const topicCommand = (args) => command(['topic', ...args]);
+const describe = async (name) => JSON.parse((await topicCommand(['describe', name, '--json'])).out);
 const settingsOf = async (name) => (await describe(name)).settings;
 const isListed = async (name) =>
-  JSON.parse(await cluster.cli('topic', 'list', '--json')).some(({ topic }) => topic === name);
+  JSON.parse((await topicCommand(['list', '--json'])).out).some(({ topic }) => topic === name);
 const create = (topic, more = {}) =>
   admin.createTopics({ topics: [{ topic, ...more }], timeout: PATIENCE_MS, waitForLeaders: false });
 const partitionsOf = async (name) => {
@@ -176,9 +177,9 @@ print(json.dumps({
       meta: 'TOPIC_AUTHORIZATION_FAILED',
     },
   });
+  await becomes('the settings', () => settingsOf('orders'), { 'cleanup.policy': 'compact' });
   await becomes('the deletion', () => isListed('brief'), false);
-  const { partitions, settings } = await describe('orders');
-  assert.deepEqual([partitions, settings], [3, { 'cleanup.policy': 'compact' }]);
+  assert.equal((await describe('orders')).partitions, 3);
 });
 
 test('kafka-python creates, enlarges, configures, describes and deletes topics', async () => {
@@ -363,7 +364,10 @@ async function logDir(port) {
 test('DescribeLogDirs has each visible replica at one broker, with its size', async () => {
   const record = `${'x'.repeat(50_000)}\n`;
   assert.equal((await command(['log', 'produce', 'fixed'], record)).code, 0);
-  const { brokers } = await admin.describeCluster();
+  const brokers = await until('six brokers', async () => {
+    const listed = (await admin.describeCluster()).brokers;
+    return listed.length === 6 && listed;
+  });
   const dirs = () => Promise.all(brokers.map(({ port }) => logDir(port)));
   const isLarge = (dir) => dir.get('fixed-0') > record.length;
   await becomes('three replicas', async () => (await dirs()).filter(isLarge).length, 3);
