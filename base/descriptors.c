@@ -12,6 +12,7 @@ static struct {
     pthread_mutex_t lock;
     int fds[RESERVED];
     unsigned n, max; /* current and wanted number */
+    bool all_lent;   /* only descriptors_take_back refills it */
 } reserve = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 uint64_t descriptors_choose(uint64_t soft, uint64_t hard)
@@ -59,7 +60,7 @@ int descriptors_open(const char *path, int flags, mode_t mode)
         fd = open(path, flags, mode);
         saved = errno;
     }
-    if (fd >= 0) {
+    if (fd >= 0 && !reserve.all_lent) {
         refill();
     }
     pthread_mutex_unlock(&reserve.lock);
@@ -73,6 +74,7 @@ bool descriptors_lend(void)
     bool any = reserve.n > 0;
     if (any) {
         (void)close(reserve.fds[--reserve.n]);
+        reserve.all_lent = reserve.n == 0;
     }
     pthread_mutex_unlock(&reserve.lock);
     return any;
@@ -81,6 +83,7 @@ bool descriptors_lend(void)
 bool descriptors_take_back(void)
 {
     pthread_mutex_lock(&reserve.lock);
+    reserve.all_lent = false;
     refill();
     bool all = reserve.n == reserve.max;
     pthread_mutex_unlock(&reserve.lock);

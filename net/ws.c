@@ -752,6 +752,7 @@ static void on_iteration(struct env_timer *timer)
         return;
     }
     lws_context_destroy(s->context); /* the second call frees it */
+    (void)descriptors_take_back();
     void (*cb)(void *data) = s->close_cb;
     void *data = s->close_data;
     env_timer_close(&s->timer);
@@ -769,6 +770,9 @@ void ws_server_close(struct ws_server *s, void (*cb)(void *data), void *data)
     s->close_cb = cb != NULL ? cb : no_callback;
     s->close_data = data;
     s->turns_left = DESTROY_TURNS;
+    /* libwebsockets 4.1 closes its eventfd now, and again at the end of this turn. Another thread
+     * must not get that number in between, so the reserve's lower numbers are freed. */
+    while (descriptors_lend()) {}
     lws_context_destroy(s->context); /* closes every connection */
     env_timer_start(&s->timer, TURN_US, on_iteration);
 }

@@ -144,7 +144,7 @@ media.replicas = 3`;
   test('a node with old data stops, and names the remedy', async () => {
     for (let start = 0; start < 2; start++) {
       n2.start();
-      assert.equal((await n2.exited).code, 1);
+      assert.deepEqual(await n2.exited, { code: 1, signal: null });
       assert.match(n2.logTail(40), /node_failed.*cluster recover --join/);
       writeFileSync(n2.log, '');
     }

@@ -1,5 +1,6 @@
 /* A process without free descriptors. */
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -72,10 +73,32 @@ static void listener__without_descriptors_does_not_block_the_loop(void **state)
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
+/* net/ws.c relies on this, while libwebsockets closes a descriptor twice. */
+static void reserve__lent_in_full_keeps_a_higher_number_unused(void **state)
+{
+    (void)state;
+    while (descriptors_lend()) {}
+    assert_true(descriptors_take_back());
+    descriptors_reserve();
+    int higher = open("/dev/null", O_RDONLY);
+    while (descriptors_lend()) {}
+    assert_int_equal(close(higher), 0);
+    int first = descriptors_open("/dev/null", O_RDONLY, 0);
+    int second = descriptors_open("/dev/null", O_RDONLY, 0);
+    assert_in_range(first, 0, higher - 1);
+    assert_in_range(second, 0, higher - 1);
+    assert_int_equal(fcntl(higher, F_GETFD), -1);
+    assert_true(descriptors_take_back());
+    assert_true(descriptors_lend());
+    (void)close(first);
+    (void)close(second);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(listener__without_descriptors_does_not_block_the_loop),
+        cmocka_unit_test(reserve__lent_in_full_keeps_a_higher_number_unused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
