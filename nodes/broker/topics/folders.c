@@ -120,7 +120,8 @@ void folders_tick(struct broker *b)
 {
     struct folders *f = &b->folders;
     const struct cluster_view *view = &b->cluster_view;
-    if (f->erasing || view->cluster.created.last_number == 0 || !is_saved(view)) {
+    /* A stopping broker waits only for the deletion that folders_close has counted. */
+    if (b->stopping || f->erasing || view->cluster.created.last_number == 0 || !is_saved(view)) {
         return;
     }
     if (f->due && f->at == f->names.len && env_now_ns(b->env) >= f->not_before_ns) {
