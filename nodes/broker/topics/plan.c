@@ -365,6 +365,10 @@ static int plan_change(struct planning *p, const Weir__TopicChange *m, struct er
         return 0;
     }
     int rv = m->action == TOPIC_CREATE ? plan_create(p, m, why) : plan_existing(p, m, why);
+    /* It is still possible, so the earlier attempt refused it, or the topic was deleted since. */
+    if (rv == 0 && p->was_committed && (m->action == TOPIC_CREATE || m->action == TOPIC_ENLARGE)) {
+        return error_set(why, TOPIC_TIMED_OUT, "The change was not confirmed: repeat it");
+    }
     return rv != 0 ? rv : write_change(p, m, why);
 }
 
