@@ -72,7 +72,7 @@ static void follow_source(struct broker *b, const char *name)
 {
     const struct topic *t = broker_topic(b, name);
     const struct topic *source = t != NULL ? broker_topic(b, event_topic_source(name)) : NULL;
-    if (source == NULL || source->line == NULL) {
+    if (source == NULL || source->line == NULL || t->line != NULL) {
         return;
     }
     uint64_t retain_ms = topic_limits_differ(b, source->line) ? 0 : trim_retain_ms(b, source);
