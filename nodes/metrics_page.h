@@ -4,7 +4,7 @@
 
 #include "net/http.h"
 
-#define METRICS_PAGE_BYTES_MAX (4U << 20)
+#define METRICS_PAGE_BYTES_MAX (16U << 20) /* 10,000 partitions with long names take 7 MiB */
 #define METRICS_PAGE_TYPE      "text/plain; version=0.0.4"
 
 /* Appends the metrics of this process. */
