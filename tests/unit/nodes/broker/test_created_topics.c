@@ -260,6 +260,7 @@ static void new_retention__applies_to_open_partitions(void **state)
 {
     (void)state;
     create("brief", 1);
+    until_partitions("brief", 1);
     assert_int_equal(harness_produce(&h, client, "brief", 0), 0);
     assert_int_equal(offset_of("brief", 0, false), 0);
     assert_int_equal(change((struct change){.action = CONFIGURE, "brief", 0, "retention.ms", "1"}),
@@ -276,6 +277,7 @@ static void deletion__ends_consumers_and_removes_files(void **state)
     struct weir_consumer *consumer = NULL;
     (void)state;
     create("gone", 2);
+    until_partitions("gone", 2);
     assert_int_equal(harness_produce(&h, client, "gone", 1), 0);
     assert_int_equal(weir_consume(client, "gone", 1, 0, &events, &consumer, NULL), 0);
     harness_run_until(&h, &w.has_records);
@@ -293,6 +295,7 @@ static void topic_created_again__is_empty_also_on_a_node_that_was_down(void **st
 {
     (void)state;
     create("again", 2);
+    until_partitions("again", 2);
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(harness_produce(&h, client, "again", 0), 0);
     }
