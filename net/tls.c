@@ -21,6 +21,7 @@ struct listener {
     env_accept_cb cb;
     struct list handshakes; /* struct stream.link */
     struct admission admission;
+    bool (*admits_guests)(void *data); /* NULL: never */
 };
 
 struct stream {
@@ -411,6 +412,9 @@ static void on_accept(struct env_listener *inner, struct env_stream *stream)
     list_push_back(&l->handshakes, &s->link);
     memcpy(s->base.peer, env_stream_peer(stream), sizeof(s->base.peer));
     env_stream_set_data(stream, s);
+    if (l->admits_guests != NULL && l->admits_guests(env_listener_data(&l->base))) {
+        SSL_set_verify(s->ssl, SSL_VERIFY_PEER, NULL);
+    }
     SSL_set_accept_state(s->ssl);
     begin(s);
 }
@@ -676,4 +680,16 @@ void tls_net_free(struct tls_net *net)
 struct env *tls_net_env(struct tls_net *net)
 {
     return &net->base;
+}
+
+void tls_listener_admit_guests(struct env_listener *listener, bool (*admits)(void *data))
+{
+    if (listener->env->ops == &ops && net_of(listener->env)->ca != NULL) {
+        container_of(listener, struct listener, base)->admits_guests = admits;
+    }
+}
+
+bool tls_stream_is_guest(const struct env_stream *stream)
+{
+    return stream->env->ops == &ops && SSL_get0_peer_certificate(stream_of(stream)->ssl) == NULL;
 }

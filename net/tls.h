@@ -55,4 +55,10 @@ void tls_net_set_key_records(struct tls_net *net, uint32_t n);
 void tls_net_free(struct tls_net *net);
 struct env *tls_net_env(struct tls_net *net);
 
+/* Lets a listener between nodes also accept guests: clients without a certificate. It calls `admits`
+ * with its data before each handshake. No effect on a listener of another env. */
+void tls_listener_admit_guests(struct env_listener *listener, bool (*admits)(void *data));
+/* False for a stream of another env. */
+bool tls_stream_is_guest(const struct env_stream *stream);
+
 #endif

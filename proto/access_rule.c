@@ -36,6 +36,33 @@ int access_user_name_check(const char *name, struct error *err)
     return 0;
 }
 
+const char *access_operation_name(enum access_operation operation)
+{
+    static const char *const names[] = {
+        [ACCESS_ALL] = "all",
+        [ACCESS_READ] = "read",
+        [ACCESS_WRITE] = "write",
+        [ACCESS_CREATE] = "create",
+        [ACCESS_DELETE] = "delete",
+        [ACCESS_ALTER] = "alter",
+        [ACCESS_DESCRIBE] = "describe",
+        [ACCESS_CLUSTER_ACTION] = "cluster-action",
+        [ACCESS_DESCRIBE_CONFIGS] = "describe-configs",
+        [ACCESS_ALTER_CONFIGS] = "alter-configs",
+        [ACCESS_IDEMPOTENT_WRITE] = "idempotent-write",
+    };
+    return names[operation];
+}
+
+const char *access_resource_name(enum access_resource resource)
+{
+    static const char *const names[] = {[ACCESS_TOPIC] = "topic",
+                                        [ACCESS_GROUP] = "group",
+                                        [ACCESS_CLUSTER] = "cluster",
+                                        [ACCESS_PRODUCER] = "producer"};
+    return names[resource];
+}
+
 bool access_resource_has(enum access_resource resource, enum access_operation operation)
 {
     switch (operation) {
@@ -120,6 +147,22 @@ void access_rule_to_message(const struct access_rule *rule, Weir__AccessRule *re
     ret_message->prefixed = rule->prefixed;
     ret_message->operation = rule->operation;
     ret_message->deny = rule->deny;
+}
+
+static ProtobufCBinaryData borrow(const uint8_t *data, size_t len)
+{
+    return (ProtobufCBinaryData){.len = len, .data = (uint8_t *)message_text((const char *)data)};
+}
+
+void access_keys_to_message(enum scram_hash hash, const struct scram_keys *keys,
+                            Weir__AccessKeys *ret_message)
+{
+    weir__access_keys__init(ret_message);
+    ret_message->hash = hash;
+    ret_message->iterations = keys->iterations;
+    ret_message->salt = borrow(keys->salt, keys->salt_len);
+    ret_message->stored_key = borrow(keys->stored_key, scram_key_size(hash));
+    ret_message->server_key = borrow(keys->server_key, scram_key_size(hash));
 }
 
 int access_rule_compare(const struct access_rule *a, const struct access_rule *b)

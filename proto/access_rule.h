@@ -7,13 +7,15 @@
 
 #include "base/error.h"
 #include "proto/access.pb-c.h"
+#include "proto/scram.h"
 
 #define ACCESS_USER_SIZE    128
 #define ACCESS_NAME_SIZE    256
 #define ACCESS_HOST_SIZE    46
 #define ACCESS_EVERY        "*" /* as a user, a host, or a name that is no prefix */
 #define ACCESS_CLUSTER_NAME "kafka-cluster"
-#define ACCESS_ANY          1 /* in each number of a filter */
+#define ACCESS_ANY          1    /* in each number of a filter */
+#define ACCESS_QUOTA_MAX    1e15 /* bytes per second */
 
 enum access_resource {
     ACCESS_TOPIC = 2,
@@ -53,8 +55,11 @@ struct access_rule {
     bool prefixed, deny;
 };
 
-/* 1 to 127 visible ASCII characters without quotes and backslashes, or ACCESS_EVERY. WEIR_EINVAL. */
+/* 1 to 127 visible ASCII characters, no quotes or backslashes; or ACCESS_EVERY. WEIR_EINVAL. */
 int access_user_name_check(const char *name, struct error *err);
+/* "read", "topic": the words of `weir access`. */
+const char *access_operation_name(enum access_operation operation);
+const char *access_resource_name(enum access_resource resource);
 /* Whether the operation means anything for that type of resource. */
 bool access_resource_has(enum access_resource resource, enum access_operation operation);
 /* WEIR_EINVAL, with a text for the administrator. */
@@ -62,6 +67,9 @@ int access_rule_from_message(const Weir__AccessRule *m, struct access_rule *ret_
                              struct error *err);
 /* The message borrows the rule's texts. */
 void access_rule_to_message(const struct access_rule *rule, Weir__AccessRule *ret_message);
+/* The message borrows the keys. */
+void access_keys_to_message(enum scram_hash hash, const struct scram_keys *keys,
+                            Weir__AccessKeys *ret_message);
 /* Orders by user, resource, pattern and name first. */
 int access_rule_compare(const struct access_rule *a, const struct access_rule *b);
 bool access_rule_names(const struct access_rule *rule, const char *name);

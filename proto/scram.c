@@ -129,6 +129,26 @@ void scram_keys_from_password(enum scram_hash hash, const char *password, struct
     sodium_memzero(&cache, sizeof(cache));
 }
 
+/* The user to act as (optional), NUL, the user, NUL, the password. */
+int scram_parse_plain(const uint8_t *message, size_t len, struct scram_plain *ret_plain)
+{
+    const char *acts_as = (const char *)message;
+    size_t user_at = len > 0 ? strnlen(acts_as, len) + 1 : 0;
+    if (user_at >= len) {
+        return WEIR_EPROTO;
+    }
+    const char *user = acts_as + user_at;
+    size_t user_len = strnlen(user, len - user_at), password_at = user_at + user_len + 1;
+    if (user_len == 0 || user_len >= SCRAM_USER_SIZE || password_at >= len ||
+        len - password_at > SCRAM_PASSWORD_MAX ||
+        memchr(message + password_at, '\0', len - password_at) != NULL ||
+        (acts_as[0] != '\0' && strcmp(acts_as, user) != 0)) {
+        return WEIR_EPROTO;
+    }
+    *ret_plain = (struct scram_plain){user, message + password_at, len - password_at};
+    return 0;
+}
+
 /* --- Messages --- */
 
 struct span {

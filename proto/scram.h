@@ -66,6 +66,15 @@ void scram_keys_from_salted(enum scram_hash hash, const uint8_t *salted, struct 
 /* The same from a password, at once. */
 void scram_keys_from_password(enum scram_hash hash, const char *password, struct scram_keys *keys);
 
+/* The one message of SASL PLAIN (RFC 4616), whose password is checked against these keys. */
+struct scram_plain {
+    const char *user; /* shorter than SCRAM_USER_SIZE */
+    const uint8_t *password;
+    size_t password_len;
+};
+/* The result points into the message. WEIR_EPROTO, also if the user wants to act as another one. */
+int scram_parse_plain(const uint8_t *message, size_t len, struct scram_plain *ret_plain);
+
 /* --- The exchange --- */
 
 struct scram_message {

@@ -2,32 +2,11 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <termios.h>
-#include <unistd.h>
 
 #include "clients/cli/admin.h"
+#include "clients/cli/login.h"
 
 #define PASSWORD_BYTES 260
-
-/* From the terminal without showing it, or a line of standard input. */
-static bool read_password(char out[PASSWORD_BYTES])
-{
-    struct termios shown, hidden;
-    bool terminal = tcgetattr(STDIN_FILENO, &shown) == 0;
-    if (terminal) {
-        hidden = shown;
-        hidden.c_lflag &= ~(tcflag_t)ECHO;
-        (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-        fputs("New password: ", stderr);
-    }
-    bool good = fgets(out, PASSWORD_BYTES, stdin) != NULL;
-    if (terminal) {
-        (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
-        fputc('\n', stderr);
-    }
-    out[good ? strcspn(out, "\r\n") : 0] = '\0';
-    return good && out[0] != '\0';
-}
 
 static enum cli_exit ask(const struct admin_args *a, const char *method, const char *rest,
                          json_t *body, json_t **ret_answer)
@@ -62,7 +41,7 @@ int user_password(int argc, char **argv)
     if (rv != CLI_OK) {
         return rv;
     }
-    if (!read_password(password)) {
+    if (!cli_read_password(stdin, "New password: ", password, sizeof(password))) {
         return cli_fail(CLI_USAGE, "no password was given");
     }
     rv = ask(&a, "POST", "/password", json_pack("{s:s}", "password", password), &answer);

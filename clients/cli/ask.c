@@ -4,6 +4,7 @@
 
 #include "base/address.h"
 #include "clients/cli/ask_shards.h"
+#include "clients/log/user.h"
 
 static void settle(struct ask *a)
 {
@@ -90,6 +91,7 @@ static void dial(struct ask_node *n, uint32_t shard)
     *l = (struct ask_link){.node = n, .shard = shard, .dialled = true};
     if (broker_link_open(a->loop.env, a->loop.sockets, n->at.host, shard_port(n->at.port, shard),
                          a->cluster->secret, "weir command", &events, &l->link, &err) == 0) {
+        broker_link_log_in(l->link, a->user);
         a->n_waiting++;
     } else {
         link_failed(l, err.text);
@@ -170,6 +172,7 @@ static enum cli_exit open_all(struct ask *a, const struct cli_cluster *cluster,
                               const struct config_address *brokers, unsigned n_brokers)
 {
     unsigned n_ready = 0;
+    struct error err = {0};
     *a = (struct ask){.cluster = cluster, .n_nodes = n_brokers};
     enum cli_exit rv = cli_loop_open(&a->loop);
     if (rv != CLI_OK) {
@@ -185,6 +188,11 @@ static enum cli_exit open_all(struct ask *a, const struct cli_cluster *cluster,
         return cli_fail(CLI_FAILED, "out of memory");
     }
     a->timer.data = a;
+    if (cluster->login != NULL &&
+        link_user_new(cluster->login, cluster->password, &a->user, &err) != 0) {
+        ask_close(a);
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
     for (unsigned i = 0; i < a->n_nodes; i++) {
         a->nodes[i].ask = a;
         dial_node(&a->nodes[i], &brokers[i]);
@@ -203,6 +211,9 @@ static enum cli_exit open_all(struct ask *a, const struct cli_cluster *cluster,
         cli_fail(CLI_UNAVAILABLE, "%s", a->nodes[i].trouble);
     }
     ask_close(a);
+    if (refused && cluster->login != NULL) {
+        return cli_fail(CLI_FAILED, "the log-in of %s was refused", cluster->login);
+    }
     return refused ? cli_fail(CLI_FAILED, "the cluster secret was refused" CLI_SECRET_HELP)
                    : cli_fail(CLI_UNAVAILABLE, "no broker can be reached");
 }
@@ -227,6 +238,7 @@ void ask_close(struct ask *a)
     }
     env_timer_close(&a->timer);
     cli_loop_close(&a->loop);
+    link_user_free(a->user);
 }
 
 struct member {
@@ -254,6 +266,7 @@ static unsigned members(struct ask *a, struct member ret_members[CONFIG_NODES_MA
             (void)snprintf(out->broker.host, sizeof(out->broker.host), "%s", m->nodes[i]->host);
         }
     }
+    a->groups_partitions = m != NULL ? m->coordinators : 0;
     for (size_t i = 0; m != NULL && i < m->n_topics; i++) {
         if (strcmp(m->topics[i]->name, CONFIG_TOPIC_GROUPS) == 0) {
             a->groups_partitions = m->topics[i]->partitions;
@@ -519,6 +532,34 @@ int ask_node(struct ask *a, unsigned i, enum message_type type, const ProtobufCM
     return n->status;
 }
 
+enum cli_exit ask_first(struct ask *a, enum message_type type, const ProtobufCMessage *question,
+                        enum message_type expected, const char *listing,
+                        const ProtobufCMessage **ret_answer)
+{
+    const struct ask_node *failed = NULL;
+    for (unsigned i = 0; i < a->n_nodes; i++) {
+        if (!a->nodes[i].ready) {
+            continue;
+        }
+        if (ask_node(a, i, type, question, expected, ret_answer) == 0) {
+            return CLI_OK;
+        }
+        failed = &a->nodes[i];
+        if (listing != NULL || cli_exit_of(failed->status) != CLI_UNAVAILABLE) {
+            break;
+        }
+    }
+    if (failed == NULL) {
+        return cli_fail(CLI_UNAVAILABLE, "no node answered");
+    }
+    enum cli_exit status = cli_exit_of(failed->status);
+    if (listing == NULL || status != CLI_UNAVAILABLE) {
+        return cli_fail(status, "%s: %s", failed->address, failed->text);
+    }
+    return cli_fail(status, "%s: %s; `%s` shows whether the change has happened", failed->address,
+                    failed->text, listing);
+}
+
 void ask_all(struct ask *a, enum message_type type, const ProtobufCMessage *question,
              enum message_type expected)
 {
@@ -540,7 +581,7 @@ const Weir__BrokerOffsets *ask_offsets(struct ask *a, const Weir__BrokerOffsetsR
     for (;;) {
         ask_all(a, BROKER_OFFSETS_REQUEST, &m.base, BROKER_OFFSETS);
         for (unsigned i = 0; i < a->n_nodes; i++) {
-            if (a->nodes[i].status == 0) {
+            if (a->nodes[i].status == 0 || a->nodes[i].status == WEIR_EAUTH) {
                 return (const Weir__BrokerOffsets *)a->nodes[i].answer;
             }
         }

@@ -52,6 +52,7 @@ struct ask_node {
 struct ask {
     struct cli_loop loop;
     const struct cli_cluster *cluster;
+    struct link_user *user; /* of --login */
     struct ask_node nodes[ASK_NODES_MAX];
     unsigned n_nodes;
     unsigned n_waiting;
@@ -81,6 +82,12 @@ void ask_close(struct ask *a);
  * request to that node. Else the error code, with the text in nodes[i].text. */
 int ask_node(struct ask *a, unsigned i, enum message_type type, const ProtobufCMessage *question,
              enum message_type expected, const ProtobufCMessage **ret_answer);
+/* Asks the first node that is ready. A read goes on to the next one if that fails. A change does
+ * not, because it may have happened: `listing` is the command that shows it, and NULL for a read.
+ * On failure the reason is on stderr. */
+enum cli_exit ask_first(struct ask *a, enum message_type type, const ProtobufCMessage *question,
+                        enum message_type expected, const char *listing,
+                        const ProtobufCMessage **ret_answer);
 /* Sends the request to all ready nodes and waits for all: see nodes[i].status and .answer. */
 void ask_all(struct ask *a, enum message_type type, const ProtobufCMessage *question,
              enum message_type expected);

@@ -24,6 +24,8 @@ bool ask_is_for_all(enum message_type type, const ProtobufCMessage *question, ui
     case BROKER_STATUS_REQUEST:
     case BROKER_SCRUB_REQUEST:
         return n_shards > 1;
+    case BROKER_ACCESS_DESCRIBE:
+        return ((const Weir__AccessDescribe *)question)->meta_offset != 0;
     case BROKER_HASH_REQUEST: {
         const Weir__BrokerHashRequest *m = (const Weir__BrokerHashRequest *)question;
         *ret_shard = shard_of(m->topic, m->partition, n_shards);
@@ -113,7 +115,7 @@ int ask_merge(ProtobufCMessage *first, ProtobufCMessage *other)
     int rv = 0;
     if (first->descriptor == &weir__broker_status__descriptor) {
         rv = merge_status((Weir__BrokerStatus *)first, (Weir__BrokerStatus *)other);
-    } else {
+    } else if (first->descriptor == &weir__broker_scrub__descriptor) {
         merge_scrub((Weir__BrokerScrub *)first, (const Weir__BrokerScrub *)other);
     }
     message_free(other);

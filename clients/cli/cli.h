@@ -67,8 +67,10 @@ int cli_main(int argc, char **argv);
 
 /* --config FILE (or WEIR_CONFIG, or CONFIG_PATH_DEFAULT): any node's configuration; or --brokers
  * and --http lists with --secret-file. */
+#define CLI_PASSWORD_SIZE 1025
 struct cli_cluster {
     const char *config_path, *brokers_text, *http_text, *secret_path; /* as given */
+    const char *login, *password_path; /* clients/cli/login.h; NULL: the cluster secret */
     bool json;
     uint32_t timeout_ms; /* for a whole answer; default 10,000 */
     /* Filled by cli_cluster_resolve. */
@@ -77,6 +79,7 @@ struct cli_cluster {
     struct config_address internal[CONFIG_NODES_MAX];
     unsigned n_brokers, n_http;
     char secret[256];
+    char password[CLI_PASSWORD_SIZE];
     char tls_ca[CONFIG_PATH_MAX], tls_cert[CONFIG_PATH_MAX],
         tls_key[CONFIG_PATH_MAX]; /* "": plain */
 };
@@ -103,6 +106,7 @@ struct cli_loop {
     struct env_loop *loop;
     struct tls_net *tls; /* NULL: connections are not encrypted */
     struct env *sockets; /* for connections to nodes; NULL: env's own */
+    bool has_login;      /* it connects as a user of the log */
     void (*interrupted)(void *data);
     void *data;
     bool stopped;

@@ -21,10 +21,12 @@ enum cli_exit cli_loop_tls(struct cli_loop *loop, const struct cli_cluster *clus
 {
     const struct tls_files files = {cluster->tls_ca, cluster->tls_cert, cluster->tls_key};
     struct error err = {0};
+    loop->has_login = cluster->login != NULL;
     if (files.ca[0] == '\0') {
         return CLI_OK;
     }
-    int rv = tls_net_new(loop->env, &files, &loop->tls, &err);
+    int rv = cluster->login != NULL ? tls_net_new_client(loop->env, files.ca, &loop->tls, &err)
+                                    : tls_net_new(loop->env, &files, &loop->tls, &err);
     if (rv != 0) {
         return cli_fail(cli_exit_of(rv), "%s", err.text);
     }

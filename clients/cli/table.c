@@ -1,4 +1,5 @@
 /* The one table of command groups. */
+#include "clients/cli/access/access.h"
 #include "clients/cli/cli.h"
 #include "clients/cli/health.h"
 #include "clients/cli/plan/command.h"
@@ -10,6 +11,7 @@ const struct cli_group cli_groups[] = {
     {"plan", "the machines that a site of a given size needs", cli_plan_commands},
     {"log", "write to, read from and check the log", cli_log_commands},
     {"topic", "create, change and delete topics of the log", cli_topic_commands},
+    {"access", "users of the log, their rights and quotas", cli_access_commands},
     {"cluster", "nodes, leaders and replicas", cli_cluster_commands},
     {"relays", "machines that serve viewers, and their tokens", cli_relays_commands},
     {"chat", "read and write a chat room", cli_chat_commands},

@@ -11,6 +11,7 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "clients/log/copying.h"
+#include "clients/log/user.h"
 #include "log/producers.h"
 
 #define TIMEOUT_MS_DEFAULT       30000
@@ -193,7 +194,9 @@ static void dial(struct client_broker *b)
                  ADDRESS_TEXT(b->host, b->port), err.text);
         b->link = NULL;
         redial_later(b);
+        return;
     }
+    broker_link_log_in(b->link, c->user);
 }
 
 /* A node that has never answered counts from the client's start. */
@@ -478,6 +481,7 @@ static void client_release(struct weir_client *c)
     }
     client_topics_free(c);
     free(c->secret);
+    link_user_free(c->user);
     free(c->name);
     free(c->named.name);
     free(c);

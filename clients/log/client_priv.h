@@ -51,6 +51,7 @@ struct named {
     int64_t id;     /* negative: unknown */
     uint32_t epoch; /* our newest one */
     bool wanted;    /* a (further) epoch is needed */
+    bool denied;    /* the user may not have the name; permanent, and `fenced` is set too */
     bool fenced;    /* another client took the name; permanent */
     uint64_t owner; /* identifies this client, constant */
     uint64_t ask_at_ns;
@@ -143,6 +144,7 @@ struct weir_client {
     bool batch_bytes_given;             /* the caller set the limit, for every record */
     uint32_t broker_bytes_max;          /* largest batch that every broker accepts; 0: unknown */
     char *secret;
+    struct link_user *user; /* instead of the secret; NULL: none */
     char *name;
     struct named named;
     /* During a `records` callback: its array, and the headers of each record. */
@@ -261,6 +263,8 @@ bool numbering_ready(struct client_partition *p);
 /* named.c */
 /* Requests an id or epoch from the coordinator of our name, if needed and due. */
 void named_ask(struct weir_client *c);
+/* The status of a fenced producer's records. */
+int named_refusal(const struct weir_client *c);
 /* After a batch of this epoch was refused as fenced. True: by another client; false: by our own
  * next epoch. */
 bool named_is_fenced(const struct weir_client *c, int16_t epoch);

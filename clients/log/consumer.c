@@ -113,6 +113,10 @@ static void on_bounds(struct broker_request *req, int status, const struct frame
     struct weir_consumer *c = req->data;
     const Weir__BrokerOffsets *m = (const Weir__BrokerOffsets *)head;
     (void)reply;
+    if (!failed(c) && status == WEIR_EAUTH) {
+        consumer_fail(c, status, ((const Weir__BrokerError *)head)->text);
+        return;
+    }
     if (failed(c) || status != 0 || !m->leader) {
         client_tick_within(c->client, CLIENT_SWEEP_US);
         return; /* requested again at the next kick */
@@ -323,7 +327,7 @@ static void on_fetched(struct broker_request *req, int status, const struct fram
     if (status == WEIR_ENOTFOUND && is_in_doubt(c)) {
         status = WEIR_EUNAVAILABLE;
     }
-    if (status == WEIR_ENOTFOUND) {
+    if (status == WEIR_ENOTFOUND || status == WEIR_EAUTH) {
         consumer_fail(c, status, ((const Weir__BrokerError *)head)->text);
         return;
     }

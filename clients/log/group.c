@@ -270,8 +270,8 @@ static void on_bounds(struct weir_offsets_req *req, int status)
         free(h);
         return;
     }
-    if (status == WEIR_ENOTFOUND) {
-        fail(g, status, "no such topic or partition");
+    if (status == WEIR_ENOTFOUND || status == WEIR_EAUTH) {
+        fail(g, status, status == WEIR_EAUTH ? error_name(status) : "no such topic or partition");
         return;
     }
     if (status != 0) {
@@ -414,7 +414,7 @@ static void on_polled(struct broker_request *req, int status, const struct frame
     (void)reply;
     group_step_soon(g);
     if ((status == WEIR_ENOTFOUND && !may_be_new_topic(g)) || status == WEIR_EINVAL ||
-        status == WEIR_ETOOBIG) {
+        status == WEIR_ETOOBIG || status == WEIR_EAUTH) {
         fail(g, status, head != NULL ? ((const Weir__BrokerError *)head)->text : "");
         return;
     }
@@ -567,7 +567,7 @@ static void on_left(struct broker_request *req, int status, const struct frame *
     struct weir_group *g = req->data;
     (void)reply;
     (void)head;
-    g->left = status == 0;
+    g->left = status == 0 || status == WEIR_EAUTH;
     g->retry_at_ns = env_now_ns(g->client->env) + GROUP_BACKOFF_MIN_NS;
     group_step_soon(g);
 }

@@ -110,7 +110,7 @@ static void on_committed(struct broker_request *req, int status, const struct fr
         group_report_again(g);
     } else if (status == WEIR_ENOTLEADER && head != NULL) {
         group_backoff(g, status, head);
-    } else if (status == WEIR_EINVAL || status == WEIR_ETOOBIG) {
+    } else if (status == WEIR_EINVAL || status == WEIR_ETOOBIG || status == WEIR_EAUTH) {
         log_error("group_commit_failed", "group=%s status=%s", g->name, error_name(status));
     }
     if (status == 0) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "clients/log/user.h"
 #include "proto/auth.h"
 
 #define REQUESTS_MAX     4096
@@ -18,7 +19,14 @@
 #define TICK_US          250000u
 #define CLIENT_NAME_SIZE 64
 
-enum link_state { LINK_DIALLING, LINK_CHALLENGED, LINK_PROVING, LINK_READY, LINK_CLOSED };
+enum link_state {
+    LINK_DIALLING,
+    LINK_CHALLENGED,
+    LINK_NAMING_USER,
+    LINK_PROVING,
+    LINK_READY,
+    LINK_CLOSED
+};
 
 struct broker_link {
     struct env *env;
@@ -26,6 +34,8 @@ struct broker_link {
     struct broker_link_events events;
     enum link_state state;
     char *secret;
+    struct link_user *user; /* NULL: it proves the secret */
+    struct link_login *login;
     char name[CLIENT_NAME_SIZE];
     char address[ADDRESS_TEXT_MAX];
     uint8_t broker_nonce[AUTH_NONCE_SIZE], nonce[AUTH_NONCE_SIZE];
@@ -203,6 +213,7 @@ static void on_stream_closed(void *data)
     bytes_close(&l->out[0]);
     bytes_close(&l->out[1]);
     free(l->secret);
+    free(l->login);
     free(l);
 }
 
@@ -237,11 +248,50 @@ void broker_link_close(struct broker_link *l, void (*cb)(void *data), void *data
 
 /* --- Handshake --- */
 
+void broker_link_log_in(struct broker_link *link, struct link_user *user)
+{
+    assert(link->state == LINK_DIALLING);
+    link->user = user;
+}
+
+static int name_user(struct broker_link *l, const Weir__BrokerChallenge *challenge,
+                     struct error *err)
+{
+    Weir__AccessLogin m = WEIR__ACCESS_LOGIN__INIT;
+    if (!challenge->takes_logins) {
+        return error_set(err, WEIR_EVERSION, "its version has no users; upgrade it");
+    }
+    l->login = link_login_begin(l->env, l->user, &m);
+    if (l->login == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for a log-in");
+    }
+    m.version = BROKER_PROTOCOL_VERSION;
+    m.name = l->name;
+    l->state = LINK_NAMING_USER;
+    return put_frame(l, BROKER_LOGIN, 0, &m.base, NULL, 0);
+}
+
+static int prove_password(struct broker_link *l, const struct frame *frame,
+                          const ProtobufCMessage *head, struct error *err)
+{
+    Weir__AccessLogin m = WEIR__ACCESS_LOGIN__INIT;
+    if (frame->type != BROKER_LOGIN_CHALLENGE ||
+        link_login_prove(l->login, l->user, (const Weir__AccessLogin *)head, &m) != 0) {
+        return error_set(err, WEIR_EPROTO, "answered the log-in with an invalid %s",
+                         message_name(frame->type));
+    }
+    l->state = LINK_PROVING;
+    return put_frame(l, BROKER_LOGIN, 0, &m.base, NULL, 0);
+}
+
 static int take_challenge(struct broker_link *l, const Weir__BrokerChallenge *m, struct error *err)
 {
     if (m->version != BROKER_PROTOCOL_VERSION) {
         return error_set(err, WEIR_EVERSION, "speaks protocol version %u, this program %d",
                          m->version, BROKER_PROTOCOL_VERSION);
+    }
+    if (l->user != NULL) {
+        return name_user(l, m, err);
     }
     if (m->nonce.len != AUTH_NONCE_SIZE) {
         return error_set(err, WEIR_EPROTO, "challenge of %zu bytes", m->nonce.len);
@@ -261,7 +311,11 @@ static int take_challenge(struct broker_link *l, const Weir__BrokerChallenge *m,
 
 static int take_welcome(struct broker_link *l, const Weir__BrokerWelcome *m, struct error *err)
 {
-    if (!auth_check(l->secret, "broker", l->broker_nonce, l->nonce, m->proof.data, m->proof.len)) {
+    if (l->user != NULL && !link_login_trusts(l->login, m)) {
+        return error_set(err, WEIR_EAUTH, "it does not know the user's keys");
+    }
+    if (l->user == NULL &&
+        !auth_check(l->secret, "broker", l->broker_nonce, l->nonce, m->proof.data, m->proof.len)) {
         return error_set(err, WEIR_EAUTH, "it does not know the cluster secret");
     }
     l->state = LINK_READY;
@@ -315,6 +369,8 @@ static int take_frame(struct broker_link *l, const struct frame *frame, Protobuf
                    ? take_challenge(l, (const Weir__BrokerChallenge *)head, err)
                    : error_set(err, WEIR_EPROTO, "sent %s, expected a challenge",
                                message_name(frame->type));
+    case LINK_NAMING_USER:
+        return prove_password(l, frame, head, err);
     case LINK_PROVING:
         return frame->type == BROKER_WELCOME
                    ? take_welcome(l, (const Weir__BrokerWelcome *)head, err)

@@ -14,6 +14,7 @@
 #define LINK_SILENT_HELP "; is it the port of broker=, and do both sides speak TLS?"
 
 struct broker_link;
+struct link_user;
 
 struct broker_link_events {
     void *data;
@@ -47,6 +48,9 @@ struct broker_request {
 int broker_link_open(struct env *env, struct env *sockets, const char *host, uint16_t port,
                      const char *secret, const char *name, const struct broker_link_events *events,
                      struct broker_link **ret_link, struct error *err);
+/* Right after broker_link_open: logs in as this user (user.h) instead of proving the secret. The
+ * user is borrowed until the link is closed. NULL: no effect. */
+void broker_link_log_in(struct broker_link *link, struct link_user *user);
 /* Completes its requests inside this call; `closed` does not run. cb (may be NULL) runs when the
  * connection is closed. */
 void broker_link_close(struct broker_link *link, void (*cb)(void *data), void *data);

@@ -25,7 +25,8 @@ static void on_producer(struct broker_request *req, int status, const struct fra
     if (c->closing) {
         return;
     }
-    if (status == WEIR_EFENCED) {
+    if (status == WEIR_EFENCED || status == WEIR_EAUTH) {
+        n->denied = status == WEIR_EAUTH;
         n->fenced = true;
         pump_all(c);
         return;
@@ -56,6 +57,11 @@ static struct client_broker *coordinator(struct weir_client *c)
         }
     }
     return NULL;
+}
+
+int named_refusal(const struct weir_client *c)
+{
+    return c->named.denied ? WEIR_EAUTH : WEIR_EFENCED;
 }
 
 void named_ask(struct weir_client *c)

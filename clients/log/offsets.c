@@ -46,7 +46,8 @@ static void on_offsets(struct broker_request *request, int status, const struct 
         req->high_watermark = m->high_watermark;
         req->end = m->end;
         complete(req, 0);
-    } else if (status == WEIR_ENOTFOUND && !client_topic_doubt(q->topic)) {
+    } else if (status == WEIR_EAUTH ||
+               (status == WEIR_ENOTFOUND && !client_topic_doubt(q->topic))) {
         complete(req, status);
     } else {
         q->retry_ns = env_now_ns(q->client->env) + RETRY_NS;

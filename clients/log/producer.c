@@ -277,7 +277,7 @@ static void settle_fenced(struct client_partition *p)
         p->open = NULL;
     }
     for (struct list *el = list_pop(&lost); el != NULL; el = list_pop(&lost)) {
-        give_up(list_entry(el, struct batch, link), WEIR_EFENCED);
+        give_up(list_entry(el, struct batch, link), named_refusal(client_of(p)));
     }
 }
 
@@ -545,7 +545,7 @@ int weir_produce_record(struct weir_client *c, const char *topic, uint32_t parti
         return WEIR_ECLOSED;
     }
     if (c->named.fenced) {
-        return WEIR_EFENCED;
+        return named_refusal(c);
     }
     if (t == NULL || !is_well_formed(&r) || (partition == WEIR_PARTITION_BY_KEY && r.key == NULL) ||
         (t->n_partitions != 0 && partition != WEIR_PARTITION_BY_KEY &&

@@ -166,14 +166,21 @@ static size_t set_replicas(struct client_partition *p, const uint32_t *ids, size
     return n;
 }
 
+static void learn_configured(struct weir_client *c, const char *name, uint32_t partitions)
+{
+    struct client_topic *t = client_topic_get(c, name);
+    if (t != NULL && t->n_partitions == 0 && partitions <= CLIENT_PARTITIONS_MAX) {
+        (void)enlarge(t, partitions); /* else with the next metadata */
+    }
+}
+
 void client_topics_learn(struct weir_client *c, const Weir__BrokerMetadata *m, bool is_newest)
 {
     for (size_t i = 0; i < m->n_topics; i++) {
-        struct client_topic *t = client_topic_get(c, m->topics[i]->name);
-        if (t != NULL && t->n_partitions == 0 &&
-            m->topics[i]->partitions <= CLIENT_PARTITIONS_MAX) {
-            (void)enlarge(t, m->topics[i]->partitions); /* else with the next metadata */
-        }
+        learn_configured(c, m->topics[i]->name, m->topics[i]->partitions);
+    }
+    if (m->coordinators != 0) {
+        learn_configured(c, CONFIG_TOPIC_GROUPS, m->coordinators);
     }
     for (size_t i = 0; i < m->n_leaders; i++) {
         const Weir__BrokerLeader *l = m->leaders[i];

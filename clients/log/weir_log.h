@@ -50,6 +50,13 @@ struct weir_client_options {
 
 int weir_client_new(struct env *env, const struct weir_client_options *options,
                     struct weir_client **ret_client, struct error *err);
+/* The same as a user of the log (`weir access`); options->secret is not used. Name and password are
+ * copied. If the nodes use TLS, options->sockets needs only their CA: see tls_net_new_client.
+ *
+ * A topic on which the user has no right is WEIR_ENOTFOUND. Other missing rights end produces,
+ * consumers and groups with WEIR_EAUTH. weir_client_trouble reports a wrong password. */
+int weir_client_new_as(struct env *env, const struct weir_client_options *options, const char *user,
+                       const char *password, struct weir_client **ret_client, struct error *err);
 /* Completes open requests with WEIR_ECLOSED (or WEIR_EUNKNOWN), closes consumers, then calls cb. */
 void weir_client_free(struct weir_client *client, void (*cb)(void *data), void *data);
 
@@ -61,7 +68,7 @@ uint64_t weir_client_silent_ns(struct weir_client *client);
 uint64_t weir_client_no_majority_ns(struct weir_client *client);
 
 /* Why no broker can be used: a negative code and its text, which is valid until the loop runs
- * again. WEIR_EAUTH (one refused the secret) comes first. 0: one is connected, or not all have been
+ * again. WEIR_EAUTH (one refused the secret or the password) comes first. 0: one is connected, or not all have been
  * tried. The client keeps trying. */
 int weir_client_trouble(const struct weir_client *client, const char **ret_text);
 

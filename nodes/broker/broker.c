@@ -6,6 +6,7 @@
 #include "base/descriptors.h"
 #include "base/logging.h"
 #include "config/shard.h"
+#include "net/tls.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/server.h"
 #include "nodes/broker/scrub.h"
@@ -550,6 +551,12 @@ void broker_close(struct broker *b, broker_close_cb cb, void *data)
 
 /* --- Starting --- */
 
+/* Users have no certificate. */
+static bool admits_guests(void *broker)
+{
+    return access_has_users(broker);
+}
+
 static void metrics_init(struct broker *b)
 {
     char shard[32] = "";
@@ -708,6 +715,7 @@ static int start(struct broker *b, struct env *kafka_tls, struct error *err)
     if (rv != 0) {
         return listen_failed("listen.broker", rv, &why, err);
     }
+    tls_listener_admit_guests(b->listener, admits_guests);
     rv = kafka_server_open(b, kafka_tls, &b->kafka, err);
     if (rv != 0) {
         return rv;

@@ -185,8 +185,13 @@ struct conn {
     char name[64];
     uint8_t nonce[AUTH_NONCE_SIZE];
     struct access_session session;
+    struct scram *login; /* access/native_login.c */
+    bool throttled;      /* its user has produced more than the quota allows */
+    bool has_produced;
+    uint64_t access_version; /* of the users' table, when a user last got all metadata */
     struct frame_parser parser;
     uint64_t opened_ns, received_ns;
+    const char *refusal;                    /* the reason */
     uint64_t refuse_ns;                     /* when to refuse its wrong secret; 0: never */
     struct admission_entry admission_entry; /* until its hello is accepted */
     bool watching;                          /* gets changes of leaders */
@@ -285,6 +290,7 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
 void broker_notify_leaders(struct env_defer *defer);
 /* Nodes or placements changed: notifies watching clients at the end of this turn. */
 void broker_send_metadata(struct broker *b);
+int broker_conn_send_metadata(struct conn *c); /* all of it, now. WEIR_ENOMEM */
 int broker_handle_metadata(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                            struct error *err);
 

@@ -1,5 +1,5 @@
 /* Connections of clients. The broker speaks first, with a challenge. A peer that can't prove the
- * cluster secret, or breaks the protocol, gets an error and is disconnected. */
+ * cluster secret or a user's password, or breaks the protocol, gets an error and is disconnected. */
 #include "nodes/broker/broker_priv.h"
 
 #include <stdio.h>
@@ -7,6 +7,9 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "net/tls.h"
+#include "nodes/broker/access/login.h"
+#include "nodes/broker/access/native.h"
 
 #define OUT_KEPT_MAX (1u << 20) /* a larger buffer is freed when it is empty */
 
@@ -76,10 +79,15 @@ void broker_conn_wrote(struct conn *c)
 void broker_conn_reply(struct conn *c, enum message_type type, uint64_t correlation,
                        const ProtobufCMessage *head)
 {
-    if (c->state != CONN_CLOSED) {
-        message_put(broker_conn_out(c), type, correlation, head);
-        broker_conn_wrote(c);
+    if (c->state == CONN_CLOSED) {
+        return;
     }
+    if (c->session.kind == ACCESS_USER) {
+        access_put_reply(c, broker_conn_out(c), type, correlation, head);
+    } else {
+        message_put(broker_conn_out(c), type, correlation, head);
+    }
+    broker_conn_wrote(c);
 }
 
 void broker_conn_reply_error(struct conn *c, uint64_t correlation, int code, const char *text,
@@ -108,6 +116,7 @@ static void conn_release(struct conn *c)
     frame_parser_close(&c->parser);
     bytes_close(&c->out[0]);
     bytes_close(&c->out[1]);
+    free(c->login);
     free(c);
     if (b->stopping) {
         broker_part_closed(b);
@@ -152,36 +161,87 @@ void broker_conn_fail(struct conn *c, int code, const char *text)
 
 /* --- Input --- */
 
-#define WRONG_SECRET "the cluster secret is wrong"
+#define WRONG_SECRET   "the cluster secret is wrong"
+#define NO_CERTIFICATE "the cluster secret needs a certificate of the cluster"
 
 /* Refuses at once, or after a delay when its address fails often. */
-static int refuse_hello(struct conn *c, struct error *err)
+static int refuse(struct conn *c, const char *reason, struct error *err)
 {
     struct broker *b = c->broker;
-    uint64_t hold_us = auth_failed(&b->auth, "broker", c->peer, WRONG_SECRET);
+    uint64_t hold_us = auth_failed(&b->auth, "broker", c->peer, reason);
     if (hold_us == 0) {
-        return error_set(err, WEIR_EAUTH, WRONG_SECRET);
+        return error_set(err, WEIR_EAUTH, "%s", reason);
     }
+    c->refusal = reason;
     c->refuse_ns = env_now_ns(b->env) + hold_us * 1000;
     return 0;
 }
 
-/* The peer has proven the cluster secret. */
-static void welcome(struct conn *c)
+/* The peer has proven who it is; `proof` is the broker's. */
+static void welcome(struct conn *c, ProtobufCBinaryData proof)
 {
     struct broker *b = c->broker;
+    Weir__BrokerWelcome w = WEIR__BROKER_WELCOME__INIT;
     admission_leave(&b->admission, &c->admission_entry);
-    admission_trust(&b->admission, c->peer);
+    if (c->session.kind == ACCESS_CLUSTER_SECRET) {
+        admission_trust(&b->admission, c->peer);
+    }
     frame_parser_set_max(&c->parser, (b->config->log_batch_kib_max << 10) +
                                          BROKER_REQUEST_HEAD_MAX + FRAME_HEADER_SIZE);
     c->state = CONN_OPEN;
+    c->access_version = access_version(b);
+    w.proof = proof;
+    w.node_id = b->self->id;
+    w.node_name = message_text(b->self->name);
+    w.batch_bytes_max = (b->config->log_batch_kib_max << 10) + BROKER_BATCH_EXTRA;
+    w.shards = b->n_shards;
+    w.shard = b->shard;
+    broker_conn_reply(c, BROKER_WELCOME, 0, &w.base);
+    log_debug("broker_client_connected", "peer=%s name=\"%s\" user=\"%s\"", c->peer, c->name,
+              c->session.user);
 }
 
-static int take_hello(struct conn *c, const struct frame *frame, struct error *err)
+static int take_hello(struct conn *c, const Weir__BrokerHello *m, struct error *err)
 {
-    struct broker *b = c->broker;
+    const struct config *config = c->broker->config;
+    const char *secret = NULL;
+    uint8_t proof[AUTH_PROOF_SIZE];
+    if (m->version != BROKER_PROTOCOL_VERSION) {
+        return error_set(err, WEIR_EVERSION, "this node speaks protocol version %d, not %u",
+                         BROKER_PROTOCOL_VERSION, m->version);
+    }
+    if (tls_stream_is_guest(c->stream)) {
+        return refuse(c, NO_CERTIFICATE, err);
+    }
+    if (m->nonce.len == AUTH_NONCE_SIZE) {
+        secret = auth_match(config->secret, config->other_secret, "client", c->nonce, m->nonce.data,
+                            m->proof.data, m->proof.len);
+    }
+    if (secret == NULL) {
+        return refuse(c, WRONG_SECRET, err);
+    }
+    auth_prove(secret, "broker", c->nonce, m->nonce.data, proof);
+    (void)snprintf(c->name, sizeof(c->name), "%s", m->name);
+    c->session.kind = ACCESS_CLUSTER_SECRET;
+    welcome(c, (ProtobufCBinaryData){.len = sizeof(proof), .data = proof});
+    return 0;
+}
+
+static int take_login(struct conn *c, const Weir__AccessLogin *m, struct error *err)
+{
+    struct scram_message proof;
+    int rv = access_take_login(c, m, &proof, err);
+    if (rv == 1) {
+        welcome(c, (ProtobufCBinaryData){.len = proof.len, .data = (uint8_t *)proof.text});
+        return 0;
+    }
+    return rv == WEIR_EAUTH ? refuse(c, ACCESS_REFUSED, err) : rv;
+}
+
+static int take_opening(struct conn *c, const struct frame *frame, struct error *err)
+{
     ProtobufCMessage *head = NULL;
-    if (frame->type != BROKER_HELLO) {
+    if (frame->type != BROKER_HELLO && frame->type != BROKER_LOGIN) {
         return error_set(err, WEIR_EPROTO, "the first message is %s instead of hello",
                          message_name(frame->type));
     }
@@ -189,42 +249,44 @@ static int take_hello(struct conn *c, const struct frame *frame, struct error *e
     if (rv != 0) {
         return rv;
     }
-    const Weir__BrokerHello *m = (const Weir__BrokerHello *)head;
-    const char *secret = NULL;
-    if (m->nonce.len == AUTH_NONCE_SIZE) {
-        secret = auth_match(b->config->secret, b->config->other_secret, "client", c->nonce,
-                            m->nonce.data, m->proof.data, m->proof.len);
-    }
-    if (m->version != BROKER_PROTOCOL_VERSION) {
-        rv = error_set(err, WEIR_EVERSION, "this node speaks protocol version %d, not %u",
-                       BROKER_PROTOCOL_VERSION, m->version);
-    } else if (secret == NULL) {
-        rv = refuse_hello(c, err);
-    } else {
-        uint8_t proof[AUTH_PROOF_SIZE];
-        char node_name[CONFIG_NAME_MAX];
-        Weir__BrokerWelcome w = WEIR__BROKER_WELCOME__INIT;
-        auth_prove(secret, "broker", c->nonce, m->nonce.data, proof);
-        (void)snprintf(node_name, sizeof(node_name), "%s", b->self->name);
-        (void)snprintf(c->name, sizeof(c->name), "%s", m->name);
-        w.proof = (ProtobufCBinaryData){.len = sizeof(proof), .data = proof};
-        w.node_id = b->self->id;
-        w.node_name = node_name;
-        w.batch_bytes_max = (b->config->log_batch_kib_max << 10) + BROKER_BATCH_EXTRA;
-        w.shards = b->n_shards;
-        w.shard = b->shard;
-        c->session.kind = ACCESS_CLUSTER_SECRET;
-        welcome(c);
-        broker_conn_reply(c, BROKER_WELCOME, 0, &w.base);
-        log_debug("broker_client_connected", "peer=%s name=\"%s\"", c->peer, c->name);
-    }
+    rv = frame->type == BROKER_HELLO ? take_hello(c, (const Weir__BrokerHello *)head, err)
+                                     : take_login(c, (const Weir__AccessLogin *)head, err);
     message_free(head);
     return rv;
 }
 
+/* A connection is not read while its user is over the quota. A new connection must not evade that,
+ * so its first batch is refused meanwhile. */
+static int take_users_batch(struct conn *c, const struct frame *frame, struct error *err)
+{
+    bool is_refused =
+        !c->has_produced && access_charge(c->broker, &c->session, ACCESS_PRODUCED, 0) > 0;
+    c->has_produced = true;
+    c->throttled = is_refused || access_charge(c->broker, &c->session, ACCESS_PRODUCED,
+                                               frame->attachment_len) > 0;
+    if (is_refused) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, "the user is over the quota",
+                                NULL);
+        return 0;
+    }
+    return broker_dispatch(c, frame, err);
+}
+
+static int take_request(struct conn *c, const struct frame *frame, struct error *err)
+{
+    if (c->session.kind != ACCESS_USER) {
+        return broker_dispatch(c, frame, err);
+    }
+    if (!access_is_current(c->broker, &c->session)) {
+        return error_set(err, WEIR_EAUTH, ACCESS_ENDED);
+    }
+    return frame->type == BROKER_PRODUCE ? take_users_batch(c, frame, err)
+                                         : broker_dispatch(c, frame, err);
+}
+
 static bool must_pause(const struct conn *c)
 {
-    return c->refuse_ns != 0 || broker_conn_queued(c) > BROKER_OUT_HIGH ||
+    return c->refuse_ns != 0 || c->throttled || broker_conn_queued(c) > BROKER_OUT_HIGH ||
            c->n_produces >= BROKER_PRODUCES_MAX || c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
 }
 
@@ -237,8 +299,7 @@ static void parse(struct conn *c)
     c->parsing = true;
     while (c->state != CONN_CLOSED && !must_pause(c) &&
            (rv = frame_parser_next(&c->parser, &frame, &err)) == 1) {
-        rv =
-            c->state == CONN_HELLO ? take_hello(c, &frame, &err) : broker_dispatch(c, &frame, &err);
+        rv = c->state == CONN_HELLO ? take_opening(c, &frame, &err) : take_request(c, &frame, &err);
         if (rv != 0) {
             break;
         }
@@ -299,14 +360,42 @@ void broker_conn_settle(struct conn *c)
 
 /* --- Opening --- */
 
+/* Its pings are not read meanwhile. Without pongs it would take this node for dead. */
+static void sweep_throttled(struct conn *c, uint64_t now_ns)
+{
+    Weir__BrokerPing pong = WEIR__BROKER_PING__INIT;
+    c->throttled = access_charge(c->broker, &c->session, ACCESS_PRODUCED, 0) > 0;
+    c->received_ns = now_ns;
+    broker_conn_reply(c, BROKER_PONG, 0, &pong.base);
+    broker_conn_settle(c);
+}
+
+/* A user's metadata lists only the topics that its rights name. */
+static void follow_rights(struct conn *c)
+{
+    uint64_t version = access_version(c->broker);
+    if (c->access_version != version && (!c->watching || broker_conn_send_metadata(c) == 0)) {
+        c->access_version = version;
+    }
+}
+
 void broker_conn_sweep(struct conn *c, uint64_t now_ns)
 {
+    if (c->state == CONN_OPEN && c->session.kind == ACCESS_USER &&
+        access_is_current(c->broker, &c->session)) {
+        follow_rights(c);
+    }
+    if (c->state == CONN_OPEN && c->throttled) {
+        sweep_throttled(c, now_ns);
+    }
     if (c->state == CONN_HELLO && c->refuse_ns != 0) {
         if (now_ns >= c->refuse_ns) {
-            broker_conn_fail(c, WEIR_EAUTH, WRONG_SECRET);
+            broker_conn_fail(c, WEIR_EAUTH, c->refusal);
         }
     } else if (c->state == CONN_HELLO && now_ns - c->opened_ns > BROKER_HANDSHAKE_NS) {
         broker_conn_fail(c, WEIR_ETIMEOUT, "no hello within 5 s");
+    } else if (c->state == CONN_OPEN && !access_is_current(c->broker, &c->session)) {
+        broker_conn_fail(c, WEIR_EAUTH, ACCESS_ENDED);
     } else if (c->state == CONN_OPEN && !c->paused && now_ns - c->received_ns > BROKER_IDLE_NS) {
         broker_conn_fail(c, WEIR_ETIMEOUT, "silent for 30 s");
     } else if (c->state == CONN_OPEN) {
@@ -358,6 +447,7 @@ void broker_conn_accept(struct env_listener *listener, struct env_stream *stream
     env_random(b->env, c->nonce, sizeof(c->nonce));
     Weir__BrokerChallenge m = WEIR__BROKER_CHALLENGE__INIT;
     m.version = BROKER_PROTOCOL_VERSION;
+    m.takes_logins = true;
     m.nonce = (ProtobufCBinaryData){.len = sizeof(c->nonce), .data = c->nonce};
     broker_conn_reply(c, BROKER_CHALLENGE, 0, &m.base);
     if (c->state != CONN_CLOSED) {

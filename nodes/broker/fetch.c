@@ -27,9 +27,24 @@ static bool has_records(const struct fetch *f)
     return g != NULL && f->offset < partition_high_watermark(group_partition(g)).v;
 }
 
+/* Its user may have lost the right while it waited. */
+static bool is_allowed(const struct fetch *f)
+{
+    const struct conn *c = f->conn;
+    return access_allows(c->broker, &c->session, ACCESS_READ, ACCESS_TOPIC,
+                         f->replica->topic->name);
+}
+
+/* Records wait while its user is over the quota. */
+static bool may_send_records(const struct fetch *f)
+{
+    struct conn *c = f->conn;
+    return has_records(f) && access_charge(c->broker, &c->session, ACCESS_FETCHED, 0) == 0;
+}
+
 static bool ready(const struct fetch *f)
 {
-    return has_records(f) && broker_conn_queued(f->conn) <= BROKER_OUT_HIGH;
+    return may_send_records(f) && broker_conn_queued(f->conn) <= BROKER_OUT_HIGH;
 }
 
 static void fetch_fail(struct fetch *f, int code, const char *text, const struct replica *leader_of)
@@ -73,13 +88,18 @@ static void fetch_answer(struct fetch *f)
         fetch_fail(f, WEIR_EUNAVAILABLE, replica_trouble(r), NULL);
         return;
     }
+    if (!is_allowed(f)) {
+        fetch_fail(f, WEIR_EAUTH, "the user has lost the right to read this topic", NULL);
+        return;
+    }
+    bool sends_records = may_send_records(f);
     put_marks(r, &m);
-    m.continues = may_continue(f);
+    m.continues = sends_records && may_continue(f);
     size_t start = message_begin(out, &m.base);
     size_t head_len = bytes_error(out) == 0 ? out->len - start - FRAME_HEADER_SIZE : 0;
     size_t before = out->len;
     int rv = 0;
-    if (has_records(f)) {
+    if (sends_records) {
         rv = partition_fetch_as(group_partition(r->group), f->form, next, f->bytes_max, out, &next,
                                 &err);
     }
@@ -90,6 +110,7 @@ static void fetch_answer(struct fetch *f)
         return;
     }
     metric_add(c->broker->metrics.fetched_bytes, (int64_t)(out->len - before));
+    (void)access_charge(c->broker, &c->session, ACCESS_FETCHED, out->len - before);
     message_end(out, start, BROKER_FETCHED, f->correlation, head_len);
     if (m.continues) {
         wait_again(f, next, out->len - before);
@@ -140,7 +161,8 @@ void broker_fetches_sweep(struct conn *c, uint64_t now_ns)
         struct fetch *f = list_entry(el, struct fetch, conn_link);
         list_push_back(&c->fetches, el);
         if (broker_conn_queued(c) <= BROKER_OUT_HIGH) {
-            if (now_ns >= f->deadline_ns) {
+            bool has_changed = c->session.kind == ACCESS_USER && (ready(f) || !is_allowed(f));
+            if (now_ns >= f->deadline_ns || has_changed) {
                 fetch_answer(f);
             } else if (f->replica->group != NULL && group_behind(f->replica->group) && !ready(f)) {
                 /* Its high watermark may be stuck, so the client must ask another replica. */

@@ -8,7 +8,7 @@
 #define LEADERS_PER_NEWS 256 /* in one BROKER_LEADERS */
 /* With more connections, pushed metadata has only the partitions whose replicas have changed. */
 #define WHOLE_PUSH_CONNS_MAX 32
-#define NAMED_MAX            256 /* topics in one request */
+#define NAMED_MAX            256  /* topics in one request */
 #define CATCH_UP_MS          2500 /* a client asks another broker after 3 s */
 
 /* --- Nodes and configured topics --- */
@@ -287,6 +287,11 @@ int broker_handle_metadata(struct conn *c, const struct frame *frame, const Prot
     int rv =
         metadata(c->broker, (struct metadata_request){.to = c, .correlation = frame->correlation});
     return rv == 0 ? 0 : error_set(err, rv, "out of memory");
+}
+
+int broker_conn_send_metadata(struct conn *c)
+{
+    return metadata(c->broker, (struct metadata_request){.to = c});
 }
 
 /* Clients keep the partitions that a push omits. With a new topic, they need all of its leaders. */

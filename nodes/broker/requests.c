@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/broker/access/native.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/scrub.h"
 
@@ -258,6 +259,8 @@ static const struct {
     [BROKER_TOPIC_CHANGE] = {broker_handle_topic_change},
     [BROKER_TOPIC_DESCRIBE] = {broker_handle_topic_describe},
     [BROKER_DELETE_RECORDS] = {broker_handle_delete_records},
+    [BROKER_ACCESS_CHANGE] = {broker_handle_access_change},
+    [BROKER_ACCESS_DESCRIBE] = {broker_handle_access_describe},
 };
 
 int broker_dispatch(struct conn *c, const struct frame *frame, struct error *err)
@@ -272,9 +275,14 @@ int broker_dispatch(struct conn *c, const struct frame *frame, struct error *err
                          message_name(frame->type), frame->head_len, BROKER_REQUEST_HEAD_MAX);
     }
     int rv = message_unpack(frame, &head, err);
-    if (rv == 0) {
-        rv = requests[frame->type].handle(c, frame, head, err);
-        message_free(head);
+    if (rv != 0) {
+        return rv;
     }
+    if (access_check_request(c, frame->type, head, err) == 0) {
+        rv = requests[frame->type].handle(c, frame, head, err);
+    } else {
+        broker_conn_reply_error(c, frame->correlation, err->code, err->text, NULL);
+    }
+    message_free(head);
     return rv;
 }

@@ -21,7 +21,7 @@ endforeach()
 target_sources(sim_faults PRIVATE ${PROJECT_SOURCE_DIR}/nodes/homes/table.c ${PROJECT_SOURCE_DIR}/nodes/homes/wire.c)
 target_include_directories(sim_faults PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_homes)
 target_compile_definitions(sim_faults PRIVATE WEIR_FAULTS WEIR_RAFT_FAULTS)
-target_link_libraries(sim_faults PRIVATE weir_flags weir_proto_kafka weir_proto PkgConfig::raft PkgConfig::libsodium
+target_link_libraries(sim_faults PRIVATE weir_flags weir_net weir_proto_kafka weir_proto PkgConfig::raft PkgConfig::libsodium
   PkgConfig::zlib PkgConfig::snappy PkgConfig::liblz4 PkgConfig::libzstd PkgConfig::libuv Threads::Threads)
 
 # A slice of fixed seeds; campaigns are run by ./dev sim.

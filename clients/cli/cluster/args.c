@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
+#include "clients/cli/login.h"
 #include "nodes/founding/members.h"
 
 #define TIMEOUT_MS_DEFAULT 10000
@@ -35,9 +36,10 @@ static const struct argp_option options[] = {
 static bool parse_tls(const char *text, struct cli_cluster *c)
 {
     char *const files[] = {c->tls_ca, c->tls_cert, c->tls_key};
-    for (unsigned i = 0; i < 3; i++) {
+    unsigned n_files = strchr(text, ',') != NULL ? 3 : 1;
+    for (unsigned i = 0; i < n_files; i++) {
         size_t n = strcspn(text, ",");
-        if (n == 0 || n >= CONFIG_PATH_MAX || (text[n] == ',') != (i < 2)) {
+        if (n == 0 || n >= CONFIG_PATH_MAX || (text[n] == ',') != (i + 1 < n_files)) {
             return false;
         }
         memcpy(files[i], text, n);
@@ -76,6 +78,11 @@ static error_t parse(int key, char *arg, struct argp_state *state)
             return EINVAL;
         }
         c->timeout_ms = (uint32_t)v;
+        return 0;
+    case ARGP_KEY_END:
+        if (c->tls_ca[0] != '\0' && c->tls_cert[0] == '\0' && c->login == NULL) {
+            argp_error(state, "--tls: expected three files, CA,CERT,KEY, not '%s'", c->tls_ca);
+        }
         return 0;
     case KEY_JSON:
         c->json = true;
@@ -218,7 +225,7 @@ enum cli_exit cli_cluster_resolve(struct cli_cluster *c)
     }
     if (path != NULL) {
         rv = from_config(c, path);
-    } else if (c->secret_path == NULL) {
+    } else if (c->secret_path == NULL && c->login == NULL) {
         rv = cli_fail(CLI_USAGE, "--brokers and --http need --secret-file");
     }
     if (rv == CLI_OK && c->brokers_text != NULL) {
@@ -231,5 +238,5 @@ enum cli_exit cli_cluster_resolve(struct cli_cluster *c)
     if (rv == CLI_OK && c->secret_path != NULL) {
         rv = read_secret(c->secret_path, c->secret, sizeof(c->secret));
     }
-    return rv;
+    return rv == CLI_OK && c->login != NULL ? cli_login_resolve(c) : rv;
 }

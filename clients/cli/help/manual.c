@@ -48,10 +48,11 @@ static void put_usage(FILE *out, const struct syntax *s)
     }
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the parsers are nested
 static bool reaches_cluster(const struct argp *argp)
 {
     for (const struct argp_child *c = argp->children; c != NULL && c->argp != NULL; c++) {
-        if (c->argp == &cli_cluster_argp) {
+        if (c->argp == &cli_cluster_argp || reaches_cluster(c->argp)) {
             return true;
         }
     }

@@ -335,7 +335,7 @@ int log_consume(int argc, char **argv)
         .options = options,
         .parser = parse,
         .args_doc = "TOPIC",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "Print the records of TOPIC, in order within each partition, up to the end of the "
                "log as it is now.\v" CLI_EXIT_HELP,
     };

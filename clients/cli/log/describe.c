@@ -76,7 +76,7 @@ int log_describe(int argc, char **argv)
     static const struct argp argp = {
         .parser = log_topic_parse,
         .args_doc = "[TOPIC]",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "Every replica of TOPIC, or of all topics.\v" CLI_EXIT_HELP,
     };
     struct log_topic_args a = {0};
@@ -92,7 +92,8 @@ int log_describe(int argc, char **argv)
     size_t found = describe_all(&ask, &a, out);
     for (unsigned k = 0; k < ask.n_nodes; k++) {
         if (ask.nodes[k].status != 0) {
-            rv = cli_fail(CLI_UNAVAILABLE, "%s: %s", ask.nodes[k].address, ask.nodes[k].text);
+            rv = cli_fail(ask.nodes[k].status == WEIR_EAUTH ? CLI_FAILED : CLI_UNAVAILABLE,
+                          "%s: %s", ask.nodes[k].address, ask.nodes[k].text);
         }
     }
     if (out != NULL && cli_print_json(out) != CLI_OK) {
@@ -126,7 +127,7 @@ int log_topics(int argc, char **argv)
 {
     static const struct argp argp = {
         .parser = log_topic_parse,
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "The topics of the configuration. `weir topic list` also has those that were "
                "created at run time.\v" CLI_EXIT_HELP,
     };

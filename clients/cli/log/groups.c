@@ -87,6 +87,9 @@ uint32_t group_topic_partitions(struct ask *ask, const char *topic)
             continue;
         }
         const Weir__BrokerMetadata *meta = (const Weir__BrokerMetadata *)answer;
+        if (meta->coordinators != 0 && strcmp(topic, CONFIG_TOPIC_GROUPS) == 0) {
+            return meta->coordinators;
+        }
         for (size_t k = 0; k < meta->n_topics; k++) {
             if (strcmp(meta->topics[k]->name, topic) == 0) {
                 return meta->topics[k]->partitions;
@@ -110,7 +113,7 @@ static enum cli_exit describe(struct ask *ask, char *group, uint32_t partition,
         *ret_groups = (const Weir__BrokerGroups *)node->answer;
         return CLI_OK;
     }
-    if (status == WEIR_ENOTFOUND || status == WEIR_EINVAL) {
+    if (status == WEIR_ENOTFOUND || status == WEIR_EINVAL || status == WEIR_EAUTH) {
         return cli_fail(CLI_FAILED, "group '%s': %s", group_shown(group), node->text);
     }
     return cli_fail(CLI_UNAVAILABLE, "partition %u of topic groups has no coordinator now",
@@ -350,7 +353,7 @@ int log_groups(int argc, char **argv)
         .options = options,
         .parser = parse,
         .args_doc = "[GROUP]",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "The consumer groups of the cluster, or one of them: members with their partitions, "
                "committed offsets and lag. With --set or --delete: changes the committed "
                "offsets.\v" CLI_EXIT_HELP,

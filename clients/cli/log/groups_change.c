@@ -166,7 +166,7 @@ int group_ask_coordinator(struct ask *ask, enum message_type type, const Protobu
         for (unsigned i = 0; i < ask->n_nodes; i++) {
             const struct ask_node *n = &ask->nodes[i];
             if (n->status == 0 || n->status == WEIR_ENOTFOUND || n->status == WEIR_EINVAL ||
-                n->status == WEIR_EBUSY) {
+                n->status == WEIR_EBUSY || n->status == WEIR_EAUTH) {
                 *ret_node = n;
                 return n->status;
             }

@@ -52,7 +52,9 @@ enum cli_exit log_client_open(struct cli_loop *loop, const struct cli_cluster *c
         return tls;
     }
     o.sockets = loop->sockets;
-    int rv = weir_client_new(loop->env, &o, ret_client, &err);
+    int rv = cluster->login != NULL ? weir_client_new_as(loop->env, &o, cluster->login,
+                                                         cluster->password, ret_client, &err)
+                                    : weir_client_new(loop->env, &o, ret_client, &err);
     return rv == 0 ? CLI_OK : cli_fail(cli_exit_of(rv), "%s", err.text);
 }
 
@@ -105,11 +107,15 @@ enum cli_exit log_find_topic(struct cli_loop *loop, struct weir_client *client, 
     }
     env_timer_close(&f.poll);
     if (trouble != 0) {
+        bool is_of_secret = trouble == WEIR_EAUTH && !loop->has_login;
         return cli_fail(trouble == WEIR_EAUTH ? CLI_FAILED : cli_exit_of(f.status), "%s%s", text,
-                        trouble == WEIR_EAUTH ? CLI_SECRET_HELP : "");
+                        is_of_secret ? CLI_SECRET_HELP : "");
     }
     if (f.status != 0) {
-        return cli_fail(cli_exit_of(f.status), "topic '%s': %s", topic, error_name(f.status));
+        return cli_fail(cli_exit_of(f.status), "topic '%s': %s%s", topic, error_name(f.status),
+                        f.status == WEIR_ENOTFOUND && loop->has_login
+                            ? ", or the user has no right on it"
+                            : "");
     }
     if (partition != NULL && *partition >= f.n_partitions) {
         return cli_fail(CLI_USAGE, "topic '%s' has partitions 0 to %u", topic, f.n_partitions - 1);

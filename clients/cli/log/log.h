@@ -3,6 +3,7 @@
 #define CLIENTS_CLI_LOG_LOG_H
 
 #include "clients/cli/cli.h"
+#include "clients/cli/login.h"
 #include "clients/log/weir_log.h"
 
 int log_produce(int argc, char **argv);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "config/config.h"
 #include "proto/print.h"
 
 #define RECORD_TEXT_MAX (8u << 20)
@@ -105,9 +106,25 @@ static void print_decoded(const char *topic, uint32_t partition, const struct ba
     bytes_close(&out);
 }
 
+/* The keys of the log's users (proto/access.proto) would allow guessing their passwords. */
+static bool has_keys(const char *topic, const struct batch_record *r)
+{
+    static const char prefix[] = "access/";
+    return strcmp(topic, CONFIG_TOPIC_META) == 0 && r->key_len >= (int32_t)sizeof(prefix) &&
+           memcmp(r->key, prefix, sizeof(prefix) - 1) == 0;
+}
+
 void log_print_record(enum log_format format, const char *topic, uint32_t partition,
                       const struct batch_record *r, struct batch_headers headers)
 {
+    static const char instead[] = "(see `weir access list`)";
+    struct batch_record hidden;
+    if (has_keys(topic, r)) {
+        hidden = *r;
+        hidden.value = (const uint8_t *)instead;
+        hidden.value_len = sizeof(instead) - 1;
+        r = &hidden;
+    }
     size_t len = r->value_len > 0 ? (size_t)r->value_len : 0;
     switch (format) {
     case LOG_FORMAT_RECORD:

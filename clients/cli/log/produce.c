@@ -674,7 +674,7 @@ int log_produce(int argc, char **argv)
         .options = options,
         .parser = parse,
         .args_doc = "TOPIC",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "Write records to TOPIC: the lines of standard input, or with --records or "
                "--seconds generated ones. A record is acknowledged when it is on the disks of a "
                "majority of its replicas.\v" CLI_EXIT_HELP,

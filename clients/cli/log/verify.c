@@ -401,7 +401,7 @@ int log_verify(int argc, char **argv)
     static const struct argp argp = {
         .parser = log_topic_parse,
         .args_doc = "[TOPIC]",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "Compare every replica of every partition of TOPIC (of all topics): equal bytes up "
                "to the commit index, every checksum verified from disk. Succeeds only when all "
                "replicas are there, equal and healthy.\v" CLI_EXIT_HELP,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "clients/cli/confirm.h"
+#include "clients/cli/login.h"
 #include "clients/cli/topic/topic.h"
 
 #define SETTINGS_MAX  64
@@ -264,7 +265,7 @@ int topic_create(int argc, char **argv)
         .options = options,
         .parser = parse,
         .args_doc = "TOPIC",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc =
             "Creates TOPIC, with as many replicas as log.replicas.\v" SETTINGS_HELP CLI_EXIT_HELP,
     };
@@ -284,7 +285,7 @@ int topic_configure(int argc, char **argv)
         .options = options,
         .parser = parse,
         .args_doc = "TOPIC",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "Changes the settings of TOPIC, or adds partitions.\v"
                "Partitions can't be removed. With more of them, a key's new records may go to "
                "another partition than its old ones. " SETTINGS_HELP CLI_EXIT_HELP,
@@ -302,7 +303,7 @@ int topic_delete(int argc, char **argv)
         .options = options,
         .parser = parse,
         .args_doc = "TOPIC",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "Deletes TOPIC and its records on all nodes. This can't be undone.\v" CLI_EXIT_HELP,
     };
     return run(&argp, ACTION_DELETE, argc, argv, erase);

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "clients/cli/login.h"
 #include "clients/cli/topic/topic.h"
 
 #define NAME_SIZE 256
@@ -98,7 +99,7 @@ int topic_list(int argc, char **argv)
 {
     static const struct argp argp = {
         .parser = parse,
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "All topics, with the settings that are not defaults.\v"
                "The origin is 'weir' for Weir's own topics, 'configuration' for those of log.topic "
                "lines, and 'created' for all others.\n\n" CLI_EXIT_HELP,
@@ -206,7 +207,7 @@ int topic_describe(int argc, char **argv)
     static const struct argp argp = {
         .parser = parse,
         .args_doc = "TOPIC",
-        .children = cli_cluster_children,
+        .children = cli_login_children,
         .doc = "The leaders, replicas and settings of TOPIC, with the defaults.\v"
                "`weir log describe TOPIC` shows its offsets and sizes.\n\n" CLI_EXIT_HELP,
     };

@@ -16,26 +16,8 @@ const struct cli_command cli_topic_commands[] = {
 enum cli_exit topic_ask(struct ask *ask, enum message_type type, const ProtobufCMessage *question,
                         enum message_type expected, const ProtobufCMessage **ret_answer)
 {
-    const struct ask_node *failed = NULL;
-    for (unsigned i = 0; i < ask->n_nodes; i++) {
-        if (!ask->nodes[i].ready) {
-            continue;
-        }
-        if (ask_node(ask, i, type, question, expected, ret_answer) == 0) {
-            return CLI_OK;
-        }
-        failed = &ask->nodes[i];
-        if (type == BROKER_TOPIC_CHANGE || cli_exit_of(failed->status) != CLI_UNAVAILABLE) {
-            break;
-        }
-    }
-    if (failed == NULL) {
-        return cli_fail(CLI_UNAVAILABLE, "no node answered");
-    }
-    enum cli_exit status = cli_exit_of(failed->status);
-    bool is_unknown = type == BROKER_TOPIC_CHANGE && status == CLI_UNAVAILABLE;
-    return cli_fail(status, "%s: %s%s", failed->address, failed->text,
-                    is_unknown ? "; `weir topic list` shows whether the change has happened" : "");
+    const char *listing = type == BROKER_TOPIC_CHANGE ? "weir topic list" : NULL;
+    return ask_first(ask, type, question, expected, listing, ret_answer);
 }
 
 json_t *topic_id_json(ProtobufCBinaryData id)

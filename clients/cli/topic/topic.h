@@ -13,9 +13,7 @@ int topic_create(int argc, char **argv);
 int topic_configure(int argc, char **argv);
 int topic_delete(int argc, char **argv);
 
-/* Asks the first broker that is connected. A read goes on to the next one if that fails. A change
- * does not, because it may have happened. The answer is borrowed until the next request. On failure
- * the reason is on stderr. */
+/* ask_first, for a request about topics. */
 enum cli_exit topic_ask(struct ask *ask, enum message_type type, const ProtobufCMessage *question,
                         enum message_type expected, const ProtobufCMessage **ret_answer);
 

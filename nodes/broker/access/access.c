@@ -27,6 +27,22 @@ uint32_t access_operations(const struct broker *b, const struct access_session *
     return bits;
 }
 
+uint64_t access_version(const struct broker *b)
+{
+    return table_of(b) != NULL ? table_of(b)->version : 0;
+}
+
+bool access_has_users(const struct broker *b)
+{
+    const struct access_table *t = table_of(b);
+    for (uint32_t slot = 0; t != NULL && slot < t->n_user_slots; slot++) {
+        if (access_user_has_keys(&t->users[slot])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool access_is_current(const struct broker *b, const struct access_session *s)
 {
     return s->kind != ACCESS_USER || access_session_user(table_of(b), s) != NULL;

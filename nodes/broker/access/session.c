@@ -3,37 +3,33 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OWN_PREFIX "weir."
+#include "nodes/broker/topics/settings.h"
 
 /* --- Weir's own resources --- */
 
 enum ownership { OWN_NOT, OWN_READABLE, OWN_HIDDEN };
 
+static bool has_own_prefix(const char *name)
+{
+    return strncmp(name, TOPIC_OWN_PREFIX, strlen(TOPIC_OWN_PREFIX)) == 0;
+}
+
 static enum ownership ownership_of(enum access_resource resource, const char *name)
 {
-    static const struct {
-        const char *name;
-        enum ownership ownership;
-    } topics[] = {
-        {"chat", OWN_READABLE},
-        {"lifecycle", OWN_READABLE},
-        {"ledger", OWN_READABLE},
-        {"weir.chat", OWN_READABLE},
-        {"weir.lifecycle", OWN_READABLE},
-        {"weir.ledger", OWN_READABLE},
-        {"accounts", OWN_HIDDEN},
-        {CONFIG_TOPIC_META, OWN_HIDDEN},
-        {CONFIG_TOPIC_GROUPS, OWN_HIDDEN},
-        {CONFIG_TOPIC_PRIVATE, OWN_HIDDEN},
-    };
-    for (size_t i = 0; resource == ACCESS_TOPIC && i < sizeof(topics) / sizeof(topics[0]); i++) {
-        if (strcmp(name, topics[i].name) == 0) {
-            return topics[i].ownership;
+    static const char *const readable[] = {"chat",      "lifecycle",      "ledger",
+                                           "weir.chat", "weir.lifecycle", "weir.ledger"};
+    if (resource == ACCESS_PRODUCER) {
+        return has_own_prefix(name) ? OWN_HIDDEN : OWN_NOT;
+    }
+    if (resource != ACCESS_TOPIC || !topic_name_is_own(name)) {
+        return OWN_NOT;
+    }
+    for (size_t i = 0; i < sizeof(readable) / sizeof(readable[0]); i++) {
+        if (strcmp(name, readable[i]) == 0) {
+            return OWN_READABLE;
         }
     }
-    bool is_reserved = (resource == ACCESS_TOPIC || resource == ACCESS_PRODUCER) &&
-                       strncmp(name, OWN_PREFIX, strlen(OWN_PREFIX)) == 0;
-    return is_reserved ? OWN_HIDDEN : OWN_NOT;
+    return OWN_HIDDEN;
 }
 
 static bool is_open(enum ownership ownership, enum access_operation operation)
@@ -50,11 +46,11 @@ int access_rule_check_own(const struct access_rule *rule, struct error *err)
         return 0;
     }
     if (rule->prefixed) {
-        return strncmp(rule->name, OWN_PREFIX, strlen(OWN_PREFIX)) != 0
-                   ? 0
-                   : error_set(err, WEIR_EINVAL,
-                               "names that start with " OWN_PREFIX
-                               " are Weir's own: a right needs the complete name");
+        return has_own_prefix(rule->name)
+                   ? error_set(err, WEIR_EINVAL,
+                               "names that start with " TOPIC_OWN_PREFIX
+                               " are Weir's own: a right needs the complete name")
+                   : 0;
     }
     if (ownership == OWN_HIDDEN) {
         return error_set(err, WEIR_EINVAL, "%.100s is Weir's own, and needs the cluster secret",

@@ -183,21 +183,12 @@ void access_user_to_public_message(const struct access_user *user, struct access
     }
 }
 
-static ProtobufCBinaryData borrow(const uint8_t *data, size_t len)
-{
-    return (ProtobufCBinaryData){.len = len, .data = (uint8_t *)message_text((const char *)data)};
-}
-
 void access_user_to_message(const struct access_user *user, struct access_user_message *ret)
 {
     access_user_to_public_message(user, ret);
     for (size_t i = 0; i < ret->user.n_keys; i++) {
-        Weir__AccessKeys *m = ret->list[i];
-        const struct scram_keys *keys = &user->keys[m->hash - 1];
-        size_t size = scram_key_size((enum scram_hash)m->hash);
-        m->salt = borrow(keys->salt, keys->salt_len);
-        m->stored_key = borrow(keys->stored_key, size);
-        m->server_key = borrow(keys->server_key, size);
+        enum scram_hash hash = (enum scram_hash)ret->list[i]->hash;
+        access_keys_to_message(hash, &user->keys[hash - 1], ret->list[i]);
     }
 }
 
@@ -350,7 +341,9 @@ void access_put_rule(struct cluster_record *r, uint32_t slot, const struct acces
 void access_put_decoy(struct cluster_record *r, const uint8_t key[ACCESS_DECOY_SIZE])
 {
     Weir__AccessDecoy m = WEIR__ACCESS_DECOY__INIT;
-    m.key = borrow(key, ACCESS_DECOY_SIZE);
+    uint8_t copy[ACCESS_DECOY_SIZE];
+    memcpy(copy, key, sizeof(copy));
+    m.key = (ProtobufCBinaryData){.len = sizeof(copy), .data = copy};
     put_record(r, DECOY_KEY, &m.base);
 }
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "nodes/broker/access/change.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/topics/plan.h"
 
@@ -18,6 +19,7 @@ static int plan_nothing(struct meta_plan *plan, struct error *err)
 static const meta_planner planners[] = {
     [META_CATCH_UP] = plan_nothing,
     [META_TOPICS] = topics_plan,
+    [META_ACCESS] = access_plan,
 };
 
 struct meta_job {

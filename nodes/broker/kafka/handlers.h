@@ -41,5 +41,15 @@ void kafka_handle_describe_log_dirs(struct kafka_request *r);
 void kafka_handle_list_reassignments(struct kafka_request *r);
 
 /* access/ */
+void kafka_handle_sasl_handshake(struct kafka_request *request);
+void kafka_handle_sasl_authenticate(struct kafka_request *request);
+void kafka_handle_sasl_token(struct kafka_request *request); /* a frame without a header */
+void kafka_handle_describe_acls(struct kafka_request *request);
+void kafka_handle_create_acls(struct kafka_request *request);
+void kafka_handle_delete_acls(struct kafka_request *request);
+void kafka_handle_describe_client_quotas(struct kafka_request *request);
+void kafka_handle_alter_client_quotas(struct kafka_request *request);
+void kafka_handle_describe_user_scram_credentials(struct kafka_request *request);
+void kafka_handle_alter_user_scram_credentials(struct kafka_request *request);
 
 #endif

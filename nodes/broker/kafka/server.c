@@ -83,6 +83,9 @@ static const char *exceeded_limit(const struct kafka_conn *c, uint64_t now_ns)
     if (c->session.access.kind == ACCESS_NOBODY && now_ns - c->opened_ns > KAFKA_LOGIN_NS) {
         return "no log-in within 10 s";
     }
+    if (!access_is_current(c->server->broker, &c->session.access)) {
+        return ACCESS_ENDED;
+    }
     if (c->input.filling != NULL && now_ns - c->input.filling_since_ns > KAFKA_STUCK_NS) {
         return "a request is incomplete after 60 s";
     }

@@ -47,6 +47,15 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_LIST_PARTITION_REASSIGNMENTS] = {.handle = kafka_handle_list_reassignments},
 
     /* access/ */
+    [KAFKA_API_SASL_HANDSHAKE] = {kafka_handle_sasl_handshake, .before_login = true},
+    [KAFKA_API_SASL_AUTHENTICATE] = {kafka_handle_sasl_authenticate, .before_login = true},
+    [KAFKA_API_DESCRIBE_ACLS] = {kafka_handle_describe_acls},
+    [KAFKA_API_CREATE_ACLS] = {kafka_handle_create_acls},
+    [KAFKA_API_DELETE_ACLS] = {kafka_handle_delete_acls},
+    [KAFKA_API_DESCRIBE_CLIENT_QUOTAS] = {kafka_handle_describe_client_quotas},
+    [KAFKA_API_ALTER_CLIENT_QUOTAS] = {kafka_handle_alter_client_quotas},
+    [KAFKA_API_DESCRIBE_USER_SCRAM_CREDENTIALS] = {kafka_handle_describe_user_scram_credentials},
+    [KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS] = {kafka_handle_alter_user_scram_credentials},
 };
 
 static void handle_api_versions(struct kafka_request *r)
@@ -95,8 +104,8 @@ static int check_allowed(const struct kafka_request *r, const struct kafka_api *
     if (access->kind == ACCESS_NOBODY && !rows[api->key].before_login) {
         return error_set(err, WEIR_EAUTH, "%s before a log-in: the client needs SASL", api->name);
     }
-    if (access->kind == ACCESS_USER && !access_is_current(r->broker, access)) {
-        return error_set(err, WEIR_EAUTH, "the user was removed, or has another password");
+    if (!access_is_current(r->broker, access)) {
+        return error_set(err, WEIR_EAUTH, ACCESS_ENDED);
     }
     return 0;
 }
@@ -129,6 +138,10 @@ static int decode(struct kafka_request *r, struct error *err)
 void kafka_dispatch(struct kafka_request *r)
 {
     struct error err = {0};
+    if (r->session->expects_token) {
+        kafka_handle_sasl_token(r);
+        return;
+    }
     int rv = decode(r, &err);
     if (rv == 0) {
         rows[r->header.api_key].handle(r);

@@ -125,7 +125,8 @@ struct description {
     const struct topic *topics[]; /* to describe */
 };
 
-static void pack_topic(struct description *d, const struct topic *t, bool with_defaults)
+static void pack_topic(struct description *d, const struct topic *t, bool with_settings,
+                       bool with_defaults)
 {
     Weir__BrokerTopics outer = WEIR__BROKER_TOPICS__INIT;
     Weir__TopicDescription m = WEIR__TOPIC_DESCRIPTION__INIT, *list[] = {&m};
@@ -145,7 +146,7 @@ static void pack_topic(struct description *d, const struct topic *t, bool with_d
     m.own = t->own;
     m.partitions = d->list;
     m.n_partitions = t->partitions;
-    m.n_settings = settings_to_message(&t->settings, true, &d->settings);
+    m.n_settings = with_settings ? settings_to_message(&t->settings, true, &d->settings) : 0;
     m.settings = d->settings.list;
     m.n_defaults = with_defaults ? settings_to_message(&t->settings, false, &d->defaults) : 0;
     m.defaults = d->defaults.list;
@@ -159,6 +160,11 @@ static int by_name(const void *a, const void *b)
     return strcmp((*(const struct topic *const *)a)->name, (*(const struct topic *const *)b)->name);
 }
 
+static bool may(const struct conn *c, enum access_operation operation, const struct topic *t)
+{
+    return access_allows(c->broker, &c->session, operation, ACCESS_TOPIC, t->name);
+}
+
 static size_t select_topics(const struct conn *c, const Weir__BrokerTopicDescribe *m,
                             const struct topic **ret_topics)
 {
@@ -166,11 +172,11 @@ static size_t select_topics(const struct conn *c, const Weir__BrokerTopicDescrib
     size_t n = 0;
     if (m->name[0] != '\0') {
         ret_topics[0] = broker_topic(c->broker, m->name);
-        return ret_topics[0] != NULL;
+        return ret_topics[0] != NULL && may(c, ACCESS_DESCRIBE, ret_topics[0]);
     }
     for (const struct topic *t = broker_next_topic(c->broker, &cursor); t != NULL;
          t = broker_next_topic(c->broker, &cursor)) {
-        if (strcmp(t->name, m->after) > 0) {
+        if (strcmp(t->name, m->after) > 0 && may(c, ACCESS_DESCRIBE, t)) {
             ret_topics[n++] = t;
         }
     }
@@ -193,7 +199,8 @@ int broker_handle_topic_describe(struct conn *c, const struct frame *frame,
     size_t n = select_topics(c, m, d->topics), at = 0;
     bytes_init(&d->head, MESSAGE_HEAD_MAX);
     for (; at < n && d->head.len < PAGE_BYTES; at++) {
-        pack_topic(d, d->topics[at], is_named);
+        bool with_settings = may(c, ACCESS_DESCRIBE_CONFIGS, d->topics[at]);
+        pack_topic(d, d->topics[at], with_settings, with_settings && is_named);
     }
     end.more = at < n;
     end.last_number = created->last_number;

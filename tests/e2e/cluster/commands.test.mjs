@@ -512,6 +512,57 @@ command('topic delete', async (run) => {
   assert.doesNotMatch(await cluster.cli('topic', 'list'), /^orders /m);
 });
 
+// --- Users of the log ---
+
+const asReader = (password) => {
+  writeFileSync(join(cluster.dir, 'password'), password);
+  const login = ['--login', 'reader', '--password-file', join(cluster.dir, 'password')];
+  return cluster.cli('log', 'consume', 'notes', ...login);
+};
+
+command('access add', async (run) => {
+  await assert.rejects(asReader(await run('reader')), { stderr: /the user has no right on it/ });
+  await assert.rejects(cluster.cli('access', 'add', 'reader'), { stderr: /exists already/ });
+});
+
+command('access allow', async (run) => {
+  assert.equal(await run('reader', 'Read,Write', '--topic', 'no*'), 'reader: allowed\n');
+});
+
+command('access password', async (run) => {
+  await run('reader', '--new-password-file', '-', { input: `${PASSWORD}\r\n` });
+  assert.equal(await asReader(PASSWORD), 'a\nb\nc\n');
+});
+
+command('access deny', async (run) => {
+  await run('reader', 'read', '--topic', 'notes', '--host', '127.0.0.1');
+  await assert.rejects(asReader(PASSWORD), { stderr: /lacks the right read on topic notes/ });
+});
+
+command('access revoke', async (run) => {
+  assert.equal(await run('reader', 'write'), 'reader: 1 rule removed\n');
+});
+
+command('access quota', async (run) => {
+  assert.equal(
+    await run('reader', '--fetch', '2M', '--produce', '1.5 kB/s'),
+    'reader: quota set\n',
+  );
+});
+
+command('access list', async (run) => {
+  assert.deepEqual(lines(await run()), [
+    'user  reader --produce 1500 --fetch 2000000',
+    'deny  reader read --topic notes --host 127.0.0.1',
+    'allow reader read --topic no*',
+  ]);
+});
+
+command('access remove', async (run) => {
+  assert.equal(await run('reader'), 'reader: removed\n');
+  assert.equal(await cluster.cli('access', 'list'), '');
+});
+
 // --- Broadcasts ---
 
 command('broadcast list', async (run) => {

@@ -57,6 +57,8 @@ media.replicas = 3`;
     cluster = await Cluster.start(config, undefined, 3, { direct });
     [n1, n2, n3] = cluster.nodes;
     ann = await cluster.channel('ann');
+    writeFileSync(join(cluster.dir, 'password'), await cluster.cli('access', 'add', 'reader'));
+    await cluster.cli('access', 'allow', 'reader', 'read', '--topic', 'notes');
   });
   after(() => cluster?.stop());
 
@@ -155,6 +157,11 @@ media.replicas = 3`;
     n2.start();
     await cluster.settled();
     await cluster.cli('cluster', 'balance', '--wait');
+  });
+
+  test('users of the log keep their passwords and rights', async () => {
+    const login = ['--login', 'reader', '--password-file', join(cluster.dir, 'password')];
+    assert.deepEqual(await consume(cluster, 0, ...login), ['kept', 'new']);
   });
 
   test('offsets and epochs continue above all earlier ones', async () => {

@@ -178,6 +178,7 @@ test('with two new nodes, mails and notifications arrive', LIMIT, async () => {
   await upgrade(cluster.nodes[1]);
   await Promise.all([newcomer('mixed').then(confirm), anotherBroadcast('lake', cluster.nodes[2])]);
   await assertOldRules();
+  await assert.rejects(cluster.cli('access', 'add', 'early', '--timeout', '60000'), { stderr: /upgraded/ });
   const verified = await cluster.cli('log', 'verify').catch((failure) => failure.stdout);
   assert.match(verified, /^chat-0: /m);
   assert.doesNotMatch(verified, /weir\.snapshots/, 'the topic begins after the last node');
@@ -194,6 +195,7 @@ test('the newest rules apply after the last node, and mails of the old rules arr
   t.diagnostic(`fold rules: from level ${oldRules} to ${await cluster.nodes[2].rulesInUse()}`);
   await until('a created topic', () => cluster.cli('topic', 'create', 'early', '--timeout', '60000'));
   await until('a group with any name', setGroup);
+  await until('a user of the log', () => cluster.cli('access', 'add', `reader${Date.now()}`));
   waiting.push(await newcomer('afterwards'));
   await startMailServer();
   await Promise.all([...waiting.map(confirm), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);

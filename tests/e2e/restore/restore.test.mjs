@@ -108,6 +108,9 @@ const addRelay = (name) =>
 
 async function beforeTheTime() {
   for (const name of ['kept', 'revoked']) await addRelay(name);
+  keys.reader = (await original.cli('access', 'add', 'reader')).trim();
+  await original.cli('access', 'allow', 'reader', 'read,write', '--topic', 'notes');
+  await original.cli('access', 'add', 'former');
   mara = await studio(original, 'mara');
   keys.old = mara.key;
   for (const name of ['vera', 'troll', 'mod', 'gone', 'oops']) {
@@ -135,6 +138,8 @@ async function beforeTheTime() {
 async function afterTheTime() {
   await original.admin('DELETE', '/api/admin/relays/revoked');
   await addRelay('late');
+  await original.cli('access', 'revoke', 'reader', 'write');
+  await original.cli('access', 'remove', 'former');
   await mara.must('POST', '', { title: 'Later' });
   await setRole('mod', '');
   await setRole('vera', 'moderator');
@@ -340,6 +345,14 @@ test('later erasures and removals of rights stay', async () => {
     restored,
     video.cut.samples.filter(({ from }) => from > 3),
   );
+});
+
+test('users of the log keep their passwords and their newest rights', async () => {
+  const listed = await restored.cli('access', 'list');
+  assert.equal(listed, 'user  reader\nallow reader read --topic notes\n');
+  writeFileSync(join(folder, 'password'), keys.reader);
+  const login = ['--login', 'reader', '--password-file', join(folder, 'password')];
+  assert.match(await restored.cli('log', 'topics', ...login), /^notes .*\n$/);
 });
 
 test('the setup code of the original does not work', async () => {

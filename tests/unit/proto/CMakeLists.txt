@@ -1,5 +1,6 @@
 weir_test(frame SOURCES test_frame.c DEPS proto base)
 weir_test(print SOURCES test_print.c DEPS proto base PKGS libprotobuf-c)
+weir_test(scram SOURCES test_scram.c DEPS proto base PKGS libsodium)
 weir_fuzz(frame SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/frame.c DEPS proto base)
 weir_test(kafka_codec SOURCES test_kafka_codec.c DEPS proto/kafka base)
 weir_fuzz(kafka SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/kafka.c DEPS proto/kafka base)

@@ -1,0 +1,80 @@
+#include "clients/cli/access/access.h"
+
+#include "clients/cli/json.h"
+
+#define APPLY_RETRY_MS 10
+
+const struct cli_command cli_access_commands[] = {
+    {"add", "create a user of the log, and print its password", access_add},
+    {"list", "users, their rights and quotas", access_list},
+    {"password", "give a user another password", access_password},
+    {"remove", "remove a user with its rights", access_remove},
+    {"allow", "give a user rights on topics or groups", access_allow},
+    {"deny", "make an exception to a user's rights", access_deny},
+    {"revoke", "undo allow or deny", access_revoke},
+    {"quota", "limit the bytes that a user produces or fetches", access_quota},
+    {0},
+};
+
+void access_take_user(struct argp_state *state, char **at, char *arg)
+{
+    struct error err = {0};
+    if (*at != NULL) {
+        argp_error(state, "only one USER is allowed: unexpected '%s'", arg);
+    } else if (access_user_name_check(arg, &err) != 0) {
+        argp_error(state, "%s", err.text);
+    }
+    *at = arg;
+}
+
+/* A node that is behind keeps the former rights until it has caught up. */
+static void wait_for_nodes(struct ask *ask, int64_t meta_offset)
+{
+    Weir__AccessDescribe m = WEIR__ACCESS_DESCRIBE__INIT;
+    uint64_t end_ns = env_now_ns(ask->loop.env) + (uint64_t)ask->cluster->timeout_ms * 1000000u;
+    m.meta_offset = meta_offset;
+    for (unsigned i = 0; i < ask->n_nodes; i++) {
+        const struct ask_node *n = &ask->nodes[i];
+        const ProtobufCMessage *answer = NULL;
+        while (ask_node(ask, i, BROKER_ACCESS_DESCRIBE, &m.base, BROKER_ACCESS, &answer) ==
+                   WEIR_EBUSY &&
+               env_now_ns(ask->loop.env) < end_ns) {
+            ask_pause(ask, APPLY_RETRY_MS);
+        }
+        if (n->status != 0 && n->status != WEIR_EAUTH && !n->refused) {
+            (void)cli_fail(CLI_OK, "%s has not confirmed the change; it gets it when it catches up",
+                           n->name[0] != '\0' ? n->name : n->address);
+        }
+    }
+}
+
+enum cli_exit access_send_change(struct ask *ask, const Weir__AccessChange *change,
+                                 size_t *ret_n_removed)
+{
+    const ProtobufCMessage *answer = NULL;
+    enum cli_exit rv = ask_first(ask, BROKER_ACCESS_CHANGE, &change->base, BROKER_ACCESS_CHANGED,
+                                 "weir access list", &answer);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const Weir__AccessChanged *m = (const Weir__AccessChanged *)answer;
+    size_t n_removed = 0;
+    for (size_t i = 0; i < m->n_removed; i++) {
+        n_removed += m->removed[i]->n_rules;
+    }
+    if (ret_n_removed != NULL) {
+        *ret_n_removed = n_removed;
+    }
+    wait_for_nodes(ask, m->meta_offset);
+    return CLI_OK;
+}
+
+enum cli_exit access_print_done(const struct cli_cluster *cluster, const char *user,
+                                const char *done)
+{
+    if (cluster->json) {
+        return cli_print_json(json_pack("{s:s, s:s}", "user", user, "done", done));
+    }
+    printf("%s: %s\n", user, done);
+    return CLI_OK;
+}

@@ -1,0 +1,283 @@
+/* weir access allow, deny and revoke */
+#include <string.h>
+#include <strings.h>
+
+#include "clients/cli/access/access.h"
+#include "clients/cli/login.h"
+
+#define TARGETS_MAX 32
+#define RULES_MAX   (TARGETS_MAX * ACCESS_IDEMPOTENT_WRITE)
+
+#define OPERATIONS_HELP                                                                            \
+    "OPERATIONS are separated by commas: read, write, create, delete, alter, describe, "           \
+    "describe-configs, alter-configs, or all. A NAME that ends with * is a prefix. The USER '*' "  \
+    "means all users.\n\n" CLI_EXIT_HELP
+
+enum { KEY_HOST = 0x2000, KEY_RESOURCE };
+
+static const struct argp_option options[] = {
+    {"topic", KEY_RESOURCE + ACCESS_TOPIC, "NAME", 0, "On this topic; may be repeated", 1},
+    {"group", KEY_RESOURCE + ACCESS_GROUP, "NAME", 0, "On this consumer group", 1},
+    {"producer", KEY_RESOURCE + ACCESS_PRODUCER, "NAME", 0, "On this name of a producer", 1},
+    {"cluster", KEY_RESOURCE + ACCESS_CLUSTER, 0, 0,
+     "On the cluster. With alter, the user can change all users and rights", 1},
+    {"host", KEY_HOST, "ADDRESS", 0, "Only for connections from this numeric address", 1},
+    {0},
+};
+
+struct target {
+    enum access_resource resource;
+    char name[ACCESS_NAME_SIZE];
+    bool prefixed;
+};
+
+struct arguments {
+    struct cli_cluster cluster;
+    char *user, *host;
+    uint32_t operations; /* bits */
+    struct target targets[TARGETS_MAX];
+    unsigned n_targets;
+    bool revokes; /* operations and targets are optional */
+};
+
+static void take_target(struct argp_state *state, struct arguments *a,
+                        enum access_resource resource, const char *name)
+{
+    size_t len = strlen(name);
+    if (a->n_targets == TARGETS_MAX || len == 0 || len >= ACCESS_NAME_SIZE) {
+        argp_error(state, "expected at most %d names of 1 to %d bytes", TARGETS_MAX,
+                   ACCESS_NAME_SIZE - 1);
+        return;
+    }
+    struct target *t = &a->targets[a->n_targets++];
+    t->resource = resource;
+    t->prefixed = len > 1 && name[len - 1] == '*';
+    memcpy(t->name, name, t->prefixed ? len - 1 : len);
+    if (resource == ACCESS_TOPIC && len > 1 && strpbrk(t->name, "*, ") != NULL) {
+        argp_error(state, "--topic '%s': expected one name, or a prefix with * at its end", name);
+    }
+}
+
+static void take_operations(struct argp_state *state, struct arguments *a, const char *text)
+{
+    for (const char *at = text; *at != '\0'; at += strspn(at, ", ")) {
+        size_t len = strcspn(at, ", ");
+        uint32_t bit = 0;
+        for (enum access_operation op = ACCESS_ALL; op <= ACCESS_IDEMPOTENT_WRITE; op++) {
+            const char *name = access_operation_name(op);
+            bit = strlen(name) == len && strncasecmp(name, at, len) == 0 ? 1u << op : bit;
+        }
+        if (bit == 0) {
+            argp_error(state, "no operation '%.*s'; expected read, write, ... or all", (int)len,
+                       at);
+            return;
+        }
+        a->operations |= bit;
+        at += len;
+    }
+}
+
+/* Those of the given operations that mean something for it. */
+static uint32_t operations_on(const struct arguments *a, const struct target *t)
+{
+    uint32_t bits = 0;
+    for (enum access_operation op = ACCESS_ALL; op <= ACCESS_IDEMPOTENT_WRITE; op++) {
+        bits |= access_resource_has(t->resource, op) ? 1u << op : 0;
+    }
+    return bits & a->operations;
+}
+
+static void check_arguments(struct argp_state *state, const struct arguments *a)
+{
+    uint32_t used = 0;
+    if (a->user == NULL || (!a->revokes && a->operations == 0)) {
+        argp_error(state, "%s missing", a->user == NULL ? "USER is" : "OPERATIONS are");
+    }
+    if (a->revokes) {
+        return;
+    }
+    if (a->n_targets == 0) {
+        argp_error(state, "--topic, --group, --producer or --cluster is missing");
+    }
+    for (const struct target *t = a->targets; t < a->targets + a->n_targets; t++) {
+        if (operations_on(a, t) == 0) {
+            argp_error(state, "--%s has none of these operations",
+                       access_resource_name(t->resource));
+        }
+        used |= operations_on(a, t);
+    }
+    if (used != a->operations) {
+        argp_error(state, "the operation %s does not apply to any of these",
+                   access_operation_name((unsigned)ffs((int)(a->operations & ~used)) - 1));
+    }
+}
+
+static error_t parse(int key, char *arg, struct argp_state *state)
+{
+    struct arguments *a = state->input;
+    switch (key) {
+    case ARGP_KEY_INIT:
+        state->child_inputs[0] = &a->cluster;
+        return 0;
+    case ARGP_KEY_ARG:
+        if (a->user == NULL) {
+            access_take_user(state, &a->user, arg);
+        } else {
+            take_operations(state, a, arg);
+        }
+        return 0;
+    case KEY_HOST:
+        a->host = arg;
+        return 0;
+    case KEY_RESOURCE + ACCESS_TOPIC:
+    case KEY_RESOURCE + ACCESS_GROUP:
+    case KEY_RESOURCE + ACCESS_PRODUCER:
+        take_target(state, a, (enum access_resource)(key - KEY_RESOURCE), arg);
+        return 0;
+    case KEY_RESOURCE + ACCESS_CLUSTER:
+        take_target(state, a, ACCESS_CLUSTER, ACCESS_CLUSTER_NAME);
+        return 0;
+    case ARGP_KEY_END:
+        check_arguments(state, a);
+        return 0;
+    default:
+        return ARGP_ERR_UNKNOWN;
+    }
+}
+
+/* --- allow, deny --- */
+
+static enum cli_exit send_rules(struct ask *ask, struct arguments *a, bool deny)
+{
+    Weir__AccessRule rules[RULES_MAX], *list[RULES_MAX];
+    Weir__AccessUserChange user = WEIR__ACCESS_USER_CHANGE__INIT, *users[] = {&user};
+    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
+    for (struct target *t = a->targets; t < a->targets + a->n_targets; t++) {
+        for (enum access_operation op = ACCESS_ALL; op <= ACCESS_IDEMPOTENT_WRITE; op++) {
+            if ((operations_on(a, t) & 1u << op) == 0) {
+                continue;
+            }
+            Weir__AccessRule *rule = &rules[m.n_additions];
+            weir__access_rule__init(rule);
+            rule->user = a->user;
+            rule->host = a->host != NULL ? a->host : message_text(ACCESS_EVERY);
+            rule->resource = t->resource;
+            rule->name = t->name;
+            rule->prefixed = t->prefixed;
+            rule->operation = op;
+            rule->deny = deny;
+            list[m.n_additions++] = rule;
+        }
+    }
+    user.name = a->user;
+    user.expect = WEIR__ACCESS_USER_CHANGE__EXPECT__EXISTING;
+    m.users = users;
+    m.n_users = strcmp(a->user, ACCESS_EVERY) != 0;
+    m.additions = list;
+    return access_send_change(ask, &m, NULL);
+}
+
+static int add_rules(const struct argp *argp, bool deny, int argc, char **argv)
+{
+    struct arguments a = {0};
+    struct ask ask;
+    enum cli_exit rv = ask_start(&ask, argp, argc, argv, &a, &a.cluster);
+    if (rv != CLI_OK) {
+        return (int)rv;
+    }
+    rv = send_rules(&ask, &a, deny);
+    ask_close(&ask);
+    if (rv != CLI_OK) {
+        return (int)rv;
+    }
+    return (int)access_print_done(&a.cluster, a.user, deny ? "denied" : "allowed");
+}
+
+int access_allow(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .args_doc = "USER OPERATIONS",
+        .children = cli_login_children,
+        .doc = "Give a user of the log rights. A consumer needs read on its topics and its group. "
+               "Weir's own topics need their exact names.\v" OPERATIONS_HELP,
+    };
+    return add_rules(&argp, false, argc, argv);
+}
+
+int access_deny(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .args_doc = "USER OPERATIONS",
+        .children = cli_login_children,
+        .doc = "Forbid a user of the log something, whatever else is allowed.\v" OPERATIONS_HELP,
+    };
+    return add_rules(&argp, true, argc, argv);
+}
+
+/* --- revoke --- */
+
+/* `t` NULL: all. */
+static void fill_filter(Weir__AccessFilter *f, const struct arguments *a, struct target *t,
+                        uint32_t operation)
+{
+    weir__access_filter__init(f);
+    f->user = a->user;
+    f->host = a->host != NULL ? a->host : f->host;
+    f->resource = f->pattern = f->permission = ACCESS_ANY;
+    f->operation = operation;
+    if (t != NULL) {
+        f->resource = t->resource;
+        f->name = t->name;
+        f->pattern = t->prefixed ? ACCESS_PREFIXED : ACCESS_LITERAL;
+    }
+}
+
+static enum cli_exit send_filters(struct ask *ask, struct arguments *a, size_t *ret_n_removed)
+{
+    Weir__AccessFilter filters[RULES_MAX], *list[RULES_MAX];
+    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
+    bool takes_all = a->operations == 0 || (a->operations & 1u << ACCESS_ALL) != 0;
+    uint32_t operations = takes_all ? 1u << ACCESS_ANY : a->operations;
+    for (unsigned i = 0; i == 0 || i < a->n_targets; i++) {
+        for (uint32_t op = ACCESS_ANY; op <= ACCESS_IDEMPOTENT_WRITE; op++) {
+            if ((operations & 1u << op) != 0) {
+                Weir__AccessFilter *filter = &filters[m.n_removals];
+                fill_filter(filter, a, a->n_targets > 0 ? &a->targets[i] : NULL, op);
+                list[m.n_removals++] = filter;
+            }
+        }
+    }
+    m.removals = list;
+    return access_send_change(ask, &m, ret_n_removed);
+}
+
+int access_revoke(int argc, char **argv)
+{
+    static const struct argp argp = {
+        .options = options,
+        .parser = parse,
+        .args_doc = "USER [OPERATIONS]",
+        .children = cli_login_children,
+        .doc = "Remove the rules of a user that allow or deny has made with the same words. "
+               "Omitted words select all rules.\v" OPERATIONS_HELP,
+    };
+    struct arguments a = {.revokes = true};
+    struct ask ask;
+    char done[48];
+    size_t n = 0;
+    enum cli_exit rv = ask_start(&ask, &argp, argc, argv, &a, &a.cluster);
+    if (rv != CLI_OK) {
+        return (int)rv;
+    }
+    rv = send_filters(&ask, &a, &n);
+    ask_close(&ask);
+    if (rv == CLI_OK && n == 0) {
+        rv = cli_fail(CLI_FAILED, "%s has no such rule; see `weir access list`", a.user);
+    }
+    (void)snprintf(done, sizeof(done), "%zu %s removed", n, n == 1 ? "rule" : "rules");
+    return (int)(rv == CLI_OK ? access_print_done(&a.cluster, a.user, done) : rv);
+}

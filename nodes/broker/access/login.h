@@ -1,0 +1,20 @@
+/* What the log-ins of both protocols share. Any thread; no state. */
+#ifndef NODES_BROKER_ACCESS_LOGIN_H
+#define NODES_BROKER_ACCESS_LOGIN_H
+
+#include "nodes/broker/access/session.h"
+
+/* The same for every cause, so that it does not show which users exist. */
+#define ACCESS_REFUSED "the user's name or password is wrong"
+
+/* The keys to check a password against. A user without any gets false ones, which fit no password.
+ * Their salt is the same on every broker, as a true one is. */
+void access_login_keys(const struct access_table *t, const char *user, enum scram_hash hash,
+                       struct scram_keys *ret_keys);
+/* The peer, as from env_stream_peer, has proven `keys`. False: they are not the user's, or no
+ * longer. */
+bool access_login_accept(const struct access_table *t, const char *user, enum scram_hash hash,
+                         const struct scram_keys *keys, const char *peer,
+                         struct access_session *ret_session);
+
+#endif

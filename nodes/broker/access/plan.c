@@ -1,0 +1,249 @@
+/* Turns a change into records of `meta`, on the controller. Each record is also folded into a draft
+ * of the table, so that later parts of the change see the earlier ones. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/broker/access/change.h"
+#include "nodes/broker/broker_priv.h"
+
+struct planning {
+    struct meta_plan *plan;
+    const struct access_table *before;
+    struct access_table *draft;
+    struct cluster_record record;
+    uint32_t next_rule_slot; /* none before it is free */
+    struct error *err;
+};
+
+static int write_record(struct planning *p)
+{
+    char key[CLUSTER_KEY_MAX];
+    const struct cluster_record *r = &p->record;
+    bool is_whole = bytes_error(&r->key) == 0 && bytes_error(&r->value) == 0;
+    if (is_whole) {
+        (void)snprintf(key, sizeof(key), "%.*s", (int)r->key.len, (const char *)r->key.data);
+    }
+    if (!is_whole || !access_table_fold(&p->draft, key, r->value.data, r->value.len)) {
+        return error_set(p->err, WEIR_ENOMEM, "no memory for the users and their rights");
+    }
+    meta_plan_put(p->plan, r);
+    return 0;
+}
+
+/* --- Rules --- */
+
+static int free_rule(struct planning *p, uint32_t slot)
+{
+    if (p->draft->rules[slot].user[0] == '\0') {
+        return 0;
+    }
+    access_put_rule(&p->record, slot, NULL);
+    return write_record(p);
+}
+
+/* Packed messages merge when they are joined, so each filter appends its own part of the reply. */
+static void put_removed(struct planning *p, Weir__AccessRule **rules, size_t n)
+{
+    Weir__AccessRemoved removed = WEIR__ACCESS_REMOVED__INIT, *list[] = {&removed};
+    Weir__AccessChanged m = WEIR__ACCESS_CHANGED__INIT;
+    removed.rules = rules;
+    removed.n_rules = n;
+    m.removed = list;
+    m.n_removed = 1;
+    message_pack(p->plan->reply, &m.base);
+}
+
+static int remove_rules(struct planning *p, const Weir__AccessFilter *filter)
+{
+    struct {
+        Weir__AccessRule rules[ACCESS_RULES_MAX], *list[ACCESS_RULES_MAX];
+    } *removed = malloc(sizeof(*removed));
+    size_t n = 0;
+    int rv = 0;
+    if (removed == NULL) {
+        return error_set(p->err, WEIR_ENOMEM, "out of memory");
+    }
+    for (uint32_t i = 0; rv == 0 && p->before != NULL && i < p->before->n_rules; i++) {
+        uint32_t slot = p->before->sorted[i];
+        if (access_filter_selects(filter, &p->before->rules[slot])) {
+            access_rule_to_message(&p->before->rules[slot], &removed->rules[n]);
+            removed->list[n] = &removed->rules[n];
+            n++;
+            rv = free_rule(p, slot);
+        }
+    }
+    put_removed(p, removed->list, n);
+    free(removed);
+    if (rv == 0 && bytes_error(p->plan->reply) != 0) {
+        return error_set(p->err, WEIR_ETOOBIG, "too many rights at once: remove them in parts");
+    }
+    return rv;
+}
+
+static int add_rule(struct planning *p, const Weir__AccessRule *m)
+{
+    const struct access_table *t = p->draft;
+    struct access_rule rule;
+    int rv = access_rule_from_message(m, &rule, p->err);
+    rv = rv == 0 ? access_rule_check_own(&rule, p->err) : rv;
+    if (rv != 0) {
+        return rv;
+    }
+    uint32_t at = access_table_position(t, &rule);
+    if (at < t->n_rules && access_rule_compare(&t->rules[t->sorted[at]], &rule) == 0) {
+        return 0;
+    }
+    while (p->next_rule_slot < t->n_rule_slots && t->rules[p->next_rule_slot].user[0] != '\0') {
+        p->next_rule_slot++;
+    }
+    if (p->next_rule_slot == ACCESS_RULES_MAX) {
+        return error_set(p->err, WEIR_ETOOBIG, "a cluster has at most %d rights", ACCESS_RULES_MAX);
+    }
+    access_put_rule(&p->record, p->next_rule_slot, &rule);
+    return write_record(p);
+}
+
+/* --- Users --- */
+
+static int remove_user(struct planning *p, const char *name)
+{
+    unsigned n_before = p->plan->n_records;
+    const struct access_user *user = access_table_user(p->draft, name);
+    int rv = 0;
+    if (user != NULL) {
+        access_put_user(&p->record, (uint32_t)(user - p->draft->users), NULL);
+        rv = write_record(p);
+    }
+    for (uint32_t slot = 0; rv == 0 && slot < p->draft->n_rule_slots; slot++) {
+        rv = strcmp(p->draft->rules[slot].user, name) == 0 ? free_rule(p, slot) : 0;
+    }
+    if (rv == 0 && p->plan->n_records == n_before && !p->plan->repeated) {
+        return error_set(p->err, WEIR_ENOTFOUND, "no user '%s'", name);
+    }
+    return rv;
+}
+
+static int edit_user(const Weir__AccessUserChange *m, struct access_user *user, struct error *err)
+{
+    int rv = 0;
+    for (size_t i = 0; i < m->n_dropped_hashes; i++) {
+        uint32_t hash = m->dropped_hashes[i];
+        if (hash == SCRAM_SHA256 || hash == SCRAM_SHA512) {
+            user->keys[hash - 1] = (struct scram_keys){0};
+        }
+    }
+    if (m->n_keys > 0 && strcmp(m->name, ACCESS_EVERY) == 0) {
+        return error_set(err, WEIR_EINVAL, ACCESS_EVERY " means all users, and has no password");
+    }
+    for (size_t i = 0; rv == 0 && i < m->n_keys; i++) {
+        rv = access_keys_from_message(m->keys[i], user->keys, err);
+    }
+    if (m->sets_produced) {
+        user->bytes_per_s[ACCESS_PRODUCED] = m->produced_bytes_per_s;
+    }
+    if (m->sets_fetched) {
+        user->bytes_per_s[ACCESS_FETCHED] = m->fetched_bytes_per_s;
+    }
+    return rv;
+}
+
+static bool are_equal(const struct access_user *a, const struct access_user *b)
+{
+    return memcmp(a->keys, b->keys, sizeof(a->keys)) == 0 &&
+           memcmp(a->bytes_per_s, b->bytes_per_s, sizeof(a->bytes_per_s)) == 0;
+}
+
+static int store_user(struct planning *p, const struct access_user *old,
+                      const struct access_user *user)
+{
+    static const struct access_user empty;
+    uint32_t slot = old != NULL ? (uint32_t)(old - p->draft->users) : 0;
+    if (are_equal(old != NULL ? old : &empty, user)) {
+        return 0;
+    }
+    while (old == NULL && slot < p->draft->n_user_slots && p->draft->users[slot].name[0] != '\0') {
+        slot++;
+    }
+    if (slot == ACCESS_USERS_MAX) {
+        return error_set(p->err, WEIR_ETOOBIG, "a cluster has at most %d users of the log",
+                         ACCESS_USERS_MAX);
+    }
+    access_put_user(&p->record, slot, are_equal(user, &empty) ? NULL : user);
+    return write_record(p);
+}
+
+static int change_user(struct planning *p, const Weir__AccessUserChange *m)
+{
+    int rv = access_user_name_check(m->name, p->err);
+    if (rv != 0 || m->remove) {
+        return rv != 0 ? rv : remove_user(p, m->name);
+    }
+    const struct access_user *old = access_table_user(p->draft, m->name);
+    struct access_user user = old != NULL ? *old : (struct access_user){0};
+    bool exists = access_user_has_keys(&user);
+    (void)snprintf(user.name, sizeof(user.name), "%s", m->name);
+    rv = edit_user(m, &user, p->err);
+    if (rv != 0) {
+        return rv;
+    }
+    /* Salts are random, so the same keys are from an earlier attempt of this request. */
+    if (m->expect == WEIR__ACCESS_USER_CHANGE__EXPECT__NEW && old != NULL && exists &&
+        !are_equal(old, &user)) {
+        return error_set(p->err, WEIR_EEXISTS, "user '%s' exists already", m->name);
+    }
+    if (m->expect == WEIR__ACCESS_USER_CHANGE__EXPECT__EXISTING && !exists) {
+        return error_set(p->err, WEIR_ENOTFOUND, "no user '%s'", m->name);
+    }
+    return store_user(p, old, &user);
+}
+
+/* --- The whole change --- */
+
+/* The first record of all. From here on the draft is not NULL. */
+static int add_decoy(struct planning *p)
+{
+    uint8_t key[ACCESS_DECOY_SIZE];
+    if (p->draft != NULL && p->draft->has_decoy) {
+        return 0;
+    }
+    env_random(p->plan->broker->env, key, sizeof(key));
+    access_put_decoy(&p->record, key);
+    return write_record(p);
+}
+
+static int plan_change(struct planning *p, const Weir__AccessChange *m)
+{
+    if (m->n_removals > ACCESS_FILTERS_MAX || m->n_users > ACCESS_USERS_MAX) {
+        return error_set(p->err, WEIR_ETOOBIG, "a request has at most %d filters and %d users",
+                         ACCESS_FILTERS_MAX, ACCESS_USERS_MAX);
+    }
+    int rv = add_decoy(p);
+    for (size_t i = 0; rv == 0 && i < m->n_users; i++) {
+        rv = change_user(p, m->users[i]);
+    }
+    for (size_t i = 0; rv == 0 && i < m->n_removals; i++) {
+        rv = remove_rules(p, m->removals[i]);
+    }
+    for (size_t i = 0; rv == 0 && i < m->n_additions; i++) {
+        rv = add_rule(p, m->additions[i]);
+    }
+    return rv;
+}
+
+int access_plan(struct meta_plan *plan, struct error *err)
+{
+    struct access_table *table = plan->broker->cluster_view.cluster.access;
+    Weir__AccessChange *m = weir__access_change__unpack(NULL, plan->len, plan->request);
+    if (m == NULL) {
+        return error_set(err, WEIR_EPROTO, "the change of users or rights can't be read");
+    }
+    struct planning p = {
+        .plan = plan, .before = table, .draft = access_table_share(table), .err = err};
+    cluster_record_init(&p.record);
+    int rv = plan_change(&p, m);
+    cluster_record_close(&p.record);
+    access_table_release(p.draft);
+    weir__access_change__free_unpacked(m, NULL);
+    return rv;
+}
