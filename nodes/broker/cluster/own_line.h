@@ -1,8 +1,8 @@
 /* This node's cluster.node line, where it differs from the node's record in `meta`.
  *
  * After a start the line applies: the controller writes its http, rtmp and internal addresses. Once
- * line and record have agreed, `weir cluster add` may change the record. Only `kafka` always follows
- * the line, also when it is removed: no other node can know whether this one listens there.
+ * line and record have agreed, `weir cluster add` may change the record. Only `kafka` always
+ * follows the line, also when it is removed: no other node can know whether this one listens there.
  *
  * A node with another peer or broker address is *displaced*: it has moved, or it runs from a copy
  * of the data folder. A copy must not reach the original's cluster, so a displaced node uses and

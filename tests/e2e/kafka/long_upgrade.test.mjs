@@ -7,8 +7,12 @@ import { Cluster, top, until, weir } from '../lib/cluster.mjs';
 import { kcat, OPEN_PORT } from '../lib/kafka.mjs';
 
 const RELEASED = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
-const CONFIG = ['node.roles = log', 'log.topic = meta partitions=1', 'log.topic = groups partitions=1',
-  'log.topic = deeds partitions=3'];
+const CONFIG = [
+  'node.roles = log',
+  'log.topic = meta partitions=1',
+  'log.topic = groups partitions=1',
+  'log.topic = deeds partitions=3',
+];
 let cluster;
 
 async function upgrade(node) {
@@ -20,9 +24,15 @@ async function upgrade(node) {
 }
 
 before(async () => {
-  assert.ok(existsSync(RELEASED), `${RELEASED} is missing: run ./dev test kafka, or set WEIR_OTHER`);
+  assert.ok(
+    existsSync(RELEASED),
+    `${RELEASED} is missing: run ./dev test kafka, or set WEIR_OTHER`,
+  );
   const prepare = (node) => Object.assign(node, { program: RELEASED });
-  cluster = await Cluster.start(CONFIG.join('\n'), undefined, 3, { prepare, direct: 'it has no viewers' });
+  cluster = await Cluster.start(CONFIG.join('\n'), undefined, 3, {
+    prepare,
+    direct: 'it has no viewers',
+  });
   await cluster.cli('log', 'produce', 'deeds', '--records', '30');
 });
 after(() => cluster?.stop());
@@ -35,6 +45,16 @@ test('every node learns all brokers, and a group reads the older records', async
     await until(`three brokers at ${node.name}`, async () => (await brokers()).length === 3);
   }
   await kcat(cluster, ['-P', '-t', 'deeds', '-z', 'zstd'], `${'new '.repeat(100)}\n`);
-  const read = await kcat(cluster, ['-G', 'readers', '-X', 'auto.offset.reset=earliest', '-c', '31', '-f', '%p %o\n', 'deeds']);
+  const read = await kcat(cluster, [
+    '-G',
+    'readers',
+    '-X',
+    'auto.offset.reset=earliest',
+    '-c',
+    '31',
+    '-f',
+    '%p %o\n',
+    'deeds',
+  ]);
   assert.equal(new Set(read.trim().split('\n')).size, 31);
 });

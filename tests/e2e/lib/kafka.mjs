@@ -76,7 +76,7 @@ export function requestFrame(key, version, correlation, ...body) {
   return Buffer.concat([int32(content.length), content]);
 }
 
-/** A socket on a node's port. `next()` gives the next frame without its size, or null at the end. */
+/** A socket on a node's port. `next()` gives the next frame without its size; null at the end. */
 export async function rawConnection(node) {
   const socket = connect(node.ports.kafka, '127.0.0.1');
   await once(socket, 'connect');

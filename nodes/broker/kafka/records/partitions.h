@@ -14,7 +14,7 @@
 enum kafka_error records_find_topic(const struct kafka_request *request, const char *name,
                                     enum access_operation operation,
                                     const struct topic **ret_topic);
-/* The partition's replica, if this shard leads it. `epoch` is the one that the client knows, or -1. */
+/* The partition's replica, if this shard leads it. `epoch` is the client's, or -1. */
 enum kafka_error records_find_leader(const struct topic *topic, int32_t partition, int32_t epoch,
                                      struct replica **ret_replica);
 int32_t records_epoch(const struct replica *r);
