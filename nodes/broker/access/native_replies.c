@@ -15,7 +15,7 @@ struct copy {
     bool failed;
 };
 
-static void *copy_bytes(struct copy *copy, const void *data, size_t size)
+static void *copy_alloc(struct copy *copy, size_t size)
 {
     struct block *block = malloc(sizeof(*block) + size);
     if (block == NULL) {
@@ -24,7 +24,13 @@ static void *copy_bytes(struct copy *copy, const void *data, size_t size)
     }
     block->next = copy->blocks;
     copy->blocks = block;
-    return size > 0 ? memcpy(block->data, data, size) : block->data;
+    return block->data;
+}
+
+static ProtobufCMessage *copy_message(struct copy *copy, const ProtobufCMessage *m)
+{
+    void *to = copy_alloc(copy, m->descriptor->sizeof_message);
+    return to != NULL ? memcpy(to, m, m->descriptor->sizeof_message) : NULL;
 }
 
 static bool sees_topic(const struct conn *c, const char *name)
@@ -68,17 +74,18 @@ static const ProtobufCMessage *permitted_part(struct copy *copy, const ProtobufC
 static void filter_list(struct copy *copy, ProtobufCMessage *m, const struct list_field *row)
 {
     const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field_by_name(m->descriptor, row->field);
+        protobuf_c_message_descriptor_get_field_by_name(row->message, row->field);
     void *at = (uint8_t *)m + field->offset, *n_at = (uint8_t *)m + field->quantifier_offset;
-    const void *original = NULL;
+    const ProtobufCMessage *const *original = NULL;
     size_t n = 0, n_kept = 0;
     memcpy((void *)&original, at, sizeof(original));
     memcpy(&n, n_at, sizeof(n));
-    const ProtobufCMessage **items = copy_bytes(copy, original, n * sizeof(void *));
+    const ProtobufCMessage **items =
+        (const ProtobufCMessage **)copy_alloc(copy, n * sizeof(void *));
     for (size_t i = 0; items != NULL && i < n; i++) {
         if (row->name_field == NULL ||
-            row->sees(copy->conn, message_get_text(items[i], row->name_field))) {
-            items[n_kept++] = permitted_part(copy, items[i]);
+            row->sees(copy->conn, message_get_text(original[i], row->name_field))) {
+            items[n_kept++] = permitted_part(copy, original[i]);
         }
     }
     memcpy(at, (const void *)&items, sizeof(items));
@@ -101,7 +108,7 @@ static const ProtobufCMessage *permitted_part(struct copy *copy, const ProtobufC
         if (list_fields[i].message != m->descriptor) {
             continue;
         }
-        part = part != NULL ? part : copy_bytes(copy, m, m->descriptor->sizeof_message);
+        part = part != NULL ? part : copy_message(copy, m);
         if (part != NULL) {
             filter_list(copy, part, &list_fields[i]);
         }

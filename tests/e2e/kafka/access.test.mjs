@@ -2,9 +2,12 @@
 // this file.
 import assert from 'node:assert/strict';
 import { pbkdf2Sync } from 'node:crypto';
+import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { connect } from 'node:tls';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
 import {
@@ -68,7 +71,10 @@ const settings = (user, mechanism = 'SCRAM-SHA-256', password = passwords[user])
   'sasl.username': user,
   'sasl.password': password,
 });
-const asFlags = (given) => Object.entries(given).flatMap((pair) => ['-X', pair.join('=')]);
+const asFlags = (given) => [
+  ...['-m', '170'], // seconds to wait for metadata
+  ...Object.entries(given).flatMap((pair) => ['-X', pair.join('=')]),
+];
 const kcatAs = (user, words, input) =>
   kcat(cluster, [...asFlags(settings(user)), ...words.split(' ')], input);
 const startKcat = (given, words) =>
@@ -76,7 +82,7 @@ const startKcat = (given, words) =>
 
 /** Runs until it reports this, since librdkafka tries again for ever. */
 async function assertKcatReports(given, pattern) {
-  const child = startKcat(given, '-L -m 170');
+  const child = startKcat(given, '-L');
   await until(`kcat to report ${pattern}`, () => pattern.test(child.err)).finally(() =>
     child.kill(),
   );
@@ -169,10 +175,26 @@ test("a user runs Weir's commands without the secret or a certificate", async ()
   await assert.rejects(native('app', 'topic delete notes --yes'), /right delete on topic notes/);
 });
 
+test('the cluster secret is refused on a connection without a certificate', async (t) => {
+  const broker = { host: '127.0.0.1', port: cluster.nodes[0].ports.broker, ca: readFileSync(ca) };
+  const tunnel = createServer((plain) => {
+    const encrypted = connect(broker).on('error', () => plain.destroy());
+    plain.on('error', () => encrypted.destroy());
+    plain.pipe(encrypted).pipe(plain);
+  });
+  await once(tunnel.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => tunnel.close());
+  const secret = cluster.clientOptions().slice(0, 2);
+  const address = `127.0.0.1:${tunnel.address().port}`;
+  const child = new Child(weir, ['log', 'topics', '--brokers', address, ...secret, ...PATIENT]);
+  assert.equal((await child.ended).code, 1);
+  assert.match(child.err, /the cluster secret needs a certificate/);
+});
+
 // --- Rights ---
 
 const topicsOf = async (user) =>
-  JSON.parse(await kcatAs(user, '-L -J -m 120'))
+  JSON.parse(await kcatAs(user, '-L -J'))
     .topics.map(({ topic }) => topic)
     .sort();
 
@@ -226,19 +248,20 @@ for futures in [
 
 test('a removed right or user stops consumers that are connected', async () => {
   await addUser('guest');
-  for (const [removal, reported] of [
-    ['revoke guest read', /Topic authorization failed/],
-    ['remove guest', REFUSED],
-  ]) {
+  for (const removal of ['revoke guest read', 'remove guest']) {
     await access('allow guest read,describe --topic notes');
     const readers = [
-      startKcat(settings('guest'), '-C -t notes -u -E'),
+      startKcat(settings('guest'), '-C -t notes -u'),
       startNative('guest', 'log consume notes --follow'),
     ];
     await until('records', () => readers.every(({ out }) => out.includes('native')));
     await access(removal);
     await native('app', 'log produce notes', `after ${removal}\n`);
-    await until('the error of kcat', () => reported.test(readers[0].err));
+    // The answer to its waiting fetch or the closed connections end kcat, whichever comes first.
+    const isStopped = ({ process: { exitCode }, err }) => exitCode === 1 || REFUSED.test(err);
+    await until('the error of kcat', () => isStopped(readers[0])).catch(() =>
+      assert.fail(readers[0].err),
+    );
     await until('the error of weir', () => /right|removed|password/.test(readers[1].err));
     for (const reader of readers) {
       reader.kill();
@@ -281,6 +304,21 @@ test("Kafka's ACL requests and `weir access` show the same rules", async (t) => 
 
 // --- Quotas ---
 
+/** Each node counts by itself, so some attempts pass. One that ends for another reason, such as a
+ * slow machine, gives the next one more time. */
+function untilHeldBack(words, pattern, input) {
+  let timeoutMs = 1500;
+  const isHeldBack = () =>
+    native('slow', `${words} --timeout ${timeoutMs}`, input).then(
+      () => false,
+      (error) => {
+        timeoutMs *= 2;
+        return pattern.test(error.message);
+      },
+    );
+  return until(`${words} to be held back`, isHeldBack, 240_000);
+}
+
 test('a user over the quota is throttled on both protocols, until it is lifted', async () => {
   await addUser('slow', 'read,write --topic theirs');
   await access('quota slow --produce 1');
@@ -295,15 +333,12 @@ while not times:
 print(times[0] > 0)`,
   );
   assert.equal(throttled, 'True\n');
-  // Each node counts by itself, so one batch passes after a change of the leader.
-  const isRefused = () =>
-    native('slow', 'log produce theirs --timeout 1500 --json', `${large}\n`).then(
-      () => false,
-      (error) => /"acked": ?0/.test(error.message),
-    );
-  await until('a batch that is held back', isRefused);
-  await access('quota slow --produce none');
+  await untilHeldBack('log produce theirs --json', /"acked": ?0/, `${large}\n`);
+  await access('quota slow --produce none --fetch 1');
   await native('slow', 'log produce theirs', 'free\n');
+  await untilHeldBack('log consume theirs', /no answer within/);
+  await access('quota slow --fetch none');
+  assert.match(await native('slow', 'log consume theirs'), /^free$/m);
 });
 
 // --- Without TLS ---

@@ -52,4 +52,4 @@ weir_test(homes_controller SOURCES test_homes_controller.c
 weir_test(access SOURCES test_access.c LIBS log_harness -Wl,--wrap=meta_plan_put
   DEPS nodes/broker consensus proto log config base PKGS libsodium)
 weir_fuzz(access SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/access.c
-  DEPS nodes/broker proto log config base PKGS libsodium)
+  DEPS nodes/broker proto log config base)
