@@ -189,6 +189,15 @@ void part_classic_run(struct groups_part *part, struct classic_group *g)
              g->protocol, g->generation);
 }
 
+void part_classic_tick(struct groups_part *part, const char *group)
+{
+    struct classic_group *g = part_classic(part, group);
+    if (g != NULL) {
+        classic_tick(g, now_of(part));
+        part_classic_run(part, g);
+    }
+}
+
 void part_classics_sweep(struct groups_part *part, uint64_t now_ns)
 {
     MAP_FOREACH(it, &part->classics)

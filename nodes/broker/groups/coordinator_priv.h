@@ -118,6 +118,8 @@ bool part_lags(const struct groups_part *part, const struct view_group *known, c
 /* classic_groups.c */
 int part_classics_load(struct groups_part *part); /* once per term; WEIR_ENOMEM */
 void part_classics_sweep(struct groups_part *part, uint64_t now_ns);
+/* Ends the group's overdue sessions now, before the next sweep. */
+void part_classic_tick(struct groups_part *part, const char *group);
 void part_classics_drop(struct groups_part *part);
 struct classic_group *part_classic(struct groups_part *part, const char *group); /* or NULL */
 bool part_has_classic_members(struct groups_part *part, const char *group);

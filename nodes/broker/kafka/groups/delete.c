@@ -73,6 +73,7 @@ static int16_t find_group(const struct kafka_confirmed *confirmed, const char *n
     if (part_awaits_members(*ret_part, name)) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
+    part_classic_tick(*ret_part, name);
     return part_summary(*ret_part, name, ret_summary) ? KAFKA_NONE : KAFKA_GROUP_ID_NOT_FOUND;
 }
 
