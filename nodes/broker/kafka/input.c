@@ -21,6 +21,10 @@ static bool may_admit(const struct kafka_conn *c, uint32_t size)
     if (c->session.access.kind == ACCESS_NOBODY) {
         return c->n_requests == 0;
     }
+    /* The requests of a user over its quota must not take the memory of the others. */
+    if (env_now_ns(c->server->broker->env) < c->paused_until_ns) {
+        return false;
+    }
     return c->n_requests < KAFKA_REQUESTS_MAX && c->memory_bytes < KAFKA_CONN_MEMORY_MAX &&
            c->server->memory_bytes + size <= KAFKA_MEMORY_MAX;
 }

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/address.h"
 #include "base/descriptors.h"
@@ -95,12 +96,32 @@ static const char *exceeded_limit(const struct kafka_conn *c, uint64_t now_ns)
     return NULL;
 }
 
+/* The user's quota may have been raised or lifted. */
+static void shorten_pause(struct kafka_conn *c, uint64_t now_ns)
+{
+    struct broker *b = c->server->broker;
+    uint32_t produce_ms = access_charge(b, &c->session.access, ACCESS_PRODUCED, 0);
+    uint32_t fetch_ms = access_charge(b, &c->session.access, ACCESS_FETCHED, 0);
+    uint64_t within_quota_ns = now_ns + (uint64_t)MAX(produce_ms, fetch_ms) * 1000000;
+    c->paused_until_ns = MIN(c->paused_until_ns, within_quota_ns);
+}
+
+/* A paused connection is not read, so nothing else shows that its client has given up. */
+static bool is_idle(const struct kafka_conn *c, uint64_t now_ns)
+{
+    bool only_waits = now_ns < c->paused_until_ns && list_empty(&c->started);
+    return (c->n_requests == 0 || only_waits) && now_ns - c->active_ns > KAFKA_IDLE_NS;
+}
+
 static void conn_sweep(struct kafka_conn *c, uint64_t now_ns)
 {
+    if (now_ns < c->paused_until_ns) {
+        shorten_pause(c, now_ns);
+    }
     const char *reason = exceeded_limit(c, now_ns);
     if (reason != NULL) {
         kafka_conn_close(c, reason);
-    } else if (c->n_requests == 0 && now_ns - c->active_ns > KAFKA_IDLE_NS) {
+    } else if (is_idle(c, now_ns)) {
         kafka_conn_close(c, NULL);
     } else if (c->input.is_paused || !list_empty(&c->queued)) {
         kafka_conn_wake(c); /* a pause may be over, or other connections have freed memory */

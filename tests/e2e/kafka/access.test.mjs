@@ -319,7 +319,7 @@ function untilHeldBack(words, pattern, input) {
   return until(`${words} to be held back`, isHeldBack, 240_000);
 }
 
-test('a user over the quota is throttled on both protocols, until it is lifted', async () => {
+test('a user over the quota is throttled on both protocols, until it is lifted', async (t) => {
   await addUser('slow', 'read,write --topic theirs');
   await access('quota slow --produce 1');
   const large = 'x'.repeat(10_000);
@@ -334,7 +334,16 @@ print(times[0] > 0)`,
   );
   assert.equal(throttled, 'True\n');
   await untilHeldBack('log produce theirs --json', /"acked": ?0/, `${large}\n`);
-  await access('quota slow --produce none --fetch 1');
+  // Its second request waits on a paused connection, which the client does not give up.
+  const lines = join(cluster.dir, 'lines');
+  writeFileSync(lines, 'first\nsecond\n');
+  const patient = { ...settings('slow'), 'batch.num.messages': 1, 'socket.timeout.ms': 300_000 };
+  const held = startKcat(patient, `-P -t theirs -d protocol -l ${lines}`);
+  t.after(() => held.kill());
+  await until('the first answer', () => held.err.includes('Received ProduceResponse'));
+  await access('quota slow --produce none');
+  assert.equal((await held.ended).code, 0);
+  await access('quota slow --fetch 1');
   await native('slow', 'log produce theirs', 'free\n');
   await untilHeldBack('log consume theirs', /no answer within/);
   await access('quota slow --fetch none');
