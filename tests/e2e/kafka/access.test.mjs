@@ -80,7 +80,7 @@ const kcatAs = (user, words, input) =>
 const startKcat = (given, words) =>
   new Child('kcat', ['-b', bootstrap(cluster), ...asFlags(given), ...words.split(' ')]);
 
-/** Runs until it reports this, since librdkafka tries again for ever. */
+/** Runs until it reports this, since librdkafka retries without end. */
 async function assertKcatReports(given, pattern) {
   const child = startKcat(given, '-L');
   await until(`kcat to report ${pattern}`, () => pattern.test(child.err)).finally(() =>
