@@ -25,7 +25,8 @@ unsigned stream_view(const struct stream *s)
 int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
                     backup_batch_cb cb, void *data, struct error *err)
 {
-    struct source_range range = {s->p.topic, s->p.partition, from, to};
+    struct source_range range = {
+        .topic = s->p.topic, .partition = s->p.partition, .start = from, .end = to};
     struct bytes batches;
     int rc = 0;
     bytes_init(&batches, FILE_BYTES_MAX);
@@ -277,6 +278,9 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
 int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err)
 {
     const struct file_name name = files_data_name(e->file);
+    if (s->failure != 0 && !e->lost) {
+        return stream_failure(s, err); /* the log may still have the records */
+    }
     if (e->from < s->log_start) {
         e->lost = true;
         writer_warn(w,
@@ -313,7 +317,7 @@ int copy_check_history(struct writer *w, const struct stream *s, struct error *e
 {
     struct stream last = *s;
     int rc = s->log_end < s->copied;
-    if (rc == 0 && !w->checked && s->last_ms != 0 && s->copied > s->log_start) {
+    if (rc == 0 && !s->checked && s->last_ms != 0 && s->copied > s->log_start) {
         rc = copy_each_batch(w, s, s->copied - 1, s->copied, is_another_batch, &last, err);
     }
     if (rc != 1) {

@@ -67,8 +67,10 @@ struct stream {
     struct point *points;   /* oldest first */
     size_t n_points, points_cap;
     /* The writer's, in this pass; not stored. */
-    bool served;  /* else the cluster does not list its topic now */
+    bool served;  /* else the cluster does not list its topic now, or `failure` is set */
     bool deleted; /* its topic */
+    bool checked; /* it has been compared with the log since it was loaded */
+    int failure;  /* why its leader has not answered; only for a created topic */
     int64_t log_start, log_end;
 };
 

@@ -53,6 +53,9 @@ void writer_report(struct writer *w)
     if (manifest_stream(&w->m, CONFIG_TOPIC_PRIVATE, 0) == NULL) {
         return; /* a cluster for records only */
     }
+    if (writer_check_complete(w, NULL) != 0) {
+        return; /* the backup's age grows, which raises the alert */
+    }
     char *text = report_text(w);
     (void)snprintf(path, sizeof(path), "/internal/backups/%016" PRIx64, w->m.id);
     bytes_init(&answer, ANSWER_MAX);

@@ -323,19 +323,12 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
         return error_set(err, WEIR_ECLOSED, "interrupted");
     }
     int rc = confirm_topics(c, ranges, n, err);
-    if (rc != 0) {
-        return rc;
-    }
-    for (size_t i = 0; i < n; i++) {
-        if (c->offsets_status[i] != 0) {
-            return error_set(err, WEIR_EUNAVAILABLE, "%s-%u: its leader does not answer: %s",
-                             ranges[i].topic, ranges[i].partition,
-                             error_name(c->offsets_status[i]));
-        }
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        ranges[i].status = c->offsets_status[i];
         ranges[i].start = c->offsets[i].start;
         ranges[i].end = c->offsets[i].high_watermark;
     }
-    return 0;
+    return rc;
 }
 
 static int bounds(struct source *s, struct source_range *ranges, size_t n, struct error *err)

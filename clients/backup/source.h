@@ -29,6 +29,7 @@ struct source_range {
     const char *topic;
     uint32_t partition;
     int64_t start, end;
+    int status; /* set by `bounds`; not 0: the offsets are unknown */
 };
 
 struct source;
@@ -36,7 +37,8 @@ struct source_ops {
     int64_t (*now_ms)(struct source *s);
     int (*describe)(struct source *s, struct source_cluster *ret_cluster, struct error *err);
     /* Sets the offsets of each range. They cover all records acknowledged before the call.
-     * WEIR_ERANGE: a topic is deleted. */
+     * A range whose leader does not answer gets a status instead. WEIR_ERANGE: a topic is
+     * deleted. */
     int (*bounds)(struct source *s, struct source_range *ranges, size_t n, struct error *err);
     /* Replaces the contents of `out` with the range's first entries, at least one. WEIR_ERANGE: the
      * log no longer has its start, or its topic. */

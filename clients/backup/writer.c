@@ -52,6 +52,26 @@ static enum turn turn_of(const struct stream *s)
     return stream_view(s) == VIEW_ACCOUNTS || s->p.compacted ? TURN_ACCOUNTS : TURN_OTHERS;
 }
 
+int stream_failure(const struct stream *s, struct error *err)
+{
+    return error_set(err, WEIR_EUNAVAILABLE, "%s-%u: its leader does not answer: %s", s->p.topic,
+                     s->p.partition, error_name(s->failure));
+}
+
+/* A partition of a created topic may stay at its earlier end. Only `groups` refers to it, and a
+ * restore lowers those offsets. */
+static int take_bounds(struct stream *s, const struct source_range *range, struct error *err)
+{
+    s->failure = range->status;
+    if (s->failure != 0) {
+        s->served = false;
+        return backup_topic_split(s->p.topic, NULL) != 0 ? 0 : stream_failure(s, err);
+    }
+    s->log_start = range->start;
+    s->log_end = range->end;
+    return 0;
+}
+
 static int find_bounds(struct writer *w, struct error *err)
 {
     struct manifest *m = &w->m;
@@ -60,13 +80,15 @@ static int find_bounds(struct writer *w, struct error *err)
     for (size_t i = 0; i < m->n_streams; i++) {
         struct stream *s = &m->streams[i];
         s->log_start = s->log_end = s->copied;
+        s->failure = 0;
     }
     for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
         size_t n = 0;
         for (size_t i = 0; i < m->n_streams; i++) {
             const struct stream *s = &m->streams[i];
             if (s->served && turn_of(s) == turn) {
-                ranges[n++] = (struct source_range){s->p.topic, s->p.partition, 0, 0};
+                ranges[n++] =
+                    (struct source_range){.topic = s->p.topic, .partition = s->p.partition};
             }
         }
         rc = w->o.source->ops->bounds(w->o.source, ranges, n, err);
@@ -74,8 +96,7 @@ static int find_bounds(struct writer *w, struct error *err)
         for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
             struct stream *s = &m->streams[i];
             if (s->served && turn_of(s) == turn) {
-                s->log_start = ranges[n].start;
-                s->log_end = ranges[n++].end;
+                rc = take_bounds(s, &ranges[n++], err);
             }
         }
     }
@@ -89,7 +110,9 @@ static int check_streams(struct writer *w, struct error *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
-        rc = copy_check_history(w, &w->m.streams[i], err);
+        struct stream *s = &w->m.streams[i];
+        rc = copy_check_history(w, s, err);
+        s->checked |= s->failure == 0;
     }
     return rc == 0 && !w->checked ? mend_all(w, err) : rc;
 }
@@ -276,6 +299,24 @@ int writer_pass(struct writer *w, struct error *err)
         }
     }
     return rc;
+}
+
+int writer_check_complete(const struct writer *w, struct error *err)
+{
+    const struct stream *first = NULL;
+    size_t n = 0;
+    for (size_t i = 0; i < w->m.n_streams; i++) {
+        if (w->m.streams[i].failure != 0 && n++ == 0) {
+            first = &w->m.streams[i];
+        }
+    }
+    if (first == NULL) {
+        return 0;
+    }
+    return error_set(err, WEIR_EUNAVAILABLE,
+                     "%zu of %zu partitions were not copied; %s-%u: its leader does not answer: %s",
+                     n, w->m.n_streams, first->p.topic, first->p.partition,
+                     error_name(first->failure));
 }
 
 int writer_media(struct writer *w, int64_t until_ms, struct error *err)

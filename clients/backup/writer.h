@@ -41,6 +41,9 @@ const struct writer_progress *writer_progress(const struct writer *w);
 /* Copies all records up to now, and the configuration. Then deletes what has expired.
  * WEIR_ECONFIG: the target belongs to another cluster or key. WEIR_EBUSY: to another process. */
 int writer_pass(struct writer *w, struct error *err);
+/* After a pass. WEIR_EUNAVAILABLE: partitions of created topics had no leader, so they keep their
+ * earlier ends. All others are stored. */
+int writer_check_complete(const struct writer *w, struct error *err);
 /* After a pass: copies media and notes its removal, until that time or until nothing is left. One
  * that fails is tried again later, with a warning. With INT64_MAX, that is an error. */
 int writer_media(struct writer *w, int64_t until_ms, struct error *err);

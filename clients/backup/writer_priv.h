@@ -21,7 +21,7 @@ struct writer {
     struct writer_progress progress;
     struct manifest m;
     bool loaded;           /* `m` is the stored manifest, with the changes since */
-    bool checked;          /* the log has been compared with the backup since it was loaded */
+    bool checked;          /* the backup's files have been checked since it was loaded */
     struct file_ids files; /* all in data/ */
     size_t n_committed;    /* so many of them are older than the last attempt to commit */
     int64_t committed_ms;
@@ -39,6 +39,8 @@ int64_t writer_now_ms(const struct writer *w);
 void writer_warn(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void writer_show_progress(struct writer *w);
 int writer_no_memory(struct error *err);
+/* WEIR_EUNAVAILABLE, with the text for s->failure. */
+int stream_failure(const struct stream *s, struct error *err);
 
 /* --- streams.c --- */
 /* Adds the streams of new partitions, and marks those that are served or deleted. */

@@ -168,6 +168,9 @@ static int pass(struct run *r, int64_t until_ms, struct error *err)
         rc = writer_media(r->writer, until_ms, err);
     }
     if (rc == 0) {
+        rc = writer_check_complete(r->writer, err);
+    }
+    if (rc == 0) {
         print_pass(r);
         r->complaint[0] = '\0';
     }

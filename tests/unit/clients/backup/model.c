@@ -62,6 +62,12 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
     return 0;
 }
 
+static bool has_leader(const struct source_range *range)
+{
+    return model.leaderless_topic == NULL || range->partition != 0 ||
+           strcmp(range->topic, model.leaderless_topic) != 0;
+}
+
 static int bounds(struct source *s, struct source_range *ranges, size_t n, struct error *err)
 {
     (void)s;
@@ -69,6 +75,7 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
     for (size_t i = 0; i < n; i++) {
         ranges[i].start = log_of(ranges[i].topic)->start;
         ranges[i].end = log_of(ranges[i].topic)->end;
+        ranges[i].status = has_leader(&ranges[i]) ? 0 : WEIR_ETIMEOUT;
     }
     if (model.trims && strstr(model.report, "\"started_age_ms\":0,") == NULL) {
         model.logs[CHAT].start++;
@@ -97,6 +104,7 @@ static int read_batches(struct source *s, const struct source_range *range, stru
 {
     const struct model_log *log = log_of(range->topic);
     (void)s;
+    assert_true(has_leader(range));
     if (model.trims && range->start < log->start) {
         return error_set(err, WEIR_ERANGE, "trimmed");
     }
@@ -255,7 +263,10 @@ int model_try_pass(void)
     if (rc == 0) {
         rc = writer_pass(model.writer, &model.err);
     }
-    return rc == 0 ? writer_media(model.writer, INT64_MAX, &model.err) : rc;
+    if (rc == 0) {
+        rc = writer_media(model.writer, INT64_MAX, &model.err);
+    }
+    return rc == 0 ? writer_check_complete(model.writer, &model.err) : rc;
 }
 
 void model_pass(int64_t after_ms)

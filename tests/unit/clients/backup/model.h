@@ -51,6 +51,7 @@ struct model {
     int64_t fetch_ms;                     /* the time that a media file takes */
     unsigned fetches;
     const char *hidden_topic;
+    const char *leaderless_topic;   /* its partition 0 */
     struct source_topic created[2]; /* each partition has the records of `chat` */
     size_t n_created;
     uint32_t last_number;

@@ -99,6 +99,64 @@ static void created_topics__grow_and_leave_within_the_retention(void **state)
     model_check_all();
 }
 
+static int count_records(void *data, const struct batch_record *records, unsigned n)
+{
+    (void)records;
+    *(unsigned *)data += n;
+    return 0;
+}
+
+static unsigned records_of(const char *topic)
+{
+    unsigned n = 0;
+    struct backup *b = model_open();
+    const struct backup_partition *p = backup_partition(b, topic, 0);
+    assert_int_equal(backup_records(b, p, p->start, count_records, &n, NULL), 0);
+    backup_close(b);
+    return n;
+}
+
+static void created_partition_without_a_leader__stays_behind_and_is_named(void **state)
+{
+    (void)state;
+    model.created[0] = (struct source_topic){.name = "a@1", .partitions = 2, .compacted = true};
+    model.n_created = model.last_number = 1;
+    append_everywhere();
+    model_pass(0);
+    model.leaderless_topic = "a@1";
+    model.report[0] = '\0';
+    for (unsigned day = 1; day <= 16; day++) { /* longer than the retention */
+        append_everywhere();
+        model.now_ms += DAY_MS;
+        assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+        assert_non_null(strstr(model.err.text, "1 of 6 partitions were not copied; a@1-0: "));
+        assert_int_equal(end_of("ledger", 0), day + 1);
+        assert_int_equal(end_of("a@1", 1), day + 1);
+        assert_int_equal(end_of("a@1", 0), 1);
+    }
+    assert_int_equal(records_of("a@1"), 1);
+    assert_string_equal(model.report, "");
+    model_check_all();
+
+    model.leaderless_topic = NULL;
+    model_pass(10000);
+    assert_int_equal(records_of("a@1"), 17);
+    assert_non_null(strstr(model.report, "\"complete_age_ms\":0"));
+    assert_string_equal(model.warning, "");
+}
+
+static void own_partition_without_a_leader__fails_the_pass(void **state)
+{
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    append_everywhere();
+    model.leaderless_topic = "ledger";
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    assert_non_null(strstr(model.err.text, "ledger-0: its leader does not answer"));
+    assert_int_equal(end_of("chat", 0), 1);
+}
+
 static void erased_data__leaves_within_the_retention(void **state)
 {
     (void)state;
@@ -392,6 +450,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(many_passes__leave_few_files_and_a_small_manifest,
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(erased_data__leaves_within_the_retention, model_setup,
+                                        model_teardown),
+        cmocka_unit_test_setup_teardown(
+            created_partition_without_a_leader__stays_behind_and_is_named, model_setup,
+            model_teardown),
+        cmocka_unit_test_setup_teardown(own_partition_without_a_leader__fails_the_pass, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(created_topics__grow_and_leave_within_the_retention,
                                         model_setup, model_teardown),
