@@ -7,7 +7,16 @@ import { after, before, test } from 'node:test';
 import kafka from 'kafkajs';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
-import { kafkajs, kcat, python, startKafka } from '../lib/kafka.mjs';
+import {
+  int32,
+  kafkajs,
+  kcat,
+  python,
+  rawConnection,
+  requestFrame,
+  startKafka,
+  string,
+} from '../lib/kafka.mjs';
 import { Backup } from '../lib/restore.mjs';
 
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'];
@@ -122,6 +131,38 @@ test('weir log consume starts at the first record with a late enough timestamp',
   const from = (ms) => consume(cluster, 'kept', '--from-time', `${OLD_MS + ms}`);
   assert.deepEqual(await from(16), RECORDS.slice(5));
   assert.deepEqual(await from(40), []);
+});
+
+/** ListOffsets of version 1, with one search in partition 0 for each time. Null after an error. */
+async function offsetsForTimes(node, topic, times) {
+  const ANSWER_BYTES = 22;
+  const questions = times.map((ms) => {
+    const question = Buffer.alloc(12);
+    question.writeBigInt64BE(BigInt(ms), 4);
+    return question;
+  });
+  const head = [int32(-1), int32(1), string(topic), int32(times.length)];
+  const socket = await rawConnection(node);
+  socket.write(requestFrame(2, 1, 1, ...head, ...questions));
+  const answers = (await socket.next()).subarray(-ANSWER_BYTES * times.length);
+  socket.destroy();
+  if (times.some((_, i) => answers.readInt16BE(ANSWER_BYTES * i + 4) !== 0)) return null;
+  return times.map((_, i) => Number(answers.readBigInt64BE(ANSWER_BYTES * i + 14)));
+}
+
+test('ListOffsets answers more searches by time than fit into a turn of the loop', async () => {
+  const LATEST = -1;
+  const times = Array.from({ length: 70 }, (_, i) => (i % 10 === 9 ? LATEST : OLD_MS + i));
+  const expected = times.map((ms) =>
+    ms === LATEST ? RECORDS.length : RECORDS.findIndex((r) => r.time_ms >= ms),
+  );
+  let offsets;
+  const ask = async () => {
+    for (const node of cluster.nodes) offsets ??= await offsetsForTimes(node, 'kept', times);
+    return offsets;
+  };
+  await until('an answer of the leader', ask, PATIENCE_MS);
+  assert.deepEqual(offsets, expected);
 });
 
 test('weir log produce writes times and headers that Kafka clients read', async () => {

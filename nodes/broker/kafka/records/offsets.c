@@ -5,7 +5,8 @@
 
 #define TIME_LATEST   (-1)
 #define TIME_EARLIEST (-2)
-/* Searches by time read from the disk. After this many, the loop does other work. */
+/* After this many answers, the loop does other work. It also does before each search by time,
+ * which reads from the disk and may decompress a batch of the largest size. */
 #define ANSWERS_A_TURN 64
 #define PAUSE_US       1000u
 
@@ -20,7 +21,10 @@ struct question {
     const void *asked; /* the partition in the request */
     void *result;      /* the partition in the response */
     int16_t *error_code;
-    struct replica *replica;
+    struct replica *replica; /* valid until it is confirmed */
+    uint32_t group_id;
+    bool is_search;
+    struct list link; /* in inquiry.searches */
 };
 
 struct inquiry {
@@ -28,16 +32,36 @@ struct inquiry {
     answer_fn answer;
     struct question *questions;
     size_t n, n_started, n_open;
+    struct list searches; /* confirmed, and waiting for their turn */
     struct env_timer pause;
 };
 
 /* --- Confirming --- */
 
 static void ask_more(struct inquiry *in);
+static void continue_if_answered(struct inquiry *in);
+
+static enum kafka_error search(const struct question *q)
+{
+    struct replica *r = broker_replica_of_group(q->inquiry->request->broker, q->group_id);
+    if (r == NULL) {
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    }
+    enum kafka_error error = records_find_leader(r->topic, q->partition, q->epoch, &r);
+    return error == KAFKA_NONE ? q->inquiry->answer(q, r) : error;
+}
 
 static void on_pause_end(struct env_timer *timer)
 {
-    ask_more(timer->data);
+    struct inquiry *in = timer->data;
+    struct list *first = list_pop(&in->searches);
+    if (first == NULL) {
+        ask_more(in);
+        return;
+    }
+    const struct question *q = list_entry(first, struct question, link);
+    *q->error_code = (int16_t)search(q);
+    continue_if_answered(in);
 }
 
 static void continue_if_answered(struct inquiry *in)
@@ -45,7 +69,8 @@ static void continue_if_answered(struct inquiry *in)
     if (in->n_open > 0) {
         return;
     }
-    if (in->n_started < in->n && !kafka_client_left(in->request)) {
+    bool has_more = in->n_started < in->n || !list_empty(&in->searches);
+    if (has_more && !kafka_client_left(in->request)) {
         env_timer_start(&in->pause, PAUSE_US, on_pause_end);
         return;
     }
@@ -57,7 +82,9 @@ static void on_confirmed(struct group_read *read, int status)
 {
     struct question *q = read->data;
     enum kafka_error error = KAFKA_NOT_LEADER_OR_FOLLOWER;
-    if (status == 0 && q->replica->group != NULL) {
+    if (status == 0 && q->is_search) {
+        list_push_back(&q->inquiry->searches, &q->link);
+    } else if (status == 0 && q->replica->group != NULL) {
         error = q->inquiry->answer(q, q->replica);
     }
     *q->error_code = (int16_t)error;
@@ -76,6 +103,7 @@ static enum kafka_error ask(struct question *q)
     if (error != KAFKA_NONE) {
         return error;
     }
+    q->group_id = q->replica->group_id;
     q->confirm.data = q;
     if (group_read_index(q->replica->group, &q->confirm, on_confirmed) != 0) {
         return KAFKA_NOT_LEADER_OR_FOLLOWER;
@@ -108,6 +136,7 @@ static struct inquiry *inquiry_new(struct kafka_request *request, size_t n, answ
         return NULL;
     }
     *in = (struct inquiry){.request = request, .answer = answer, .questions = questions};
+    list_init(&in->searches);
     return in;
 }
 
@@ -192,6 +221,7 @@ void kafka_handle_list_offsets(struct kafka_request *request)
             in->questions[in->n++] = (struct question){.topic = topic->name,
                                                        .partition = asked->partition_index,
                                                        .epoch = asked->current_leader_epoch,
+                                                       .is_search = asked->timestamp >= 0,
                                                        .asked = asked,
                                                        .result = result,
                                                        .error_code = &result->error_code};
