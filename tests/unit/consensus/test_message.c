@@ -216,6 +216,30 @@ static void every_message__has_the_bytes_of_the_golden_file_and_is_decoded(void 
     bytes_close(&all);
 }
 
+static void sleep_and_wake__have_the_bytes_of_the_golden_file(void **state)
+{
+    (void)state;
+    enum { HEAD = 4, BODY = 16 };
+    uint8_t golden[64];
+    struct message m;
+    bytes_init(&all, sizeof(golden));
+    message_encode_sleep(&body, &(struct peer_sleep){41, 42});
+    add(PEER_SLEEP);
+    message_encode_sleep(&body, &(struct peer_sleep){43, 44});
+    add(PEER_WAKE);
+    assert_int_equal(golden_bytes("sleep_v2.bin", &all, golden, sizeof(golden)), 2 * (HEAD + BODY));
+    for (size_t i = 0; i < 2; i++) {
+        const uint8_t *at = golden + i * (HEAD + BODY);
+        assert_int_equal(message_decode(load_le16(at), at + HEAD, BODY, NULL, 0, &m, NULL), 0);
+        assert_int_equal(m.sleep.term, 41 + 2 * i);
+        assert_int_equal(m.sleep.last, 42 + 2 * i);
+        message_release(&m);
+        assert_int_equal(message_decode(load_le16(at), at + HEAD, BODY - 1, NULL, 0, &m, NULL),
+                         WEIR_EPROTO);
+    }
+    bytes_close(&all);
+}
+
 /* A reply that older builds never request. */
 static void repair__has_the_log_start_of_the_golden_file(void **state)
 {
@@ -480,6 +504,7 @@ int main(void)
         TEST(append__survives_a_round_trip),
         TEST(append__has_the_bytes_of_the_golden_file),
         TEST(every_message__has_the_bytes_of_the_golden_file_and_is_decoded),
+        TEST(sleep_and_wake__have_the_bytes_of_the_golden_file),
         TEST(repair__has_the_log_start_of_the_golden_file),
         TEST(append__is_refused_when_a_payload_has_changed),
         TEST(append__is_refused_when_cut_or_too_long),

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -334,6 +335,41 @@ static void transport_send__is_refused_without_a_link_or_room(void **state)
     m.n_attachment = 0;
     assert_int_equal(transport_send(c.nodes[3].transport, &m), 0);
     assert_cluster_lives();
+}
+
+static bool peer_knows_sleep(struct cluster *cl)
+{
+    return transport_peer_knows_sleep(cl->nodes[1].transport, 3);
+}
+
+static bool peer_lacks_sleep(struct cluster *cl)
+{
+    return !peer_knows_sleep(cl);
+}
+
+/* The file has the type u16, the length u16, and the body. */
+static void features__are_those_of_the_golden_file_and_none_when_cut(void **state)
+{
+    (void)state;
+    uint8_t golden[16];
+    FILE *f = fopen("tests/golden/consensus/features_v2.bin", "rbe");
+    assert_non_null(f);
+    assert_int_equal(fread(golden, 1, sizeof(golden), f), 8);
+    assert_int_equal(fclose(f), 0);
+    cluster_start_all(&c);
+    cluster_await_leader(&c);
+    assert_true(cluster_run_until(&c, peer_knows_sleep));
+    assert_int_equal(transport_peer(c.nodes[1].transport, 3)->link->features,
+                     load_le32(golden + 4));
+    struct transport_message m = {.peer_id = 1, .type = load_le16(golden), .body = golden + 4};
+    for (size_t len = 0; len < 4; len++) {
+        m.len = len;
+        assert_int_equal(transport_send(c.nodes[3].transport, &m), 0);
+        assert_true(cluster_run_until(&c, peer_lacks_sleep));
+        m.len = load_le16(golden + 2);
+        assert_int_equal(transport_send(c.nodes[3].transport, &m), 0);
+        assert_true(cluster_run_until(&c, peer_knows_sleep));
+    }
 }
 
 /* --- Added and removed peers --- */
@@ -731,6 +767,7 @@ int main(void)
         TEST(idle_connections__do_not_keep_a_node_out),
         TEST(occupied_port__is_named_in_the_error),
         TEST(transport_send__is_refused_without_a_link_or_room),
+        TEST(features__are_those_of_the_golden_file_and_none_when_cut),
         TEST(cluster_id__is_learned_and_another_one_refused),
         TEST(removed_peer__is_refused_until_it_is_added_again),
         TEST(moved_peer__is_dialled_at_its_new_address),

@@ -143,16 +143,22 @@ static void golden_backup__is_read_and_encoded_alike(void **state)
     model.env = memory;
 }
 
+static size_t read_golden(const char *path, uint8_t *ret_bytes, size_t size)
+{
+    FILE *f = fopen(path, "re");
+    assert_non_null(f);
+    size_t n = fread(ret_bytes, 1, size, f);
+    (void)fclose(f);
+    return n;
+}
+
 static void golden_manifest__with_a_created_topic__is_encoded_alike(void **state)
 {
     uint8_t stored[4096];
     struct manifest m = {0};
     struct bytes encoded;
     (void)state;
-    FILE *f = fopen(GOLDEN "manifest_v2.bin", "re");
-    assert_non_null(f);
-    size_t n = fread(stored, 1, sizeof(stored), f);
-    (void)fclose(f);
+    size_t n = read_golden(GOLDEN "manifest_v2.bin", stored, sizeof(stored));
     assert_int_equal(load_le32(stored + 8), 2);
     assert_int_equal(manifest_decode(&m, stored, n), 0);
     assert_non_null(manifest_stream(&m, "orders@1", 1));
@@ -162,6 +168,40 @@ static void golden_manifest__with_a_created_topic__is_encoded_alike(void **state
     assert_memory_equal(encoded.data, stored, n);
     bytes_close(&encoded);
     manifest_close(&m);
+}
+
+/* Only the header can be equal: each block has a random key. */
+static void golden_block__with_client_times__is_opened_and_sealed_alike(void **state)
+{
+    enum { HEADER_SIZE = 44 };
+    uint8_t stored[1024], entry[1024];
+    struct block block;
+    struct bytes contents, sealed;
+    struct cursor c;
+    (void)state;
+    size_t n = read_golden(GOLDEN "block_v2.bin", stored, sizeof(stored));
+    size_t entry_len = read_golden("tests/golden/log/entry_v2.bin", entry, sizeof(entry));
+    assert_int_equal(backup_key_load(GOLDEN "test.key", BACKUP_KEY_PRIVATE, &model.key, NULL), 0);
+    bytes_init(&contents, sizeof(stored));
+    cursor_init(&c, stored, n);
+    assert_int_equal(block_next(&c, &block), 0);
+    assert_true(block.has_client_times);
+    assert_int_equal(block_open(&block, &model.key, &contents), 0);
+    assert_int_equal(contents.len, entry_len);
+    assert_memory_equal(contents.data, entry, entry_len);
+
+    block = (struct block){.kind = BLOCK_BATCHES,
+                           .backup_id = 7,
+                           .subject = block_subject("orders@1", 1),
+                           .from = 40,
+                           .to = 43,
+                           .has_client_times = true};
+    bytes_init(&sealed, sizeof(stored));
+    block_seal(model.env, model.key.public_key, &block, entry, entry_len, &sealed);
+    assert_int_equal(sealed.len, n);
+    assert_memory_equal(sealed.data, stored, HEADER_SIZE);
+    bytes_close(&contents);
+    bytes_close(&sealed);
 }
 
 static void key_text__survives_copying_and_shows_mistakes(void **state)
@@ -277,6 +317,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(golden_backup__is_read_and_encoded_alike, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(golden_manifest__with_a_created_topic__is_encoded_alike,
+                                        model_setup, model_teardown),
+        cmocka_unit_test_setup_teardown(golden_block__with_client_times__is_opened_and_sealed_alike,
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
                                         model_teardown),
