@@ -7,6 +7,8 @@
 #include "nodes/broker/broker_priv.h"
 #include "proto/event_topics.h"
 
+#define COMPLAINT_NS 1000000000u /* between two lines about invalid batches */
+
 /* --- Checks --- */
 
 int append_check_replica(const struct replica *r, struct error *err)
@@ -99,14 +101,23 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
     return a->options.keeps_times ? check_times(s, r, err) : 0;
 }
 
+static void complain(const struct replica *r, const struct append_client *client,
+                     const char *reason)
+{
+    static _Thread_local struct log_throttle complaints; /* each shard has a thread */
+    if (log_throttle_pass(&complaints, env_now_ns(r->broker->env), COMPLAINT_NS)) {
+        log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"",
+                 client->peer, client->name, r->topic->name, r->partition, reason);
+    }
+}
+
 int append_check(struct append *a, const struct replica *r, const void *data, size_t n,
                  const struct append_client *client, struct error *err)
 {
     int rv = check_batch(a, r, data, n, client, err);
     if (rv != 0) {
         metric_add(r->broker->metrics.invalid, 1);
-        log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"",
-                 client->peer, client->name, r->topic->name, r->partition, err->text);
+        complain(r, client, err->text);
     }
     return rv;
 }
