@@ -98,11 +98,6 @@ struct replica *broker_replica_of_group(struct broker *b, uint32_t group_id)
     return r;
 }
 
-void topics_watch(struct broker *b, struct topic_watch *watch)
-{
-    list_push_back(&b->topics.watches, &watch->link);
-}
-
 /* --- Settings --- */
 
 static uint32_t node_batch_bytes_max(const struct broker *b)
@@ -313,11 +308,6 @@ static void unlink_deleted(struct topics *topics, uint32_t slot, struct list *de
 static void close_deleted(struct broker *b, struct topic *t)
 {
     list_push_back(&b->topics.closing, &t->closing_link);
-    LIST_FOREACH_SAFE(it, nx, &b->topics.watches)
-    {
-        struct topic_watch *watch = list_entry(it, struct topic_watch, link);
-        watch->deleted(watch, t);
-    }
     for (uint32_t i = 0; i < t->partitions; i++) {
         struct replica *r = t->replicas[i];
         t->n_closing += r->group != NULL || r->closing;
@@ -509,7 +499,6 @@ static bool add_line(struct broker *b, const struct config_topic *line)
 
 int topics_open(struct broker *b, struct error *err)
 {
-    list_init(&b->topics.watches);
     list_init(&b->topics.closing);
     list_init(&b->activity.replicas);
     list_init(&b->news);

@@ -4,7 +4,7 @@
  * A pointer to a topic or a replica is valid
  *   - until the current callback returns to the loop,
  *   - until the callback of a request to the replica's group has returned, and
- *   - until topic_watch.deleted, or replica_drop_fetches, is called for it.
+ *   - until replica_drop_fetches is called for it.
  * To keep one for longer, store the topic's id or the replica's group id. Loop thread. */
 #ifndef NODES_BROKER_TOPICS_TOPICS_H
 #define NODES_BROKER_TOPICS_TOPICS_H
@@ -40,19 +40,12 @@ struct topic {
     unsigned n_closing;       /* of its replicas */
 };
 
-struct topic_watch {
-    void *data;
-    /* The topic can't be looked up any more, and its replicas close after this call. */
-    void (*deleted)(struct topic_watch *watch, const struct topic *topic);
-    struct list link;
-};
-
 struct topics {
     struct topic *configured[CONFIG_TOPICS_MAX]; /* in the order of the configuration */
     uint32_t n_configured;
     struct topic **created; /* by slot; NULL: there never was one */
     struct map by_name, by_id;
-    struct list watches, closing;
+    struct list closing;
     uint32_t cap_replicas;                      /* of broker.replicas */
     const struct cluster_placement *placements; /* those that the replicas point into */
     uint64_t states_of_nodes;                   /* a checksum */
@@ -70,10 +63,6 @@ const struct topic *broker_topic_numbered(const struct broker *b, uint32_t numbe
 const struct topic *broker_next_topic(const struct broker *b, uint32_t *cursor);
 /* NULL: the topic is NULL, or has no such partition. */
 struct replica *topic_replica(const struct topic *t, uint32_t partition);
-
-/* The caller sets `data` and `deleted`. It lasts until list_remove(&watch->link), or the end of the
- * broker. */
-void topics_watch(struct broker *b, struct topic_watch *watch);
 
 /* Replaces the retention of a created topic on this shard, until its record changes. 0: none. */
 void topics_set_retention(struct broker *b, const char *name, uint64_t retain_ms);
