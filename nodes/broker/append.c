@@ -104,8 +104,7 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
 static void complain(const struct replica *r, const struct append_client *client,
                      const char *reason)
 {
-    static _Thread_local struct log_throttle complaints; /* each shard has a thread */
-    if (log_throttle_pass(&complaints, env_now_ns(r->broker->env), COMPLAINT_NS)) {
+    if (log_throttle_pass(&r->broker->invalid_batches, env_now_ns(r->broker->env), COMPLAINT_NS)) {
         log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"",
                  client->peer, client->name, r->topic->name, r->partition, reason);
     }

@@ -142,6 +142,7 @@ struct broker {
     struct admission admission; /* connections without a hello */
     struct auth_guard auth;
     struct access access;
+    struct log_throttle invalid_batches;
     uint64_t inflight_bytes, inflight_bytes_max;
     uint64_t started_ns;
     uint64_t sweeps;
