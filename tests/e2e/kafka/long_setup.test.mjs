@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Machine } from '../lib/setup.mjs';
 
-test('a joining node gets the port and a note on its certificate; a front node gets neither', async (t) => {
+test('a joining node gets the port and a note about it, unless it lacks the log', async (t) => {
   const first = await Machine.create(t, ['kafka']);
   const founded = await first.setUp('init', '--url', first.http);
   assert.equal(founded.code, 0, founded.err);
