@@ -48,7 +48,7 @@ error_lines() {
 # The output and the nodes' logs of a failed file stay in build/e2e-logs.
 run_file() {
     local file=${*: -1} start=$SECONDS verdict=passed logs TIMEFORMAT='%0U + %0S'
-    logs=$(realpath -m "../../build/e2e-logs/$(basename "$file" .test.mjs)")
+    logs=$(realpath -m "../../build/e2e-logs/${file%.test.mjs}")
     rm -rf "$logs"
     mkdir -p "$logs"
     if ! { time WEIR_E2E_LOGS=$logs timeout "$limit_s" "$@" >"$logs/output" 2>&1; } 2>"$logs/cpu"; then
