@@ -60,7 +60,7 @@ static void address__that_clients_cannot_use_is_refused(void **state)
     assert_refused(COMMON N1("kafka=0.0.0.0:9092"), "listen.kafka = *:9092");
     assert_refused(COMMON N1("") "listen.kafka = *:9092\n", "needs kafka=HOST:PORT");
     assert_refused(COMMON N1("") N2("kafka=b:9092 log=no"), "only nodes with the log");
-    assert_refused(COMMON N1("kafka=a:80"), "kafka");
+    assert_refused(COMMON N1("kafka=a:80"), "used twice");
 }
 
 static void risks__are_named(void **state)
