@@ -273,8 +273,8 @@ static void chat__has_what_the_room_saw(void **state)
 {
     static const char *const records[] = {
         "message|user=mara|display_name=Mara|text=\"hi\" \\ \xf0\x9f\x91\x8b|nonce=a|role=owner",
-        "message|user=bob|text=Kappa|nonce=b|color=#ff0000|style=action|emotes=Kappa|reply_to=1"
-        "|reply_user=mara|follows_ms=5|digest=7",
+        ("message|user=bob|text=Kappa|nonce=b|color=#ff0000|style=action|emotes=Kappa|reply_to=1"
+         "|reply_user=mara|follows_ms=5|digest=7"),
         "!message|user=bob|text=secret repeat|nonce=b",
         "message|user=eve|text=secret held|hold=filter|hold_detail=secret",
         "review|target=4|by=mara",
