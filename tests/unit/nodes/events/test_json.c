@@ -306,8 +306,8 @@ static void chat__has_what_the_room_saw(void **state)
         "copy|number=5|kind=stream_end|broadcast=00000000000000ab",
         "copy|number=6|kind=raided|channel=ben|viewers=9",
         "copy|number=7|kind=secret",
-        "notice|source_topic=ledger|source_offset=1|kind=sub|user=bob|tier=2|months=3|gift=1"
-        "|by=eve|count=2|index=1|expires_ms=1800000000000|text=eve gave bob a month",
+        ("notice|source_topic=ledger|source_offset=1|kind=sub|user=bob|tier=2|months=3|gift=1"
+         "|by=eve|count=2|index=1|expires_ms=1800000000000|text=eve gave bob a month"),
         "notice|source_topic=ledger|source_offset=2|kind=tip|user=bob|text=secret|hidden=1",
         "notice|source_topic=ledger|source_offset=3|kind=tip|user=mara|text=Somebody tipped",
         "message|user=bob|text=with a badge",
