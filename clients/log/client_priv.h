@@ -121,6 +121,7 @@ struct client_topic {
     /* Of a topic that was created at run time: */
     uint32_t number;      /* 0: configured, or unknown */
     int64_t meta_offset;  /* of the view that last described it */
+    uint64_t looked_up;   /* lookup.n_sent of that answer */
     bool is_missing;      /* only while its requests are being failed */
     struct list due_link; /* in lookup.due or lookup.asked */
     bool is_due_again;    /* it may have changed since it was asked for */
@@ -134,6 +135,7 @@ struct lookup {
     struct client_broker *broker;
     struct broker_request request;
     unsigned turn;    /* index of the broker that is tried first */
+    uint64_t n_sent;  /* requests so far */
     uint64_t next_ns; /* pending: it is given up then; else: no request before */
 };
 
@@ -212,6 +214,11 @@ void client_kick(struct weir_client *c);
 struct client_topic *client_topic_get(struct weir_client *c, const char *name);
 /* For a topic without partitions. False: it may exist, and is looked up. */
 bool client_topic_is_missing(struct client_topic *t);
+/* False: it is known, or may have been added and is looked up. Only a lookup that was sent after
+ * `since`, an earlier lookup.n_sent, can show that a created topic lacks the partition. */
+bool client_partition_is_missing(struct client_topic *t, uint32_t partition, uint64_t since);
+/* For a partition that exists. False: the client does not know it yet, and looks it up. */
+bool client_knows_partition(struct weir_client *c, const char *topic, uint32_t partition);
 /* A broker lacks the topic, or its leader is unknown. True: it is a created topic, and is looked up
  * again; the broker may be behind. */
 bool client_topic_doubt(struct client_topic *t);

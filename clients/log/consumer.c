@@ -29,6 +29,7 @@ struct weir_consumer {
     char topic[WEIR_TOPIC_NAME_SIZE];
     uint32_t number; /* of a created topic, once it is known */
     uint32_t partition;
+    uint64_t since; /* lookup.n_sent at its start */
     int64_t next;   /* next offset to deliver; negative: WEIR_OFFSET_x, not resolved yet */
     int64_t asked;  /* `next` when the bounds were requested; fetches continue */
     int64_t target; /* the leader's high watermark at the start; -1: unknown */
@@ -407,12 +408,11 @@ static void consumer_step(struct weir_consumer *c)
         consumer_fail(c, WEIR_ENOTFOUND, "the topic was deleted");
         return;
     }
-    if (t == NULL || (t->n_partitions == 0 && client_topic_is_missing(t)) ||
-        (t->n_partitions != 0 && c->partition >= t->n_partitions)) {
+    if (t == NULL || client_partition_is_missing(t, c->partition, c->since)) {
         consumer_fail(c, WEIR_ENOTFOUND, "no such topic or partition");
         return;
     }
-    if (t->n_partitions == 0) {
+    if (c->partition >= t->n_partitions) {
         return; /* kicked when the metadata arrives */
     }
     const struct client_partition *p = t->partitions[c->partition];
@@ -460,6 +460,7 @@ int weir_consume(struct weir_client *client, const char *topic, uint32_t partiti
     c->events = *events;
     (void)snprintf(c->topic, sizeof(c->topic), "%s", topic);
     c->partition = partition;
+    c->since = client->lookup.n_sent;
     c->next = from;
     c->target = -1;
     list_push_back(&client->consumers, &c->link);

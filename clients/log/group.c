@@ -295,9 +295,11 @@ static void ask_bounds(struct held *h)
     struct weir_group *g = h->group;
     assert(g != NULL);
     h->bounds.data = h;
+    /* The coordinator may know of a partition before this client. Then, and without memory, the
+     * next step tries again. */
     h->asking =
+        client_knows_partition(g->client, held_topic(h), h->partition) &&
         weir_offsets(g->client, held_topic(h), h->partition, true, &h->bounds, on_bounds) == 0;
-    /* Without memory it is tried again at the next tick. */
 }
 
 /* --- Answers --- */
@@ -397,14 +399,16 @@ static void set_paused(struct weir_group *g)
 /* The coordinator may learn of a new topic after this client. */
 static bool may_be_new_topic(struct weir_group *g)
 {
+    bool knows_all = true, has_created = false;
     for (unsigned i = 0; i < g->options.n_topics; i++) {
         struct client_topic *t = client_topic_get(g->client, g->topics[i]);
         if (t == NULL || (t->n_partitions == 0 && client_topic_is_missing(t))) {
             return false;
         }
-        (void)client_topic_doubt(t);
+        has_created |= client_topic_doubt(t);
+        knows_all &= t->n_partitions != 0;
     }
-    return g->failures < NEW_TOPIC_TRIES;
+    return (knows_all && has_created) || g->failures < NEW_TOPIC_TRIES;
 }
 
 static void on_polled(struct broker_request *req, int status, const struct frame *reply,

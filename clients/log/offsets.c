@@ -14,6 +14,7 @@ struct query {
     struct client_broker *asking;
     struct broker_request request;
     uint64_t deadline_ns, retry_ns;
+    uint64_t since; /* lookup.n_sent at its start */
     uint32_t partition;
     bool linearizable;
 };
@@ -93,12 +94,11 @@ static void query_step(struct weir_offsets_req *req)
     struct query *q = query_of(req);
     uint64_t now_ns = env_now_ns(q->client->env);
     struct client_topic *t = q->topic;
-    if ((t->n_partitions == 0 && client_topic_is_missing(t)) ||
-        (t->n_partitions != 0 && q->partition >= t->n_partitions)) {
+    if (client_partition_is_missing(t, q->partition, q->since)) {
         complete(req, WEIR_ENOTFOUND);
     } else if (now_ns >= q->deadline_ns) {
         complete(req, WEIR_ETIMEOUT);
-    } else if (!q->request.active && t->n_partitions != 0 && now_ns >= q->retry_ns) {
+    } else if (!q->request.active && q->partition < t->n_partitions && now_ns >= q->retry_ns) {
         ask(req);
     } else {
         client_tick_within(q->client, CLIENT_SWEEP_US);
@@ -119,6 +119,7 @@ int weir_offsets(struct weir_client *client, const char *topic, uint32_t partiti
     *q = (struct query){
         .client = client,
         .topic = t,
+        .since = client->lookup.n_sent,
         .partition = partition,
         .linearizable = linearizable,
         .deadline_ns = env_now_ns(client->env) + (uint64_t)client->options.timeout_ms * 1000000u,

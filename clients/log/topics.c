@@ -265,6 +265,31 @@ bool client_topic_is_missing(struct client_topic *t)
     return false;
 }
 
+bool client_partition_is_missing(struct client_topic *t, uint32_t partition, uint64_t since)
+{
+    if (partition < t->n_partitions) {
+        return false;
+    }
+    if (t->n_partitions == 0) {
+        return client_topic_is_missing(t);
+    }
+    if (t->number == 0 || t->looked_up > since) {
+        return true;
+    }
+    look_up(t);
+    return false;
+}
+
+bool client_knows_partition(struct weir_client *c, const char *topic, uint32_t partition)
+{
+    struct client_topic *t = client_topic_get(c, topic);
+    bool is_known = t != NULL && partition < t->n_partitions;
+    if (t != NULL && !is_known) {
+        look_up(t);
+    }
+    return is_known;
+}
+
 bool client_topic_doubt(struct client_topic *t)
 {
     if (t->number != 0) {
@@ -322,6 +347,7 @@ static bool learn_asked(struct client_topic *t, const Weir__BrokerMetadata *m)
         return false;
     }
     t->meta_offset = m->meta_offset;
+    t->looked_up = t->client->lookup.n_sent;
     if (found != NULL) {
         return learn_created(t, found);
     }
@@ -400,6 +426,7 @@ static void send_lookup(struct weir_client *c, uint64_t now_ns)
         ask_elsewhere(lookup);
         return;
     }
+    lookup->n_sent++;
     lookup->next_ns = now_ns + LOOKUP_WAIT_NS;
 }
 
