@@ -150,8 +150,10 @@ consumer = ck.Consumer({**SETTINGS, 'group.id': 'app.python', 'auto.offset.reset
 consumer.subscribe(['notes'])
 value = None
 while value != b'confluent':
-    value = consumer.poll().value()
-    print(value.decode())
+    message = consumer.poll()
+    if not message.error():
+        value = message.value()
+        print(value.decode())
 consumer.close()`,
   );
   const writers = new Set(read.trim().split('\n'));

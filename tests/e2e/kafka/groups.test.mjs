@@ -41,7 +41,7 @@ before(async () => {
     'log.topic = groups partitions=1',
     ...TOPICS.map((topic) => `log.topic = ${topic} partitions=${PARTITIONS.length}`),
   ]);
-  admin = groups.patientKafkajs(cluster, 100).admin();
+  admin = groups.patientKafkajs(cluster, 5).admin();
   await admin.connect();
 });
 
@@ -110,7 +110,33 @@ function isBalanced({ state, members }, n) {
 function untilBalanced(group, n) {
   return eventually(`${group} has ${n} members`, async () => {
     const described = await describe(group);
-    return isBalanced(described, n) && described.members;
+    assert.ok(isBalanced(described, n), JSON.stringify(described));
+    return described.members;
+  });
+}
+
+/** Runs `steps` beside a member that is Weir's own client. They fail as soon as it exits. */
+async function withNativeMember(group, topic, steps) {
+  const consume = ['log', 'consume', topic, '--group', group, '--follow'];
+  const native = new Child(weir, [...consume, '--config', cluster.nodes[0].config]);
+  const exited = native.ended.then((end) => assert.fail(`it exited: ${JSON.stringify(end)}`));
+  try {
+    await Promise.race([steps(), exited]);
+  } catch (cause) {
+    const printed = `weir log consume printed:\n${native.out}${native.err}`;
+    throw new Error(`${cause.message}\n${printed}`, { cause });
+  } finally {
+    native.kill('SIGTERM');
+    await native.ended;
+  }
+}
+
+/** A node that is behind tells Kafka's clients of the topic as it was. */
+async function untilAllNodesKnow(topic) {
+  const idAt = async (node) =>
+    JSON.parse((await cluster.run(node, 'topic', 'describe', topic, '--json')).stdout).id;
+  await eventually(`all nodes know ${topic}`, async () => {
+    return new Set(await Promise.all(cluster.nodes.map(idAt))).size === 1;
   });
 }
 
@@ -128,16 +154,15 @@ test("Weir's clients and Kafka's share offsets, but are never members at once", 
   const consume = ['log', 'consume', 'shared', '--group', group];
   const [first, second, third] = ['first', 'second', 'third'].map((name) => numbered(name, 20));
   await produce('shared', first);
-  const native = new Child(weir, [...consume, '--follow', '--config', cluster.nodes[0].config]);
-  await untilCommitted(group, 20);
-  await untilBalanced(group, 1);
-  // A new coordinator may not know the member yet. Neither request changes anything then.
-  const join = () => atCoordinator(groups.refusedJoin, group);
-  const reset = () => commit(group, 'orders', [{ partition: 0, offset: -1 }]);
-  await eventually('no join', async () => (await join()) === ERROR.inconsistentProtocol);
-  await eventually('no commit', async () => (await reset())[0] === ERROR.unknownMember);
-  native.kill('SIGTERM');
-  await native.ended;
+  await withNativeMember(group, 'shared', async () => {
+    await untilCommitted(group, 20);
+    await untilBalanced(group, 1);
+    // A new coordinator may not know the member yet. Neither request changes anything then.
+    const join = () => atCoordinator(groups.refusedJoin, group);
+    const reset = () => commit(group, 'orders', [{ partition: 0, offset: -1 }]);
+    await eventually('no join', async () => (await join()) === ERROR.inconsistentProtocol);
+    await eventually('no commit', async () => (await reset())[0] === ERROR.unknownMember);
+  });
   await untilEmpty(group);
 
   await produce('shared', second);
@@ -160,17 +185,17 @@ test("Weir's clients and Kafka's share offsets, but are never members at once", 
 test('a group follows added partitions, and a new topic does not inherit offsets', async () => {
   const topic = (...args) => cluster.cli('topic', ...args);
   await topic('create', 'growing', '--partitions', '1');
-  const consume = ['log', 'consume', 'growing', '--group', 'follower', '--follow'];
-  const native = new Child(weir, [...consume, '--config', cluster.nodes[0].config]);
-  await produce('growing', numbered('old', 5));
-  await untilCommitted('follower', 5);
-  await topic('configure', 'growing', '--partitions', '4');
-  await untilBalanced('follower', 1);
-  native.kill('SIGTERM');
-  await native.ended;
+  await untilAllNodesKnow('growing');
+  await withNativeMember('follower', 'growing', async () => {
+    await produce('growing', numbered('old', 5));
+    await untilCommitted('follower', 5);
+    await topic('configure', 'growing', '--partitions', '4');
+    await untilBalanced('follower', 1);
+  });
 
   await topic('delete', 'growing', '--yes');
   await topic('create', 'growing', '--partitions', '1');
+  await untilAllNodesKnow('growing');
   await untilCommitted('follower', 0);
   const values = numbered('new', 10);
   await produce('growing', values);
@@ -248,7 +273,7 @@ print(json.dumps({
   assert.equal(await atCoordinator(groups.deleteGroup, 'team'), ERROR.notEmpty);
   assert.equal(await atCoordinator(groups.deleteGroup, 'never'), ERROR.noSuchGroup);
   await atCoordinator(groups.deleteGroup, 'plain');
-  assert.equal((await describe('plain')).state, 'Dead');
+  assert.equal((await eventually('a description', () => describe('plain'))).state, 'Dead');
   assert.deepEqual(await committed('plain'), []);
   team.forEach(({ child }) => child.kill());
 });

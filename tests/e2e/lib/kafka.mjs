@@ -8,6 +8,7 @@ import { Cluster } from './cluster.mjs';
 /** Debian's packages are installed for this one, whatever comes first in PATH. */
 export const PYTHON = '/usr/bin/python3';
 const RUN_LIMIT_MS = 180_000; // it only ends a program that hangs
+const PATIENCE_S = 120; // the clients' own limits are too short for a busy machine
 export const OPEN_PORT = ['kafka.tls = no', 'kafka.login = no'];
 
 /** Nodes whose Kafka ports need neither TLS nor a log-in, and that write no events, unless `lines`
@@ -37,7 +38,7 @@ function output(program, args, input) {
 
 /** Returns its standard output. A failure throws with its standard error. */
 export function kcat(cluster, args, input) {
-  return output('kcat', ['-b', bootstrap(cluster), ...args], input);
+  return output('kcat', ['-b', bootstrap(cluster), '-m', `${PATIENCE_S}`, ...args], input);
 }
 
 /** Runs a script, in which BOOTSTRAP is set. Returns its standard output. */
@@ -47,7 +48,8 @@ export function python(cluster, script) {
 
 export function kafkajs(cluster, options = {}) {
   const brokers = bootstrap(cluster).split(',');
-  return new Kafka({ brokers, logLevel: logLevel.NOTHING, ...options });
+  const connectionTimeout = PATIENCE_S * 1000;
+  return new Kafka({ brokers, logLevel: logLevel.NOTHING, connectionTimeout, ...options });
 }
 
 export function int16(value) {
