@@ -178,9 +178,11 @@ void https_reload(struct https *h)
 
 /* --- Redirects --- */
 
-/* Requests of machines, and of certificate authorities, stay on the plain port. */
-static bool is_for_people(const char *path)
+/* Requests of machines, of Weir's commands, and of certificate authorities stay on the plain port.
+ * The secret is not checked, because a redirect is no access control. */
+static bool is_for_people(const struct http_exchange *ex)
 {
+    const char *path = http_path(ex);
     static const char *const others[] = {
         "/internal/", "/api/admin/", "/.well-known/acme-challenge/", "/healthz", "/readyz",
         "/metrics",   JOIN_PATH};
@@ -189,7 +191,7 @@ static bool is_for_people(const char *path)
             return false;
         }
     }
-    return true;
+    return http_header(ex, "x-weir-secret") == NULL;
 }
 
 bool https_redirect(const struct node *node, struct http_exchange *ex)
@@ -202,7 +204,7 @@ bool https_redirect(const struct node *node, struct http_exchange *ex)
     const char *host = http_header(ex, "host");
     char headers[LOCATION_SIZE], port[8] = "";
     bool is_forwarded = http_is_relayed(ex) || strcmp(http_peer(ex), ENV_PEER_UNIX) == 0;
-    if (http_is_secure(ex) || is_forwarded || !is_for_people(http_path(ex)) || host == NULL) {
+    if (http_is_secure(ex) || is_forwarded || !is_for_people(ex) || host == NULL) {
         return true;
     }
     size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");

@@ -12,17 +12,21 @@
 #include "base/address.h"
 #include "clients/cli/chat_owner.h"
 #include "clients/cli/cli.h"
+#include "net/tls.h"
 #include "net/ws_client.h"
 
 #define NODES_MAX         16
 #define REDIAL_US         500000
 #define RESEND_US         1000000
+#define DIAL_TIMEOUT_MS   10000
+#define STATUS_REDIRECT   308
 #define HISTORY           20
 #define NODE_FAILURES_MAX 20 /* failed connections in a row before giving up */
 
 enum {
     KEY_TOKEN = 0x2000,
     KEY_NODE,
+    KEY_CA,
     KEY_AFTER,
     KEY_BAN,
     KEY_UNBAN,
@@ -32,14 +36,22 @@ enum {
     KEY_SET
 };
 
+struct chat_node {
+    struct config_address at;
+    bool has_tls;
+};
+
 struct chat_cli {
     struct cli_cluster cluster;
     const char *room, *token;
     struct chat_owner owner;
-    struct config_address nodes[NODES_MAX];
+    const char *ca; /* for --node; NULL: the system's authorities */
+    struct chat_node nodes[NODES_MAX];
     unsigned n_nodes, node, failures;
+    bool is_internal; /* see use_internal */
+    bool may_connect; /* a node has not refused the scheme or the certificate */
     struct cli_loop loop;
-    struct http_client *http;
+    struct http_client *plain, *secure; /* secure NULL: no node has TLS */
     struct ws_client *ws;
     struct env_timer redial, resend;
     bool open, authed, joined, no_more_lines;
@@ -380,11 +392,36 @@ static void on_message(void *data, struct ws_client *ws, const char *text, size_
 
 /* --- The connection --- */
 
+/* Prepares connections with cli->loop.tls, if it exists. */
+static enum cli_exit open_secure_client(struct chat_cli *cli)
+{
+    struct error err = {0};
+    if (cli->loop.tls != NULL &&
+        http_client_new_over(cli->loop.env, tls_net_env(cli->loop.tls), &cli->secure, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    return CLI_OK;
+}
+
+/* Connects as other commands do from now on. Nodes don't redirect that, and it needs neither the
+ * site's public name nor trust in its certificate. */
+static enum cli_exit use_internal(struct chat_cli *cli)
+{
+    enum cli_exit rv = cli_loop_tls(&cli->loop, &cli->cluster);
+    cli->is_internal = true;
+    for (unsigned i = 0; i < cli->n_nodes; i++) {
+        cli->nodes[i].at = cli->cluster.internal[i];
+        cli->nodes[i].has_tls = cli->loop.tls != NULL;
+    }
+    return rv == CLI_OK ? open_secure_client(cli) : rv;
+}
+
 static void on_opened(void *data, struct ws_client *ws)
 {
     struct chat_cli *cli = data;
     cli->ws = ws;
     cli->open = true;
+    cli->may_connect = true;
     if (cli->token != NULL) {
         say(cli, json_pack("{s:s, s:s}", "type", "auth", "token", cli->token));
     }
@@ -400,18 +437,41 @@ static void on_redial(struct env_timer *timer)
     dial(timer->data);
 }
 
+static const char *failure_text(const struct chat_cli *cli, int status)
+{
+    if (status == STATUS_REDIRECT) {
+        return "it redirects to HTTPS; use --node https://HOST";
+    }
+    if (status == WEIR_EAUTH && cli->is_internal) {
+        return "the TLS handshake failed; compare tls.* (or --tls) with the nodes' configuration";
+    }
+    if (status == WEIR_EAUTH) {
+        return "the TLS handshake failed; the certificate must be for this host, and from an "
+               "authority of the system or of --ca";
+    }
+    return status > 0 ? "not a chat gateway" : error_name(status);
+}
+
 static void lost(struct chat_cli *cli, int status)
 {
-    const struct config_address *a = &cli->nodes[cli->node];
+    const struct config_address *a = &cli->nodes[cli->node].at;
     bool was_in = cli->joined;
     cli->ws = NULL;
     cli->open = false;
     cli->authed = false;
     cli->joined = false;
-    if (++cli->failures > NODE_FAILURES_MAX) {
+    cli->failures++;
+    if (status != STATUS_REDIRECT && status != WEIR_EAUTH) {
+        cli->may_connect = true;
+    }
+    if (!cli->may_connect && cli->failures == cli->n_nodes) {
+        finish(cli, cli_fail(CLI_FAILED, "%s: %s", ADDRESS_TEXT(a->host, a->port),
+                             failure_text(cli, status)));
+        return;
+    }
+    if (cli->failures > NODE_FAILURES_MAX) {
         finish(cli, cli_fail(CLI_UNAVAILABLE, "no node answers; the last one tried was %s: %s",
-                             ADDRESS_TEXT(a->host, a->port),
-                             status > 0 ? "not a chat gateway" : error_name(status)));
+                             ADDRESS_TEXT(a->host, a->port), failure_text(cli, status)));
         return;
     }
     cli->node = (cli->node + 1) % cli->n_nodes;
@@ -420,35 +480,68 @@ static void lost(struct chat_cli *cli, int status)
 
 static void on_closed(void *data, struct ws_client *ws, int status)
 {
+    struct chat_cli *cli = data;
     (void)ws;
-    lost(data, status);
+    if (status != STATUS_REDIRECT || cli->cluster.n_http == 0 || cli->is_internal) {
+        lost(cli, status);
+        return;
+    }
+    cli->ws = NULL;
+    enum cli_exit rv = use_internal(cli);
+    if (rv == CLI_OK) {
+        env_timer_start(&cli->redial, 0, on_redial);
+    } else {
+        finish(cli, rv);
+    }
 }
 
 static void dial(struct chat_cli *cli)
 {
-    const struct config_address *a = &cli->nodes[cli->node];
+    const struct chat_node *node = &cli->nodes[cli->node];
+    const struct http_call_options request = {.host = node->at.host,
+                                              .port = node->at.port,
+                                              .path = "/chat",
+                                              .secret =
+                                                  cli->is_internal ? cli->cluster.secret : NULL,
+                                              .timeout_ms = DIAL_TIMEOUT_MS};
     const struct ws_client_events events = {
         .data = cli, .opened = on_opened, .message = on_message, .closed = on_closed};
     struct error err;
-    if (ws_client_dial(cli->http, a->host, a->port, "/chat", "weir.chat.v1", &events, &cli->ws,
-                       &err) < 0) {
+    if (ws_client_dial_request(node->has_tls ? cli->secure : cli->plain, &request, "weir.chat.v1",
+                               &events, &cli->ws, &err) < 0) {
         finish(cli, cli_fail(CLI_FAILED, "%s", err.text));
     }
 }
 
 /* --- Command --- */
 
-static error_t add_node(struct chat_cli *cli, const char *text, struct argp_state *state)
+/* HOST:PORT, or a URL, whose path is ignored. */
+static int parse_node(const char *text, struct chat_node *ret_node, struct error *err)
 {
     char address[160];
-    const char *from = strncmp(text, "http://", 7) == 0 ? text + 7 : text;
+    const char *default_port = "";
+    ret_node->has_tls = strncmp(text, "https://", strlen("https://")) == 0;
+    if (ret_node->has_tls) {
+        text += strlen("https://");
+        default_port = ":443";
+    } else if (strncmp(text, "http://", strlen("http://")) == 0) {
+        text += strlen("http://");
+        default_port = ":80";
+    }
+    size_t n = strcspn(text, "/");
+    bool has_port = memchr(text, ':', n) != NULL && text[n - 1] != ']';
+    (void)snprintf(address, sizeof(address), "%.*s%s", (int)n, text, has_port ? "" : default_port);
+    return config_address_parse(address, &ret_node->at, err);
+}
+
+static error_t add_node(struct chat_cli *cli, const char *text, struct argp_state *state)
+{
     struct error err;
-    (void)snprintf(address, sizeof(address), "%.*s", (int)strcspn(from, "/"), from);
     if (cli->n_nodes == NODES_MAX) {
         argp_error(state, "more than %d nodes", NODES_MAX);
         return ARGP_ERR_UNKNOWN;
     }
-    if (config_address_parse(address, &cli->nodes[cli->n_nodes], &err) != 0) {
+    if (parse_node(text, &cli->nodes[cli->n_nodes], &err) != 0) {
         argp_error(state, "--node: %s", err.text);
         return ARGP_ERR_UNKNOWN;
     }
@@ -526,6 +619,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_NODE:
         return add_node(cli, arg, state);
+    case KEY_CA:
+        cli->ca = arg;
+        return 0;
     case KEY_AFTER:
         if (!cli_parse_u64(arg, 0, INT64_MAX - 1, &v)) {
             argp_error(state, "--after: '%s' is not an offset", arg);
@@ -554,9 +650,12 @@ static enum cli_exit find_nodes(struct chat_cli *cli)
     if (cli->n_nodes > 0) {
         return CLI_OK;
     }
+    if (cli->ca != NULL) {
+        return cli_fail(CLI_USAGE, "--ca belongs to --node");
+    }
     enum cli_exit rv = cli_cluster_resolve(&cli->cluster);
     for (unsigned i = 0; rv == CLI_OK && i < cli->cluster.n_http && i < NODES_MAX; i++) {
-        cli->nodes[cli->n_nodes++] = cli->cluster.http[i];
+        cli->nodes[cli->n_nodes++].at = cli->cluster.http[i];
     }
     if (rv == CLI_OK && cli->n_nodes == 0) {
         return cli_fail(CLI_USAGE, "no node given: use --node or --config");
@@ -569,14 +668,38 @@ static void on_interrupt(void *data)
     finish(data, CLI_OK);
 }
 
+static enum cli_exit open_tls(struct chat_cli *cli)
+{
+    const struct cli_cluster *cluster = &cli->cluster;
+    struct error err = {0};
+    bool has_tls = false;
+    if (cluster->n_http > 0 && cluster->http_text != NULL && cluster->config_path == NULL &&
+        cluster->tls_ca[0] != '\0') {
+        return use_internal(cli); /* with --tls, --http lists those addresses */
+    }
+    for (unsigned i = 0; i < cli->n_nodes; i++) {
+        has_tls = has_tls || cli->nodes[i].has_tls;
+    }
+    if (!has_tls || tls_net_new_client(cli->loop.env, cli->ca, &cli->loop.tls, &err) == 0) {
+        return open_secure_client(cli);
+    }
+    if (cli->ca != NULL) {
+        return cli_fail(CLI_USAGE, "--ca %s: not a readable file of certificates (PEM)", cli->ca);
+    }
+    return cli_fail(CLI_FAILED, "%s", err.text);
+}
+
 static enum cli_exit run(struct chat_cli *cli)
 {
     enum cli_exit rv = cli_loop_open(&cli->loop);
+    if (rv == CLI_OK) {
+        rv = open_tls(cli);
+    }
     if (rv != CLI_OK) {
         return rv;
     }
     struct error err;
-    if (http_client_new(cli->loop.env, &cli->http, &err) < 0 ||
+    if (http_client_new(cli->loop.env, &cli->plain, &err) < 0 ||
         env_timer_init(cli->loop.env, &cli->redial) < 0 ||
         env_timer_init(cli->loop.env, &cli->resend) < 0 || sem_init(&cli->line_done, 0, 0) != 0) {
         return cli_fail(CLI_FAILED, "out of memory");
@@ -599,7 +722,10 @@ static enum cli_exit run(struct chat_cli *cli)
     }
     env_timer_close(&cli->redial);
     env_timer_close(&cli->resend);
-    http_client_free(cli->http);
+    http_client_free(cli->plain);
+    if (cli->secure != NULL) {
+        http_client_free(cli->secure);
+    }
     cli_loop_close(&cli->loop);
     return cli->status;
 }
@@ -610,7 +736,11 @@ static int cli_chat(int argc, char **argv)
         {"token", KEY_TOKEN, "TOKEN", 0,
          "Write as the token's user (default: $WEIR_TOKEN; without a token: read only)", 0},
         {"node", KEY_NODE, "URL", 0,
-         "http://HOST:PORT of a node; repeat it for fallbacks (default: the cluster's)", 0},
+         "https://HOST[:PORT] or http://HOST[:PORT] of the site or a node; repeat it for fallbacks "
+         "(default: the cluster's nodes)",
+         0},
+        {"ca", KEY_CA, "FILE", 0, "With --node: trust these certificates instead of the system's",
+         0},
         {"after", KEY_AFTER, "OFFSET", 0, "Start after this event instead of with the newest", 0},
         {"bans", KEY_BANS, NULL, 0, "List the banned users (room owner only), and exit", 1},
         {"ban", KEY_BAN, "USER", 0, "Ban USER until --unban, and exit", 1},

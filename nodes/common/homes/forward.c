@@ -50,9 +50,9 @@ bool home_is_forwarded(const struct node *node, const struct http_exchange *ex)
 /* Commands send all their requests to the internal server, and nodes probe it without a token. */
 static bool is_for_cluster(const char *path)
 {
-    static const char *const patterns[] = {"/internal/*",   "/api/admin/*",
-                                           "/api/channels", "/api/channels/*/broadcasts",
-                                           "/healthz",      "/readyz"};
+    static const char *const patterns[] = {
+        "/internal/*", "/api/admin/*", "/api/channels", "/api/channels/*/broadcasts",
+        "/healthz",    "/readyz",      "/chat"};
     for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++) {
         if (fnmatch(patterns[i], path, 0) == 0) {
             return true;

@@ -10,7 +10,7 @@ import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { Chat } from '../lib/chat.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const run = promisify(execFile);
@@ -114,7 +114,22 @@ test('plain requests are redirected, except those of machines', async () => {
   assert.deepEqual(await to('/alice?a=%20b&c'), [308, `${node.https}/alice?a=%20b&c`]);
   assert.deepEqual(await to('/a%20b'), [308, `${node.https}/a%20b`]);
   assert.deepEqual(await to('/healthz'), [200, null]);
+  assert.deepEqual(await to('/chat'), [308, `${node.https}/chat`]);
   assert.equal((await fetch(`${node.http}/alice`, { headers: { 'X-Forwarded-Proto': 'https' }, redirect: 'manual' })).status, 200);
+});
+
+test('weir chat works with a configuration and with an https address', async () => {
+  const [node] = cluster.nodes;
+  const chat = (...args) => run(weir, ['chat', 'alice', '--bans', '--token', channel.owner.token, ...args], { timeout: 120_000 });
+  const ways = [
+    ['--config', node.config],
+    ['--http', `127.0.0.1:${node.ports.http}`, ...cluster.clientOptions().slice(0, 2)], // as without tls.*
+    ['--http', `127.0.0.1:${node.ports.internal}`, ...cluster.clientOptions()],
+    ['--node', node.https, '--ca', join(node.dir, 'data/https/self-signed.pem')],
+  ];
+  for (const way of ways) assert.equal((await chat(...way)).stdout, 'no user is banned from alice\n', way.join(' '));
+  await assert.rejects(chat('--node', node.https), { code: 1, stderr: /TLS handshake failed.*--ca/ });
+  await assert.rejects(chat('--node', node.http), { code: 1, stderr: /redirects to HTTPS/ });
 });
 
 const serial = (port) => new Promise((done, fail) => {
