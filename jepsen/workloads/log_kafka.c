@@ -12,13 +12,15 @@
 #define RECORDS_A_TICK 256
 #define QUERY_MS       2000
 #define END_TRIES      15
+#define VERSION_2_3    0x020300ff
 
 struct client {
     rd_kafka_t *kafka;         /* NULL: a member that has not subscribed */
     rd_kafka_queue_t *commits; /* of a member: served also while it is paused */
     bool committed;            /* commit_result is not reported yet */
     rd_kafka_resp_err_t commit_result;
-    bool dropped; /* its callbacks are ignored */
+    bool has_failed; /* a send */
+    bool dropped;    /* its callbacks are ignored */
     struct log_worker *worker;
     pthread_t destroyer;
     struct client *next_dropped;
@@ -53,11 +55,12 @@ static void on_error(rd_kafka_t *kafka, int code, const char *text, void *data)
 
 static void on_delivery(rd_kafka_t *kafka, const rd_kafka_message_t *m, void *data)
 {
-    const struct client *c = data;
+    struct client *c = data;
     (void)kafka;
     if (c->dropped) {
         return;
     }
+    c->has_failed = m->err != RD_KAFKA_RESP_ERR_NO_ERROR;
     if (m->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
         log_sent(c->worker, HISTORY_OK, m->offset, NULL);
     } else if (rd_kafka_message_status(m) == RD_KAFKA_MSG_STATUS_NOT_PERSISTED) {
@@ -194,17 +197,21 @@ static void *destroy(void *data)
 }
 
 /* On a thread, because the library may wait for nodes that are cut off. */
-static void client_close(struct log_worker *w)
+static void client_drop(struct client *c)
 {
-    struct all_clients *all = w->log->clients;
-    struct client *c = w->client;
-    w->client = NULL;
+    struct all_clients *all = c->worker->log->clients;
     c->dropped = true;
     if (pthread_create(&c->destroyer, NULL, destroy, c) != 0) {
         abort();
     }
     c->next_dropped = all->dropped;
     all->dropped = c;
+}
+
+static void client_close(struct log_worker *w)
+{
+    client_drop(w->client);
+    w->client = NULL;
 }
 
 /* --- Operations --- */
@@ -330,6 +337,25 @@ static void read_ends(struct log *log)
 
 /* --- Results --- */
 
+/* A message that times out while its partition has no leader leaves a gap in the sequence, and
+ * every broker answers the next one with error 45. librdkafka then begins a new epoch. But before
+ * 2.3 it ends the producer instead if either message was once in a lost request. So a producer of
+ * those versions is replaced after a failed send. */
+static void serve_sender(struct log_worker *w)
+{
+    struct client *c = w->client;
+    struct error err = {0};
+    (void)rd_kafka_poll(c->kafka, 0);
+    if (!c->has_failed || rd_kafka_version() >= VERSION_2_3) {
+        return;
+    }
+    if (client_open(w, &err) == 0) {
+        client_drop(c);
+    } else {
+        run_failed(w->log->run, err.text);
+    }
+}
+
 static void serve_consumer(struct log_worker *w)
 {
     struct client *c = w->client;
@@ -371,10 +397,9 @@ static void on_tick(struct env_timer *timer)
     }
     for (unsigned i = 0; i < log->n; i++) {
         struct log_worker *w = &log->workers[i];
-        const struct client *c = w->client;
         if (w->role == LOG_SENDER) {
-            (void)rd_kafka_poll(c->kafka, 0);
-        } else if (c != NULL) {
+            serve_sender(w);
+        } else if (w->client != NULL) {
             serve_consumer(w);
         }
     }
