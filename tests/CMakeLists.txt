@@ -1,3 +1,5 @@
+include(faults.cmake)
+weir_faults_program()
 add_subdirectory(power)
 if(NOT WEIR_TESTS)
   return()

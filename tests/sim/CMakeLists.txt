@@ -1,28 +1,17 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
   operator.c compaction.c members.c check_groups.c clone.c trim.c sleep.c homes.c light_front.c)
-add_executable(sim ${sim_sources})
-target_link_libraries(sim PRIVATE weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
+set(sim_libraries weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft)
+add_executable(sim ${sim_sources})
+target_link_libraries(sim PRIVATE ${sim_libraries})
 
-# The same, with faults and guards that can be switched. All sources with such switches are compiled
-# again; consensus/ then has the fuzzer's small limits.
+# The same, with faults and guards that can be switched; consensus/ then has the fuzzer's small
+# limits.
 add_executable(sim_faults ${sim_sources})
-foreach(layer base config log consensus clients_log nodes_broker)
-  get_target_property(sources weir_${layer} SOURCES)
-  get_target_property(dir weir_${layer} SOURCE_DIR)
-  foreach(s ${sources})
-    if(NOT s STREQUAL broker_thread.c) # the simulation has one thread
-      target_sources(sim_faults PRIVATE ${dir}/${s})
-    endif()
-  endforeach()
-  target_include_directories(sim_faults PRIVATE ${CMAKE_BINARY_DIR}/include/${layer})
-endforeach()
-target_sources(sim_faults PRIVATE ${PROJECT_SOURCE_DIR}/nodes/homes/table.c ${PROJECT_SOURCE_DIR}/nodes/homes/wire.c)
-target_include_directories(sim_faults PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_homes)
-target_compile_definitions(sim_faults PRIVATE WEIR_FAULTS WEIR_RAFT_FAULTS)
-target_link_libraries(sim_faults PRIVATE weir_flags weir_net weir_proto_kafka weir_proto PkgConfig::raft PkgConfig::libsodium
-  PkgConfig::zlib PkgConfig::snappy PkgConfig::liblz4 PkgConfig::libzstd PkgConfig::libuv Threads::Threads)
+target_link_libraries(sim_faults PRIVATE ${sim_libraries})
+weir_add_faults(sim_faults DEFINITIONS WEIR_FAULTS WEIR_RAFT_FAULTS
+  LAYERS weir_base weir_config weir_log weir_consensus weir_clients_log weir_nodes_broker)
 
 # A slice of fixed seeds; campaigns are run by ./dev sim.
 add_test(NAME sim COMMAND sim --seeds 1..12)

@@ -228,25 +228,30 @@ npm_install() {
     fi
 }
 
-# build_fuzzers [TARGET...]: those, or all.
+# The fuzzers of ./dev test. They run for seconds, and optimising them would take minutes.
+SHORT_FUZZ=build-fuzz-short
+
+# build_fuzzers DIR [TARGET...]: those, or all.
 build_fuzzers() {
     # Warnings are judged by GCC, in the other builds.
-    local options=(-DWEIR_FUZZ=ON -DWEIR_ASAN=ON -DWEIR_WERROR=OFF) targets=("$@")
-    if [ $# -eq 0 ]; then
-        CC=clang locked build-fuzz configure_c build-fuzz "${options[@]}"
-        mapfile -t targets < <(locked build-fuzz ninja -C build-fuzz -t targets all |
+    local dir=$1 options=(-DWEIR_FUZZ=ON -DWEIR_ASAN=ON -DWEIR_WERROR=OFF) targets=("${@:2}")
+    [ "$dir" != $SHORT_FUZZ ] || options+=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-g1)
+    if [ ${#targets[@]} -eq 0 ]; then
+        CC=clang locked "$dir" configure_c "$dir" "${options[@]}"
+        mapfile -t targets < <(locked "$dir" ninja -C "$dir" -t targets all |
             sed -n 's/^\(fuzz_[a-z0-9_]*\): phony$/\1/p')
         [ ${#targets[@]} -gt 0 ] || die "no fuzz targets here"
     fi
-    CC=clang build_c build-fuzz "${options[@]}" -- "${targets[@]}"
+    CC=clang build_c "$dir" "${options[@]}" -- "${targets[@]}"
 }
 
 # For programs whose speed no test depends on: they compile in half the time. Warnings differ with
 # the level of optimisation, and are judged in the other builds.
 CHEAP_BUILD=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-Og -DWEIR_WERROR=OFF -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF)
 
+# build_faults [DIR]: DIR/weir-faults.
 build_faults() {
-    build_c build-faults "${CHEAP_BUILD[@]}" -DWEIR_FAULTS=ON -- weir
+    build_c "${1:-build}" -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir_faults
 }
 
 # build_commit COMMIT DIR: that commit's program as DIR/weir. It is kept until COMMIT changes.

@@ -137,7 +137,6 @@ jepsen_beside_slice() {
         --nemesis homes-drain,kill-one --quiet-ms 1000 --fault-ms 1500
     jepsen/run --workload chat --relays 2 --nodes 3 --time 7 --seed 1 \
         --nemesis kill-relay,partition-relay --quiet-ms 1000 --fault-ms 1500
-    (renice -n 19 -p $BASHPID >/dev/null && build_faults)
     jepsen/run --faults --fault former_home_answers
     jepsen/run --faults --fault relay_ignores_cuts
     jepsen/run --faults --fault report_repeats
@@ -232,7 +231,7 @@ run_step() {
     lint-fast) lint_fast ;;
     clang-tidy) lint_clang_tidy ;;
     build) cmd_build ;;
-    fuzz) cmd_fuzz all 3 ;;
+    fuzz) cmd_fuzz all 4 "$SHORT_FUZZ" ;;
     e2e) run_e2e ;;
     unit/*) run_ctest_test "${1#*/}" ;;
     page/*) run_page_tests "clients/web/test/${1#*/}.test.mjs" ;;
@@ -250,7 +249,7 @@ work_ahead() {
     build_released
     npm_ready tests/e2e
     build_unit_tests
-    build_fuzzers
+    build_fuzzers "$SHORT_FUZZ"
     lint_clang_tidy
 }
 

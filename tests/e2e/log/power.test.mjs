@@ -4,7 +4,7 @@
 // power --rounds N` runs longer; `./dev power --faults` shows that this test detects programs that
 // do not sync.
 //   WEIR_POWER_ROUNDS: number of rounds (2)
-//   WEIR_FAULTS: faults of build-faults/weir (base/fault.h); then the test passes if data is lost
+//   WEIR_FAULTS: faults of build/weir-faults (base/fault.h); then the test passes if data is lost
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -77,7 +77,7 @@ test('acknowledged records survive a power failure of all nodes', { timeout: 180
         disks.push(disk);
         node.names = join(folder, `${node.name}.names`);
         node.env = { LD_PRELOAD: join(dirname(weir), 'libweir_names.so'), WEIR_NAMES_LOG: node.names, WEIR_NAMES_DIR: at };
-        if (FAULTS) node.program = join(dirname(dirname(weir)), 'build-faults', 'weir');
+        if (FAULTS) node.program = join(dirname(weir), 'weir-faults');
         node.data = join(at, 'data');
         cluster = node.cluster;
         writeFileSync(node.config, cluster.configOf(node, CONFIG));

@@ -1,0 +1,80 @@
+# Programs with deliberate faults (base/fault.h). They link the ordinary layers, and in front of
+# them a second compilation of only those files that a fault changes.
+
+set(FAULT_SWITCHES "fault_on\\(|guard_on\\(|WEIR_FAULTS|WEIR_RAFT_FAULTS")
+
+function(weir_has_fault_switch ret_found)
+  set(${ret_found} FALSE PARENT_SCOPE)
+  foreach(file ${ARGN})
+    file(STRINGS ${file} lines LIMIT_COUNT 1 REGEX "${FAULT_SWITCHES}")
+    if(lines)
+      set(${ret_found} TRUE PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# The sources of `target` that have a switch. A switch in a header can change a layout or a limit,
+# so it selects all of them. ./dev configures before every build, which finds new switches.
+function(weir_sources_with_faults target ret_sources)
+  get_target_property(folder ${target} SOURCE_DIR)
+  get_target_property(sources ${target} SOURCES)
+  list(FILTER sources INCLUDE REGEX "\\.c$")
+  list(TRANSFORM sources PREPEND ${folder}/ REGEX "^[^/]")
+  list(REMOVE_ITEM sources ${PROJECT_BINARY_DIR}/version.c) # only the build writes it
+  set(headers "")
+  foreach(source ${sources})
+    get_filename_component(near ${source} DIRECTORY)
+    file(GLOB found ${near}/*.h)
+    list(APPEND headers ${found})
+  endforeach()
+  list(REMOVE_DUPLICATES headers)
+  list(REMOVE_ITEM headers ${PROJECT_SOURCE_DIR}/base/fault.h)
+  weir_has_fault_switch(in_header ${headers})
+  set(selected "")
+  foreach(source ${sources})
+    weir_has_fault_switch(in_source ${source})
+    if(in_header OR in_source)
+      list(APPEND selected ${source})
+    endif()
+  endforeach()
+  set(${ret_sources} ${selected} PARENT_SCOPE)
+endfunction()
+
+# weir_add_faults(PROGRAM LAYERS target... DEFINITIONS name...): the linker takes no member of a
+# layer's archive whose symbols the program has already.
+function(weir_add_faults program)
+  cmake_parse_arguments(F "" "" "LAYERS;DEFINITIONS" ${ARGN})
+  target_compile_definitions(${program} PRIVATE ${F_DEFINITIONS})
+  foreach(layer ${F_LAYERS})
+    weir_sources_with_faults(${layer} sources)
+    if(NOT sources)
+      continue()
+    endif()
+    set(objects ${program}_${layer})
+    add_library(${objects} OBJECT EXCLUDE_FROM_ALL ${sources})
+    get_target_property(libraries ${layer} LINK_LIBRARIES)
+    target_link_libraries(${objects} PRIVATE ${layer} ${libraries})
+    target_include_directories(${objects} PRIVATE $<TARGET_PROPERTY:${layer},INCLUDE_DIRECTORIES>)
+    target_compile_definitions(${objects} PRIVATE ${F_DEFINITIONS})
+    target_sources(${program} PRIVATE $<TARGET_OBJECTS:${objects}>)
+  endforeach()
+endfunction()
+
+# `weir-faults` is `weir` with faults. Only the target `weir_faults` builds it.
+function(weir_faults_program)
+  get_target_property(folder weir SOURCE_DIR)
+  get_target_property(libraries weir LINK_LIBRARIES)
+  get_target_property(includes weir INCLUDE_DIRECTORIES)
+  get_property(layers GLOBAL PROPERTY WEIR_LAYERS)
+  list(FILTER layers EXCLUDE REGEX "^weir_jepsen")
+  weir_sources_with_faults(weir sources)
+  string(REPLACE "${folder}/" "" replaced "${sources}")
+  list(JOIN replaced "|" replaced)
+  add_executable(weir_faults EXCLUDE_FROM_ALL ${sources}
+    "$<FILTER:$<TARGET_OBJECTS:weir>,EXCLUDE,/weir.dir/[./]*(${replaced}).o$>")
+  set_target_properties(weir_faults PROPERTIES
+    OUTPUT_NAME weir-faults RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  target_include_directories(weir_faults PRIVATE ${includes})
+  target_link_libraries(weir_faults PRIVATE ${libraries})
+  weir_add_faults(weir_faults LAYERS ${layers} DEFINITIONS WEIR_FAULTS)
+endfunction()
