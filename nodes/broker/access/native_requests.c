@@ -23,6 +23,8 @@ static int check_poll(const struct conn *c, const ProtobufCMessage *head, struct
     int rv = 0;
     for (size_t i = 0; rv == 0 && i < m->n_topics; i++) {
         rv = need(c, ACCESS_READ, ACCESS_TOPIC, m->topics[i], err);
+        /* A member would wait forever for partitions that its metadata omits. */
+        rv = rv == 0 ? need(c, ACCESS_DESCRIBE, ACCESS_TOPIC, m->topics[i], err) : rv;
     }
     return rv;
 }

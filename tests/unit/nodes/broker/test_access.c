@@ -318,6 +318,24 @@ static void native_requests__need_a_right_or_the_secret(void **state)
     }
 }
 
+static void group_poll__is_refused_for_a_hidden_topic(void **state)
+{
+    const struct conn conn = {.broker = &broker, .session = app};
+    Weir__BrokerGroupPoll poll = WEIR__BROKER_GROUP_POLL__INIT;
+    char *topics[] = {message_text("orders")};
+    struct error err = {0};
+    (void)state;
+    poll.group = message_text("readers");
+    poll.topics = topics;
+    poll.n_topics = 1;
+    RULE(ACCESS_READ, "orders");
+    RULE(ACCESS_READ, "readers", .resource = ACCESS_GROUP);
+    assert_int_equal(access_check_request(&conn, BROKER_GROUP_POLL, &poll.base, &err), 0);
+    RULE(ACCESS_DESCRIBE, "orders", .deny = true);
+    assert_int_equal(access_check_request(&conn, BROKER_GROUP_POLL, &poll.base, &err), WEIR_EAUTH);
+    assert_string_equal(err.text, "user app lacks the right describe on topic orders");
+}
+
 static void golden_file__has_users_rules_and_quotas(void **state)
 {
     struct bytes file;
@@ -359,6 +377,7 @@ int main(void)
         TEST(quota__allows_one_second_at_once_and_then_its_rate),
         TEST(limits__refuse_the_whole_change_and_slots_are_used_again),
         TEST(native_requests__need_a_right_or_the_secret),
+        TEST(group_poll__is_refused_for_a_hidden_topic),
         TEST(golden_file__has_users_rules_and_quotas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
