@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "clients/log/group_priv.h"
 #include "harness.h"
 
 #define PAUSE_US 20000
@@ -205,7 +206,167 @@ static void on_failed(void *data, struct weir_consumer *c, int status, const cha
     w->done = true;
 }
 
+static void on_caught_up(void *data, struct weir_consumer *c, int64_t high_watermark)
+{
+    (void)c;
+    (void)high_watermark;
+    ((struct waiting *)data)->done = true;
+}
+
+static void on_offsets_status(struct weir_offsets_req *req, int status)
+{
+    *(struct waiting *)req->data = (struct waiting){.done = true, .status = status};
+}
+
+/* --- A client that is behind --- */
+
+static void run_client(void)
+{
+    usleep(PAUSE_US);
+    (void)partitions_of("one");
+}
+
+/* Until resume_lookups, the client learns nothing about created topics. */
+static void suspend_lookups(void)
+{
+    while (client->lookup.request.active) {
+        run_client();
+    }
+    client->lookup.next_ns = UINT64_MAX;
+}
+
+static void resume_lookups(void)
+{
+    client->lookup.next_ns = 0;
+}
+
+struct member {
+    struct weir_group *group;
+    unsigned n_assigned;
+    int status;
+    bool is_closed;
+};
+
+static void on_assigned(void *data, struct weir_group *g, const char *topic, uint32_t partition,
+                        int64_t offset)
+{
+    (void)g;
+    (void)topic;
+    (void)partition;
+    (void)offset;
+    ((struct member *)data)->n_assigned++;
+}
+
+static void on_group_failed(void *data, struct weir_group *g, int status, const char *text)
+{
+    (void)g;
+    (void)text;
+    ((struct member *)data)->status = status;
+}
+
+static void on_group_closed(void *data)
+{
+    ((struct member *)data)->is_closed = true;
+}
+
+/* The group has the name of its topic, which must have no records. */
+static void join(struct member *m, const char *name)
+{
+    struct weir_group_options options = {
+        .group = name, .topics = &name, .n_topics = 1, .session_ms = 600000};
+    struct weir_group_events events = {
+        .data = m, .assigned = on_assigned, .failed = on_group_failed};
+    assert_int_equal(weir_group_join(client, &options, &events, &m->group, NULL), 0);
+}
+
+/* Returns the status with which the group has failed, or 0. */
+static int leave(struct member *m)
+{
+    weir_group_close(m->group, on_group_closed, m);
+    harness_run_until(&h, &m->is_closed);
+    return m->status;
+}
+
+static void run_member_until(const struct member *m, const unsigned *count, unsigned least)
+{
+    while (*count < least && m->status == 0) {
+        run_client();
+    }
+}
+
 /* --- Tests --- */
+
+static void group__gets_added_partitions_before_its_client_knows_them(void **state)
+{
+    struct member m = {0};
+    (void)state;
+    create("growing", 1);
+    until_partitions("growing", 1);
+    join(&m, "growing");
+    run_member_until(&m, &m.n_assigned, 1);
+    suspend_lookups();
+    assert_int_equal(change((struct change){.action = ENLARGE, "growing", 3}), DONE);
+    run_member_until(&m, &m.group->n_held, 3);
+    run_client();
+    resume_lookups();
+    run_member_until(&m, &m.n_assigned, 3);
+    assert_int_equal(leave(&m), 0);
+}
+
+/* To the member, a deleted topic looks like a new one that the coordinator does not know yet. */
+static void group__waits_for_the_coordinator_while_its_client_knows_the_topic(void **state)
+{
+    const unsigned many_failures = 100;
+    struct member m = {0};
+    (void)state;
+    create("doubted", 1);
+    until_partitions("doubted", 1);
+    until_folders("doubted", HARNESS_NODES);
+    suspend_lookups();
+    delete_topic("doubted");
+    until_folders("doubted", 0);
+    join(&m, "doubted");
+    m.group->failures = many_failures;
+    run_member_until(&m, &m.group->failures, many_failures + 2);
+    int status_while_behind = m.status;
+    resume_lookups();
+    while (m.status == 0) {
+        run_client();
+    }
+    assert_int_equal(leave(&m), WEIR_ENOTFOUND);
+    assert_int_equal(status_while_behind, 0);
+}
+
+static void unknown_partition__is_missing_only_after_a_lookup(void **state)
+{
+    struct waiting read[2] = {0}, asked[2] = {0}; /* of an added partition, and of the next */
+    struct weir_consumer *consumers[2];
+    struct weir_offsets_req reqs[2] = {{.data = &asked[0]}, {.data = &asked[1]}};
+    (void)state;
+    create("grown", 1);
+    until_partitions("grown", 1);
+    suspend_lookups();
+    assert_int_equal(change((struct change){.action = ENLARGE, "grown", 2}), DONE);
+    for (uint32_t i = 0; i < 2; i++) {
+        struct weir_consumer_events events = {
+            .data = &read[i], .failed = on_failed, .caught_up = on_caught_up};
+        assert_int_equal(weir_consume(client, "grown", 1 + i, 0, &events, &consumers[i], NULL), 0);
+        assert_int_equal(weir_offsets(client, "grown", 1 + i, true, &reqs[i], on_offsets_status),
+                         0);
+    }
+    until_folders("grown", (size_t)2 * HARNESS_NODES);
+    run_client();
+    resume_lookups();
+    for (uint32_t i = 0; i < 2; i++) {
+        harness_run_until(&h, &read[i].done);
+        harness_run_until(&h, &asked[i].done);
+        weir_consumer_close(consumers[i]);
+    }
+    assert_int_equal(read[0].status, 0);
+    assert_int_equal(asked[0].status, 0);
+    assert_int_equal(read[1].status, WEIR_ENOTFOUND);
+    assert_int_equal(asked[1].status, WEIR_ENOTFOUND);
+}
 
 static void created_topic__takes_records_and_grows(void **state)
 {
@@ -316,6 +477,9 @@ static void topic_created_again__is_empty_also_on_a_node_that_was_down(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(group__gets_added_partitions_before_its_client_knows_them),
+        cmocka_unit_test(group__waits_for_the_coordinator_while_its_client_knows_the_topic),
+        cmocka_unit_test(unknown_partition__is_missing_only_after_a_lookup),
         cmocka_unit_test(created_topic__takes_records_and_grows),
         cmocka_unit_test(changes__of_own_and_configured_topics_are_refused),
         cmocka_unit_test(new_retention__applies_to_open_partitions),
