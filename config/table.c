@@ -121,7 +121,7 @@ const struct option_spec option_table[] = {
      "Kafka's clients connect with TLS. The certificate is that of https."},
     {"kafka.login", OPTION_YES, AT(kafka_login), 0, 0, "yes",
      "Kafka's clients log in as users of the log. no: whoever reaches the port has all rights "
-     "that a user can have."},
+     "of users that no rule denies."},
     {"kafka.auto_partitions", OPTION_U32, AT(kafka_auto_partitions), 0, CONFIG_PARTITIONS_MAX, "0",
      "Partitions of a topic that is created when a Kafka client first uses it. 0: none is."},
     {"kafka.group_delay_ms", OPTION_U32, AT(kafka_group_delay_ms), 0, 60000, "3000",

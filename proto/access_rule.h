@@ -12,7 +12,8 @@
 #define ACCESS_USER_SIZE    128
 #define ACCESS_NAME_SIZE    256
 #define ACCESS_HOST_SIZE    46
-#define ACCESS_EVERY        "*" /* as a user, a host, or a name that is no prefix */
+#define ACCESS_EVERY        "*"         /* as a user, a host, or a name that is no prefix */
+#define ACCESS_NO_LOGIN     "ANONYMOUS" /* as a user: the clients without a log-in */
 #define ACCESS_CLUSTER_NAME "kafka-cluster"
 #define ACCESS_ANY          1    /* in each number of a filter */
 #define ACCESS_QUOTA_MAX    1e15 /* bytes per second */

@@ -55,7 +55,6 @@ static void check_table(const struct access_table *t)
         memcpy(s.stored_key, t->users[slot].keys[0].stored_key, sizeof(s.stored_key));
         assert(!access_session_allows(t, &s, ACCESS_READ, ACCESS_TOPIC, "private"));
         assert(!access_session_allows(t, &s, ACCESS_WRITE, ACCESS_TOPIC, "chat"));
-        (void)access_session_allows_some(t, &s, ACCESS_WRITE, ACCESS_TOPIC);
     }
     cluster_record_close(&record);
     access_table_release(copy);

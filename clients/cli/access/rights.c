@@ -147,6 +147,12 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 
 /* --- allow, deny --- */
 
+/* Only denials apply to clients without a log-in. */
+static bool needs_user(const char *name, bool deny)
+{
+    return strcmp(name, ACCESS_EVERY) != 0 && !(deny && strcmp(name, ACCESS_NO_LOGIN) == 0);
+}
+
 static enum cli_exit send_rules(struct ask *ask, struct arguments *a, bool deny)
 {
     Weir__AccessRule rules[RULES_MAX], *list[RULES_MAX];
@@ -172,7 +178,7 @@ static enum cli_exit send_rules(struct ask *ask, struct arguments *a, bool deny)
     user.name = a->user;
     user.expect = WEIR__ACCESS_USER_CHANGE__EXPECT__EXISTING;
     m.users = users;
-    m.n_users = strcmp(a->user, ACCESS_EVERY) != 0;
+    m.n_users = needs_user(a->user, deny);
     m.additions = list;
     return access_send_change(ask, &m, NULL);
 }
@@ -213,7 +219,8 @@ int access_deny(int argc, char **argv)
         .parser = parse,
         .args_doc = "USER OPERATIONS",
         .children = cli_login_children,
-        .doc = "Forbid a user of the log something, whatever else is allowed.\v" OPERATIONS_HELP,
+        .doc = "Forbid a user of the log something, whatever else is allowed. The "
+               "user " ACCESS_NO_LOGIN " means the clients without a log-in.\v" OPERATIONS_HELP,
     };
     return add_rules(&argp, true, argc, argv);
 }

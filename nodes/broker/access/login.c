@@ -49,3 +49,9 @@ bool access_login_accept(const struct access_table *t, const char *user, enum sc
     take_host(peer, ret_session->host);
     return true;
 }
+
+void access_login_anonymous(const char *peer, struct access_session *ret_session)
+{
+    *ret_session = (struct access_session){.kind = ACCESS_ANONYMOUS};
+    take_host(peer, ret_session->host);
+}

@@ -16,5 +16,7 @@ void access_login_keys(const struct access_table *t, const char *user, enum scra
 bool access_login_accept(const struct access_table *t, const char *user, enum scram_hash hash,
                          const struct scram_keys *keys, const char *peer,
                          struct access_session *ret_session);
+/* The session of a peer on a port that needs no log-in. */
+void access_login_anonymous(const char *peer, struct access_session *ret_session);
 
 #endif

@@ -1,6 +1,5 @@
 #include "nodes/broker/access/session.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "nodes/broker/topics/settings.h"
@@ -158,49 +157,22 @@ bool access_session_allows(const struct access_table *t, const struct access_ses
     if (!is_open(ownership, operation)) {
         return false;
     }
-    if (access_session_user(t, s) == NULL) {
-        return s->kind == ACCESS_ANONYMOUS;
+    bool is_anonymous = s->kind == ACCESS_ANONYMOUS;
+    if (t == NULL || (!is_anonymous && access_session_user(t, s) == NULL)) {
+        return is_anonymous;
     }
     struct question q = {.table = t,
                          .session = s,
                          .operation = operation,
                          .resource = resource,
                          .name = name,
-                         .needs_exact_name = ownership != OWN_NOT};
-    const char *const users[] = {s->user, ACCESS_EVERY};
+                         .needs_exact_name = ownership != OWN_NOT,
+                         .allowed = is_anonymous};
+    const char *const users[] = {is_anonymous ? ACCESS_NO_LOGIN : s->user, ACCESS_EVERY};
     for (size_t i = 0; i < sizeof(users) / sizeof(users[0]); i++) {
         weigh_literal(&q, users[i], name);
         weigh_literal(&q, users[i], ACCESS_EVERY);
         weigh_prefixed(&q, users[i]);
     }
     return q.allowed && !q.denied;
-}
-
-/* Tries a name that the rule covers. */
-static bool has_effect(const struct question *q, const struct access_rule *rule)
-{
-    char name[ACCESS_NAME_SIZE + 1];
-    (void)snprintf(name, sizeof(name), "%s%s", rule->name, rule->prefixed ? ACCESS_EVERY : "");
-    return !rule->deny && applies(q, rule) &&
-           access_session_allows(q->table, q->session, q->operation, q->resource, name);
-}
-
-bool access_session_allows_some(const struct access_table *t, const struct access_session *s,
-                                enum access_operation operation, enum access_resource resource)
-{
-    if (access_session_user(t, s) == NULL) {
-        return s->kind == ACCESS_CLUSTER_SECRET || s->kind == ACCESS_ANONYMOUS;
-    }
-    const struct question q = {
-        .table = t, .session = s, .operation = operation, .resource = resource};
-    const char *const users[] = {s->user, ACCESS_EVERY};
-    for (size_t i = 0; i < sizeof(users) / sizeof(users[0]); i++) {
-        uint32_t at = find_first(&q, users[i], false, "");
-        for (; rule_at(&q, users[i], at) != NULL; at++) {
-            if (has_effect(&q, rule_at(&q, users[i], at))) {
-                return true;
-            }
-        }
-    }
-    return false;
 }

@@ -8,7 +8,7 @@
 enum access_kind {
     ACCESS_NOBODY,         /* has not logged in: no rights */
     ACCESS_CLUSTER_SECRET, /* all rights, also on Weir's topics */
-    ACCESS_ANONYMOUS,      /* on a port without log-ins: all rights that a user can have */
+    ACCESS_ANONYMOUS,      /* on a port without log-ins: all rights of users that no rule denies */
     ACCESS_USER,
 };
 
@@ -16,7 +16,7 @@ struct access_session {
     enum access_kind kind;
     /* Of ACCESS_USER: */
     char user[ACCESS_USER_SIZE];
-    char host[ACCESS_HOST_SIZE];
+    char host[ACCESS_HOST_SIZE]; /* also of ACCESS_ANONYMOUS */
     uint32_t slot;
     enum scram_hash hash;
     uint8_t stored_key[SCRAM_KEY_MAX]; /* that it has proven */
@@ -31,9 +31,6 @@ const struct access_user *access_session_user(const struct access_table *t,
 bool access_session_allows(const struct access_table *t, const struct access_session *s,
                            enum access_operation operation, enum access_resource resource,
                            const char *name);
-/* Whether it may do this with some resource of that type. */
-bool access_session_allows_some(const struct access_table *t, const struct access_session *s,
-                                enum access_operation operation, enum access_resource resource);
 /* WEIR_EINVAL, with the reason: the rule names a resource of Weir that it can't open. */
 int access_rule_check_own(const struct access_rule *rule, struct error *err);
 

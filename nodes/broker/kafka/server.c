@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/descriptors.h"
+#include "nodes/broker/access/login.h"
 #include "nodes/broker/kafka/priv.h"
 
 #define COMPLAINT_NS 1000000000u
@@ -68,7 +69,10 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
     c->server = s;
     c->stream = stream;
     c->session.is_tls = config->kafka_tls != 0;
-    c->session.access.kind = config->kafka_login != 0 ? ACCESS_NOBODY : ACCESS_ANONYMOUS;
+    c->session.access.kind = ACCESS_NOBODY;
+    if (config->kafka_login == 0) {
+        access_login_anonymous(env_stream_peer(stream), &c->session.access);
+    }
     (void)snprintf(c->session.peer, sizeof(c->session.peer), "%s", env_stream_peer(stream));
     list_push_back(&s->conns, &c->link);
     s->n_conns++;

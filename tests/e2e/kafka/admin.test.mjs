@@ -382,6 +382,17 @@ test('ListPartitionReassignments is empty while no replica moves', async () => {
   assert.deepEqual(await admin.listPartitionReassignments({ topics }), { topics: [] });
 });
 
+test('a rule that denies applies to a client without a log-in, by its address', async () => {
+  await create('closed');
+  const sees = async () => (await admin.listTopics()).includes('closed');
+  const rule = ['ANONYMOUS', 'all', '--topic', 'closed', '--host', '127.0.0.1'];
+  await becomes('the topic', sees, true);
+  assert.equal((await command(['access', 'deny', ...rule])).code, 0);
+  await becomes('no topic', sees, false);
+  assert.equal((await command(['access', 'revoke', ...rule])).code, 0);
+  await becomes('the topic again', sees, true);
+});
+
 // --- weir topic ---
 
 test('weir topic names the cause of a refusal, and changes nothing then', async () => {

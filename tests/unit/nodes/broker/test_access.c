@@ -177,10 +177,8 @@ static void rules__allow_by_name_prefix_and_host_and_a_denial_wins(void **state)
     assert_false(may(ACCESS_READ, "far") || may(ACCESS_READ, "theirs"));
     assert_false(may(ACCESS_READ, "readers"));
     assert_true(access_allows(&broker, &app, ACCESS_READ, ACCESS_GROUP, "readers"));
-    assert_true(access_session_allows_some(cluster->access, &app, ACCESS_WRITE, ACCESS_TOPIC));
     RULE(ACCESS_ALL, ACCESS_EVERY, .deny = true);
     assert_false(may(ACCESS_DESCRIBE, "orders"));
-    assert_false(access_session_allows_some(cluster->access, &app, ACCESS_WRITE, ACCESS_TOPIC));
 }
 
 static void own_topics__are_hidden_or_read_with_their_exact_name(void **state)
@@ -215,6 +213,27 @@ static void own_topics__are_hidden_or_read_with_their_exact_name(void **state)
                          1U << ACCESS_READ | 1U << ACCESS_DESCRIBE);
         assert_int_equal(access_operations(&broker, &anonymous, ACCESS_TOPIC, readable[i]), reads);
     }
+}
+
+static void anonymous__may_do_what_no_rule_denies(void **state)
+{
+    const struct access_session user = app;
+    (void)state;
+    access_login_anonymous(PEER, &app);
+    assert_true(access_session_allows(NULL, &app, ACCESS_WRITE, ACCESS_TOPIC, "orders"));
+    RULE(ACCESS_ALL, "theirs", .deny = true);
+    RULE(ACCESS_READ, "orders", .deny = true, .user = ACCESS_EVERY);
+    RULE(ACCESS_ALL, "shop.", .deny = true, .prefixed = true, .user = ACCESS_NO_LOGIN);
+    RULE(ACCESS_READ, "near", .deny = true, .user = ACCESS_NO_LOGIN, .host = "10.0.0.7");
+    RULE(ACCESS_READ, "far", .deny = true, .user = ACCESS_NO_LOGIN, .host = "10.0.0.8");
+    assert_true(may(ACCESS_READ, "theirs") && may(ACCESS_READ, "far") && may(ACCESS_READ, "chat"));
+    assert_true(may(ACCESS_WRITE, "orders") && may(ACCESS_DESCRIBE, "orders"));
+    assert_false(may(ACCESS_READ, "orders") || may(ACCESS_READ, "near"));
+    assert_false(may(ACCESS_DESCRIBE, "shop.toys"));
+    RULE(ACCESS_READ, "shop.toys");
+    assert_true(access_allows(&broker, &user, ACCESS_READ, ACCESS_TOPIC, "shop.toys"));
+    RULE(ACCESS_ALL, ACCESS_EVERY, .deny = true, .user = ACCESS_NO_LOGIN);
+    assert_false(may(ACCESS_READ, "chat"));
 }
 
 static void session__ends_with_its_user_or_password(void **state)
@@ -372,6 +391,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(rules__allow_by_name_prefix_and_host_and_a_denial_wins),
         TEST(own_topics__are_hidden_or_read_with_their_exact_name),
+        TEST(anonymous__may_do_what_no_rule_denies),
         TEST(session__ends_with_its_user_or_password),
         TEST(unknown_user__gets_a_steady_salt_of_its_own),
         TEST(quota__allows_one_second_at_once_and_then_its_rate),
