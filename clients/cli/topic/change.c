@@ -13,7 +13,7 @@
 /* Numbers of proto/topics.proto. */
 enum { ACTION_CREATE = 1, ACTION_CONFIGURE = 2, ACTION_ENLARGE = 4, ACTION_DELETE = 5 };
 enum { OPERATION_SET = 0, OPERATION_RESET = 1 };
-enum { OUTCOME_DONE = 0, OUTCOME_TIMED_OUT = 7 };
+enum { OUTCOME_DONE = 0, OUTCOME_TIMED_OUT = 7, OUTCOME_BAD_PARTITIONS = 37 };
 
 enum { KEY_PARTITIONS = 0x3000, KEY_SET, KEY_RESET, KEY_CHECK, KEY_YES };
 
@@ -121,9 +121,9 @@ static Weir__TopicChange change_of(struct arguments *a, uint32_t action)
     return change;
 }
 
-/* The result is borrowed until the next request. */
-static enum cli_exit send_change(struct ask *ask, Weir__TopicChange *change, bool only_check,
-                                 const Weir__TopicResult **ret_result)
+/* The result, which may be a refusal, is borrowed until the next request. */
+static enum cli_exit try_change(struct ask *ask, Weir__TopicChange *change, bool only_check,
+                                const Weir__TopicResult **ret_result)
 {
     Weir__BrokerTopicChange request = WEIR__BROKER_TOPIC_CHANGE__INIT;
     request.changes = &change;
@@ -141,13 +141,24 @@ static enum cli_exit send_change(struct ask *ask, Weir__TopicChange *change, boo
     if (changed->n_results != 1) {
         return cli_fail(CLI_FAILED, "the broker's answer has %zu results", changed->n_results);
     }
-    const Weir__TopicResult *result = changed->results[0];
+    *ret_result = changed->results[0];
+    return CLI_OK;
+}
+
+static enum cli_exit check_outcome(const Weir__TopicResult *result)
+{
     if (result->outcome != OUTCOME_DONE) {
         return cli_fail(result->outcome == OUTCOME_TIMED_OUT ? CLI_UNAVAILABLE : CLI_FAILED, "%s",
                         result->text);
     }
-    *ret_result = result;
     return CLI_OK;
+}
+
+static enum cli_exit send_change(struct ask *ask, Weir__TopicChange *change, bool only_check,
+                                 const Weir__TopicResult **ret_result)
+{
+    enum cli_exit rv = try_change(ask, change, only_check, ret_result);
+    return rv == CLI_OK ? check_outcome(*ret_result) : rv;
 }
 
 static enum cli_exit print_result(const struct arguments *a, const char *verb,
@@ -176,7 +187,7 @@ static enum cli_exit create(struct ask *ask, struct arguments *a)
 }
 
 /* Settings and partitions are two changes. Both are validated before the first one is made. */
-static enum cli_exit configure(struct ask *ask, struct arguments *a)
+static enum cli_exit change_both(struct ask *ask, struct arguments *a)
 {
     Weir__TopicChange settings = change_of(a, ACTION_CONFIGURE);
     Weir__TopicChange partitions = change_of(a, ACTION_ENLARGE);
@@ -200,6 +211,25 @@ static enum cli_exit configure(struct ask *ask, struct arguments *a)
         both.partitions = (uint32_t)a->partitions;
     }
     return print_result(a, "configured", &both);
+}
+
+/* Partitions alone need no right to change settings. change_both accepts the present number. */
+static enum cli_exit configure(struct ask *ask, struct arguments *a)
+{
+    if (a->n_settings > 0) {
+        return change_both(ask, a);
+    }
+    Weir__TopicChange partitions = change_of(a, ACTION_ENLARGE);
+    const Weir__TopicResult *result = NULL;
+    enum cli_exit rv = try_change(ask, &partitions, a->only_check, &result);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (result->outcome == OUTCOME_BAD_PARTITIONS) {
+        return change_both(ask, a);
+    }
+    rv = check_outcome(result);
+    return rv == CLI_OK ? print_result(a, "configured", result) : rv;
 }
 
 /* Deletes by id: while the question is open, somebody may create another topic of this name. */

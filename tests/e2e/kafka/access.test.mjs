@@ -177,6 +177,16 @@ test("a user runs Weir's commands without the secret or a certificate", async ()
   await assert.rejects(native('app', 'topic delete notes --yes'), /right delete on topic notes/);
 });
 
+test('the right alter is enough to add partitions', async () => {
+  await native('root', 'topic create grown');
+  await access('allow app alter --topic grown');
+  assert.match(await native('app', 'topic configure grown --partitions 2'), /partitions=2/);
+  assert.match(await native('root', 'topic configure grown --partitions 2'), /partitions=2/);
+  await assert.rejects(native('root', 'topic configure grown --partitions 1'), /can only grow/);
+  await access('revoke app alter --topic grown');
+  await native('root', 'topic delete grown --yes');
+});
+
 test('the cluster secret is refused on a connection without a certificate', async (t) => {
   const broker = { host: '127.0.0.1', port: cluster.nodes[0].ports.broker, ca: readFileSync(ca) };
   const tunnel = createServer((plain) => {
