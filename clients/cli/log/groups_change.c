@@ -99,7 +99,7 @@ static enum cli_exit ask_bounds(struct ask *ask, const struct group_setting *s, 
     (void)snprintf(topic, sizeof(topic), "%s", s->topic);
     m.topic = topic;
     m.partition = partition;
-    m.by_time = s->where == GROUP_AT_TIME;
+    m.by_time = m.by_record_time = s->where == GROUP_AT_TIME;
     m.time_ms = s->value;
     const Weir__BrokerOffsets *bounds = ask_offsets(ask, &m, ask->cluster->timeout_ms);
     if (bounds == NULL) {

@@ -133,6 +133,12 @@ test('weir log consume starts at the first record with a late enough timestamp',
   assert.deepEqual(await from(40), []);
 });
 
+test('weir log groups moves a group to the first record with a late enough timestamp', async () => {
+  const options = ['--set', `kept=time:${OLD_MS + 16}`, '--timeout', `${PATIENCE_MS}`, '--json'];
+  const { partitions } = JSON.parse(await cluster.cli('log', 'groups', 'moved', ...options));
+  assert.equal(partitions[0].after, 5);
+});
+
 /** ListOffsets of version 1, with one search in partition 0 for each time. Null after an error. */
 async function offsetsForTimes(node, topic, times) {
   const ANSWER_BYTES = 22;
