@@ -22,31 +22,38 @@ unsigned stream_view(const struct stream *s)
     return topic;
 }
 
-int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
-                    backup_batch_cb cb, void *data, struct error *err)
+/* Moves the start of the range behind each batch. */
+static int read_range(struct writer *w, struct source_range *range, backup_batch_cb cb, void *data,
+                      struct error *err)
 {
-    struct source_range range = {
-        .topic = s->p.topic, .partition = s->p.partition, .start = from, .end = to};
     struct bytes batches;
     int rc = 0;
     bytes_init(&batches, FILE_BYTES_MAX);
-    while (rc == 0 && range.start < to) {
-        rc = w->o.source->ops->read(w->o.source, &range, &batches, err);
+    while (rc == 0 && range->start < range->end) {
+        rc = w->o.source->ops->read(w->o.source, range, &batches, err);
         for (size_t at = 0; rc == 0 && at < batches.len;) {
             struct entry_info info;
             if (entry_check(batches.data + at, batches.len - at, &info, NULL) != 0) {
                 rc = error_set(err, WEIR_EPROTO, "%s-%u: a broker sent a damaged batch at %" PRId64,
-                               s->p.topic, s->p.partition, range.start);
+                               range->topic, range->partition, range->start);
                 break;
             }
             rc = cb(data, batches.data + at, &info);
             at += info.size;
-            range.start = entry_end(&info);
+            range->start = entry_end(&info);
         }
         writer_show_progress(w);
     }
     bytes_close(&batches);
     return rc;
+}
+
+int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int64_t to,
+                    backup_batch_cb cb, void *data, struct error *err)
+{
+    struct source_range range = {
+        .topic = s->p.topic, .partition = s->p.partition, .start = from, .end = to};
+    return read_range(w, &range, cb, data, err);
 }
 
 /* --- Sealing --- */
@@ -257,17 +264,39 @@ static int store_fresh(struct sealer *z, struct extent *e)
     return rc;
 }
 
+/* Leaves out what the log deletes meanwhile. */
+static int read_remaining(struct sealer *z, backup_batch_cb cb)
+{
+    struct stream *s = z->s;
+    struct source_range range = {.topic = s->p.topic, .partition = s->p.partition, .end = s->p.end};
+    while (s->served) {
+        range.start = s->log_start;
+        int rc = read_range(z->w, &range, cb, z, z->err);
+        if (rc != WEIR_ERANGE) {
+            return rc;
+        }
+        rc = stream_catch_up(z->w, s, range.start, z->err);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
 int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err)
 {
     struct sealer z = sealer_begin(w, s, s->log_start, err);
     z.store = store_fresh;
     z.out = out;
-    int rc = copy_each_batch(w, s, s->log_start, s->p.end, note_keys, &z, err);
+    int rc = read_remaining(&z, note_keys);
     if (rc == 0) {
-        rc = copy_each_batch(w, s, s->log_start, s->p.end, add_thinned, &z, err);
+        rc = read_remaining(&z, add_thinned);
     }
     if (rc == 0) {
         rc = end_block(&z, true);
+    }
+    if (!s->served) { /* a part would lack keys whose newest records were not reached */
+        extents_close(out);
     }
     sealer_close(&z);
     return rc;
@@ -319,6 +348,9 @@ int copy_check_history(struct writer *w, const struct stream *s, struct error *e
     int rc = s->log_end < s->copied;
     if (rc == 0 && !s->checked && s->last_ms != 0 && s->copied > s->log_start) {
         rc = copy_each_batch(w, s, s->copied - 1, s->copied, is_another_batch, &last, err);
+    }
+    if (rc == WEIR_ERANGE && stream_is_created(s)) {
+        return 0; /* the log has just deleted that batch */
     }
     if (rc != 1) {
         return rc;

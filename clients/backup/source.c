@@ -273,30 +273,44 @@ static bool has_number(const Weir__BrokerMetadata *m, uint32_t number)
 }
 
 /* Requests name a topic without its number. They have meant these ranges, if their topics still
- * exist afterwards. At most BOUNDS_AT_ONCE. */
-static int confirm_topics(struct cluster_source *c, const struct source_range *ranges, size_t n,
+ * exist afterwards. The others get a status. At most BOUNDS_AT_ONCE. */
+static int confirm_topics(struct cluster_source *c, struct source_range *ranges, size_t n,
                           struct error *err)
 {
     Weir__BrokerMetadataRequest question = WEIR__BROKER_METADATA_REQUEST__INIT;
     char names[BOUNDS_AT_ONCE][WEIR_TOPIC_NAME_SIZE];
     char *list[BOUNDS_AT_ONCE];
-    uint32_t numbers[BOUNDS_AT_ONCE];
     size_t k = 0;
     for (size_t i = 0; i < n; i++) {
-        numbers[k] = backup_topic_split(ranges[i].topic, names[k]);
         list[k] = names[k];
-        k += numbers[k] != 0;
+        k += backup_topic_split(ranges[i].topic, names[k]) != 0;
+    }
+    if (k == 0) {
+        return 0;
     }
     question.topics = list;
     question.n_topics = k;
-    int rc =
-        k > 0 ? ask_broker(c, BROKER_METADATA_REQUEST, &question.base, BROKER_METADATA, err) : 0;
-    for (size_t i = 0; rc == 0 && i < k; i++) {
-        if (!has_number((const Weir__BrokerMetadata *)c->answer, numbers[i])) {
-            rc = error_set(err, WEIR_ERANGE, "topic %.100s was deleted during the pass", names[i]);
+    int rc = ask_broker(c, BROKER_METADATA_REQUEST, &question.base, BROKER_METADATA, err);
+    const Weir__BrokerMetadata *m = (const Weir__BrokerMetadata *)c->answer;
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        uint32_t number = backup_topic_split(ranges[i].topic, NULL);
+        if (number != 0 && !has_number(m, number)) {
+            ranges[i].status = number <= m->last_number ? WEIR_ERANGE : WEIR_EUNAVAILABLE;
         }
     }
     return rc;
+}
+
+/* The same for one range, with its status as the error. */
+static int confirm_topic(struct cluster_source *c, struct source_range range, struct error *err)
+{
+    range.status = 0;
+    int rc = confirm_topics(c, &range, 1, err);
+    if (rc != 0 || range.status == 0) {
+        return rc;
+    }
+    return error_set(err, range.status, "the cluster no longer lists the topic %.100s",
+                     range.topic);
 }
 
 static void on_offsets(struct weir_offsets_req *req, int status)
@@ -322,13 +336,12 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
     if (c->interrupted || (c->n_waiting > 0 && wait_ms(c, 0) != 0)) {
         return error_set(err, WEIR_ECLOSED, "interrupted");
     }
-    int rc = confirm_topics(c, ranges, n, err);
-    for (size_t i = 0; rc == 0 && i < n; i++) {
+    for (size_t i = 0; i < n; i++) {
         ranges[i].status = c->offsets_status[i];
         ranges[i].start = c->offsets[i].start;
         ranges[i].end = c->offsets[i].high_watermark;
     }
-    return rc;
+    return confirm_topics(c, ranges, n, err);
 }
 
 static int bounds(struct source *s, struct source_range *ranges, size_t n, struct error *err)
@@ -379,7 +392,7 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     rc = wait_ms(c, c->options.timeout_ms);
     weir_consumer_close(consumer);
     if (rc == 0 || (rc == WEIR_ETIMEOUT && out->len > 0)) {
-        return confirm_topics(c, range, 1, err);
+        return confirm_topic(c, *range, err);
     }
     bool is_deleted = rc == WEIR_ENOTFOUND && backup_topic_split(range->topic, NULL) != 0;
     return error_set(err, is_deleted ? WEIR_ERANGE : rc, "%s-%u: %s", range->topic,

@@ -37,8 +37,8 @@ struct source_ops {
     int64_t (*now_ms)(struct source *s);
     int (*describe)(struct source *s, struct source_cluster *ret_cluster, struct error *err);
     /* Sets the offsets of each range. They cover all records acknowledged before the call.
-     * A range whose leader does not answer gets a status instead. WEIR_ERANGE: a topic is
-     * deleted. */
+     * A range whose leader does not answer gets a status instead. It is WEIR_ERANGE if the topic
+     * is deleted. */
     int (*bounds)(struct source *s, struct source_range *ranges, size_t n, struct error *err);
     /* Replaces the contents of `out` with the range's first entries, at least one. WEIR_ERANGE: the
      * log no longer has its start, or its topic. */

@@ -1,4 +1,4 @@
-/* Makes the manifest's streams follow the cluster's topics. */
+/* Makes the manifest's streams follow the cluster's topics, and their offsets. */
 #include <string.h>
 
 #include "clients/backup/writer_priv.h"
@@ -84,4 +84,50 @@ int streams_follow(struct manifest *m, const struct source_cluster *cluster, str
         drop_expired(m);
     }
     return rc;
+}
+
+/* --- Offsets --- */
+
+bool stream_is_created(const struct stream *s)
+{
+    return backup_topic_split(s->p.topic, NULL) != 0;
+}
+
+int stream_failure(const struct stream *s, struct error *err)
+{
+    return error_set(err, WEIR_EUNAVAILABLE, "%s-%u: its leader does not answer: %s", s->p.topic,
+                     s->p.partition, error_name(s->failure));
+}
+
+/* A partition of a created topic may stay at its earlier end. Only `groups` refers to it, and a
+ * restore lowers those offsets. */
+int stream_take_bounds(struct stream *s, const struct source_range *range, struct error *err)
+{
+    s->served = range->status == 0;
+    s->log_start = s->served ? range->start : s->copied;
+    s->log_end = s->served ? range->end : s->copied;
+    s->failure = range->status;
+    if (!stream_is_created(s)) {
+        return s->served ? 0 : stream_failure(s, err);
+    }
+    if (range->status == WEIR_ERANGE) { /* the next pass marks it as deleted */
+        s->failure = 0;
+    }
+    return 0;
+}
+
+int stream_catch_up(struct writer *w, struct stream *s, int64_t offset, struct error *err)
+{
+    struct source_range range = {.topic = s->p.topic, .partition = s->p.partition};
+    if (!stream_is_created(s)) {
+        return WEIR_ERANGE;
+    }
+    int rc = w->o.source->ops->bounds(w->o.source, &range, 1, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (range.status == 0 && range.start <= offset) {
+        return WEIR_ERANGE;
+    }
+    return stream_take_bounds(s, &range, err);
 }

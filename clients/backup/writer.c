@@ -52,26 +52,6 @@ static enum turn turn_of(const struct stream *s)
     return stream_view(s) == VIEW_ACCOUNTS || s->p.compacted ? TURN_ACCOUNTS : TURN_OTHERS;
 }
 
-int stream_failure(const struct stream *s, struct error *err)
-{
-    return error_set(err, WEIR_EUNAVAILABLE, "%s-%u: its leader does not answer: %s", s->p.topic,
-                     s->p.partition, error_name(s->failure));
-}
-
-/* A partition of a created topic may stay at its earlier end. Only `groups` refers to it, and a
- * restore lowers those offsets. */
-static int take_bounds(struct stream *s, const struct source_range *range, struct error *err)
-{
-    s->failure = range->status;
-    if (s->failure != 0) {
-        s->served = false;
-        return backup_topic_split(s->p.topic, NULL) != 0 ? 0 : stream_failure(s, err);
-    }
-    s->log_start = range->start;
-    s->log_end = range->end;
-    return 0;
-}
-
 static int find_bounds(struct writer *w, struct error *err)
 {
     struct manifest *m = &w->m;
@@ -96,7 +76,7 @@ static int find_bounds(struct writer *w, struct error *err)
         for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
             struct stream *s = &m->streams[i];
             if (s->served && turn_of(s) == turn) {
-                rc = take_bounds(s, &ranges[n++], err);
+                rc = stream_take_bounds(s, &ranges[n++], err);
             }
         }
     }
@@ -180,6 +160,24 @@ static void skip_gap(struct writer *w, struct stream *s)
     s->last_ms = 0;
 }
 
+static int copy_stream(struct writer *w, struct stream *s, struct error *err)
+{
+    int64_t end = INT64_MAX;
+    skip_gap(w, s);
+    int rc = copy_new(w, s, err);
+    while (rc == WEIR_ERANGE) {
+        rc = stream_catch_up(w, s, s->copied, err);
+        if (rc != 0) {
+            return rc;
+        }
+        /* It moves only once, or a topic that outruns the backup would never end. */
+        s->log_end = end = MIN(end, s->log_end);
+        skip_gap(w, s);
+        rc = copy_new(w, s, err);
+    }
+    return rc;
+}
+
 /* Returns true if the pass has ended a gap in a topic with a view. */
 static bool complete_stream(struct stream *s, bool first_pass)
 {
@@ -212,8 +210,7 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
     w->progress.partitions = (unsigned)w->m.n_streams;
     w->progress.partitions_done = 0;
     for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
-        skip_gap(w, &w->m.streams[i]);
-        rc = copy_new(w, &w->m.streams[i], err);
+        rc = copy_stream(w, &w->m.streams[i], err);
         w->progress.partitions_done++;
     }
     if (rc != 0) {

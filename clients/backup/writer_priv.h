@@ -39,12 +39,19 @@ int64_t writer_now_ms(const struct writer *w);
 void writer_warn(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void writer_show_progress(struct writer *w);
 int writer_no_memory(struct error *err);
-/* WEIR_EUNAVAILABLE, with the text for s->failure. */
-int stream_failure(const struct stream *s, struct error *err);
 
 /* --- streams.c --- */
 /* Adds the streams of new partitions, and marks those that are served or deleted. */
 int streams_follow(struct manifest *m, const struct source_cluster *cluster, struct error *err);
+bool stream_is_created(const struct stream *s); /* its topic, at run time */
+/* WEIR_EUNAVAILABLE, with the text for s->failure. */
+int stream_failure(const struct stream *s, struct error *err);
+/* Takes the source's answer. A stream without offsets is not served for the rest of the pass. */
+int stream_take_bounds(struct stream *s, const struct source_range *range, struct error *err);
+/* After a read at `offset` has failed with WEIR_ERANGE. Trimming waits for a backup, but the
+ * retention and the deletion of created topics don't. So these must not fail a pass. 0: the stream
+ * starts behind `offset` now, or is no longer served. WEIR_ERANGE: the read's error stands. */
+int stream_catch_up(struct writer *w, struct stream *s, int64_t offset, struct error *err);
 
 /* --- commit.c --- */
 /* Locks the target, and loads its manifest or starts one. */
@@ -65,7 +72,8 @@ bool writer_has_file(const struct writer *w, uint64_t file);
 /* --- copy.c --- */
 /* Each one returns at once if there is nothing to do. */
 int copy_new(struct writer *w, struct stream *s, struct error *err);
-/* The newest record of each key below s->p.end. */
+/* The newest record of each key below s->p.end. `out` stays empty if the stream ceases to be
+ * served. */
 int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err);
 /* Replaces a damaged extent with the log's records, or marks it as lost. */
 int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err);

@@ -76,6 +76,10 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
         ranges[i].start = log_of(ranges[i].topic)->start;
         ranges[i].end = log_of(ranges[i].topic)->end;
         ranges[i].status = has_leader(&ranges[i]) ? 0 : WEIR_ETIMEOUT;
+        if (backup_topic_split(ranges[i].topic, NULL) != 0) {
+            ranges[i].start += model.created_start;
+            ranges[i].status = model.created_are_deleted ? WEIR_ERANGE : ranges[i].status;
+        }
     }
     if (model.trims && strstr(model.report, "\"started_age_ms\":0,") == NULL) {
         model.logs[CHAT].start++;
@@ -99,6 +103,18 @@ static void put_client_entry(int64_t offset, const struct model_record *r, struc
     bytes_close(&batch);
 }
 
+static bool created_lacks(int64_t offset)
+{
+    if (model.expiries > 0) {
+        model.expiries--;
+        model.created_start++;
+    }
+    if (model.reads_to_deletion > 0 && --model.reads_to_deletion == 0) {
+        model.created_are_deleted = true;
+    }
+    return model.created_are_deleted || offset < model.created_start;
+}
+
 static int read_batches(struct source *s, const struct source_range *range, struct bytes *out,
                         struct error *err)
 {
@@ -107,6 +123,9 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     assert_true(has_leader(range));
     if (model.trims && range->start < log->start) {
         return error_set(err, WEIR_ERANGE, "trimmed");
+    }
+    if (backup_topic_split(range->topic, NULL) != 0 && created_lacks(range->start)) {
+        return error_set(err, WEIR_ERANGE, "deleted");
     }
     assert_true(range->start >= log->start && range->start < range->end && range->end <= log->end);
     bytes_reset(out);

@@ -56,6 +56,11 @@ struct model {
     size_t n_created;
     uint32_t last_number;
     bool trims; /* `chat`, after each request for bounds, unless the report has a new start */
+    /* Created topics have their own start. It moves at each of the next `expiries` reads of one. */
+    int64_t created_start;
+    unsigned expiries;
+    unsigned reads_to_deletion; /* not 0: that read of a created topic deletes them all */
+    bool created_are_deleted;   /* but they are still listed */
     bool media, repair;
     int64_t client_ms; /* not 0: batches are compressed, and all records have this timestamp */
     struct backup_key key;

@@ -145,6 +145,59 @@ static void created_partition_without_a_leader__stays_behind_and_is_named(void *
     assert_string_equal(model.warning, "");
 }
 
+static void create_topic(bool compacted, unsigned records)
+{
+    model.created[0] =
+        (struct source_topic){.name = "orders@1", .partitions = 1, .compacted = compacted};
+    model.n_created = model.last_number = 1;
+    for (unsigned i = 0; i < records; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof(key), "key%u", i);
+        model_append(CHAT, key, 10);
+    }
+}
+
+static void created_topic_whose_start_keeps_moving__is_copied_from_there(void **state)
+{
+    (void)state;
+    model_pass(0);
+    create_topic(false, 30);
+    model.expiries = 20;
+    model_pass(10000);
+    assert_non_null(strstr(model.warning, "orders@1-0: the log deleted offsets"));
+    assert_int_equal(end_of("orders@1", 0), 30);
+    assert_int_equal(records_of("orders@1"), 10);
+    model_check_all();
+}
+
+static void fresh_copy_whose_start_keeps_moving__has_the_remaining_records(void **state)
+{
+    (void)state;
+    create_topic(true, 30);
+    model_pass(0);
+    model.expiries = 20;
+    model_pass(2 * DAY_MS);
+    assert_int_equal(records_of("orders@1"), 10);
+    model_check_all();
+}
+
+static void created_topic_deleted_during_a_pass__keeps_its_earlier_records(void **state)
+{
+    (void)state;
+    create_topic(true, 5);
+    model_pass(0);
+    for (unsigned read = 1; read <= 4; read++) { /* history, new records, keys, fresh copy */
+        model_stop();
+        append_everywhere();
+        model.created_are_deleted = false;
+        model.reads_to_deletion = read;
+        model_pass(2 * DAY_MS);
+        assert_true(model.created_are_deleted);
+        assert_true(records_of("orders@1") >= 5);
+        model_check_all();
+    }
+}
+
 static void own_partition_without_a_leader__fails_the_pass(void **state)
 {
     (void)state;
@@ -453,6 +506,15 @@ int main(void)
                                         model_teardown),
         cmocka_unit_test_setup_teardown(
             created_partition_without_a_leader__stays_behind_and_is_named, model_setup,
+            model_teardown),
+        cmocka_unit_test_setup_teardown(
+            created_topic_whose_start_keeps_moving__is_copied_from_there, model_setup,
+            model_teardown),
+        cmocka_unit_test_setup_teardown(
+            fresh_copy_whose_start_keeps_moving__has_the_remaining_records, model_setup,
+            model_teardown),
+        cmocka_unit_test_setup_teardown(
+            created_topic_deleted_during_a_pass__keeps_its_earlier_records, model_setup,
             model_teardown),
         cmocka_unit_test_setup_teardown(own_partition_without_a_leader__fails_the_pass, model_setup,
                                         model_teardown),
