@@ -27,6 +27,7 @@
 #include "base/admission.h"
 #include "base/auth_guard.h"
 #include "base/metrics.h"
+#include "base/scheduler.h"
 #include "consensus/group.h"
 #include "nodes/broker/access/access.h"
 #include "nodes/broker/broker.h"
@@ -189,6 +190,8 @@ struct conn {
     struct scram *login; /* access/native_login.c */
     bool throttled;      /* its user has produced more than the quota allows */
     bool has_produced;
+    struct work turn; /* a user's: continues with its requests */
+    bool awaits_turn;
     uint64_t access_version; /* of the users' table, when a user last got all metadata */
     struct frame_parser parser;
     uint64_t opened_ns, received_ns;

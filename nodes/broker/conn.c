@@ -12,6 +12,7 @@
 #include "nodes/broker/access/native.h"
 
 #define OUT_KEPT_MAX (1u << 20) /* a larger buffer is freed when it is empty */
+#define USER_TURN_NS 5000000u   /* for a user's requests, before the loop does other work */
 
 /* --- Output --- */
 
@@ -140,6 +141,7 @@ void broker_conn_close(struct conn *c)
     broker_conn_drop_fetches(c);
     coordinator_conn_closed(c);
     env_defer_cancel(&c->flush);
+    work_close(&c->turn);
     env_stream_close(c->stream, on_stream_closed, c);
 }
 
@@ -232,6 +234,10 @@ static int take_login(struct conn *c, const Weir__AccessLogin *m, struct error *
     struct scram_message proof;
     int rv = access_take_login(c, m, &proof, err);
     if (rv == 1) {
+        if (work_init(c->broker->env, &c->turn) != 0) {
+            return error_set(err, WEIR_ENOMEM, "out of memory");
+        }
+        c->turn.data = c;
         welcome(c, (ProtobufCBinaryData){.len = proof.len, .data = (uint8_t *)proof.text});
         return 0;
     }
@@ -286,8 +292,27 @@ static int take_request(struct conn *c, const struct frame *frame, struct error 
 
 static bool must_pause(const struct conn *c)
 {
-    return c->refuse_ns != 0 || c->throttled || broker_conn_queued(c) > BROKER_OUT_HIGH ||
-           c->n_produces >= BROKER_PRODUCES_MAX || c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
+    return c->refuse_ns != 0 || c->throttled || c->awaits_turn ||
+           broker_conn_queued(c) > BROKER_OUT_HIGH || c->n_produces >= BROKER_PRODUCES_MAX ||
+           c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
+}
+
+static void on_turn(struct work *work)
+{
+    struct conn *c = work->data;
+    c->awaits_turn = false;
+    broker_conn_settle(c);
+}
+
+/* One read can bring thousands of requests that each take milliseconds and have a small reply, such
+ * as hashes and searches by time. Meanwhile Weir's own partitions would lose their leader. */
+static void limit_turn(struct conn *c, uint64_t began_ns)
+{
+    if (c->state == CONN_OPEN && c->session.kind == ACCESS_USER &&
+        env_now_ns(c->broker->env) - began_ns >= USER_TURN_NS) {
+        c->awaits_turn = true;
+        work_start(&c->turn, 0, on_turn);
+    }
 }
 
 /* Handles frames until there are none or the connection has to pause. */
@@ -295,6 +320,7 @@ static void parse(struct conn *c)
 {
     struct error err = {0};
     struct frame frame;
+    uint64_t began_ns = env_now_ns(c->broker->env);
     int rv = 0;
     c->parsing = true;
     while (c->state != CONN_CLOSED && !must_pause(c) &&
@@ -303,6 +329,7 @@ static void parse(struct conn *c)
         if (rv != 0) {
             break;
         }
+        limit_turn(c, began_ns);
     }
     c->parsing = false;
     if (rv < 0) {

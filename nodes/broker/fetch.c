@@ -206,13 +206,17 @@ static int check(const struct replica *r, const Weir__BrokerFetch *m, struct err
     return 0;
 }
 
-/* Older clients name no form, and can't read everything that Kafka's clients write. */
-static enum fetch_form form_of(const Weir__BrokerFetch *m)
+/* Older clients name no form, and can't read everything that Kafka's clients write. They
+ * have no users. A conversion may decompress 16 MiB for a tiny reply, which no quota would count. */
+static enum fetch_form form_of(const struct conn *c, const Weir__BrokerFetch *m)
 {
     if (m->form == WEIR__BROKER_FETCH__FORM__ENTRIES) {
         return FETCH_ENTRIES;
     }
-    return m->form == WEIR__BROKER_FETCH__FORM__BATCHES ? FETCH_BATCHES : FETCH_BASIC;
+    if (m->form == WEIR__BROKER_FETCH__FORM__BATCHES || c->session.kind == ACCESS_USER) {
+        return FETCH_BATCHES;
+    }
+    return FETCH_BASIC;
 }
 
 int broker_handle_fetch(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
@@ -232,7 +236,7 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
         .conn = c,
         .replica = r,
         .correlation = frame->correlation,
-        .form = form_of(m),
+        .form = form_of(c, m),
         .offset = m->offset,
         .bytes_max = MIN(m->bytes_max, BROKER_FETCH_BYTES_MAX),
         .follow_bytes = has_room ? MIN(m->follow_bytes, BROKER_FETCH_BYTES_MAX) : 0,

@@ -9,6 +9,8 @@ weir_test(shards SOURCES test_shards.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(admin SOURCES test_admin.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
+weir_test(user_requests SOURCES test_user_requests.c LIBS broker_harness
+  DEPS nodes/broker clients/log log proto config base PKGS libuv libsodium)
 weir_test(topics SOURCES test_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(created SOURCES test_created.c DEPS nodes/founding nodes/broker log proto config base)
