@@ -593,6 +593,7 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
         return;
     }
     link->received_ns = transport_clock_ns(link->transport);
+    link->heard_ns = env_now_ns(link->transport->env);
     int rv = frame_parser_feed(&link->parser, data, n);
     if (rv != 0) {
         link_close(link, error_name(rv));

@@ -93,6 +93,7 @@ struct peer_link {
     uint64_t peer_cluster; /* 0: it knows none */
     uint32_t features;     /* the peer's LINK_FEATURE bits */
     uint64_t opened_ns, received_ns, sent_ns;
+    uint64_t heard_ns;                      /* received_ns by env_now_ns */
     uint64_t refuse_ns;                     /* LINK_REFUSED: when to close it */
     struct admission_entry admission_entry; /* accepted and not yet proven */
     uint8_t hello_hash[LINK_HASH_SIZE];
