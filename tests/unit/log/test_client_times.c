@@ -14,6 +14,7 @@
 #include "compress.h"
 #include "damage.h"
 #include "log/partition_priv.h"
+#include "log/records/newest.h"
 #include "log/records/validate.h"
 #include "log/writer.h"
 
@@ -143,8 +144,32 @@ static void check_search(int64_t ms)
     }
 }
 
+/* Returns the number of steps. */
+static unsigned check_newest(void)
+{
+    struct newest_search search;
+    struct partition_record found = {.offset = LOG_OFFSET(-1), .timestamp_ms = BATCH_NO_TIME};
+    struct partition_record expected = found;
+    for (int64_t i = partition_start_offset(h.p).v; i < partition_high_watermark(h.p).v; i++) {
+        if (!sent[i].is_removed && sent[i].time_ms > expected.timestamp_ms) {
+            expected.offset = LOG_OFFSET(i);
+            expected.timestamp_ms = sent[i].time_ms;
+        }
+    }
+    unsigned steps = 0;
+    int rc = WEIR_EBUSY;
+    for (newest_search_init(&search); rc == WEIR_EBUSY; steps++) {
+        rc = newest_search_step(&search, h.p, &found, &err);
+    }
+    assert_int_equal(rc, expected.offset.v >= 0);
+    assert_int_equal(found.offset.v, expected.offset.v);
+    assert_int_equal(found.timestamp_ms, expected.timestamp_ms);
+    return steps;
+}
+
 static void check_searches(void)
 {
+    (void)check_newest();
     assert_true(partition_has_client_times(h.p));
     check_search(0);
     check_search(INT64_MAX);
@@ -182,10 +207,44 @@ static void search__ignores_truncated_and_uncommitted_records(void **state)
     assert_int_equal(harness_open(&h, &err), 0);
     partition_set_commit(h.p, LOG_INDEX(1));
     assert_int_equal(partition_record_for_time(h.p, 2000, &found, &err), 0);
+    (void)check_newest();
     assert_int_equal(harness_truncate(&h, 2), 0);
     append_at(3000, NOW_MS, -1);
+    (void)check_newest();
     check_search(2000);
     check_search(4000);
+}
+
+static void newest_record__is_not_below_the_start(void **state)
+{
+    (void)state;
+    (void)check_newest();
+    invent(60);
+    for (unsigned i = 0; i < 60 * PER_BATCH; i++) {
+        sent[i].time_ms = i < 170 ? DAY_MS - sent[i].time_ms % 7 * 400 - (int64_t)i * 300 : -1;
+    }
+    append_invented(60);
+    for (int64_t start = 0; start <= end_offset(); start++) {
+        partition_set_start(h.p, LOG_OFFSET(start));
+        (void)check_newest();
+    }
+}
+
+static void newest_record__takes_more_steps_only_where_times_fall(void **state)
+{
+    (void)state;
+    for (int64_t i = 0; i < 200; i++) {
+        append_at(DAY_MS + i * 1000, NOW_MS, -1);
+    }
+    close_partition();
+    open_partition();
+    assert_true(check_newest() <= 2);
+    for (int64_t i = 0; i < 200; i++) {
+        append_at(2 * DAY_MS - i * 1000, NOW_MS, -1);
+    }
+    close_partition();
+    open_partition();
+    assert_true(check_newest() > 5);
 }
 
 static void damaged_entries__fail_a_search_until_they_are_repaired(void **state)
@@ -334,6 +393,20 @@ static void compaction__reads_all_codecs_and_expires_tombstones_by_append_time(v
     }
 }
 
+static void newest_record__is_not_one_that_compaction_removed(void **state)
+{
+    (void)state;
+    invent(60);
+    for (unsigned i = 0; i < 60 * PER_BATCH; i++) {
+        sent[i].key = i % PER_BATCH == 0 ? 0 : i;
+        sent[i].time_ms = (i % PER_BATCH == 0 ? 2 * DAY_MS : DAY_MS) - i;
+    }
+    append_invented(60);
+    compact(0);
+    assert_true(sent[0].is_removed);
+    (void)check_newest();
+}
+
 static void compaction__may_make_a_segment_larger(void **state)
 {
     (void)state;
@@ -479,11 +552,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(search__finds_the_exact_record_also_after_restarts),
         TEST(search__ignores_truncated_and_uncommitted_records),
+        TEST(newest_record__is_not_below_the_start),
+        TEST(newest_record__takes_more_steps_only_where_times_fall),
         TEST(damaged_entries__fail_a_search_until_they_are_repaired),
         TEST(retention__follows_the_append_time),
         TEST(producer_expiry__follows_the_append_time),
         TEST(forgotten_producer__may_resume_but_a_new_one_starts_at_zero),
         TEST(compaction__reads_all_codecs_and_expires_tombstones_by_append_time),
+        TEST(newest_record__is_not_one_that_compaction_removed),
         TEST(compaction__may_make_a_segment_larger),
         TEST(fetch__can_begin_behind_a_compacted_run),
         TEST(fetch_of_an_older_client__is_limited_after_decompression),
