@@ -120,7 +120,7 @@ struct propose_options {
      * nodes can't store. A batch with BATCH_ATTRIBUTE_APPEND_TIME gets the append time anyway. */
     bool keeps_times;
     int64_t max_timestamp_ms; /* with keeps_times: from batch_validate */
-    bool may_resume;          /* a broker has issued the producer's id: see producers_may_resume */
+    bool may_resume;          /* a producer that is unknown here may start at any sequence */
 };
 int group_propose_with(struct group *g, struct group_propose *req, const void *batch, size_t len,
                        const struct propose_options *options, group_propose_cb cb);

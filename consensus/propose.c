@@ -236,7 +236,7 @@ int group_propose_with(struct group *g, struct group_propose *req, const void *b
                              &base);
     }
     if (rv == WEIR_ESEQUENCE && options->may_resume &&
-        producers_may_resume(partition_producers(g->partition), &producer)) {
+        producers_unknown(partition_producers(g->partition), &producer)) {
         rv = 0;
     }
     if (rv == 1) {

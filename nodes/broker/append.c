@@ -84,7 +84,6 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
     a->options = (struct propose_options){
         .keeps_times = client->has_times && !topic->append_time && !entry_asks_append_time(data),
         .max_timestamp_ms = s->max_timestamp_ms,
-        .may_resume = client->is_kafka,
     };
     if (topic->own && !batch_is_basic(s)) {
         return error_set(err, WEIR_EINVAL, "topic %s takes no compressed batches", topic->name);

@@ -10,6 +10,7 @@
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/order.h"
 #include "nodes/broker/kafka/records/partitions.h"
+#include "nodes/broker/kafka/records/resume.h"
 
 #define VERSION_MIN      3 /* the first with record batches */
 #define VERSION_ZSTD     7
@@ -23,6 +24,7 @@
 
 struct producer_conn {
     struct batch_order order;
+    struct resumptions resumptions;
     size_t work_bytes;
 };
 
@@ -93,6 +95,15 @@ static struct order_batch order_batch_of(const struct batch *b)
     };
 }
 
+/* It has a header. */
+static struct resume_batch resume_batch_of(const struct batch *b)
+{
+    return (struct resume_batch){.partition = order_batch_of(b).partition,
+                                 .producer = batch_producer_of(b->records.data),
+                                 .serial = b->produce->order.serial,
+                                 .now_ns = now_ns(b->produce)};
+}
+
 /* `text` may be NULL. */
 static void set_error(struct batch *b, enum kafka_error error, const char *text)
 {
@@ -101,6 +112,10 @@ static void set_error(struct batch *b, enum kafka_error error, const char *text)
     b->result->error_message = kafka_arena_strdup(&p->request->arena, text);
     if (p->first_error == KAFKA_NONE) {
         p->first_error = error;
+    }
+    if (b->records.len >= BATCH_HEADER_SIZE) {
+        struct resume_batch failed = resume_batch_of(b);
+        resumptions_failed(&p->conn->resumptions, &failed);
     }
 }
 
@@ -143,16 +158,6 @@ static void end_if_done(struct produce *p)
     }
 }
 
-/* A producer that has been running for a while, and of which the partition has no record. Its topic
- * was probably created again. Clients recover from this error, but librdkafka stops after 45. */
-static bool has_lost_its_records(const struct batch *b, struct partition *partition)
-{
-    struct batch_producer producer = batch_producer_of(b->records.data);
-    int64_t issued_ms = producer.id >> PRODUCER_UNIQUE_BITS;
-    return producers_unknown(partition_producers(partition), &producer) &&
-           issued_ms + PRODUCER_SLACK_MS < clocks_now_ms(b->produce->request->broker);
-}
-
 static void on_appended(struct append *a, int status)
 {
     struct batch *b = a->data;
@@ -168,9 +173,6 @@ static void on_appended(struct append *a, int status)
     } else if (status == WEIR_ESEQUENCE &&
                batch_order_may_have_crossed(&p->conn->order, &p->order)) {
         fail_behind_another(b);
-    } else if (status == WEIR_ESEQUENCE && partition != NULL &&
-               has_lost_its_records(b, partition)) {
-        fail(b, KAFKA_UNKNOWN_PRODUCER_ID, NULL);
     } else {
         fail(b, error_of(status), NULL);
     }
@@ -225,6 +227,19 @@ static bool check(struct batch *b, const struct replica *r)
     return true;
 }
 
+/* False: the partition does not know the producer, and the batch may not be its first. */
+static bool check_start(struct batch *b, const struct resume_batch *numbered, struct replica *r)
+{
+    const struct producers *known = partition_producers(group_partition(r->group));
+    const struct batch_producer *producer = &numbered->producer;
+    if (producer->sequence == 0 || !producers_unknown(known, producer)) {
+        return true;
+    }
+    b->append->options.may_resume = producers_may_resume(known, producer) ||
+                                    resumptions_admit(&b->produce->conn->resumptions, numbered);
+    return b->append->options.may_resume;
+}
+
 /* False: the group is busy, and the batch has to wait. */
 static bool propose(struct batch *b, struct replica *r)
 {
@@ -247,12 +262,18 @@ static bool propose(struct batch *b, struct replica *r)
         fail_behind_another(b);
         return true;
     }
+    struct resume_batch numbered = resume_batch_of(b);
+    if (!check_start(b, &numbered, r)) {
+        fail(b, KAFKA_NOT_LEADER_OR_FOLLOWER, "the producer is unknown: repeat its oldest batch");
+        return true;
+    }
     rv = append_start(b->append, r, b->records.data, on_appended, &err);
     if (rv == WEIR_EBUSY && may_wait(p)) {
         return false;
     }
     if (rv == 0) {
         p->n_proposed++;
+        resumptions_proposed(&p->conn->resumptions, &numbered);
     } else {
         fail(b, error_of(rv), err.text);
     }
@@ -364,6 +385,7 @@ static void producer_conn_free(void *data)
 {
     struct producer_conn *conn = data;
     batch_order_close(&conn->order);
+    resumptions_close(&conn->resumptions);
     free(conn);
 }
 

@@ -193,7 +193,12 @@ void kafka_client_delete(struct kafka_client *c, const char *topic)
             kafka_client_ask(c, 0, KAFKA_API_DELETE_TOPICS, 6, &request);
         int16_t error = response->responses[0].error_code;
         if (error == KAFKA_NONE || error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
-            return;
+            break;
+        }
+    }
+    for (unsigned i = 0, pauses = 0; i < HARNESS_NODES; i++) {
+        while (c->h->broker[i] != NULL && describe(c, i, topic)->n_partitions > 0) {
+            kafka_client_pause(&pauses);
         }
     }
 }

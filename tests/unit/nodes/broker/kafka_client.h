@@ -32,6 +32,7 @@ void *kafka_client_ask(struct kafka_client *c, unsigned node, int key, int versi
 /* `settings`: names and values in turn, then NULL; or NULL. Returns the topic's id. */
 struct kafka_uuid kafka_client_create(struct kafka_client *c, const char *topic, int32_t partitions,
                                       const char *const *settings);
+/* Waits until no running node has the topic. */
 void kafka_client_delete(struct kafka_client *c, const char *topic);
 /* Waits until a running node names itself as the leader, and returns its index. `ret_epoch` may be
  * NULL. */

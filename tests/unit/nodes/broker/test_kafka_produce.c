@@ -118,12 +118,35 @@ static void sequences__follow_kafkas_rules(void **state)
     assert_int_equal(end_of(to), PRODUCER_BATCHES + 2);
 }
 
-static void old_producer__is_unknown_to_a_new_topic(void **state)
+static void producer__continues_in_a_topic_that_is_created_again(void **state)
 {
     (void)state;
-    struct batch_spec spec = {.producer = producer_id_make(env_wall_ms(h.env) - HOUR_MS, 1),
-                              .sequence = 7};
-    assert_int_equal(error_of(new_topic("recreated", NULL), spec), KAFKA_UNKNOWN_PRODUCER_ID);
+    struct target to = new_topic("recreated", NULL);
+    struct batch_spec spec = {.records = 7, .producer = new_producer(&c, 0)};
+    assert_int_equal(error_of(to, spec), KAFKA_NONE);
+    kafka_client_delete(&c, to.topic);
+    (void)new_topic(to.topic, NULL);
+    spec.sequence = 7;
+    struct kafka_bytes batch = make_batch(&c, spec);
+    assert_int_equal(produce(&c, to, batch).base_offset, 0);
+    assert_int_equal(produce(&c, to, batch).base_offset, 0);
+    spec.sequence = 14;
+    assert_int_equal(produce(&c, to, make_batch(&c, spec)).base_offset, 7);
+}
+
+/* The first batch is still on its way to a former leader. */
+static void second_batch__does_not_overtake_the_first_of_a_new_producer(void **state)
+{
+    (void)state;
+    struct target to = new_topic("overtaken", NULL);
+    struct batch_spec first = {.producer = new_producer(&c, 0)}, second = first;
+    second.sequence = 1;
+    struct kafka_bytes batch = make_batch(&c, second);
+    unsigned node = kafka_client_leader(&c, to.topic, 0, NULL);
+    assert_int_equal(receive_produce(&c, node, send_produce(&c, node, to, -1, batch)).error_code,
+                     KAFKA_NOT_LEADER_OR_FOLLOWER);
+    assert_int_equal(produce(&c, to, make_batch(&c, first)).base_offset, 0);
+    assert_int_equal(produce(&c, to, batch).base_offset, 1);
 }
 
 static void gap__is_not_reported_right_behind_an_error_that_clients_retry(void **state)
@@ -328,7 +351,8 @@ int main(void)
         cmocka_unit_test(replies__keep_the_order_of_requests_and_acks_0_gets_none),
         cmocka_unit_test(acks_0__closes_the_connection_after_an_error),
         cmocka_unit_test(sequences__follow_kafkas_rules),
-        cmocka_unit_test(old_producer__is_unknown_to_a_new_topic),
+        cmocka_unit_test(producer__continues_in_a_topic_that_is_created_again),
+        cmocka_unit_test(second_batch__does_not_overtake_the_first_of_a_new_producer),
         cmocka_unit_test(gap__is_not_reported_right_behind_an_error_that_clients_retry),
         cmocka_unit_test(forgotten_producer__can_continue),
         cmocka_unit_test(failed_produce__has_offset_minus_1_and_stores_nothing),
