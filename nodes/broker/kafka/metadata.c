@@ -1,13 +1,13 @@
 /* Metadata and DescribeCluster: the brokers, and who leads which partition. */
 #include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/topics/change.h"
+#include "nodes/broker/topics/epochs.h"
 
 #define CREATIONS_MAX       64 /* of one request; the client asks again for the others */
 #define CREATION_TIMEOUT_MS 5000
@@ -136,7 +136,7 @@ static void describe_partition(struct kafka_request *r, const struct live_nodes 
     replica_route(replica, &route);
     out->partition_index = (int32_t)replica->partition;
     out->leader_id = listed_id(r->broker, live, route.leader.node_id, route.shard);
-    out->leader_epoch = (int32_t)MIN(route.leader.term, INT32_MAX);
+    out->leader_epoch = epoch_of_term(replica->topic, route.leader.term);
     if (out->leader_id == KAFKA_NO_BROKER) {
         out->error_code = KAFKA_LEADER_NOT_AVAILABLE;
     }

@@ -7,8 +7,9 @@
 
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/topics/epochs.h"
 
-#define RECORD_EXTRA 64 /* bytes of a record beside its value */
+#define RECORD_EXTRA 128 /* bytes of a record beside its value, and the record of skip_numbers */
 
 /* The state of one request. A struct error has an enum topic_outcome as its code here. */
 struct planning {
@@ -19,6 +20,7 @@ struct planning {
     bool was_committed; /* an earlier attempt */
     /* The cluster with the changes so far. */
     uint32_t last_number, n_topics, n_partitions;
+    uint32_t skip_upto; /* the last number whose epochs a deleted topic may have used */
     /* Active nodes with the log; the first n_usable can found groups now. */
     uint32_t ids[CLUSTER_NODES_MAX];
     unsigned n_ids, n_usable;
@@ -328,6 +330,9 @@ static int write_change(struct planning *p, const Weir__TopicChange *m, struct e
         p->n_topics += was == NULL;
         p->n_partitions += t->partitions - (was != NULL ? was->topic->partitions : 0);
         p->last_number = MAX(p->last_number, t->number);
+    } else {
+        uint32_t reached = epochs_last_number(p->broker, topic_of(p->broker, m));
+        p->skip_upto = MAX(p->skip_upto, reached);
     }
     return 0;
 }
@@ -405,6 +410,29 @@ static bool has_token(const struct created *created, uint64_t token)
     return false;
 }
 
+/* The view does not show the topics that this request creates. */
+static bool is_slot_planned(const struct planning *p, uint32_t number)
+{
+    uint32_t first = p->cluster->created.last_number + 1;
+    return (number - first) % CREATED_SLOTS < p->last_number + 1 - first;
+}
+
+/* Records a later number as deleted, so that the next topic gets one above it. */
+static void skip_numbers(struct planning *p)
+{
+    if (p->skip_upto <= p->last_number || p->request->validate_only || p->was_committed) {
+        return;
+    }
+    uint32_t number = created_next_number(p->cluster, p->skip_upto - 1);
+    while (number != 0 && is_slot_planned(p, number)) {
+        number = created_next_number(p->cluster, number);
+    }
+    if (number != 0) {
+        created_put_deleted(&p->record, number, p->plan->token);
+        meta_plan_put(p->plan, &p->record);
+    }
+}
+
 static void plan_all(struct planning *p)
 {
     const struct created *created = &p->cluster->created;
@@ -424,6 +452,7 @@ static void plan_all(struct planning *p)
         (void)plan_change(p, m->changes[i], &why);
         put_result(p, &why);
     }
+    skip_numbers(p);
     cluster_record_close(&p->record);
 }
 

@@ -4,11 +4,12 @@ import { readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { sleep, until } from '../lib/cluster.mjs';
-import { startKafka } from '../lib/kafka.mjs';
+import { int32, rawConnection, requestFrame, startKafka, string } from '../lib/kafka.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { consume, foldersOf, healthyPartitions, LOG_ONLY, produce } from './created_topics.mjs';
 import { kcatMember } from './group_clients.mjs';
 
+const METADATA = 3;
 const PARTITIONS = 24;
 const LONG_NAME = 'x'.repeat(249);
 let cluster;
@@ -162,4 +163,23 @@ test('one survivor recovers the topics, and the others fetch them', async () => 
   await until('a new topic', () => topic(cluster, 'create', 'afterwards'), 120_000);
   await produce(cluster, 'afterwards', 0, ['new']);
   assert.deepEqual(await createdNames(cluster), ['afterwards', 'wide', LONG_NAME]);
+});
+
+/** Of a topic's first partition; null while it has no leader. */
+async function leaderEpoch(name) {
+  const socket = await rawConnection(cluster.nodes[0]);
+  socket.write(requestFrame(METADATA, 7, 1, int32(1), string(name), Buffer.of(0)));
+  const reply = await socket.next();
+  socket.destroy();
+  // Behind the name: is_internal, the number of partitions, an error, the index and the leader.
+  const at = reply.lastIndexOf(string(name)) + string(name).length;
+  return reply.readInt16BE(at + 5) === 0 ? reply.readInt32BE(at + 15) : null;
+}
+
+test('a recovered topic that is created again gets still higher leader epochs', async () => {
+  const former = await until('a leader', () => leaderEpoch('wide'), 120_000);
+  assert.ok(former > 1_000_000, 'a recovery raises the terms');
+  await topic(cluster, 'delete', 'wide', '--yes');
+  await topic(cluster, 'create', 'wide');
+  await until('a higher epoch', async () => (await leaderEpoch('wide')) > former, 120_000);
 });

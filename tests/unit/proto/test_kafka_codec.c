@@ -1,5 +1,6 @@
 /* The golden files hold a request and a response for every key and version, in ascending order.
- * Another encoder wrote them from Kafka's message definitions, with the values of fill_field. */
+ * Another encoder wrote them from Kafka's message definitions, with the values of fill_field.
+ * The frames of ListOffsets 7 are those of version 6, which has the same fields. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

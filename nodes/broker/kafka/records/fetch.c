@@ -4,8 +4,10 @@
  * reads them when it has min_bytes, an error, or no time left. */
 #include <sys/param.h>
 
+#include "consensus/contact.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/partitions.h"
+#include "nodes/broker/topics/epochs.h"
 
 #define VERSION_TOPIC_IDS 13
 /* kafka-python 2.0 uses version 4, and raises an error on an answer with only empty batches. */
@@ -14,8 +16,10 @@
 #define SHORT_ANSWER_BYTES    (256u << 10) /* while the connections hold much memory */
 #define BUFFER_BYTES_MAX      (KAFKA_RESPONSE_MAX - (16u << 20))
 #define WAIT_MS_MAX           300000
+#define LEADER_EPOCH_AT       12
 
-enum range_check { RANGE_UNCHECKED, RANGE_CHECKING, RANGE_CHECKED };
+/* What is known of this node's leadership since the request began. */
+enum leadership { LEADER_UNCHECKED, LEADER_HEARS_MAJORITY, LEADER_CONFIRMED };
 
 struct source {
     struct fetch_job *job;
@@ -24,7 +28,7 @@ struct source {
     struct kafka_fetch_response_partition *result;
     struct replica *replica; /* only until the fetch waits; NULL: it has an error */
     struct replica_waiter waiter;
-    enum range_check range;
+    enum leadership leadership;
     struct group_read confirm;
     int64_t counted_upto; /* offset */
     size_t counted_bytes;
@@ -83,7 +87,7 @@ static enum kafka_error find_replica(struct source *s)
 static void on_confirmed(struct group_read *read, int status)
 {
     struct source *s = read->data;
-    s->range = RANGE_CHECKED;
+    s->leadership = LEADER_CONFIRMED;
     if (status != 0) {
         s->result->error_code = KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
@@ -91,25 +95,31 @@ static void on_confirmed(struct group_read *read, int status)
     review_soon(s->job);
 }
 
-/* A client resets its position after OFFSET_OUT_OF_RANGE. A deposed leader may merely lack the
- * records, so a majority confirms the leadership first. */
-static enum kafka_error check_range(struct source *s)
+static enum kafka_error confirm_leadership(struct source *s)
 {
-    const struct partition *p = partition_of(s);
-    int64_t offset = s->asked->fetch_offset;
-    if (offset >= partition_start_offset(p).v && offset <= partition_end_offset(p).v) {
-        return KAFKA_NONE;
-    }
-    if (s->range == RANGE_CHECKED) {
-        return KAFKA_OFFSET_OUT_OF_RANGE;
-    }
     s->confirm.data = s;
     if (group_read_index(s->replica->group, &s->confirm, on_confirmed) != 0) {
         return KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
-    s->range = RANGE_CHECKING;
     s->job->n_confirming++;
     return KAFKA_NONE;
+}
+
+/* A deposed leader lacks the newest records. A client resets its position after
+ * OFFSET_OUT_OF_RANGE, so a majority confirms the leadership first. For the high watermark, only a
+ * leader that may be cut off asks: a confirmation costs a round trip, and wakes an idle group. */
+static enum kafka_error check_range(struct source *s)
+{
+    const struct partition *p = partition_of(s);
+    int64_t offset = s->asked->fetch_offset;
+    if (offset < partition_start_offset(p).v || offset > partition_end_offset(p).v) {
+        return s->leadership == LEADER_CONFIRMED ? KAFKA_OFFSET_OUT_OF_RANGE
+                                                 : confirm_leadership(s);
+    }
+    if (s->leadership == LEADER_UNCHECKED && group_hears_majority(s->replica->group)) {
+        s->leadership = LEADER_HEARS_MAJORITY;
+    }
+    return s->leadership == LEADER_UNCHECKED ? confirm_leadership(s) : KAFKA_NONE;
 }
 
 static void set_error(struct source *s, enum kafka_error error)
@@ -189,6 +199,20 @@ static bool has_min_bytes(struct fetch_job *job, size_t min_bytes)
     return sum >= min_bytes || read_bytes >= ANSWER_BYTES_MAX;
 }
 
+/* A stored batch has its Raft term as the leader epoch. The CRC does not cover that field.
+ * A restored batch can have a later term than its leader: Java would wait for that epoch. */
+static void set_epochs(const struct replica *r, uint8_t *batches, size_t n)
+{
+    uint64_t leader_term = replica_term(r);
+    struct batch_info info;
+    for (size_t at = 0; at < n && batch_parse(batches + at, n - at, &info, NULL) == 0;
+         at += info.size) {
+        uint8_t *field = batches + at + LEADER_EPOCH_AT;
+        uint64_t term = MIN(load_be32(field), leader_term);
+        store_be32(field, (uint32_t)epoch_of_term(r->topic, term));
+    }
+}
+
 struct answer {
     struct bytes buffer;
     size_t left_bytes; /* that may still be read */
@@ -215,6 +239,9 @@ static void read_source(struct source *s, struct answer *a)
     if (!fits || (is_empty && s->job->request->header.api_version < VERSION_EMPTY_BATCHES)) {
         a->buffer.len = at;
         return;
+    }
+    if (n > 0) {
+        set_epochs(s->replica, a->buffer.data + at, n);
     }
     a->has_records |= !is_empty;
     s->records_at = at;

@@ -1,17 +1,21 @@
 /* ListOffsets and OffsetForLeaderEpoch. Each partition is answered after a majority has confirmed
  * that this node leads it, so the answer covers all that was acknowledged before the request. */
+#include "log/records/newest.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/partitions.h"
+#include "nodes/broker/topics/epochs.h"
 
-#define TIME_LATEST   (-1)
-#define TIME_EARLIEST (-2)
-/* After this many answers, the loop does other work. It also does before each search by time,
+#define TIME_LATEST     (-1)
+#define TIME_EARLIEST   (-2)
+#define TIME_HIGHEST    (-3)
+#define VERSION_HIGHEST 7
+/* After this many answers, the loop does other work. It also does before each step of a search,
  * which reads from the disk and may decompress a batch of the largest size. */
 #define ANSWERS_A_TURN 64
 #define PAUSE_US       1000u
 
 struct question;
-typedef enum kafka_error (*answer_fn)(const struct question *q, const struct replica *r);
+typedef enum kafka_error (*answer_fn)(struct question *q, const struct replica *r);
 
 struct question {
     struct inquiry *inquiry;
@@ -24,6 +28,8 @@ struct question {
     struct replica *replica; /* valid until it is confirmed */
     uint32_t group_id;
     bool is_search;
+    bool needs_step; /* the answer is not complete yet */
+    struct newest_search newest;
     struct list link; /* in inquiry.searches */
 };
 
@@ -41,7 +47,7 @@ struct inquiry {
 static void ask_more(struct inquiry *in);
 static void continue_if_answered(struct inquiry *in);
 
-static enum kafka_error search(const struct question *q)
+static enum kafka_error search(struct question *q)
 {
     struct replica *r = broker_replica_of_group(q->inquiry->request->broker, q->group_id);
     if (r == NULL) {
@@ -59,8 +65,12 @@ static void on_pause_end(struct env_timer *timer)
         ask_more(in);
         return;
     }
-    const struct question *q = list_entry(first, struct question, link);
+    struct question *q = list_entry(first, struct question, link);
+    q->needs_step = false;
     *q->error_code = (int16_t)search(q);
+    if (q->needs_step) {
+        list_push_back(&in->searches, &q->link);
+    }
     continue_if_answered(in);
 }
 
@@ -167,28 +177,48 @@ static void set_old_style(const struct question *q, const struct partition *p)
     }
 }
 
-static enum kafka_error answer_offset(const struct question *q, const struct replica *r)
+static enum kafka_error find_record(struct question *q, struct partition *p)
+{
+    const struct kafka_list_offsets_request_partition *asked = q->asked;
+    struct kafka_list_offsets_response_partition *result = q->result;
+    struct partition_record record;
+    struct error err = {0};
+    int rv = 0;
+    if (asked->timestamp == TIME_HIGHEST) {
+        rv = newest_search_step(&q->newest, p, &record, &err);
+        q->needs_step = rv == WEIR_EBUSY;
+    } else {
+        rv = partition_record_for_time(p, asked->timestamp, &record, &err);
+    }
+    if (rv == 1) {
+        result->offset = record.offset.v;
+        result->timestamp = record.timestamp_ms;
+    }
+    return rv < 0 ? RECORDS_READ_ERROR : KAFKA_NONE;
+}
+
+static bool is_search(const struct kafka_request *request, int64_t time)
+{
+    return time >= 0 || (time == TIME_HIGHEST && request->header.api_version >= VERSION_HIGHEST);
+}
+
+static enum kafka_error answer_offset(struct question *q, const struct replica *r)
 {
     const struct kafka_list_offsets_request_partition *asked = q->asked;
     struct kafka_list_offsets_response_partition *result = q->result;
     struct partition *p = group_partition(r->group);
+    enum kafka_error error = KAFKA_NONE;
     if (asked->timestamp == TIME_LATEST) {
         result->offset = partition_high_watermark(p).v;
     } else if (asked->timestamp == TIME_EARLIEST) {
         result->offset = partition_start_offset(p).v;
-    } else if (asked->timestamp < 0) { /* the queries of later versions */
-        return KAFKA_UNSUPPORTED_VERSION;
-    } else {
-        struct partition_record record;
-        struct error err = {0};
-        int rv = partition_record_for_time(p, asked->timestamp, &record, &err);
-        if (rv < 0) {
-            return RECORDS_READ_ERROR;
-        }
-        if (rv == 1) {
-            result->offset = record.offset.v;
-            result->timestamp = record.timestamp_ms;
-        }
+    } else if (q->is_search) {
+        error = find_record(q, p);
+    } else { /* the queries of later versions */
+        error = KAFKA_UNSUPPORTED_VERSION;
+    }
+    if (error != KAFKA_NONE) {
+        return error;
     }
     if (result->offset >= 0) {
         result->leader_epoch = records_epoch(r);
@@ -218,13 +248,15 @@ void kafka_handle_list_offsets(struct kafka_request *request)
                 &body->topics[t].partitions[i];
             struct kafka_list_offsets_response_partition *result = &topic->partitions[i];
             result->partition_index = asked->partition_index;
-            in->questions[in->n++] = (struct question){.topic = topic->name,
-                                                       .partition = asked->partition_index,
-                                                       .epoch = asked->current_leader_epoch,
-                                                       .is_search = asked->timestamp >= 0,
-                                                       .asked = asked,
-                                                       .result = result,
-                                                       .error_code = &result->error_code};
+            struct question *q = &in->questions[in->n++];
+            *q = (struct question){.topic = topic->name,
+                                   .partition = asked->partition_index,
+                                   .epoch = asked->current_leader_epoch,
+                                   .is_search = is_search(request, asked->timestamp),
+                                   .asked = asked,
+                                   .result = result,
+                                   .error_code = &result->error_code};
+            newest_search_init(&q->newest);
         }
     }
     inquiry_start(request, in);
@@ -233,14 +265,18 @@ void kafka_handle_list_offsets(struct kafka_request *request)
 /* --- OffsetForLeaderEpoch --- */
 
 /* A consumer asks whether a new leader has truncated what it has read. Committed records never are,
- * so every epoch reaches to the high watermark. */
-static enum kafka_error answer_epoch(const struct question *q, const struct replica *r)
+ * so every epoch of this topic reaches to the high watermark. That of a former topic ends at the
+ * start, where its consumer then continues. */
+static enum kafka_error answer_epoch(struct question *q, const struct replica *r)
 {
     const struct kafka_offset_for_leader_epoch_request_partition *asked = q->asked;
     struct kafka_offset_for_leader_epoch_response_partition *result = q->result;
+    const struct partition *p = group_partition(r->group);
     if (asked->leader_epoch >= 0) {
+        bool is_former = epoch_is_former(r->topic, asked->leader_epoch);
         result->leader_epoch = asked->leader_epoch;
-        result->end_offset = partition_high_watermark(group_partition(r->group)).v;
+        result->end_offset =
+            is_former ? partition_start_offset(p).v : partition_high_watermark(p).v;
     }
     return KAFKA_NONE;
 }

@@ -2,6 +2,8 @@
 
 #include <sys/param.h>
 
+#include "nodes/broker/topics/epochs.h"
+
 enum kafka_error records_find_topic(const struct kafka_request *request, const char *name,
                                     enum access_operation operation, const struct topic **ret_topic)
 {
@@ -19,7 +21,7 @@ enum kafka_error records_find_topic(const struct kafka_request *request, const c
 
 int32_t records_epoch(const struct replica *r)
 {
-    return (int32_t)(replica_term(r) & INT32_MAX);
+    return epoch_of_term(r->topic, replica_term(r));
 }
 
 enum kafka_error records_find_leader(const struct topic *topic, int32_t partition, int32_t epoch,

@@ -153,7 +153,7 @@ struct kafka_list_offsets_response_partition list_offset_at(struct kafka_client 
         .name = of.topic, .partitions = &partition, .n_partitions = 1};
     struct kafka_list_offsets_request request = {.replica_id = -1, .topics = &topic, .n_topics = 1};
     const struct kafka_list_offsets_response *response =
-        kafka_client_ask(c, node, KAFKA_API_LIST_OFFSETS, 6, &request);
+        kafka_client_ask(c, node, KAFKA_API_LIST_OFFSETS, 7, &request);
     return response->topics[0].partitions[0];
 }
 

@@ -6,6 +6,7 @@
 
 #define LATEST   (-1)
 #define EARLIEST (-2)
+#define HIGHEST  (-3) /* timestamp */
 
 struct target {
     const char *topic;

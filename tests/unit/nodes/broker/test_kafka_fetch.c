@@ -9,8 +9,9 @@
 
 #include "kafka_records.h"
 
-#define PLENTY       (1 << 20)
-#define LONG_WAIT_MS 300000
+#define PLENTY          (1 << 20)
+#define LONG_WAIT_MS    300000
+#define LEADER_EPOCH_AT 12 /* in a batch */
 
 static struct harness h;
 static struct kafka_client c;
@@ -215,6 +216,22 @@ static void search_by_time__returns_the_exact_record_also_in_compressed_batches(
     }
 }
 
+static void highest_timestamp__is_found_also_in_more_than_one_step(void **state)
+{
+    (void)state;
+    static const int64_t times[] = {100, 900, 900, 800, 700, 600, 500, 400, 300};
+    struct target of = new_topic("highest", NULL);
+    assert_int_equal(list_offset(&c, of, HIGHEST).offset, -1);
+    for (size_t i = 0; i < 3; i++) {
+        struct batch_spec spec = {
+            .records = 3, .value_size = 100000, .times = times + 3 * i, .gzip = i == 0};
+        (void)store(&c, of, spec);
+    }
+    struct kafka_list_offsets_response_partition found = list_offset(&c, of, HIGHEST);
+    assert_int_equal(found.offset, 1);
+    assert_int_equal(found.timestamp, 900);
+}
+
 static void future_and_missing_timestamps__do_not_delay_retention(void **state)
 {
     (void)state;
@@ -301,6 +318,61 @@ static void new_leader__has_truncated_nothing_and_fences_the_old_epoch(void **st
     harness_start_broker(&h, leader);
 }
 
+static void topic_that_is_created_again__has_higher_epochs_everywhere(void **state)
+{
+    (void)state;
+    struct target of = new_topic("again", NULL);
+    int32_t former = -1, first = -1, last = -1;
+    (void)store(&c, of, (struct batch_spec){0});
+    (void)kafka_client_leader(&c, of.topic, 0, &former);
+    kafka_client_delete(&c, of.topic);
+    (void)new_topic(of.topic, NULL);
+    (void)kafka_client_leader(&c, of.topic, 0, &first);
+    assert_true(first > former);
+
+    (void)store(&c, of, (struct batch_spec){.records = 2});
+    (void)store(&c, of, (struct batch_spec){.records = 3});
+    struct kafka_bytes records = fetch(&c, of, 0, PLENTY).records;
+    int32_t listed = list_offset(&c, of, LATEST).leader_epoch;
+    (void)kafka_client_leader(&c, of.topic, 0, &last);
+    assert_in_range(listed, first, last);
+    assert_in_range(load_be32(records.data + LEADER_EPOCH_AT), first, last);
+    assert_in_range(load_be32(records.data + first_batch(records).size + LEADER_EPOCH_AT), first,
+                    last);
+    assert_int_equal(end_of_epoch(of, former)->end_offset, 0);
+    assert_int_equal(end_of_epoch(of, first)->end_offset, 5);
+    assert_int_equal(end_of_epoch(of, 0)->end_offset, 5);
+}
+
+static size_t replicas_in_sync(unsigned node, const char *topic)
+{
+    struct kafka_metadata_request_topic asked = {.name = topic};
+    struct kafka_metadata_request request = {.topics = &asked, .n_topics = 1};
+    const struct kafka_metadata_response *response =
+        kafka_client_ask(&c, node, KAFKA_API_METADATA, 12, &request);
+    return response->topics->partitions->n_isr_nodes;
+}
+
+/* It leads for up to two more election timeouts, and can't know what a successor has stored. */
+static void cut_off_leader__reports_no_high_watermark(void **state)
+{
+    (void)state;
+    struct target of = {"one", 0};
+    (void)store(&c, of, (struct batch_spec){0});
+    unsigned node = kafka_client_leader(&c, of.topic, 0, NULL);
+    kafka_client_stop_broker(&c, (node + 1) % HARNESS_NODES);
+    kafka_client_stop_broker(&c, (node + 2) % HARNESS_NODES);
+    for (unsigned pauses = 0; replicas_in_sync(node, of.topic) > 1;) {
+        kafka_client_pause(&pauses);
+    }
+    const struct kafka_fetch_response *response =
+        kafka_client_ask(&c, node, KAFKA_API_FETCH, 12, fetch_request(&c, of, 1, PLENTY));
+    assert_int_equal(response->responses->partitions->error_code, KAFKA_NOT_LEADER_OR_FOLLOWER);
+    assert_int_equal(response->responses->partitions->high_watermark, -1);
+    harness_start_broker(&h, (node + 1) % HARNESS_NODES);
+    harness_start_broker(&h, (node + 2) % HARNESS_NODES);
+}
+
 static int start(void **state)
 {
     (void)state;
@@ -332,9 +404,12 @@ int main(void)
         cmocka_unit_test(acknowledged_record__is_within_the_end_that_any_broker_reports),
         cmocka_unit_test(missing_max_timestamp__is_filled_in),
         cmocka_unit_test(search_by_time__returns_the_exact_record_also_in_compressed_batches),
+        cmocka_unit_test(highest_timestamp__is_found_also_in_more_than_one_step),
         cmocka_unit_test(future_and_missing_timestamps__do_not_delay_retention),
         cmocka_unit_test(compacted_partition__is_read_to_its_end_without_empty_answers),
+        cmocka_unit_test(topic_that_is_created_again__has_higher_epochs_everywhere),
         cmocka_unit_test(new_leader__has_truncated_nothing_and_fences_the_old_epoch),
+        cmocka_unit_test(cut_off_leader__reports_no_high_watermark),
     };
     return cmocka_run_group_tests(tests, start, stop);
 }
