@@ -25,7 +25,7 @@ bool epoch_is_former(const struct topic *t, int32_t epoch)
     return epoch >= (int32_t)EPOCHS_PER_NUMBER && epoch < (int32_t)base_of(t);
 }
 
-/* A restore raises the terms of all groups alike. So that of `meta` stands in for an unknown one. */
+/* A restore raises the terms of all groups alike. So that of `meta` replaces an unknown one. */
 static uint64_t known_term(struct broker *b, const struct replica *r)
 {
     struct partition_route route;
