@@ -374,8 +374,9 @@ static const struct fault *draw(struct nemesis *n)
 
 static bool mixes(const struct nemesis *n, const struct fault *f)
 {
+    uint32_t excluded = f->kinds | (f->rolls ? FAULT_NETWORK : 0u);
     for (unsigned i = 0; i < n->n_active; i++) {
-        if ((n->active[i]->kinds & f->kinds) != 0) {
+        if ((n->active[i]->kinds & excluded) != 0) {
             return false;
         }
     }

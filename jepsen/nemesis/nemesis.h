@@ -61,6 +61,7 @@ struct fault {
     bool needs_disk;      /* the host's own; FAULT_NETWORK needs the host's own network */
     unsigned members_min; /* nodes with the log */
     bool by_name_only;    /* not in a mix: it needs healthy nodes, and lasts long */
+    bool rolls;           /* its begin waits for all replicas, which a partition prevents */
     bool settles;         /* replicas must be in step again before the next fault */
     /* `what` is EDN: the targets. Negative: the fault could not be injected, and the run is
      * unchecked. */
