@@ -105,7 +105,7 @@ static const struct workload *find(const char *name, size_t len)
     return NULL;
 }
 
-/* The slice has no time for the log's second protocol. */
+/* The log's second protocol has a shorter run beside the slice (tools/dev/test.sh). */
 static void take_slice(struct matrix_options *o)
 {
     for (size_t i = 0; i < N_WORKLOADS; i++) {

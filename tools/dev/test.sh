@@ -130,13 +130,15 @@ step_tsan() {
     done
 }
 
-# The shipped program through relays and while homes move; then deliberate faults, which must be
-# found. The costly runs come early, while the slice has no video yet.
+# The shipped program through relays, while homes move, and with Kafka's protocol; then deliberate
+# faults, which must be found. The costly runs come early, while the slice has no video yet.
 jepsen_beside_slice() {
     jepsen/run --workload chat --nodes 7 --time 8 --seed 1 \
         --nemesis homes-drain,kill-one --quiet-ms 1000 --fault-ms 1500
     jepsen/run --workload chat --relays 2 --nodes 3 --time 7 --seed 1 \
         --nemesis kill-relay,partition-relay --quiet-ms 1000 --fault-ms 1500
+    jepsen/run --workload log-kafka --nodes 3 --time 6 --seed 1 \
+        --nemesis power-one --quiet-ms 1000 --fault-ms 1500
     jepsen/run --faults --fault former_home_answers
     jepsen/run --faults --fault relay_ignores_cuts
     jepsen/run --faults --fault report_repeats
