@@ -4,7 +4,8 @@
  * them PEER_SLEEP. From then on the links' pings stand in for heartbeats and their replies
  * (transport_watch), so a silent node is noticed after the same election timeout. Any other
  * message, a link event, or work on this replica wakes it, and it sends PEER_WAKE to those that
- * rely on its sleep. A follower that can't sleep replies with PEER_WAKE.
+ * rely on its sleep. A follower that can't sleep replies with PEER_WAKE. A linearizable read wakes
+ * nobody unless its replies are late: a backup reads the end of every partition in each pass.
  *
  * Sleep only delays timers, and Raft is safe with any timers: commits and linearizable reads still
  * need a majority's replies. A lost message can only delay an election. To bound that, the leader
@@ -28,11 +29,23 @@ static bool is_silent(const struct group *g, uint32_t peer_id)
     return silent_ms >= g->options.election_ms && !fault_on("sleep_unwatched");
 }
 
+/* Only an awake leader repeats its question (reads.c). */
+static bool reads_need_ticks(const struct group *g)
+{
+    if (g->reads.n_waiting == 0) {
+        return false;
+    }
+    const struct group_read *oldest = list_entry(g->reads.waiting.next, struct group_read, link);
+    bool is_asked = oldest->stamp <= g->reads.stamp;
+    uint64_t asked_ms = (env_now_ns(g->env) - g->reads.asked_ns) / 1000000;
+    return !group_sleeps(g) || (is_asked && asked_ms >= g->options.election_ms);
+}
+
 /* Everything is committed and applied, and nothing waits for a tick. */
 static bool is_idle(struct group *g)
 {
     if (g->phase != GROUP_UP || !g->raft_started || g->leaving || !list_empty(&g->appends) ||
-        !list_empty(&g->proposals) || g->reads.n_waiting > 0) {
+        !list_empty(&g->proposals) || reads_need_ticks(g)) {
         return false;
     }
     const struct raft *r = &g->raft;
@@ -208,6 +221,14 @@ static bool is_acknowledgement(const struct group *g, const struct message *m)
            result->term == g->raft.current_term;
 }
 
+static bool confirms_sleeping_leader(const struct group *g, const struct group_peer *from,
+                                     const struct message *m)
+{
+    bool is_question = m->type == PEER_READ_ASK && from->id == g->sleep.leader_id;
+    bool is_reply = m->type == PEER_READ && g->self_id == g->sleep.leader_id;
+    return (is_question || is_reply) && m->read.term == g->raft.current_term;
+}
+
 bool sleep_received(struct group *g, struct group_peer *from, const struct message *m)
 {
     if (m->type == PEER_SLEEP) {
@@ -220,6 +241,9 @@ bool sleep_received(struct group *g, struct group_peer *from, const struct messa
     }
     if (m->type == PEER_COMPACTED) {
         return false; /* sleeping replicas keep reporting */
+    }
+    if (confirms_sleeping_leader(g, from, m)) {
+        return false;
     }
     if (from->id == g->sleep.leader_id && (m->type == PEER_WAKE || m->type == PEER_APPEND)) {
         from->shares_sleep = false; /* it is awake */
