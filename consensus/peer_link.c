@@ -7,7 +7,8 @@
  *   PEER_PROOF      proof 32
  *   PEER_DUPLICATE  (empty) after the proofs: the sender is linked to another process with that id
  *   PEER_REPLACED   proof 32, instead of the challenge: the sender's cluster replaces the dialler's
- *   PEER_FEATURES   bits u32, after the proofs. Bit 0: the sender understands PEER_SLEEP
+ *   PEER_FEATURES   bits u32, after the proofs and before any message of a group. Bit 0: the sender
+ *                   understands PEER_SLEEP and level 1 of `meta`
  *
  * After the proofs, all versions ignore unknown messages of the link.
  *
@@ -162,18 +163,17 @@ static void link_send(struct peer_link *link, uint16_t type, const struct bytes 
     write_some(link, NULL, &queue);
 }
 
-void link_send_features(struct peer_link *link)
+int link_send_features(struct peer_link *link)
 {
     uint8_t bits[4];
-    store_le32(bits, LINK_FEATURE_SLEEP);
+    store_le32(bits, LINK_FEATURES_1);
     struct transport_message m = {
         .peer_id = link->peer->id,
         .type = PEER_FEATURES,
         .body = bits,
         .len = sizeof(bits),
-        .patient = true,
     };
-    (void)transport_send(link->transport, &m); /* without it, groups only stay awake */
+    return transport_send(link->transport, &m);
 }
 
 /* --- Closing --- */
@@ -514,9 +514,32 @@ static const char *on_proof(struct peer_link *link, uint64_t incarnation, struct
 
 /* --- Reading --- */
 
+/* Errors that repeat at every attempt are logged at intervals. */
+static bool may_complain(struct peer_link *link)
+{
+    uint64_t now_ns = env_now_ns(link->transport->env);
+    return log_throttle_pass(&link->peer->complaints, now_ns, TRANSPORT_COMPLAIN_NS);
+}
+
+/* The features would have come first, so the peer runs an older version. */
+static void hold_back(struct peer_link *link)
+{
+    link->is_held_back = true;
+    if (may_complain(link)) {
+        log_error("node_too_old",
+                  "node=%s what=\"its version can't store this cluster's data, so it takes no part "
+                  "in the log; upgrade it\"",
+                  link->peer->name);
+    }
+}
+
 static const char *on_group_frame(struct peer_link *link, const struct frame *f, uint32_t group_id,
                                   struct error *err)
 {
+    if (!link->serves_groups) {
+        hold_back(link);
+        return NULL;
+    }
     struct transport_group *group = transport_group(link->transport, group_id);
     if (group == NULL) {
         return NULL; /* not open yet, or closed: Raft resends */
@@ -546,6 +569,7 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
         }
         if (group_id == 0 && f->type == PEER_FEATURES) {
             link->features = cursor_le32(&c);
+            transport_link_review(link);
         }
         return group_id == 0 ? NULL : on_group_frame(link, f, group_id, err);
     }
@@ -565,13 +589,6 @@ static const char *on_frame(struct peer_link *link, const struct frame *f, struc
         return on_proof(link, incarnation, &c);
     }
     return "sends messages out of order";
-}
-
-/* Errors that repeat at every attempt are logged at intervals. */
-static bool may_complain(struct peer_link *link)
-{
-    uint64_t now_ns = env_now_ns(link->transport->env);
-    return log_throttle_pass(&link->peer->complaints, now_ns, TRANSPORT_COMPLAIN_NS);
 }
 
 static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)

@@ -119,6 +119,48 @@ bool transport_link_is_surplus(const struct peer_link *link)
            lower_dialled(other) && !lower_dialled(link);
 }
 
+static bool is_current(const struct peer_link *link)
+{
+    return (link->features & LINK_FEATURES_1) != 0;
+}
+
+static bool is_connected(const struct peer *peer)
+{
+    return peer->link != NULL && peer->link->serves_groups;
+}
+
+void transport_link_review(struct peer_link *link)
+{
+    bool serves = !link->transport->holds_back_older || is_current(link);
+    if (serves != link->serves_groups) {
+        link->serves_groups = serves;
+        link->is_held_back = false;
+        notify_groups(link->transport, link->peer->id, serves);
+    }
+}
+
+void transport_hold_back_older(struct transport *t)
+{
+    t->holds_back_older = true;
+    for (unsigned i = 0; i < t->n_peers; i++) {
+        if (t->peers[i].link != NULL) {
+            transport_link_review(t->peers[i].link);
+        }
+    }
+}
+
+bool transport_peer_is_current(struct transport *t, uint32_t peer_id)
+{
+    const struct peer *peer = transport_peer(t, peer_id);
+    return peer != NULL && peer->link != NULL && is_current(peer->link);
+}
+
+bool transport_peer_is_held_back(struct transport *t, uint32_t peer_id)
+{
+    const struct peer *peer = transport_peer(t, peer_id);
+    return peer != NULL && peer->link != NULL && peer->link->is_held_back;
+}
+
 void transport_link_up(struct peer_link *link)
 {
     struct peer *peer = link->peer;
@@ -144,8 +186,12 @@ void transport_link_up(struct peer_link *link)
     }
     log_info("peer_link_up", "peer=%s id=%u address=%s", peer->name, peer->id,
              env_stream_peer(link->stream));
-    link_send_features(link);
-    notify_groups(link->transport, peer->id, true);
+    int rv = link_send_features(link);
+    if (rv != 0) {
+        link_close(link, error_name(rv)); /* the peer would take this node for an older one */
+        return;
+    }
+    transport_link_review(link);
 }
 
 void transport_link_down(struct peer_link *link)
@@ -158,7 +204,9 @@ void transport_link_down(struct peer_link *link)
     peer->alone_ns = env_now_ns(link->transport->env);
     peer->next_dial_ns = peer->alone_ns + TRANSPORT_DIAL_RETRY_NS;
     log_info("peer_link_down", "peer=%s id=%u", peer->name, peer->id);
-    notify_groups(link->transport, peer->id, false);
+    if (link->serves_groups) {
+        notify_groups(link->transport, peer->id, false);
+    }
 }
 
 static void close_links(struct transport *t)
@@ -206,7 +254,7 @@ bool transport_connected(const struct transport *t, uint32_t peer_id)
 {
     for (unsigned i = 0; i < t->n_peers && peer_id != 0; i++) {
         if (t->peers[i].id == peer_id) {
-            return t->peers[i].link != NULL;
+            return is_connected(&t->peers[i]);
         }
     }
     return false;
@@ -231,7 +279,7 @@ int transport_send(struct transport *t, const struct transport_message *m)
 {
     struct peer *peer = transport_peer(t, m->peer_id);
     assert(m->n_attachment <= TRANSPORT_IOV_MAX);
-    if (peer == NULL || peer->link == NULL) {
+    if (peer == NULL || peer->link == NULL || (m->group_id != 0 && !is_connected(peer))) {
         return WEIR_ECLOSED;
     }
     uint64_t max = t->queue_bytes_max;
@@ -289,8 +337,7 @@ uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id)
 
 bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id)
 {
-    const struct peer *peer = transport_peer(t, peer_id);
-    return peer != NULL && peer->link != NULL && (peer->link->features & LINK_FEATURE_SLEEP) != 0;
+    return transport_peer_is_current(t, peer_id);
 }
 
 static void watch(struct transport *t, struct peer *peer, uint64_t now_ns)

@@ -76,6 +76,13 @@ int transport_add_peer(struct transport *t, const struct transport_peer *peer, s
  * handler. */
 void transport_remove_peer(struct transport *t, uint32_t peer_id);
 bool transport_connected(const struct transport *t, uint32_t peer_id);
+/* From now on, a peer counts as connected only once it has announced its features, which older
+ * versions never do. Their links stay open, but carry nothing for groups. Not from a handler. */
+void transport_hold_back_older(struct transport *t);
+/* The peer is linked, and has announced its features. */
+bool transport_peer_is_current(struct transport *t, uint32_t peer_id);
+/* The peer is linked, but held back as an older version. */
+bool transport_peer_is_held_back(struct transport *t, uint32_t peer_id);
 /* A peer is linked to another process with this node's id. This one has no links from then on. */
 bool transport_is_duplicate(const struct transport *t);
 /* The port listened on (for options with port 0). */

@@ -34,8 +34,9 @@
 /* Minimum interval between log lines about a failing dial. */
 #define TRANSPORT_COMPLAIN_NS 10000000000ull
 
-#define LINK_HASH_SIZE     32
-#define LINK_FEATURE_SLEEP 1u
+#define LINK_HASH_SIZE 32
+/* Sleeping groups, and level 1 of `meta` (proto/topics.proto). */
+#define LINK_FEATURES_1 1u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {
@@ -91,7 +92,9 @@ struct peer_link {
     struct frame_parser parser;
     uint64_t peer_incarnation;
     uint64_t peer_cluster; /* 0: it knows none */
-    uint32_t features;     /* the peer's LINK_FEATURE bits */
+    uint32_t features;     /* the peer's LINK_FEATURES bits */
+    bool serves_groups;    /* it is up, and not held back */
+    bool is_held_back;     /* a message of a group has been dropped for lack of features */
     uint64_t opened_ns, received_ns, sent_ns;
     uint64_t heard_ns;                      /* received_ns by env_now_ns */
     uint64_t refuse_ns;                     /* LINK_REFUSED: when to close it */
@@ -139,6 +142,7 @@ struct transport {
     bool ticks_sleeping; /* in this tick, all of them */
     bool duplicate;      /* transport_is_duplicate */
     bool replaced;       /* transport_is_replaced */
+    bool holds_back_older;
     bool closing;
     struct env_defer closed;
     void (*close_cb)(void *data);
@@ -162,6 +166,8 @@ void transport_retire(struct transport *t, const struct peer *by);
 /* Called when the link is up, or is closed: updates the peer and notifies the groups. */
 void transport_link_up(struct peer_link *link);
 void transport_link_down(struct peer_link *link);
+/* For a link that is up: notifies the groups if they may now use it, or no longer. */
+void transport_link_review(struct peer_link *link);
 void transport_link_freed(struct transport *t);
 
 /* peer_link.c */
@@ -169,7 +175,7 @@ void link_accept(struct transport *t, struct env_stream *stream);
 int link_dial(struct transport *t, struct peer *peer, struct error *err);
 /* Logs the reason unless why is NULL. The link is freed later; transport_link_freed follows. */
 void link_close(struct peer_link *link, const char *why);
-void link_send_features(struct peer_link *link);
+int link_send_features(struct peer_link *link);
 void link_tick(struct peer_link *link);
 /* Writes what is queued for the link's peer. */
 void link_flush(struct peer_link *link);

@@ -657,7 +657,11 @@ static int open_transport(struct broker *b, struct error *err)
     };
     struct error why = {0};
     int rv = transport_new(b->env, &options, &b->transport, &why);
-    return rv == 0 ? 0 : listen_failed("listen.peer", rv, &why, err);
+    if (rv != 0) {
+        return listen_failed("listen.peer", rv, &why, err);
+    }
+    cluster_view_hold_back_older(&b->cluster_view);
+    return 0;
 }
 
 /* All at once: the check for an old copy of the data folder needs them open (cluster/history.h). */

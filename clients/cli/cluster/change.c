@@ -456,6 +456,24 @@ static enum cli_exit check_members(const struct change_args *a, const Weir__Clus
                     down->name, DOWN_S, down->name);
 }
 
+/* A member that is held back for its version counts as down, and waiting does not help. */
+static enum cli_exit check_held_back(const struct change_args *a, struct ask *ask,
+                                     const Weir__ClusterDescription *d)
+{
+    struct cluster_homes homes = {0};
+    enum cli_exit rv = CLI_OK;
+    bool needs_all = a->change.action == WEIR__CLUSTER_CHANGE__ACTION__ADD ||
+                     a->change.action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE;
+    if (needs_all && first_failing(d, is_up) != NULL && cluster_homes_ask(ask, &homes) == 0 &&
+        cluster_homes_count_too_old(&homes) > 0) {
+        const char *name = homes.reply->too_old[0];
+        rv = cli_fail(CLI_FAILED, "node %s: %s (or: weir cluster remove %s --dead)", name,
+                      CLUSTER_TOO_OLD, name);
+    }
+    cluster_homes_close(&homes);
+    return rv;
+}
+
 static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
 {
     char last[256] = "";
@@ -478,6 +496,9 @@ static enum cli_exit wait_until_done(struct change_args *a, struct ask *ask)
         }
         enum cli_exit rv =
             d != NULL ? check_members(a, d, env_now_ns(ask->loop.env), &down_ns) : CLI_OK;
+        if (rv == CLI_OK && d != NULL) {
+            rv = check_held_back(a, ask, d);
+        }
         if (rv != CLI_OK) {
             return rv;
         }

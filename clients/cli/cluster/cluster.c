@@ -351,6 +351,11 @@ static int run_status(int argc, char **argv)
             cluster_homes_print(&homes, false);
         }
         rv = rv == CLI_OK && !cluster_homes_are_well(&homes) ? CLI_FAILED : rv;
+    } else if (cluster_homes_count_too_old(&homes) > 0) {
+        if (!cluster.json) {
+            cluster_homes_print_too_old(&homes);
+        }
+        rv = rv == CLI_OK ? CLI_FAILED : rv;
     }
     cluster_homes_close(&homes);
     rv = rv == CLI_OK && !all_is_well(&r) ? CLI_FAILED : rv;

@@ -7,6 +7,8 @@
 #include "clients/cli/ask.h"
 #include "nodes/homes/wire.h"
 
+#define CLUSTER_TOO_OLD "its version can't store this cluster's data; upgrade it"
+
 struct cluster_homes {
     struct home_table *table; /* with is_live; empty if the cluster is not divided */
     Weir__HomesReply *reply;  /* NULL: the controller runs an older version */
@@ -28,7 +30,12 @@ bool cluster_homes_are_divided(const struct cluster_homes *homes);
 /* For a node that is being drained. */
 bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id);
 
-/* homes_show.c. All are for a divided cluster. */
+/* homes_show.c */
+/* The members whose version is too old, also in a cluster that is not divided. */
+size_t cluster_homes_count_too_old(const struct cluster_homes *homes);
+void cluster_homes_print_too_old(const struct cluster_homes *homes);
+
+/* For a divided cluster. */
 json_t *cluster_homes_json(const struct cluster_homes *homes);
 /* Without `in_full`, a large cluster shows only its zones and what is not at rest. */
 void cluster_homes_print(const struct cluster_homes *homes, bool in_full);

@@ -195,6 +195,18 @@ static void print_fronts(const struct cluster_homes *homes, bool in_full)
     print_omitted(n_unusual, "nodes that are down or draining");
 }
 
+size_t cluster_homes_count_too_old(const struct cluster_homes *homes)
+{
+    return homes->reply != NULL ? homes->reply->n_too_old : 0;
+}
+
+void cluster_homes_print_too_old(const struct cluster_homes *homes)
+{
+    for (size_t i = 0; i < cluster_homes_count_too_old(homes); i++) {
+        printf("%-8s TOO OLD: %s\n", homes->reply->too_old[i], CLUSTER_TOO_OLD);
+    }
+}
+
 void cluster_homes_print(const struct cluster_homes *homes, bool in_full)
 {
     const struct home_table *table = homes->table;
@@ -206,9 +218,7 @@ void cluster_homes_print(const struct cluster_homes *homes, bool in_full)
         n_fronts += front_at(table, slot) != NULL;
     }
     print_fronts(homes, in_full || n_fronts <= LINES_MAX);
-    for (size_t i = 0; i < homes->reply->n_too_old; i++) {
-        printf("%-8s TOO OLD: %s\n", homes->reply->too_old[i], HOME_TOO_OLD);
-    }
+    cluster_homes_print_too_old(homes);
     printf("\n");
     for (uint32_t i = 0; i < home_table_size(table); i++) {
         const struct home_partition *p = &table->partitions[i];

@@ -382,6 +382,20 @@ static void put_nodes(struct controller *k, struct batch_builder *builder, struc
     }
 }
 
+/* The links tell that before the first reports. False leaves the level to raise_level. */
+static bool founders_are_current(const struct controller *k)
+{
+    const struct broker *b = k->broker;
+    uint32_t ids[CLUSTER_NODES_MAX];
+    unsigned n = cluster_log_nodes(&b->cluster_view.cluster, ids);
+    for (unsigned i = 0; i < n; i++) {
+        if (ids[i] != b->self->id && !transport_peer_is_current(b->transport, ids[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Writes as much as fits into a batch; the last batch has the cluster's id. */
 static void bootstrap_more(struct controller *k)
 {
@@ -404,9 +418,11 @@ static void bootstrap_more(struct controller *k)
             controller_batch_put(k, &builder, &r);
         }
     }
-    if (at == c->n_placements) {
+    if (at == c->n_placements && founders_are_current(k)) {
         cluster_put_level(&r);
         controller_batch_put(k, &builder, &r);
+    }
+    if (at == c->n_placements) {
         cluster_put_cluster(&r, c, k->bootstrap_id, NULL);
         controller_batch_put(k, &builder, &r);
     }

@@ -7,7 +7,7 @@
  *   bootstrap       nodes, placements, and last the cluster record with its id
  *   new topic       in this node's configuration, but not in the cluster: placements with founders
  *                   on live nodes, and the cluster record with the topic
- *   level           once every member with the log reports that it knows it (proto/topics.proto)
+ *   level           once every member with the log is known to support it (proto/topics.proto)
  *   requests        of any shard: created topics, users (meta_request.h)
  *   first leader    is reported: the placement loses its founders
  *   move            placement with the new replica in and the old one leaving, a few at a time

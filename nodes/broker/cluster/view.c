@@ -302,9 +302,17 @@ bool cluster_view_may_delete(const struct cluster_view *m, const struct replica 
 
 /* --- Applying --- */
 
+void cluster_view_hold_back_older(const struct cluster_view *m)
+{
+    if (m->cluster.level > 0) {
+        transport_hold_back_older(m->broker->transport);
+    }
+}
+
 static void add_peers(struct cluster_view *m)
 {
     struct broker *b = m->broker;
+    cluster_view_hold_back_older(m);
     own_line_compare(b);
     for (unsigned i = 0; i < m->cluster.n_nodes; i++) {
         const struct cluster_node *n = &m->cluster.nodes[i];

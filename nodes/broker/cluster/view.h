@@ -49,6 +49,10 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
 void cluster_view_place(struct cluster_view *m);
 void cluster_view_close(struct cluster_view *m);
 
+/* Once the cluster has a level, an older program must neither lead nor count as a copy: it would
+ * lose created topics. Called when the transport is opened, and with each change of the view. */
+void cluster_view_hold_back_older(const struct cluster_view *m);
+
 /* For all shards but the first: applies the newer view of the bus. */
 void cluster_view_follow(struct cluster_view *m);
 /* A peer reported the cluster's id. */

@@ -259,21 +259,27 @@ struct description_memory {
     char *too_old[CLUSTER_NODES_MAX];
 };
 
+static bool is_held_back(const struct fronts *f, uint32_t id)
+{
+    return f->cluster->level > 0 && fronts_member(f, id) != NULL &&
+           transport_peer_is_held_back(f->controller->broker->transport, id);
+}
+
 static void describe(const struct fronts *f, Weir__HomesReply *reply,
                      struct description_memory *memory)
 {
     const struct home_table *table = f->cluster->homes;
+    reply->too_old = memory->too_old;
+    for (unsigned i = 0; i < f->cluster->n_nodes; i++) {
+        const struct config_node *member = &f->cluster->nodes[i].node;
+        if (fronts_is_too_old(f, member->id) || is_held_back(f, member->id)) {
+            reply->too_old[reply->n_too_old++] = message_text(member->name);
+        }
+    }
     if (!fronts_are_divided(f)) {
         const char *why = fronts_why_undivided(f);
         reply->undivided = message_text(why != NULL ? why : "the division is beginning");
         return;
-    }
-    reply->too_old = memory->too_old;
-    for (unsigned i = 0; i < f->cluster->n_nodes; i++) {
-        const struct config_node *member = &f->cluster->nodes[i].node;
-        if (fronts_is_too_old(f, member->id)) {
-            reply->too_old[reply->n_too_old++] = message_text(member->name);
-        }
     }
     reply->keeping = memory->keeping;
     for (uint32_t slot = 0; slot < table->n_slots; slot++) {

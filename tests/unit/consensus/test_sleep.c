@@ -136,6 +136,30 @@ static void idle_group__keeps_its_leader_and_serves_every_request(void **state)
     await_sleep();
 }
 
+static void linearizable_read__wakes_nobody(void **state)
+{
+    (void)state;
+    start();
+    for (unsigned i = 0; i < 5; i++) {
+        assert_int_equal(read_index(), 0);
+        assert_int_equal(count_sleeping(), CLUSTER_NODES);
+    }
+}
+
+static void linearizable_read__wakes_the_leader_when_its_question_is_lost(void **state)
+{
+    struct group_read req = {0};
+    (void)state;
+    start();
+    struct group *g = group_of(leader);
+    read_status = 1;
+    assert_int_equal(group_read_index(g, &req, on_read), 0);
+    g->reads.stamp = req.stamp; /* as if this round had been sent */
+    g->reads.asked_ns = env_now_ns(g->env);
+    assert_true(cluster_run_until(&c, read_has_ended));
+    assert_int_equal(read_status, 0);
+}
+
 static void idle_group__sleeps_without_a_member_and_wakes_for_its_return(void **state)
 {
     struct error err = {0};
@@ -189,6 +213,35 @@ static void group_with_an_older_member__stays_awake(void **state)
     assert_int_equal(count_sleeping(), 0);
 }
 
+static bool follower_is_held_back(struct cluster *cl)
+{
+    return transport_peer_is_held_back(cl->nodes[leader].transport, follower());
+}
+
+static void older_member__is_held_back_until_it_is_upgraded(void **state)
+{
+    struct error err = {0};
+    (void)state;
+    start();
+    uint32_t older = follower();
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        if (id != older) {
+            transport_peer(c.nodes[id].transport, older)->link->features = 0;
+        }
+        transport_hold_back_older(c.nodes[id].transport);
+    }
+    uint64_t last = partition_last_index(group_partition(group_of(older))).v;
+    assert_false(transport_connected(c.nodes[leader].transport, older));
+    assert_true(cluster_run_until(&c, follower_is_held_back));
+    cluster_propose_many(&c, 5, 1, 100);
+    assert_int_equal(partition_last_index(group_partition(group_of(older))).v, last);
+    cluster_stop(&c, older);
+    assert_int_equal(cluster_start(&c, older, &err), 0);
+    transport_hold_back_older(c.nodes[older].transport);
+    cluster_await_equal(&c);
+    assert_false(follower_is_held_back(&c));
+}
+
 static bool all_records_are_deleted(struct cluster *cl)
 {
     for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
@@ -220,6 +273,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(sleeping_leader_with_a_stuck_disk__is_replaced, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(group_with_an_older_member__stays_awake, setup, teardown),
+        cmocka_unit_test_setup_teardown(older_member__is_held_back_until_it_is_upgraded, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(linearizable_read__wakes_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            linearizable_read__wakes_the_leader_when_its_question_is_lost, setup, teardown),
         cmocka_unit_test_setup_teardown(sleeping_group__deletes_expired_records, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,55 @@
+// A node of the released version founds a cluster with newer ones, and another one joins later.
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Cluster, top, until, weir } from '../lib/cluster.mjs';
+
+const RELEASED = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
+const CONFIG = [
+  'node.roles = log',
+  'log.topic = meta partitions=1',
+  'log.topic = groups partitions=1',
+].join('\n');
+let cluster;
+
+const logs = () => cluster.nodes.map((node) => readFileSync(node.log, 'utf8')).join('');
+const status = () => cluster.cli('cluster', 'status').catch(({ stdout }) => stdout);
+
+async function restart(node, program) {
+  await node.kill('SIGTERM');
+  node.program = program;
+  node.start();
+}
+
+before(async () => {
+  assert.ok(existsSync(RELEASED), `${RELEASED} is missing: set WEIR_OTHER`);
+  const prepare = (node) => Object.assign(node, { program: node.name === 'n3' ? RELEASED : weir });
+  cluster = await Cluster.start(CONFIG, undefined, 3, { prepare, direct: 'it has no viewers' });
+});
+after(() => cluster?.stop());
+
+test('the new formats begin when the older founder is upgraded', async () => {
+  assert.doesNotMatch(logs(), / (log_level_raised|node_too_old) /);
+  await restart(cluster.nodes[2], weir);
+  await until('the level', () => / log_level_raised /.test(logs()));
+  await until('a topic', async () => {
+    await cluster.cli('topic', 'create', 'orders').catch(() => {});
+    return /orders/.test(await cluster.cli('topic', 'list'));
+  });
+});
+
+test('an older node that is added takes no part until it is upgraded', async () => {
+  const node = await cluster.newNode('n4', CONFIG);
+  node.program = RELEASED;
+  node.start();
+  await until('its start', () => node.healthy());
+  const add = ['cluster', 'add', 'n4', 'id=4', ...node.addresses(), '--timeout', '60000', '--wait'];
+  await assert.rejects(cluster.cli(...add), { stderr: /node n4: its version can't store/ });
+  await until('its line', async () => /^n4 +TOO OLD: /m.test(await status()));
+  assert.match(logs(), / node_too_old node=n4 /);
+  assert.doesNotMatch(logs(), / member_changes .* id=4 /);
+
+  await restart(node, weir);
+  await until('its first replica', () => / member_changes .* id=4 /.test(logs()));
+});
