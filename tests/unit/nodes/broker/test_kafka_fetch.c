@@ -1,6 +1,7 @@
-/* Fetch, ListOffsets and OffsetForLeaderEpoch, with hand-made requests. */
+/* Fetch, ListOffsets, OffsetForLeaderEpoch and OffsetFetch, with hand-made requests. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include <cmocka.h>
 
 #include "kafka_records.h"
+#include "nodes/broker/groups/view.h"
 
 #define PLENTY          (1 << 20)
 #define LONG_WAIT_MS    300000
@@ -373,6 +375,105 @@ static void cut_off_leader__reports_no_high_watermark(void **state)
     harness_start_broker(&h, (node + 2) % HARNESS_NODES);
 }
 
+/* --- Committed offsets --- */
+
+static atomic_bool loading_stalls;
+
+int __real_group_view_apply(struct group_view *v, const struct batch_record *r);
+int __wrap_group_view_apply(struct group_view *v, const struct batch_record *r);
+
+/* A coordinator retries the record, and so keeps loading. */
+int __wrap_group_view_apply(struct group_view *v, const struct batch_record *r)
+{
+    return atomic_load(&loading_stalls) ? WEIR_ENOMEM : __real_group_view_apply(v, r);
+}
+
+static void commit_offset(const char *topic, int64_t offset, const char *note)
+{
+    struct kafka_offset_commit_request_partition partition = {
+        .committed_offset = offset,
+        .committed_leader_epoch = -1,
+        .committed_metadata = {(const uint8_t *)note, strlen(note)}};
+    struct kafka_offset_commit_request_topic asked = {
+        .name = topic, .partitions = &partition, .n_partitions = 1};
+    const struct kafka_offset_commit_request request = {.group_id = "readers",
+                                                        .generation_id_or_member_epoch = -1,
+                                                        .member_id = "",
+                                                        .topics = &asked,
+                                                        .n_topics = 1};
+    for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
+        const struct kafka_offset_commit_response *response =
+            kafka_client_ask(&c, pauses % HARNESS_NODES, KAFKA_API_OFFSET_COMMIT, 8, &request);
+        if (response->topics[0].partitions[0].error_code == KAFKA_NONE) {
+            return;
+        }
+    }
+}
+
+/* With the group's error, whose place depends on the version. */
+static struct kafka_offset_fetch_response_partition fetch_offset(unsigned node, int version,
+                                                                 const char *topic)
+{
+    int32_t partition = 0;
+    struct kafka_offset_fetch_request_topic asked = {
+        .name = topic, .partition_indexes = &partition, .n_partition_indexes = 1};
+    struct kafka_offset_fetch_request_group group = {
+        .group_id = "readers", .topics = &asked, .n_topics = 1};
+    const struct kafka_offset_fetch_request request = {
+        .group_id = "readers", .topics = &asked, .n_topics = 1, .groups = &group, .n_groups = 1};
+    const struct kafka_offset_fetch_response *response =
+        kafka_client_ask(&c, node, KAFKA_API_OFFSET_FETCH, version, &request);
+    struct kafka_offset_fetch_response_group found = {.error_code = response->error_code,
+                                                      .topics = response->topics,
+                                                      .n_topics = response->n_topics};
+    if (version >= 8) {
+        found = response->groups[0];
+    }
+    if (found.error_code != KAFKA_NONE) {
+        assert_int_equal(found.n_topics, 0);
+        return (struct kafka_offset_fetch_response_partition){.error_code = found.error_code};
+    }
+    assert_int_equal(found.n_topics, 1);
+    return found.topics[0].partitions[0];
+}
+
+/* Asks the nodes in turn. While loading stalls, none may claim to know the offset. */
+static struct kafka_offset_fetch_response_partition await_answer(int version, const char *topic,
+                                                                 int16_t error)
+{
+    for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
+        struct kafka_offset_fetch_response_partition result =
+            fetch_offset(pauses % HARNESS_NODES, version, topic);
+        if (result.error_code == error) {
+            return result;
+        }
+        assert_in_range(result.error_code, KAFKA_COORDINATOR_LOAD_IN_PROGRESS,
+                        KAFKA_NOT_COORDINATOR);
+    }
+}
+
+static void loading_coordinator__answers_error_14_and_then_the_commit(void **state)
+{
+    (void)state;
+    struct target of = new_topic("committed", NULL);
+    commit_offset(of.topic, 7, "note");
+    for (unsigned i = 0; i < HARNESS_NODES; i++) {
+        kafka_client_stop_broker(&c, i);
+    }
+    atomic_store(&loading_stalls, true);
+    for (unsigned i = 0; i < HARNESS_NODES; i++) {
+        harness_start_broker(&h, i);
+    }
+    for (int version = 1; version <= 8; version++) {
+        (void)await_answer(version, of.topic, KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
+    }
+    atomic_store(&loading_stalls, false);
+    struct kafka_offset_fetch_response_partition result = await_answer(8, of.topic, KAFKA_NONE);
+    assert_int_equal(result.committed_offset, 7);
+    assert_int_equal(result.metadata.len, 4);
+    assert_memory_equal(result.metadata.data, "note", 4);
+}
+
 static int start(void **state)
 {
     (void)state;
@@ -393,6 +494,7 @@ static int stop(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(loading_coordinator__answers_error_14_and_then_the_commit),
         cmocka_unit_test(new_partition__ends_at_0),
         cmocka_unit_test(fetch_inside_a_batch__returns_that_batch),
         cmocka_unit_test(size_limit__skips_nothing_and_lets_the_first_batch_pass),
