@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -113,6 +114,115 @@ static void auth_check__accepts_only_the_right_secret_side_and_nonces(void **sta
     assert_false(auth_check("secret", "client", a, b, proof, sizeof(proof)));
 }
 
+/* --- Golden messages --- */
+
+#define GOLDEN_MAX 8192
+
+static void print_fields(struct bytes *out, const ProtobufCMessage *m);
+
+/* Returns the size of the value in memory. */
+static size_t print_value(struct bytes *out, ProtobufCType type, const void *at)
+{
+    switch (type) {
+    case PROTOBUF_C_TYPE_MESSAGE:
+        bytes_put_u8(out, '{');
+        print_fields(out, *(const ProtobufCMessage *const *)at);
+        bytes_printf(out, " }");
+        return sizeof(void *);
+    case PROTOBUF_C_TYPE_STRING:
+        bytes_printf(out, "\"%s\"", *(const char *const *)at);
+        return sizeof(char *);
+    case PROTOBUF_C_TYPE_BYTES: {
+        const ProtobufCBinaryData *binary = at;
+        bytes_put_u8(out, '"');
+        bytes_put(out, binary->data, binary->len);
+        bytes_put_u8(out, '"');
+        return sizeof(*binary);
+    }
+    case PROTOBUF_C_TYPE_INT64:
+    case PROTOBUF_C_TYPE_SINT64:
+    case PROTOBUF_C_TYPE_UINT64:
+    case PROTOBUF_C_TYPE_FIXED64:
+        bytes_printf(out, "%lld", (long long)*(const int64_t *)at);
+        return sizeof(int64_t);
+    default:
+        bytes_printf(out, "%d", *(const int32_t *)at);
+        return sizeof(int32_t);
+    }
+}
+
+/* Protobuf's text format, without empty fields. So a new field does not change the text. */
+static void print_fields(struct bytes *out, const ProtobufCMessage *m)
+{
+    assert_int_equal(m->n_unknown_fields, 0);
+    for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &m->descriptor->fields[i];
+        const uint8_t *at = (const uint8_t *)m + field->offset;
+        size_t n = 1;
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            memcpy(&n, (const uint8_t *)m + field->quantifier_offset, sizeof(n));
+            memcpy((void *)&at, at, sizeof(at));
+        } else if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+            n = *(const void *const *)(const void *)at != NULL;
+        }
+        for (size_t k = 0; k < n; k++) {
+            size_t start = out->len;
+            bytes_printf(out, " %s:", field->name);
+            at += print_value(out, field->type, at);
+            const uint8_t *end = out->data + out->len;
+            if (memcmp(end - 2, ":0", 2) == 0 || memcmp(end - 3, ":\"\"", 3) == 0) {
+                out->len = start;
+            }
+        }
+    }
+}
+
+static size_t read_golden(const char *path, uint8_t data[GOLDEN_MAX])
+{
+    FILE *f = fopen(path, "rbe");
+    assert_non_null(f);
+    size_t len = fread(data, 1, GOLDEN_MAX - 1, f);
+    assert_true(feof(f));
+    assert_int_equal(fclose(f), 0);
+    data[len] = '\0';
+    return len;
+}
+
+/* The binary file has the type u16, the length u16 and the head of each message. Protobuf's own encoder
+ * has made the heads from the lines of the text file, which set every field. */
+static void messages_of_topics_and_access__are_read_and_written_as_in_the_golden_file(void **state)
+{
+    static uint8_t golden[GOLDEN_MAX], expected[GOLDEN_MAX];
+    struct cursor in;
+    struct bytes text, packed;
+    (void)state;
+    cursor_init(&in, golden, read_golden("tests/golden/broker/messages_v1.bin", golden));
+    (void)read_golden("tests/golden/broker/messages_v1.txt", expected);
+    bytes_init(&text, GOLDEN_MAX);
+    bytes_init(&packed, GOLDEN_MAX);
+    while (cursor_left(&in) > 0) {
+        ProtobufCMessage *head = NULL;
+        struct frame frame = {.type = cursor_le16(&in)};
+        frame.head_len = cursor_le16(&in);
+        frame.head = cursor_take(&in, frame.head_len);
+        assert_true(cursor_ok(&in));
+        assert_int_equal(message_unpack(&frame, &head, NULL), 0);
+        bytes_printf(&text, "%u %s", frame.type, message_name(frame.type));
+        print_fields(&text, head);
+        bytes_put_u8(&text, '\n');
+        bytes_reset(&packed);
+        message_pack(&packed, head);
+        assert_int_equal(packed.len, frame.head_len);
+        assert_memory_equal(packed.data, frame.head, frame.head_len);
+        message_free(head);
+    }
+    bytes_put_u8(&text, '\0');
+    assert_int_equal(bytes_error(&text), 0);
+    assert_string_equal((const char *)text.data, (const char *)expected);
+    bytes_close(&text);
+    bytes_close(&packed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +231,7 @@ int main(void)
         cmocka_unit_test(message_put__beyond_the_buffers_limit_makes_the_error_stick),
         cmocka_unit_test(message_unpack__rejects_unknown_types_large_heads_and_garbage),
         cmocka_unit_test(auth_check__accepts_only_the_right_secret_side_and_nonces),
+        cmocka_unit_test(messages_of_topics_and_access__are_read_and_written_as_in_the_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
