@@ -7,12 +7,14 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "event_check.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/recording/recording.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static struct views *views;
+static struct event_check events;
 static char dir[] = "/tmp/weir-fuzz-lifecycle-XXXXXX";
 
 static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
@@ -44,6 +46,7 @@ static void start(void)
         !recording_supported(views, "demo")) {
         abort();
     }
+    event_check_start(&events, views, VIEW_LIFECYCLE);
     (void)atexit(finish);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "event_check.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/private.h"
 #include "views/chat/settings.h"
@@ -17,6 +18,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static struct views *one, *all;
+static struct event_check events;
 static char dirs[2][40] = {"/tmp/weir-fuzz-views-XXXXXX", "/tmp/weir-fuzz-views-XXXXXX"};
 static int64_t now_ms = 1700000000000;
 
@@ -56,6 +58,7 @@ static void start(void)
         abort();
     }
 #endif
+    event_check_start(&events, one, FUZZ_TOPIC);
     (void)atexit(finish);
 }
 

@@ -18,7 +18,7 @@ weir_test(transport SOURCES test_transport.c cluster.c DEPS consensus log proto 
 weir_test(group_contradiction SOURCES test_contradiction.c cluster.c DEPS consensus log proto base PKGS libuv raft)
 weir_test(vote_log SOURCES test_vote_log.c LIBS log_harness DEPS consensus base)
 weir_fuzz(vote_log SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/vote_log.c DEPS consensus base)
-weir_fuzz(peer_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/peer_message.c DEPS consensus log base)
+weir_fuzz(peer_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/peer_message.c DEPS consensus log proto base)
 if(TARGET fuzz_peer_message)
   target_link_libraries(fuzz_peer_message PRIVATE PkgConfig::raft)
 endif()

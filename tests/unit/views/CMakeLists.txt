@@ -30,14 +30,15 @@ weir_test(views_combined SOURCES chat/test_combined.c feed.c fake_log.c DEPS ${v
 weir_test(views_stuck_store SOURCES test_stuck_store.c feed.c fake_log.c DEPS ${views_deps} PKGS libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause)
+set(fold_deps nodes/events nodes/common ${views_deps})
 foreach(t accounts chat ledger private)
-  weir_fuzz(views_${t} SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${views_deps})
+  weir_fuzz(views_${t} SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${fold_deps})
   if(TARGET fuzz_views_${t})
     string(TOUPPER ${t} upper)
     target_compile_definitions(fuzz_views_${t} PRIVATE FUZZ_TOPIC=VIEW_${upper})
   endif()
 endforeach()
-weir_fuzz(views_moderation SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${views_deps})
+weir_fuzz(views_moderation SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views_fold.c DEPS ${fold_deps})
 if(TARGET fuzz_views_moderation)
   target_compile_definitions(fuzz_views_moderation PRIVATE FUZZ_TOPIC=VIEW_CHAT FUZZ_LEVEL=VIEW_RULES_NEWEST)
 endif()
