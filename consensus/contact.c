@@ -10,7 +10,7 @@ static bool is_heard(const struct group *g, uint32_t id, uint64_t now_ns)
     }
     const struct peer *peer = transport_peer(g->transport, id);
     uint64_t limit_ns = (uint64_t)g->options.election_ms * 1000000 / 2;
-    return peer != NULL && peer->link != NULL && now_ns < peer->link->heard_ns + limit_ns;
+    return transport_connected(g->transport, id) && now_ns < peer->link->heard_ns + limit_ns;
 }
 
 bool group_hears_majority(const struct group *g)
