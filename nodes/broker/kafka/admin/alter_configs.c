@@ -14,7 +14,7 @@ static struct topic_setting_change *settings_for(struct admin_entry entry, int8_
         return kafka_arena_alloc(&r->arena, count, sizeof(struct topic_setting_change));
     }
     if (type != ADMIN_RESOURCE_BROKER && type != ADMIN_RESOURCE_BROKER_LOGGER) {
-        admin_refuse(entry, KAFKA_INVALID_REQUEST, "resources of type %d have no settings", type);
+        admin_refuse(entry, KAFKA_INVALID_REQUEST, ADMIN_NO_SETTINGS);
     } else if (!kafka_allows(r, ACCESS_ALTER_CONFIGS, ACCESS_CLUSTER, "")) {
         admin_refuse(entry, KAFKA_CLUSTER_AUTHORIZATION_FAILED,
                      "the right AlterConfigs is missing for the cluster");

@@ -13,6 +13,7 @@ enum admin_resource {
     ADMIN_RESOURCE_BROKER = 4,
     ADMIN_RESOURCE_BROKER_LOGGER = 8,
 };
+#define ADMIN_NO_SETTINGS "only topics and brokers have settings"
 
 /* Kafka's numbers for where a setting's value comes from. */
 enum admin_source {

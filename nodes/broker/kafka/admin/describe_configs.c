@@ -227,8 +227,7 @@ static void describe_all(struct kafka_request *r)
         } else if (type == ADMIN_RESOURCE_BROKER || type == ADMIN_RESOURCE_BROKER_LOGGER) {
             describe_broker(&l);
         } else {
-            admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST,
-                         "resources of type %d have no settings", type);
+            admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST, ADMIN_NO_SETTINGS);
         }
     }
     kafka_reply(r);
