@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,7 @@ struct listener {
     struct list handshakes; /* struct stream.link */
     struct admission admission;
     bool (*admits_guests)(void *data); /* NULL: never */
+    tls_failure_cb on_failure;         /* may be NULL */
 };
 
 struct stream {
@@ -40,6 +42,7 @@ struct stream {
     env_read_cb read_cb;
     struct env_defer more; /* decrypted data is waiting for a reader */
     bool open, reading, ended, closing;
+    enum { GREETING_NONE, GREETING_TLS, GREETING_OTHER } greeting; /* the peer's first byte */
     env_close_cb close_cb;
     void *close_data;
 };
@@ -301,6 +304,23 @@ static void tls_stream_read_stop(struct env_stream *stream)
 
 /* --- The handshake --- */
 
+static void report_failure(const struct stream *s, const char *reason)
+{
+    const struct listener *l = s->listener;
+    char text[ERROR_TEXT_MAX];
+    if (l->on_failure == NULL || s->greeting == GREETING_NONE) {
+        return;
+    }
+    if (s->greeting == GREETING_OTHER) {
+        reason = "the client does not use TLS";
+    } else if ((SSL_get_shutdown(s->ssl) & SSL_RECEIVED_SHUTDOWN) != 0) { /* it sent an alert */
+        (void)snprintf(text, sizeof(text), "the client refuses the certificate or settings: %s",
+                       reason);
+        reason = text;
+    }
+    l->on_failure(env_listener_data(&l->base), s->base.peer, reason);
+}
+
 static void refuse(struct stream *s, const char *reason)
 {
     struct tls_net *net = net_of(s->base.env);
@@ -312,6 +332,7 @@ static void refuse(struct stream *s, const char *reason)
     env_timer_stop(&s->timer);
     env_stream_read_stop(s->inner);
     if (s->listener != NULL) {
+        report_failure(s, reason);
         tls_stream_close(&s->base, NULL, NULL);
         return;
     }
@@ -367,6 +388,9 @@ static void on_inner_read(struct env_stream *inner, const uint8_t *data, size_t 
 {
     struct stream *s = env_stream_data(inner);
     bool was_open = s->open;
+    if (s->greeting == GREETING_NONE && n > 0) {
+        s->greeting = data[0] == SSL3_RT_HANDSHAKE ? GREETING_TLS : GREETING_OTHER;
+    }
     if (status == 0) {
         status = with_input(s, data, n, was_open ? deliver : handshake);
     }
@@ -686,6 +710,13 @@ void tls_listener_admit_guests(struct env_listener *listener, bool (*admits)(voi
 {
     if (listener->env->ops == &ops && net_of(listener->env)->ca != NULL) {
         container_of(listener, struct listener, base)->admits_guests = admits;
+    }
+}
+
+void tls_listener_on_failure(struct env_listener *listener, tls_failure_cb cb)
+{
+    if (listener->env->ops == &ops) {
+        container_of(listener, struct listener, base)->on_failure = cb;
     }
 }
 

@@ -58,6 +58,10 @@ struct env *tls_net_env(struct tls_net *net);
 /* Lets a listener between nodes also accept guests: clients without a certificate. It calls `admits`
  * with its data before each handshake. No effect on a listener of another env. */
 void tls_listener_admit_guests(struct env_listener *listener, bool (*admits)(void *data));
+/* `cb` gets the listener's data and the cause of each failed handshake, unless the client has sent
+ * nothing. It must not close the listener. No effect on a listener of another env. */
+typedef void (*tls_failure_cb)(void *data, const char *peer, const char *reason);
+void tls_listener_on_failure(struct env_listener *listener, tls_failure_cb cb);
 /* False for a stream of another env. */
 bool tls_stream_is_guest(const struct env_stream *stream);
 

@@ -197,6 +197,20 @@ static int handle_status(struct conn *c, const struct frame *frame, const Protob
 
 /* --- Hash --- */
 
+/* Counts the most that the hash may read, which ends with a whole batch. False: the user is over
+ * the quota. */
+static bool charge_hash(struct conn *c, const struct replica *r, uint32_t bytes_max)
+{
+    struct broker *b = c->broker;
+    if (access_charge(b, &c->session, ACCESS_FETCHED, 0) > 0) {
+        return false;
+    }
+    uint64_t most = bytes_max + ((uint64_t)b->config->log_batch_kib_max << 10);
+    uint64_t size = partition_size_bytes(group_partition(r->group));
+    (void)access_charge(b, &c->session, ACCESS_FETCHED, MIN(most, size));
+    return true;
+}
+
 static int handle_hash(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                        struct error *err)
 {
@@ -215,6 +229,11 @@ static int handle_hash(struct conn *c, const struct frame *frame, const Protobuf
     }
     uint32_t bytes_max =
         m->bytes_max < BROKER_HASH_BYTES_MAX ? m->bytes_max : BROKER_HASH_BYTES_MAX;
+    if (!charge_hash(c, r, bytes_max)) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, "the user is over the quota",
+                                NULL);
+        return 0;
+    }
     int rv = partition_hash(group_partition(r->group), LOG_INDEX(m->first_index),
                             LOG_INDEX(m->last_index), bytes_max, hash, &last, &why);
     if (rv != 0) {

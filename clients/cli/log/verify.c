@@ -76,6 +76,19 @@ struct answer {
     bool compacting;
 };
 
+/* A user over its quota is refused for a while. */
+static int ask_hash(struct verify *v, unsigned k, const Weir__BrokerHashRequest *m,
+                    const ProtobufCMessage **ret_answer)
+{
+    for (uint64_t waited_ms = 0;; waited_ms += ASK_RETRY_MS) {
+        int rv = ask_node(&v->ask, k, BROKER_HASH_REQUEST, &m->base, BROKER_HASH, ret_answer);
+        if (rv != WEIR_EBUSY || waited_ms >= v->ask.cluster->timeout_ms) {
+            return rv;
+        }
+        ask_pause(&v->ask, ASK_RETRY_MS);
+    }
+}
+
 /* Hash of [first, last] on node k; it may end earlier. False: the replica was judged, or
  * v->range_deleted is set. */
 static bool hash_range(struct verify *v, unsigned k, struct replica *r, uint64_t first,
@@ -88,7 +101,7 @@ static bool hash_range(struct verify *v, unsigned k, struct replica *r, uint64_t
     m.first_index = first;
     m.last_index = last;
     m.bytes_max = bytes_max;
-    int rv = ask_node(&v->ask, k, BROKER_HASH_REQUEST, &m.base, BROKER_HASH, &answer);
+    int rv = ask_hash(v, k, &m, &answer);
     if (rv == WEIR_ERANGE) {
         v->range_deleted = true;
         return false;

@@ -55,3 +55,17 @@ void access_login_anonymous(const char *peer, struct access_session *ret_session
     *ret_session = (struct access_session){.kind = ACCESS_ANONYMOUS};
     take_host(peer, ret_session->host);
 }
+
+int access_login_check_connections(const struct access_session *s, struct access_connections others,
+                                   struct access_connections most, struct error *err)
+{
+    if (others.of_user >= most.of_user) {
+        return error_set(err, WEIR_EBUSY, "user %s has %u connections, which is the limit", s->user,
+                         most.of_user);
+    }
+    if (others.of_all >= most.of_all) {
+        return error_set(err, WEIR_EBUSY, "all users have %u connections, which is the limit",
+                         most.of_all);
+    }
+    return 0;
+}

@@ -19,4 +19,12 @@ bool access_login_accept(const struct access_table *t, const char *user, enum sc
 /* The session of a peer on a port that needs no log-in. */
 void access_login_anonymous(const char *peer, struct access_session *ret_session);
 
+/* Connections of users to one port of a shard. */
+struct access_connections {
+    unsigned of_user, of_all;
+};
+/* WEIR_EBUSY: the session would be one too many, beside the `others`. */
+int access_login_check_connections(const struct access_session *s, struct access_connections others,
+                                   struct access_connections most, struct error *err);
+
 #endif

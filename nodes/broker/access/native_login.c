@@ -63,20 +63,19 @@ static bool is_proven(struct conn *c, const Weir__AccessLogin *m, enum scram_has
 /* Users must leave room for Weir's own connections, and for each other. */
 static int check_connections(const struct conn *c, struct error *err)
 {
-    unsigned n_all = 0, n_own = 0;
+    static const struct access_connections most = {.of_user = USER_CONNECTIONS_MAX,
+                                                   .of_all = ALL_USERS_CONNECTIONS_MAX};
+    struct access_connections others = {0};
     LIST_FOREACH(it, &c->broker->conns)
     {
         const struct conn *other = list_entry(it, struct conn, link);
         if (other->state == CONN_OPEN && other->session.kind == ACCESS_USER) {
-            n_all++;
-            n_own += other->session.slot == c->session.slot;
+            others.of_all++;
+            others.of_user += other->session.slot == c->session.slot;
         }
     }
-    if (n_own >= USER_CONNECTIONS_MAX || n_all >= ALL_USERS_CONNECTIONS_MAX) {
-        return error_set(err, WEIR_EBUSY, "a user has at most %d connections, and all users %d",
-                         USER_CONNECTIONS_MAX, ALL_USERS_CONNECTIONS_MAX);
-    }
-    return 1;
+    int rv = access_login_check_connections(&c->session, others, most, err);
+    return rv == 0 ? 1 : rv;
 }
 
 /* The name goes into the log. */

@@ -6,14 +6,11 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "nodes/broker/access/login.h"
 #include "nodes/broker/kafka/priv.h"
 
 /* Small replies are collected, and one large one may follow. */
 #define OUTPUT_MAX (2 * (size_t)KAFKA_RESPONSE_MAX)
-/* Small frames are always read, but may have large replies. While all connections hold more than
- * the first limit, one that holds more than the second is closed. */
-#define OVERLOAD_BYTES      (2 * (size_t)KAFKA_MEMORY_MAX)
-#define OVERLOAD_CONN_BYTES (2 * (size_t)KAFKA_SMALL_FRAME_MAX)
 
 static uint64_t now_ns(const struct kafka_conn *c)
 {
@@ -30,7 +27,7 @@ static struct kafka_request *first_of(const struct list *requests)
 static void count_memory(struct kafka_conn *c, size_t before, size_t after)
 {
     c->memory_bytes = c->memory_bytes - before + after;
-    c->server->memory_bytes = c->server->memory_bytes - before + after;
+    kafka_share_count(&c->server->shares, c->share, before, after);
 }
 
 static void count_request(struct kafka_request *r)
@@ -42,7 +39,32 @@ static void count_request(struct kafka_request *r)
 
 bool kafka_memory_is_short(const struct kafka_request *r)
 {
-    return r->conn->server->memory_bytes > KAFKA_MEMORY_MAX / 2;
+    return kafka_share_is_short(&r->conn->server->shares, r->conn->share);
+}
+
+int kafka_count_login(struct kafka_request *r, struct error *err)
+{
+    static const struct access_connections most = {.of_user = KAFKA_USER_CONNECTIONS_MAX,
+                                                   .of_all = KAFKA_CONNECTIONS_MAX};
+    struct kafka_conn *c = r->conn;
+    struct kafka_shares *shares = &c->server->shares;
+    const struct kafka_owner user = {.is_user = true, .key = c->session.access.slot};
+    struct kafka_share *share = kafka_share_join(shares, user);
+    if (share == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    /* The port itself limits those of all users. */
+    const struct access_connections others = {.of_user = share->n_conns - 1};
+    int rv = access_login_check_connections(&c->session.access, others, most, err);
+    if (rv != 0) {
+        kafka_share_leave(share);
+        return rv;
+    }
+    kafka_share_count(shares, c->share, c->memory_bytes, 0);
+    kafka_share_leave(c->share);
+    c->share = share;
+    kafka_share_count(shares, c->share, 0, c->memory_bytes);
+    return 0;
 }
 
 struct kafka_request *kafka_request_new(struct kafka_conn *c, size_t frame_size)
@@ -246,6 +268,7 @@ static void send_output(struct kafka_conn *c)
     c->sending = c->unsent;
     bytes_init(&c->unsent, OUTPUT_MAX);
     c->sending_since_ns = now_ns(c);
+    c->transferred_bytes += c->sending.len;
     struct iovec iov = {.iov_base = c->sending.data, .iov_len = c->sending.len};
     env_stream_send(c->stream, &c->send, &iov, 1, on_sent);
 }
@@ -294,8 +317,30 @@ static bool may_start(const struct kafka_conn *c, const struct kafka_request *r)
     return running == NULL || (running->is_pipelined && kafka_is_pipelined(r));
 }
 
+/* A connection is paused after a request that exceeds the quota. A new connection must not evade
+ * that, so its first such request waits as long as the user is over the quota now. It does not wait
+ * for what other connections add meanwhile, since they could keep it waiting for ever. */
+static bool waits_for_quota(struct kafka_conn *c, struct kafka_request *r)
+{
+    enum access_quota quota = ACCESS_PRODUCED;
+    if (!kafka_quota_of(r, &quota) || c->has_met_quota[quota]) {
+        return false;
+    }
+    c->has_met_quota[quota] = true;
+    uint32_t ms = access_charge(r->broker, &c->session.access, quota, 0);
+    if (ms == 0) {
+        return false;
+    }
+    kafka_pause(r, ms);
+    if (quota == ACCESS_PRODUCED) {
+        c->first_produce_ns = now_ns(c);
+    }
+    return true;
+}
+
 static void start(struct kafka_conn *c, struct kafka_request *r)
 {
+    c->first_produce_ns = 0;
     list_remove(&r->link);
     r->is_pipelined = kafka_is_pipelined(r);
     if (c->state == KAFKA_CONN_LEFT && !r->is_pipelined) {
@@ -322,15 +367,16 @@ static void advance(struct env_defer *defer)
     struct kafka_conn *c = defer->data;
     struct kafka_request *r = NULL;
     collect_replies(c);
-    while ((r = first_of(&c->queued)) != NULL && may_start(c, r)) {
+    while ((r = first_of(&c->queued)) != NULL && may_start(c, r) && !waits_for_quota(c, r)) {
         start(c, r);
         collect_replies(c);
     }
     if (c->session.access.kind != ACCESS_NOBODY) {
         admission_leave(&c->server->admission, &c->admission_entry);
     }
-    if (c->server->memory_bytes > OVERLOAD_BYTES && c->memory_bytes > OVERLOAD_CONN_BYTES) {
-        kafka_conn_close(c, "requests and unsent replies exceed 512 MiB");
+    if (c->memory_bytes > KAFKA_CONN_SMALL_BYTES &&
+        kafka_share_is_overloaded(&c->server->shares, c->share)) {
+        kafka_conn_close(c, "requests and unsent replies take too much memory");
     }
     send_output(c);
     if (is_finished(c)) {

@@ -12,7 +12,7 @@ static bool has_size(const struct kafka_input *in)
     return in->n_size_bytes == sizeof(in->size_bytes);
 }
 
-static bool may_admit(const struct kafka_conn *c, uint32_t size)
+static bool may_admit(struct kafka_conn *c, uint32_t size)
 {
     if (c->n_requests == 0 && size <= KAFKA_SMALL_FRAME_MAX) {
         return true;
@@ -22,11 +22,12 @@ static bool may_admit(const struct kafka_conn *c, uint32_t size)
         return c->n_requests == 0;
     }
     /* The requests of a user over its quota must not take the memory of the others. */
-    if (env_now_ns(c->server->broker->env) < c->paused_until_ns) {
+    uint64_t now_ns = env_now_ns(c->server->broker->env);
+    if (now_ns < c->paused_until_ns) {
         return false;
     }
     return c->n_requests < KAFKA_REQUESTS_MAX && c->memory_bytes < KAFKA_CONN_MEMORY_MAX &&
-           c->server->memory_bytes + size <= KAFKA_MEMORY_MAX;
+           kafka_share_admits(&c->server->shares, c->share, size, now_ns);
 }
 
 /* NULL: the size is allowed. */
@@ -110,6 +111,7 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t len, 
         return;
     }
     c->active_ns = env_now_ns(c->server->broker->env);
+    c->transferred_bytes += len;
     size_t used = take_frames(c, data, len);
     if (c->state == KAFKA_CONN_CLOSED || !is_waiting(in)) {
         return;

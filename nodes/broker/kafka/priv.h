@@ -4,31 +4,37 @@
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/request.h"
+#include "nodes/broker/kafka/shares.h"
 
 #define KAFKA_CONNECTIONS_MAX 4096u
-/* Frames, arenas and unsent replies of all connections. Above it, only small frames are read. */
-#define KAFKA_MEMORY_MAX      (256u << 20)
+/* A whole group of 1,000 members connects to its coordinator as one user. */
+#define KAFKA_USER_CONNECTIONS_MAX 1024u
+/* Such a frame is read also when memory is short (shares.h). */
 #define KAFKA_SMALL_FRAME_MAX (64u << 10)
 #define KAFKA_LOGIN_FRAME_MAX (16u << 10)
 /* Of one connection: above these, it is not read. */
 #define KAFKA_REQUESTS_MAX    1024u
 #define KAFKA_CONN_MEMORY_MAX (32u << 20)
+/* A connection that holds less is never closed for the memory of others. */
+#define KAFKA_CONN_SMALL_BYTES (2 * (size_t)KAFKA_SMALL_FRAME_MAX)
 /* With more unsent bytes, no request starts. */
 #define KAFKA_UNSENT_MAX (64u << 10)
 
 #define KAFKA_LOGIN_NS 10000000000u
 #define KAFKA_STUCK_NS 60000000000u  /* for receiving one frame, or sending one piece of output */
 #define KAFKA_IDLE_NS  600000000000u /* as Kafka's connections.max.idle.ms */
+/* For the first Produce of a connection to wait for the quota: the request.timeout.ms of clients. */
+#define KAFKA_QUOTA_WAIT_NS 30000000000u
 
 struct kafka_server {
     struct broker *broker;
     struct env_listener *listener;
     struct list conns; /* struct kafka_conn.link */
     unsigned n_conns;
-    size_t memory_bytes;
+    struct kafka_shares shares;
     uint64_t producer_stamp;    /* time and counter of the last id: records/producer_id.c */
     struct admission admission; /* connections that have not logged in */
-    struct log_throttle complaints;
+    struct log_throttle complaints, handshake_complaints;
     struct {
         struct metric *connections, *requests, *closed, *memory_bytes;
     } metrics;
@@ -60,8 +66,16 @@ struct kafka_conn {
     struct kafka_input input;
     struct list started, queued; /* struct kafka_request.link, in their order */
     unsigned n_requests, n_holding;
-    size_t memory_bytes;
-    bool is_ending; /* a request closes it: no further one starts */
+    struct kafka_share *share;
+    size_t memory_bytes;        /* frames, arenas and unsent replies */
+    uint64_t transferred_bytes; /* received, or handed to the stream */
+    struct {
+        int64_t bytes;   /* transferred at its last progress */
+        unsigned sweeps; /* since then */
+    } progress;
+    bool has_met_quota[ACCESS_QUOTAS]; /* its first Produce, or Fetch, has been due */
+    uint64_t first_produce_ns;         /* since when that one waits; 0: it doesn't */
+    bool is_ending;                    /* a request closes it: no further one starts */
     struct env_defer advance;
     struct bytes unsent, sending;
     struct env_send send;
@@ -94,6 +108,8 @@ void kafka_server_forget(struct kafka_conn *c);
 
 /* table.c */
 bool kafka_is_pipelined(const struct kafka_request *request);
+/* The quota that the request counts against. False: none. */
+bool kafka_quota_of(const struct kafka_request *request, enum access_quota *ret_quota);
 /* Decodes the frame and calls its handler, or ends the request. */
 void kafka_dispatch(struct kafka_request *request);
 

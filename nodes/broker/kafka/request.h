@@ -75,9 +75,11 @@ void kafka_hold(struct kafka_request *request);
 void kafka_resume(struct kafka_request *request);
 /* No further request of the connection starts for this long. */
 void kafka_pause(struct kafka_request *request, uint32_t ms);
+/* Counts the connection for the user that has just logged in. On failure, fail the request. */
+int kafka_count_login(struct kafka_request *request, struct error *err);
 /* Nobody will read the reply. */
 bool kafka_client_left(const struct kafka_request *request);
-/* The connections of this shard hold much memory: a reply should be as small as it may be. */
+/* The connections of its user or shard hold much memory: a reply should be as small as it may be. */
 bool kafka_memory_is_short(const struct kafka_request *request);
 
 static inline bool kafka_allows(const struct kafka_request *request,

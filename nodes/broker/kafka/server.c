@@ -7,9 +7,14 @@
 #include "base/address.h"
 #include "base/descriptors.h"
 #include "nodes/broker/access/login.h"
+#include "net/tls.h"
 #include "nodes/broker/kafka/priv.h"
 
 #define COMPLAINT_NS 1000000000u
+/* A transfer has stalled when it moves fewer bytes in so many sweeps, which are 5 s. Unlike the
+ * clock, sweeps don't advance while the node itself is held up. */
+#define PROGRESS_BYTES  (64 << 10)
+#define PROGRESS_SWEEPS 50u
 
 void kafka_server_complain(struct kafka_conn *c, const char *reason)
 {
@@ -24,6 +29,7 @@ void kafka_server_forget(struct kafka_conn *c)
 {
     struct kafka_server *s = c->server;
     list_remove(&c->link);
+    kafka_share_leave(c->share);
     free(c);
     s->n_conns--;
     metric_set(s->metrics.connections, s->n_conns);
@@ -45,12 +51,33 @@ static struct kafka_conn *conn_admit(struct kafka_server *s, const struct env_st
         return NULL;
     }
     struct kafka_conn *c = calloc(1, sizeof(*c));
-    if (c != NULL && !admission_enter(&s->admission, &c->admission_entry, env_stream_peer(stream),
-                                      env_stream_descriptor(stream), on_evicted)) {
+    if (c == NULL) {
+        return NULL;
+    }
+    bool is_loopback = false;
+    const char *peer = env_stream_peer(stream);
+    const struct kafka_owner address = {.key = address_key(peer, &is_loopback)};
+    c->share = kafka_share_join(&s->shares, address);
+    if (c->share == NULL) {
+        free(c);
+        return NULL;
+    }
+    if (!admission_enter(&s->admission, &c->admission_entry, peer, env_stream_descriptor(stream),
+                         on_evicted)) {
+        kafka_share_leave(c->share);
         free(c);
         return NULL;
     }
     return c;
+}
+
+static void on_handshake_failed(void *data, const char *peer, const char *reason)
+{
+    struct kafka_server *s = data;
+    metric_add(s->metrics.closed, 1);
+    if (log_throttle_pass(&s->handshake_complaints, env_now_ns(s->broker->env), COMPLAINT_NS)) {
+        log_warn("kafka_handshake_failed", "peer=%s reason=\"%s\"", peer, reason);
+    }
 }
 
 static void on_accept(struct env_listener *listener, struct env_stream *stream)
@@ -82,6 +109,24 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
 
 /* --- Time limits --- */
 
+static void track_progress(struct kafka_conn *c)
+{
+    bool transfers = c->input.filling != NULL || c->sending_since_ns != 0;
+    int64_t bytes = (int64_t)c->transferred_bytes - (int64_t)env_stream_queued_bytes(c->stream);
+    if (!transfers || bytes - c->progress.bytes >= PROGRESS_BYTES) {
+        c->progress.bytes = bytes;
+        c->progress.sweeps = 0;
+    } else {
+        c->progress.sweeps++;
+    }
+}
+
+static bool stalls_others(const struct kafka_conn *c, uint64_t now_ns)
+{
+    return c->progress.sweeps > PROGRESS_SWEEPS && c->memory_bytes > KAFKA_CONN_SMALL_BYTES &&
+           kafka_share_is_contended(&c->server->shares, c->share, now_ns);
+}
+
 /* NULL: it is within them. */
 static const char *exceeded_limit(const struct kafka_conn *c, uint64_t now_ns)
 {
@@ -96,6 +141,13 @@ static const char *exceeded_limit(const struct kafka_conn *c, uint64_t now_ns)
     }
     if (c->sending_since_ns != 0 && now_ns - c->sending_since_ns > KAFKA_STUCK_NS) {
         return "it does not read its replies";
+    }
+    if (stalls_others(c, now_ns)) {
+        return "its request or reply has stalled for 5 s, and others wait for the memory";
+    }
+    /* The client has given up, and sends it again. All its attempts would be stored and charged. */
+    if (c->first_produce_ns != 0 && now_ns - c->first_produce_ns > KAFKA_QUOTA_WAIT_NS) {
+        return "its first Produce has waited 30 s for the user's quota";
     }
     return NULL;
 }
@@ -122,6 +174,7 @@ static void conn_sweep(struct kafka_conn *c, uint64_t now_ns)
     if (now_ns < c->paused_until_ns) {
         shorten_pause(c, now_ns);
     }
+    track_progress(c);
     const char *reason = exceeded_limit(c, now_ns);
     if (reason != NULL) {
         kafka_conn_close(c, reason);
@@ -144,7 +197,7 @@ void kafka_server_sweep(struct kafka_server *s, uint64_t now_ns)
             conn_sweep(c, now_ns);
         }
     }
-    metric_set(s->metrics.memory_bytes, (int64_t)s->memory_bytes);
+    metric_set(s->metrics.memory_bytes, (int64_t)s->shares.bytes);
 }
 
 /* --- Opening and closing --- */
@@ -180,6 +233,7 @@ static int start_listening(struct kafka_server *s, struct env *tls, struct error
     if (rv != 0) {
         return error_set(err, rv, "listen.kafka: %.200s", why.text);
     }
+    tls_listener_on_failure(s->listener, on_handshake_failed);
     log_info("kafka_started", "listen=%s tls=%s login=%s", ADDRESS_TEXT(at->host, port),
              b->config->kafka_tls != 0 ? "yes" : "no", b->config->kafka_login != 0 ? "yes" : "no");
     return 0;
@@ -195,6 +249,7 @@ int kafka_server_open(struct broker *b, struct env *tls, struct kafka_server **r
     }
     s->broker = b;
     list_init(&s->conns);
+    kafka_shares_init(&s->shares);
     metrics_init(s);
     const struct admission_options rules = {
         .port = "kafka",

@@ -3,6 +3,7 @@
  *   server.c    the listener, and the limits that all connections share
  *   conn.c      the order of requests and replies
  *   input.c     frames
+ *   shares.c    the memory of each user or address
  *   table.c     the handlers, and ApiVersions
  *   brokers.c   shards as Kafka's brokers
  *   metadata.c  Metadata and DescribeCluster */

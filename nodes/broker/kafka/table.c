@@ -88,10 +88,28 @@ static void refuse_newer_api_versions(struct kafka_request *r)
     handle_api_versions(r);
 }
 
-bool kafka_is_pipelined(const struct kafka_request *r)
+static bool has_key(const struct kafka_request *r, int key)
 {
     return !r->session->expects_token && r->frame.len >= sizeof(int16_t) &&
-           load_be16(r->frame.data) == KAFKA_API_PRODUCE;
+           load_be16(r->frame.data) == key;
+}
+
+bool kafka_is_pipelined(const struct kafka_request *r)
+{
+    return has_key(r, KAFKA_API_PRODUCE);
+}
+
+bool kafka_quota_of(const struct kafka_request *r, enum access_quota *ret_quota)
+{
+    if (has_key(r, KAFKA_API_PRODUCE)) {
+        *ret_quota = ACCESS_PRODUCED;
+        return true;
+    }
+    if (has_key(r, KAFKA_API_FETCH)) {
+        *ret_quota = ACCESS_FETCHED;
+        return true;
+    }
+    return false;
 }
 
 static int check_allowed(const struct kafka_request *r, const struct kafka_api *api,

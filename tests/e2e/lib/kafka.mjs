@@ -79,8 +79,8 @@ export function requestFrame(key, version, correlation, ...body) {
 }
 
 /** A socket on a node's port. `next()` gives the next frame without its size; null at the end. */
-export async function rawConnection(node) {
-  const socket = connect(node.ports.kafka, '127.0.0.1');
+export async function rawConnection(node, localAddress = '127.0.0.1') {
+  const socket = connect({ port: node.ports.kafka, host: '127.0.0.1', localAddress });
   await once(socket, 'connect');
   let received = Buffer.alloc(0);
   let wake = () => {};

@@ -109,6 +109,19 @@ static void refuse(struct kafka_request *r, const char *reason)
                    on_refusal_due);
 }
 
+/* Too many connections only close this one: clients take a SASL error for a wrong password, and
+ * Java's does not try again. */
+static void welcome(struct kafka_request *r, const void *token, size_t len)
+{
+    struct error err = {0};
+    login_end(r);
+    if (kafka_count_login(r, &err) != 0) {
+        kafka_fail(r, err.text);
+    } else {
+        send_token(r, token, len);
+    }
+}
+
 /* --- PLAIN --- */
 
 static void on_password_slice(struct work *work)
@@ -125,8 +138,7 @@ static void on_password_slice(struct work *work)
         refuse(r, ACCESS_REFUSED);
         return;
     }
-    login_end(r);
-    send_token(r, "", 0);
+    welcome(r, "", 0);
 }
 
 static void take_plain(struct kafka_request *r, struct kafka_bytes token)
@@ -170,8 +182,7 @@ static void take_scram_final(struct kafka_request *r, struct kafka_bytes token)
         refuse(r, rv == WEIR_EPROTO ? MALFORMED : ACCESS_REFUSED);
         return;
     }
-    login_end(r);
-    send_token(r, signature.text, signature.len);
+    welcome(r, signature.text, signature.len);
 }
 
 /* --- Requests --- */

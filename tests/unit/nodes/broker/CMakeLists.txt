@@ -28,6 +28,7 @@ if(TARGET test_kafka_fetch)
   target_link_libraries(test_kafka_fetch PRIVATE -Wl,--wrap=group_view_apply)
 endif()
 weir_test(kafka_order SOURCES test_kafka_order.c DEPS nodes/broker log base)
+weir_test(kafka_shares SOURCES test_kafka_shares.c DEPS nodes/broker base)
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)
 weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)
