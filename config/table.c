@@ -118,7 +118,8 @@ const struct option_spec option_table[] = {
      "New records of a partition that cause an earlier snapshot, MiB; at least the last one's "
      "size."},
     {"kafka.tls", OPTION_YES, AT(kafka_tls), 0, 0, "yes",
-     "Kafka's clients connect with TLS. The certificate is that of https."},
+     "Kafka's clients connect with TLS. The certificate is that of https if it names the kafka= "
+     "host, else tls.cert."},
     {"kafka.login", OPTION_YES, AT(kafka_login), 0, 0, "yes",
      "Kafka's clients log in as users of the log. no: whoever reaches the port has all rights "
      "of users that no rule denies."},

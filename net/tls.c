@@ -313,6 +313,8 @@ static void report_failure(const struct stream *s, const char *reason)
     }
     if (s->greeting == GREETING_OTHER) {
         reason = "the client does not use TLS";
+    } else if (s->ended) {
+        reason = "the client has left; it may refuse the certificate";
     } else if ((SSL_get_shutdown(s->ssl) & SSL_RECEIVED_SHUTDOWN) != 0) { /* it sent an alert */
         (void)snprintf(text, sizeof(text), "the client refuses the certificate or settings: %s",
                        reason);
@@ -387,7 +389,7 @@ static void on_timeout(struct env_timer *timer)
 static void on_inner_read(struct env_stream *inner, const uint8_t *data, size_t n, int status)
 {
     struct stream *s = env_stream_data(inner);
-    bool was_open = s->open;
+    bool was_open = s->open, has_left = status != 0;
     if (s->greeting == GREETING_NONE && n > 0) {
         s->greeting = data[0] == SSL3_RT_HANDSHAKE ? GREETING_TLS : GREETING_OTHER;
     }
@@ -398,6 +400,7 @@ static void on_inner_read(struct env_stream *inner, const uint8_t *data, size_t 
         return;
     }
     if (!was_open) {
+        s->ended = has_left;
         refuse(s, error_name(status));
     } else if (s->reading) {
         end(s, status);

@@ -162,7 +162,7 @@ static X509 *node_cert(const struct tls_cert_node *node, EVP_PKEY *key, X509 *ca
                        unsigned days)
 {
     char names[NAMES_SIZE];
-    X509 *cert = cert_begin(node->name, key, days);
+    X509 *cert = cert_begin(node->subject != NULL ? node->subject : node->name, key, days);
     alternative_names(node, names);
     ca = ca != NULL ? ca : cert;
     if (cert != NULL && X509_set_issuer_name(cert, X509_get_subject_name(ca)) == 1 &&
@@ -263,6 +263,35 @@ static X509 *read_cert(const char *path)
         (void)fclose(file);
     }
     return cert;
+}
+
+bool tls_certs_file_names(const char *path, const char *host)
+{
+    X509 *cert = read_cert(path);
+    bool names = cert != NULL && names_host(cert, host);
+    X509_free(cert);
+    ERR_clear_error();
+    return names;
+}
+
+void tls_certs_file_each_name(const char *path, void (*cb)(void *data, const char *name),
+                              void *data)
+{
+    X509 *cert = read_cert(path);
+    GENERAL_NAMES *names =
+        cert != NULL ? X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL) : NULL;
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        if (name->type == GEN_DNS) {
+            char text[NAMES_SIZE];
+            (void)snprintf(text, sizeof(text), "%.*s", ASN1_STRING_length(name->d.dNSName),
+                           (const char *)ASN1_STRING_get0_data(name->d.dNSName));
+            cb(data, text);
+        }
+    }
+    GENERAL_NAMES_free(names);
+    X509_free(cert);
+    ERR_clear_error();
 }
 
 static int replace_cert(const char *dir, const char *name, X509 *cert, struct error *err)

@@ -13,6 +13,7 @@ struct tls_cert_node {
     const char *name;                      /* the subject, and NAME.pem, NAME.key */
     const char *hosts[TLS_CERT_HOSTS_MAX]; /* dialled addresses or names; `name` is added */
     unsigned n_hosts;
+    const char *subject; /* NULL: `name` */
 };
 
 /* Creates ca.pem and ca.key in `dir` (which must exist) unless both exist. WEIR_EEXISTS when only
@@ -30,5 +31,11 @@ int tls_certs_follow_hosts(const char *dir, const struct tls_cert_node *node, un
  * trust. */
 int tls_certs_self(const char *dir, const struct tls_cert_node *node, unsigned days,
                    struct error *err);
+
+/* Whether the first certificate in this PEM file is for that name or numeric address. */
+bool tls_certs_file_names(const char *path, const char *host);
+/* Calls back with each of its DNS names. An unreadable file has none. */
+void tls_certs_file_each_name(const char *path, void (*cb)(void *data, const char *name),
+                              void *data);
 
 #endif

@@ -14,10 +14,11 @@
 #include "net/tls.h"
 #include "net/tls_certs.h"
 
-#define PATH_SIZE     (CONFIG_PATH_MAX + 32)
-#define SELF_DAYS     3650
-#define HTTPS_PORT    443
-#define LOCATION_SIZE 9000
+#define PATH_SIZE        (CONFIG_PATH_MAX + 32)
+#define SELF_DAYS        3650
+#define HTTPS_PORT       443
+#define LOCATION_SIZE    9000
+#define COMMON_NAME_SIZE 64
 
 /* Looks for changed files, on an io thread. It may outlive its `https`. */
 struct look {
@@ -64,6 +65,7 @@ static void name_pair(const struct config *config, const char *name, struct http
 /* False: the self-signed pair has to be made. */
 static bool find_pair(const struct config *config, struct https_pair *ret)
 {
+    ret->is_stand_in = false;
     if (config->https_cert[0] != '\0') {
         (void)snprintf(ret->cert, sizeof(ret->cert), "%s", config->https_cert);
         (void)snprintf(ret->key, sizeof(ret->key), "%s", config->https_key);
@@ -74,6 +76,7 @@ static bool find_pair(const struct config *config, struct https_pair *ret)
         return true;
     }
     name_pair(config, "self-signed", ret);
+    ret->is_stand_in = true;
     return version_of(ret) != 0;
 }
 
@@ -87,7 +90,11 @@ int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct err
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
     const struct config_node *self = node->self;
     const char *host = self->https.port != 0 ? self->https.host : self->http.host;
+    /* Of several trusted certificates with the same subject, OpenSSL tries only one. */
+    char common_name[COMMON_NAME_SIZE];
+    (void)snprintf(common_name, sizeof(common_name), "self-signed %.50s", self->name);
     struct tls_cert_node subject = {.name = "self-signed",
+                                    .subject = common_name,
                                     .hosts = {self->name, "localhost", host},
                                     .n_hosts = host[0] != '\0' ? 3 : 2};
     if (self->kafka.port != 0 && strcmp(self->kafka.host, host) != 0) {

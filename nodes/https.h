@@ -14,6 +14,7 @@
 struct https;
 struct https_pair {
     char cert[CONFIG_PATH_MAX + 32], key[CONFIG_PATH_MAX + 32];
+    bool is_stand_in; /* the self-signed one that the node makes */
 };
 
 /* The files of the certificate. Makes the self-signed one if there is none. */

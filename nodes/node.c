@@ -29,6 +29,7 @@
 #include "nodes/founding/start.h"
 #include "nodes/https.h"
 #include "nodes/invitations.h"
+#include "nodes/kafka_certificate.h"
 #include "nodes/metrics_page.h"
 #include "nodes/own_names.h"
 #include "nodes/ready.h"
@@ -285,10 +286,19 @@ static void on_fatal(void *data, const char *reason)
     }
 }
 
+static void renew_kafka_certificate(struct process *p)
+{
+    struct broker_certificate certificate;
+    if (p->broker != NULL && config_has_kafka_tls(&p->config) &&
+        kafka_certificate_choose(&p->node, &certificate, NULL) == 0) {
+        broker_use_certificate(p->broker, &certificate);
+    }
+}
+
 /* SIGHUP: reloads renewed certificates. Open connections stay. */
 static void on_hangup(void *data, int signum)
 {
-    const struct process *p = data;
+    struct process *p = data;
     struct error err = {0};
     (void)signum;
     if (p->broker != NULL) {
@@ -299,6 +309,7 @@ static void on_hangup(void *data, int signum)
         return;
     }
     if (tls_net_reload(p->tls, &err) == 0) {
+        renew_kafka_certificate(p);
         log_info("tls_reloaded", "links=http");
     } else {
         log_error("tls_reload_failed", "links=http reason=\"%s\"", err.text);
@@ -316,29 +327,13 @@ static void render_metrics(void *data, struct bytes *out)
     }
 }
 
-static int find_certificate(struct process *p, struct broker_certificate *ret_certificate,
-                            struct error *err)
-{
-    struct https_pair pair;
-    int rv = https_choose_pair(&p->node, &pair, err);
-    if (rv == 0) {
-        (void)snprintf(ret_certificate->cert, sizeof(ret_certificate->cert), "%s", pair.cert);
-        (void)snprintf(ret_certificate->key, sizeof(ret_certificate->key), "%s", pair.key);
-    }
-    return rv;
-}
-
 static void on_new_certificate(void *data)
 {
     struct process *p = data;
-    struct broker_certificate certificate;
     if (p->processes != NULL) {
         supervisor_reload(p->processes);
     }
-    if (p->broker != NULL && config_has_kafka_tls(&p->config) &&
-        find_certificate(p, &certificate, NULL) == 0) {
-        broker_use_certificate(p->broker, &certificate);
-    }
+    renew_kafka_certificate(p);
 }
 
 static int processes_open(struct process *p, struct error *err)
@@ -376,7 +371,7 @@ static int log_start(struct process *p, struct error *err)
     if (!config_has_kafka_tls(&p->config)) {
         return broker_start(&p->config, &p->broker, err);
     }
-    int rv = find_certificate(p, &certificate, err);
+    int rv = kafka_certificate_choose(&p->node, &certificate, err);
     return rv == 0 ? broker_start_with(&p->config, &certificate, &p->broker, err) : rv;
 }
 

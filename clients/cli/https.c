@@ -4,41 +4,49 @@
 #include "clients/cli/https.h"
 
 #include <argp.h>
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "clients/cli/config_file.h"
 #include "clients/cli/restore/hold.h"
 #include "clients/cli/setup/files.h"
+#include "net/tls_certs.h"
 
 #define PATH_SIZE   1024
 #define FILE_MAX    60000
 #define NAMES_MAX   16
+#define NAME_SIZE   256
 #define NOT_DUE     1 /* exit status of uacme: the present certificate is still good */
 #define DIR_DEFAULT "/var/lib/weir/acme"
 
-enum { KEY_ACME = 0x1000, KEY_DIR, KEY_HOOK, KEY_RELAY };
+enum { KEY_ACME = 0x1000, KEY_DIR, KEY_KEEP, KEY_HOOK, KEY_RELAY };
 
 struct https_args {
     struct cli_cluster cluster;
     const char *acme, *dir;
     const char *relay; /* its data folder; NULL: the certificate is for the nodes */
-    bool hook;
+    bool hook, keeps_names;
     const char *words[NAMES_MAX];
     unsigned n_words;
+    char kept[NAMES_MAX][NAME_SIZE]; /* memory of the words that --keep-names adds */
 };
 
 static const struct argp_option options[] = {
     {"acme", KEY_ACME, "URL", 0, "Directory of the certificate authority (default: Let's Encrypt)",
      0},
     {"dir", KEY_DIR, "DIR", 0, "Folder for keys and certificates (default: " DIR_DEFAULT ")", 0},
+    {"keep-names", KEY_KEEP, NULL, 0,
+     "Also order the other names of this node's certificate, if that is for NAME", 0},
     {"hook", KEY_HOOK, NULL, OPTION_HIDDEN, NULL, 0},
     {"for-relay", KEY_RELAY, "FOLDER", OPTION_HIDDEN, NULL, 0},
     {0},
@@ -56,6 +64,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_DIR:
         a->dir = arg;
+        return 0;
+    case KEY_KEEP:
+        a->keeps_names = true;
         return 0;
     case KEY_HOOK:
         a->hook = true;
@@ -290,8 +301,9 @@ static enum cli_exit obtain(struct https_args *a)
     if (status != 0 && status != NOT_DUE) {
         return cli_fail(CLI_FAILED,
                         "no certificate: this machine must reach the certificate authority, and "
-                        "http://%s/ must reach %s `http` port from outside",
-                        a->words[0], a->relay != NULL ? "this relay's" : "a node's");
+                        "http://%s/%s must reach %s `http` port from outside",
+                        a->words[0], a->n_words > 1 ? " and each other name" : "",
+                        a->relay != NULL ? "this relay's" : "a node's");
     }
     return install(a, status == 0);
 }
@@ -311,9 +323,44 @@ static enum cli_exit obtain_for_relay(struct https_args *a)
     return obtain(a);
 }
 
+static void keep_name(void *data, const char *name)
+{
+    struct https_args *a = data;
+    for (unsigned i = 0; i < a->n_words; i++) {
+        if (strcasecmp(a->words[i], name) == 0) {
+            return;
+        }
+    }
+    /* The node can write that file, and the name becomes an argument of uacme. */
+    if (a->n_words < NAMES_MAX && isalnum((unsigned char)name[0])) {
+        (void)snprintf(a->kept[a->n_words], NAME_SIZE, "%s", name);
+        a->words[a->n_words] = a->kept[a->n_words];
+        a->n_words++;
+    }
+}
+
+/* Each machine's timer knows only the site's name, and its certificate goes to all nodes. */
+static enum cli_exit keep_names(struct https_args *a)
+{
+    struct config *config = NULL;
+    enum cli_exit rv = cli_config_load(a->cluster.config_path, &config);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const struct machine_path cert = machine_path(config->data_dir, "https/cert.pem");
+    if (tls_certs_file_names(cert.text, a->words[0])) {
+        tls_certs_file_each_name(cert.text, keep_name, a);
+    }
+    free(config);
+    return CLI_OK;
+}
+
 static enum cli_exit obtain_for_nodes(struct https_args *a)
 {
     enum cli_exit rv = restore_refuse_if_held(&a->cluster, "order certificates");
+    if (rv == CLI_OK && a->keeps_names) {
+        rv = keep_names(a);
+    }
     return rv != CLI_OK ? rv : obtain(a);
 }
 

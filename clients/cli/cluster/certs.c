@@ -99,6 +99,9 @@ static enum cli_exit make_all(const struct arguments *a, const struct config *co
         add_host(&node, n->broker.host);
         add_host(&node, n->internal.host);
         add_host(&node, n->http.host);
+        if (n->kafka.port != 0) {
+            add_host(&node, n->kafka.host);
+        }
         rv = make(a->dir, &node, a->days, out);
     }
     const struct tls_cert_node client = {.name = CLIENT_NAME};

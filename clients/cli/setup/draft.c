@@ -127,6 +127,18 @@ int draft_write(const struct draft *d, struct error *err)
     return rc == 0 ? files_write(m, m->config, d->text.data, d->text.len, FILE_SHARED, err) : rc;
 }
 
+void draft_tell_kafka(const struct draft *d)
+{
+    const struct config *config = &d->config;
+    const struct config_address *at = &config_self(config)->kafka;
+    if (config_has_kafka_tls(config) && config_has_tls(config)) {
+        (void)fprintf(stderr,
+                      "Kafka's clients will connect to %s. They must trust %s, unless the "
+                      "certificate of HTTPS names that host.\n",
+                      ADDRESS_TEXT(at->host, at->port), config->tls_ca);
+    }
+}
+
 void draft_close(struct draft *d)
 {
     bytes_close(&d->text);

@@ -23,6 +23,8 @@ void draft_put_path(struct draft *d, const char *option, const char *path);
 int draft_finish(struct draft *d, struct error *err);
 /* Creates the data folder, the certificate and, last, the configuration. */
 int draft_write(const struct draft *d, struct error *err);
+/* Prints how Kafka's clients reach the node, if they do so with TLS. */
+void draft_tell_kafka(const struct draft *d);
 void draft_close(struct draft *d);
 
 /* Appends a whole cluster.node line. */

@@ -147,8 +147,10 @@ int files_make_certificate(const struct machine *m, const struct config_node *no
                            struct error *err)
 {
     const struct machine_path dir = machine_path(m->folder, FILES_TLS);
-    const struct tls_cert_node subject = {
-        .name = node->name, .hosts = {node->peer.host}, .n_hosts = 1};
+    struct tls_cert_node subject = {.name = node->name, .hosts = {node->peer.host}, .n_hosts = 1};
+    if (node->kafka.port != 0 && strcmp(node->kafka.host, node->peer.host) != 0) {
+        subject.hosts[subject.n_hosts++] = node->kafka.host;
+    }
     bool changed = false;
     int rc = files_make_folder(m, dir.text, FILE_SHARED, err);
     rc = rc == 0 ? tls_certs_authority(dir.text, CERTIFICATE_DAYS, &changed, err) : rc;

@@ -152,9 +152,13 @@ static int compose(struct init *in, struct error *err)
     struct config_node node = {.id = 1};
     (void)snprintf(node.name, sizeof(node.name), "%s",
                    in->machine.name != NULL ? in->machine.name : "n1");
+    bool has_public_host = in->machine.public_host.host[0] != '\0';
     choose_hosts(in);
     choose_ports(in, &node);
     draft_begin(d, &in->machine, &node, true);
+    if (!has_public_host) { /* the site's name will lead to further nodes too */
+        memcpy(node.kafka.host, in->machine.host.host, sizeof(node.kafka.host));
+    }
     draft_write_node(&d->text, &node);
     bytes_printf(&d->text, "\n# The same on all nodes\n");
     put_secret(d, "cluster.secret");
@@ -204,7 +208,7 @@ static void arrange_renewal(const struct init *in)
     } else {
         (void)fprintf(stderr,
                       "To renew the certificate, run this daily as the node's user: weir https %s "
-                      "--config %s --dir %s/acme%s%s\n",
+                      "--keep-names --config %s --dir %s/acme%s%s\n",
                       name, in->machine.config, in->machine.data,
                       in->acme != NULL ? " --acme " : "", in->acme != NULL ? in->acme : "");
     }
@@ -287,6 +291,7 @@ static enum cli_exit create_site(struct init *in)
     }
     (void)fprintf(stderr, "Wrote %s. Keep a copy: its accounts.key decrypts personal data.\n",
                   m->config);
+    draft_tell_kafka(&in->draft);
     warn_of_address(in);
     if (!m->no_start) {
         return start(in);

@@ -204,12 +204,7 @@ static enum cli_exit write_files(struct join *j)
     }
     (void)fprintf(stderr, "Wrote %s for node %s at %s.\n", m->config, j->draft.config.node_name,
                   m->host.host);
-    if (config_has_kafka_tls(&j->draft.config)) {
-        (void)fprintf(stderr,
-                      "Kafka's clients will connect to %s. The certificate must be valid for it, "
-                      "and each node needs a host of its own in kafka=.\n",
-                      config_self(&j->draft.config)->kafka.host);
-    }
+    draft_tell_kafka(&j->draft);
     return CLI_OK;
 }
 

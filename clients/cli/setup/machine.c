@@ -30,7 +30,8 @@ enum {
 static const struct argp_option options[] = {
     {0, 0, 0, 0, "The node:", 100},
     {"host", KEY_HOST, "HOST", 0, "Its address for other nodes (default: one of this machine)", 0},
-    {"public", KEY_PUBLIC, "HOST", 0, "Its address for viewers and encoders, if that differs", 0},
+    {"public", KEY_PUBLIC, "HOST", 0,
+     "Its address for viewers, encoders and Kafka's clients, if that differs", 0},
     {"name", KEY_NAME, "NAME", 0, "Its name (default: n1, n2, ...)", 0},
     {"port", KEY_PORT, "NAME=PORT", 0,
      "A port: http, https, rtmp, rtmps, srt, kafka, peer, broker or internal; repeatable", 0},

@@ -23,7 +23,7 @@
 #define KAFKA_LOGIN_NS 10000000000u
 #define KAFKA_STUCK_NS 60000000000u  /* for receiving one frame, or sending one piece of output */
 #define KAFKA_IDLE_NS  600000000000u /* as Kafka's connections.max.idle.ms */
-/* For the first Produce of a connection to wait for the quota: the request.timeout.ms of clients. */
+/* For a connection's first Produce to wait for the quota: the request.timeout.ms of clients. */
 #define KAFKA_QUOTA_WAIT_NS 30000000000u
 
 struct kafka_server {

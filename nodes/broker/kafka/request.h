@@ -79,7 +79,7 @@ void kafka_pause(struct kafka_request *request, uint32_t ms);
 int kafka_count_login(struct kafka_request *request, struct error *err);
 /* Nobody will read the reply. */
 bool kafka_client_left(const struct kafka_request *request);
-/* The connections of its user or shard hold much memory: a reply should be as small as it may be. */
+/* Its user or shard holds much memory: a reply should be as small as it may be. */
 bool kafka_memory_is_short(const struct kafka_request *request);
 
 static inline bool kafka_allows(const struct kafka_request *request,

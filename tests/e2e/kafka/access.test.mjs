@@ -1,9 +1,9 @@
 // Users of the log on both protocols: log-ins, rights and quotas. The tests run in the order of
 // this file.
 import assert from 'node:assert/strict';
-import { pbkdf2Sync } from 'node:crypto';
+import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -51,11 +51,7 @@ async function addUser(name, ...rights) {
 }
 
 before(async () => {
-  const prepare = (node) => {
-    const lines = ['cert', 'key'].map((f) => `https.${f} = ${node.cluster.pem(f, node.name)}\n`);
-    appendFileSync(node.config, lines.join(''));
-  };
-  cluster = await startKafka(CONFIG, { shards: 2, prepare });
+  cluster = await startKafka(CONFIG, { shards: 2 });
   ca = cluster.pem('ca');
   await addUser('app', 'read,write --topic notes --group app.*');
   await addUser('root', 'all --topic * --group * --cluster');
@@ -158,6 +154,13 @@ consumer.close()`,
   );
   const writers = new Set(read.trim().split('\n'));
   assert.deepEqual([...writers], ['kcat', 'kafkajs', 'python', 'confluent']);
+});
+
+test("the port keeps the cluster's certificate after a reload", async () => {
+  const [node] = cluster.nodes;
+  node.process.kill('SIGHUP');
+  await until('the reload', () => node.logTail(5000).includes('tls_reloaded links=http'));
+  assert.doesNotMatch(node.logTail(5000), /kafka_certificate_unsuitable/);
 });
 
 test('a wrong password and an unknown user get the same answer', async () => {
@@ -318,10 +321,10 @@ test("Kafka's ACL requests and `weir access` show the same rules", async (t) => 
 
 /** Each node counts by itself, so some attempts pass. One that ends for another reason, such as a
  * slow machine, gives the next one more time. */
-function untilHeldBack(words, pattern, input) {
+function untilHeldBack(user, words, pattern, input) {
   let timeoutMs = 1500;
   const isHeldBack = () =>
-    native('slow', `${words} --timeout ${timeoutMs}`, input).then(
+    native(user, `${words} --timeout ${timeoutMs}`, input).then(
       () => false,
       (error) => {
         timeoutMs *= 2;
@@ -345,19 +348,19 @@ while not times:
 print(times[0] > 0)`,
   );
   assert.equal(throttled, 'True\n');
-  await untilHeldBack('log produce theirs --json', /"acked": ?0/, `${large}\n`);
-  // Its second request waits on a paused connection, which the client does not give up.
+  await untilHeldBack('slow', 'log produce theirs --json', /"acked": ?0/, `${large}\n`);
+  // Its requests wait on a paused connection, which the client does not give up.
   const lines = join(cluster.dir, 'lines');
   writeFileSync(lines, 'first\nsecond\n');
   const patient = { ...settings('slow'), 'batch.num.messages': 1, 'socket.timeout.ms': 300_000 };
   const held = startKcat(patient, `-P -t theirs -d protocol -l ${lines}`);
   t.after(() => held.kill());
-  await until('the first answer', () => held.err.includes('Received ProduceResponse'));
+  await until('the first request', () => held.err.includes('Sent ProduceRequest'));
   await access('quota slow --produce none');
   assert.equal((await held.ended).code, 0);
   await access('quota slow --fetch 1');
   await native('slow', 'log produce theirs', 'free\n');
-  await untilHeldBack('log consume theirs', /no answer within/);
+  await untilHeldBack('slow', 'log consume theirs', /no answer within/);
   await access('quota slow --fetch none');
   assert.match(await native('slow', 'log consume theirs'), /^free$/m);
 });
@@ -401,6 +404,70 @@ test('requests before the log-in and wrong tokens close the connection', async (
     assert.equal((await ask(socket, 36, 0, int32(3), Buffer.from('n,,'))).readInt16BE(), code);
     assert.equal(await socket.next(), null);
   }
+});
+
+const saltedPasswords = new Map();
+
+/** A socket that has logged in with SCRAM. Undefined: the node has closed it instead. */
+async function logIn(t, user, port) {
+  const socket = await rawConnection({ ports: { kafka: port } });
+  t.after(() => socket.destroy());
+  const exchange = (text) => ask(socket, 36, 0, int32(text.length), Buffer.from(text));
+  const hmac = (key, text) => createHmac('sha256', key).update(text).digest();
+  await ask(socket, 17, 1, string('SCRAM-SHA-256'));
+  const first = `n=${user},r=0123456789abcdef`;
+  const challenge = /r=.*/s.exec(await exchange(`n,,${first}`))[0];
+  const [, nonce, salt, rounds] = /^r=(.*),s=(.*),i=(\d+)$/.exec(challenge);
+  if (!saltedPasswords.has(salt)) {
+    const bytes = Buffer.from(salt, 'base64');
+    saltedPasswords.set(salt, pbkdf2Sync(passwords[user], bytes, Number(rounds), 32, 'sha256'));
+  }
+  const key = hmac(saltedPasswords.get(salt), 'Client Key');
+  const last = `c=biws,r=${nonce}`;
+  const signature = hmac(
+    createHash('sha256').update(key).digest(),
+    [first, challenge, last].join(),
+  );
+  const proof = key.map((byte, i) => byte ^ signature[i]).toString('base64');
+  const reply = await exchange(`${last},p=${proof}`);
+  assert.equal(reply?.readInt16BE() ?? 0, 0);
+  return reply && socket;
+}
+
+test('a new connection waits for the quota, which also counts hashes', async (t) => {
+  const [node] = cluster.nodes;
+  const ports = [node.ports.kafka, node.ports.kafka + 1000];
+  // They name no topic, so that the leaders don't matter. Each gives the reply's throttle time.
+  const produce = async (socket) =>
+    (await ask(socket, 0, 3, int16(-1), int16(-1), int32(60_000), int32(0))).readInt32BE(4);
+  const fetch = async (socket) =>
+    (await ask(socket, 1, 4, int32(-1), Buffer.alloc(13), int32(0))).readInt32BE();
+
+  await addUser('eager', 'read --topic theirs', 'describe --cluster');
+  await access('quota eager --produce 1 --fetch 1');
+  const first = await logIn(t, 'eager', ports[0]);
+  const longId = string('x'.repeat(10_000));
+  assert.ok((await ask(first, 0, 3, longId, int16(-1), int32(1), int32(0))).readInt32BE(4) > 0);
+  await untilHeldBack('eager', 'log verify theirs', new RegExp(`${node.name}\\b.*over the quota`));
+  const waiting = [produce(first), produce(await logIn(t, 'eager', ports[0]))];
+  for (const port of ports) waiting.push(fetch(await logIn(t, 'eager', port)));
+  await access('quota eager --produce none --fetch none');
+  assert.deepEqual(await Promise.all(waiting), [0, 0, 0, 0]);
+});
+
+test("a user's connections are limited, and leave room for others", async (t) => {
+  const port = cluster.nodes[0].ports.kafka;
+  await addUser('many');
+  const sockets = [];
+  const logInMany = () => logIn(t, 'many', port);
+  while (sockets.length < 1024) {
+    sockets.push(...(await Promise.all(Array.from({ length: 16 }, logInMany))));
+  }
+  assert.ok(sockets.every(Boolean));
+  assert.equal(await logInMany(), undefined);
+  assert.ok(await logIn(t, 'app', port));
+  sockets[0].destroy();
+  await until('room for a connection', logInMany);
 });
 
 test("Kafka's requests set and show passwords and quotas", async (t) => {

@@ -45,6 +45,9 @@ async function heldBytes(node) {
   return Number(/^weir_kafka_memory_bytes\{shard="0"\} (\d+)$/m.exec(metrics)[1]);
 }
 
+const untilLogged = (node, pattern) =>
+  until(`${pattern} in the log`, () => pattern.test(node.logTail(2000)));
+
 async function assertServes(node) {
   const socket = await rawConnection(node);
   socket.write(requestFrame(API_VERSIONS, 0, 7));
@@ -144,7 +147,7 @@ test('a malformed or oversized frame closes only its connection', async () => {
   await assertServes(node);
 });
 
-test('incomplete frames take limited memory, and small requests are still served', async () => {
+test('incomplete frames take only the share of an address, until they stall', async () => {
   const [node] = cluster.nodes;
   const sockets = [];
   for (let i = 0; i < 30; i++) {
@@ -152,9 +155,15 @@ test('incomplete frames take limited memory, and small requests are still served
     socket.write(Buffer.concat([int32(32 * MIB), Buffer.alloc(1000)]));
     sockets.push(socket);
   }
-  await until('memory in use', async () => (await heldBytes(node)) >= 224 * MIB);
+  await until('memory in use', async () => (await heldBytes(node)) >= 64 * MIB);
   await assertServes(node);
-  assert.ok((await heldBytes(node)) <= 257 * MIB);
+  const other = await rawConnection(node, '127.0.0.2');
+  const invalidNames = Array(1000).fill(string('?'.repeat(200)));
+  other.write(requestFrame(METADATA, 1, 7, int32(1000), ...invalidNames));
+  assert.equal((await other.next()).readInt32BE(), 7);
+  other.destroy();
+  assert.ok((await heldBytes(node)) <= 97 * MIB);
+  await untilLogged(node, /kafka_connection_closed.*has stalled/);
   for (const socket of sockets) socket.destroy();
   await until('the memory is free', async () => (await heldBytes(node)) === 0);
 });
@@ -187,7 +196,7 @@ test('a killed node leaves the list of brokers, and its partitions get other lea
   });
 });
 
-test('with TLS, every shard uses the certificate of HTTPS and follows its renewal', async () => {
+test("shards use the cluster's certificate, until that of HTTPS names their host", async () => {
   const node = cluster.nodes[2];
   await restart(node, cluster.extraConfig.replace('kafka.tls = no', ''));
   const at = (name) => join(node.dir, 'data/https', name);
@@ -202,17 +211,20 @@ test('with TLS, every shard uses the certificate of HTTPS and follows its renewa
     socket.destroy();
     return name;
   };
-  const trusting = [
-    '-X',
-    'security.protocol=ssl',
-    '-X',
-    `ssl.ca.location=${at('self-signed.pem')}`,
-  ];
+  const trusting = ['-X', 'security.protocol=ssl', '-X', `ssl.ca.location=${cluster.pem('ca')}`];
   assert.ok((await metadata(node, ...trusting)).topics.some((t) => t.topic === 'deeds'));
 
-  const plain = await rawConnection(node);
-  plain.write(requestFrame(API_VERSIONS, 0, 1));
-  assert.equal(await plain.next(), null);
+  // Each shard logs at most one failure a second.
+  await until('a warning of a client without TLS', async () => {
+    const plain = await rawConnection(node);
+    plain.write(requestFrame(API_VERSIONS, 0, 1));
+    assert.equal(await plain.next(), null);
+    return /kafka_handshake_failed.*does not use TLS/.test(node.logTail(2000));
+  });
+  await until('a warning of a client that distrusts the certificate', async () => {
+    await assert.rejects(kcat({ nodes: [node] }, ['-L', '-m', '1', '-X', 'security.protocol=ssl']));
+    return /kafka_handshake_failed.*refuses the certificate/.test(node.logTail(2000));
+  });
 
   execFileSync(
     'openssl',
@@ -228,6 +240,8 @@ test('with TLS, every shard uses the certificate of HTTPS and follows its renewa
       '2',
       '-subj',
       '/CN=renewed',
+      '-addext',
+      'subjectAltName=IP:127.0.0.1',
       '-keyout',
       at('cert.key'),
       '-out',

@@ -18,17 +18,17 @@ function makeCertificate(certificate, key) {
 }
 
 /**
- * Starts an authority for which `name` leads to `node`. A program behind the words of `wrapper`
- * trusts it. `options` are those of `weir https`.
+ * Starts an authority for which the names lead to `node`. A program behind the words of `wrapper`
+ * trusts it. `options` are those of `weir https`. `root()` gives its root certificate.
  */
-export async function startAuthority(node, name) {
+export async function startAuthority(node, name, ...moreNames) {
   const dir = join(node.cluster.dir, 'acme');
   const [certificate, privateKey] = [join(dir, 'ca.pem'), join(dir, 'ca.key')];
   const [port, management] = await freePorts(2);
   mkdirSync(dir);
   makeCertificate(certificate, privateKey);
   writeFileSync(join(dir, 'trusted'), readFileSync(certificate));
-  writeFileSync(join(dir, 'hosts'), `127.0.0.1 localhost ${name}\n`);
+  writeFileSync(join(dir, 'hosts'), `127.0.0.1 localhost ${[name, ...moreNames].join(' ')}\n`);
   const pebble = {
     listenAddress: `127.0.0.1:${port}`,
     managementListenAddress: `127.0.0.1:${management}`,
@@ -50,6 +50,13 @@ export async function startAuthority(node, name) {
   return {
     wrapper: ['unshare', ...inside],
     options: ['--acme', `https://127.0.0.1:${port}/dir`, '--dir', join(dir, 'certs')],
+    root: () =>
+      execFileSync('curl', [
+        '-sS',
+        '--cacert',
+        certificate,
+        `https://127.0.0.1:${management}/roots/0`,
+      ]),
     stop: () => child.kill(),
   };
 }
