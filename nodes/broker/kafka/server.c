@@ -6,8 +6,8 @@
 
 #include "base/address.h"
 #include "base/descriptors.h"
-#include "nodes/broker/access/login.h"
 #include "net/tls.h"
+#include "nodes/broker/access/login.h"
 #include "nodes/broker/kafka/priv.h"
 
 #define COMPLAINT_NS 1000000000u
