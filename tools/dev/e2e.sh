@@ -9,11 +9,16 @@ set -euo pipefail
 root_mounted "$@"
 cd "$(dirname "$(readlink -f "$0")")/../../tests/e2e"
 
-# The longest files begin first, so that the lanes end together.
-LONG=(page/site restore/restore restore/drill cluster/recover recordings/trash media/repairs
-    release/upgrade recordings/rewind log/repair cluster/faults recordings/erasure
-    release/packages cluster/cluster chat/moderation page/page accounts/notifications log/shards
-    log/stuck_disk log/compaction release/install recordings/bucket cluster/commands log/power)
+# These files need the most CPU, or suffer most without it. They run one after the other: together
+# they would starve the nodes on a slow machine.
+HEAVY=(page/site release/upgrade cluster/faults log/repair media/repairs log/stuck_disk
+    cluster/cluster log/shards cluster/commands media/ladder media/instant media/encoders
+    media/restream page/everyday page/watch relay/instant_chain)
+
+# The longest of the other files begin first, so that the lanes end together.
+LONG=(restore/restore restore/drill cluster/recover recordings/trash recordings/rewind
+    recordings/erasure release/packages chat/moderation page/page accounts/notifications
+    log/compaction release/install recordings/bucket log/power)
 
 # These wait for moves of homes, and run only by name: ./dev test homes
 BY_NAME='^homes/(across|directory|forwarding|ingest|media|moves|upgraded)\.'
@@ -62,18 +67,29 @@ run_file() {
         $(($(tail -n 1 "$logs/cpu"))) >>"$results"
     [ $verdict != passed ] || rm -rf "$logs"
 }
-export -f run_file error_lines
+
+# run_job COMMAND... FILES: FILES are separated by spaces, and run one after the other.
+run_job() {
+    local file job
+    read -ra job <<<"${*: -1}"
+    for file in "${job[@]}"; do
+        run_file "${@:1:$#-1}" "$file"
+    done
+}
+export -f run_job run_file error_lines
 
 files=()
 for name in "$@"; do
     if [[ $name == */* ]]; then files+=("$name".test.mjs); else files+=(*/"$name".test.mjs); fi
 done
+jobs=("${files[@]}")
 if [ $# -eq 0 ]; then
-    mapfile -t files < <(printf '%s\n' "${LONG[@]/%/.test.mjs}" */*.test.mjs |
-        grep -Ev "$BY_NAME" | awk '!seen[$0]++')
+    mapfile -t files < <(printf '%s\n' "${HEAVY[@]/%/.test.mjs}" "${LONG[@]/%/.test.mjs}" \
+        */*.test.mjs | grep -Ev "$BY_NAME" | awk '!seen[$0]++')
+    jobs=("${files[*]:0:${#HEAVY[@]}}" "${files[@]:${#HEAVY[@]}}")
 fi
-printf '%s\0' "${files[@]}" |
-    xargs -0 -P "$lanes" -I{} bash -c 'run_file "$@"' run_file \
+printf '%s\0' "${jobs[@]}" |
+    xargs -0 -P "$lanes" -I{} bash -c 'run_job "$@"' run_job \
         "${place[@]}" node --test --test-reporter=spec {}
 
 sort -k1,1r -k3,3n "$results"
