@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "cluster.h"
+#include "consensus/contact.h"
 #include "consensus/group_impl.h"
 #include "consensus/transport_impl.h"
 
@@ -191,6 +192,28 @@ static void sleeping_leader__steps_down_without_a_majority(void **state)
     assert_int_equal(count_sleeping(), 0);
 }
 
+static bool leader_hears_majority(struct cluster *cl)
+{
+    return group_hears_majority(cl->nodes[leader].group);
+}
+
+static void sleeping_leader__has_contact_while_one_follower_pings(void **state)
+{
+    (void)state;
+    start();
+    cluster_stop(&c, follower());
+    await_sleep();
+    assert_true(cluster_run_until(&c, leader_hears_majority));
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        const struct peer *peer = transport_peer(c.nodes[leader].transport, id);
+        if (peer != NULL && peer->link != NULL) {
+            peer->link->heard_ns -= (uint64_t)group_of(leader)->options.election_ms * 1000000 / 2;
+        }
+    }
+    assert_false(leader_hears_majority(&c));
+    assert_true(cluster_run_until(&c, leader_hears_majority));
+}
+
 static void sleeping_leader_with_a_stuck_disk__is_replaced(void **state)
 {
     (void)state;
@@ -270,6 +293,8 @@ int main(void)
             idle_group__sleeps_without_a_member_and_wakes_for_its_return, setup, teardown),
         cmocka_unit_test_setup_teardown(sleeping_leader__steps_down_without_a_majority, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(sleeping_leader__has_contact_while_one_follower_pings,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(sleeping_leader_with_a_stuck_disk__is_replaced, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(group_with_an_older_member__stays_awake, setup, teardown),

@@ -107,7 +107,7 @@ static enum kafka_error confirm_leadership(struct source *s)
 
 /* A deposed leader lacks the newest records. A client resets its position after
  * OFFSET_OUT_OF_RANGE, so a majority confirms the leadership first. For the high watermark, only a
- * leader that may be cut off asks: a confirmation costs a round trip, and wakes an idle group. */
+ * leader that may be cut off asks: a confirmation costs a round trip. */
 static enum kafka_error check_range(struct source *s)
 {
     const struct partition *p = partition_of(s);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "consensus/group.h"
 #include "kafka_records.h"
 #include "nodes/broker/groups/view.h"
 
@@ -375,6 +376,42 @@ static void cut_off_leader__reports_no_high_watermark(void **state)
     harness_start_broker(&h, (node + 2) % HARNESS_NODES);
 }
 
+static atomic_bool hears_nobody, is_deposed;
+
+bool __real_group_hears_majority(const struct group *g);
+bool __wrap_group_hears_majority(const struct group *g);
+int __real_group_read_index(struct group *g, struct group_read *req, group_read_cb cb);
+int __wrap_group_read_index(struct group *g, struct group_read *req, group_read_cb cb);
+
+bool __wrap_group_hears_majority(const struct group *g)
+{
+    return !atomic_load(&hears_nobody) && __real_group_hears_majority(g);
+}
+
+int __wrap_group_read_index(struct group *g, struct group_read *req, group_read_cb cb)
+{
+    return atomic_load(&is_deposed) ? WEIR_ENOTLEADER : __real_group_read_index(g, req, cb);
+}
+
+/* A leader that is really cut off may step down before the Fetch arrives. This one keeps leading. */
+static void leader_without_contact__reports_only_a_confirmed_high_watermark(void **state)
+{
+    (void)state;
+    struct target of = new_topic("unheard", NULL);
+    (void)store(&c, of, (struct batch_spec){.records = 2});
+    atomic_store(&hears_nobody, true);
+    int64_t confirmed = fetch(&c, of, 0, PLENTY).high_watermark;
+    unsigned node = kafka_client_leader(&c, of.topic, 0, NULL);
+    atomic_store(&is_deposed, true);
+    const struct kafka_fetch_response *response =
+        kafka_client_ask(&c, node, KAFKA_API_FETCH, 12, fetch_request(&c, of, 0, PLENTY));
+    atomic_store(&is_deposed, false);
+    atomic_store(&hears_nobody, false);
+    assert_int_equal(confirmed, 2);
+    assert_int_equal(response->responses->partitions->error_code, KAFKA_NOT_LEADER_OR_FOLLOWER);
+    assert_int_equal(response->responses->partitions->high_watermark, -1);
+}
+
 /* --- Committed offsets --- */
 
 static atomic_bool loading_stalls;
@@ -510,6 +547,7 @@ int main(void)
         cmocka_unit_test(future_and_missing_timestamps__do_not_delay_retention),
         cmocka_unit_test(compacted_partition__is_read_to_its_end_without_empty_answers),
         cmocka_unit_test(topic_that_is_created_again__has_higher_epochs_everywhere),
+        cmocka_unit_test(leader_without_contact__reports_only_a_confirmed_high_watermark),
         cmocka_unit_test(new_leader__has_truncated_nothing_and_fences_the_old_epoch),
         cmocka_unit_test(cut_off_leader__reports_no_high_watermark),
     };
