@@ -393,7 +393,7 @@ int __wrap_group_read_index(struct group *g, struct group_read *req, group_read_
     return atomic_load(&is_deposed) ? WEIR_ENOTLEADER : __real_group_read_index(g, req, cb);
 }
 
-/* A leader that is really cut off may step down before the Fetch arrives. This one keeps leading. */
+/* A leader that is cut off may step down before the Fetch arrives. This one keeps leading. */
 static void leader_without_contact__reports_only_a_confirmed_high_watermark(void **state)
 {
     (void)state;
