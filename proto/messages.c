@@ -3,6 +3,10 @@
 #include <assert.h>
 #include <string.h>
 
+/* The replies about groups have no pages. A partition of `groups` can hold thousands of groups, and
+ * a group as many topics, each with a long name. */
+#define GROUPS_HEAD_MAX (16u << 20)
+
 static const struct {
     const char *name;
     const ProtobufCMessageDescriptor *head;
@@ -17,14 +21,20 @@ const char *message_name(unsigned type)
     return type < MESSAGE_TYPES && messages[type].name != NULL ? messages[type].name : "unknown";
 }
 
+static uint32_t head_max(unsigned type)
+{
+    bool has_groups = type == BROKER_GROUPS || type == BROKER_GROUP_OFFSETS;
+    return has_groups ? GROUPS_HEAD_MAX : MESSAGE_HEAD_MAX;
+}
+
 int message_unpack(const struct frame *frame, ProtobufCMessage **ret_message, struct error *err)
 {
     if (frame->type >= MESSAGE_TYPES || messages[frame->type].head == NULL) {
         return error_set(err, WEIR_EPROTO, "unknown message type %u", frame->type);
     }
-    if (frame->head_len > MESSAGE_HEAD_MAX) {
+    if (frame->head_len > head_max(frame->type)) {
         return error_set(err, WEIR_ETOOBIG, "message %s: head of %u bytes, limit %u",
-                         messages[frame->type].name, frame->head_len, MESSAGE_HEAD_MAX);
+                         messages[frame->type].name, frame->head_len, head_max(frame->type));
     }
     ProtobufCMessage *m =
         protobuf_c_message_unpack(messages[frame->type].head, NULL, frame->head_len, frame->head);

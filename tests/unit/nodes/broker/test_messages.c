@@ -99,6 +99,34 @@ static void message_unpack__rejects_unknown_types_large_heads_and_garbage(void *
     assert_string_equal(message_name(BROKER_FETCH), "fetch");
 }
 
+static void message_unpack__takes_a_full_list_of_groups_with_the_longest_names(void **state)
+{
+    enum { GROUPS = 4096, NAME_BYTES = 255 };
+    static Weir__BrokerGroupDescription *list[GROUPS];
+    Weir__BrokerGroupDescription group = WEIR__BROKER_GROUP_DESCRIPTION__INIT;
+    Weir__BrokerGroups m = WEIR__BROKER_GROUPS__INIT;
+    char name[NAME_BYTES + 1] = "";
+    ProtobufCMessage *head = NULL;
+    struct bytes out;
+    (void)state;
+    memset(name, 'g', NAME_BYTES);
+    group.group = group.kafka_type = name;
+    for (size_t i = 0; i < GROUPS; i++) {
+        list[i] = &group;
+    }
+    m.groups = list;
+    m.n_groups = GROUPS;
+    bytes_init(&out, FRAME_SIZE_MAX);
+    message_pack(&out, &m.base);
+    struct frame frame = {.type = BROKER_GROUPS, .head = out.data, .head_len = (uint32_t)out.len};
+    assert_int_equal(message_unpack(&frame, &head, NULL), 0);
+    assert_int_equal(((Weir__BrokerGroups *)head)->n_groups, GROUPS);
+    message_free(head);
+    frame.head_len = FRAME_SIZE_MAX;
+    assert_int_equal(message_unpack(&frame, &head, NULL), WEIR_ETOOBIG);
+    bytes_close(&out);
+}
+
 static void auth_check__accepts_only_the_right_secret_side_and_nonces(void **state)
 {
     uint8_t a[AUTH_NONCE_SIZE] = {1}, b[AUTH_NONCE_SIZE] = {2}, proof[AUTH_PROOF_SIZE];
@@ -230,6 +258,7 @@ int main(void)
         cmocka_unit_test(message_end__frames_an_attachment_written_in_place),
         cmocka_unit_test(message_put__beyond_the_buffers_limit_makes_the_error_stick),
         cmocka_unit_test(message_unpack__rejects_unknown_types_large_heads_and_garbage),
+        cmocka_unit_test(message_unpack__takes_a_full_list_of_groups_with_the_longest_names),
         cmocka_unit_test(auth_check__accepts_only_the_right_secret_side_and_nonces),
         cmocka_unit_test(messages_of_topics_and_access__are_read_and_written_as_in_the_golden_file),
     };
