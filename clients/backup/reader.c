@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/map.h"
 #include "clients/backup/block.h"
 #include "clients/backup/files.h"
 #include "clients/backup/settings.h"
@@ -15,6 +16,11 @@
 #define RECORDS_CHUNK 256
 #define ALL_RECORDS   (-1) /* as the time of a fresh copy: the partition's own extents */
 
+struct topic_start {
+    struct map_link link;
+    const struct backup_partition *first; /* the topic's other partitions follow it */
+};
+
 struct backup {
     struct target *target;
     struct backup_key key;
@@ -22,7 +28,9 @@ struct backup {
     struct manifest m;
     struct backup_info info;
     struct backup_partition *partitions;
-    uint64_t *recordings; /* their ids */
+    struct topic_start *starts;
+    struct map starts_by_name; /* a restore looks up the topic of each committed offset */
+    uint64_t *recordings;      /* their ids */
     size_t n_recordings;
     int64_t time_ms;
     uint64_t bytes_read;
@@ -499,7 +507,8 @@ static int describe(struct backup *b, struct error *err)
     const struct manifest *m = &b->m;
     b->partitions = calloc(m->n_streams + 1, sizeof(*b->partitions));
     b->recordings = calloc(m->n_recordings + 1, sizeof(*b->recordings));
-    if (b->partitions == NULL || b->recordings == NULL) {
+    b->starts = calloc(m->n_streams + 1, sizeof(*b->starts));
+    if (b->partitions == NULL || b->starts == NULL || b->recordings == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
     b->info = (struct backup_info){.cluster_id = m->cluster_id,
@@ -513,6 +522,10 @@ static int describe(struct backup *b, struct error *err)
     (void)manifest_each_extent(m, add_size, &b->info.record_bytes);
     for (size_t i = 0; i < m->n_streams; i++) {
         b->partitions[i] = m->streams[i].p;
+        if (b->partitions[i].partition == 0) {
+            b->starts[i].first = &b->partitions[i];
+            map_add(&b->starts_by_name, &b->starts[i].link, map_hash_text(b->partitions[i].topic));
+        }
     }
     for (size_t i = 0; i < m->n_recordings; i++) {
         b->recordings[b->n_recordings++] = m->recordings[i]->id;
@@ -573,6 +586,8 @@ void backup_close(struct backup *b)
     target_close(b->target);
     manifest_close(&b->m);
     sodium_memzero(&b->key, sizeof(b->key));
+    map_close(&b->starts_by_name);
+    free(b->starts);
     free(b->partitions);
     free(b->recordings);
     free(b);
@@ -586,10 +601,11 @@ const struct backup_info *backup_info(const struct backup *b)
 const struct backup_partition *backup_partition(const struct backup *b, const char *topic,
                                                 uint32_t partition)
 {
-    for (unsigned i = 0; i < b->info.n_partitions; i++) {
-        const struct backup_partition *p = &b->partitions[i];
-        if (p->partition == partition && strcmp(p->topic, topic) == 0) {
-            return p;
+    MAP_FIND(it, &b->starts_by_name, map_hash_text(topic))
+    {
+        const struct backup_partition *first = container_of(it, struct topic_start, link)->first;
+        if (strcmp(first->topic, topic) == 0) {
+            return partition < first->n_partitions ? first + partition : NULL;
         }
     }
     return NULL;

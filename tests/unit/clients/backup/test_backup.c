@@ -99,6 +99,25 @@ static void created_topics__grow_and_leave_within_the_retention(void **state)
     model_check_all();
 }
 
+static void backup_partition__finds_each_partition_and_no_other(void **state)
+{
+    (void)state;
+    model.created[0] = (struct source_topic){.name = "a@1", .partitions = 3};
+    model.created[1] = (struct source_topic){.name = "b@2", .partitions = 2};
+    model.n_created = model.last_number = 2;
+    model_pass(0);
+    struct backup *b = model_open();
+    const struct backup_info *info = backup_info(b);
+    assert_int_equal(info->n_partitions, MODEL_TOPICS + 5);
+    for (unsigned i = 0; i < info->n_partitions; i++) {
+        const struct backup_partition *p = &info->partitions[i];
+        assert_ptr_equal(backup_partition(b, p->topic, p->partition), p);
+        assert_null(backup_partition(b, p->topic, p->n_partitions));
+    }
+    assert_null(backup_partition(b, "a", 0));
+    backup_close(b);
+}
+
 static int count_records(void *data, const struct batch_record *records, unsigned n)
 {
     (void)records;
@@ -518,6 +537,8 @@ int main(void)
             model_teardown),
         cmocka_unit_test_setup_teardown(own_partition_without_a_leader__fails_the_pass, model_setup,
                                         model_teardown),
+        cmocka_unit_test_setup_teardown(backup_partition__finds_each_partition_and_no_other,
+                                        model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(created_topics__grow_and_leave_within_the_retention,
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(compressed_entries__keep_both_times_and_are_compacted,
