@@ -242,6 +242,7 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
     Weir__BrokerStatusRequest status = WEIR__BROKER_STATUS_REQUEST__INIT;
     Weir__BrokerMetadataRequest metadata = WEIR__BROKER_METADATA_REQUEST__INIT;
     *ret_cluster = (struct source_cluster){0};
+    client_drop_deleted_topics(c->client);
     char *names[] = {CONFIG_TOPIC_META}; /* any name makes the broker catch up */
     metadata.topics = names;
     metadata.n_topics = 1;

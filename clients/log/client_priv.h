@@ -12,7 +12,7 @@
 
 #define CLIENT_REPLICAS_MAX   7
 #define CLIENT_BROKERS_MAX    (2 * CONFIG_NODES_MAX * SHARDS_MAX)
-#define CLIENT_TOPICS_MAX     16384 /* names that one client uses in its life */
+#define CLIENT_TOPICS_MAX     16384 /* names that a client has used, until it drops them */
 #define CLIENT_PARTITIONS_MAX 65536
 #define CLIENT_BACKOFF_MIN_US 2000u
 #define CLIENT_BACKOFF_MAX_US 100000u
@@ -67,7 +67,7 @@ struct batch {
     struct batch_builder builder;
     struct weir_produce **records;
     uint32_t n_records, cap_records;
-    uint64_t order;               /* within the partition */
+    uint64_t order;               /* of its first record, within the partition */
     uint64_t created_ns, sent_ns; /* sent_ns: first attempt */
     bool finished;                /* its bytes are complete */
     bool has_times;               /* a record has a time from the application */
@@ -95,7 +95,7 @@ struct client_partition {
     struct list waiting;  /* full or refused, in order */
     struct list inflight; /* in order */
     unsigned n_inflight;
-    uint64_t order;
+    uint64_t order;         /* of the next record */
     struct list busy_link;  /* client.busy: has a batch anywhere */
     struct list dirty_link; /* client.dirty: processed at the end of this turn */
     struct broker_request trim;
@@ -117,7 +117,8 @@ struct client_topic {
     struct map_link link;
     uint32_t n_partitions; /* 0: unknown */
     struct client_partition **partitions;
-    uint32_t n_allocated; /* partitions; those of a deleted topic are used again */
+    uint32_t n_allocated;     /* partitions; those of a deleted topic are used again */
+    uint32_t batch_bytes_max; /* estimated from refusals (split.c); 0: none */
     /* Of a topic that was created at run time: */
     uint32_t number;      /* 0: configured, or unknown */
     int64_t meta_offset;  /* of the view that last described it */
@@ -249,6 +250,16 @@ void producer_sweep(struct weir_client *c, uint64_t now_ns); /* timeouts, due re
 void producer_leader_moved(struct client_partition *p);
 void producer_close(struct weir_client *c);
 void producer_flush(struct weir_client *c);
+/* An empty batch that is in no list. NULL: no memory. */
+struct batch *producer_batch_new(struct client_partition *p, int64_t base_ms);
+void producer_batch_recycle(struct weir_client *c, struct batch *b);
+/* Makes room in b->records for one more. False: no memory. */
+bool producer_room_for_record(struct batch *b);
+
+/* split.c */
+/* Replaces a numbered batch that is in no list with smaller ones. `pieces` is empty, and gets them
+ * last one first. False: it has only one record, or there is no memory; it is unchanged. */
+bool split_batch(struct batch *whole, struct list *pieces);
 
 /* offsets.c */
 void offsets_kick(struct weir_client *c);
@@ -257,6 +268,8 @@ void offsets_close(struct weir_client *c);
 /* numbering.c */
 /* Assigns a sequence to the batch if it has none, and finishes its bytes. */
 void numbering_give(struct client_partition *p, struct batch *b);
+/* Gives a piece the sequence that its records have in `whole`, and finishes its bytes. */
+void numbering_inherit(struct batch *piece, const struct batch *whole);
 /* False: the batch's sequence can't be the next one, so it must wait. */
 bool numbering_allows(const struct client_partition *p, const struct batch *b);
 /* Removes a batch that is not known to be stored. */

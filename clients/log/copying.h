@@ -16,4 +16,8 @@ void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb);
  * until the loop runs again, or until a request on it completes. */
 struct broker_link *client_any_link(const struct weir_client *client);
 
+/* Frees the topics that the client has found deleted or missing, so that their names don't count
+ * towards its limit. Does nothing while weir_offsets is pending. Never call it from a callback. */
+void client_drop_deleted_topics(struct weir_client *client);
+
 #endif

@@ -32,6 +32,20 @@ static void restart(struct client_partition *p)
     n->over = false;
 }
 
+static void set_number(struct batch *b, struct batch_producer producer)
+{
+    b->builder.producer = producer;
+    if (b->finished) {
+        batch_set_producer(b->data.data, &producer);
+    } else {
+        int size = batch_finish(&b->builder);
+        assert(size > 0); /* it has records, and their space was reserved */
+        (void)size;
+        b->finished = true;
+    }
+    b->numbered = true;
+}
+
 void numbering_give(struct client_partition *p, struct batch *b)
 {
     struct numbering *n = &p->numbering;
@@ -43,17 +57,18 @@ void numbering_give(struct client_partition *p, struct batch *b)
     }
     struct batch_producer producer = {
         .id = n->id, .epoch = n->epoch, .sequence = (int32_t)n->next, .records = b->n_records};
-    b->builder.producer = producer;
-    if (b->finished) {
-        batch_set_producer(b->data.data, &producer);
-    } else {
-        int size = batch_finish(&b->builder);
-        assert(size > 0); /* it has records, and their space was reserved */
-        (void)size;
-        b->finished = true;
-    }
-    b->numbered = true;
+    set_number(b, producer);
     n->next = (n->next + b->n_records) & SEQUENCE_MASK;
+}
+
+void numbering_inherit(struct batch *piece, const struct batch *whole)
+{
+    struct batch_producer producer = whole->builder.producer;
+    uint32_t first = (uint32_t)(piece->order - whole->order);
+    assert(whole->numbered);
+    producer.sequence = (int32_t)(((uint32_t)producer.sequence + first) & SEQUENCE_MASK);
+    producer.records = piece->n_records;
+    set_number(piece, producer);
 }
 
 bool numbering_allows(const struct client_partition *p, const struct batch *b)

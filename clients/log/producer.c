@@ -42,7 +42,7 @@ static struct weir_client *client_of(const struct client_partition *p)
 
 /* --- Batches --- */
 
-static struct batch *batch_new(struct client_partition *p)
+struct batch *producer_batch_new(struct client_partition *p, int64_t base_ms)
 {
     struct weir_client *c = client_of(p);
     struct list *el = list_pop(&c->idle);
@@ -64,9 +64,9 @@ static struct batch *batch_new(struct client_partition *p)
     b->bytes = 0;
     b->finished = b->has_times = b->numbered = b->maybe_stored = b->misplaced = false;
     b->sent_ns = 0;
-    b->order = p->order++;
+    b->order = p->order;
     b->created_ns = env_now_ns(c->env);
-    batch_begin(&b->builder, &b->data, env_wall_ms(c->env));
+    batch_begin(&b->builder, &b->data, base_ms);
     return b;
 }
 
@@ -77,7 +77,7 @@ static void batch_free(struct batch *b)
     free(b);
 }
 
-static void batch_recycle(struct weir_client *c, struct batch *b)
+void producer_batch_recycle(struct weir_client *c, struct batch *b)
 {
     assert(!b->request.active);
     bool large = b->data.cap > 2 * (size_t)c->options.batch_bytes_max;
@@ -131,7 +131,7 @@ static void batch_complete(struct batch *b, int status, int64_t base_offset)
         req->offset = status == 0 ? base_offset + i : -1;
         req->cb(req, status);
     }
-    batch_recycle(c, b);
+    producer_batch_recycle(c, b);
 }
 
 static void close_open(struct client_partition *p)
@@ -175,6 +175,20 @@ static void give_up(struct batch *b, int status)
     batch_complete(b, b->maybe_stored ? WEIR_EUNKNOWN : status, 0);
 }
 
+/* False: the batch is unchanged. */
+static bool requeue_in_pieces(struct batch *b)
+{
+    struct list pieces;
+    list_init(&pieces);
+    if (!split_batch(b, &pieces)) {
+        return false;
+    }
+    for (struct list *el = list_pop(&pieces); el != NULL; el = list_pop(&pieces)) {
+        requeue(list_entry(el, struct batch, link));
+    }
+    return true;
+}
+
 static void on_produced(struct broker_request *req, int status, const struct frame *reply,
                         const ProtobufCMessage *head)
 {
@@ -187,6 +201,10 @@ static void on_produced(struct broker_request *req, int status, const struct fra
     if (status == 0) {
         p->failures = 0;
         batch_complete(b, 0, ((const Weir__BrokerProduced *)head)->base_offset);
+        return;
+    }
+    if (status == WEIR_ETOOBIG && requeue_in_pieces(b)) {
+        p->draining = true;
         return;
     }
     if (status == WEIR_EFENCED) {
@@ -367,7 +385,7 @@ void producer_flush(struct weir_client *c)
 
 /* --- Records --- */
 
-static bool room_for_record(struct batch *b)
+bool producer_room_for_record(struct batch *b)
 {
     if (b->n_records < b->cap_records) {
         return true;
@@ -434,6 +452,13 @@ static void encode_record(struct batch *b, const struct weir_record *r)
     batch_add_with_headers(&b->builder, &record, r->headers, r->n_headers);
 }
 
+static bool open_has_room(const struct client_partition *p, size_t room)
+{
+    size_t size = p->open->data.len + room, topic_max = p->topic->batch_bytes_max;
+    return p->open->n_records < BATCH_RECORDS_MAX && size <= batch_bytes_max(client_of(p)) &&
+           (topic_max == 0 || size <= topic_max);
+}
+
 /* created_ns: time of the produce call; 0: now. */
 static int add_record(struct client_partition *p, const struct weir_record *r, uint64_t created_ns,
                       struct weir_produce *req)
@@ -443,22 +468,21 @@ static int add_record(struct client_partition *p, const struct weir_record *r, u
     if (is_too_big(c, contents)) {
         return WEIR_ETOOBIG; /* produced before any broker had reported its limit */
     }
-    if (p->open != NULL && (p->open->n_records >= BATCH_RECORDS_MAX ||
-                            p->open->data.len + room > batch_bytes_max(c))) {
+    if (p->open != NULL && !open_has_room(p, room)) {
         close_open(p);
     }
-    struct batch *b = p->open != NULL ? p->open : batch_new(p);
+    struct batch *b = p->open != NULL ? p->open : producer_batch_new(p, env_wall_ms(c->env));
     if (b == NULL) {
         return WEIR_ENOMEM;
     }
     if (b->data.len + room > b->data.max) {
         b->data.max = b->data.len + room; /* a large record gets its own batch */
     }
-    if (bytes_reserve(&b->data, room) == NULL || !room_for_record(b)) {
+    if (bytes_reserve(&b->data, room) == NULL || !producer_room_for_record(b)) {
         int rv = bytes_error(&b->data) != 0 ? bytes_error(&b->data) : WEIR_ENOMEM;
         b->data.error = 0;
         if (p->open == NULL) {
-            batch_recycle(c, b);
+            producer_batch_recycle(c, b);
         }
         return rv;
     }
@@ -473,6 +497,7 @@ static int add_record(struct client_partition *p, const struct weir_record *r, u
     encode_record(b, r);
     b->records[b->n_records++] = req;
     b->bytes += room;
+    p->order++;
     mark_dirty(p);
     return 0;
 }

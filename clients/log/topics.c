@@ -9,6 +9,7 @@
 #include "base/grow.h"
 #include "base/murmur2.h"
 #include "clients/log/client_priv.h"
+#include "clients/log/copying.h"
 
 #define LOOKUP_TOPICS_MAX 128
 #define LOOKUP_PAUSE_US   20000U
@@ -93,18 +94,54 @@ static void forget_deleted(struct client_topic *t)
     }
 }
 
+static void topic_free(struct client_topic *t)
+{
+    for (uint32_t k = 0; k < t->n_allocated; k++) {
+        free(t->partitions[k]);
+    }
+    free((void *)t->partitions);
+    free(t);
+}
+
 void client_topics_free(struct weir_client *c)
 {
     map_close(&c->topics_by_name);
     for (unsigned i = 0; i < c->n_topics; i++) {
-        struct client_topic *t = c->topics[i];
-        for (uint32_t k = 0; k < t->n_allocated; k++) {
-            free(t->partitions[k]);
-        }
-        free((void *)t->partitions);
-        free(t);
+        topic_free(c->topics[i]);
     }
     free((void *)c->topics);
+}
+
+static bool is_awaited(const struct client_topic *t)
+{
+    return !list_empty(&t->reqs) || !list_empty(&t->early);
+}
+
+static bool is_in_use(const struct client_topic *t)
+{
+    bool is_used = t->n_partitions != 0 || is_awaited(t) || !list_empty(&t->due_link);
+    for (uint32_t k = 0; !is_used && k < t->n_allocated; k++) {
+        is_used = t->partitions[k]->trim.active || !list_empty(&t->partitions[k]->dirty_link);
+    }
+    return is_used;
+}
+
+void client_drop_deleted_topics(struct weir_client *c)
+{
+    unsigned kept = 0;
+    if (!list_empty(&c->offsets_reqs)) {
+        return; /* they point to their topics */
+    }
+    for (unsigned i = 0; i < c->n_topics; i++) {
+        struct client_topic *t = c->topics[i];
+        if (is_in_use(t)) {
+            c->topics[kept++] = t;
+        } else {
+            map_remove(&c->topics_by_name, &t->link);
+            topic_free(t);
+        }
+    }
+    c->n_topics = kept;
 }
 
 /* --- Leaders and replicas --- */
@@ -208,11 +245,6 @@ static void complete_reqs(struct list *from, int status, uint32_t n_partitions)
     }
 }
 
-static bool is_awaited(const struct client_topic *t)
-{
-    return !list_empty(&t->reqs) || !list_empty(&t->early);
-}
-
 static void settle(struct client_topic *t)
 {
     if (t->n_partitions != 0) {
@@ -314,6 +346,7 @@ static bool learn_created(struct client_topic *t, const Weir__BrokerTopic *m)
         forget_deleted(t);
     }
     t->number = m->number;
+    t->batch_bytes_max = 0; /* its settings may have changed */
     if (m->partitions > CLIENT_PARTITIONS_MAX || !enlarge(t, m->partitions)) {
         return false;
     }

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "clients/log/copying.h"
 #include "clients/log/group_priv.h"
 #include "harness.h"
 
@@ -294,7 +295,145 @@ static void run_member_until(const struct member *m, const unsigned *count, unsi
     }
 }
 
+/* --- Records for a topic with a low max.message.bytes --- */
+
+#define LOW_LIMIT    "1000"
+#define SMALL_BYTES  200
+#define LARGE_BYTES  2000
+#define MANY_RECORDS 120
+
+struct sending {
+    struct weir_produce reqs[MANY_RECORDS];
+    int status[MANY_RECORDS];
+    unsigned n_pending, n_read;
+    bool done;
+};
+
+static void on_sent(struct weir_produce *req, int status)
+{
+    struct sending *s = req->data;
+    s->status[req - s->reqs] = status;
+    s->done = --s->n_pending == 0;
+}
+
+/* Its key, its header and its time show its number. */
+static void send_record(struct weir_client *from, const char *topic, struct sending *s, size_t size)
+{
+    static const uint8_t value[LARGE_BYTES];
+    uint8_t i = (uint8_t)s->n_pending++;
+    struct batch_header header = {.key = &i, .key_len = 1, .value_len = -1};
+    struct weir_record r = {.key = &i,
+                            .key_len = 1,
+                            .value = value,
+                            .value_len = size,
+                            .timestamp_ms = 1 + i,
+                            .headers = &header,
+                            .n_headers = 1};
+    s->reqs[i].data = s;
+    assert_int_equal(weir_produce_record(from, topic, 0, &r, &s->reqs[i], on_sent), 0);
+}
+
+static void check_sent(void *data, struct weir_consumer *c, const struct batch_record *records,
+                       unsigned n, int64_t high_watermark)
+{
+    struct sending *s = data;
+    (void)c;
+    (void)high_watermark;
+    for (unsigned i = 0; i < n; i++, s->n_read++) {
+        struct batch_headers headers = weir_record_headers(client, &records[i]);
+        struct batch_header header;
+        assert_int_equal(records[i].key[0], s->n_read);
+        assert_int_equal(records[i].value_len, SMALL_BYTES);
+        assert_int_equal(records[i].timestamp_ms, 1 + s->n_read);
+        assert_true(batch_headers_next(&headers, &header));
+        assert_int_equal(header.key[0], s->n_read);
+        assert_null(header.value);
+    }
+    s->done = s->n_read == MANY_RECORDS;
+}
+
+static void create_with_low_limit(const char *name)
+{
+    struct change creation = {.action = CREATE, name, 1, "max.message.bytes", LOW_LIMIT};
+    assert_int_equal(change(creation), DONE);
+    until_partitions(name, 1);
+}
+
 /* --- Tests --- */
+
+static void batches_above_the_topics_limit__are_split_and_keep_their_records(void **state)
+{
+    struct sending s = {0};
+    struct weir_consumer_events events = {.data = &s, .records = check_sent};
+    struct weir_consumer *consumer = NULL;
+    (void)state;
+    create_with_low_limit("narrow");
+    /* Several batches are in flight when the first one is refused. */
+    struct weir_client *own = harness_client(
+        &h, &(struct weir_client_options){.timeout_ms = 600000, .batch_bytes_max = 5000});
+    for (unsigned i = 0; i < MANY_RECORDS; i++) {
+        send_record(own, "narrow", &s, SMALL_BYTES);
+    }
+    harness_run_until(&h, &s.done);
+    for (unsigned i = 0; i < MANY_RECORDS; i++) {
+        assert_int_equal(s.status[i], 0);
+        assert_int_equal(s.reqs[i].offset, i);
+    }
+    assert_int_equal(own->inflight_bytes, 0);
+    harness_free_client(&h, own);
+
+    s.done = false;
+    assert_int_equal(weir_consume(client, "narrow", 0, 0, &events, &consumer, NULL), 0);
+    harness_run_until(&h, &s.done);
+    weir_consumer_close(consumer);
+}
+
+/* After a change of leader, the refused record and those behind it have an unknown outcome. */
+static void record_above_the_topics_limit__fails_alone(void **state)
+{
+    struct sending s = {0};
+    (void)state;
+    create_with_low_limit("mixed");
+    send_record(client, "mixed", &s, SMALL_BYTES);
+    send_record(client, "mixed", &s, LARGE_BYTES);
+    send_record(client, "mixed", &s, SMALL_BYTES);
+    harness_run_until(&h, &s.done);
+    assert_int_equal(s.status[0], 0);
+    assert_true(s.status[1] == WEIR_ETOOBIG || s.status[1] == WEIR_EUNKNOWN);
+    assert_true(s.status[2] == 0 || s.status[2] == WEIR_EUNKNOWN);
+    assert_int_equal(offset_of("mixed", 0, true), 1 + (s.status[2] == 0));
+}
+
+static void dropped_topics__no_longer_count_towards_the_clients_limit(void **state)
+{
+    (void)state;
+    create("passing", 1);
+    create("staying", 1);
+    until_partitions("passing", 1);
+    until_partitions("staying", 1);
+    assert_int_equal(harness_produce(&h, client, "passing", 0), 0);
+    client_drop_deleted_topics(client);
+    const struct client_topic *passing = client_topic_get(client, "passing");
+    delete_topic("passing");
+    while (passing->n_partitions != 0 || !list_empty(&client->lookup.due) ||
+           client->lookup.request.active) {
+        run_client();
+    }
+    unsigned n_before = client->n_topics;
+    for (unsigned i = 0; client->n_topics < CLIENT_TOPICS_MAX; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof(name), "former-%u", i);
+        assert_non_null(client_topic_get(client, name));
+    }
+    assert_null(client_topic_get(client, "further"));
+
+    client_drop_deleted_topics(client);
+    assert_true(client->n_topics < n_before);
+    assert_int_equal(client_topic_get(client, "staying")->n_partitions, 1);
+    create("passing", 2);
+    until_partitions("passing", 2);
+    assert_int_equal(offset_of("passing", 0, true), 0);
+}
 
 static void group__gets_added_partitions_before_its_client_knows_them(void **state)
 {
@@ -477,6 +616,9 @@ static void topic_created_again__is_empty_also_on_a_node_that_was_down(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(batches_above_the_topics_limit__are_split_and_keep_their_records),
+        cmocka_unit_test(record_above_the_topics_limit__fails_alone),
+        cmocka_unit_test(dropped_topics__no_longer_count_towards_the_clients_limit),
         cmocka_unit_test(group__gets_added_partitions_before_its_client_knows_them),
         cmocka_unit_test(group__waits_for_the_coordinator_while_its_client_knows_the_topic),
         cmocka_unit_test(unknown_partition__is_missing_only_after_a_lookup),
