@@ -319,7 +319,7 @@ static bool may_start(const struct kafka_conn *c, const struct kafka_request *r)
 
 /* A connection is paused after a request that exceeds the quota. A new connection must not evade
  * that, so its first such request waits as long as the user is over the quota now. It does not wait
- * for what other connections add meanwhile, since they could keep it waiting for ever. */
+ * for what other connections add meanwhile, since they could delay it without a limit. */
 static bool waits_for_quota(struct kafka_conn *c, struct kafka_request *r)
 {
     enum access_quota quota = ACCESS_PRODUCED;
