@@ -2,8 +2,8 @@
  * them).
  *
  * The code that a fault changes asks fault_on("its_name"). Faults exist only where WEIR_FAULTS is
- * defined: in tests/sim's second program and in builds configured with -DWEIR_FAULTS=ON, never in a
- * release. */
+ * defined: in the programs of tests/faults.cmake and in builds configured with -DWEIR_FAULTS=ON,
+ * never in a release. */
 #ifndef BASE_FAULT_H
 #define BASE_FAULT_H
 
