@@ -233,7 +233,7 @@ run_step() {
     lint-fast) lint_fast ;;
     clang-tidy) lint_clang_tidy ;;
     build) cmd_build ;;
-    fuzz) cmd_fuzz all 4 "$SHORT_FUZZ" ;;
+    fuzz) cmd_fuzz all 7 "$SHORT_FUZZ" ;;
     e2e) run_e2e ;;
     unit/*) run_ctest_test "${1#*/}" ;;
     page/*) run_page_tests "clients/web/test/${1#*/}.test.mjs" ;;
