@@ -224,6 +224,7 @@ struct config {
     char payments_key[CONFIG_PATH_MAX], payments_signing[CONFIG_PATH_MAX];
     uint32_t payments_share;                                    /* per cent */
     char push_hosts[CONFIG_PATH_MAX], push_ca[CONFIG_PATH_MAX]; /* nodes/api/notify/push_host.h */
+    char webhooks_hosts[CONFIG_PATH_MAX], webhooks_ca[CONFIG_PATH_MAX];
     /* relays: config/relay.h */
     char relay_cluster[1024], relay_token[256], relay_ca[CONFIG_PATH_MAX];
     uint32_t relay_processes, relay_cache_mib, relay_children, relay_viewers_each, relay_steering;

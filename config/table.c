@@ -263,6 +263,11 @@ const struct option_spec option_table[] = {
      "address and port 443."},
     {"push.ca", OPTION_PATH, AT(push_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify push services (PEM). Empty: those of the system."},
+    {"webhooks.hosts", OPTION_TEXT, AT(webhooks_hosts), 0, CONFIG_PATH_MAX - 1, "",
+     "Webhook receivers in your own network, such as bot.lan or 10.0.0.5:8080. Others need https "
+     "and a public address."},
+    {"webhooks.ca", OPTION_PATH, AT(webhooks_ca), 0, CONFIG_PATH_MAX - 1, "",
+     "CA certificates used to verify webhooks.hosts (PEM). Empty: those of the system."},
     {"srt.passphrase", OPTION_TEXT, AT(srt_passphrase), 10, 79, "",
      "Encoders must encrypt SRT with it. Owners of channels can read it. Not set: no encryption."},
     {"srt.latency_ms", OPTION_U32, AT(srt_latency_ms), 20, 2000, "200",

@@ -38,6 +38,7 @@ METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",
 struct origin {
     struct ws_pipe *pipe; /* NULL: libwebsockets has the client's socket */
     char peer[PEER_MAX];
+    char note[];
 };
 
 struct ws_conn {
@@ -108,6 +109,11 @@ bool ws_query(const struct ws_conn *c, const char *name, char *ret_value, size_t
         }
     }
     return false;
+}
+
+const char *ws_note(const struct ws_conn *c)
+{
+    return c->origin != NULL ? c->origin->note : "";
 }
 
 void *ws_user(struct ws_conn *c)
@@ -683,22 +689,23 @@ unsigned ws_server_count(const struct ws_server *server)
     return server->n_conns;
 }
 
-/* For a stream without a descriptor, or a client behind a proxy; else NULL. Returns the socket for
- * libwebsockets. */
+/* For a stream without a descriptor, a client behind a proxy, or a note; else NULL. Returns the
+ * socket for libwebsockets. */
 static int open_origin(struct ws_server *s, struct env_stream *stream, const char *peer,
-                       struct origin **ret_origin)
+                       const char *note, struct origin **ret_origin)
 {
-    struct origin *origin = calloc(1, sizeof(*origin));
+    struct origin *origin = calloc(1, sizeof(*origin) + strlen(note) + 1);
     if (origin == NULL) {
         env_stream_close(stream, NULL, NULL);
         return WEIR_ENOMEM;
     }
     (void)snprintf(origin->peer, sizeof(origin->peer), "%s", peer);
+    memcpy(origin->note, note, strlen(note) + 1);
     bool proxied = strcmp(peer, env_stream_peer(stream)) != 0;
     int fd = env_stream_detach_fd(stream);
     if (fd < 0) {
         fd = ws_pipe_open(s->env, stream, &origin->pipe);
-    } else if (!proxied) {
+    } else if (!proxied && note[0] == '\0') {
         free(origin);
         origin = NULL;
     }
@@ -713,6 +720,12 @@ static int open_origin(struct ws_server *s, struct env_stream *stream, const cha
 int ws_server_adopt(struct ws_server *s, struct env_stream *stream, const char *peer,
                     const uint8_t *head, size_t n, struct error *err)
 {
+    return ws_server_adopt_noted(s, stream, peer, "", head, n, err);
+}
+
+int ws_server_adopt_noted(struct ws_server *s, struct env_stream *stream, const char *peer,
+                          const char *note, const uint8_t *head, size_t n, struct error *err)
+{
     struct origin *origin = NULL;
     if (!ws_server_has_room(s, peer)) {
         env_stream_close(stream, NULL, NULL);
@@ -722,7 +735,7 @@ int ws_server_adopt(struct ws_server *s, struct env_stream *stream, const char *
         (void)setsockopt((int)env_stream_descriptor(stream), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
                          &s->unsent_max, sizeof(s->unsent_max));
     }
-    int fd = open_origin(s, stream, peer, &origin);
+    int fd = open_origin(s, stream, peer, note, &origin);
     if (fd < 0) {
         return error_set(err, fd, "no socket for the connection");
     }

@@ -46,6 +46,10 @@ void ws_server_close(struct ws_server *server, void (*cb)(void *data), void *dat
  * `head` NULL: a raw connection, without handshake and frames. `message` gets its bytes as they arrive. */
 int ws_server_adopt(struct ws_server *server, struct env_stream *stream, const char *peer,
                     const uint8_t *head, size_t n, struct error *err);
+/* The same with what the caller has learned from the request. ws_note gives a copy, or "". */
+int ws_server_adopt_noted(struct ws_server *server, struct env_stream *stream, const char *peer,
+                          const char *note, const uint8_t *head, size_t n, struct error *err);
+const char *ws_note(const struct ws_conn *c);
 
 /* True when a connection of `peer` (env_stream_peer) would be accepted. */
 bool ws_server_has_room(struct ws_server *server, const char *peer);

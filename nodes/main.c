@@ -10,7 +10,9 @@
 #include "base/fault.h"
 #include "clients/cli/backup/keys.h"
 #include "clients/cli/cli.h"
+#include "media/image/artwork.h"
 #include "media/image/emote.h"
+#include "media/image/logo.h"
 #include "media/image/picture.h"
 #include "media/package/mp4_worker.h"
 #include "media/srt/receiver.h"
@@ -65,11 +67,20 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "hasher") == 0) {
         return hasher_main(HASHER_FD);
     }
+    if (argc == 2 && strcmp(argv[1], "logo") == 0) {
+        return media_picture_main(PICTURE_FD, logo_convert);
+    }
     if (argc == 2 && strcmp(argv[1], "picture") == 0) {
         return media_picture_main(PICTURE_FD, picture_convert);
     }
     if (argc == 2 && strcmp(argv[1], "emote") == 0) {
         return media_picture_main(PICTURE_FD, emote_convert);
+    }
+    if (argc == 2 && strcmp(argv[1], "banner") == 0) {
+        return media_picture_main(PICTURE_FD, artwork_convert_banner);
+    }
+    if (argc == 2 && strcmp(argv[1], "offline-picture") == 0) {
+        return media_picture_main(PICTURE_FD, artwork_convert_offline);
     }
     if (argc == 2 && strcmp(argv[1], "mp4") == 0) {
         return mp4_worker_main(WORKER_FD);

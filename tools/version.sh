@@ -19,8 +19,9 @@ SHIPPED=(CMakeLists.txt base clients config consensus deploy docs log media net 
 
 # Prints "TIME SIZE PATH" for each file.
 list_sources() {
-    find "${SHIPPED[@]}" \( -name node_modules -o -name dist -o -name '.*' \) -prune \
-        -o -type f -printf '%T@ %s %p\n' | sort -n
+    find "${SHIPPED[@]}" \
+        \( -name node_modules -o -name dist -o -name generated.d.ts -o -name '.*' \) \
+        -prune -o -type f -printf '%T@ %s %p\n' | sort -n
 }
 
 system_name() {

@@ -31,6 +31,7 @@ enum migration_id {
     MIGRATION_HELD,
     MIGRATION_LOG,
     MIGRATION_EFFECTS,
+    MIGRATION_STATISTICS,
 };
 
 struct stored_key {

@@ -58,6 +58,9 @@ int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__
     if (fold_rules(txn) < VIEW_RULES_6) {
         return 0;
     }
+    if (fold_rules(txn) < VIEW_RULES_9) {
+        event->posted_ms = 0;
+    }
     r.room = message_text(room);
     r.body_case = WEIR__CHAT_RECORD__BODY_COPY;
     r.copy = event;

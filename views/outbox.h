@@ -1,6 +1,6 @@
 /* Events that a fold has for a chat room. They are stored with the change that causes them, so a
  * crash loses none. The bridge (nodes/api/bridge/bridge.c) copies them in order; the room accepts
- * each number once.
+ * each number once. Webhooks read them too (nodes/api/webhooks/event.h).
  *
  * A restored or recovered cluster skips 2^32 offsets. From rules level 9 on, numbers skip with
  * them: a room may have an event whose source was lost, and would take a new one of that number for
@@ -14,10 +14,11 @@
 #include "proto/chat.pb-c.h"
 #include "views/views.h"
 
-#define OUTBOX_KEPT 65536
+#define OUTBOX_KEPT      65536
+#define OUTBOX_KIND_CLIP "clip" /* only for webhooks; no room gets it */
 
 struct fold_txn;
-/* For folds. Does nothing below rules level 6. */
+/* For folds. Does nothing below rules level 6. Below level 9, it drops `posted_ms`. */
 int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__ChatCopy *event);
 /* The first event at or above `number`; the caller frees it. WEIR_ENOTFOUND: none. */
 int outbox_from(struct views *views, enum view_topic topic, uint32_t partition, int64_t number,

@@ -58,6 +58,7 @@ static const struct key_kind chat_kinds[] = {
 /* views/lifecycle/priv.h, views/recording/priv.h */
 static const struct key_kind lifecycle_kinds[] = {
     {"bcdehijklmnoprsu", NULL, TO_CHANNEL_IN_KEY, 1},
+    {"MS", NULL, TO_CHANNEL_IN_KEY, 1}, /* views/statistics/priv.h */
     {"g", NULL, TO_CHANNEL_IN_KEY, 2 + 2 * NUMBER_SIZE},
     {"w", NULL, TO_CHANNEL_OF_TASK, 2 + NUMBER_SIZE},
     {"x", NULL, TO_CHANNEL_IN_VALUE, 2},

@@ -4,6 +4,7 @@ import { withCluster } from '../lib/run.mjs';
 import { apply } from './apply.mjs';
 import { cpuVersusNginx, homeCpu, share } from './cpu.mjs';
 import { farWithBbr, farWithCubic } from './far.mjs';
+import { protectedCpu } from './protected.mjs';
 import { room } from './room.mjs';
 import { hop, kill, originFetches } from './tree.mjs';
 
@@ -25,7 +26,14 @@ const QUICK_LINES = {
   share,
   home_cpu_ratio: homeCpu,
 };
-const LINES = { ...QUICK_LINES, apply, far_bbr: farWithBbr, far_cubic: farWithCubic, room };
+const LINES = {
+  ...QUICK_LINES,
+  apply,
+  far_bbr: farWithBbr,
+  far_cubic: farWithCubic,
+  room,
+  protected_cpu_ratio: protectedCpu,
+};
 
 function chosenParts(names, isQuick) {
   const unknown = names.find((name) => !Object.hasOwn(LINES, name));

@@ -17,12 +17,12 @@ export const WARM_UP_MS = 2000;
 const LISTS_AGREE_MS = 2000; // every relay then knows all others
 const TRAFFIC_MS = 1000;
 
-export async function broadcast(cluster, { size, bitrate }) {
+export async function broadcast(cluster, { size, bitrate }, name = CHANNEL) {
   const [node] = cluster.nodes;
-  const channel = await cluster.channel(CHANNEL);
-  const file = film(join(cluster.dir, 'film.mp4'), size, PICTURES_PER_S, bitrate);
+  const channel = await cluster.channel(name);
+  const file = film(join(cluster.dir, `${name}.mp4`), size, PICTURES_PER_S, bitrate);
   sendFilm(file, `${node.rtmp}/${channel.key}`);
-  for (const each of cluster.nodes) await until('the stream', () => liveReady(each, CHANNEL));
+  for (const each of cluster.nodes) await until('the stream', () => liveReady(each, name));
   return channel;
 }
 

@@ -78,7 +78,7 @@ static void add_channel(struct search_index *index, unsigned i)
     title_make(c.tags[0], sizeof(c.tags[0]), 1);
     title_make(c.tags[1], sizeof(c.tags[1]), 1);
     title_make(c.description, sizeof(c.description), 30);
-    check(search_index_channel(index, &c, c.name, i % 20 == 0, &err), &err);
+    check(search_index_channel(index, &c, c.name, "", i % 20 == 0, &err), &err);
 }
 
 static void add_broadcast(struct search_index *index, unsigned i, unsigned channels)

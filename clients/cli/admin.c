@@ -30,6 +30,7 @@ static const struct {
     {ADMIN_REGION, "region", "NAME", "Relays of one region fetch from each other"},
     {ADMIN_UPSTREAM_REGION, "upstream-region", "NAME",
      "Region from which its region fetches (default: the nodes)"},
+    {ADMIN_TRUSTED, "trusted", NULL, "Let it carry protected channels"},
 };
 #define N_OPTIONS (sizeof(options) / sizeof(options[0]))
 
@@ -82,6 +83,8 @@ static void option_set(struct admin_args *a, struct argp_state *state, unsigned 
         *text = arg;
     } else if (bit == ADMIN_NOW) {
         a->now = true;
+    } else if (bit == ADMIN_TRUSTED) {
+        a->is_trusted = true;
     } else if (bit == ADMIN_TIER) {
         a->tier = number_of(state, "tier", arg, 3);
     } else if (bit == ADMIN_DAYS) {

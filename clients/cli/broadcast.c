@@ -40,7 +40,7 @@ static int broadcast_list(int argc, char **argv)
     if (rv != CLI_OK) {
         return rv;
     }
-    if (!path_of(path, "/api/channels/", a.words[0], "/broadcasts")) {
+    if (!path_of(path, "/api/channels/", a.words[0], "/broadcasts?personal=1")) {
         return cli_fail(CLI_USAGE, "CHANNEL: too long");
     }
     rv = admin_ask(&a, "GET", path, NULL, true, &answer);

@@ -1,4 +1,5 @@
 import { defineConfig } from 'vite';
+import { texts } from './tools/texts/plugin.mjs';
 
 // `npm run dev` shows the page against a running node: WEIR_NODE=http://127.0.0.1:8081.
 const node = process.env.WEIR_NODE ?? 'http://127.0.0.1:8081';
@@ -15,7 +16,7 @@ const emoji = {
 };
 
 export default defineConfig({
-  plugins: [emoji],
+  plugins: [emoji, texts],
   build: { target: 'es2020', chunkSizeWarningLimit: 700, modulePreload: { polyfill: false }, rollupOptions: { output: { experimentalMinChunkSize: 1200 } } },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: {

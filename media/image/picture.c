@@ -1,58 +1,19 @@
 #include "media/image/picture.h"
 
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <libavcodec/avcodec.h>
-#include <libavutil/display.h>
 
 #include "media/image/picture_frame.h"
 #include "media/sandbox.h"
 
-#define PIXELS_MAX 50000000
-#define RATIO_MAX  4
-#define QUALITY    4  /* 2 (best) to 31 */
-#define COARSE     12 /* for what would be too large */
-
-/* --- Decoding --- */
-
-/* The first picture; NULL: there is none. */
-static AVFrame *decode(const uint8_t *data, size_t n, bool *ret_big)
-{
-    enum AVCodecID id = picture_kind(data, n);
-    const AVCodec *codec = id != AV_CODEC_ID_NONE ? avcodec_find_decoder(id) : NULL;
-    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVPacket *packet = av_packet_alloc();
-    AVFrame *frame = av_frame_alloc();
-    bool good = false;
-    if (c != NULL && packet != NULL && frame != NULL && av_new_packet(packet, (int)n) == 0) {
-        memcpy(packet->data, data, n);
-        c->max_pixels = PIXELS_MAX;
-        c->thread_count = 1;
-        good = avcodec_open2(c, codec, NULL) == 0 && avcodec_send_packet(c, packet) == 0 &&
-               avcodec_send_packet(c, NULL) == 0 && avcodec_receive_frame(c, frame) == 0 &&
-               frame->width > 0 && frame->height > 0;
-        *ret_big = !good && (int64_t)c->width * c->height > PIXELS_MAX;
-    }
-    av_packet_free(&packet);
-    avcodec_free_context(&c);
-    if (!good) {
-        av_frame_free(&frame);
-    }
-    return frame;
-}
+#define RATIO_MAX 4
+#define QUALITY   4  /* 2 (best) to 31 */
+#define COARSE    12 /* for what would be too large */
 
 /* --- The square --- */
-
-/* Quarter turns clockwise that a camera asks for. */
-static int turns_of(const AVFrame *f)
-{
-    const AVFrameSideData *side = av_frame_get_side_data(f, AV_FRAME_DATA_DISPLAYMATRIX);
-    double degrees = side != NULL ? av_display_rotation_get((const int32_t *)side->data) : 0;
-    return isnan(degrees) ? 0 : (int)((360 + 45 - degrees) / 90) % 4;
-}
 
 /* The middle of an RGBA picture, upright, on white. */
 static void cut(const AVFrame *from, int turns, AVFrame *to)
@@ -102,7 +63,7 @@ static int encode(AVFrame *f, int quality, struct bytes *out)
 int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
 {
     bool big = false;
-    AVFrame *f = decode(data, n, &big), *scaled = NULL, *square = NULL, *yuv = NULL;
+    AVFrame *f = picture_decode(data, n, &big), *scaled = NULL, *square = NULL, *yuv = NULL;
     int rc = big ? WEIR_ETOOBIG : WEIR_EINVAL;
     if (f != NULL) {
         int least = f->width < f->height ? f->width : f->height;
@@ -115,7 +76,7 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
         yuv = picture_frame_new(PICTURE_SIDE, PICTURE_SIDE, AV_PIX_FMT_YUVJ420P);
     }
     if (scaled != NULL && square != NULL && yuv != NULL && picture_scale(f, scaled)) {
-        cut(scaled, turns_of(f), square);
+        cut(scaled, picture_turns(f), square);
         rc = picture_scale(square, yuv) ? encode(yuv, QUALITY, out) : WEIR_ENOMEM;
         rc = rc == 0 && out->len > PICTURE_RESULT_MAX ? encode(yuv, COARSE, out) : rc;
     }

@@ -1,8 +1,12 @@
 #include "media/image/picture_frame.h"
 
+#include <math.h>
 #include <string.h>
 
+#include <libavutil/display.h>
 #include <libswscale/swscale.h>
+
+#define PIXELS_MAX 50000000
 
 enum AVCodecID picture_kind(const uint8_t *d, size_t n)
 {
@@ -16,6 +20,38 @@ enum AVCodecID picture_kind(const uint8_t *d, size_t n)
         return AV_CODEC_ID_WEBP;
     }
     return n > 12 && memcmp(d, "GIF8", 4) == 0 ? AV_CODEC_ID_GIF : AV_CODEC_ID_NONE;
+}
+
+AVFrame *picture_decode(const uint8_t *data, size_t n, bool *ret_big)
+{
+    enum AVCodecID id = picture_kind(data, n);
+    const AVCodec *codec = id != AV_CODEC_ID_NONE ? avcodec_find_decoder(id) : NULL;
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    AVPacket *packet = av_packet_alloc();
+    AVFrame *frame = av_frame_alloc();
+    bool good = false;
+    if (c != NULL && packet != NULL && frame != NULL && av_new_packet(packet, (int)n) == 0) {
+        memcpy(packet->data, data, n);
+        c->max_pixels = PIXELS_MAX;
+        c->thread_count = 1;
+        good = avcodec_open2(c, codec, NULL) == 0 && avcodec_send_packet(c, packet) == 0 &&
+               avcodec_send_packet(c, NULL) == 0 && avcodec_receive_frame(c, frame) == 0 &&
+               frame->width > 0 && frame->height > 0;
+        *ret_big = !good && (int64_t)c->width * c->height > PIXELS_MAX;
+    }
+    av_packet_free(&packet);
+    avcodec_free_context(&c);
+    if (!good) {
+        av_frame_free(&frame);
+    }
+    return frame;
+}
+
+int picture_turns(const AVFrame *f)
+{
+    const AVFrameSideData *side = av_frame_get_side_data(f, AV_FRAME_DATA_DISPLAYMATRIX);
+    double degrees = side != NULL ? av_display_rotation_get((const int32_t *)side->data) : 0;
+    return isnan(degrees) ? 0 : (int)((360 + 45 - degrees) / 90) % 4;
 }
 
 bool picture_scale(const AVFrame *from, AVFrame *to)

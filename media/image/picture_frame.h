@@ -1,4 +1,4 @@
-/* Steps that pictures of users and emotes share. */
+/* Steps that pictures of users, emotes and artwork share. */
 #ifndef MEDIA_IMAGE_PICTURE_FRAME_H
 #define MEDIA_IMAGE_PICTURE_FRAME_H
 
@@ -8,6 +8,10 @@
 
 /* JPEG, PNG, WebP or GIF; else AV_CODEC_ID_NONE. */
 enum AVCodecID picture_kind(const uint8_t *data, size_t n);
+/* The first picture. NULL: there is none; *ret_big then says if it has over 50 megapixels. */
+AVFrame *picture_decode(const uint8_t *data, size_t n, bool *ret_big);
+/* Quarter turns clockwise that a camera asks for. */
+int picture_turns(const AVFrame *f);
 /* To the size and format of `to`. */
 bool picture_scale(const AVFrame *from, AVFrame *to);
 AVFrame *picture_frame_new(int width, int height, enum AVPixelFormat format);

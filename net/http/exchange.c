@@ -9,6 +9,7 @@
 
 #include "net/http/http2.h"
 #include "net/http/internal.h"
+#include "net/http/relayed.h"
 
 #define PRIVATE_HEADER  "Cache-Control: private, no-store\r\n"
 #define TEXT_ANSWER_MAX 2048
@@ -467,12 +468,27 @@ void http_keep_private(struct http_exchange *ex)
     ex->is_private = true;
 }
 
+/* An answer from a cache of such answers has the field already. */
+static void put_relay_caching(const char *headers, struct bytes *out)
+{
+    static const char field[] = "Cache-Control: ";
+    if (strncmp(headers, HTTP_RELAY_CACHING, strlen(HTTP_RELAY_CACHING)) == 0) {
+        return;
+    }
+    const char *line = strcasestr(headers, field);
+    const char *value = line != NULL ? line + strlen(field) : "no-store";
+    bytes_printf(out, HTTP_RELAY_CACHING ": %.*s\r\n", (int)strcspn(value, "\r\n"), value);
+}
+
 static void send_private(struct http_exchange *ex, const struct http_answer *a)
 {
     static const char field[] = "Cache-Control:";
     struct http_answer own = *a;
     struct bytes lines;
     bytes_init(&lines, HTTP_HEAD_MAX);
+    if (ex->is_for_relay) {
+        put_relay_caching(a->headers, &lines);
+    }
     for (const char *line = a->headers; *line != '\0';) {
         size_t n = strcspn(line, "\n");
         n += line[n] == '\n';

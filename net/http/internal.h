@@ -135,6 +135,7 @@ struct http_exchange {
     char *destination; /* net/http/relayed.h */
     bool unread;       /* refused before its body was read: the answer ends the connection */
     bool is_private;   /* http_keep_private */
+    bool is_for_relay; /* http_keep_for_relay */
     bool relayed;      /* net/http/relayed.h */
     struct http_head head;
     char text[];

@@ -24,6 +24,12 @@ bool http_is_relayed(const struct http_exchange *ex)
     return ex->relayed;
 }
 
+void http_keep_for_relay(struct http_exchange *ex)
+{
+    ex->is_private = true;
+    ex->is_for_relay = true;
+}
+
 bool http_set_destination(struct http_exchange *ex, const char *destination)
 {
     free(ex->destination);

@@ -35,6 +35,11 @@ void http_exempt_address(struct http_exchange *ex);
 /* Checks the token of a held request again. */
 void http_check_token(struct http_exchange *ex);
 
+/* As http_keep_private, but the relay that asks may store the answer. It begins with the field
+ * HTTP_RELAY_CACHING, which says what Cache-Control would have said. */
+#define HTTP_RELAY_CACHING "X-Weir-Cache-Control"
+void http_keep_for_relay(struct http_exchange *ex);
+
 /* What decides where a request is forwarded to. The text is copied. False: out of memory. */
 bool http_set_destination(struct http_exchange *ex, const char *destination);
 /* NULL: none is set. */

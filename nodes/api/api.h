@@ -29,10 +29,13 @@ struct api {
     struct plan_stopper *plan_stopper; /* the same */
     struct api_jobs *jobs;
     struct notifier *notifier;
+    struct reminders *reminders;
+    struct zones *zones;
     struct rotation *rotation;
     struct search *search;
     struct setup_announcer *setup_announcer;
     struct api_lists *lists;
+    struct webhooks *webhooks;
     unsigned n_pictures;          /* being converted */
     int64_t reset_ms[API_RESETS]; /* accounts/password.c */
     uint64_t rules_wait_end_ns;   /* api_await_rules; 0: no request has waited */
@@ -49,14 +52,17 @@ void api_hold(struct api *api);
 void api_release(void *api);
 
 /* One table per file. */
+extern const struct endpoint api_payee[], api_first_steps[], api_paid[];
+extern const struct endpoint api_statistics[];
 extern const struct endpoint api_backups[], api_backup_media[], api_setup[], api_relays[];
 extern const struct endpoint api_users[], api_tokens[], api_session[], api_signup[], api_password[],
     api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],
-    api_channels[], api_follow[], api_bans[], api_broadcasts[], api_ledger[], api_views[],
-    api_openapi[], api_search[], api_notifications[], api_unsubscribe[], api_reports[],
+    api_channels[], api_audience[], api_follow[], api_bans[], api_broadcasts[], api_ledger[],
+    api_views[], api_openapi[], api_search[], api_notifications[], api_unsubscribe[], api_reports[],
     api_health[], api_playback[], api_nodes[], api_payments[], api_payments_stripe[],
     api_earnings[], api_goal[], api_settings[], api_restream[], api_emotes[], api_clips[],
     api_editing[], api_storage[], api_payments_test[], api_site[], api_staff[], api_channel_trash[],
     api_recording_trash[], api_restore[];
+extern const struct endpoint api_shown_name[], api_artwork[], api_address[], api_recording_title[];
 
 #endif

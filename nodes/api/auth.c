@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "nodes/api/channels/audience.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/request.h"
@@ -156,7 +157,8 @@ static void run_endpoint(struct api_request *req)
         api_parse_body(req);
     }
     req->state = NULL;
-    API_STEPS(req, check_channel_state, api_limit_endpoint, shared_bans_ask, run_first_step);
+    API_STEPS(req, check_channel_state, channel_require_watcher, api_limit_endpoint,
+              shared_bans_ask, run_first_step);
     if (strcmp(e->method, "GET") != 0) {
         API_STEPS(req, api_await_rules);
     }

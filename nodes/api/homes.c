@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/list.h"
+#include "nodes/api/payments/purchase.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/homes/forward.h"
@@ -19,15 +20,16 @@
 #define AT_ONCE      8 /* partitions of one request */
 
 static const struct api_home_step *const steps[] = {
-    &home_recordings,     &home_reach,          &home_export_user,
-    &home_export_channel, &home_erase_channel,  &home_suspend_channel,
-    &home_erase_messages, &home_erase_clips,    &home_trash,
-    &home_purges,         &home_report,         &home_grant,
-    &home_refund,         &home_subs,           &home_balances,
-    &home_check,          &home_entries,        &home_own_subs,
-    &home_reset_user,     &home_end_plans,      &home_stop_plans,
-    &home_stripe_event,   &home_restored_event, &home_test_payment,
-    &home_copy_event,     &home_shared_ban,     &home_message_index,
+    &home_recordings,     &home_reach,         &home_export_user,
+    &home_export_channel, &home_erase_channel, &home_suspend_channel,
+    &home_erase_messages, &home_erase_clips,   &home_trash,
+    &home_purges,         &home_report,        &home_grant,
+    &home_refund,         &home_subs,          &home_balances,
+    &home_check,          &home_entries,       &home_own_subs,
+    &home_paid,           &home_reset_user,    &home_end_plans,
+    &home_stop_plans,     &home_stripe_event,  &home_restored_event,
+    &home_test_payment,   &home_copy_event,    &home_shared_ban,
+    &home_message_index,  &home_purchases,
 };
 
 static const struct endpoint at_home = {

@@ -31,7 +31,7 @@ extern const struct api_home_step home_grant, home_refund, home_subs;
 extern const struct api_home_step home_balances, home_check, home_entries, home_own_subs;
 extern const struct api_home_step home_reset_user, home_end_plans, home_stop_plans;
 extern const struct api_home_step home_stripe_event, home_restored_event, home_test_payment;
-extern const struct api_home_step home_recordings;
+extern const struct api_home_step home_recordings, home_paid;
 extern const struct api_home_step home_copy_event, home_shared_ban, home_message_index;
 
 int api_homes_route(struct api *api, struct error *err);

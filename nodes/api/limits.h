@@ -9,10 +9,10 @@
 
 #include "nodes/api/request.h"
 
-#define API_CHANNELS_MAX 20 /* of a user */
-
 enum api_limit {
     LIMIT_REPORTS,
+    LIMIT_REPORTS_OF_CLIENT,   /* without an account */
+    LIMIT_REPORTS_OF_VISITORS, /* all of them together */
     LIMIT_CODES,
     LIMIT_RECOVERY_USES,    /* of one code */
     LIMIT_CONFIRMATIONS,    /* that a user asks for */
@@ -22,13 +22,23 @@ enum api_limit {
     LIMIT_SIGNUPS_OF_CLIENT,
     LIMIT_PURCHASES,
     LIMIT_PICTURES,
+    LIMIT_SHOWN_NAMES,
+    LIMIT_ADDRESSES, /* of one channel */
     LIMIT_CHANNEL_CHANGES,
     LIMIT_FOLLOWS,
-    LIMIT_EXPORTS, /* only in a divided cluster */
-    LIMIT_RIGHTS,  /* tokens and roles */
+    LIMIT_EXPORTS,    /* only in a divided cluster */
+    LIMIT_PAID_LISTS, /* the same */
+    LIMIT_RIGHTS,     /* tokens and roles */
+    LIMIT_WATCH_PASSWORDS,
     LIMIT_CHANNELS,
     LIMIT_DEVICES,
     LIMIT_TARGETS,
+    LIMIT_EVENTS,
+    LIMIT_EVENT_MOVES,
+    LIMIT_REMINDERS,
+    LIMIT_NEW_REMINDERS,
+    LIMIT_WEBHOOKS,
+    LIMIT_WEBHOOK_REQUESTS,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;

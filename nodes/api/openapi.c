@@ -5,6 +5,7 @@
 
 #include "nodes/api/request.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/site_settings.h"
 
 /* Members that are no strings. */
 static const struct {
@@ -13,6 +14,10 @@ static const struct {
     {" days seconds limit tier months partition ", "integer"},
     {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
     {" everywhere gift force channels clips reuse ", "boolean"},
+    {" minutes ", "integer"},
+    {" weekly unlisted ", "boolean"},
+    {" events exceptions ", "array"},
+    {" consent ", "boolean"},
     {" tags scopes ", "array"},
 };
 
@@ -59,14 +64,22 @@ static void put_settings(json_t *properties)
     }
 }
 
+static void put_site_settings(json_t *properties)
+{
+    for (const struct site_setting *s = site_settings; s->name != NULL; s++) {
+        (void)json_object_set_new(properties, s->name, json_pack("{s:s}", "type", "string"));
+    }
+}
+
 /* "name, title?": members of the body, or of the query of a GET. */
 static void put_members(const struct endpoint *e, json_t *operation, json_t *parameters)
 {
     const char *takes = e->takes;
     bool query = strcmp(e->method, "GET") == 0;
     if (e->takes[0] == '(') {
+        const char *type = strcmp(takes, "(markdown)") == 0 ? "text/markdown" : "image/*";
         (void)json_object_set_new(operation, "requestBody",
-                                  json_pack("{s:{s:{}}}", "content", "image/*"));
+                                  json_pack("{s:{s:{}}}", "content", type));
         takes += strcspn(takes, ",");
         takes += strspn(takes, ", ");
         query = true;
@@ -74,6 +87,9 @@ static void put_members(const struct endpoint *e, json_t *operation, json_t *par
     json_t *properties = json_object(), *required = json_array();
     if (strcmp(takes, "SETTING?") == 0) {
         put_settings(properties);
+        takes = "";
+    } else if (strcmp(takes, "SITE_SETTING?") == 0) {
+        put_site_settings(properties);
         takes = "";
     }
     for (const char *at = takes; *at != '\0'; at += strspn(at, ", ")) {

@@ -1,10 +1,14 @@
 #include <stdlib.h>
 
 #include "nodes/api/accounts/hasher.h"
+#include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/accounts/setup.h"
+#include "nodes/api/branding/branding.h"
 #include "nodes/api/bridge/bridge.h"
+#include "nodes/api/channels/audience.h"
+#include "nodes/api/channels/supporters.h"
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
@@ -13,13 +17,20 @@
 #include "nodes/api/notify/mailer.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/payments/purchase.h"
 #include "nodes/api/payments/stopper.h"
+#include "nodes/api/schedule/reminders.h"
+#include "nodes/api/schedule/schedule.h"
 #include "nodes/api/search/search.h"
+#include "nodes/api/webhooks/webhooks.h"
 
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
 #define PROVIDER_MAX 16
 
 static const struct endpoint *const tables[] = {api_site,
+                                                api_site_settings,
+                                                api_site_logo,
+                                                api_site_pages,
                                                 api_users,
                                                 api_tokens,
                                                 api_channels,
@@ -32,9 +43,12 @@ static const struct endpoint *const tables[] = {api_site,
                                                 api_removal,
                                                 api_password,
                                                 api_email,
+                                                api_language,
                                                 api_factor,
                                                 api_roles,
                                                 api_follow,
+                                                api_audience,
+                                                api_tickets,
                                                 api_bans,
                                                 api_broadcasts,
                                                 api_ledger,
@@ -50,11 +64,25 @@ static const struct endpoint *const tables[] = {api_site,
                                                 api_payments,
                                                 api_payments_stripe,
                                                 api_payments_test,
+                                                api_payments_admin,
                                                 api_earnings,
+                                                api_statistics,
+                                                api_payee,
+                                                api_paid,
+                                                api_supporters,
+                                                api_first_steps,
                                                 api_goal,
                                                 api_settings,
                                                 api_restream,
+                                                api_webhooks,
+                                                api_schedule,
+                                                api_calendar,
+                                                api_reminders,
                                                 api_emotes,
+                                                api_shown_name,
+                                                api_artwork,
+                                                api_address,
+                                                api_recording_title,
                                                 api_clips,
                                                 api_editing,
                                                 api_storage,
@@ -74,6 +102,7 @@ static void on_stopped(struct env_defer *defer)
     void *data = api->stop_data;
     api_lists_free(api->lists);
     notifier_free(api->notifier);
+    zones_free(api->zones);
     oidc_free(api->oidc);
     payments_free(api->payments);
     free(api->routes);
@@ -108,6 +137,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     transfer_lane_abort(api->login_provider);
     transfer_lane_abort(api->payment_provider);
     rotation_free(api->rotation);
+    reminders_free(api->reminders);
     notifier_stop(api->notifier);
     search_free(api->search);
     mailer_free(api->mailer);
@@ -117,6 +147,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     mailbox_filler_free(api->mailboxes);
     setup_announcer_free(api->setup_announcer);
     bridge_free(api->bridge);
+    webhooks_stop(api);
     backup_gauge_free(api->backup_gauge);
     api_release(api);
 }
@@ -139,10 +170,13 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? mailbox_filler_new(api, &api->mailboxes, err) : rc;
     rc = rc == 0 ? mailer_new(api, &api->mailer, err) : rc;
     rc = rc == 0 ? notifier_new(api, &api->notifier, err) : rc;
+    rc = rc == 0 ? zones_new(node->env, &api->zones, err) : rc;
+    rc = rc == 0 ? reminders_new(api, &api->reminders, err) : rc;
     rc = rc == 0 ? rotation_new(api, &api->rotation, err) : rc;
     rc = rc == 0 ? setup_announcer_new(api, &api->setup_announcer, err) : rc;
     rc = rc == 0 ? search_new(api, &api->search, err) : rc;
     rc = rc == 0 ? bridge_new(api, &api->bridge, err) : rc;
+    rc = rc == 0 ? webhooks_start(api, err) : rc;
     rc = rc == 0 ? api_homes_route(api, err) : rc;
     return rc == 0 ? endpoints_add(node, tables, api, &api_runner, &api->routes, err) : rc;
 }

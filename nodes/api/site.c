@@ -7,6 +7,9 @@
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/pass.h"
+#include "nodes/common/relays/relays.h"
+#include "nodes/common/site/branding.h"
 #include "nodes/upstream/to_homes.h"
 
 /* NULL: the operator has named none. */
@@ -54,19 +57,29 @@ void site_return_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX]
     }
 }
 
+void site_buyer_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX])
+{
+    const char *origin = api_header(req, "origin");
+    if (origin != NULL && relays_any_url(req->node->relays, pass_origin_is, origin)) {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", origin);
+    } else {
+        site_return_url(req, ret_url);
+    }
+}
+
 static void get_site(struct api_request *req)
 {
-    static const char *const signup[] = {[CONFIG_SIGNUP_CLOSED] = "closed",
-                                         [CONFIG_SIGNUP_INVITATION] = "invitation",
-                                         [CONFIG_SIGNUP_OPEN] = "open",
-                                         [CONFIG_SIGNUP_PROVIDER] = "provider"};
     const struct config *config = req->node->config;
     api_reply(req, 200,
-              json_pack("{s:s, s:s*, s:b, s:o, s:o*, s:b}", "signup",
-                        signup[config->accounts_signup], "provider",
+              json_pack("{s:s, s:s*, s:b, s:o, s:o*, s:b, s:o, s:s, s:o, s:b}", "signup",
+                        policy_signup_modes[policy_signup(req->node)], "provider",
                         req->api->oidc != NULL ? config->oidc_name : NULL, "mail",
                         config->mail_server[0] != '\0', "servers", encoder_urls(req), "payments",
-                        payments_json(req->api->payments), "setup_used", setup_is_used(req->api)));
+                        payments_json(req->api, NULL), "setup_used", setup_is_used(req->api),
+                        "settings", site_public_json(req->node), "streamers",
+                        policy_streamer_modes[policy_streamers(req->node)], "categories",
+                        policy_categories_json(req->node), "categories_fixed",
+                        policy_categories_are_fixed(req->node)));
 }
 
 const struct endpoint api_site[] = {

@@ -66,6 +66,8 @@ struct sub {
     bool has_state;          /* has asked for it, and wants to know when its role changes */
     bool promoted;           /* must join again, without sampling */
     struct source_wait wait; /* while it is catching */
+    char *ticket;            /* that it has joined with (audience.h), or NULL */
+    uint64_t undecided_ns;   /* since when its right is unknown; 0: it is known */
     struct sub *next;
 };
 
@@ -82,9 +84,10 @@ struct room {
     struct sub **subs;
     uint32_t n_subs, cap_subs;
     struct list followers;
-    bool is_away;     /* this node does not serve it */
-    bool is_mirrored; /* on a node: its source is not the views */
-    bool has_bursts;  /* a new hop may send more events at once than the ring holds */
+    bool is_away;      /* this node does not serve it */
+    bool is_protected; /* its readers need a right (audience.h) */
+    bool is_mirrored;  /* on a node: its source is not the views */
+    bool has_bursts;   /* a new hop may send more events at once than the ring holds */
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;
@@ -110,7 +113,8 @@ struct conn {
     char display_name[NAME_LEN_MAX + 1];
     char token[ACCOUNT_SECRET_MAX]; /* checked at each use: it may be revoked */
     uint8_t n_subs, n_sends, format;
-    uint16_t window_s; /* low bits of the second that n_commands counts */
+    bool lacks_shown_name; /* known to have none (shown_names.h) */
+    uint16_t window_s;     /* low bits of the second that n_commands counts */
     uint16_t n_commands;
 };
 
@@ -137,7 +141,7 @@ struct chat {
     struct feeds *feeds;
     struct ws_server *ws;
     struct arrivals arrivals;
-    struct view_listener listener, accounts;
+    struct view_listener listener, accounts, shown_names;
     struct map rooms;
     struct list rings; /* rooms; the one with the oldest last event first */
     size_t ring_bytes, ring_bytes_max;
@@ -160,6 +164,8 @@ struct chat {
     struct env_timer tick;
     uint32_t ticks;
     bool draining;
+    uint32_t reader_checks;   /* calls of rooms_check_readers */
+    bool has_protected_rooms; /* false: surely none */
     struct rate_slot rates[CHAT_RATE_SLOTS];
     struct http_budget history; /* loop time spent on pages of history */
     uint64_t hash_seed;

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "nodes/chat/audience.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
@@ -157,7 +158,7 @@ static bool admit(struct conn *c, const struct command *command, struct request 
         conn_error(c, "unavailable", r->nonce, "the room has just moved to other nodes");
         return false;
     }
-    if (!is_open(c, r)) {
+    if (!is_open(c, r) || request_check_right(c, r, NULL) != 0) {
         return false;
     }
     if ((command->needs & NEEDS_USER) != 0) {

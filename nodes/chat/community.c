@@ -1,7 +1,9 @@
 /* Requests for polls, predictions, points and raids, and for a room's present state. */
+#include "nodes/chat/earlier.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
+#include "views/accounts/audience.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define CONTEST_USAGE                                                                              \
@@ -9,7 +11,7 @@
 
 struct state_out {
     struct chat *chat;
-    const char *room;
+    const char *room, *user;
     struct bytes *json;
 };
 
@@ -17,6 +19,20 @@ static void put_item(struct state_out *o, const Weir__ChatRecord *r)
 {
     json_put_comma(o->json);
     chat_event_put(o->json, o->chat->views, &(struct chat_item){.offset = -1, .record = r}, "");
+}
+
+/* Moderators still see an earlier one while it is undecided: it prevents the next one. */
+static bool shows_contest(const struct state_out *o, const Weir__ChatContest *contest)
+{
+    enum account_role role = ACCOUNT_NONE;
+    if (contest->id == 0) {
+        return false;
+    }
+    if (!earlier_contest(o->chat->views, o->room, contest)) {
+        return true;
+    }
+    return o->user[0] != '\0' && chat_contest_is_undecided(contest) &&
+           accounts_role(o->chat->views, o->room, o->user, &role) == 0 && role >= ACCOUNT_MODERATOR;
 }
 
 static void put_state(void *data, const struct chat_state *state)
@@ -34,13 +50,13 @@ static void put_state(void *data, const struct chat_state *state)
         }
     }
     bytes_printf(o->json, "],\"items\":[");
-    if (state->pin != NULL) {
+    if (state->pin != NULL && !earlier_message(o->chat->views, o->room, state->pin->target)) {
         chat_draft(&d, o->room, CHAT_BODY(PIN));
         d.pin = *state->pin;
         put_item(o, &d.record);
     }
     for (unsigned i = 0; i < 2; i++) {
-        if (state->contests[i]->id != 0) {
+        if (shows_contest(o, state->contests[i])) {
             chat_draft(&d, o->room, CHAT_BODY(CONTEST));
             d.contest = *state->contests[i];
             put_item(o, &d.record);
@@ -48,11 +64,23 @@ static void put_state(void *data, const struct chat_state *state)
     }
 }
 
+static void put_own_ban(struct bytes *out, const struct conn *c, const char *room)
+{
+    struct chat_ban ban;
+    if (c->user[0] != '\0' &&
+        chat_ban_of(c->chat->views, room, c->user, env_wall_ms(c->chat->env), &ban) == 0) {
+        bytes_printf(out, ",\"ban\":{\"until\":%lld", (long long)ban.until_ms);
+        json_put_member(out, "reason", ban.reason);
+        bytes_put_u8(out, '}');
+    }
+}
+
 int chat_state_put(struct bytes *out, struct conn *c, const char *room)
 {
-    struct state_out o = {c->chat, room, out};
+    struct state_out o = {c->chat, room, c->user, out};
     const struct gate_policy *policy = NULL;
     person_put(out, c, room);
+    put_own_ban(out, c, room);
     int rc = chat_state(c->chat->views, room, c->user, put_state, &o);
     rc = rc == 0 ? policy_get(c->chat, room, &policy) : rc;
     for (size_t i = 0; rc == 0 && i < policy->stored->n_entries; i++) {
@@ -116,13 +144,25 @@ static void do_raid(struct conn *c, struct request *r)
     if (rc == SOURCE_WAITS || !request_read(c, r, rc)) {
         return;
     }
-    if (other.refuses_raids || other.is_banned) {
+    if (other.refuses_raids || other.is_banned || !accounts_live_is_listed(views, target.name)) {
         request_refuse(c, r, VERDICT_FENCED, 0);
         return;
     }
     if (live != NULL && lifecycle_viewers(views, r->room, live->broadcast.id, &viewers) == 0) {
         r->draft.raid.viewers = viewers.now;
     }
+    request_submit(c, r);
+}
+
+/* It travels as a copy from a topic that has no events of its own, so its numbers can't hide those
+ * of real ones. It names nobody, and only the alerts page shows it. */
+static void do_test_alert(struct conn *c, struct request *r)
+{
+    Weir__ChatCopy *m = &r->draft.copy;
+    m->kind = message_text(r->command->name);
+    m->user = message_text("");
+    m->source_topic = VIEW_PRIVATE;
+    m->number = env_wall_ms(c->chat->env);
     request_submit(c, r);
 }
 
@@ -147,5 +187,7 @@ const struct command commands_community[] = {
     {"raid", NEEDS_OWNER, do_raid, VIEW_RULES_6, CHAT_BODY(RAID), "channel",
      .usage = "channel must be another channel", .exists = "wait a minute between raids",
      .not_found = "there is no such channel", .fenced = "this channel does not accept your raid"},
+    {"test_alert", NEEDS_MODERATOR | NEEDS_PACE, do_test_alert, VIEW_RULES_6, CHAT_BODY(COPY),
+     .members = ""},
     {0},
 };

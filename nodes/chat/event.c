@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
+#include "nodes/chat/earlier.h"
+#include "nodes/chat/shown_names.h"
 #include "nodes/common/json/members.h"
 #include "nodes/common/json/out.h"
 #include "proto/messages.h"
@@ -19,10 +21,19 @@ struct event {
 
 /* --- Other messages that an event refers to. The text of a deleted one is left out. --- */
 
+/* The restoration of a message, or of a pin, must not show it to a later audience. */
+static bool is_for_other_audience(const struct event *e, const struct chat_item *quoted)
+{
+    const Weir__ChatRecord *r = quoted->record;
+    int64_t until_ms = earlier_until_ms(e->views, r->room);
+    return quoted->append_ms < until_ms && e->item->append_ms >= until_ms;
+}
+
 static int put_quote(void *data, const struct chat_item *item)
 {
     const struct event *e = data;
-    bool is_shown = item->deleted_by == NULL && !chat_author_is_hidden(e->views, item);
+    bool is_shown = item->deleted_by == NULL && !chat_author_is_hidden(e->views, item) &&
+                    !is_for_other_audience(e, item);
     json_put_member(e->out, "text", is_shown ? chat_field(item->record, "text") : "");
     return 1;
 }
@@ -88,6 +99,9 @@ static void put_message(const struct event *e, const Weir__ChatRecord *r)
     const Weir__ChatMessage *m = r->message;
     json_put_member(e->out, "user", m->user);
     json_put_member(e->out, "display_name", m->display_name[0] != '\0' ? m->display_name : m->user);
+    if (m->shown_name_version != 0 && e->item->deleted_by == NULL) {
+        shown_names_put(e->out, e->views, m);
+    }
     put_text(e, m->text);
     json_put_member(e->out, "nonce", m->nonce);
     put_badges(e, m);

@@ -1,6 +1,7 @@
 /* Requests to log in, to enter and leave rooms, and to read them. */
 #include <stdlib.h>
 
+#include "nodes/chat/audience.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/remote.h"
@@ -70,6 +71,7 @@ static int try_reading(struct reading *reading, const struct request *r)
         conn_error(c, rc == WEIR_ENOTFOUND ? "room_not_found" : "unavailable", r->nonce, "%s",
                    info.refusal);
     }
+    rc = rc == 0 ? request_check_right(c, r, &reading->wait) : rc;
     return rc == 0 ? reading->read(c, r, &info, &reading->wait) : rc;
 }
 
@@ -227,6 +229,10 @@ static int join(struct conn *c, const struct request *r, const struct room_info 
         rc = history_read(c, &history, wait);
     }
     rc = rc == 0 ? enter(c, r->room, &joining, info) : rc;
+    struct sub *sub = rc == 0 ? conn_sub(c, r->room) : NULL;
+    if (sub != NULL) {
+        sub->ticket = request_copy_ticket(r);
+    }
     if (rc < 0) {
         conn_error(c, "unavailable", r->nonce, "cannot join %s now: %s", r->room, error_name(rc));
     } else if (rc == 0 && history.limit > 0) {

@@ -64,6 +64,7 @@ void conn_log_in(struct conn *c, const char *token, const char *nonce)
     memcpy(c->token, token, strlen(token) + 1);
     memcpy(c->user, id.user.name, sizeof(c->user));
     memcpy(c->display_name, id.user.display_name, sizeof(c->display_name));
+    c->lacks_shown_name = false;
     c->address = evasion_address(c);
     conn_check_sampling(c);
     for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {

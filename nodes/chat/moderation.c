@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "nodes/chat/command.h"
+#include "nodes/chat/earlier.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/common/gate/filter.h"
 #include "nodes/common/gate/text.h"
@@ -121,6 +122,23 @@ static void do_restore(struct conn *c, struct request *r)
     }
 }
 
+static int is_before(void *until_ms, const struct chat_item *item)
+{
+    return item->append_ms < *(const int64_t *)until_ms;
+}
+
+/* Nobody would see the pin of a message that was written for an earlier audience. */
+static void do_pin(struct conn *c, struct request *r)
+{
+    int64_t until_ms = earlier_until_ms(c->chat->views, r->room);
+    int64_t target = r->draft.pin.target;
+    if (target >= 0 && chat_at(c->chat->views, r->room, target, is_before, &until_ms) == 1) {
+        request_refuse(c, r, VERDICT_NOT_FOUND, 0);
+    } else {
+        request_submit(c, r);
+    }
+}
+
 static void do_purge(struct conn *c, struct request *r)
 {
     const char *user = r->draft.purge.user;
@@ -206,7 +224,7 @@ const struct command commands_moderation[] = {
      .usage = "user must be a user name", .not_found = "this user has no messages here",
      .fenced = "only moderators may delete the messages of others"},
     {"clear", NEEDS_MODERATOR | NEEDS_PACE, NULL, VIEW_RULES_6, CHAT_BODY(PURGE), .members = ""},
-    {"pin", NEEDS_MODERATOR, NULL, VIEW_RULES_6, CHAT_BODY(PIN), "target",
+    {"pin", NEEDS_MODERATOR, do_pin, VIEW_RULES_6, CHAT_BODY(PIN), "target",
      .usage = "target must be the offset of a message, or -1", .not_found = NO_MESSAGE},
     {"review", NEEDS_MODERATOR, NULL, VIEW_RULES_6, CHAT_BODY(REVIEW), "target allow",
      .usage = "target must be the offset of a held message, allow true or false",

@@ -3,6 +3,7 @@
  * not logged out here: its token is checked at its next command. */
 #include <string.h>
 
+#include "nodes/chat/audience.h"
 #include "nodes/chat/chat_priv.h"
 #include "proto/accounts.pb-c.h"
 
@@ -93,5 +94,8 @@ void chat_on_account(void *data, const struct view_event *event)
     }
     if (outcome->standing_changed) {
         on_standing(chat, outcome);
+    }
+    if (outcome->standing_changed && m->body_case == WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET) {
+        rooms_check_audience(chat, outcome->channel);
     }
 }

@@ -360,6 +360,7 @@ void sub_free(struct sub *sub)
     }
     room_move(room, gap, last);
     source_wait_cancel(&sub->wait);
+    free(sub->ticket);
     free(sub);
     room_release(room);
 }
@@ -389,6 +390,8 @@ int conn_set_format(struct conn *c, uint8_t format)
         if (rv == 0 && room != old->room && (rv = sub_new(c, room, &sub)) == 0) {
             sub->after = old->after;
             sub->catching = true;
+            sub->ticket = old->ticket;
+            old->ticket = NULL;
             sub_free(old);
             ws_want_write(c->ws);
         }

@@ -8,8 +8,10 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
+#include "nodes/chat/shown_names.h"
 #include "nodes/common/gate/text.h"
 #include "nodes/common/gate/words.h"
+#include "views/accounts/audience.h"
 
 /* A message in preparation, with the memory of its fields. */
 struct sending {
@@ -64,11 +66,15 @@ static void find_emotes(struct sending *s)
     }
 }
 
+/* A quotation must not show what was written for an earlier audience. */
 static int take_parent(void *data, const struct chat_item *item)
 {
     struct sending *s = data;
     const Weir__ChatRecord *r = item->record;
-    if (r->body_case == CHAT_BODY(MESSAGE)) {
+    struct account_audience audience;
+    if (r->body_case == CHAT_BODY(MESSAGE) &&
+        accounts_audience(s->c->chat->views, s->r->room, &audience) == 0 &&
+        item->append_ms >= audience.chat_from_ms) {
         memcpy(s->reply_user, r->message->user, strnlen(r->message->user, NAME_LEN_MAX));
         s->m->reply_user = s->reply_user;
     }
@@ -186,6 +192,7 @@ static bool send_message(struct sending *s)
     if (!passes(s)) {
         return false;
     }
+    s->m->shown_name_version = shown_names_screen(s->c, s->r, s->policy);
     if (s->r->nonce[0] == '\0') {
         env_random(s->c->chat->env, random, sizeof(random));
         s->r->nonce = s->m->nonce =

@@ -1,5 +1,6 @@
 /* After a view has loaded a snapshot, rooms lack events, and their members may have lost rights. So
  * the connections are closed. Clients connect again, and resume from the view. */
+#include "nodes/chat/audience.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/policy.h"
 
@@ -25,6 +26,9 @@ void chat_on_skipped(void *data, enum view_topic topic, uint32_t partition)
         for (uint32_t i = 0; i < room->n_subs; i++) {
             conn_disconnect(room->subs[i]->conn, CLOSE_SERVICE_RESTART, "this node was behind");
         }
+    }
+    if (topic == VIEW_ACCOUNTS) {
+        rooms_check_audience(chat, NULL);
     }
     if (has_gap) {
         feeds_close(chat);

@@ -1,6 +1,7 @@
 /* The source of a relay's rooms, and of those that a node does not serve: mirrors. */
 #include <stdio.h>
 
+#include "nodes/chat/audience.h"
 #include "nodes/chat/feed/mirror.h"
 
 static bool has_lease(struct chat *chat)
@@ -44,7 +45,7 @@ static int ask(struct mirror *m, enum feed_question kind, int64_t offset, struct
 static int open_room(struct chat *chat, const char *name, struct source_wait *wait,
                      struct room_info *ret_info)
 {
-    if (!name_valid(name) || !upstream_admits(chat_upstream(chat), name, NULL)) {
+    if (!name_valid(name)) {
         (void)snprintf(ret_info->refusal, SOURCE_REFUSAL_MAX, "there is no such room");
         return WEIR_ENOTFOUND;
     }
@@ -65,6 +66,7 @@ static int attach(struct room *room)
 {
     const struct mirror *m = mirror_find(room->chat, room->name);
     room->has_bursts = true;
+    room_note_audience(room);
     return m != NULL && m->has_position ? 0 : WEIR_EUNAVAILABLE;
 }
 

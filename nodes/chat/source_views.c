@@ -3,12 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/chat/audience.h"
+#include "nodes/chat/earlier.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"
+#include "nodes/chat/shown_names.h"
 #include "nodes/common/relays/relays.h"
+#include "views/accounts/audience.h"
 #include "views/chat/combiner.h"
 
 /* --- Events --- */
@@ -52,6 +56,9 @@ void source_views_publish(struct chat *chat, const struct view_event *folded)
         if (changes_text(folded->record)) {
             rooms_outdate(chat, outcome->room, folded->offset);
         }
+        return;
+    }
+    if (earlier_contest_event(chat->views, item.record)) {
         return;
     }
     bytes_reset(&chat->scratch);
@@ -148,6 +155,7 @@ static int attach(struct room *room)
     }
     policy_contested(room->chat, room->name); /* it may have begun before this node started */
     memcpy(room->owner, channel.owner, sizeof(room->owner));
+    room_note_audience(room);
     room->partition = chat_partition(room->chat->views, room->name);
     return 0;
 }
@@ -211,11 +219,17 @@ struct walk {
     struct bytes json;
     unsigned n;
     int64_t last;
+    int64_t from_ms; /* earlier events were for another audience */
 };
 
 static int on_item(void *data, const struct chat_item *item)
 {
     struct walk *walk = data;
+    if (item->append_ms < walk->from_ms || earlier_contest_event(walk->views, item->record)) {
+        walk->n++;
+        walk->last = item->offset;
+        return 0;
+    }
     bytes_reset(&walk->json);
     chat_stored_put(&walk->json, walk->views, item, walk->channel.owner);
     if (bytes_error(&walk->json) != 0) {
@@ -233,7 +247,10 @@ static int walk_begin(struct walk *walk, struct views *views, const char *name,
 {
     *walk = (struct walk){.views = views, .page = page};
     bytes_init(&walk->json, CHAT_EVENT_MAX);
-    int rc = accounts_channel(views, name, &walk->channel);
+    struct account_audience audience;
+    int rc = accounts_audience(views, name, &audience);
+    walk->from_ms = audience.chat_from_ms;
+    rc = rc == 0 ? accounts_channel(views, name, &walk->channel) : rc;
     return rc < 0 ? rc : chat_kept_from(views, name, &page->kept_from);
 }
 
@@ -296,6 +313,7 @@ static void on_tick(struct env_timer *timer)
     source_node_settle(chat);
     if (views_ready(chat->views)) {
         policies_tally(chat);
+        rooms_check_readers(chat);
         if (++chat->ticks % SWEEP_TICKS == 0) {
             policies_sweep(chat, false);
             evasion_sweep(chat);
@@ -319,6 +337,7 @@ static int start(struct chat *chat, struct error *err)
     chat->accounts =
         (struct view_listener){.data = chat, .event = chat_on_account, .skipped = chat_on_skipped};
     views_listen(chat->views, VIEW_ACCOUNTS, &chat->accounts);
+    shown_names_listen(chat);
     return 0;
 }
 
@@ -326,6 +345,7 @@ static void stop(struct chat *chat)
 {
     views_unlisten(&chat->listener);
     views_unlisten(&chat->accounts);
+    views_unlisten(&chat->shown_names);
     combiner_close(chat->combiner);
     chat->combiner = NULL;
     env_timer_close(&chat->tick);

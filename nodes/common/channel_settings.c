@@ -1,10 +1,13 @@
 #include "nodes/common/channel_settings.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config/ladder.h"
 #include "config/languages.h"
+#include "nodes/common/audience/embedding.h"
+#include "nodes/common/policy/policy.h"
 #include "proto/messages.h"
 #include "views/text.h"
 
@@ -44,13 +47,29 @@ static int normalise_languages(const struct node *node, struct setting_value *va
     return 0;
 }
 
+/* A flag that is on stores since when, in ms. */
+static int normalise_since(const struct node *node, struct setting_value *value, struct error *err)
+{
+    (void)err;
+    if (value->text[0] != '\0') {
+        (void)snprintf(value->text, sizeof(value->text), "%" PRId64, env_wall_ms(node->env));
+    }
+    return 0;
+}
+
 const struct channel_setting channel_settings[] = {
     {"ladder", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_ladder,
      .own_record = PRIVATE_BODY(LADDER)},
     {"languages", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_languages,
      .own_record = PRIVATE_BODY(LANGUAGES)},
     {"placeholder", SETTING_FLAG, 1, API_OWNER, .own_record = PRIVATE_BODY(PLACEHOLDER)},
+    {"prices", SETTING_LINE, PRICES_TEXT_MAX, API_OWNER, .normalise = policy_normalise_own_prices,
+     .has_own_form = true, .rules = VIEW_RULES_9},
     {"chat_rules", SETTING_TEXT, 1000, API_EDITOR, .is_public = true},
+    {"no_recording", SETTING_FLAG, 1, API_OWNER, .normalise = normalise_since,
+     .rules = VIEW_RULES_9},
+    {EMBED_SITES_SETTING, SETTING_LINE, EMBED_SITES_MAX, API_OWNER,
+     .normalise = embed_sites_normalise, .rules = VIEW_RULES_9},
     {0},
 };
 
@@ -66,7 +85,8 @@ const struct channel_setting *channel_setting_find(const char *name)
 
 bool channel_setting_ready(const struct node *node, const struct channel_setting *s)
 {
-    return private_at_level(node->views, s->own_record != 0 ? VIEW_RULES_5 : VIEW_RULES_8);
+    uint32_t of_record = s->own_record != 0 ? VIEW_RULES_5 : VIEW_RULES_8;
+    return private_at_level(node->views, s->rules != 0 ? s->rules : of_record);
 }
 
 /* --- Values --- */
@@ -119,7 +139,8 @@ int channel_setting_parse(const struct node *node, const struct channel_setting 
                           const char *text, struct setting_value *value, struct error *err)
 {
     if (s->type == SETTING_FLAG) {
-        return parse_flag(text, value, err);
+        int rc = parse_flag(text, value, err);
+        return rc == 0 && s->normalise != NULL ? s->normalise(node, value, err) : rc;
     }
     if (strlen(text) > 2 * SETTING_BYTES_MAX || !copy_trimmed(text, value->text) ||
         !is_valid(s, value->text)) {

@@ -20,7 +20,7 @@ enum setting_type {
 };
 
 struct setting_value {
-    char text[SETTING_BYTES_MAX + 1]; /* "": the default; a flag is "1" or "" */
+    char text[SETTING_BYTES_MAX + 1]; /* "": the default; a flag is on with any other text */
     bool by_operator;
 };
 
@@ -30,6 +30,8 @@ struct channel_setting {
     uint32_t characters_max;
     enum api_right right; /* to change it */
     bool is_public;
+    bool has_own_form; /* the generic form leaves it out */
+    uint32_t rules;    /* the level of the first version that obeys it; 0: that of its record */
     /* Checks the value and gives it its stored form; may be NULL. WEIR_EINVAL, WEIR_EAUTH. */
     int (*normalise)(const struct node *node, struct setting_value *value, struct error *err);
     /* A record type of its own, from data format 2; such a setting also has a form of its own. Else
@@ -41,7 +43,7 @@ extern const struct channel_setting channel_settings[];
 
 /* NULL: there is none of this name. */
 const struct channel_setting *channel_setting_find(const char *name);
-/* False until all nodes know its record: none may be written, and none counts. */
+/* False until all nodes know it: none may be written, and none counts. */
 bool channel_setting_ready(const struct node *node, const struct channel_setting *setting);
 /* The default where nothing is stored or readable. */
 void channel_setting_get(const struct node *node, const struct channel_setting *setting,

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/audience/guard.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
 #include "views/accounts/standing.h"
+#include "views/recording/recording.h"
 
 #define CAPITALS    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define PATTERN_MAX 96
@@ -18,6 +20,7 @@ struct route {
     const struct endpoint *endpoint;
     const struct endpoint_runner *runner;
     bool needs_home;
+    bool needs_watcher;
 };
 
 const char *api_right_name(enum api_right right)
@@ -89,6 +92,69 @@ static bool needs_home(const struct endpoint *e)
     return endpoint_is_of_channel(e);
 }
 
+/* True for a row for anyone that a protected channel or a private site must refuse. New rows are
+ * protected unless they are listed here. */
+static bool needs_watcher(const struct endpoint *e)
+{
+    static const char *const open[] = {"/api/site",     "/api/nodes",       "/api/oidc/",
+                                       "/api/openapi.", "/api/unsubscribe", "/api/payments/"};
+    static const char checks_itself[] = "/api/channels/NAME/personal.ics";
+    if (e->right != API_ANYONE || strcmp(e->method, "GET") != 0 ||
+        strcmp(e->path, checks_itself) == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof(open) / sizeof(open[0]); i++) {
+        if (strncmp(e->path, open[i], strlen(open[i])) == 0) {
+            return false;
+        }
+    }
+    return endpoint_is_of_channel(e) || strncmp(e->path, "/api/", strlen("/api/")) == 0;
+}
+
+/* "": the request is about the whole site. */
+static const char *channel_of(const struct endpoint_call *call)
+{
+    if (endpoint_is_of_channel(call->endpoint)) {
+        return call->name;
+    }
+    bool is_stream = strcmp(call->endpoint->path, "/api/streams") == 0;
+    const char *channel = is_stream ? http_query(call->ex, "channel") : NULL;
+    return channel != NULL ? channel : "";
+}
+
+/* False: the request is about no single broadcast. */
+static bool find_broadcast(const struct node *node, const struct endpoint_call *call,
+                           uint64_t *ret_broadcast)
+{
+    struct clip clip;
+    const char *path = call->endpoint->path;
+    if (strstr(path, "/broadcasts/ID") != NULL) {
+        *ret_broadcast = node_id_parse(call->id);
+        return true;
+    }
+    if (strstr(path, "/clips/ID") != NULL &&
+        clip_get(node->views, call->name, node_id_parse(call->id), &clip) == 0) {
+        *ret_broadcast = clip.broadcast;
+        return true;
+    }
+    return false;
+}
+
+/* False: it was answered, or forwarded. Only a home knows a channel's subscribers. */
+static bool admit_watcher(const struct node *node, const struct endpoint_call *call)
+{
+    const char *channel = channel_of(call);
+    bool is_in_query = channel[0] != '\0' && channel != call->name;
+    if (is_in_query && home_forward_channel(node, call->ex, channel)) {
+        return false;
+    }
+    uint64_t broadcast = WATCH_LIVE;
+    if (is_in_query || find_broadcast(node, call, &broadcast)) {
+        return watch_guard_broadcast(node, call->ex, channel, broadcast, NULL);
+    }
+    return watch_guard(node, call->ex, channel, NULL);
+}
+
 static void respond_not_found(struct http_exchange *ex, const char *json)
 {
     http_respond(ex, 404, "application/json", "Cache-Control: no-store\r\n" HTTP_OPEN,
@@ -125,7 +191,12 @@ static void handle(void *data, struct http_exchange *ex)
         accounts_channel_state_of(route->node->views, call.name) == ACCOUNT_SUSPENDED &&
         !pass_admits_staff(route->node, ex)) {
         respond_hidden(ex, accounts_channel_word(route->node->views, call.name));
-    } else if (route->endpoint->serve != NULL) {
+        return;
+    }
+    if (route->needs_watcher && !admit_watcher(route->node, &call)) {
+        return;
+    }
+    if (route->endpoint->serve != NULL) {
         route->endpoint->serve(&call);
     } else {
         route->runner->run(&call);
@@ -202,7 +273,8 @@ int endpoints_add(const struct node *node, const struct endpoint *const *tables,
                                     .role = role,
                                     .endpoint = e,
                                     .runner = runner,
-                                    .needs_home = needs_home(e)};
+                                    .needs_home = needs_home(e),
+                                    .needs_watcher = needs_watcher(e)};
             rc = add_route(node, route++, err);
         }
     }

@@ -154,16 +154,28 @@ static bool token_of(const struct node *node, const struct http_exchange *ex, st
            pass_read(node->config, given, env_wall_ms(node->env), ret);
 }
 
-bool pass_admits_staff(const struct node *node, struct http_exchange *ex)
+bool pass_identify(const struct node *node, const struct http_exchange *ex,
+                   struct account_identity *ret_identity, uint8_t ret_hash[ACCOUNT_HASH_SIZE])
 {
     struct pass pass = {0};
-    struct account_identity id;
-    enum account_role role = ACCOUNT_NONE;
-    bool is_staff =
-        token_of(node, ex, &pass) && accounts_by_token(node->views, pass.token, &id) == 0 &&
-        (account_has_scope(&id, ACCOUNT_SESSION) || account_has_scope(&id, "admin")) &&
-        accounts_role(node->views, "", id.user.name, &role) == 0 && role >= ACCOUNT_STAFF;
+    bool is_valid =
+        token_of(node, ex, &pass) && accounts_by_token(node->views, pass.token, ret_identity) == 0;
+    if (is_valid) {
+        account_secret_hash(pass.token, ret_hash);
+    }
     sodium_memzero(&pass, sizeof(pass));
+    return is_valid;
+}
+
+bool pass_admits_staff(const struct node *node, struct http_exchange *ex)
+{
+    struct account_identity id;
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    enum account_role role = ACCOUNT_NONE;
+    bool is_staff = pass_identify(node, ex, &id, hash) &&
+                    (account_has_scope(&id, ACCOUNT_SESSION) || account_has_scope(&id, "admin")) &&
+                    accounts_role(node->views, "", id.user.name, &role) == 0 &&
+                    role >= ACCOUNT_STAFF;
     if (is_staff) {
         http_keep_private(ex);
     }

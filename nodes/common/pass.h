@@ -30,6 +30,11 @@ struct http_exchange;
 struct node;
 bool pass_admits_staff(const struct node *node, struct http_exchange *ex);
 
+/* Finds the user of a request's log-in, pass or token, and the token's hash. False: it has no valid
+ * one. Loop thread. */
+bool pass_identify(const struct node *node, const struct http_exchange *ex,
+                   struct account_identity *ret_identity, uint8_t ret_hash[ACCOUNT_HASH_SIZE]);
+
 /* True when the Origin field, which may be NULL, is the site's address or that of a node. */
 bool pass_origin_is_known(const struct config *config, const char *origin);
 struct homes;

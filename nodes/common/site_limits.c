@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "nodes/common/site_settings.h"
 #include "nodes/homes/homes.h"
 #include "views/chat/erasure.h"
 
@@ -72,6 +73,7 @@ Weir__SiteLimits site_limits(const struct node *node)
         (void)accounts_site_limits(node->views, &stored);
         site_limits_widen(&limits, &stored);
     }
+    limits.quota_mib = site_setting_number(node, "quota_mib", limits.quota_mib);
     return limits;
 }
 

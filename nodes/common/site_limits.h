@@ -1,5 +1,6 @@
 /* The limits for recordings that apply on this node: the site's (views/accounts/site.h), unless its
- * own configuration allows more. So a raised limit protects recordings from the node's start on. */
+ * own configuration allows more. So a raised limit protects recordings from the node's start on.
+ * A quota that the operator has set on the page replaces both. */
 #ifndef NODES_COMMON_SITE_LIMITS_H
 #define NODES_COMMON_SITE_LIMITS_H
 

@@ -500,7 +500,8 @@ static int offer(struct task_queue *q, const char *channel, uint64_t id, bool po
     if (!may_serve(q->node, channel)) {
         return 0;
     }
-    uint32_t hash = map_hash(&id, sizeof(id));
+    /* Of both: all reminders of an event have its id. */
+    uint32_t hash = map_hash(&id, sizeof(id)) ^ map_hash_text(channel);
     struct task *t = find(q, channel, id, hash);
     if (t == NULL) {
         t = task_new(q, channel, id, hash);

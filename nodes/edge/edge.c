@@ -19,6 +19,8 @@
 #include <string.h>
 
 #include "base/admission.h"
+#include "nodes/common/audience/guard.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/edge/playback/playback.h"
 #include "views/accounts/standing.h"
 
@@ -121,6 +123,7 @@ static bool stays_here(struct edge *e, struct http_exchange *ex, const struct ed
 static bool has_caught_up(const struct node *node, const char *channel)
 {
     return views_caught_up(node->views, VIEW_ACCOUNTS, channel) &&
+           views_caught_up(node->views, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY) &&
            (views_caught_up(node->views, VIEW_LIFECYCLE, channel) ||
             !node_serves_channel(node, channel));
 }
@@ -166,6 +169,51 @@ static void answer_when_current(struct edge *e, struct http_exchange *ex,
     }
 }
 
+static bool has_valid_ticket(struct edge *e, const struct http_exchange *ex,
+                             const struct edge_path *path)
+{
+    char ticket[WATCH_TICKET_SIZE] = "";
+    const char *given = NULL;
+    size_t n = edge_path_ticket(http_path(ex), &given);
+    if (n == 0 || n >= sizeof(ticket)) {
+        return false;
+    }
+    memcpy(ticket, given, n);
+    return visibility_admits(&e->visibility, e->node, path->channel, path->broadcast, ticket);
+}
+
+/* For protected video. False: the request was answered or waits, or a home answers it. */
+static bool admit_watcher(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    enum rights_clearance clearance = relays_clearance(e->node->relays, ex);
+    if (clearance == CLEARANCE_NONE) {
+        edge_error(ex, 403, "this video is protected: only nodes and trusted relays serve it\n");
+        return false;
+    }
+    if (clearance != CLEARANCE_CACHE && !relays_node_knows_rights(e->node->relays, ex)) {
+        return false;
+    }
+    bool is_admitted = clearance == CLEARANCE_CACHE || has_valid_ticket(e, ex, path);
+    if (!node_serves_channel(e->node, path->channel)) {
+        /* A home or this node's cache decides. Admitted viewers are counted and steered first. */
+        if (is_admitted) {
+            return true;
+        }
+        if (home_forward_channel(e->node, ex, path->channel)) {
+            return false;
+        }
+    }
+    if (!is_admitted) {
+        return watch_guard_broadcast(e->node, ex, path->channel, path->broadcast, NULL);
+    }
+    if (clearance == CLEARANCE_CACHE) {
+        http_keep_for_relay(ex);
+    } else {
+        http_keep_private(ex);
+    }
+    return true;
+}
+
 static void serve_hls(void *data, struct http_exchange *ex)
 {
     struct edge *e = data;
@@ -176,7 +224,9 @@ static void serve_hls(void *data, struct http_exchange *ex)
         edge_error(ex, 503, "this node has not caught up with the log yet\n");
     } else if (visibility_hides(&e->visibility, path.channel) && !pass_admits_staff(e->node, ex)) {
         refuse_hidden(ex, accounts_channel_word(e->node->views, path.channel));
-    } else {
+    } else if (path.target == EDGE_INSTANT /* it checks by itself */ ||
+               !visibility_protects(&e->visibility, e->node, path.channel, path.broadcast) ||
+               admit_watcher(e, ex, &path)) {
         if (path.target == EDGE_PLAYLIST) {
             viewers_see(e->node, path.channel, ex);
         } else if (path.target == EDGE_VOD_PLAYLIST) {
@@ -227,11 +277,12 @@ static const struct endpoint endpoints[] = {
                "live channels, newest first; pages with any of these"),
     PUBLIC_GET("/api/categories", edge_api_categories, "",
                "categories of the live channels, most viewers first"),
-    PUBLIC_GET("/api/channels/NAME/broadcasts", edge_api_channels, "limit?, after?",
+    PUBLIC_GET("/api/channels/NAME/broadcasts", edge_api_channels, "limit?, after?, personal?",
                "broadcasts of a channel, newest first: 100, or pages with `limit`"),
+    PUBLIC_GET("/api/channels/NAME/broadcasts/ID", edge_api_broadcast, "", "one broadcast"),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID/timeline", edge_api_timeline, "",
                "length, chapters, cuts and chat activity of a broadcast"),
-    PUBLIC_GET("/api/channels/NAME/clips", edge_api_clips, "limit?, after?",
+    PUBLIC_GET("/api/channels/NAME/clips", edge_api_clips, "limit?, after?, personal?",
                "clips of a channel, newest first"),
     PUBLIC_GET("/api/channels/NAME/clips/ID", edge_api_clip, "", "one clip"),
     PUBLIC_GET(

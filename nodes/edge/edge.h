@@ -261,6 +261,7 @@ void edge_api_clip(const struct endpoint_call *call);
 void edge_api_timeline(const struct endpoint_call *call);
 void edge_api_streams(const struct endpoint_call *call);
 void edge_api_channels(const struct endpoint_call *call);
+void edge_api_broadcast(const struct endpoint_call *call);
 void edge_api_categories(const struct endpoint_call *call);
 void edge_api_oembed(const struct endpoint_call *call);
 void edge_feed(const struct endpoint_call *call);

@@ -1,10 +1,13 @@
 #include "nodes/edge/visibility.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/map.h"
 #include "views/accounts/standing.h"
+
+#define ADMITTED_NS 1000000000u
 
 void visibility_forget(struct visibility *v)
 {
@@ -42,13 +45,54 @@ void visibility_close(struct visibility *v)
     }
 }
 
+static const struct visibility_slot *slot_of(struct visibility *v, const char *channel,
+                                             uint64_t broadcast)
+{
+    struct visibility_slot *slot =
+        &v->slots[(map_hash_text(channel) + broadcast) % VISIBILITY_SLOTS];
+    if (slot->generation != v->generation || slot->broadcast != broadcast ||
+        strcmp(slot->channel, channel) != 0) {
+        slot->generation = v->generation;
+        slot->broadcast = broadcast;
+        slot->hidden = accounts_channel_state_of(v->views, channel) == ACCOUNT_SUSPENDED;
+        slot->is_protected = watch_broadcast_is_protected(v->views, channel, broadcast);
+        (void)snprintf(slot->channel, sizeof(slot->channel), "%s", channel);
+    }
+    return slot;
+}
+
 bool visibility_hides(struct visibility *v, const char *channel)
 {
-    uint32_t i = map_hash(channel, strlen(channel)) % VISIBILITY_SLOTS;
-    if (v->slots[i].generation != v->generation || strcmp(v->slots[i].channel, channel) != 0) {
-        v->slots[i].generation = v->generation;
-        v->slots[i].hidden = accounts_channel_state_of(v->views, channel) == ACCOUNT_SUSPENDED;
-        (void)snprintf(v->slots[i].channel, sizeof(v->slots[i].channel), "%s", channel);
+    return slot_of(v, channel, WATCH_LIVE)->hidden;
+}
+
+bool visibility_protects(struct visibility *v, const struct node *node, const char *channel,
+                         uint64_t broadcast)
+{
+    if (broadcast != WATCH_LIVE && !node_serves_channel(node, channel)) {
+        return slot_of(v, channel, WATCH_LIVE)->is_protected &&
+               watch_is_protected(v->views, channel);
     }
-    return v->slots[i].hidden;
+    return slot_of(v, channel, broadcast)->is_protected;
+}
+
+bool visibility_admits(struct visibility *v, const struct node *node, const char *channel,
+                       uint64_t broadcast, const char ticket[WATCH_TICKET_SIZE])
+{
+    struct admitted_ticket *kept =
+        &v->tickets[(map_hash_text(ticket) + broadcast) % VISIBILITY_SLOTS];
+    uint64_t now_ns = env_now_ns(node->env);
+    if (now_ns < kept->until_ns && kept->broadcast == broadcast &&
+        strcmp(kept->channel, channel) == 0 &&
+        sodium_memcmp(kept->text, ticket, WATCH_TICKET_SIZE) == 0) {
+        return true;
+    }
+    if (!watch_admits_broadcast(node, channel, broadcast, "", ticket)) {
+        return false;
+    }
+    kept->broadcast = broadcast;
+    kept->until_ns = now_ns + ADMITTED_NS;
+    (void)snprintf(kept->channel, sizeof(kept->channel), "%s", channel);
+    memcpy(kept->text, ticket, WATCH_TICKET_SIZE);
+    return true;
 }

@@ -4,11 +4,13 @@
 #include <sys/param.h>
 
 #include "base/grow.h"
+#include "nodes/common/channel_settings.h"
 #include "nodes/common/site_limits.h"
 #include "nodes/recordings/recordings_priv.h"
 
-#define PAGE   16
-#define DAY_MS 86400000
+#define PAGE        16
+#define DAY_MS      86400000
+#define UNWANTED_MS 3600000 /* after its end, a broadcast stays in spite of `no_recording` */
 
 static int by_age(const void *a, const void *b)
 {
@@ -73,6 +75,19 @@ static void check_expiry(const struct survey *s, const struct lifecycle_trash *t
     }
 }
 
+/* Only recent broadcasts count, because a restore can bring back a setting that was ended. */
+static bool is_unwanted(const struct node *node, const char *channel,
+                        const struct lifecycle_broadcast *b)
+{
+    struct setting_value since;
+    if (env_wall_ms(node->env) - b->ended_ms > UNWANTED_MS ||
+        !views_caught_up(node->views, VIEW_PRIVATE, channel)) {
+        return false;
+    }
+    channel_setting_get(node, channel_setting_find("no_recording"), channel, &since);
+    return since.text[0] != '\0' && b->started_ms >= strtoll(since.text, NULL, 10);
+}
+
 static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct survey *s = data;
@@ -91,7 +106,9 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     int rc = recording_open(node->views, channel, b->id, &r);
     rc = rc == 0 ? recording_size(node, &s->site, &r, &o->bytes) : rc;
     recording_close(&r);
-    if (b->trash.offset != 0) {
+    if (is_unwanted(node, channel, b)) {
+        o->deletes = true;
+    } else if (b->trash.offset != 0) {
         check_expiry(s, &b->trash, o);
     } else if (rc == 0 && node->bucket != NULL && s->site.bucket != 0 && !r.in_bucket) {
         int64_t move_ms = b->ended_ms + node->config->s3_after_ms - env_wall_ms(node->env);

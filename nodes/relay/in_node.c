@@ -106,6 +106,23 @@ static bool has_login(const struct http_exchange *ex)
     return forward_has_login(ex) || http_header(ex, "x-weir-secret") != NULL;
 }
 
+static enum rights_clearance clearance_of(void *data, const struct http_exchange *ex)
+{
+    const struct in_node *in = data;
+    return relays_clearance(in->node->relays, ex);
+}
+
+/* A home sees only this node's token, and only a home knows which recordings are protected. */
+static const char *clearance_line(void *data, const struct http_exchange *ex)
+{
+    static const char *const lines[] = {
+        [CLEARANCE_VIEWER] = "",
+        [CLEARANCE_CACHE] = RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n",
+        [CLEARANCE_NONE] = RIGHTS_HEADER ": " RIGHTS_NEVER "\r\n",
+    };
+    return lines[clearance_of(data, ex)];
+}
+
 /* A reload that was forwarded before this node became a home can bring a later playlist. */
 static void on_answer(void *data, const struct outbound_request *request)
 {
@@ -141,13 +158,16 @@ static bool open_parts(struct in_node *in)
                                           .positions = child_positions(),
                                           .revalidates_running = true,
                                           .drops_old_parts = true,
-                                          .has_login = has_login};
+                                          .has_login = has_login,
+                                          .clearance_of = clearance_of,
+                                          .data = in};
     in->cache = cache_new(&options);
     if (in->outbounds == NULL || in->forwarder == NULL || in->cache == NULL) {
         close_parts(in);
         return false;
     }
     forwarder_on_change(in->forwarder, on_changed, in);
+    forwarder_add_headers(in->forwarder, clearance_line, in);
     outbounds_on_answer(in->outbounds, on_answer, in);
     return true;
 }

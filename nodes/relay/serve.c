@@ -20,12 +20,8 @@ struct serve {
 
 /* Every request of a viewer for a channel's video passes here, also a download. False: it has been
  * answered. */
-static bool admit_viewer(struct serve *s, struct http_exchange *ex, const struct edge_path *path)
+static bool count_and_steer(struct serve *s, struct http_exchange *ex, const struct edge_path *path)
 {
-    if (!upstream_admits(s->node->upstream, path->channel, http_header(ex, "cookie"))) {
-        forward_refuse(ex, 403, "you have no access to this channel");
-        return false;
-    }
     if (path->target == EDGE_PLAYLIST) {
         viewers_see(s->node, path->channel, ex);
     } else if (path->target == EDGE_VOD_PLAYLIST) {
@@ -40,13 +36,14 @@ static void on_get(void *data, struct http_exchange *ex)
     struct cache_key key;
     if (!cache_key_of(ex, &key)) {
         struct edge_path path;
-        if (!edge_path_parse(http_path(ex), &path) || admit_viewer(s, ex, &path)) {
+        if (!edge_path_parse(http_path(ex), &path) || count_and_steer(s, ex, &path)) {
             forward(s->forwarder, ex);
         }
         return;
     }
     bool is_from_relay = upstream_is_downstream(s->node->upstream, ex);
-    if (is_from_relay || key.object.kind != CACHE_VIDEO || admit_viewer(s, ex, &key.object.path)) {
+    if (is_from_relay || key.object.kind != CACHE_VIDEO ||
+        count_and_steer(s, ex, &key.object.path)) {
         cache_serve(s->cache, ex, &key, is_from_relay);
     }
 }
@@ -121,6 +118,11 @@ static void serve_free(struct serve *s)
     free(s);
 }
 
+static enum rights_clearance clearance_of(void *upstream, const struct http_exchange *ex)
+{
+    return upstream_clearance(upstream, ex);
+}
+
 static bool open_parts(struct serve *s, enum forward_scope scope)
 {
     static const struct forward_limits limits = FORWARD_LIMITS;
@@ -134,7 +136,9 @@ static bool open_parts(struct serve *s, enum forward_scope scope)
                                           .positions = child_positions(),
                                           .bytes_max = (size_t)node->config->relay_cache_mib << 20,
                                           .waiting_max = CACHE_WAITING_MAX,
-                                          .has_login = forward_has_login};
+                                          .has_login = forward_has_login,
+                                          .clearance_of = clearance_of,
+                                          .data = node->upstream};
     s->cache = cache_new(&options);
     return s->outbounds != NULL && s->forwarder != NULL && s->cache != NULL;
 }

@@ -78,15 +78,15 @@ static const struct pair *pair_with(struct parents *p, const struct relay_entry 
     return pair;
 }
 
-bool parents_accepts(struct parents *p, const char *ticket)
+const struct relay_entry *parents_child(struct parents *p, const char *ticket)
 {
     char name[CONFIG_NAME_MAX];
     if (ticket == NULL || !ticket_child(ticket, name)) {
-        return false;
+        return NULL;
     }
     const struct relay_entry *child = relay_list_find(control_relays(p->upstream->control), name);
     const struct pair *pair = child != NULL ? pair_with(p, child) : NULL;
-    return pair != NULL && ticket_equals(ticket, pair->from_child);
+    return pair != NULL && ticket_equals(ticket, pair->from_child) ? child : NULL;
 }
 
 /* --- The choice --- */

@@ -22,7 +22,7 @@ bool parents_choose(struct parents *parents, const char *key, struct upstream_ho
 void parents_reconsider(struct parents *parents);
 bool parents_has_failed(const struct parents *parents, const struct relay_entry *relay);
 bool parents_is_listed(const struct parents *parents, uint64_t hop_id);
-/* `ticket` may be NULL. */
-bool parents_accepts(struct parents *parents, const char *ticket);
+/* The relay whose ticket this is; NULL: none. `ticket` may be NULL. */
+const struct relay_entry *parents_child(struct parents *parents, const char *ticket);
 
 #endif

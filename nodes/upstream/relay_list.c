@@ -9,17 +9,19 @@
 
 json_t *relay_entry_json(const struct relay_entry *e)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*}", "name", e->name, "region",
-                     e->region, "upstream_region", e->upstream_region, "public", e->public_url,
-                     "announcement", e->announcement, "load", e->load, "overloaded", e->overloaded,
-                     "unlinked", e->unlinked ? json_true() : NULL, "unreachable",
-                     e->unreachable ? json_true() : NULL);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*, s:o*}", "name", e->name,
+                     "region", e->region, "upstream_region", e->upstream_region, "public",
+                     e->public_url, "announcement", e->announcement, "load", e->load, "overloaded",
+                     e->overloaded, "unlinked", e->unlinked ? json_true() : NULL, "unreachable",
+                     e->unreachable ? json_true() : NULL, "trusted",
+                     e->trusted ? json_true() : NULL);
 }
 
 bool relay_entry_parse(const json_t *json, struct relay_entry *ret_entry)
 {
     struct relay_entry e = {.load = (uint8_t)link_number(json, "load", 100),
                             .overloaded = json_is_true(json_object_get(json, "overloaded")),
+                            .trusted = json_is_true(json_object_get(json, "trusted")),
                             .unlinked = json_is_true(json_object_get(json, "unlinked")),
                             .unreachable = json_is_true(json_object_get(json, "unreachable"))};
     bool valid = link_text(json, "name", e.name, sizeof(e.name)) && e.name[0] != '\0' &&
@@ -40,7 +42,7 @@ static bool entry_equal(const struct relay_entry *a, const struct relay_entry *b
            strcmp(a->public_url, b->public_url) == 0 &&
            strcmp(a->announcement, b->announcement) == 0 && a->load == b->load &&
            a->overloaded == b->overloaded && a->unlinked == b->unlinked &&
-           a->unreachable == b->unreachable;
+           a->unreachable == b->unreachable && a->trusted == b->trusted;
 }
 
 static int compare_with_name(const void *name, const void *entry)

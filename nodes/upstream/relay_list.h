@@ -18,6 +18,7 @@ struct relay_entry {
     char name[RELAY_NAME_MAX + 1], region[RELAY_NAME_MAX + 1];
     char upstream_region[RELAY_NAME_MAX + 1]; /* "": the nodes */
     char public_url[CONFIG_URL_MAX];
+    bool trusted; /* it carries protected channels */
     /* The operator sets the members above, and the relay those below. */
     char announcement[RELAY_ANNOUNCEMENT_MAX + 1];
     uint8_t load; /* per cent, in steps of RELAY_LOAD_STEP */

@@ -35,7 +35,7 @@ static json_t *value_of(const struct option_spec *spec, const struct config *con
     return json_sprintf("%u", number);
 }
 
-json_t *site_settings_json(const struct config *config)
+json_t *relay_settings_json(const struct config *config)
 {
     json_t *settings = json_object();
     for (size_t i = 0; i < N_NAMES; i++) {

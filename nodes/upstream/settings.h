@@ -7,7 +7,7 @@
 #include "config/config.h"
 
 /* An object by the options' names. NULL: out of memory. */
-json_t *site_settings_json(const struct config *config);
+json_t *relay_settings_json(const struct config *config);
 /* Skips absent members, and values that the option does not accept. */
 void site_settings_apply(const json_t *settings, struct config *config);
 

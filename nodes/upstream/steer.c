@@ -7,10 +7,11 @@
 
 #define REGIONS_MAX 64
 
-static bool is_reachable(const struct relay_entry *relay, bool secure)
+static bool is_usable(const struct relay_entry *relay, const struct steer_request *request)
 {
     bool has_tls = strncasecmp(relay->public_url, "https:", strlen("https:")) == 0;
-    return !relay->unlinked && !relay->unreachable && (has_tls || !secure);
+    return !relay->unlinked && !relay->unreachable && (has_tls || !request->secure) &&
+           (relay->trusted || !request->needs_trust);
 }
 
 /* Leaves the relays that may take the viewer, and returns how many of them the channel uses. When
@@ -20,12 +21,12 @@ static unsigned keep_usable(struct order *order, const struct steer_request *req
     bool has_room = false;
     for (unsigned i = 0; i < order->n; i++) {
         const struct relay_entry *relay = order->places[i].relay;
-        has_room = has_room || (is_reachable(relay, request->secure) && !relay->overloaded);
+        has_room = has_room || (is_usable(relay, request) && !relay->overloaded);
     }
     unsigned n = 0;
     for (unsigned i = 0; i < order->n; i++) {
         const struct relay_entry *relay = order->places[i].relay;
-        if (is_reachable(relay, request->secure) && !(has_room && relay->overloaded)) {
+        if (is_usable(relay, request) && !(has_room && relay->overloaded)) {
             order->places[n++] = order->places[i];
         }
     }
@@ -73,7 +74,7 @@ struct steer_choice steer_choose(const struct relay_list *list, const struct ste
     return choice;
 }
 
-const char *steer_largest_region(const struct relay_list *list, bool secure)
+const char *steer_largest_region(const struct relay_list *list, const struct steer_request *request)
 {
     const char *names[REGIONS_MAX] = {""};
     unsigned sizes[REGIONS_MAX] = {0};
@@ -85,7 +86,7 @@ const char *steer_largest_region(const struct relay_list *list, bool secure)
         while (at < n && strcmp(names[at], relay->region) != 0) {
             at++;
         }
-        if (at == REGIONS_MAX || !is_reachable(relay, secure)) {
+        if (at == REGIONS_MAX || !is_usable(relay, request)) {
             continue;
         }
         n += at == n;

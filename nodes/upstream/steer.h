@@ -17,6 +17,7 @@ struct steer_request {
     uint64_t viewer;       /* a hash; the same viewer gets the same relay */
     bool secure;           /* only relays with https */
     const char *asked;     /* a relay that is chosen if the channel uses it; may be NULL */
+    bool needs_trust;      /* only trusted relays */
 };
 
 /* The viewer's relay, followed by substitutes. They point into the list. */
@@ -28,7 +29,9 @@ struct steer_choice {
 struct steer_choice steer_choose(const struct relay_list *list,
                                  const struct steer_request *request);
 
-/* The region with the most relays that a viewer can use; "" without any. */
-const char *steer_largest_region(const struct relay_list *list, bool secure);
+/* The region with the most relays that a viewer can use; "" without any. Of the request, only
+ * `secure` and `needs_trust` count. */
+const char *steer_largest_region(const struct relay_list *list,
+                                 const struct steer_request *request);
 
 #endif

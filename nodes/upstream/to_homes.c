@@ -223,7 +223,8 @@ int upstream_new_to_homes(const struct to_homes_options *options, struct upstrea
     const struct outages_events events = {
         .data = u, .is_used = is_hop_used, .recovered = upstream_reroute};
     u->outages = outages_new(u->env, &events);
-    if (u->outages == NULL || env_timer_init(u->env, &u->reroute) != 0 ||
+    u->rights = rights_new(u);
+    if (u->outages == NULL || u->rights == NULL || env_timer_init(u->env, &u->reroute) != 0 ||
         http_client_new_over(u->env, options->sockets, &u->plain, NULL) != 0) {
         upstream_free(u);
         return error_set(err, WEIR_ENOMEM, "homes: out of memory");

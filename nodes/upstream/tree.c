@@ -6,16 +6,23 @@
 
 #define REGION_CHAIN_MAX 8
 
+/* A parent sees all that its children fetch. */
+static bool may_be_parent(const struct relay_entry *relay, const struct relay_entry *self)
+{
+    return !relay->unreachable && (relay->trusted || !self->trusted);
+}
+
 /* The relays of a region that work and are before `self`, which may be in another region. False:
  * too many have failed. */
 static bool working_before_self(const struct tree_view *view, const char *region,
                                 const char *channel, struct order *ret_order)
 {
     struct order order = order_of_region(view->list, region, channel);
+    const struct relay_entry *self = relay_list_find(view->list, view->self);
     unsigned working = 0;
     unsigned failed = 0;
     for (unsigned i = 0; i < order.n && strcmp(order.places[i].relay->name, view->self) != 0; i++) {
-        if (order.places[i].relay->unreachable) {
+        if (!may_be_parent(order.places[i].relay, self)) {
             continue;
         }
         if (view->has_failed(view->data, order.places[i].relay)) {

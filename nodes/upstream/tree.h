@@ -1,5 +1,6 @@
 /* The tree of a channel in a region. The first relay of the order (order.h) is the root, the next
  * `children` are its children, and so on. Failed and unreachable relays are left out first.
+ * A trusted relay also leaves out those that are not trusted.
  *
  * A parent is always earlier in the order than its child. Relays with different lists, failures or
  * settings therefore never form a cycle. Pure; any thread. */

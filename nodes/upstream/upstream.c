@@ -41,7 +41,8 @@ static int routing_start(struct upstream *u, struct error *err)
     u->outages = outages_new(u->env, &events);
     u->parents = parents_new(u);
     u->audience = relay_audience_new(u->env, u->control);
-    if (u->outages == NULL || u->parents == NULL || u->audience == NULL ||
+    u->rights = rights_new(u);
+    if (u->outages == NULL || u->parents == NULL || u->rights == NULL || u->audience == NULL ||
         env_timer_init(u->env, &u->reroute) != 0) {
         return error_set(err, WEIR_ENOMEM, "relay: out of memory");
     }
@@ -52,6 +53,8 @@ static int routing_start(struct upstream *u, struct error *err)
 static void routing_stop(struct upstream *u)
 {
     env_timer_close(&u->reroute);
+    rights_free(u->rights);
+    u->rights = NULL;
     outages_free(u->outages);
     u->outages = NULL;
     relay_audience_free(u->audience);
@@ -235,16 +238,7 @@ bool upstream_is_confirmed(const struct upstream *u)
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)
 {
     return upstream_is_from_sibling(ex) ||
-           parents_accepts(u->parents, http_header(ex, TICKET_HEADER));
-}
-
-/* Every channel that a node serves to a relay is public. */
-bool upstream_admits(const struct upstream *u, const char *channel, const char *cookies)
-{
-    (void)u;
-    (void)channel;
-    (void)cookies;
-    return true;
+           parents_child(u->parents, http_header(ex, TICKET_HEADER)) != NULL;
 }
 
 /* --- Listeners --- */

@@ -58,8 +58,6 @@ bool upstream_hop_follows_homes(const struct upstream *u, const struct upstream_
 bool upstream_is_confirmed(const struct upstream *u);
 /* The request comes from a child relay or a sibling, not from a viewer. */
 bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex);
-/* The access check of a channel. `cookies` may be NULL. */
-bool upstream_admits(const struct upstream *u, const char *channel, const char *cookies);
 
 /* Callbacks may be NULL. A callback may remove its own listener, but no other. */
 struct upstream_listener {

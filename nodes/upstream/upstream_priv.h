@@ -33,6 +33,7 @@ struct upstream {
     struct outages *outages;
     struct parents *parents;
     struct relay_audience *audience;
+    struct rights *rights;
     struct env_timer reroute;
 };
 
@@ -75,6 +76,11 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
                      unsigned n_tried, struct upstream_hop *ret_hop);
 void to_homes_add_token(const struct upstream *u, struct upstream_hop *hop, const char *header);
 void to_homes_free(struct to_homes *t); /* may be NULL */
+
+/* --- rights.c */
+/* NULL: out of memory. */
+struct rights *rights_new(struct upstream *u);
+void rights_free(struct rights *r); /* may be NULL */
 
 /* --- control/ */
 int control_new(struct upstream *u, struct control **ret_control, struct error *err);

@@ -20,8 +20,8 @@ declare -A PACKAGES=(
         libsnappy-dev liblz4-dev
         libzstd-dev libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
-        libswresample-dev libsrt-gnutls-dev"
-    [run]="curl ffmpeg fonts-dejavu-core procps iproute2 kcat"
+        libswresample-dev libsrt-gnutls-dev tzdata"
+    [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat"
     [lint]="clang-format-19 clang-tidy shellcheck git"
     [package]="dpkg-dev file"
     [image]="buildah uidmap"
@@ -29,7 +29,7 @@ declare -A PACKAGES=(
     [fuzz]="clang libclang-rt-dev"
     [analyse]="cppcheck"
     [e2e]="firefox-esr openssl uacme pebble nginx-light caddy varnish curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi prometheus
-        groff-base strace kcat python3-confluent-kafka python3-kafka"
+        groff-base tzdata strace kcat python3-confluent-kafka python3-kafka"
     [trial]="curl ffmpeg jq iproute2 git"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev

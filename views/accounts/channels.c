@@ -120,6 +120,9 @@ int account_fold_channel_create(struct account_fold *f, const Weir__ChannelCreat
         return 0;
     }
     int rc = account_channel_get(f->txn, m->name, &ch);
+    if (rc == WEIR_ENOTFOUND) { /* there are addresses only from rules level 9 on */
+        rc = account_address_get(f->txn, m->name, ch.name);
+    }
     if (rc != WEIR_ENOTFOUND) {
         f->verdict = VERDICT_EXISTS;
         return rc;
@@ -249,6 +252,7 @@ int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose 
     text_copy(ch.owner, sizeof(ch.owner), old.owner);
     f->outcome->standing_changed = true;
     rc = account_roles_remove(f->txn, ch.name, "");
+    rc = rc == 0 ? account_audience_remove(f->txn, ch.name) : rc;
     rc = rc == 0 && old.trashed ? account_trash_remove(f->txn, ch.name) : rc;
     return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
 }
@@ -273,6 +277,7 @@ int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTra
     f->outcome->standing_changed = true;
     rc = rc == 0 ? user_index_set(f->txn, INDEX_CHANNELS, ch.owner, ch.name, 0, true) : rc;
     rc = rc == 0 ? account_roles_remove(f->txn, ch.name, ch.owner) : rc;
+    rc = rc == 0 ? account_audience_hand_over(f->txn, ch.name) : rc;
     return rc == 0 ? account_channel_put(f->txn, &ch) : rc;
 }
 

@@ -121,6 +121,7 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
     }
     Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
     event.user = m->user;
+    event.posted_ms = f->record->append_ms;
     rc = rc == 0 && m->follow ? outbox_post(f->txn, m->channel, "follow", &event) : rc;
     return rc == 0 ? set_follow(f, m->user, m->channel, m->follow != 0) : rc;
 }

@@ -55,6 +55,17 @@ int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m);
 int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m);
 int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m);
 
+/* --- audience.c --- */
+int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m);
+/* Ends the addresses that the former owner has signed. */
+int account_audience_hand_over(struct fold_txn *txn, const char *channel);
+int account_audience_remove(struct fold_txn *txn, const char *channel);
+
+/* --- addresses.c --- */
+int account_address_get(struct fold_txn *txn, const char *address,
+                        char ret_channel[NAME_LEN_MAX + 1]);
+int account_fold_address_claim(struct account_fold *f, const Weir__AddressClaim *m);
+
 /* --- trash.c --- */
 int account_fold_channel_trash(struct account_fold *f, const Weir__ChannelTrash *m);
 int account_trash_remove(struct fold_txn *txn, const char *channel);
@@ -69,6 +80,7 @@ int account_fold_restore_state(struct account_fold *f, const Weir__RestoreState 
 int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m);
 int account_fold_cache_purge(struct account_fold *f, const Weir__CachePurge *m);
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m);
+int account_fold_relay_trust(struct account_fold *f, const Weir__RelayTrust *m);
 
 /* --- subscriptions.c --- */
 int account_fold_subscription_indexed(struct account_fold *f, const Weir__SubscriptionIndexed *m);

@@ -38,6 +38,21 @@ static struct view_key state_key(Weir__PrivateRecord__BodyCase kind, const char 
     return k;
 }
 
+/* True also for an unknown type. */
+static bool is_erased_of_webhooks(const Weir__PrivateRecord *r)
+{
+    switch (r->body_case) {
+    case WEIR__PRIVATE_RECORD__BODY_WEBHOOK:
+        return r->webhook->url.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_DELIVERY:
+        return r->delivery->event.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_COLLECTED:
+        return r->collected->n_sources == 0;
+    default:
+        return true;
+    }
+}
+
 bool private_is_erased(const Weir__PrivateRecord *r)
 {
     switch (r->body_case) {
@@ -53,12 +68,22 @@ bool private_is_erased(const Weir__PrivateRecord *r)
         return r->link->to[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_PICTURE:
         return r->picture->jpeg.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_PAYEE:
+        return r->payee->content.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_NOTIFY:
         return !r->notify->no_push && !r->notify->mail;
+    case WEIR__PRIVATE_RECORD__BODY_LOCALE:
+        return r->locale->language[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_DEVICE:
         return r->device->content.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_LIVE:
         return r->live->broadcast == 0;
+    case WEIR__PRIVATE_RECORD__BODY_EVENT:
+        return r->event->title[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_REMINDER:
+        return r->reminder->channel[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_REMINDED:
+        return r->reminded->start_ms == 0;
     case WEIR__PRIVATE_RECORD__BODY_REPORT:
         return r->report->content.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_LADDER:
@@ -73,10 +98,20 @@ bool private_is_erased(const Weir__PrivateRecord *r)
         return r->chatter->color[0] == '\0' && r->chatter->n_muted == 0;
     case WEIR__PRIVATE_RECORD__BODY_EMOTE:
         return r->emote->webp.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_SHOWN_NAME:
+        return r->shown_name->text[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_ARTWORK:
+        return r->artwork->webp.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_ADDRESS:
         return r->address->user[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_SETTING:
         return r->setting->value[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_SITE_SETTING:
+        return r->site_setting->value[0] == '\0';
+    case WEIR__PRIVATE_RECORD__BODY_SITE_LOGO:
+        return r->site_logo->webp.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_CONSENT:
+        return r->consent->accepted_ms == 0;
     case WEIR__PRIVATE_RECORD__BODY_MAILBOX:
         return !r->mailbox->present;
     case WEIR__PRIVATE_RECORD__BODY_BACKUP:
@@ -84,7 +119,7 @@ bool private_is_erased(const Weir__PrivateRecord *r)
     case WEIR__PRIVATE_RECORD__BODY_KEYS:
         return r->keys->hash_key.len == 0;
     default:
-        return true;
+        return is_erased_of_webhooks(r);
     }
 }
 
@@ -142,7 +177,20 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_SETTING, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_MAILBOX, VIEW_RULES_1, fold_any_row},
     /* From level 9 on. */
+    {WEIR__PRIVATE_RECORD__BODY_SITE_SETTING, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_SITE_LOGO, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_CONSENT, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_LOCALE, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_BACKUP, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_SHOWN_NAME, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_ARTWORK, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_WEBHOOK, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_DELIVERY, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_COLLECTED, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_EVENT, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_REMINDER, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_REMINDED, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_PAYEE, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_KEYS, VIEW_RULES_1, fold_any_row},
 };
 

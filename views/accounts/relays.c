@@ -109,6 +109,30 @@ int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m)
     return value_put(f->txn, &k, &stored.base);
 }
 
+static int put_trust(struct fold_txn *txn, const char *name, bool is_trusted)
+{
+    struct view_key k;
+    view_key_begin(&k, 'Q', name);
+    return is_trusted ? value_put_number(txn, &k, 1) : fold_delete(txn, k.data, k.len);
+}
+
+int account_fold_relay_trust(struct account_fold *f, const Weir__RelayTrust *m)
+{
+    Weir__RelayAdd *known = NULL;
+    struct view_key k;
+    if (!account_relay_name_valid(m->name)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = relay_get(f->txn, m->name, &k, &known);
+    if (rc != 0) {
+        return rc;
+    }
+    if (known->token_hash.len != ACCOUNT_HASH_SIZE) {
+        return account_refuse(f, VERDICT_NOT_FOUND);
+    }
+    return put_trust(f->txn, m->name, m->trusted);
+}
+
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m)
 {
     Weir__RelayAdd *known = NULL;
@@ -127,6 +151,9 @@ int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m
     rc = fold_put(f->txn, revoked.data, revoked.len, "", 0);
     if (rc == 0) {
         rc = fold_delete(f->txn, k.data, k.len);
+    }
+    if (rc == 0) {
+        rc = put_trust(f->txn, m->name, false);
     }
     return rc == 0 ? change_count(f, -1) : rc;
 }
@@ -174,6 +201,20 @@ int accounts_relays(struct views *views, accounts_relay_cb cb, void *data)
         views_read_end(w.txn);
     }
     return rc;
+}
+
+bool accounts_relay_is_trusted(struct views *views, const char *name)
+{
+    struct fold_txn *txn = NULL;
+    struct view_key k;
+    int64_t mark = 0;
+    if (read_begin(views, &txn) != 0) {
+        return false;
+    }
+    view_key_begin(&k, 'Q', name);
+    int rc = value_get_number(txn, &k, &mark);
+    views_read_end(txn);
+    return rc == 0 && mark == 1;
 }
 
 bool accounts_relay_was_revoked(struct views *views, const char *token)

@@ -24,6 +24,8 @@ bool account_relay_token_name(const char *token, char ret_name[ACCOUNT_RELAY_NAM
 /* All relays, by name; a non-zero result of cb ends the walk and is returned. */
 typedef int (*accounts_relay_cb)(void *data, const Weir__RelayAdd *relay);
 int accounts_relays(struct views *views, accounts_relay_cb cb, void *data);
+/* True for a relay that may carry protected channels. The name must be valid. */
+bool accounts_relay_is_trusted(struct views *views, const char *name);
 /* True for the token of a relay that was revoked. */
 bool accounts_relay_was_revoked(struct views *views, const char *token);
 

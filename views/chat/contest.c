@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "views/chat/fold.h"
+#include "views/chat/room.h"
 
 #define SECONDS_MAX 1800
 #define TITLE_MAX   400 /* bytes */
@@ -20,7 +21,7 @@ static bool takes_votes(const Weir__ChatContest *c, int64_t now_ms)
     return is(c->status, "open") && now_ms < c->ends;
 }
 
-static bool undecided(const Weir__ChatContest *c)
+bool chat_contest_is_undecided(const Weir__ChatContest *c)
 {
     return is(c->status, "open") || (is(c->status, "closed") && is(c->kind, "prediction"));
 }
@@ -50,7 +51,7 @@ int chat_standing_get(struct fold_txn *txn, const char *room, const char *user,
         return rc;
     }
     rc = chat_contest_get(txn, room, s->stake->id, &c);
-    if (rc == 0 && !undecided(c)) {
+    if (rc == 0 && !chat_contest_is_undecided(c)) {
         s->points += payout(c, s->stake);
         s->settled = true;
     }
@@ -129,7 +130,7 @@ int chat_fold_contest(struct chat_fold *f, const Weir__ChatContest *m)
     }
     int64_t *newest = is(m->kind, "poll") ? &x->poll : &x->prediction;
     rc = chat_contest_get(f->txn, f->room, *newest, &previous);
-    if (rc != 0 || undecided(previous)) {
+    if (rc != 0 || chat_contest_is_undecided(previous)) {
         return rc != 0 ? rc : VERDICT_EXISTS;
     }
     *newest = c.id = f->record->offset;
@@ -194,7 +195,7 @@ int chat_fold_decide(struct chat_fold *f, const Weir__ChatDecide *m)
     if (is(c->status, m->status) && (!resolves || c->winner == m->winner)) {
         return chat_refuse(f, VERDICT_DUPLICATE, -1);
     }
-    if (!undecided(c)) {
+    if (!chat_contest_is_undecided(c)) {
         return VERDICT_EXISTS;
     }
     if (resolves && (is(c->kind, "poll") || m->winner >= c->n_options)) {

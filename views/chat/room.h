@@ -51,6 +51,8 @@ int chat_banned_look_alike(struct views *views, const char *room, const char *us
                            char ret_other[NAME_LEN_MAX + 1]);
 /* True when the room has accepted this event of an outbox. */
 int chat_copy_seen(struct views *views, const Weir__ChatRecord *copy, bool *ret_seen);
+/* An open poll, or a prediction that is neither resolved nor cancelled. Pure. */
+bool chat_contest_is_undecided(const Weir__ChatContest *c);
 /* The fold's rule for filters, without the author. Pure. */
 bool chat_filter_valid(const Weir__ChatFilter *filter);
 

@@ -3,6 +3,7 @@
 
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
+#include "views/ledger/newest.h"
 #include "views/ledger/state.h"
 #include "views/text.h"
 
@@ -251,6 +252,22 @@ int ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
     }
     ledger_key_entry(&k, from < 0 ? 0 : from);
     rc = fold_scan_from(txn, "e", 1, k.data, k.len, false, walk_first_entry, &w);
+    views_read_end(txn);
+    return rc < 0 ? rc : w.rc;
+}
+
+int ledger_entry_before(struct views *views, uint32_t partition, int64_t before,
+                        struct ledger_entry *ret_entry)
+{
+    struct fold_txn *txn = NULL;
+    struct view_key k;
+    struct entry_walk w = {.partition = partition, .entry = ret_entry, .rc = WEIR_ENOTFOUND};
+    int rc = before > 0 ? views_read_begin(views, VIEW_LEDGER, partition, &txn) : WEIR_ENOTFOUND;
+    if (rc != 0) {
+        return rc;
+    }
+    ledger_key_entry(&k, before - 1);
+    rc = fold_scan_from(txn, "e", 1, k.data, k.len, true, walk_first_entry, &w);
     views_read_end(txn);
     return rc < 0 ? rc : w.rc;
 }

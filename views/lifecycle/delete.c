@@ -9,6 +9,7 @@
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/recording/priv.h"
+#include "views/statistics/priv.h"
 #include "views/text.h"
 
 #define KEYS_MAX      8192
@@ -148,6 +149,7 @@ int lifecycle_fold_delete(struct lifecycle_fold *f, const Weir__BroadcastDelete 
         rc = is_partly_deleted(f->txn, f->name, r.id);
     } else {
         rc = may_delete(f, &r.broadcast, m);
+        rc = rc == 0 ? statistics_on_delete(f, &r.broadcast) : rc;
         rc = rc == 0 ? unlist(f, &r) : rc;
     }
     return rc == 0 && r.n_clips == 0 ? lifecycle_drop_segments(f, r.id) : rc;

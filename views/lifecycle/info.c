@@ -12,8 +12,8 @@
 
 #define VALUE_VERSION 2
 
-static int info_read(struct fold_txn *txn, const char *channel, uint64_t id,
-                     struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers)
+int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
+                        struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers)
 {
     const uint8_t *value = NULL;
     size_t len = 0;
@@ -67,7 +67,7 @@ int lifecycle_fold_info(struct fold_txn *txn, const char *channel, const Weir__B
         return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
     }
     lifecycle_viewers_init(&viewers);
-    rc = info_read(txn, channel, m->broadcast_id, &info, &viewers);
+    rc = lifecycle_read_info(txn, channel, m->broadcast_id, &info, &viewers);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
@@ -91,7 +91,7 @@ int lifecycle_info(struct views *views, const char *channel, uint64_t broadcast,
     int rc = views_read_begin(views, VIEW_LIFECYCLE,
                               views_partition(views, VIEW_LIFECYCLE, channel), &txn);
     if (rc == 0) {
-        rc = info_read(txn, channel, broadcast, ret_info, NULL);
+        rc = lifecycle_read_info(txn, channel, broadcast, ret_info, NULL);
         views_read_end(txn);
     }
     return rc;
@@ -115,7 +115,7 @@ int lifecycle_viewers(struct views *views, const char *channel, uint64_t broadca
     }
     rc = lifecycle_read_broadcast(txn, channel, broadcast, &b);
     if (rc == 0) {
-        rc = info_read(txn, channel, broadcast, &info, ret_viewers);
+        rc = lifecycle_read_info(txn, channel, broadcast, &info, ret_viewers);
         rc = rc == WEIR_ENOTFOUND ? 0 : rc; /* nobody has watched */
         int64_t end_ms = b.ended_ms;
         if (live != NULL && live->broadcast.id == broadcast) {

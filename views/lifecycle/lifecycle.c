@@ -11,6 +11,7 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/outbox.h"
 #include "views/recording/priv.h"
+#include "views/statistics/priv.h"
 #include "views/text.h"
 
 #define FIRST_RENDITIONS_MAX 8
@@ -171,6 +172,7 @@ static int begin_broadcast(struct lifecycle_fold *f, uint64_t id)
     b->started_ms = f->record->append_ms;
     b->start_offset = f->record->offset;
     rc = lifecycle_put_broadcast(f->txn, f->name, b);
+    rc = rc == 0 ? statistics_on_begin(f) : rc;
     uint8_t number[8];
     store_be64(number, id);
     struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
@@ -442,6 +444,7 @@ static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
     struct view_key k = lifecycle_key_channel(c->name);
     rc = rc == 0 ? broadcast_duration(f, &b->duration_us) : rc;
     rc = rc == 0 ? lifecycle_put_broadcast(f->txn, c->name, b) : rc;
+    rc = rc == 0 ? statistics_on_end(f) : rc;
     rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
     f->outcome->ended = true;
     return rc;
@@ -473,7 +476,8 @@ static int fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m)
 static int fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
     f->outcome->broadcast = m->broadcast_id;
-    return lifecycle_fold_info(f->txn, f->name, m, f->record->append_ms);
+    int rc = lifecycle_fold_info(f->txn, f->name, m, f->record->append_ms);
+    return rc == VERDICT_OK ? statistics_on_info(f, m) : rc;
 }
 
 RECORD_ROW(fold_claim)
@@ -484,6 +488,7 @@ RECORD_ROW(fold_end)
 RECORD_ROW(fold_thumbnail)
 RECORD_ROW(lifecycle_fold_delete)
 RECORD_ROW(fold_info)
+RECORD_ROW(statistics_fold_erase)
 RECORD_ROW(recording_fold_cut)
 RECORD_ROW(recording_fold_clip)
 RECORD_ROW(recording_fold_clip_delete)
@@ -501,6 +506,7 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, VIEW_RULES_1, fold_thumbnail_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, lifecycle_fold_delete_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_STATISTICS_ERASE, VIEW_RULES_9, statistics_fold_erase_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT, VIEW_RULES_7, recording_fold_cut_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, VIEW_RULES_7, recording_fold_clip_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE, VIEW_RULES_7, recording_fold_clip_delete_row},
@@ -516,6 +522,7 @@ static int tell_room(struct lifecycle_fold *f, const char *kind)
     char id[17];
     (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)f->outcome->broadcast);
     event.broadcast = id;
+    event.posted_ms = f->record->append_ms;
     return outbox_post(f->txn, f->name, kind, &event);
 }
 
@@ -590,7 +597,8 @@ static void lifecycle_close(void *data)
     free(state);
 }
 
-static const struct view_migration *const migrations[] = {&recording_clips_index.migration, NULL};
+static const struct view_migration *const migrations[] = {&recording_clips_index.migration,
+                                                          &statistics_migration, NULL};
 
 const struct view_ops lifecycle_view = {
     .topic = VIEW_LIFECYCLE,

@@ -11,7 +11,7 @@
  *   's' channel broadcast8 rendition1 msn8    a segment with its parts
  *   'i' channel broadcast8                    title and viewers of a broadcast (info.c)
  *
- * More keys are in views/recording/priv.h.
+ * More keys are in views/recording/priv.h and views/statistics/priv.h.
  *
  * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
  * state.c. */
@@ -72,6 +72,9 @@ int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
 struct Weir__BroadcastInfo;
 int lifecycle_fold_info(struct fold_txn *txn, const char *channel,
                         const struct Weir__BroadcastInfo *m, int64_t append_ms);
+/* `ret_viewers` may be NULL. WEIR_ENOTFOUND: nothing is known. */
+int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
+                        struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers);
 
 /* --- viewers.c: pure. Times count from the broadcast's start --- */
 void lifecycle_viewers_init(struct lifecycle_viewers *v);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/outbox.h"
 #include "views/recording/priv.h"
 #include "views/user_index.h"
 
@@ -150,6 +151,17 @@ static int count_for_user(struct lifecycle_fold *f, const char *user)
     return value_put_number(f->txn, &k, count + 1);
 }
 
+static int post_clip(struct lifecycle_fold *f, uint64_t id)
+{
+    Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+    if (fold_rules(f->txn) < VIEW_RULES_9) {
+        return 0;
+    }
+    event.clip = id;
+    event.posted_ms = f->record->append_ms;
+    return outbox_post(f->txn, f->name, OUTBOX_KIND_CLIP, &event);
+}
+
 int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
 {
     struct recording r;
@@ -190,6 +202,7 @@ int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m)
     rc = m->by[0] != '\0' ? count_for_user(f, m->by) : 0;
     rc = rc == 0 ? recording_limits_put(f->txn, f->name, &limits) : rc;
     rc = rc == 0 ? clip_write(&r, &clip) : rc;
+    rc = rc == 0 ? post_clip(f, m->id) : rc;
     return rc == 0 ? recording_save(&r) : rc;
 }
 

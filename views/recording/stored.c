@@ -89,3 +89,54 @@ int recordings_stored_in(struct views *views, struct lifecycle_place *place, uns
     view_key_init(&prefix, 'd');
     return walk_partition(views, &prefix, &p);
 }
+
+/* --- Clips --- */
+
+struct clip_page {
+    struct lifecycle_place *place;
+    unsigned left;
+    clip_stored_cb cb;
+    void *data;
+};
+
+/* A full page leaves the place at the first clip of the next one. */
+static int visit_clip(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                      size_t len)
+{
+    struct clip_page *p = data;
+    size_t n = strnlen((const char *)key + 1, key_len - 1);
+    (void)value;
+    (void)len;
+    if (n > NAME_LEN_MAX || n + 10 != key_len) {
+        return WEIR_ECORRUPT;
+    }
+    if (p->left == 0) {
+        memcpy(p->place->key, key, key_len);
+        p->place->key_len = (unsigned)key_len;
+        return PAGE_FULL;
+    }
+    p->left--;
+    return p->cb(p->data, (const char *)key + 1, load_be64(key + n + 2));
+}
+
+int clips_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
+                    clip_stored_cb cb, void *data)
+{
+    struct clip_page p = {.place = place, .left = max, .cb = cb, .data = data};
+    const struct lifecycle_place from = *place;
+    struct fold_txn *txn = NULL;
+    struct view_key prefix;
+    int rc = views_read_begin(views, VIEW_LIFECYCLE, place->partition, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    view_key_init(&prefix, 'k');
+    if (from.key_len == 0) {
+        rc = fold_scan(txn, prefix.data, prefix.len, false, visit_clip, &p);
+    } else {
+        rc = fold_scan_from(txn, prefix.data, prefix.len, from.key, from.key_len, false, visit_clip,
+                            &p);
+    }
+    views_read_end(txn);
+    return rc;
+}

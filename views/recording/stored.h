@@ -14,5 +14,9 @@ int recordings_stored(struct views *views, const char *channel, struct lifecycle
 /* The same for all channels, but it ends with the place's partition. */
 int recordings_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
                          recording_stored_cb cb, void *data);
+/* The same for the clips of the place's partition. */
+typedef int (*clip_stored_cb)(void *data, const char *channel, uint64_t clip);
+int clips_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
+                    clip_stored_cb cb, void *data);
 
 #endif

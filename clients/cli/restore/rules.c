@@ -6,6 +6,7 @@
 
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/audience.h"
 #include "views/accounts/private.h"
 #include "views/chat/chat.h"
 #include "views/chat/room.h"
@@ -172,6 +173,21 @@ static int suspension(const struct later_record *l, const void *body)
     return keep_if(m->on || (!channel.suspended && !user.suspended));
 }
 
+/* A restore never opens what was protected later. */
+static int audience_set(const struct later_record *l, const void *body)
+{
+    const Weir__AudienceSet *m = body;
+    (void)l;
+    return keep_if(m->ends_addresses || m->level != AUDIENCE_PUBLIC);
+}
+
+static int relay_trust(const struct later_record *l, const void *body)
+{
+    const Weir__RelayTrust *m = body;
+    (void)l;
+    return keep_if(!m->trusted);
+}
+
 static int reservation(const struct later_record *l, const void *body)
 {
     const Weir__Reservation *m = body;
@@ -218,6 +234,12 @@ static int broadcast_trash(const struct later_record *l, const void *body)
     return m->restore ? RESTORE_KEEP : remove_recording(l, m->broadcast_id, RESTORE_KEEP);
 }
 
+static int statistics_erase(const struct later_record *l, const void *body)
+{
+    (void)body;
+    return keep_if(!is_undeleted_channel(l, channel_of(l)));
+}
+
 /* The files of a clip whose recording is deleted go with it. */
 static int clip_delete(const struct later_record *l, const void *body)
 {
@@ -251,8 +273,11 @@ static int task_step(const struct later_record *l, const void *body)
     case TASK_MAIL:
     case TASK_NOTIFY:
     case TASK_NOTIFY_AGAIN:
+    case TASK_REMIND:
     case TASK_RETENTION:
     case TASK_BRIDGE:
+    case TASK_COLLECT:
+    case TASK_WEBHOOK:
         return RESTORE_UNDO;
     default:
         return keep_if(!is_undeleted_user(l, channel_of(l)) &&
@@ -467,12 +492,15 @@ static const struct {
     {VIEW_ACCOUNTS, "channel_close", channel_close},
     {VIEW_ACCOUNTS, "channel_transfer", keep},
     {VIEW_ACCOUNTS, "channel_trash", channel_trash},
+    {VIEW_ACCOUNTS, "audience_set", audience_set},
+    {VIEW_ACCOUNTS, "address_claim", keep}, /* the name stays taken */
     {VIEW_ACCOUNTS, "staff_action", keep},
     {VIEW_ACCOUNTS, "reservation", reservation},
     {VIEW_ACCOUNTS, "site_limits", undo}, /* the nodes write their own */
     {VIEW_ACCOUNTS, "restore_state", undo},
     {VIEW_ACCOUNTS, "relay_add", undo},
     {VIEW_ACCOUNTS, "relay_revoke", keep},
+    {VIEW_ACCOUNTS, "relay_trust", relay_trust},
     {VIEW_ACCOUNTS, "cache_purge", undo},
     {VIEW_ACCOUNTS, "subscription_indexed", keep}, /* as the ledger */
     {VIEW_ACCOUNTS, "partition_indexed", undo},
@@ -486,6 +514,7 @@ static const struct {
     {VIEW_LIFECYCLE, "broadcast_delete", broadcast_delete},
     {VIEW_LIFECYCLE, "broadcast_trash", broadcast_trash},
     {VIEW_LIFECYCLE, "broadcast_info", undo},
+    {VIEW_LIFECYCLE, "statistics_erase", statistics_erase},
     {VIEW_LIFECYCLE, "broadcast_cut", keep},
     {VIEW_LIFECYCLE, "clip_create", undo},
     {VIEW_LIFECYCLE, "clip_delete", clip_delete},
@@ -524,21 +553,34 @@ static const struct {
     {VIEW_PRIVATE, "password", newest_of_user},
     {VIEW_PRIVATE, "email", newest_of_user},
     {VIEW_PRIVATE, "factor", newest_of_user},
-    {VIEW_PRIVATE, "mail", sealed_of_user}, /* a mail that is sent is erased */
+    {VIEW_PRIVATE, "payee", newest_of_user}, /* an earlier account may be closed */
+    {VIEW_PRIVATE, "mail", sealed_of_user},  /* a mail that is sent is erased */
     {VIEW_PRIVATE, "link", provider_link},
     {VIEW_PRIVATE, "picture", user_data},
+    {VIEW_PRIVATE, "shown_name", user_data},
+    {VIEW_PRIVATE, "artwork", channel_data},
     {VIEW_PRIVATE, "notify", newest_of_user},
+    {VIEW_PRIVATE, "locale", user_data},
     {VIEW_PRIVATE, "device", sealed_of_user},
     {VIEW_PRIVATE, "live", channel_data},
+    {VIEW_PRIVATE, "event", channel_data},
+    {VIEW_PRIVATE, "reminder", user_data},
+    {VIEW_PRIVATE, "reminded", keep}, /* so that nothing is sent again */
     {VIEW_PRIVATE, "report", sealed_of_user},
     {VIEW_PRIVATE, "ladder", channel_data},
     {VIEW_PRIVATE, "placeholder", channel_data},
     {VIEW_PRIVATE, "target", sealed_of_channel},
+    {VIEW_PRIVATE, "webhook", sealed_of_channel},
+    {VIEW_PRIVATE, "delivery", sealed_of_channel}, /* one that was sent later stays sent */
+    {VIEW_PRIVATE, "collected", undo},
     {VIEW_PRIVATE, "languages", channel_data},
     {VIEW_PRIVATE, "chatter", user_data},
     {VIEW_PRIVATE, "emote", channel_data},
     {VIEW_PRIVATE, "address", keep}, /* of a banned user */
     {VIEW_PRIVATE, "setting", channel_data},
+    {VIEW_PRIVATE, "site_setting", undo},
+    {VIEW_PRIVATE, "site_logo", undo},
+    {VIEW_PRIVATE, "consent", newest_of_user},
     {VIEW_PRIVATE, "mailbox", mailbox},
     {VIEW_PRIVATE, "keys", keep}, /* like the values that were sealed again */
     {VIEW_PRIVATE, "backup", undo},

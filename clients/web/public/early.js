@@ -10,8 +10,10 @@
   };
   const theme = recall('theme');
   if (theme === 'dark' || theme === 'light') root.dataset.theme = theme;
-  const known = ['en', 'ar'];
-  const wanted = [recall('language'), ...navigator.languages.map((l) => l.slice(0, 2))];
-  root.lang = wanted.find((l) => known.includes(l)) ?? 'en';
-  root.dir = root.lang === 'ar' ? 'rtl' : 'ltr';
+  // The build lists each language with the address of its texts (tools/texts/plugin.mjs).
+  const texts = new Map(document.currentScript.dataset.texts.split(' ').map((pair) => pair.split('=')));
+  const wanted = [recall('language'), ...navigator.languages.map((l) => l.split('-')[0])];
+  root.lang = wanted.find((l) => texts.has(l)) ?? 'en';
+  root.dir = ['ar', 'fa', 'he', 'ur'].includes(root.lang) ? 'rtl' : 'ltr';
+  document.head.append(Object.assign(document.createElement('link'), { rel: 'modulepreload', href: texts.get(root.lang) }));
 })();

@@ -1,8 +1,9 @@
-// Shows notifications that a followed channel is live (web push). The page registers it.
+// Shows notifications that a followed channel is live, and reminders of events (web push). The page registers it.
 self.addEventListener('push', (event) => {
-  const { channel, display_name: name, title, started_ms: timestamp, url } = event.data.json();
-  event.waitUntil(self.registration.showNotification(name, {
-    body: title, icon: '/favicon.svg', tag: channel, timestamp, data: { url },
+  const { channel, display_name: name, shown_name: shown, icon, title, started_ms: started, starts_ms: starts, url } = event.data.json();
+  const body = starts ? `${new Date(starts).toLocaleTimeString([], { timeStyle: 'short' })} · ${title}` : title;
+  event.waitUntil(self.registration.showNotification(shown ? `${shown} (@${name})` : name, {
+    body, icon: icon ?? '/favicon.svg', tag: starts ? url : channel, timestamp: starts ?? started, data: { url },
   }));
 });
 

@@ -9,16 +9,23 @@ import './style/player.css';
 import './style/chat.css';
 import './style/community.css';
 import './style/screens.css';
+import './style/look.css';
+import './style/brand.css';
 import { Header } from './app/header';
 import { followNews } from './app/news';
 import { address, followLinks, placeOf, prepare, prepareAll, screenOf, type Place, type Screen } from './app/router';
 import { followLogIns, loadMe } from './app/session';
 import { message, toast } from './app/toast';
+import { Guard } from './audience/guard';
+import { followBrand } from './brand/brand';
+import { Footer } from './brand/parts';
 import * as nodes from './net/nodes';
+import { forgetRefusals } from './net/tickets';
 import { loadTexts, t } from './text';
 
 const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'reset', 'verify']);
 const OFF_SITE = new Set(['embed', 'alerts']);
+const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page']);
 const PREPARE_MS = 2000; // after the first picture
 
 /** `changes` counts how often one screen has replaced another. */
@@ -37,6 +44,7 @@ async function show(href: string): Promise<void> {
   const before = shown.value?.place;
   const isSame = before !== undefined && keyOf(before) === keyOf(place) && (before.id === place.id || place.screen === 'go-live');
   const changes = (shown.value?.changes ?? 0) + (before && !isSame ? 1 : 0);
+  if (!isSame) forgetRefusals();
   shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
   if (place.screen === 'login') prepare('signup');
@@ -62,21 +70,26 @@ function App() {
   return (
     <>
       {!BARE.has(now?.place.screen ?? placeOf(address.value).screen) && <Header />}
-      {now ? <now.View key={keyOf(now.place)} {...now.place} /> : <main id="main" />}
+      {now ? <Guard place={now.place}><now.View key={keyOf(now.place)} {...now.place} /></Guard> : <main id="main" />}
+      {now && WITH_FOOTER.has(now.place.screen) && <Footer />}
       <div class="toast" role="status">{message.value}</div>
     </>
   );
 }
 
-followLinks();
-address.subscribe((href) => void Promise.all([loadTexts(), screenOf(placeOf(href))]).then(() => show(href)).catch(() => reload(href)));
-nodes.watch();
-void loadTexts().then(() => {
+function start(): void {
+  followBrand();
+  followLinks();
+  address.subscribe((href) => void show(href).catch(() => reload(href)));
+  nodes.watch();
   render(<App />, document.getElementById('app')!);
   followNews();
-});
-effect(() => {
-  if (nodes.hasOthers.value && !OFF_SITE.has(placeOf(address.peek()).screen)) setTimeout(() => void prepareAll(), PREPARE_MS);
-});
-followLogIns();
-void loadMe();
+  effect(() => {
+    if (nodes.hasOthers.value && !OFF_SITE.has(placeOf(address.peek()).screen)) setTimeout(() => void prepareAll(), PREPARE_MS);
+  });
+  followLogIns();
+  void loadMe();
+}
+
+// public/early.js has asked for the texts before this script arrived.
+void loadTexts(document.documentElement.lang).then(start);

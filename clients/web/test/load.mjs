@@ -2,12 +2,27 @@
 import { webcrypto } from 'node:crypto';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
+import { INDEX, moduleCode } from '../tools/texts/plugin.mjs';
 
 globalThis.crypto ??= webcrypto; // Node 18 lacks it
 
-export async function load(name) {
+function textsIn(language) {
+  return {
+    name: 'texts',
+    setup(bundler) {
+      bundler.onResolve({ filter: new RegExp(`^${INDEX}`) }, ({ path }) => ({ path, namespace: 'texts' }));
+      bundler.onLoad({ filter: /./, namespace: 'texts' }, ({ path }) => ({ contents: moduleCode(path, [language]) }));
+    },
+  };
+}
+
+export async function load(name, language = 'en') {
   const { outputFiles: [js] } = await build({
-    entryPoints: [fileURLToPath(new URL(`../src/${name}`, import.meta.url))],
+    stdin: {
+      contents: `export * from './${name}'; import { loadTexts } from './text'; await loadTexts('${language}');`,
+      resolveDir: fileURLToPath(new URL('../src', import.meta.url)),
+    },
+    plugins: [textsIn(language)],
     bundle: true, write: false, format: 'esm', target: 'node18', sourcemap: 'inline',
   });
   return import(`data:text/javascript;base64,${Buffer.from(js.contents).toString('base64')}`);

@@ -14,3 +14,18 @@ test('noticeText: gifts to the room are one notice, and one more for a receiver'
   assert.deepEqual(seenBy(undefined), [summary, '', '']);
   assert.deepEqual(seenBy('cy'), [summary, '', 'to cy']);
 });
+
+test('noticeText: another language words the notice, and keeps what a person wrote', async (t) => {
+  document.documentElement.lang = 'de';
+  t.after(() => {
+    document.documentElement.lang = 'en';
+  });
+  const german = (await load('chat/notices.ts', 'de')).noticeText;
+  const sub = { kind: 'sub', user: 'ann', tier: 2, months: 3, text: 'ann subscribed' };
+  assert.equal(german(sub), 'ann hat auf Stufe 2 abonniert (3 Monate)');
+  assert.equal(german({ ...sub, gift: 1, by: '' }), 'Jemand hat ann ein Abo der Stufe 2 geschenkt');
+  assert.equal(
+    german({ kind: 'tip', text: 'bob tipped 5.00 EUR: well done' }),
+    'bob hat 5,00\u00a0€ Trinkgeld gegeben: well done',
+  );
+});

@@ -3,11 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/link.h"
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/notify/mailer.h"
+#include "nodes/common/shown_name.h"
 
 #define SEALED_MAX     1024
 #define VERIFY_MINUTES (3 * 24 * 60)
@@ -137,30 +139,27 @@ void email_limit(struct api_request *req, enum api_limit limit, const char *addr
 static void ask_for_confirmation(struct api_request *req)
 {
     const struct addresses a = addresses_of(req->api, &req->user);
-    char link[LINK_URL_MAX], text[1024];
+    char link[LINK_URL_MAX];
     if (req->over_limit || a.main[0] == '\0' || (a.verified && a.pending[0] == '\0')) {
         return;
     }
     link_make(req->api, "verify", req->user.name, newest_of(&a), VERIFY_MINUTES, link);
-    (void)snprintf(text, sizeof(text),
-                   "Hello %s,\n\nplease confirm this e-mail address:\n\n%s\n\n"
-                   "The link works for three days. If you did not ask for it, ignore this mail.\n",
-                   req->user.name, link);
-    mailer_queue(req->api, req, newest_of(&a), "Confirm your e-mail address", text);
+    /* No shown name: the address may be a stranger's, who must get no text of this user. */
+    mailer_queue(req->api, req, newest_of(&a), language_of_request(req).code, "confirm",
+                 MAIL_VALUES({"user", req->user.name}, {"link", link}));
 }
 
 /* `next` is "" if there is none. */
 static void tell_old_address(struct api_request *req, const struct addresses *old, const char *next)
 {
-    char text[1024];
     if (!old->verified || strcasecmp(old->main, next) == 0) {
         return;
     }
-    (void)snprintf(text, sizeof(text),
-                   "Hello %s,\n\nthe e-mail address of your account was %s%s.\n\n"
-                   "If you did not do that, contact the operator of the site.\n",
-                   req->user.name, next[0] != '\0' ? "changed to " : "removed", next);
-    mailer_queue(req->api, req, old->main, "Your e-mail address was changed", text);
+    char user[SHOWN_NAME_LABEL_SIZE];
+    shown_name_label_of(req->views, req->user.name, user);
+    mailer_queue(req->api, req, old->main, language_of_request(req).code,
+                 next[0] != '\0' ? "addressChanged" : "addressRemoved",
+                 MAIL_VALUES({"user", user}, {"address", next}));
 }
 
 void email_set(struct api_request *req, const char *address, bool verified)

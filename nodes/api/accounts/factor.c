@@ -1,6 +1,8 @@
 #include "nodes/api/accounts/factor.h"
+#include "nodes/common/site/branding.h"
 
 #include <ctype.h>
+#include <curl/curl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -180,6 +182,24 @@ static void store_with_recovery(struct api_request *req, const Weir__PrivateFact
 
 /* --- Endpoints --- */
 
+/* For authenticator apps. There, a colon ends the issuer. NULL: out of memory. */
+static json_t *factor_url(const struct api_request *req, const char *secret)
+{
+    char name[SITE_NAME_SIZE];
+    (void)site_name(req->node, name);
+    for (char *colon = strchr(name, ':'); colon != NULL; colon = strchr(colon, ':')) {
+        *colon = ' ';
+    }
+    char *issuer = curl_easy_escape(NULL, name, 0);
+    if (issuer == NULL) {
+        return NULL;
+    }
+    json_t *url = json_sprintf("otpauth://totp/%s:%s?secret=%s&issuer=%s", issuer, req->user.name,
+                               secret, issuer);
+    curl_free(issuer);
+    return url;
+}
+
 static void make_factor(struct api_request *req)
 {
     uint8_t secret[SECRET_BYTES];
@@ -191,10 +211,7 @@ static void make_factor(struct api_request *req)
     }
     env_random(req->node->env, secret, sizeof(secret));
     base32(secret, text);
-    api_prepare(req, 201,
-                json_pack("{s:s, s:o}", "secret", text, "url",
-                          json_sprintf("otpauth://totp/Weir:%s?secret=%s&issuer=Weir",
-                                       req->user.name, text)));
+    api_prepare(req, 201, json_pack("{s:s, s:o}", "secret", text, "url", factor_url(req, text)));
     bytes_init(&sealed, 256);
     seal_put(&req->api->seal, secret, sizeof(secret), &sealed);
     f.secret = (ProtobufCBinaryData){sealed.len, sealed.data};

@@ -2,9 +2,11 @@
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/factor.h"
 #include "nodes/api/accounts/identity.h"
+#include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/common/shown_name.h"
 
 /* The staff's reasons, by channel. */
 static json_t *suspensions_json(struct api_request *req, const json_t *channels)
@@ -34,6 +36,9 @@ static json_t *profile_json(struct api_request *req)
         "channels", channels, "provider", identity_of(req->api, u, identity), "factor",
         factor_is_on(req), "has_password", password_hash_of(req)[0] != '\0');
     (void)json_object_update_new(profile, email_json(req));
+    shown_name_add(req->views, u->name, profile, "shown_name");
+    (void)json_object_set_new(profile, "language",
+                              json_string(language_of_user(req->views, u).code));
     return profile;
 }
 

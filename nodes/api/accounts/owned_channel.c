@@ -2,10 +2,15 @@
 #include <inttypes.h>
 
 #include "nodes/api/accounts/owned.h"
+#include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/channels/look.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/api/schedule/schedule.h"
+#include "nodes/api/statistics/owned.h"
+#include "nodes/api/webhooks/webhooks.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/refusal.h"
 #include "nodes/common/stream_settings.h"
@@ -188,18 +193,26 @@ const struct owned_kind owned_by_channel[] = {
      "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
      "lifecycle/channel_limits",
      broadcasts_json, channel_erase_broadcasts, .suspend = channel_end_broadcast},
+    {"statistics", "lifecycle/statistics_erase", statistics_export, .erase = statistics_erase},
     {"trash", "lifecycle/broadcast_trash accounts/channel_trash", editing_trash_json,
      .exception = "it is erased with the broadcasts"},
     {"earnings", "ledger/payout ledger/handover",
      .exception = "the ledger is permanent; the page has the statement"},
     {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},
+    {"webhooks", "private/webhook private/delivery", webhooks_export, .erase = webhooks_erase},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json,
      .erase = channel_erase_clips},
     {"emotes", "chat/emote private/emote", emotes_json, .erase = channel_erase_emotes},
+    {"artwork", "private/artwork", channel_export_artwork, .erase = channel_erase_artwork},
+    {"address", "accounts/address_claim", channel_export_address, .erase = channel_erase_address,
+     .exception = "its addresses stay reserved, like its name"},
     {"settings", "private/setting private/ladder private/languages private/placeholder",
      settings_json, .erase = channel_erase_settings},
+    {"audience", "accounts/audience_set", channel_audience_json,
+     .exception = "it is erased when the channel is closed"},
     {"encoder_refusal", "", refusal_json, .erase = channel_erase_refusal},
     {"goal", "ledger/goal", goal_json, .erase = channel_erase_goal},
+    {"schedule", "private/event", schedule_export, .erase = schedule_erase},
     {"notified", "private/live", .erase = erase_notified,
      .exception = "it is the progress of notifications"},
     {"chat",

@@ -4,14 +4,17 @@
 
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/identity.h"
+#include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
+#include "nodes/api/payments/payee.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/stopper.h"
+#include "nodes/api/schedule/schedule.h"
 #include "views/chat/erasure.h"
 #include "views/chat/record.h"
 #include "views/ledger/ledger.h"
@@ -142,6 +145,16 @@ static json_t *notifications_json(struct api_request *req)
     return json_pack("{s:b, s:b}", "live_push", s.push, "live_email", s.mail);
 }
 
+static json_t *consent_json(struct api_request *req)
+{
+    const Weir__PrivateRecord *r = api_personal(req, PRIVATE_BODY(CONSENT));
+    if (r == NULL) {
+        return json_null();
+    }
+    return json_pack("{s:I, s:s, s:s}", "accepted_ms", (json_int_t)r->consent->accepted_ms, "terms",
+                     r->consent->terms, "privacy", r->consent->privacy);
+}
+
 static json_t *devices_json(struct api_request *req)
 {
     return notify_devices(req->api, req->user.name);
@@ -161,9 +174,19 @@ static void erase_picture(struct api_request *req)
     erase_if_present(req, PRIVATE_BODY(PICTURE));
 }
 
+static void erase_shown_name(struct api_request *req)
+{
+    erase_if_present(req, PRIVATE_BODY(SHOWN_NAME));
+}
+
 static void erase_chatter(struct api_request *req)
 {
     erase_if_present(req, PRIVATE_BODY(CHATTER));
+}
+
+static void erase_consent(struct api_request *req)
+{
+    erase_if_present(req, PRIVATE_BODY(CONSENT));
 }
 
 static void erase_secrets(struct api_request *req)
@@ -242,6 +265,7 @@ const struct owned_kind owned_by_user[] = {
      "they end, but the ledger is permanent", true},
     {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal", payments_of_user,
      .exception = "the ledger is permanent", .is_in_channels = true},
+    {"payout", "private/payee", payee_json, .erase = payee_erase},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips,
      .is_in_channels = true},
     {"reports", "private/report", reports_of_user, .erase = reports_forget},
@@ -249,8 +273,12 @@ const struct owned_kind owned_by_user[] = {
      .exception = "they belong to the room; addresses expire", .is_in_channels = true},
     {"chat", "private/chatter", chatter_json, .erase = erase_chatter},
     {"picture", "private/picture", picture_json, .erase = erase_picture},
+    {"consent", "private/consent", consent_json, .erase = erase_consent},
+    {"reminders", "private/reminder private/reminded", reminders_export, .erase = reminders_erase},
+    {"shown_name", "private/shown_name", .erase = erase_shown_name, .exception = IN_PROFILE},
     {"notified_devices", "private/device", devices_json, .erase = notify_erase},
     {"notifications", "private/notify", notifications_json, .erase = notify_erase},
+    {"language", "private/locale", .erase = language_erase, .exception = IN_PROFILE},
     {"mails", "private/mail",
      .exception = "they are erased when they are sent, or after three days"},
     /* The next rows erase what the user needs to log in, so nobody could repeat a deletion. */

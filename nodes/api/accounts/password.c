@@ -8,12 +8,14 @@
 
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/hasher.h"
+#include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/link.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/notify/mailer.h"
 #include "nodes/common/gate/words.h"
+#include "nodes/common/shown_name.h"
 
 #define RESET_MINUTES   60
 #define RESET_ANSWER_US 300000 /* longer than the work for an account */
@@ -272,16 +274,14 @@ static bool may_mail(struct api *api, const char *name)
 
 static void mail_link(struct api_request *req)
 {
-    char link[LINK_URL_MAX], text[1024];
+    char link[LINK_URL_MAX], user[SHOWN_NAME_LABEL_SIZE];
     if (req->over_limit) {
         return;
     }
     make_link(req, link);
-    (void)snprintf(text, sizeof(text),
-                   "Hello %s,\n\nchoose a new password here:\n\n%s\n\nThe link works for an "
-                   "hour. If you did not ask for it, ignore this mail.\n",
-                   req->name, link);
-    mailer_queue(req->api, NULL, req->state, "Choose a new password", text);
+    shown_name_label_of(req->views, req->name, user);
+    mailer_queue(req->api, NULL, req->state, language_of_request(req).code, "reset",
+                 MAIL_VALUES({"user", user}, {"link", link}));
 }
 
 /* The answer and its time are always the same: they tell nobody who has an account. */

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/logging.h"
+#include "nodes/api/accounts/consent.h"
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/password.h"
@@ -15,6 +16,8 @@
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/limits.h"
+#include "nodes/common/policy/policy.h"
+#include "views/accounts/addresses.h"
 
 #define DAY_MS 86400000ll
 
@@ -180,7 +183,7 @@ static void check_admission(struct api_request *req)
         [CONFIG_SIGNUP_PROVIDER] = "log in with this site's OpenID provider first"};
     struct signup *s = req->state;
     const char *setup = api_text(req, "setup_code", "");
-    uint32_t mode = req->node->config->accounts_signup;
+    uint32_t mode = policy_signup(req->node);
     setup += strspn(setup, " \t\r\n"); /* it is pasted */
     s->founder = setup_code_is_right(req->api, setup);
     bool admitted = s->founder || s->invitation[0] != '\0' || mode == CONFIG_SIGNUP_OPEN ||
@@ -194,6 +197,15 @@ static void check_admission(struct api_request *req)
     }
 }
 
+/* The first operator is the one who answers for the texts. */
+static void check_consent(struct api_request *req)
+{
+    const struct signup *s = req->state;
+    if (!s->founder) {
+        consent_require(req);
+    }
+}
+
 static void check_name_is_free(struct api_request *req)
 {
     const char *name = req->user.name;
@@ -201,6 +213,7 @@ static void check_name_is_free(struct api_request *req)
     struct account_channel channel;
     int rc = accounts_user(req->views, name, &other);
     if (rc == 0 || accounts_channel(req->views, name, &channel) == 0 ||
+        accounts_address(req->views, name, channel.name) == 0 ||
         accounts_user_state(req->views, name) == ACCOUNT_CLOSED) {
         api_error(req, 409, "exists", "the name %s is taken", name);
     } else if (rc != WEIR_ENOTFOUND) {
@@ -226,8 +239,8 @@ static void post_signup(struct api_request *req)
         password_check(req, api_text(req, "password", NULL));
     }
     email_check(req, api_text(req, "email", ""));
-    API_STEPS(req, check_admission, check_name_is_free, store_credential, use_invitation,
-              create_user, appoint_founder, store_email, log_in);
+    API_STEPS(req, check_admission, check_consent, check_name_is_free, store_credential,
+              use_invitation, consent_store, create_user, appoint_founder, store_email, log_in);
     if (api_has(req, "setup_code")) {
         api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
     }
@@ -260,7 +273,7 @@ static void post_invitation(struct api_request *req)
 const struct endpoint api_signup[] = {
     API_ROW(
         "POST", "/api/signup", API_ANYONE, post_signup,
-        "name, password?, display_name?, email?, invitation?, setup_code?",
+        "name, password?, display_name?, email?, invitation?, setup_code?, consent?",
         "creates an account and logs in; with the setup code, the first one becomes the operator"),
     API_ROW("POST", "/api/admin/invitations", API_OPERATOR, post_invitation, "days?",
             "a code that lets one person sign up"),

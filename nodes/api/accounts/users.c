@@ -6,6 +6,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/common/shown_name.h"
 #include "views/text.h"
 
 static json_t *user_json(const struct account_user *u)
@@ -76,7 +77,10 @@ static void post_users(struct api_request *req)
 
 static int list_user(void *data, const struct account_user *u)
 {
-    return api_list_add(data, user_json(u), u->name);
+    struct api_list *list = data;
+    json_t *json = user_json(u);
+    shown_name_add(list->views, u->name, json, "shown_name");
+    return api_list_add(list, json, u->name);
 }
 
 static int users_step(struct api_list *l)

@@ -7,12 +7,18 @@
 #include <sys/param.h>
 
 #include "nodes/api/accounts/reserved.h"
+#include "nodes/api/channels/audience.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/webhooks/webhooks.h"
+#include "nodes/common/channel_look.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/shown_name.h"
+#include "views/accounts/addresses.h"
+#include "views/accounts/audience.h"
 #include "views/ledger/ledger.h"
 
 json_t *channel_json(const struct account_channel *ch)
@@ -43,6 +49,8 @@ static void reply_created(struct api_request *req)
     struct account_channel ch;
     if (req->verdict == VERDICT_MALFORMED) {
         reply_malformed(req);
+    } else if (accounts_address(req->views, req->name, ch.name) == 0) {
+        api_error(req, 409, "exists", "the name %s is taken", req->name);
     } else if (!api_find_channel(req, &ch)) {
         return;
     } else if (strcmp(ch.owner, req->user.name) !=
@@ -61,7 +69,9 @@ static void check_ownership(struct api_request *req, const char *name, const cha
     if (req->who.role == ACCOUNT_OPERATOR) {
         return;
     }
-    if (strcmp(owner, self) != 0) {
+    if (policy_streamers(req->node) == STREAMERS_CHOSEN) {
+        api_error(req, 403, "streamers_chosen", "this site's operator creates all channels");
+    } else if (strcmp(owner, self) != 0) {
         api_error(req, 403, "forbidden", "%s belongs to somebody else", owner);
     } else if (strcmp(name, self) != 0 &&
                (accounts_user(req->views, name, &namesake) == 0 ||
@@ -84,7 +94,8 @@ static void limit_channels(struct api_request *req)
 {
     json_t *own = api_own_json(req, json_array());
     channels_owned(req, own);
-    api_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own, API_CHANNELS_MAX);
+    api_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own,
+                    policy_channels_max(req->node));
 }
 
 static void post_channels(struct api_request *req)
@@ -138,6 +149,21 @@ static void check_lengths(struct api_request *req, const Weir__ChannelUpdate *m)
     }
 }
 
+/* A channel keeps a category that has left the site's list. */
+static char *category_of(struct api_request *req, const struct account_channel *ch,
+                         char listed[ACCOUNT_CATEGORY_MAX + 1])
+{
+    const char *given = api_text(req, "category", ch->category);
+    if (policy_category_find(req->node, given, listed)) {
+        return listed;
+    }
+    if (given[0] != '\0' && strcmp(given, ch->category) != 0 &&
+        policy_categories_are_fixed(req->node)) {
+        api_error(req, 400, "category", "category: choose one of `categories` in /api/site");
+    }
+    return message_text(given);
+}
+
 static void reply_changed(struct api_request *req)
 {
     struct account_channel ch;
@@ -152,14 +178,14 @@ static void reply_changed(struct api_request *req)
 static void post_channel(struct api_request *req)
 {
     struct account_channel ch;
-    char *tags[ACCOUNT_TAGS_MAX];
+    char *tags[ACCOUNT_TAGS_MAX], category[ACCOUNT_CATEGORY_MAX + 1];
     Weir__ChannelUpdate m = WEIR__CHANNEL_UPDATE__INIT;
     if (!api_find_channel(req, &ch)) {
         return;
     }
     m.name = ch.name;
     m.title = message_text(api_text(req, "title", ch.title));
-    m.category = message_text(api_text(req, "category", ch.category));
+    m.category = category_of(req, &ch, category);
     m.language = message_text(api_text(req, "language", ch.language));
     m.description = message_text(api_text(req, "description", ch.description));
     m.tags = tags;
@@ -192,7 +218,7 @@ static void transfer(struct api_request *req)
     api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
 }
 
-/* Restream targets have the keys of the previous owner. */
+/* Restream targets and webhooks are those of the previous owner. */
 static void post_any_channel(struct api_request *req)
 {
     struct account_channel ch;
@@ -208,7 +234,7 @@ static void post_any_channel(struct api_request *req)
     bool changes = strcmp(owner, ch.owner) != 0 || ch.closed;
     if (api_find_user(req, owner) && changes &&
         api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
-        API_STEPS(req, transfer, unban_owner, channel_erase_targets);
+        API_STEPS(req, transfer, unban_owner, channel_erase_targets, webhooks_erase);
         /* With a reused name, the owner of a closed channel was somebody else. */
         if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
             API_STEPS(req, payments_hand_over);
@@ -278,12 +304,19 @@ static int list_channel(void *data, const struct account_channel *ch)
     enum account_state state = accounts_channel_state(l->views, ch);
     bool is_public = l->req->endpoint->right == API_ANYONE;
     const char *language = l->state;
-    if ((is_public && state == ACCOUNT_SUSPENDED) ||
+    bool is_hidden = state == ACCOUNT_SUSPENDED || !accounts_channel_is_listed(l->views, ch->name);
+    if ((is_public && is_hidden) ||
         (language != NULL && (state == ACCOUNT_CLOSED || !has_language(ch, language)))) {
         memcpy(l->cursor, ch->name, sizeof(ch->name));
         return api_list_spend(l, 1);
     }
     json_t *json = channel_json(ch);
+    if (is_public && !accounts_live_is_listed(l->views, ch->name)) {
+        channel_hide_title(json);
+    }
+    if (!l->shared) { /* that answer outlasts a change of the name */
+        shown_name_add(l->views, ch->owner, json, "owner_shown_name");
+    }
     if (!is_public) {
         (void)json_object_set_new(json, "state",
                                   json_string(accounts_channel_word(l->views, ch->name)));
@@ -346,6 +379,10 @@ static void get_channel(struct api_request *req)
                         accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED, "subscribers",
                         (json_int_t)subscribers, "followers", (json_int_t)followers, "settings",
                         channel_settings_json(req->node, ch.name, true)));
+    channel_look_add(req->node, &ch, json);
+    if (!channel_admits_to_live(req)) {
+        channel_hide_title(json);
+    }
     api_reply_query(req, rc, "channel", json);
 }
 

@@ -2,6 +2,7 @@
 #include "nodes/api/request.h"
 #include <string.h>
 
+#include "nodes/common/audience/right.h"
 #include "proto/accounts.pb-c.h"
 
 static int list_follow(void *data, const char *channel, int64_t since_ms)
@@ -28,7 +29,9 @@ static void reply_followers(struct api_request *req)
     if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit", "a user can follow at most %d channels", ACCOUNT_FOLLOWS_MAX);
     }
-    (void)accounts_followers(req->views, req->name, &n);
+    if (follows(req) || watch_admits(req->node, req->name, req->who.user, NULL)) {
+        (void)accounts_followers(req->views, req->name, &n);
+    }
     api_reply(req, 200,
               json_pack("{s:s, s:b, s:I}", "channel", req->name, "following", follows(req),
                         "followers", (json_int_t)n));

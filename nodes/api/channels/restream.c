@@ -5,6 +5,7 @@
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
+#include "nodes/common/private_test.h"
 #include "nodes/common/stream_settings.h"
 #include "views/accounts/private.h"
 #include "views/lifecycle/lifecycle.h"
@@ -32,6 +33,8 @@ static json_t *status_json(struct api_request *req, const struct stream_target *
     const char *problem = beyond_limit ? "limit" : NULL;
     if (t->to.port == 0) {
         problem = "unreadable";
+    } else if (problem == NULL && private_test_is_chosen(req->views, req->name)) {
+        problem = "private_test";
     }
     bool paused = t->paused || problem != NULL;
     json_t *one = target_json(t);

@@ -16,7 +16,7 @@ static json_t *fields_json(const struct api_request *req)
         [SETTING_FLAG] = "flag", [SETTING_LINE] = "line", [SETTING_TEXT] = "text"};
     json_t *fields = json_array();
     for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
-        if (s->own_record == 0 && api_has_right(req, s->right)) {
+        if (s->own_record == 0 && !s->has_own_form && api_has_right(req, s->right)) {
             (void)json_array_append_new(fields,
                                         json_pack("{s:s, s:s, s:i}", "name", s->name, "type",
                                                   types[s->type], "max", (int)s->characters_max));
@@ -83,6 +83,9 @@ static bool parse_member(struct api_request *req, const struct channel_setting *
     value->by_operator = req->who.role == ACCOUNT_OPERATOR;
     int rc = channel_setting_parse(req->node, s, text, value, &err);
     channel_setting_get(req->node, s, req->name, &stored);
+    if (s->type == SETTING_FLAG && value->text[0] != '\0' && stored.text[0] != '\0') {
+        memcpy(value->text, stored.text, sizeof(value->text)); /* it may say since when it is on */
+    }
     if (!api_has_right(req, s->right) &&
         strcmp(s->type == SETTING_FLAG ? value->text : text, stored.text) == 0) {
         return false;

@@ -1,4 +1,4 @@
-/* Operators add, list and revoke relays. */
+/* Operators add, list, trust and revoke relays. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +18,7 @@ struct addition {
     char upstream_region[ACCOUNT_RELAY_NAME_MAX + 1];
     char public_url[CONFIG_URL_MAX], token[ACCOUNT_RELAY_TOKEN_SIZE];
     struct config_url url;
+    bool is_trusted;
 };
 
 /* --- The list --- */
@@ -31,6 +32,47 @@ static void get_relays(struct api_request *req)
 {
     API_STEPS(req, reply_list);
     api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+}
+
+/* --- Trust --- */
+
+static void refuse_unknown(struct api_request *req)
+{
+    api_error(req, 404, "not_found", "there is no such relay; `weir relays list` names them");
+}
+
+static void submit_trust(struct api_request *req, char *name, bool is_trusted)
+{
+    Weir__RelayTrust m = WEIR__RELAY_TRUST__INIT;
+    m.name = name;
+    m.trusted = is_trusted;
+    api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+               ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+}
+
+static bool grants_trust(const struct api_request *req)
+{
+    return strcmp(req->endpoint->method, "PUT") == 0;
+}
+
+static void finish_trust(struct api_request *req)
+{
+    if (req->verdict != VERDICT_OK) {
+        refuse_unknown(req);
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "trusted", grants_trust(req)));
+    req->tolerant = true;
+    staff_record(req, grants_trust(req) ? "trust_relay" : "distrust_relay", "", "", req->id);
+}
+
+static void set_trust(struct api_request *req)
+{
+    staff_check_reason(req);
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9)) {
+        API_STEPS(req, finish_trust);
+        submit_trust(req, req->id, grants_trust(req));
+    }
 }
 
 /* --- Adding --- */
@@ -155,6 +197,23 @@ static json_t *start_command(const struct api_request *req, const struct additio
     return command;
 }
 
+/* The answer says whether the second record has counted. */
+static void note_trust(struct api_request *req)
+{
+    const struct addition *a = req->state;
+    if (accounts_relay_is_trusted(req->views, a->name)) {
+        (void)json_object_set_new(req->prepared, "trusted", json_true());
+        staff_record(req, "trust_relay", "", "", a->name);
+    }
+}
+
+static void trust_added(struct api_request *req)
+{
+    struct addition *a = req->state;
+    API_STEPS(req, note_trust);
+    submit_trust(req, a->name, true);
+}
+
 static void finish_addition(struct api_request *req)
 {
     const struct addition *a = req->state;
@@ -167,10 +226,13 @@ static void finish_addition(struct api_request *req)
         return;
     }
     api_prepare(req, 201,
-                json_pack("{s:s, s:s, s:s, s:s, s:o}", "name", a->name, "public", a->public_url,
-                          "region", a->region, "token", a->token, "command",
-                          start_command(req, a)));
+                json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "name", a->name, "public",
+                          a->public_url, "region", a->region, "token", a->token, "command",
+                          start_command(req, a), "trusted", false));
     req->tolerant = true; /* the token must reach the operator */
+    if (a->is_trusted) {
+        API_STEPS(req, trust_added);
+    }
     staff_record(req, "add_relay", "", "", a->name);
 }
 
@@ -218,6 +280,7 @@ static void post_relay(struct api_request *req)
     parse_name(req, "region", "", a->region);
     parse_name(req, "upstream_region", "", a->upstream_region);
     parse_url(req, a);
+    a->is_trusted = api_flag(req, "trusted", false);
     staff_check_reason(req);
     if (a->region[0] != '\0' && strcmp(a->region, a->upstream_region) == 0) {
         api_error(req, 400, "malformed", "upstream_region: a region can't fetch from itself");
@@ -231,7 +294,7 @@ static void post_relay(struct api_request *req)
 static void finish_revocation(struct api_request *req)
 {
     if (req->verdict != VERDICT_OK) {
-        api_error(req, 404, "not_found", "there is no such relay; `weir relays list` names them");
+        refuse_unknown(req);
         return;
     }
     api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "revoked", true));
@@ -255,9 +318,13 @@ const struct endpoint api_relays[] = {
     API_ROW("GET", "/api/admin/relays", API_OPERATOR, get_relays, "",
             "the relays with their state, load and hit ratio"),
     API_ROW("POST", "/api/admin/relays", API_OPERATOR, post_relay,
-            "name, public, region?, upstream_region?",
+            "name, public, region?, upstream_region?, trusted?",
             "adds a relay; the answer has its token, and the command that starts it"),
     API_ROW("DELETE", "/api/admin/relays/ID", API_OPERATOR, delete_relay, "reason?",
             "revokes the token of the relay named ID"),
+    API_ROW("PUT", "/api/admin/relays/ID/trust", API_OPERATOR, set_trust, "reason?",
+            "lets that relay carry protected channels"),
+    API_ROW("DELETE", "/api/admin/relays/ID/trust", API_OPERATOR, set_trust, "reason?",
+            "ends that"),
     {0},
 };

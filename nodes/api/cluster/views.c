@@ -131,7 +131,7 @@ static void get_nodes(struct api_request *req)
 }
 
 const struct endpoint api_views[] = {
-    API_ROW("GET", "/api/nodes", API_ANYONE, get_nodes, "channel?",
+    API_ROW("GET", "/api/nodes", API_ANYONE, get_nodes, "channel?, trusted?",
             "addresses of all nodes, and of the viewer's relays"),
     API_ROW("GET", "/internal/views", API_OPERATOR, get_views, "topic?, partition?",
             "offsets of this node's views; with a partition also its hash"),

@@ -91,6 +91,14 @@ void report_put(struct api_request *req, const struct report *report)
     put_record(req, name, report);
 }
 
+void report_put_anonymous(struct api_request *req, const struct report *report)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    (void)snprintf(name, sizeof(name), "%016" PRIx64 ".%s", env_random_u64(req->node->env),
+                   report->id);
+    put_record(req, name, report);
+}
+
 struct count {
     const char *id;
     int64_t since_ms;

@@ -17,7 +17,7 @@ struct report {
     int64_t offset;              /* of a chat message */
     uint64_t broadcast, clip;    /* 0: none */
     char text[CHAT_TEXT_MAX + 1], reason[CHAT_REASON_MAX + 1];
-    char by[NAME_LEN_MAX + 1]; /* "": the account was deleted */
+    char by[NAME_LEN_MAX + 1]; /* "": a visitor, or the account was deleted */
     int64_t created_ms;
 };
 void report_id(const struct report *report, char ret_id[REPORT_ID_SIZE]);
@@ -25,6 +25,8 @@ void report_id(const struct report *report, char ret_id[REPORT_ID_SIZE]);
 bool report_read(const struct api *api, const Weir__PrivateRecord *record,
                  struct report *ret_report);
 void report_put(struct api_request *req, const struct report *report);
+/* The same without an account. Nothing tells who it was, so each one counts. */
+void report_put_anonymous(struct api_request *req, const struct report *report);
 /* WEIR_EEXISTS: this person has reported it; WEIR_EBUSY: and too much in the last hour. */
 #define REPORTS_PER_HOUR 20
 int report_allowed(struct api *api, const struct report *report);

@@ -9,6 +9,8 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/api/webhooks/webhooks.h"
+#include "nodes/common/audience/right.h"
 #include "proto/chat.pb-c.h"
 #include "views/recording/recording.h"
 
@@ -18,16 +20,34 @@
 
 /* --- Reporting --- */
 
+struct message_search {
+    struct report *report;
+    int64_t from_ms; /* earlier messages were for another audience */
+};
+
 /* What the room says counts, not what the request says. */
 static int take_message(void *data, const struct chat_item *item)
 {
-    struct report *r = data;
+    const struct message_search *search = data;
+    struct report *r = search->report;
     const Weir__ChatRecord *record = item->record;
-    if (item->offset == r->offset && record->body_case == WEIR__CHAT_RECORD__BODY_MESSAGE) {
+    if (item->offset == r->offset && item->append_ms >= search->from_ms &&
+        record->body_case == WEIR__CHAT_RECORD__BODY_MESSAGE) {
         (void)snprintf(r->user, sizeof(r->user), "%s", record->message->user);
         (void)snprintf(r->text, sizeof(r->text), "%s", record->message->text);
     }
     return 0;
+}
+
+static void read_message(struct api_request *req, struct report *r)
+{
+    struct account_audience audience;
+    r->text[0] = '\0'; /* only what the room really has */
+    if (api_check(req, accounts_audience(req->views, r->channel, &audience), "channel")) {
+        struct message_search search = {r, audience.chat_from_ms};
+        int rc = chat_from(req->views, r->channel, r->offset, 1, take_message, &search);
+        (void)api_check(req, rc, "channel");
+    }
 }
 
 static void parse_report(struct api_request *req, struct report *r)
@@ -56,9 +76,19 @@ static void parse_report(struct api_request *req, struct report *r)
     (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
 }
 
+static void announce_report(struct api_request *req)
+{
+    webhooks_announce_report(req, req->state);
+}
+
 static void store_report(struct api_request *req)
 {
     report_put(req, req->state);
+}
+
+static void store_anonymous(struct api_request *req)
+{
+    report_put_anonymous(req, req->state);
 }
 
 static void check_video(struct api_request *req, const struct report *r)
@@ -74,6 +104,24 @@ static void check_video(struct api_request *req, const struct report *r)
     }
 }
 
+/* Also at a home, whose request has no endpoint of the caller. */
+static bool is_of_visitor(const struct api_request *req)
+{
+    return req->who.user[0] == '\0' && req->who.role == ACCOUNT_NONE;
+}
+
+/* The report's id and the reporter's export name the author of the message. False: the request was
+ * answered. */
+static bool require_reader(struct api_request *req)
+{
+    const char *ticket = api_text(req, WATCH_TICKET_PARAMETER, "");
+    if (req->who.role < ACCOUNT_STAFF &&
+        !watch_admits_broadcast(req->node, req->name, WATCH_LIVE, req->who.user, ticket)) {
+        api_error(req, 403, "forbidden", "only those who may read this chat can report from it");
+    }
+    return !req->answered;
+}
+
 static void post_reports(struct api_request *req)
 {
     struct report r = {.created_ms = api_now_ms(req)};
@@ -84,14 +132,12 @@ static void post_reports(struct api_request *req)
     }
     memcpy(req->name, r.channel, sizeof(req->name));
     memcpy(r.by, req->who.user, sizeof(r.by));
-    if (api_find_channel(req, NULL) && r.offset != REPORT_NONE) {
-        r.text[0] = '\0'; /* only what the room really has */
-        (void)api_check(req, chat_from(req->views, r.channel, r.offset, 1, take_message, &r),
-                        "channel");
+    if (api_find_channel(req, NULL) && r.offset != REPORT_NONE && require_reader(req)) {
+        read_message(req, &r);
     }
     check_video(req, &r);
     report_id(&r, r.id);
-    int rc = report_allowed(req->api, &r);
+    int rc = is_of_visitor(req) ? 0 : report_allowed(req->api, &r);
     if (rc == WEIR_EEXISTS) {
         api_error(req, 409, "exists", "you have reported this already");
     } else if (rc == WEIR_EBUSY) {
@@ -99,13 +145,39 @@ static void post_reports(struct api_request *req)
     } else if (api_check(req, rc, "report") && api_state(req, sizeof(r)) != NULL) {
         memcpy(req->state, &r, sizeof(r));
         api_prepare(req, 201, json_pack("{s:s}", "id", r.id));
-        API_STEPS(req, store_report);
-        api_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
+        if (is_of_visitor(req)) {
+            API_STEPS(req, announce_report, store_anonymous);
+        } else {
+            API_STEPS(req, announce_report, store_report);
+            api_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
+        }
     }
 }
 
 const struct api_home_step home_report = {
     .name = "report", .run = post_reports, .freshness = FRESH_ACCOUNTS, .is_slow = true};
+
+static void limit_visitors(struct api_request *req)
+{
+    api_limit_rate(req, LIMIT_REPORTS_OF_VISITORS, "", NULL);
+}
+
+/* What one address is refused does not count against the other visitors. */
+static void post_anonymous(struct api_request *req)
+{
+    struct report r = {0};
+    parse_report(req, &r);
+    if (!api_has_only(req, " channel reason broadcast clip ")) {
+        api_error(req, 400, "malformed",
+                  "without an account, only a channel, a broadcast or a clip can be reported");
+    }
+    memcpy(req->name, r.channel, sizeof(req->name));
+    if (api_require_own_origin(req) && api_find_channel(req, NULL) &&
+        api_require_rules(req, VIEW_ACCOUNTS, r.channel, VIEW_RULES_8)) {
+        API_STEPS(req, limit_visitors, post_reports);
+        api_limit_client(req, LIMIT_REPORTS_OF_CLIENT);
+    }
+}
 
 /* --- For the staff --- */
 
@@ -237,8 +309,11 @@ static void delete_report(struct api_request *req)
 
 const struct endpoint api_reports[] = {
     API_ROW("POST", "/api/reports", API_USER, post_reports,
-            "channel, user?, offset?, text?, reason, broadcast?, clip?",
+            "channel, user?, offset?, text?, reason, broadcast?, clip?, ticket?",
             "reports a channel, a user or a chat message to the staff, once"),
+    API_ROW("POST", "/api/reports/anonymous", API_ANYONE, post_anonymous,
+            "channel, reason, broadcast?, clip?",
+            "reports a channel, a broadcast or a clip without an account"),
     API_ROW("GET", "/api/admin/reports", API_STAFF, get_reports, "",
             "what was reported, newest first"),
     API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, delete_report, "reason?",

@@ -22,6 +22,11 @@ struct mail {
     const char *id;      /* the same for a repetition, so that mail programs show it once */
     const char *headers; /* more lines; may be NULL */
     int64_t created_ms;
+    const char *sender; /* its name, unless mail.from has one; NULL: "Weir" */
+    const char *html;   /* an alternative to the text; may be NULL */
+    /* For mail_brand.h: */
+    const char *language;
+    uint64_t link_lines; /* as in struct mail_words */
 };
 /* NULL: out of memory. */
 struct transfer *smtp_transfer(const struct config *config, struct transfer_lane *lane,

@@ -7,7 +7,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "nodes/api/notify/delivery.h"
+#include "nodes/api/notify/mail_brand.h"
 #include "nodes/api/notify/mail_server.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/homes/forward.h"
@@ -48,19 +48,26 @@ static void id_text(uint64_t id, char ret_text[ID_SIZE])
     (void)snprintf(ret_text, ID_SIZE, "%016" PRIx64, id);
 }
 
-void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *subject,
-                  const char *text)
+void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *language,
+                  const char *key, const struct mail_value *values)
 {
+    struct mail_words words;
     char id[ID_SIZE];
     struct bytes sealed;
     Weir__PrivateMail m = WEIR__PRIVATE_MAIL__INIT;
     if (api->mailer == NULL) {
         return;
     }
+    if (!mail_words_make(language, key, values, &words)) {
+        log_warn("mail_unworded", "key=%s", key);
+        return;
+    }
     id_text(env_random_u64(api->node->env), id);
     bytes_init(&sealed, CONTENT_MAX);
     seal_put_json(&api->seal,
-                  json_pack("{s:s, s:s, s:s}", "to", to, "subject", subject, "text", text),
+                  json_pack("{s:s, s:s, s:s, s:s, s:I}", "to", to, "subject", words.subject, "text",
+                            words.text, "language", language, "link_lines",
+                            (json_int_t)words.link_lines),
                   &sealed);
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     m.created_ms = env_wall_ms(api->node->env);
@@ -114,7 +121,7 @@ static void transfer_mail_of(struct task *t, const struct mail *mail)
 {
     const struct mailer *m = t->owner;
     struct sending *s = t->state;
-    struct transfer *transfer = smtp_transfer(t->node->config, m->lane, mail);
+    struct transfer *transfer = mail_brand_transfer(t->node, m->lane, mail);
     int rc = transfer_start(transfer, on_transferred);
     if (rc != 0) {
         task_end(t, rc);
@@ -134,18 +141,21 @@ static void send_mail(struct task *t)
         task_end(t, rc == WEIR_ENOTFOUND ? 0 : rc);
         return;
     }
-    struct mail mail = {.id = s->id, .created_ms = r->mail->created_ms};
+    struct mail mail = {.id = s->id, .created_ms = r->mail->created_ms, .language = "en"};
+    json_int_t link_lines = 0;
     json_t *content = seal_open_json(&m->api->seal, r->mail->content.data, r->mail->content.len);
     if (env_wall_ms(t->node->env) - mail.created_ms > GIVE_UP_MS) {
         metric_add(mails[MAIL_DROPPED], 1);
         log_warn("mail_given_up", "id=%s", s->id);
         erase_mail(t);
-    } else if (json_unpack(content, "{s:s, s:s, s:s}", "to", &mail.to, "subject", &mail.subject,
-                           "text", &mail.text) != 0) {
+    } else if (json_unpack(content, "{s:s, s:s, s:s, s?s, s?I}", "to", &mail.to, "subject",
+                           &mail.subject, "text", &mail.text, "language", &mail.language,
+                           "link_lines", &link_lines) != 0) {
         metric_add(mails[MAIL_DROPPED], 1);
         log_warn("mail_unreadable", "id=%s reason=\"accounts.key has changed\"", s->id);
         erase_mail(t);
     } else {
+        mail.link_lines = (uint64_t)link_lines;
         transfer_mail_of(t, &mail);
     }
     json_decref(content);

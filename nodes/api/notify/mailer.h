@@ -5,6 +5,7 @@
 #ifndef NODES_API_NOTIFY_MAILER_H
 #define NODES_API_NOTIFY_MAILER_H
 
+#include "nodes/api/notify/mail_words.h"
 #include "nodes/api/request.h"
 
 struct mailer;
@@ -14,8 +15,9 @@ int mailer_check(const struct config *config, struct error *err);
 int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err);
 void mailer_free(struct mailer *mailer); /* may be NULL */
 
-/* `req` waits until the mail is stored; it may be NULL. Without mail.server, nothing happens. */
-void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *subject,
-                  const char *text);
+/* `req` waits until the mail is stored; it may be NULL. Without mail.server, nothing happens.
+ * `language`, `key` and `values` are those of mail_words_make. */
+void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *language,
+                  const char *key, const struct mail_value *values);
 
 #endif

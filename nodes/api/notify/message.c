@@ -7,6 +7,9 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/api/accounts/email.h"
+#include "nodes/api/accounts/language.h"
+#include "nodes/api/notify/mail_brand.h"
+#include "nodes/api/notify/mail_words.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/unsubscribe.h"
 #include "nodes/api/notify/user.h"
@@ -22,7 +25,6 @@
 NOTIFICATION_COUNTERS(by_mail, "mail");
 NOTIFICATION_COUNTERS(by_push, "push");
 
-/* The text is JSON for the page's service worker. */
 static int make_push(struct notifier *n, const struct lifecycle_channel *live, const char *user,
                      const char *id, struct transfer **ret_transfer)
 {
@@ -35,11 +37,9 @@ static int make_push(struct notifier *n, const struct lifecycle_channel *live, c
     }
     notifier_channel(n->api, live->name, &about);
     seal_code(&n->api->seal, "live", live->name, topic);
-    json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:s+}", "channel", live->name, "display_name",
-                             about.display_name, "title", about.title, "started_ms",
-                             (json_int_t)live->broadcast.started_ms, "url", "/", live->name);
-    char *text = json_dumps(json, JSON_COMPACT);
-    json_decref(json);
+    json_t *members = json_pack("{s:s, s:I, s:s+}", "title", about.title, "started_ms",
+                                (json_int_t)live->broadcast.started_ms, "url", "/", live->name);
+    char *text = notifier_push_text(n->api, live->name, members);
     if (text != NULL) {
         const struct push push = {
             .endpoint = device.endpoint, .text = text, .keys = &device.keys, .topic = topic};
@@ -49,44 +49,54 @@ static int make_push(struct notifier *n, const struct lifecycle_channel *live, c
     return 0;
 }
 
-/* The headers have no text that users write freely. */
+static bool make_words(struct notifier *n, const char *channel, const char *language,
+                       struct mail_words *ret_words)
+{
+    struct notify_channel about;
+    char site[CONFIG_URL_MAX], title[sizeof(about.title) + 1];
+    notifier_channel(n->api, channel, &about);
+    site_url(n->api->node, site);
+    (void)snprintf(title, sizeof(title), "%s%s", about.title, about.title[0] != '\0' ? "\n" : "");
+    return mail_words_make(language, "live",
+                           MAIL_VALUES({"who", about.label}, {"titleLine", title}, {"site", site},
+                                       {"channel", channel}),
+                           ret_words);
+}
+
 static int make_mail(struct notifier *n, const struct lifecycle_channel *live, const char *user,
                      struct transfer **ret_transfer)
 {
     const struct node *node = n->api->node;
     struct account_user u;
-    struct notify_channel about;
-    char to[EMAIL_MAX + 1], site[CONFIG_URL_MAX], id[SEAL_CODE_SIZE], subject[64],
-        unsubscribe[LINK_URL_MAX], headers[LINK_URL_MAX + 96], text[2048];
+    struct mail_words words;
+    char to[EMAIL_MAX + 1], id[SEAL_CODE_SIZE], unsubscribe[LINK_URL_MAX],
+        headers[LINK_URL_MAX + 96], text[2 * NAME_LEN_MAX + 32];
     bool verified = false;
     if (node->config->mail_server[0] == '\0' || accounts_user(node->views, user, &u) != 0 ||
         !email_get(n->api, &u, to, &verified) || !verified) {
         return WEIR_ENOTFOUND;
     }
-    notifier_channel(n->api, live->name, &about);
-    site_url(node, site);
+    const struct language language = language_of_user(node->views, &u);
+    if (!make_words(n, live->name, language.code, &words)) {
+        return WEIR_ENOMEM;
+    }
     (void)snprintf(text, sizeof(text), "%s|%016" PRIx64 "|%s", live->name, live->broadcast.id,
                    user);
     seal_code(&n->api->seal, "live mail", text, id);
-    (void)snprintf(subject, sizeof(subject), "%s is live", about.display_name);
     unsubscribe_url(n->api, user, unsubscribe);
     (void)snprintf(
         headers, sizeof(headers),
         "List-Unsubscribe: <%s>\r\nList-Unsubscribe-Post: List-Unsubscribe=One-Click\r\n",
         unsubscribe);
-    (void)snprintf(text, sizeof(text),
-                   "%s is live:\n\n%s%s%s/%s\n\nYou get this mail because you follow %s. To stop "
-                   "these mails:\n"
-                   "%s/-/account/notifications\n",
-                   about.display_name, about.title, about.title[0] != '\0' ? "\n" : "", site,
-                   live->name, about.display_name, site);
     const struct mail mail = {.to = to,
-                              .subject = subject,
-                              .text = text,
+                              .subject = words.subject,
+                              .text = words.text,
                               .id = id,
                               .headers = headers,
-                              .created_ms = env_wall_ms(node->env)};
-    *ret_transfer = smtp_transfer(node->config, n->mails, &mail);
+                              .created_ms = env_wall_ms(node->env),
+                              .language = language.code,
+                              .link_lines = words.link_lines};
+    *ret_transfer = mail_brand_transfer(node, n->mails, &mail);
     return 0;
 }
 
@@ -99,7 +109,7 @@ int notify_send(struct notifier *n, const struct lifecycle_channel *live, const 
     int rc =
         device[0] != '\0' ? make_push(n, live, user, device, &t) : make_mail(n, live, user, &t);
     if (rc == 0) {
-        rc = transfer_start(t, cb);
+        rc = t != NULL ? transfer_start(t, cb) : WEIR_ENOMEM;
     }
     if (rc == 0) {
         t->data = data;

@@ -11,6 +11,7 @@
 #include "nodes/api/notify/user.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/homes/homes.h"
+#include "views/accounts/audience.h"
 #include "views/chat/chat.h"
 
 /* --- Settings --- */
@@ -154,7 +155,8 @@ static int add_live(void *data, const char *channel, int64_t since_ms)
 {
     struct news *n = data;
     (void)since_ms;
-    if (n->n < ACCOUNT_FOLLOWS_MAX && find_live(n->node, channel, &n->live[n->n])) {
+    if (n->n < ACCOUNT_FOLLOWS_MAX && find_live(n->node, channel, &n->live[n->n]) &&
+        accounts_live_is_listed(n->node->views, channel)) {
         n->n++;
     }
     return 0;

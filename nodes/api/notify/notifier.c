@@ -2,8 +2,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
+#include "nodes/common/site/branding.h"
 #include "views/accounts/private.h"
 
 #define PUSHES_AT_ONCE 64
@@ -27,9 +29,11 @@ void notifier_channel(struct api *api, const char *name, struct notify_channel *
 {
     struct account_channel ch;
     struct account_user owner;
+    struct shown_name shown;
     struct views *views = api->node->views;
     *ret_channel = (struct notify_channel){0};
     (void)snprintf(ret_channel->display_name, sizeof(ret_channel->display_name), "%s", name);
+    shown_name_label("", name, ret_channel->label);
     if (accounts_channel(views, name, &ch) != 0) {
         return;
     }
@@ -39,6 +43,25 @@ void notifier_channel(struct api *api, const char *name, struct notify_channel *
         (void)snprintf(ret_channel->display_name, sizeof(ret_channel->display_name), "%s",
                        owner.display_name);
     }
+    if (shown_name_of(views, ch.owner, &shown)) {
+        memcpy(ret_channel->shown_name, shown.text, sizeof(shown.text));
+    }
+    shown_name_label(ret_channel->shown_name, ret_channel->display_name, ret_channel->label);
+}
+
+char *notifier_push_text(struct api *api, const char *channel, json_t *members)
+{
+    struct notify_channel about;
+    char logo[SITE_LOGO_PATH_SIZE];
+    notifier_channel(api, channel, &about);
+    json_t *json =
+        json_pack("{s:s, s:s, s:s*, s:s*}", "channel", channel, "display_name", about.display_name,
+                  "shown_name", about.shown_name[0] != '\0' ? about.shown_name : NULL, "icon",
+                  site_logo_path(api->node, logo) ? logo : NULL);
+    char *text = json_object_update(json, members) == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_decref(members);
+    json_decref(json);
+    return text;
 }
 
 int notify_offer_live(void *notifier, const struct lifecycle_channel *live)

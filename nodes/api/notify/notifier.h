@@ -7,6 +7,7 @@
 #define NODES_API_NOTIFY_NOTIFIER_H
 
 #include "nodes/api/notify/delivery.h"
+#include "nodes/common/shown_name.h"
 #include "nodes/common/task_queue.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
@@ -31,10 +32,15 @@ const struct lifecycle_channel *notifier_broadcast(struct views *views, const ch
                                                    uint64_t broadcast);
 
 struct notify_channel {
-    char display_name[NAME_LEN_MAX + 1]; /* the owner's spelling of the channel's name */
+    char display_name[NAME_LEN_MAX + 1];       /* the owner's spelling of the channel's name */
+    char shown_name[SHOWN_NAME_BYTES_MAX + 1]; /* the owner's; "": none */
+    char label[SHOWN_NAME_LABEL_SIZE];         /* both names */
     char title[ACCOUNT_TITLE_MAX + 1], category[ACCOUNT_CATEGORY_MAX + 1];
 };
 void notifier_channel(struct api *api, const char *name, struct notify_channel *ret_channel);
+/* The text of a push, for the page's service worker: `members`, which it owns, with the channel's
+ * names and the site's logo. For free(). NULL: out of memory. */
+char *notifier_push_text(struct api *api, const char *channel, json_t *members);
 
 /* --- message.c. A recipient is USER.ID for a browser, and USER for a mail --- */
 

@@ -12,6 +12,7 @@
 #include "base/logging.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
+#include "nodes/common/audience/right.h"
 
 #define WALKS_MAX     256
 #define OPEN_MAX      256 /* recipients in memory, and in the record */
@@ -133,7 +134,8 @@ static int visit(void *data, const Weir__PrivateRecord *record)
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
     bool wanted = is_device ? wants.push : wants.mail;
-    return wanted && !open_recipient(t, record->name);
+    return wanted && watch_lists_live(t->node, t->channel, user) &&
+           !open_recipient(t, record->name);
 }
 
 static int open_device(void *task, const Weir__PrivateRecord *record)
@@ -149,6 +151,9 @@ static int visit_follower(void *data, const char *user)
     struct notify_settings wants;
     if (w->n_open + FOLLOWER_ROOM > OPEN_MAX) {
         return 1;
+    }
+    if (!watch_lists_live(t->node, t->channel, user)) {
+        return 0;
     }
     int rc = notify_settings(t->node->views, user, &wants);
     if (rc == 0 && w->pass == PASS_PUSHES && wants.push) {

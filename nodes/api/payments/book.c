@@ -116,15 +116,16 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
 }
 
 /* Who gets what; what is free has no postings. Tax is not shared. */
-static void share_out(const struct payments *all, const struct payment *paid, struct postings *p)
+static void share_out(const struct api *api, const struct payment *paid, struct postings *p)
 {
     static const struct accounts {
         const char *provider, *channel, *tax, *platform;
     } real = {"provider", "channel", "tax", "platform"},
       trial = {"test:provider", "test:channel", "test:tax", "test:platform"};
     const struct accounts *accounts = paid->is_trial ? &trial : &real;
-    int64_t share = paid->minor * all->config->payments_share / 100;
-    postings_add(p, accounts->provider, all->provider->name, paid->minor + paid->tax_minor);
+    int64_t share = paid->minor * policy_share(api->node) / 100;
+    postings_add(p, accounts->provider, api->payments->provider->name,
+                 paid->minor + paid->tax_minor);
     postings_add(p, accounts->channel, paid->channel, -share);
     postings_add(p, accounts->tax, "", -paid->tax_minor);
     postings_add(p, accounts->platform, "", share - paid->minor);
@@ -146,7 +147,7 @@ void payments_book(struct api_request *req, const struct payment *p)
         m.count = p->count;
         m.index = p->index;
     }
-    share_out(req->api->payments, p, &postings);
+    share_out(req->api, p, &postings);
     payments_submit(req, p->channel, p->key, &m.base, &postings, REPEATED);
 }
 
@@ -161,7 +162,7 @@ void payments_tip(struct api_request *req, const struct payment_order *o)
     m.user = message_text(o->user);
     m.text = message_text(o->text);
     m.anonymous = o->anonymous;
-    share_out(req->api->payments, &paid, &postings);
+    share_out(req->api, &paid, &postings);
     payments_submit(req, o->channel, o->key, &m.base, &postings, REPEATED);
 }
 

@@ -6,6 +6,7 @@
 
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/common/channel_settings.h"
 
 #define ENTRY_WORK 7 /* work of an entry, beyond other items */
 
@@ -153,6 +154,29 @@ static void get_entries(struct api_request *req)
     memcpy(list->channel, req->name, sizeof(list->channel));
 }
 
+/* --- Own prices --- */
+
+static void get_prices(struct api_request *req)
+{
+    struct prices site, lowest, highest;
+    struct setting_value own;
+    if (req->api->payments == NULL) {
+        api_error(req, 404, "not_found", "nothing is sold on this site");
+    }
+    if (!api_find_channel(req, NULL) || !api_gate(req, GATE_PURCHASE, "")) {
+        return;
+    }
+    policy_prices(req->node, &site);
+    policy_price_limits(req->node, &lowest, &highest);
+    channel_setting_get(req->node, channel_setting_find("prices"), req->name, &own);
+    json_t *json = payments_json(req->api, req->name);
+    (void)json_object_update_new(json,
+                                 json_pack("{s:b, s:o, s:o, s:o}", "own", own.text[0] != '\0',
+                                           "site", prices_json(&site), "lowest",
+                                           prices_json(&lowest), "highest", prices_json(&highest)));
+    api_reply(req, 200, json);
+}
+
 /* --- Payouts --- */
 
 static void check_new(struct api_request *req)
@@ -245,6 +269,8 @@ const struct endpoint api_earnings[] = {
     API_ROW("GET", "/api/channels/NAME/earnings/entries", API_OWNER, get_entries,
             "month?, line?, tier?, currency?, limit?, after?",
             "the entries behind it; `minor` is the channel's part"),
+    API_ROW("GET", "/api/channels/NAME/prices", API_USER, get_prices, "",
+            "what the channel charges, the site's prices, and the limits for own ones"),
     API_ROW("POST", "/api/admin/channels/NAME/payouts", API_OPERATOR, post_payout,
             "currency, minor, reference, former?",
             "notes that the owner was paid, or the earlier owner `former`"),

@@ -17,21 +17,22 @@
 
 json_t *order_json(const struct payment_order *o)
 {
-    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:b}", "kind",
+    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:b, s:s}", "kind",
                      (int)o->kind, "channel", o->channel, "user", o->user, "to", o->to, "key",
                      o->key, "currency", o->currency, "text", o->text, "tier", (int)o->tier,
-                     "count", (int)o->count, "minor", (int)o->minor, "anonymous", o->anonymous);
+                     "count", (int)o->count, "minor", (int)o->minor, "anonymous", o->anonymous,
+                     "page", o->page);
 }
 
 bool order_take(const json_t *json, struct payment_order *o)
 {
-    const char *channel, *user, *to, *key, *currency, *text;
+    const char *channel, *user, *to, *key, *currency, *text, *page = "";
     int kind, tier, count, minor, anonymous;
     if (json_unpack((json_t *)(uintptr_t)json,
-                    "{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:b}", "kind", &kind,
+                    "{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:b, s?s}", "kind", &kind,
                     "channel", &channel, "user", &user, "to", &to, "key", &key, "currency",
                     &currency, "text", &text, "tier", &tier, "count", &count, "minor", &minor,
-                    "anonymous", &anonymous) != 0 ||
+                    "anonymous", &anonymous, "page", &page) != 0 ||
         count < 1 || count > PAYMENTS_GIFTS_MAX) {
         return false;
     }
@@ -46,6 +47,7 @@ bool order_take(const json_t *json, struct payment_order *o)
     (void)snprintf(o->key, sizeof(o->key), "%s", key);
     (void)snprintf(o->currency, sizeof(o->currency), "%s", currency);
     (void)snprintf(o->text, sizeof(o->text), "%s", text);
+    (void)snprintf(o->page, sizeof(o->page), "%s", page);
     return true;
 }
 

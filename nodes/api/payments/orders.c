@@ -1,4 +1,5 @@
 /* Purchases, and a user's own subscriptions. */
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -8,7 +9,8 @@
 #include "nodes/homes/homes.h"
 #include "views/accounts/subscriptions.h"
 
-#define TIP_MIN 100
+#define TIP_MIN   100
+#define ID_DIGITS 16 /* of a recording or clip */
 
 /* NULL: it was answered. */
 static const struct payment_provider *provider_of(struct api_request *req)
@@ -28,6 +30,24 @@ static bool is_left_from_trial(const struct payments *p, const struct ledger_pla
 
 /* --- Buying --- */
 
+/* Only these pages of the channel, so that no purchase leads to another site. */
+static void parse_page(struct api_request *req, struct payment_order *o)
+{
+    static const char *const kinds[] = {"vod/", "clip/"};
+    const char *page = api_text(req, "page", "");
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        size_t n = strlen(kinds[i]);
+        if (strncmp(page, kinds[i], n) == 0 && strlen(page + n) == ID_DIGITS &&
+            strspn(page + n, "0123456789abcdef") == ID_DIGITS) {
+            (void)snprintf(o->page, sizeof(o->page), "/%s", page);
+            return;
+        }
+    }
+    if (page[0] != '\0') {
+        api_error(req, 400, "malformed", "page: vod/ID or clip/ID was expected");
+    }
+}
+
 /* The channel, the payer and the key, which subscriptions and tips share. False: it was
  * answered. */
 static bool parse_order(struct api_request *req, struct payment_order *o)
@@ -35,17 +55,19 @@ static bool parse_order(struct api_request *req, struct payment_order *o)
     if (provider_of(req) == NULL) {
         return false;
     }
-    const struct payments *p = req->api->payments;
-    const char *currency = api_text(req, "currency", p->prices[0].currency),
+    struct prices prices;
+    policy_prices(req->node, &prices);
+    const char *currency = api_text(req, "currency", prices.items[0].currency),
                *key = api_text(req, "key", NULL);
     size_t n = strlen(key);
     o->anonymous = api_flag(req, "anonymous", false);
     if (n < 16 || n > 64 ||
         strspn(key, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") != n) {
         api_error(req, 400, "malformed", "key: 16 to 64 random letters and digits were expected");
-    } else if (payments_price(p, 1, currency) == 0) {
+    } else if (prices_find(&prices, currency) == NULL) {
         api_error(req, 400, "malformed", "currency: nothing is sold in it");
     }
+    parse_page(req, o);
     if (!api_find_channel(req, NULL)) {
         return false;
     }
@@ -90,7 +112,7 @@ static void subscribe(struct api_request *req, void *unused)
     uint32_t people = room > 0 ? payments_room(req, o.channel, o.user) : 0;
     api_name_parse(to, o.to);
     o.tier = api_number(req, "tier", 1);
-    o.minor = payments_price(req->api->payments, o.tier, o.currency);
+    o.minor = payments_price(req->node, o.channel, o.tier, o.currency);
     o.kind = to[0] != '\0' || room > 0 ? PAYMENT_GIFT : PAYMENT_SUB;
     o.count = MAX(room, 1);
     if (o.minor == 0 || o.count > PAYMENTS_GIFTS_MAX || (to[0] != '\0' && room > 0)) {
@@ -158,15 +180,44 @@ struct own_subs {
     int64_t now_ms;
 };
 
-/* A plan keeps its price until its tier is changed. NULL: it is unknown. */
-static json_t *price_json(const struct payments *p, const struct ledger_plan *plan)
+static const char *currency_of(const struct ledger_plan *plan)
 {
-    const char *currency = plan->currency[0] == '\0' ? LEDGER_CURRENCY : plan->currency;
+    return plan->currency[0] == '\0' ? LEDGER_CURRENCY : plan->currency;
+}
+
+/* What a change to this tier costs a month; 0: it is unknown. */
+static uint32_t present_price(const struct own_subs *own, const char *channel,
+                              const struct ledger_plan *plan, uint32_t tier)
+{
+    if (own->payments == NULL || plan->paid_tier == 0) {
+        return 0;
+    }
+    return payments_price(own->req->node, channel, tier, currency_of(plan));
+}
+
+/* A plan keeps its price until its tier is changed. NULL: it is unknown. */
+static json_t *price_json(const struct own_subs *own, const char *channel,
+                          const struct ledger_plan *plan)
+{
     int64_t minor = plan->paid_minor;
     if (plan->tier != plan->paid_tier) {
-        minor = p == NULL || plan->paid_tier == 0 ? 0 : payments_price(p, plan->tier, currency);
+        minor = present_price(own, channel, plan, plan->tier);
     }
-    return minor != 0 ? payments_amount_json(minor, currency) : NULL;
+    return minor != 0 ? payments_amount_json(minor, currency_of(plan)) : NULL;
+}
+
+/* NULL: the tier can't be changed. */
+static json_t *change_prices_json(const struct own_subs *own, const char *channel,
+                                  const struct ledger_plan *plan)
+{
+    if (present_price(own, channel, plan, 1) == 0) {
+        return NULL;
+    }
+    json_t *list = json_array();
+    for (uint32_t tier = 1; tier <= LEDGER_TIER_MAX; tier++) {
+        (void)json_array_append_new(list, json_integer(present_price(own, channel, plan, tier)));
+    }
+    return list;
 }
 
 /* In the order of their use. */
@@ -196,13 +247,14 @@ static int add_sub(void *data, const struct ledger_sub *stored)
     bool is_plan = rc == 0 && plan.ended_ms == 0 && !is_left_from_trial(own->payments, &plan);
     return json_array_append_new(
         own->list,
-        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:i, s:b, s:b, s:o*, s:o}", "channel",
-                  s.channel, "tier", (int)s.tier, "by", s.by, "months_total", (int)s.months_total,
-                  "started_ms", (json_int_t)s.started_ms, "expires_ms", (json_int_t)s.expires_ms,
-                  "paid_until_ms", (json_int_t)plan.until_ms, "plan", is_plan, "plan_tier",
-                  (int)plan.tier, "renews", is_plan && plan.renews, "card",
+        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:i, s:b, s:b, s:o*, s:o*, s:o}",
+                  "channel", s.channel, "tier", (int)s.tier, "by", s.by, "months_total",
+                  (int)s.months_total, "started_ms", (json_int_t)s.started_ms, "expires_ms",
+                  (json_int_t)s.expires_ms, "paid_until_ms", (json_int_t)plan.until_ms, "plan",
+                  is_plan, "plan_tier", (int)plan.tier, "renews", is_plan && plan.renews, "card",
                   own->payments != NULL && own->payments->provider->manage != NULL, "price",
-                  price_json(own->payments, &plan), "tiers", tiers_json(own, stored)));
+                  price_json(own, s.channel, &plan), "change_prices",
+                  change_prices_json(own, s.channel, &plan), "tiers", tiers_json(own, stored)));
 }
 
 static void join_subs(struct api_request *req)
@@ -435,16 +487,16 @@ json_t *payments_of_user(struct api_request *req)
 
 const struct endpoint api_payments[] = {
     API_ROW("POST", "/api/channels/NAME/subscribe", API_USER, post_subscribe,
-            "tier, key, currency?, to?, count?, anonymous?",
+            "tier, key, currency?, to?, count?, anonymous?, page?",
             "begins a purchase, or a gift for `to` or for `count` people of the room: `location` "
             "is the "
             "provider's page"),
     API_ROW("POST", "/api/channels/NAME/tip", API_USER, post_tip,
-            "minor, key, currency?, text?, anonymous?", "the same for a tip"),
+            "minor, key, currency?, text?, anonymous?, page?", "the same for a tip"),
     API_ROW("GET", "/api/me/subscriptions", API_USER, get_subs, "channel?",
             "the user's subscriptions, and whether they renew themselves"),
-    API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, put_sub, "renews?, tier?",
-            "lets one end with the paid time or go on, or changes its tier"),
+    API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, put_sub, "renews?, tier?, minor?",
+            "lets one end with the paid time or go on, or changes its tier at the price `minor`"),
     API_ROW("POST", "/api/me/subscriptions/NAME/payment", API_USER, post_manage, "",
             "`location` is the provider's page for cards and invoices"),
     {0},

@@ -12,18 +12,6 @@
 #include "config/redact.h"
 #include "views/accounts/restored.h"
 
-#define PRICE_MINOR_MIN 30 /* Stripe charges no less in any currency with cents */
-
-const char payments_currencies[] =
-    "aed afn all amd ang aoa ars aud awg azn bam bbd bdt bgn bhd bif bmd bnd bob brl bsd btn "
-    "bwp byn bzd cad cdf chf clp cny cop crc cup cve czk djf dkk dop dzd egp ern etb eur fjd "
-    "fkp gbp gel ghs gip gmd gnf gtq gyd hkd hnl htg huf idr ils inr iqd irr isk jmd jod jpy "
-    "kes kgs khr kmf kpw krw kwd kyd kzt lak lbp lkr lrd lsl lyd mad mdl mga mkd mmk mnt mop "
-    "mru mur mvr mwk mxn myr mzn nad ngn nio nok npr nzd omr pab pen pgk php pkr pln pyg qar "
-    "ron rsd rub rwf sar sbd scr sdg sek sgd shp sle sll sos srd ssp std stn svc syp szl thb "
-    "tjs tmt tnd top try ttd twd tzs uah ugx usd uyu uzs ves vnd vuv wst xaf xcd xcg xof xpf "
-    "yer zar zmw zwg ";
-
 /* --- Configuration --- */
 
 static int read_secret(const char *option, const char *path, char out[PAYMENTS_SECRET_MAX],
@@ -47,43 +35,13 @@ static int read_secret(const char *option, const char *path, char out[PAYMENTS_S
     return 0;
 }
 
-/* "eur 499 999 2499, jpy 700 1400 3500" */
 static int parse_prices(struct payments *p, const char *text, struct error *err)
 {
-    while (*text != '\0') {
-        struct payments_price price = {0};
-        int n = 0;
-        char end = '\0';
-        if (sscanf(text, " %3[a-zA-Z] %u %u %u %n", price.currency, &price.minor[0],
-                   &price.minor[1], &price.minor[2], &n) != 4 ||
-            n == 0 || strlen(price.currency) != 3 || ((end = text[n]) != '\0' && end != ',')) {
-            return error_set(
-                err, WEIR_ECONFIG,
-                "payments.prices: \"%.40s\": expected a currency and the price of each "
-                "tier in its smallest unit, such as eur 499 999 2499",
-                text);
-        }
-        for (unsigned i = 0; i < LEDGER_TIER_MAX; i++) {
-            price.currency[i] = (char)tolower((unsigned char)price.currency[i]);
-            if (price.minor[i] == 0 || price.minor[i] > PAYMENTS_MINOR_MAX) {
-                return error_set(err, WEIR_ECONFIG, "payments.prices: %s: 1 to %d was expected",
-                                 price.currency, PAYMENTS_MINOR_MAX);
-            }
-        }
-        for (unsigned i = 0; i < p->n_prices; i++) {
-            if (strcmp(p->prices[i].currency, price.currency) == 0) {
-                return error_set(err, WEIR_ECONFIG, "payments.prices: %s is given twice",
-                                 price.currency);
-            }
-        }
-        if (p->n_prices == PAYMENTS_CURRENCIES_MAX) {
-            return error_set(err, WEIR_ECONFIG, "payments.prices: at most %d currencies",
-                             PAYMENTS_CURRENCIES_MAX);
-        }
-        p->prices[p->n_prices++] = price;
-        text += n + (end == ',');
+    struct error why = {0};
+    if (prices_parse(text, &p->configured, &why) != 0) {
+        return error_set(err, WEIR_ECONFIG, "payments.prices: %s", why.text);
     }
-    return p->n_prices > 0
+    return p->configured.n > 0
                ? 0
                : error_set(err, WEIR_ECONFIG, "payments.prices is missing: nothing can be bought");
 }
@@ -140,37 +98,13 @@ int payments_new(const struct config *config, struct payments **ret_payments, st
     return 0;
 }
 
-static void warn_of_price(const struct payments_price *price, struct config *config)
-{
-    const char *currency = price->currency;
-    if (strstr(payments_currencies, currency) == NULL) {
-        config_warn(config,
-                    "payments.prices: %s is no known currency, so nobody can pay in it; expected a "
-                    "code such as eur or usd",
-                    currency);
-        return;
-    }
-    for (unsigned i = 0; i < LEDGER_TIER_MAX; i++) {
-        uint32_t minor = price->minor[i];
-        if (minor < PRICE_MINOR_MIN) {
-            config_warn(config,
-                        "payments.prices: %s %u is less than Stripe charges; prices are in the "
-                        "smallest unit, such as 499 for 4.99",
-                        currency, minor);
-            return;
-        }
-        if (minor % payments_step(currency) != 0) {
-            config_warn(config, "payments.prices: %s %u can't be paid; it must end with 00",
-                        currency, minor);
-            return;
-        }
-    }
-}
-
 void payments_warn(const struct payments *p, struct config *config)
 {
-    for (unsigned i = 0; i < p->n_prices; i++) {
-        warn_of_price(&p->prices[i], config);
+    for (unsigned i = 0; i < p->configured.n; i++) {
+        struct error why = {0};
+        if (price_check_payable(&p->configured.items[i], &why) != 0) {
+            config_warn(config, "payments.prices: %s", why.text);
+        }
     }
 }
 
@@ -237,21 +171,6 @@ void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_M
                    sodium_bin2hex(hex, sizeof(hex), random, sizeof(random)));
 }
 
-int payments_digits(const char *currency)
-{
-    static const char none[] = "bif clp djf gnf jpy kmf krw mga pyg rwf vnd vuv xaf xof xpf";
-    static const char three[] = "bhd jod kwd omr tnd";
-    if (strstr(none, currency) != NULL) {
-        return 0;
-    }
-    return strstr(three, currency) != NULL ? 3 : 2;
-}
-
-uint32_t payments_step(const char *currency)
-{
-    return strcmp(currency, "isk") == 0 || strcmp(currency, "ugx") == 0 ? 100 : 1;
-}
-
 json_t *payments_amount_json(int64_t minor, const char *currency)
 {
     currency = currency[0] == '\0' ? LEDGER_CURRENCY : currency;
@@ -259,27 +178,25 @@ json_t *payments_amount_json(int64_t minor, const char *currency)
                      payments_digits(currency));
 }
 
-json_t *payments_json(const struct payments *p)
+json_t *payments_json(const struct api *api, const char *channel)
 {
-    json_t *prices = p == NULL ? NULL : json_array();
-    for (unsigned i = 0; p != NULL && i < p->n_prices; i++) {
-        const struct payments_price *at = &p->prices[i];
-        (void)json_array_append_new(
-            prices, json_pack("{s:s, s:i, s:[i, i, i]}", "currency", at->currency, "digits",
-                              payments_digits(at->currency), "tiers", (int)at->minor[0],
-                              (int)at->minor[1], (int)at->minor[2]));
+    struct prices prices;
+    if (api->payments == NULL) {
+        return NULL;
     }
-    return p == NULL
-               ? NULL
-               : json_pack("{s:i, s:o}", "share", (int)p->config->payments_share, "prices", prices);
+    if (channel != NULL) {
+        policy_channel_prices(api->node, channel, &prices);
+    } else {
+        policy_prices(api->node, &prices);
+    }
+    return json_pack("{s:i, s:o}", "share", (int)policy_share(api->node), "prices",
+                     prices_json(&prices));
 }
 
-uint32_t payments_price(const struct payments *p, uint32_t tier, const char *currency)
+uint32_t payments_price(const struct node *node, const char *channel, uint32_t tier,
+                        const char *currency)
 {
-    for (unsigned i = 0; i < p->n_prices && tier >= 1 && tier <= LEDGER_TIER_MAX; i++) {
-        if (strcmp(p->prices[i].currency, currency) == 0) {
-            return p->prices[i].minor[tier - 1];
-        }
-    }
-    return 0;
+    struct prices prices;
+    policy_channel_prices(node, channel, &prices);
+    return prices_of_tier(&prices, tier, currency);
 }

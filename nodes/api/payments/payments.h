@@ -6,17 +6,11 @@
 #define NODES_API_PAYMENTS_PAYMENTS_H
 
 #include "nodes/api/request.h"
+#include "nodes/common/policy/policy.h"
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
 
-#define PAYMENTS_CURRENCIES_MAX 16
-#define PAYMENTS_SECRET_MAX     256
-#define PAYMENTS_MINOR_MAX      100000000
-
-struct payments_price {
-    char currency[4]; /* "eur" */
-    uint32_t minor[LEDGER_TIER_MAX];
-};
+#define PAYMENTS_SECRET_MAX 256
 
 /* What the provider's key is for. */
 enum payments_mode {
@@ -30,8 +24,7 @@ struct payment_provider;
 struct payments {
     const struct payment_provider *provider;
     const struct config *config;
-    struct payments_price prices[PAYMENTS_CURRENCIES_MAX];
-    unsigned n_prices;
+    struct prices configured; /* policy.h has those that apply */
     char key[PAYMENTS_SECRET_MAX], signing[PAYMENTS_SECRET_MAX];
     enum payments_mode mode;
     char site[SEAL_HASH_SIZE]; /* marks purchases, because sites can share a provider's account */
@@ -43,11 +36,13 @@ void payments_set_site(struct payments *payments, const struct seal *seal);
 void payments_free(struct payments *payments); /* may be NULL */
 /* Adds a warning for each price that nobody can pay. */
 void payments_warn(const struct payments *payments, struct config *config);
-/* What the page needs for its buttons. NULL: there are none. */
-json_t *payments_json(const struct payments *payments);
+/* What the page needs for its buttons, with the prices of the channel or, for NULL, of the site.
+ * NULL: there are none. */
+json_t *payments_json(const struct api *api, const char *channel);
 
-/* The price of a tier; 0: it is not sold. */
-uint32_t payments_price(const struct payments *payments, uint32_t tier, const char *currency);
+/* The present price of a tier in a channel; 0: it is not sold. */
+uint32_t payments_price(const struct node *node, const char *channel, uint32_t tier,
+                        const char *currency);
 /* The provider's own name of a plan of the ledger. NULL: this provider and key can't reach it. */
 const char *payments_plan_name(const struct payments *payments, const char *plan);
 /* True for a plan that charges no money. */
@@ -56,6 +51,7 @@ bool payments_is_trial(const char *plan);
 /* --- Providers --- */
 
 #define PAYMENTS_GIFTS_MAX 50
+#define PAYMENTS_PAGE_MAX  22
 
 enum payment_kind {
     PAYMENT_SUB,  /* renews itself */
@@ -68,6 +64,7 @@ struct payment_order {
     char key[LEDGER_KEY_MAX + 1]; /* the same for repetitions of the same purchase */
     char currency[4];
     char text[LEDGER_TIP_TEXT_MAX + 1]; /* of a tip */
+    char page[PAYMENTS_PAGE_MAX + 1];   /* to return to, behind /CHANNEL: "" or "/vod/ID" */
     uint32_t tier, count;               /* count: 1, but for the room */
     uint32_t minor;                     /* of each, without tax */
     uint32_t tax_minor;                 /* of all together */
@@ -105,6 +102,9 @@ struct payment_provider {
     /* `location`: where the payer changes the card and finds invoices. NULL: there is no such
      * page. */
     api_step manage;
+    /* Returns what is left of req->state, a struct purchase, and books that. NULL: it has taken no
+     * money. */
+    api_step refund;
 };
 extern const struct payment_provider payments_stripe, payments_test;
 
@@ -177,13 +177,6 @@ void payments_reset_user(struct api_request *req);
 const char *ledger_kind_name(enum ledger_kind kind);
 /* A key that no other record has: "goal:" and random digits. */
 void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_MAX + 1]);
-/* The currency codes of ISO 4217 with a blank after each, and some that were replaced. */
-extern const char payments_currencies[];
-#define PAYMENTS_CURRENCY_STEP 4
-/* Digits after the point, as Stripe counts them. */
-int payments_digits(const char *currency);
-/* Amounts are multiples of this, because some currencies have lost their small units. */
-uint32_t payments_step(const char *currency);
 /* {minor, currency, digits}; the currency "" is LEDGER_CURRENCY. */
 json_t *payments_amount_json(int64_t minor, const char *currency);
 /* The tips, gifts and months that req->user has paid. */

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -37,6 +38,19 @@ bool stripe_renews(const json_t *subscription)
            stripe_number(subscription, "cancel_at") == 0;
 }
 
+int64_t stripe_sum_refunds(const json_t *refunds)
+{
+    int64_t minor = 0;
+    for (size_t i = 0; i < json_array_size(refunds); i++) {
+        const json_t *refund = json_array_get(refunds, i);
+        const char *status = stripe_text(refund, "status");
+        if (strcmp(status, "failed") != 0 && strcmp(status, "canceled") != 0) {
+            minor += stripe_number(refund, "amount");
+        }
+    }
+    return minor;
+}
+
 /* --- Requests --- */
 
 /* `id` may be "". */
@@ -55,8 +69,7 @@ void stripe_list_webhooks(const struct payments *p, struct transfer *t)
     address(p, t, "webhook_endpoints?limit=100", "");
 }
 
-/* NULL: it was answered. */
-static struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id)
+struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id)
 {
     struct transfer *t = payments_transfer(req);
     if (t != NULL) {
@@ -76,7 +89,7 @@ static bool is_about_amount(const struct api_request *req)
            strstr(error_text(req, "param"), "amount") != NULL;
 }
 
-static void check_answer(struct api_request *req)
+void stripe_check_answer(struct api_request *req)
 {
     int status = req->remote_status;
     const char *reason = error_text(req, "message");
@@ -100,7 +113,7 @@ static void check_answer(struct api_request *req)
 
 static void stripe_send(struct api_request *req, struct transfer *t)
 {
-    API_STEPS(req, check_answer);
+    API_STEPS(req, stripe_check_answer);
     api_fetch(req, t);
 }
 
@@ -132,7 +145,7 @@ static void put_page(struct api_request *req, struct transfer *t, const char *na
                      const char *page, const char *query)
 {
     char site[CONFIG_URL_MAX], url[CONFIG_URL_MAX + 64];
-    site_return_url(req, site);
+    site_buyer_url(req, site);
     (void)snprintf(url, sizeof(url), "%s/%s%s", site, page, query);
     put(t, name, url);
 }
@@ -205,7 +218,7 @@ static void put_idempotency_key(struct transfer *t, const char *key)
 static void buy(struct api_request *req, const struct payment_order *o)
 {
     const struct payments *p = req->api->payments;
-    char product[PRODUCT_MAX];
+    char product[PRODUCT_MAX], page[NAME_LEN_MAX + PAYMENTS_PAGE_MAX + 1];
     bool renews = o->kind == PAYMENT_SUB;
     struct transfer *t = stripe_transfer(req, "checkout/sessions", "");
     if (t == NULL) {
@@ -221,8 +234,9 @@ static void buy(struct api_request *req, const struct payment_order *o)
     put(t, "client_reference_id", o->user);
     put(t, "managed_payments[enabled]", "false"); /* the default of some accounts */
     put(t, "adaptive_pricing[enabled]", "false"); /* old events would have the payer's currency */
-    put_page(req, t, "success_url", o->channel, "?thanks");
-    put_page(req, t, "cancel_url", o->channel, "");
+    (void)snprintf(page, sizeof(page), "%s%s", o->channel, o->page);
+    put_page(req, t, "success_url", page, "?thanks");
+    put_page(req, t, "cancel_url", page, "");
     put_number(t, "line_items[0][quantity]", o->count);
     put(t, "line_items[0][price_data][currency]", o->currency);
     put_number(t, "line_items[0][price_data][unit_amount]", o->minor);
@@ -257,7 +271,7 @@ static void check_stopped(struct api_request *req)
     bool is_test_plan = req->remote_status == 404 && req->api->payments->mode == PAYMENTS_LIVE &&
                         strstr(error_text(req, "message"), "exists in test mode") != NULL;
     if (!is_test_plan) {
-        check_answer(req);
+        stripe_check_answer(req);
     }
 }
 
@@ -275,7 +289,7 @@ static void renew(struct api_request *req, const char *plan, bool renews)
     struct transfer *t = stripe_transfer(req, "subscriptions", plan);
     put(t, "cancel_at_period_end", renews ? "false" : "true");
     if (renews) {
-        API_STEPS(req, check_answer, clear_end_date);
+        API_STEPS(req, stripe_check_answer, clear_end_date);
     } else {
         API_STEPS(req, check_stopped);
     }
@@ -294,7 +308,7 @@ static void name_product(struct api_request *req, char ret_id[PRODUCT_MAX])
 static void check_product(struct api_request *req)
 {
     if (strcmp(error_text(req, "code"), "resource_already_exists") != 0) {
-        check_answer(req);
+        stripe_check_answer(req);
     }
 }
 
@@ -319,10 +333,16 @@ static void change_price(struct api_request *req)
     const char *currency = stripe_text(json_object_get(item, "price"), "currency"),
                *status = stripe_text(req->remote, "status");
     uint32_t tier = api_number(req, "tier", 0),
-             minor = payments_price(req->api->payments, tier, currency);
+             minor = payments_price(req->node, req->name, tier, currency);
+    const char *present = stripe_text(json_object_get(req->remote, "metadata"), "weir_tier");
+    if (strtoul(present, NULL, 10) == tier) {
+        return; /* it keeps its price */
+    }
     if (minor == 0) {
         api_error(req, 503, "provider",
                   "nothing is sold in the currency of this subscription any more");
+    } else if (api_number(req, "minor", minor) != minor) {
+        api_error(req, 409, "price_changed", "The price has changed. Look at the new one first.");
     } else if (strcmp(status, "past_due") == 0 || strcmp(status, "unpaid") == 0) {
         api_error(req, 409, "unpaid", "Pay the open invoice before you change the tier.");
     }
@@ -376,4 +396,5 @@ const struct payment_provider payments_stripe = {.name = "stripe",
                                                  .renew = renew,
                                                  .stop = stop,
                                                  .change = change,
-                                                 .manage = manage};
+                                                 .manage = manage,
+                                                 .refund = stripe_pay_back};

@@ -7,6 +7,10 @@
 /* Of our requests. Events have the version of their endpoint, which may be 2024-06-20 or later. */
 #define STRIPE_VERSION "2026-12-16.endive"
 
+/* A transfer to /v1/PATH/ID for api_fetch; `id` may be "". NULL: it was answered. */
+struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id);
+/* A step behind it, which answers a refusal. */
+void stripe_check_answer(struct api_request *req);
 /* GET /v1/PATH; the next step finds the object in req->remote. A refusal is answered. */
 void stripe_get(struct api_request *req, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -22,5 +26,10 @@ json_int_t stripe_number(const json_t *object, const char *name);
 const json_t *stripe_list(const json_t *object, const char *name);
 /* False if the subscription is set to end. Stripe's portal sets only `cancel_at`. */
 bool stripe_renews(const json_t *subscription);
+/* The amount of those in an array of refunds that have not failed. */
+int64_t stripe_sum_refunds(const json_t *refunds);
+
+/* The provider's step `refund` (stripe_pay_back.c). */
+void stripe_pay_back(struct api_request *req);
 
 #endif

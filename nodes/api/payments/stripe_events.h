@@ -5,6 +5,8 @@
 #include "nodes/api/payments/stripe.h"
 
 #define STRIPE_PREFIX "stripe:" /* of keys */
+/* Only entries with such a key are reversed when a refund fails. */
+#define STRIPE_REFUND_PREFIX STRIPE_PREFIX "refund-"
 
 /* req->name is the channel. */
 struct stripe_event {

@@ -31,19 +31,11 @@ static void parse_invoice_payments(struct api_request *req)
 static int64_t refunded_minor(const json_t *charge)
 {
     const json_t *refunds = stripe_list(charge, "refunds");
-    int64_t minor = 0;
     if (refunds == NULL ||
         json_is_true(json_object_get(json_object_get(charge, "refunds"), "has_more"))) {
         return stripe_number(charge, "amount_refunded");
     }
-    for (size_t i = 0; i < json_array_size(refunds); i++) {
-        const json_t *refund = json_array_get(refunds, i);
-        const char *status = stripe_text(refund, "status");
-        if (strcmp(status, "failed") != 0 && strcmp(status, "canceled") != 0) {
-            minor += stripe_number(refund, "amount");
-        }
-    }
-    return minor;
+    return stripe_sum_refunds(refunds);
 }
 
 /* From version 2025-03-31 on, a charge names no invoice. */
@@ -87,8 +79,6 @@ static void get_charge(struct stripe_event *e, const char *charge)
 
 /* --- Refunds --- */
 
-#define REFUND_PREFIX STRIPE_PREFIX "refund-"
-
 /* A charge can be refunded again after a failure, so the key names the event. */
 static void make_refund_key(struct stripe_event *e, const char *prefix)
 {
@@ -98,7 +88,7 @@ static void make_refund_key(struct stripe_event *e, const char *prefix)
 static void book_refunds(struct api_request *req)
 {
     struct stripe_event *e = req->state;
-    make_refund_key(e, REFUND_PREFIX);
+    make_refund_key(e, STRIPE_REFUND_PREFIX);
     payments_refund_total(req, &e->order, e->key, e->refunded_minor);
 }
 
@@ -106,7 +96,7 @@ static void book_failed_refunds(struct api_request *req)
 {
     struct stripe_event *e = req->state;
     make_refund_key(e, STRIPE_PREFIX "failed-");
-    payments_refunds_failed(req, &e->order, e->key, e->refunded_minor, REFUND_PREFIX);
+    payments_refunds_failed(req, &e->order, e->key, e->refunded_minor, STRIPE_REFUND_PREFIX);
 }
 
 static void book_failed_parts(struct api_request *req)

@@ -18,7 +18,7 @@ static void buy(struct api_request *req, const struct payment_order *o)
     (void)snprintf(own.key, sizeof(own.key), "test:%.64s", o->key);
     (void)api_check(req, seal_to_text(&req->api->seal, order_json(&own), text) ? 0 : WEIR_ETOOBIG,
                     "order");
-    site_return_url(req, site);
+    site_buyer_url(req, site);
     api_reply(req, 200, json_pack("{s:s++}", "location", site, "/api/payments/test?order=", text));
 }
 
@@ -53,8 +53,9 @@ static void book_month(struct api_request *req, const struct payment_order *o)
 
 static void show_thanks(struct api_request *req)
 {
+    const struct payment_order *o = req->state;
     char place[64];
-    (void)snprintf(place, sizeof(place), "/%s?thanks", req->name);
+    (void)snprintf(place, sizeof(place), "/%s%s?thanks", o->channel, o->page);
     api_redirect(req, place, "");
 }
 
@@ -62,19 +63,22 @@ static void pay(struct api_request *req)
 {
     const struct payments *p = req->api->payments;
     const char *text = api_query(req, "order");
-    struct payment_order o;
+    struct payment_order *o = api_state(req, sizeof(*o));
+    if (o == NULL) {
+        return;
+    }
     if (p == NULL || p->provider != &payments_test || text == NULL ||
-        !order_take(api_own_json(req, seal_from_text(&req->api->seal, text)), &o)) {
+        !order_take(api_own_json(req, seal_from_text(&req->api->seal, text)), o)) {
         api_error(req, 404, "not_found", "no such order");
         return;
     }
-    memcpy(req->name, o.channel, sizeof(req->name));
-    if (req->home_step == NULL && !node_serves_channel(req->node, o.channel)) {
-        api_ask_home(req, &home_test_payment, o.channel);
-    } else if (o.kind == PAYMENT_SUB) {
-        book_month(req, &o);
+    memcpy(req->name, o->channel, sizeof(req->name));
+    if (req->home_step == NULL && !node_serves_channel(req->node, o->channel)) {
+        api_ask_home(req, &home_test_payment, o->channel);
+    } else if (o->kind == PAYMENT_SUB) {
+        book_month(req, o);
     } else {
-        payments_once(req, &o);
+        payments_once(req, o);
     }
 }
 

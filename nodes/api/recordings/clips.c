@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
@@ -41,7 +42,8 @@ static void post_clip(struct api_request *req)
     uint64_t *id = api_state(req, sizeof(*id));
     m.title = message_text(api_text(req, "title", NULL));
     (void)api_gate(req, GATE_TITLE, clip_title_valid(m.title) ? m.title : "");
-    if (!editing_range(req, DEFAULT_S, &range)) {
+    if (!channel_require_broadcast(req, node_id_parse(api_text(req, "broadcast", ""))) ||
+        !editing_range(req, DEFAULT_S, &range)) {
         return;
     }
     if (!clip_title_valid(m.title)) {

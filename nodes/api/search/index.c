@@ -24,11 +24,14 @@ static const char tables[] =
     "CREATE INDEX channel_category ON channel(category);"
     "CREATE TABLE broadcast(id INTEGER PRIMARY KEY, channel TEXT, broadcast INTEGER, title TEXT,"
     " category TEXT, started_ms INTEGER, duration_ms INTEGER, has_thumbnail INTEGER,"
-    " title_words TEXT, channel_words TEXT, category_words TEXT, UNIQUE(channel, broadcast));";
+    " title_words TEXT, channel_words TEXT, category_words TEXT, UNIQUE(channel, broadcast));"
+    "CREATE TABLE clip(id INTEGER PRIMARY KEY, channel TEXT, clip INTEGER, title_words TEXT,"
+    " channel_words TEXT, json TEXT, UNIQUE(channel, clip));";
 
 #define CHANNEL_COLUMNS                                                                            \
     "title_words, name_words, category_words, alias_words, tag_words, about_words"
 #define BROADCAST_COLUMNS "title_words, channel_words, category_words"
+#define CLIP_COLUMNS      "title_words, channel_words"
 #define OPTIONS           "content_rowid = 'id', tokenize = 'ascii', columnsize = 0, prefix = '1 2 3 4'"
 
 /* Of a trigger's `row`: "new" or "old". */
@@ -37,6 +40,7 @@ static const char tables[] =
         ".alias_words, " row ".tag_words, " row ".about_words"
 #define BROADCAST_VALUES(row)                                                                      \
     row ".id, " row ".title_words, " row ".channel_words, " row ".category_words"
+#define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words"
 
 /* Names and titles correct typing mistakes. `change`: "1" or "-1". */
 #define CHANNEL_LEARN(row, change)                                                                 \
@@ -57,6 +61,12 @@ static const char broadcast_appears[] =
 static const char broadcast_disappears[] =
     "BEGIN INSERT INTO broadcast_text(broadcast_text, rowid, " BROADCAST_COLUMNS ")"
     " VALUES('delete', " BROADCAST_VALUES("old") ");" BROADCAST_LEARN("old", "-1") "; END";
+/* Any viewer writes titles of clips, so they correct no typing mistakes. */
+static const char clip_appears[] =
+    "BEGIN INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") VALUES(" CLIP_VALUES("new") "); END";
+static const char clip_disappears[] =
+    "BEGIN INSERT INTO clip_text(clip_text, rowid, " CLIP_COLUMNS ")"
+    " VALUES('delete', " CLIP_VALUES("old") "); END";
 
 /* Indexes all present rows in the order of their ids, then each change. */
 static const struct {
@@ -68,10 +78,13 @@ static const struct {
     {"CREATE VIRTUAL TABLE broadcast_text USING fts5(" BROADCAST_COLUMNS
      ", content = 'broadcast', ",
      OPTIONS ")"},
+    {"CREATE VIRTUAL TABLE clip_text USING fts5(" CLIP_COLUMNS ", content = 'clip', ", OPTIONS ")"},
     {"INSERT INTO channel_text(rowid, " CHANNEL_COLUMNS ") SELECT id, " CHANNEL_COLUMNS,
      " FROM channel WHERE display_name <> '' ORDER BY id"},
     {"INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ") SELECT id, " BROADCAST_COLUMNS,
      " FROM broadcast ORDER BY id"},
+    {"INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") SELECT id, " CLIP_COLUMNS,
+     " FROM clip ORDER BY id"},
     {CHANNEL_LEARN("channel", "1"), " FROM channel WHERE display_name <> ''"},
     {BROADCAST_LEARN("broadcast", "1"), " FROM broadcast"},
     {"CREATE TRIGGER channel_added AFTER INSERT ON channel WHEN new.display_name <> '' ",
@@ -86,19 +99,25 @@ static const struct {
      channel_disappears},
     {"CREATE TRIGGER broadcast_added AFTER INSERT ON broadcast ", broadcast_appears},
     {"CREATE TRIGGER broadcast_removed AFTER DELETE ON broadcast ", broadcast_disappears},
+    {"CREATE TRIGGER clip_added AFTER INSERT ON clip ", clip_appears},
+    {"CREATE TRIGGER clip_removed AFTER DELETE ON clip ", clip_disappears},
     {"COMMIT", NULL},
 };
 
 static const char *const statements[SEARCH_STATEMENTS] = {
-    /* alias_words: a name without its underscores, and the owner's. */
+    /* alias_words: the shown name, the name without its underscores, and the owner's. */
     [SEARCH_CHANNEL_ADD] =
         "INSERT OR IGNORE INTO channel VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, words(?5), words(?2),"
-        " words(?6), replace(?2, '_', '') || ' ' || words(?3), words(?8), words(?9))",
+        " words(?6), ltrim(words(?10) || ' ') || replace(?2, '_', '') || ' ' || words(?3),"
+        " words(?8), words(?9))",
     [SEARCH_CHANNEL_REMOVE] = "DELETE FROM channel WHERE name = ?1",
     [SEARCH_OWNER] = "UPDATE channel SET display_name = ?2 WHERE owner = ?1",
     [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7,"
                              " ?8, words(?4), words(?2), words(?5))",
     [SEARCH_BROADCAST_REMOVE] = "DELETE FROM broadcast WHERE channel = ?1 AND broadcast = ?2",
+    [SEARCH_CLIP_ADD] = "INSERT OR IGNORE INTO clip VALUES(?1, ?2, ?3, words(?4), words(?2), ?5)",
+    [SEARCH_CLIP_REMOVE] = "DELETE FROM clip WHERE channel = ?1 AND clip = ?2",
+    [SEARCH_CLIPS_REMOVE] = "DELETE FROM clip WHERE channel = ?1",
     [SEARCH_BEGIN] = "BEGIN",
     [SEARCH_COMMIT] = "COMMIT",
     [SEARCH_CHANNELS_FIND] =
@@ -123,6 +142,11 @@ static const char *const statements[SEARCH_STATEMENTS] = {
         "SELECT b.channel, coalesce(nullif(c.display_name, ''), b.channel), b.broadcast, b.title,"
         " b.category, b.started_ms, b.duration_ms, b.has_thumbnail"
         " FROM broadcast b LEFT JOIN channel c ON c.name = b.channel WHERE b.id = ?1",
+    [SEARCH_CLIPS_FIND] = "SELECT clip.id, clip.title_words, clip.channel_words"
+                          " FROM clip_text JOIN clip ON clip.id = clip_text.rowid"
+                          " WHERE clip_text MATCH ?1 ORDER BY clip_text.rowid LIMIT ?2",
+    [SEARCH_CLIP_READ] = "SELECT k.json, coalesce(nullif(c.display_name, ''), k.channel)"
+                         " FROM clip k LEFT JOIN channel c ON c.name = k.channel WHERE k.id = ?1",
 };
 
 /* --- Functions for SQL --- */
@@ -298,6 +322,11 @@ static int64_t hash_of(const char *name, uint64_t id)
     return (int64_t)(hash >> (64 - SEARCH_HASH_BITS));
 }
 
+static int64_t newest_first(int64_t ms, const char *channel, uint64_t id)
+{
+    return ((SEARCH_END_S - ms / 1000) << SEARCH_HASH_BITS) + hash_of(channel, id);
+}
+
 /* Inserts the bound row under the first free id from `id` on. */
 static int add_row(struct search_index *index, enum search_statement which, int64_t id,
                    struct error *err)
@@ -315,7 +344,8 @@ static int add_row(struct search_index *index, enum search_statement which, int6
 }
 
 int search_index_channel(struct search_index *index, const struct account_channel *channel,
-                         const char *display_name, bool live, struct error *err)
+                         const char *display_name, const char *shown_name, bool live,
+                         struct error *err)
 {
     sqlite3_stmt *stmt = index->statements[SEARCH_CHANNEL_ADD];
     char tags[ACCOUNT_TAGS_MAX * (ACCOUNT_TAG_MAX + 1) + 1] = "";
@@ -332,6 +362,7 @@ int search_index_channel(struct search_index *index, const struct account_channe
     (void)sqlite3_bind_int(stmt, 7, live);
     bind_text(stmt, 8, tags);
     bind_text(stmt, 9, channel->description);
+    bind_text(stmt, 10, shown_name);
     int64_t id = (live ? 0 : SEARCH_NOT_LIVE) + (channel->created_ms / 1000 << SEARCH_HASH_BITS) +
                  hash_of(channel->name, 0);
     int rc = run(index, SEARCH_CHANNEL_REMOVE, err);
@@ -359,8 +390,7 @@ int search_index_broadcast(struct search_index *index, const struct search_broad
                            struct error *err)
 {
     sqlite3_stmt *stmt = index->statements[SEARCH_BROADCAST_ADD];
-    int64_t id =
-        ((SEARCH_END_S - b->started_ms / 1000) << SEARCH_HASH_BITS) + hash_of(b->channel, b->id);
+    int64_t id = newest_first(b->started_ms, b->channel, b->id);
     bind_text(stmt, 2, b->channel);
     (void)sqlite3_bind_int64(stmt, 3, (int64_t)b->id);
     bind_text(stmt, 4, b->title);
@@ -370,6 +400,29 @@ int search_index_broadcast(struct search_index *index, const struct search_broad
     (void)sqlite3_bind_int(stmt, 8, b->has_thumbnail);
     int rc = search_index_remove_broadcast(index, b->channel, b->id, err);
     return rc == 0 ? add_row(index, SEARCH_BROADCAST_ADD, id, err) : rc;
+}
+
+int search_index_remove_clips(struct search_index *index, const char *channel, uint64_t id,
+                              struct error *err)
+{
+    const enum search_statement which = id != 0 ? SEARCH_CLIP_REMOVE : SEARCH_CLIPS_REMOVE;
+    bind_text(index->statements[which], 1, channel);
+    if (id != 0) {
+        (void)sqlite3_bind_int64(index->statements[which], 2, (int64_t)id);
+    }
+    return run(index, which, err);
+}
+
+int search_index_clip(struct search_index *index, const struct search_clip *clip, struct error *err)
+{
+    sqlite3_stmt *stmt = index->statements[SEARCH_CLIP_ADD];
+    int64_t id = newest_first(clip->created_ms, clip->channel, clip->id);
+    bind_text(stmt, 2, clip->channel);
+    (void)sqlite3_bind_int64(stmt, 3, (int64_t)clip->id);
+    bind_text(stmt, 4, clip->title);
+    bind_text(stmt, 5, clip->json);
+    int rc = search_index_remove_clips(index, clip->channel, clip->id, err);
+    return rc == 0 ? add_row(index, SEARCH_CLIP_ADD, id, err) : rc;
 }
 
 int search_index_begin(struct search_index *index, struct error *err)

@@ -6,11 +6,11 @@
 #include "nodes/api/search/words.h"
 
 /* Rows are read in the order of their ids: live channels, then the others from the oldest on;
- * broadcasts from the newest on. Ids follow from the content, so that all nodes have the same
+ * broadcasts and clips from the newest on. Ids follow from the content, so that all nodes have the same
  * order.
  *
  *   bit 61       channels: not live
- *   bits 20..60  channels: seconds since 1970; broadcasts: seconds until SEARCH_END_S
+ *   bits 20..60  channels: seconds since 1970; others: seconds until SEARCH_END_S
  *   bits 0..19   hash of the name */
 #define SEARCH_NOT_LIVE  (1ll << 61)
 #define SEARCH_END_S     (1ll << 40)
@@ -22,6 +22,9 @@ enum search_statement {
     SEARCH_OWNER,
     SEARCH_BROADCAST_ADD,
     SEARCH_BROADCAST_REMOVE,
+    SEARCH_CLIP_ADD,
+    SEARCH_CLIP_REMOVE,
+    SEARCH_CLIPS_REMOVE,
     SEARCH_BEGIN,
     SEARCH_COMMIT,
     SEARCH_CHANNELS_FIND, /* from here on they need the completed index */
@@ -30,6 +33,8 @@ enum search_statement {
     SEARCH_CATEGORY_READ,
     SEARCH_BROADCASTS_FIND,
     SEARCH_BROADCAST_READ,
+    SEARCH_CLIPS_FIND,
+    SEARCH_CLIP_READ,
     SEARCH_STATEMENTS
 };
 

@@ -178,6 +178,13 @@ static json_t *broadcast_json(sqlite3_stmt *row)
                      sqlite3_column_int(row, 7) != 0 ? thumbnail : NULL);
 }
 
+static json_t *found_clip_json(sqlite3_stmt *row)
+{
+    json_t *clip = json_loads(text_at(row, 0), 0, NULL);
+    (void)json_object_set_new(clip, "display_name", json_string(text_at(row, 1)));
+    return clip;
+}
+
 /* Calls `make` with the row of an id. NULL: it failed. */
 static json_t *read_row(struct search_index *index, enum search_statement which, int64_t id,
                         json_t *(*make)(sqlite3_stmt *row))
@@ -248,13 +255,13 @@ static const struct hit *best_of(const struct hits *hits)
     return best;
 }
 
-/* The name, title or category in which the corrected terms were found; json null: none. */
-static json_t *hit_name(struct search_index *index, const struct hit *channel,
-                        const struct hit *broadcast)
+/* Adds the name, title or category in which the corrected terms were found, and its channel. */
+static void put_meant(struct search_index *index, const struct hit *channel,
+                      const struct hit *broadcast, json_t *answer)
 {
     static const char *const members[] = {"title", "name", "category"};
     static const char *const broadcast_members[] = {"title", "channel", "category"};
-    const char *member = NULL;
+    const char *member = NULL, *channel_member = "name";
     json_t *row = NULL;
     if (channel != NULL && (broadcast == NULL || channel->rank >= broadcast->rank)) {
         row = read_row(index, SEARCH_CHANNEL_READ, channel->id, channel_json);
@@ -267,19 +274,20 @@ static json_t *hit_name(struct search_index *index, const struct hit *channel,
     } else if (broadcast != NULL) {
         row = read_row(index, SEARCH_BROADCAST_READ, broadcast->id, broadcast_json);
         member = broadcast_members[broadcast->column];
+        channel_member = "channel";
     }
-    json_t *name = row == NULL ? json_null() : json_incref(json_object_get(row, member));
+    if (json_object_set(answer, SEARCH_MEANT_CHANNEL, json_object_get(row, channel_member)) == 0) {
+        (void)json_object_set(answer, "meant", json_object_get(row, member));
+    }
     json_decref(row);
-    return name;
 }
 
-static int find_meant(struct search_index *index, const struct search_terms *typed,
-                      json_t **ret_meant, struct error *err)
+static int find_meant(struct search_index *index, const struct search_terms *typed, json_t *answer,
+                      struct error *err)
 {
     char text[SEARCH_QUERY_MAX + 1];
     struct search_terms terms;
     struct hits channels = {.max = SEARCH_RESULTS_MAX}, broadcasts = {.max = SEARCH_RESULTS_MAX};
-    *ret_meant = json_null();
     if (!corrected(index, typed, text, sizeof(text))) {
         return 0;
     }
@@ -290,7 +298,7 @@ static int find_meant(struct search_index *index, const struct search_terms *typ
     rc = find_texts(index, SEARCH_CHANNELS_FIND, &terms, &channels, err);
     rc = rc == 0 ? find_texts(index, SEARCH_BROADCASTS_FIND, &terms, &broadcasts, err) : rc;
     if (rc == 0) {
-        *ret_meant = hit_name(index, best_of(&channels), best_of(&broadcasts));
+        put_meant(index, best_of(&channels), best_of(&broadcasts), answer);
     }
     return rc;
 }
@@ -300,7 +308,7 @@ int search_index_query(struct search_index *index, const char *query, unsigned l
 {
     struct search_terms terms;
     struct hits channels = {.max = limit}, categories = {.max = limit}, broadcasts = {.max = limit};
-    json_t *meant = json_null();
+    struct hits clips = {.max = limit};
     int rc = search_terms_read(index->text, query, &terms);
     if (rc != 0) {
         return error_set(err, rc, "search: out of memory");
@@ -309,20 +317,26 @@ int search_index_query(struct search_index *index, const char *query, unsigned l
         rc = find_texts(index, SEARCH_CHANNELS_FIND, &terms, &channels, err);
         rc = rc == 0 ? find_categories(index, &terms, &categories, err) : rc;
         rc = rc == 0 ? find_texts(index, SEARCH_BROADCASTS_FIND, &terms, &broadcasts, err) : rc;
-    }
-    if (rc == 0 && terms.n > 0 && channels.n + categories.n + broadcasts.n == 0) {
-        rc = find_meant(index, &terms, &meant, err);
+        rc = rc == 0 ? find_texts(index, SEARCH_CLIPS_FIND, &terms, &clips, err) : rc;
     }
     if (rc != 0) {
         return rc;
     }
-    json_t *answer = json_pack(
-        "{s:o, s:o, s:o, s:o}", "channels",
-        items_json(index, SEARCH_CHANNEL_READ, &channels, channel_json), "categories",
-        items_json(index, SEARCH_CATEGORY_READ, &categories, category_json), "broadcasts",
-        items_json(index, SEARCH_BROADCAST_READ, &broadcasts, broadcast_json), "meant", meant);
+    json_t *answer =
+        json_pack("{s:o, s:o, s:o, s:o, s:n}", "channels",
+                  items_json(index, SEARCH_CHANNEL_READ, &channels, channel_json), "categories",
+                  items_json(index, SEARCH_CATEGORY_READ, &categories, category_json), "broadcasts",
+                  items_json(index, SEARCH_BROADCAST_READ, &broadcasts, broadcast_json), "clips",
+                  items_json(index, SEARCH_CLIP_READ, &clips, found_clip_json), "meant");
     if (answer == NULL) {
         return error_set(err, WEIR_ENOMEM, "search: out of memory");
+    }
+    if (terms.n > 0 && channels.n + categories.n + broadcasts.n + clips.n == 0) {
+        rc = find_meant(index, &terms, answer, err);
+    }
+    if (rc != 0) {
+        json_decref(answer);
+        return rc;
     }
     *ret_answer = answer;
     return 0;

@@ -9,9 +9,12 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/search/worker.h"
 #include "nodes/common/directory/directory.h"
+#include "nodes/common/directory/findable.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/shown_name.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 
 #define SLICE_ITEMS   32 /* read from the views at once: about a third of a millisecond */
@@ -26,9 +29,8 @@
 /* What a record changed. Its state is read later, outside of the listener. */
 struct search_event {
     struct list link;
-    enum { CHANNEL_CHANGED, USER_CHANGED, BROADCAST_CHANGED } kind;
+    enum { CHANNEL_CHANGED, USER_CHANGED } kind;
     char name[NAME_LEN_MAX + 1];
-    uint64_t broadcast;
 };
 
 struct search {
@@ -36,7 +38,7 @@ struct search {
     struct views *views;
     struct search_worker *worker;
     struct work work;
-    struct view_listener accounts, lifecycle;
+    struct view_listener accounts, lifecycle, private;
     struct node_directory *directory;
     struct directory_reader reader;
     struct homes_listener homes;
@@ -45,7 +47,7 @@ struct search {
     enum { WAITING, CHANNELS, BROADCASTS, FOLLOWING } stage;
     unsigned left; /* of this slice */
     char channel[NAME_LEN_MAX + 1];
-    struct lifecycle_place place;
+    struct findable findable; /* idle in a divided cluster */
     struct list events;
     unsigned n_events;
     unsigned failures; /* in a row */
@@ -61,6 +63,7 @@ static void events_clear(struct search *s)
         free(list_entry(it, struct search_event, link));
     }
     s->n_events = 0;
+    findable_clear(&s->findable);
 }
 
 static void restart(struct search *s, const char *why)
@@ -102,22 +105,27 @@ static int send_mark(struct search *s, int kind)
     return 0;
 }
 
-/* "": the user does not exist. */
-static int display_name_read(struct search *s, const char *user, char ret_name[NAME_LEN_MAX + 1])
+/* Both stay "" if the user does not exist. */
+static int owner_names_read(struct search *s, const char *user, struct search_change *c)
 {
     struct account_user u;
+    struct shown_name shown;
     int rc = accounts_user(s->views, user, &u);
-    ret_name[0] = '\0';
     if (rc == 0) {
-        memcpy(ret_name, u.display_name, sizeof(u.display_name));
+        memcpy(c->display_name, u.display_name, sizeof(u.display_name));
+        rc = shown_name_get(s->views, &u, &shown);
+    }
+    if (rc == 0) {
+        memcpy(c->shown_name, shown.text, sizeof(shown.text));
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
+/* Hidden words must not become a category or a suggestion either. */
 static int send_channel(struct search *s, const struct account_channel *channel)
 {
     struct search_change *c = change_new(SEARCH_SET_CHANNEL);
-    int rc = c == NULL ? WEIR_ENOMEM : display_name_read(s, channel->owner, c->display_name);
+    int rc = c == NULL ? WEIR_ENOMEM : owner_names_read(s, channel->owner, c);
     if (rc != 0) {
         free(c);
         return rc;
@@ -125,107 +133,48 @@ static int send_channel(struct search *s, const struct account_channel *channel)
     c->channel = *channel;
     c->live = s->is_divided ? directory_live(s->directory, channel->name) != NULL
                             : lifecycle_live(s->views, channel->name) != NULL;
+    bool is_listed = accounts_channel_is_listed(s->views, channel->name);
+    if (!is_listed) {
+        c->display_name[0] = '\0';
+    }
+    if (!is_listed || !accounts_live_is_listed(s->views, channel->name)) {
+        c->channel.title[0] = c->channel.category[0] = '\0';
+        c->channel.n_tags = 0;
+        c->live = false;
+    }
     search_worker_change(s->worker, c);
     return 0;
 }
 
+static int send_channel_named(void *data, const char *name)
+{
+    struct search *s = data;
+    struct account_channel channel;
+    int rc = accounts_channel(s->views, name, &channel);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return send_channel(s, &channel);
+}
+
 static int send_owner(struct search *s, const char *user)
 {
+    struct account_user u;
+    int rc = accounts_user(s->views, user, &u);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc != 0 ? rc : accounts_channels_of(s->views, user, send_channel_named, s);
+    }
     struct search_change *c = change_new(SEARCH_SET_OWNER);
-    int rc = c == NULL ? WEIR_ENOMEM : display_name_read(s, user, c->display_name);
-    if (rc != 0) {
-        free(c);
-        return rc;
+    if (c == NULL) {
+        return WEIR_ENOMEM;
     }
     memcpy(c->channel.owner, user, sizeof(c->channel.owner));
     search_worker_change(s->worker, c);
     return 0;
 }
 
-/* `b` NULL, or not a past broadcast with pictures: it leaves the index. */
-static int send_broadcast(struct search *s, const char *channel, uint64_t id,
-                          const struct lifecycle_broadcast *b)
+static int send_broadcast(struct search *s, const Weir__DirectoryEntry *entry)
 {
-    bool past = b != NULL && b->ended_ms != 0 && b->duration_us != 0;
-    struct search_change *c = change_new(past ? SEARCH_SET_BROADCAST : SEARCH_DELETE_BROADCAST);
-    struct lifecycle_info info = {.views = 0};
-    int rc = c == NULL ? WEIR_ENOMEM : past ? lifecycle_info(s->views, channel, id, &info) : 0;
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        free(c);
-        return rc;
-    }
-    (void)snprintf(c->broadcast.channel, sizeof(c->broadcast.channel), "%s", channel);
-    c->broadcast.id = id;
-    if (past) {
-        c->broadcast.started_ms = b->started_ms;
-        c->broadcast.duration_ms = b->duration_us / 1000;
-        c->broadcast.has_thumbnail = b->thumbnail.object.size > 0;
-        memcpy(c->broadcast.title, info.title, sizeof(info.title));
-        memcpy(c->broadcast.category, info.category, sizeof(info.category));
-    }
-    search_worker_change(s->worker, c);
-    return 0;
-}
-
-/* --- Reading the views in slices --- */
-
-static int on_channel(void *data, const struct account_channel *channel)
-{
-    struct search *s = data;
-    if (s->left == 0) {
-        return 1;
-    }
-    s->left--;
-    memcpy(s->channel, channel->name, sizeof(s->channel));
-    return send_channel(s, channel);
-}
-
-static int on_broadcast(void *data, const char *channel, const struct lifecycle_broadcast *b)
-{
-    struct search *s = data;
-    return b->ended_ms == 0 || b->trash.offset != 0 ? 0 : send_broadcast(s, channel, b->id, b);
-}
-
-static int event_read(struct search *s, const struct search_event *e)
-{
-    struct account_channel channel;
-    struct lifecycle_broadcast b;
-    int rc = 0;
-    switch (e->kind) {
-    case CHANNEL_CHANGED:
-        rc = accounts_channel(s->views, e->name, &channel);
-        return rc == 0 ? send_channel(s, &channel) : rc == WEIR_ENOTFOUND ? 0 : rc;
-    case USER_CHANGED:
-        return send_owner(s, e->name);
-    case BROADCAST_CHANGED:
-        rc = lifecycle_broadcast(s->views, e->name, e->broadcast, &b);
-        return rc == 0 || rc == WEIR_ENOTFOUND
-                   ? send_broadcast(s, e->name, e->broadcast, rc == 0 ? &b : NULL)
-                   : rc;
-    }
-    return rc;
-}
-
-static int events_read(struct search *s)
-{
-    int rc = 0;
-    for (; s->left > 0 && rc == 0 && s->n_events > 0; s->left--) {
-        struct search_event *e = list_entry(list_pop(&s->events), struct search_event, link);
-        s->n_events--;
-        rc = event_read(s, e);
-        free(e);
-    }
-    return rc != 0 ? rc : s->n_events > 0;
-}
-
-static int on_entry(void *data, const Weir__DirectoryEntry *entry)
-{
-    struct search *s = data;
-    if (!entry->is_past) {
-        struct search_event changed = {.kind = CHANNEL_CHANGED};
-        (void)snprintf(changed.name, sizeof(changed.name), "%s", entry->channel);
-        return event_read(s, &changed);
-    }
     struct search_change *c =
         change_new(entry->is_gone ? SEARCH_DELETE_BROADCAST : SEARCH_SET_BROADCAST);
     if (c == NULL) {
@@ -243,11 +192,87 @@ static int on_entry(void *data, const Weir__DirectoryEntry *entry)
     return 0;
 }
 
+static int send_clip(struct search *s, const Weir__DirectoryEntry *entry)
+{
+    bool is_gone = entry->is_gone || entry->json.len > SEARCH_CLIP_JSON_MAX;
+    struct search_change *c = change_new(is_gone ? SEARCH_DELETE_CLIPS : SEARCH_SET_CLIP);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    struct search_clip *clip = &c->clip;
+    clip->id = entry->broadcast;
+    clip->created_ms = entry->started_ms;
+    (void)snprintf(clip->channel, sizeof(clip->channel), "%s", entry->channel);
+    (void)snprintf(clip->title, sizeof(clip->title), "%s", entry->title);
+    if (!is_gone) {
+        memcpy(clip->json, entry->json.data, entry->json.len);
+    }
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+static int send_entry(void *data, const Weir__DirectoryEntry *entry)
+{
+    if (!entry->is_past) {
+        return send_channel_named(data, entry->channel);
+    }
+    return findable_is_clip(entry) ? send_clip(data, entry) : send_broadcast(data, entry);
+}
+
+static int forget_clips(void *data, const char *channel)
+{
+    const Weir__DirectoryEntry all = findable_gone_clip(channel, 0);
+    return send_clip(data, &all);
+}
+
+/* --- Reading the views in slices --- */
+
+static int on_channel(void *data, const struct account_channel *channel)
+{
+    struct search *s = data;
+    if (s->left == 0) {
+        return 1;
+    }
+    s->left--;
+    memcpy(s->channel, channel->name, sizeof(s->channel));
+    return send_channel(s, channel);
+}
+
+static int events_read(struct search *s)
+{
+    int rc = 0;
+    for (; s->left > 0 && rc == 0 && s->n_events > 0; s->left--) {
+        struct search_event *e = list_entry(list_pop(&s->events), struct search_event, link);
+        s->n_events--;
+        rc = e->kind == USER_CHANGED ? send_owner(s, e->name) : send_channel_named(s, e->name);
+        free(e);
+    }
+    return rc != 0 ? rc : s->n_events > 0;
+}
+
 static int entries_read(struct search *s)
 {
     int rc = 1;
     for (; s->left > 0 && rc == 1; s->left--) {
-        rc = directory_read(s->directory, on_entry, s);
+        rc = directory_read(s->directory, send_entry, s);
+    }
+    return rc;
+}
+
+static int past_read(struct search *s)
+{
+    return s->is_divided ? entries_read(s) : findable_read(&s->findable);
+}
+
+static int past_rewind(struct search *s)
+{
+    int rc = 0;
+    if (s->is_divided) {
+        directory_rewind(s->directory);
+        return 0;
+    }
+    for (uint32_t p = 0; p < views_partitions(s->views, VIEW_LIFECYCLE) && rc == 0; p++) {
+        rc = findable_note_partition(&s->findable, p);
     }
     return rc;
 }
@@ -262,19 +287,15 @@ static int slice(struct search *s)
         s->stage = CHANNELS;
         s->has_index = true;
         s->channel[0] = '\0';
-        s->place = (struct lifecycle_place){.partition = 0};
-        if (s->is_divided) {
-            directory_rewind(s->directory);
-        }
-        rc = send_mark(s, SEARCH_RESET);
+        rc = past_rewind(s);
+        rc = rc == 0 ? send_mark(s, SEARCH_RESET) : rc;
         return rc == 0 ? 1 : rc;
     case CHANNELS:
         rc = accounts_channels_after(s->views, s->channel, on_channel, s);
         s->stage = rc == 0 ? BROADCASTS : CHANNELS;
         return rc == 0 ? 1 : rc;
     case BROADCASTS:
-        rc = s->is_divided ? entries_read(s)
-                           : lifecycle_listed(s->views, &s->place, SLICE_ITEMS, on_broadcast, s);
+        rc = past_read(s);
         if (rc == 0) {
             s->stage = FOLLOWING;
             rc = send_mark(s, SEARCH_COMPLETE);
@@ -286,7 +307,7 @@ static int slice(struct search *s)
             s->failures = 0;
         }
         rc = events_read(s);
-        return rc == 0 && s->is_divided ? entries_read(s) : rc;
+        return rc == 0 ? past_read(s) : rc;
     }
     return rc;
 }
@@ -321,7 +342,7 @@ static void on_slice(struct work *work)
 /* --- Events --- */
 
 /* Before the first slice there is nothing to change: it reads the newest state. */
-static void event_add(struct search *s, int kind, const char *name, uint64_t broadcast)
+static void event_add(struct search *s, int kind, const char *name)
 {
     if (s->stage == WAITING) {
         return;
@@ -332,10 +353,19 @@ static void event_add(struct search *s, int kind, const char *name, uint64_t bro
         return;
     }
     e->kind = kind;
-    e->broadcast = broadcast;
     (void)snprintf(e->name, sizeof(e->name), "%s", name);
     list_push_back(&s->events, &e->link);
     if (s->n_events++ == 0 && s->stage == FOLLOWING) {
+        work_start(&s->work, 0, on_slice);
+    }
+}
+
+/* `rc` is the result of noting something for s->findable. */
+static void read_noted(struct search *s, int rc)
+{
+    if (rc < 0) {
+        restart(s, error_name(rc));
+    } else if (s->stage == FOLLOWING) {
         work_start(&s->work, 0, on_slice);
     }
 }
@@ -351,7 +381,7 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
     struct search *s = data;
     (void)partition;
-    if (topic == VIEW_ACCOUNTS || !s->is_divided) {
+    if (topic != VIEW_LIFECYCLE || !s->is_divided) {
         fill_again(s);
     }
 }
@@ -384,20 +414,24 @@ static bool is_filling(void *data)
 static void on_accounts(void *data, const struct view_event *event)
 {
     const Weir__AccountsRecord *record = event->record;
-    const struct account_outcome *outcome = event->outcome;
+    const char *changed = findable_changed_channel(event);
+    struct search *s = data;
     if (event->verdict != VERDICT_OK || record == NULL) {
         return;
     }
     if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE) {
-        event_add(data, CHANNEL_CHANGED, record->channel_create->name, 0);
+        event_add(data, CHANNEL_CHANGED, record->channel_create->name);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE) {
-        event_add(data, CHANNEL_CHANGED, record->channel_update->name, 0);
-    } else if (outcome->standing_changed && outcome->channel != NULL) {
-        event_add(data, CHANNEL_CHANGED, outcome->channel, 0);
+        event_add(data, CHANNEL_CHANGED, record->channel_update->name);
+    } else if (changed != NULL) {
+        event_add(data, CHANNEL_CHANGED, changed);
+        if (!s->is_divided && s->stage != WAITING) {
+            read_noted(s, findable_note_channel(&s->findable, changed));
+        }
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE) {
-        event_add(data, USER_CHANGED, record->user_create->name, 0);
+        event_add(data, USER_CHANGED, record->user_create->name);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE) {
-        event_add(data, USER_CHANGED, record->user_delete->user, 0);
+        event_add(data, USER_CHANGED, record->user_delete->user);
     }
 }
 
@@ -405,19 +439,25 @@ static void on_lifecycle(void *data, const struct view_event *event)
 {
     const Weir__LifecycleRecord *record = event->record;
     const struct lifecycle_outcome *outcome = event->outcome;
-    const struct search *s = data;
+    struct search *s = data;
     if (event->verdict != VERDICT_OK || record == NULL || outcome == NULL || s->is_divided) {
         return;
     }
     bool claim = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
-    bool info = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO;
     if (claim || outcome->ended) {
-        event_add(data, CHANNEL_CHANGED, record->channel, 0);
+        event_add(s, CHANNEL_CHANGED, record->channel);
     }
-    if (info) {
-        event_add(data, BROADCAST_CHANGED, record->channel, record->broadcast_info->broadcast_id);
-    } else if (outcome->ended || outcome->deleted || outcome->removed) {
-        event_add(data, BROADCAST_CHANGED, record->channel, outcome->broadcast);
+    int rc = s->stage != WAITING ? findable_note_event(&s->findable, event) : 0;
+    if (rc != 0) {
+        read_noted(s, rc);
+    }
+}
+
+static void on_private(void *data, const struct view_event *event)
+{
+    char user[NAME_LEN_MAX + 1];
+    if (shown_name_changes(event, user)) {
+        event_add(data, USER_CHANGED, user);
     }
 }
 
@@ -443,6 +483,11 @@ int search_new(struct api *api, struct search **ret_search, struct error *err)
     s->views = api->node->views;
     s->work.data = s;
     list_init(&s->events);
+    s->findable = (struct findable){
+        .views = s->views, .data = s, .put = send_entry, .forget_clips = forget_clips};
+    findable_init(&s->findable);
+    s->private = (struct view_listener){.data = s, .event = on_private, .skipped = on_skipped};
+    views_listen(s->views, VIEW_PRIVATE, &s->private);
     s->accounts = (struct view_listener){.data = s, .event = on_accounts, .skipped = on_skipped};
     s->lifecycle = (struct view_listener){.data = s, .event = on_lifecycle, .skipped = on_skipped};
     views_listen(s->views, VIEW_ACCOUNTS, &s->accounts);
@@ -476,6 +521,7 @@ void search_free(struct search *s)
     homes_unlisten(&s->homes);
     views_unlisten(&s->accounts);
     views_unlisten(&s->lifecycle);
+    views_unlisten(&s->private);
     work_close(&s->work);
     events_clear(s);
     api_hold(s->api);
@@ -484,18 +530,51 @@ void search_free(struct search *s)
 
 /* --- GET /api/search --- */
 
-/* The index also has what is suspended, so that nothing has to be indexed again when that ends. */
-static void drop_inactive(struct views *views, json_t *answer, const char *list, const char *member)
+/* True: the row, of `broadcasts` or `clips`, belongs to a broadcast that is not listed. */
+static bool has_hidden_broadcast(struct views *views, const char *channel, const json_t *row)
 {
-    json_t *rows = json_object_get(answer, list);
+    const char *id = json_string_value(json_object_get(row, "broadcast"));
+    int64_t started_ms = json_integer_value(json_object_get(row, "started_ms"));
+    return id != NULL &&
+           !accounts_broadcast_is_listed(views, channel, node_id_parse(id), started_ms);
+}
+
+static bool is_hidden(struct views *views, const char *channel)
+{
+    return channel == NULL || accounts_channel_state_of(views, channel) != ACCOUNT_ACTIVE ||
+           !accounts_channel_is_listed(views, channel);
+}
+
+/* The index also has what is suspended, so nothing is indexed again when that ends. It follows a
+ * change of an audience only a little later. */
+static void drop_hidden(struct views *views, json_t *rows, const char *member)
+{
     for (size_t i = json_array_size(rows); i > 0; i--) {
-        const char *channel =
-            json_string_value(json_object_get(json_array_get(rows, i - 1), member));
-        if (accounts_channel_state_of(views, channel) != ACCOUNT_ACTIVE) {
+        const json_t *row = json_array_get(rows, i - 1);
+        const char *channel = json_string_value(json_object_get(row, member));
+        if (is_hidden(views, channel) || has_hidden_broadcast(views, channel, row)) {
             (void)json_array_remove(rows, i - 1);
-            (void)json_object_set_new(answer, "meant", json_null());
         }
     }
+}
+
+/* `member` names a row's channel. */
+static void finish_list(struct views *views, json_t *answer, const char *list, const char *member)
+{
+    json_t *rows = json_object_get(answer, list);
+    drop_hidden(views, rows, member);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        shown_name_add_owner(views, json_string_value(json_object_get(row, member)), row);
+    }
+}
+
+static void finish_meant(struct views *views, json_t *answer)
+{
+    if (is_hidden(views, json_string_value(json_object_get(answer, SEARCH_MEANT_CHANNEL)))) {
+        (void)json_object_set_new(answer, "meant", json_null());
+    }
+    (void)json_object_del(answer, SEARCH_MEANT_CHANNEL);
 }
 
 static void on_answer(struct search_job *job)
@@ -507,8 +586,10 @@ static void on_answer(struct search_job *job)
     if (req->ex != NULL) {
         http_charge(req->ex, job->took_ns);
     }
-    drop_inactive(req->views, job->answer, "channels", "name");
-    drop_inactive(req->views, job->answer, "broadcasts", "channel");
+    finish_list(req->views, job->answer, "channels", "name");
+    finish_list(req->views, job->answer, "broadcasts", "channel");
+    finish_list(req->views, job->answer, "clips", "channel");
+    finish_meant(req->views, job->answer);
     bool failed = job->status != 0 && job->status != WEIR_ECLOSED;
     api_reply_query(req, failed ? WEIR_EUNAVAILABLE : job->status, "search", job->answer);
     api_resume(req);
@@ -560,6 +641,6 @@ static void get_search(struct api_request *req)
 
 const struct endpoint api_search[] = {
     API_ROW("GET", "/api/search", API_ANYONE, get_search, "q, limit?",
-            "channels, categories and broadcasts that match"),
+            "channels, categories, broadcasts and clips that match"),
     {0},
 };

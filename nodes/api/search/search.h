@@ -1,7 +1,7 @@
 /* GET /api/search. The index (nodes/api/search/index.h) is a cache of this node's views: it is filled
  * from them at start, in slices, and follows their events. When it fails, searches are answered with
  * 503 until it is filled again. In a divided cluster, only the homes of the directory have an index,
- * and its broadcasts come from the directory. Loop thread. */
+ * and its broadcasts and clips come from the directory. Loop thread. */
 #ifndef NODES_API_SEARCH_SEARCH_H
 #define NODES_API_SEARCH_SEARCH_H
 

@@ -33,13 +33,18 @@ static int apply(struct search_worker *w, const struct search_change *c, struct 
     int rc = 0;
     switch (c->kind) {
     case SEARCH_SET_CHANNEL:
-        return search_index_channel(w->index, &c->channel, c->display_name, c->live, err);
+        return search_index_channel(w->index, &c->channel, c->display_name, c->shown_name, c->live,
+                                    err);
     case SEARCH_SET_OWNER:
         return search_index_owner(w->index, c->channel.owner, c->display_name, err);
     case SEARCH_SET_BROADCAST:
         return search_index_broadcast(w->index, b, err);
     case SEARCH_DELETE_BROADCAST:
         return search_index_remove_broadcast(w->index, b->channel, b->id, err);
+    case SEARCH_SET_CLIP:
+        return search_index_clip(w->index, &c->clip, err);
+    case SEARCH_DELETE_CLIPS:
+        return search_index_remove_clips(w->index, c->clip.channel, c->clip.id, err);
     case SEARCH_COMPLETE:
         rc = search_index_complete(w->index, err);
         atomic_store(&w->complete, rc == 0);

@@ -8,6 +8,7 @@
 
 #include "base/env.h"
 #include "nodes/api/search/index.h"
+#include "nodes/common/shown_name.h"
 
 #define SEARCH_JOBS_MAX 64 /* waiting searches */
 
@@ -19,15 +20,19 @@ struct search_change {
         SEARCH_SET_OWNER, /* of `channel`, which has only that and its display name */
         SEARCH_SET_BROADCAST,
         SEARCH_DELETE_BROADCAST,
-        SEARCH_COMPLETE /* all views have been read: searches are answered from now on */
+        SEARCH_SET_CLIP,
+        SEARCH_DELETE_CLIPS, /* as search_index_remove_clips */
+        SEARCH_COMPLETE      /* all views have been read: searches are answered from now on */
     } kind;
     union {
         struct {
             struct account_channel channel;
             char display_name[NAME_LEN_MAX + 1];
+            char shown_name[SHOWN_NAME_BYTES_MAX + 1];
             bool live;
         };
         struct search_broadcast broadcast;
+        struct search_clip clip;
     };
 };
 

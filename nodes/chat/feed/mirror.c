@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/chat/audience.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
@@ -25,6 +26,7 @@ METRIC_STATIC(counter, questions_sent, "weir_relay_chat_questions_total",
 #define BROKEN_NS          SECOND_NS /* after this time, followers are sent to other hops */
 #define IMMEDIATE_RETRIES  3
 #define RETRY_TICKS        3
+#define READER_TICKS       (500 / PARENT_TICK_MS)
 #define ROUND_TICKS        10  /* a round checks the use and the route of every mirror, ... */
 #define ROUND_STEP_MAX     200 /* ... but at most so many in a tick */
 #define RESERVED_QUESTIONS 2   /* for the newest page and the state, which every crowd needs */
@@ -386,6 +388,15 @@ static void outdate(struct mirror *m)
     rooms_outdate(m->mirrors->chat, m->name, kept_position(&m->kept));
 }
 
+static void take_audience(struct mirror *m, const struct feed_frame *frame)
+{
+    bool is_protected = (frame->detail & FEED_IS_PROTECTED) != 0;
+    if (m->is_protected != is_protected) {
+        m->is_protected = is_protected;
+        rooms_check_audience(m->mirrors->chat, m->name);
+    }
+}
+
 /* Between two subscriptions, text may have been removed without an event. */
 static int on_ready(struct mirror *m, const struct feed_frame *frame)
 {
@@ -397,6 +408,7 @@ static int on_ready(struct mirror *m, const struct feed_frame *frame)
     if (rc < 0) {
         return rc;
     }
+    take_audience(m, frame);
     if (!m->has_position) { /* closing connections may keep the rooms of an earlier mirror */
         rooms_restart(m->mirrors->chat, m->name, frame->offset);
     }
@@ -485,6 +497,9 @@ static int on_frame(void *data, struct parent *parent, const struct feed_frame *
         return on_ready(m, frame);
     case FEED_SETTINGS:
         return take_text(m, frame);
+    case FEED_AUDIENCE:
+        take_audience(m, frame);
+        return 0;
     case FEED_OUTDATED:
         outdate(m);
         return 0;
@@ -507,7 +522,11 @@ static void check_troubled(struct mirrors *mirrors)
         if (m->state != MIRROR_LIVE && now_ns(m) - m->broken_ns > BROKEN_NS) {
             refuse_followers(m, FEED_UNAVAILABLE);
         }
-        wake_overdue(m);
+        if (m->is_protected && m->state == MIRROR_LIVE) {
+            source_wake(&m->waits); /* a home may have answered about a reader's right */
+        } else {
+            wake_overdue(m);
+        }
         if (m->state == MIRROR_LIVE && list_empty(&m->waits)) {
             list_remove(it);
         }
@@ -545,6 +564,9 @@ static void on_tick(struct env_timer *timer)
         {
             connect_mirror(list_entry(it, struct mirror, in_parent));
         }
+    }
+    if (mirrors->chat->views == NULL && mirrors->ticks % READER_TICKS == 0) {
+        rooms_check_readers(mirrors->chat);
     }
     check_troubled(mirrors);
     continue_round(mirrors);

@@ -33,6 +33,7 @@ struct mirror {
     uint64_t routes;    /* the version of the routes for which its hop was chosen */
     unsigned failures;  /* since it was live */
     bool has_position;  /* it has been live */
+    bool is_protected;  /* its hop has said so. Its waits then also end at each tick. */
     uint64_t used_ns;   /* by a reader */
     uint64_t broken_ns; /* when it was last live */
     struct kept kept;

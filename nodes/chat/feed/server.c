@@ -5,7 +5,9 @@
 #include <strings.h>
 
 #include "base/logging.h"
+#include "nodes/chat/audience.h"
 #include "nodes/chat/feed/stream.h"
+#include "nodes/common/audience/watcher.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/upstream/link.h"
 #include "nodes/upstream/to_homes.h"
@@ -34,6 +36,14 @@ METRIC_STATIC(counter, answers_sent, "weir_relay_chat_answers_total",
 /* A relay that can't find a room's events in this time lets its child try another hop. */
 #define FOLLOW_PATIENCE_NS 2000000000u
 
+#define PROTECTED "this room is protected, and only nodes and trusted relays serve it"
+
+/* As watcher_name_child has found it. */
+struct child {
+    bool is_named;
+    char name[RELAY_NAME_MAX + 1];
+};
+
 struct feeds {
     struct chat *chat;
     struct list all;
@@ -42,6 +52,7 @@ struct feeds {
     unsigned behind_beats;
     struct relay_handle arriving; /* of the connection that is handed over */
     bool is_node_arriving;
+    struct child arriving_child;
 };
 
 struct feed {
@@ -52,6 +63,7 @@ struct feed {
     struct list congested; /* waits for the stream to drain */
     unsigned silent_beats;
     struct relay_handle relay; /* on a node */
+    struct child child;
     bool is_to_node;
     uint64_t beat_ns; /* of the last one sent */
 };
@@ -63,6 +75,7 @@ struct follower {
     uint64_t subscription;
     int64_t after;     /* the child has all events up to this offset */
     bool has_contents; /* it has got events or answers since it last dropped them */
+    bool knows_protection;
     uint64_t settings; /* a hash of those that it has */
     struct source_wait wait;
     struct room *room; /* NULL: it is catching up */
@@ -130,6 +143,7 @@ static void send_info(struct follower *f, enum feed_type type, const struct room
     struct feed_frame frame = feed_frame(type, f->name, f->subscription);
     frame.offset = f->after;
     frame.number = info->slow;
+    frame.detail = type == FEED_READY && f->knows_protection ? FEED_IS_PROTECTED : 0;
     f->settings = chat_hash(chat_of(f), info->settings);
     send_text(f, &frame, info->settings);
 }
@@ -150,6 +164,22 @@ static bool send_event(void *data, const struct room_event *event)
     return true;
 }
 
+/* Precedes all that a follower gets. False: it may not carry the room. */
+static bool tell_audience(struct follower *f, bool is_protected)
+{
+    const struct child *child = &f->feed->child;
+    if (is_protected && !(child->is_named && watcher_trusts_child(chat_of(f)->node, child->name))) {
+        return false;
+    }
+    if (f->knows_protection != is_protected) {
+        struct feed_frame frame = feed_frame(FEED_AUDIENCE, f->name, f->subscription);
+        frame.detail = is_protected ? FEED_IS_PROTECTED : 0;
+        feed_send(f->feed->stream, &frame);
+        f->knows_protection = is_protected;
+    }
+    return true;
+}
+
 /* Opens the room for a step of a follower. SOURCE_WAITS: `wait` repeats the step. After an error
  * the follower is freed. */
 static int begin_step(struct follower *f, struct source_wait *wait, struct room_info *ret_info)
@@ -164,6 +194,10 @@ static int begin_step(struct follower *f, struct source_wait *wait, struct room_
         wait->deadline_ns = env_now_ns(chat->env) + FOLLOW_PATIENCE_NS;
     }
     int rc = chat->source->open(chat, f->name, wait, ret_info);
+    if (rc == 0 && !tell_audience(f, chat_is_protected(chat, f->name))) {
+        (void)snprintf(ret_info->refusal, sizeof(ret_info->refusal), "%s", PROTECTED);
+        rc = WEIR_ENOTFOUND;
+    }
     if (rc < 0) {
         follower_refuse(f, rc == WEIR_ENOTFOUND ? FEED_NOT_FOUND : FEED_UNAVAILABLE,
                         ret_info->refusal);
@@ -387,6 +421,23 @@ void followers_refuse(struct room *room, enum feed_refusal refusal, const char *
     room_release(room);
 }
 
+void followers_check_trust(struct room *room)
+{
+    struct list all;
+    list_init(&all);
+    list_move_all(&all, &room->followers);
+    for (struct list *it; (it = list_pop(&all)) != NULL;) {
+        struct follower *f = list_entry(it, struct follower, in_room);
+        if (tell_audience(f, room->is_protected)) {
+            list_push_back(&room->followers, it);
+        } else {
+            f->room = NULL;
+            follower_refuse(f, FEED_NOT_FOUND, PROTECTED);
+        }
+    }
+    room_release(room);
+}
+
 /* --- Connections --- */
 
 static void feed_close(void *data, int status)
@@ -449,7 +500,7 @@ static bool is_beat_due(const struct feed *feed)
            env_now_ns(feeds->chat->env) / NODE_BEAT_NS != feed->beat_ns / NODE_BEAT_NS;
 }
 
-/* A relay does not ask: it has only public events, and a revoked child loses its lease. */
+/* A relay does not ask: a revoked child loses its lease, and its protected rooms at once. */
 static bool is_revoked(const struct feed *feed)
 {
     const struct node *node = feed->feeds->chat->node;
@@ -507,6 +558,7 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
     }
     feed->feeds = feeds;
     feed->relay = feeds->arriving;
+    feed->child = feeds->arriving_child;
     feed->is_to_node = feeds->is_node_arriving;
     list_init(&feed->congested);
     list_push_back(&feeds->all, &feed->link);
@@ -541,6 +593,8 @@ static void on_request(void *data, struct http_exchange *ex)
                chat->source->health(chat) == SOURCE_CUT_OFF) {
         http_respond_text(ex, 503, "rooms cannot be followed here now");
     } else {
+        struct child *child = &chat->feeds->arriving_child;
+        child->is_named = watcher_name_child(chat->node, ex, child->name);
         chat->feeds->arriving = relay;
         chat->feeds->is_node_arriving =
             upstream_token_names_node(http_header(ex, LINK_TOKEN_HEADER));

@@ -20,6 +20,9 @@ void followers_publish(struct room *room, const struct room_event *event);
 void followers_outdate(struct room *room);
 /* Sends the settings if they have changed. */
 void followers_update_settings(struct room *room);
+/* Tells them whether the room is protected. Only nodes and trusted relays go on following such a
+ * room. It may free the room. */
+void followers_check_trust(struct room *room);
 /* Frees the room. */
 void followers_refuse(struct room *room, enum feed_refusal refusal, const char *text);
 

@@ -18,12 +18,13 @@
 #include "proto/frame.h"
 #include "views/views.h"
 
-#define FEED_PATH      "/api/relay/rooms"
-#define FEED_PROTOCOL  "weir-rooms-1"
-#define FEED_FRAME_MAX (4u << 20)
-#define FEED_BODY_MAX  (FEED_FRAME_MAX - 256)
-#define FEED_IS_BEHIND 1    /* as the detail of FEED_BEAT: the node may be cut off */
-#define FEED_NOW       (-2) /* as the offset of FEED_FOLLOW */
+#define FEED_PATH         "/api/relay/rooms"
+#define FEED_PROTOCOL     "weir-rooms-1"
+#define FEED_FRAME_MAX    (4u << 20)
+#define FEED_BODY_MAX     (FEED_FRAME_MAX - 256)
+#define FEED_IS_BEHIND    1    /* as the detail of FEED_BEAT: the node may be cut off */
+#define FEED_IS_PROTECTED 1    /* as the detail of FEED_READY and FEED_AUDIENCE */
+#define FEED_NOW          (-2) /* as the offset of FEED_FOLLOW */
 
 enum feed_type {
     FEED_BEAT = 1, /* number: the sender's monotonic clock in ms */
@@ -32,12 +33,13 @@ enum feed_type {
     FEED_UNFOLLOW = 3,
     FEED_QUESTION = 4, /* detail: enum feed_question; offset. Only after FEED_READY. */
     /* From the parent. */
-    FEED_EVENT = 5,    /* detail: flags; offset; number: time; body: JSON */
-    FEED_READY = 6,    /* all missed events were sent. offset: position; else as FEED_SETTINGS */
-    FEED_SETTINGS = 7, /* number: slow; body: JSON */
-    FEED_OUTDATED = 8, /* earlier events read differently now */
-    FEED_ANSWER = 9,   /* detail and offset of the question */
-    FEED_REFUSED = 10, /* ends the subscription. detail: enum feed_refusal; body: for clients */
+    FEED_EVENT = 5,     /* detail: flags; offset; number: time; body: JSON */
+    FEED_READY = 6,     /* all missed events were sent. offset: position; else as FEED_SETTINGS */
+    FEED_SETTINGS = 7,  /* number: slow; body: JSON */
+    FEED_OUTDATED = 8,  /* earlier events read differently now */
+    FEED_ANSWER = 9,    /* detail and offset of the question */
+    FEED_REFUSED = 10,  /* ends the subscription. detail: enum feed_refusal; body: for clients */
+    FEED_AUDIENCE = 11, /* detail: whether readers of all that follows need a right */
 };
 
 enum feed_question {

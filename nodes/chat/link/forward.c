@@ -109,6 +109,7 @@ static struct forward *forward_new(struct conn *c, struct forwarder *fw)
     list_init(&f->turn);
     list_init(&f->pendings);
     list_init(&f->echoes);
+    list_init(&f->tickets);
     bytes_init(&f->person, CHAT_EVENT_MAX);
     map_add(&fw->viewers, &f->link, hash_of(f->id));
     map_add(&c->chat->forwards, &f->of_conn, conn_hash(c));
@@ -135,6 +136,7 @@ static void set_state(struct forward *f, enum forward_state state)
 
 static void forget_token(struct forward *f)
 {
+    tickets_forget(f);
     if (f->token != NULL) {
         sodium_memzero(f->token, strlen(f->token));
         free(f->token);
@@ -340,6 +342,12 @@ bool forward_person_put(struct bytes *out, const struct conn *c, const char *roo
     return is_relay;
 }
 
+const char *forward_login_ticket(const struct conn *c, const char *room)
+{
+    struct forward *f = forward_of(c, room);
+    return f != NULL ? tickets_get(f, room) : NULL;
+}
+
 static void on_notice(struct forward *f, const struct chat_link_message *m)
 {
     /* A join that waits for the relay's room keeps the description that came for it. */
@@ -406,6 +414,8 @@ static void on_message(void *data, const struct chat_link_message *m)
         if (conn_is_remote(f->conn)) {
             remote_tell_wants(f->conn, m->name);
         }
+    } else if (m->type == CHAT_LINK_TICKET) {
+        tickets_take(f, m);
     } else if (m->type == CHAT_LINK_REST) {
         conn_rest(f->conn, (uint64_t)m->number * 1000);
     } else if (m->type == CHAT_LINK_CLOSE) {

@@ -39,6 +39,9 @@ void forward_forget(struct conn *c);
 /* As person_put, from what the node has sent with the answer that is being delivered. False:
  * this node reads its own views. */
 bool forward_person_put(struct bytes *out, const struct conn *c, const char *room);
+/* On a relay: the ticket that stands for the connection's log-in. NULL: a node is being asked;
+ * repeat the call soon. */
+const char *forward_login_ticket(const struct conn *c, const char *room);
 /* As irc_skip_echo. The message may arrive before or after its `ack`. */
 void forward_skip_echo(struct chat *chat, const char *room, const char *user, const char *nonce,
                        int64_t offset);

@@ -1,4 +1,4 @@
-/* Shared by forward.c, forwarded.c and echo.c. */
+/* Shared by forward.c, forwarded.c, echo.c and tickets.c. */
 #ifndef NODES_CHAT_LINK_FORWARD_PRIV_H
 #define NODES_CHAT_LINK_FORWARD_PRIV_H
 
@@ -31,6 +31,8 @@ struct forward {
     size_t pending_bytes;
     struct list echoes;
     unsigned n_echoes;
+    struct list tickets; /* of its log-in, for protected rooms; the last used one last */
+    unsigned n_tickets;
     struct bytes person; /* IRC: for the next USERSTATE */
 };
 
@@ -94,5 +96,11 @@ void forwarded_expire(struct forwarder *fw, uint64_t before_ns);
 void echo_expect(struct forward *f, const char *room, const char *nonce);
 void echo_cancel(struct forward *f, const char *room, const char *nonce);
 void echoes_forget(struct forward *f);
+
+/* --- tickets.c */
+/* As forward_login_ticket. */
+const char *tickets_get(struct forward *f, const char *room);
+void tickets_take(struct forward *f, const struct chat_link_message *answer);
+void tickets_forget(struct forward *f);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/chat/audience.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/stream.h"
@@ -324,6 +325,19 @@ static void on_leave(struct remote *r, const struct chat_link_message *m)
     }
 }
 
+static void send_ticket(struct remote *r, const struct chat_link_message *question)
+{
+    char ticket[WATCH_TICKET_SIZE] = "";
+    if (name_valid(question->name) && r->conn.user[0] != '\0') {
+        conn_login_ticket(&r->conn, question->name, ticket);
+    }
+    struct chat_link_message answer = {.type = CHAT_LINK_TICKET,
+                                       .request = question->request,
+                                       .json = {(const uint8_t *)ticket, strlen(ticket)}};
+    chat_link_set_name(&answer, question->name);
+    put(r, &answer);
+}
+
 /* --- Links --- */
 
 static bool can_serve(const struct chat *chat)
@@ -367,6 +381,9 @@ static void on_viewer_message(struct remote *r, const struct chat_link_message *
         break;
     case CHAT_LINK_DESCRIBE:
         describe(r, m->name, m->request);
+        break;
+    case CHAT_LINK_TICKET:
+        send_ticket(r, m);
         break;
     case CHAT_LINK_CLOSE:
         remote_free(r);

@@ -43,6 +43,9 @@ enum chat_link_type {
     CHAT_LINK_DESCRIPTION = 10, /* name: a room; for IRC also person; number: CHAT_LINK_MODERATES */
     CHAT_LINK_WANTS = 11,       /* name: a room; number: CHAT_LINK_WANTS_x */
     CHAT_LINK_REST = 12,        /* number: ms in which the viewer is not read */
+    /* A question of the relay, and its answer. name: a room; json: the ticket for the viewer's
+     * log-in, as plain text; empty without one. */
+    CHAT_LINK_TICKET = 13,
 };
 
 enum chat_link_flag {

@@ -79,7 +79,8 @@ static bool is_same_past(const Weir__DirectoryEntry *a, const Weir__DirectoryEnt
 {
     return a->started_ms == b->started_ms && a->duration_ms == b->duration_ms &&
            a->has_thumbnail == b->has_thumbnail && strcmp(a->title, b->title) == 0 &&
-           strcmp(a->category, b->category) == 0;
+           strcmp(a->category, b->category) == 0 && a->json.len == b->json.len &&
+           (a->json.len == 0 || memcmp(a->json.data, b->json.data, a->json.len) == 0);
 }
 
 static struct item *item_new(struct map *map, const char key[DIRECTORY_KEY_SIZE])

@@ -34,14 +34,20 @@ bool directory_forward(const struct node *node, struct http_exchange *ex)
     return home_forward(node, ex, HOMES_DIRECTORY);
 }
 
+static bool is_due_for_retry(const struct directory_source *s)
+{
+    return s != NULL && s->retry_ns != 0 && s->retry_ns <= env_now_ns(s->directory->node->env);
+}
+
 static void follow_partitions(struct node_directory *d)
 {
     const struct node *node = d->node;
     uint32_t n_views = views_partitions(node->views, VIEW_LIFECYCLE);
     for (uint32_t p = 0; p < homes_partitions(node->homes); p++) {
-        if (!homes_serves(node->homes, p)) {
+        if (!homes_serves(node->homes, p) || is_due_for_retry(d->sources[p])) {
             directory_source_close(d, p);
         } else if (d->sources[p] == NULL && n_views > 0 &&
+                   views_partition_caught_up(node->views, VIEW_ACCOUNTS, 0) &&
                    views_partition_caught_up(node->views, VIEW_LIFECYCLE, p % n_views) &&
                    directory_source_open(d, p) == 0) {
             directory_past_scan(d->sources[p]);
@@ -100,7 +106,7 @@ void directory_set_ticker(struct node_directory *d, void (*cb)(void *data), void
     }
 }
 
-/* The next tick reads them again. */
+/* The next tick reads them again. The accounts have one partition, which concerns all sources. */
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
     struct node_directory *d = data;
@@ -119,6 +125,7 @@ static void on_homes_changed(void *data)
     if (!d->is_listening) {
         d->is_listening = true;
         views_listen(d->node->views, VIEW_LIFECYCLE, &d->view_listener);
+        views_listen(d->node->views, VIEW_ACCOUNTS, &d->accounts_listener);
     }
     on_tick(&d->tick);
 }
@@ -143,6 +150,8 @@ int directory_start(struct node *node, struct error *err)
     d->homes_listener = (struct homes_listener){.data = d, .changed = on_homes_changed};
     d->view_listener =
         (struct view_listener){.data = d, .event = directory_past_on_event, .skipped = on_skipped};
+    d->accounts_listener = (struct view_listener){
+        .data = d, .event = directory_past_on_accounts, .skipped = on_skipped};
     list_init(&d->own_live);
     directory_copy_init(&d->copy);
     node->live_channels = d;
@@ -156,6 +165,7 @@ void directory_stop(struct node *node)
     struct node_directory *d = node->live_channels;
     if (d->is_listening) {
         views_unlisten(&d->view_listener);
+        views_unlisten(&d->accounts_listener);
     }
     homes_unlisten(&d->homes_listener);
     env_timer_close(&d->tick);

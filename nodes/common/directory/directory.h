@@ -1,6 +1,6 @@
-/* The live channels and past broadcasts of all partitions, in a divided cluster. Each home lists
- * its own, and the homes of HOMES_DIRECTORY keep a copy of all (docs/internals/homes.md). In a
- * cluster that is not divided it is empty, and does nothing. Front loop. */
+/* The live channels, past broadcasts and clips of all partitions, in a divided cluster. Each home
+ * lists its own, and the homes of HOMES_DIRECTORY keep a copy of all (docs/internals/homes.md). In
+ * a cluster that is not divided it is empty, and does nothing. Front loop. */
 #ifndef NODES_COMMON_DIRECTORY_DIRECTORY_H
 #define NODES_COMMON_DIRECTORY_DIRECTORY_H
 
@@ -42,7 +42,8 @@ void directory_set_ticker(struct node_directory *d, void (*cb)(void *data), void
 /* Grows with each change of the live channels. */
 uint64_t directory_live_version(const struct node_directory *d);
 
-/* The only reader gets each change of a past broadcast, and each channel that comes or goes. */
+/* The only reader gets each change of a past broadcast or a clip (findable.h), and each channel
+ * that comes or goes. */
 struct directory_reader {
     void *data;
     /* There is something to read, or directory_is_kept has changed. */

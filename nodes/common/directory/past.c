@@ -1,100 +1,85 @@
 #include "base/logging.h"
 #include "nodes/common/directory/priv.h"
 #include "proto/lifecycle.pb-c.h"
-#include "proto/messages.h"
 
-#define SLICE_BROADCASTS 32
-#define RETRY_US         5000000
+#define RETRY_NS 5000000000ull
 
-/* `b` NULL, or not a past broadcast with pictures: it is gone. */
-static int put(struct node_directory *d, const char *channel, uint64_t id,
-               const struct lifecycle_broadcast *b)
+/* Several sources may share a partition of the view. */
+static int put(void *data, const Weir__DirectoryEntry *entry)
 {
-    Weir__DirectoryEntry entry = WEIR__DIRECTORY_ENTRY__INIT;
-    struct lifecycle_info info;
-    entry.channel = message_text(channel);
-    entry.broadcast = id;
-    entry.is_past = true;
-    if (b == NULL || b->ended_ms == 0 || b->duration_us == 0 || b->trash.offset != 0) {
-        entry.is_gone = true;
-        return directory_put_past(d, &entry);
-    }
-    int rc = lifecycle_info(d->node->views, channel, id, &info);
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        return rc;
-    }
-    entry.started_ms = b->started_ms;
-    entry.duration_ms = b->duration_us / 1000;
-    entry.has_thumbnail = b->thumbnail.object.size > 0;
-    entry.title = info.title;
-    entry.category = info.category;
-    return directory_put_past(d, &entry);
+    const struct directory_source *s = data;
+    bool is_own = homes_partition(s->directory->node->homes, entry->channel) == s->partition;
+    return is_own ? directory_put_past(s->directory, entry) : 0;
 }
 
-static uint32_t view_partition_of(const struct directory_source *s)
+/* The source stops answering. A later tick closes it, and reads the whole partition again. */
+static void fail(struct directory_source *s, int rc)
 {
-    return s->partition % views_partitions(s->directory->node->views, VIEW_LIFECYCLE);
-}
-
-static int on_broadcast(void *data, const char *channel, const struct lifecycle_broadcast *b)
-{
-    struct directory_source *s = data;
-    if (s->place.partition != view_partition_of(s)) {
-        return 1;
-    }
-    bool is_own = homes_partition(s->directory->node->homes, channel) == s->partition;
-    return is_own ? put(s->directory, channel, b->id, b) : 0;
+    log_warn("directory_scan_failed", "partition=%u reason=\"%s\"", s->partition, error_name(rc));
+    findable_clear(&s->findable);
+    s->is_scanned = false;
+    s->retry_ns = env_now_ns(s->directory->node->env) + RETRY_NS;
 }
 
 static void on_slice(struct work *work)
 {
     struct directory_source *s = work->data;
-    int rc =
-        lifecycle_listed(s->directory->node->views, &s->place, SLICE_BROADCASTS, on_broadcast, s);
-    if (s->place.partition != view_partition_of(s)) {
-        s->is_scanned = true;
+    if (s->retry_ns != 0) {
         return;
     }
+    int rc = findable_read(&s->findable);
     if (rc < 0) {
-        log_warn("directory_scan_failed", "partition=%u reason=\"%s\"", s->partition,
-                 error_name(rc));
+        fail(s, rc);
+    } else if (rc > 0) {
+        work_start(work, 0, on_slice);
+    } else {
+        s->is_scanned = true;
     }
-    work_start(work, rc < 0 ? RETRY_US : 0, on_slice);
+}
+
+/* `rc` is the result of noting something. */
+static void read_noted(struct directory_source *s, int rc)
+{
+    if (rc < 0) {
+        fail(s, rc);
+    } else {
+        work_start(&s->scan, 0, on_slice);
+    }
 }
 
 void directory_past_scan(struct directory_source *s)
 {
-    s->place = (struct lifecycle_place){.partition = view_partition_of(s)};
-    work_start(&s->scan, 0, on_slice);
+    struct views *views = s->directory->node->views;
+    s->findable.views = views;
+    s->findable.data = s;
+    s->findable.put = put;
+    s->findable.forget_clips = directory_forget_clips;
+    uint32_t partition = s->partition % views_partitions(views, VIEW_LIFECYCLE);
+    read_noted(s, findable_note_partition(&s->findable, partition));
 }
 
-/* After a failure, the next tick reads the whole partition again. */
-static void read_again(struct node_directory *d, const char *channel, uint64_t id)
+/* NULL: there is none that works. */
+static struct directory_source *working_source(const struct node_directory *d, const char *channel)
 {
-    uint32_t partition = homes_partition(d->node->homes, channel);
-    struct lifecycle_broadcast b;
-    if (d->sources[partition] == NULL) {
-        return;
-    }
-    int rc = lifecycle_broadcast(d->node->views, channel, id, &b);
-    if (rc == 0 || rc == WEIR_ENOTFOUND) {
-        rc = put(d, channel, id, rc == 0 ? &b : NULL);
-    }
-    if (rc != 0) {
-        directory_source_close(d, partition);
-    }
+    struct directory_source *s = d->sources[homes_partition(d->node->homes, channel)];
+    return s != NULL && s->retry_ns == 0 ? s : NULL;
 }
 
 void directory_past_on_event(void *directory, const struct view_event *event)
 {
     const Weir__LifecycleRecord *record = event->record;
-    const struct lifecycle_outcome *outcome = event->outcome;
-    if (event->verdict != VERDICT_OK || record == NULL || outcome == NULL) {
-        return;
+    struct directory_source *s = record != NULL ? working_source(directory, record->channel) : NULL;
+    int rc = s != NULL ? findable_note_event(&s->findable, event) : 0;
+    if (rc != 0) {
+        read_noted(s, rc);
     }
-    if (record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO) {
-        read_again(directory, record->channel, record->broadcast_info->broadcast_id);
-    } else if (outcome->ended || outcome->deleted || outcome->removed) {
-        read_again(directory, record->channel, outcome->broadcast);
+}
+
+void directory_past_on_accounts(void *directory, const struct view_event *event)
+{
+    const char *channel = findable_changed_channel(event);
+    struct directory_source *s = channel != NULL ? working_source(directory, channel) : NULL;
+    if (s != NULL) {
+        read_noted(s, findable_note_channel(&s->findable, channel));
     }
 }

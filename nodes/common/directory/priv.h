@@ -2,7 +2,7 @@
  *
  *   directory.c  start and stop; follows the homes
  *   source.c     the entries of a served partition, in the order of their changes
- *   past.c       reads its past broadcasts from the view
+ *   past.c       keeps its past broadcasts and clips current (findable.h)
  *   fetch.c      asks a home of each partition for its changes
  *   copy.c       the entries of all partitions
  *
@@ -16,12 +16,13 @@
 #include "base/map.h"
 #include "base/scheduler.h"
 #include "nodes/common/directory/directory.h"
+#include "nodes/common/directory/findable.h"
 #include "nodes/homes/homes.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define DIRECTORY_PATH       "/internal/directory"
 #define DIRECTORY_VERSION    1
-#define DIRECTORY_KEY_SIZE   (NAME_LEN_MAX + 18)
+#define DIRECTORY_KEY_SIZE   (NAME_LEN_MAX + 19)
 #define DIRECTORY_ANSWER_MAX (4u << 20)
 #define DIRECTORY_PAGE_ENDS  16
 
@@ -39,8 +40,9 @@ struct directory_source {
     unsigned n_pages;
     /* past.c */
     struct work scan;
-    struct lifecycle_place place;
+    struct findable findable;
     bool is_scanned;
+    uint64_t retry_ns; /* not 0: reading has failed, and the source is replaced then */
 };
 
 /* A partition in the copy. */
@@ -62,8 +64,8 @@ struct directory_copy {
 struct node_directory {
     struct node *node;
     struct homes_listener homes_listener;
-    struct view_listener view_listener;
-    bool is_listening; /* to the view */
+    struct view_listener view_listener, accounts_listener;
+    bool is_listening; /* to the views */
     struct env_timer tick;
     struct directory_source *sources[CONFIG_PARTITIONS_MAX]; /* NULL: none */
     struct list own_live;                                    /* items of all sources */
@@ -80,19 +82,22 @@ struct node_directory {
 
 /* --- source.c --- */
 
-/* "CHANNEL", or "CHANNEL/BROADCAST" for a past one. */
+/* "CHANNEL", or "CHANNEL/BROADCAST" for a past one; "CHANNEL/kCLIP" for a clip. */
 void directory_key(const Weir__DirectoryEntry *entry, char ret_key[DIRECTORY_KEY_SIZE]);
 /* Sets d->sources[partition]. WEIR_ENOMEM. */
 int directory_source_open(struct node_directory *d, uint32_t partition);
 void directory_source_close(struct node_directory *d, uint32_t partition); /* there may be none */
 /* Does nothing for a channel without a source. WEIR_ENOMEM. */
 int directory_put_past(struct node_directory *d, const Weir__DirectoryEntry *entry);
+/* Marks the clips of the channel as gone. WEIR_ENOMEM. */
+int directory_forget_clips(void *source, const char *channel);
 void directory_on_request(void *directory, struct http_exchange *ex);
 
 /* --- past.c --- */
 
 void directory_past_scan(struct directory_source *s);
 void directory_past_on_event(void *directory, const struct view_event *event);
+void directory_past_on_accounts(void *directory, const struct view_event *event);
 
 /* --- fetch.c --- */
 

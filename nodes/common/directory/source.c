@@ -9,6 +9,7 @@
 #include "proto/checksummed.h"
 #include "proto/messages.h"
 
+#define CLIP_MARK    "k" /* in a key; no hexadecimal digit */
 #define PAGE_ENTRIES 256
 #define LISTED_NS    500000000u     /* one listing serves the requests of this time */
 #define DETAILS_NS   30000000000ull /* between changes that leave the gist */
@@ -28,8 +29,8 @@ struct item {
 void directory_key(const Weir__DirectoryEntry *entry, char ret_key[DIRECTORY_KEY_SIZE])
 {
     if (entry->is_past) {
-        (void)snprintf(ret_key, DIRECTORY_KEY_SIZE, "%s/%" PRIx64, entry->channel,
-                       entry->broadcast);
+        (void)snprintf(ret_key, DIRECTORY_KEY_SIZE, "%s/%s%" PRIx64, entry->channel,
+                       findable_is_clip(entry) ? CLIP_MARK : "", entry->broadcast);
     } else {
         (void)snprintf(ret_key, DIRECTORY_KEY_SIZE, "%s", entry->channel);
     }
@@ -120,6 +121,7 @@ int directory_source_open(struct node_directory *d, uint32_t partition)
     s->id = env_random_u64(d->node->env) | 1;
     s->scan.data = s;
     list_init(&s->by_position);
+    findable_init(&s->findable);
     d->sources[partition] = s;
     d->listed_ns = 0;
     return 0;
@@ -135,6 +137,7 @@ void directory_source_close(struct node_directory *d, uint32_t partition)
     {
         item_free(list_entry(it, struct item, in_order));
     }
+    findable_clear(&s->findable);
     work_close(&s->scan);
     free(s);
     d->sources[partition] = NULL;
@@ -153,6 +156,31 @@ int directory_put_past(struct node_directory *d, const Weir__DirectoryEntry *ent
         return 0;
     }
     return item_set(s, item, entry) != NULL ? 0 : WEIR_ENOMEM;
+}
+
+/* Cuts are rare, so this may look at all items. The changed ones move behind `last`. */
+int directory_forget_clips(void *source, const char *channel)
+{
+    struct directory_source *s = source;
+    char prefix[DIRECTORY_KEY_SIZE];
+    size_t len = (size_t)snprintf(prefix, sizeof(prefix), "%s/" CLIP_MARK, channel);
+    const uint64_t last = s->position;
+    LIST_FOREACH_SAFE(it, next, &s->by_position)
+    {
+        struct item *item = list_entry(it, struct item, in_order);
+        if (item->position > last) {
+            break;
+        }
+        if (item->is_gone || strncmp(item->key, prefix, len) != 0) {
+            continue;
+        }
+        const Weir__DirectoryEntry gone =
+            findable_gone_clip(channel, strtoull(item->key + len, NULL, 16));
+        if (item_set(s, item, &gone) == NULL) {
+            return WEIR_ENOMEM;
+        }
+    }
+    return 0;
 }
 
 /* --- Live channels --- */

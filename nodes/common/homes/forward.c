@@ -104,6 +104,9 @@ static void run_again_or_pass(void *data, struct http_exchange *ex, bool is_conf
     const struct node_forwarding *forwarding = data;
     char channel[NAME_LEN_MAX + 1];
     const char *name = http_path(ex) + strlen("/hls/");
+    if (name[0] == '~' && strchr(name, '/') != NULL) { /* a ticket */
+        name = strchr(name, '/') + 1;
+    }
     (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(name, "/"), name);
     if (is_confirmed) {
         http_continue(ex);

@@ -150,7 +150,7 @@ static json_t *welcome_of(const struct relay_conn *conn)
     json_t *welcome = NULL;
     if (relay != NULL) {
         welcome = json_pack("{s:o, s:o, s:o}", "relay", relay_entry_json(&relay->entry), "nodes",
-                            public_nodes(config), "settings", site_settings_json(config));
+                            public_nodes(config), "settings", relay_settings_json(config));
     } else {
         welcome = json_object();
     }

@@ -91,7 +91,9 @@ struct node_relays {
     struct env_timer next_round;
     struct round *round; /* NULL: none runs */
     int64_t round_began_us;
-    bool round_due; /* `next_round` runs */
+    bool round_due;           /* `next_round` runs */
+    int64_t waiting_since_us; /* of protected video; earlier than the confirmation: none waits */
+    bool is_stopping;
 
     /* purges.c */
     struct view_listener accounts, lifecycle, private;
@@ -140,6 +142,7 @@ void rounds_stop(struct node_relays *relays);
 /* --- purges.c */
 /* Call purges_stop also after a failure. */
 int purges_start(struct node_relays *relays, struct error *err);
+void purges_all(struct node_relays *relays);
 void purges_tend(struct node_relays *relays);
 void purges_stop(struct node_relays *relays);
 /* Adds the recent ones to the head of LINK_WELCOME. False: out of memory. */
@@ -152,6 +155,9 @@ void conns_check(struct node_relays *relays);
 void conns_close_all(struct node_relays *relays);
 /* Takes ownership of `head`. NULL (out of memory) closes all links, so no relay misses it. */
 void conns_tell_all(struct node_relays *relays, enum link_type type, json_t *head);
+
+/* --- questions.c */
+void questions_on_request(void *relays, struct http_exchange *ex);
 
 /* --- reach.c */
 void reach_check_due(struct node_relays *relays);

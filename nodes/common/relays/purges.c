@@ -39,6 +39,11 @@ static void purge(struct node_relays *r, const char *name)
     purge_at(r, name, -1);
 }
 
+void purges_all(struct node_relays *r)
+{
+    purge(r, "");
+}
+
 bool purges_describe(const struct node_relays *r, json_t *welcome)
 {
     int64_t now_us = relays_now_us(r);
@@ -111,6 +116,7 @@ static void on_account(void *data, const struct view_event *event)
         return;
     }
     if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD ||
+        record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_TRUST ||
         record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE) {
         reload_relays(r);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE) {
@@ -122,6 +128,8 @@ static void on_account(void *data, const struct view_event *event)
         if (accounts_channels_of(r->node->views, outcome->user, purge_channel, r) != 0) {
             purge(r, "");
         }
+    } else if (outcome->standing_changed) { /* of the site */
+        purge(r, "");
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "net/http/relayed.h"
 #include "nodes/common/relays/priv.h"
+#include "nodes/upstream/rights.h"
 
 #define TICK_US 500000
 
@@ -28,6 +29,11 @@ int relays_start(struct node *node, struct node_relays **ret_relays, struct erro
     }
     const struct http_route routes[] = {
         {.method = "GET", .path = LINK_PATH, .handler = conns_on_request, .data = r},
+        {.method = "POST",
+         .path = RIGHTS_PATH,
+         .body_max = RIGHTS_BYTES_MAX,
+         .handler = questions_on_request,
+         .data = r},
         {.method = "GET", .path = PRESENCE_PATH, .handler = presence_on_request, .data = r},
         {.method = "POST",
          .path = PRESENCE_PATH,
@@ -38,7 +44,7 @@ int relays_start(struct node *node, struct node_relays **ret_relays, struct erro
     };
     r->node = node;
     r->outdated = true;
-    r->round_began_us = CONFIRMATION_NEVER;
+    r->round_began_us = r->waiting_since_us = CONFIRMATION_NEVER;
     list_init(&r->listeners);
     list_init(&r->conns);
     list_init(&r->checks);
@@ -73,6 +79,7 @@ void relays_stop(struct node_relays *r)
     if (r->node->internal != NULL) {
         http_server_set_gate(r->node->internal, NULL);
     }
+    r->is_stopping = true;
     conns_close_all(r);
     confirmation_close(&r->confirmation);
     rounds_stop(r);

@@ -8,6 +8,7 @@
 #include "nodes/common/role.h"
 #include "nodes/upstream/link.h"
 #include "nodes/upstream/relay_list.h"
+#include "nodes/upstream/rights.h"
 
 #define RELAY_HASH_SIZE 32
 /* Of one kind, from one relay to one node. A process and its successor each have one. */
@@ -28,6 +29,10 @@ void relays_set_front_token(struct node_relays *relays, const char *token);
 
 /* NULL: no relay, or a process in front of this node. Valid until the loop's next turn. */
 const struct relay_entry *relays_sender(struct node_relays *relays, const struct http_exchange *ex);
+/* True for a request through a relay that must get nothing of a protected channel. */
+bool relays_distrusts_sender(struct node_relays *relays, const struct http_exchange *ex);
+/* For a request below /hls/. */
+enum rights_clearance relays_clearance(struct node_relays *relays, const struct http_exchange *ex);
 
 /* A token that was valid. */
 struct relay_handle {
@@ -40,11 +45,18 @@ bool relays_identify_link(struct node_relays *relays, const struct http_exchange
                           struct relay_handle *ret_handle);
 /* False once it is revoked. */
 bool relays_still_valid(struct node_relays *relays, const struct relay_handle *handle);
+/* True while it may carry protected channels. Nodes and their processes always may. */
+bool relays_trusts(struct node_relays *relays, const struct relay_handle *handle);
+/* The same for a relay of this name. */
+bool relays_trusts_name(struct node_relays *relays, const char *name);
 /* True while a quorum has confirmed this node within the lease. Regular calls keep that fresh. */
 bool relays_node_is_current(struct node_relays *relays);
 /* False when the confirmation is due for renewal. With regular calls of the function above, that
  * lasts for one round trip to the leaders. */
 bool relays_node_is_fresh(struct node_relays *relays);
+/* For a viewer's request of protected video. False: this node may have missed the end of a right.
+ * The request then returns to its handler after a confirmation, or gets 503. */
+bool relays_node_knows_rights(struct node_relays *relays, struct http_exchange *ex);
 
 /* For those who wait until this node is more current. */
 struct confirmation *relays_confirmation(struct node_relays *relays);

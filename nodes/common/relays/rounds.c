@@ -1,14 +1,19 @@
 /* Confirms this node (nodes/upstream/confirmation.h). A round asks the leader of each partition
  * that can have a purge for its end, and waits until this node has folded up to there. Leaders
- * answer only with a quorum. Rounds run only while relays ask, or while requests are forwarded. */
+ * answer only with a quorum. Rounds run only while relays ask, while requests are forwarded, or
+ * while protected video is watched. */
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "net/http/relayed.h"
 #include "nodes/common/relays/priv.h"
 
 #define ROUND_GAP_US     50000 /* from one start to the next */
 #define ROUND_TIMEOUT_MS 2000
 #define REFRESH_US       1000000
+#define RIGHTS_AGE_US    4000000
+/* Outlasts an election, because some players give up at their first 503. */
+#define RIGHTS_WAIT_US 6000000
 
 /* A node must be complete in these to serve relays. */
 static const enum view_topic topics[] = {VIEW_ACCOUNTS, VIEW_LIFECYCLE, VIEW_PRIVATE};
@@ -113,4 +118,31 @@ bool relays_node_is_current(struct node_relays *r)
         rounds_request(r);
     }
     return confirmation_is_current(&r->confirmation);
+}
+
+static void on_rights_wait_ended(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    struct node_relays *r = data;
+    bool may_wait = relays_now_us(r) - r->waiting_since_us < RIGHTS_WAIT_US;
+    if (!r->is_stopping && (is_confirmed || may_wait)) {
+        http_continue(ex);
+    } else {
+        confirmation_refuse(ex);
+    }
+}
+
+bool relays_node_knows_rights(struct node_relays *r, struct http_exchange *ex)
+{
+    const int64_t now_us = relays_now_us(r), need_us = now_us - RIGHTS_AGE_US;
+    if (!relays_node_is_fresh(r)) {
+        rounds_request(r);
+    }
+    if (need_us <= r->confirmation.at_us) {
+        return true;
+    }
+    if (r->waiting_since_us <= r->confirmation.at_us) {
+        r->waiting_since_us = now_us;
+    }
+    confirmation_await(&r->confirmation, ex, need_us, on_rights_wait_ended, r);
+    return false;
 }

@@ -66,13 +66,14 @@ static json_t *relay_json(const struct node_relays *r, const struct relay *relay
     json_t *hit_ratio =
         values[GAUGE_HIT_RATIO] >= 0 ? json_real(values[GAUGE_HIT_RATIO]) : json_null();
     json_int_t processes = presence_runs(r, relay) ? relay->figures.processes : 0;
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:I, s:I, s:I, s:o}", "name",
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:b}", "name",
                      e->name, "state", state_of(r, relay), "public", e->public_url, "region",
                      e->region, "upstream_region", e->upstream_region, "added_ms",
                      (json_int_t)relay->added_ms, "version", relay->figures.version, "processes",
                      processes, "load_percent", (json_int_t)(100 * values[GAUGE_LOAD]),
                      "connections", (json_int_t)values[GAUGE_CONNECTIONS], "viewers",
-                     (json_int_t)values[GAUGE_VIEWERS], "hit_ratio", hit_ratio);
+                     (json_int_t)values[GAUGE_VIEWERS], "hit_ratio", hit_ratio, "trusted",
+                     e->trusted);
 }
 
 json_t *relays_json(struct node_relays *r)

@@ -60,6 +60,17 @@ static int load_relay(void *data, const Weir__RelayAdd *m)
     return 0;
 }
 
+static bool has_any_lost_trust(const struct node_relays *r, const struct relay *before, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const struct relay *now = tokens_find(r, before[i].entry.name);
+        if (before[i].entry.trusted && (now == NULL || !now->entry.trusted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void tokens_refresh(struct node_relays *r)
 {
     struct loading l = {.relays = r};
@@ -70,12 +81,20 @@ void tokens_refresh(struct node_relays *r)
         free(l.all);
         return;
     }
-    free(r->all);
+    for (size_t i = 0; i < l.n; i++) {
+        l.all[i].entry.trusted = accounts_relay_is_trusted(r->node->views, l.all[i].entry.name);
+    }
+    struct relay *before = r->all;
+    size_t n_before = r->n;
     r->all = l.all;
     r->n = l.n;
     r->outdated = false;
     conns_check(r);
     presence_update(r);
+    if (has_any_lost_trust(r, before, n_before)) {
+        purges_all(r); /* after the list, so that its parents refuse its new links */
+    }
+    free(before);
 }
 
 bool relays_any_url(const struct node_relays *r, bool (*test)(const char *arg, const char *url),
@@ -120,6 +139,18 @@ struct relay *tokens_find_valid(struct node_relays *r, const struct relay_handle
     return relays_still_valid(r, handle) ? tokens_find(r, handle->name) : NULL;
 }
 
+bool relays_trusts(struct node_relays *r, const struct relay_handle *handle)
+{
+    const struct relay *relay = tokens_find_valid(r, handle);
+    return relay != NULL ? relay->entry.trusted : handle->name[0] == '\0';
+}
+
+bool relays_trusts_name(struct node_relays *r, const char *name)
+{
+    const struct relay *relay = tokens_find(r, name);
+    return relay != NULL && relay->entry.trusted;
+}
+
 static bool identify(struct node_relays *r, const char *token, struct relay_handle *ret_handle)
 {
     if (token == NULL) {
@@ -148,6 +179,33 @@ const struct relay_entry *relays_sender(struct node_relays *r, const struct http
     }
     const struct relay *relay = tokens_find(r, name);
     return relay != NULL ? &relay->entry : NULL;
+}
+
+bool relays_distrusts_sender(struct node_relays *r, const struct http_exchange *ex)
+{
+    char name[RELAY_NAME_MAX + 1];
+    if (!http_is_relayed(ex) ||
+        !account_relay_token_name(http_header(ex, UPSTREAM_TOKEN_HEADER), name)) {
+        return false;
+    }
+    const struct relay *relay = tokens_find(r, name);
+    return relay == NULL || !relay->entry.trusted;
+}
+
+/* Relays and nodes remove the header from the requests of viewers. */
+enum rights_clearance relays_clearance(struct node_relays *r, const struct http_exchange *ex)
+{
+    if (!http_is_relayed(ex)) {
+        return CLEARANCE_VIEWER;
+    }
+    if (relays_distrusts_sender(r, ex)) {
+        return CLEARANCE_NONE;
+    }
+    const char *said = http_header(ex, RIGHTS_HEADER);
+    if (said == NULL) {
+        return CLEARANCE_VIEWER;
+    }
+    return strcmp(said, RIGHTS_KEEPS) == 0 ? CLEARANCE_CACHE : CLEARANCE_NONE;
 }
 
 /* --- The gate --- */

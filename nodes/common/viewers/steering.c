@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/metrics.h"
+#include "nodes/common/audience/right.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/viewers/person.h"
 #include "nodes/common/viewers/viewers.h"
@@ -16,7 +17,9 @@
 #include "nodes/upstream/ticket.h"
 #include "views/accounts/accounts.h"
 
-#define HEADERS_MAX 512
+#define HEADERS_MAX 640
+#define TICKET_ROOT "/hls/~"
+#define BASE64URL   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 METRIC_STATIC(counter, redirects, "weir_relay_redirects_total",
               "Master playlists that were redirected to a relay.");
@@ -71,7 +74,7 @@ static const struct relay_list *relays_of(const struct node *node, const struct 
 }
 
 static struct steer_choice choose(const struct node *node, const struct http_exchange *ex,
-                                  const char *channel, bool prefers_asked,
+                                  const char *channel, bool needs_trust, bool prefers_asked,
                                   const struct relay_entry **ret_asked)
 {
     const struct config *config = node->config;
@@ -86,27 +89,29 @@ static struct steer_choice choose(const struct node *node, const struct http_exc
     struct steer_request request = {.channel = channel,
                                     .viewers_each = config->relay_viewers_each,
                                     .viewer = viewer_of(ex),
-                                    .secure = http_is_secure(ex) || is_https(own_url)};
+                                    .secure = http_is_secure(ex) || is_https(own_url),
+                                    .needs_trust = needs_trust};
+    char region[CONFIG_NAME_MAX];
     if (asked != NULL) {
         request.asked = prefers_asked ? asked->name : NULL;
-        return choose_in(node, list, &request, asked->region);
-    }
-    char region[CONFIG_NAME_MAX];
-    if (region_of_viewer(config, ex, region)) {
+        choice = choose_in(node, list, &request, asked->region);
+    } else if (region_of_viewer(config, ex, region)) {
         choice = choose_in(node, list, &request, region);
     }
-    if (choice.n == 0) {
-        choice = choose_in(node, list, &request, steer_largest_region(list, request.secure));
+    /* A viewer at a relay stays in its region, unless that relay can't serve the channel. */
+    if (choice.n == 0 && (asked == NULL || (needs_trust && !asked->trusted))) {
+        choice = choose_in(node, list, &request, steer_largest_region(list, &request));
     }
     return choice;
 }
 
 /* NULL: the viewer stays here. */
-static const struct relay_entry *
-redirect_target(const struct node *node, const struct http_exchange *ex, const char *channel)
+static const struct relay_entry *redirect_target(const struct node *node,
+                                                 const struct http_exchange *ex,
+                                                 const char *channel, bool needs_trust)
 {
     const struct relay_entry *self = NULL;
-    const struct steer_choice choice = choose(node, ex, channel, true, &self);
+    const struct steer_choice choice = choose(node, ex, channel, needs_trust, true, &self);
     for (unsigned i = 0; i < choice.n; i++) {
         const struct relay_entry *relay = choice.relays[i];
         if (self != NULL && strcmp(relay->name, self->name) == 0) {
@@ -128,37 +133,80 @@ static bool may_redirect(const struct node *node, struct http_exchange *ex)
            !node_cookie(http_header(ex, "cookie"), NODE_COOKIE, token, sizeof(token));
 }
 
+/* Only a node knows it. */
+static bool is_protected(const struct node *node, const char *channel)
+{
+    return node->views != NULL && channel != NULL &&
+           watch_broadcast_is_protected(node->views, channel, WATCH_LIVE);
+}
+
+/* The length of "~TICKET/" after /hls/ in the request's path; 0: there is none. */
+static size_t ticket_len_of(const struct http_exchange *ex)
+{
+    const char *path = http_path(ex);
+    if (strncmp(path, TICKET_ROOT, strlen(TICKET_ROOT)) != 0) {
+        return 0;
+    }
+    const char *ticket = path + strlen(TICKET_ROOT);
+    size_t n = strspn(ticket, BASE64URL);
+    return n < WATCH_TICKET_SIZE && ticket[n] == '/' ? n + 2 : 0;
+}
+
+/* A relay takes a ticket as the sign of a protected channel. Only a ticket in the path follows the
+ * redirect. */
 bool steering_redirect(const struct node *node, struct http_exchange *ex, const char *channel)
 {
-    const struct relay_entry *to =
-        may_redirect(node, ex) ? redirect_target(node, ex, channel) : NULL;
-    if (to == NULL) {
+    if (!may_redirect(node, ex)) {
+        return false;
+    }
+    size_t ticket_len = ticket_len_of(ex);
+    const struct relay_entry *to = redirect_target(node, ex, channel, ticket_len > 0);
+    if (to == NULL || (ticket_len == 0 && (is_protected(node, channel) ||
+                                           http_query(ex, WATCH_TICKET_PARAMETER) != NULL))) {
         return false;
     }
     char headers[HEADERS_MAX];
     (void)snprintf(headers, sizeof(headers),
-                   "Location: %s/hls/%s/master.m3u8?" STEERING_PARAMETER "=1\r\n"
+                   "Location: %s/hls/%.*s%s/master.m3u8?" STEERING_PARAMETER "=1\r\n"
                    "Cache-Control: no-store\r\n" HTTP_OPEN,
-                   to->public_url, channel);
+                   to->public_url, (int)ticket_len, http_path(ex) + strlen("/hls/"), channel);
     metric_add(redirects, 1);
     http_respond(ex, 302, "text/plain; charset=utf-8", headers, NULL);
     return true;
 }
 
+/* A page finds out from the list that it was loaded from a relay, and whether that is trusted. */
+static void include_asked(struct steer_choice *choice, const struct relay_entry *asked)
+{
+    for (unsigned i = 0; i < choice->n; i++) {
+        if (strcmp(choice->relays[i]->name, asked->name) == 0) {
+            return;
+        }
+    }
+    if (choice->n == STEER_CHOICES) {
+        choice->relays[STEER_CHOICES - 1] = asked;
+    }
+}
+
 json_t *steering_relays_json(const struct node *node, struct http_exchange *ex, const char *channel)
 {
     const struct relay_entry *asked = NULL;
+    bool needs_trust = http_query(ex, "trusted") != NULL || is_protected(node, channel);
     /* A page starts at the relay that has served it. Later it spreads with the audience. */
     bool prefers_asked = node->upstream == NULL;
     /* Without a channel, the address spreads viewers over all relays. */
-    const struct steer_choice choice =
-        choose(node, ex, channel != NULL ? channel : http_peer(ex), prefers_asked, &asked);
+    struct steer_choice choice = choose(node, ex, channel != NULL ? channel : http_peer(ex),
+                                        needs_trust, prefers_asked, &asked);
+    if (channel == NULL && !needs_trust && asked != NULL) {
+        include_asked(&choice, asked);
+    }
     json_t *list = choice.n > 0 ? json_array() : NULL;
     for (unsigned i = 0; i < choice.n; i++) {
         const struct relay_entry *relay = choice.relays[i];
         (void)json_array_append_new(list,
-                                    json_pack("{s:s, s:s, s:s}", "name", relay->name, "region",
-                                              relay->region, "public", relay->public_url));
+                                    json_pack("{s:s, s:s, s:s, s:o*}", "name", relay->name,
+                                              "region", relay->region, "public", relay->public_url,
+                                              "trusted", relay->trusted ? json_true() : NULL));
     }
     return list;
 }

@@ -13,8 +13,8 @@
 /* For a viewer's request of a live master playlist. True: it has been answered with a redirect. */
 bool steering_redirect(const struct node *node, struct http_exchange *ex, const char *channel);
 
-/* The viewer's relays for a channel, the best first. `channel` may be NULL. NULL: there
- * are none. */
+/* The viewer's relays for a channel, the best first. `channel` may be NULL. They are trusted ones
+ * if the channel is protected, or the request has the parameter `trusted`. NULL: there are none. */
 json_t *steering_relays_json(const struct node *node, struct http_exchange *ex,
                              const char *channel);
 

@@ -22,6 +22,8 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
+#include "views/statistics/statistics.h"
+#include "views/text.h"
 
 #define TURNS           3   /* polls after which a window of recent viewers ends */
 #define WRITE_TURN      6   /* polls between two records of a broadcast */
@@ -415,6 +417,18 @@ static bool is_renamed(const struct viewers *v, const struct account_channel *a,
     return strcmp(a->title, info.title) != 0 || strcmp(a->category, info.category) != 0;
 }
 
+/* After the end, the channel's title may already be that of the next broadcast. */
+static void keep_title_of_ended(const struct viewers *v, uint64_t broadcast,
+                                struct account_channel *a)
+{
+    struct lifecycle_info info;
+    if (!is_live(v->node, a->name, broadcast) &&
+        lifecycle_info(v->node->views, a->name, broadcast, &info) == 0) {
+        text_copy(a->title, sizeof(a->title), info.title);
+        text_copy(a->category, sizeof(a->category), info.category);
+    }
+}
+
 static void write_info(const struct viewers *v, struct channel *ch)
 {
     struct account_channel a;
@@ -424,6 +438,7 @@ static void write_info(const struct viewers *v, struct channel *ch)
         views_rules(v->node->views, VIEW_LIFECYCLE, partition) < VIEW_RULES_3) {
         return;
     }
+    keep_title_of_ended(v, ch->broadcast, &a);
     if (ch->now == ch->written_now && ch->peak <= ch->written_peak && views <= ch->written_views &&
         !is_renamed(v, &a, ch->broadcast)) {
         return;
@@ -458,6 +473,22 @@ static int write_chapter(void *data, const struct lifecycle_channel *live)
     return 0;
 }
 
+/* Watch time grows by the log's count until the next one. Another node may have written it, or this
+ * one before a restart, and those viewers may have left meanwhile. */
+static int note_written(void *data, const struct lifecycle_channel *live)
+{
+    struct viewers *v = data;
+    if (!viewer_peers_is_first(&v->peers, live->name)) {
+        return 0;
+    }
+    uint32_t written = statistics_viewers_now(v->node->views, live->name);
+    struct channel *ch = written > 0 ? channel_get(v, live->name) : NULL;
+    if (ch != NULL) {
+        ch->written_now = written;
+    }
+    return 0;
+}
+
 static void on_event(void *data, const struct view_event *event)
 {
     struct views *views = ((struct viewers *)data)->node->views;
@@ -479,6 +510,9 @@ static void on_timer(struct env_timer *timer)
 {
     struct viewers *v = timer->data;
     v->turn++;
+    if (v->turn % WRITE_TURN == 0) {
+        (void)lifecycle_live_each(v->node->views, note_written, v);
+    }
     MAP_FOREACH(it, &v->channels)
     {
         struct channel *ch = container_of(it, struct channel, link);

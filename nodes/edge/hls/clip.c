@@ -5,8 +5,10 @@
 #include "media/package/rendition.h"
 #include "nodes/common/recording_json.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/edge/listings/reader.h"
 
-#define LISTED 24
+#define LISTED   24
+#define READ_MAX 1000 /* per answer: many may be left out */
 
 int edge_clip_open(struct edge *e, const struct edge_path *path, struct recording *r,
                    struct recording_span *ret_span)
@@ -114,7 +116,9 @@ void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct e
 struct listing {
     struct views *views;
     const char *channel;
+    struct list_reader reader;
     json_t *list;
+    unsigned n_read;
     uint64_t max;
     int64_t before;
 };
@@ -122,10 +126,13 @@ struct listing {
 static int add_clip(void *data, const struct clip *clip)
 {
     struct listing *l = data;
-    if (json_array_size(l->list) == l->max) {
+    if (json_array_size(l->list) == l->max || l->n_read++ == READ_MAX) {
         return 1;
     }
     l->before = clip->offset;
+    if (!list_reader_sees(&l->reader, clip->broadcast)) {
+        return 0;
+    }
     return json_array_append_new(l->list, clip_json(l->views, l->channel, clip)) == 0 ? 0
                                                                                       : WEIR_ENOMEM;
 }
@@ -135,7 +142,7 @@ void edge_api_clips(const struct endpoint_call *call)
     struct http_exchange *ex = call->ex;
     struct listing l = {
         .views = ((struct edge *)call->role)->node->views, .channel = call->name, .max = LISTED};
-    if (!edge_api_page(ex, &l.max, &l.before)) {
+    if (!edge_api_page(ex, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
         return;
     }
     l.list = json_array();
@@ -145,8 +152,9 @@ void edge_api_clips(const struct endpoint_call *call)
         edge_fail(ex, rc, "clips");
         return;
     }
-    edge_answer_json(ex, json_pack("{s:o, s:o}", "clips", l.list, "next",
-                                   rc == 1 ? json_sprintf("%" PRId64, l.before) : json_null()));
+    json_t *next = rc == 1 ? json_sprintf("%" PRId64, l.before) : json_null();
+    json_t *answer = json_pack("{s:o, s:o}", "clips", l.list, "next", next);
+    edge_answer_json(ex, list_reader_mark(&l.reader, answer));
 }
 
 void edge_api_clip(const struct endpoint_call *call)

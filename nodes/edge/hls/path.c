@@ -195,9 +195,27 @@ static unsigned split(char *text, char *pieces[SEGMENTS_MAX])
     return n;
 }
 
+size_t edge_path_ticket(const char *path, const char **ret_ticket)
+{
+    if (strncmp(path, ROOT "~", strlen(ROOT "~")) != 0) {
+        return 0;
+    }
+    *ret_ticket = path + strlen(ROOT "~");
+    size_t n = strcspn(*ret_ticket, "/");
+    return (*ret_ticket)[n] == '/' ? n : 0;
+}
+
+/* What follows the root and the ticket. */
+static const char *from_channel(const char *path)
+{
+    const char *ticket = NULL;
+    size_t n = edge_path_ticket(path, &ticket);
+    return n > 0 ? ticket + n + 1 : path + strlen(ROOT);
+}
+
 bool edge_path_is_split(const char *path)
 {
-    const char *behind = strchr(path + strlen(ROOT), '/');
+    const char *behind = strchr(from_channel(path), '/');
     return behind != NULL && strncmp(behind, SPLIT, strlen(SPLIT)) == 0;
 }
 
@@ -207,11 +225,14 @@ bool edge_path_parse(const char *path, struct edge_path *ret_path)
     char text[TEXT_MAX], *piece[SEGMENTS_MAX];
     struct edge_path *p = ret_path;
     *p = (struct edge_path){0};
-    size_t n = strlen(path);
-    if (n >= sizeof(text) || strncmp(path, root, strlen(root)) != 0) {
+    if (strncmp(path, root, strlen(root)) != 0) {
         return false;
     }
-    memcpy(text, path + strlen(root), n - strlen(root) + 1);
+    size_t n = strlen(from_channel(path));
+    if (strlen(root) + n >= sizeof(text)) {
+        return false;
+    }
+    memcpy(text, from_channel(path), n + 1);
     if (edge_path_is_split(path)) {
         char *at = strchr(text, '/');
         memmove(at + 1, at + strlen(SPLIT), strlen(at + strlen(SPLIT)) + 1);

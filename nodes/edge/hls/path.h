@@ -22,6 +22,7 @@
 #define NODES_EDGE_HLS_PATH_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "views/name.h"
@@ -59,6 +60,10 @@ struct edge_path {
 
 /* False: the path has no such form, and *ret_path is undefined. */
 bool edge_path_parse(const char *path, struct edge_path *ret_path);
+
+/* A path may begin with /hls/~TICKET/ instead of /hls/, so that the relative addresses of playlists
+ * keep the ticket. Returns its length, and where it begins; 0: there is none. */
+size_t edge_path_ticket(const char *path, const char **ret_ticket);
 
 /* Of a path that edge_path_parse accepts. */
 bool edge_path_is_split(const char *path);

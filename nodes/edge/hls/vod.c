@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "media/package/rendition.h"
+#include "nodes/common/audience/right.h"
 #include "nodes/common/source_copy.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
@@ -378,6 +379,15 @@ static int copy_newest(void *data, const struct lifecycle_broadcast *b)
     return 1;
 }
 
+/* The request has only shown the right to the live broadcast. */
+static bool is_for_live_audience(struct views *views, const char *channel, uint64_t broadcast)
+{
+    struct account_audience own, live;
+    return watch_broadcast_audience(views, channel, broadcast, &own) == 0 &&
+           (own.level == AUDIENCE_PUBLIC || (accounts_live_audience(views, channel, &live) == 0 &&
+                                             strcmp(own.scope, live.scope) == 0));
+}
+
 bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct newest newest = {.found = false};
@@ -387,6 +397,9 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
         return false;
     }
     uint64_t id = newest.broadcast.id;
+    if (!is_for_live_audience(e->node->views, path->channel, id)) {
+        return false;
+    }
     struct kept_key key = key_of(KEPT_LAST_WINDOW, path, id, UINT64_MAX);
     struct http_body *kept = kept_find(e->vod, &key);
     if (kept != NULL) {

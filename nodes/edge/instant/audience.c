@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "nodes/common/audience/watcher.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/protocol.h"
 
@@ -17,7 +18,9 @@ METRIC_STATIC(gauge, relays_gauge, "weir_edge_instant_relays",
 
 #define LINGER_MS     3000 /* of a source without viewers */
 #define COUNT_MS      2000
-#define WRITES_PER_MS 8 /* of a process, until the pause reaches its limit */
+#define CHECK_MS      500  /* whether the channel is protected */
+#define UNDECIDED_MS  3000 /* without a result, a viewer is sent elsewhere */
+#define WRITES_PER_MS 8    /* of a process, until the pause reaches its limit */
 #define PAUSE_MS_MAX  125
 #define WRITE_BYTES   (128u << 10)
 /* Of a source and its successor. A former home keeps its view for longer. */
@@ -32,9 +35,11 @@ struct audience {
     int64_t successor_ms;             /* when it was opened */
     struct list viewers, relays, waiting;
     struct env_timer poll, write;
-    int64_t written_ms, counted_ms, used_ms, notified_ms;
+    int64_t written_ms, counted_ms, checked_ms, used_ms, notified_ms;
     enum instant_state notified; /* the state that relays know */
     bool is_unknown;
+    bool is_protected;
+    bool is_protected_by_views; /* at checked_ms */
 };
 
 struct waiting {
@@ -55,10 +60,37 @@ static bool may_begin(const struct instant_source *s)
     return s->ops->state(s) == INSTANT_LIVE && !s->ops->is_cut(s);
 }
 
+/* False: the socket is full. */
+static bool send_notice(struct ws_conn *conn, const char *text)
+{
+    uint8_t frame[10 + INSTANT_NOTICE_MAX];
+    size_t n = strlen(text), n_header = ws_frame_header(frame, n, true);
+    memcpy(frame + n_header, text, n + 1);
+    return !ws_blocked(conn) && ws_send_raw(conn, frame, n_header + n);
+}
+
+/* Before any other message, a relay learns whether the stream is protected. */
+static bool make_ready(struct audience_member *m)
+{
+    bool is_protected = m->audience->is_protected;
+    if (is_protected && !m->is_admitted) {
+        return false;
+    }
+    if (!m->is_relay || m->knows_protection == is_protected) {
+        return true;
+    }
+    if (!send_notice(m->conn, is_protected ? INSTANT_NOTICE_PROTECTED : INSTANT_NOTICE_PUBLIC)) {
+        ws_want_write(m->conn);
+        return false;
+    }
+    m->knows_protection = is_protected;
+    return true;
+}
+
 static void member_write(struct audience_member *m, int64_t now_ms)
 {
     const struct instant_source *s = m->audience->source;
-    if (s->is_withdrawn || (m->cursor == INSTANT_NO_KEY && !may_begin(s))) {
+    if (!make_ready(m) || s->is_withdrawn || (m->cursor == INSTANT_NO_KEY && !may_begin(s))) {
         return;
     }
     uint64_t next = instant_source_next(s, m->cursor, now_ms);
@@ -110,18 +142,107 @@ static void write_paced(struct audience *a, int64_t now_ms)
     }
 }
 
+/* --- The right to watch --- */
+
+static void check_relay(struct audience_member *m)
+{
+    m->is_admitted = m->child != NULL && watcher_trusts_child(m->audience->all->node, m->child);
+    if (!m->is_admitted) {
+        ws_close(m->conn, INSTANT_CLOSE_OFF,
+                 "this channel is protected, and the relay is not trusted");
+    }
+}
+
+/* Without a result, the viewer gets no pictures, and is checked at each poll. */
+static void check_viewer(struct audience_member *m, int64_t now_ms)
+{
+    const struct instant_source *s = m->audience->source;
+    enum watcher_verdict verdict = watcher_check(s->node, s->channel, m->ticket);
+    m->is_admitted = verdict == WATCHER_ADMITTED;
+    if (verdict != WATCHER_UNDECIDED) {
+        m->decided_ms = now_ms;
+    }
+    if (verdict == WATCHER_REFUSED) {
+        ws_close(m->conn, INSTANT_CLOSE_NO_RIGHT, "you may not watch this channel");
+    } else if (now_ms - m->decided_ms > UNDECIDED_MS) {
+        ws_close(m->conn, INSTANT_CLOSE_ELSEWHERE, "the right to watch cannot be checked here");
+    }
+}
+
+static void check_member(struct audience_member *m, int64_t now_ms)
+{
+    if (m->is_relay) {
+        m->decided_ms = now_ms;
+        check_relay(m);
+    } else {
+        check_viewer(m, now_ms);
+    }
+}
+
+static void begin_checks(struct audience_member *m, int64_t now_ms)
+{
+    m->decided_ms = now_ms - WATCHER_CHECK_MS;
+    check_member(m, now_ms);
+}
+
+static void begin_all_checks(struct list *members, int64_t now_ms)
+{
+    LIST_FOREACH(it, members)
+    {
+        begin_checks(list_entry(it, struct audience_member, link), now_ms);
+    }
+}
+
+static void check_due(struct list *members, int64_t now_ms)
+{
+    LIST_FOREACH(it, members)
+    {
+        struct audience_member *m = list_entry(it, struct audience_member, link);
+        if (now_ms - m->decided_ms >= WATCHER_CHECK_MS) {
+            check_member(m, now_ms);
+        }
+    }
+}
+
+static void note_protection(struct audience *a, int64_t now_ms)
+{
+    bool was_protected = a->is_protected;
+    a->is_protected = a->is_protected_by_views || a->source->is_protected;
+    if (a->is_protected && !was_protected) {
+        begin_all_checks(&a->relays, now_ms);
+        begin_all_checks(&a->viewers, now_ms);
+    }
+}
+
+static void read_protection(struct audience *a, int64_t now_ms)
+{
+    struct views *views = a->all->node->views;
+    a->checked_ms = now_ms;
+    a->is_protected_by_views =
+        views != NULL && watch_broadcast_is_protected(views, a->source->channel, WATCH_LIVE);
+    note_protection(a, now_ms);
+}
+
+static void check_rights(struct audience *a, int64_t now_ms)
+{
+    if (now_ms - a->checked_ms >= CHECK_MS) {
+        read_protection(a, now_ms);
+    }
+    if (a->is_protected) {
+        check_due(&a->relays, now_ms);
+        check_due(&a->viewers, now_ms);
+    }
+}
+
 /* --- The source's state, for relays and for waiting requests --- */
 
-static void notify(struct ws_conn *conn, enum instant_state state)
+static void notify(struct audience_member *m, enum instant_state state)
 {
-    const char *text = state == INSTANT_LIVE ? INSTANT_NOTICE_LIVE : INSTANT_NOTICE_OPENING;
-    uint8_t frame[10 + INSTANT_NOTICE_MAX];
-    size_t n = strlen(text), n_header = ws_frame_header(frame, n, true);
-    memcpy(frame + n_header, text, n + 1);
     if (state == INSTANT_UNREACHABLE) {
-        ws_close(conn, INSTANT_CLOSE_ELSEWHERE, "this relay does not receive the video");
-    } else if (!ws_blocked(conn)) {
-        (void)ws_send_raw(conn, frame, n_header + n);
+        ws_close(m->conn, INSTANT_CLOSE_ELSEWHERE, "this relay does not receive the video");
+    } else if (make_ready(m)) {
+        (void)send_notice(m->conn,
+                          state == INSTANT_LIVE ? INSTANT_NOTICE_LIVE : INSTANT_NOTICE_OPENING);
     }
 }
 
@@ -134,7 +255,7 @@ static void notify_relays(struct audience *a, enum instant_state state, int64_t 
     a->notified_ms = now_ms;
     LIST_FOREACH(it, &a->relays)
     {
-        notify(list_entry(it, struct audience_member, link)->conn, state);
+        notify(list_entry(it, struct audience_member, link), state);
     }
 }
 
@@ -144,7 +265,7 @@ static void answer_waiting(struct audience *a, enum instant_state state)
         struct waiting *w = list_entry(list_pop(&a->waiting), struct waiting, link);
         struct http_exchange *ex = w->ex;
         free(w);
-        a->all->decided(a->all->data, ex, state);
+        a->all->decided(a->all->data, ex, state, a->is_protected);
     }
 }
 
@@ -161,7 +282,8 @@ void audience_await(struct audience *a, struct http_exchange *ex)
     enum instant_state state = state_of(a);
     struct waiting *w = state == INSTANT_OPENING ? malloc(sizeof(*w)) : NULL;
     if (w == NULL) {
-        a->all->decided(a->all->data, ex, state == INSTANT_OPENING ? INSTANT_UNREACHABLE : state);
+        a->all->decided(a->all->data, ex, state == INSTANT_OPENING ? INSTANT_UNREACHABLE : state,
+                        a->is_protected);
         return;
     }
     w->ex = ex;
@@ -176,6 +298,7 @@ static void on_changed(struct instant_source *s)
     struct audience *a = s->data;
     enum instant_state state = state_of(a);
     int64_t now_ms = instant_source_now_ms(s);
+    note_protection(a, now_ms);
     if (state >= INSTANT_ENDED) {
         env_timer_start(&a->poll, 0, on_poll);
         return;
@@ -201,6 +324,9 @@ void audience_join(struct audience *a, struct audience_member *m)
     list_push_back(m->is_relay ? &a->relays : &a->viewers, &m->link);
     metric_add(m->is_relay ? relays_gauge : viewers_gauge, 1);
     a->all->n_viewers += !m->is_relay;
+    if (a->is_protected) {
+        begin_checks(m, instant_source_now_ms(a->source));
+    }
     ws_want_write(m->conn);
 }
 
@@ -215,8 +341,10 @@ static void close_members(struct list *members, enum instant_state state)
 {
     LIST_FOREACH(it, members)
     {
-        struct ws_conn *conn = list_entry(it, struct audience_member, link)->conn;
+        struct audience_member *m = list_entry(it, struct audience_member, link);
+        struct ws_conn *conn = m->conn;
         if (state == INSTANT_ENDED) {
+            (void)make_ready(m); /* a relay must know whom it may tell about the end */
             ws_close(conn, INSTANT_CLOSE_ENDED, "the broadcast has ended");
         } else if (state == INSTANT_OFF) {
             ws_close(conn, INSTANT_CLOSE_OFF, "this video has no instant mode; use the playlist");
@@ -330,6 +458,7 @@ static void on_poll(struct env_timer *timer)
         audience_end(a, state);
         return;
     }
+    check_rights(a, now_ms);
     notify_relays(a, state, now_ms);
     count_viewers(a, now_ms);
     env_timer_start(timer, (uint64_t)INSTANT_POLL_MS * 1000, on_poll);
@@ -373,6 +502,7 @@ static int audience_new(struct audiences *all, struct instant_source *source,
         return WEIR_ENOMEM;
     }
     a->poll.data = a->write.data = a;
+    read_protection(a, a->used_ms);
     env_timer_start(&a->poll, 0, on_poll);
     *ret_audience = a;
     return 0;
@@ -383,6 +513,7 @@ int audience_get(struct audiences *all, const struct edge_path *path,
 {
     struct audience *a = find(all, path);
     if (a != NULL) {
+        read_protection(a, instant_source_now_ms(a->source));
         *ret_audience = a;
         return 0;
     }

@@ -2,7 +2,9 @@
  * each has a cursor in it.
  *
  * A write costs the same for one picture or three, so a process with many viewers writes to them
- * less often. Relays below it get each picture at once, and are not counted. Loop thread. */
+ * less often. Relays below it get each picture at once, and are not counted.
+ *
+ * A protected stream goes only to viewers with the right, and to trusted relays. Loop thread. */
 #ifndef NODES_EDGE_INSTANT_AUDIENCE_H
 #define NODES_EDGE_INSTANT_AUDIENCE_H
 
@@ -16,7 +18,8 @@ struct audience;
 struct audiences {
     struct node *node;
     /* A waiting request's source has left INSTANT_OPENING. It must answer. */
-    void (*decided)(void *data, struct http_exchange *ex, enum instant_state state);
+    void (*decided)(void *data, struct http_exchange *ex, enum instant_state state,
+                    bool is_protected);
     void *data;
     struct map by_channel;
     unsigned n_viewers;
@@ -27,10 +30,16 @@ struct audiences {
 struct audience_member {
     struct ws_conn *conn;
     bool is_relay;
+    const char *ticket; /* of a viewer; may be "" */
+    const char *child;  /* a relay's name, as in watcher_name_child; NULL: unknown */
     uint64_t person;
     struct list link;
     struct audience *audience; /* NULL: it has ended */
     uint64_t cursor;
+    /* While the stream is protected. */
+    bool is_admitted;
+    bool knows_protection; /* a relay has got that notice */
+    int64_t decided_ms;    /* of the last check with a result */
 };
 
 /* Finds or opens it. It ends by itself. WEIR_ENOTFOUND: no such live video. WEIR_EBUSY: too many

@@ -34,6 +34,7 @@ struct from_upstream {
     struct ws_client *link; /* NULL: none is dialled or open */
     struct upstream_hop hop;
     bool is_open, is_rerouted;
+    bool is_link_protected;  /* by its last notice */
     uint64_t received_bytes; /* of the link, at the last poll */
     unsigned silent_polls;   /* since the link's last byte */
     unsigned unproven_polls; /* since a hop has shown that the video is live */
@@ -86,6 +87,7 @@ static void on_opened(void *data, struct ws_client *c)
     struct from_upstream *u = data;
     (void)c;
     u->is_open = true;
+    u->is_link_protected = false;
     u->silent_polls = 0;
     u->received_bytes = 0;
 }
@@ -96,6 +98,7 @@ static int take_picture(struct from_upstream *u, const uint8_t *bytes, size_t n)
     if (wire_next(bytes, n, &frame, NULL) <= 0 || frame.size != n) {
         return WEIR_EPROTO;
     }
+    u->source.is_protected = u->is_link_protected;
     return instant_source_take(&u->source, &frame, bytes, instant_source_now_ms(&u->source));
 }
 
@@ -110,6 +113,11 @@ static void on_message(void *data, struct ws_client *c, const char *text, size_t
         u->unproven_polls = 0;
         u->n_failures = 0;
         enter(u, INSTANT_LIVE);
+    } else if (strcmp(text, INSTANT_NOTICE_PROTECTED) == 0) {
+        u->is_link_protected = u->source.is_protected = true;
+        u->source.changed(&u->source);
+    } else if (strcmp(text, INSTANT_NOTICE_PUBLIC) == 0) {
+        u->is_link_protected = false;
     }
 }
 
@@ -118,7 +126,10 @@ static void on_closed(void *data, struct ws_client *c, int status)
     struct from_upstream *u = data;
     uint16_t code = ws_client_close_code(c);
     u->link = NULL;
-    if (status == 404 || code == INSTANT_CLOSE_ENDED) {
+    if (status == INSTANT_STATUS_PROTECTED_ABSENT) {
+        u->source.is_protected = true;
+        enter(u, INSTANT_ENDED);
+    } else if (status == 404 || code == INSTANT_CLOSE_ENDED) {
         enter(u, INSTANT_ENDED);
     } else if (status == INSTANT_STATUS_OFF || code == INSTANT_CLOSE_OFF ||
                status == WEIR_ETOOBIG) {
@@ -138,6 +149,9 @@ static void dial(struct from_upstream *u)
         return;
     }
     (void)snprintf(path, sizeof(path), "/hls/%s/%s.ws", u->source.channel, u->source.rendition);
+    if (u->hop.kind == UPSTREAM_NODE) {
+        upstream_hop_add_link_header(u->upstream, &u->hop);
+    }
     unsigned growth = u->n_failures < DIAL_GROWTH_MAX ? u->n_failures : DIAL_GROWTH_MAX;
     const struct http_call_options request =
         upstream_request(&u->hop, path, DIAL_TIMEOUT_MS * (1 + growth), 0);

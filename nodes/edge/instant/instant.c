@@ -7,6 +7,7 @@
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/audience.h"
+#include "nodes/edge/instant/door.h"
 #include "nodes/edge/instant/protocol.h"
 #include "nodes/upstream/ticket.h"
 
@@ -14,17 +15,21 @@
 #define UNREAD_MAX       (256u << 20)
 #define PATIENCE_S       5
 #define PING_INTERVAL_MS 10000
+#define CHILD_MARK       '+' /* in a note, before the name of a relay, which may be empty */
 
 /* Viewers and relays have a server each, so that limits for viewers never refuse a relay. */
 struct server {
     struct instant *instant;
     bool is_for_relays;
     struct ws_server *ws; /* NULL until its first connection: it has tables for all descriptors */
-    char peer[80];        /* of the connection that is handed over */
+    /* Of the connection that is handed over. */
+    char peer[80];
+    char note[WATCH_TICKET_SIZE]; /* a viewer's ticket, or as note_child writes it */
 };
 
 struct instant {
     struct audiences audiences;
+    struct door door;
     struct server viewers, relays;
     void (*closed)(void *data);
     void *closed_data;
@@ -62,6 +67,11 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
     m->conn = c;
     m->is_relay = server->is_for_relays;
     m->person = person_at(c);
+    if (!m->is_relay) {
+        m->ticket = ws_note(c);
+    } else if (ws_note(c)[0] == CHILD_MARK) {
+        m->child = ws_note(c) + 1;
+    }
     audience_join(a, m);
     return 0;
 }
@@ -111,8 +121,8 @@ static int server_open(struct server *server)
 static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
 {
     struct server *server = data;
-    (void)ws_server_adopt(server->ws, stream, server->peer, head, n,
-                          NULL); /* the page uses LL-HLS */
+    /* After a failure, the page uses LL-HLS. */
+    (void)ws_server_adopt_noted(server->ws, stream, server->peer, server->note, head, n, NULL);
 }
 
 /* --- Requests --- */
@@ -140,17 +150,77 @@ static void hand_over(struct server *server, struct http_exchange *ex)
     http_hand_over(ex, on_stream, server);
 }
 
-static void on_decided(void *data, struct http_exchange *ex, enum instant_state state)
+/* The right comes first: without it, the answer must not tell whether the channel is live. */
+static void on_decided(void *data, struct http_exchange *ex, enum instant_state state,
+                       bool is_protected)
 {
     struct instant *in = data;
+    struct edge_path path = {0};
+    (void)edge_path_parse(http_path(ex), &path);
+    if (is_protected && !door_admits(&in->door, ex, path.channel)) {
+        return;
+    }
     if (state == INSTANT_ENDED) {
         refuse_absent(ex);
     } else if (state == INSTANT_OFF || is_off(in->audiences.node)) {
         refuse_full(ex);
     } else if (state == INSTANT_LIVE) {
+        door_ticket(&in->door, ex, path.channel, in->viewers.note);
         hand_over(&in->viewers, ex);
     } else {
         edge_error(ex, 503, "this relay does not receive the video; try another one\n");
+    }
+}
+
+/* False, and "": the request is not that of a relay itself. */
+static bool note_child(const struct node *node, const struct http_exchange *ex,
+                       char ret_note[WATCH_TICKET_SIZE])
+{
+    bool is_named = watcher_name_child(node, ex, ret_note + 1);
+    ret_note[0] = is_named ? CHILD_MARK : '\0';
+    return is_named;
+}
+
+/* A node knows at once what is protected. A relay learns it from its source. */
+static bool is_known_as_protected(const struct node *node, const char *channel)
+{
+    return node->views != NULL && watch_broadcast_is_protected(node->views, channel, WATCH_LIVE);
+}
+
+/* False: the request was refused, or is held. */
+static bool may_open(struct instant *in, struct http_exchange *ex, const char *channel)
+{
+    const struct node *node = in->audiences.node;
+    char note[WATCH_TICKET_SIZE];
+    if (!is_known_as_protected(node, channel)) {
+        return true;
+    }
+    if (viewers_is_viewer(node, ex)) {
+        return door_admits(&in->door, ex, channel);
+    }
+    if (!note_child(node, ex, note) || !watcher_trusts_child(node, note + 1)) {
+        edge_error(ex, INSTANT_STATUS_OFF,
+                   "this channel is protected, and this relay is not trusted\n");
+        return false;
+    }
+    return true;
+}
+
+static void refuse_off(struct http_exchange *ex)
+{
+    edge_error(ex, INSTANT_STATUS_OFF, "this site has no instant mode; use the playlist\n");
+}
+
+/* A relay must be able to answer viewers without the right as it would during a broadcast. */
+static void answer_absent(const struct node *node, struct http_exchange *ex, const char *channel)
+{
+    if (viewers_is_viewer(node, ex) || !is_known_as_protected(node, channel)) {
+        refuse_absent(ex);
+    } else if (is_off(node)) {
+        refuse_off(ex);
+    } else {
+        edge_error(ex, INSTANT_STATUS_PROTECTED_ABSENT,
+                   "%s is protected, and has no such live video\n", channel);
     }
 }
 
@@ -160,8 +230,9 @@ static void accept_relay(struct instant *in, struct http_exchange *ex)
 {
     const struct node *node = in->audiences.node;
     if (node->upstream == NULL && is_off(node)) {
-        edge_error(ex, INSTANT_STATUS_OFF, "this site has no instant mode; use the playlist\n");
+        refuse_off(ex);
     } else {
+        (void)note_child(node, ex, in->relays.note);
         hand_over(&in->relays, ex);
     }
 }
@@ -181,9 +252,12 @@ void instant_request(struct instant *in, struct http_exchange *ex, const struct 
         edge_error(ex, 400, "the subprotocol here is " INSTANT_PROTOCOL "\n");
         return;
     }
+    if (!may_open(in, ex, path->channel)) {
+        return;
+    }
     int rc = audience_get(&in->audiences, path, &a);
     if (rc == WEIR_ENOTFOUND) {
-        refuse_absent(ex);
+        answer_absent(in->audiences.node, ex, path->channel);
     } else if (rc < 0) {
         refuse_full(ex);
     } else if (!viewers_is_viewer(in->audiences.node, ex)) {
@@ -196,15 +270,28 @@ void instant_request(struct instant *in, struct http_exchange *ex, const struct 
     }
 }
 
+static void on_resumed(void *data, struct http_exchange *ex)
+{
+    struct edge_path path = {0};
+    (void)edge_path_parse(http_path(ex), &path);
+    instant_request(data, ex, &path);
+}
+
 /* --- Start and stop --- */
 
 struct instant *instant_new(struct node *node)
 {
     struct instant *in = malloc(sizeof(*in));
-    if (in != NULL) {
-        *in = (struct instant){.audiences = {.node = node, .decided = on_decided, .data = in},
-                               .viewers = {.instant = in},
-                               .relays = {.instant = in, .is_for_relays = true}};
+    if (in == NULL) {
+        return NULL;
+    }
+    *in = (struct instant){.audiences = {.node = node, .decided = on_decided, .data = in},
+                           .door = {.node = node, .resume = on_resumed, .data = in},
+                           .viewers = {.instant = in},
+                           .relays = {.instant = in, .is_for_relays = true}};
+    if (door_open(&in->door) != 0) {
+        free(in);
+        return NULL;
     }
     return in;
 }
@@ -233,6 +320,7 @@ void instant_free(struct instant *in, void (*cb)(void *data), void *data)
         return;
     }
     audiences_close(&in->audiences);
+    door_close(&in->door);
     in->closed = cb;
     in->closed_data = data;
     close_next_server(in);

@@ -12,7 +12,7 @@ struct instant;
 
 /* NULL: no memory. */
 struct instant *instant_new(struct node *node);
-/* The caller has checked that the client may see the channel. */
+/* The caller has checked that the channel is not hidden. The right to watch is checked here. */
 void instant_request(struct instant *in, struct http_exchange *ex, const struct edge_path *path);
 /* Closes all connections, then calls cb. May be NULL. */
 void instant_free(struct instant *in, void (*cb)(void *data), void *data);

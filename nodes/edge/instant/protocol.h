@@ -6,18 +6,25 @@
 #define INSTANT_PROTOCOL "weir.instant.v1"
 
 /* Text messages for relays only. They also show that the sender is alive. */
-#define INSTANT_NOTICE_OPENING "opening"
-#define INSTANT_NOTICE_LIVE    "live"
-#define INSTANT_NOTICE_MS      150
-#define INSTANT_NOTICE_MAX     32 /* bytes; every picture's message is longer */
+#define INSTANT_NOTICE_OPENING   "opening"
+#define INSTANT_NOTICE_LIVE      "live"
+#define INSTANT_NOTICE_PROTECTED "protected" /* viewers of the following pictures need a right */
+#define INSTANT_NOTICE_PUBLIC    "public"    /* no longer */
+#define INSTANT_NOTICE_MS        150
+#define INSTANT_NOTICE_MAX       32 /* bytes; every picture's message is longer */
 
-/* A node answers a relay so when `media.instant_max` is 0. After 503 it would try other hops. */
+/* A node answers a relay so when `media.instant_max` is 0, or when that relay may not carry the
+ * channel. After 503 it would try other hops. */
 #define INSTANT_STATUS_OFF 403
+/* For a trusted relay, instead of 404: there is no such live video, and only viewers with the right
+ * may learn that. */
+#define INSTANT_STATUS_PROTECTED_ABSENT 410
 
 enum instant_close_code {
     INSTANT_CLOSE_ENDED = 1000,
     INSTANT_CLOSE_ELSEWHERE = 1013, /* "try again later" in the registry of RFC 6455 */
-    INSTANT_CLOSE_OFF = 4000        /* other hops would refuse it, too */
+    INSTANT_CLOSE_OFF = 4000,       /* other hops would refuse it, too */
+    INSTANT_CLOSE_NO_RIGHT = 4003
 };
 
 #endif

@@ -19,8 +19,6 @@ static void serve(void *data, struct http_exchange *ex)
         edge_error(ex, 404, "no such resource\n");
     } else if (!upstream_is_confirmed(p->node->upstream)) {
         edge_error(ex, 503, "this relay is cut off from the cluster; try another one\n");
-    } else if (!upstream_admits(p->node->upstream, path.channel, http_header(ex, "cookie"))) {
-        edge_error(ex, 403, "you may not watch this channel\n");
     } else {
         instant_request(p->instant, ex, &path);
     }

@@ -150,6 +150,7 @@ void instant_source_succeed(struct instant_source *s, struct instant_source *old
     old->ring = before.ring;
     s->key = old->key;
     s->is_withdrawn = before.is_withdrawn || old->is_withdrawn || old->ops->is_cut(old);
+    s->is_protected = before.is_protected || (old->is_protected && !s->is_from_worker);
     s->changed = old->changed;
     s->data = old->data;
     instant_source_relink(s);

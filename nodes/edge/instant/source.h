@@ -45,6 +45,7 @@ struct instant_source {
     uint64_t expected; /* number of the link's next picture; INSTANT_NO_KEY: it owes a key frame */
     bool is_from_worker;
     bool is_withdrawn; /* nobody may get what the ring holds */
+    bool is_protected; /* its hop has said so */
     bool has_moved;    /* its link works, but a new source would dial another home */
     /* The owner's. Pictures have arrived, or the state has changed. It must not destroy the source. */
     void (*changed)(struct instant_source *s);

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/edge/listings/reader.h"
 
 #define BROADCASTS_MAX 100
 #define READ_MAX       1000 /* per answer: many may have nothing to show */
@@ -11,6 +13,7 @@
 struct broadcasts {
     struct views *views;
     const char *channel;
+    struct list_reader reader;
     json_t *list;
     uint64_t max;
     unsigned n_read;
@@ -28,6 +31,9 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
     l->before = b->start_offset;
     if (!live && b->duration_us == 0) {
         return 0; /* nothing was committed */
+    }
+    if (!list_reader_sees(&l->reader, b->id)) {
+        return 0;
     }
     json_t *o = edge_broadcast_json(l->views, l->channel, b);
     return o == NULL || json_array_append_new(l->list, o) != 0 ? WEIR_ENOMEM : 0;
@@ -55,7 +61,7 @@ void edge_api_channels(const struct endpoint_call *call)
     const char *channel = call->name;
     struct broadcasts l = {.views = e->node->views, .channel = channel, .max = BROADCASTS_MAX};
     bool page = http_query(ex, "limit") != NULL || http_query(ex, "after") != NULL;
-    if (!edge_api_page(ex, &l.max, &l.before)) {
+    if (!edge_api_page(ex, &l.max, &l.before) || !list_reader_open(call, &l.reader)) {
         return;
     }
     l.list = json_array();
@@ -67,7 +73,8 @@ void edge_api_channels(const struct endpoint_call *call)
         edge_fail(ex, rc, "broadcasts");
         return;
     }
-    bool live = lifecycle_live(e->node->views, channel) != NULL;
+    bool live =
+        lifecycle_live(e->node->views, channel) != NULL && list_reader_sees(&l.reader, WATCH_LIVE);
     json_t *answer =
         json_pack("{s:s, s:b, s:o}", "channel", channel, "live", live, "broadcasts", l.list);
     if (page && answer != NULL) {
@@ -75,5 +82,23 @@ void edge_api_channels(const struct endpoint_call *call)
         (void)snprintf(next, sizeof(next), "%" PRId64, l.next);
         (void)json_object_set_new(answer, "next", l.next > 0 ? json_string(next) : json_null());
     }
-    edge_answer_json(ex, answer);
+    edge_answer_json(ex, list_reader_mark(&l.reader, answer));
+}
+
+void edge_api_broadcast(const struct endpoint_call *call)
+{
+    const struct edge *e = call->role;
+    struct views *views = e->node->views;
+    struct lifecycle_broadcast b;
+    int rc = views_caught_up(views, VIEW_LIFECYCLE, call->name)
+                 ? lifecycle_broadcast(views, call->name, node_id_parse(call->id), &b)
+                 : WEIR_EUNAVAILABLE;
+    if (rc == 0 && b.ended_ms != 0 && b.duration_us == 0) {
+        rc = WEIR_ENOTFOUND; /* nothing was committed */
+    }
+    if (rc != 0) {
+        edge_fail(call->ex, rc, "broadcast");
+    } else {
+        edge_answer_json(call->ex, edge_broadcast_json(views, call->name, &b));
+    }
 }

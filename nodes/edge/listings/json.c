@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "media/package/rendition.h"
+#include "nodes/common/channel_look.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/profiles.h"
+#include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 #include "views/ledger/ledger.h"
 
@@ -81,13 +83,15 @@ json_t *edge_channel_json(const struct edge *e, const struct account_channel *a)
     edge_display_name(views, a->owner, owner);
     (void)accounts_followers(views, a->name, &followers);
     (void)ledger_subs_running(views, a->name, env_wall_ms(e->node->env), &subscribers);
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:I, s:b, s:o}", "name",
-                     a->name, "owner", a->owner, "title", a->title, "category", a->category,
-                     "language", a->language, "tags", edge_tags_json(a), "description",
-                     a->description, "created_ms", (json_int_t)a->created_ms, "owner_display_name",
-                     owner, "subscribers", (json_int_t)subscribers, "followers",
-                     (json_int_t)followers, "closed", closed, "settings",
-                     channel_settings_json(e->node, a->name, true));
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:I, s:b, s:o}", "name",
+                  a->name, "owner", a->owner, "title", a->title, "category", a->category,
+                  "language", a->language, "tags", edge_tags_json(a), "description", a->description,
+                  "created_ms", (json_int_t)a->created_ms, "owner_display_name", owner,
+                  "subscribers", (json_int_t)subscribers, "followers", (json_int_t)followers,
+                  "closed", closed, "settings", channel_settings_json(e->node, a->name, true));
+    channel_look_add(e->node, a, json);
+    return json;
 }
 
 static void put_renditions(const struct edge *e, const struct lifecycle_channel *c,
@@ -138,11 +142,17 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
     struct lifecycle_info info;
     (void)snprintf(playlist, sizeof(playlist), "/hls/%s/vod/%016" PRIx64 ".m3u8", channel, b->id);
     (void)lifecycle_info(views, channel, b->id, &info);
-    return json_pack("{s:o, s:b, s:I, s:o, s:I, s:s, s:o, s:s, s:s, s:I, s:I}", "broadcast",
+    struct account_audience audience;
+    const char *level = NULL;
+    if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &audience) == 0 &&
+        audience.level != AUDIENCE_PUBLIC) {
+        level = audience_level_names[audience.level];
+    }
+    return json_pack("{s:o, s:b, s:I, s:o, s:I, s:s, s:o, s:s, s:s, s:I, s:I, s:s*}", "broadcast",
                      hex_json(b->id), "live", live, "started_ms", (json_int_t)b->started_ms,
                      "ended_ms", live ? json_null() : json_integer((json_int_t)b->ended_ms),
                      "duration_ms", (json_int_t)(b->duration_us / 1000), "playlist", playlist,
                      "thumbnail", thumb_json(channel, b), "title", info.title, "category",
                      info.category, "peak_viewers", (json_int_t)info.peak_viewers, "views",
-                     (json_int_t)info.views);
+                     (json_int_t)info.views, "audience", level);
 }

@@ -5,14 +5,16 @@
 #include <string.h>
 
 #include "nodes/common/gate/words.h"
+#include "nodes/common/shown_name.h"
 #include "nodes/edge/listings/json.h"
 #include "proto/accounts.pb-c.h"
+#include "views/accounts/audience.h"
 
 #define SPARE 1000
 
 struct edge_profiles {
     struct views *views;
-    struct view_listener listener;
+    struct view_listener listener, shown_names;
     struct map by_channel, by_owner;
 };
 
@@ -66,6 +68,14 @@ static void on_event(void *data, const struct view_event *event)
     }
 }
 
+static void on_private(void *data, const struct view_event *event)
+{
+    char user[NAME_LEN_MAX + 1];
+    if (shown_name_changes(event, user)) {
+        forget_owned(data, user);
+    }
+}
+
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
     (void)topic;
@@ -82,6 +92,8 @@ int edge_profiles_new(struct views *views, struct edge_profiles **ret_profiles)
     p->views = views;
     p->listener = (struct view_listener){.data = p, .event = on_event, .skipped = on_skipped};
     views_listen(views, VIEW_ACCOUNTS, &p->listener);
+    p->shown_names = (struct view_listener){.data = p, .event = on_private, .skipped = on_skipped};
+    views_listen(views, VIEW_PRIVATE, &p->shown_names);
     *ret_profiles = p;
     return 0;
 }
@@ -90,6 +102,7 @@ void edge_profiles_free(struct edge_profiles *p)
 {
     if (p != NULL) {
         views_unlisten(&p->listener);
+        views_unlisten(&p->shown_names);
         forget_all(p);
         free(p);
     }
@@ -118,6 +131,7 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
     json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "title", a.title, "category",
                              a.category, "language", a.language, "owner", a.owner, "display_name",
                              display_name, "tags", edge_tags_json(&a));
+    shown_name_add(p->views, a.owner, json, "shown_name");
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     profile = text != NULL ? calloc(1, sizeof(*profile)) : NULL;
     json_decref(json);
@@ -126,6 +140,7 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
         return NULL;
     }
     profile->json = text;
+    profile->is_listed = accounts_live_is_listed(p->views, channel);
     (void)snprintf(profile->channel, sizeof(profile->channel), "%s", channel);
     memcpy(profile->owner, a.owner, sizeof(profile->owner));
     memcpy(profile->category, a.category, sizeof(profile->category));

@@ -46,6 +46,9 @@ static int publish(void *data, const struct lifecycle_channel *c)
     if (profile == NULL || bytes_error(&l->json) != 0) {
         return WEIR_ENOMEM;
     }
+    if (!profile->is_listed) {
+        return 0;
+    }
     entry.channel = message_text(c->name);
     entry.broadcast = c->broadcast.id;
     entry.started_ms = c->broadcast.started_ms;

@@ -14,6 +14,7 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
+#include "views/accounts/audience.h"
 
 #define TEXT_MAX      (64u << 20)
 #define LIMIT_DEFAULT 100
@@ -99,6 +100,9 @@ static int add_stream(void *data, const struct lifecycle_channel *c)
     const struct edge_profile *profile = edge_profile(s->edge->profiles, c->name);
     if (profile == NULL || make_room(s) != 0) {
         return WEIR_ENOMEM;
+    }
+    if (!profile->is_listed) {
+        return 0;
     }
     struct edge_stream *stream = &s->all[s->n];
     *stream = (struct edge_stream){.broadcast = c->broadcast.id,
@@ -463,6 +467,23 @@ static bool query_read(struct http_exchange *ex, struct edge_streams_query *ret,
     return true;
 }
 
+/* For a channel that the lists leave out. The router has checked the right. */
+static void send_unlisted(const struct edge *e, struct http_exchange *ex, const char *channel)
+{
+    const struct lifecycle_channel *live = lifecycle_live(e->node->views, channel);
+    struct bytes out;
+    bytes_init(&out, TEXT_MAX);
+    bytes_printf(&out, "{\"streams\":[");
+    if (live != NULL) {
+        edge_stream_put(e, live, &out);
+    }
+    bytes_printf(&out, "],\"total\":%d,\"next\":null}", live != NULL);
+    struct http_body *body = edge_body_of(ex, &out);
+    if (body != NULL) {
+        edge_send_json(ex, body);
+    }
+}
+
 void edge_api_streams(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
@@ -476,6 +497,10 @@ void edge_api_streams(const struct endpoint_call *call)
     }
     if (query.channel != NULL ? home_forward_channel(e->node, ex, query.channel)
                               : directory_forward(e->node, ex)) {
+        return;
+    }
+    if (query.channel != NULL && !accounts_live_is_listed(e->node->views, query.channel)) {
+        send_unlisted(e, ex, query.channel);
         return;
     }
     struct edge_streams *s = query.channel != NULL ? e->streams : edge_streams_of_site(e);

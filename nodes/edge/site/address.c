@@ -8,6 +8,7 @@
 
 #include "base/address.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/schedule/event.h"
 #include "nodes/edge/hls/path.h"
 #include "nodes/homes/homes.h"
 #include "nodes/upstream/to_homes.h"
@@ -66,6 +67,11 @@ static bool parse_channel(const char *path, const char *end, struct edge_address
         a->clip = node_id_parse(a->embed ? id + 5 : id);
         return a->clip != 0 && name_valid(a->channel);
     }
+    if (!a->embed && !a->dock && strcmp(name, "event") == 0) {
+        a->has_broadcast = false;
+        a->event = node_id_parse(id);
+        return a->event != 0 && name_valid(a->channel);
+    }
     bool fits =
         a->embed || (a->dock ? id[0] == '\0' : strcmp(name, a->has_broadcast ? "vod" : "") == 0);
     return fits && name_valid(a->channel) &&
@@ -106,6 +112,10 @@ void edge_address_path(const struct edge_address *a, bool embed,
     if (a->clip != 0) {
         (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "%s/%s/clip%c%016" PRIx64,
                        embed ? "/embed" : "", a->channel, embed ? '-' : '/', a->clip);
+        return;
+    }
+    if (a->event != 0 && !embed) {
+        event_path(a->channel, a->event, ret_path);
         return;
     }
     if (a->has_broadcast) {

@@ -5,6 +5,7 @@
  *   /<channel>                           a channel
  *   /<channel>/vod/<broadcast>           a past broadcast
  *   /<channel>/clip/<id>                 a clip; its player alone: /embed/<channel>/clip-<id>
+ *   /<channel>/event/<id>                an event of its schedule
  *   /embed/<channel>[/<broadcast>]       the player alone, for pages of other sites
  *   /dock/<channel>                      the chat alone
  *   /category/<text>                     the live channels of a category
@@ -23,6 +24,7 @@ struct edge_address {
     bool has_broadcast;   /* same */
     uint64_t broadcast;   /* same */
     uint64_t clip;        /* same; 0: none */
+    uint64_t event;       /* same */
     const char *category; /* of EDGE_CATEGORY; borrowed */
     char channel[NAME_LEN_MAX + 1];
 };

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
@@ -87,6 +88,9 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
     if (!live && b->duration_us == 0) {
         return 0; /* nothing was committed */
     }
+    if (!watch_broadcast_is_open(s->edge->node->views, s->channel.name, b->id)) {
+        return 0;
+    }
     struct edge_address at = *s->address;
     at.has_broadcast = true;
     at.broadcast = b->id;
@@ -110,6 +114,21 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
     return ++f->n == ENTRIES_MAX ? 1 : 0;
 }
 
+static void put_branding(const struct edge_subject *s, struct bytes *out)
+{
+    char logo[SITE_LOGO_PATH_SIZE];
+    if (s->is_branded) {
+        bytes_printf(out, "<subtitle>");
+        edge_text_put(out, s->site_name);
+        bytes_printf(out, "</subtitle>\n");
+    }
+    if (site_logo_path(s->edge->node, logo)) {
+        bytes_printf(out, "<icon>");
+        edge_text_put(out, s->site);
+        bytes_printf(out, "%s</icon>\n", logo);
+    }
+}
+
 static int render(const struct edge_subject *s, struct bytes *out)
 {
     struct feed f = {.subject = s, .updated_ms = s->channel.created_ms};
@@ -121,6 +140,7 @@ static int render(const struct edge_subject *s, struct bytes *out)
     bytes_printf(out, XML_BEGIN);
     put_id(out, "channel", s->channel.name, (uint64_t)s->channel.created_ms);
     put_title(out, s->channel.title, s->owner);
+    put_branding(s, out);
     put_time(out, "updated", f.updated_ms);
     put_link(s, out, "rel=\"self\" type=\"application/atom+xml\"", own);
     put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
@@ -157,6 +177,10 @@ void edge_feed(const struct endpoint_call *call)
     struct http_body *body = edge_kept_find(e->kept, name, state);
     if (body == NULL) {
         edge_subject_read(e, &address, site, &subject);
+        if (subject.is_protected) {
+            edge_error(ex, 403, "a protected channel has no feed\n");
+            return;
+        }
         if (!subject.known) {
             edge_fail(ex, subject.status == 404 ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "channel");
             return;

@@ -4,6 +4,7 @@
 
 #include "nodes/common/homes/forward.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
 
@@ -68,7 +69,7 @@ static json_t *answer_json(const struct edge_subject *s, struct size box)
     const char *title = edge_subject_title(s);
     json_t *answer =
         json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:i, s:i, s:o}", "type", "video", "version",
-                  "1.0", "provider_name", EDGE_SITE_NAME, "provider_url", s->site, "title",
+                  "1.0", "provider_name", s->site_name, "provider_url", s->site, "title",
                   title[0] != '\0' ? title : s->owner, "author_name", s->owner, "author_url",
                   json_sprintf("%s/%s", s->site, s->channel.name), "width", (int)size.width,
                   "height", (int)size.height, "html", html_json(s, size));
@@ -126,6 +127,7 @@ static bool address_of(const struct edge *e, const char *site, const char *url,
     memcpy(path, from, n);
     path[n] = '\0';
     edge_address_parse(path, ret);
+    edge_moved_resolve(e->node, ret);
     return ret->place == EDGE_CHANNEL && !ret->dock;
 }
 
@@ -169,6 +171,10 @@ void edge_api_oembed(const struct endpoint_call *call)
         return;
     }
     edge_subject_read(e, &address, site, &subject);
+    if (subject.is_protected) {
+        edge_error(ex, 401, "this channel is not public\n");
+        return;
+    }
     if (!subject.known) {
         edge_fail(ex, subject.status == 404 ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "oembed");
         return;

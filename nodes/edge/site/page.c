@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/common/audience/embedding.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
 
@@ -22,10 +23,12 @@
     "font-src 'self' data:; connect-src 'self' http: https: ws: wss:; object-src 'none'; "         \
     "manifest-src 'self'; base-uri 'none'; form-action 'self'\r\n"
 
+#define EMBED_HEADERS_MAX (EMBED_SITES_MAX + 1024)
+
 struct edge_pages {
     struct edge *edge;
-    struct view_listener accounts, lifecycle;
-    uint64_t changes; /* of accounts, and ends of broadcasts */
+    struct view_listener accounts, lifecycle, private;
+    uint64_t changes; /* of accounts and of the site, and ends of broadcasts */
     struct http_body *file;
     uint64_t file_until_ns;
     unsigned n_reading;
@@ -62,6 +65,16 @@ static void on_lifecycle(void *data, const struct view_event *event)
     p->changes += event->verdict == VERDICT_OK && (o->ended || o->deleted || o->removed);
 }
 
+static void on_private(void *data, const struct view_event *event)
+{
+    struct edge_pages *p = data;
+    const Weir__PrivateRecord *r = event->record;
+    if (r != NULL &&
+        (r->body_case == PRIVATE_BODY(SITE_SETTING) || r->body_case == PRIVATE_BODY(SITE_LOGO))) {
+        p->changes++;
+    }
+}
+
 int edge_pages_new(struct edge *e, struct edge_pages **ret_pages)
 {
     struct edge_pages *p = calloc(1, sizeof(*p));
@@ -71,6 +84,8 @@ int edge_pages_new(struct edge *e, struct edge_pages **ret_pages)
     p->edge = e;
     p->accounts = (struct view_listener){.data = p, .event = on_account, .skipped = on_skipped};
     p->lifecycle = (struct view_listener){.data = p, .event = on_lifecycle, .skipped = on_skipped};
+    p->private = (struct view_listener){.data = p, .event = on_private, .skipped = on_skipped};
+    views_listen(e->node->views, VIEW_PRIVATE, &p->private);
     views_listen(e->node->views, VIEW_ACCOUNTS, &p->accounts);
     views_listen(e->node->views, VIEW_LIFECYCLE, &p->lifecycle);
     *ret_pages = p;
@@ -80,6 +95,7 @@ int edge_pages_new(struct edge *e, struct edge_pages **ret_pages)
 void edge_pages_free(struct edge_pages *p)
 {
     if (p != NULL) {
+        views_unlisten(&p->private);
         views_unlisten(&p->accounts);
         views_unlisten(&p->lifecycle);
         http_body_unref(p->file);
@@ -153,8 +169,8 @@ static void state_of(struct edge_pages *p, const struct edge_address *a, char re
     uint64_t version = 0;
     if (a->place == EDGE_HOME &&
         edge_streams_refresh(edge_streams_of_site(p->edge), &version) == 0) {
-        (void)snprintf(ret, EDGE_STATE_MAX, "%" PRIu64 " %016" PRIx64, version,
-                       http_body_tag(p->file));
+        (void)snprintf(ret, EDGE_STATE_MAX, "%" PRIu64 " %" PRIu64 " %016" PRIx64, version,
+                       p->changes, http_body_tag(p->file));
     } else {
         edge_subject_state(p->edge, a, ret);
     }
@@ -168,8 +184,9 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
     struct edge_subject subject;
     struct bytes out;
     edge_site_url(e->node, ex, site);
-    (void)snprintf(name, sizeof(name), "page %d %d %d %016" PRIx64 " %s %s", (int)a->place,
-                   a->embed, a->has_broadcast, a->broadcast | a->clip, a->channel, site);
+    (void)snprintf(name, sizeof(name), "page %d %d %d %d %016" PRIx64 " %s %s", (int)a->place,
+                   a->embed, a->has_broadcast, a->event != 0, a->broadcast | a->clip | a->event,
+                   a->channel, site);
     state_of(e->pages, a, state);
     struct http_body *body =
         a->place != EDGE_CATEGORY ? edge_kept_find(e->kept, name, state) : NULL;
@@ -195,9 +212,25 @@ const char *edge_page_headers(bool embed)
     return embed ? HEADERS("") : HEADERS("frame-ancestors 'self'; ");
 }
 
+/* The headers of an embedded player, with the sites that its owner has named. */
+static const char *embed_headers(const struct edge *e, const char *channel,
+                                 char buffer[EMBED_HEADERS_MAX])
+{
+    struct setting_value sites;
+    channel_setting_get(e->node, channel_setting_find(EMBED_SITES_SETTING), channel, &sites);
+    if (sites.text[0] == '\0') {
+        return edge_page_headers(true);
+    }
+    (void)snprintf(buffer, EMBED_HEADERS_MAX, HEADERS("frame-ancestors 'self' %.*s; "),
+                   EMBED_SITES_MAX, sites.text);
+    return buffer;
+}
+
 static void send_page(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
 {
-    const char *headers = edge_page_headers(a->embed);
+    char buffer[EMBED_HEADERS_MAX];
+    const char *headers =
+        a->embed ? embed_headers(e, a->channel, buffer) : edge_page_headers(false);
     struct http_body *body = page_get(e, ex, a, headers);
     if (body != NULL) {
         const struct http_entity entity = {

@@ -9,13 +9,14 @@
 #ifndef NODES_EDGE_SITE_PAGE_H
 #define NODES_EDGE_SITE_PAGE_H
 
+#include "nodes/common/schedule/event.h"
+#include "nodes/common/site/branding.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/address.h"
 #include "views/accounts/accounts.h"
 
-#define EDGE_SITE_NAME "Weir"
-#define EDGE_PAGE_MAX  (4u << 20)
+#define EDGE_PAGE_MAX (4u << 20)
 
 struct edge_pages;
 int edge_pages_new(struct edge *e, struct edge_pages **ret_pages);
@@ -32,8 +33,12 @@ const char *edge_page_headers(bool embed);
 struct edge_subject {
     struct edge *edge;
     const struct edge_address *address;
-    const char *site;                     /* URL */
+    const char *site; /* URL */
+    char site_name[SITE_NAME_SIZE];
+    bool is_branded;                      /* the operator has set that name */
     int status;                           /* 200 or 404 */
+    bool is_protected;                    /* so it is not known */
+    bool hides_live;                      /* the live audience is not public */
     bool known;                           /* the members below are filled */
     struct account_channel channel;       /* of EDGE_CHANNEL, with the next three */
     char owner[NAME_LEN_MAX + 1];         /* display name */
@@ -42,6 +47,7 @@ struct edge_subject {
     struct lifecycle_info info;
     struct clip clip; /* of a clip, with its folder below /hls/ */
     char clip_folder[80];
+    struct schedule_event event; /* of an event */
 };
 /* Reads the views. `address` and `site` must outlive the subject. */
 void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,

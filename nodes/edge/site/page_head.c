@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
 
@@ -33,7 +35,7 @@ static void put_address(const struct edge_subject *s, struct bytes *out)
         put_url(s, out, "/category/");
         edge_text_put_url(out, s->address->category, "/"); /* the server refuses %2F */
     } else {
-        edge_address_path(s->address, false, path);
+        edge_moved_path(s->edge->node, s->address, path);
         put_url(s, out, path);
     }
 }
@@ -58,6 +60,13 @@ static void put_date(struct bytes *out, int64_t ms)
     bytes_close(&text);
 }
 
+/* A preview has no reader's zone, and may be kept for weeks: it gives no time. */
+static void put_event_description(const struct edge_subject *s, struct bytes *out)
+{
+    const char *own = s->event.description;
+    edge_text_put_short(out, own[0] != '\0' ? own : s->channel.description, DESCRIPTION_MAX);
+}
+
 static void put_channel_description(const struct edge_subject *s, struct bytes *out)
 {
     const char *category = s->live != NULL ? s->channel.category : "";
@@ -79,17 +88,26 @@ static void put_channel_description(const struct edge_subject *s, struct bytes *
     edge_text_put_short(out, s->channel.description, DESCRIPTION_MAX);
 }
 
+static void put_site_description(const struct edge_subject *s, struct bytes *out)
+{
+    struct site_value welcome;
+    bool is_set = site_setting_get(s->edge->node, "welcome", &welcome);
+    edge_text_put_short(out, is_set ? welcome.text : "Live streams and chat.", DESCRIPTION_MAX);
+}
+
 static void put_description(const struct edge_subject *s, struct bytes *out)
 {
-    if (s->known) {
+    if (s->known && s->address->event != 0) {
+        put_event_description(s, out);
+    } else if (s->known) {
         put_channel_description(s, out);
     } else if (s->address->place == EDGE_CATEGORY) {
         bytes_printf(out, "Live streams: ");
         edge_text_put(out, s->address->category);
+    } else if (s->status == 404) {
+        bytes_printf(out, "There is no page at this address.");
     } else {
-        bytes_printf(out, "%s",
-                     s->status == 404 ? "There is no page at this address."
-                                      : "Live streams and chat.");
+        put_site_description(s, out);
     }
 }
 
@@ -99,7 +117,8 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
 {
     struct edge_picture picture;
     char embed[EDGE_ADDRESS_PATH_MAX];
-    bool has_picture = edge_subject_picture(s, &picture);
+    bool has_picture =
+        edge_subject_picture(s, &picture) || site_logo_path(s->edge->node, picture.path);
     put_meta(out, "og:type");
     bytes_printf(out, "%s\">\n", s->known ? "video.other" : "website");
     put_meta(out, "og:url");
@@ -170,12 +189,33 @@ static void put_state(struct bytes *out, const struct bytes *json)
     }
 }
 
+/* Nothing for a site without settings. */
+static void put_site_state(const struct edge_subject *s, struct bytes *out)
+{
+    json_t *site = site_public_json(s->edge->node);
+    struct http_body *body = json_object_size(site) > 0 ? edge_json_body(json_incref(site)) : NULL;
+    if (body != NULL) {
+        bytes_printf(out, "<script type=\"application/json\" id=\"weir-site\">");
+        edge_text_put_json(out, (const char *)body->data, body->len);
+        bytes_printf(out, "</script>\n");
+    }
+    const char *color = json_string_value(json_object_get(site, "color"));
+    if (color != NULL) { /* link previews and the browser's bar have it */
+        bytes_printf(out, "<meta name=\"theme-color\" content=\"");
+        edge_text_put(out, color);
+        put_end(out);
+    }
+    http_body_unref(body);
+    json_decref(site);
+}
+
 static void put_home_state(const struct edge_subject *s, struct bytes *out)
 {
     const struct edge_streams_query query = {.order = EDGE_VIEWERS, .limit = HOME_STREAMS};
     struct http_body *body = NULL;
     uint64_t version = 0;
-    if (edge_streams_refresh(edge_streams_of_site(s->edge), &version) == 0 &&
+    if (!watch_is_protected(s->edge->node->views, "") &&
+        edge_streams_refresh(edge_streams_of_site(s->edge), &version) == 0 &&
         edge_streams_page(edge_streams_of_site(s->edge), &query, &body) == 0) {
         const struct bytes json = {.data = body->data, .len = body->len};
         put_state(out, &json);
@@ -220,7 +260,11 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
     bool named = s->known || place == EDGE_CATEGORY || s->status == 404;
     bytes_printf(out, "<title>");
     edge_subject_put_title(s, out);
-    bytes_printf(out, "%s</title>\n", named ? " · " EDGE_SITE_NAME : "");
+    if (named) {
+        bytes_printf(out, " · ");
+        edge_text_put(out, s->site_name);
+    }
+    bytes_printf(out, "</title>\n");
     static const char *const descriptions[] = {"description", "og:description"};
     for (unsigned i = 0; i < 2; i++) {
         put_meta(out, descriptions[i]);
@@ -231,7 +275,9 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
         bytes_printf(out, "<meta name=\"weir-payments\" content=\"yes\">\n");
     }
     put_meta(out, "og:site_name");
-    bytes_printf(out, EDGE_SITE_NAME "\">\n");
+    edge_text_put(out, s->site_name);
+    put_end(out);
+    put_site_state(s, out);
     put_meta(out, "og:title");
     edge_subject_put_title(s, out);
     put_end(out);
@@ -243,6 +289,8 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
     }
     if (s->known) {
         put_discovery(s, out);
+    }
+    if (s->known && !s->hides_live) {
         put_channel_state(s, out);
     } else if (place == EDGE_HOME) {
         put_home_state(s, out);
@@ -262,7 +310,8 @@ static int put_past(void *data, const struct lifecycle_broadcast *b)
     struct past *p = data;
     const char *channel = p->subject->address->channel;
     struct lifecycle_info info;
-    if (b->ended_ms != 0 && b->duration_us > 0) {
+    if (b->ended_ms != 0 && b->duration_us > 0 &&
+        watch_broadcast_is_open(p->subject->edge->node->views, channel, b->id)) {
         (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
         bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",
                      p->n == 0 ? "<h2>Past broadcasts</h2>\n<ul>\n" : "", channel, b->id);
@@ -309,7 +358,8 @@ static void put_home_body(const struct edge_subject *s, struct bytes *out)
     uint64_t version = 0;
     size_t n = 0;
     bytes_printf(out, "<h1>Live channels</h1>\n<ul>\n");
-    if (edge_streams_refresh(edge_streams_of_site(s->edge), &version) == 0) {
+    if (!watch_is_protected(s->edge->node->views, "") &&
+        edge_streams_refresh(edge_streams_of_site(s->edge), &version) == 0) {
         const struct edge_stream *const *all =
             edge_streams_by(edge_streams_of_site(s->edge), EDGE_VIEWERS, &n);
         for (size_t i = 0; i < n && i < HOME_LINKS; i++) {

@@ -8,6 +8,8 @@
 #include "base/env_call.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/edge/site/manifest.h"
+#include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 256)
@@ -314,9 +316,13 @@ void edge_static(void *data, struct http_exchange *ex)
     }
     if (strcmp(name, PAGE) == 0) {
         edge_address_parse(strcmp(http_path(ex), "/" PAGE) == 0 ? "/" : http_path(ex), &address);
-        if (!forward_page(e->node, ex, &address)) {
+        if (!edge_moved_redirect(e->node, ex, &address) && !forward_page(e->node, ex, &address)) {
             edge_page_send(e, ex, &address);
         }
+        return;
+    }
+    if (strcmp(name, EDGE_MANIFEST) == 0) {
+        edge_manifest_send(e, ex);
         return;
     }
     struct http_body *kept = kept_find(e->files, name);

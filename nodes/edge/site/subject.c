@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/text.h"
@@ -47,11 +48,47 @@ static void read_clip(struct edge_subject *s)
     s->known = rc == 0;
 }
 
+static void read_event(struct edge_subject *s)
+{
+    int rc = event_get(s->edge->node->views, s->address->channel, s->address->event, &s->event);
+    not_found(s, rc);
+    s->known = rc == 0;
+}
+
 const char *edge_subject_title(const struct edge_subject *s)
 {
+    if (s->address->event != 0) {
+        return s->event.title;
+    }
     return s->address->clip != 0       ? s->clip.title
            : s->address->has_broadcast ? s->info.title
                                        : s->channel.title;
+}
+
+/* The page's script asks for the rest. */
+static void hide(struct edge_subject *s)
+{
+    s->channel = (struct account_channel){0};
+    s->broadcast = (struct lifecycle_broadcast){0};
+    s->info = (struct lifecycle_info){0};
+    s->clip = (struct clip){0};
+    s->live = NULL;
+    s->known = false;
+    s->is_protected = true;
+}
+
+/* The channel's title, category and tags are those of its live broadcast. */
+static void read_live(struct edge_subject *s)
+{
+    struct views *views = s->edge->node->views;
+    s->hides_live = !watch_broadcast_is_open(views, s->address->channel, WATCH_LIVE);
+    if (s->hides_live) {
+        s->channel.title[0] = '\0';
+        s->channel.category[0] = '\0';
+        s->channel.n_tags = 0;
+    } else {
+        s->live = lifecycle_live(views, s->address->channel);
+    }
 }
 
 void edge_subject_read(struct edge *e, const struct edge_address *address, const char *site,
@@ -59,6 +96,7 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
 {
     struct views *views = e->node->views;
     *s = (struct edge_subject){.edge = e, .address = address, .site = site, .status = 200};
+    s->is_branded = site_name(e->node, s->site_name);
     if (address->place != EDGE_CHANNEL) {
         s->status = address->place == EDGE_NOWHERE ? 404 : 200;
         return;
@@ -76,13 +114,24 @@ void edge_subject_read(struct edge *e, const struct edge_address *address, const
         not_found(s, WEIR_ENOTFOUND);
         return;
     }
+    if (watch_is_protected(views, address->channel)) {
+        hide(s);
+        return;
+    }
     s->known = true;
     edge_display_name(views, s->channel.owner, s->owner);
-    s->live = lifecycle_live(views, address->channel);
+    read_live(s);
     if (address->has_broadcast) {
         read_broadcast(s);
     } else if (address->clip != 0) {
         read_clip(s);
+    } else if (address->event != 0) {
+        read_event(s);
+    }
+    uint64_t broadcast = address->clip != 0 ? s->clip.broadcast : s->broadcast.id;
+    if (s->known && broadcast != 0 &&
+        watch_broadcast_is_protected(views, address->channel, broadcast)) {
+        hide(s);
     }
 }
 
@@ -97,7 +146,7 @@ void edge_subject_put_title(const struct edge_subject *s, struct bytes *out)
     } else if (a->place == EDGE_CATEGORY) {
         edge_text_put(out, a->category);
     } else {
-        bytes_printf(out, "%s", s->status == 404 ? "Not found" : EDGE_SITE_NAME);
+        edge_text_put(out, s->status == 404 ? "Not found" : s->site_name);
     }
 }
 
@@ -117,6 +166,7 @@ static bool thumbnail(const char *channel, const struct lifecycle_broadcast *b,
 }
 
 struct search {
+    struct views *views;
     const char *channel;
     struct edge_picture *picture;
     unsigned n_read;
@@ -126,7 +176,11 @@ struct search {
 static int search_in(void *data, const struct lifecycle_broadcast *b)
 {
     struct search *s = data;
-    return thumbnail(s->channel, b, s->picture) ? 1 : ++s->n_read == READ_MAX ? 2 : 0;
+    if (watch_broadcast_is_open(s->views, s->channel, b->id) &&
+        thumbnail(s->channel, b, s->picture)) {
+        return 1;
+    }
+    return ++s->n_read == READ_MAX ? 2 : 0;
 }
 
 static bool owner_picture(const struct edge_subject *s, struct edge_picture *ret)
@@ -150,7 +204,7 @@ static bool owner_picture(const struct edge_subject *s, struct edge_picture *ret
 bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret)
 {
     const char *channel = s->address->channel;
-    struct search search = {.channel = channel, .picture = ret};
+    struct search search = {.views = s->edge->node->views, .channel = channel, .picture = ret};
     *ret = (struct edge_picture){.width = 0};
     if (!s->known) {
         return false;

@@ -8,6 +8,7 @@
 #include "base/metrics.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/client.h"
+#include "nodes/common/private_test.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
@@ -46,6 +47,7 @@ struct outputs {
     struct output *all;
     unsigned n;
     bool loaded;
+    bool is_private_test; /* no target is used */
 };
 
 static int64_t now_ms(const struct outputs *o)
@@ -78,7 +80,7 @@ static void adopt(struct outputs *o, const struct stream_target *target, struct 
 static void load(struct outputs *o)
 {
     struct stream_target targets[CONFIG_TARGETS_MAX];
-    int n = stream_targets_get(o->node, o->channel, targets);
+    int n = o->is_private_test ? 0 : stream_targets_get(o->node, o->channel, targets);
     struct output *all = n > 0 ? calloc((size_t)n, sizeof(*all)) : NULL;
     unsigned used = 0;
     if (n != 0 && all == NULL) {
@@ -169,6 +171,11 @@ static void watch(struct outputs *o, struct output *t)
 void outputs_tick(struct outputs *o)
 {
     const struct config *config = o->node->config;
+    bool is_private_test = private_test_is_chosen(o->node->views, o->channel);
+    if (is_private_test != o->is_private_test) {
+        o->is_private_test = is_private_test;
+        o->loaded = false;
+    }
     if (!o->loaded) {
         load(o);
     }

@@ -2,7 +2,8 @@
  *
  * A connection starts at a key frame, with time stamps from 0. A target that is too slow loses the
  * packets up to a later key frame. Failed connections are repeated after 1, 2, 4 ... 30 s.
- * Missing sound becomes silence (filler.h). Loop thread. */
+ * Missing sound becomes silence (filler.h). During a private test, all targets are as if paused.
+ * Loop thread. */
 #ifndef NODES_INGEST_RESTREAM_OUTPUTS_H
 #define NODES_INGEST_RESTREAM_OUTPUTS_H
 

@@ -1,4 +1,4 @@
-/* Requests: hits, waiters and purges. */
+/* Requests: hits, waiters, rights and purges. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +8,7 @@
 #define WAITER_BYTES 1024 /* about what the server keeps of a request, without its text */
 /* Outdated playlists that one request waits out. */
 #define OUTDATED_MAX 8
+#define PROTECTED_NS 5000000000U /* for `protected_until_ns` */
 
 enum result { RESULT_HIT, RESULT_COMBINED, RESULT_MISS };
 
@@ -33,8 +34,11 @@ struct waiter {
     struct list link;
     struct cache *cache;
     struct client client;
+    struct rights_waiter verdict;
     size_t size;
 };
+
+static void serve_again(struct cache *cache, const struct client *client);
 
 static void count(const struct client *client, enum result result)
 {
@@ -61,17 +65,6 @@ static void refuse(struct cache *cache, const struct client *client, int code)
     }
 }
 
-static void answer(struct cache *cache, const struct client *client,
-                   struct cache_response *response, uint64_t now_ns)
-{
-    if (response->is_for_anonymous && cache->options.has_login(client->ex)) {
-        forward_client(cache, client);
-        return;
-    }
-    count(client, client->result);
-    cache_response_send(response, client->ex, client->is_from_relay, now_ns);
-}
-
 /* --- Waiters --- */
 
 static struct client waiter_free(struct waiter *w)
@@ -80,15 +73,21 @@ static struct client waiter_free(struct waiter *w)
     w->cache->waiting_bytes -= w->size;
     metric_add(waiting, -1);
     list_remove(&w->link);
+    rights_cancel(&w->verdict);
     free(w);
+    return client;
+}
+
+static struct client take(struct waiter *w)
+{
+    struct client client = waiter_free(w);
+    http_on_abort(client.ex, NULL, NULL);
     return client;
 }
 
 static struct client take_first(struct list *waiters)
 {
-    struct client client = waiter_free(list_entry(waiters->next, struct waiter, link));
-    http_on_abort(client.ex, NULL, NULL);
-    return client;
+    return take(list_entry(waiters->next, struct waiter, link));
 }
 
 static void on_abort(void *data, struct http_exchange *ex)
@@ -102,6 +101,17 @@ static size_t size_of_request(const struct http_exchange *ex)
     const struct http_head *head = http_request_head(ex);
     size_t last = head->n_fields > 0 ? head->fields[head->n_fields - 1].value : head->query;
     return WAITER_BYTES + last + strlen(head->text + last) + strlen(http_path(ex));
+}
+
+static void waiter_begin(struct cache *cache, struct waiter *w, const struct client *client,
+                         size_t size, struct list *waiters)
+{
+    *w = (struct waiter){.cache = cache, .client = *client, .size = size};
+    list_init(&w->verdict.link);
+    cache->waiting_bytes += size;
+    metric_add(waiting, 1);
+    list_push_back(waiters, &w->link);
+    http_on_abort(client->ex, on_abort, w);
 }
 
 static int start_filling(struct cache *cache, struct cache_entry *entry,
@@ -140,16 +150,111 @@ static int wait_for(struct cache *cache, struct client client, const struct cach
     } else if (client.result == RESULT_HIT) {
         client.result = RESULT_COMBINED;
     }
-    *w = (struct waiter){.cache = cache, .client = client, .size = size};
-    cache->waiting_bytes += size;
-    metric_add(waiting, 1);
-    list_push_back(&entry->waiters, &w->link);
-    http_on_abort(client.ex, on_abort, w);
+    waiter_begin(cache, w, &client, size, &entry->waiters);
     cache_live_note_use(entry, env_now_ns(cache->options.env));
     return 0;
 }
 
+/* --- Protected answers --- */
+
+static void on_verdict(struct rights_waiter *verdict, bool is_admitted)
+{
+    struct waiter *w = container_of(verdict, struct waiter, verdict);
+    struct cache *cache = w->cache;
+    const struct client client = take(w);
+    if (is_admitted) {
+        serve_again(cache, &client);
+    } else {
+        forward_client(cache, &client);
+    }
+}
+
+static void await_verdict(struct cache *cache, const struct client *client,
+                          const struct rights_question *question)
+{
+    size_t size = size_of_request(client->ex);
+    bool has_room = cache->waiting_bytes + size <= cache->options.waiting_max;
+    struct waiter *w = has_room ? malloc(sizeof(*w)) : NULL;
+    if (w == NULL) {
+        refuse(cache, client, WEIR_EBUSY);
+        return;
+    }
+    waiter_begin(cache, w, client, size, &cache->unchecked);
+    w->verdict.cb = on_verdict;
+    if (rights_check(cache->options.upstream, question, &w->verdict) != RIGHTS_PENDING) {
+        on_verdict(&w->verdict, false);
+    }
+}
+
+/* False: the request waits, or is forwarded. A node then accepts its log-in, or words the
+ * refusal. */
+static bool admit(struct cache *cache, const struct client *client, const struct edge_path *path,
+                  enum rights_clearance clearance)
+{
+    if (clearance == CLEARANCE_CACHE) {
+        return true;
+    }
+    struct rights_question question = {.channel = path->channel, .broadcast = path->broadcast};
+    enum rights_verdict verdict = RIGHTS_NO;
+    question.ticket_len = edge_path_ticket(http_path(client->ex), &question.ticket);
+    if (clearance == CLEARANCE_VIEWER) {
+        verdict = rights_check(cache->options.upstream, &question, NULL);
+    }
+    if (verdict == RIGHTS_PENDING) {
+        await_verdict(cache, client, &question);
+    } else if (verdict == RIGHTS_NO) {
+        forward_client(cache, client);
+    }
+    return verdict == RIGHTS_YES;
+}
+
+static enum rights_clearance clearance_of(const struct cache *cache, const struct client *client)
+{
+    return cache->options.clearance_of(cache->options.data, client->ex);
+}
+
+/* Only the answer's mark decides who gets it. But the time for which a reload blocks would tell a
+ * stranger about the broadcast, and strangers would use up the places for distant reloads. */
+static bool admit_reload(struct cache *cache, const struct client *client,
+                         const struct cache_object *object, uint64_t now_ns)
+{
+    const struct cache_channel *channel =
+        object->reload.has_msn ? cache_channel_find(cache, object->path.channel) : NULL;
+    return channel == NULL || now_ns >= channel->protected_until_ns ||
+           admit(cache, client, &object->path, clearance_of(cache, client));
+}
+
+/* The fetch had no ticket. A hop refuses it, for example, while it does not know this relay yet. */
+static bool may_get_another_answer(const struct cache *cache, const struct client *client,
+                                   const struct cache_response *response)
+{
+    const char *ticket = NULL;
+    if (response->status == 403 && edge_path_ticket(http_path(client->ex), &ticket) > 0) {
+        return true;
+    }
+    return response->is_for_anonymous && cache->options.has_login(client->ex);
+}
+
 /* --- Serving --- */
+
+static void answer(struct cache *cache, const struct client *client, const struct edge_path *path,
+                   struct cache_response *response, uint64_t now_ns)
+{
+    enum rights_clearance clearance = CLEARANCE_VIEWER;
+    if (may_get_another_answer(cache, client, response)) {
+        forward_client(cache, client);
+        return;
+    }
+    if (cache_response_is_protected(response)) {
+        clearance = clearance_of(cache, client);
+        if (!admit(cache, client, path, clearance)) {
+            return;
+        }
+    }
+    count(client, client->result);
+    cache_response_send(response, client->ex, client->is_from_relay, clearance == CLEARANCE_CACHE,
+                        now_ns);
+}
 
 static struct cache_response *find_fresh(struct cache *cache, const struct cache_key *key,
                                          uint64_t now_ns)
@@ -177,8 +282,11 @@ static void serve(struct cache *cache, const struct client *client, const struct
     struct cache_response *response = find_fresh(cache, key, now_ns);
     if (response != NULL) {
         (void)cache_response_ref(response);
-        answer(cache, client, response, now_ns);
+        answer(cache, client, &key->object.path, response, now_ns);
         cache_response_unref(response);
+        return;
+    }
+    if (!admit_reload(cache, client, &key->object, now_ns)) {
         return;
     }
     /* A hop that lags would answer the same plain request with the same playlist at once. */
@@ -234,12 +342,15 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
                     int code, uint64_t started)
 {
     uint64_t now_ns = env_now_ns(cache->options.env);
+    const struct edge_path path = entry->object.path;
     bool is_outdated = false;
     struct list waiters;
     list_init(&waiters);
     list_move_all(&waiters, &entry->waiters);
     if (response != NULL && response->status == 200 &&
         cache_object_is(&entry->object, EDGE_PLAYLIST)) {
+        entry->channel->protected_until_ns =
+            cache_response_is_protected(response) ? now_ns + PROTECTED_NS : 0;
         cache_live_note(cache, entry, response);
         is_outdated = cache_live_is_outdated(cache, entry, response, now_ns);
     } else if (cache_object_is(&entry->object, EDGE_PART)) {
@@ -257,7 +368,7 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
             client.awaits_hop = false;
             serve_again(cache, &client);
         } else if (suits(response, &client, started, now_ns)) {
-            answer(cache, &client, response, now_ns);
+            answer(cache, &client, &path, response, now_ns);
         } else {
             serve_again(cache, &client);
         }
@@ -324,6 +435,7 @@ struct cache *cache_new(const struct cache_options *options)
         (struct upstream_listener){.data = cache, .purge = on_purge, .lease = on_lease};
     list_init(&cache->recent);
     list_init(&cache->due_joins);
+    list_init(&cache->unchecked);
     upstream_listen(options->upstream, &cache->listener);
     return cache;
 }
@@ -338,6 +450,7 @@ void cache_free(struct cache *cache)
     upstream_unlisten(&cache->listener);
     env_defer_cancel(&cache->join_defer);
     drop_all(cache, &waiters);
+    list_move_all(&waiters, &cache->unchecked);
     while (!list_empty(&waiters)) {
         forward_refuse(take_first(&waiters).ex, 503, "this relay is stopping");
     }

@@ -1,11 +1,13 @@
 /* A relay's HTTP cache (docs/internals/relays.md). One upstream request serves all clients that
- * wait for an object. It carries nothing of their log-ins. Loop thread. */
+ * wait for an object. It carries nothing of their log-ins or tickets. An answer that is marked as
+ * protected goes only to clients with the right; the others are forwarded. Loop thread. */
 #ifndef NODES_RELAY_CACHE_CACHE_H
 #define NODES_RELAY_CACHE_CACHE_H
 
 #include "nodes/relay/cache/key.h"
 #include "nodes/relay/cache/positions.h"
 #include "nodes/relay/forward/forward.h"
+#include "nodes/upstream/rights.h"
 
 #define CACHE_FETCHES_MAX 4096
 #define CACHE_WAITING_MAX (128u << 20) /* bytes; the usual value of `waiting_max` */
@@ -28,6 +30,8 @@ struct cache_options {
      * their memory. For a cache that can fetch them again cheaply. */
     bool drops_old_parts;
     bool (*has_login)(const struct http_exchange *ex);
+    enum rights_clearance (*clearance_of)(void *data, const struct http_exchange *ex);
+    void *data;
 };
 /* NULL: out of memory. */
 struct cache *cache_new(const struct cache_options *options);

@@ -22,6 +22,7 @@ struct cache {
     uint64_t sequence;     /* orders the arrivals of requests and the starts of fetches */
     struct list due_joins; /* entries of which a part has arrived */
     struct env_defer join_defer;
+    struct list unchecked; /* waiters whose tickets a node is asked about */
 };
 
 /* Exists while it has entries. Those that belong to no channel are in "". */
@@ -30,6 +31,7 @@ struct cache_channel {
     struct list entries, renditions;
     struct list joins; /* entries of segments that wait for their parts */
     unsigned n_far_reloads;
+    uint64_t protected_until_ns; /* a live playlist was marked as protected shortly before */
     char name[NAME_LEN_MAX + 1];
 };
 

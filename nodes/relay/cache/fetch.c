@@ -237,6 +237,9 @@ static void put_headers(const struct cache_fetch *f, const struct http_exchange 
     } else {
         bytes_printf(out, "X-Forwarded-Proto: https\r\n"); /* else a node may redirect it */
     }
+    if (f->entry->object.kind == CACHE_VIDEO) {
+        bytes_printf(out, RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n");
+    }
     if (f->earlier != NULL) {
         bytes_printf(out, "If-None-Match: \"%016" PRIx64 "\"\r\n", f->earlier->tag);
     } else if (f->entry->object.reload.has_msn) {

@@ -11,6 +11,7 @@
 
 #define PARAMETERS_MAX 6
 #define ORIGIN_MAX     300
+#define VIDEO_ROOT     "/hls"
 
 /* Endpoints whose successful answers are the same for everybody. The first '*' is a name. */
 static const struct public_endpoint {
@@ -20,13 +21,16 @@ static const struct public_endpoint {
 } endpoints[] = {
     {"/api/streams", CACHE_PAGE, {"after", "category", "channel", "language", "limit", "order"}},
     {"/api/categories", CACHE_PAGE, {NULL}},
+    {"/api/site/logo", CACHE_FILE, {"v"}},
     {"/api/oembed", CACHE_PAGE, {"format", "maxheight", "maxwidth", "url"}},
     {"/api/channels/*/broadcasts", CACHE_PAGE, {"after", "limit"}},
+    {"/api/channels/*/broadcasts/*", CACHE_PAGE, {NULL}},
     {"/api/channels/*/broadcasts/*/chat", CACHE_PAGE, {"from_ms", "history", "to_ms"}},
     {"/api/channels/*/broadcasts/*/timeline", CACHE_PAGE, {NULL}},
     {"/api/channels/*/clips", CACHE_PAGE, {"after", "limit"}},
     {"/api/channels/*/clips/*", CACHE_PAGE, {NULL}},
     {"/api/channels/*/emotes/*", CACHE_FILE, {"v"}},
+    {"/api/channels/*/artwork/*", CACHE_FILE, {"v"}},
     {"/api/users/*/picture", CACHE_FILE, {"optional", "v"}},
 };
 
@@ -53,10 +57,14 @@ bool cache_key_of_video(const char *path, struct cache_key *ret_key)
 {
     struct cache_object *object = &ret_key->object;
     *object = (struct cache_object){.kind = CACHE_VIDEO};
+    const char *ticket = NULL;
     if (!edge_path_parse(path, &object->path)) {
         return false;
     }
-    memcpy(ret_key->text, path, strlen(path) + 1); /* an object has one path, and it is short */
+    /* Without its ticket, an object has one path, and it is short. */
+    size_t n = edge_path_ticket(path, &ticket);
+    const char *rest = n > 0 ? ticket + n : path + strlen(VIDEO_ROOT);
+    (void)stpcpy(stpcpy(ret_key->text, VIDEO_ROOT), rest);
     enum edge_target target = object->path.target;
     return target != EDGE_INSTANT && target != EDGE_EXPORT && target != EDGE_CLIP_VIDEO;
 }

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/crc32c.h"
+#include "net/http/relayed.h"
 #include "nodes/relay/forward/headers.h"
 #include "nodes/relay/forward/outbound.h"
 
@@ -19,6 +20,7 @@
 
 /* What Cache-Control, Vary and some other fields say. */
 struct rules {
+    const char *mark; /* of a protected answer: it replaces Cache-Control; NULL: none */
     bool is_stated, is_private, no_store, no_cache;
     bool varies_by_coding, varies_by_login, is_gzip;
     int64_t max_age_s, shared_max_age_s; /* negative: absent */
@@ -64,13 +66,15 @@ static void read_varying_field(const char *item, struct rules *rules)
 
 static struct rules rules_of(const struct http_head *head)
 {
-    struct rules rules = {.max_age_s = -1, .shared_max_age_s = -1};
+    struct rules rules = {
+        .mark = http_head_field(head, HTTP_RELAY_CACHING), .max_age_s = -1, .shared_max_age_s = -1};
+    const char *caching = rules.mark != NULL ? HTTP_RELAY_CACHING : "cache-control";
     for (unsigned i = 0; i < head->n_fields; i++) {
         const char *name = head->text + head->fields[i].name;
         const char *value = head->text + head->fields[i].value;
         size_t len = 0;
         for (const char *item; (item = headers_next_item(&value, &len)) != NULL;) {
-            if (strcasecmp(name, "cache-control") == 0) {
+            if (strcasecmp(name, caching) == 0) {
                 read_directive(item, &rules);
             } else if (strcasecmp(name, "vary") == 0) {
                 read_varying_field(item, &rules);
@@ -90,6 +94,9 @@ static struct rules rules_of(const struct http_head *head)
 static bool is_shareable(const struct cache_object *object, int status, const struct rules *rules)
 {
     if (rules->is_private || (rules->is_gzip && !object->reload.has_msn)) {
+        return false;
+    }
+    if (rules->mark != NULL && object->kind != CACHE_VIDEO) {
         return false;
     }
     if (status >= 400) {
@@ -183,9 +190,14 @@ static struct cache_response *allocate_for(const struct http_head *head, const s
                                             "age",
                                             OUTBOUND_AGE_HEADER,
                                             OUTBOUND_PASSED_ON_HEADER,
+                                            HTTP_RELAY_CACHING,
                                             NULL};
     struct bytes lines;
     bytes_init(&lines, 2 * HTTP_HEAD_MAX);
+    if (rules->mark != NULL) {
+        bytes_printf(&lines, HTTP_RELAY_CACHING ": %s\r\n", rules->mark);
+    }
+    size_t n_mark_bytes = lines.len;
     headers_put_answer(head, rewritten, &lines);
     if (rules->varies_by_login) {
         bytes_printf(&lines, "Vary: Authorization, Cookie\r\n");
@@ -193,6 +205,9 @@ static struct cache_response *allocate_for(const struct http_head *head, const s
     struct cache_response *r = NULL;
     if (bytes_error(&lines) == 0) {
         r = allocate(lines.data, lines.len, content_type != NULL ? content_type : "");
+    }
+    if (r != NULL) {
+        r->n_mark_bytes = n_mark_bytes;
     }
     bytes_close(&lines);
     return r;
@@ -235,7 +250,8 @@ struct cache_response *cache_response_join(struct cache_response *const *parts, 
     uint32_t crc = 0;
     for (unsigned i = 0; i < n; i++) {
         size_t len = parts[i]->body->len;
-        if (parts[i]->status != 200 || len == 0 || (uint32_t)parts[i]->tag != len) {
+        if (parts[i]->status != 200 || len == 0 || (uint32_t)parts[i]->tag != len ||
+            parts[i]->n_mark_bytes != first->n_mark_bytes) {
             return NULL;
         }
         crc = crc32c_combine(crc, (uint32_t)(parts[i]->tag >> 32), len);
@@ -253,6 +269,7 @@ struct cache_response *cache_response_join(struct cache_response *const *parts, 
         bytes = mempcpy(bytes, parts[i]->body->data, parts[i]->body->len);
     }
     r->status = 200;
+    r->n_mark_bytes = first->n_mark_bytes;
     r->body = body;
     r->tag = (uint64_t)crc << 32 | (uint32_t)size;
     r->is_storable = true;
@@ -264,11 +281,15 @@ struct cache_response *cache_response_join(struct cache_response *const *parts, 
 struct cache_response *cache_response_with_state(const struct cache_response *r,
                                                  const struct cache_response *newer)
 {
+    if (cache_response_is_protected(r) != cache_response_is_protected(newer)) {
+        return NULL;
+    }
     struct cache_response *made = allocate(r->headers, r->n_header_bytes, r->content_type);
     if (made == NULL) {
         return NULL;
     }
     made->status = r->status;
+    made->n_mark_bytes = r->n_mark_bytes;
     made->is_text = r->is_text;
     made->is_storable = r->is_storable;
     made->is_for_anonymous = r->is_for_anonymous;
@@ -327,16 +348,17 @@ static void write_age(struct cache_response *r, bool to_relay, uint64_t now_ns)
 }
 
 void cache_response_send(struct cache_response *r, struct http_exchange *ex, bool to_relay,
-                         uint64_t now_ns)
+                         bool with_mark, uint64_t now_ns)
 {
+    const char *headers = with_mark ? r->headers : r->headers + r->n_mark_bytes;
     write_age(r, to_relay, now_ns);
     if (r->status != 200) {
-        http_respond(ex, r->status, r->content_type, r->headers, http_body_ref(r->body));
+        http_respond(ex, r->status, r->content_type, headers, http_body_ref(r->body));
         return;
     }
     const struct http_entity entity = {.body = http_body_ref(r->body),
                                        .content_type = r->content_type,
-                                       .headers = r->headers,
+                                       .headers = headers,
                                        .tag = r->tag,
                                        .compress = r->is_text};
     http_respond_entity(ex, &entity);

@@ -19,6 +19,7 @@ struct cache_response {
     uint64_t lifetime_ns;
     struct cache_position position;
     char *content_type;
+    size_t n_mark_bytes;   /* of the first header line, if that marks it as protected; else 0 */
     size_t n_header_bytes; /* before the age */
     uint64_t written_age_s;
     char headers[];
@@ -31,17 +32,23 @@ int cache_response_new(const struct cache_object *object, const struct http_head
                        struct cache_response **ret_response);
 /* The segment that consists of these parts, with the node's tag. NULL: it can't be made. */
 struct cache_response *cache_response_join(struct cache_response *const *parts, unsigned n);
-/* The headers and lifetime of `r`, with the body and age of `newer`. NULL: out of memory. */
+/* The headers and lifetime of `r`, with the body and age of `newer`. NULL: out of memory, or
+ * only one of them is protected. */
 struct cache_response *cache_response_with_state(const struct cache_response *r,
                                                  const struct cache_response *newer);
 struct cache_response *cache_response_ref(struct cache_response *r);
 void cache_response_unref(struct cache_response *r); /* may be NULL */
 
+static inline bool cache_response_is_protected(const struct cache_response *r)
+{
+    return r->n_mark_bytes > 0;
+}
 bool cache_response_is_fresh(const struct cache_response *r, uint64_t now_ns);
 /* Bytes of memory, with room for a compressed form. */
 size_t cache_response_size(const struct cache_response *r);
-/* `to_relay`: adds the exact age. The server may run other requests from inside this call. */
+/* `to_relay`: adds the exact age. `with_mark`: the client may store it though it is protected. The
+ * server may run other requests from inside this call. */
 void cache_response_send(struct cache_response *r, struct http_exchange *ex, bool to_relay,
-                         uint64_t now_ns);
+                         bool with_mark, uint64_t now_ns);
 
 #endif

@@ -44,6 +44,8 @@ struct forwarder {
     size_t held_bytes, held_max;
     forward_change_cb on_change; /* NULL: none */
     void *change_data;
+    forward_headers_cb more_headers; /* NULL: none */
+    void *headers_data;
 };
 
 enum stage {
@@ -392,6 +394,9 @@ static int request_send(struct request *r)
         headers_put_viewer(r->ex, &headers);
         headers_put_request(r->ex, f->scope != FORWARD_PUBLIC, &headers);
     }
+    if (f->more_headers != NULL) {
+        bytes_printf(&headers, "%s", f->more_headers(f->headers_data, r->ex));
+    }
     if (upgrades) {
         bytes_printf(&headers, "Connection: Upgrade\r\nUpgrade: %s\r\n",
                      http_header(r->ex, "upgrade"));
@@ -460,6 +465,12 @@ void forwarder_on_change(struct forwarder *f, forward_change_cb cb, void *data)
 {
     f->on_change = cb;
     f->change_data = data;
+}
+
+void forwarder_add_headers(struct forwarder *f, forward_headers_cb cb, void *data)
+{
+    f->more_headers = cb;
+    f->headers_data = data;
 }
 
 void forwarder_free(struct forwarder *f)

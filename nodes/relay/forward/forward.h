@@ -36,6 +36,10 @@ typedef void (*forward_change_cb)(void *data, struct http_exchange *ex,
                                   struct http_body *body);
 void forwarder_on_change(struct forwarder *f, forward_change_cb cb, void *data);
 
+/* From now on, `cb` gives more header lines for each request. They are static. */
+typedef const char *(*forward_headers_cb)(void *data, const struct http_exchange *ex);
+void forwarder_add_headers(struct forwarder *f, forward_headers_cb cb, void *data);
+
 /* The request has a token or the cookie of a log-in. */
 bool forward_has_login(const struct http_exchange *ex);
 /* Answers `ex`, now or later. */

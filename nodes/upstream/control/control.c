@@ -166,6 +166,10 @@ static int change_relays(struct control *c, const json_t *changes)
 {
     uint64_t generation = c->relays.generation;
     int rc = relay_list_apply(&c->relays, changes);
+    const struct relay_entry *self = relay_list_find(&c->relays, c->self.name);
+    if (self != NULL) {
+        c->self.trusted = self->trusted;
+    }
     if (c->relays.generation != generation) {
         upstream_tell_rerouted(c->upstream);
     }

@@ -146,3 +146,13 @@ test('the history has no tip, gift or follow of a suspended or deleted user', as
   await wren.must('DELETE', '/api/me', { password: PASSWORD });
   assert.doesNotMatch(await history(), /wren/);
 });
+
+test('the test provider leads back to a recording, and its tip can be refunded', async () => {
+  const page = 'vod/0123456789abcdef';
+  const { headers } = await (await otto.order('mara', 'tip', { minor: 321, page })).pay();
+  assert.equal(headers.location, `/mara/${page}?thanks`);
+  const { payments } = await cluster.admin('GET', '/api/admin/payments?user=otto&channel=mara');
+  const { key, provider } = payments.find(({ minor }) => minor === 321);
+  const refunded = await cluster.admin('POST', '/api/admin/channels/mara/refunds', { of: key });
+  assert.deepEqual([provider, refunded.refunded_minor], ['test', 321]);
+});

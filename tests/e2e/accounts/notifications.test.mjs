@@ -1,9 +1,6 @@
 // Notifications when a followed channel goes live, and reports to the staff.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { createDecipheriv, createECDH, createHmac, createPublicKey, randomBytes, verify } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer } from 'node:https';
 import { connect, createServer as createTcpServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,106 +12,29 @@ import { allNodes } from '../lib/homes.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { publish, publishAnywhere } from '../lib/stream.mjs';
+import { PushService } from './push_service.mjs';
 
 const password = 'correct horse';
 const folder = mkdtempSync(join(tmpdir(), 'weir-push-'));
 let cluster, mails, service;
 
-const hmac = (key, ...parts) => createHmac('sha256', key).update(Buffer.concat(parts.map((p) => Buffer.from(p)))).digest();
-
-/** A browser's subscription. It reads messages as RFC 8291 defines them. */
-class Browser {
-  constructor(origin) {
-    this.ecdh = createECDH('prime256v1');
-    this.point = this.ecdh.generateKeys();
-    this.auth = randomBytes(16);
-    this.path = `/${randomBytes(12).toString('hex')}`;
-    this.subscription = { endpoint: origin + this.path, p256dh: this.point.toString('base64url'), auth: this.auth.toString('base64url') };
-    this.messages = [];
-    this.requests = 0;
-    this.answer = () => 201;
-  }
-
-  read(body) {
-    const salt = body.subarray(0, 16);
-    const peer = body.subarray(21, 21 + body[20]);
-    const secret = hmac(hmac(this.auth, this.ecdh.computeSecret(peer)), 'WebPush: info\0', this.point, peer, '\x01');
-    const key = hmac(salt, secret);
-    const decipher = createDecipheriv('aes-128-gcm', hmac(key, 'Content-Encoding: aes128gcm\0\x01').subarray(0, 16),
-      hmac(key, 'Content-Encoding: nonce\0\x01').subarray(0, 12));
-    decipher.setAuthTag(body.subarray(-16));
-    const text = Buffer.concat([decipher.update(body.subarray(21 + body[20], -16)), decipher.final()]);
-    assert.equal(text.at(-1), 2);
-    return JSON.parse(text.subarray(0, -1).toString());
-  }
-}
-
-/** A push service on this machine. */
-class PushService {
-  static async open(port) {
-    const [key, cert] = ['key.pem', 'cert.pem'].map((name) => join(folder, name));
-    execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-subj', '/CN=push',
-      '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert], { stdio: 'ignore' });
-    const s = Object.assign(new PushService(), { origin: `https://127.0.0.1:${port}`, browsers: new Map(), faults: [], ca: cert });
-    s.server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, (req, res) => {
-      const parts = [];
-      req.on('data', (d) => parts.push(d));
-      req.on('end', () => {
-        try {
-          s.take(req, Buffer.concat(parts), res);
-        } catch (e) {
-          s.faults.push(e.message);
-          res.writeHead(400).end();
-        }
-      });
-    });
-    await new Promise((ready) => s.server.listen(port, '127.0.0.1', ready));
-    return s;
-  }
-
-  browser() {
-    const b = new Browser(this.origin);
-    this.browsers.set(b.path, b);
-    return b;
-  }
-
-  take(req, body, res) {
-    const browser = this.browsers.get(req.url);
-    this.identify(req.headers.authorization);
-    assert.deepEqual([req.method, req.headers['content-encoding'], req.headers.urgency], ['POST', 'aes128gcm', 'high']);
-    assert.match(req.headers.ttl, /^\d+$/);
-    assert.match(req.headers.topic, /^[\w-]{1,32}$/);
-    const message = browser.read(body);
-    const [status, headers] = [browser.answer(browser.requests++)].flat();
-    if (status === undefined) return; // no answer
-    if (status === 201) browser.messages.push(message);
-    res.writeHead(status, headers).end();
-  }
-
-  /** RFC 8292: the token names this service, and the cluster's key has signed it. */
-  identify(authorization) {
-    const [, token, k] = authorization.match(/^vapid t=(\S+), k=(\S+)$/);
-    const [head, claims, signature] = token.split('.');
-    const point = Buffer.from(k, 'base64url');
-    const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x: point.subarray(1, 33).toString('base64url'), y: point.subarray(33).toString('base64url') } });
-    assert.ok(verify('sha256', Buffer.from(`${head}.${claims}`), { key, dsaEncoding: 'ieee-p1363' }, Buffer.from(signature, 'base64url')));
-    const { aud, exp, sub } = JSON.parse(Buffer.from(claims, 'base64url'));
-    assert.deepEqual([aud, sub, k], [this.origin, 'mailto:weir@example.org', this.key]);
-    assert.ok(exp * 1000 > Date.now() && exp * 1000 < Date.now() + 86_400_000);
-  }
-
-  close() {
-    this.server.closeAllConnections();
-    return new Promise((done) => this.server.close(done));
-  }
-}
-
 before(async () => {
   const [mailPort, pushPort] = await freePorts(2);
   mails = await Mailbox.open(mailPort);
-  service = await PushService.open(pushPort);
-  cluster = await Cluster.start(['accounts.signup = open', `mail.server = smtp://127.0.0.1:${mailPort}`, 'mail.from = weir@example.org',
-    'media.grace_ms = 8000', `push.hosts = 127.0.0.1:${pushPort}`, `push.ca = ${service.ca}`].join('\n'), undefined, 3, { https: true });
+  service = await PushService.open(pushPort, folder);
+  cluster = await Cluster.start(
+    [
+      'accounts.signup = open',
+      `mail.server = smtp://127.0.0.1:${mailPort}`,
+      'mail.from = weir@example.org',
+      'media.grace_ms = 8000',
+      `push.hosts = 127.0.0.1:${pushPort}`,
+      `push.ca = ${service.ca}`,
+    ].join('\n'),
+    undefined,
+    3,
+    { https: true },
+  );
   await signUpReady(cluster);
 });
 after(async () => {
@@ -150,7 +70,8 @@ async function followerOf(streamer, name, n = 1) {
   service.key = (await person.must('GET', '/api/me/notifications')).push_key;
   person.browsers = Array.from({ length: n }, () => service.browser());
   for (const b of person.browsers) await person.must('POST', '/api/me/push', b.subscription);
-  person.mails = () => mails.mails.filter((m) => m.to.includes(address) && m.text.includes(' is live'));
+  person.mails = () =>
+    mails.mails.filter((m) => m.to.includes(address) && m.text.includes(' is live'));
   return person;
 }
 
@@ -172,15 +93,27 @@ async function cable(node) {
   };
 }
 
-const isLive = async (person, channel) => (await person.must('GET', '/api/me/news')).news.some((c) => c.channel === channel);
+const isLive = async (person, channel) =>
+  (await person.must('GET', '/api/me/news')).news.some((c) => c.channel === channel);
 /** Nodes that have written this log event about a channel, with repetitions. */
-const logged = (event, channel) => allNodes(cluster).flatMap((n) => n.logTail(100_000).split('\n').filter((l) => l.includes(event) && l.includes(`channel=${channel} `)).map(() => n));
+const logged = (event, channel) =>
+  allNodes(cluster).flatMap((n) =>
+    n
+      .logTail(100_000)
+      .split('\n')
+      .filter((l) => l.includes(event) && l.includes(`channel=${channel} `))
+      .map(() => n),
+  );
 
 /** How many recipients of that user the newest record PrivateLive has; undefined until it has visited all followers. */
 async function remainingRecipients(channel, user) {
   const PASS_NONE = '\x28\x02'; // its field `kind`
-  const lines = (await cluster.cli('log', 'consume', '--format=json', 'private')).trim().split('\n');
-  const { value, value_hex: hex } = lines.map((line) => JSON.parse(line)).findLast(({ key }) => key === `live/${channel}`);
+  const lines = (await cluster.cli('log', 'consume', '--format=json', 'private'))
+    .trim()
+    .split('\n');
+  const { value, value_hex: hex } = lines
+    .map((line) => JSON.parse(line))
+    .findLast(({ key }) => key === `live/${channel}`);
   const record = value ?? Buffer.from(hex, 'hex').toString('latin1');
   return record.includes(PASS_NONE) ? record.split(user).length - 1 : undefined;
 }
@@ -189,22 +122,46 @@ test('settings and browsers are the same on every node', async () => {
   const ann = await signUp('ann');
   const settings = () => ann.must('GET', '/api/me/notifications');
   const { live_push: push, live_email: email, push_key: key, devices } = await settings();
-  assert.deepEqual([push, email, devices, Buffer.from(key, 'base64url').length], [true, false, [], 65]);
+  assert.deepEqual(
+    [push, email, devices, Buffer.from(key, 'base64url').length],
+    [true, false, [], 65],
+  );
   assert.equal((await settings()).push_key, key);
-  assert.equal((await ann.must('PUT', '/api/me/notifications', { live_push: false })).live_push, false);
+  assert.equal(
+    (await ann.must('PUT', '/api/me/notifications', { live_push: false })).live_push,
+    false,
+  );
   await until('it on the next node', async () => (await settings()).live_push === false);
   const { subscription } = service.browser();
-  const device = await ann.must('POST', '/api/me/push', { ...subscription, name: 'Firefox on Linux' });
+  const device = await ann.must('POST', '/api/me/push', {
+    ...subscription,
+    name: 'Firefox on Linux',
+  });
   assert.equal(device.name, 'Firefox on Linux');
   for (const n of cluster.nodes) {
-    await until(`the device on ${n.name}`, async () => (await ann.askOf(n, 'GET', '/api/me/notifications')).devices.length === 1);
-    assert.equal((await ann.askOf(n, 'POST', '/api/me/push', { ...subscription, name: 'Firefox on Linux' })).id, device.id);
+    await until(
+      `the device on ${n.name}`,
+      async () => (await ann.askOf(n, 'GET', '/api/me/notifications')).devices.length === 1,
+    );
+    assert.equal(
+      (await ann.askOf(n, 'POST', '/api/me/push', { ...subscription, name: 'Firefox on Linux' }))
+        .id,
+      device.id,
+    );
   }
-  assert.deepEqual((await settings()).devices, [{ id: device.id, name: 'Firefox on Linux', created_ms: device.created_ms }]);
-  assert.deepEqual((await ann.must('GET', '/api/me/export')).notified_devices.map((d) => d.id), [device.id]);
+  assert.deepEqual((await settings()).devices, [
+    { id: device.id, name: 'Firefox on Linux', created_ms: device.created_ms },
+  ]);
+  assert.deepEqual(
+    (await ann.must('GET', '/api/me/export')).notified_devices.map((d) => d.id),
+    [device.id],
+  );
   const bob = await signUp('bob'); // logs in with the same browser
   await bob.must('POST', '/api/me/push', subscription);
-  await until('the end of the first subscription', async () => (await settings()).devices.length === 0);
+  await until(
+    'the end of the first subscription',
+    async () => (await settings()).devices.length === 0,
+  );
   await bob.must('DELETE', `/api/me/push/${device.id}`);
   assert.equal((await bob.ask('DELETE', `/api/me/push/${device.id}`)).status, 404);
 });
@@ -212,10 +169,17 @@ test('settings and browsers are the same on every node', async () => {
 test('push services are public https servers, or named in the configuration', async () => {
   const eve = await signUp('eve');
   const { subscription } = service.browser();
-  const refusal = async (more) => (await eve.ask('POST', '/api/me/push', { ...subscription, ...more })).error;
+  const refusal = async (more) =>
+    (await eve.ask('POST', '/api/me/push', { ...subscription, ...more })).error;
   const path = new URL(subscription.endpoint).pathname;
-  assert.equal(await refusal({ endpoint: subscription.endpoint.replace('127.0.0.1', 'localhost') }), 'endpoint');
-  assert.equal(await refusal({ endpoint: subscription.endpoint.replace('https', 'http') }), 'endpoint');
+  assert.equal(
+    await refusal({ endpoint: subscription.endpoint.replace('127.0.0.1', 'localhost') }),
+    'endpoint',
+  );
+  assert.equal(
+    await refusal({ endpoint: subscription.endpoint.replace('https', 'http') }),
+    'endpoint',
+  );
   assert.equal(await refusal({ endpoint: `https://127.0.0.1${path}` }), 'endpoint');
   assert.equal(await refusal({ p256dh: 'AAAA' }), 'malformed');
   assert.equal(await refusal({ p256dh: Buffer.alloc(65, 4).toString('base64url') }), 'malformed');
@@ -232,9 +196,22 @@ test('followers get one notification for each broadcast, on every device and by 
   const way = await cable(cluster.nodes[1]);
   publish(`${way.rtmp}/${streamer.key}`);
   const first = await until('the first push', () => fan.browsers[0].messages[0]);
-  assert.deepEqual(first, { channel: 'streamer', display_name: 'Streamer', title, started_ms: first.started_ms, url: '/streamer' });
+  assert.deepEqual(first, {
+    channel: 'streamer',
+    display_name: 'Streamer',
+    title,
+    started_ms: first.started_ms,
+    url: '/streamer',
+  });
   const news = await until('the news', async () => (await fan.must('GET', '/api/me/news')).news[0]);
-  assert.deepEqual(news, { channel: 'streamer', display_name: 'Streamer', title, category: '', broadcast: news.broadcast, started_ms: first.started_ms });
+  assert.deepEqual(news, {
+    channel: 'streamer',
+    display_name: 'Streamer',
+    title,
+    category: '',
+    broadcast: news.broadcast,
+    started_ms: first.started_ms,
+  });
   const { text } = await until('the mail', () => fan.mails()[0]);
   assert.match(text, /^Subject: Streamer is live\r$/m);
   assert.match(text, /https:\S+\/streamer\r\n[^]*https:\S+\/account/);
@@ -247,13 +224,26 @@ test('followers get one notification for each broadcast, on every device and by 
   await until('its end', async () => !(await isLive(fan, 'streamer')));
   stream = publish(streamer.urls[0]);
   try {
-    await until('the second broadcast everywhere', () => fan.browsers.every((b) => b.messages.length > 1) && fan.mails().length > 1);
+    await until(
+      'the second broadcast everywhere',
+      () => fan.browsers.every((b) => b.messages.length > 1) && fan.mails().length > 1,
+    );
     await until('the end of the work', () => logged('notified', 'streamer').length === 2);
   } finally {
     await stream.stop();
   }
-  const counts = (person) => [...person.browsers.map((b) => b.messages.length), person.mails().length];
-  assert.deepEqual([counts(fan), counts(other), counts(quiet)], [[2, 2, 2], [0, 0], [0, 0]]);
+  const counts = (person) => [
+    ...person.browsers.map((b) => b.messages.length),
+    person.mails().length,
+  ];
+  assert.deepEqual(
+    [counts(fan), counts(other), counts(quiet)],
+    [
+      [2, 2, 2],
+      [0, 0],
+      [0, 0],
+    ],
+  );
   assert.notEqual(fan.browsers[0].messages[1].started_ms, first.started_ms);
   assert.deepEqual(service.faults, []);
 });
@@ -269,11 +259,17 @@ test('a gone subscription is removed, a busy service gets the notification later
   const stream = publish(streamer.urls[0]);
   try {
     await until('the second attempt', () => busy.messages.length === 1);
-    await until('one device less', async () => (await fan.must('GET', '/api/me/notifications')).devices.length === 2);
+    await until(
+      'one device less',
+      async () => (await fan.must('GET', '/api/me/notifications')).devices.length === 2,
+    );
   } finally {
     await stream.stop();
   }
-  assert.deepEqual([gone, busy, moved, elsewhere].map((b) => b.requests), [1, 2, 1, 0]);
+  assert.deepEqual(
+    [gone, busy, moved, elsewhere].map((b) => b.requests),
+    [1, 2, 1, 0],
+  );
   assert.equal(fan.mails().length, 1);
   for (const result of ['sent', 'gone', 'deferred']) {
     await counted(cluster, `weir_notifications_total{transport="push",result="${result}"}`);
@@ -287,8 +283,14 @@ test('another node continues when the one that notifies dies', async () => {
   held.answer = (n) => (n === 0 ? undefined : 201);
   const stream = publishAnywhere(streamer.urls);
   try {
-    await until('a request without an answer, and the rest', () => held.requests === 1 && done.messages.length === 1 && fan.mails().length === 1);
-    await until('a record with only that device', async () => await remainingRecipients('phoenix', 'phoenix_fan') === 1);
+    await until(
+      'a request without an answer, and the rest',
+      () => held.requests === 1 && done.messages.length === 1 && fan.mails().length === 1,
+    );
+    await until(
+      'a record with only that device',
+      async () => (await remainingRecipients('phoenix', 'phoenix_fan')) === 1,
+    );
     const [sender] = logged('notifying', 'phoenix');
     await sender.kill();
     await until('the notification from another node', () => held.messages.length === 1);
@@ -302,21 +304,43 @@ test('another node continues when the one that notifies dies', async () => {
 });
 
 test('the service worker shows a notification, and a click leads to the channel', async () => {
-  const handlers = {}, shown = [], opened = [];
-  const tabs = ['https://site.example/other', 'https://site.example/star?x'].map((url) => ({ url, focus: () => opened.push(`focus ${url}`) }));
+  const handlers = {},
+    shown = [],
+    opened = [];
+  const tabs = ['https://site.example/other', 'https://site.example/star?x'].map((url) => ({
+    url,
+    focus: () => opened.push(`focus ${url}`),
+  }));
   const self = {
     location: { origin: 'https://site.example' },
-    addEventListener: (name, handler) => { handlers[name] = handler; },
+    addEventListener: (name, handler) => {
+      handlers[name] = handler;
+    },
     registration: { showNotification: (...what) => shown.push(what) },
     clients: { matchAll: async () => tabs, openWindow: (url) => opened.push(`open ${url}`) },
   };
   runInNewContext(readFileSync(join(top, 'clients/web/public/sw.js'), 'utf8'), { self, URL });
   const fire = async (name, event) => {
     let work;
-    handlers[name]({ waitUntil: (w) => { work = w; }, ...event });
+    handlers[name]({
+      waitUntil: (w) => {
+        work = w;
+      },
+      ...event,
+    });
     await work;
   };
-  await fire('push', { data: { json: () => ({ channel: 'star', display_name: 'Star', title: 'Hello', started_ms: 5, url: '/star' }) } });
+  await fire('push', {
+    data: {
+      json: () => ({
+        channel: 'star',
+        display_name: 'Star',
+        title: 'Hello',
+        started_ms: 5,
+        url: '/star',
+      }),
+    },
+  });
   const [[title, { body, tag, icon, data }]] = shown;
   assert.deepEqual([title, body, tag, icon], ['Star', 'Hello', 'star', '/favicon.svg']);
   await fire('notificationclick', { notification: { data, close() {} } });
@@ -331,22 +355,44 @@ test('reports: equal ones are joined, each person counts once, and the staff rem
   const room = await streamerOf('room', '');
   const [node] = cluster.nodes;
   const troll = await signUp('troll');
-  const chat = await Chat.open(node.wss, { room: 'room', tls: { origin: node.https, headers: { cookie: troll.cookie } } });
+  const chat = await Chat.open(node.wss, {
+    room: 'room',
+    tls: { origin: node.https, headers: { cookie: troll.cookie } },
+  });
   const { offset } = await chat.send('something nasty');
   await chat.close();
   const report = { channel: 'room', offset, user: 'boss', text: 'never written', reason: 'insult' };
   const { id, status } = await room.must('POST', '/api/reports', report);
   assert.equal(status, 201);
-  await until('the report on the next node', async () => (await room.ask('POST', '/api/reports', report)).error === 'exists');
+  await until(
+    'the report on the next node',
+    async () => (await room.ask('POST', '/api/reports', report)).error === 'exists',
+  );
   const witness = await signUp('witness');
   assert.equal((await witness.must('POST', '/api/reports', report)).id, id);
-  assert.equal((await witness.ask('POST', '/api/reports', { channel: 'nowhere', reason: 'x' })).status, 404);
+  assert.equal(
+    (await witness.ask('POST', '/api/reports', { channel: 'nowhere', reason: 'x' })).status,
+    404,
+  );
   assert.equal((await witness.ask('POST', '/api/reports', { channel: 'room' })).status, 400);
   assert.equal((await witness.ask('GET', '/api/admin/reports')).status, 403);
   const list = () => boss.must('GET', '/api/admin/reports').then((a) => a.reports);
   const joined = await until('both', async () => (await list()).find((r) => r.count === 2));
-  assert.deepEqual({ ...joined, by: [...joined.by].sort() }, { id, channel: 'room', user: 'troll', offset, text: 'something nasty', reason: 'insult',
-    reasons: ['insult'], by: ['room', 'witness'], count: 2, created_ms: joined.created_ms });
+  assert.deepEqual(
+    { ...joined, by: [...joined.by].sort() },
+    {
+      id,
+      channel: 'room',
+      user: 'troll',
+      offset,
+      text: 'something nasty',
+      reason: 'insult',
+      reasons: ['insult'],
+      by: ['room', 'witness'],
+      count: 2,
+      created_ms: joined.created_ms,
+    },
+  );
   await witness.must('DELETE', '/api/me', { password });
   await until('the end of a name', async () => (await list())[0].by.join() === 'room');
   assert.equal((await list())[0].count, 2);
@@ -357,5 +403,15 @@ test('reports: equal ones are joined, each person counts once, and the staff rem
 
 test('the number of reports in an hour is limited', async () => {
   const eager = await signUp('eager');
-  await until('a refusal', async () => (await eager.ask('POST', '/api/reports', { channel: 'room', user: `u_${Math.random().toString(36).slice(2, 12)}`, reason: 'x' })).error === 'rate_limited');
+  await until(
+    'a refusal',
+    async () =>
+      (
+        await eager.ask('POST', '/api/reports', {
+          channel: 'room',
+          user: `u_${Math.random().toString(36).slice(2, 12)}`,
+          reason: 'x',
+        })
+      ).error === 'rate_limited',
+  );
 });

@@ -215,6 +215,97 @@ test('tax is not shared, and a refund that fails is booked back', async () => {
   assert.equal((await cluster.admin('GET', '/api/admin/ledger/check')).balanced, true);
 });
 
+const REFUNDS = '/api/admin/channels/mara/refunds';
+
+async function paymentsOf({ name }) {
+  return (await cluster.admin('GET', `/api/admin/payments?user=${name}`)).payments;
+}
+
+/** Returns a function that refunds a payment as a new operator. */
+async function refunder(name) {
+  const operator = await Member.join(cluster, name);
+  await cluster.cli('user', 'role', name, 'operator');
+  return ({ key }) => operator.ask('POST', REFUNDS, { of: key, reason: 'A mistake' });
+}
+
+test("an operator's refund returns the rest of each kind of purchase, once", async (t) => {
+  const refund = await refunder('olga');
+  const paula = await Member.join(cluster, 'paula');
+  for (const name of ['quin', 'ravi']) {
+    const room = await (await Member.join(cluster, name)).chat(t, 'mara');
+    await room.must('send', { text: 'hello' });
+    await room.sees('message', { user: name });
+  }
+  const moved = await watch('provider:stripe', 'channel:mara', 'platform');
+  const charges = [stripe.chargeOf(await subscribe(paula, 'mara'))];
+  for (const order of [{ count: 2 }, { to: 'quin' }, { minor: 1000, anonymous: true }]) {
+    charges.push(stripe.pay(await until('the order', () => begin(paula, 'mara', order))));
+    await deliver();
+  }
+  stripe.refund(charges[3], 300);
+  await deliver();
+  const payments = await paymentsOf(paula);
+  assert.deepEqual(payments.map((p) => [p.kind, p.count, p.to, p.minor, p.refunded_minor]).sort(), [
+    ['gift', 1, 'quin', 499, 0],
+    ['gift', 2, '', 998, 0],
+    ['subscription', 1, '', 499, 0],
+    ['tip', 1, '', 1000, 300],
+  ]);
+  for (const query of ['', '?channel=mara']) {
+    const all = await cluster.admin('GET', `/api/admin/payments${query}`);
+    assert.deepEqual(all.payments.slice(0, 4), payments);
+  }
+  assert.equal((await paula.ask('POST', REFUNDS, { of: payments[0].key })).status, 403);
+  const room = payments.find((p) => p.count === 2);
+  for (const key of ['', 'stripe:pi_0', `${room.key}#0`, `${room.key}#1`]) {
+    assert.equal((await refund({ key })).status, 404, key);
+  }
+
+  for (const payment of payments) {
+    for (const answer of await Promise.all([refund(payment), refund(payment)])) {
+      assert.equal(answer.refunded_minor, payment.minor, answer.message);
+    }
+  }
+  assert.ok(charges.every((charge) => charge.amount_refunded === charge.amount));
+  assert.deepEqual(await moved(), [0, 0, 0]);
+  await until('the end', async () => !(await ownSub(paula)));
+  assert.equal((await cluster.admin('GET', '/api/admin/ledger/check')).balanced, true);
+  const { actions } = await cluster.admin('GET', '/api/admin/actions');
+  const { action, by, user, reason } = actions.find((a) => a.target === payments[0].key);
+  assert.deepEqual([action, by, user, reason], ['refund_payment', 'olga', '', 'A mistake']);
+});
+
+test('a refund that is interrupted, fails or is refused leaves the books right', async (t) => {
+  t.after(() => (stripe.intercept = () => undefined));
+  const refund = await refunder('omar');
+  const sam = await Member.join(cluster, 'sam');
+  const moved = await watch('provider:stripe');
+  const charge = stripe.pay(await begin(sam, 'mara', { minor: 1000 }));
+  await deliver();
+  const [tip] = await paymentsOf(sam);
+  async function interrupt() {
+    stripe.intercept = (req) => (req.url.startsWith('/v1/refunds?') ? [500, {}] : undefined);
+    assert.equal((await refund(tip)).error, 'provider');
+    stripe.intercept = () => undefined;
+    assert.deepEqual([charge.refunded, (await paymentsOf(sam))[0].refunded_minor], [true, 0]);
+  }
+  async function fail() {
+    assert.deepEqual(await moved(), [0]);
+    stripe.failRefund(charge.own.refunds.at(-1));
+    assert.deepEqual(await moved(), [1000]);
+  }
+  await interrupt();
+  await fail(); // the event has booked it
+  await interrupt();
+  assert.equal((await refund(tip)).refunded_minor, 1000);
+  await fail();
+  assert.equal(charge.own.refunds.length, 2);
+
+  stripe.dispute(charge);
+  assert.equal((await refund(tip)).error, 'refund_refused');
+  assert.deepEqual(await moved(), [0]);
+});
+
 test('a deletion ends every subscription, also after failures and on open pages', async (t) => {
   const dora = await Member.streamer(cluster, 'dora');
   const fans = [await Member.join(cluster, 'fan_a'), await Member.join(cluster, 'fan_b')];

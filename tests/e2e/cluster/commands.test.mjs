@@ -314,6 +314,18 @@ command('relays list', async (run) => {
   assert.match(lines(await run())[1], /^fra-1 +down +eu +0% .* https:..relay.example.org +-$/);
 });
 
+for (const [name, answer, isTrusted] of [
+  ['trust', 'is trusted', true],
+  ['distrust', 'is not trusted', false],
+]) {
+  command(`relays ${name}`, async (run) => {
+    assert.equal(await run('fra-1'), `relay fra-1 ${answer}\n`);
+    assert.equal((await newest()).action, `${name}_relay`);
+    const [{ trusted }] = (await get('/api/admin/relays')).relays;
+    assert.equal(trusted, isTrusted);
+  });
+}
+
 command('relays revoke', async (run) => {
   assert.equal(await run('FRA-1', '--reason', 'Too far'), 'relay fra-1 revoked\n');
   const { action, target, reason } = await newest();

@@ -31,7 +31,7 @@ export class Relay {
   /** Resolves when the relay is ready. It ends with its cluster. Options:
    * - `config`: more lines of its configuration.
    * - `processes`: its `relay.processes`; by default `process` itself serves.
-   * - `region`, `upstreamRegion`: as for `weir relays add`.
+   * - `region`, `upstreamRegion`, `trusted`: as for `weir relays add`.
    * - `https`: viewers and other such relays reach it at a public name, with TLS.
    * - `address`: they reach it at this address of the machine, without TLS.
    * - `cluster`: the URLs at which it reaches nodes; by default their own HTTP ports. */
@@ -75,9 +75,9 @@ export class Relay {
   }
 
   /** Adds it to the site, and returns its token. */
-  async add({ region, upstreamRegion }) {
+  async add({ region, upstreamRegion, trusted }) {
     const body = { name: this.name, public: this.http, region, upstream_region: upstreamRegion };
-    const added = await this.cluster.admin('POST', '/api/admin/relays', body);
+    const added = await this.cluster.admin('POST', '/api/admin/relays', { ...body, trusted });
     return added.token;
   }
 

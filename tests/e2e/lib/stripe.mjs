@@ -161,7 +161,11 @@ export class FakeStripe {
       case 'GET webhook_endpoints':
         return [200, list(this.webhooks)];
       case 'GET invoice_payments':
-        return [200, this.invoicePayments(form.payment?.payment_intent)];
+        return [200, this.invoicePayments(form)];
+      case 'POST refunds':
+        return this.createRefund(form);
+      case 'GET refunds':
+        return [200, list(this.chargeNamed(form)?.own.refunds.toReversed() ?? [])];
       case 'POST subscriptions/ID':
         return this.update(found, form);
       case 'DELETE subscriptions/ID':
@@ -234,11 +238,34 @@ export class FakeStripe {
     return { ...list(rest.slice(0, Number(limit))), has_more: rest.length > Number(limit) };
   }
 
-  invoicePayments(intent) {
-    const paid = Object.values(this.charges).filter((c) => c.payment_intent === intent);
-    const payment = { type: 'payment_intent', payment_intent: intent };
-    const invoices = paid.map(({ own }) => own.invoice).filter(Boolean);
-    return list(invoices.map((invoice) => ({ object: 'invoice_payment', invoice, payment })));
+  invoicePayments({ invoice, payment, status = 'paid' }) {
+    const all = Object.values(this.charges).map((charge) => ({
+      object: 'invoice_payment',
+      invoice: charge.own.invoice,
+      status: 'paid',
+      payment: { type: 'payment_intent', payment_intent: charge.payment_intent },
+    }));
+    const isWanted = (one) =>
+      one.invoice &&
+      one.status === status &&
+      (!invoice || one.invoice === invoice) &&
+      (!payment || one.payment.payment_intent === payment.payment_intent);
+    return list(all.filter(isWanted));
+  }
+
+  chargeNamed({ charge, payment_intent: intent }) {
+    return Object.values(this.charges).find((c) => c.id === charge || c.payment_intent === intent);
+  }
+
+  createRefund(form) {
+    const charge = this.chargeNamed(form);
+    if (!charge) return refuse(400, 'No such payment.', 'resource_missing');
+    if (charge.refunded) return refuse(400, 'It was refunded.', 'charge_already_refunded');
+    if (charge.own.isChargedBack) return refuse(400, 'It was charged back.', 'charge_disputed');
+    const rest = charge.amount - charge.amount_refunded;
+    const amount = Number(form.amount ?? rest);
+    if (amount > rest) return refuse(400, 'More than is left.', 'amount_too_large');
+    return [200, this.refund(charge, amount)];
   }
 
   /** By default, a change applies even if its payment fails. The rest of a month counts as whole. */
@@ -395,12 +422,14 @@ export class FakeStripe {
 
   dispute({ id: charge, amount }, status = 'needs_response') {
     const dispute = { id: this.id('dp'), object: 'dispute', charge, amount, status };
+    this.charges[charge].own.isChargedBack = status === 'needs_response';
     this.report('charge.dispute.created', dispute);
     if (status === 'needs_response') this.report('charge.dispute.funds_withdrawn', dispute);
     return dispute;
   }
 
   win(dispute) {
+    this.charges[dispute.charge].own.isChargedBack = false;
     this.report('charge.dispute.funds_reinstated', { ...dispute, status: 'won' });
   }
 

@@ -12,6 +12,8 @@ const ROUTES = {
   'POST billing_portal/sessions': ['BillingPortal.SessionCreateParams', 'BillingPortal.Session'],
   'POST products': ['ProductCreateParams', 'Product'],
   'GET invoice_payments': ['InvoicePaymentListParams', 'ApiList<Stripe.InvoicePayment>'],
+  'POST refunds': ['RefundCreateParams', 'Refund'],
+  'GET refunds': ['RefundListParams', 'ApiList<Stripe.Refund>'],
   'GET webhook_endpoints': ['WebhookEndpointListParams', 'ApiList<Stripe.WebhookEndpoint>'],
   'GET subscriptions/ID': ['SubscriptionRetrieveParams', 'Subscription'],
   'POST subscriptions/ID': ['SubscriptionUpdateParams', 'Subscription'],

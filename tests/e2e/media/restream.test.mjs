@@ -93,6 +93,24 @@ test('a target that comes up later gets the pictures unchanged', async () => {
   assert.deepEqual(received.slice(0, 30), [...sent, ...sent].slice(from, from + 30));
 });
 
+test('a private test ends a restream, and other audiences do not', async () => {
+  const choose = (scope, choice) => alice.must('PUT', `${ALICE}/audience${scope}`, { running: true, ...choice });
+  const other = await cluster.channel('elsewhere');
+  await choose('/live', { audience: 'invited', guests: ['alice'] });
+  const target = await add(`rtmps://127.0.0.1:${tlsPort}/live`, other.key);
+  await until('the restream', () => liveReady(cluster.nodes[0], 'elsewhere'));
+  await choose('/live', { audience: 'invited', guests: [] });
+  await becomes(target, 'private_test');
+  await until('its end', () => /publish_ended.*channel=elsewhere/.test(readFileSync(cluster.nodes[0].log, 'utf8')));
+  await choose('', { audience: 'invited', guests: [] });
+  await choose('/live', { audience: 'public' });
+  await becomes(target, 'private_test');
+  await choose('', { audience: 'public' });
+  await becomes(target, 'live');
+  await cluster.cli('channel', 'unrestream', 'alice', target.id);
+  await until('its removal', async () => (await targets()).length === 1);
+});
+
 test('private addresses, wrong certificates and wrong keys are refused', async () => {
   await assert.rejects(add(cluster.nodes[0].rtmp, mirror.key), /private_address/);
   await assert.rejects(add(`rtmps://127.0.0.1:${tlsPort}/live`, key), /own key/);

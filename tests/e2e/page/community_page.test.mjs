@@ -8,7 +8,11 @@ import { publish } from '../lib/stream.mjs';
 
 let cluster, node, browser;
 before(async () => {
-  cluster = await Cluster.start('chat.rate_ms = 0\nchat.sample_per_s = 5\nmedia.rung_height = 0', undefined, 1);
+  cluster = await Cluster.start(
+    'chat.rate_ms = 0\nchat.sample_per_s = 5\nmedia.rung_height = 0',
+    undefined,
+    1,
+  );
   [node] = cluster.nodes;
   browser = await launch();
 });
@@ -31,17 +35,31 @@ async function open(t, person, path, options = {}) {
 test('a viewer replies, completes, picks emotes, stakes points, mutes and follows a raid', async (t) => {
   const { owner, guest } = await openRoom(t, cluster, 'mara');
   await openRoom(t, cluster, 'friend');
-  const [teo, yuki, bea] = [await guest('teo'), await guest('yuki', 'vip'), await guest('bea', 'moderator')];
+  const [teo, yuki, bea] = [
+    await guest('teo'),
+    await guest('yuki', 'vip'),
+    await guest('bea', 'moderator'),
+  ];
   const studio = await open(t, owner, '/-/go-live/mara/emotes');
   await studio.getByLabel('Name', { exact: true }).fill(':Lantern:');
-  await studio.getByLabel('Picture').setInputFiles({ name: 'a.gif', mimeType: 'image/gif', buffer: picture(3) });
+  await studio
+    .getByLabel('Picture')
+    .setInputFiles({ name: 'a.gif', mimeType: 'image/gif', buffer: picture(3) });
   await studio.use('Add');
   await studio.getByText(':lantern:').waitFor();
   await studio.goto(`${node.http}/dock/mara`);
-  const stream = publish(`${node.rtmp}/${(await cluster.admin('POST', '/api/admin/channels/mara/key', {})).stream_key}`, undefined, 'smptebars=size=320x180:rate=10');
+  const stream = publish(
+    `${node.rtmp}/${(await cluster.admin('POST', '/api/admin/channels/mara/key', {})).stream_key}`,
+    undefined,
+    'smptebars=size=320x180:rate=10',
+  );
   t.after(() => stream.stop());
   await cluster.cli('sub', 'grant', 'yuki', 'mara', '--months', '3', '--tier', '1', '--key', 'y');
-  await Promise.all([yuki.sees('notice'), yuki.sees('stream_start'), yuki.must('color', { color: '#ffff00' })]);
+  await Promise.all([
+    yuki.sees('notice'),
+    yuki.sees('stream_start'),
+    yuki.must('color', { color: '#ffff00' }),
+  ]);
   await bea.must('send', { text: 'Welcome, all of you', style: 'announcement' });
   await yuki.must('send', { text: 'The lantern is on the left pier, @Teo' });
   const page = await open(t, teo, '/mara');
@@ -57,7 +75,10 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await page.use('water wave');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await page.box.press('Enter');
-  assert.equal((await owner.sees('message', { text: 'Thanks @yuki :lantern: 🌊' })).reply.user, 'yuki');
+  assert.equal(
+    (await owner.sees('message', { text: 'Thanks @yuki :lantern: 🌊' })).reply.user,
+    'yuki',
+  );
   await page.waitForFunction(() => document.querySelector('.lines .emote')?.naturalHeight === 56);
 
   await studio.tool('Welcome', 'More about bea');
@@ -80,12 +101,20 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await studio.use('Winner: Yes');
   await page.getByText('Points: 15').waitFor();
 
-  const phone = await open(t, teo, '/mara', { viewport: { width: 390, height: 480 }, hasTouch: true, isMobile: true });
+  const phone = await open(t, teo, '/mara', {
+    viewport: { width: 390, height: 480 },
+    hasTouch: true,
+    isMobile: true,
+  });
   await phone.line('Thanks').waitFor({ state: 'attached' });
   await phone.box.fill('Good evening @b');
   const { y, height } = await phone.box.boundingBox();
-  assert.ok(y + height <= 480 && await phone.getByRole('option', { name: '@bea' }).isVisible(), 'both fit above a keyboard');
-  if (process.env.WEIR_SHOTS) await phone.screenshot({ path: `${process.env.WEIR_SHOTS}/phone.png` });
+  assert.ok(
+    y + height <= 480 && (await phone.getByRole('option', { name: '@bea' }).isVisible()),
+    'both fit above a keyboard',
+  );
+  if (process.env.WEIR_SHOTS)
+    await phone.screenshot({ path: `${process.env.WEIR_SHOTS}/phone.png` });
   await phone.close();
 
   await page.tool('Thanks', 'Delete');
@@ -113,12 +142,19 @@ test('a moderator reviews, filters, times out and undoes by keyboard', async (t)
   await page.use('Add filter');
   // The page grows by the filter and by its entry in the log.
   await page.getByRole('button', { name: 'Remove: boat*' }).waitFor();
-  await page.getByText(/: boat\*/).first().waitFor();
+  await page
+    .getByText(/: boat\*/)
+    .first()
+    .waitFor();
   await page.line('FREE BOATS').focus();
   const place = await page.line('FREE BOATS').boundingBox();
   await owner.must('send', { text: 'We leave at nine' });
   await page.line('nine').waitFor();
-  assert.deepEqual(await page.line('FREE BOATS').boundingBox(), place, 'a short list stands still, too');
+  assert.deepEqual(
+    await page.line('FREE BOATS').boundingBox(),
+    place,
+    'a short list stands still, too',
+  );
   await page.tool('FREE BOATS', 'More about spamwave');
   await page.getByLabel('Reason').fill('advertising');
   await page.getByLabel('Duration').selectOption('3600');
@@ -153,7 +189,7 @@ test('an open page follows roles and bans, and keeps commands of other sites pri
   }
   await page.box.fill('/whisper quay secret');
   await page.box.press('Enter');
-  await page.getByText('Only /me and /announce').waitFor();
+  await page.getByText('there is no such command').waitFor();
 });
 
 test('a viewer of a busy room is told so, and sees what they wrote', async (t) => {
@@ -172,13 +208,16 @@ test('the overlay shows each alert once, also those that came while it was close
   const { owner, guest } = await openRoom(t, cluster, 'stage');
   const follow = async (name) => {
     const fan = await guest(name);
-    for (const method of ['PUT', 'DELETE', 'PUT']) await fan.api(method, '/api/channels/stage/follow');
+    for (const method of ['PUT', 'DELETE', 'PUT'])
+      await fan.api(method, '/api/channels/stage/follow');
     await owner.sees('follow', { user: name });
   };
   await follow('earlier');
   const page = await open(t, undefined, '/-/alerts/stage?seconds=600');
   const url = page.url();
-  await until('the overlay has joined', () => page.evaluate(() => localStorage.getItem('weir.alerts.stage')));
+  await until('the overlay has joined', () =>
+    page.evaluate(() => localStorage.getItem('weir.alerts.stage')),
+  );
   await follow('kofi');
   assert.equal(await page.locator('.alert').textContent(), 'kofi follows you');
   await page.goto('about:blank');

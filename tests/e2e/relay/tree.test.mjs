@@ -244,7 +244,7 @@ test('a ticket holds at one parent until the revocation, and the token stays sec
   assert.ok(!JSON.stringify(sent).includes(child.token));
   // The recorder has no script, and a parent must not be able to change one.
   const page = await until('the page', () => child.get('/alice'));
-  const [script] = /\/assets\/[^"]+\.js/.exec(await page.text());
+  const [, script] = /src="(\/assets\/[^"]+\.js)"/.exec(await page.text());
   await until('the script', () => child.get(script));
   assert.ok(!askedPaths.includes(script));
 

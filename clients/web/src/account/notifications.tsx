@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
 import { toast } from '../app/toast';
+import { siteName } from '../brand/brand';
 import { ask, type Me } from '../net/api';
 import { Switch } from '../parts/field';
 import { Icon } from '../parts/icon';
@@ -70,7 +71,7 @@ export function Notifications({ user }: { user: Me }) {
         ))}
       </ul>
       {canPush ? <p><button type="button" class="btn main" disabled={isBusy} onClick={() => void add()}><Icon name="bell" />{t.thisBrowser}</button></p>
-        : <p class="note warn"><Icon name="info" /><span>{t.noPush}</span></p>}
+        : <p class="note warn"><Icon name="info" /><span>{t.noPush(siteName())}</span></p>}
     </div>
   );
 }

@@ -8,11 +8,13 @@ import { ask, site, type Me } from '../net/api';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
+import { Name } from '../parts/name';
 import { Pebble, renewed } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 import { DeleteAccount } from './deletion';
 import { Proof } from './proof';
+import { ShownName } from './shown_name';
 
 function OwnPicture({ user }: { user: Me }) {
   const done = (answer: Awaited<ReturnType<typeof ask>>) => {
@@ -53,11 +55,12 @@ export function Profile({ user }: { user: Me }) {
     <div class="stack wide-gap">
       <div class="box stack">
         <OwnPicture user={user} />
-        <p><strong><bdi>{user.display_name}</bdi></strong>{user.email && <>, <bdi>{user.email}</bdi></>}</p>
+        <p><strong><Name account={user.display_name} shown={user.shown_name} /></strong>{user.email && <>, <bdi>{user.email}</bdi></>}</p>
         {user.channels.length === 0
           ? <p class="row wrap"><button type="button" class="btn main" onClick={() => void create()}><Icon name="cam" />{t.createChannel}</button></p>
           : <p class="row wrap">{user.channels.map((c) => <a key={c} class="btn" href={`/-/go-live/${c}`}><Icon name="cam" /><span class="one">{t.yourChannel(c)}</span></a>)}</p>}
       </div>
+      <ShownName user={user} />
       <div class="box stack">
         <h2>{t.email}</h2>
         <Form path="/api/me/email" button={t.save} fixed={{ email: '' }} done={() => void loadMe().then(() => toast(t.saved))}>

@@ -9,7 +9,7 @@ import { explain } from '../parts/problem';
 import { t } from '../text';
 
 export interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean;
-  price?: { minor: number; currency: string; digits: number } }
+  price?: { minor: number; currency: string; digits: number }; change_prices?: number[] }
 
 /** `incomplete`: the nodes of some channels are down. */
 interface Listed { subscriptions: Subscription[]; incomplete?: boolean }
@@ -20,6 +20,12 @@ export async function subscriptions(channel?: string): Promise<Listed> {
   return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.expires_ms > Date.now()) };
 }
 
+/** Another tier has the channel's present price. */
+function offer(s: Subscription, tier: number): string {
+  const minor = s.change_prices?.[tier - 1];
+  return tier !== s.tier && minor && s.price ? `${t.tierOf(tier)}: ${money(minor, s.price)}` : t.tierOf(tier);
+}
+
 export function Subscriptions({ user }: { user: string }) {
   const { value, again } = useLoaded(() => subscriptions(), 'subscriptions');
   const renew = async (s: Subscription) => {
@@ -28,7 +34,7 @@ export function Subscriptions({ user }: { user: string }) {
     again();
   };
   const change = async (s: Subscription, tier: number) => {
-    const answer = await ask('PUT', `/api/me/subscriptions/${s.channel}`, { tier });
+    const answer = await ask('PUT', `/api/me/subscriptions/${s.channel}`, { tier, minor: s.change_prices?.[tier - 1] });
     toast(answer.ok ? t.saved : explain(answer));
     again();
   };
@@ -54,7 +60,7 @@ export function Subscriptions({ user }: { user: string }) {
             </div>
             {s.renews && (
               <select class="round" aria-label={t.tierFor(s.channel)} value={s.tier} onChange={(e) => void change(s, Number(e.currentTarget.value))}>
-                {[1, 2, 3].map((x) => <option key={x} value={x}>{t.tierOf(x)}</option>)}
+                {[1, 2, 3].map((x) => <option key={x} value={x}>{offer(s, x)}</option>)}
               </select>
             )}
             {s.plan && s.card && <button type="button" class="btn" onClick={() => void manage(s)}>{t.card}</button>}

@@ -10,6 +10,7 @@ const ACTIONS = {
   suspend_user: ['PUT', 'users/NAME/suspension'],
   restore_user: ['DELETE', 'users/NAME/suspension'],
   remove_picture: ['DELETE', 'users/NAME/picture'],
+  remove_shown_name: ['DELETE', 'users/NAME/shown-name'],
   remove_factor: ['DELETE', 'users/NAME/factor'],
   delete_user: ['DELETE', 'users/NAME'],
   suspend_channel: ['PUT', 'channels/NAME/suspension'],
@@ -17,10 +18,14 @@ const ACTIONS = {
   end_broadcast: ['POST', 'channels/NAME/end'],
   remove_broadcast: ['DELETE', 'channels/NAME/broadcasts/ID'],
   remove_clip: ['DELETE', 'channels/NAME/clips/ID'],
+  remove_banner: ['DELETE', 'channels/NAME/artwork/banner'],
+  remove_offline_picture: ['DELETE', 'channels/NAME/artwork/offline'],
   transfer_channel: ['POST', 'channels/NAME'],
   delete_channel: ['DELETE', 'channels/NAME'],
   undelete_channel: ['POST', 'trash/channels/NAME/restore'],
   erase_channel: ['DELETE', 'trash/channels/NAME'],
+  trust_relay: ['PUT', 'relays/NAME/trust'],
+  distrust_relay: ['DELETE', 'relays/NAME/trust'],
   revoke_relay: ['DELETE', 'relays/NAME'],
 } as const;
 
@@ -45,6 +50,8 @@ function ActionDialog({ chosen, close, done }: { chosen: Chosen; close(): void; 
     <Dialog title={`${title}: ${name}`} close={close}>
       {action === 'delete_user' && <p>{t.deleteUserText}</p>}
       {action === 'delete_channel' && <p>{t.deleteChannelText}</p>}
+      {action === 'trust_relay' && <p>{t.trustRelayText}</p>}
+      {action === 'distrust_relay' && <p>{t.distrustRelayText}</p>}
       {action === 'revoke_relay' && <p>{t.revokeRelayText}</p>}
       {/^(?:delete_user|erase_|remove_|revoke_)/.test(action) && <p>{t.staffFinal}</p>}
       <Form

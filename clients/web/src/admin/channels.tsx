@@ -8,6 +8,8 @@ import { Menu } from '../parts/menu';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
 import { useActions } from './act';
+import { FindChannel } from './find_channel';
+import { NewChannel } from './new_channel';
 import { Pages, usePages } from './pages';
 
 interface Listed {
@@ -71,14 +73,8 @@ export function Channels() {
       <div class="box">
         <div class="head">
           <h2>{t.allChannels}</h2>
-          <input
-            type="search"
-            class="find"
-            aria-label={t.findChannel}
-            placeholder={t.findChannel}
-            autocapitalize="none"
-            onInput={(e) => find(e.currentTarget.value.trim())}
-          />
+          <FindChannel find={find} />
+          {isOperator && <NewChannel done={again} />}
         </div>
         <ul class="list">
           {value?.value.channels.map((c) => (
@@ -99,6 +95,8 @@ export function Channels() {
                 {c.state === 'suspended' && button('restore_channel', c.name)}
                 {isInUse(c) &&
                   button(c.state === 'active' ? 'suspend_user' : 'restore_user', c.owner)}
+                {isInUse(c) && button('remove_banner', c.name)}
+                {isInUse(c) && button('remove_offline_picture', c.name)}
                 {isOperator && c.state !== 'deleted' && button('transfer_channel', c.name)}
                 {isOperator && isInUse(c) && button('delete_channel', c.name)}
                 {isOperator && c.state === 'deleted' && button('undelete_channel', c.name)}

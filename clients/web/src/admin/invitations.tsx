@@ -1,15 +1,14 @@
-// Who may sign up (a setting of the nodes), and invitations.
+// Who may sign up and stream, and invitations.
 import { useState } from 'preact/hooks';
-import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
-import { ask, site } from '../net/api';
+import { ask } from '../net/api';
 import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
+import { PolicyForm } from './policy_form';
 
 export function Invitations() {
-  const mode = useLoaded(site, 'site').value?.signup;
   const [code, show] = useState<string>();
   const invite = async () => {
     const answer = await ask<{ invitation: string }>('POST', '/api/admin/invitations', {});
@@ -17,11 +16,12 @@ export function Invitations() {
     else toast(explain(answer));
   };
   return (
-    <div class="box stack">
-      {mode && <p>{t.signupModes[mode]}</p>}
-      <p class="muted">{t.signupOption} <code>accounts.signup</code></p>
-      <p><button type="button" class="btn main" onClick={() => void invite()}><Icon name="plus" />{t.invite}</button></p>
-      {code && <CopyField label={t.invitationLink} value={`${location.origin}/-/signup?invitation=${encodeURIComponent(code)}`} />}
+    <div class="cols">
+      <PolicyForm group="people" title={t.whoMayJoin} />
+      <div class="box stack">
+        <p><button type="button" class="btn main" onClick={() => void invite()}><Icon name="plus" />{t.invite}</button></p>
+        {code && <CopyField label={t.invitationLink} value={`${location.origin}/-/signup?invitation=${encodeURIComponent(code)}`} />}
+      </div>
     </div>
   );
 }

@@ -46,7 +46,7 @@ function Card({ node: n }: { node: Node }) {
       {n.home_of !== undefined && <p class="muted">{t.homeOf(n.home_of)} {n.zone && t.zone(n.zone)}</p>}
       {hasFigures && <p class="muted">{t.nodeText(n.streams ?? 0, n.viewers ?? 0)}</p>}
       {hasFigures && <Bar label={t.load} part={n.load ?? 0} />}
-      {hasFigures && <Bar label={n.full_in_days != null ? t.diskFull(n.full_in_days) : t.disk} part={used} />}
+      {hasFigures && <Bar label={n.full_in_days != null ? t.diskFull(Math.round(n.full_in_days)) : t.disk} part={used} />}
       {n.version && <p class="muted small">{n.version}</p>}
     </article>
   );

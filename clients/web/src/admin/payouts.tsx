@@ -1,13 +1,15 @@
 // What channels are owed. After a transfer, an operator notes it here.
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { ask, site } from '../net/api';
+import { ask } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
+import { digitsOf } from '../parts/prices';
 import { Problem } from '../parts/problem';
 import { money } from '../app/format';
 import { t } from '../text';
+import { PayeeDetails } from './payee';
 
 interface Owed { channel: string; former?: string; currency: string; minor: number }
 interface Balances { balances_minor: Record<string, number>; other_currencies: Record<string, Record<string, number>> }
@@ -32,8 +34,8 @@ async function owed(): Promise<Owed[]> {
 export function Payouts() {
   const { value, failed, again } = useLoaded(owed, 'owed');
   const [paying, pay] = useState<Owed>();
-  const prices = useLoaded(site, 'site').value?.payments?.prices ?? [];
-  const cost = (x: Owed) => money(x.minor, { currency: x.currency, digits: prices.find((p) => p.currency === x.currency)?.digits ?? 2 });
+  const [shown, show] = useState<Owed>();
+  const cost = (x: Owed) => money(x.minor, { currency: x.currency, digits: digitsOf(x.currency) });
   if (failed) return <Problem why={{ status: 0, code: 'no_answer', message: '' }} />;
   return (
     <div class="box">
@@ -41,12 +43,18 @@ export function Payouts() {
       {value?.length === 0 && <p class="muted">{t.nothingOwed}</p>}
       <ul class="list">
         {value?.map((x) => (
-          <li key={payee(x) + x.currency}>
+          <li key={payee(x) + x.currency} class="wrap">
             <div class="grow"><strong>{payee(x)}</strong><p class="num">{cost(x)}</p></div>
+            <button type="button" class="btn" onClick={() => show(x)}>{t.payoutDetails}</button>
             <button type="button" class="btn" onClick={() => pay(x)}>{t.wasPaid}</button>
           </li>
         ))}
       </ul>
+      {shown && (
+        <Dialog title={`${payee(shown)}: ${cost(shown)}`} close={() => show(undefined)}>
+          <PayeeDetails channel={shown.channel} former={shown.former} />
+        </Dialog>
+      )}
       {paying && (
         <Dialog title={t.paidTo(payee(paying), cost(paying))} close={() => pay(undefined)}>
           <Form path={`/api/admin/channels/${paying.channel}/payouts`} button={t.save} fixed={{ currency: paying.currency, minor: paying.minor, former: paying.former }}

@@ -1,4 +1,4 @@
-// The relays with their load and hit ratio. Operators add and revoke them here.
+// The relays with their load and hit ratio. Operators add, trust and revoke them here.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { number } from '../app/format';
@@ -30,6 +30,7 @@ interface Relay {
   connections: number;
   viewers: number;
   hit_ratio: number | null;
+  trusted: boolean;
 }
 
 interface Added {
@@ -37,7 +38,7 @@ interface Added {
   command: string;
 }
 
-function Card({ relay, revoke }: { relay: Relay; revoke: ComponentChildren }) {
+function Card({ relay, children }: { relay: Relay; children: ComponentChildren }) {
   const look = LOOKS[relay.state];
   const runs = relay.state !== 'down';
   return (
@@ -55,7 +56,8 @@ function Card({ relay, revoke }: { relay: Relay; revoke: ComponentChildren }) {
       <p class="muted small">
         <bdi>{[relay.public, relay.region, relay.version].filter(Boolean).join(' · ')}</bdi>
       </p>
-      <p>{revoke}</p>
+      {relay.trusted && <p>{t.relayIsTrusted}</p>}
+      <div class="row wrap">{children}</div>
     </article>
   );
 }
@@ -131,11 +133,10 @@ export function Relays() {
       {value && !value.ok && <Problem why={value} />}
       <div class="cols">
         {matching.slice(0, SHOWN_MAX).map((relay) => (
-          <Card
-            key={relay.name}
-            relay={relay}
-            revoke={button('revoke_relay', relay.name, '', 'btn')}
-          />
+          <Card key={relay.name} relay={relay}>
+            {button(relay.trusted ? 'distrust_relay' : 'trust_relay', relay.name, '', 'btn')}
+            {button('revoke_relay', relay.name, '', 'btn')}
+          </Card>
         ))}
       </div>
       {matching.length > SHOWN_MAX && <p class="muted">{t.moreRelays}</p>}

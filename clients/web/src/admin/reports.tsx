@@ -1,11 +1,12 @@
 // What users have reported, each with its place.
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { ago } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, channel, stream } from '../net/api';
 import { Icon } from '../parts/icon';
 import { Menu } from '../parts/menu';
+import { openReports } from '../parts/open_reports';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { useActions } from './act';
@@ -37,13 +38,16 @@ function VideoActions({ r, button, turn }: { r: Report; button: Button; turn: nu
       {!r.clip && isLive && button('end_broadcast', r.channel, '', 'btn danger')}
       {r.broadcast && !isLive && button('remove_broadcast', r.channel, r.broadcast, 'btn danger')}
       {value?.owner && button('suspend_channel', r.channel, '', 'btn danger')}
-      {value?.owner && <Menu label={t.moreFor(value.owner)} icon="more">{button('suspend_user', value.owner)}{button('remove_picture', value.owner)}</Menu>}
+      {value?.owner && <Menu label={t.moreFor(value.owner)} icon="more">{button('suspend_user', value.owner)}{button('remove_picture', value.owner)}{button('remove_shown_name', value.owner)}</Menu>}
     </>
   );
 }
 
 export function Reports() {
   const { value, again } = useLoaded(() => ask<{ reports: Report[] }>('GET', '/api/admin/reports'), 'reports', REFRESH_MS);
+  useEffect(() => {
+    if (value?.ok) openReports.value = value.value.reports.length;
+  }, [value]);
   const [turn, nextTurn] = useState(0);
   const { button, dialog } = useActions(() => nextTurn(turn + 1));
   const settle = async (r: Report) => {
@@ -64,7 +68,7 @@ export function Reports() {
                 <p>{r.user && <strong><bdi>{r.user}</bdi></strong>} <span class="muted">{t.inChannel(r.channel)}</span></p>
                 {r.text && <p><q><bdi>{r.text}</bdi></q></p>}
                 {r.reasons.filter((reason) => reason !== 'chat').map((reason) => <p key={reason} dir="auto">{reason}</p>)}
-                <p class="muted small">{t.reportedBy(r.count, r.by[0] ?? '')} · {ago(r.created_ms)}</p>
+                <p class="muted small">{t.reportedBy(r.count, r.by[0] ?? t.withoutAccount)} · {ago(r.created_ms)}</p>
               </div>
               <div class="row wrap">
                 {r.user === '' ? <VideoActions r={r} button={button} turn={turn} /> : (
@@ -72,6 +76,7 @@ export function Reports() {
                     <a class="btn" href={`/-/moderate/${r.channel}`}><Icon name="eye" />{t.toChat}</a>
                     {button('suspend_user', r.user, '', 'btn danger')}
                     {button('remove_picture', r.user, '', 'btn danger')}
+                    {button('remove_shown_name', r.user, '', 'btn danger')}
                   </>
                 )}
                 <button type="button" class="btn" onClick={() => void settle(r)}><Icon name="check" />{t.done}</button>

@@ -7,6 +7,7 @@ import { ask } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { CopyField } from '../parts/field';
 import { Menu } from '../parts/menu';
+import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
@@ -16,7 +17,7 @@ const PAGE = 50;
 const NAME_MAX = 25;
 const LETTERS = '0123456789_abcdefghijklmnopqrstuvwxyz'; // in the order of the list
 
-interface User { name: string; display_name: string; created_ms: number; tokens: number; suspended: boolean }
+interface User { name: string; display_name: string; shown_name?: string; created_ms: number; tokens: number; suspended: boolean }
 interface Role { user: string; role: string }
 
 /** The list is sorted by name and begins behind a name: the last possible one before those that begin with `start`. */
@@ -61,10 +62,10 @@ export function Users() {
           <tbody>
             {shown.map((u) => (
               <tr key={u.name}>
-                <th scope="row"><span class="row"><Pebble user={u.name} text={u.display_name} size="s" /><bdi>{u.display_name}</bdi>{u.suspended && <span class="muted small">{t.userSuspended}</span>}</span></th>
+                <th scope="row"><span class="row"><Pebble user={u.name} text={u.display_name} size="s" /><Name account={u.display_name} shown={u.shown_name} />{u.suspended && <span class="muted small">{t.userSuspended}</span>}</span></th>
                 <td>
                   <select aria-label={t.roleOf(u.name)} value={role(u.name)} onChange={(e) => void set(u.name, e.currentTarget.value)}>
-                    {['', 'staff', 'operator'].map((r) => <option key={r} value={r} selected={r === role(u.name)}>{t.clusterRoles[r]}</option>)}
+                    {['', 'staff', 'operator'].map((r) => <option key={r} value={r} selected={r === role(u.name)}>{t.clusterRoles[r || 'user']}</option>)}
                   </select>
                 </td>
                 <td class="muted wide">{day(u.created_ms)}</td>
@@ -73,6 +74,7 @@ export function Users() {
                     <button type="button" onClick={() => void reset(u.name)}>{t.resetLink}</button>
                     {button(u.suspended ? 'restore_user' : 'suspend_user', u.name)}
                     {button('remove_picture', u.name)}
+                    {u.shown_name && button('remove_shown_name', u.name)}
                     {button('remove_factor', u.name)}
                     {button('delete_user', u.name)}
                   </Menu>

@@ -52,6 +52,13 @@ export function day(ms: number): string {
   return format({ dateStyle: 'medium', timeStyle: 'short' }).format(ms);
 }
 
+/** "Fri, Mar 1, 7:00 – 8:30 PM", with the year unless it is this one. */
+export function period(fromMs: number, untilMs: number): string {
+  const year = new Date(fromMs).getFullYear() === new Date().getFullYear() ? undefined : 'numeric';
+  const date = { weekday: 'short', day: 'numeric', month: 'short', year } as const;
+  return format({ ...date, hour: 'numeric', minute: '2-digit' }).formatRange(fromMs, untilMs);
+}
+
 /** "14:58", on the 24-hour clock: short, and the same in every country. */
 export function timeOfDay(ms: number): string {
   return format({ hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }).format(ms);
@@ -65,6 +72,17 @@ export function dayName(ms: number): string {
 /** "December 2026" for "2026-12". */
 export function monthName(month: string): string {
   return format({ month: 'long', year: 'numeric', timeZone: 'UTC' }).format(Date.parse(`${month}-01T00:00:00Z`));
+}
+
+/** "Dec 18", for an axis. */
+export function shortDay(ms: number): string {
+  return format({ month: 'short', day: 'numeric' }).format(ms);
+}
+
+/** "Dec 2026" for "2026-12". */
+export function shortMonth(month: string): string {
+  const first = Date.parse(`${month}-01T00:00:00Z`);
+  return format({ month: 'short', year: 'numeric', timeZone: 'UTC' }).format(first);
 }
 
 /** "3 hours ago", "yesterday". */

@@ -1,9 +1,13 @@
 // The head of every page: where one can go, search, news, and the user's own menu.
+import { siteLogo, siteName } from '../brand/brand';
+import { PageLinks } from '../brand/parts';
 import { Icon } from '../parts/icon';
 import { Menu } from '../parts/menu';
+import { WithOpenReports } from '../parts/open_reports';
 import { Pebble } from '../parts/pebble';
 import { LANGUAGES, changeLanguage, t } from '../text';
 import { ago } from './format';
+import { ModeratedInMenu } from './moderated';
 import { news, seeNews, seenMs } from './news';
 import { address } from './router';
 import { SearchBox } from './search_box';
@@ -30,9 +34,12 @@ function Settings() {
   return (
     <>
       <button type="button" onClick={changeTheme}><Icon name="sun" />{t.theme}</button>
-      {Object.entries(LANGUAGES).filter(([code]) => code !== document.documentElement.lang).map(([code, name]) => (
-        <button key={code} type="button" lang={code} onClick={() => changeLanguage(code)}><Icon name="globe" />{name}</button>
-      ))}
+      <span class="languages" role="group" aria-label={t.language}>
+        {Object.entries(LANGUAGES).map(([code, name]) => (
+          <button key={code} type="button" lang={code} aria-current={code === document.documentElement.lang} onClick={() => changeLanguage(code)}>{name}</button>
+        ))}
+      </span>
+      <PageLinks />
     </>
   );
 }
@@ -47,15 +54,16 @@ function OwnMenu() {
       {user.channels.map((name) => <a key={name} href={`/${name}`}><Icon name="play" />{t.yourChannel(name)}</a>)}
       <a href="/-/go-live"><Icon name="cam" />{t.goLive}</a>
       {user.channels.slice(0, 1).map((name) => <a key={name} href={`/-/moderate/${name}`}><Icon name="shield" />{t.moderate}</a>)}
-      {isStaff && <a href="/-/admin"><Icon name="server" />{t.administration}</a>}
+      {isStaff && <a href="/-/admin"><Icon name="server" /><WithOpenReports title={t.administration} /></a>}
       <Settings />
       <button type="button" onClick={() => void logOut().then((done) => (done ? startAfresh() : undefined))}><Icon name="out" />{t.logOut}</button>
+      <ModeratedInMenu user={user.user} />
     </Menu>
   );
 }
 
 export function Logo() {
-  return <a class="logo" href="/" aria-label={`Weir: ${t.home}`}><img src="/favicon.svg" alt="" width="32" height="32" /><span class="wide">Weir</span></a>;
+  return <a class="logo" href="/" aria-label={`${siteName()}: ${t.home}`}><img src={siteLogo()} alt="" width="32" height="32" /><span class="wide" dir="auto">{siteName()}</span></a>;
 }
 
 export function Header() {

@@ -1,9 +1,11 @@
 // What several screens do.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { siteName } from '../brand/brand';
 
 /** The title of the window or tab. */
 export function useTitle(title: string | undefined): void {
-  useEffect(() => { document.title = title ? `${title} · Weir` : 'Weir'; }, [title]);
+  const site = siteName();
+  useEffect(() => { document.title = title ? `${title} · ${site}` : site; }, [title, site]);
 }
 
 const RETRY_MS = 5000;

@@ -2,6 +2,8 @@
 // screens/login.tsx, and so on.
 import { signal } from '@preact/signals';
 import type { FunctionComponent } from 'preact';
+import { channelAt } from './addresses';
+import { brand } from '../brand/brand';
 import { prepareFormats } from './format';
 
 /** What an address names. */
@@ -25,6 +27,7 @@ const PAGES: [RegExp, string][] = [
   [new RegExp(`^/dock/${CHANNEL}$`), 'dock'],
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],
   [new RegExp(`^/${CHANNEL}/clip/([0-9a-f]{16})$`), 'clip'],
+  [new RegExp(`^/${CHANNEL}/event/([0-9a-f]{16})$`), 'event'],
   [new RegExp(`^/${CHANNEL}$`), 'channel'],
 ];
 
@@ -54,8 +57,11 @@ export function placeOf(href: string): Place {
   const path = whole.startsWith('/category/') ? whole : whole.replace(/([^/])[.,:;!?)\]'*]+$/, '$1');
   const own = /^\/-\/([a-z-]+)(?:\/([^/]+))?(?:\/([^/]+))?$/.exec(path);
   if (own && fileOf(own[1]!)) return { screen: own[1]!, name: decode(own[2]), id: decode(own[3]), query: url.searchParams };
+  const home = brand.peek().home_channel;
+  if (path === '/' && home) return { screen: 'channel', name: home, id: '', query: url.searchParams };
   for (const [pattern, screen] of PAGES) {
     const found = pattern.exec(screen === 'category' ? path : path.toLowerCase());
+    if (found && screen === 'channel') return { screen, name: channelAt(found[1]!), id: '', query: url.searchParams };
     if (found) return { screen, name: decode(found[1]), id: found[2] ?? '', query: url.searchParams };
   }
   return { screen: 'lost', name: path, id: '', query: url.searchParams };
@@ -63,7 +69,7 @@ export function placeOf(href: string): Place {
 
 /** The page of the site that has this short address, such as /login, unless a channel has the name. */
 export function pageNamed(name: string): string | undefined {
-  return fileOf(name) && !['home', 'channel', 'broadcast', 'clip', 'category', 'embed', 'dock', 'alerts', 'lost'].includes(name) ? `/-/${name}` : undefined;
+  return fileOf(name) && !['home', 'channel', 'broadcast', 'clip', 'event', 'category', 'embed', 'dock', 'alerts', 'lost', 'page'].includes(name) ? `/-/${name}` : undefined;
 }
 
 export async function screenOf(place: Place): Promise<Screen> {
@@ -81,9 +87,17 @@ export function prepare(screen: string): void {
   else setTimeout(load, 500);
 }
 
+const laterParts: (() => Promise<unknown>)[] = [];
+
+/** Adds a part of a screen to what `prepareAll` loads. */
+export function prepareWithScreens(load: () => Promise<unknown>): void {
+  laterParts.push(load);
+}
+
 /** Loads all screens ahead: scripts come only from the page's own node, which may fail. */
 export async function prepareAll(): Promise<void> {
   await Promise.allSettled(Object.values(files).map((load) => load()));
+  await Promise.allSettled(laterParts.map((load) => load()));
   document.documentElement.dataset.prepared = '';
 }
 

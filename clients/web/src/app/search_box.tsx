@@ -1,6 +1,7 @@
 // The search field in the head of the page, with what it finds while one types.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { search, type Found } from '../net/api';
+import { Name } from '../parts/name';
 import { t } from '../text';
 import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
@@ -32,7 +33,7 @@ export function SearchBox() {
       all[(all.indexOf(document.activeElement as HTMLElement) + step + all.length) % all.length]?.focus();
     }
   };
-  const isFound = found && found.channels.length + found.categories.length + found.broadcasts.length > 0;
+  const isFound = found && found.channels.length + found.categories.length + found.broadcasts.length + found.clips.length > 0;
   return (
     <form ref={form} class="search" role="search" onKeyDown={key} onFocusIn={() => open(true)}
       onFocusOut={(e) => { if (!form.current?.contains(e.relatedTarget as Node)) close(); }}
@@ -51,7 +52,7 @@ export function SearchBox() {
           {found.channels.slice(0, SHOWN).map((c) => (
             <a key={c.name} href={`/${c.name}`}>
               <Pebble user={c.name} text={c.display_name} size="s" />
-              <span class="grow"><bdi>{c.display_name}</bdi><br /><span class="muted small">{c.live ? t.live : t.channel}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
+              <span class="grow"><Name account={c.display_name} shown={c.shown_name} /><br /><span class="muted small">{c.live ? t.live : t.channel}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
             </a>
           ))}
           {found.categories.slice(0, SHOWN).map((c) => (
@@ -60,6 +61,11 @@ export function SearchBox() {
           {found.broadcasts.slice(0, SHOWN).map((b) => (
             <a key={b.broadcast} href={`/${b.channel}/vod/${b.broadcast}`}>
               <Icon name="clock" /><span><bdi>{b.title || b.display_name}</bdi> <span class="muted small">{ago(b.started_ms)}</span></span>
+            </a>
+          ))}
+          {found.clips.slice(0, SHOWN).map((c) => (
+            <a key={c.clip} href={c.page}>
+              <Icon name="cut" /><span><bdi>{c.title}</bdi> <span class="muted small">{t.clips} · {ago(c.created_ms)}</span></span>
             </a>
           ))}
         </div>

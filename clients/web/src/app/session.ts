@@ -4,6 +4,7 @@ import { ask, askAt, type Me } from '../net/api';
 import * as nodes from '../net/nodes';
 import { cookieUser, pass } from '../net/pass';
 import { explain } from '../parts/problem';
+import { storeMailLanguage } from './mail_language';
 import { address, go } from './router';
 import { toast } from './toast';
 
@@ -33,8 +34,10 @@ export async function loadMe(): Promise<void> {
     return;
   }
   const answer = await ask<Me>('GET', '/api/me');
-  if (answer.ok) me.value = answer.value;
-  else if (answer.status === 401) loggedOut();
+  if (answer.ok) {
+    me.value = answer.value;
+    void storeMailLanguage(answer.value);
+  } else if (answer.status === 401) loggedOut();
   else window.setTimeout(() => void loadMe(), AGAIN_MS);
 }
 

@@ -10,9 +10,14 @@ export interface First {
 
 /** Given out once: later screens ask for newer data. */
 export function takeFirst(): First {
+  const first = peekFirst();
+  document.getElementById('weir-state')?.remove();
+  return first;
+}
+
+export function peekFirst(): First {
   const element = document.getElementById('weir-state');
   if (!element) return {};
-  element.remove();
   try {
     return JSON.parse(element.textContent ?? '') as First;
   } catch {

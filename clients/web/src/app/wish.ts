@@ -3,8 +3,8 @@ import { recall, remember } from './store';
 
 const LIFETIME_MS = 15 * 60_000;
 
-/** The page to return to from a log-in provider, or the channel to follow. */
-type Kind = 'page' | 'follow';
+/** The page to return to from a log-in provider, a channel to follow, or an event's reminder. */
+type Kind = 'page' | 'follow' | 'remind';
 
 export function keepWish(kind: Kind, value: string): void {
   remember(`wish.${kind}`, `${Date.now()} ${value}`);

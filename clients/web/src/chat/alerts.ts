@@ -2,10 +2,12 @@
 import { recall, remember } from '../app/store';
 import { t } from '../text';
 import { ChatClient } from './client';
-import type { RoomEvent } from './events';
+import type { RoomEvent, State } from './events';
 import { noticeText } from './notices';
 
-export interface Alert { offset: number; text: string }
+export interface Alert { offset: number; text: string; isTest?: boolean }
+
+const TEST_MS = 30_000;
 
 function textOf(e: RoomEvent): string {
   if (e.type === 'follow') return e.again || e.user === '' ? '' : t.newFollower(e.user);
@@ -13,8 +15,8 @@ function textOf(e: RoomEvent): string {
   return e.type === 'notice' ? noticeText(e) : '';
 }
 
-/** The result stops it. */
-export function followAlerts(room: string, shownMs: number, show: (alert: Alert | undefined) => void): () => void {
+/** The result stops it. After `refused`, no more alerts come. */
+export function followAlerts(room: string, shownMs: number, show: (alert: Alert | undefined) => void, refused: () => void): () => void {
   const key = `alerts.${room}`;
   const stored = recall(key);
   let waiting: Alert[] = [];
@@ -25,12 +27,21 @@ export function followAlerts(room: string, shownMs: number, show: (alert: Alert 
     shown = waiting.shift();
     show(shown);
     if (!shown) return;
-    remember(key, String(shown.offset));
+    if (!shown.isTest) remember(key, String(shown.offset));
     timer = window.setTimeout(next, shownMs);
   };
-  const client = new ChatClient(room, null, {
+  // A test from before OBS was opened must not appear in a broadcast. This machine's clock may be wrong.
+  const test = async ({ offset, time }: RoomEvent) => {
+    const state = await client.ask<State>({ type: 'state' });
+    if (!state.ok || state.value.now - time > TEST_MS) return;
+    waiting.push({ offset, text: t.testAlert, isTest: true });
+    if (!shown) next();
+  };
+  const client: ChatClient = new ChatClient(room, null, {
     begins: (offset) => { if (recall(key) === null) remember(key, String(offset)); },
+    error: (why) => { if (why.code === 'room_not_found') refused(); },
     event: (e) => {
+      if (e.type === 'test_alert') void test(e);
       const text = textOf(e);
       if (text !== '') waiting.push({ offset: e.offset, text });
       if (e.type === 'deleted') waiting = waiting.filter((alert) => alert.offset !== e.target);

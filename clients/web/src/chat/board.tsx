@@ -51,7 +51,11 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
     if (stake.current?.reportValidity() === false) return;
     if (await act({ type: 'vote', id: c.id, option, points: stake.current?.valueAsNumber })) await room.load();
   };
-  const decide = (status: string, winner?: number) => void act({ type: 'decide', id: c.id, status, winner });
+  // A contest of an earlier audience has no events any more.
+  const decideAndLoad = async (status: string, winner?: number) => {
+    if (await act({ type: 'decide', id: c.id, status, winner })) await room.load();
+  };
+  const decide = (status: string, winner?: number) => void decideAndLoad(status, winner);
   if (!isUndecided && left <= -RESULT_S) return null;
   return (
     <details class={`contest ${c.type}`} open={startsOpen}>

@@ -5,6 +5,7 @@ import * as delivery from '../net/delivery';
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
 import { cookieUser, pass, passFor } from '../net/pass';
+import { ticketOf } from '../net/tickets';
 import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
 import { Questions, type Outcome } from './questions';
@@ -179,7 +180,7 @@ export class ChatClient {
   }
 
   private tell(command: object): void {
-    if (this.socket?.readyState === WebSocket.OPEN) this.socket.send(JSON.stringify(command));
+    if (this.socket?.readyState === WebSocket.OPEN) this.socket.send(JSON.stringify({ ...command, ticket: ticketOf(this.room) }));
   }
 
   private open(): void {

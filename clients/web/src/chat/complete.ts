@@ -1,7 +1,8 @@
-// Completes @names and :emotes in the message box. Arrows choose, Tab takes. Enter takes only what an arrow has chosen: otherwise it sends.
+// Completes /commands, @names and :emotes in the message box. Arrows choose, Tab takes. Enter takes only what an arrow has chosen: otherwise it sends.
 import { h, replace } from '../app/dom';
 import { t } from '../text';
 import { choices, loadEmoji, type Choice } from './emoji';
+import { suggest } from './slash/suggest';
 import type { RoomState } from './state';
 import { unfinished } from './text';
 
@@ -25,7 +26,7 @@ export class Completion {
   /** False: the key is not for the list. */
   key(e: KeyboardEvent): boolean {
     const n = this.found.length;
-    if (n === 0 || e.isComposing || e.shiftKey || this.word() === '') return false;
+    if (n === 0 || e.isComposing || e.shiftKey || (this.word() === '' && !suggest(this.room, this.before()))) return false;
     if (e.key === 'ArrowDown') this.show(this.found, (this.at + 1) % n);
     else if (e.key === 'ArrowUp') this.show(this.found, (Math.max(this.at, 0) + n - 1) % n);
     else if (e.key === 'Tab' || (e.key === 'Enter' && this.at >= 0)) this.take(this.found[Math.max(this.at, 0)]!);
@@ -39,11 +40,17 @@ export class Completion {
     this.show([]);
   }
 
+  private before(): string {
+    return this.input.value.slice(0, this.input.selectionStart);
+  }
+
   private word(): string {
-    return unfinished(this.input.value.slice(0, this.input.selectionStart))?.toLowerCase() ?? '';
+    return suggest(this.room, this.before())?.word ?? unfinished(this.before())?.toLowerCase() ?? '';
   }
 
   private find(): void {
+    const forCommand = suggest(this.room, this.before());
+    if (forCommand) return this.show(forCommand.choices.slice(0, SHOWN));
     const word = this.word();
     const names = [...this.room.names].reverse().map((name) => ({ name: '', text: `@${name}` })).filter((c) => word !== '' && c.text.startsWith(word));
     this.show((word.startsWith(':') ? choices(this.room, word).filter((c) => !c.lockedTier) : names).slice(0, SHOWN));

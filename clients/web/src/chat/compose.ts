@@ -1,17 +1,18 @@
 // Where one writes: the login, the message box with its slow mode, and what waits to be sent or was refused.
 import { Completion } from './complete';
 import type { Message } from './events';
+import { parse, type Parsed } from './slash/parse';
+import { mayUse, type Slash } from './slash/table';
+import { faultText, isolated, unknownText } from './slash/words';
 import { refusalText, type RoomState } from './state';
 import { oneLine } from './text';
 import { h, icon, replace } from '../app/dom';
 import { clock, span } from '../app/format';
 import { logInPath } from '../app/session';
 import { t } from '../text';
-import type { Entry, Refusal } from './outbox';
+import type { Command, Entry, Refusal } from './outbox';
 
 const TEXT_MAX = 500;
-// Habits from other sites, which must not become public by accident.
-const COMMAND = /^\/(?!(?:me|announce) )[a-z9]+(?: |$)/i;
 const TICK_MS = 200;
 const SHOW_WAITING_MS = 400; // a message that is answered sooner is not shown as waiting
 
@@ -20,7 +21,8 @@ export interface ComposeActions {
   logout(): void;
   /** Logged in with a token, not with the page's own log-in. */
   hasToken(): boolean;
-  send(text: string, replyTo?: number): void;
+  send(text: string, replyTo?: number, style?: Command['style']): void;
+  run(command: Slash, request: Slash['request']): void;
   /** Takes back a message that waits. False: too late. */
   cancel(entry: Entry): boolean;
   trouble(why: Refusal): void;
@@ -35,12 +37,13 @@ export class Compose {
   private readonly unsent = h('ul', { class: 'unsent', 'aria-label': t.notSentYet });
   private readonly foot = h('div', { class: 'chat-foot' });
   private readonly replying = h('p', { class: 'done', hidden: true });
+  private readonly banReason = h('p', { class: 'done ban-reason', hidden: true });
   private readonly points = h('span', { class: 'points', title: t.pointsText }, t.points(0));
   private readonly preferences = h('button', { type: 'button', class: 'quiet', title: t.chatSettings, onclick: () => { this.room.dialog.value = 'preferences'; } },
     icon('gear'), t.settings);
   private readonly completion: Completion;
   private replyTo: number | undefined;
-  readonly element = h('div', { class: 'writing' }, this.unsent, this.replying, this.foot);
+  readonly element = h('div', { class: 'writing' }, this.unsent, this.replying, this.banReason, this.foot);
   private readonly timer = window.setInterval(() => this.tick(), TICK_MS);
   private waiting: Entry[] = [];
   private refused: { text: string; why: string }[] = [];
@@ -83,6 +86,7 @@ export class Compose {
   setUser(displayName: string | undefined): void {
     if (displayName === undefined && !this.isLoggedIn && this.foot.querySelector('.login') !== null) return;
     this.saidAt = 0;
+    if (this.isLoggedIn) this.ban(0); // it was another user's
     this.isLoggedIn = displayName !== undefined;
     this.drawFoot(displayName);
     this.drawUnsent();
@@ -118,8 +122,11 @@ export class Compose {
   }
 
   /** The user may not write until then; 0: may write. */
-  ban(until: number): void {
+  ban(until: number, reason = ''): void {
     this.bannedUntil = until;
+    this.banReason.hidden = reason === '';
+    replace(this.banReason, h('span', {}, `${t.whyBanned} `, h('bdi', {}, reason)));
+    if (until === 0) this.input.placeholder = t.say;
     this.drawSlow();
   }
 
@@ -132,6 +139,7 @@ export class Compose {
     }
     if (this.bannedUntil !== 0) {
       this.bannedUntil = 0;
+      this.banReason.hidden = true;
       this.input.placeholder = t.say;
     }
     const wait = this.waitS();
@@ -242,23 +250,35 @@ export class Compose {
   private send(): void {
     const text = oneLine(this.input.value);
     if (text === '') return;
-    if ([...text].length > TEXT_MAX) {
-      this.actions.trouble({ code: '', message: t.tooLong(TEXT_MAX) });
-      return;
-    }
-    if (COMMAND.test(text)) {
-      this.actions.trouble({ code: '', message: t.noCommands });
-      return;
-    }
-    if (this.waitS() > 0) {
-      this.actions.trouble({ code: '', message: t.slowWait(clock(this.waitS())) });
+    const line = parse(text, document.documentElement.lang);
+    const message = [...text].length > TEXT_MAX ? t.tooLong(TEXT_MAX) : this.objection(line);
+    this.completion.close();
+    if (message !== undefined) {
+      this.actions.trouble({ code: '', message });
       return;
     }
     this.input.value = '';
     this.resize();
-    this.completion.close();
-    this.actions.send(text, this.replyTo);
+    if (line.kind === 'message') this.actions.send(line.text, this.replyTo);
+    else if (line.kind === 'command') this.carryOut(line.command, line.request);
     this.reply(undefined);
+  }
+
+  /** Why the line stays in the box. Until the user's role is known, the room decides. */
+  private objection(line: Parsed): string | undefined {
+    if (line.kind === 'unknown') return unknownText(line.meant);
+    const you = this.room.you.peek();
+    if (line.kind !== 'message' && you?.user && !mayUse(line.command, you.role)) {
+      return (line.command.right === 'owner' ? t.slashForOwner : t.slashForModerators)(isolated(`/${line.command.name}`));
+    }
+    if (line.kind === 'wrong') return faultText(line.command, line.fault);
+    const writes = line.kind === 'message' || line.request.type === 'send';
+    return writes && this.waitS() > 0 ? t.slowWait(clock(this.waitS())) : undefined;
+  }
+
+  private carryOut(command: Slash, request: Slash['request']): void {
+    if (request.type === 'send') this.actions.send(String(request.text), this.replyTo, request.style as Command['style']);
+    else this.actions.run(command, request);
   }
 
   private resize(): void {

@@ -1,5 +1,6 @@
 // The windows that open from the chat.
 import { span } from '../app/format';
+import { useLoaded } from '../app/hooks';
 import { Dialog } from '../parts/dialog';
 import { Field } from '../parts/field';
 import { t } from '../text';
@@ -7,6 +8,7 @@ import { Card } from './card';
 import { submitted, useAct, type InRoom } from './hooks';
 import { Picker } from './picker';
 import { Rules } from './rules';
+import { Help } from './slash/help';
 import { nameOf, oneLine } from './text';
 
 const CONTEST_S = [60, 120, 300, 600, 1800];
@@ -67,10 +69,17 @@ function Tools({ room, announce, close }: Props & { close(): void }) {
       )}
       <div class="row wrap">
         <a class="btn" href={`/-/moderate/${room.name}`} onClick={close}>{t.moderate}</a>
+        <button type="button" class="btn" onClick={() => { room.dialog.value = 'many'; }}>{t.selectMany}</button>
+        <button type="button" class="btn" onClick={() => { room.dialog.value = 'commands'; }}>{t.slashCommands}</button>
         <button type="button" class="btn danger" onClick={() => void run({ type: 'clear' })}>{t.clearChat}</button>
       </div>
     </>
   );
+}
+
+function Many({ room }: InRoom) {
+  const loaded = useLoaded(() => import('../desk/select'), '').value;
+  return loaded ? <loaded.SelectMany room={room} /> : <p class="muted">{t.loading}</p>;
 }
 
 export function Dialogs(props: Props) {
@@ -84,5 +93,7 @@ export function Dialogs(props: Props) {
   if (card && !props.hasCards) return <Dialog title={card.user} close={() => { room.card.value = undefined; }}><Card room={room} {...card} report={props.report} /></Dialog>;
   if (open === 'picker') return <Dialog title={t.emotes} close={close}><Picker room={room} insert={pick} /></Dialog>;
   if (open === 'preferences') return <Dialog title={t.chatSettings} close={close}><Preferences room={room} close={close} /></Dialog>;
+  if (open === 'commands') return <Dialog title={t.slashCommands} close={close}><Help room={room} /></Dialog>;
+  if (open === 'many') return <Dialog title={t.selectMany} close={close}><Many room={room} /></Dialog>;
   return open === 'tools' ? <Dialog title={t.tools} close={close}><Tools {...props} close={close} /></Dialog> : null;
 }

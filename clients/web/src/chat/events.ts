@@ -15,6 +15,7 @@ export interface Message extends Head {
   type: 'message';
   user: string;
   display_name: string;
+  shown_name?: string;
   text: string;
   nonce: string;
   badges: Badge[];
@@ -98,6 +99,7 @@ export type RoomEvent = Message | Notice | Ban | Deleted | Restored | Slow | Set
   | { type: 'undone'; changes: RoomEvent[] }
   | { type: 'raid' | 'raided'; channel: string; viewers: number }
   | { type: 'follow'; user: string; again: boolean }
+  | { type: 'test_alert' }
   | { type: 'sampled'; skipped: number });
 
 /** The answer to `state`. */
@@ -110,6 +112,8 @@ export interface State {
   points: number;
   color: string;
   muted: string[];
+  /** While the user is banned in this room. */
+  ban?: { until: number; reason: string };
   votes: { id: number; option: number; points: number }[];
   items: (Pin | Emote | Contest)[];
 }

@@ -47,11 +47,17 @@ function tools(m: Message, actions: LineActions): HTMLElement {
     tool('mods others', icon('more'), t.moreAbout(m.user), () => actions.card(m)));
 }
 
+/** A chosen name is not unique, so the account's name follows it. */
+function nameNodes(m: Message): Child[] {
+  if (!m.shown_name) return [m.display_name];
+  return [h('bdi', {}, m.shown_name), ' ', h('bdi', { class: 'handle', dir: 'ltr' }, `@${m.display_name}`)];
+}
+
 export function messageLine(room: Pick<RoomState, 'emoteUrl'>, m: Message, actions?: LineActions): HTMLElement {
   const at = new Date(m.time);
   const text = h('bdi', { class: 'text', dir: 'auto', 'data-emotes': m.emotes?.join(' ') },
     ...(m.deleted_by === undefined ? textNodes(room, m.text, m.emotes) : [h('em', {}, t.messageDeleted)]));
-  const name = h('span', { class: m.color ? 'name chosen' : 'name', title: m.user, onclick: () => actions?.card(m) }, m.display_name);
+  const name = h('span', { class: m.color ? 'name chosen' : 'name', title: m.user, onclick: () => actions?.card(m) }, ...nameNodes(m));
   name.style.setProperty('--hue', String(hue(m.user)));
   if (m.color) name.style.setProperty('--chosen', m.color);
   const quote = m.reply && h('p', { class: 'quote one', 'data-to': m.reply.user, 'data-target': m.reply.target },

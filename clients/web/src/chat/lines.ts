@@ -91,6 +91,13 @@ export class Lines {
     return this.list.querySelector(`.message[data-offset="${offset}"]`) !== null;
   }
 
+  /** The offset of the user's newest message that still shows its text. */
+  newestOf(user: string): number | undefined {
+    const lines = [...this.list.querySelectorAll<HTMLElement>('.message')];
+    const line = lines.filter((l) => l.dataset.user === user && l.querySelector('.text em') === null).pop();
+    return line && Number(line.dataset.offset);
+  }
+
   show(e: RoomEvent, isUndo = false): void {
     this.time = e.time;
     switch (e.type) {

@@ -81,9 +81,17 @@ export class Moderation {
     this.act({ type: 'delete', offset: m.offset }, () => this.act({ type: 'restore', offset: m.offset }));
   }
 
-  ban(user: string, seconds: number): void {
+  /** A typed command. */
+  order(command: Command): void {
+    const { type, user = '', seconds = 0, reason, timeout } = command;
+    if (type === 'ban') this.ban(user, seconds, reason);
+    else if (type === 'unban') this.unban(user, timeout);
+    else this.act(command);
+  }
+
+  ban(user: string, seconds: number, reason?: string): void {
     const before = this.until.get(user);
-    this.act({ type: 'ban', user, seconds }, () => {
+    this.act({ type: 'ban', user, seconds, reason }, () => {
       this.act({ type: 'unban', user });
       this.banUntil(user, before); // the ban replaced a shorter one
     });
@@ -102,9 +110,9 @@ export class Moderation {
     this.actions.trouble({ code: '', message: `${failedText(entry.command)}: ${refusalText(why)}` });
   }
 
-  private unban(user: string): void {
+  private unban(user: string, timeout?: boolean): void {
     const before = this.until.get(user);
-    this.act({ type: 'unban', user }, before === undefined ? undefined : () => this.banUntil(user, before));
+    this.act({ type: 'unban', user, timeout }, before === undefined ? undefined : () => this.banUntil(user, before));
   }
 
   private banUntil(user: string, until: number | undefined): void {

@@ -10,6 +10,8 @@ export interface Command {
   reason?: string;
   user?: string;
   seconds?: number;
+  /** Of `unban`: it leaves a permanent ban. */
+  timeout?: boolean;
   offset?: number;
   setting?: string;
   value?: number;

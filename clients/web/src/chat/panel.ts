@@ -7,6 +7,7 @@ import { follow, recall, remember } from '../app/store';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
 import { origin } from '../net/nodes';
+import { ticketOf } from '../net/tickets';
 import { t } from '../text';
 import { Board } from './board';
 import { ChatClient } from './client';
@@ -15,9 +16,10 @@ import { Dialogs } from './dialogs';
 import type { RoomEvent } from './events';
 import { Lines } from './lines';
 import { Moderation } from './moderation';
-import type { Entry, Refusal } from './outbox';
+import type { Command, Entry, Refusal } from './outbox';
 import { earnPoints } from './points';
 import { UnreadRules } from './rules';
+import { run } from './slash/run';
 import { refusalText, RoomState } from './state';
 
 const TROUBLE_MS = 6000;
@@ -74,7 +76,11 @@ export class ChatPanel {
       },
       logout: () => this.client.login(null),
       hasToken: () => recall('token') !== null,
-      send: (text, replyTo) => this.send(text, replyTo),
+      send: (text, replyTo, style) => this.send(text, replyTo, style),
+      run: (command, request) => {
+        this.trouble.hidden = true;
+        run({ room: state, lines: this.lines, moderation: this.moderation, trouble: (why) => this.fail(why) }, command, request);
+      },
       cancel: (entry) => this.client.cancel(entry),
       trouble: (why) => this.fail(why),
     }, recall('token') === null ? userName() : '');
@@ -87,7 +93,7 @@ export class ChatPanel {
     this.compose.element.addEventListener('input', () => { if (Date.now() - this.rulesAt > RULES_MS) this.showRules(); });
     render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
     render(createElement(Dialogs, { room: state, hasCards: options.hasCards === true, report: this.report,
-      insert: (text) => this.compose.insert(text), announce: (text) => this.send(`/announce ${text}`) }), this.dialogs);
+      insert: (text) => this.compose.insert(text), announce: (text) => this.send(text, undefined, 'announcement') }), this.dialogs);
     this.client = new ChatClient(room, recall('token'), {
       state: (now, node) => this.showState(now, node),
       event: (event) => this.show(event),
@@ -109,6 +115,7 @@ export class ChatPanel {
       follow('token', (token) => this.client.login(token)), // another tab logged in or out
       earnPoints(state),
       state.you.subscribe(() => this.setOwner(this.owner)),
+      state.you.subscribe((you) => { if (you?.ban) this.compose.ban(you.ban.until || Infinity, you.ban.reason); }),
       state.settings.subscribe((values) => Object.entries(values).forEach(([name, value]) => this.set(name, value))),
     ];
   }
@@ -127,7 +134,7 @@ export class ChatPanel {
   }
 
   readonly report = (user: string, offset: number): void => {
-    void ask('POST', '/api/reports', { channel: this.room, user, offset, reason: 'chat' }).then((answer) => (answer.ok ? toast(t.reported) : this.fail(answer)));
+    void ask('POST', '/api/reports', { channel: this.room, user, offset, reason: 'chat', ticket: ticketOf(this.room) }).then((answer) => (answer.ok ? toast(t.reported) : this.fail(answer)));
   };
 
   setOwner(owner: string): void {
@@ -152,9 +159,8 @@ export class ChatPanel {
     render(createElement(UnreadRules, { room: this.state, user: this.user, turn: this.rulesAt, close }), this.rules);
   }
 
-  private send(typed: string, replyTo?: number): void {
-    const [, word, text = typed] = /^\/(me|announce) +(.+)/i.exec(typed) ?? [];
-    this.client.do({ type: 'send', text, reply_to: replyTo, style: word === undefined ? undefined : word.length === 2 ? 'action' : 'announcement' });
+  private send(text: string, replyTo?: number, style?: Command['style']): void {
+    this.client.do({ type: 'send', text, reply_to: replyTo, style });
     this.lines.toBottom();
   }
 
@@ -196,7 +202,7 @@ export class ChatPanel {
     this.moderation.event(e);
     this.state.event(e, e.offset > (this.begins ?? -1));
     if (e.type === 'message' && e.user === this.user) this.compose.said(e.time);
-    if (e.type === 'ban' && e.user === this.user) this.compose.ban(e.until || Infinity);
+    if (e.type === 'ban' && e.user === this.user) this.compose.ban(e.until || Infinity, e.reason);
     if (e.type === 'unban' && e.user === this.user) this.compose.ban(0);
   }
 

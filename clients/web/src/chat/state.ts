@@ -1,7 +1,7 @@
 // What a room shows beside its lines, as signals. The answer to `state` sets them, and events keep them current.
 import { computed, signal } from '@preact/signals';
 import { onCurrent } from '../net/nodes';
-import { t } from '../text';
+import { readsEnglish, t } from '../text';
 import type { Contest, Emote, Pin, RoomEvent, State } from './events';
 import type { Refusal } from './outbox';
 import type { Outcome } from './questions';
@@ -12,7 +12,7 @@ const GATHER_MS = 300;
 const SHORT_WAIT_MS = 2000;
 
 export function refusalText(why: Refusal): string {
-  const known = t.refusals[why.code];
+  const known = t.refusals[why.code] ?? (readsEnglish() ? undefined : t.chatErrors[why.code]);
   if (known === undefined) return why.message.charAt(0).toUpperCase() + why.message.slice(1);
   const [, reason] = (why.code === 'banned' && /: (.+)/.exec(why.message)) || [];
   return reason === undefined ? known : `${known} ${t.reason}: ${reason}`;
@@ -29,7 +29,7 @@ export class RoomState {
   readonly sampledAt = signal(0);
   /** Grows when moderators' lists must be loaded again. */
   readonly revision = signal(0);
-  readonly dialog = signal<'picker' | 'preferences' | 'tools' | undefined>(undefined);
+  readonly dialog = signal<'picker' | 'preferences' | 'tools' | 'commands' | 'many' | undefined>(undefined);
   /** Whose card is open, and from which message. */
   readonly card = signal<{ user: string; offset?: number } | undefined>(undefined);
   /** Who wrote lately, the newest last. */
@@ -59,6 +59,7 @@ export class RoomState {
     this.you.value = answer.value;
     this.pin.value = undefined;
     this.emotes.value = [];
+    this.contests.value = {};
     answer.value.items.forEach((item) => this.take(item));
   }
 

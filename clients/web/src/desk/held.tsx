@@ -4,6 +4,7 @@ import { number } from '../app/format';
 import type { Message, Page } from '../chat/events';
 import { useAct, useList, useTask, type InRoom } from '../chat/hooks';
 import { Icon } from '../parts/icon';
+import { Name } from '../parts/name';
 import { t } from '../text';
 import { BanByPhrase } from './phrase';
 import { useStill } from './still';
@@ -28,13 +29,14 @@ export function Held({ room }: InRoom) {
           <Icon name="bin" />{sweep.isBusy ? t.wait : t.removeAll}
         </button>
         <button type="button" class="btn" onClick={() => setBanning(true)}><Icon name="ban" />{t.banByPhrase}</button>
+        <button type="button" class="btn" onClick={() => { room.dialog.value = 'many'; }}><Icon name="check" />{t.selectMany}</button>
       </div>
       {sweep.problem}
       {isBanning && <BanByPhrase room={room} close={() => setBanning(false)} />}
       <ul class="list held tall" {...listeners}>
         {rows.map((m) => (
           <li key={m.offset}>
-            <p><button type="button" class="quiet" onClick={() => { room.card.value = { user: m.user }; }}>{m.display_name}</button> <bdi>{m.text}</bdi></p>
+            <p><button type="button" class="quiet" onClick={() => { room.card.value = { user: m.user }; }}><Name account={m.display_name} shown={m.shown_name} /></button> <bdi>{m.text}</bdi></p>
             <p class="muted small">{t.holds[m.hold]}{m.hold_detail && <>: <bdi>{m.hold_detail}</bdi></>}</p>
             <div class="row wrap">
               {[true, false].map((allow) => (

@@ -1,18 +1,31 @@
 // Actions on many held messages. They are sent one by one, so each is in the log and can be undone.
 import type { Message, Page } from '../chat/events';
+import type { Outcome } from '../chat/questions';
 import { refusalText, type RoomState } from '../chat/state';
 import { sleep } from '../net/nodes';
 import { comparable } from '../text/forms';
 
 const PAGE = 100;
 const PAUSE_MS = 40; // a connection may send 50 requests a second
-const DONE_ALREADY = new Set(['not_found', 'already_banned']);
+const DONE_ALREADY = new Set(['not_found', 'already_banned', 'exists']);
 
-async function request<T>(room: RoomState, command: object): Promise<T | undefined> {
+/** What somebody else has done already counts as done. */
+export async function attempt<T>(
+  room: RoomState,
+  command: object,
+): Promise<Outcome<T | undefined>> {
   const [answer] = await Promise.all([room.ask<T>(command), sleep(PAUSE_MS)]);
+  return !answer.ok && DONE_ALREADY.has(answer.code) ? { ok: true, value: undefined } : answer;
+}
+
+export async function request<T>(room: RoomState, command: object): Promise<T | undefined> {
+  const answer = await attempt<T>(room, command);
   if (answer.ok) return answer.value;
-  if (DONE_ALREADY.has(answer.code)) return undefined;
   throw new Error(refusalText(answer));
+}
+
+export function isOfTeam(m: Message): boolean {
+  return m.badges.some((b) => b.kind !== 'sub' && b.kind !== 'gifter');
 }
 
 /** All that wait now, the newest first. */
@@ -30,9 +43,8 @@ export async function allHeld(room: RoomState): Promise<Message[]> {
 export async function authorsOf(room: RoomState, phrase: string): Promise<string[]> {
   const held = await allHeld(room);
   const shown = await request<Page<Message>>(room, { type: 'history', limit: PAGE });
-  const isTeam = (m: Message) => m.badges.some((b) => b.kind !== 'sub' && b.kind !== 'gifter');
   const found = [...held, ...(shown?.items ?? [])].filter(
-    (m) => m.type === 'message' && !isTeam(m) && comparable(m.text).includes(comparable(phrase)),
+    (m) => m.type === 'message' && !isOfTeam(m) && comparable(m.text).includes(comparable(phrase)),
   );
   return [...new Set(found.map((m) => m.user))].sort();
 }

@@ -14,10 +14,10 @@ interface Event { kind: string; user: string; display_name: string; text: string
 
 function describe(e: Event): string {
   const { by, tier = 1, count = 1, minor = 0, currency = 'usd', digits = 2 } = e;
-  const who = e.display_name || e.user;
+  const who = e.display_name || e.user || t.somebody;
   if (e.kind === 'tip') return t.tipFrom(who, money(minor, { currency, digits }));
   if (e.kind === 'gifts') return t.giftedToRoom(who, count, tier);
-  if (by !== undefined) return t.giftedToUser(by, who, tier);
+  if (by !== undefined) return t.giftedToUser(by || t.somebody, who, tier);
   return t.events[e.kind]?.(who, e.text) ?? e.text;
 }
 

@@ -2,11 +2,14 @@
 import { useState } from 'preact/hooks';
 import { clock, day, number } from '../app/format';
 import { useLoaded } from '../app/hooks';
+import { me } from '../app/session';
+import { AudienceButton } from '../audience/recording';
 import { broadcasts } from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
 import { DeleteBroadcast } from './deletion';
+import { RenameButton } from './rename';
 import { ExportButton, Storage, useLimits } from './storage';
 import { Trash } from './trash';
 
@@ -17,6 +20,7 @@ export function Broadcasts({ channel }: { channel: string }) {
   const list = value?.filter((b) => !b.live);
   const limits = useLimits(channel, list?.length ?? 0);
   const [doomed, doom] = useState<string>();
+  const isOwner = me.value?.channels.includes(channel) === true;
   const closeDialog = () => {
     doom(undefined);
     again();
@@ -32,9 +36,14 @@ export function Broadcasts({ channel }: { channel: string }) {
               <div class="grow">
                 <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
                 <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
+                {b.audience && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
               </div>
-              <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
-              <button type="button" class="btn danger" onClick={() => doom(b.broadcast)}><Icon name="bin" />{t.delete}</button>
+              <div class="row wrap">
+                <RenameButton channel={channel} broadcast={b} renamed={again} />
+                {isOwner && <AudienceButton channel={channel} broadcast={b} changed={again} />}
+                <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
+                <button type="button" class="btn danger" onClick={() => doom(b.broadcast)}><Icon name="bin" />{t.delete}</button>
+              </div>
             </li>
           ))}
         </ul>

@@ -1,13 +1,26 @@
 // Tables for spreadsheets.
 
+/** Where a formula would begin. A spreadsheet that splits at semicolons, tabs or lines may ignore
+ * the quotes around them, and some read the wide signs as well. */
+const FORMULA = /^(?=[\t\r])|(?<=^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
+
 /** Spreadsheets would run a text that begins like a formula. Numbers stay numbers. */
 function cell(value: string | number): string {
   const text = String(value);
-  const isFormula = /^[=+\-@\t\r]/.test(text) && !/^-?\d+(?:\.\d+)?$/.test(text);
-  return `"${(isFormula ? `'${text}` : text).replaceAll('"', '""')}"`;
+  const isNumber = /^-?\d+(?:\.\d+)?$/.test(text);
+  return `"${(isNumber ? text : text.replace(FORMULA, "'")).replaceAll('"', '""')}"`;
 }
 
 /** RFC 4180, with the mark by which spreadsheets know UTF-8. */
 export function csv(rows: (string | number)[][]): string {
   return `\uFEFF${rows.map((row) => row.map(cell).join(',')).join('\r\n')}\r\n`;
+}
+
+/** Hands the table to the browser as a download. */
+export function saveCsv(name: string, rows: (string | number)[][]): void {
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob([csv(rows)], { type: 'text/csv;charset=utf-8' }));
+  link.download = name;
+  link.click();
+  URL.revokeObjectURL(link.href);
 }

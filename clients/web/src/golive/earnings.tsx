@@ -9,7 +9,7 @@ import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
-import { csv } from './csv';
+import { saveCsv } from './csv';
 import { EntryList, type Entries } from './entries';
 import { GoalForm } from './goal';
 
@@ -35,11 +35,7 @@ async function download(channel: string, month: string, owed: Earnings['owed']):
     }
     after = answer.value.next;
   }
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([csv(rows)], { type: 'text/csv;charset=utf-8' }));
-  link.download = `${channel}-${month}.csv`;
-  link.click();
-  URL.revokeObjectURL(link.href);
+  saveCsv(`${channel}-${month}.csv`, rows);
 }
 
 function Statement({ channel, currency, digits, lines }: { channel: string; currency: string; digits: number; lines: Line[] }) {

@@ -5,6 +5,7 @@ import { ask, type Result } from '../net/api';
 import { CopyField, Field } from '../parts/field';
 import { Problem } from '../parts/problem';
 import { t } from '../text';
+import { TestAlert } from './test_alert';
 
 const tierText = (tier: number) => (tier === 0 ? t.everyone : t.fromTier(tier));
 
@@ -38,6 +39,8 @@ export function Emotes({ channel }: { channel: string }) {
       <section class="box stack">
         <h2>{t.alerts}</h2><p>{t.alertsText}</p>
         <CopyField label={t.link} value={`${location.origin}/-/alerts/${channel}`} />
+        <p class="muted small">{t.signedAlertsHint}</p>
+        {room && <TestAlert room={room} />}
       </section>
     </div>
   );

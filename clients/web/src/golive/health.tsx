@@ -44,11 +44,12 @@ function Figures({ measured }: { measured: Measured }) {
       <ul class="list">
         {hasBackup && <li><Icon name="check" class="good" /><strong class="grow">{t.backupReady}</strong></li>}
         {sorted.map((a) => {
-          const text = t.advice[a.code]?.[a.level === 'good' ? 'good' : 'bad'](a.value ?? 0);
+          const isGood = a.level === 'good';
+          const text = isGood ? t.adviceGood[a.code] : t.adviceBad[a.code]?.((a.value ?? 0).toFixed(1));
           return text && (
             <li key={a.code}>
               <Icon name={a.level === 'good' ? 'check' : 'warn'} class={a.level === 'good' ? 'good' : a.level === 'warn' ? 'warm' : 'bad'} />
-              <div class="grow"><strong>{text[0]}</strong>{text[1] && <p class="muted small">{text[1]}</p>}</div>
+              <div class="grow"><strong>{text}</strong>{!isGood && <p class="muted small">{t.adviceFix[a.code]}</p>}</div>
             </li>
           );
         })}

@@ -47,7 +47,7 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
       <details>
         <summary>{t.whatAddsDelay}</summary>
         <ul class="list">
-          {t.delays.map(([setting, why]) => <li key={setting}><div class="grow"><strong>{setting}</strong><p class="muted small">{why}</p></div></li>)}
+          {Object.values(t.delays).map(({ setting, why }) => <li key={setting}><div class="grow"><strong>{setting}</strong><p class="muted small">{why}</p></div></li>)}
         </ul>
       </details>
       {srt && (

@@ -33,6 +33,7 @@ export function Restream({ channel, canEdit = false }: { channel: string; canEdi
     <div class="box stack">
       <h2>{t.restream}</h2>
       {canEdit && <p class="muted">{t.restreamText(value.targets_max)}</p>}
+      {canEdit && value.targets_max > 0 && <p class="muted">{t.restreamUnprotected}</p>}
       <ul class="list">
         {value.targets.map((target) => (
           <li key={target.id} class="wrap">

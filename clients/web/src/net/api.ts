@@ -1,6 +1,9 @@
 // What the nodes answer under /api (docs/reference/api.md).
+import type { Brand } from '../brand/brand';
+import { getAdmitted } from './access';
 import * as nodes from './nodes';
 import { cookieUser, pass, passFor } from './pass';
+import { withTicket, type Audience } from './tickets';
 
 export interface Rendition { name: string; width: number; height: number; frame_rate: number; bandwidth: number }
 
@@ -8,6 +11,7 @@ export interface Stream {
   channel: string;
   owner?: string;
   display_name?: string;
+  shown_name?: string;
   title: string;
   category: string;
   language?: string;
@@ -23,10 +27,20 @@ export interface Stream {
 
 export type ChannelSettings = Record<string, string | boolean>;
 
+/** The URLs of the pictures that a channel has. */
+export interface Artwork { banner?: string; offline?: string }
+
 export interface Channel {
+  /** The title is that of a broadcast that the reader may not watch. */
+  hides_title?: boolean;
   name: string;
   owner: string;
   owner_display_name: string;
+  /** In any script, and not unique. */
+  owner_shown_name?: string;
+  /** Its page is at /ADDRESS instead of /NAME. */
+  address?: string;
+  artwork?: Artwork;
   title: string;
   category: string;
   language: string;
@@ -41,6 +55,8 @@ export interface Channel {
 }
 
 export interface Broadcast {
+  /** Absent: public. */
+  audience?: Audience;
   broadcast: string;
   live: boolean;
   title?: string;
@@ -72,16 +88,18 @@ export interface Clip {
 export interface Category { name: string; channels: number; viewers: number; thumbnail?: string | null }
 
 export interface Found {
-  channels: { name: string; display_name: string; title: string; category: string; live: boolean }[];
+  channels: { name: string; display_name: string; shown_name?: string; title: string; category: string; live: boolean }[];
   categories: { name: string; channels: number }[];
-  broadcasts: { channel: string; display_name: string; broadcast: string; title: string; category: string; started_ms: number; duration_ms: number;
+  broadcasts: { channel: string; display_name: string; shown_name?: string; broadcast: string; title: string; category: string; started_ms: number; duration_ms: number;
     thumbnail: string | null }[];
+  clips: (Clip & { channel: string; display_name: string; shown_name?: string })[];
   meant: string | null;
 }
 
 export interface Me {
   user: string;
   display_name: string;
+  shown_name?: string;
   created_ms: number;
   email: string;
   verified: boolean;
@@ -93,14 +111,22 @@ export interface Me {
   has_password: boolean;
   /** It gets the mails until `email` is verified. */
   confirmed_email: string;
+  /** Of the mails; '' if none is stored. Older nodes lack it. */
+  language?: string;
   /** The staff's reasons, by channel. */
   suspended_channels?: Record<string, string>;
 }
 
 /** Amounts are in the smallest unit of the currency; `share` is the streamer's, per cent. */
-export interface Payments { share: number; prices: { currency: string; digits: number; tiers: number[] }[] }
+export interface Payments { share: number; prices: Price[] }
+export interface Price { currency: string; digits: number; tiers: number[] }
 
-export interface Site { signup: 'closed' | 'invitation' | 'provider' | 'open'; provider?: string; mail?: boolean; servers?: string[]; payments?: Payments; setup_used?: boolean }
+/** Where a user wants earnings to be paid. */
+export interface Payee { user: string; details: string; changed_ms: number }
+
+export interface Policy { streamers?: 'everyone' | 'chosen'; categories?: string[]; categories_fixed?: boolean }
+
+export interface Site extends Policy { settings?: Brand; signup: 'closed' | 'invitation' | 'provider' | 'open'; provider?: string; mail?: boolean; servers?: string[]; payments?: Payments; setup_used?: boolean }
 
 export type Result<T> = { ok: true; value: T } | { ok: false; status: number; code: string; message: string };
 
@@ -119,8 +145,8 @@ const WITH_COOKIES = new Set(['/api/login', '/api/signup', '/api/logout', '/api/
 export async function askAt<T>(origin: string, method: string, path: string, body?: BodyInit): Promise<Result<T>> {
   const signal = AbortSignal.timeout(body instanceof Blob ? UPLOAD_MS : ANSWER_MS);
   const bearer = passFor(origin);
-  const headers = bearer === undefined ? undefined : { Authorization: `Bearer ${bearer}` };
-  const response = await fetch(origin + path, { method, body, headers, cache: 'no-store', signal });
+  const headers = { 'Accept-Language': document.documentElement.lang, ...(bearer !== undefined && { Authorization: `Bearer ${bearer}` }) };
+  const response = await fetch(origin + withTicket(path), { method, body, headers, cache: 'no-store', signal });
   const answer = (await response.json()) as T & { error?: string; message?: string };
   if (response.ok) return { ok: true, value: answer };
   return { ok: false, status: response.status, code: answer.error ?? '', message: answer.message ?? '' };
@@ -165,10 +191,10 @@ export async function ask<T = object>(method: string, path: string, body?: objec
   }
 }
 
-/** undefined: there is no such thing. Other failures throw. */
+/** undefined: there is no such thing, or the visitor may not see it. Other failures throw. */
 export async function json<T>(path: string): Promise<T | undefined> {
-  const answer = await nodes.get(path);
-  if (answer.status === 404) return undefined;
+  const answer = await getAdmitted(path, ask);
+  if (!answer || answer.status === 404) return undefined;
   if (!answer.ok) throw new Error(`${path}: HTTP ${answer.status}`);
   return (await answer.json()) as T;
 }
@@ -197,8 +223,23 @@ export async function stream(channel: string): Promise<Stream | undefined> {
   return (await streams({ channel })).streams.find((s) => s.channel === channel);
 }
 
-export function channel(name: string): Promise<Channel | undefined> {
-  return json<Channel>(`/api/channels/${name}`);
+/** Asks again with the log-in; `shared` is what everybody gets. */
+async function personal<T>(path: string, shared: T): Promise<T> {
+  const answer = cookieUser() === undefined ? undefined : await ask<T>('GET', path);
+  return answer?.ok ? answer.value : shared;
+}
+
+export async function channel(name: string): Promise<Channel | undefined> {
+  const path = `/api/channels/${name}`;
+  const shared = await json<Channel>(path);
+  return shared?.hides_title ? personal(path, shared) : shared;
+}
+
+/** A list of broadcasts or clips, with those that only this user may see. */
+export async function listFor<T extends object>(path: string): Promise<T | undefined> {
+  const shared = await json<T & { is_partial?: boolean }>(path);
+  if (!shared?.is_partial) return shared;
+  return personal(`${path}${path.includes('?') ? '&' : '?'}personal=1`, shared);
 }
 
 /** The channels that the user follows, the newest first. */
@@ -208,7 +249,7 @@ export async function follows(): Promise<string[]> {
   return answer.value.follows.sort((a, b) => b.since_ms - a.since_ms).map((f) => f.channel);
 }
 
-export type ListedChannel = Pick<Channel, 'name' | 'owner' | 'title' | 'category'>;
+export type ListedChannel = Pick<Channel, 'name' | 'owner' | 'owner_shown_name' | 'title' | 'category'>;
 
 /** A page of the open channels; '' is any language. */
 export async function channels(language: string, limit: number, after = ''): Promise<{ channels: ListedChannel[]; next: string | null }> {
@@ -217,11 +258,17 @@ export async function channels(language: string, limit: number, after = ''): Pro
 }
 
 export async function broadcasts(name: string): Promise<Broadcast[]> {
-  const list = await json<{ broadcasts: Broadcast[] }>(`/api/channels/${name}/broadcasts`);
+  const list = await listFor<{ broadcasts: Broadcast[] }>(`/api/channels/${name}/broadcasts`);
   return (list?.broadcasts ?? []).sort((a, b) => b.started_ms - a.started_ms);
 }
 
 export async function broadcast(name: string, id: string): Promise<Broadcast | undefined> {
+  const one = await json<Broadcast>(`/api/channels/${name}/broadcasts/${id}`).catch(() => undefined);
+  return one ?? findInList(name, id);
+}
+
+/** A node of an earlier version has no route for one broadcast. */
+async function findInList(name: string, id: string): Promise<Broadcast | undefined> {
   for (let after = ''; ;) {
     const page = await json<{ broadcasts: Broadcast[]; next: string | null }>(`/api/channels/${name}/broadcasts?limit=100${after && `&after=${after}`}`);
     const found = page?.broadcasts.find((b) => b.broadcast === id);
@@ -240,8 +287,9 @@ export async function categories(): Promise<Category[]> {
 }
 
 export async function search(text: string, limit: number): Promise<Found> {
-  const nothing: Found = { channels: [], categories: [], broadcasts: [], meant: null };
-  return (await json<Found>(`/api/search?${new URLSearchParams({ q: text, limit: String(limit) })}`)) ?? nothing;
+  const nothing: Found = { channels: [], categories: [], broadcasts: [], clips: [], meant: null };
+  // An older node finds no clips.
+  return { ...nothing, ...(await json<Found>(`/api/search?${new URLSearchParams({ q: text, limit: String(limit) })}`)) };
 }
 
 export async function site(): Promise<Site> {

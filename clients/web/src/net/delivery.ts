@@ -1,9 +1,11 @@
 // Where the page gets a channel's video and chat. On a site with relays, that is the relay to which
 // /api/nodes steers it. Otherwise it is the node in use. The API never follows a channel.
+// A channel for which the page holds a ticket uses only trusted relays.
 import * as nodes from './nodes';
 import { relayOrigins, type RelayAddress } from './origins';
 import { cookieUser } from './pass';
 import { Route } from './route';
+import { channelOfVideo, ticketOf, tickets, withTicket } from './tickets';
 
 const REFRESH_MS = 60_000;
 const ANSWER_MS = 5000;
@@ -19,6 +21,8 @@ interface Followed {
 
 const followed = new Map<string, Followed>();
 
+const hasTicket = (channel: string) => ticketOf(channel) !== undefined;
+
 /** A relay that is cut off from the cluster answers with 503. */
 async function probe(origin: string, signal: AbortSignal): Promise<void> {
   if (nodes.all().includes(origin) && origin !== location.origin) {
@@ -30,8 +34,8 @@ async function probe(origin: string, signal: AbortSignal): Promise<void> {
 }
 
 /** The relay in use answers this itself, so the cluster's load does not grow with the audience. */
-async function askForRelays(channel: string, route: Route): Promise<Response> {
-  const query = new URLSearchParams({ channel }).toString();
+async function askForRelays(channel: string, route: Route, needsTrust: boolean): Promise<Response> {
+  const query = new URLSearchParams({ channel, ...(needsTrust && { trusted: '1' }) }).toString();
   const at = route.origins?.current;
   if (at !== undefined && route.isRelay(at)) {
     const signal = AbortSignal.timeout(ANSWER_MS);
@@ -43,14 +47,17 @@ async function askForRelays(channel: string, route: Route): Promise<Response> {
 
 /** After a failure the route stays as it is. */
 async function steer(channel: string, route: Route): Promise<void> {
+  const needsTrust = hasTicket(channel);
   try {
     let relays: RelayAddress[] | undefined;
     if (nodes.hasRelays.peek()) {
-      const answer = await askForRelays(channel, route);
+      const answer = await askForRelays(channel, route, needsTrust);
       if (!answer.ok) return;
       ({ relays } = (await answer.json()) as { relays?: RelayAddress[] });
     }
-    await route.steer(relayOrigins(location.origin, relays ?? []), nodes.all());
+    if (needsTrust !== hasTicket(channel)) return; // a newer call steers
+    const others = needsTrust ? nodes.trusted() : nodes.all();
+    await route.steer(relayOrigins(location.origin, relays ?? []), others, needsTrust);
   } catch {
     // The next refresh asks again.
   }
@@ -58,6 +65,12 @@ async function steer(channel: string, route: Route): Promise<void> {
 
 nodes.hasRelays.subscribe(() => {
   for (const [channel, { route }] of followed) void steer(channel, route);
+});
+
+tickets.subscribe(() => {
+  for (const [channel, { route }] of followed) {
+    if (route.isTrusted !== hasTicket(channel)) void steer(channel, route);
+  }
 });
 
 function startFollowing(channel: string): Followed {
@@ -91,12 +104,12 @@ export function steering(channel: string): Promise<unknown> | undefined {
 
 /** The channel of an address below /hls/, else ''. */
 export function channelOf(url: string): string {
-  return /^\/hls\/([^/]+)\//.exec(new URL(url, location.origin).pathname)?.[1] ?? '';
+  return channelOfVideo(new URL(url, location.origin).pathname);
 }
 
 function routeOf(channel: string): Route | undefined {
   const route = followed.get(channel)?.route;
-  return route?.origins ? route : undefined;
+  return route?.origins && (route.isTrusted || !hasTicket(channel)) ? route : undefined;
 }
 
 export function origin(channel: string): string {
@@ -115,7 +128,7 @@ export function isAtRelay(url: string): boolean {
 export function onCurrent(url: string): string {
   if (!nodes.hasRelays.peek()) return nodes.onCurrent(url);
   const { pathname, search } = new URL(url, location.origin);
-  const target = new URL(origin(channelOf(url)) + pathname + search);
+  const target = new URL(origin(channelOf(url)) + withTicket(pathname + search));
   const user = cookieUser();
   if (pathname.endsWith('/master.m3u8')) {
     target.searchParams.set('steered', '1');
@@ -129,6 +142,16 @@ export function onCurrent(url: string): string {
 export function failed(from: string, channel = channelOf(from)): Promise<boolean> {
   const at = new URL(from, location.origin).origin;
   return routeOf(channel)?.replace((origins) => origins.failed(at)) ?? nodes.failed(from);
+}
+
+/** After a 403: the relay may have lost its trust. True: another server delivers it now. */
+export async function refused(from: string): Promise<boolean> {
+  const channel = channelOf(from);
+  const route = followed.get(channel)?.route;
+  if (!route || !hasTicket(channel) || !nodes.hasRelays.peek()) return false;
+  await nodes.leaveRelay();
+  await steer(channel, route);
+  return origin(channel) !== new URL(from, location.origin).origin;
 }
 
 /** As nodes.suspect. */

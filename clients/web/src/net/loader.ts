@@ -119,6 +119,13 @@ export class ClusterLoader implements Loader<Context> {
         if (error.code === 0 && this.mayGoOn(url)) return elsewhere(ROUND_DELAY_MS);
         if (error.code >= 500 && isBlocking(url)) return unblock();
         if (error.code >= 500 && delivery.isAtRelay(url) && this.mayGoOn(url)) return elsewhere(ROUND_DELAY_MS);
+        if (error.code === 403 && this.mayGoOn(url)) {
+          return void delivery.refused(url).then((hasMoved) => {
+            if (this.gone) return;
+            if (hasMoved) again(0);
+            else cb.onError(error, context, details, stats);
+          });
+        }
         if (mayBeLag(url, error.code) && this.lags++ < LAG_RETRIES) return again(LAG_DELAY_MS);
         cb.onError(error, context, details, stats);
       },

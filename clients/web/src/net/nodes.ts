@@ -1,6 +1,8 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
 import { signal } from '@preact/signals';
-import { Origins, otherOrigins, type NodeAddress, type Probe, type RelayAddress } from './origins';
+import { Origins, otherOrigins, relayOrigins, type NodeAddress, type Probe, type RelayAddress } from './origins';
+import { passFor } from './pass';
+import { isSitePrivate, withTicket } from './tickets';
 
 const REFRESH_MS = 60_000;
 const RELAYED_REFRESH_MS = 600_000; // sites with relays have far more viewers per node
@@ -32,7 +34,7 @@ export function count(): number {
 /** `url` of this page's origin, on the node that is in use now. Others are left alone. */
 export function onCurrent(url: string): string {
   const u = new URL(url, location.origin);
-  return u.origin === location.origin || origins.has(u.origin) ? origin() + u.pathname + u.search : url;
+  return u.origin === location.origin || origins.has(u.origin) ? origin() + withTicket(u.pathname + u.search) : url;
 }
 
 /**
@@ -54,7 +56,15 @@ export function sleep(ms: number): Promise<void> {
 
 /** GET of a path from whichever node answers; each is tried before giving up. An HTTP error is an answer. */
 export function get(path: string): Promise<Response> {
-  return getFrom(() => origin() + path, failed, origins.count);
+  return getFrom(() => origin() + withTicket(path), failed, origins.count);
+}
+
+/** The lists of a private site need the log-in, and other nodes get no cookie. */
+function logInFor(url: string): HeadersInit | undefined {
+  if (!isSitePrivate.peek()) return undefined;
+  const { origin: at, pathname } = new URL(url);
+  const bearer = pathname.startsWith('/api/') ? passFor(at) : undefined;
+  return bearer === undefined ? undefined : { Authorization: `Bearer ${bearer}` };
 }
 
 /** The same among `servers` others: `current` gives the URL to ask now, and `replace` is told of failures. */
@@ -63,7 +73,7 @@ export async function getFrom(current: () => string, replace: (from: string) => 
   for (let i = 0; i < Math.max(2, servers); i++) {
     const from = current();
     try {
-      const answer = await fetch(from, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
+      const answer = await fetch(from, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), headers: logInFor(from) });
       if (answer.status < 500) return answer;
       error = new Error(`${from}: HTTP ${answer.status}`);
     } catch (e) {
@@ -80,11 +90,31 @@ export async function answers(at: string): Promise<boolean> {
   return fetch(`${at}/api/nodes`, options).then((answer) => answer.status < 500, () => false);
 }
 
+let untrusted: string[] = [];
+let needsTrust = false;
+let leaving: Promise<unknown> | undefined;
+
+/** As all, without the relays that carry no protected channel. */
+export function trusted(): string[] {
+  return all().filter((other) => !untrusted.includes(other));
+}
+
+/** For a protected channel: a page that was loaded from an untrusted relay changes its server. */
+export function leaveRelay(): Promise<unknown> {
+  needsTrust = true;
+  leaving ??= learn()
+    .catch(() => undefined)
+    .then(() => untrusted.includes(origin()) && origins.failed(origin()))
+    .finally(() => (leaving = undefined));
+  return leaving;
+}
+
 async function learn(): Promise<void> {
   const answer = await get('/api/nodes');
   if (!answer.ok) return;
   const { nodes, relays = [] } = (await answer.json()) as { nodes: NodeAddress[]; relays?: RelayAddress[] };
-  origins.learn(otherOrigins(location.origin, nodes, relays));
+  untrusted = relayOrigins(location.origin, relays.filter((relay) => !relay.trusted));
+  origins.learn(otherOrigins(location.origin, nodes, relays).filter((other) => !needsTrust || !untrusted.includes(other)));
   hasOthers.value = origins.count > 1 || relays.length > 0;
   hasRelays.value = relays.length > 0;
 }

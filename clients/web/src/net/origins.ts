@@ -14,6 +14,8 @@ export interface RelayAddress {
   name: string;
   region: string;
   public: string;
+  /** It carries protected channels. */
+  trusted?: boolean;
 }
 
 /** Resolves when `origin` answers; rejects when it does not. */

@@ -4,6 +4,8 @@ import { Origins, type Probe } from './origins';
 export class Route {
   /** undefined: no relay is in use. */
   origins: Origins | undefined;
+  /** All its servers carry protected channels. */
+  isTrusted = false;
   private relays: string[] = [];
 
   /** `moved` is called whenever another server is in use. */
@@ -17,12 +19,14 @@ export class Route {
   }
 
   /** Changes to the first of these relays that answers. Without one, the route is not used. */
-  async steer(relays: string[], nodes: string[]): Promise<void> {
+  async steer(relays: string[], nodes: string[], isTrusted = false): Promise<void> {
     const origins = await this.choose(relays, nodes);
     const latest = this.origins?.current;
+    const isOtherKind = isTrusted !== this.isTrusted;
+    this.isTrusted = isTrusted;
     this.origins = origins;
     this.relays = relays;
-    if (origins?.current !== latest) this.moved();
+    if (origins?.current !== latest || (origins && isOtherKind)) this.moved();
   }
 
   /** Nodes are not asked: their open connections would win against a relay's handshake. */

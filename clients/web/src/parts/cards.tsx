@@ -5,6 +5,7 @@ import { ago, clock, hue, languageName, number, since } from '../app/format';
 import type { Broadcast, Clip, Stream } from '../net/api';
 import { onCurrent } from '../net/nodes';
 import { t } from '../text';
+import { Name } from './name';
 import { Pebble } from './pebble';
 
 const THUMBNAIL_MS = 15_000;
@@ -44,7 +45,7 @@ export function StreamCard({ stream: s }: { stream: Stream }) {
         <Pebble user={s.owner ?? s.channel} text={name} size="s" />
         <div class="grow">
           <h3 class="two" dir="auto"><a href={`/${s.channel}`}>{s.title || name}</a></h3>
-          <p class="one" dir="auto">{name}</p>
+          <p class="one" dir="auto">{s.shown_name ? <Name account={name} shown={s.shown_name} /> : name}</p>
           <p class="muted small one">{about.map((x, i) => <>{i > 0 && ' · '}<bdi>{x}</bdi></>)}</p>
         </div>
       </div>
@@ -53,7 +54,7 @@ export function StreamCard({ stream: s }: { stream: Stream }) {
 }
 
 export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; broadcast: Pick<Broadcast, 'broadcast' | 'title' | 'started_ms' | 'duration_ms' |
-  'thumbnail' | 'views'>; by?: string }) {
+  'thumbnail' | 'views'>; by?: ComponentChildren }) {
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
       <Picture url={b.thumbnail}><span class="mark">{clock(b.duration_ms / 1000)}</span></Picture>
@@ -68,7 +69,7 @@ export function BroadcastCard({ channel, broadcast: b, by }: { channel: string; 
   );
 }
 
-export function ClipCard({ channel, clip: c, by }: { channel: string; clip: Clip; by?: string }) {
+export function ClipCard({ channel, clip: c, by }: { channel: string; clip: Clip; by?: ComponentChildren }) {
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
       <Picture url={c.thumbnail}><span class="mark">{clock(c.duration_ms / 1000)}</span></Picture>

@@ -2,6 +2,7 @@
 import { news } from '../app/news';
 import type { ListedChannel } from '../net/api';
 import { t } from '../text';
+import { Name } from './name';
 import { Pebble } from './pebble';
 
 export type Entry = Partial<ListedChannel> & { name: string };
@@ -9,13 +10,15 @@ export type Entry = Partial<ListedChannel> & { name: string };
 export function Directory({ channels }: { channels: Entry[] }) {
   return (
     <ul class="directory">
-      {channels.map(({ name, owner = name, title }) => (
+      {channels.map(({ name, owner = name, owner_shown_name: shown, title }) => (
         <li key={name} class="box row">
           <Pebble user={owner} text={name} />
           <div class="grow">
             <p class="one">
               <a class="plain" href={`/${name}`}>
-                <strong>{name}</strong>
+                <strong>
+                  <Name account={name} shown={shown} />
+                </strong>
               </a>
             </p>
             {title && (

@@ -1,5 +1,6 @@
 // What a screen shows when there is nothing, or when no node answers.
 import type { ComponentChildren } from 'preact';
+import { siteName } from '../brand/brand';
 import { t } from '../text';
 import { Icon } from './icon';
 
@@ -18,7 +19,7 @@ export function NoAnswer({ again }: { again(): void }) {
   return (
     <div class="empty" role="alert">
       <Icon name="warn" class="warm large" />
-      <h2>{t.noAnswer}</h2>
+      <h2>{t.noAnswer(siteName())}</h2>
       <p>{t.noAnswerText}</p>
       <button type="button" class="btn main" onClick={again}><Icon name="undo" />{t.tryNow}</button>
     </div>

@@ -1,6 +1,7 @@
 // The frame of the screens for logging in: a form beside a picture.
 import type { ComponentChildren } from 'preact';
 import { Logo } from '../app/header';
+import { PageList } from '../brand/parts';
 
 export function Quay({ title, children }: { title: string; children: ComponentChildren }) {
   return (
@@ -9,6 +10,7 @@ export function Quay({ title, children }: { title: string; children: ComponentCh
         <Logo />
         <h1 class="big">{title}</h1>
         {children}
+        <PageList />
       </main>
       <img src="/calm.svg" alt="" width="640" height="360" />
     </div>

@@ -1,5 +1,6 @@
 // Tells the staff that something is wrong with a channel, a broadcast or a clip.
 import { useState } from 'preact/hooks';
+import { expectedUser } from '../app/session';
 import { toast } from '../app/toast';
 import { t } from '../text';
 import { Dialog } from './dialog';
@@ -18,7 +19,7 @@ export function ReportButton(about: { channel: string; broadcast?: string; clip?
       <button type="button" class="ib" aria-label={t.report} title={t.report} onClick={() => open(true)}><Icon name="flag" /></button>
       {isOpen && (
         <Dialog title={t.report} close={() => open(false)}>
-          <Form path="/api/reports" fixed={about} button={t.send} done={done}>
+          <Form path={expectedUser() === undefined ? '/api/reports/anonymous' : '/api/reports'} fixed={about} button={t.send} done={done}>
             <Field label={t.reportWhy} name="reason" dir="auto" required autofocus />
           </Form>
         </Dialog>

@@ -3,16 +3,18 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { subscriptions, type Subscription } from '../account/subscriptions';
 import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
-import { go } from '../app/router';
+import { go, placeOf } from '../app/router';
 import { logInPath, me } from '../app/session';
+import { toast } from '../app/toast';
 import { useRoom } from '../chat/hooks';
-import { site, type Payments } from '../net/api';
+import { ask, type Payments } from '../net/api';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 import { Dialog } from './dialog';
 import { Field } from './field';
 import { Form } from './form';
 import { Icon } from './icon';
+import { explain } from './problem';
 
 const KEY_BYTES = 16;
 
@@ -70,6 +72,13 @@ function Receiver({ count, choose }: { count: number; choose(count: number): voi
   );
 }
 
+/** The recording or clip that the buyer looks at. undefined: the channel's page. */
+function pageToReturnTo(channel: string): string | undefined {
+  const { screen, name, id } = placeOf(location.href);
+  if (name !== channel) return undefined;
+  return { broadcast: `vod/${id}`, clip: `clip/${id}` }[screen];
+}
+
 function Order({ what, channel, title, payments }: FormProps) {
   const last = useRef({ content: '', key: '' }); // the same purchase again buys once
   const [tier, choose] = useState(1);
@@ -84,7 +93,7 @@ function Order({ what, channel, title, payments }: FormProps) {
   const button = { me: t.payMonthly(cost(tier)), gift: t.payOnce(cost(tier, count || 1)), tip: t.payOnce(money(minor, price)) }[what];
   const more = { me: { tier }, gift: count > 0 ? { tier, count } : { tier }, tip: { minor } }[what];
   const prepare = ({ to, text, anonymous }: Record<string, unknown>) => {
-    const values = { ...(to ? { to } : {}), ...(text ? { text } : {}), anonymous: anonymous === 'on', currency, ...more };
+    const values = { ...(to ? { to } : {}), ...(text ? { text } : {}), anonymous: anonymous === 'on', currency, page: pageToReturnTo(channel), ...more };
     const content = JSON.stringify(values);
     if (last.current.content !== content) last.current = { content, key: randomKey() };
     return { ...values, key: last.current.key };
@@ -157,9 +166,22 @@ function useOwn(channel: string, isOpen: boolean): Subscription | undefined {
   return all?.find((s) => s.channel === channel && s.expires_ms > Date.now());
 }
 
-export function SupportButtons({ channel, title }: { channel: string; title: string }) {
-  const payments = useLoaded(async () => (isSelling ? site() : undefined), 'site').value?.payments;
+/** The channel's prices at the moment when the dialog opens. */
+function usePrices(channel: string, isOpen: boolean, close: () => void): Payments | undefined {
+  const load = async () => {
+    if (!isOpen) return undefined;
+    const answer = await ask<Payments>('GET', `/api/channels/${channel}/prices`);
+    if (answer.ok) return answer.value;
+    toast(explain(answer));
+    close();
+    return undefined;
+  };
+  return useLoaded(load, `${channel} ${isOpen}`).value;
+}
+
+export function SupportButtons({ channel, title, onlySubscribes = false }: { channel: string; title: string; onlySubscribes?: boolean }) {
   const [opened, open] = useState<What>();
+  const payments = usePrices(channel, opened !== undefined, () => open(undefined));
   const own = useOwn(channel, opened !== undefined);
   if (!isSelling) return null;
   const start = (what: What) => {
@@ -169,7 +191,7 @@ export function SupportButtons({ channel, title }: { channel: string; title: str
   return (
     <>
       <button type="button" class={own ? 'btn support subscribed' : 'btn support'} onClick={() => start('me')}><Icon name="star" />{own ? t.subscribed : t.subscribe}</button>
-      <button type="button" class="btn support" onClick={() => start('tip')}><Icon name="gift" />{t.tip}</button>
+      {!onlySubscribes && <button type="button" class="btn support" onClick={() => start('tip')}><Icon name="gift" />{t.tip}</button>}
       {opened && payments && <Purchase what={opened} own={own} channel={channel} title={title} payments={payments} close={() => open(undefined)} />}
     </>
   );

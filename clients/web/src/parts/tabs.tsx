@@ -4,7 +4,7 @@ import { useEffect, useId, useRef } from 'preact/hooks';
 
 export interface Tab {
   id: string;
-  title: string;
+  title: ComponentChildren;
   content: ComponentChildren;
   class?: string;
 }
@@ -21,7 +21,7 @@ export function Tabs({ label, tabs, chosen, choose }: Props) {
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => { // phones show a part of a long list
     const { current } = list;
-    if (current && current.scrollWidth > current.clientWidth) current.querySelector('[aria-selected=true]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    if (current && current.scrollWidth > current.clientWidth) current.querySelector('[aria-selected=true]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [chosen]);
   const key = (e: KeyboardEvent) => {
     const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[e.key];

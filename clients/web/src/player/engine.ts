@@ -40,6 +40,7 @@ export class Engine {
   private probe: Line | undefined;
   private rest = REST_MS;
   private isResting = false;
+  private isPlain = false;
   private readonly liveUrl: string;
   private readonly listeners = new AbortController();
   private readonly recovery: Recovery;
@@ -103,6 +104,14 @@ export class Engine {
     else if (this.now instanceof HlsEngine || this.video.paused) this.start();
   }
 
+  /** Gives the element the playlist's address, or ends that. A recording keeps its place. */
+  setPlain(isPlain: boolean): void {
+    const at = this.now instanceof HlsEngine ? this.now.place().at : 0;
+    this.isPlain = isPlain;
+    if (this.live) this.start();
+    else this.startHls(undefined, at);
+  }
+
   /** Captions in the stream, as encoders send them. */
   captions(): TextTrack[] {
     return [...this.video.textTracks].filter((track) => track.kind === 'captions' || track.kind === 'subtitles');
@@ -136,7 +145,7 @@ export class Engine {
   // --- Changing ---
 
   private get wantsInstant(): boolean {
-    return this.live && Source !== undefined && recall('instant') !== 'false';
+    return this.live && !this.isPlain && Source !== undefined && recall('instant') !== 'false';
   }
 
   private instantVariant(): Variant | undefined {
@@ -228,7 +237,7 @@ export class Engine {
     const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
     this.stop();
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
-    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, { rendition, track: this.track, date, start }, this.events);
+    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, { rendition, track: this.track, date, start, isPlain: this.isPlain }, this.events);
     this.video.dataset.mode = 'hls';
     if (this.wantsInstant) this.tryLater();
   }

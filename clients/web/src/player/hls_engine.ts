@@ -16,6 +16,8 @@ export interface Beginning {
   date?: number;
   /** Of a recording, in seconds. */
   start: number;
+  /** The element gets the playlist's address, as casting needs it. Errors are the caller's. */
+  isPlain?: boolean;
 }
 
 export interface EngineEvents {
@@ -58,7 +60,8 @@ export class HlsEngine implements Playback {
     video.addEventListener('pause', this.onPause);
     video.addEventListener('play', this.onPlay);
     video.addEventListener('playing', this.onBegun, { once: true });
-    if (Hls.isSupported()) this.startHls();
+    if (beginning.isPlain) this.startNative();
+    else if (Hls.isSupported()) this.startHls();
     else if (video.canPlayType('application/vnd.apple.mpegurl')) this.startNative();
     else queueMicrotask(() => events.lost('This browser cannot play HLS.'));
   }
@@ -139,8 +142,9 @@ export class HlsEngine implements Playback {
 
   /** Browsers without MediaSource, such as older iPhones, play HLS themselves. */
   private startNative(): void {
+    this.video.disableRemotePlayback = false; // a managed Media Source has needed it
     this.video.src = delivery.onCurrent(this.url) + (this.live ? '' : `#t=${this.beginning.start}`);
-    this.video.addEventListener('error', this.onNative);
+    if (!this.beginning.isPlain) this.video.addEventListener('error', this.onNative);
     play(this.video);
   }
 

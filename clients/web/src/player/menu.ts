@@ -27,6 +27,11 @@ export class Menu {
     return !this.element.hidden;
   }
 
+  /** Also true for its button. */
+  contains(node: Node): boolean {
+    return this.element.contains(node) || this.opener.contains(node);
+  }
+
   /** Entries that stay keep their buttons, so that a press or the focus on one is not lost. */
   draw(choices: Choice[]): void {
     const { children } = this.element;

@@ -1,15 +1,17 @@
 // The player: a video with controls of its own over it.
 import { h, icon, setIcon } from '../app/dom';
-import { clock } from '../app/format';
+import { clock, number } from '../app/format';
 import { recall, remember } from '../app/store';
 import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import { beginsWith } from './calm';
+import { Cast } from './cast';
 import { Engine } from './engine';
 import { Menu } from './menu';
 import { Rewind } from './rewind';
 import { SEEK_S, SeekBar } from './seek_bar';
 import { shortcut, type Action } from './shortcuts';
+import { Speed } from './speed';
 import type { Timeline } from './timeline';
 
 export interface PlayerOptions {
@@ -33,6 +35,8 @@ const TICK_MS = 250;
 const MENU_MS = 3000;
 const HIDE_MS = 2500;
 const STALLED_MS = 5000;
+const NOTICE_MS = 4000;
+const VOLUME_STEPS = 20;
 const DOUBLE_MS = 220; // a second click within it makes a double click of both
 
 function button(name: IconName, label: string, onclick: () => void, extra = ''): HTMLButtonElement {
@@ -48,6 +52,7 @@ export class Player {
   private readonly timer: number;
   private hideTimer: number | undefined;
   private clickTimer: number | undefined;
+  private noticeTimer: number | undefined;
   private hadPicture = Date.now();
   private hasToggled = false; // the first click of what may become a double click has acted
   private isTouch = false; // the last press was a finger's or a pen's
@@ -61,6 +66,10 @@ export class Player {
   private readonly cc = button('cc', t.captions, () => this.toggleCaptions());
   private readonly gear = button('gear', t.quality, () => this.toggleMenu());
   private readonly menu = new Menu(this.gear);
+  private readonly castButton = button('cast', t.cast, () => void this.cast.choose());
+  private readonly cast: Cast;
+  private readonly speed: Speed;
+  private readonly notice = h('p', { class: 'said-by-player', 'aria-live': 'polite' });
   private readonly menuTimer = window.setInterval(() => this.refreshMenu(), MENU_MS);
   private readonly liveButton = h('button', { type: 'button', class: 'btn live-button', onclick: () => (this.rewind ?? this.engine).goLive() });
   private readonly liveText = h('span', { class: 'live flow' });
@@ -82,15 +91,21 @@ export class Player {
     this.video.muted = options.isMuted === true || recall('muted') === 'true';
     this.theatre.hidden = !options.hasTheatre;
     this.inset.hidden = !document.pictureInPictureEnabled;
+    this.cast = new Cast(this.video, { setPlain: (isPlain) => this.engine.setPlain(isPlain), say: (text) => this.say(text) });
+    this.castButton.hidden = !this.cast.isPossible;
+    this.speed = new Speed(this.video, () => {
+      if (this.rewind) this.rewind.rate = undefined;
+      this.tick();
+    });
     this.liveButton.append(this.liveText);
     const row = h('div', { class: 'row' }, this.play, this.back, this.mute, h('span', { class: 'vol wide' }, this.volume),
       ...(options.live ? [this.liveButton, this.latency] : [this.time]),
-      h('span', { class: 'grow' }), this.cc, this.gear, this.inset, this.theatre, this.full);
+      h('span', { class: 'grow' }), this.cc, this.speed.button, this.gear, this.castButton, this.inset, this.theatre, this.full);
     this.bar = new SeekBar(options.timeline, (to) => (this.whole ? this.rewind! : this.engine).seek(to), (by) => this.move(by));
     options.picture.hidden = true;
     this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture,
-      h('div', { class: 'spinner' }), this.noCodec, this.stalled, this.unmute,
-      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element);
+      h('div', { class: 'spinner' }), this.noCodec, this.stalled, this.notice, this.unmute,
+      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element, this.speed.menu.element);
     beginsWith(this.video);
     this.engine = new Engine(this.video, options.url, options.live, {
       qualities: () => this.menu.draw(this.engine.choices()),
@@ -98,6 +113,7 @@ export class Player {
     }, options.start);
     this.rewind = options.timeline && new Rewind(this.video, this.engine, options.timeline, options.live);
     if (options.timeline && !options.live) options.timeline.position.value = options.start ?? 0;
+    if (options.timeline) options.timeline.hush = () => this.hush();
     this.listen();
     this.timer = window.setInterval(() => this.tick(), TICK_MS);
     this.tick();
@@ -108,6 +124,8 @@ export class Player {
     clearInterval(this.menuTimer);
     clearTimeout(this.hideTimer);
     clearTimeout(this.clickTimer);
+    clearTimeout(this.noticeTimer);
+    this.cast.close();
     document.removeEventListener('keydown', this.onKey);
     document.removeEventListener('fullscreenchange', this.onFull);
     document.body.classList.remove('theatre');
@@ -145,15 +163,16 @@ export class Player {
     this.element.classList.remove('idle');
     clearTimeout(this.hideTimer);
     this.hideTimer = window.setTimeout(() => {
-      const isUsed = this.menu.isOpen || this.element.querySelector('.ctl :focus-visible') !== null;
+      const isUsed = this.menu.isOpen || this.speed.menu.isOpen || this.element.querySelector('.ctl :focus-visible') !== null;
       if (!this.video.paused && !isUsed) this.element.classList.add('idle');
     }, HIDE_MS);
   }
 
   private onPress(e: PointerEvent): void {
     const at = e.target as Node;
-    const closes = this.menu.isOpen && !this.menu.element.contains(at) && !this.gear.contains(at);
-    if (closes) this.menu.close();
+    const left = [this.menu, this.speed.menu].find((menu) => menu.isOpen && !menu.contains(at));
+    const closes = left !== undefined;
+    left?.close();
     this.isTouch = e.pointerType !== 'mouse';
     this.isSpent = closes || (this.isTouch && at === this.video && this.element.classList.contains('idle'));
     this.wake();
@@ -191,6 +210,8 @@ export class Player {
       theatre: () => this.toggleTheatre(),
       captions: () => this.toggleCaptions(),
       picture: () => this.togglePicture(),
+      louder: () => this.stepVolume(1),
+      softer: () => this.stepVolume(-1),
     };
     const action = shortcut(e);
     if (action === undefined) return;
@@ -236,6 +257,19 @@ export class Player {
     remember('muted', String(volume === 0));
   }
 
+  private stepVolume(by: number): void {
+    const now = this.video.muted ? 0 : Math.round(this.video.volume * VOLUME_STEPS);
+    const steps = Math.max(0, Math.min(VOLUME_STEPS, now + by));
+    this.setVolume(steps / VOLUME_STEPS);
+    this.say(t.volumeAt(number(100 * steps / VOLUME_STEPS)));
+  }
+
+  private hush(): () => void {
+    const wasMuted = this.video.muted;
+    this.video.muted = true;
+    return () => { this.video.muted = wasMuted; };
+  }
+
   private toggleFull(): void {
     const video: HTMLVideoElement & { webkitEnterFullscreen?: () => void } = this.video;
     if (document.fullscreenElement) void document.exitFullscreen();
@@ -263,6 +297,13 @@ export class Player {
 
   // --- What is shown ---
 
+  /** Within the player, so that it also shows in full screen. */
+  private say(text: string): void {
+    this.notice.textContent = text;
+    clearTimeout(this.noticeTimer);
+    this.noticeTimer = window.setTimeout(() => { this.notice.textContent = ''; }, NOTICE_MS);
+  }
+
   private tick(): void {
     const v = this.video;
     setIcon(this.play, v.paused ? 'play' : 'pause');
@@ -272,12 +313,15 @@ export class Player {
     this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
     this.unmute.hidden = !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;
     this.noCodec.hidden = !this.engine.lacksCodec || v.videoWidth > 0;
-    if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec) this.hadPicture = Date.now();
+    if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec || this.cast.isConnected) this.hadPicture = Date.now();
     this.stalled.hidden = Date.now() - this.hadPicture < STALLED_MS;
     const captions = this.engine.captions();
     this.cc.hidden = captions.length === 0;
     this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));
     if (this.whole) this.rewind!.tick();
+    this.speed.apply(this.engine.live, this.rewind?.rate);
+    this.gear.hidden = this.cast.isPlain; // the device chooses the quality
+    this.castButton.setAttribute('aria-pressed', String(this.cast.isConnected));
     this.tickSeek();
     if (this.options.live) this.tickLive();
   }

@@ -7,7 +7,8 @@ const LIVE_WINDOW_S = 8; // after a longer pause, the live playlist has moved on
 
 export class Rewind {
   private cut: number | undefined;
-  private rate = 1;
+  /** While the viewer catches up. It replaces the chosen speed. */
+  rate: number | undefined;
 
   constructor(private readonly video: HTMLVideoElement, private readonly engine: Engine, private readonly timeline: Timeline, private readonly live: boolean) {
     timeline.jump = (to, rate) => this.seek(to, rate);
@@ -24,7 +25,7 @@ export class Rewind {
     return this.timeline.duration - this.timeline.position.peek();
   }
 
-  seek(wanted: number, rate = 1): void {
+  seek(wanted: number, rate?: number): void {
     const { timeline, engine } = this;
     const to = Math.min(timeline.playable(Math.max(0, wanted)), timeline.duration);
     if (this.live && timeline.duration - to < NEAR_LIVE_S) return this.goLive();
@@ -55,7 +56,6 @@ export class Rewind {
     const at = timeline.position.peek();
     const next = timeline.playable(at);
     const isOver = !this.live && next >= timeline.duration;
-    video.playbackRate = this.rate;
     if (hasNewCut) { // its video may be in the buffer
       timeline.position.value = isOver ? timeline.playable(0) : next;
       engine.playFrom(timeline.playlist, timeline.position.peek());

@@ -1,9 +1,10 @@
 // The player's keys. They work wherever the focus is, except where a key already means something: typing, menus, lists of choices.
 
-export type Action = 'play' | 'mute' | 'full' | 'live' | 'back' | 'forward' | 'theatre' | 'captions' | 'picture';
+export type Action = 'play' | 'mute' | 'full' | 'live' | 'back' | 'forward' | 'theatre' | 'captions' | 'picture' | 'louder' | 'softer';
 
 const KEYS: Record<string, Action> = { k: 'play', ' ': 'play', m: 'mute', f: 'full', l: 'live', j: 'back', ArrowLeft: 'back', ArrowRight: 'forward',
-  t: 'theatre', c: 'captions', i: 'picture' };
+  t: 'theatre', c: 'captions', i: 'picture', ArrowUp: 'louder', ArrowDown: 'softer' };
+const REPEATING: Action[] = ['back', 'forward', 'louder', 'softer'];
 
 const LETTERS_MATTER = 'input:not([type=range]), textarea, select, dialog, [contenteditable], [role=dialog], ' +
   '[role=alertdialog], [role=menu], [role=menubar], [role=listbox], [role=tablist], [role=combobox], [role=textbox]';
@@ -22,11 +23,13 @@ export function shortcut(e: KeyboardEvent): Action | undefined {
   if (e.defaultPrevented || e.isComposing || e.ctrlKey || e.metaKey || e.altKey || e.shiftKey) return undefined;
   if (at.closest(LETTERS_MATTER)) return undefined;
   const key = keyOf(e);
-  if (key.length !== 1 || key === ' ') {
+  if (key === 'ArrowUp' || key === 'ArrowDown') {
+    if (!at.closest('.player') || at.closest('input')) return undefined; // they scroll the page, and move sliders
+  } else if (key.length !== 1 || key === ' ') {
     if (at.closest(SPACE_MATTERS)) return undefined;
   }
   const action = KEYS[key];
   if (action === undefined) return undefined;
   e.preventDefault();
-  return e.repeat && action !== 'back' && action !== 'forward' ? undefined : action;
+  return e.repeat && !REPEATING.includes(action) ? undefined : action;
 }

@@ -60,11 +60,11 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
 }
 
 /** What stands in the player's place while nothing plays. */
-export function StageMessage({ title, text, isBusy = false, isTall = isBusy }: { title: string; text?: string; isBusy?: boolean; isTall?: boolean }) {
+export function StageMessage({ title, text, picture, isBusy = false, isTall = isBusy }: { title: string; text?: string; picture?: string; isBusy?: boolean; isTall?: boolean }) {
   return (
     <div class={isTall ? 'stage' : 'stage low'}>
-      <div class="player still" role="status">
-        <img src="/calm.svg" alt="" />
+      <div class={picture ? 'player still own' : 'player still'} role="status">
+        <img src={picture ?? '/calm.svg'} alt="" />
         <div class="over">
           {isBusy ? <span class="live flow">{title}</span> : <h2 class="big">{title}</h2>}
           {text && <p>{text}</p>}

@@ -31,6 +31,8 @@ export class Timeline {
   readonly playlist: string;
   /** Set by the player. */
   jump: (to: number, rate?: number) => void = () => undefined;
+  /** Set by the player: turns its sound off. The result restores it. */
+  hush: () => () => void = () => () => undefined;
   private loadedAt = 0;
 
   constructor(readonly channel: string, readonly broadcast: string) {

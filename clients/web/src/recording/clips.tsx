@@ -4,7 +4,7 @@ import { clock } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { go } from '../app/router';
 import { logInPath, me } from '../app/session';
-import { json, type Clip } from '../net/api';
+import { listFor, type Clip } from '../net/api';
 import { ClipCard, Picture } from '../parts/cards';
 import { Dialog } from '../parts/dialog';
 import { CopyField, Field } from '../parts/field';
@@ -23,6 +23,7 @@ function Maker({ timeline }: { timeline: Timeline }) {
   const [from, start] = useState(Math.max(0, at - USUAL_S));
   const [wanted, want] = useState(USUAL_S);
   const [clip, made] = useState<Clip>();
+  const preview = useLoaded(() => import('./preview'), '').value;
   const length = Math.max(SHORTEST_S, Math.min(wanted, Math.ceil(timeline.duration - from)));
   const slider = (label: string, value: number, min: number, max: number, set: (n: number) => void) => (
     <label class="field">{label} {clock(value)}
@@ -33,7 +34,7 @@ function Maker({ timeline }: { timeline: Timeline }) {
   return (
     <Form<Clip> path={`/api/channels/${timeline.channel}/clips`} button={t.save} done={made}
       fixed={{ broadcast: timeline.broadcast, from_ms: from * 1000, to_ms: (from + length) * 1000 }}>
-      <Picture key={timeline.picture(from)} url={timeline.picture(from)} />
+      {preview ? <preview.ClipPreview timeline={timeline} from={from} to={from + length} /> : <Picture url={timeline.picture(from)} />}
       {slider(t.from, from, Math.max(0, at - REACH_S), Math.max(0, Math.min(at, Math.floor(timeline.duration - SHORTEST_S))), start)}
       {slider(t.duration, length, SHORTEST_S, LONGEST_S, want)}
       <Field label={t.title} name="title" required maxLength={100} dir="auto" autocomplete="off" autofocus />
@@ -54,7 +55,7 @@ export function ClipButton({ timeline }: { timeline: Timeline }) {
 }
 
 export function Clips({ channel, after = '', without }: { channel: string; after?: string; without?: string }) {
-  const page = useLoaded(() => json<{ clips: Clip[]; next: string | null }>(`/api/channels/${channel}/clips${after && `?after=${after}`}`), channel).value;
+  const page = useLoaded(() => listFor<{ clips: Clip[]; next: string | null }>(`/api/channels/${channel}/clips${after && `?after=${after}`}`), channel).value;
   const [hasMore, more] = useState(false);
   if (page?.clips.every((c) => c.clip === without)) return <p class="muted">{t.noClips}</p>;
   return (

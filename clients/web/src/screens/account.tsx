@@ -2,9 +2,11 @@
 import { useEffect } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
-import { logInPath, me } from '../app/session';
+import { me } from '../app/session';
+import { useUser } from '../app/use_user';
 import { takeWish } from '../app/wish';
 import { Notifications } from '../account/notifications';
+import { Paid } from '../account/paid';
 import { Profile } from '../account/profile';
 import { Security } from '../account/security';
 import { Subscriptions } from '../account/subscriptions';
@@ -12,14 +14,6 @@ import { Tokens } from '../account/tokens';
 import { CardsLoading } from '../parts/cards';
 import { Tabs } from '../parts/tabs';
 import { t } from '../text';
-
-/** Sends those who are not logged in to the log-in, and back afterwards. */
-export function useUser(): void {
-  const isOut = me.value === null;
-  useEffect(() => {
-    if (isOut) go(logInPath(), 'replace');
-  }, [isOut]);
-}
 
 export default function Account({ name: tab }: Place) {
   useTitle(t.account);
@@ -35,6 +29,7 @@ export default function Account({ name: tab }: Place) {
     { id: 'security', title: t.security, content: <Security user={user} /> },
     { id: 'notifications', title: t.notifications, content: <Notifications user={user} /> },
     { id: 'subscriptions', title: t.subscriptions, content: <Subscriptions user={user.user} /> },
+    { id: 'payments', title: t.tipsAndGifts, content: <Paid /> },
     { id: 'tokens', title: t.tokens, content: <Tokens /> },
   ];
   const chosen = tabs.some((x) => x.id === tab) ? tab : 'profile';

@@ -2,14 +2,16 @@
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, day, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
-import { expectedUser } from '../app/session';
 import * as api from '../net/api';
 import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
+import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
+import { SupportButtons } from '../parts/subscribe';
 import { Tabs } from '../parts/tabs';
+import { useThanks } from '../parts/thanks';
 import { Replay } from '../player/replay';
 import { Stage, StageMessage } from '../player/stage';
 import { useTimeline } from '../player/timeline';
@@ -23,6 +25,7 @@ import { Past, useEditor, useTab } from './channel';
 const NEARLY_OVER_S = 30; // a viewer who left there starts again
 
 export default function PastBroadcast({ name, id, query }: Place) {
+  useThanks(query);
   const { value, failed, again } = useLoaded(async () => {
     const [channel, one] = await Promise.all([api.channel(name), api.broadcast(name, id)]);
     return { channel, one };
@@ -59,14 +62,15 @@ export default function PastBroadcast({ name, id, query }: Place) {
           <Pebble user={value?.channel?.owner ?? name} text={who} size="l" />
           <div class="grow">
             <h1 class="two" dir="auto"><bdi>{title}</bdi></h1>
-            <p class="one"><a class="plain" href={`/${name}`}><strong><bdi>{who}</bdi></strong></a>
+            <p class="one"><a class="plain" href={`/${name}`}><strong><Name account={who} shown={value?.channel?.owner_shown_name} /></strong></a>
               {one?.category && <> · <a href={categoryPath(one.category)}><bdi>{one.category}</bdi></a></>}</p>
             {one && <p class="muted small num one">{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
           </div>
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
+            {!isEditor && <SupportButtons channel={name} title={who} />}
             <ClipButton timeline={timeline} />
-            {expectedUser() !== undefined && <ReportButton channel={name} broadcast={id} />}
+            <ReportButton channel={name} broadcast={id} />
             <ShareButton path={`/${name}/vod/${id}`} embed={`/embed/${name}/${id}`} title={title} position={() => timeline.position.peek()} />
           </div>
         </div>

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { useLoaded, useSteady, useTitle } from '../app/hooks';
 import { hue } from '../app/format';
+import { Name } from '../parts/name';
 import { comparable } from '../text/forms';
 import type { Place } from '../app/router';
 import { search, streams, type StreamQuery } from '../net/api';
@@ -49,7 +50,7 @@ export default function Category({ name }: Place) {
         {past.length > 0 && (
           <section>
             <div class="head"><h2>{t.pastBroadcasts}</h2></div>
-            <div class="cards">{past.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={b.display_name} />)}</div>
+            <div class="cards">{past.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={<Name account={b.display_name} shown={b.shown_name} />} />)}</div>
           </section>
         )}
       </div>

@@ -2,22 +2,28 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { ago, hue, languageName, since } from '../app/format';
+import { loadChannel, useAddress } from '../app/moved';
 import { categoryPath, go, pageNamed, type Place } from '../app/router';
 import { expectedUser } from '../app/session';
 import { takeFirst } from '../app/state';
-import { toast } from '../app/toast';
+import { LiveRefused, liveRefusalOf } from '../audience/guard';
+import { brand } from '../brand/brand';
+import { PageList, Welcome } from '../brand/parts';
 import { pieces } from '../chat/text';
 import * as api from '../net/api';
+import { onCurrent } from '../net/nodes';
 import { BroadcastCard, CardsLoading } from '../parts/cards';
 import { Empty } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
 import { GoalBar } from '../parts/goal';
 import { Icon } from '../parts/icon';
+import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { Room } from '../parts/room';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
 import { SupportButtons } from '../parts/subscribe';
+import { useThanks } from '../parts/thanks';
 import { Tabs } from '../parts/tabs';
 import { useCalm } from '../player/calm';
 import { Replay } from '../player/replay';
@@ -26,6 +32,7 @@ import { useTimeline, type Timeline } from '../player/timeline';
 import { Missed } from '../recording/chapters';
 import { ClipButton, Clips } from '../recording/clips';
 import { CutButton } from '../recording/cut';
+import { Upcoming } from '../schedule/upcoming';
 import { t } from '../text';
 
 const LIVE_MS = 3000;
@@ -51,7 +58,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
       <Pebble user={channel?.owner ?? name} text={who} size="l" />
       <div class="grow">
         <h1 class="two" dir="auto"><bdi>{stream?.title || channel?.title || name}</bdi></h1>
-        <p class="one"><strong><bdi>{who}</bdi></strong>{category && <> · <a href={categoryPath(category)}><bdi>{category}</bdi></a></>}</p>
+        <p class="one"><strong><Name account={who} shown={channel ? channel.owner_shown_name : stream?.shown_name} /></strong>{category && <> · <a href={categoryPath(category)}><bdi>{category}</bdi></a></>}</p>
         <p class="muted small num one">
           {stream ? <><span class="live flow">{t.watching(stream.viewers ?? 0)}</span> {t.forTime(since(stream.started_ms))}</>
             : channel?.followers !== undefined && t.followers(channel.followers)}
@@ -62,8 +69,8 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
         {!isEditor && <SupportButtons channel={name} title={who} />}
         {isEditor && timeline && <CutButton channel={name} broadcast={timeline.broadcast} timeline={timeline.isRewound.value ? timeline : undefined} />}
         {timeline && <ClipButton timeline={timeline} />}
-        {user !== undefined && user !== channel?.owner && <ReportButton channel={name} broadcast={stream?.broadcast} />}
-        <ShareButton path={`/${name}`} embed={`/embed/${name}`} title={who} />
+        {(user === undefined || user !== channel?.owner) && <ReportButton channel={name} broadcast={stream?.broadcast} />}
+        <ShareButton path={`/${channel?.address ?? name}`} embed={`/embed/${name}`} title={who} />
       </div>
     </div>
   );
@@ -75,7 +82,8 @@ function About({ channel }: { channel: api.Channel | undefined }) {
   if (channel.language) marks.unshift({ text: languageName(channel.language), href: `/-/channels?${new URLSearchParams({ language: channel.language })}` });
   return (
     <div class="box stack">
-      <h2>{t.about} <bdi>{channel.owner_display_name}</bdi></h2>
+      {channel.artwork?.banner && <img class="artwork banner" src={onCurrent(channel.artwork.banner)} alt="" />}
+      <h2>{t.about} <bdi>{channel.owner_shown_name ?? channel.owner_display_name}</bdi></h2>
       <p class="text" dir="auto">
         {channel.description === '' ? t.noDescription : pieces(channel.description).map((p) => (p.href ? <a href={p.href} target="_blank" rel="noopener noreferrer nofollow">{p.text}</a> : p.text))}
       </p>
@@ -115,24 +123,17 @@ function useEnding(timeline: Timeline | undefined): void {
   }, [timeline]);
 }
 
-/** The payment provider sends buyers back to /NAME?thanks. */
-function useThanks(query: URLSearchParams): void {
-  useEffect(() => {
-    if (!query.has('thanks')) return;
-    toast(t.thanks);
-    go(location.pathname, 'replace');
-  }, []);
-}
-
 export default function Channel({ name, query }: Place) {
   useThanks(query);
   const [first] = useState(takeFirst);
   const isFirst = first.channel?.name === name;
-  const channel = useLoaded(async () => (await api.channel(name)) ?? null, name, CHANNEL_MS, isFirst ? first.channel : undefined);
+  const channel = useLoaded(() => loadChannel(name), name, CHANNEL_MS, isFirst ? first.channel : undefined);
   const live = useLoaded(async () => (await api.stream(name)) ?? null, name, LIVE_MS, isFirst ? first.stream : api.justListed(name));
   const isCalm = useCalm();
-  const [tab, choose] = useTab('about');
-  const stream = live.value ?? undefined;
+  const refused = liveRefusalOf(name);
+  const [wantedTab, choose] = useTab('about');
+  const tab = refused && wantedTab === 'chat' ? 'about' : wantedTab;
+  const stream = refused ? undefined : (live.value ?? undefined);
   const timeline = useTimeline(name, stream?.broadcast);
   const isRewound = timeline?.isRewound.value === true;
   const [hasLiveChat, showLiveChat] = useState(false);
@@ -141,6 +142,7 @@ export default function Channel({ name, query }: Place) {
   const wasLive = useRef(false); // the picture's place keeps its size when the stream ends
   if (stream) wasLive.current = true;
   const known = channel.value ?? undefined;
+  useAddress(known);
   const who = known?.owner_display_name ?? name;
   useTitle(stream?.title || known?.title || name);
   if (known?.closed) {
@@ -158,31 +160,37 @@ export default function Channel({ name, query }: Place) {
       </main>
     );
   }
+  const isHome = brand.value.home_channel === name;
   const tabs = [
     { id: 'chat', title: t.chat, class: 'phone', content: null },
-    { id: 'about', title: t.aboutTab, content: isCalm && <div class="stack wide-gap"><About channel={known} /><GoalBar channel={name} /></div> },
+    { id: 'about', title: t.aboutTab, content: isCalm && <div class="stack wide-gap">{isHome && <Welcome />}<Upcoming channel={name} /><About channel={known} /><GoalBar channel={name} /><PageList /></div> },
     { id: 'past', title: t.pastBroadcasts, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} /></> },
     { id: 'clips', title: t.clips, content: <><h2 class="sr">{t.clips}</h2><Clips channel={name} /></> },
   ];
+  const stage = () => {
+    if (refused) return <LiveRefused why={refused} />;
+    if (stream?.ready) return <Stage key={stream.broadcast} url={stream.playlist} live channel={name} thumbnail={stream.thumbnail} timeline={timeline} hasTheatre />;
+    if (stream) return <StageMessage title={t.starting} isBusy />;
+    if (live.failed) return <StageMessage title={t.noAnswerTrying} isBusy />;
+    if (live.value === null) return <Offline who={known?.owner_shown_name ?? who} name={name} picture={known?.artwork?.offline} isTall={wasLive.current} />;
+    return <StageMessage title={t.loading} isBusy />;
+  };
   return (
-    <div class="watch" style={{ '--hue': hue(name) }} data-tab={tab}>
+    <div class={refused ? 'watch alone' : 'watch'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {stream?.ready ? <Stage key={stream.broadcast} url={stream.playlist} live channel={name} thumbnail={stream.thumbnail} timeline={timeline} hasTheatre />
-          : stream ? <StageMessage title={t.starting} isBusy />
-            : live.failed ? <StageMessage title={t.noAnswerTrying} isBusy />
-              : live.value === null ? <Offline who={who} name={name} isTall={wasLive.current} /> : <StageMessage title={t.loading} isBusy />}
+        {stage()}
         <Info name={name} channel={known} stream={stream} timeline={timeline} />
         {timeline?.overview.value && <Missed key={timeline.broadcast} timeline={timeline} />}
-        <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
+        <Tabs label={t.channel} tabs={refused ? tabs.slice(1) : tabs} chosen={tab} choose={choose} />
       </main>
       {isRewound && !hasLiveChat && <Replay timeline={timeline} toLive={() => showLiveChat(true)} />}
-      <Room channel={name} owner={known?.owner ?? ''} options={{ links: true }} />
+      {!refused && <Room channel={name} owner={known?.owner ?? ''} options={{ links: true }} />}
     </div>
   );
 }
 
-function Offline({ who, name, isTall }: { who: string; name: string; isTall: boolean }) {
+function Offline({ who, name, picture, isTall }: { who: string; name: string; picture?: string; isTall: boolean }) {
   const { value } = useLoaded(() => api.broadcasts(name), name);
   const last = value?.find((b) => !b.live);
-  return <StageMessage isTall={isTall} title={t.isOffline(who)} text={last ? t.lastLive(ago(last.ended_ms ?? last.started_ms)) : t.startsHere} />;
+  return <StageMessage isTall={isTall || Boolean(picture)} picture={picture && onCurrent(picture)} title={t.isOffline(who)} text={last ? t.lastLive(ago(last.ended_ms ?? last.started_ms)) : t.startsHere} />;
 }

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { languageName } from '../app/format';
 import { useLoaded, useTitle } from '../app/hooks';
+import { Moderated } from '../app/moderated';
 import type { Place } from '../app/router';
 import { me } from '../app/session';
 import { channels, follows, streams } from '../net/api';
@@ -70,6 +71,7 @@ export default function Channels({ query }: Place) {
     <main class="page" id="main" tabIndex={-1}>
       <h1>{title}</h1>
       {language === '' && me.value && <Followed user={me.value.user} />}
+      {language === '' && me.value && <Moderated user={me.value.user} />}
       {language !== '' && <Live language={language} />}
       <section>
         <div class="head">

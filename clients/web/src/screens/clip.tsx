@@ -5,18 +5,22 @@ import { go, type Place } from '../app/router';
 import { me } from '../app/session';
 import { toast } from '../app/toast';
 import * as api from '../net/api';
+import { withTicket } from '../net/tickets';
 import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
+import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
+import { useThanks } from '../parts/thanks';
 import { Stage, StageMessage } from '../player/stage';
 import { Clips } from '../recording/clips';
 import { t } from '../text';
 import { useEditor } from './channel';
 
-export default function OneClip({ name, id }: Place) {
+export default function OneClip({ name, id, query }: Place) {
+  useThanks(query);
   const { value, failed, again } = useLoaded(() => Promise.all([api.clip(name, id), api.channel(name)]), id);
   const [clip, channel] = value ?? [];
   const mayDelete = useEditor(name, channel?.owner) || me.value?.role === 'operator';
@@ -39,14 +43,14 @@ export default function OneClip({ name, id }: Place) {
             <div class="row wrap">
               <p class="muted">{t.clippedBy(clip.by || name)} · {ago(clip.created_ms)}</p>
               <span class="grow" />
-              <a class="btn main" href={clip.download} download><Icon name="dl" />{t.downloadMp4}</a>
+              <a class="btn main" href={withTicket(clip.download)} download><Icon name="dl" />{t.downloadMp4}</a>
               <ShareButton path={clip.page} embed={`/embed/${name}/clip-${id}`} title={clip.title} />
               {mayDelete || me.value?.user === clip.by ? <button type="button" class="btn danger" onClick={() => void remove()}><Icon name="bin" />{t.delete}</button>
-                : me.value && <ReportButton channel={name} clip={clip.clip} />}
+                : <ReportButton channel={name} clip={clip.clip} />}
             </div>
             <div class="box row wrap">
               <Pebble user={channel?.owner ?? name} text={who} size="l" />
-              <strong><bdi>{who}</bdi></strong>
+              <strong><Name account={who} shown={channel?.owner_shown_name} /></strong>
               <span class="grow" />
               {toChannel}
               {clip.broadcast && <a class="btn" href={`/${name}/vod/${clip.broadcast}?t=${Math.floor(clip.from_ms / 1000)}`}>{t.wholeBroadcast}</a>}

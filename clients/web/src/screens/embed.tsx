@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
+import { siteName } from '../brand/brand';
 import * as api from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
@@ -62,14 +63,14 @@ export default function Embed({ name, id, query }: Place) {
   const isReady = value && (isPast || (value as api.Stream).ready);
   return (
     <main id="main" class="embed">
-      <h1 class="sr">{t.onWeir(name)}</h1>
+      <h1 class="sr">{t.onWeir(name, siteName())}</h1>
       {isReady && !isStarted && <Poster url={value.thumbnail} play={() => start(true)} />}
       {isReady && isStarted && (
         <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} timeline={timeline}
           isMuted={flag(query, 'muted', flag(query, 'mute', false))} start={startOf(query.get('t') ?? '') || 0} />
       )}
       {!isReady && <StageMessage title={failed ? t.noAnswerTrying : whyNotReady(name, id, value)} isBusy={value === undefined} />}
-      <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name)}</span></a>
+      <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name, siteName())}</span></a>
     </main>
   );
 }

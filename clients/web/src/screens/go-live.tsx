@@ -5,28 +5,29 @@ import { clock, number } from '../app/format';
 import { go, type Place } from '../app/router';
 import { loadMe, me } from '../app/session';
 import { toast } from '../app/toast';
+import { LiveAudienceNote } from '../audience/note';
+import { useUser } from '../app/use_user';
+import { FirstStepsNote } from '../admin/steps';
 import { Activity } from '../golive/activity';
-import { Broadcasts } from '../golive/broadcasts';
 import { About } from '../golive/about';
-import { Earnings } from '../golive/earnings';
-import { Emotes } from '../golive/emotes';
 import { Health } from '../golive/health';
 import { Key } from '../golive/key';
-import { Moderators } from '../golive/moderators';
 import { Restream } from '../golive/restream';
-import { Settings } from '../golive/settings';
-import { ask, channel, json, stream } from '../net/api';
+import { tabsOf } from '../golive/tabs';
+import { ask, channel, listFor, site, stream } from '../net/api';
 import { CardsLoading } from '../parts/cards';
-import { Chart } from '../parts/chart';
 import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
+import { later } from '../parts/later';
 import { PlaybackFigures } from '../parts/playback';
 import { explain } from '../parts/problem';
+import { Room } from '../parts/room';
 import { Tabs } from '../parts/tabs';
 import { Stage, StageMessage } from '../player/stage';
 import { CutButton } from '../recording/cut';
 import { t } from '../text';
-import { useUser } from './account';
+
+const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 
 const LIVE_MS = 3000;
 const CHANNEL_MS = 10_000;
@@ -36,22 +37,33 @@ interface Viewers { broadcast: string; started_ms: number; step_ms: number; view
 
 /** Of the newest broadcast; null if there is none. */
 async function viewersOf(name: string) {
-  const list = await json<{ broadcasts: object[] }>(`/api/channels/${name}/broadcasts?limit=1`);
+  const list = await listFor<{ broadcasts: object[] }>(`/api/channels/${name}/broadcasts?limit=1`);
   return list?.broadcasts.length ? ask<Viewers>('GET', `/api/channels/${name}/viewers`) : null;
 }
 
 function Start() {
+  const isChosen = useLoaded(site, 'site').value?.streamers === 'chosen';
   const create = async () => {
     const answer = await ask('POST', '/api/channels', {});
     if (answer.ok) await loadMe();
     else toast(explain(answer));
   };
+  if (isChosen && me.value?.role !== 'operator') {
+    return <div class="box stack"><h2>{t.noOwnChannel}</h2><p>{t.problems.streamers_chosen}</p></div>;
+  }
   return (
     <div class="box stack">
       <h2>{t.noOwnChannel}</h2><p>{t.noOwnChannelText}</p>
       <p><button type="button" class="btn main" onClick={() => void create()}><Icon name="cam" />{t.createChannel}</button></p>
     </div>
   );
+}
+
+/** `stream` is undefined while it is not known, and null if there is none. */
+function NoPicture({ stream }: { stream: object | null | undefined }) {
+  if (stream === undefined) return <StageMessage title={t.loading} isBusy />;
+  if (stream === null) return <StageMessage title={t.waitingForPicture} text={t.pressStart} isBusy />;
+  return <StageMessage title={t.starting} isBusy />;
 }
 
 function Studio({ name }: { name: string }) {
@@ -78,10 +90,12 @@ function Studio({ name }: { name: string }) {
             <button type="button" class="btn line danger" onClick={() => void end()}>{t.endBroadcast}</button>
           </div>
         )}
-        <div class="frame">
-          {live?.ready ? <Stage key={live.broadcast} url={live.playlist} live channel={name} thumbnail={live.thumbnail} isMuted />
-            : now === undefined ? <StageMessage title={t.loading} isBusy />
-              : <StageMessage title={live ? t.starting : t.waitingForPicture} text={live ? undefined : t.pressStart} isBusy />}
+        <div class="with-chat">
+          <div class="frame">
+            {live?.ready ? <Stage key={live.broadcast} url={live.playlist} live channel={name} thumbnail={live.thumbnail} isMuted />
+              : <NoPicture stream={now} />}
+          </div>
+          <Room channel={name} owner={known?.owner ?? ''} />
         </div>
         {viewers && (
           <div class="box"><h2>{t.viewers}</h2>
@@ -90,6 +104,7 @@ function Studio({ name }: { name: string }) {
         {known && <About channel={known} />}
       </div>
       <div class="stack wide-gap">
+        <LiveAudienceNote channel={name} />
         <Health channel={name} />
         {live ? <Restream channel={name} /> : null}
         <Key channel={name} isLive={Boolean(live)} />
@@ -110,7 +125,8 @@ function Gate({ name, children }: { name: string; children: ComponentChildren })
   const { value } = useLoaded(() => ask('GET', `/api/channels/${name}/health`), name);
   if (!value) return <CardsLoading n={2} />;
   if (value.ok || value.status >= 500) return <>{children}</>;
-  return <Empty title={value.status === 404 ? t.noChannel : t.notYours}><p>{value.status === 404 ? t.noChannelText : t.notYoursText}</p></Empty>;
+  if (value.status === 404) return <Empty title={t.noChannel}><p>{t.noChannelText}</p></Empty>;
+  return <Empty title={t.notYours}><p>{t.notYoursText}</p></Empty>;
 }
 
 export default function GoLive({ name, id }: Place) {
@@ -119,15 +135,8 @@ export default function GoLive({ name, id }: Place) {
   const user = me.value;
   if (!user) return <main class="page" id="main" tabIndex={-1}><h1>{t.goLive}</h1><CardsLoading n={2} /></main>;
   const own = name || user.channels[0];
-  const tab = ['settings', 'broadcasts', 'moderators', 'emotes', 'earnings'].includes(id) ? id : 'studio';
-  const tabs = own ? [
-    { id: 'studio', title: t.goLive, content: <Studio key={own} name={own} /> },
-    { id: 'settings', title: t.streamSettings, content: <Settings key={own} channel={own} /> },
-    { id: 'broadcasts', title: t.pastBroadcasts, content: <Broadcasts key={own} channel={own} /> },
-    { id: 'moderators', title: t.team, content: <Moderators key={own} channel={own} /> },
-    { id: 'emotes', title: t.emotesAndAlerts, content: <Emotes key={own} channel={own} /> },
-    ...(user.channels.includes(own) ? [{ id: 'earnings', title: t.earnings, content: <Earnings key={own} channel={own} /> }] : []),
-  ] : [];
+  const tabs = own ? [{ id: 'studio', title: t.goLive, content: <Studio name={own} /> }, ...tabsOf(user, own)] : [];
+  const tab = tabs.find((x) => x.id === id)?.id ?? 'studio';
   return (
     <main class="page" id="main" tabIndex={-1}>
       <div class="head">
@@ -141,10 +150,11 @@ export default function GoLive({ name, id }: Place) {
         {own && <a class="btn" href={`/${own}`}><Icon name="eye" />{t.toChannel}</a>}
         {own && <a class="btn" href={`/-/moderate/${own}`}><Icon name="shield" />{t.moderate}</a>}
       </div>
+      {user.role === 'operator' && <FirstStepsNote />}
       {own && user.suspended_channels?.[own] !== undefined && (
         <p class="note err" role="alert"><Icon name="warn" /><span>{t.channelSuspended} <bdi>{user.suspended_channels[own]}</bdi></span></p>
       )}
-      {own ? <Gate name={own}><div><Tabs label={t.goLive} tabs={tabs} chosen={tab} choose={(x) => go(`/-/go-live/${own}/${x}`)} /></div></Gate> : <Start />}
+      {own ? <Gate name={own}><div><Tabs key={own} label={t.goLive} tabs={tabs} chosen={tab} choose={(x) => go(`/-/go-live/${own}/${x}`)} /></div></Gate> : <Start />}
     </main>
   );
 }

@@ -6,6 +6,7 @@ import { isKnown, news } from '../app/news';
 import { categoryPath } from '../app/router';
 import { me } from '../app/session';
 import { takeFirst } from '../app/state';
+import { Welcome } from '../brand/parts';
 import { categories, streams, type Category, type Stream, type StreamQuery } from '../net/api';
 import { onCurrent } from '../net/nodes';
 import { CardsLoading, StreamCard } from '../parts/cards';
@@ -95,6 +96,7 @@ export default function Home() {
   return (
     <main class="page" id="main" tabIndex={-1}>
       <h1 class="sr">{t.home}</h1>
+      <Welcome />
       {me.value && <Followed all={list ?? []} />}
       {list && list.length > 0 && <Pools streams={list} />}
       <section key={list ? 'list' : 'loading'}>

@@ -2,6 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
+import { useUser } from '../app/use_user';
 import { Card } from '../chat/card';
 import { submitted } from '../chat/hooks';
 import type { ChatPanel } from '../chat/panel';
@@ -14,7 +15,6 @@ import { channel } from '../net/api';
 import { Field } from '../parts/field';
 import { Room } from '../parts/room';
 import { t } from '../text';
-import { useUser } from './account';
 
 function Person({ panel }: { panel: ChatPanel }) {
   const room = panel.state;

@@ -2,9 +2,10 @@
 import { useLoaded, useTitle } from '../app/hooks';
 import { categoryPath, type Place } from '../app/router';
 import { search } from '../net/api';
-import { BroadcastCard, CardsLoading } from '../parts/cards';
+import { BroadcastCard, CardsLoading, ClipCard } from '../parts/cards';
 import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
+import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { t } from '../text';
 
@@ -14,7 +15,7 @@ export default function Search({ query }: Place) {
   const text = query.get('q')?.trim() ?? '';
   useTitle(text === '' ? t.search : `${t.search}: ${text}`);
   const { value, failed, again } = useLoaded(() => search(text, MOST), text);
-  const n = value ? value.channels.length + value.categories.length + value.broadcasts.length : 0;
+  const n = value ? value.channels.length + value.categories.length + value.broadcasts.length + value.clips.length : 0;
   return (
     <main class="page" id="main" tabIndex={-1}>
       <h1>{t.resultsFor} <bdi>“{text}”</bdi></h1>
@@ -33,7 +34,7 @@ export default function Search({ query }: Place) {
               <li key={c.name}>
                 <Pebble user={c.name} text={c.display_name} />
                 <div class="grow">
-                  <strong><a class="plain" href={`/${c.name}`}><bdi>{c.display_name}</bdi></a></strong>
+                  <strong><a class="plain" href={`/${c.name}`}><Name account={c.display_name} shown={c.shown_name} /></a></strong>
                   <p class="muted small one" dir="auto">{c.title}</p>
                 </div>
                 {c.live && <span class="live flow">{t.live}</span>}
@@ -53,7 +54,13 @@ export default function Search({ query }: Place) {
       {value && value.broadcasts.length > 0 && (
         <section>
           <div class="head"><h2>{t.pastBroadcasts}</h2></div>
-          <div class="cards">{value.broadcasts.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={b.display_name} />)}</div>
+          <div class="cards">{value.broadcasts.map((b) => <BroadcastCard key={b.broadcast} channel={b.channel} broadcast={b} by={<Name account={b.display_name} shown={b.shown_name} />} />)}</div>
+        </section>
+      )}
+      {value && value.clips.length > 0 && (
+        <section>
+          <div class="head"><h2>{t.clips}</h2></div>
+          <div class="cards">{value.clips.map((c) => <ClipCard key={c.clip} channel={c.channel} clip={c} by={<Name account={c.display_name} shown={c.shown_name} />} />)}</div>
         </section>
       )}
     </main>

@@ -1,7 +1,5 @@
 // Numbers in texts, and words that depend on them.
 
-export type Forms = Partial<Record<Intl.LDMLPluralRule, string>> & { other: string };
-
 // The browser's own formats delay the first picture: the first one takes a tenth of a second. English integers do without.
 const numbers = new Map<string, Intl.NumberFormat>();
 const rules = new Map<string, Intl.PluralRules>();
@@ -21,11 +19,12 @@ export function amountOf(text: string, digits: number): number {
   return isNumber ? Math.round(Number(`${whole.replace(/[.,]/g, '') || '0'}.${part || '0'}`) * 10 ** digits) : NaN;
 }
 
-/** The form that the language uses with n. "#" stands for the number. */
-export function some(language: string, n: number, forms: Forms): string {
+/** The form that the language uses with n. */
+export function pluralForm(language: string, n: number): Intl.LDMLPluralRule {
+  if (language === 'en') return n === 1 ? 'one' : 'other';
   let rule = rules.get(language);
-  if (!rule && language !== 'en') rules.set(language, rule = new Intl.PluralRules(language));
-  return (forms[rule ? rule.select(n) : n === 1 ? 'one' : 'other'] ?? forms.other).replace('#', number(language, n));
+  if (!rule) rules.set(language, rule = new Intl.PluralRules(language));
+  return rule.select(n);
 }
 
 /** Seconds of "95", "1:35" or "0:01:35"; NaN for other text. */

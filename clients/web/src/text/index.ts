@@ -1,15 +1,22 @@
 // The texts of the interface, in the language of the page (public/early.js chooses it).
+// They come from clients/web/texts: see docs/internals/translating.md.
+import { loaders, names } from 'virtual:texts';
 import { remember } from '../app/store';
-import { en } from './en';
+import type { Texts } from './generated';
+import { grammarOf } from './grammar';
 
-export type Texts = typeof en;
+export const LANGUAGES = names;
 
-export const LANGUAGES: Record<string, string> = { en: 'English', ar: 'العربية' };
+/** It is set before a screen is loaded, but after the modules of the main script have run. */
+export let t: Texts;
 
-export let t: Texts = en;
+export async function loadTexts(language: string): Promise<void> {
+  t = (await loaders[language]()).default(grammarOf(language));
+}
 
-export async function loadTexts(): Promise<void> {
-  if (document.documentElement.lang === 'ar') t = (await import('./ar')).ar;
+/** Nodes write English. Their own words are more exact than the page's general ones. */
+export function readsEnglish(): boolean {
+  return document.documentElement.lang === 'en';
 }
 
 export function changeLanguage(language: string): void {

@@ -39,7 +39,6 @@ __typeof__(upstream_choose) __wrap_upstream_choose;
 __typeof__(upstream_failed) __wrap_upstream_failed;
 __typeof__(upstream_is_confirmed) __wrap_upstream_is_confirmed;
 __typeof__(upstream_is_downstream) __wrap_upstream_is_downstream;
-__typeof__(upstream_admits) __wrap_upstream_admits;
 __typeof__(upstream_listen) __wrap_upstream_listen;
 
 bool __wrap_relays_identify_link(struct node_relays *relays, const struct http_exchange *ex,
@@ -96,13 +95,6 @@ bool __wrap_upstream_is_downstream(struct upstream *u, const struct http_exchang
 {
     (void)u;
     return http_header(ex, "x-test") != NULL;
-}
-
-bool __wrap_upstream_admits(const struct upstream *u, const char *channel, const char *cookies)
-{
-    (void)u;
-    (void)cookies;
-    return strcmp(channel, "private") != 0;
 }
 
 void __wrap_upstream_listen(struct upstream *u, struct upstream_listener *listener)
@@ -463,12 +455,11 @@ static void relay__without_a_lease_closes_its_connections_and_accepts_none(void 
     client_free(below);
 }
 
-static void room__that_the_access_check_refuses_does_not_exist(void **state)
+static void room__with_a_malformed_name_does_not_exist(void **state)
 {
     (void)state;
-    feed_channel("private", "owner");
     struct client *c = reader_at(&upper);
-    say(c, "{\"type\":\"history\",\"room\":\"private\"}");
+    say(c, "{\"type\":\"history\",\"room\":\"no name\"}");
     expect_error(c, "room_not_found");
     client_free(c);
 }
@@ -707,7 +698,7 @@ int main(void)
         RELAY_TEST(relay__leaves_a_node_that_is_behind),
         RELAY_TEST(feed__of_a_revoked_relay_is_closed),
         RELAY_TEST(relay__without_a_lease_closes_its_connections_and_accepts_none),
-        RELAY_TEST(room__that_the_access_check_refuses_does_not_exist),
+        RELAY_TEST(room__with_a_malformed_name_does_not_exist),
         RELAY_TEST(sample__is_the_same_as_at_the_node),
         RELAY_TEST(child__that_reads_nothing_is_disconnected),
         RELAY_TEST(ring__of_an_ended_mirror_is_not_resumed),

@@ -27,6 +27,8 @@ static struct outbounds *outbounds;
 static struct forwarder *forwarder;
 static struct cache *cache, *sibling;
 static struct positions positions;
+static enum rights_verdict new_ticket = RIGHTS_PENDING;
+static struct rights_waiter *ticket_waiter;
 static struct viewer *viewers[VIEWERS_MAX];
 
 /* --- Time --- */
@@ -113,6 +115,46 @@ bool upstream_is_downstream(struct upstream *u, const struct http_exchange *ex)
     (void)u;
     (void)ex;
     return is_from_relay;
+}
+
+/* The ticket "good" admits, and "new" waits for decide_ticket. */
+enum rights_verdict rights_check(struct upstream *u, const struct rights_question *question,
+                                 struct rights_waiter *waiter)
+{
+    (void)u;
+    if (question->ticket_len == 0) {
+        return RIGHTS_NO;
+    }
+    if (strncmp(question->ticket, "new/", strlen("new/")) != 0) {
+        return strncmp(question->ticket, "good/", strlen("good/")) == 0 ? RIGHTS_YES : RIGHTS_NO;
+    }
+    if (new_ticket == RIGHTS_PENDING) {
+        ticket_waiter = waiter;
+    }
+    return new_ticket;
+}
+
+void rights_cancel(struct rights_waiter *waiter)
+{
+    if (waiter == ticket_waiter) {
+        ticket_waiter = NULL;
+    }
+}
+
+void decide_ticket(bool is_admitted)
+{
+    new_ticket = is_admitted ? RIGHTS_YES : RIGHTS_NO;
+    ticket_waiter->cb(ticket_waiter, is_admitted);
+    new_ticket = RIGHTS_PENDING;
+}
+
+static enum rights_clearance clearance_of(void *data, const struct http_exchange *ex)
+{
+    (void)data;
+    if (http_header(ex, RIGHTS_HEADER) == NULL) {
+        return CLEARANCE_VIEWER;
+    }
+    return is_from_relay ? CLEARANCE_CACHE : CLEARANCE_NONE;
 }
 
 void upstream_listen(struct upstream *u, struct upstream_listener *l)
@@ -427,7 +469,8 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
                                           .waiting_max = WAITING_BYTES,
                                           .revalidates_running = scope == FORWARD_TO_HOMES,
                                           .drops_old_parts = scope == FORWARD_TO_HOMES,
-                                          .has_login = has_login};
+                                          .has_login = has_login,
+                                          .clearance_of = clearance_of};
     sibling = cache_new(&options);
     cache = cache_new(&options); /* the last listener gets the purges */
     return 0;

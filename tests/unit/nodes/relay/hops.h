@@ -75,6 +75,8 @@ struct http_body *filled(size_t len);
 void close_hop(unsigned hop);
 void purge(const char *channel);
 void lose_lease(void);
+/* For the one request that waits with the ticket "new". The ticket "good" always admits. */
+void decide_ticket(bool is_admitted);
 
 /* Upstream requests of the cache in this test. They are counted before they are sent. */
 int64_t n_fetches(void);

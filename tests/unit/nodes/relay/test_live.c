@@ -221,6 +221,61 @@ static void segment__is_not_made_of_parts_from_before_a_purge(void **state)
     expect(v, 410, "removed");
 }
 
+#define MARK      "X-Weir-Cache-Control: public, max-age=60"
+#define PROTECTED MARK "\r\nCache-Control: private, no-store\r\n"
+#define SEGMENT_7 "/river/" FOLDER "seg-7.m4s"
+#define KEEPS     RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n"
+
+static void expect_forwarded(struct viewer *v, const char *target)
+{
+    assert_null(http_header(await_asked(target)->ex, RIGHTS_HEADER));
+    reply(target, 403, "", "protected");
+    expect(v, 403, "protected");
+}
+
+static void protected__segment_of_parts_needs_a_ticket_or_a_trusted_child(void **state)
+{
+    (void)state;
+    struct viewer *v = get("/hls/~good/river/source.m3u8");
+    assert_string_equal(http_header(await_asked(PLAIN)->ex, RIGHTS_HEADER), RIGHTS_KEEPS);
+    reply_entity(PLAIN, PROTECTED, two, 0);
+    expect(v, 200, two);
+    struct viewer *stranger = get(MEDIA "seg-7.m4s");
+    v = get("/hls/~good" SEGMENT_7);
+    reply_entity(MEDIA "part-7.0.m4s", PROTECTED, "first ", tag_of("first "));
+    reply_entity(MEDIA "part-7.1.m4s", PROTECTED, "second", tag_of("second"));
+    expect(v, 200, "first second");
+    assert_true(has_line(v, "Cache-Control: private, no-store"));
+    assert_false(has_line(v, MARK));
+    expect_forwarded(stranger, MEDIA "seg-7.m4s");
+    expect_forwarded(get("/hls/~bad" SEGMENT_7), "/hls/~bad" SEGMENT_7);
+    expect_forwarded(request("GET", "/hls/~good" SEGMENT_7, KEEPS, NULL), "/hls/~good" SEGMENT_7);
+    expect_forwarded(get(RELOAD(8, 0)), RELOAD(8, 0));
+
+    is_from_relay = true;
+    v = request("GET", MEDIA "seg-7.m4s", KEEPS, NULL);
+    expect(v, 200, "first second");
+    assert_true(has_line(v, MARK));
+    assert_int_equal(n_fetches(), 3);
+}
+
+static void protected__answer_waits_for_the_verdict(void **state)
+{
+    static const char target[] = "/hls/~new/river/source.m3u8";
+    (void)state;
+    struct viewer *v = get("/hls/~good/river/source.m3u8");
+    reply_entity(PLAIN, PROTECTED, two, 0);
+    expect(v, 200, two);
+    v = get(target);
+    decide_ticket(true);
+    expect(v, 200, two);
+    v = get(target);
+    decide_ticket(false);
+    expect_forwarded(v, target);
+    http_call_cancel(get(target)->call);
+    RUN_UNTIL(gauge("weir_relay_waiting_requests") == 0);
+}
+
 static void reload__distant_ones_leave_room_for_players(void **state)
 {
     (void)state;
@@ -312,6 +367,8 @@ int run_live_tests(void)
         HOPS_TEST(reload__keeps_the_compressed_bytes_of_its_hop),
         HOPS_TEST(reload__with_damaged_gzip_is_forwarded),
         HOPS_TEST(segment__is_made_of_its_parts),
+        HOPS_TEST(protected__segment_of_parts_needs_a_ticket_or_a_trusted_child),
+        HOPS_TEST(protected__answer_waits_for_the_verdict),
         HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
         HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
     };

@@ -195,7 +195,7 @@ static void remove_tls(struct relay_entry *relay)
 
 static int steered(const struct relay_list *list, uint64_t viewers, uint64_t viewer)
 {
-    const struct steer_request request = {"alice", "a", viewers, 2000, viewer, true, NULL};
+    const struct steer_request request = {"alice", "a", viewers, 2000, viewer, true, NULL, false};
     return number_of(steer_choose(list, &request).relays[0]);
 }
 
@@ -256,7 +256,8 @@ static void steer__keeps_a_viewer_at_a_used_relay(void **state)
     const struct relay_list list = list_of(6, "a");
     for (unsigned place = 0; place < list.n; place++) {
         const struct relay_entry *asked = &entries[at_place(&list, "a", place)];
-        const struct steer_request request = {"alice", "a", 6000, 2000, 5, false, asked->name};
+        const struct steer_request request = {"alice", "a",   6000,        2000,
+                                              5,       false, asked->name, false};
         const struct steer_choice choice = steer_choose(&list, &request);
         assert_int_equal(choice.n, STEER_CHOICES);
         assert_int_equal(choice.relays[0] == asked, place < 3);
@@ -266,13 +267,35 @@ static void steer__keeps_a_viewer_at_a_used_relay(void **state)
 static void steer__finds_the_largest_region(void **state)
 {
     (void)state;
+    const struct steer_request any = {0};
+    const struct steer_request secure = {.secure = true};
     const struct relay_list list = list_of(3, "abb");
-    assert_string_equal(steer_largest_region(&list, true), "b");
+    assert_string_equal(steer_largest_region(&list, &secure), "b");
     remove_tls(&entries[1]);
     remove_tls(&entries[2]);
-    assert_string_equal(steer_largest_region(&list, true), "a");
-    assert_string_equal(steer_largest_region(&list, false), "b");
-    assert_string_equal(steer_largest_region(&(struct relay_list){0}, false), "");
+    assert_string_equal(steer_largest_region(&list, &secure), "a");
+    assert_string_equal(steer_largest_region(&list, &any), "b");
+    assert_string_equal(steer_largest_region(&(struct relay_list){0}, &any), "");
+}
+
+static void trusted__have_only_trusted_parents_and_get_protected_viewers(void **state)
+{
+    (void)state;
+    const struct relay_list list = list_of(4, "a");
+    const struct steer_request request = {
+        .channel = "alice", .region = "a", .viewers_each = 1, .needs_trust = true};
+    int chain[4];
+    for (unsigned place = 0; place < 4; place++) {
+        chain[place] = at_place(&list, "a", place);
+    }
+    assert_int_equal(steer_choose(&list, &request).n, 0);
+    entries[chain[1]].trusted = entries[chain[3]].trusted = true;
+    assert_int_equal(parent_of(&list, chain[1], 1, NULL), NODE);
+    assert_int_equal(parent_of(&list, chain[2], 1, NULL), chain[1]);
+    assert_int_equal(parent_of(&list, chain[3], 1, NULL), chain[1]);
+    const struct steer_choice choice = steer_choose(&list, &request);
+    assert_int_equal(choice.n, 2);
+    assert_true(choice.relays[0]->trusted && choice.relays[1]->trusted);
 }
 
 static void regions__are_found_by_network_or_header(void **state)
@@ -368,6 +391,7 @@ int main(void)
         cmocka_unit_test(unreachable__gets_no_viewers_and_no_children),
         cmocka_unit_test(steer__keeps_a_viewer_at_a_used_relay),
         cmocka_unit_test(steer__finds_the_largest_region),
+        cmocka_unit_test(trusted__have_only_trusted_parents_and_get_protected_viewers),
         cmocka_unit_test(regions__are_found_by_network_or_header),
         cmocka_unit_test(home_table__keeps_the_usable_addresses_of_a_partition),
         cmocka_unit_test(ticket__is_valid_for_one_child_at_one_parent),

@@ -94,6 +94,38 @@ static void relays__have_a_limit_that_a_revocation_frees(void **state)
     feed_close(&f);
 }
 
+static enum verdict trust(struct feed *f, const char *name, bool is_trusted)
+{
+    Weir__RelayTrust m = WEIR__RELAY_TRUST__INIT;
+    m.name = message_text(name);
+    m.trusted = is_trusted;
+    return feed_body(f, &m.base);
+}
+
+static void relays__trust_ends_with_the_token(void **state)
+{
+    struct feed f;
+    char token[ACCOUNT_RELAY_TOKEN_SIZE];
+    (void)state;
+    feed_open(&f);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_9);
+    assert_int_equal(trust(&f, "fra", true), VERDICT_NOT_FOUND);
+    assert_int_equal(trust(&f, "Fra", true), VERDICT_MALFORMED);
+    assert_int_equal(add(&f, "fra", 1, token), VERDICT_OK);
+    assert_false(accounts_relay_is_trusted(f.views, "fra"));
+    assert_int_equal(trust(&f, "fra", false), VERDICT_OK);
+    assert_int_equal(trust(&f, "fra", true), VERDICT_OK);
+    assert_true(accounts_relay_is_trusted(f.views, "fra"));
+    assert_int_equal(trust(&f, "fra", false), VERDICT_OK);
+    assert_false(accounts_relay_is_trusted(f.views, "fra"));
+
+    assert_int_equal(trust(&f, "fra", true), VERDICT_OK);
+    assert_int_equal(revoke_relay(&f, "fra"), VERDICT_OK);
+    assert_int_equal(add(&f, "fra", 2, token), VERDICT_OK);
+    assert_false(accounts_relay_is_trusted(f.views, "fra"));
+    feed_close(&f);
+}
+
 static void tokens__name_their_relay(void **state)
 {
     static const char *const names[] = {"a", "fra_1.example-org",
@@ -121,6 +153,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(relays__a_revoked_token_stays_revoked_when_its_name_returns),
         cmocka_unit_test(relays__have_a_limit_that_a_revocation_frees),
+        cmocka_unit_test(relays__trust_ends_with_the_token),
         cmocka_unit_test(tokens__name_their_relay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,3 +13,5 @@ weir_test(lifecycle_nomem SOURCES test_nomem.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(lifecycle_task SOURCES test_task.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+weir_test(lifecycle_statistics SOURCES test_statistics.c lifecycle_feed.c
+  DEPS views clients/log log proto config base)

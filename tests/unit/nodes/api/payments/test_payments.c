@@ -110,9 +110,9 @@ static void prices__are_read_as_people_write_them(void **state)
     (void)snprintf(config.payments_url, sizeof(config.payments_url), "%s",
                    "https://api.stripe.com");
     assert_int_equal(payments_new(&config, &p, &err), 0);
-    assert_int_equal(p->n_prices, 2);
-    assert_string_equal(p->prices[0].currency, "eur");
-    assert_int_equal(p->prices[1].minor[2], 3500);
+    assert_int_equal(p->configured.n, 2);
+    assert_string_equal(p->configured.items[0].currency, "eur");
+    assert_int_equal(p->configured.items[1].minor[2], 3500);
     payments_free(p);
 }
 

@@ -35,7 +35,7 @@ static void put_channel(const struct entry *e)
     (void)snprintf(c.tags[0], sizeof(c.tags[0]), "%s", e->tag == NULL ? "" : e->tag);
     (void)snprintf(c.description, sizeof(c.description), "%s",
                    e->description == NULL ? "" : e->description);
-    assert_int_equal(search_index_channel(search, &c, e->name, e->live, NULL), 0);
+    assert_int_equal(search_index_channel(search, &c, e->name, "", e->live, NULL), 0);
 }
 
 static void put_broadcast(const char *channel, uint64_t id, const char *title)
@@ -377,7 +377,7 @@ static void full_memory__is_an_error_and_no_crash(void **state)
     memset(c.description, 'x', sizeof(c.description) - 1);
     for (unsigned i = 0; i < 10000 && rc == 0; i++) {
         (void)snprintf(c.name, sizeof(c.name), "ch%u", i);
-        rc = search_index_channel(search, &c, "x", false, &err);
+        rc = search_index_channel(search, &c, "x", "", false, &err);
     }
     (void)sqlite3_hard_heap_limit64(0);
     assert_int_equal(rc, WEIR_ENOMEM);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "nodes/common/private_test.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/restream/sender.h"
@@ -22,8 +23,8 @@ static struct world {
     struct health health;
     struct outputs *outputs;
     struct sender_status status;
-    bool full;
-    unsigned dials;
+    bool full, is_private_test;
+    unsigned dials, unpublished;
     char sent[256]; /* first two bytes and time stamp of each picture */
     unsigned sound_configs, sounds;
     uint32_t sound_ms; /* of the last one */
@@ -32,6 +33,7 @@ static struct world {
 __typeof__(stream_settings_ready) __wrap_stream_settings_ready;
 __typeof__(stream_targets_get) __wrap_stream_targets_get;
 __typeof__(accounts_restore_holds) __wrap_accounts_restore_holds;
+__typeof__(private_test_is_chosen) __wrap_private_test_is_chosen;
 __typeof__(sender_new) __wrap_sender_new;
 __typeof__(sender_free) __wrap_sender_free;
 __typeof__(sender_put) __wrap_sender_put;
@@ -58,6 +60,13 @@ bool __wrap_accounts_restore_holds(struct views *views)
     return false;
 }
 
+bool __wrap_private_test_is_chosen(struct views *views, const char *channel)
+{
+    (void)views;
+    (void)channel;
+    return w.is_private_test;
+}
+
 int __wrap_sender_new(const struct restream_target *target, const char *hosts, const char *ca,
                       struct sender **ret_sender)
 {
@@ -71,8 +80,7 @@ int __wrap_sender_new(const struct restream_target *target, const char *hosts, c
 
 void __wrap_sender_free(struct sender *s, bool unpublish)
 {
-    (void)s;
-    (void)unpublish;
+    w.unpublished += s != NULL && unpublish;
 }
 
 bool __wrap_sender_put(struct sender *s, const struct rtmp_message *m)
@@ -218,11 +226,38 @@ static void late_sound__gets_no_silence(void **state)
     stop();
 }
 
+static void private_test__is_never_sent_and_ends_a_running_restream(void **state)
+{
+    (void)state;
+    start((struct sender_status){.publishing = true});
+    w.is_private_test = true;
+    put(0x1700, 0);
+    run(1);
+    put(0x1701, 1000);
+    assert_int_equal(w.dials, 0);
+
+    w.is_private_test = false;
+    run(1);
+    put(0x1701, 2000);
+    expect("state", "live");
+
+    w.is_private_test = true;
+    outputs_tick(w.outputs);
+    assert_int_equal(w.unpublished, 1);
+    outputs_reload(w.outputs);
+    run(1);
+    put(0x1701, 3000);
+    assert_int_equal(w.dials, 1);
+    assert_string_equal(w.sent, "1700@0 1701@0 ");
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_target__continues_at_a_key_frame_and_is_replaced_when_stuck),
         cmocka_unit_test(failing_target__is_tried_less_and_less_often),
+        cmocka_unit_test(private_test__is_never_sent_and_ends_a_running_restream),
         cmocka_unit_test(late_sound__gets_no_silence),
         cmocka_unit_test(missing_sound__is_silence_until_the_encoder_has_some),
     };

@@ -1,0 +1,45 @@
+// The subscriptions of all channels, also ended ones.
+import { useState } from 'preact/hooks';
+import { day } from '../app/format';
+import { PagedList } from '../parts/paged';
+import { t } from '../text';
+import { FindChannel } from './find_channel';
+
+interface Listed {
+  channel: string;
+  user: string;
+  tier: number;
+  gift: boolean;
+  months_total: number;
+  expires_ms: number;
+}
+
+function Item({ sub: s }: { sub: Listed }) {
+  const end = s.expires_ms > Date.now() ? t.until : t.endedOn;
+  const facts = [t.tierOf(s.tier), t.monthsLong(s.months_total), end(day(s.expires_ms))];
+  return (
+    <li>
+      <div class="grow">
+        <strong>
+          <bdi>{s.user}</bdi>
+        </strong>{' '}
+        <span class="muted">{t.inChannel(s.channel)}</span>
+        <p class="muted small">{[...facts, ...(s.gift ? [t.giftKind] : [])].join(' · ')}</p>
+      </div>
+    </li>
+  );
+}
+
+export function AllSubscriptions() {
+  const [channel, find] = useState('');
+  const filter = channel ? `${new URLSearchParams({ channel })}&` : '';
+  return (
+    <PagedList<Listed>
+      title={t.subscriptions}
+      path={`/api/admin/subs?${filter}`}
+      member="subs"
+      item={(s) => <Item key={`${s.channel}/${s.user}`} sub={s} />}
+      tools={<FindChannel find={find} />}
+    />
+  );
+}

@@ -1,0 +1,67 @@
+// Signed addresses of a channel or of one recording.
+import { useId, useState } from 'preact/hooks';
+import { toast } from '../app/toast';
+import { ask } from '../net/api';
+import { CopyField } from '../parts/field';
+import { Form } from '../parts/form';
+import { explain } from '../parts/problem';
+import { t } from '../text';
+
+interface Signed {
+  ticket: string;
+  page: string;
+  playlist: string;
+  embed: string;
+}
+
+const DAYS = [1, 7, 30, 365];
+const DAY_S = 86_400;
+
+export function Addresses({ channel, broadcast }: { channel: string; broadcast?: string }) {
+  const id = useId();
+  const [signed, show] = useState<Signed>();
+  const path = `/api/channels/${channel}/addresses`;
+  const endAll = async () => {
+    if (!confirm(t.endAddressesSure)) return;
+    const answer = await ask('DELETE', path);
+    if (answer.ok) show(undefined);
+    toast(answer.ok ? t.saved : explain(answer));
+  };
+  return (
+    <div class="box stack">
+      <h2>{t.signedAddresses}</h2>
+      <p class="muted">{t.signedAddressesText}</p>
+      <Form<Signed>
+        path={path}
+        prepare={({ days }) => ({ seconds: Number(days) * DAY_S, broadcast })}
+        button={t.makeAddresses}
+        done={show}
+      >
+        <div class="field">
+          <label for={id}>{t.daysValid}</label>
+          <select id={id} name="days">
+            {DAYS.map((days) => (
+              <option key={days}>{days}</option>
+            ))}
+          </select>
+        </div>
+      </Form>
+      {signed && (
+        <>
+          <CopyField label={t.link} value={signed.page} />
+          <CopyField label={t.signedPlaylist} value={signed.playlist} />
+          <CopyField label={t.signedEmbed} value={signed.embed} />
+          {broadcast === undefined && (
+            <CopyField
+              label={t.alerts}
+              value={`${location.origin}/-/alerts/${channel}?ticket=${signed.ticket}`}
+            />
+          )}
+        </>
+      )}
+      <button type="button" class="btn line danger" onClick={() => void endAll()}>
+        {t.endAddresses}
+      </button>
+    </div>
+  );
+}

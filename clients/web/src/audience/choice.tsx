@@ -1,0 +1,157 @@
+// The owner's choice of who may watch a channel, its next broadcasts, or one recording.
+import { useId, useState } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask } from '../net/api';
+import type { Audience } from '../net/tickets';
+import { CardsLoading } from '../parts/cards';
+import { PasswordField } from '../parts/field';
+import { Form } from '../parts/form';
+import { Problem } from '../parts/problem';
+import { t } from '../text';
+
+interface Stored {
+  audience: Audience;
+  tier: number;
+  has_password: boolean;
+  guests: string[];
+}
+
+/** `team` is stored as `invited` without guests. */
+type Option = Audience | 'team';
+
+interface Props {
+  channel: string;
+  /** Its id, or 'live'. Without it: the whole channel. */
+  broadcast?: string;
+  saved?: () => void;
+}
+
+const OPTIONS: Option[] = [
+  'public',
+  'unlisted',
+  'password',
+  'users',
+  'invited',
+  'subscribers',
+  'team',
+];
+const WITH_GUESTS: Option[] = ['password', 'invited', 'subscribers'];
+const TIERS = [1, 2, 3];
+
+/** Names as people paste them: in lines or with any separators, with or without @. */
+function namesOf(text: string): string[] {
+  return text.split(/[\s,;@،、]+/).filter(Boolean);
+}
+
+function prepare({ tier, guests, ...others }: Record<string, unknown>): Record<string, unknown> {
+  return {
+    ...others,
+    ...(typeof tier === 'string' && { tier: Number(tier) }),
+    ...(typeof guests === 'string' && { guests: namesOf(guests) }),
+    ...(others.audience === 'team' && { audience: 'invited', guests: [] }),
+  };
+}
+
+function pathOf({ channel, broadcast }: Props): string {
+  return `/api/channels/${channel}/audience${broadcast === undefined ? '' : `/${broadcast}`}`;
+}
+
+function optionOf({ audience, guests }: Stored): Option {
+  return audience === 'invited' && guests.length === 0 ? 'team' : audience;
+}
+
+function textsOf(broadcast: string | undefined) {
+  if (broadcast === undefined) {
+    return { label: t.whoMayWatch, covers: t.audienceCovers, password: t.watchPassword };
+  }
+  const password = t.broadcastPassword;
+  return broadcast === 'live'
+    ? { label: t.liveAudience, covers: t.liveAudienceCovers, password }
+    : { label: t.whoMayWatch, covers: t.recordingAudienceCovers, password };
+}
+
+function Choice({ stored, ...props }: Props & { stored: Stored }) {
+  const id = useId();
+  const [audience, choose] = useState(optionOf(stored));
+  const [isRunning, warn] = useState(false);
+  const texts = textsOf(props.broadcast);
+  const [saved, save] = useState(stored);
+  const hasGuests = WITH_GUESTS.includes(audience);
+  const done = (answer: Stored) => {
+    save(answer);
+    warn(false);
+    toast(t.saved);
+    props.saved?.();
+  };
+  return (
+    <Form<Stored>
+      method="PUT"
+      path={pathOf(props)}
+      fixed={{ ...(hasGuests && { guests: '' }), ...(isRunning && { running: true }) }}
+      prepare={prepare}
+      button={t.save}
+      done={done}
+      failed={(why) => warn(why.code === 'broadcast_running')}
+    >
+      <div class="field">
+        <label for={id}>{texts.label}</label>
+        <select
+          id={id}
+          name="audience"
+          value={audience}
+          onChange={(e) => choose(e.currentTarget.value as Option)}
+        >
+          {OPTIONS.map((name) => (
+            <option key={name} value={name}>
+              {t.audiences[name]}
+            </option>
+          ))}
+        </select>
+        <span class="muted small">{texts.covers}</span>
+      </div>
+      {audience === 'password' && (
+        <PasswordField
+          label={texts.password}
+          hint={saved.has_password ? t.watchPasswordStays : undefined}
+          name="password"
+          autocomplete="off"
+          required={!saved.has_password}
+        />
+      )}
+      {audience === 'subscribers' && (
+        <div class="field">
+          <label for={`${id}-tier`}>{t.lowestTier}</label>
+          <select id={`${id}-tier`} name="tier">
+            {TIERS.map((tier) => (
+              <option key={tier} selected={tier === saved.tier}>
+                {tier}
+              </option>
+            ))}
+          </select>
+        </div>
+      )}
+      {hasGuests && (
+        <div class="field">
+          <label for={`${id}-guests`}>{t.invitedUsers}</label>
+          <textarea
+            id={`${id}-guests`}
+            name="guests"
+            rows={5}
+            dir="ltr"
+            spellcheck={false}
+            defaultValue={saved.guests.join('\n')}
+          />
+          <span class="muted small">{t.invitedUsersHint}</span>
+        </div>
+      )}
+    </Form>
+  );
+}
+
+export function AudienceChoice(props: Props) {
+  const path = pathOf(props);
+  const answer = useLoaded(() => ask<Stored>('GET', path), path).value;
+  if (!answer) return <CardsLoading n={1} />;
+  return answer.ok ? <Choice {...props} stored={answer.value} /> : <Problem why={answer} />;
+}

@@ -1,0 +1,102 @@
+// Shows a screen only while the visitor may watch its channel.
+import type { ComponentChildren } from 'preact';
+import { Fragment } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import type { Place } from '../app/router';
+import { json } from '../net/api';
+import { sleep } from '../net/nodes';
+import { holdTicket, liveRefusal, refusal, ticketOf, tickets } from '../net/tickets';
+import type { Audience, Refusal, Subject } from '../net/tickets';
+
+const CHECK_MS = 3000;
+// The alerts are left out: a refusal would appear in the broadcast.
+const OF_CHANNEL = new Set(['channel', 'broadcast', 'clip', 'event', 'embed', 'dock', 'moderate']);
+const OF_SITE = new Set(['home', 'category', 'search', 'channels']);
+/** These have nothing to show without the right to the live broadcast. */
+const OF_LIVE = new Set(['embed', 'dock', 'moderate']);
+
+const useRefusedScreens = () => useLoaded(() => import('./refused'), 'refused').value;
+
+function Refused({ why, isBare }: { why: Refusal; isBare: boolean }) {
+  const loaded = useRefusedScreens();
+  return loaded ? <loaded.RefusedScreen why={why} isBare={isBare} /> : <main id="main" />;
+}
+
+/** Takes the player's place on a channel's page. */
+export function LiveRefused({ why }: { why: Refusal }) {
+  const loaded = useRefusedScreens();
+  return loaded ? <loaded.RefusedNotice why={why} isBare={false} level={2} /> : null;
+}
+
+export function liveRefusalOf(channel: string): Refusal | undefined {
+  const why = liveRefusal.value;
+  return why?.channel === channel.toLowerCase() ? why : undefined;
+}
+
+/** The recording or the clip that a screen plays. Without a member: neither. */
+function pastOf({ screen, id }: Place): Subject {
+  if (screen === 'clip') return { clip: id };
+  if (screen === 'embed' && id.startsWith('clip-')) return { clip: id.slice('clip-'.length) };
+  return screen === 'broadcast' || (screen === 'embed' && id !== '') ? { broadcast: id } : {};
+}
+
+/** Also in a hidden tab, which plays on. */
+function useRepeated(act: () => Promise<void>, key: string): void {
+  useEffect(() => {
+    let isOver = false;
+    const repeat = async () => {
+      await sleep(CHECK_MS);
+      if (isOver) return;
+      await act().catch(() => undefined);
+      void repeat();
+    };
+    void repeat();
+    return () => void (isOver = true);
+  }, [key]);
+}
+
+/** Public video needs no ticket, and its check is a request that relays answer from their cache. */
+async function checkRight(channel: string, { broadcast, clip }: Subject): Promise<void> {
+  const path = `/api/channels/${channel}`;
+  if (ticketOf(channel) === undefined) {
+    if (document.querySelector('video')?.paused ?? true) return;
+    await json(clip ? `${path}/clips/${clip}` : `${path}/broadcasts/${broadcast}`);
+    return;
+  }
+  const query = clip ? `clip=${clip}` : `broadcast=${broadcast ?? 'live'}`;
+  const access = await json<{ audience: Audience }>(`${path}/access?${query}`);
+  if (access?.audience === 'public' || access?.audience === 'unlisted') {
+    holdTicket(channel, undefined);
+  }
+}
+
+/** The player of a recording holds much video, so the page asks whether the right goes on. */
+function RightCheck({ channel, past }: { channel: string; past: Subject }) {
+  useRepeated(() => checkRight(channel, past), JSON.stringify([channel, past]));
+  return null;
+}
+
+/** The refusal that replaces the screen. `channel` is '' for a screen of no channel. */
+function refusalOf(channel: string, screen: string, isPast: boolean): Refusal | undefined {
+  const why = refusal.value?.channel === channel ? refusal.value : undefined;
+  if (channel === '') return OF_SITE.has(screen) ? why : undefined;
+  if (isPast || (why && why.broadcast === undefined)) return why;
+  return OF_LIVE.has(screen) ? liveRefusalOf(channel) : undefined;
+}
+
+export function Guard({ place, children }: { place: Place; children: ComponentChildren }) {
+  const channel = OF_CHANNEL.has(place.screen) ? place.name.toLowerCase() : '';
+  const past = pastOf(place);
+  const isPast = Object.keys(past).length > 0;
+  const why = refusalOf(channel, place.screen, isPast);
+  if (why) return <Refused why={why} isBare={place.screen === 'embed'} />;
+  // With a first ticket the screen starts again: its player and its chat may have been refused.
+  const hasTicket = tickets.value.has(channel);
+  return (
+    <Fragment key={hasTicket}>
+      {children}
+      {(hasTicket || isPast) && <RightCheck channel={channel} past={past} />}
+    </Fragment>
+  );
+}

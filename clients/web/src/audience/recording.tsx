@@ -1,0 +1,37 @@
+// Decides who may watch one recording.
+import { useState } from 'preact/hooks';
+import type { Broadcast } from '../net/api';
+import { Dialog } from '../parts/dialog';
+import { t } from '../text';
+import { Addresses } from './addresses';
+import { AudienceChoice } from './choice';
+
+interface Props {
+  channel: string;
+  broadcast: Broadcast;
+  changed: () => void;
+}
+
+export function AudienceButton({ channel, broadcast: { broadcast, audience }, changed }: Props) {
+  const [isOpen, open] = useState(false);
+  const isProtected = audience !== undefined && audience !== 'unlisted';
+  const saved = () => {
+    open(false);
+    changed();
+  };
+  return (
+    <>
+      <button type="button" class="btn" onClick={() => open(true)}>
+        {t.audienceTab}
+      </button>
+      {isOpen && (
+        <Dialog title={t.audienceTab} close={() => open(false)}>
+          <div class="stack wide-gap">
+            <AudienceChoice channel={channel} broadcast={broadcast} saved={saved} />
+            {isProtected && <Addresses channel={channel} broadcast={broadcast} />}
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,48 @@
+// The site's name, logo, colour and pages. The node puts them into the page.
+import { effect, signal } from '@preact/signals';
+import { colorTokens } from './colors';
+
+export interface Brand {
+  name?: string;
+  color?: string;
+  welcome?: string;
+  logo?: string;
+  pages?: string[];
+  home_channel?: string;
+}
+
+const OWN_LOGO = '/favicon.svg';
+
+function readBrand(): Brand {
+  const text = globalThis.document?.getElementById('weir-site')?.textContent;
+  return text ? (JSON.parse(text) as Brand) : {};
+}
+
+export const brand = signal(readBrand());
+
+export function siteName(): string {
+  return brand.value.name ?? 'Weir';
+}
+
+export function siteLogo(): string {
+  return brand.value.logo ?? OWN_LOGO;
+}
+
+function showColor(color: string | undefined): void {
+  const { style } = document.documentElement;
+  const tokens = color === undefined ? {} : colorTokens(color);
+  for (const name of ['--accent', '--fill']) style.setProperty(name, tokens[name] ?? '');
+}
+
+function showIcon(logo: string): void {
+  const link = document.querySelector<HTMLLinkElement>('link[rel=icon]');
+  if (!link || link.getAttribute('href') === logo) return;
+  link.type = logo === OWN_LOGO ? 'image/svg+xml' : 'image/webp';
+  link.href = logo;
+}
+
+/** Keeps the page's colours and the icon of its tab current. */
+export function followBrand(): void {
+  effect(() => showColor(brand.value.color));
+  effect(() => showIcon(siteLogo()));
+}

@@ -1,0 +1,117 @@
+// A channel's banner, offline picture and address.
+import { useId, useState } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import { me } from '../app/session';
+import { toast } from '../app/toast';
+import { ask, type Artwork, type Channel, type Result } from '../net/api';
+import { onCurrent } from '../net/nodes';
+import { CardsLoading } from '../parts/cards';
+import { Field } from '../parts/field';
+import { Form } from '../parts/form';
+import { Problem } from '../parts/problem';
+import { t } from '../text';
+
+type Answer = Result<{ artwork: Artwork }>;
+
+interface PictureProps {
+  channel: Channel;
+  kind: keyof Artwork;
+  title: string;
+  hint: string;
+}
+
+function PictureBox({ channel, kind, title, hint }: PictureProps) {
+  const id = useId();
+  const [url, show] = useState(channel.artwork?.[kind]);
+  const [answer, answered] = useState<Answer>();
+  const change = async (method: string, file?: File) => {
+    const result: Answer = await ask(method, `/api/channels/${channel.name}/artwork/${kind}`, file);
+    answered(result);
+    if (!result.ok) return;
+    show(result.value.artwork[kind]);
+    toast(t.saved);
+  };
+  const upload = (input: HTMLInputElement) => {
+    const [file] = input.files ?? [];
+    if (file) void change('PUT', file).then(() => (input.value = ''));
+  };
+  return (
+    <section class="box stack" aria-labelledby={id}>
+      <h2 id={id}>{title}</h2>
+      {url && <img class={`artwork ${kind}`} src={onCurrent(url)} alt={title} />}
+      <p class="muted">{hint}</p>
+      {answer && !answer.ok && <Problem why={answer} />}
+      <div class="row wrap">
+        <label class="btn">
+          {t.choosePicture}
+          <input
+            class="sr"
+            type="file"
+            accept="image/jpeg,image/png,image/webp,image/gif"
+            onChange={(e) => upload(e.currentTarget)}
+          />
+        </label>
+        {url && (
+          <button type="button" class="btn" onClick={() => void change('DELETE')}>
+            {t.remove}
+          </button>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function AddressBox({ channel }: { channel: Channel }) {
+  const [address, moved] = useState(channel.address ?? channel.name);
+  const done = (answer: { address: string }) => {
+    moved(answer.address);
+    toast(t.saved);
+  };
+  return (
+    <section class="box stack">
+      <h2>{t.channelAddress}</h2>
+      <p class="one">
+        <a href={`/${channel.name}`} dir="ltr">
+          {location.host}/{address}
+        </a>
+      </p>
+      <Form method="PUT" path={`/api/channels/${channel.name}/address`} button={t.save} done={done}>
+        <Field
+          label={t.newChannelAddress}
+          hint={t.channelAddressHint}
+          name="address"
+          pattern="\s*\w{2,25}\s*"
+          autocapitalize="none"
+          spellcheck={false}
+          required
+        />
+      </Form>
+    </section>
+  );
+}
+
+export function Look({ channel: name }: { channel: string }) {
+  const answer = useLoaded(() => ask<Channel>('GET', `/api/channels/${name}`), name).value;
+  if (!answer) return <CardsLoading n={2} />;
+  if (!answer.ok) return <Problem why={answer} />;
+  const channel = answer.value;
+  return (
+    <div class="side">
+      <div class="stack wide-gap">
+        <PictureBox
+          channel={channel}
+          kind="banner"
+          title={t.channelBanner}
+          hint={t.channelBannerHint}
+        />
+        <PictureBox
+          channel={channel}
+          kind="offline"
+          title={t.offlinePicture}
+          hint={t.offlinePictureHint}
+        />
+      </div>
+      <div>{me.value?.user === channel.owner && <AddressBox channel={channel} />}</div>
+    </div>
+  );
+}

@@ -1,0 +1,136 @@
+// What the channel charges, and where its owner wants to be paid.
+import { useId } from 'preact/hooks';
+import { Proof } from '../account/proof';
+import { money } from '../app/format';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask, type Me, type Payee, type Payments, type Price } from '../net/api';
+import { Form } from '../parts/form';
+import { pricesText, TierFields } from '../parts/prices';
+import { explain, Problem } from '../parts/problem';
+import { t } from '../text';
+
+const DETAILS_MAX = 500;
+
+/** All lists have the same currencies, in the same order. */
+interface Offer extends Payments {
+  own: boolean;
+  lowest: Price[];
+  highest: Price[];
+}
+
+function FixedPrices({ prices }: { prices: Price[] }) {
+  return (
+    <>
+      <p>{t.pricesFixed}</p>
+      {prices.map((p) => (
+        <p key={p.currency} class="num">
+          {p.tiers.map((minor, i) => `${t.tierOf(i + 1)}: ${money(minor, p)}`).join(' · ')}
+        </p>
+      ))}
+    </>
+  );
+}
+
+function PriceForm({ path, offer, saved }: { path: string; offer: Offer; saved(): void }) {
+  const currencies = offer.prices.map((p) => p.currency);
+  const bound = (list: Price[], at: number, tier: number) =>
+    money(list[at]!.tiers[tier]!, list[at]!);
+  return (
+    <Form
+      method="PUT"
+      path={path}
+      button={t.save}
+      prepare={(values) => ({ prices: pricesText(currencies, values) })}
+      malformed={t.pricesOutside}
+      done={saved}
+    >
+      {offer.prices.map((price, at) => (
+        <TierFields
+          key={`${price.currency} ${price.tiers.join()}`}
+          price={price}
+          hint={(x) => t.priceRange(bound(offer.lowest, at, x), bound(offer.highest, at, x))}
+        />
+      ))}
+    </Form>
+  );
+}
+
+function Prices({ channel }: { channel: string }) {
+  const load = () => ask<Offer>('GET', `/api/channels/${channel}/prices`);
+  const { value, again } = useLoaded(load, channel);
+  if (!value) return null;
+  if (!value.ok) return value.status === 404 ? null : <Problem why={value} />;
+  const offer = value.value;
+  const path = `/api/channels/${channel}/settings`;
+  const saved = () => {
+    toast(t.saved);
+    again();
+  };
+  const reset = async () => {
+    const answer = await ask('PUT', path, { prices: '' });
+    if (answer.ok) saved();
+    else toast(explain(answer));
+  };
+  const isFixed = JSON.stringify(offer.lowest) === JSON.stringify(offer.highest);
+  return (
+    <section class="box stack" aria-label={t.monthlyPrices}>
+      <h2>{t.monthlyPrices}</h2>
+      <p class="muted">
+        {t.yourShare(offer.share)} {t.pricesKept}
+      </p>
+      {isFixed && <FixedPrices prices={offer.prices} />}
+      {!isFixed && <PriceForm path={path} offer={offer} saved={saved} />}
+      {offer.own && (
+        <button type="button" class="btn" onClick={() => void reset()}>
+          {t.useSitePrices}
+        </button>
+      )}
+    </section>
+  );
+}
+
+function PayoutDetails({ user }: { user: Me }) {
+  const id = useId();
+  const { value } = useLoaded(() => ask<Payee>('GET', '/api/me/payout'), 'payout');
+  if (!value) return null;
+  if (!value.ok) return <Problem why={value} />;
+  return (
+    <section class="box stack" aria-label={t.payouts}>
+      <h2>{t.payouts}</h2>
+      <Form
+        method="PUT"
+        path="/api/me/payout"
+        fixed={{ details: '' }}
+        button={t.save}
+        done={() => toast(t.saved)}
+      >
+        <div class="field">
+          <label for={id}>{t.payoutDetails}</label>
+          <textarea
+            id={id}
+            name="details"
+            rows={4}
+            dir="auto"
+            maxLength={DETAILS_MAX}
+            defaultValue={value.value.details}
+            aria-describedby={`${id}-hint`}
+          />
+          <span class="muted small" id={`${id}-hint`}>
+            {t.payoutDetailsHint}
+          </span>
+        </div>
+        <Proof user={user} />
+      </Form>
+    </section>
+  );
+}
+
+export function Money({ channel, user }: { channel: string; user: Me }) {
+  return (
+    <div class="cols">
+      <Prices channel={channel} />
+      <PayoutDetails user={user} />
+    </div>
+  );
+}

@@ -1,0 +1,46 @@
+// All statistics of one kind as a file for spreadsheets.
+import { toast } from '../../app/toast';
+import { explain } from '../../parts/problem';
+import { saveCsv } from '../csv';
+import { currenciesOf, HOUR_MS, incomeOf, periodsOf } from './periods';
+import type { Currency, Kind, Period } from './periods';
+
+const PAGE = 1000;
+const OWN_COLUMNS = {
+  broadcasts: ['started', 'broadcast', 'title', 'different_viewers'],
+  months: ['month', 'broadcasts'],
+};
+const COLUMNS = ['live_hours', 'watch_hours', 'average_viewers', 'peak_viewers', 'follows'];
+
+function ownCells(period: Period) {
+  if ('month' in period) return [period.month, period.broadcasts];
+  return [new Date(period.started_ms).toISOString(), period.broadcast, period.title, period.views];
+}
+
+function cells(period: Period, currencies: Currency[]) {
+  return [
+    ...ownCells(period),
+    (period.live_ms / HOUR_MS).toFixed(4),
+    (period.watch_ms / HOUR_MS).toFixed(4),
+    period.average_viewers,
+    period.peak_viewers,
+    period.follows,
+    ...currencies.map((c) => (incomeOf(period, c) / 10 ** c.digits).toFixed(c.digits)),
+  ];
+}
+
+export async function download(channel: string, kind: Kind): Promise<void> {
+  const periods: Period[] = [];
+  for (let after: string | null = ''; after !== null;) {
+    const page = await periodsOf(channel, kind, PAGE, after);
+    if (!page.ok) {
+      toast(explain(page));
+      return;
+    }
+    periods.push(...page.periods);
+    after = page.next;
+  }
+  const currencies = currenciesOf(periods);
+  const head = [...OWN_COLUMNS[kind], ...COLUMNS, ...currencies.map((c) => `income_${c.currency}`)];
+  saveCsv(`${channel}-${kind}.csv`, [head, ...periods.map((period) => cells(period, currencies))]);
+}

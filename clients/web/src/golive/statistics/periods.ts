@@ -1,0 +1,56 @@
+// The figures of a channel's broadcasts and months, as the API has them.
+import { ask } from '../../net/api';
+
+export type Kind = 'broadcasts' | 'months';
+
+interface Figures {
+  live_ms: number;
+  watch_ms: number;
+  average_viewers: number;
+  peak_viewers: number;
+  follows: number;
+  income: Record<string, { minor: number; digits: number }>;
+}
+
+export interface BroadcastFigures extends Figures {
+  broadcast: string;
+  title: string;
+  deleted: boolean;
+  started_ms: number;
+  views: number;
+}
+
+export interface MonthFigures extends Figures {
+  month: string;
+  broadcasts: number;
+}
+
+export type Period = BroadcastFigures | MonthFigures;
+
+export interface Currency {
+  currency: string;
+  digits: number;
+}
+
+export const HOUR_MS = 3_600_000;
+
+/** One page, newest first. */
+export async function periodsOf(channel: string, kind: Kind, limit: number, after: string) {
+  const query = new URLSearchParams({ limit: String(limit), ...(after && { after }) });
+  const path = `/api/channels/${channel}/statistics/${kind}?${query}`;
+  const answer = await ask<Record<Kind, Period[]> & { next: string | null }>('GET', path);
+  if (!answer.ok) return answer;
+  return { ok: true as const, periods: answer.value[kind], next: answer.value.next };
+}
+
+/** Those in which any of the periods has income. */
+export function currenciesOf(periods: Period[]): Currency[] {
+  const all = new Map(periods.flatMap((period) => Object.entries(period.income)));
+  return [...all]
+    .map(([currency, { digits }]) => ({ currency, digits }))
+    .sort((a, b) => a.currency.localeCompare(b.currency));
+}
+
+export function incomeOf(period: Period, { currency }: Currency): number {
+  return period.income[currency]?.minor ?? 0;
+}

@@ -1,0 +1,148 @@
+// How the channel did in each broadcast and month: a chart for each figure, and a table of all.
+import { useState } from 'preact/hooks';
+import { clock, day, monthName, shortDay, shortMonth } from '../../app/format';
+import { useLoaded } from '../../app/hooks';
+import { CardsLoading } from '../../parts/cards';
+import { BarChart } from '../../parts/chart';
+import { Empty } from '../../parts/empty';
+import { Icon } from '../../parts/icon';
+import { Problem } from '../../parts/problem';
+import { t } from '../../text';
+import { figuresOf } from './figures';
+import { download } from './file';
+import { periodsOf, type Kind, type Period } from './periods';
+
+const PAGE = 24;
+const KINDS: Kind[] = ['broadcasts', 'months'];
+
+function Charts({ periods }: { periods: Period[] }) {
+  const inOrder = [...periods].reverse();
+  const names = inOrder.map((p) => ('month' in p ? shortMonth(p.month) : shortDay(p.started_ms)));
+  return (
+    <div class="cols">
+      {figuresOf(periods).map(({ name, unit, value }) => (
+        <div key={name} class="box">
+          <h2>{unit ? `${name} (${unit})` : name}</h2>
+          <BarChart label={name} names={names} values={inOrder.map(value)} />
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function PeriodName({ channel, period }: { channel: string; period: Period }) {
+  if ('month' in period) return <>{monthName(period.month)}</>;
+  return (
+    <>
+      {period.deleted ? (
+        t.deletedRecording
+      ) : (
+        <a class="plain" href={`/${channel}/vod/${period.broadcast}`}>
+          <bdi>{period.title || channel}</bdi>
+        </a>
+      )}
+      <br />
+      <span class="muted small">{day(period.started_ms)}</span>
+    </>
+  );
+}
+
+function Table({ channel, kind, periods }: { channel: string; kind: Kind; periods: Period[] }) {
+  const figures = figuresOf(periods);
+  return (
+    <div class="table periods" role="group" tabIndex={0} aria-label={t.statistics}>
+      <table>
+        <thead>
+          <tr>
+            <th>{kind === 'months' ? t.month : t.title}</th>
+            <th class="r">{t.duration}</th>
+            {figures.map(({ name }) => (
+              <th key={name} class="r">
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {periods.map((period) => (
+            <tr key={'month' in period ? period.month : period.broadcast}>
+              <th scope="row">
+                <PeriodName channel={channel} period={period} />
+              </th>
+              <td class="r">{clock(period.live_ms / 1000)}</td>
+              {figures.map(({ name, text }) => (
+                <td key={name} class="r">
+                  {text(period)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Pages({ channel, kind }: { channel: string; kind: Kind }) {
+  const [trail, setTrail] = useState<string[]>([]); // where each page after the first begins
+  const after = trail[trail.length - 1] ?? '';
+  const { value } = useLoaded(() => periodsOf(channel, kind, PAGE, after), after);
+  if (!value) return <CardsLoading n={2} />;
+  if (!value.ok) return <Problem why={value} />;
+  const { periods, next } = value;
+  if (periods.length === 0)
+    return (
+      <Empty title={t.noBroadcasts}>
+        <p>{t.noStatisticsText}</p>
+      </Empty>
+    );
+  return (
+    <>
+      <Charts periods={periods} />
+      <div class="box stack">
+        <Table channel={channel} kind={kind} periods={periods} />
+        <p class="muted small">{t.statisticsHints[kind]}</p>
+        <p class="muted small">{t.newFollowersHint}</p>
+        <div class="row wrap">
+          {trail.length > 0 && (
+            <button type="button" class="btn" onClick={() => setTrail(trail.slice(0, -1))}>
+              {t.newerPeriods}
+            </button>
+          )}
+          {next !== null && (
+            <button type="button" class="btn" onClick={() => setTrail([...trail, next])}>
+              {t.olderPeriods}
+            </button>
+          )}
+        </div>
+      </div>
+    </>
+  );
+}
+
+export function Statistics({ channel }: { channel: string }) {
+  const [kind, choose] = useState<Kind>('broadcasts');
+  return (
+    <div class="stack wide-gap">
+      <div class="row wrap">
+        {KINDS.map((k) => (
+          <button
+            key={k}
+            type="button"
+            class="chip"
+            aria-pressed={k === kind}
+            onClick={() => choose(k)}
+          >
+            {t.statisticsKinds[k]}
+          </button>
+        ))}
+        <span class="grow" />
+        <button type="button" class="btn" onClick={() => void download(channel, kind)}>
+          <Icon name="dl" />
+          {t.downloadCsv}
+        </button>
+      </div>
+      <Pages key={kind} channel={channel} kind={kind} />
+    </div>
+  );
+}

@@ -1,0 +1,116 @@
+// Gets a ticket when a node says that a channel is protected, or notes what is missing.
+import { recall, remember } from '../app/store';
+import type { Result } from './api';
+import * as nodes from './nodes';
+import { cookieUser } from './pass';
+import { channelOfRequest, holdTicket, isSitePrivate, refusal, ticketOf } from './tickets';
+import { liveRefusal, subjectOfRequest, type Refusal, type Subject } from './tickets';
+
+type Ask = (method: string, path: string, body: object) => Promise<Result<Issued>>;
+
+export interface Issued {
+  /** null: the channel needs none. */
+  ticket: string | null;
+}
+
+const TICKET = /^[\w-]{1,111}$/;
+const requests = new Map<string, Promise<boolean>>();
+/** Tickets that a node has refused, each with the broadcast that it was refused for. */
+const spent = new Set<string>();
+
+/** From now on the channel's requests go to nodes and trusted relays, with this ticket. */
+export async function adoptTicket(channel: string, ticket: string): Promise<void> {
+  await nodes.leaveRelay();
+  holdTicket(channel, ticket);
+}
+
+/** The ticket for a password outlasts the page. */
+export function keepTicket(channel: string, ticket: string): Promise<void> {
+  remember(`ticket.${channel}`, ticket);
+  return adoptTicket(channel, ticket);
+}
+
+/** The ticket of a signed address, or of a password that was entered earlier. */
+export function ticketAtHand(channel: string, broadcast = ''): string | undefined {
+  const given = [new URLSearchParams(location.search).get('ticket'), recall(`ticket.${channel}`)];
+  const isUsable = (text: string) =>
+    TICKET.test(text) && !spent.has(`${text} `) && !spent.has(`${text} ${broadcast}`);
+  return given.find((text): text is string => isUsable(text ?? ''));
+}
+
+async function obtain(channel: string, subject: Subject, ask: Ask): Promise<boolean> {
+  const answer = await ask('POST', `/api/channels/${channel}/ticket`, subject);
+  const ticket = answer.ok ? answer.value.ticket : ticketAtHand(channel, subject.broadcast);
+  if (ticket) await adoptTicket(channel, ticket);
+  return answer.ok || ticket !== undefined;
+}
+
+/** True: requests about the subject may succeed now. Parallel calls share one request. */
+export function obtainTicket(channel: string, subject: Subject, ask: Ask): Promise<boolean> {
+  const key = JSON.stringify([channel, subject]);
+  const request =
+    requests.get(key) ?? obtain(channel, subject, ask).finally(() => requests.delete(key));
+  requests.set(key, request);
+  return request;
+}
+
+/** True: there is something new to try after this refusal. */
+async function mend(why: Refusal, used: string | undefined, ask: Ask): Promise<boolean> {
+  const { channel, broadcast } = why;
+  if (channel === '') {
+    const isNew = !isSitePrivate.peek() && cookieUser() !== undefined;
+    isSitePrivate.value = true;
+    return isNew;
+  }
+  if (used !== undefined) spent.add(`${used} ${broadcast ?? ''}`);
+  if (ticketOf(channel) !== used) return true;
+  return obtainTicket(channel, { broadcast }, ask);
+}
+
+/** The channel's refusal outranks that of a broadcast, which leaves the ticket in use. */
+function noteRefusal(why: Refusal): void {
+  const shown = refusal.peek();
+  if (why.broadcast === 'live') {
+    liveRefusal.value = why;
+    return;
+  }
+  if (why.broadcast === undefined) holdTicket(why.channel, undefined);
+  else if (shown?.channel === why.channel && shown.broadcast === undefined) return;
+  refusal.value = why;
+}
+
+async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<void> {
+  const channel = channelOfRequest(path);
+  const subject = subjectOfRequest(path);
+  if (answer.ok && subject.broadcast === 'live' && liveRefusal.peek()?.channel === channel) {
+    liveRefusal.value = undefined;
+  }
+  // The cookie was enough, but other nodes don't get it.
+  const isProtected = answer.headers.get('cache-control')?.includes('private') ?? false;
+  if (isProtected && channel !== '' && ticketOf(channel) === undefined) {
+    await obtainTicket(channel, subject, ask);
+  }
+}
+
+// Without a ticket, with that of the address, with a kept one, and with one for the broadcast.
+const TRIES = 4;
+
+/** As nodes.get. undefined: the visitor lacks the right, and a refusal says which. */
+export async function getAdmitted(path: string, ask: Ask): Promise<Response | undefined> {
+  const channel = channelOfRequest(path);
+  for (let tries = 1; ; tries++) {
+    const used = ticketOf(channel);
+    const answer = await nodes.get(path);
+    if (answer.status !== 403) {
+      await noteAdmission(path, answer, ask);
+      return answer;
+    }
+    const said = (await answer.clone().json()) as Refusal & { error?: string };
+    if (said.error !== 'protected') return answer;
+    const why = { channel, broadcast: said.broadcast, audience: said.audience, tier: said.tier };
+    if (tries === TRIES || !(await mend(why, used, ask))) {
+      noteRefusal(why);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,18 @@
+// Parts of a screen whose code is loaded when they are first shown.
+import type { FunctionComponent } from 'preact';
+import { useLoaded } from '../app/hooks';
+import { prepareWithScreens } from '../app/router';
+import { CardsLoading } from './cards';
+
+export function later<Props extends object>(
+  load: () => Promise<FunctionComponent<Props>>,
+  Waiting: FunctionComponent = () => <CardsLoading n={2} />,
+): FunctionComponent<Props> {
+  let known: FunctionComponent<Props> | undefined;
+  const loadAndKeep = async () => (known = await load());
+  prepareWithScreens(loadAndKeep);
+  return function Later(props) {
+    const Part = useLoaded(loadAndKeep, '', 0, known).value;
+    return Part ? <Part {...props} /> : <Waiting />;
+  };
+}

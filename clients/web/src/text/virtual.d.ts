@@ -1,0 +1,7 @@
+// The module that tools/texts/plugin.mjs makes.
+declare module 'virtual:texts' {
+  type Make = (grammar: import('./grammar').Grammar) => import('./generated').Texts;
+
+  export const names: Record<string, string>;
+  export const loaders: Record<string, () => Promise<{ default: Make }>>;
+}

@@ -1,0 +1,99 @@
+// The deliveries of one webhook. A finished one can be sent again.
+import { useState } from 'preact/hooks';
+import { ago } from '../app/format';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask } from '../net/api';
+import { Icon } from '../parts/icon';
+import { explain } from '../parts/problem';
+import { t } from '../text';
+
+const REFRESH_MS = 5000;
+const SIGNS = {
+  pending: { name: 'out', class: 'warm' },
+  delivered: { name: 'check', class: 'good' },
+  failed: { name: 'warn', class: 'bad' },
+} as const;
+
+interface Delivery {
+  id: string;
+  state: keyof typeof SIGNS;
+  attempts: number;
+  status: number;
+  problem: string | null;
+  event: { type: string; timestamp: string } | null;
+}
+
+export function eventName(type: string): string {
+  return t.hookEvents[type.replace('.', '_')] ?? type;
+}
+
+function result({ state, status, problem }: Delivery): string {
+  const reason = status > 0 ? `HTTP ${status}` : problem && t.hookProblems[problem];
+  return [t.hookStates[state], reason].filter(Boolean).join(' · ');
+}
+
+function Row({ delivery, repeat }: { delivery: Delivery; repeat: (() => void) | undefined }) {
+  const { event, state, attempts } = delivery;
+  return (
+    <li class="wrap">
+      <Icon {...SIGNS[state]} />
+      <div class="grow">
+        <strong>{event ? eventName(event.type) : delivery.id}</strong>{' '}
+        {event && <span class="muted small">{ago(Date.parse(event.timestamp))}</span>}
+        <p class="muted small">
+          {result(delivery)}
+          {attempts > 1 && ` · ${t.hookAttempts(attempts)}`}
+        </p>
+      </div>
+      {state !== 'pending' && (
+        <button type="button" class="btn" aria-disabled={!repeat} onClick={repeat}>
+          {t.hookRepeat}
+        </button>
+      )}
+    </li>
+  );
+}
+
+export function Deliveries({ path, remove }: { path: string; remove(): void }) {
+  const load = async () => {
+    const answer = await ask<{ deliveries: Delivery[]; pending: number }>(
+      'GET',
+      `${path}/deliveries`,
+    );
+    return answer.ok ? answer.value : undefined;
+  };
+  const { value, again } = useLoaded(load, path, REFRESH_MS);
+  const [isBusy, busy] = useState(false);
+  const send = async (what: string, body?: object) => {
+    if (isBusy) return;
+    busy(true);
+    const answer = await ask<Delivery>('POST', `${path}/${what}`, body);
+    busy(false);
+    toast(answer.ok ? result(answer.value) : explain(answer));
+    again();
+  };
+  return (
+    <>
+      <div class="row wrap">
+        <button type="button" class="btn" aria-busy={isBusy} onClick={() => void send('test')}>
+          {t.hookTest}
+        </button>
+        <button type="button" class="btn danger" onClick={remove}>
+          {t.remove}
+        </button>
+      </div>
+      {value?.deliveries.length === 0 && <p class="muted">{t.hookNoDeliveries}</p>}
+      {value && value.pending > 0 && <p class="warm">{t.hookWaiting(value.pending)}</p>}
+      <ul class="list">
+        {value?.deliveries.map((delivery) => (
+          <Row
+            key={delivery.id}
+            delivery={delivery}
+            repeat={isBusy ? undefined : () => void send('repeat', { delivery: delivery.id })}
+          />
+        ))}
+      </ul>
+    </>
+  );
+}

@@ -1,0 +1,43 @@
+// Gives Vite the module "virtual:texts", and one chunk for each language.
+import { TEXTS, languageNames } from './catalog.mjs';
+import { compileLanguage } from './compile.mjs';
+
+export const INDEX = 'virtual:texts';
+const CHUNK = `${INDEX}/texts-`;
+
+/** The code of INDEX or of a chunk. INDEX can load the given languages. */
+export function moduleCode(id, languages = Object.keys(languageNames())) {
+  if (id !== INDEX) return compileLanguage(id.slice(CHUNK.length));
+  const loaders = languages.map((code) => `"${code}": () => import("${CHUNK}${code}")`);
+  return `export const names = ${JSON.stringify(languageNames())};
+    export const loaders = { ${loaders} };`;
+}
+
+/** There is no bundle in `npm run dev`. */
+function addressOf(language, bundle) {
+  if (!bundle) return `/@id/__x00__${CHUNK}${language}`;
+  const chunk = Object.values(bundle).find((c) => c.facadeModuleId === `\0${CHUNK}${language}`);
+  return `/${chunk.fileName}`;
+}
+
+/** Tells public/early.js the languages and their chunks. */
+function nameChunks(html, { bundle }) {
+  const pairs = Object.keys(languageNames()).map((code) => `${code}=${addressOf(code, bundle)}`);
+  return html.replace('data-texts=""', `data-texts="${pairs.join(' ')}"`);
+}
+
+function reloadOnChange({ watcher, moduleGraph, ws }) {
+  watcher.on('change', (path) => {
+    if (!path.startsWith(TEXTS)) return;
+    moduleGraph.invalidateAll();
+    ws.send({ type: 'full-reload' });
+  });
+}
+
+export const texts = {
+  name: 'texts',
+  resolveId: (id) => (id.startsWith(INDEX) ? `\0${id}` : undefined),
+  load: (id) => (id.startsWith(`\0${INDEX}`) ? moduleCode(id.slice(1)) : undefined),
+  transformIndexHtml: { order: 'post', handler: nameChunks },
+  configureServer: reloadOnChange,
+};

@@ -1,0 +1,131 @@
+#include "media/image/artwork.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "media/image/picture_frame.h"
+
+#define RATIO_MAX  12
+#define PIXEL_SIZE 4
+
+struct size {
+    int width, height;
+};
+
+/* The smallest scaled copy that covers the size. NULL: out of memory. */
+static AVFrame *cover(const AVFrame *from, struct size size)
+{
+    int width = FFMAX(size.width, (int)((int64_t)from->width * size.height / from->height));
+    int height = FFMAX(size.height, (int)((int64_t)from->height * size.width / from->width));
+    AVFrame *scaled = picture_frame_new(width, height, AV_PIX_FMT_RGB32);
+    if (scaled != NULL && !picture_scale(from, scaled)) {
+        av_frame_free(&scaled);
+    }
+    return scaled;
+}
+
+/* Copies the part of `from` that has the size `part` and lies in its middle, and turns it. */
+static void copy_middle(const AVFrame *from, struct size part, int turns, AVFrame *to)
+{
+    const int left = (from->width - part.width) / 2;
+    const int top = (from->height - part.height) / 2;
+    const int right = part.width - 1;
+    const int bottom = part.height - 1;
+    for (int y = 0; y < to->height; y++) {
+        for (int x = 0; x < to->width; x++) {
+            const int at[4][2] = {{x, y}, {y, bottom - x}, {right - x, bottom - y}, {right - y, x}};
+            const uint8_t *row =
+                from->data[0] + (ptrdiff_t)(top + at[turns][1]) * from->linesize[0];
+            memcpy(to->data[0] + (ptrdiff_t)y * to->linesize[0] + (ptrdiff_t)PIXEL_SIZE * x,
+                   row + (ptrdiff_t)PIXEL_SIZE * (left + at[turns][0]), PIXEL_SIZE);
+        }
+    }
+}
+
+/* The upright middle of a picture. NULL: out of memory. */
+static AVFrame *fill(const AVFrame *from, struct size size)
+{
+    int turns = picture_turns(from);
+    struct size part = turns % 2 == 0 ? size : (struct size){size.height, size.width};
+    AVFrame *scaled = cover(from, part);
+    if (scaled == NULL) {
+        return NULL;
+    }
+    AVFrame *filled = picture_frame_new(size.width, size.height, AV_PIX_FMT_RGB32);
+    if (filled != NULL) {
+        copy_middle(scaled, part, turns, filled);
+    }
+    av_frame_free(&scaled);
+    return filled;
+}
+
+/* WEIR_ETOOBIG: the result does not fit. */
+static int encode(const AVFrame *frame, int quality, struct bytes *out)
+{
+    const AVCodec *codec = avcodec_find_encoder_by_name("libwebp");
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    AVPacket *packet = av_packet_alloc();
+    int rc = WEIR_ENOMEM;
+    if (c != NULL && packet != NULL) {
+        c->width = frame->width;
+        c->height = frame->height;
+        c->pix_fmt = AV_PIX_FMT_RGB32;
+        c->time_base = (AVRational){1, 1};
+        c->global_quality = quality * FF_QP2LAMBDA;
+        c->compression_level = 2;
+        if (avcodec_open2(c, codec, NULL) == 0 && avcodec_send_frame(c, frame) == 0 &&
+            avcodec_receive_packet(c, packet) == 0) {
+            rc = (size_t)packet->size > ARTWORK_RESULT_MAX ? WEIR_ETOOBIG : 0;
+        }
+    }
+    if (rc == 0) {
+        bytes_put(out, packet->data, (size_t)packet->size);
+        rc = bytes_error(out);
+    }
+    av_packet_free(&packet);
+    avcodec_free_context(&c);
+    return rc;
+}
+
+/* Lowers the quality, and then the size, until the result fits. */
+static int shrink(const AVFrame *picture, struct size size, struct bytes *out)
+{
+    static const struct {
+        int eighths, quality;
+    } steps[] = {{8, 75}, {8, 40}, {6, 40}, {4, 40}, {2, 40}, {1, 40}};
+    AVFrame *whole = fill(picture, size);
+    int rc = whole != NULL ? WEIR_ETOOBIG : WEIR_ENOMEM;
+    for (size_t i = 0; rc == WEIR_ETOOBIG && i < sizeof(steps) / sizeof(steps[0]); i++) {
+        int eighths = steps[i].eighths;
+        AVFrame *frame =
+            cover(whole, (struct size){size.width * eighths / 8, size.height * eighths / 8});
+        rc = frame != NULL ? encode(frame, steps[i].quality, out) : WEIR_ENOMEM;
+        av_frame_free(&frame);
+    }
+    av_frame_free(&whole);
+    return rc;
+}
+
+static int convert(const uint8_t *data, size_t n, struct size size, struct bytes *out)
+{
+    bool is_big = false;
+    AVFrame *picture = picture_decode(data, n, &is_big);
+    if (picture == NULL) {
+        return is_big ? WEIR_ETOOBIG : WEIR_EINVAL;
+    }
+    int64_t shorter = FFMIN(picture->width, picture->height);
+    int64_t longer = FFMAX(picture->width, picture->height);
+    int rc = longer > RATIO_MAX * shorter ? WEIR_ETOOBIG : shrink(picture, size, out);
+    av_frame_free(&picture);
+    return rc;
+}
+
+int artwork_convert_banner(const uint8_t *data, size_t n, struct bytes *out)
+{
+    return convert(data, n, (struct size){1600, 320}, out);
+}
+
+int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out)
+{
+    return convert(data, n, (struct size){1280, 720}, out);
+}

@@ -1,0 +1,16 @@
+/* A channel's banner and offline picture. `weir banner` and `weir offline-picture` convert them as
+ * `weir picture` does (picture.h). */
+#ifndef MEDIA_IMAGE_ARTWORK_H
+#define MEDIA_IMAGE_ARTWORK_H
+
+#include "base/bytes.h"
+
+#define ARTWORK_RESULT_MAX (46U << 10) /* fits a record of the topic `private` */
+
+/* The middle of a JPEG, PNG, WebP or GIF becomes a WebP of 1600 by 320, or of 1280 by 720 pixels. A
+ * picture with very much detail gets smaller. WEIR_EINVAL: it is none, or damaged; WEIR_ETOOBIG:
+ * more than 50 megapixels, or more than twelve times as long as wide. */
+int artwork_convert_banner(const uint8_t *data, size_t n, struct bytes *out);
+int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out);
+
+#endif

@@ -1,0 +1,80 @@
+#include "media/image/logo.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "media/image/picture_frame.h"
+
+#define RATIO_MAX   4
+#define PIXEL_BYTES 4
+#define FINE        90
+#define COARSE      30 /* for what would be too large */
+
+/* In the middle of a transparent square. */
+static void place(const AVFrame *from, AVFrame *to)
+{
+    const ptrdiff_t left = (LOGO_SIDE - from->width) / 2, top = (LOGO_SIDE - from->height) / 2;
+    memset(to->data[0], 0, (size_t)to->linesize[0] * LOGO_SIDE);
+    for (ptrdiff_t y = 0; y < from->height; y++) {
+        memcpy(to->data[0] + (top + y) * to->linesize[0] + left * PIXEL_BYTES,
+               from->data[0] + y * from->linesize[0], (size_t)from->width * PIXEL_BYTES);
+    }
+}
+
+/* With one frame, this encoder writes a still picture. */
+static int encode(AVFrame *f, int quality, struct bytes *out)
+{
+    const AVCodec *codec = avcodec_find_encoder_by_name("libwebp_anim");
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    AVPacket *packet = av_packet_alloc();
+    int rc = WEIR_ENOMEM;
+    if (c != NULL && packet != NULL) {
+        c->width = c->height = LOGO_SIDE;
+        c->pix_fmt = AV_PIX_FMT_RGB32;
+        c->time_base = (AVRational){1, 100};
+        c->global_quality = quality * FF_QP2LAMBDA;
+        c->compression_level = 2;
+        f->pts = 0;
+        if (avcodec_open2(c, codec, NULL) == 0 && avcodec_send_frame(c, f) == 0 &&
+            avcodec_send_frame(c, NULL) == 0 && avcodec_receive_packet(c, packet) == 0) {
+            bytes_reset(out);
+            bytes_put(out, packet->data, (size_t)packet->size);
+            rc = out->len > LOGO_RESULT_MAX ? WEIR_ETOOBIG : bytes_error(out);
+        }
+    }
+    av_packet_free(&packet);
+    avcodec_free_context(&c);
+    return rc;
+}
+
+static int convert_frame(const AVFrame *f, struct bytes *out)
+{
+    if (f->width > RATIO_MAX * f->height || f->height > RATIO_MAX * f->width) {
+        return WEIR_ETOOBIG;
+    }
+    int longest = f->width > f->height ? f->width : f->height;
+    AVFrame *scaled = picture_frame_new(f->width * LOGO_SIDE / longest,
+                                        f->height * LOGO_SIDE / longest, AV_PIX_FMT_RGB32);
+    AVFrame *square = picture_frame_new(LOGO_SIDE, LOGO_SIDE, AV_PIX_FMT_RGB32);
+    int rc = WEIR_ENOMEM;
+    if (scaled != NULL && square != NULL && picture_scale(f, scaled)) {
+        place(scaled, square);
+        rc = encode(square, FINE, out);
+        rc = rc == WEIR_ETOOBIG ? encode(square, COARSE, out) : rc;
+    }
+    av_frame_free(&scaled);
+    av_frame_free(&square);
+    return rc;
+}
+
+int logo_convert(const uint8_t *data, size_t n, struct bytes *out)
+{
+    bool is_too_big = false;
+    AVFrame *f = picture_decode(data, n, &is_too_big);
+    if (f == NULL) {
+        return is_too_big ? WEIR_ETOOBIG : WEIR_EINVAL;
+    }
+    int rc = convert_frame(f, out);
+    av_frame_free(&f);
+    return rc;
+}

@@ -1,0 +1,69 @@
+/* Users set their name in any script (nodes/common/shown_name.h), and the staff removes it. */
+#include "nodes/common/shown_name.h"
+
+#include <string.h>
+
+#include "nodes/api/moderation/staff.h"
+
+static void erase_name(struct api_request *req)
+{
+    if (api_personal(req, PRIVATE_BODY(SHOWN_NAME)) != NULL) {
+        api_erase_personal(req, PRIVATE_BODY(SHOWN_NAME));
+    }
+}
+
+/* Another node may just have stored it. */
+static void erase_newest_name(struct api_request *req)
+{
+    API_STEPS(req, erase_name);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
+static void store_name(struct api_request *req, char *text)
+{
+    struct shown_name stored;
+    Weir__PrivateShownName m = WEIR__PRIVATE_SHOWN_NAME__INIT;
+    m.text = text;
+    m.version = (uint32_t)env_random_u64(req->node->env) | 1U;
+    if (shown_name_get(req->views, &req->user, &stored) == 0 && strcmp(stored.text, text) == 0) {
+        m.version = stored.version; /* earlier chat messages keep it */
+    }
+    api_put_personal(req, &m.base);
+}
+
+static void put_name(struct api_request *req)
+{
+    char text[SHOWN_NAME_BYTES_MAX + 1] = "";
+    struct error err = {0};
+    int rc = shown_name_parse(api_text(req, "shown_name", NULL), text, &err);
+    if (rc == WEIR_EINVAL) {
+        api_error(req, 400, "shown_name", "shown_name: %s", err.text);
+    }
+    if (!api_check(req, rc, "name") || !api_find_self(req) ||
+        !api_require_rules(req, VIEW_PRIVATE, "", SHOWN_NAME_RULES)) {
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s, s:s}", "user", req->user.name, "shown_name", text));
+    if (text[0] == '\0') {
+        erase_newest_name(req);
+    } else {
+        store_name(req, text);
+    }
+}
+
+static void delete_any_name(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        api_prepare(req, 200, json_pack("{s:s}", "user", req->name));
+        staff_record(req, "remove_shown_name", req->name, "", "");
+        erase_newest_name(req);
+    }
+}
+
+const struct endpoint api_shown_name[] = {
+    API_ROW("PUT", "/api/me/shown-name", API_USER, put_name, "shown_name",
+            "sets a name of up to 32 characters in any script; empty: none"),
+    API_ROW("DELETE", "/api/admin/users/NAME/shown-name", API_STAFF, delete_any_name, "reason?",
+            "removes a user's shown name"),
+    {0},
+};

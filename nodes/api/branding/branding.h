@@ -1,0 +1,12 @@
+/* What operators set on the page for the whole site. */
+#ifndef NODES_API_BRANDING_BRANDING_H
+#define NODES_API_BRANDING_BRANDING_H
+
+#include "nodes/api/request.h"
+
+extern const struct endpoint api_site_settings[], api_site_logo[], api_site_pages[];
+
+/* Answers 503 until all nodes know the site's records. False: the request is answered. */
+bool branding_require_ready(struct api_request *req);
+
+#endif

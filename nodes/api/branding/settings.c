@@ -1,0 +1,121 @@
+/* The site's settings (nodes/common/site_settings.h), for operators. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/api/branding/branding.h"
+#include "nodes/common/site_settings.h"
+
+bool branding_require_ready(struct api_request *req)
+{
+    if (!site_settings_ready(req->node)) {
+        api_error(req, 503, "unavailable", "this works once all nodes run this version");
+    }
+    return !req->answered;
+}
+
+/* --- Reading --- */
+
+static json_t *choices_json(const struct site_setting *s)
+{
+    if (s->choices == NULL) {
+        return NULL;
+    }
+    json_t *list = json_array();
+    for (size_t i = 0; s->choices[i] != NULL; i++) {
+        (void)json_array_append_new(list, json_string(s->choices[i]));
+    }
+    return list;
+}
+
+/* What the page needs for its form. */
+static json_t *field_json(const struct node *node, const struct site_setting *s)
+{
+    static const char *const types[] = {[SITE_LINE] = "line",
+                                        [SITE_TEXT] = "text",
+                                        [SITE_NUMBER] = "number",
+                                        [SITE_CHOICE] = "choice",
+                                        [SITE_COLOR] = "color"};
+    struct site_value otherwise = {0};
+    if (s->get_default != NULL) {
+        s->get_default(node, &otherwise);
+    }
+    return json_pack("{s:s, s:s, s:s, s:I, s:I, s:o*, s:s}", "name", s->name, "group", s->group,
+                     "type", types[s->type], "min", (json_int_t)s->min, "max", (json_int_t)s->max,
+                     "choices", choices_json(s), "default", otherwise.text);
+}
+
+static void get_settings(struct api_request *req)
+{
+    json_t *fields = json_array();
+    for (const struct site_setting *s = site_settings; s->name != NULL; s++) {
+        (void)json_array_append_new(fields, field_json(req->node, s));
+    }
+    api_reply(req, 200,
+              json_pack("{s:o, s:o}", "settings", site_settings_json(req->node, false), "fields",
+                        fields));
+}
+
+/* --- Changing --- */
+
+/* A text, a whole number, or null for the default. False: the request is answered. */
+static bool parse_member(struct api_request *req, const char *name, struct site_value *ret_value)
+{
+    const struct site_setting *s = site_setting_find(name);
+    const json_t *member = json_object_get(req->body, name);
+    struct error err = {0};
+    char digits[24];
+    if (s == NULL) {
+        api_error(req, 400, "malformed", "%.48s: there is no such setting", name);
+        return false;
+    }
+    (void)snprintf(digits, sizeof(digits), "%" JSON_INTEGER_FORMAT, json_integer_value(member));
+    bool is_number = s->type == SITE_NUMBER && json_is_integer(member);
+    const char *text = is_number ? digits : api_text(req, name, "");
+    if (site_setting_parse(req->node, s, text, ret_value, &err) != 0) {
+        api_error(req, 400, "malformed", "%s: %s", name, err.text);
+    }
+    return !req->answered;
+}
+
+static void store(struct api_request *req, const char *name, struct site_value *value)
+{
+    Weir__PrivateSiteSetting m = WEIR__PRIVATE_SITE_SETTING__INIT;
+    m.value = value->text;
+    log_info("site_setting", "name=%s by=%s", name, api_author(req));
+    api_submit(req, "setting", VIEW_PRIVATE, name, &m.base, 0);
+}
+
+/* Nothing is stored unless all members are valid. */
+static void change_settings(struct api_request *req)
+{
+    struct site_value value;
+    const char *name = NULL;
+    json_t *member = NULL;
+    (void)branding_require_ready(req);
+    json_object_foreach(req->body, name, member)
+    {
+        if (!parse_member(req, name, &value)) {
+            return;
+        }
+    }
+    json_object_foreach(req->body, name, member)
+    {
+        if (parse_member(req, name, &value)) {
+            store(req, name, &value);
+        }
+    }
+}
+
+static void put_settings(struct api_request *req)
+{
+    API_STEPS(req, api_await_rules, change_settings, get_settings);
+}
+
+const struct endpoint api_site_settings[] = {
+    API_ROW("GET", "/api/admin/site/settings", API_OPERATOR, get_settings, "",
+            "the settings of the site, and the fields for a form"),
+    API_ROW("PUT", "/api/admin/site/settings", API_OPERATOR, put_settings, "SITE_SETTING?",
+            "changes the settings that are members of the body; empty: the default"),
+    {0},
+};

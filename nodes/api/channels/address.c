@@ -1,0 +1,145 @@
+/* A new address for a channel. It is claimed first (views/accounts/addresses.h), and then stored as
+ * the one in use. After a failure between the two it leads to the channel, like an earlier one. */
+#include <string.h>
+
+#include "nodes/api/accounts/reserved.h"
+#include "nodes/api/channels/look.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/moderation/staff.h"
+#include "nodes/common/channel_look.h"
+#include "views/accounts/addresses.h"
+#include "views/accounts/standing.h"
+#include "views/text.h"
+
+static void store(struct api_request *req, const char *address)
+{
+    struct setting_value value = {0};
+    struct setting_record record;
+    if (strcmp(address, req->name) != 0) {
+        text_copy(value.text, sizeof(value.text), address);
+    }
+    channel_setting_record(&channel_address_setting, req->name, &value, &record);
+    api_submit(req, "address", VIEW_PRIVATE, record.name, &record.body.base, 0);
+}
+
+/* --- Steps; the wanted address is req->state --- */
+
+static void use_address(struct api_request *req)
+{
+    staff_record(req, "set_address", "", req->name, req->state);
+    store(req, req->state);
+}
+
+static void refuse_taken(struct api_request *req)
+{
+    api_error(req, 409, "exists", "the name %s is taken", (const char *)req->state);
+}
+
+static void check_claimed(struct api_request *req)
+{
+    if (req->verdict == VERDICT_EXISTS) {
+        refuse_taken(req);
+    }
+}
+
+static void claim_address(struct api_request *req)
+{
+    Weir__AddressClaim m = WEIR__ADDRESS_CLAIM__INIT;
+    m.address = req->state;
+    m.channel = req->name;
+    API_STEPS(req, check_claimed);
+    api_submit(req, "address", VIEW_ACCOUNTS, m.address, &m.base,
+               ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
+}
+
+/* As for a new channel, the name of a user is only for that user. */
+static bool is_name_of_another(struct views *views, const char *address, const char *owner)
+{
+    struct account_channel channel;
+    struct account_user user;
+    bool is_user = accounts_user(views, address, &user) == 0 ||
+                   accounts_user_state(views, address) == ACCOUNT_CLOSED;
+    return accounts_channel(views, address, &channel) == 0 ||
+           (is_user && strcmp(address, owner) != 0);
+}
+
+/* A taken name must not count against the limit. */
+static void claim_if_free(struct api_request *req)
+{
+    const char *address = req->state;
+    struct account_channel channel;
+    char holder[NAME_LEN_MAX + 1] = "";
+    bool is_claimed = accounts_address(req->views, address, holder) == 0;
+    if (!api_find_channel(req, &channel) || strcmp(holder, req->name) == 0) {
+        return;
+    }
+    if (is_claimed || is_name_of_another(req->views, address, channel.owner)) {
+        refuse_taken(req);
+    } else if (api_name_is_reserved(address)) {
+        api_error(req, 400, "reserved", "/%s is an address of this site; choose another name",
+                  address);
+    } else if (api_require_rules(req, VIEW_ACCOUNTS, address, ADDRESS_RULES)) {
+        API_STEPS(req, claim_address);
+        api_limit_rate(req, LIMIT_ADDRESSES, req->name, address);
+    }
+}
+
+static void put_address(struct api_request *req)
+{
+    char *address = api_state(req, NAME_LEN_MAX + 1);
+    if (address == NULL || !api_find_channel(req, NULL)) {
+        return;
+    }
+    api_name_parse(api_text(req, "address", NULL), address);
+    if (!name_valid(address)) {
+        api_error(req, 400, "name", "address: 2 to 25 of a-z, 0-9 and _ were expected");
+    }
+    staff_check_reason(req);
+    if (!api_require_rules(req, VIEW_PRIVATE, "", ADDRESS_RULES)) {
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "address", address));
+    API_STEPS(req, use_address);
+    if (strcmp(address, req->name) != 0) {
+        API_STEPS(req, claim_if_free);
+        api_catch_up(req, VIEW_ACCOUNTS, address);
+    }
+}
+
+static void get_address(struct api_request *req)
+{
+    char channel[NAME_LEN_MAX + 1] = "";
+    int rc = accounts_address(req->views, req->name, channel);
+    if (rc == 0 && accounts_channel_state_of(req->views, channel) == ACCOUNT_SUSPENDED) {
+        rc = WEIR_ENOTFOUND;
+    }
+    api_reply_query(req, rc, "address", json_pack("{s:s}", "channel", channel));
+}
+
+/* --- The export and the deletion --- */
+
+json_t *channel_export_address(struct api_request *req)
+{
+    char address[NAME_LEN_MAX + 1];
+    channel_address(req->node, req->name, address);
+    return json_string(address);
+}
+
+void channel_erase_address(struct api_request *req)
+{
+    char address[NAME_LEN_MAX + 1];
+    channel_address(req->node, req->name, address);
+    if (strcmp(address, req->name) != 0) {
+        store(req, req->name);
+    }
+}
+
+const struct endpoint api_address[] = {
+    API_ROW("GET", "/api/addresses/NAME", API_ANYONE, get_address, "",
+            "the channel that has taken this address in addition to its name"),
+    API_ROW("PUT", "/api/channels/NAME/address", API_OWNER, put_address, "address",
+            "moves the channel's page to /ADDRESS; earlier addresses redirect"),
+    API_ROW("PUT", "/api/admin/channels/NAME/address", API_STAFF, put_address, "address, reason?",
+            "moves the page of any channel"),
+    {0},
+};

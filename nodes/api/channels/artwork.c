@@ -1,0 +1,117 @@
+/* A channel's banner and offline picture. They are in the topic `private`, so that they can be
+ * erased. The steps are about the kind req->id. */
+#include "media/image/artwork.h"
+
+#include <string.h>
+
+#include "nodes/api/channels/conversion.h"
+#include "nodes/api/channels/look.h"
+#include "nodes/api/moderation/staff.h"
+#include "nodes/common/channel_look.h"
+
+#define TOO_BIG    "this picture is too large or too narrow: up to 50 megapixels, and 12 to 1"
+#define UNREADABLE "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"
+
+/* NULL: the request was answered. */
+static const struct conversion_kind *find_kind(struct api_request *req)
+{
+    static const struct conversion_kind banner = {"banner", ARTWORK_RESULT_MAX, TOO_BIG,
+                                                  UNREADABLE};
+    static const struct conversion_kind offline = {"offline-picture", ARTWORK_RESULT_MAX, TOO_BIG,
+                                                   UNREADABLE};
+    if (!api_find_channel(req, NULL)) {
+        return NULL;
+    }
+    if (strcmp(req->id, "banner") == 0) {
+        return &banner;
+    }
+    if (strcmp(req->id, "offline") == 0) {
+        return &offline;
+    }
+    api_error(req, 404, "not_found", "a channel has the pictures `banner` and `offline`");
+    return NULL;
+}
+
+json_t *channel_export_artwork(struct api_request *req)
+{
+    return channel_artwork_json(req->views, req->name);
+}
+
+static void reply_artwork(struct api_request *req)
+{
+    api_reply(req, 200, json_pack("{s:o}", "artwork", channel_export_artwork(req)));
+}
+
+static void store_picture(struct api_request *req)
+{
+    const struct conversion *c = req->state;
+    char name[PRIVATE_NAME_MAX + 1];
+    Weir__PrivateArtwork m = WEIR__PRIVATE_ARTWORK__INIT;
+    channel_artwork_name(req->name, req->id, name);
+    m.webp = c->result;
+    m.version = (uint32_t)env_random_u64(req->node->env);
+    api_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
+}
+
+static void put_picture(struct api_request *req)
+{
+    const struct conversion_kind *kind = find_kind(req);
+    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9)) {
+        API_STEPS(req, store_picture, reply_artwork);
+        conversion_start(req, kind);
+    }
+}
+
+static void erase_kind(struct api_request *req, const char *kind)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    channel_artwork_name(req->name, kind, name);
+    if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
+        api_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+    }
+}
+
+static void erase_picture(struct api_request *req)
+{
+    erase_kind(req, req->id);
+}
+
+static void delete_picture(struct api_request *req)
+{
+    if (find_kind(req) != NULL) {
+        bool is_banner = strcmp(req->id, "banner") == 0;
+        staff_record(req, is_banner ? "remove_banner" : "remove_offline_picture", "", req->name,
+                     "");
+        API_STEPS(req, erase_picture, reply_artwork);
+        api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+    }
+}
+
+void channel_erase_artwork(struct api_request *req)
+{
+    for (const char *const *kind = channel_artwork_kinds; *kind != NULL; kind++) {
+        erase_kind(req, *kind);
+    }
+}
+
+static void get_picture(struct api_request *req)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    if (find_kind(req) != NULL) {
+        channel_artwork_name(req->name, req->id, name);
+        const Weir__PrivateRecord *r = api_private(req, PRIVATE_BODY(ARTWORK), name);
+        conversion_serve(req, "image/webp", r != NULL ? &r->artwork->webp : NULL);
+    }
+}
+
+const struct endpoint api_artwork[] = {
+    API_ROW("GET", "/api/channels/NAME/artwork/ID", API_ANYONE, get_picture, "",
+            "the picture `banner` or `offline` as WebP"),
+    API_ROW("PUT", "/api/channels/NAME/artwork/ID", API_EDITOR, put_picture, "(picture)",
+            "sets the picture `banner` or `offline`: JPEG, PNG, WebP or GIF, up to 8 MiB"),
+    API_ROW("DELETE", "/api/channels/NAME/artwork/ID", API_EDITOR, delete_picture, "",
+            "removes it"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/artwork/ID", API_STAFF, delete_picture, "reason?",
+            "removes a channel's picture `banner` or `offline`"),
+    {0},
+};

@@ -1,0 +1,391 @@
+#include "nodes/api/channels/audience.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/common/audience/guard.h"
+#include "views/accounts/standing.h"
+#include "views/recording/recording.h"
+
+#define EXPORTED_MAX 10000 /* broadcasts */
+#define PASSWORD_MIN 6
+/* Argon2id with small costs, because it runs on the front loop. */
+#define HASH_PASSES 1
+#define HASH_BYTES  (1u << 20)
+
+bool audience_hash_password(struct api_request *req, const char *password, const uint8_t *salt,
+                            uint8_t ret_hash[AUDIENCE_HASH_SIZE])
+{
+    char trimmed[AUDIENCE_PASSWORD_MAX + 1] = "";
+    if (strlen(password) <= AUDIENCE_PASSWORD_MAX) {
+        api_one_line(password, trimmed);
+    }
+    int rc = crypto_pwhash(ret_hash, AUDIENCE_HASH_SIZE, trimmed, strlen(trimmed), salt,
+                           HASH_PASSES, HASH_BYTES, crypto_pwhash_ALG_ARGON2ID13);
+    sodium_memzero(trimmed, sizeof(trimmed));
+    return api_check(req, rc == 0 ? 0 : WEIR_ENOMEM, "password");
+}
+
+static void refuse(struct api_request *req)
+{
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex != NULL) {
+        watch_refuse(req->node, ex, req->name);
+    }
+}
+
+void channel_require_watcher(struct api_request *req)
+{
+    const struct endpoint *e = req->endpoint;
+    struct account_audience audience;
+    if (e->right != API_USER || !endpoint_is_of_channel(e) || strcmp(e->method, "DELETE") == 0 ||
+        req->who.user[0] == '\0' ||
+        !api_check(req, watch_audience(req->views, req->name, &audience), "channel")) {
+        return;
+    }
+    bool buys_right = audience.level == AUDIENCE_SUBSCRIBERS &&
+                      (strcmp(e->path, "/api/channels/NAME/subscribe") == 0 ||
+                       strcmp(e->path, "/api/channels/NAME/prices") == 0);
+    const char *ticket = api_query(req, WATCH_TICKET_PARAMETER);
+    if (!buys_right && !watch_admits(req->node, req->name, req->who.user, ticket)) {
+        refuse(req);
+    }
+}
+
+bool channel_require_broadcast(struct api_request *req, uint64_t broadcast)
+{
+    const char *ticket = api_query(req, WATCH_TICKET_PARAMETER);
+    if (req->who.user[0] == '\0' ||
+        watch_admits_broadcast(req->node, req->name, broadcast, req->who.user, ticket)) {
+        return true;
+    }
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex != NULL) {
+        watch_refuse_broadcast(req->node, ex, req->name, broadcast);
+    }
+    return false;
+}
+
+bool channel_admits_to_live(struct api_request *req)
+{
+    struct account_audience live;
+    char user[NAME_LEN_MAX + 1];
+    if (accounts_live_audience(req->views, req->name, &live) != 0 || req->ex == NULL) {
+        return false;
+    }
+    if (!audience_is_protected(live.level)) {
+        return true;
+    }
+    watch_user_of(req->node, req->ex, user);
+    return watch_admits_broadcast(req->node, req->name, WATCH_LIVE, user,
+                                  api_query(req, WATCH_TICKET_PARAMETER));
+}
+
+void channel_hide_title(json_t *channel)
+{
+    (void)json_object_update_new(channel, json_pack("{s:s, s:s, s:[], s:b}", "title", "",
+                                                    "category", "", "tags", "hides_title", true));
+}
+
+/* --- The owner's choice --- */
+
+static int add_guest(void *list, const char *user)
+{
+    return json_array_append_new(list, json_string(user)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static json_t *audience_json(struct api_request *req, const struct account_audience *a)
+{
+    json_t *guests = json_array();
+    (void)api_check(req, accounts_guests(req->views, a, add_guest, guests), "audience");
+    return json_pack("{s:s, s:i, s:b, s:o}", "audience", audience_level_names[a->level], "tier",
+                     (int)a->tier, "has_password", a->password_epoch != 0, "guests", guests);
+}
+
+struct export
+{
+    struct api_request *req;
+    json_t *by_broadcast;
+    unsigned n_read;
+};
+
+static int export_broadcast(void *data, const struct lifecycle_broadcast *b)
+{
+    struct export *e = data;
+    struct account_audience a;
+    char id[sizeof("0123456789abcdef")];
+    int rc = accounts_broadcast_audience(e->req->views, e->req->name, b->id, b->started_ms, &a);
+    if (rc == 0 && a.level != AUDIENCE_PUBLIC) {
+        (void)snprintf(id, sizeof(id), "%016" PRIx64, b->id);
+        (void)json_object_set_new(e->by_broadcast, id, audience_json(e->req, &a));
+    }
+    return rc != 0 ? rc : ++e->n_read == EXPORTED_MAX;
+}
+
+json_t *channel_audience_json(struct api_request *req)
+{
+    struct account_audience of_channel, live;
+    if (!api_check(req, accounts_audience(req->views, req->name, &of_channel), "audience") ||
+        !api_check(req, accounts_live_audience(req->views, req->name, &live), "audience")) {
+        return NULL;
+    }
+    json_t *json = audience_json(req, &of_channel);
+    if (of_channel.has_broadcast_audiences) {
+        struct export e = {.req = req, .by_broadcast = json_object()};
+        (void)api_check(req, lifecycle_broadcasts(req->views, req->name, export_broadcast, &e),
+                        "audience");
+        (void)json_object_set_new(json, "live", audience_json(req, &live));
+        (void)json_object_set_new(json, "broadcasts", e.by_broadcast);
+    }
+    return json;
+}
+
+static bool is_about_live(const struct api_request *req)
+{
+    return strcmp(req->id, "live") == 0;
+}
+
+/* That of the channel, or of what ID names. False: the request was answered. */
+static bool find_audience(struct api_request *req, struct account_audience *ret)
+{
+    struct recording r;
+    *ret = (struct account_audience){0};
+    if (!api_find_channel(req, NULL)) {
+        return false;
+    }
+    if (req->id[0] == '\0') {
+        return api_check(req, accounts_audience(req->views, req->name, ret), "audience");
+    }
+    if (is_about_live(req)) {
+        return api_check(req, accounts_live_audience(req->views, req->name, ret), "audience");
+    }
+    uint64_t id = node_id_parse(req->id);
+    int rc = recording_open(req->views, req->name, id, &r);
+    recording_close(&r);
+    rc = rc == 0 ? watch_broadcast_audience(req->views, req->name, id, ret) : rc;
+    return api_check(req, rc, "broadcast");
+}
+
+static void reply_audience(struct api_request *req)
+{
+    struct account_audience a;
+    if (find_audience(req, &a)) {
+        api_reply(req, 200, audience_json(req, &a));
+    }
+}
+
+static void get_audience(struct api_request *req)
+{
+    API_STEPS(req, reply_audience);
+    api_catch_up(req, VIEW_ACCOUNTS, req->name);
+}
+
+static uint32_t read_level(struct api_request *req)
+{
+    const char *name = api_text(req, "audience", NULL);
+    for (uint32_t level = 0; level < AUDIENCE_LEVELS; level++) {
+        if (strcasecmp(name, audience_level_names[level]) == 0) {
+            return level;
+        }
+    }
+    api_error(req, 400, "bad_request",
+              "audience: public, unlisted, password, users, invited or subscribers");
+    return AUDIENCE_PUBLIC;
+}
+
+struct change {
+    Weir__AudienceSet record;
+    char *guests[AUDIENCE_GUESTS_MAX];
+    char names[AUDIENCE_GUESTS_MAX][NAME_LEN_MAX + 1];
+    uint8_t password[AUDIENCE_SALT_SIZE + AUDIENCE_HASH_SIZE];
+};
+
+static int keep_guest(void *data, const char *user)
+{
+    struct change *c = data;
+    if (c->record.n_guests < AUDIENCE_GUESTS_MAX) {
+        api_name_parse(user, c->names[c->record.n_guests]);
+        c->guests[c->record.n_guests] = c->names[c->record.n_guests];
+        c->record.n_guests++;
+    }
+    return 0;
+}
+
+/* A name without an account is refused: anybody could take it later. */
+static void read_guests(struct api_request *req, struct change *c,
+                        const struct account_audience *old)
+{
+    char *given[AUDIENCE_GUESTS_MAX];
+    if (!api_has(req, "guests")) {
+        (void)api_check(req, accounts_guests(req->views, old, keep_guest, c), "guests");
+        return;
+    }
+    size_t n = api_texts(req, "guests", given, AUDIENCE_GUESTS_MAX);
+    for (size_t i = 0; i < n && !req->answered; i++) {
+        struct account_user user;
+        char name[NAME_LEN_MAX + 1];
+        api_name_parse(given[i], name);
+        if (accounts_user(req->views, name, &user) == 0) {
+            (void)keep_guest(c, name);
+        } else if (name[0] == '\0') {
+            api_error(req, 400, "unknown_guest", "guests: entry %zu is no user name", i + 1);
+        } else if (accounts_user_state(req->views, name) != ACCOUNT_CLOSED) {
+            api_error(req, 400, "unknown_guest", "guests: there is no user %s", name);
+        }
+    }
+}
+
+static void read_password(struct api_request *req, struct change *c,
+                          const struct account_audience *old)
+{
+    const char *password = api_text(req, "password", "");
+    char trimmed[AUDIENCE_PASSWORD_MAX + 1] = "";
+    bool has_one = old->password_epoch != 0;
+    if (password[0] == '\0' && has_one && c->record.broadcast != 0 && !audience_is_own(old)) {
+        memcpy(c->password, old->password, sizeof(c->password)); /* that of its period */
+        c->record.password = (ProtobufCBinaryData){sizeof(c->password), c->password};
+    }
+    if (password[0] == '\0' && (has_one || c->record.level != AUDIENCE_PASSWORD)) {
+        return;
+    }
+    if (strlen(password) <= AUDIENCE_PASSWORD_MAX) {
+        api_one_line(password, trimmed);
+    }
+    if (strlen(trimmed) < PASSWORD_MIN) {
+        api_error(req, 400, "bad_request", "password: %d to %d bytes", PASSWORD_MIN,
+                  AUDIENCE_PASSWORD_MAX);
+        return;
+    }
+    randombytes_buf(c->password, AUDIENCE_SALT_SIZE);
+    (void)audience_hash_password(req, password, c->password, c->password + AUDIENCE_SALT_SIZE);
+    c->record.password = (ProtobufCBinaryData){sizeof(c->password), c->password};
+}
+
+static int take_end(void *ret_ms, const struct lifecycle_broadcast *b)
+{
+    *(int64_t *)ret_ms = b->ended_ms;
+    return 1;
+}
+
+static int take_creation(void *ret_ms, const struct clip *clip)
+{
+    *(int64_t *)ret_ms = clip->created_ms;
+    return 1;
+}
+
+/* A time of the topic `lifecycle`, so that no other clock decides what the period covers. It begins
+ * with the running broadcast, or after all that can be watched. Clips outlast their broadcasts. */
+static int64_t find_period_start(struct api_request *req)
+{
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    int64_t ended_ms = 0, clipped_ms = 0;
+    if (live != NULL) {
+        return live->broadcast.started_ms;
+    }
+    int rc = lifecycle_broadcasts_with_trash(req->views, req->name, take_end, &ended_ms);
+    if (rc >= 0) {
+        rc = clips_before(req->views, req->name, INT64_MAX, take_creation, &clipped_ms);
+    }
+    (void)api_check(req, rc, "broadcasts");
+    return MAX(ended_ms, clipped_ms) + 1;
+}
+
+/* An encoder that has just stopped may still count as running, so a protected broadcast never gets
+ * another audience by accident. */
+static void read_scope(struct api_request *req, Weir__AudienceSet *m,
+                       const struct account_audience *old)
+{
+    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+    if (req->id[0] == '\0') {
+        return;
+    }
+    if (!is_about_live(req)) {
+        m->broadcast = node_id_parse(req->id);
+        if (live != NULL && live->broadcast.id == m->broadcast) {
+            api_error(req, 409, "live", "%s is running; change the audience `live`", req->id);
+        }
+        return;
+    }
+    m->since_ms = find_period_start(req);
+    if (live != NULL && audience_is_protected(old->level) && old->level != m->level &&
+        !api_flag(req, "running", false)) {
+        api_error(req, 409, "broadcast_running",
+                  "this would apply to the running broadcast from its start; "
+                  "wait for its end, or send `running`: true");
+    }
+}
+
+static void change_audience(struct api_request *req)
+{
+    struct account_audience old;
+    struct change *c = api_alloc(req, sizeof(*c));
+    if (c == NULL || !find_audience(req, &old) ||
+        !api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
+        return;
+    }
+    weir__audience_set__init(&c->record);
+    c->record.channel = req->name;
+    c->record.guests = c->guests;
+    c->record.level = read_level(req);
+    c->record.tier = api_number(req, "tier", old.tier);
+    if (c->record.tier < 1 || c->record.tier > AUDIENCE_TIER_MAX) {
+        api_error(req, 400, "bad_request", "tier: 1 to %d", AUDIENCE_TIER_MAX);
+    }
+    read_scope(req, &c->record, &old);
+    read_guests(req, c, &old);
+    read_password(req, c, &old);
+    API_STEPS(req, reply_audience);
+    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &c->record.base, 0);
+}
+
+static void catch_up_with_broadcasts(struct api_request *req)
+{
+    api_catch_up(req, VIEW_LIFECYCLE, req->name);
+}
+
+/* The guests may have signed up at another node a moment ago. */
+static void put_audience(struct api_request *req)
+{
+    API_STEPS(req, catch_up_with_broadcasts, change_audience);
+    api_catch_up(req, VIEW_ACCOUNTS, NULL);
+}
+
+/* --- The whole site --- */
+
+static void get_site_audience(struct api_request *req)
+{
+    struct account_audience a;
+    int rc = accounts_audience(req->views, "", &a);
+    api_reply_query(req, rc, "site", json_pack("{s:b}", "private", audience_is_protected(a.level)));
+}
+
+static void put_site_audience(struct api_request *req)
+{
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    if (!api_has(req, "private")) {
+        api_error(req, 400, "bad_request", "private: true or false");
+    }
+    m.level = api_flag(req, "private", true) ? AUDIENCE_USERS : AUDIENCE_PUBLIC;
+    m.tier = 1;
+    if (api_require_rules(req, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, AUDIENCE_RULES)) {
+        API_STEPS(req, get_site_audience);
+        api_submit(req, "site", VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, &m.base, 0);
+    }
+}
+
+const struct endpoint api_audience[] = {
+    API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, get_audience, "", "who may watch"),
+    API_ROW("PUT", "/api/channels/NAME/audience", API_OWNER, put_audience,
+            "audience, tier?, password?, guests?", "changes that"),
+    API_ROW("GET", "/api/channels/NAME/audience/ID", API_OWNER, get_audience, "",
+            "who may watch that broadcast; with `live`, the running one and the next ones"),
+    API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, put_audience,
+            "audience, tier?, password?, guests?, running?", "changes that"),
+    API_ROW("GET", "/api/admin/audience", API_OPERATOR, get_site_audience, "",
+            "whether the site is `private`"),
+    API_ROW("PUT", "/api/admin/audience", API_OPERATOR, put_site_audience, "private",
+            "makes every channel and list need a log-in, or ends that"),
+    {0},
+};

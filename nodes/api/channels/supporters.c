@@ -1,0 +1,104 @@
+#include "nodes/api/channels/supporters.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "nodes/api/list.h"
+#include "nodes/common/shown_name.h"
+#include "views/accounts/standing.h"
+#include "views/ledger/ledger.h"
+
+#define SLICE_FOLLOWERS 32
+
+/* Without `limit`, the answer is the first page of the greatest size. */
+static struct api_list *begin_list(struct api_request *req, const char *what, api_list_step step)
+{
+    struct api_list *list = api_find_channel(req, NULL) ? api_list_paged(req, what, step) : NULL;
+    if (list == NULL) {
+        return NULL;
+    }
+    if (list->cursor[0] != '\0' && !name_valid(list->cursor)) {
+        api_error(req, 400, "malformed", "after: `next` of the page before was expected");
+    }
+    list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
+    memcpy(list->channel, req->name, sizeof(list->channel));
+    return list;
+}
+
+static int skip(struct api_list *l, const char *user)
+{
+    (void)snprintf(l->cursor, sizeof(l->cursor), "%s", user);
+    return api_list_spend(l, 1) ? 1 : 0;
+}
+
+static int add_person(struct api_list *l, const char *user, json_t *row)
+{
+    shown_name_add(l->views, user, row, "shown_name");
+    return api_list_add(l, row, user);
+}
+
+/* --- Followers --- */
+
+static int add_follower(void *data, const char *user)
+{
+    struct api_list *l = data;
+    int64_t since_ms = 0;
+    if (accounts_user_state(l->views, user) != ACCOUNT_ACTIVE) {
+        return skip(l, user);
+    }
+    (void)accounts_follow(l->views, user, l->channel, &since_ms);
+    return add_person(l, user,
+                      json_pack("{s:s, s:I}", "user", user, "since_ms", (json_int_t)since_ms));
+}
+
+/* A follow is in the partition of its user, so the name is the whole position. */
+static int followers_step(struct api_list *l)
+{
+    struct user_place place = {0};
+    if (l->cursor[0] != '\0') {
+        (void)snprintf(place.user, sizeof(place.user), "%.*s", NAME_LEN_MAX, l->cursor);
+        place.partition = views_partition(l->views, VIEW_ACCOUNTS, place.user);
+    }
+    return accounts_followers_slice(l->views, l->channel, &place, SLICE_FOLLOWERS, add_follower, l);
+}
+
+static void get_followers(struct api_request *req)
+{
+    (void)begin_list(req, "followers", followers_step);
+}
+
+/* --- Subscribers --- */
+
+static int add_subscriber(void *data, const struct ledger_sub *stored)
+{
+    struct api_list *l = data;
+    int64_t now_ms = api_now_ms(l->req);
+    if (stored->expires_ms <= now_ms ||
+        accounts_user_state(l->views, stored->user) != ACCOUNT_ACTIVE) {
+        return skip(l, stored->user);
+    }
+    const struct ledger_sub s = ledger_sub_at(l->views, stored, now_ms);
+    return add_person(l, s.user,
+                      json_pack("{s:s, s:i, s:b, s:i, s:I, s:I}", "user", s.user, "tier",
+                                (int)s.tier, "gift", s.gift, "months_total", (int)s.months_total,
+                                "started_ms", (json_int_t)s.started_ms, "expires_ms",
+                                (json_int_t)s.expires_ms));
+}
+
+static int subscribers_step(struct api_list *l)
+{
+    return ledger_subs_by_channel_after(l->views, l->channel, l->cursor, add_subscriber, l);
+}
+
+static void get_subscribers(struct api_request *req)
+{
+    (void)begin_list(req, "subscribers", subscribers_step);
+}
+
+const struct endpoint api_supporters[] = {
+    API_ROW("GET", "/api/channels/NAME/followers", API_OWNER, get_followers, "limit?, after?",
+            "who follows the channel"),
+    API_ROW("GET", "/api/channels/NAME/subscribers", API_OWNER, get_subscribers, "limit?, after?",
+            "who subscribes to it now"),
+    {0},
+};

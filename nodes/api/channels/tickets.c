@@ -1,0 +1,277 @@
+/* Gives viewers tickets for what is protected, and owners signed addresses. */
+#include <inttypes.h>
+#include <sodium.h>
+#include <string.h>
+
+#include "nodes/api/channels/audience.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/site.h"
+#include "nodes/common/audience/guard.h"
+#include "nodes/common/pass.h"
+#include "views/recording/recording.h"
+
+#define DAY_MS             (24 * 3600000ll)
+#define LOGIN_TICKET_MS    DAY_MS
+#define PASSWORD_TICKET_MS (7 * DAY_MS)
+#define ADDRESS_DEFAULT_S  (4 * 3600)
+#define ADDRESS_MAX_S      (366 * 24 * 3600)
+
+/* What the viewer wants to watch. */
+struct subject {
+    bool is_broadcast;  /* else only the channel counts */
+    uint64_t broadcast; /* or WATCH_LIVE */
+};
+
+/* The texts may be NULL or empty. An unknown clip needs only the channel's right. */
+static struct subject subject_of(struct api_request *req, const char *broadcast,
+                                 const char *clip_id)
+{
+    struct clip clip;
+    if (broadcast != NULL && broadcast[0] != '\0') {
+        uint64_t id = node_id_parse(broadcast);
+        if (id == 0 && strcmp(broadcast, "live") != 0) {
+            api_error(req, 400, "bad_request", "broadcast: its 16 hexadecimal digits, or live");
+        }
+        return (struct subject){true, id};
+    }
+    if (clip_id != NULL && clip_get(req->views, req->name, node_id_parse(clip_id), &clip) == 0) {
+        return (struct subject){true, clip.broadcast};
+    }
+    return (struct subject){false, WATCH_LIVE};
+}
+
+static struct subject read_subject(struct api_request *req)
+{
+    return subject_of(req, api_text(req, "broadcast", ""), api_text(req, "clip", ""));
+}
+
+static bool is_protected(const struct api_request *req, struct subject subject)
+{
+    return subject.is_broadcast
+               ? watch_broadcast_is_protected(req->views, req->name, subject.broadcast)
+               : watch_is_protected(req->views, req->name);
+}
+
+static bool admits(const struct api_request *req, struct subject subject, const char *user,
+                   const char *ticket)
+{
+    return subject.is_broadcast
+               ? watch_admits_broadcast(req->node, req->name, subject.broadcast, user, ticket)
+               : watch_admits(req->node, req->name, user, ticket);
+}
+
+/* Names the first right that the request lacks. */
+static void refuse(struct api_request *req, struct subject subject)
+{
+    char user[NAME_LEN_MAX + 1];
+    const char *ticket = api_query(req, WATCH_TICKET_PARAMETER);
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex == NULL) {
+        return;
+    }
+    watch_user_of(req->node, ex, user);
+    if (subject.is_broadcast && watch_admits(req->node, req->name, user, ticket)) {
+        watch_refuse_broadcast(req->node, ex, req->name, subject.broadcast);
+    } else {
+        watch_refuse(req->node, ex, req->name);
+    }
+}
+
+/* --- Tickets --- */
+
+/* False: the ticket would not admit, and the request is still open. */
+static bool offer(struct api_request *req, struct subject subject,
+                  const struct watch_ticket *ticket)
+{
+    char text[WATCH_TICKET_SIZE];
+    watch_ticket_write(req->node->config, req->name, ticket, text);
+    if (!admits(req, subject, "", text)) {
+        return false;
+    }
+    api_reply(
+        req, 200,
+        json_pack("{s:s, s:I}", "ticket", text, "expires_ms", (json_int_t)ticket->expires_ms));
+    return true;
+}
+
+/* As offer. `password_epoch` may be 0. */
+static bool offer_login(struct api_request *req, struct subject subject, uint64_t password_epoch)
+{
+    struct account_identity id;
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    if (req->ex == NULL || !pass_identify(req->node, req->ex, &id, hash)) {
+        return false;
+    }
+    struct watch_ticket ticket = {.kind = WATCH_TICKET_LOGIN,
+                                  .expires_ms = api_now_ms(req) + LOGIN_TICKET_MS,
+                                  .proof = load_be64(hash),
+                                  .extra = password_epoch};
+    memcpy(ticket.user, id.user.name, sizeof(ticket.user));
+    watch_note_subscription(req->node, req->name, &ticket);
+    return offer(req, subject, &ticket);
+}
+
+uint64_t channel_password_at_hand(struct api_request *req)
+{
+    struct account_audience a;
+    struct watch_ticket held;
+    const char *text = api_query(req, WATCH_TICKET_PARAMETER);
+    if (text == NULL || accounts_audience(req->views, req->name, &a) != 0 ||
+        !watch_ticket_read(req->node->config, req->name, text, api_now_ms(req), &held) ||
+        held.kind == WATCH_TICKET_ADDRESS) {
+        return 0;
+    }
+    bool has_it = held.extra == a.password_epoch ||
+                  (held.kind == WATCH_TICKET_PASSWORD && held.proof == a.password_epoch);
+    return has_it ? a.password_epoch : 0;
+}
+
+static void check_password(struct api_request *req)
+{
+    struct account_audience a;
+    uint8_t hash[AUDIENCE_HASH_SIZE];
+    const struct subject subject = read_subject(req);
+    int rc = subject.is_broadcast
+                 ? watch_broadcast_audience(req->views, req->name, subject.broadcast, &a)
+                 : accounts_audience(req->views, req->name, &a);
+    if (!api_check(req, rc, "channel") ||
+        !audience_hash_password(req, api_text(req, "password", NULL), a.password, hash)) {
+        return;
+    }
+    if (a.level != AUDIENCE_PASSWORD ||
+        sodium_memcmp(hash, a.password + AUDIENCE_SALT_SIZE, sizeof(hash)) != 0) {
+        api_error(req, 403, "wrong_watch_password", "this is not the password");
+        return;
+    }
+    const struct watch_ticket ticket = {.kind = WATCH_TICKET_PASSWORD,
+                                        .expires_ms = api_now_ms(req) + PASSWORD_TICKET_MS,
+                                        .proof = a.password_epoch,
+                                        .extra = channel_password_at_hand(req)};
+    if (!offer(req, subject, &ticket) && !offer_login(req, subject, a.password_epoch)) {
+        refuse(req, (struct subject){false, WATCH_LIVE});
+    }
+}
+
+static void issue_ticket(struct api_request *req)
+{
+    char user[NAME_LEN_MAX + 1];
+    const struct subject subject = read_subject(req);
+    if (req->ex == NULL || !api_find_channel(req, NULL)) {
+        return;
+    }
+    watch_user_of(req->node, req->ex, user);
+    if (api_has(req, "password") && user[0] == '\0' && watch_is_protected(req->views, "")) {
+        api_error(req, 403, "private_site", "this site is private: log in first");
+    } else if (api_has(req, "password")) {
+        API_STEPS(req, check_password);
+        api_limit_client(req, LIMIT_WATCH_PASSWORDS);
+    } else if (!is_protected(req, subject)) {
+        api_reply(req, 200, json_pack("{s:n}", "ticket"));
+    } else if (!offer_login(req, subject, channel_password_at_hand(req))) {
+        refuse(req, subject);
+    }
+}
+
+static void post_ticket(struct api_request *req)
+{
+    if (api_within_budget(req)) {
+        issue_ticket(req);
+    }
+}
+
+/* The router has checked the channel's right. */
+static void get_access(struct api_request *req)
+{
+    struct account_audience of_channel, own = {.level = AUDIENCE_PUBLIC};
+    char user[NAME_LEN_MAX + 1];
+    const struct subject subject =
+        subject_of(req, api_query(req, "broadcast"), api_query(req, "clip"));
+    if (req->ex == NULL || !api_find_channel(req, NULL)) {
+        return;
+    }
+    watch_user_of(req->node, req->ex, user);
+    if (subject.is_broadcast &&
+        !admits(req, subject, user, api_query(req, WATCH_TICKET_PARAMETER))) {
+        refuse(req, subject);
+        return;
+    }
+    int rc = watch_audience(req->views, req->name, &of_channel);
+    if (rc == 0 && subject.is_broadcast) {
+        rc = watch_broadcast_audience(req->views, req->name, subject.broadcast, &own);
+    }
+    enum audience_level level = audience_is_protected(own.level) ? own.level : of_channel.level;
+    api_reply_query(req, rc, "channel",
+                    json_pack("{s:s}", "audience", audience_level_names[level]));
+}
+
+/* --- Signed addresses --- */
+
+static json_t *addresses_json(const char *site, const char *channel, uint64_t broadcast,
+                              const char *ticket)
+{
+    if (broadcast == WATCH_LIVE) {
+        return json_pack("{s:o, s:o, s:o}", "playlist",
+                         json_sprintf("%s/hls/~%s/%s/master.m3u8", site, ticket, channel), "embed",
+                         json_sprintf("%s/embed/%s?ticket=%s", site, channel, ticket), "page",
+                         json_sprintf("%s/%s?ticket=%s", site, channel, ticket));
+    }
+    return json_pack(
+        "{s:o, s:o, s:o}", "playlist",
+        json_sprintf("%s/hls/~%s/%s/vod/%016" PRIx64 ".m3u8", site, ticket, channel, broadcast),
+        "embed",
+        json_sprintf("%s/embed/%s/%016" PRIx64 "?ticket=%s", site, channel, broadcast, ticket),
+        "page",
+        json_sprintf("%s/%s/vod/%016" PRIx64 "?ticket=%s", site, channel, broadcast, ticket));
+}
+
+static void post_address(struct api_request *req)
+{
+    struct account_audience a;
+    char text[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
+    uint32_t seconds = api_number(req, "seconds", ADDRESS_DEFAULT_S);
+    if (seconds < 1 || seconds > ADDRESS_MAX_S) {
+        api_error(req, 400, "bad_request", "seconds: 1 to %d", ADDRESS_MAX_S);
+    }
+    if (!api_find_channel(req, NULL) ||
+        !api_check(req, accounts_audience(req->views, req->name, &a), "channel")) {
+        return;
+    }
+    const uint64_t broadcast = read_subject(req).broadcast;
+    if (req->answered) {
+        return;
+    }
+    const struct watch_ticket ticket = {.kind = WATCH_TICKET_ADDRESS,
+                                        .expires_ms = api_now_ms(req) + seconds * 1000ll,
+                                        .proof = a.address_epoch,
+                                        .extra = broadcast};
+    watch_ticket_write(req->node->config, req->name, &ticket, text);
+    site_url(req->node, site);
+    json_t *answer =
+        json_pack("{s:s, s:I}", "ticket", text, "expires_ms", (json_int_t)ticket.expires_ms);
+    (void)json_object_update_new(answer, addresses_json(site, req->name, broadcast, text));
+    api_reply(req, 201, answer);
+}
+
+static void delete_addresses(struct api_request *req)
+{
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    m.channel = req->name;
+    m.ends_addresses = true;
+    if (api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
+        api_prepare(req, 200, json_object());
+        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    }
+}
+
+const struct endpoint api_tickets[] = {
+    API_ROW("POST", "/api/channels/NAME/ticket", API_ANYONE, post_ticket,
+            "password?, broadcast?, clip?",
+            "a `ticket` to what is protected, for the log-in or the password"),
+    API_ROW("GET", "/api/channels/NAME/access", API_ANYONE, get_access,
+            "ticket?, broadcast?, clip?", "the `audience`, or 403 without the right to watch"),
+    API_ROW("POST", "/api/channels/NAME/addresses", API_OWNER, post_address, "seconds?, broadcast?",
+            "signed addresses that admit anybody until they expire"),
+    API_ROW("DELETE", "/api/channels/NAME/addresses", API_OWNER, delete_addresses, "",
+            "ends all signed addresses"),
+    {0},
+};

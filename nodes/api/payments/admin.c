@@ -1,0 +1,224 @@
+/* Operators find purchases, and refund them. */
+#include <string.h>
+
+#include "nodes/api/homes.h"
+#include "nodes/api/moderation/staff.h"
+#include "nodes/api/payments/purchase.h"
+#include "views/ledger/newest.h"
+#include "views/text.h"
+
+#define LISTED_MAX       100 /* the newest */
+#define STAFF_TARGET_MAX 40  /* bytes; the fold refuses an action with a longer one */
+
+/* --- The list --- */
+
+struct search {
+    const struct api_request *req;
+    const char *channel, *user; /* "": any */
+    json_t *found;              /* `channel`, `key` and `time_ms`; the newest first */
+};
+
+static json_int_t time_of(const json_t *item)
+{
+    return json_integer_value(json_object_get(item, "time_ms"));
+}
+
+/* LISTED_MAX: this time is too old for the list. */
+static size_t place_of(const json_t *list, json_int_t time_ms)
+{
+    size_t place = json_array_size(list);
+    while (place > 0 && time_of(json_array_get(list, place - 1)) < time_ms) {
+        place--;
+    }
+    return place;
+}
+
+/* Takes ownership of the item. */
+static int insert(json_t *list, json_t *item)
+{
+    if (json_array_insert_new(list, place_of(list, time_of(item)), item) != 0) {
+        return WEIR_ENOMEM;
+    }
+    if (json_array_size(list) > LISTED_MAX) {
+        (void)json_array_remove(list, LISTED_MAX);
+    }
+    return 0;
+}
+
+static int note_entry(const struct search *s, const struct ledger_entry *e)
+{
+    char key[LEDGER_KEY_MAX + 1];
+    if (!purchase_begins_at(e, key)) {
+        return 0;
+    }
+    return insert(s->found, json_pack("{s:s, s:s, s:I}", "channel", e->after.channel, "key", key,
+                                      "time_ms", (json_int_t)e->append_ms));
+}
+
+static int note_of_user(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
+{
+    const struct search *s = data;
+    bool is_wanted = s->channel[0] == '\0' || strcmp(m->channel, s->channel) == 0;
+    return is_wanted && api_covers(s->req, m->channel) ? note_entry(s, e) : 0;
+}
+
+/* 1: the remaining entries are too old. */
+static int note_newest(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
+{
+    const struct search *s = data;
+    (void)m;
+    return place_of(s->found, e->append_ms) == LISTED_MAX ? 1 : note_entry(s, e);
+}
+
+static int search_partition(struct search *s, uint32_t partition)
+{
+    struct ledger_entry e = {.offset = INT64_MAX};
+    int rc = 0;
+    while (rc == 0) {
+        rc = ledger_entry_before(s->req->views, partition, e.offset, &e);
+        rc = rc == 0 ? note_newest(s, &e, NULL) : rc;
+    }
+    return rc > 0 || rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+/* A name that can't exist has no purchases. */
+static int search(struct search *s)
+{
+    const struct api_request *req = s->req;
+    int rc = 0;
+    if (s->user[0] != '\0') {
+        rc = ledger_entries_paid_by(req->views, s->user, note_of_user, s);
+    } else if (s->channel[0] != '\0') {
+        rc = ledger_entries_newest(req->views, s->channel, note_newest, s);
+    } else if (req->home_step != NULL) {
+        rc = search_partition(s, req->partition);
+    } else {
+        for (uint32_t i = 0; rc == 0 && i < views_partitions(req->views, VIEW_LEDGER); i++) {
+            rc = search_partition(s, i);
+        }
+    }
+    return rc > 0 || rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int describe(struct views *views, json_t *item)
+{
+    struct purchase purchase;
+    int rc = purchase_read(views, json_string_value(json_object_get(item, "channel")),
+                           json_string_value(json_object_get(item, "key")), &purchase);
+    if (rc != 0) {
+        return rc;
+    }
+    return json_object_update_new(item, purchase_json(&purchase)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static void reply_list(struct api_request *req, json_t *list)
+{
+    api_reply_with(req, 200,
+                   json_pack("{s:o, s:o*}", "payments", list, "incomplete",
+                             req->is_incomplete ? json_true() : NULL),
+                   "");
+}
+
+static const char *query_text(struct api_request *req, const char *name)
+{
+    const char *text = api_query(req, name);
+    return text != NULL ? text : "";
+}
+
+static void list_here(struct api_request *req)
+{
+    struct search s = {req, query_text(req, "channel"), query_text(req, "user"), json_array()};
+    int rc = search(&s);
+    for (size_t i = 0; rc == 0 && i < json_array_size(s.found); i++) {
+        rc = describe(req->views, json_array_get(s.found, i));
+    }
+    (void)api_check(req, rc, "payments");
+    reply_list(req, s.found);
+}
+
+const struct api_home_step home_purchases = {
+    .name = "purchases", .run = list_here, .freshness = FRESH_PARTITION, .is_of_ledger = true};
+
+static void join_partitions(struct api_request *req)
+{
+    const json_t *all = api_own_json(req, api_joined(req, "payments"));
+    json_t *list = json_array();
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        (void)api_check(req, insert(list, json_incref(json_array_get(all, i))), "payments");
+    }
+    reply_list(req, list);
+}
+
+static void get_payments(struct api_request *req)
+{
+    const char *channel = query_text(req, "channel");
+    if (channel[0] != '\0' && !name_valid(channel)) {
+        reply_list(req, json_array());
+    } else if (channel[0] == '\0' && api_ask_reachable(req, &home_purchases)) {
+        API_STEPS(req, join_partitions);
+    } else if (channel[0] == '\0' || !api_hand_to_home(req, &home_purchases, channel)) {
+        API_STEPS(req, list_here);
+        api_catch_up(req, VIEW_LEDGER, channel[0] != '\0' ? channel : NULL);
+    }
+}
+
+/* --- A refund; req->state is the struct purchase --- */
+
+static bool read_purchase(struct api_request *req, struct purchase *ret_purchase)
+{
+    int rc = purchase_read(req->views, req->name, api_text(req, "of", NULL), ret_purchase);
+    return api_check(req, rc, "payment to refund");
+}
+
+static void reply_purchase(struct api_request *req)
+{
+    if (read_purchase(req, req->state)) {
+        api_reply(req, 200, purchase_json(req->state));
+    }
+}
+
+static void refund_in_books(struct api_request *req)
+{
+    const struct purchase *p = req->state;
+    const struct refund whole = {.by = api_author(req), .reason = "refund"};
+    char key[LEDGER_KEY_MAX + 1];
+    payments_key(req->api, "refund", key);
+    payments_refund_order(req, &p->order, key, &whole);
+}
+
+/* The record of the action comes first, so that no money moves without one. The staff reads it, and
+ * so it names no anonymous payer. */
+static void begin_refund(struct api_request *req)
+{
+    struct purchase *p = api_state(req, sizeof(*p));
+    if (p == NULL || !read_purchase(req, p)) {
+        return;
+    }
+    const struct payment_order *o = &p->order;
+    const struct payments *payments = req->api->payments;
+    bool moves_money = p->provider != NULL && p->provider->refund != NULL;
+    if (p->refunded_minor == p->paid_minor) {
+        api_reply(req, 200, purchase_json(p));
+    } else if (moves_money && (payments == NULL || payments->provider != p->provider)) {
+        api_error(req, 409, "other_provider", "this refund needs payments.provider = %s",
+                  p->provider->name);
+    } else if (!moves_money || payments_require_no_hold(req)) {
+        API_STEPS(req, moves_money ? p->provider->refund : refund_in_books, reply_purchase);
+        staff_record(req, "refund_payment", o->anonymous ? "" : o->user, o->channel,
+                     text_valid_within(o->key, STAFF_TARGET_MAX) ? o->key : "");
+    }
+}
+
+static void post_refund(struct api_request *req)
+{
+    API_STEPS(req, begin_refund);
+    api_catch_up(req, VIEW_LEDGER, req->name);
+}
+
+const struct endpoint api_payments_admin[] = {
+    API_ROW("GET", "/api/admin/payments", API_OPERATOR, get_payments, "user?, channel?",
+            "the newest 100 payments and grants, with what was refunded; `user` is the payer"),
+    API_ROW("POST", "/api/admin/channels/NAME/refunds", API_OPERATOR, post_refund, "of, reason?",
+            "returns what is left of the payment with the key `of`, also at the provider"),
+    {0},
+};

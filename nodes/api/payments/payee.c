@@ -1,0 +1,112 @@
+/* Where a user wants earnings to be paid. The details belong to the user and not to a channel, so
+ * they never pass to its next owner. */
+#include "nodes/api/payments/payee.h"
+
+#include <string.h>
+
+#include "nodes/api/accounts/password.h"
+#include "nodes/common/channel_settings.h"
+
+#define DETAILS_CHARACTERS_MAX 500
+
+/* Only to read the text like that of a setting. */
+static const struct channel_setting details_format = {
+    .name = "details", .type = SETTING_TEXT, .characters_max = DETAILS_CHARACTERS_MAX};
+
+json_t *payee_json(struct api_request *req)
+{
+    const Weir__PrivateRecord *r = api_personal(req, PRIVATE_BODY(PAYEE));
+    json_t *opened = NULL;
+    if (r != NULL) {
+        opened = seal_open_json(&req->api->seal, r->payee->content.data, r->payee->content.len);
+    }
+    const char *details = json_string_value(json_object_get(opened, "details"));
+    json_t *json = json_pack("{s:s, s:s, s:I}", "user", req->user.name, "details",
+                             details != NULL ? details : "", "changed_ms",
+                             (json_int_t)(r != NULL && details != NULL ? r->payee->changed_ms : 0));
+    json_decref(opened);
+    return json;
+}
+
+void payee_erase(struct api_request *req)
+{
+    if (api_personal(req, PRIVATE_BODY(PAYEE)) != NULL) {
+        api_erase_personal(req, PRIVATE_BODY(PAYEE));
+    }
+}
+
+static void reply_payee(struct api_request *req)
+{
+    api_reply_with(req, 200, payee_json(req), "");
+}
+
+static void get_own(struct api_request *req)
+{
+    if (api_find_self(req)) {
+        reply_payee(req);
+    }
+}
+
+/* With a reused name, the money may be owed to somebody else. */
+static void reply_to_operator(struct api_request *req)
+{
+    json_t *json = payee_json(req);
+    (void)json_object_set_new(json, "reused", json_boolean(req->user.reused));
+    api_reply_with(req, 200, json, "");
+}
+
+/* Money follows this answer, so it must be the newest. */
+static void get_any(struct api_request *req)
+{
+    if (api_find_user(req, req->name)) {
+        API_STEPS(req, reply_to_operator);
+        api_catch_up(req, VIEW_PRIVATE, NULL);
+    }
+}
+
+static void store(struct api_request *req)
+{
+    const struct setting_value *value = req->state;
+    Weir__PrivatePayee m = WEIR__PRIVATE_PAYEE__INIT;
+    struct bytes sealed;
+    if (value->text[0] == '\0') {
+        api_erase_personal(req, PRIVATE_BODY(PAYEE));
+        return;
+    }
+    bytes_init(&sealed, SETTING_BYTES_MAX);
+    seal_put_json(&req->api->seal, json_pack("{s:s}", "details", value->text), &sealed);
+    if (api_check(req, bytes_error(&sealed), "details")) {
+        m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
+        m.changed_ms = api_now_ms(req);
+        api_put_personal(req, &m.base);
+    }
+    bytes_close(&sealed);
+}
+
+/* A stolen log-in or a token must not redirect the money. */
+static void put_own(struct api_request *req)
+{
+    struct setting_value *value = api_state(req, sizeof(*value));
+    struct error err = {0};
+    if (value == NULL) {
+        return;
+    }
+    if (channel_setting_parse(req->node, &details_format, api_text(req, "details", NULL), value,
+                              &err) != 0) {
+        api_error(req, 400, "malformed", "details: %s", err.text);
+    } else if (!private_at_level(req->views, VIEW_RULES_9)) {
+        api_error(req, 503, "unavailable", "this works once all nodes run this version");
+    }
+    API_STEPS(req, store, reply_payee);
+    proof_require(req, PROOF_PASSWORD);
+}
+
+const struct endpoint api_payee[] = {
+    API_ROW("GET", "/api/me/payout", API_USER, get_own, "",
+            "where the user wants earnings to be paid"),
+    API_ROW("PUT", "/api/me/payout", API_USER, put_own, "details, password?",
+            "changes that; empty: erases it"),
+    API_ROW("GET", "/api/admin/users/NAME/payout", API_OPERATOR, get_any, "",
+            "where a user wants earnings to be paid"),
+    {0},
+};

@@ -1,0 +1,27 @@
+/* A grant, payment or tip in the ledger, as its payer has bought it: gifts to the room are several
+ * entries, but one purchase. Loop thread. */
+#ifndef NODES_API_PAYMENTS_PURCHASE_H
+#define NODES_API_PAYMENTS_PURCHASE_H
+
+#include "nodes/api/payments/payments.h"
+
+struct purchase {
+    struct payment_order order;              /* without `minor`, `tax_minor` and `text` */
+    const struct payment_provider *provider; /* NULL: an operator has granted it */
+    int64_t paid_minor, refunded_minor;      /* with tax */
+    char at_provider[LEDGER_KEY_MAX + 1];    /* for the steps of its refund */
+};
+
+/* False for an entry that is no purchase, or a later one of gifts to the room. */
+bool purchase_begins_at(const struct ledger_entry *entry, char ret_key[LEDGER_KEY_MAX + 1]);
+/* WEIR_ENOTFOUND, or an error of the ledger's queries. */
+int purchase_read(struct views *views, const char *channel, const char *key,
+                  struct purchase *ret_purchase);
+/* NULL: out of memory. */
+json_t *purchase_json(const struct purchase *purchase);
+
+/* admin.c */
+extern const struct endpoint api_payments_admin[];
+extern const struct api_home_step home_purchases;
+
+#endif

@@ -1,0 +1,65 @@
+/* Renames a recording. The newest BroadcastInfo has its title, and the highest figures stay. */
+#include <string.h>
+
+#include "nodes/api/request.h"
+#include "proto/lifecycle.pb-c.h"
+#include "views/lifecycle/lifecycle.h"
+#include "views/text.h"
+
+#define CHARACTERS_MAX 140
+/* The last figures of a broadcast are written just after its end, with the channel's title. */
+#define SETTLED_MS 5000
+
+/* False: the request was answered. */
+static bool require_ended(struct api_request *req, uint64_t id)
+{
+    struct lifecycle_broadcast b;
+    if (api_check(req, lifecycle_broadcast(req->views, req->name, id, &b), "broadcast") &&
+        (b.ended_ms == 0 || api_now_ms(req) < b.ended_ms + SETTLED_MS)) {
+        api_error(req, 409, "live", "%s is running or has just ended; try again after its end",
+                  req->id);
+    }
+    return !req->answered;
+}
+
+static void store_title(struct api_request *req, uint64_t id, const char *title)
+{
+    struct lifecycle_info info = {0};
+    struct lifecycle_viewers viewers = {0};
+    Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
+    int rc = lifecycle_info(req->views, req->name, id, &info);
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
+        rc = lifecycle_viewers(req->views, req->name, id, &viewers);
+    }
+    if (!api_check(req, rc, "broadcast")) {
+        return;
+    }
+    m.broadcast_id = id;
+    m.title = message_text(title);
+    m.category = info.category;
+    m.peak_viewers = info.peak_viewers;
+    m.views = info.views;
+    m.viewers = viewers.now;
+    api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
+}
+
+static void put_title(struct api_request *req)
+{
+    const char *title = api_text(req, "title", NULL);
+    uint64_t id = node_id_parse(req->id);
+    size_t characters = 0;
+    if (!text_valid(title, strlen(title), &characters) || characters > CHARACTERS_MAX) {
+        api_error(req, 400, "malformed", "title: up to %d characters, without control characters",
+                  CHARACTERS_MAX);
+    }
+    if (require_ended(req, id) && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_3)) {
+        api_prepare(req, 200, json_pack("{s:s, s:s}", "broadcast", req->id, "title", title));
+        store_title(req, id, title);
+    }
+}
+
+const struct endpoint api_recording_title[] = {
+    API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/title", API_EDITOR, put_title, "title",
+            "renames a recording"),
+    {0},
+};

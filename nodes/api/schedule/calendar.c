@@ -1,0 +1,254 @@
+/* A channel's schedule, or one event, for calendar programs. A single event has its time in UTC. A
+ * weekly one has a rule in its zone, and the calendar describes that zone. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "nodes/api/accounts/session.h"
+#include "nodes/api/channels/audience.h"
+#include "nodes/api/schedule/feed_code.h"
+#include "nodes/api/schedule/ical.h"
+#include "nodes/api/schedule/schedule.h"
+#include "nodes/api/site.h"
+#include "nodes/common/audience/right.h"
+#include "nodes/common/pass.h"
+
+#define CALENDAR_MAX (4u << 20)
+#define ZONE_AHEAD_S ((int64_t)10 * 366 * ZONE_DAY_S)
+#define HEADERS      "Cache-Control: no-cache\r\nAccess-Control-Allow-Origin: *\r\n"
+
+struct zone_use {
+    const struct zone *zone;
+    char name[ZONE_NAME_MAX + 1];
+    int64_t first_s, last_s; /* of the first starts of its events */
+};
+
+struct calendar {
+    struct api_request *req;
+    struct bytes events;
+    struct zone_use zones[2 * EVENTS_MAX]; /* a restore can exceed the limit */
+    size_t n_zones;
+};
+
+static int use_zone(struct calendar *c, const struct schedule_event *e, const struct zone *zone)
+{
+    size_t i = 0;
+    while (i < c->n_zones && c->zones[i].zone != zone) {
+        i++;
+    }
+    if (i == sizeof(c->zones) / sizeof(c->zones[0])) {
+        return WEIR_ETOOBIG;
+    }
+    struct zone_use *use = &c->zones[i];
+    if (i == c->n_zones) {
+        *use = (struct zone_use){.zone = zone, .first_s = e->local_s};
+        (void)snprintf(use->name, sizeof(use->name), "%s", e->zone);
+        c->n_zones++;
+    }
+    use->first_s = MIN(use->first_s, e->local_s);
+    use->last_s = MAX(use->last_s, e->local_s);
+    return 0;
+}
+
+/* All of a VEVENT but its start and its last line. */
+static void begin_event(struct calendar *c, const struct schedule_event *e)
+{
+    struct bytes *out = &c->events;
+    char site[CONFIG_URL_MAX], path[EVENT_PATH_SIZE], when[ICAL_TIME_SIZE];
+    site_url(c->req->node, site);
+    event_path(e->channel, e->id, path);
+    ical_line(out, "BEGIN:VEVENT");
+    ical_line(out, "UID:weir-%s-%016" PRIx64, e->channel, e->id);
+    ical_line(out, "DTSTAMP:%sZ", ical_time(e->changed_ms / 1000, when));
+    ical_line(out, "SEQUENCE:%" PRIu32, e->changes);
+    ical_line(out, "DURATION:PT%" PRIu32 "M", e->minutes);
+    ical_text(out, "SUMMARY", e->title);
+    if (e->description[0] != '\0') {
+        ical_text(out, "DESCRIPTION", e->description);
+    }
+    ical_line(out, "URL:%s%s", site, path);
+}
+
+static void put_local(struct calendar *c, const char *name, const struct schedule_event *e,
+                      int64_t local_s)
+{
+    char when[ICAL_TIME_SIZE];
+    ical_line(&c->events, "%s;TZID=%s:%s", name, e->zone, ical_time(local_s, when));
+}
+
+/* A week that is moved is a component of its own, with the same UID. */
+static void put_weekly(struct calendar *c, const struct schedule_event *e)
+{
+    const struct event_exception *end = e->exceptions + e->n_exceptions;
+    begin_event(c, e);
+    put_local(c, "DTSTART", e, e->local_s);
+    ical_line(&c->events, "RRULE:FREQ=WEEKLY");
+    for (const struct event_exception *x = e->exceptions; x < end; x++) {
+        if (x->moved_s == 0) {
+            put_local(c, "EXDATE", e, x->usual_s);
+        }
+    }
+    ical_line(&c->events, "END:VEVENT");
+    for (const struct event_exception *x = e->exceptions; x < end; x++) {
+        if (x->moved_s != 0) {
+            begin_event(c, e);
+            put_local(c, "RECURRENCE-ID", e, x->usual_s);
+            put_local(c, "DTSTART", e, x->moved_s);
+            ical_line(&c->events, "END:VEVENT");
+        }
+    }
+}
+
+static int add_event(void *data, const struct schedule_event *e)
+{
+    struct calendar *c = data;
+    const struct zone *zone = schedule_zone_of(c->req, e);
+    char when[ICAL_TIME_SIZE];
+    if (zone == NULL) {
+        return WEIR_EUNAVAILABLE;
+    }
+    if (e->weekly) {
+        put_weekly(c, e);
+        return use_zone(c, e, zone);
+    }
+    begin_event(c, e);
+    ical_line(&c->events, "DTSTART:%sZ", ical_time(zone_to_utc_s(zone, e->local_s), when));
+    ical_line(&c->events, "END:VEVENT");
+    return 0;
+}
+
+static void put_zones(const struct calendar *c, struct bytes *out)
+{
+    int64_t now_s = api_now_ms(c->req) / 1000;
+    for (size_t i = 0; i < c->n_zones; i++) {
+        const struct zone_use *use = &c->zones[i];
+        ical_zone(out, use->name, use->zone, use->first_s - EVENT_WEEK_S,
+                  MAX(use->last_s, now_s) + ZONE_AHEAD_S);
+    }
+    if (c->events.len == 0) { /* a calendar needs one component */
+        ical_zone(out, "UTC", &(const struct zone){0}, 0, 0);
+    }
+}
+
+/* Takes the memory of `text`. */
+static void respond(struct api_request *req, struct bytes *text)
+{
+    struct http_body *body = http_body_new(text->data, text->len);
+    (void)api_check(req, body != NULL ? 0 : WEIR_ENOMEM, "calendar");
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex == NULL) {
+        http_body_unref(body);
+        return;
+    }
+    const struct http_entity entity = {
+        .body = body, .content_type = "text/calendar; charset=utf-8", .headers = HEADERS};
+    http_respond_entity(ex, &entity);
+}
+
+/* `only` is NULL for the whole schedule. */
+static void reply_calendar(struct api_request *req, const struct schedule_event *only)
+{
+    struct calendar c = {.req = req};
+    struct bytes out;
+    bytes_init(&c.events, CALENDAR_MAX);
+    bytes_init(&out, CALENDAR_MAX);
+    int rc = only != NULL ? add_event(&c, only) : events_each(req->views, req->name, add_event, &c);
+    ical_line(&out, "BEGIN:VCALENDAR");
+    ical_line(&out, "VERSION:2.0");
+    ical_line(&out, "PRODID:-//Weir//Schedule//EN");
+    if (only == NULL) { /* with a name, some programs import a file as a new calendar */
+        ical_text(&out, "NAME", req->name);
+        ical_text(&out, "X-WR-CALNAME", req->name);
+        ical_line(&out, "REFRESH-INTERVAL;VALUE=DURATION:PT1H");
+    }
+    put_zones(&c, &out);
+    bytes_put(&out, c.events.data, c.events.len);
+    ical_line(&out, "END:VCALENDAR");
+    rc = rc == 0 ? bytes_error(&c.events) : rc;
+    rc = rc == 0 ? bytes_error(&out) : rc;
+    bytes_close(&c.events);
+    if (api_check(req, rc, "calendar")) {
+        respond(req, &out);
+    } else {
+        bytes_close(&out);
+    }
+}
+
+static void get_calendar(struct api_request *req)
+{
+    if (api_find_channel(req, NULL)) {
+        reply_calendar(req, NULL);
+    }
+}
+
+static void get_event(struct api_request *req)
+{
+    struct schedule_event event;
+    if (schedule_find_event(req, &event)) {
+        reply_calendar(req, &event);
+    }
+}
+
+/* --- Personal feeds: a calendar program has no log-in --- */
+
+static void reply_address(struct api_request *req)
+{
+    char site[CONFIG_URL_MAX];
+    char code[FEED_CODE_SIZE];
+    feed_code_make(req, channel_password_at_hand(req), code);
+    if (!feed_code_admits(req, code)) {
+        api_error(req, 403, "forbidden", "this needs the right to watch the channel");
+        return;
+    }
+    site_url(req->node, site);
+    api_reply(
+        req, 200,
+        json_pack("{s:o}", "url",
+                  json_sprintf("%s/api/channels/%s/personal.ics?code=%s", site, req->name, code)));
+}
+
+/* The router has checked the channel's right, which a ticket alone may have given. */
+static void get_address(struct api_request *req)
+{
+    struct account_identity id;
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    if (!api_find_channel(req, NULL)) {
+        return;
+    }
+    if (!watch_is_protected(req->views, req->name)) {
+        api_reply(req, 200, json_pack("{s:n}", "url"));
+        return;
+    }
+    /* Not for a token: the address would outlast its revocation. */
+    if (!pass_identify(req->node, req->ex, &id, hash) || !account_has_scope(&id, ACCOUNT_SESSION)) {
+        api_error(req, 403, "forbidden", "a personal feed needs a log-in");
+        return;
+    }
+    req->user = id.user;
+    API_STEPS(req, reply_address);
+    session_catch_up(req, id.user.name); /* the password may just have changed */
+}
+
+/* The router leaves the check of the right to this row. */
+static void get_personal(struct api_request *req)
+{
+    const char *code = api_query(req, "code");
+    http_keep_private(req->ex);
+    if (code == NULL || !feed_code_admits(req, code)) {
+        api_error(req, 403, "link", "this address is wrong or has ended; see the channel's page");
+        return;
+    }
+    get_calendar(req);
+}
+
+const struct endpoint api_calendar[] = {
+    API_ROW("GET", "/api/channels/NAME/schedule.ics", API_ANYONE, get_calendar, "",
+            "the channel's events as an iCalendar feed"),
+    API_ROW("GET", "/api/channels/NAME/calendar", API_ANYONE, get_address, "ticket?",
+            "the `url` of the user's own feed of a protected channel; else null"),
+    API_ROW("GET", "/api/channels/NAME/personal.ics", API_ANYONE, get_personal, "code",
+            "that feed, while its user may watch the channel"),
+    API_ROW("GET", "/api/channels/NAME/schedule/ID/event.ics", API_ANYONE, get_event, "",
+            "one event as an iCalendar file"),
+    {0},
+};

@@ -1,0 +1,350 @@
+/* Reading and editing the events of a channel's schedule. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/api/limits.h"
+#include "nodes/api/schedule/schedule.h"
+#include "proto/messages.h"
+#include "views/text.h"
+
+#define DEFAULT_MINUTES 60
+#define KEPT_MS         ((int64_t)30 * ZONE_DAY_S * 1000) /* after its end; a new event erases it */
+#define MEMBERS         "title, description?, start, zone, minutes?, weekly?, exceptions?"
+
+bool schedule_find_event(struct api_request *req, struct schedule_event *ret_event)
+{
+    return api_find_channel(req, NULL) &&
+           api_check(req, event_get(req->views, req->name, node_id_parse(req->id), ret_event),
+                     "event");
+}
+
+const struct zone *schedule_zone_of(struct api_request *req, const struct schedule_event *event)
+{
+    const struct zone *zone = zones_find(req->api->zones, event->zone);
+    if (zone == NULL) {
+        api_error(req, 503, "unavailable", "this node lacks the time zone %s; install tzdata",
+                  event->zone);
+    }
+    return zone;
+}
+
+/* --- Reading --- */
+
+static json_t *id_json(uint64_t id)
+{
+    return json_sprintf("%016" PRIx64, id);
+}
+
+static json_t *exceptions_json(const struct schedule_event *e)
+{
+    json_t *list = json_array();
+    for (unsigned i = 0; i < e->n_exceptions; i++) {
+        (void)json_array_append_new(list, json_string(e->exceptions[i].text));
+    }
+    return list;
+}
+
+static json_t *stored_json(const struct schedule_event *e)
+{
+    return json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o}", "id", id_json(e->id),
+                     "channel", e->channel, "title", e->title, "description", e->description,
+                     "start", e->start, "zone", e->zone, "minutes", (int)e->minutes, "weekly",
+                     e->weekly, "exceptions", exceptions_json(e));
+}
+
+/* With the times at which it runs now, or next. A single event keeps them after its end. */
+static json_t *event_json(struct api_request *req, const struct schedule_event *e)
+{
+    const struct zone *zone = schedule_zone_of(req, e);
+    if (zone == NULL) {
+        return NULL;
+    }
+    int64_t duration_ms = event_duration_ms(e);
+    int64_t start_ms = event_start_after_ms(e, zone, e->weekly ? api_now_ms(req) - duration_ms : 0);
+    json_t *json = stored_json(e);
+    if (json_object_set_new(json, "start_ms", json_integer(start_ms)) != 0 ||
+        json_object_set_new(json, "end_ms", json_integer(start_ms + duration_ms)) != 0) {
+        json_decref(json);
+        return NULL;
+    }
+    return json;
+}
+
+struct listing {
+    struct api_request *req;
+    json_t *list;
+};
+
+static json_int_t start_of(const json_t *event)
+{
+    return json_integer_value(json_object_get(event, "start_ms"));
+}
+
+static int insert_by_start(void *data, const struct schedule_event *e)
+{
+    const struct listing *l = data;
+    json_t *json = event_json(l->req, e);
+    size_t at = json_array_size(l->list);
+    while (at > 0 && start_of(json_array_get(l->list, at - 1)) > start_of(json)) {
+        at--;
+    }
+    return json_array_insert_new(l->list, at, json) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static void get_schedule(struct api_request *req)
+{
+    if (!api_find_channel(req, NULL)) {
+        return;
+    }
+    struct listing l = {req, json_array()};
+    int rc = events_each(req->views, req->name, insert_by_start, &l);
+    api_reply_query(
+        req, rc, "schedule",
+        json_pack("{s:o, s:I}", "events", l.list, "now_ms", (json_int_t)api_now_ms(req)));
+}
+
+static int add_stored(void *list, const struct schedule_event *e)
+{
+    return json_array_append_new(list, stored_json(e)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+json_t *schedule_export(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, events_each(req->views, req->name, add_stored, list), "export");
+    return list;
+}
+
+/* --- The members of a request --- */
+
+/* The gate and the limit see the text as one line. False: the request was answered. */
+static bool check_text(struct api_request *req, const char *member, const char *text, size_t max)
+{
+    char *line = api_alloc(req, strlen(text) + 1);
+    size_t characters = 0;
+    if (line == NULL) {
+        return false;
+    }
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        line[i] = text[i] == '\n' ? ' ' : text[i];
+    }
+    if (!text_valid(line, strlen(line), &characters) || characters > max) {
+        api_error(req, 400, "malformed", "%s: up to %zu characters without control characters",
+                  member, max);
+    }
+    return api_gate(req, GATE_TITLE, line);
+}
+
+static void read_title(struct api_request *req, struct schedule_event *e)
+{
+    const char *given = api_text(req, "title", NULL);
+    char *title = api_alloc(req, strlen(given) + 1);
+    if (title == NULL) {
+        return;
+    }
+    api_one_line(given, title);
+    if (title[0] == '\0') {
+        api_error(req, 400, "malformed", "title: an event needs one");
+    } else if (check_text(req, "title", title, EVENT_TITLE_MAX)) {
+        text_copy(e->title, sizeof(e->title), title);
+    }
+}
+
+static void read_description(struct api_request *req, struct schedule_event *e)
+{
+    const char *given = api_text(req, "description", "");
+    char *text = api_alloc(req, strlen(given) + 1);
+    size_t len = 0;
+    if (text == NULL) {
+        return;
+    }
+    for (given += strspn(given, " \t\r\n"); *given != '\0'; given++) {
+        if (*given != '\r') {
+            text[len++] = *given == '\t' ? ' ' : *given;
+        }
+    }
+    while (len > 0 && strchr(" \n", text[len - 1]) != NULL) {
+        text[--len] = '\0';
+    }
+    if (check_text(req, "description", text, EVENT_DESCRIPTION_MAX)) {
+        text_copy(e->description, sizeof(e->description), text);
+    }
+}
+
+static void read_time(struct api_request *req, struct schedule_event *e)
+{
+    const char *start = api_text(req, "start", NULL);
+    const char *zone = api_text(req, "zone", NULL);
+    e->minutes = api_number(req, "minutes", DEFAULT_MINUTES);
+    e->weekly = api_flag(req, "weekly", false);
+    if (!event_start_parse(start, &e->local_s)) {
+        api_error(req, 400, "malformed", "start: a local time like 2030-03-01T19:00, from %d to %d",
+                  ZONE_FIRST_YEAR, ZONE_LAST_YEAR);
+    } else if (zones_find(req->api->zones, zone) == NULL) {
+        api_error(req, 400, "unknown_zone", "zone: a name of this node's tzdata, like Asia/Tokyo");
+    } else if (e->minutes == 0 || e->minutes > EVENT_MINUTES_MAX) {
+        api_error(req, 400, "malformed", "minutes: 1 to %d", EVENT_MINUTES_MAX);
+    } else {
+        text_copy(e->start, sizeof(e->start), start);
+        text_copy(e->zone, sizeof(e->zone), zone);
+    }
+}
+
+static void read_exceptions(struct api_request *req, struct schedule_event *e)
+{
+    char *texts[EVENT_EXCEPTIONS_MAX];
+    size_t n =
+        api_has(req, "exceptions") ? api_texts(req, "exceptions", texts, EVENT_EXCEPTIONS_MAX) : 0;
+    e->n_exceptions = 0;
+    for (size_t i = 0; i < n && !req->answered; i++) {
+        if (!event_exception_add(e, texts[i])) {
+            api_error(req, 400, "event_exception",
+                      "exceptions: different dates of a weekly event, each as DATE or DATE=START; "
+                      "START is at most six days away, and a day from other starts");
+        }
+    }
+}
+
+/* False: the request was answered. */
+static bool read_members(struct api_request *req, struct schedule_event *e)
+{
+    read_title(req, e);
+    read_description(req, e);
+    read_time(req, e);
+    read_exceptions(req, e);
+    return api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9);
+}
+
+/* --- Changes --- */
+
+static void store(struct api_request *req)
+{
+    struct schedule_event *e = req->state;
+    char name[PRIVATE_NAME_MAX + 1];
+    char times[EVENT_TIMES_SIZE];
+    Weir__PrivateEvent m = WEIR__PRIVATE_EVENT__INIT;
+    event_times_format(e, times);
+    m.title = e->title;
+    m.description = e->description;
+    m.start = times;
+    m.zone = e->zone;
+    m.minutes = e->minutes;
+    m.weekly = e->weekly;
+    m.changed_ms = api_now_ms(req);
+    m.changes = e->changes;
+    event_record_name(e->channel, e->id, name);
+    api_prepare(req, 200, event_json(req, e));
+    api_submit(req, "event", VIEW_PRIVATE, name, &m.base, 0);
+}
+
+/* Its reminders end when their task finds no event. */
+static int erase_event(void *req, const struct schedule_event *e)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    event_record_name(e->channel, e->id, name);
+    api_erase_private(req, PRIVATE_BODY(EVENT), name);
+    return 0;
+}
+
+static int list_or_erase(void *data, const struct schedule_event *e)
+{
+    const struct listing *l = data;
+    int64_t end_ms = e->local_s * 1000 + event_duration_ms(e); /* the zone hardly matters */
+    if (!e->weekly && end_ms < api_now_ms(l->req) - KEPT_MS) {
+        return erase_event(l->req, e);
+    }
+    return json_array_append_new(l->list, id_json(e->id)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+static void add_event(struct api_request *req)
+{
+    struct schedule_event *e = api_state(req, sizeof(*e));
+    struct listing ids = {req, api_own_json(req, json_array())};
+    char id[ENDPOINT_ID_SIZE];
+    if (e == NULL || !api_find_channel(req, NULL) || !read_members(req, e) ||
+        !api_check(req, events_each(req->views, req->name, list_or_erase, &ids), "schedule")) {
+        return;
+    }
+    memcpy(e->channel, req->name, sizeof(e->channel));
+    e->id = env_random_u64(req->node->env) | 1;
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, e->id);
+    API_STEPS(req, store);
+    api_limit_count(req, LIMIT_EVENTS, req->name, id, ids.list, EVENTS_MAX);
+}
+
+static int64_t next_start_ms(struct api_request *req, const struct schedule_event *e)
+{
+    const struct zone *zone = zones_find(req->api->zones, e->zone);
+    return zone != NULL ? event_start_after_ms(e, zone, api_now_ms(req)) : EVENT_NEVER;
+}
+
+/* Each move can send all reminders again, so moves have a low limit. */
+static void replace_event(struct api_request *req)
+{
+    struct schedule_event *e = api_state(req, sizeof(*e));
+    char name[PRIVATE_NAME_MAX + 1];
+    if (e == NULL || !schedule_find_event(req, e)) {
+        return;
+    }
+    int64_t former_ms = next_start_ms(req, e);
+    if (!read_members(req, e)) {
+        return;
+    }
+    e->changes++;
+    API_STEPS(req, store);
+    if (next_start_ms(req, e) != former_ms) {
+        event_record_name(e->channel, e->id, name);
+        api_limit_rate(req, LIMIT_EVENT_MOVES, name, NULL);
+    }
+}
+
+static void remove_event(struct api_request *req)
+{
+    struct schedule_event e;
+    if (schedule_find_event(req, &e)) {
+        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
+        api_limit_release(req, LIMIT_EVENTS, req->name, req->id);
+        (void)erase_event(req, &e);
+    }
+}
+
+/* An outdated view would bring back an event that was deleted at another node. */
+static void when_current(struct api_request *req, api_step step)
+{
+    API_STEPS(req, step);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
+static void post_event(struct api_request *req)
+{
+    when_current(req, add_event);
+}
+
+static void put_event(struct api_request *req)
+{
+    when_current(req, replace_event);
+}
+
+static void delete_event(struct api_request *req)
+{
+    when_current(req, remove_event);
+}
+
+void schedule_erase(struct api_request *req)
+{
+    (void)api_check(req, events_each(req->views, req->name, erase_event, req), "schedule");
+}
+
+const struct endpoint api_schedule[] = {
+    API_ROW("GET", "/api/channels/NAME/schedule", API_ANYONE, get_schedule, "",
+            "the channel's events, by their present or next start"),
+    API_ROW("POST", "/api/channels/NAME/schedule", API_EDITOR, post_event, MEMBERS,
+            "adds an event; `start` is a local time in the IANA zone `zone`"),
+    API_ROW("PUT", "/api/channels/NAME/schedule/ID", API_EDITOR, put_event, MEMBERS,
+            "replaces an event; its address and its reminders stay"),
+    API_ROW("DELETE", "/api/channels/NAME/schedule/ID", API_EDITOR, delete_event, "",
+            "deletes an event, and ends its reminders"),
+    {0},
+};

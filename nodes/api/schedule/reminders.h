@@ -1,0 +1,68 @@
+/* Reminds users of events, by web push and by mail.
+ *
+ * What a reminder needs follows from its records and the clock (reminder_plan.c). Each node sweeps
+ * over all reminders when one is due or an event has changed, and offers a task for each one that
+ * needs work (reminders.c). The task sends it, or erases it (reminder_task.c). Loop thread. */
+#ifndef NODES_API_SCHEDULE_REMINDERS_H
+#define NODES_API_SCHEDULE_REMINDERS_H
+
+#include "net/transfer.h"
+#include "nodes/api/accounts/email.h"
+#include "nodes/common/schedule/event.h"
+#include "nodes/common/task_queue.h"
+
+struct reminders {
+    struct api *api;
+    struct task_queue *queue;
+    struct view_listener listener;
+    struct work sweep;
+    int64_t due_ms, rested_ms; /* the next sweep waits for both */
+    bool is_sweeping;
+    int64_t began_ms;                   /* of this sweep */
+    Weir__PrivateRecord__BodyCase kind; /* that it visits */
+    struct private_place place;
+};
+
+/* Free *ret_reminders after a failure, too. */
+int reminders_new(struct api *api, struct reminders **ret_reminders, struct error *err);
+void reminders_free(struct reminders *reminders); /* may be NULL */
+/* A sweep begins at this time or earlier, unless the last one needs a longer rest. */
+void reminders_sweep_at(struct reminders *reminders, int64_t due_ms);
+
+/* --- reminder_plan.c --- */
+
+enum reminder_action { REMINDER_WAIT, REMINDER_SEND, REMINDER_ERASE };
+struct reminder_plan {
+    enum reminder_action action;
+    int64_t due_ms;   /* of REMINDER_WAIT; may be EVENT_NEVER */
+    int64_t start_ms; /* of REMINDER_SEND, with the event */
+    struct schedule_event event;
+    bool needs_home; /* of REMINDER_SEND: only if a home of the channel admits the user */
+};
+/* `id` is the event's. After an error of the views, it waits. */
+void reminder_plan(struct api *api, const char *user, uint64_t id, struct reminder_plan *ret_plan);
+
+/* --- reminder_right.c --- */
+
+/* True if this node can't know everybody who may watch the channel. */
+bool reminder_needs_home(const struct node *node, const char *channel);
+/* As home_call. The status 200 admits the user, and 403 does not. */
+struct home_call;
+int reminder_ask_home(const struct node *node, const char *channel, const char *user,
+                      http_call_cb cb, void *data, struct home_call **ret_call);
+/* The route that answers it. */
+int reminder_right_route(struct api *api, struct error *err);
+
+/* --- reminder_message.c --- */
+
+/* False: the user can't get mails. */
+bool reminder_address(struct api *api, const char *user, char ret_address[EMAIL_MAX + 1]);
+/* A push to a device, or a mail for "". WEIR_ENOTFOUND: the user has no such device or address. */
+int reminder_transfer(struct api *api, const struct reminder_plan *plan, const char *user,
+                      const char *device, struct transfer **ret_transfer);
+
+/* --- reminder_task.c; its owner is the struct reminders --- */
+
+extern const struct task_work reminder_work;
+
+#endif

@@ -1,0 +1,22 @@
+/* Schedules in the API: events (events.c), their calendars (calendar.c), and the reminders that
+ * users ask for (reminder_requests.c). Loop thread. */
+#ifndef NODES_API_SCHEDULE_SCHEDULE_H
+#define NODES_API_SCHEDULE_SCHEDULE_H
+
+#include "nodes/api/request.h"
+#include "nodes/common/schedule/event.h"
+
+extern const struct endpoint api_schedule[], api_calendar[], api_reminders[];
+
+/* The event ID of the channel NAME. False: the request was answered. */
+bool schedule_find_event(struct api_request *req, struct schedule_event *ret_event);
+/* NULL: this node lacks it, and the request was answered. */
+const struct zone *schedule_zone_of(struct api_request *req, const struct schedule_event *event);
+
+/* For owned.h: the events of req->name, and the reminders of req->user. */
+json_t *schedule_export(struct api_request *req);
+void schedule_erase(struct api_request *req);
+json_t *reminders_export(struct api_request *req);
+void reminders_erase(struct api_request *req);
+
+#endif

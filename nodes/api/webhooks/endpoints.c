@@ -1,0 +1,455 @@
+/* The webhooks of a channel and of the site. Only the answer that creates one has its secret. No
+ * answer has more of its address than the host, because the path is often a secret too. */
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/limits.h"
+#include "nodes/api/webhooks/address.h"
+#include "nodes/api/webhooks/attempt.h"
+#include "nodes/api/webhooks/owner.h"
+#include "nodes/api/webhooks/sender.h"
+#include "nodes/api/webhooks/webhooks.h"
+#include "views/accounts/restored.h"
+
+#define QUEUE_MS 5000
+#define MEMBERS  "url, format?, events?, unlisted?"
+
+static const char *const state_names[WEBHOOK_STATES] = {"pending", "delivered", "failed"};
+
+static bool is_of_site(const struct api_request *req)
+{
+    return req->name[0] == '\0';
+}
+
+static const char *scope_of(const struct api_request *req)
+{
+    return is_of_site(req) ? WEBHOOK_SITE : req->name;
+}
+
+static uint32_t allowed_types(const struct api_request *req)
+{
+    return (1U << (is_of_site(req) ? WEBHOOK_TEST : WEBHOOK_REPORT)) - 1;
+}
+
+/* These two: false if the request is answered. */
+static bool find_all(struct api_request *req, struct webhook_list *list)
+{
+    list->n = 0;
+    return (is_of_site(req) || api_find_channel(req, NULL)) &&
+           api_check(req, webhooks_of(req->views, scope_of(req), list), "webhooks") &&
+           api_check(req, webhooks_drop_orphans(req->views, list), "webhooks");
+}
+
+static bool find_one(struct api_request *req, struct webhook *ret_hook)
+{
+    int rc = webhook_get(req->views, scope_of(req), req->id, ret_hook);
+    rc = rc == 0 ? webhook_is_orphan(req->views, ret_hook) : rc;
+    return api_check(req, rc > 0 ? WEIR_ENOTFOUND : rc, "webhook");
+}
+
+/* Another node may just have added or removed a webhook. */
+static void when_current(struct api_request *req, api_step step)
+{
+    API_STEPS(req, step);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
+}
+
+/* --- Lists --- */
+
+static json_t *types_json(uint32_t types)
+{
+    json_t *list = json_array();
+    for (enum webhook_type type = 0; type < WEBHOOK_TYPES; type++) {
+        if ((types & (1U << type)) != 0) {
+            (void)json_array_append_new(list, json_string(webhook_type_names[type]));
+        }
+    }
+    return list;
+}
+
+static json_t *hook_json(const struct webhook *hook, const char *url)
+{
+    char host[WEBHOOK_HOST_MAX];
+    (void)webhook_address_check("", url, host);
+    return json_pack("{s:s, s:s, s:s, s:o, s:b, s:I}", "id", hook->id, "host", host, "format",
+                     webhook_format_names[hook->format], "events", types_json(hook->types),
+                     "unlisted", hook->gets_unlisted, "created_ms", (json_int_t)hook->created_ms);
+}
+
+static json_t *hooks_json(struct api_request *req, const struct webhook_list *list)
+{
+    json_t *all = json_array();
+    for (unsigned i = 0; i < list->n; i++) {
+        struct webhook_secrets secrets;
+        (void)webhook_unseal(req->views, &req->api->seal, &list->at[i], &secrets);
+        (void)json_array_append_new(all, hook_json(&list->at[i], secrets.url));
+        sodium_memzero(&secrets, sizeof(secrets));
+    }
+    return all;
+}
+
+json_t *webhooks_export(struct api_request *req)
+{
+    struct webhook_list list;
+    return find_all(req, &list) ? hooks_json(req, &list) : NULL;
+}
+
+static void list_hooks(struct api_request *req)
+{
+    struct webhook_list list;
+    if (find_all(req, &list)) {
+        api_reply(req, 200,
+                  json_pack("{s:o, s:i, s:o}", "webhooks", hooks_json(req, &list), "webhooks_max",
+                            WEBHOOKS_MAX, "events", types_json(allowed_types(req))));
+    }
+}
+
+static void get_hooks(struct api_request *req)
+{
+    when_current(req, list_hooks);
+}
+
+static json_t *delivery_json(struct api_request *req, const struct webhook_delivery *d)
+{
+    return json_pack("{s:s+, s:s, s:i, s:I, s:i, s:s?, s:o?}", "id", WEBHOOK_ID_PREFIX, d->event_id,
+                     "state", state_names[d->m.state], "attempts", (int)d->m.attempts, "tried_ms",
+                     (json_int_t)d->m.tried_ms, "status", (int)d->m.status, "problem",
+                     d->problem[0] != '\0' ? d->problem : NULL, "event",
+                     webhook_delivery_event(req->views, &req->api->seal, d));
+}
+
+static void list_delivery(struct api_request *req, const char *event_id, json_t *list)
+{
+    struct webhook_delivery delivery;
+    if (webhook_delivery_get(req->views, req->id, event_id, &delivery) == 0) {
+        (void)json_array_append_new(list, delivery_json(req, &delivery));
+    }
+    webhook_delivery_close(&delivery);
+}
+
+static void get_deliveries(struct api_request *req)
+{
+    struct webhook hook;
+    struct webhook_backlog b;
+    if (!find_one(req, &hook) ||
+        !api_check(req, webhook_backlog(req->views, hook.id, &b), "deliveries")) {
+        return;
+    }
+    json_t *list = json_array();
+    for (unsigned i = MIN(b.pending.n, WEBHOOK_KEPT); i > 0; i--) {
+        list_delivery(req, b.pending.at[i - 1], list);
+    }
+    for (unsigned i = 0; i < MIN(b.recent.n, WEBHOOK_KEPT); i++) {
+        list_delivery(req, b.recent.at[i], list);
+    }
+    api_reply(req, 200, json_pack("{s:o, s:i}", "deliveries", list, "pending", b.pending.total));
+}
+
+/* --- Adding and removing --- */
+
+struct addition {
+    struct webhook hook;
+    struct webhook_secrets secrets;
+};
+
+static void parse_address(struct api_request *req, char ret_url[WEBHOOK_URL_MAX])
+{
+    char host[WEBHOOK_HOST_MAX];
+    const char *url = api_text(req, "url", NULL);
+    enum webhook_address address =
+        webhook_address_check(req->node->config->webhooks_hosts, url, host);
+    if (snprintf(ret_url, WEBHOOK_URL_MAX, "%s", url) >= WEBHOOK_URL_MAX ||
+        address == WEBHOOK_ADDRESS_MALFORMED) {
+        api_error(req, 400, "webhook_url",
+                  "url: an https address of less than %d characters was expected, without a user "
+                  "or a fragment",
+                  WEBHOOK_URL_MAX);
+    } else if (address == WEBHOOK_ADDRESS_PRIVATE) {
+        api_error(req, 400, "webhook_private",
+                  "This server is not on the public Internet. The operator can allow it with "
+                  "webhooks.hosts.");
+    }
+}
+
+static enum webhook_format parse_format(struct api_request *req)
+{
+    const char *name = api_text(req, "format", webhook_format_names[WEBHOOK_JSON]);
+    for (enum webhook_format format = 0; format < WEBHOOK_FORMATS; format++) {
+        if (strcmp(name, webhook_format_names[format]) == 0) {
+            return format;
+        }
+    }
+    api_error(req, 400, "malformed", "format: json, discord or slack was expected");
+    return WEBHOOK_JSON;
+}
+
+static uint32_t parse_types(struct api_request *req)
+{
+    char *names[WEBHOOK_TYPES];
+    uint32_t types = 0;
+    if (!api_has(req, "events")) {
+        return allowed_types(req);
+    }
+    size_t n = api_texts(req, "events", names, WEBHOOK_TYPES);
+    for (size_t i = 0; i < n; i++) {
+        types |= 1U << webhook_type_of(names[i]);
+    }
+    if (types == 0 || (types & ~allowed_types(req)) != 0) {
+        api_error(req, 400, "malformed",
+                  "events: one or more of the types that a GET of this path lists were expected");
+    }
+    return types;
+}
+
+static void store_hook(struct api_request *req)
+{
+    const struct addition *a = req->state;
+    Weir__PrivateWebhook m = WEIR__PRIVATE_WEBHOOK__INIT;
+    char name[PRIVATE_NAME_MAX + 1];
+    char secret[sodium_base64_ENCODED_LEN(WEBHOOK_SECRET_SIZE, sodium_base64_VARIANT_ORIGINAL)];
+    struct bytes sealed;
+    bytes_init(&sealed, 2 * sizeof(a->secrets));
+    seal_put(&req->api->seal, a->secrets.url, strlen(a->secrets.url), &sealed);
+    size_t key_at = sealed.len;
+    seal_put(&req->api->seal, a->secrets.key, sizeof(a->secrets.key), &sealed);
+    if (api_check(req, bytes_error(&sealed), "webhook")) {
+        json_t *answer = hook_json(&a->hook, a->secrets.url);
+        (void)sodium_bin2base64(secret, sizeof(secret), a->secrets.key, sizeof(a->secrets.key),
+                                sodium_base64_VARIANT_ORIGINAL);
+        (void)json_object_set_new(answer, "secret", json_sprintf("whsec_%s", secret));
+        api_prepare(req, 201, answer);
+        m.url = (ProtobufCBinaryData){key_at, sealed.data};
+        m.secret = (ProtobufCBinaryData){sealed.len - key_at, sealed.data + key_at};
+        m.format = a->hook.format;
+        m.types = a->hook.types | (a->hook.gets_unlisted ? WEBHOOK_UNLISTED_BIT : 0);
+        m.created_ms = a->hook.created_ms;
+        webhook_record_name(scope_of(req), a->hook.id, name);
+        api_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
+    }
+    bytes_close(&sealed);
+}
+
+static void limit_hooks(struct api_request *req)
+{
+    const struct addition *a = req->state;
+    struct webhook_list list;
+    if (find_all(req, &list)) {
+        api_limit_count(req, LIMIT_WEBHOOKS, scope_of(req), a->hook.id,
+                        api_own_json(req, hooks_json(req, &list)), WEBHOOKS_MAX);
+    }
+}
+
+/* Below that level, outboxes have no times, and tasks no claims. */
+static void require_rules(struct api_request *req)
+{
+    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9) &&
+        (!views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_9) ||
+         !views_support_all(req->views, VIEW_LIFECYCLE, VIEW_RULES_9))) {
+        api_error(req, 503, "unavailable", "this works once all nodes run this version");
+    }
+}
+
+static void post_hook(struct api_request *req)
+{
+    struct addition *a = api_state(req, sizeof(*a));
+    if (a == NULL) {
+        return;
+    }
+    parse_address(req, a->secrets.url);
+    a->hook.format = parse_format(req);
+    a->hook.types = parse_types(req);
+    a->hook.gets_unlisted = api_flag(req, "unlisted", false) || a->hook.format == WEBHOOK_JSON;
+    a->hook.created_ms = api_now_ms(req);
+    (void)snprintf(a->hook.scope, sizeof(a->hook.scope), "%s", scope_of(req));
+    /* Before any wait: the owner is still the one whose right was checked. */
+    int rc = webhook_make_id(req->views, (uint32_t)env_random_u64(req->node->env), &a->hook);
+    (void)api_check(req, rc, "webhook");
+    env_random(req->node->env, a->secrets.key, sizeof(a->secrets.key));
+    require_rules(req);
+    if (!req->answered) {
+        API_STEPS(req, limit_hooks, store_hook);
+        api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+    }
+}
+
+/* Its task then erases its deliveries. */
+static void erase_hook(struct api_request *req, const struct webhook *hook)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    webhook_record_name(hook->scope, hook->id, name);
+    api_limit_release(req, LIMIT_WEBHOOKS, hook->scope, hook->id);
+    api_erase_private(req, PRIVATE_BODY(WEBHOOK), name);
+}
+
+static void remove_hook(struct api_request *req)
+{
+    struct webhook hook;
+    if (find_one(req, &hook)) {
+        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", hook.id, "deleted", true));
+        erase_hook(req, &hook);
+    }
+}
+
+static void delete_hook(struct api_request *req)
+{
+    when_current(req, remove_hook);
+}
+
+static void erase_all(struct api_request *req)
+{
+    struct webhook_list list = {0};
+    if (!is_of_site(req) && api_check(req, webhooks_of(req->views, req->name, &list), "webhooks")) {
+        for (unsigned i = 0; i < list.n; i++) {
+            erase_hook(req, &list.at[i]);
+        }
+    }
+}
+
+void webhooks_erase(struct api_request *req)
+{
+    when_current(req, erase_all);
+}
+
+/* --- Tests and repeats: one attempt, whose result is the answer --- */
+
+struct manual {
+    struct webhook hook;
+    struct webhook_delivery delivery;
+};
+
+static void close_delivery(void *delivery)
+{
+    webhook_delivery_close(delivery);
+}
+
+static void store_result(struct api_request *req)
+{
+    const struct manual *m = req->state;
+    api_prepare(req, 200, delivery_json(req, &m->delivery));
+    api_submit(req, "delivery", VIEW_PRIVATE, m->delivery.name, &m->delivery.m.base, 0);
+}
+
+static void on_attempted(struct transfer *transfer)
+{
+    struct api_request *req = transfer->data;
+    struct manual *m = req->state;
+    webhook_attempt_end(transfer, m->hook.format, &m->delivery);
+    api_resume(req);
+}
+
+static void attempt(struct api_request *req)
+{
+    struct manual *m = req->state;
+    if (accounts_restore_holds(req->views)) {
+        api_error(req, 409, "on_hold", "a restored site sends nothing until its hold has ended");
+    }
+    if (!api_check(req, req->api->webhooks != NULL ? 0 : WEIR_ECLOSED, "webhook")) {
+        return;
+    }
+    API_STEPS(req, store_result);
+    m->delivery.m.state = WEBHOOK_FAILED; /* unless it succeeds: no task tries it again */
+    struct transfer *transfer =
+        webhook_attempt_begin(req->api, req->api->webhooks->on_request, &m->hook, &m->delivery);
+    if (transfer == NULL) {
+        return;
+    }
+    transfer->data = req;
+    transfer->queue_ms = QUEUE_MS;
+    if (api_check(req, transfer_start(transfer, on_attempted), "webhook") && !api_wait(req)) {
+        transfer_cancel(transfer);
+    }
+}
+
+/* NULL: it was answered. */
+static struct manual *begin_manual(struct api_request *req)
+{
+    struct manual *m = api_state(req, sizeof(*m));
+    if (m == NULL || !find_one(req, &m->hook)) {
+        return NULL;
+    }
+    return api_own(req, &m->delivery, close_delivery) != NULL ? m : NULL;
+}
+
+static void limit_and_attempt(struct api_request *req)
+{
+    API_STEPS(req, attempt);
+    api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
+}
+
+static void send_test(struct api_request *req)
+{
+    struct manual *m = begin_manual(req);
+    struct webhook_event event;
+    if (m == NULL) {
+        return;
+    }
+    webhook_event_now(req->node->env, WEBHOOK_TEST, req->name, &event);
+    json_t *json =
+        api_own_json(req, webhook_event_json(req->node, &event, req->name, json_object()));
+    int rc = webhook_delivery_new(&req->api->seal, &m->hook, event.id, json, &m->delivery);
+    if (api_check(req, rc, "webhook")) {
+        limit_and_attempt(req);
+    }
+}
+
+static void send_again(struct api_request *req)
+{
+    const char *id = api_text(req, "delivery", NULL);
+    struct manual *m = begin_manual(req);
+    int rc = WEIR_ENOTFOUND;
+    if (m == NULL) {
+        return;
+    }
+    if (strncmp(id, WEBHOOK_ID_PREFIX, strlen(WEBHOOK_ID_PREFIX)) == 0) {
+        id += strlen(WEBHOOK_ID_PREFIX);
+        rc = webhook_delivery_get(req->views, m->hook.id, id, &m->delivery);
+    }
+    if (!api_check(req, rc, "delivery")) {
+        return;
+    }
+    if (m->delivery.m.state == WEBHOOK_PENDING) {
+        api_error(req, 409, "pending", "this delivery is still being tried, in its order");
+    } else {
+        limit_and_attempt(req);
+    }
+}
+
+static void post_test(struct api_request *req)
+{
+    when_current(req, send_test);
+}
+
+static void post_repeat(struct api_request *req)
+{
+    when_current(req, send_again);
+}
+
+const struct endpoint api_webhooks[] = {
+    API_ROW("GET", "/api/channels/NAME/webhooks", API_OWNER, get_hooks, "",
+            "the channel's webhooks, and the types of events"),
+    API_ROW("POST", "/api/channels/NAME/webhooks", API_OWNER, post_hook, MEMBERS,
+            "adds a webhook; its secret is never shown again"),
+    API_ROW("DELETE", "/api/channels/NAME/webhooks/ID", API_OWNER, delete_hook, "",
+            "removes a webhook and its deliveries"),
+    API_ROW("GET", "/api/channels/NAME/webhooks/ID/deliveries", API_OWNER, get_deliveries, "",
+            "the next and the last deliveries of a webhook"),
+    API_ROW("POST", "/api/channels/NAME/webhooks/ID/test", API_OWNER, post_test, "",
+            "sends a test event"),
+    API_ROW("POST", "/api/channels/NAME/webhooks/ID/repeat", API_OWNER, post_repeat, "delivery",
+            "sends a finished delivery again"),
+    API_ROW("GET", "/api/admin/webhooks", API_OPERATOR, get_hooks, "",
+            "the site's webhooks, and the types of events"),
+    API_ROW("POST", "/api/admin/webhooks", API_OPERATOR, post_hook, MEMBERS,
+            "adds a webhook for all channels; its secret is never shown again"),
+    API_ROW("DELETE", "/api/admin/webhooks/ID", API_OPERATOR, delete_hook, "",
+            "removes a webhook of the site"),
+    API_ROW("GET", "/api/admin/webhooks/ID/deliveries", API_OPERATOR, get_deliveries, "",
+            "the next and the last deliveries of a webhook of the site"),
+    API_ROW("POST", "/api/admin/webhooks/ID/test", API_OPERATOR, post_test, "",
+            "sends a test event to a webhook of the site"),
+    API_ROW("POST", "/api/admin/webhooks/ID/repeat", API_OPERATOR, post_repeat, "delivery",
+            "sends a finished delivery of the site again"),
+    {0},
+};

@@ -1,0 +1,86 @@
+#include "nodes/api/webhooks/places.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "nodes/homes/homes.h"
+
+#define UNDIVIDED "all"
+
+static const enum view_topic topics[] = {VIEW_ACCOUNTS, VIEW_LIFECYCLE, VIEW_LEDGER};
+
+/* Counts the sources, and fills them in once there is memory. */
+static void list_sources(const struct node *node, uint32_t home, struct webhook_places *p)
+{
+    p->m.n_sources = 0;
+    for (size_t i = 0; i < sizeof(topics) / sizeof(topics[0]); i++) {
+        uint32_t n = views_partitions(node->views, topics[i]);
+        bool has_one = homes_are_divided(node->homes) && views_topic_is_divided(topics[i]);
+        for (uint32_t partition = 0; partition < n; partition++) {
+            if (has_one && partition != home % n) {
+                continue;
+            }
+            if (p->memory != NULL) {
+                Weir__CollectedSource *source = &p->memory[p->m.n_sources];
+                weir__collected_source__init(source);
+                source->topic = topics[i];
+                source->partition = partition;
+                p->m.sources[p->m.n_sources] = source;
+            }
+            p->m.n_sources++;
+        }
+    }
+}
+
+static bool is_before(const Weir__CollectedSource *a, const Weir__CollectedSource *b)
+{
+    return a->topic != b->topic ? a->topic < b->topic : a->partition < b->partition;
+}
+
+/* Both lists are sorted. */
+static void take_stored(struct webhook_places *p, const Weir__PrivateCollected *stored)
+{
+    size_t k = 0;
+    for (size_t i = 0; i < p->m.n_sources; i++) {
+        Weir__CollectedSource *source = &p->memory[i];
+        while (k < stored->n_sources && is_before(stored->sources[k], source)) {
+            k++;
+        }
+        if (k < stored->n_sources && !is_before(source, stored->sources[k])) {
+            source->next = stored->sources[k]->next;
+            source->offset = stored->sources[k]->offset;
+        }
+    }
+}
+
+int webhook_places_load(const struct node *node, uint32_t home, struct webhook_places *ret_places)
+{
+    struct webhook_places *p = ret_places;
+    Weir__PrivateRecord *r = NULL;
+    *p = (struct webhook_places){.name = UNDIVIDED, .m = WEIR__PRIVATE_COLLECTED__INIT};
+    if (homes_are_divided(node->homes)) {
+        (void)snprintf(p->name, sizeof(p->name), "home_%u", home);
+    }
+    list_sources(node, home, p);
+    p->memory = calloc(p->m.n_sources + 1, sizeof(*p->memory));
+    p->m.sources = calloc(p->m.n_sources + 1, sizeof(Weir__CollectedSource *));
+    if (p->memory == NULL || p->m.sources == NULL) {
+        return WEIR_ENOMEM;
+    }
+    list_sources(node, home, p);
+    int rc = private_get(node->views, PRIVATE_BODY(COLLECTED), p->name, &r);
+    if (rc == WEIR_ENOTFOUND) { /* a home continues where the undivided cluster was */
+        rc = private_get(node->views, PRIVATE_BODY(COLLECTED), UNDIVIDED, &r);
+    }
+    if (rc == 0) {
+        take_stored(p, r->collected);
+        weir__private_record__free_unpacked(r, NULL);
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+void webhook_places_close(struct webhook_places *places)
+{
+    free(places->memory);
+    free(places->m.sources);
+}

@@ -1,0 +1,326 @@
+/* A run of the task handles one batch. The queue starts another one while work is left. */
+#include "nodes/api/webhooks/sender.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/webhooks/attempt.h"
+#include "nodes/api/webhooks/owner.h"
+#include "nodes/common/task_queue.h"
+
+#define AT_ONCE     256
+#define PENDING_MAX 5000
+#define GIVE_UP_MS  (INT64_C(3) * 24 * 3600 * 1000)
+#define SITE_TASK   "webhooks" /* the channel of the tasks of the site's webhooks */
+
+struct webhook_sender {
+    struct api *api;
+    struct task_queue *queue;
+    struct transfer_lane *lane;
+    struct view_listener listener;
+};
+
+/* The state of a task. */
+struct sending {
+    char hook_id[WEBHOOK_ID_SIZE];
+    char horizon[WEBHOOK_EVENT_ID_SIZE]; /* this node has all pending deliveries up to it */
+    uint32_t n_caught_up;                /* partitions of `private` */
+    uint32_t n_accounts;                 /* the same of `accounts` */
+    struct webhook_backlog backlog;
+    unsigned n_sent, n_erased;
+    const struct webhook_ids *doomed;
+    unsigned n_doomed;
+    struct webhook_delivery delivery;
+    enum webhook_format format; /* of the transfer */
+    struct transfer *transfer;
+};
+
+static void id_of(const struct task *t, char ret_id[WEBHOOK_ID_SIZE])
+{
+    (void)snprintf(ret_id, WEBHOOK_ID_SIZE, "%016" PRIx64, t->id);
+}
+
+static int hook_of(const struct task *t, struct webhook *ret_hook)
+{
+    char id[WEBHOOK_ID_SIZE];
+    id_of(t, id);
+    int rc = webhook_get(t->node->views, t->channel, id, ret_hook);
+    return rc == WEIR_ENOTFOUND ? webhook_get(t->node->views, WEBHOOK_SITE, id, ret_hook) : rc;
+}
+
+/* --- Sending --- */
+
+static void send_next(struct task *t);
+
+static void on_noted(struct task *t)
+{
+    const struct sending *s = t->state;
+    if (s->delivery.m.state == WEBHOOK_PENDING) {
+        task_end(t, WEIR_EUNAVAILABLE);
+    } else if (s->delivery.m.state == WEBHOOK_DELIVERED && t->stored.failures > 0) {
+        task_end(t, 0); /* the next failure begins with a short pause again */
+    } else {
+        send_next(t);
+    }
+}
+
+static void note(struct task *t)
+{
+    const struct sending *s = t->state;
+    task_write(t, VIEW_PRIVATE, s->delivery.name, &s->delivery.m.base, on_noted);
+}
+
+static void on_sent(struct transfer *transfer)
+{
+    struct task *t = transfer->data;
+    struct sending *s = t->state;
+    s->transfer = NULL;
+    webhook_attempt_end(transfer, s->format, &s->delivery);
+    t->wait_ms = transfer->retry_after_s * 1000;
+    note(t);
+}
+
+static void attempt(struct task *t, const struct webhook *hook)
+{
+    const struct webhook_sender *sender = t->owner;
+    struct sending *s = t->state;
+    struct transfer *transfer =
+        webhook_attempt_begin(sender->api, sender->lane, hook, &s->delivery);
+    if (transfer == NULL) {
+        note(t);
+        return;
+    }
+    transfer->data = t;
+    int rc = transfer_start(transfer, on_sent);
+    if (rc != 0) {
+        task_end(t, rc);
+        return;
+    }
+    s->format = hook->format;
+    s->transfer = transfer;
+}
+
+/* NULL: it is still worth an attempt. */
+static const char *reason_to_give_up(const struct task *t)
+{
+    const struct sending *s = t->state;
+    if (s->backlog.pending.total - s->n_sent >= PENDING_MAX) {
+        return "overflow";
+    }
+    int64_t age_ms = env_wall_ms(t->node->env) - webhook_event_time_ms(s->delivery.event_id);
+    return age_ms > GIVE_UP_MS ? "expired" : NULL;
+}
+
+static void send_next(struct task *t)
+{
+    struct sending *s = t->state;
+    const struct webhook_ids *pending = &s->backlog.pending;
+    struct webhook hook;
+    if (s->n_sent == pending->n || strcmp(pending->at[s->n_sent], s->horizon) > 0 ||
+        !task_holds_lease(t)) {
+        task_end(t, 0);
+        return;
+    }
+    webhook_delivery_close(&s->delivery);
+    int rc =
+        webhook_delivery_get(t->node->views, s->hook_id, pending->at[s->n_sent++], &s->delivery);
+    rc = rc == 0 ? hook_of(t, &hook) : rc;
+    rc = rc == 0 ? webhook_is_orphan(t->node->views, &hook) : rc;
+    if (rc != 0) { /* the next run cleans up after a webhook that is gone or an orphan */
+        task_end(t, rc == WEIR_ENOTFOUND || rc > 0 ? 0 : rc);
+        return;
+    }
+    const char *reason = reason_to_give_up(t);
+    if (reason != NULL) {
+        webhook_give_up(&s->delivery, reason);
+        note(t);
+    } else {
+        attempt(t, &hook);
+    }
+}
+
+/* --- A run --- */
+
+static void erase_next(struct task *t)
+{
+    struct sending *s = t->state;
+    const Weir__PrivateDelivery empty = WEIR__PRIVATE_DELIVERY__INIT;
+    char name[PRIVATE_NAME_MAX + 1];
+    if (s->n_erased == s->n_doomed) {
+        send_next(t);
+        return;
+    }
+    webhook_record_name(s->hook_id, s->doomed->at[s->n_erased++], name);
+    task_write(t, VIEW_PRIVATE, name, &empty.base, erase_next);
+}
+
+static void plan(struct task *t)
+{
+    struct sending *s = t->state;
+    const struct webhook_backlog *b = &s->backlog;
+    struct webhook hook;
+    int rc = webhook_backlog(t->node->views, s->hook_id, &s->backlog);
+    rc = rc == 0 ? hook_of(t, &hook) : rc;
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        task_end(t, rc);
+        return;
+    }
+    s->doomed = &b->finished;
+    if (rc == WEIR_ENOTFOUND) {
+        s->doomed = b->pending.n > 0 ? &b->pending : &b->finished;
+        s->n_doomed = s->doomed->n;
+    } else if (b->finished.total >= 2 * WEBHOOK_KEPT) {
+        s->n_doomed = MIN(b->finished.n, b->finished.total - WEBHOOK_KEPT);
+    }
+    erase_next(t);
+}
+
+/* Removes a webhook of a former owner. It can also look like one because this node lags. */
+static void check_owner(struct task *t)
+{
+    struct sending *s = t->state;
+    const Weir__PrivateWebhook empty = WEIR__PRIVATE_WEBHOOK__INIT;
+    char name[PRIVATE_NAME_MAX + 1];
+    struct webhook hook;
+    if (hook_of(t, &hook) != 0 || webhook_is_orphan(t->node->views, &hook) <= 0) {
+        plan(t);
+    } else if (s->n_accounts < views_partitions(t->node->views, VIEW_ACCOUNTS)) {
+        task_catch_up_partition(t, VIEW_ACCOUNTS, s->n_accounts++, check_owner);
+    } else {
+        webhook_record_name(hook.scope, hook.id, name);
+        task_write(t, VIEW_PRIVATE, name, &empty.base, plan);
+    }
+}
+
+static void catch_up(struct task *t)
+{
+    struct sending *s = t->state;
+    if (s->n_caught_up < views_partitions(t->node->views, VIEW_PRIVATE)) {
+        task_catch_up_partition(t, VIEW_PRIVATE, s->n_caught_up++, catch_up);
+    } else {
+        check_owner(t);
+    }
+}
+
+/* Deliveries are written one after the other, but to different partitions. So this node may have a
+ * later one without an earlier one, until it has caught up. */
+static void start(struct task *t)
+{
+    struct sending *s = t->state;
+    id_of(t, s->hook_id);
+    int rc = webhook_backlog(t->node->views, s->hook_id, &s->backlog);
+    if (rc != 0) {
+        task_end(t, rc);
+        return;
+    }
+    memcpy(s->horizon, s->backlog.newest_pending, sizeof(s->horizon));
+    catch_up(t);
+}
+
+static void cleanup(struct task *t)
+{
+    struct sending *s = t->state;
+    transfer_cancel(s->transfer);
+    webhook_delivery_close(&s->delivery);
+}
+
+/* --- Finding work --- */
+
+static bool is_wanted(const struct task *t)
+{
+    char id[WEBHOOK_ID_SIZE];
+    struct webhook_backlog b;
+    struct webhook hook;
+    id_of(t, id);
+    if (t->stored.exists || webhook_backlog(t->node->views, id, &b) != 0) {
+        return true;
+    }
+    return b.pending.total > 0 || b.finished.total >= 2 * WEBHOOK_KEPT ||
+           (b.finished.total > 0 && hook_of(t, &hook) == WEIR_ENOTFOUND);
+}
+
+static int offer(const struct webhook_sender *sender, const char *scope, const char *hook_id)
+{
+    uint64_t id = strtoull(hook_id, NULL, 16);
+    const char *channel = strcmp(scope, WEBHOOK_SITE) == 0 ? SITE_TASK : scope;
+    return id != 0 && name_valid(channel) ? task_offer(sender->queue, channel, id) : 0;
+}
+
+static int offer_delivery(void *sender, const Weir__PrivateRecord *record)
+{
+    return offer(sender, record->delivery->scope, record->name);
+}
+
+static int load(void *owner)
+{
+    const struct webhook_sender *sender = owner;
+    return private_each(sender->api->node->views, PRIVATE_BODY(DELIVERY), offer_delivery, owner);
+}
+
+static void on_record(void *sender, const struct view_event *event)
+{
+    const Weir__PrivateRecord *r = event->record;
+    char scope[PRIVATE_NAME_MAX + 1];
+    if (event->verdict != VERDICT_OK) {
+        return;
+    }
+    if (r->body_case == PRIVATE_BODY(DELIVERY) && !private_is_erased(r)) {
+        (void)offer_delivery(sender, r);
+    } else if (r->body_case == PRIVATE_BODY(WEBHOOK) && private_is_erased(r)) {
+        size_t len = strcspn(r->name, ".");
+        (void)snprintf(scope, sizeof(scope), "%.*s", (int)len, r->name);
+        (void)offer(sender, scope, r->name + len + strspn(r->name + len, "."));
+    }
+}
+
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    const struct webhook_sender *sender = data;
+    (void)topic;
+    (void)partition;
+    task_queue_reload(sender->queue);
+}
+
+static const struct task_work send_work = {.kind = TASK_WEBHOOK,
+                                           .running_max = AT_ONCE,
+                                           .writes_outside = true,
+                                           .state_size = sizeof(struct sending),
+                                           .load = load,
+                                           .wanted = is_wanted,
+                                           .start = start,
+                                           .cleanup = cleanup};
+
+int webhook_sender_new(struct api *api, struct webhook_sender **ret_sender, struct error *err)
+{
+    struct transfer_lane *lane = transfer_lane_new(api->node->transfers, AT_ONCE, AT_ONCE);
+    struct webhook_sender *sender = lane != NULL ? calloc(1, sizeof(*sender)) : NULL;
+    if (sender == NULL) {
+        return error_set(err, WEIR_ENOMEM, "webhooks: out of memory");
+    }
+    sender->api = api;
+    sender->lane = lane;
+    sender->listener =
+        (struct view_listener){.data = sender, .event = on_record, .skipped = on_skipped};
+    views_listen(api->node->views, VIEW_PRIVATE, &sender->listener);
+    *ret_sender = sender;
+    return task_queue_new(api->node, &send_work, sender, &sender->queue, err);
+}
+
+static void on_queue_freed(void *data)
+{
+    struct webhook_sender *sender = data;
+    api_release(sender->api);
+    free(sender);
+}
+
+void webhook_sender_free(struct webhook_sender *sender)
+{
+    if (sender != NULL) {
+        views_unlisten(&sender->listener);
+        api_hold(sender->api);
+        task_queue_free(sender->queue, on_queue_freed, sender);
+    }
+}

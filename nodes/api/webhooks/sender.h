@@ -1,0 +1,15 @@
+/* Sends the pending deliveries of each webhook in order, and removes old ones. Each webhook is a
+ * task of its own, so a receiver that fails delays no other. Loop thread. */
+#ifndef NODES_API_WEBHOOKS_SENDER_H
+#define NODES_API_WEBHOOKS_SENDER_H
+
+#include "nodes/api/api.h"
+
+#define WEBHOOK_KEPT 25 /* finished deliveries of a webhook, at least */
+
+struct webhook_sender;
+/* Free *ret_sender also after a failure. */
+int webhook_sender_new(struct api *api, struct webhook_sender **ret_sender, struct error *err);
+void webhook_sender_free(struct webhook_sender *sender); /* may be NULL */
+
+#endif

@@ -1,0 +1,30 @@
+/* Webhooks (docs/internals/webhooks.md).
+ *
+ *   outboxes, ledger --collector.c--> deliveries in `private` --sender.c--> receivers
+ *
+ * Loop thread. */
+#ifndef NODES_API_WEBHOOKS_WEBHOOKS_H
+#define NODES_API_WEBHOOKS_WEBHOOKS_H
+
+#include "nodes/api/request.h"
+
+struct webhooks {
+    struct webhook_collector *collector;
+    struct webhook_sender *sender;
+    struct transfer_lane *on_request; /* tests and repeats */
+};
+/* Sets api->webhooks. webhooks_stop follows, also after a failure. */
+int webhooks_start(struct api *api, struct error *err);
+void webhooks_stop(struct api *api);
+
+extern const struct endpoint api_webhooks[];
+
+/* Stores the deliveries of a report. Call it before the report is stored, so none is lost. */
+struct report;
+void webhooks_announce_report(struct api_request *req, const struct report *report);
+
+/* For the channel req->name: the list for its export, and a step that removes them. */
+json_t *webhooks_export(struct api_request *req);
+void webhooks_erase(struct api_request *req);
+
+#endif

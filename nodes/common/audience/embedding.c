@@ -1,0 +1,59 @@
+#include "nodes/common/audience/embedding.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define SEPARATORS " ,;\n"
+#define LABELS     "abcdefghijklmnopqrstuvwxyz0123456789.-"
+
+static size_t scheme_length(const char *site)
+{
+    static const char *const schemes[] = {"https://", "http://"};
+    for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
+        if (strncmp(site, schemes[i], strlen(schemes[i])) == 0) {
+            return strlen(schemes[i]);
+        }
+    }
+    return 0;
+}
+
+/* The length of scheme, host and port; 0: it is no site. A path may follow. */
+static size_t origin_length(const char *site)
+{
+    size_t n = scheme_length(site);
+    if (strncmp(site + n, "*.", strlen("*.")) == 0) {
+        n += strlen("*.");
+    }
+    if (!isalnum((unsigned char)site[n])) {
+        return 0;
+    }
+    n += strspn(site + n, LABELS);
+    if (site[n] == ':' && isdigit((unsigned char)site[n + 1])) {
+        n += 1 + strspn(site + n + 1, "0123456789");
+    }
+    return site[n] == '\0' || site[n] == '/' ? n : 0;
+}
+
+int embed_sites_normalise(const struct node *node, struct setting_value *value, struct error *err)
+{
+    char sites[sizeof(value->text)] = "", *rest = NULL;
+    size_t used = 0;
+    (void)node;
+    for (char *c = value->text; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
+    }
+    for (const char *site = strtok_r(value->text, SEPARATORS, &rest); site != NULL;
+         site = strtok_r(NULL, SEPARATORS, &rest)) {
+        size_t n = origin_length(site);
+        if (n == 0) {
+            return error_set(err, WEIR_EINVAL,
+                             "each site must look like example.org, *.example.org or "
+                             "https://example.org:8443, in ASCII");
+        }
+        used += (size_t)snprintf(sites + used, sizeof(sites) - used, "%s%.*s", used > 0 ? " " : "",
+                                 (int)n, site);
+    }
+    memcpy(value->text, sites, used + 1);
+    return 0;
+}

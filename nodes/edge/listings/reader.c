@@ -1,0 +1,32 @@
+#include "nodes/edge/listings/reader.h"
+
+#include "nodes/common/audience/guard.h"
+
+bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_reader)
+{
+    const struct edge *e = call->role;
+    *ret_reader = (struct list_reader){.node = e->node, .channel = call->name};
+    if (http_query(call->ex, "personal") == NULL) {
+        return true;
+    }
+    http_keep_private(call->ex);
+    watch_user_of(e->node, call->ex, ret_reader->user);
+    ret_reader->sees_all = http_header(call->ex, "x-weir-secret") != NULL;
+    return !ret_reader->sees_all || node_authorised(e->node, call->ex);
+}
+
+bool list_reader_sees(struct list_reader *reader, uint64_t broadcast)
+{
+    bool sees = reader->sees_all ||
+                watch_lists_broadcast(reader->node, reader->channel, broadcast, reader->user);
+    reader->has_left_out |= !sees;
+    return sees;
+}
+
+json_t *list_reader_mark(const struct list_reader *reader, json_t *answer)
+{
+    if (reader->has_left_out) {
+        (void)json_object_set_new(answer, "is_partial", json_true());
+    }
+    return answer;
+}

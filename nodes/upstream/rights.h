@@ -1,0 +1,74 @@
+/* Who may have a protected channel's data at a relay (docs/internals/relays.md).
+ *
+ * A relay has no secret and no views, so it asks a node about its viewers' tickets, in batches. It
+ * keeps an admission for RIGHTS_KEPT_MS from the question. One that is in use is renewed before
+ * that, so only a ticket's first use waits. A purge voids the channel's verdicts. Loop thread.
+ *
+ * A question is `POST RIGHTS_PATH?channel=NAME` with a line `BROADCAST TICKET` for each ticket.
+ * BROADCAST has 16 hexadecimal digits. The answer has one character for each line: 1 or 0. */
+#ifndef NODES_UPSTREAM_RIGHTS_H
+#define NODES_UPSTREAM_RIGHTS_H
+
+#include "nodes/upstream/upstream.h"
+
+#define RIGHTS_PATH        "/api/relay/rights"
+#define RIGHTS_BATCH_MAX   512 /* lines */
+#define RIGHTS_TICKET_SIZE 256 /* with its NUL */
+#define RIGHTS_ID_DIGITS   16
+#define RIGHTS_BYTES_MAX   ((size_t)RIGHTS_BATCH_MAX * (RIGHTS_ID_DIGITS + 1 + RIGHTS_TICKET_SIZE))
+#define RIGHTS_KEPT_MS     3000
+
+/* --- Relays --- */
+
+/* This process may carry protected channels. Always true in a node, and in front of one. A change
+ * is a `rerouted` event of upstream_listen. When any relay loses its trust, all are purged. */
+bool upstream_is_trusted(const struct upstream *u);
+/* The request comes from a sibling, or from a child that is trusted. The parents of a trusted relay
+ * are trusted too (tree.h). */
+bool upstream_is_trusted_downstream(struct upstream *u, const struct http_exchange *ex);
+
+/* A relay's cache sends RIGHTS_KEEPS with its fetches: it will check its viewers. A node that is no
+ * home sends RIGHTS_NEVER with what it forwards for a relay that is not trusted. */
+#define RIGHTS_HEADER "X-Weir-Protected"
+#define RIGHTS_KEEPS  "keep"
+#define RIGHTS_NEVER  "never"
+
+/* What the sender of a request may get of a protected channel. */
+enum rights_clearance {
+    CLEARANCE_VIEWER, /* what its log-in or its ticket admits it to */
+    CLEARANCE_CACHE,  /* everything, marked as of http_keep_for_relay */
+    CLEARANCE_NONE,
+};
+/* For a request to a relay. */
+enum rights_clearance upstream_clearance(struct upstream *u, const struct http_exchange *ex);
+
+/* --- Viewers --- */
+
+/* Its texts are borrowed during a call. */
+struct rights_question {
+    const char *channel;
+    uint64_t broadcast; /* or WATCH_LIVE */
+    const char *ticket; /* needs no NUL, and may be any text */
+    size_t ticket_len;
+};
+
+enum rights_verdict {
+    RIGHTS_NO, /* also at a relay that is not trusted, and when too many tickets are new */
+    RIGHTS_YES,
+    RIGHTS_PENDING, /* a node is being asked */
+};
+
+struct rights_waiter {
+    struct list link;
+    /* Runs once, later, within 4 s. False also when no node has answered. */
+    void (*cb)(struct rights_waiter *waiter, bool is_admitted);
+};
+
+/* With RIGHTS_PENDING, `waiter` waits; it may be NULL, and its `cb` must be set. For a lasting
+ * connection, ask again at least once a second. */
+enum rights_verdict rights_check(struct upstream *u, const struct rights_question *question,
+                                 struct rights_waiter *waiter);
+/* For a waiter whose callback has not run. All must be cancelled before upstream_close. */
+void rights_cancel(struct rights_waiter *waiter);
+
+#endif

@@ -1,0 +1,72 @@
+// What each screen of the built page weighs with gzip, in the largest language.
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, parse } from 'node:path';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { top } from '../lib/cluster.mjs';
+
+const LIMIT = 150_000;
+const LIMIT_WITH_PLAYER = 400_000;
+const DIST = join(top, 'clients/web/dist');
+
+const read = (file) => readFileSync(join(DIST, file), 'utf8');
+const sizes = {};
+const sizeOf = (file) => (sizes[file] ??= gzipSync(read(file)).length);
+const sum = (files) => files.reduce((bytes, file) => bytes + sizeOf(file), 0);
+const assetsIn = (text, pattern) => [...text.matchAll(pattern)].map(([, name]) => `assets/${name}`);
+
+const ANY_ASSET = /(?:\.|assets)\/([\w-]+\.(?:js|css))/g;
+const STATIC_IMPORT = /(?:from|import)"\.\/([\w-]+\.js)"/g;
+const LATER_IMPORT = /import\("\.\/([\w-]+\.js)"\)/g;
+
+const inHtml = assetsIn(read('index.html'), ANY_ASSET);
+const isTexts = (file) => file.startsWith('assets/texts-');
+const isEmoji = (file) => file.startsWith('assets/data-by-emoji-');
+const isPlayer = (file) => file.startsWith('assets/stage-');
+const [largestTexts] = inHtml.filter(isTexts).sort((a, b) => sizeOf(b) - sizeOf(a));
+const main = inHtml.find((file) => file.endsWith('.js') && !isTexts(file));
+const styles = readdirSync(join(DIST, 'assets'))
+  .filter((name) => name.endsWith('.css'))
+  .map((name) => `assets/${name}`);
+
+/** The router's entry names it, unless the main script contains the screen. */
+function chunkOf(screen) {
+  const entry = read(main).split(`"../screens/${screen}.tsx":`)[1].split('"../screens/')[0];
+  return entry.includes('Promise.resolve()') ? main : assetsIn(entry, LATER_IMPORT)[0];
+}
+
+function withImports(first) {
+  const files = new Set(first);
+  for (const file of files) {
+    for (const next of assetsIn(read(file), STATIC_IMPORT)) files.add(next);
+  }
+  return [...files];
+}
+
+/** Vite joins small chunks, so other screens hold the code that loads Markdown without using it. */
+function laterPartsOf(screen, files) {
+  const parts = files
+    .filter((file) => file !== main)
+    .flatMap((file) => assetsIn(read(file), LATER_IMPORT));
+  return parts.filter((part) => screen === 'page' || !part.startsWith('assets/markdown-'));
+}
+
+/** The files of the screen alone, and with each tab or dialog. A chat's emoji come on top. */
+function statesOf(screen) {
+  const first = ['index.html', 'early.js', largestTexts, main, ...styles, chunkOf(screen)];
+  const parts = laterPartsOf(screen, withImports(first));
+  const always = [...first, ...parts.filter(isEmoji)];
+  return [withImports(always), ...parts.map((part) => withImports([...always, part]))];
+}
+
+for (const { name } of readdirSync(join(top, 'clients/web/src/screens')).map(parse)) {
+  test(`the screen ${name} stays within its size`, (t) => {
+    const states = statesOf(name);
+    const bytes = Math.max(...states.map((files) => sum(files.filter((f) => !isPlayer(f)))));
+    const withPlayer = Math.max(...states.map(sum));
+    const figures = `${bytes} bytes, and ${withPlayer} with the player`;
+    t.diagnostic(figures);
+    assert.ok(bytes <= LIMIT && withPlayer <= LIMIT_WITH_PLAYER, figures);
+  });
+}

@@ -1,0 +1,251 @@
+// The screens of a branded site pass axe and fit their window, in German and in Arabic.
+// WEIR_ALL_LOOKS=1 tries both widths and both themes in each language. WEIR_SHOTS names a folder
+// for screenshots.
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { launch, openAs, pressOn } from '../lib/browser.mjs';
+import { top, until } from '../lib/cluster.mjs';
+import { publish } from '../lib/stream.mjs';
+import { startShowcase } from './showcase.mjs';
+
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+
+const HEIGHTS = { 390: 844, 1440: 900 };
+const USUAL_LOOKS = { de: [[390, 'dark']], ar: [[1440, 'light']] };
+const ALL_LOOKS = [390, 1440].flatMap((width) => ['dark', 'light'].map((theme) => [width, theme]));
+
+const press = (key) => (page, texts) =>
+  pressOn(page.getByRole('button', { name: texts[key] }).first());
+
+/** On a phone, a channel starts with its chat. */
+const showAbout = (page, texts) => page.getByRole('tab', { name: texts.aboutTab }).click();
+
+async function report(page, texts) {
+  await showAbout(page, texts);
+  await press('report')(page, texts);
+}
+
+async function changeWeek(page, texts) {
+  await press('edit')(page, texts);
+  await press('eventWeek')(page, texts);
+}
+
+async function askForHelp(page) {
+  await page.locator('.chat.loaded textarea').fill('/help ');
+  await page.keyboard.press('Enter');
+}
+
+/** By person: name, path, a selector of what is loaded last, and a step that leads there. */
+const SCREENS = {
+  visitor: [
+    ['home', '/', '.site-welcome'],
+    ['terms', '/-/page/terms', 'table'],
+    ['found', '/-/search?q=mara', 'main a[href="/mara"]'],
+    ['signup', '/-/signup', '.site-consent'],
+    ['password', '/layla', 'input[type=password]'],
+    ['report', '/mara', 'dialog form', report],
+    ['closed-recording', '/mara/vod/BROADCAST', '.empty .btn'],
+  ],
+  teo: [
+    ['channel', '/mara', 'img.banner', showAbout],
+    ['closed-broadcast', '/sora', '.watch .empty'],
+    ['event', '/mara/event/EVENT', '.note.warn'],
+    ['for-subscribers', '/noor', '.support'],
+    ['subscribe', '/noor', '.tiers', press('subscribe')],
+    ['speed', '/mara/vod/BROADCAST', '.player .menu:not([hidden])', press('speed')],
+    ['clip', '/mara/vod/BROADCAST', '.clip-preview', press('clip')],
+    ['profile', '/-/account', 'input[name=shown_name]'],
+    ['paid', '/-/account/payments', '.list li'],
+  ],
+  mara: [
+    ['menu', '/', '.menu .languages', press('yourMenu')],
+    ['studio', '/-/go-live/mara', '.chat.loaded .message'],
+    ['settings', '/-/go-live/mara/settings', '[name=embed_sites]'],
+    ['schedule', '/-/go-live/mara/schedule', '.list li'],
+    ['edit-event', '/-/go-live/mara/schedule', 'dialog [type=date]', changeWeek],
+    ['look', '/-/go-live/mara/look', '.artwork.offline'],
+    ['broadcasts', '/-/go-live/mara/broadcasts', 'a[href*="/vod/"]'],
+    ['rename', '/-/go-live/mara/broadcasts', 'dialog form', press('renameRecording')],
+    [
+      'recording-audience',
+      '/-/go-live/mara/broadcasts',
+      'dialog [name=audience]',
+      press('audienceTab'),
+    ],
+    ['alerts', '/-/go-live/mara/emotes', '.panel .btn'],
+    ['statistics', '/-/go-live/mara/statistics', '.chart canvas'],
+    ['webhooks', '/-/go-live/mara/webhooks', 'article li'],
+    ['add-webhook', '/-/go-live/mara/webhooks', 'dialog form', press('hookAdd')],
+    ['money', '/-/go-live/mara/money', '.price'],
+    ['supporters', '/-/go-live/mara/supporters', '.list li'],
+    ['commands', '/dock/mara', 'dialog code', askForHelp],
+    ['select-many', '/-/moderate/mara', '.picks li', press('selectMany')],
+  ],
+  noor: [
+    ['studio-note', '/-/go-live/noor', '.panel a[href$=audience]'],
+    ['audience', '/-/go-live/noor/audience', '.secret', press('makeAddresses')],
+  ],
+  ada: [
+    ['steps-note', '/-/go-live', 'a[href="/-/admin/steps"]'],
+    ['steps', '/-/admin/steps', '.list li'],
+    ['site', '/-/admin/site', '.site-color'],
+    ['joining', '/-/admin/invitations', '[role=switch]'],
+    ['policy', '/-/admin/policy', '.price'],
+    ['relays', '/-/admin/relays', 'article'],
+    ['trust', '/-/admin/relays', 'dialog form', press('staffActions.trust_relay')],
+    ['channels', '/-/admin/channels', '.panel a[href="/mara"]'],
+    ['new-channel', '/-/admin/channels', 'dialog form', press('newChannel')],
+    ['subscriptions', '/-/admin/subscriptions', '.list li'],
+    ['payments', '/-/admin/payments', '.list li'],
+    ['refund', '/-/admin/payments', 'dialog form', press('refund')],
+    ['payee', '/-/admin/payouts', '.payee', press('payoutDetails')],
+    ['site-webhooks', '/-/admin/webhooks', 'article li'],
+  ],
+};
+
+let site, browser;
+before(async () => {
+  site = await startShowcase();
+  browser = await launch();
+});
+after(async () => {
+  await browser?.close();
+  await site?.stop();
+});
+
+function textsOf(language) {
+  const folder = join(top, 'clients/web/texts', language);
+  const read = (file) => JSON.parse(readFileSync(join(folder, file), 'utf8'));
+  return Object.assign({}, ...readdirSync(folder).map(read));
+}
+
+/** In the page: the boxes, dialogs and buttons whose content is wider than they are. */
+function tooWide() {
+  const frames = [...document.querySelectorAll('html, dialog, .box, .note, .btn, .chip')];
+  return frames
+    .filter((frame) => frame.scrollWidth > frame.clientWidth + 1 && !frame.matches('.table'))
+    .map(
+      (frame) => `too wide: ${frame.localName}.${frame.className} ${frame.innerText.slice(0, 40)}`,
+    );
+}
+
+async function violations() {
+  const found = await globalThis.axe.run(document, { resultTypes: ['violations'] });
+  return found.violations.map((v) => `${v.id}: ${v.nodes[0].html}`);
+}
+
+/** The page has its new size, and no transition is under way. */
+function atRest() {
+  const isMoving = document.getAnimations().some((a) => a instanceof CSSTransition);
+  return !isMoving && document.querySelector('[aria-busy=true]') === null;
+}
+
+async function faultsIn(page, name, [width, colorScheme]) {
+  await page.setViewportSize({ width, height: HEIGHTS[width] });
+  await page.emulateMedia({ colorScheme });
+  await until(`${name} is at rest`, () => page.evaluate(atRest));
+  const faults = [...(await page.evaluate(violations)), ...(await page.evaluate(tooWide))];
+  const look = `${name}-${width}-${colorScheme}`;
+  if (process.env.WEIR_SHOTS) {
+    const fullPage = (await page.locator('dialog[open]').count()) === 0;
+    await page.evaluate(() => scrollTo(0, 0));
+    await page.screenshot({ path: join(process.env.WEIR_SHOTS, `${look}.png`), fullPage });
+  }
+  return faults.map((fault) => `${look}: ${fault}`);
+}
+
+async function show(page, texts, [, path, selector, step]) {
+  const filled = path.replace('EVENT', site.event).replace('BROADCAST', site.broadcast);
+  await page.goto(site.cluster.nodes[0].http + filled);
+  await step?.(page, texts);
+  await page.locator(selector).first().waitFor({ state: 'attached' });
+  await page.evaluate(axe);
+}
+
+/** `prepare` changes the site for the time of a test. */
+function testScreens(title, who, screens, prepare = () => undefined) {
+  for (const [locale, direction] of Object.entries({ de: 'ltr', ar: 'rtl' })) {
+    const looks = process.env.WEIR_ALL_LOOKS ? ALL_LOOKS : USUAL_LOOKS[locale];
+    const texts = textsOf(locale);
+    test(`${title} in ${locale}`, async (t) => {
+      await prepare(t);
+      const [[width]] = looks;
+      const options = { locale, viewport: { width, height: HEIGHTS[width] } };
+      const [node] = site.cluster.nodes;
+      const page = await openAs(t, browser, node, site.people[who], '/-/page/contact', options);
+      assert.equal(await page.locator('html').getAttribute('dir'), direction);
+      const faults = [];
+      for (const screen of screens) {
+        await show(page, texts, screen);
+        for (const look of looks)
+          faults.push(...(await faultsIn(page, `${screen[0]}-${locale}`, look)));
+      }
+      assert.deepEqual(faults, []);
+    });
+  }
+}
+
+for (const [who, screens] of Object.entries(SCREENS)) {
+  testScreens(`the screens of ${who}`, who, screens);
+}
+
+const openIn = (t, who, path, locale) =>
+  openAs(t, browser, site.cluster.nodes[0], site.people[who], path, { locale });
+
+test('the buttons of a recording share one line on a wide screen', async (t) => {
+  const page = await openIn(t, 'mara', '/-/go-live/mara/broadcasts', 'ar');
+  const buttons = page.locator('li:has(.small-pic) .btn');
+  await buttons.nth(3).waitFor();
+  const tops = await buttons.evaluateAll((all) => all.map((button) => button.offsetTop));
+  assert.equal(new Set(tops).size, 1);
+});
+
+/** In the page: notes each text that is drawn on a canvas, and where. */
+function noteDrawnTexts() {
+  const { prototype } = globalThis.CanvasRenderingContext2D;
+  const { fillText } = prototype;
+  globalThis.drawn = [];
+  prototype.fillText = function (text, x, y) {
+    globalThis.drawn.push({ text, part: x / this.canvas.width });
+    fillText.call(this, text, x, y);
+  };
+}
+
+test('the charts of the statistics run from right to left in Arabic', async (t) => {
+  const page = await openIn(t, 'mara', '/-/page/contact', 'ar');
+  await page.addInitScript(noteDrawnTexts);
+  await page.goto(`${site.cluster.nodes[0].http}/-/go-live/mara/statistics`);
+  const drawn = () => page.evaluate(() => globalThis.drawn);
+  await until('a date', async () => (await drawn()).some(({ text }) => text.startsWith('\u2067')));
+  const isOnTheRight = ({ text, part }) => /^\p{Nd}$/u.test(text) && part > 0.5;
+  await until('a scale on the right', async () => (await drawn()).some(isOnTheRight));
+});
+
+test('the cards of followed channels have the owner’s display name', async (t) => {
+  const path = '/api/channels/mara';
+  await site.people.mara.must('PUT', `${path}/audience/${site.broadcast}`, { audience: 'public' });
+  const listed = async () => (await site.cluster.nodes[0].json(`${path}/broadcasts`)).broadcasts;
+  await until('the public recording', async () => (await listed()).length === 1);
+  const page = await openIn(t, 'teo', '/', 'en');
+  for (const part of ['.directory li', '.card']) {
+    await page.locator(part).getByText('Mara Müller-Lüdenscheidt').waitFor();
+  }
+});
+
+async function makeSitePrivate(t) {
+  await site.cluster.admin('PUT', '/api/admin/audience', { private: true });
+  t.after(() => site.cluster.admin('PUT', '/api/admin/audience', { private: false }));
+}
+
+async function goLive(t) {
+  const { stream_key: key } = await site.people.mara.must('POST', '/api/channels/mara/key');
+  const url = `${site.cluster.nodes[0].rtmp}/${key}`;
+  const encoder = publish(url, undefined, 'testsrc2=size=320x180:rate=15');
+  t.after(() => encoder.stop());
+}
+
+testScreens('a private site', 'visitor', [['private-site', '/', '.empty .btn']], makeSitePrivate);
+testScreens('the live studio', 'mara', [['live-studio', '/-/go-live/mara', 'video']], goLive);

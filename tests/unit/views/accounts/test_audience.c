@@ -1,0 +1,124 @@
+/* The audiences of a channel, of its periods and of single broadcasts. */
+#include "../feed.h"
+#include "proto/accounts.pb-c.h"
+#include "proto/messages.h"
+#include "views/accounts/audience.h"
+#include "views/record.h"
+
+#define CHANNEL "tides"
+
+static struct feed f;
+
+static enum verdict put(const ProtobufCMessage *body)
+{
+    char key[RECORD_KEY_MAX];
+    struct bytes record;
+    bytes_init(&record, RECORD_BYTES_MAX);
+    record_pack(VIEW_ACCOUNTS, CHANNEL, body, &record, key);
+    enum verdict verdict = feed_raw(&f, VIEW_ACCOUNTS, record.data, record.len);
+    bytes_close(&record);
+    return verdict;
+}
+
+static int setup(void **state)
+{
+    Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
+    (void)state;
+    feed_open(&f);
+    feed_rules(&f, VIEW_ACCOUNTS, AUDIENCE_RULES);
+    m.name = message_text(CHANNEL);
+    m.owner = message_text("ann");
+    assert_int_equal(put(&m.base), VERDICT_OK);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    feed_close(&f);
+    return 0;
+}
+
+/* The only guest is bob. */
+static enum verdict choose(enum audience_level level, int64_t since_ms, uint64_t broadcast)
+{
+    char *guests[] = {message_text("bob")};
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    m.channel = message_text(CHANNEL);
+    m.level = level;
+    m.tier = 1;
+    m.since_ms = since_ms;
+    m.broadcast = broadcast;
+    m.guests = guests;
+    m.n_guests = level == AUDIENCE_INVITED ? 1 : 0;
+    return put(&m.base);
+}
+
+static struct account_audience audience_of(uint64_t broadcast, int64_t ran_ms)
+{
+    struct account_audience a;
+    assert_int_equal(accounts_broadcast_audience(f.views, CHANNEL, broadcast, ran_ms, &a), 0);
+    return a;
+}
+
+static void broadcast__keeps_the_audience_of_its_period(void **state)
+{
+    int64_t invited_ms = 0;
+    (void)state;
+    assert_int_equal(choose(AUDIENCE_INVITED, 100, 0), VERDICT_OK);
+    assert_false(accounts_live_is_listed(f.views, CHANNEL));
+    assert_true(accounts_channel_is_listed(f.views, CHANNEL));
+    assert_int_equal(choose(AUDIENCE_PUBLIC, 200, 0), VERDICT_OK);
+    assert_true(accounts_live_is_listed(f.views, CHANNEL));
+    assert_int_equal(audience_of(1, 99).level, AUDIENCE_PUBLIC);
+    assert_int_equal(audience_of(1, 100).level, AUDIENCE_INVITED);
+    assert_int_equal(audience_of(1, 200).level, AUDIENCE_PUBLIC);
+    const struct account_audience earlier = audience_of(1, 199), later = audience_of(1, 200);
+    assert_int_equal(accounts_guest(f.views, &earlier, "bob", &invited_ms), 0);
+    assert_int_equal(accounts_guest(f.views, &later, "bob", &invited_ms), WEIR_ENOTFOUND);
+}
+
+static void period__never_begins_before_the_newest(void **state)
+{
+    (void)state;
+    assert_int_equal(choose(AUDIENCE_INVITED, 100, 0), VERDICT_OK);
+    assert_int_equal(choose(AUDIENCE_USERS, 200, 0), VERDICT_OK);
+    assert_int_equal(choose(AUDIENCE_PUBLIC, 50, 0), VERDICT_OK);
+    assert_int_equal(audience_of(1, 150).level, AUDIENCE_INVITED);
+    assert_int_equal(audience_of(1, 250).level, AUDIENCE_PUBLIC);
+}
+
+static void own_audience__replaces_that_of_the_period(void **state)
+{
+    (void)state;
+    assert_int_equal(choose(AUDIENCE_INVITED, 100, 0), VERDICT_OK);
+    assert_int_equal(choose(AUDIENCE_PUBLIC, 0, 7), VERDICT_OK);
+    assert_true(accounts_broadcast_is_listed(f.views, CHANNEL, 7, 150));
+    assert_false(accounts_broadcast_is_listed(f.views, CHANNEL, 8, 150));
+    assert_int_equal(choose(AUDIENCE_UNLISTED, 0, 0), VERDICT_OK);
+    assert_false(accounts_broadcast_is_listed(f.views, CHANNEL, 7, 150));
+}
+
+static void refused_record__changes_nothing(void **state)
+{
+    struct account_audience channel;
+    (void)state;
+    assert_int_equal(choose(AUDIENCE_USERS, 100, 7), VERDICT_MALFORMED);
+    assert_int_equal(choose(AUDIENCE_USERS, -1, 0), VERDICT_MALFORMED);
+    assert_int_equal(choose(AUDIENCE_PASSWORD, 100, 0), VERDICT_MALFORMED);
+    assert_int_equal(accounts_audience(f.views, CHANNEL, &channel), 0);
+    assert_false(channel.has_broadcast_audiences);
+    assert_true(accounts_live_is_listed(f.views, CHANNEL));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(broadcast__keeps_the_audience_of_its_period, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(period__never_begins_before_the_newest, setup, teardown),
+        cmocka_unit_test_setup_teardown(own_audience__replaces_that_of_the_period, setup, teardown),
+        cmocka_unit_test_setup_teardown(refused_record__changes_nothing, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,471 @@
+#include "views/accounts/audience.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "views/accounts/priv.h"
+
+#define AUDIENCE_BYTES_MAX 128
+#define OF_PERIOD          't'
+#define OF_BROADCAST       'b'
+
+const char *const audience_level_names[AUDIENCE_LEVELS] = {
+    [AUDIENCE_PUBLIC] = "public",     [AUDIENCE_UNLISTED] = "unlisted",
+    [AUDIENCE_PASSWORD] = "password", [AUDIENCE_USERS] = "users",
+    [AUDIENCE_INVITED] = "invited",   [AUDIENCE_SUBSCRIBERS] = "subscribers",
+};
+
+/* --- Stored values --- */
+
+/* `number` is the start of the period, or the broadcast. */
+static void make_scope(const char *channel, char kind, uint64_t number,
+                       char ret_scope[AUDIENCE_SCOPE_SIZE])
+{
+    (void)snprintf(ret_scope, AUDIENCE_SCOPE_SIZE, "%.*s/%c%016" PRIx64, NAME_LEN_MAX, channel,
+                   kind, number);
+}
+
+bool audience_is_own(const struct account_audience *audience)
+{
+    const char *slash = strchr(audience->scope, '/');
+    return slash != NULL && slash[1] == OF_BROADCAST;
+}
+
+/* Without a user: the prefix of a scope's guests. */
+static struct view_key guest_key(const char *scope, const char *user)
+{
+    struct view_key k = view_key_of('G', scope, strlen(scope) + 1);
+    view_key_bytes(&k, user, strlen(user));
+    return k;
+}
+
+static void audience_init(struct account_audience *a, const char *scope)
+{
+    *a = (struct account_audience){.level = AUDIENCE_PUBLIC, .tier = 1};
+    (void)snprintf(a->scope, sizeof(a->scope), "%s", scope);
+}
+
+static int audience_decode(const uint8_t *value, size_t len, struct account_audience *ret)
+{
+    struct cursor c;
+    cursor_init(&c, value, len);
+    uint32_t level = cursor_u8(&c);
+    ret->tier = cursor_u8(&c);
+    ret->password_epoch = cursor_be64(&c);
+    ret->address_epoch = cursor_be64(&c);
+    ret->has_broadcast_audiences = cursor_u8(&c) != 0;
+    ret->live_since_ms = (int64_t)cursor_be64(&c);
+    ret->chat_from_ms = (int64_t)cursor_be64(&c);
+    const uint8_t *password = cursor_take(&c, sizeof(ret->password));
+    if (password == NULL || level >= AUDIENCE_LEVELS) {
+        return WEIR_ECORRUPT;
+    }
+    ret->level = (enum audience_level)level;
+    memcpy(ret->password, password, sizeof(ret->password));
+    return 0;
+}
+
+/* After WEIR_ENOTFOUND, *ret is public. */
+static int audience_find(struct fold_txn *txn, const char *scope, struct account_audience *ret)
+{
+    const struct view_key k = account_key('A', scope);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    audience_init(ret, scope);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0 ? audience_decode(value, len, ret) : rc;
+}
+
+static int audience_get(struct fold_txn *txn, const char *scope, struct account_audience *ret)
+{
+    int rc = audience_find(txn, scope, ret);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int live_audience_get(struct fold_txn *txn, const struct account_audience *channel,
+                             struct account_audience *ret)
+{
+    char scope[AUDIENCE_SCOPE_SIZE];
+    make_scope(channel->scope, OF_PERIOD, (uint64_t)channel->live_since_ms, scope);
+    audience_init(ret, scope);
+    return channel->live_since_ms != 0 ? audience_get(txn, scope, ret) : 0;
+}
+
+static int audience_put(struct fold_txn *txn, const struct account_audience *a)
+{
+    const struct view_key k = account_key('A', a->scope);
+    struct bytes b;
+    bytes_init(&b, AUDIENCE_BYTES_MAX);
+    bytes_put_u8(&b, (uint8_t)a->level);
+    bytes_put_u8(&b, (uint8_t)a->tier);
+    bytes_put_be64(&b, a->password_epoch);
+    bytes_put_be64(&b, a->address_epoch);
+    bytes_put_u8(&b, a->has_broadcast_audiences);
+    bytes_put_be64(&b, (uint64_t)a->live_since_ms);
+    bytes_put_be64(&b, (uint64_t)a->chat_from_ms);
+    bytes_put(&b, a->password, sizeof(a->password));
+    return value_put_bytes(txn, &k, &b);
+}
+
+/* --- The fold --- */
+
+static int remove_key(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
+                      size_t len)
+{
+    (void)value;
+    (void)len;
+    return fold_delete(txn, key, key_len);
+}
+
+static int remove_guests(struct fold_txn *txn, const char *scope)
+{
+    const struct view_key all = guest_key(scope, "");
+    return fold_scan(txn, all.data, all.len, false, remove_key, txn);
+}
+
+static int replace_guests(struct account_fold *f, const Weir__AudienceSet *m, const char *scope)
+{
+    uint8_t invited_ms[sizeof(uint64_t)];
+    store_be64(invited_ms, (uint64_t)f->record->append_ms);
+    int rc = remove_guests(f->txn, scope);
+    for (size_t i = 0; rc == 0 && i < m->n_guests; i++) {
+        const struct view_key k = guest_key(scope, m->guests[i]);
+        rc = fold_put(f->txn, k.data, k.len, invited_ms, sizeof(invited_ms));
+    }
+    return rc;
+}
+
+/* Removes the keys of this kind of all periods and broadcasts. */
+static int remove_below(struct fold_txn *txn, char kind, const char *channel)
+{
+    struct view_key all = account_key(kind, channel);
+    view_key_u8(&all, '/');
+    return fold_scan(txn, all.data, all.len, false, remove_key, txn);
+}
+
+int account_audience_remove(struct fold_txn *txn, const char *channel)
+{
+    struct account_audience old, none;
+    int rc = audience_get(txn, channel, &old);
+    if (rc != 0 || old.address_epoch == 0) {
+        return rc;
+    }
+    /* Addresses that were signed for the former owner stay invalid for a later one. */
+    audience_init(&none, channel);
+    none.address_epoch = old.address_epoch + 1;
+    rc = remove_guests(txn, channel);
+    rc = rc == 0 ? remove_below(txn, 'G', channel) : rc;
+    rc = rc == 0 ? remove_below(txn, 'A', channel) : rc;
+    return rc == 0 ? audience_put(txn, &none) : rc;
+}
+
+int account_audience_hand_over(struct fold_txn *txn, const char *channel)
+{
+    struct account_audience a;
+    int rc = audience_get(txn, channel, &a);
+    if (rc != 0 || a.address_epoch == 0) {
+        return rc;
+    }
+    a.address_epoch++;
+    return audience_put(txn, &a);
+}
+
+static bool is_valid(const Weir__AudienceSet *m)
+{
+    bool is_of_broadcasts = m->since_ms != 0 || m->broadcast != 0;
+    if (m->since_ms < 0 || (m->since_ms != 0 && m->broadcast != 0) ||
+        (is_of_broadcasts && (m->channel[0] == '\0' || m->ends_addresses))) {
+        return false;
+    }
+    if (m->channel[0] == '\0') {
+        return (m->level == AUDIENCE_PUBLIC || m->level == AUDIENCE_USERS) && m->n_guests == 0 &&
+               m->password.len == 0 && m->tier == 1 && !m->ends_addresses;
+    }
+    if (m->ends_addresses) {
+        return true;
+    }
+    for (size_t i = 0; i < m->n_guests; i++) {
+        if (!name_valid(m->guests[i])) {
+            return false;
+        }
+    }
+    return m->level < AUDIENCE_LEVELS && m->tier >= 1 && m->tier <= AUDIENCE_TIER_MAX &&
+           m->n_guests <= AUDIENCE_GUESTS_MAX &&
+           (m->password.len == 0 || m->password.len == AUDIENCE_SALT_SIZE + AUDIENCE_HASH_SIZE);
+}
+
+static int require_open_channel(struct account_fold *f, const char *name)
+{
+    struct account_channel ch;
+    int rc = account_channel_require(f, name, &ch);
+    if (rc == 0 && f->verdict == VERDICT_OK && ch.closed) {
+        return account_refuse(f, VERDICT_CLOSED);
+    }
+    return rc;
+}
+
+static uint64_t epoch_of(const struct account_fold *f)
+{
+    return (uint64_t)f->record->offset + 1;
+}
+
+/* Changes `a` as the record says, and stores it with its guests. */
+static int apply_choice(struct account_fold *f, const Weir__AudienceSet *m,
+                        struct account_audience *a)
+{
+    if (m->password.len != 0) {
+        memcpy(a->password, m->password.data, sizeof(a->password));
+        a->password_epoch = epoch_of(f);
+    }
+    if (m->level == AUDIENCE_PASSWORD && a->password_epoch == 0) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    f->outcome->standing_changed |= a->level != m->level;
+    a->level = (enum audience_level)m->level;
+    a->tier = m->tier;
+    int rc = replace_guests(f, m, a->scope);
+    return rc == 0 ? audience_put(f->txn, a) : rc;
+}
+
+/* A period never begins before the newest one, so earlier broadcasts keep their audience. */
+static int choose_live(struct account_fold *f, const Weir__AudienceSet *m,
+                       struct account_audience *channel)
+{
+    struct account_audience live;
+    int rc = live_audience_get(f->txn, channel, &live);
+    if (rc != 0) {
+        return rc;
+    }
+    bool begins_period = m->since_ms > channel->live_since_ms;
+    bool ends_history =
+        audience_is_protected(live.level) && (begins_period || live.level != m->level);
+    if (ends_history) {
+        channel->chat_from_ms = f->record->append_ms;
+    }
+    if (begins_period) {
+        channel->live_since_ms = m->since_ms;
+    }
+    make_scope(m->channel, OF_PERIOD, (uint64_t)channel->live_since_ms, live.scope);
+    rc = apply_choice(f, m, &live);
+    f->outcome->standing_changed |= ends_history && f->verdict == VERDICT_OK;
+    return rc;
+}
+
+static int choose_for_broadcast(struct account_fold *f, const Weir__AudienceSet *m)
+{
+    struct account_audience own;
+    char scope[AUDIENCE_SCOPE_SIZE];
+    make_scope(m->channel, OF_BROADCAST, m->broadcast, scope);
+    int rc = audience_find(f->txn, scope, &own);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    bool had_that_of_period = rc == WEIR_ENOTFOUND;
+    rc = apply_choice(f, m, &own);
+    f->outcome->standing_changed |= had_that_of_period && f->verdict == VERDICT_OK;
+    return rc;
+}
+
+int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m)
+{
+    struct account_audience channel;
+    if (!is_valid(m)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    int rc = m->channel[0] != '\0' ? require_open_channel(f, m->channel) : 0;
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    rc = audience_get(f->txn, m->channel, &channel);
+    if (rc != 0) {
+        return rc;
+    }
+    if (m->ends_addresses || channel.address_epoch == 0) {
+        channel.address_epoch = epoch_of(f);
+    }
+    if (m->ends_addresses) {
+        return audience_put(f->txn, &channel);
+    }
+    if (m->since_ms == 0 && m->broadcast == 0) {
+        return apply_choice(f, m, &channel);
+    }
+    channel.has_broadcast_audiences = true;
+    rc = m->broadcast != 0 ? choose_for_broadcast(f, m) : choose_live(f, m, &channel);
+    return rc == 0 && f->verdict == VERDICT_OK ? audience_put(f->txn, &channel) : rc;
+}
+
+/* --- Queries --- */
+
+static int read_begin(struct views *views, const char *scope, struct fold_txn **ret_txn)
+{
+    char channel[AUDIENCE_SCOPE_SIZE];
+    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(scope, "/"), scope);
+    const char *key = channel[0] != '\0' ? channel : AUDIENCE_SITE_KEY;
+    return views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, key),
+                            ret_txn);
+}
+
+int accounts_audience(struct views *views, const char *channel, struct account_audience *ret)
+{
+    struct fold_txn *txn = NULL;
+    audience_init(ret, "");
+    if (channel[0] != '\0' && !name_valid(channel)) {
+        return 0;
+    }
+    int rc = read_begin(views, channel, &txn);
+    if (rc == 0) {
+        rc = audience_get(txn, channel, ret);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+bool accounts_channel_is_listed(struct views *views, const char *channel)
+{
+    struct account_audience a;
+    return accounts_audience(views, channel, &a) == 0 && a.level == AUDIENCE_PUBLIC;
+}
+
+int accounts_live_audience(struct views *views, const char *channel, struct account_audience *ret)
+{
+    struct account_audience of_channel;
+    struct fold_txn *txn = NULL;
+    int rc = accounts_audience(views, channel, &of_channel);
+    rc = rc == 0 ? read_begin(views, channel, &txn) : rc;
+    if (rc == 0) {
+        rc = live_audience_get(txn, &of_channel, ret);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+static int take_period(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                       size_t len)
+{
+    struct account_audience *period = data;
+    (void)snprintf(period->scope, sizeof(period->scope), "%.*s", (int)key_len - 1,
+                   (const char *)key + 1);
+    int rc = audience_decode(value, len, period);
+    return rc == 0 ? 1 : rc;
+}
+
+static int period_get(struct fold_txn *txn, const char *channel, int64_t ms,
+                      struct account_audience *ret)
+{
+    char scope[AUDIENCE_SCOPE_SIZE];
+    make_scope(channel, OF_PERIOD, (uint64_t)ms, scope);
+    const struct view_key last = account_key('A', scope);
+    struct view_key all = account_key('A', channel);
+    view_key_u8(&all, '/');
+    view_key_u8(&all, OF_PERIOD);
+    int rc = fold_scan_from(txn, all.data, all.len, last.data, last.len, true, take_period, ret);
+    return rc < 0 ? rc : 0;
+}
+
+int accounts_broadcast_audience(struct views *views, const char *channel, uint64_t broadcast,
+                                int64_t ran_ms, struct account_audience *ret)
+{
+    struct account_audience of_channel;
+    struct fold_txn *txn = NULL;
+    char scope[AUDIENCE_SCOPE_SIZE];
+    make_scope(channel, OF_BROADCAST, broadcast, scope);
+    audience_init(ret, scope);
+    int rc = accounts_audience(views, channel, &of_channel);
+    if (rc != 0 || !of_channel.has_broadcast_audiences) {
+        return rc;
+    }
+    rc = read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = audience_find(txn, scope, ret);
+    if (rc == WEIR_ENOTFOUND) {
+        rc = period_get(txn, channel, ran_ms, ret);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+bool accounts_live_is_listed(struct views *views, const char *channel)
+{
+    struct account_audience a;
+    return accounts_channel_is_listed(views, channel) &&
+           accounts_live_audience(views, channel, &a) == 0 && a.level == AUDIENCE_PUBLIC;
+}
+
+bool accounts_broadcast_is_listed(struct views *views, const char *channel, uint64_t broadcast,
+                                  int64_t ran_ms)
+{
+    struct account_audience a;
+    return accounts_channel_is_listed(views, channel) &&
+           accounts_broadcast_audience(views, channel, broadcast, ran_ms, &a) == 0 &&
+           a.level == AUDIENCE_PUBLIC;
+}
+
+/* An invitation of a deleted user does not count for a new user of that name. */
+static bool is_later_namesake(struct views *views, const char *name, int64_t invited_ms)
+{
+    struct account_user user;
+    int rc = accounts_user(views, name, &user);
+    return rc == 0 ? user.reused && user.created_ms > invited_ms : rc != WEIR_ENOTFOUND;
+}
+
+int accounts_guest(struct views *views, const struct account_audience *audience, const char *user,
+                   int64_t *ret_invited_ms)
+{
+    struct fold_txn *txn = NULL;
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    if (!name_valid(user)) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = read_begin(views, audience->scope, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct view_key k = guest_key(audience->scope, user);
+    rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc == 0 && len != sizeof(uint64_t)) {
+        rc = WEIR_ECORRUPT;
+    }
+    if (rc == 0) {
+        *ret_invited_ms = (int64_t)load_be64(value);
+    }
+    views_read_end(txn);
+    return rc == 0 && is_later_namesake(views, user, *ret_invited_ms) ? WEIR_ENOTFOUND : rc;
+}
+
+struct guest_walk {
+    struct views *views;
+    size_t prefix_len;
+    accounts_name_cb cb;
+    void *data;
+};
+
+static int visit_guest(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                       size_t len)
+{
+    const struct guest_walk *w = data;
+    char user[NAME_LEN_MAX + 1];
+    if (len != sizeof(uint64_t)) {
+        return WEIR_ECORRUPT;
+    }
+    (void)snprintf(user, sizeof(user), "%.*s", (int)(key_len - w->prefix_len),
+                   (const char *)key + w->prefix_len);
+    return is_later_namesake(w->views, user, (int64_t)load_be64(value)) ? 0 : w->cb(w->data, user);
+}
+
+int accounts_guests(struct views *views, const struct account_audience *audience,
+                    accounts_name_cb cb, void *data)
+{
+    struct fold_txn *txn = NULL;
+    const struct view_key all = guest_key(audience->scope, "");
+    struct guest_walk w = {views, all.len, cb, data};
+    int rc = read_begin(views, audience->scope, &txn);
+    if (rc == 0) {
+        rc = fold_scan(txn, all.data, all.len, false, visit_guest, &w);
+        views_read_end(txn);
+    }
+    return rc;
+}

@@ -1,0 +1,73 @@
+/* Who may watch a channel and its broadcasts, and whether the whole site is private. Errors and
+ * callbacks are as in accounts.h.
+ *
+ * A broadcast has the audience that was chosen for it alone, or else that of the period in which it
+ * started. The newest period is the live audience: that of the running broadcast and of the next
+ * ones. A viewer needs the channel's right too. */
+#ifndef VIEWS_ACCOUNTS_AUDIENCE_H
+#define VIEWS_ACCOUNTS_AUDIENCE_H
+
+#include "views/accounts/accounts.h"
+
+#define AUDIENCE_RULES      VIEW_RULES_9
+#define AUDIENCE_SITE_KEY   "*"
+#define AUDIENCE_GUESTS_MAX 500
+#define AUDIENCE_TIER_MAX   3
+#define AUDIENCE_SALT_SIZE  16
+#define AUDIENCE_HASH_SIZE  32
+#define AUDIENCE_SCOPE_SIZE (NAME_LEN_MAX + sizeof("/t0123456789abcdef"))
+
+/* The numbers are stored. The site is AUDIENCE_PUBLIC or AUDIENCE_USERS. */
+enum audience_level {
+    AUDIENCE_PUBLIC,
+    AUDIENCE_UNLISTED,
+    AUDIENCE_PASSWORD,
+    AUDIENCE_USERS,
+    AUDIENCE_INVITED,
+    AUDIENCE_SUBSCRIBERS,
+    AUDIENCE_LEVELS
+};
+extern const char *const audience_level_names[AUDIENCE_LEVELS];
+
+static inline bool audience_is_protected(enum audience_level level)
+{
+    return level > AUDIENCE_UNLISTED;
+}
+
+struct account_audience {
+    char scope[AUDIENCE_SCOPE_SIZE]; /* names the channel, the period or the broadcast */
+    enum audience_level level;
+    uint32_t tier;
+    /* An epoch is 1 + the offset of the record that began it; 0: there was none. */
+    uint64_t password_epoch, address_epoch;
+    uint8_t password[AUDIENCE_SALT_SIZE + AUDIENCE_HASH_SIZE];
+    /* Only of a channel. */
+    bool has_broadcast_audiences;
+    int64_t live_since_ms; /* start of the newest period; 0: there is none */
+    int64_t chat_from_ms;  /* earlier events of the chat were for another audience */
+};
+
+/* True if it was chosen for one broadcast alone. */
+bool audience_is_own(const struct account_audience *audience);
+
+/* `channel` "": the site. Without a record it is public, so there is no WEIR_ENOTFOUND. */
+int accounts_audience(struct views *views, const char *channel, struct account_audience *ret);
+/* True if lists and the search may show the channel. False also after an error. */
+bool accounts_channel_is_listed(struct views *views, const char *channel);
+
+/* These two leave out the audience of the channel. `ran_ms` is any time at which it ran. */
+int accounts_live_audience(struct views *views, const char *channel, struct account_audience *ret);
+int accounts_broadcast_audience(struct views *views, const char *channel, uint64_t broadcast,
+                                int64_t ran_ms, struct account_audience *ret);
+/* These two are false also for a channel that is not listed. */
+bool accounts_live_is_listed(struct views *views, const char *channel);
+bool accounts_broadcast_is_listed(struct views *views, const char *channel, uint64_t broadcast,
+                                  int64_t ran_ms);
+
+/* WEIR_ENOTFOUND: the user is not invited. */
+int accounts_guest(struct views *views, const struct account_audience *audience, const char *user,
+                   int64_t *ret_invited_ms);
+int accounts_guests(struct views *views, const struct account_audience *audience,
+                    accounts_name_cb cb, void *data);
+
+#endif

@@ -1,0 +1,160 @@
+/* The calendar, and the stored values of statistics. */
+#include <time.h>
+
+#include "views/statistics/priv.h"
+
+#define VALUE_VERSION 1
+#define VALUE_MAX     128
+#define LAST_MS       253402300799999 /* of the year 9999 */
+
+uint32_t statistics_month_of(int64_t ms)
+{
+    struct tm tm = {0};
+    ms = ms < 0 ? 0 : ms;
+    const time_t seconds = (time_t)((ms > LAST_MS ? LAST_MS : ms) / 1000);
+    (void)gmtime_r(&seconds, &tm);
+    return (uint32_t)((tm.tm_year + 1900) * 12 + tm.tm_mon);
+}
+
+int64_t statistics_month_start_ms(uint32_t month)
+{
+    struct tm tm = {.tm_year = (int)(month / 12) - 1900, .tm_mon = (int)(month % 12), .tm_mday = 1};
+    return (int64_t)timegm(&tm) * 1000;
+}
+
+void statistics_sums_add(struct statistics_sums *sums, int64_t from_ms, int64_t until_ms,
+                         uint32_t viewers)
+{
+    if (until_ms <= from_ms) {
+        return;
+    }
+    const uint64_t ms = (uint64_t)until_ms - (uint64_t)from_ms;
+    sums->live_ms += ms;
+    sums->watch_ms += ms * viewers;
+    sums->peak_viewers = viewers > sums->peak_viewers ? viewers : sums->peak_viewers;
+}
+
+int64_t statistics_active_ms(const struct lifecycle_channel *c)
+{
+    int64_t ms = c->session_ms;
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_segment *s = lifecycle_newest(c->renditions[i]);
+        if (s != NULL && s->append_ms > ms) {
+            ms = s->append_ms;
+        }
+    }
+    return ms;
+}
+
+static void put_sums(struct bytes *b, const struct statistics_sums *sums)
+{
+    bytes_put_be64(b, sums->live_ms);
+    bytes_put_be64(b, sums->watch_ms);
+    bytes_put_be32(b, sums->peak_viewers);
+}
+
+static void take_sums(struct cursor *c, struct statistics_sums *ret)
+{
+    ret->live_ms = cursor_be64(c);
+    ret->watch_ms = cursor_be64(c);
+    ret->peak_viewers = cursor_be32(c);
+}
+
+/* --- Broadcasts --- */
+
+int statistics_broadcast_decode(int64_t start_offset, const uint8_t *value, size_t len,
+                                struct statistics_broadcast *ret)
+{
+    struct cursor c;
+    cursor_init(&c, value, len);
+    const uint8_t version = cursor_u8(&c);
+    ret->start_offset = start_offset;
+    ret->id = cursor_be64(&c);
+    ret->started_ms = (int64_t)cursor_be64(&c);
+    ret->ended_ms = (int64_t)cursor_be64(&c);
+    ret->counted_ms = (int64_t)cursor_be64(&c);
+    ret->viewers = cursor_be32(&c);
+    ret->views = cursor_be64(&c);
+    take_sums(&c, &ret->sums);
+    return cursor_ok(&c) && version == VALUE_VERSION ? 0 : WEIR_ECORRUPT;
+}
+
+int statistics_broadcast_get(struct fold_txn *txn, const char *channel, int64_t start_offset,
+                             struct statistics_broadcast *ret)
+{
+    const struct view_key k =
+        lifecycle_key_broadcast(STATISTICS_BROADCAST, channel, (uint64_t)start_offset);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    return rc == 0 ? statistics_broadcast_decode(start_offset, value, len, ret) : rc;
+}
+
+int statistics_broadcast_put(struct fold_txn *txn, const char *channel,
+                             const struct statistics_broadcast *s)
+{
+    const struct view_key k =
+        lifecycle_key_broadcast(STATISTICS_BROADCAST, channel, (uint64_t)s->start_offset);
+    struct bytes b;
+    bytes_init(&b, VALUE_MAX);
+    bytes_put_u8(&b, VALUE_VERSION);
+    bytes_put_be64(&b, s->id);
+    bytes_put_be64(&b, (uint64_t)s->started_ms);
+    bytes_put_be64(&b, (uint64_t)s->ended_ms);
+    bytes_put_be64(&b, (uint64_t)s->counted_ms);
+    bytes_put_be32(&b, s->viewers);
+    bytes_put_be64(&b, s->views);
+    put_sums(&b, &s->sums);
+    return value_put_bytes(txn, &k, &b);
+}
+
+/* --- Months --- */
+
+static struct view_key month_key(const char *channel, uint32_t month)
+{
+    struct view_key k;
+    view_key_begin(&k, STATISTICS_MONTH, channel);
+    view_key_u32(&k, month);
+    return k;
+}
+
+int statistics_month_get(struct fold_txn *txn, const char *channel, uint32_t month,
+                         struct statistics_month *ret)
+{
+    const struct view_key k = month_key(channel, month);
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    struct cursor c;
+    *ret = (struct statistics_month){0};
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    cursor_init(&c, value, len);
+    const uint8_t version = cursor_u8(&c);
+    ret->broadcasts = cursor_be32(&c);
+    take_sums(&c, &ret->sums);
+    return cursor_ok(&c) && version == VALUE_VERSION ? 0 : WEIR_ECORRUPT;
+}
+
+int statistics_month_add(struct fold_txn *txn, const char *channel, uint32_t month,
+                         const struct statistics_month *more)
+{
+    const struct view_key k = month_key(channel, month);
+    struct statistics_month m;
+    struct bytes b;
+    int rc = statistics_month_get(txn, channel, month, &m);
+    if (rc != 0) {
+        return rc;
+    }
+    m.sums.live_ms += more->sums.live_ms;
+    m.sums.watch_ms += more->sums.watch_ms;
+    if (more->sums.peak_viewers > m.sums.peak_viewers) {
+        m.sums.peak_viewers = more->sums.peak_viewers;
+    }
+    bytes_init(&b, VALUE_MAX);
+    bytes_put_u8(&b, VALUE_VERSION);
+    bytes_put_be32(&b, m.broadcasts + more->broadcasts);
+    put_sums(&b, &m.sums);
+    return value_put_bytes(txn, &k, &b);
+}
