@@ -7,8 +7,10 @@
 #include <sys/stat.h>
 
 #include "base/address.h"
+#include "base/bytes.h"
 #include "base/env_call.h"
 #include "base/logging.h"
+#include "net/http/parse.h"
 #include "net/http/relayed.h"
 #include "net/join_wire.h"
 #include "net/tls.h"
@@ -17,7 +19,8 @@
 #define PATH_SIZE        (CONFIG_PATH_MAX + 32)
 #define SELF_DAYS        3650
 #define HTTPS_PORT       443
-#define LOCATION_SIZE    9000
+#define HOST_MAX         255                 /* of a name in the DNS */
+#define TARGET_SIZE      (3 * HTTP_LINE_MAX) /* each byte may need an escape */
 #define COMMON_NAME_SIZE 64
 
 /* Looks for changed files, on an io thread. It may outlive its `https`. */
@@ -201,37 +204,70 @@ static bool is_for_people(const struct http_exchange *ex)
     return http_header(ex, "x-weir-secret") == NULL;
 }
 
-bool https_redirect(const struct node *node, struct http_exchange *ex)
+/* The length of a Host header without its port. */
+static size_t host_name_length(const char *host)
+{
+    const char *bracket = host[0] == '[' ? strchr(host, ']') : NULL;
+    return bracket != NULL ? (size_t)(bracket - host) + 1 : strcspn(host, ":");
+}
+
+static void put_secure_origin(const struct node *node, const char *host, struct bytes *out)
 {
     const struct config *config = node->config;
     const struct config_node *self = node->self;
+    bool is_listed = self->https.port != 0; /* else only listen.https names the port */
+    if (strncmp(self->public_url, "https:", 6) == 0) {
+        bytes_printf(out, "%s", self->public_url);
+        return;
+    }
+    if (!is_listed && strncmp(config->site_url, "https:", 6) == 0) {
+        bytes_printf(out, "%s", config->site_url);
+        return;
+    }
+    bytes_printf(out, "https://%.*s", (int)host_name_length(host), host);
+    uint16_t port = is_listed ? self->https.port : config->listen.https.port;
+    if (port != HTTPS_PORT) {
+        bytes_printf(out, ":%u", port);
+    }
+}
+
+static void respond_with_location(const struct node *node, struct http_exchange *ex,
+                                  const char *host)
+{
+    char target[TARGET_SIZE];
+    (void)http_target(ex, target, sizeof(target));
+    struct bytes headers;
+    bytes_init(&headers, HTTP_HEADERS_MAX);
+    bytes_printf(&headers, "Location: ");
+    put_secure_origin(node, host, &headers);
+    bytes_printf(&headers, "%s\r\n", target);
+    bytes_put_u8(&headers, '\0');
+    if (bytes_error(&headers) == WEIR_ETOOBIG) {
+        http_respond_text(ex, 414, "the address is too long for a redirect to HTTPS");
+    } else if (bytes_error(&headers) != 0) {
+        http_respond_text(ex, 503, "out of memory");
+    } else {
+        http_respond(ex, 308, "", (const char *)headers.data, NULL);
+    }
+    bytes_close(&headers);
+}
+
+bool https_redirect(const struct node *node, struct http_exchange *ex)
+{
+    const struct config *config = node->config;
     if (config->https_redirect == 0 || config->listen.https.port == 0) {
         return true;
     }
     const char *host = http_header(ex, "host");
-    char headers[LOCATION_SIZE], port[8] = "";
     bool is_forwarded = http_is_relayed(ex) || strcmp(http_peer(ex), ENV_PEER_UNIX) == 0;
     if (http_is_secure(ex) || is_forwarded || !is_for_people(ex) || host == NULL) {
         return true;
     }
-    size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
-    bool is_listed = self->https.port != 0; /* else only listen.https names the port */
-    uint16_t https_port = is_listed ? self->https.port : config->listen.https.port;
-    if (https_port != HTTPS_PORT) {
-        (void)snprintf(port, sizeof(port), ":%u", https_port);
+    if (host_name_length(host) > HOST_MAX) {
+        http_respond_text(ex, 400, "the name in Host is longer than %d bytes", HOST_MAX);
+        return false;
     }
-    int size = snprintf(headers, sizeof(headers), "Location: ");
-    if (self->public_url[0] != '\0' && strncmp(self->public_url, "https:", 6) == 0) {
-        size += snprintf(headers + size, sizeof(headers) - (size_t)size, "%s", self->public_url);
-    } else if (!is_listed && strncmp(config->site_url, "https:", 6) == 0) {
-        size += snprintf(headers + size, sizeof(headers) - (size_t)size, "%s", config->site_url);
-    } else {
-        size += snprintf(headers + size, sizeof(headers) - (size_t)size, "https://%.*s%s", (int)n,
-                         host, port);
-    }
-    size += http_target(ex, headers + size, sizeof(headers) - (size_t)size - 2);
-    memcpy(headers + size, "\r\n", 3);
-    http_respond(ex, 308, "", headers, NULL);
+    respond_with_location(node, ex, host);
     return false;
 }
 

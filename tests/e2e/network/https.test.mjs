@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { get as getPlain } from 'node:http';
 import { connect as http2 } from 'node:http2';
 import { Agent, get } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -116,6 +117,25 @@ test('plain requests are redirected, except those of machines', async () => {
   assert.deepEqual(await to('/healthz'), [200, null]);
   assert.deepEqual(await to('/chat'), [308, `${node.https}/chat`]);
   assert.equal((await fetch(`${node.http}/alice`, { headers: { 'X-Forwarded-Proto': 'https' }, redirect: 'manual' })).status, 200);
+});
+
+test('a long Host or path is redirected completely, or refused', async () => {
+  const [node] = cluster.nodes;
+  const to = (host, path) => new Promise((done, fail) => {
+    const options = { host: '127.0.0.1', port: node.ports.http, path, headers: { host }, agent: false };
+    getPlain(options, (answer) => done([answer.resume().statusCode, answer.headers.location])).on('error', fail);
+  });
+  const longest = 'a'.repeat(255);
+  const origin = `https://${longest}:${node.ports.https}`;
+  for (const length of [9100, 8980, 16_000, 256]) {
+    assert.deepEqual(await to('a'.repeat(length), '/alice'), [400, undefined]);
+    assert.deepEqual(await to(`[${'a'.repeat(length)}`, '/alice'), [400, undefined]);
+  }
+  assert.deepEqual(await to('[::1]:80', '/alice'), [308, `https://[::1]:${node.ports.https}/alice`]);
+  assert.deepEqual(await to(`${longest}:80`, `/?${'q'.repeat(8100)}`), [308, `${origin}/?${'q'.repeat(8100)}`]);
+  assert.deepEqual(await to(longest, `/${'^'.repeat(4000)}`), [308, `${origin}/${'%5E'.repeat(4000)}`]);
+  assert.deepEqual(await to(longest, `/${'^'.repeat(8100)}`), [414, undefined]);
+  assert.ok(await node.healthy());
 });
 
 test('weir chat works with a configuration and with an https address', async () => {
