@@ -13,7 +13,7 @@ import { workerOf } from '../lib/media.mjs';
 import { Member, PASSWORD } from '../lib/members.mjs';
 import { counted, samplesOf, total } from '../lib/metrics.mjs';
 import { Mailbox, Person } from '../lib/people.mjs';
-import { Prometheus } from '../lib/prometheus.mjs';
+import { Prometheus } from './prometheus.mjs';
 import { publish } from '../lib/stream.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Child } from './child.mjs';
-import { freePorts, top, until } from './cluster.mjs';
+import { Child } from '../lib/child.mjs';
+import { freePorts, top, until } from '../lib/cluster.mjs';
 
 export class Prometheus {
   static async start(cluster) {
