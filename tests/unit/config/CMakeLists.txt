@@ -1,7 +1,7 @@
 weir_test(shard SOURCES test_shard.c DEPS config base)
 weir_test(config SOURCES test_config.c DEPS config base)
 weir_fuzz(config SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/config.c DEPS config base)
-if(WEIR_FUZZ) # three files of that layer are enough
+if(TARGET fuzz_config) # three files of that layer are enough
   set(costs amount.c costs.c cost_table.c)
   list(TRANSFORM costs PREPEND ${CMAKE_SOURCE_DIR}/clients/cli/plan/)
   target_sources(fuzz_config PRIVATE ${costs})

@@ -50,7 +50,7 @@ weir_test(homes_table SOURCES test_homes_table.c DEPS nodes/broker nodes/homes p
 weir_fuzz(homes_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/homes_file.c
   ${CMAKE_SOURCE_DIR}/nodes/ingest/homes/channel_copy.c
   DEPS nodes/common nodes/homes views store net clients/log log proto config base)
-if(WEIR_FUZZ) # one file of that layer is enough
+if(TARGET fuzz_homes_file) # one file of that layer is enough
   target_include_directories(fuzz_homes_file PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_ingest)
 endif()
 weir_test(homes_controller SOURCES test_homes_controller.c
