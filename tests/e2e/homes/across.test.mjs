@@ -235,9 +235,9 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   await ann.must('POST', '/api/me/email', { email: 'ann@example.org', password: PASSWORD });
   await until('the mail', () => mailbox.mails.some(({ to }) => to.includes('ann@example.org')));
   const unreached = /no home of partition \d+ answers/;
-  await assert.rejects(received(), unreached);
+  await assert.rejects(cluster.adminOnce('GET', '/api/admin/ledger/balances'), unreached);
   await assert.rejects(ann.must('GET', '/api/me/export'), unreached);
-  await assert.rejects(cluster.admin('DELETE', '/api/admin/users/vera'), unreached);
+  await assert.rejects(cluster.adminOnce('DELETE', '/api/admin/users/vera'), unreached);
   const room = await kept.chat(t, kept.name, survivor);
   await otto.must('PUT', `/api/channels/${kept.name}/follow`);
   await room.sees('follow', { user: 'otto' });

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { untilStored, refusal, whenAvailable } from './available.mjs';
 import { publicName } from './names.mjs';
 import { PROXY_ADDRESS, startNginx } from './nginx.mjs';
 
@@ -320,14 +321,20 @@ export class Cluster {
     return run(weir, [...args, '--config', node.config], { maxBuffer: 1 << 28, timeout: 120_000 });
   }
 
-  /** The admin API of a node: faster than hundreds of commands. */
-  async admin(method, path, body, node = this.nodes[0]) {
+  /** The admin API of a node: faster than hundreds of commands. Like them, it waits while the
+   * answer is "try again". */
+  admin(method, path, body, node) {
+    return whenAvailable(() => this.adminOnce(method, path, body, node));
+  }
+
+  /** For assertions about the first answer. */
+  async adminOnce(method, path, body, node = this.nodes[0]) {
     const answer = await node.fetch(path, {
       method,
       headers: { 'X-Weir-Secret': this.secret, 'Content-Type': 'application/json' },
       body: body && JSON.stringify(body),
     });
-    if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${await answer.text()}`);
+    if (!answer.ok) throw await refusal(`${method} ${path}`, answer);
     return answer.json();
   }
 
@@ -341,19 +348,20 @@ export class Cluster {
 
   /** A user with a token. */
   async user(name) {
-    await this.admin('POST', '/api/admin/users', { name });
-    return { name, token: (await this.admin('POST', `/api/admin/users/${name}/tokens`, {})).token };
+    await untilStored(() => this.admin('POST', '/api/admin/users', { name }));
+    const { token } = await untilStored(() => this.admin('POST', `/api/admin/users/${name}/tokens`, {}));
+    return { name, token };
   }
 
   /** A channel of a user of the same name, with a stream key. */
   async channel(name, title = name) {
     const owner = await this.user(name);
-    await this.admin('POST', '/api/admin/channels', { name, owner: name, title });
-    const { stream_key: key } = await this.admin('POST', `/api/admin/channels/${name}/key`, {});
+    await untilStored(() => this.admin('POST', '/api/admin/channels', { name, owner: name, title }));
+    const { stream_key: key } = await untilStored(() => this.admin('POST', `/api/admin/channels/${name}/key`, {}));
     return { name, key, owner };
   }
 
-  /** tools/dev/e2e.sh names a folder for them, which it keeps when a test has failed. */
+  /** ./dev test names a folder for them, which it keeps when a test has failed. */
   keepLogs() {
     if (!process.env.WEIR_E2E_LOGS) return;
     const logs = Object.fromEntries([...this.nodes, ...this.fronts, ...this.relays].map(({ name, log }) => [name, log]));

@@ -1,5 +1,5 @@
 // Podman with storage, networks and settings of its own. It needs root, and the network and mount
-// namespaces that tools/dev/e2e.sh gives each file. It never contacts a registry.
+// namespaces that ./dev test gives each file. It never contacts a registry.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -100,7 +100,7 @@ export class Podman {
     return stdout.trim();
   }
 
-  /** tools/dev/e2e.sh keeps the logs if a test has failed. */
+  /** ./dev test keeps the logs if a test has failed. */
   async close() {
     const names = await this.command('ps', '--all', '--format', '{{.Names}}');
     for (const name of process.env.WEIR_E2E_LOGS ? names.split('\n').filter(Boolean) : []) {

@@ -1,6 +1,6 @@
 // Nodes as in containers: each has a network namespace with an address of its own, a host name
 // that a name server resolves, and options from the environment only. Needs root, and the network
-// namespace that tools/dev/e2e.sh gives to each test file.
+// namespace that ./dev test gives to each test file.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';

@@ -18,7 +18,7 @@ function publishRare(url) {
 }
 
 const running = () => cluster.nodes.filter((n) => !n.ended);
-const ask = (path, node) => cluster.admin('GET', path, undefined, node);
+const ask = (path, node) => cluster.adminOnce('GET', path, undefined, node);
 const askAll = (path) => Promise.all(running().map((n) => ask(path, n)));
 const advice = (health, code) => health.advice.find((a) => a.code === code);
 
