@@ -15,7 +15,8 @@ const LANGUAGE_BY_FIRST_LINE = [
 ];
 const DIFF_OPTIONS = ['-r', '-z', '--name-status', '--find-renames', '-l0', '--diff-filter=DR'];
 
-async function git(args, input) {
+/** The lines or zero-terminated fields that git prints. */
+export async function git(args, input) {
   const text = await outputOf('git', args, input);
   return text.split(/[\0\n]/).filter((field) => field !== '');
 }

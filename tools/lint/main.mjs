@@ -1,9 +1,11 @@
 // Runs the linters on the new files of the checkout in the working directory, for `./dev lint`.
 //
-//   main.mjs --released COMMIT [--build FOLDER] [--fix] [--list] [--skip LINTER] [LINTER...]
+//   main.mjs --released COMMIT [--since COMMIT] [--build FOLDER] [--fix] [--list]
+//            [--skip LINTER] [LINTER...]
 //
 // Exit status: 0 without findings, 1 with findings, 2 when a linter could not run.
 import { parseArgs } from 'node:util';
+import { changedSince } from './changed.mjs';
 import { checkClangTidy } from './clang_tidy.mjs';
 import { newSourceFiles } from './files.mjs';
 import { LintError } from './run.mjs';
@@ -25,6 +27,7 @@ function readArguments() {
     allowPositionals: true,
     options: {
       released: { type: 'string' },
+      since: { type: 'string' },
       build: { type: 'string', default: 'build-lint' },
       fix: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
@@ -42,7 +45,8 @@ function readArguments() {
 
 async function main() {
   const options = readArguments();
-  const files = await newSourceFiles(options.released);
+  let files = await newSourceFiles(options.released);
+  if (options.since) files = await changedSince(options.since, files);
   if (options.list) {
     files.forEach((file) => console.log(file.path));
     return 0;

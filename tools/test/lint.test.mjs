@@ -140,6 +140,26 @@ test('clang_tidy__checks_again_when_an_input_changes', (t) => {
   assertResult(lint(checkout, ['clang-tidy']), 1, /identifier-length/);
 });
 
+test('since__selects_changed_files_and_those_that_include_them', (t) => {
+  const checkout = new Checkout(t, { 'base/old.h': '', 'proto/a.proto': '' });
+  checkout.write({
+    'base/new.h': '#include "old.h"\n',
+    'log/user.c': '#include "base/new.h"\n',
+    'log/message.c': '#include "proto/a.pb-c.h"\n',
+    'log/other.c': '',
+  });
+  const base = checkout.commit();
+  const selected = () => lint(checkout, ['--list', '--since', base]).output.match(/\S+/g) ?? [];
+  assert.deepEqual(selected(), []);
+  checkout.write({ 'base/old.h': 'int a;\n' });
+  checkout.commit();
+  assert.deepEqual(selected(), ['base/new.h', 'log/user.c']);
+  checkout.write({ 'proto/a.proto': '\n', 'log/added.c': '' });
+  assert.deepEqual(selected(), ['base/new.h', 'log/added.c', 'log/message.c', 'log/user.c']);
+  checkout.write({ '.clang-tidy': '' });
+  assert.ok(selected().includes('log/other.c'));
+});
+
 test('conditionals__are_nested_only_within_one_expression', () => {
   const nested = [
     'x = a ? b : c ? d : e;',

@@ -1,0 +1,39 @@
+// Finds the C files for which clang-tidy can have another result than at an earlier commit.
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { git } from './files.mjs';
+
+const CONFIGURATION = /(^|\/)\.clang-tidy$|^tools\/lint\/clang_tidy\.mjs$/;
+
+// An include is relative to the top or to the file. A generated header counts as its source.
+function includesOf(path) {
+  const lines = readFileSync(path, 'utf8').matchAll(/^\s*(?:#\s*include|import)\s*["<](.+?)[">]/gm);
+  return [...lines]
+    .map(([, name]) => name.replace(/\.pb-c\.h$/, '.proto'))
+    .flatMap((name) => [name, join(dirname(path), name)]);
+}
+
+async function readIncluders() {
+  const includers = new Map();
+  const all = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  for (const path of (await git([...all, '*.[ch]', '*.proto'])).filter(existsSync)) {
+    for (const name of includesOf(path)) {
+      if (!includers.has(name)) includers.set(name, []);
+      includers.get(name).push(path);
+    }
+  }
+  return includers;
+}
+
+/** Those of `files` that differ from the commit, or include a file that does. */
+export async function changedSince(commit, files) {
+  const changed = new Set([
+    ...(await git(['diff', '-z', '--no-renames', '--name-only', commit, '--'])),
+    ...(await git(['ls-files', '-z', '--others', '--exclude-standard'])),
+  ]);
+  if ([...changed].some((path) => CONFIGURATION.test(path))) return files;
+  const includers = await readIncluders();
+  // The loop also visits the paths that it adds.
+  for (const path of changed) includers.get(path)?.forEach((includer) => changed.add(includer));
+  return files.filter((file) => changed.has(file.path));
+}
