@@ -22,7 +22,7 @@ packages_need build e2e container
 [ -n "${WEIR_IMAGE:-}" ] || ./dev image --format docker
 
 for name in "$@"; do
-    export WEIR_E2E_LOGS=$PWD/build/e2e-logs/$name
+    export WEIR_E2E_LOGS=$PWD/build/test-logs/trials/$name
     mkdir -p "$WEIR_E2E_LOGS"
     PATH=$tools/bin:$PATH unshare -mn sh -c 'ip link set lo up && exec "$@"' place \
         node --test --test-reporter=spec "tests/trials/$name.test.mjs" ||

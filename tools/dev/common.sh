@@ -1,7 +1,9 @@
 # Shared by ./dev and tools/dev/*.sh; sourced with the checkout's top as the working directory.
 
-# The released version. Its files are exempt from the linters, and the upgrade test starts from it.
-RELEASED=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
+# The released version. The upgrade test starts from it.
+RELEASED=e8f82d1e688220c16d858a77886d967df4566006
+# The release before it. Its files are exempt from the linters.
+FORMAT_2_RELEASE=43ed45360269a0885c4f8a2b9ba5ce6fcb3dd6a3
 
 die() {
     echo "dev: $*" >&2
@@ -22,14 +24,17 @@ declare -A PACKAGES=(
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev tzdata"
     [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat"
-    [lint]="clang-format-19 clang-tidy shellcheck git"
+    [lint]="clang-format-19 shellcheck git"
+    [tidy]="clang-tidy"
     [package]="dpkg-dev file"
     [image]="buildah uidmap"
     [container]="podman crun netavark aardvark-dns iptables nftables"
     [fuzz]="clang libclang-rt-dev"
     [analyse]="cppcheck"
-    [e2e]="firefox-esr openssl uacme pebble nginx-light caddy varnish curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell e2fsprogs mount faketime xz-utils zstd git irssi prometheus
-        groff-base tzdata strace kcat python3-confluent-kafka python3-kafka"
+    [site]="openssl nginx-light curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell
+        faketime xz-utils zstd kcat"
+    [e2e]="firefox-esr uacme pebble caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
+        python3-confluent-kafka python3-kafka"
     [trial]="curl ffmpeg jq iproute2 git"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev
@@ -42,6 +47,8 @@ declare -A PACKAGES=(
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one there.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
 PACKAGES[build]="${PACKAGES[compiler]} ca-certificates nodejs npm"
+# The end-to-end tests of the gate need only `site`.
+PACKAGES[e2e]+=" ${PACKAGES[site]}"
 
 # packages_need PURPOSE...: installs what dpkg does not know as installed; silent when there is nothing.
 packages_need() {
@@ -228,7 +235,7 @@ npm_install() {
     fi
 }
 
-# The fuzzers of ./dev test. They run for seconds, and optimising them would take minutes.
+# The fuzzers of ./dev test long. They run for seconds, and optimising them would take minutes.
 SHORT_FUZZ=build-fuzz-short
 
 # build_fuzzers DIR [TARGET...]: those, or all.
@@ -282,10 +289,6 @@ build_archive() {
     mv "$dir/source/build-${commit:0:7}/weir" "$dir/weir"
     rm -rf "$dir/source"
     echo "$commit" >"$dir/commit"
-}
-
-build_released() {
-    build_commit "$RELEASED" build/released
 }
 
 build_page() {

@@ -28,7 +28,7 @@ fuzz_one() {
         >"$build/$target.log" 2>&1; then
         tail -n 60 "$build/$target.log"
         echo "fuzz target $target failed; the input is $build/$target-*"
-        return 255 # xargs then starts no other
+        return 1
     fi
 }
 export -f fuzz_one

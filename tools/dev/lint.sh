@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # ./dev lint. Sourced by ./dev after common.sh.
 
-# lint_new [ARG...]: the linters of tools/lint, on the files that the released commit does not have.
+# lint_new [ARG...]: the linters of tools/lint, on the files that FORMAT_2_RELEASE does not have.
 lint_new() {
-    node tools/lint/main.mjs --released "$RELEASED" "$@"
+    node tools/lint/main.mjs --released "$FORMAT_2_RELEASE" "$@"
 }
 
 # lint_fast [--fix]: every check but clang-tidy. A finding does not stop the other checks.
@@ -25,10 +25,12 @@ lint_fast() {
     [ ${#failed[@]} -eq 0 ] || die "lint failed: ${failed[*]}"
 }
 
+# lint_clang_tidy [--since COMMIT]
+# shellcheck disable=SC2120 # kinds.sh passes arguments
 lint_clang_tidy() {
-    packages_need build lint
+    packages_need build lint tidy
     configure_lint
-    locked build-lint lint_new clang-tidy
+    locked build-lint lint_new "$@" clang-tidy
 }
 
 cmd_lint() {

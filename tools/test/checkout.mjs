@@ -48,11 +48,11 @@ export class Checkout {
     for (const path of paths) this.write({ [path]: readFileSync(join(top, path)) });
   }
 
-  /** Returns { status, output }. */
+  /** Returns { status, stdout, output }. */
   run(program, args, moreEnv = {}) {
     const options = { cwd: this.folder, encoding: 'utf8', env: { ...env, ...moreEnv } };
     const { status, stdout, stderr, error } = spawnSync(program, args, options);
     if (error) throw error;
-    return { status, output: stdout + stderr };
+    return { status, stdout, output: stdout + stderr };
   }
 }

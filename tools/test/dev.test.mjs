@@ -3,47 +3,39 @@ import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Checkout } from './checkout.mjs';
-
-const exitWith = (status) => `int main(void) { return ${status}; }\n`;
-const nodeTest = (body) => `import { test } from 'node:test';\ntest('a', (t) => { ${body} });\n`;
-
-function project(t) {
-  const checkout = new Checkout(t, {
-    'CMakeLists.txt': `cmake_minimum_required(VERSION 3.25)
-      project(tiny LANGUAGES C)
-      enable_testing()
-      add_executable(weir good.c)
-      add_executable(test_bad bad.c)
-      add_test(NAME good COMMAND weir)
-      add_test(NAME bad COMMAND test_bad)\n`,
-    'good.c': exitWith(0),
-    'bad.c': exitWith(1),
-    'clients/web/package-lock.json': '',
-    'clients/web/node_modules/.lock-installed': '',
-    'clients/web/test/good.test.mjs': nodeTest(''),
-    'clients/web/test/skipped.test.mjs': nodeTest('t.skip();'),
-  });
-  checkout.copy('dev', ...['common', 'image', 'lint', 'test'].map((n) => `tools/dev/${n}.sh`));
-  return checkout;
-}
-
-function assertFails({ status, output }, pattern) {
-  assert.notEqual(status, 0, output);
-  assert.match(output, pattern);
-  assert.doesNotMatch(output, /test: passed/);
-}
+import { assertFails, assertPasses, exitWith, nodeTest, project } from './project.mjs';
 
 test('dev_test__builds_and_runs_only_the_named_tests', (t) => {
   const checkout = project(t);
   const { status, output } = checkout.run('./dev', ['test', 'good']);
   assert.equal(status, 0, output);
-  assert.match(output, /min \d+ s {2}unit\/good\n.*min \d+ s {2}page\/good\n/);
+  assert.match(output, /passed +page\/good +\d+ s[^]*passed +unit\/good +\d+ s[^]*\n2 passed, 0 f/);
   assert.ok(!existsSync(join(checkout.folder, 'build-asan/test_bad')));
 
   assertFails(checkout.run('./dev', ['test', 'bad', 'good']), /unit\/bad FAILED/);
   assertFails(checkout.run('./dev', ['test', 'page/skipped']), /a test was skipped/);
-  assertFails(checkout.run('./dev', ['test', 'goo']), /similar tests: unit\/good page\/good/);
+  assertFails(checkout.run('./dev', ['test', 'goo']), /similar tests: page\/good unit\/good/);
+});
+
+test('dev_test__long_continues_and_names_each_failure', (t) => {
+  const checkout = project(t);
+  const writeLog = "fs.writeFileSync(`${process.env.WEIR_E2E_LOGS}/n1.log`, 'last words\\n');";
+  checkout.write({
+    'clients/web/test/broken.test.mjs': nodeTest(`${writeLog} throw new Error('planted');`),
+    'tests/plan.txt': '[gate]\npage/good 1\n[a]\npage/broken 1\n[b]\nunit/bad 2\nunit/good 1\n',
+  });
+  const result = checkout.run('./dev', ['test', 'long', 'a', 'b']);
+  assertFails(result, /n1\.log\nlast words\n[^]*durations[^]*planted/);
+  assert.deepEqual(result.stdout.trim().split('\n').slice(-3), [
+    '1 passed, 2 failed',
+    'page/broken FAILED; repeat it with: ./dev test page/broken',
+    'unit/bad FAILED; repeat it with: ./dev test unit/bad',
+  ]);
+  assertPasses(checkout.run('./dev', ['test', 'gate']), /\n1 passed, 0 failed/);
+  assertFails(checkout.run('./dev', ['test', 'long', 'c']), /no share 'c'. Shares: a b/);
+
+  checkout.write({ 'good.c': 'no C' }); // the program of the earlier build still exists
+  assertFails(checkout.run('./dev', ['test', 'good']), /1 passed, 1 failed\nunit\/good FAILED/);
 });
 
 test('dev_test__fails_when_jepsen_lacks_root', (t) => {

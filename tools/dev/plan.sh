@@ -1,0 +1,123 @@
+# shellcheck shell=bash
+# Reads tests/plan.txt, which puts each test into the gate or into a share of the long tests.
+
+PLAN=tests/plan.txt
+KNOWN_FLAGS='alone|released|format2|package|image|tidy'
+
+SHARES=() # without the gate
+ROWS=()
+TESTS=() # all that exist
+declare -A SHARE_OF=() SECONDS_OF=() FLAGS_OF=() SOURCES_OF=()
+
+read_plan() {
+    local share='' name seconds flags sources
+    while read -r name seconds flags sources || [ -n "$name" ]; do
+        case $name in
+        '' | '#'*) ;;
+        '[gate]') share=gate ;;
+        '['*']')
+            share=${name:1:-1}
+            SHARES+=("$share")
+            ;;
+        *) add_row "$share" "$name" "$seconds" "${flags:--}" "$sources" ;;
+        esac
+    done < <(tr -d '\r' <$PLAN)
+    [ ${#ROWS[@]} -gt 0 ] || die "$PLAN lists no tests"
+}
+
+add_row() {
+    local share=$1 name=$2 seconds=$3 flags=$4
+    [ -n "$share" ] || die "$PLAN: $name comes before the first [share]"
+    [ -z "${SHARE_OF[$name]:-}" ] || die "$PLAN: $name has two rows"
+    [[ $seconds =~ ^[1-9][0-9]*$ ]] || die "$PLAN: $name: expected seconds, not '$seconds'"
+    [[ $flags, =~ ^(-,|(($KNOWN_FLAGS),)+)$ ]] ||
+        die "$PLAN: $name: expected - or flags ($KNOWN_FLAGS), not '$flags'"
+    ROWS+=("$name")
+    SHARE_OF[$name]=$share
+    SECONDS_OF[$name]=$seconds
+    FLAGS_OF[$name]=$flags
+    SOURCES_OF[$name]=$5
+}
+
+# find_tests KIND...: sets TESTS. A test without a row gets the values of the row KIND/*.
+find_tests() {
+    local kind names name
+    TESTS=()
+    for kind in "$@"; do
+        names=$("list_$kind" | sort) || die "cannot list the tests of the kind $kind"
+        for name in $names; do
+            name=$kind/$name
+            TESTS+=("$name")
+            [ -z "${SHARE_OF[$name]:-}" ] || continue
+            SHARE_OF[$name]=${SHARE_OF["$kind/*"]:-}
+            SECONDS_OF[$name]=${SECONDS_OF["$kind/*"]:-1}
+        done
+    done
+}
+
+# tests_of SHARE...
+tests_of() {
+    local name
+    for name in "${TESTS[@]}"; do
+        [[ " $* " != *" ${SHARE_OF[$name]} "* ]] || echo "$name"
+    done
+}
+
+# any_has_flag FLAG TEST...
+any_has_flag() {
+    local name
+    for name in "${@:2}"; do
+        [[ ,${FLAGS_OF[$name]:-}, != *",$1,"* ]] || return 0
+    done
+    return 1
+}
+
+# all_in_gate TEST...
+all_in_gate() {
+    local name
+    for name in "$@"; do
+        [ "${SHARE_OF[$name]:-}" = gate ] || return 1
+    done
+}
+
+# --- The check ---
+
+find_wrong_rows() {
+    local name source
+    for name in "${TESTS[@]}"; do
+        [ -n "${SHARE_OF[$name]}" ] || echo "$name is neither in the gate nor in a share"
+    done
+    for name in "${ROWS[@]}"; do
+        if [[ $name != *'/*' && " ${TESTS[*]} " != *" $name "* ]]; then
+            echo "$name has a row, but there is no such test"
+        fi
+        for source in ${SOURCES_OF[$name]}; do
+            compgen -G "$source*" >/dev/null || echo "$name: no path begins with $source"
+        done
+    done
+}
+
+# Files that look like tests, but that no kind lists.
+find_stray_files() {
+    local file
+    for file in $(git ls-files --cached --others --exclude-standard '*.test.*' '*/test_*.c'); do
+        [ -f "$file" ] || continue
+        case $file in
+        tests/e2e/*.test.mjs | clients/web/test/*.test.mjs | tools/test/*.test.mjs) ;;
+        # These need programs that Debian lacks: ./dev deployments
+        tests/trials/compose.test.mjs | tests/trials/kubernetes.test.mjs) ;;
+        tests/*.c) grep -qF "/$file" build-asan/build.ninja || echo "no test compiles $file" ;;
+        *.c) ;;
+        *) echo "no kind of test runs $file" ;;
+        esac
+    done
+}
+
+check_plan() {
+    local findings
+    read_plan
+    find_tests "${KINDS[@]}"
+    findings=$(find_wrong_rows && find_stray_files)
+    [ -z "$findings" ] || die "$PLAN does not match the tests:"$'\n'"$findings"
+    echo "plan: ${#TESTS[@]} tests, 0 findings"
+}

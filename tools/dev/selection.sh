@@ -1,0 +1,103 @@
+# shellcheck shell=bash
+# The long tests that CI adds to the gate. They depend only on .ci/base, which names the last commit
+# that passed CI, and on the commits after it. A further commit removes no test from the selection.
+
+BASE_FILE=.ci/base
+CHANGE_BUDGET_S=120 # for changed tests, and again for the tests of changed sources
+
+ci_base() {
+    local base
+    base=$(tr -d '[:space:]' <$BASE_FILE)
+    [[ $base =~ ^[0-9a-f]{40}$ ]] || die "$BASE_FILE: expected the full hash of a commit"
+    git merge-base --is-ancestor "$base" HEAD ||
+        die "$BASE_FILE names no commit of this history; try git fetch --unshallow"
+    echo "$base"
+}
+
+# share_in_turn BASE: counts only the updates of the file that have passed CI themselves.
+share_in_turn() {
+    local turn
+    turn=$(git rev-list --count "$1" -- $BASE_FILE)
+    echo "${SHARES[turn % ${#SHARES[@]}]}"
+}
+
+# changed_files BASE: the oldest change first, and those that are not committed last.
+changed_files() {
+    git log --reverse --topo-order --no-renames --format= --name-only "$1..HEAD"
+    git diff --no-renames --name-only HEAD
+    git ls-files --others --exclude-standard
+}
+
+# own_files TEST
+own_files() {
+    case $1 in
+    e2e/*) echo "tests/$1.test.mjs" ;;
+    tools/*) echo "tools/test/${1#*/}.test.mjs" ;;
+    page/*) echo "clients/web/test/${1#*/}.test.mjs" ;;
+    unit/* | tsan/*) git ls-files "tests/unit/*/test_${1#*/}.c" ;;
+    esac
+}
+
+# sources_of TEST
+sources_of() {
+    echo "${SOURCES_OF[$1]:-}"
+}
+
+# affected_tests BASE PATHS_OF TEST...: those for which a changed file begins with a path that the
+# function PATHS_OF prints. They come in the order of the changes.
+affected_tests() {
+    local name path
+    {
+        for name in "${@:3}"; do
+            for path in $("$2" "$name"); do echo "rule $path $name"; done
+        done
+        changed_files "$1" | sed 's/^/file /'
+    } | awk '
+        $1 == "rule" { paths[++n] = $2; names[n] = $3; next }
+        {
+            for (i = 1; i <= n; i++)
+                if (index($2, paths[i]) == 1 && !seen[names[i]]++) print names[i]
+        }'
+}
+
+# Seconds for the builds that the gate has not made.
+build_cost() {
+    local flags=${FLAGS_OF[$1]:-}
+    if [[ $1 == tsan/* || $1 == fuzz/* || $flags =~ released|format2|package|image ]]; then
+        echo 60
+    else
+        echo 0
+    fi
+}
+
+# within_budget TEST...: prints the first ones that fit.
+within_budget() {
+    local name cost left=$CHANGE_BUDGET_S
+    for name in "$@"; do
+        cost=$((${SECONDS_OF[$name]} + $(build_cost "$name")))
+        [ $cost -le $left ] || continue
+        left=$((left - cost))
+        echo "$name"
+    done
+}
+
+# Prints the tests, and on standard error why they were chosen.
+select_for_ci() {
+    local base share others changed affected chosen left_out
+    base=$(ci_base) || exit
+    share=$(share_in_turn "$base")
+    mapfile -t others < <(tests_of "${SHARES[@]}" | grep -vxFf <(tests_of "$share"))
+    mapfile -t changed < <(affected_tests "$base" own_files "${others[@]}")
+    mapfile -t affected < <(affected_tests "$base" sources_of "${others[@]}")
+    chosen=$(within_budget "${changed[@]}" && within_budget "${affected[@]}")
+    left_out=$(printf '%s\n' "${changed[@]}" "${affected[@]}" | grep -vxF "$chosen" | sort -u) ||
+        true
+    {
+        echo "ci: $(git rev-list --count "$base..HEAD") commits since $BASE_FILE"
+        echo "ci: the share in turn: $share"
+        echo "ci: for the changes: $(sort -u <<<"${chosen:-none}" | xargs)"
+        echo "ci: also affected, but left out for time: $(xargs <<<"${left_out:-none}")"
+    } >&2
+    printf '%s\n' lint/clang-tidy-changed jepsen/log "$chosen"
+    tests_of "$share"
+}
