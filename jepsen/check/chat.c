@@ -18,6 +18,7 @@
  * Mode 0 forbids messages with even ids, the others all. `state` is 1 for a ban, or a setting's value.
  *
  *   inconsistent-offsets  two events at one offset
+ *   malformed-event       an event without an offset, or of no known kind
  *   duplicate             a message at two offsets
  *   G1a, phantom          shown, but refused, or never sent (or sent by another user)
  *   lost-message          acknowledged, not shown by any gateway, but a later one was
@@ -243,7 +244,8 @@ static void each_shown(struct chat *c, const struct op *op, event_fn fn)
         if (take_event(x, room, op->index, &e)) {
             fn(c, &e, op);
         } else {
-            c->r->unknown = "malformed event";
+            report_anomaly(c->r, "malformed-event", "{:room %lld :index %lld}", (long long)room,
+                           (long long)op->index);
         }
     }
 }

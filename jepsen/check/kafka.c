@@ -11,7 +11,13 @@
  *   unseen                acknowledged, never read, and nothing later was read
  *   int-poll-skip, int-nonmonotonic-poll    between two values of one poll
  *   poll-skip, nonmonotonic-poll            between a process's polls without an assignment between
- *   nonmonotonic-send     a process's later send has the lower offset
+ *   nonmonotonic-send     a producer's later send has the lower offset
+ *
+ * A send with an unknown outcome has the offset at which it was read. A producer is a process,
+ * unless the invocation names one that outlives its processes (:producer 3). Weir adds:
+ *
+ *   reordered-send        began after another send's acknowledgement, and has the lower offset
+ *   seek-skip             the first poll after :seek-to-beginning? omits the key's first record
  *
  * For consumer groups (:subscribe [k ..], :group "g"; :commit {k next}, :group "g"):
  *
@@ -48,7 +54,9 @@ struct kafka {
     struct table rank;       /* key, offset -> position in the version order */
     struct table life;       /* process -> number of its assignments */
     struct table position;   /* process and life, key -> rank last polled */
-    struct table sent_last;  /* process, key -> offset last acknowledged */
+    struct table sent_last;  /* producer, key -> offset of its last stored send */
+    struct table acked;      /* key -> highest offset acknowledged so far */
+    struct table sought;     /* process -> its assignment starts at the beginning */
     struct table group_of;   /* process -> group */
     struct table given;      /* group and key, offset -> a member received it */
     struct table committed;  /* group, key -> next */
@@ -153,14 +161,6 @@ static void take_acknowledged(struct kafka *k, const struct op *op, int64_t key,
         return;
     }
     take_place(k, op, key, offset, value);
-    int64_t *last = table_put(&k->sent_last, op->process, key, -1);
-    if (offset <= *last) {
-        report_anomaly(k->report, "nonmonotonic-send",
-                       "{:process %lld :key %lld :offsets [%lld %lld] :index %lld}",
-                       (long long)op->process, (long long)key, (long long)*last, (long long)offset,
-                       (long long)op->index);
-    }
-    *last = offset;
 }
 
 static void take_polled(struct kafka *k, const struct op *op, int64_t key, int64_t offset,
@@ -238,6 +238,78 @@ static void judge_sends(struct kafka *k)
                   (unsigned long long)polled);
 }
 
+/* --- The order of sends --- */
+
+/* Negative: the send failed, or neither its acknowledgement nor a poll shows its offset. */
+static int64_t stored_offset(const struct kafka *k, int64_t key, int64_t value)
+{
+    int64_t at = table_get(&k->send_of, key, value, -1);
+    if (at < 0 || k->sends[at].failed) {
+        return -1;
+    }
+    if (k->sends[at].offset >= 0) {
+        return k->sends[at].offset;
+    }
+    return table_get(&k->offset_of, key, value, -1);
+}
+
+static int64_t producer_of(const struct op *invocation)
+{
+    const struct edn *named = edn_get(invocation->map, "producer");
+    if (named != NULL) {
+        return table_key(edn_int(named, -1), 2, 1);
+    }
+    return table_key(invocation->process, 2, 0);
+}
+
+static void report_order(struct kafka *k, const char *name, const struct op *op, int64_t key,
+                         int64_t earlier, int64_t offset)
+{
+    report_anomaly(k->report, name, "{:process %lld :key %lld :offsets [%lld %lld] :index %lld}",
+                   (long long)op->process, (long long)key, (long long)earlier, (long long)offset,
+                   (long long)op->index);
+}
+
+static void judge_send_begin(struct kafka *k, const struct op *op, int64_t key, int64_t offset,
+                             int64_t value)
+{
+    (void)offset;
+    int64_t stored = stored_offset(k, key, value);
+    if (stored < 0) {
+        return;
+    }
+    int64_t acked = table_get(&k->acked, key, 0, -1);
+    int64_t *last = table_put(&k->sent_last, producer_of(op), key, -1);
+    if (stored <= *last) {
+        report_order(k, "nonmonotonic-send", op, key, *last, stored);
+    } else if (stored < acked) {
+        report_order(k, "reordered-send", op, key, acked, stored);
+    }
+    *last = stored;
+}
+
+static void take_send_end(struct kafka *k, const struct op *op, int64_t key, int64_t offset,
+                          int64_t value)
+{
+    (void)op;
+    (void)offset;
+    int64_t stored = stored_offset(k, key, value);
+    int64_t *acked = table_put(&k->acked, key, 0, -1);
+    *acked = stored > *acked ? stored : *acked;
+}
+
+static void judge_send_order(struct kafka *k)
+{
+    for (size_t i = 0; i < k->ops->n; i++) {
+        const struct op *op = &k->ops->at[i];
+        if (is_data(op) && op->type == HISTORY_INVOKE) {
+            each_sent(k, op, judge_send_begin);
+        } else if (is_data(op) && op->type == HISTORY_OK) {
+            each_sent(k, op, take_send_end);
+        }
+    }
+}
+
 /* --- Second pass: the polls of each process, in version order --- */
 
 static int compare_known(const void *a, const void *b)
@@ -285,6 +357,9 @@ static void take_assignment(struct kafka *k, const struct op *op)
 {
     int group = edn_is(op->f, "subscribe") ? group_number(k, op) : -1;
     *table_put(&k->group_of, op->process, 0, -1) = group;
+    const struct edn *seeks = edn_get(op->map, "seek-to-beginning?");
+    *table_put(&k->sought, op->process, 0, 0) =
+        edn_is(op->f, "assign") && seeks != NULL && seeks->i != 0;
     ++*table_put(&k->life, op->process, 0, 0);
     for (const struct edn *key = op->value != NULL && group >= 0 ? op->value->first : NULL;
          key != NULL; key = key->next) {
@@ -305,7 +380,12 @@ static void judge_step(struct kafka *k, const struct op *op, int64_t key, int64_
     int64_t *position = position_of(k, op->process, key);
     k->last_op = op;
     k->last_key = key;
-    if (*position >= 0 && rank > *position + 1) {
+    if (*position < 0 && rank > 0 && table_get(&k->sought, op->process, 0, 0) != 0) {
+        report_anomaly(k->report, "seek-skip",
+                       "{:process %lld :key %lld :offset %lld :skipped %lld :index %lld}",
+                       (long long)op->process, (long long)key, (long long)offset, (long long)rank,
+                       (long long)op->index);
+    } else if (*position >= 0 && rank > *position + 1) {
         report_anomaly(
             k->report, inside ? "int-poll-skip" : "poll-skip",
             "{:process %lld :key %lld :offset %lld :value %lld :skipped %lld :index %lld}",
@@ -406,14 +486,15 @@ static void judge_groups(struct kafka *k)
 void check_kafka(const struct ops *ops, struct report *r)
 {
     struct kafka k = {.ops = ops, .report = r};
-    struct table *tables[] = {&k.send_of,  &k.value_at, &k.offset_of, &k.highest,
-                              &k.rank,     &k.life,     &k.position,  &k.sent_last,
-                              &k.group_of, &k.given,    &k.committed, &k.subscribed};
+    struct table *tables[] = {&k.send_of,   &k.value_at,   &k.offset_of, &k.highest,  &k.rank,
+                              &k.life,      &k.position,   &k.sent_last, &k.group_of, &k.given,
+                              &k.committed, &k.subscribed, &k.acked,     &k.sought};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_open(tables[i]);
     }
     learn(&k);
     judge_sends(&k);
+    judge_send_order(&k);
     rank_all(&k);
     judge_order(&k);
     judge_groups(&k);
