@@ -48,7 +48,7 @@ static int usage(void)
         "  --all          every workload under every nemesis, one after the other; --for ends it "
         "earlier\n"
         "  --report DIR.. the tables of all runs in those folders (of jepsen/store)\n"
-        "  --slice        each workload but log-kafka once, with another fault, as in CI\n"
+        "  --slice        each workload but log-kafka once, with another fault\n"
         "  --other FILE   another build of weir, for upgrades\n"
         "  --fault F      nodes break a promise on purpose: F of base/fault.h, several separated "
         "by "
@@ -56,7 +56,7 @@ static int usage(void)
         "  --faults       each fault is run until it is detected, with at most --runs seeds (10)\n"
         "  --plain        no TLS between nodes\n"
         "  --no-network   nodes use loopback addresses; --no-disks: folders instead of disks\n"
-        "  --store DIR    results (jepsen/store/<date>)\n\n"
+        "  --store DIR    results (jepsen/store/<date>-<pid>)\n\n"
         "Exit status: 0 all valid, 1 something was not, 2 wrong usage, 3 something could not be "
         "checked.\n",
         stderr);
@@ -105,7 +105,7 @@ static const struct workload *find(const char *name, size_t len)
     return NULL;
 }
 
-/* The log's second protocol has a shorter run beside the slice (tools/dev/test.sh). */
+/* The log's second protocol has a shorter run of its own in the long tests. */
 static void take_slice(struct matrix_options *o)
 {
     for (size_t i = 0; i < N_WORKLOADS; i++) {
@@ -153,6 +153,7 @@ enum {
     OPT_ALL,
     OPT_FOR,
     OPT_OTHER,
+    OPT_OTHER_NAME,
     OPT_FAULT,
     OPT_FAULTS,
     OPT_PLAIN,
@@ -180,6 +181,7 @@ static const struct option options[] = {{"workload", 1, NULL, OPT_WORKLOAD},
                                         {"all", 0, NULL, OPT_ALL},
                                         {"for", 1, NULL, OPT_FOR},
                                         {"other", 1, NULL, OPT_OTHER},
+                                        {"other-name", 1, NULL, OPT_OTHER_NAME},
                                         {"fault", 1, NULL, OPT_FAULT},
                                         {"faults", 0, NULL, OPT_FAULTS},
                                         {"quiet-ms", 1, NULL, OPT_QUIET},
@@ -265,6 +267,9 @@ static int take_option(struct asked *asked, int c)
         return o->n_workloads == 0 ? take_workloads(o, "all") : 0;
     case OPT_OTHER:
         o->run.other = optarg;
+        return 0;
+    case OPT_OTHER_NAME:
+        o->run.other_name = optarg;
         return 0;
     case OPT_FAULT:
         asked->fault = optarg;

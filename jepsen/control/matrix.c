@@ -7,11 +7,15 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "jepsen/control/diagnosis.h"
+#include "jepsen/history/memory.h"
+
 #define PATH_SIZE 512
 
 struct table {
     const struct matrix_options *o;
-    FILE *out; /* summary.txt */
+    FILE *out;     /* summary.txt */
+    FILE *repeats; /* the commands that repeat the failed runs; printed last */
     unsigned n, invalid, unchecked;
     unsigned omitted; /* workloads of the slice that did not run */
     time_t began;
@@ -69,8 +73,9 @@ static void tell(struct table *t, const struct run_options *o, const struct run_
                        r->moves, (unsigned long long)r->forwarded);
         emit(t, line);
     }
-    if (t->o->slice && r->outcome != RUN_VALID && verdict != NULL) {
-        emit(t, verdict); /* CI keeps only its output */
+    if (r->outcome != RUN_VALID) {
+        diagnosis_print(o->dir, stdout);
+        diagnosis_print_repeat(o, t->repeats);
     }
     free(verdict);
 }
@@ -111,7 +116,7 @@ static bool can_be(const struct run_options *o, const struct fault *f, const str
            (!f->needs_media || w->media) && f->relays_min <= o->relays;
 }
 
-/* The runs in CI: every workload once, and every kind of fault. */
+/* The long tests' runs: every workload once, and every kind of fault. */
 static const struct {
     const struct workload *workload;
     const char *nemesis;
@@ -208,6 +213,9 @@ int matrix(const struct matrix_options *o)
     (void)snprintf(line, sizeof(line), "%-10s %-26s %10s %8s %6s %9s %9s  %s\n", "workload",
                    "nemesis", "seed", "ops", "faults", "down ms", "again ms", "verdict");
     emit(&t, line);
+    char *repeats = NULL;
+    size_t repeats_len = 0;
+    t.repeats = memory_need(open_memstream(&repeats, &repeats_len));
     if (o->slice) {
         run_slice(&t);
     } else {
@@ -216,6 +224,9 @@ int matrix(const struct matrix_options *o)
     (void)snprintf(line, sizeof(line), "jepsen: %u runs, %u invalid, %u unchecked; results in %s\n",
                    t.n, t.invalid, t.unchecked, o->store);
     emit(&t, line);
+    (void)fclose(t.repeats);
+    emit(&t, repeats);
+    free(repeats);
     (void)fclose(t.out);
     if (t.invalid > 0) {
         return RUN_INVALID;

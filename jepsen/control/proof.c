@@ -7,6 +7,9 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "jepsen/control/diagnosis.h"
+#include "jepsen/history/memory.h"
+
 #define PATH_SIZE   512
 #define PATIENCE_S  30
 #define SILENCE_S   12       /* where the proof is a message that does not arrive */
@@ -67,8 +70,10 @@ static const struct line lines[] = {
 
 struct proof {
     const struct matrix_options *o;
-    FILE *out; /* faults.txt */
-    unsigned n, missed;
+    FILE *out;           /* faults.txt */
+    FILE *repeats;       /* the commands that repeat the failed runs; printed last */
+    char dir[PATH_SIZE]; /* of the last run */
+    unsigned n, missed, unchecked;
 };
 
 static void emit(struct proof *p, const char *text)
@@ -146,9 +151,10 @@ static void run_seed(struct proof *p, const struct line *l, uint64_t seed, struc
                      char *anomalies, size_t size)
 {
     struct run_options o = p->o->run;
-    char dir[PATH_SIZE], environment[128];
-    (void)snprintf(dir, sizeof(dir), "%s/%s-%s-%s-%llu", p->o->store, l->fault, l->workload->name,
-                   l->nemesis, (unsigned long long)seed);
+    char *dir = p->dir;
+    char environment[128];
+    (void)snprintf(dir, sizeof(p->dir), "%s/%s-%s-%s-%llu", p->o->store, l->fault,
+                   l->workload->name, l->nemesis, (unsigned long long)seed);
     for (char *c = dir + strlen(p->o->store); *c != '\0'; c++) {
         *c = *c == ',' ? '+' : *c;
     }
@@ -188,6 +194,14 @@ static void prove(struct proof *p, const struct line *l)
                        found ? "FOUND" : "-", anomalies, !found && r.reason[0] != '\0' ? " " : "",
                        found ? "" : r.reason);
         emit(p, text);
+        if (!found && (r.outcome != RUN_VALID || i + 1 == p->o->runs)) {
+            diagnosis_print(p->dir, stdout);
+            diagnosis_print_repeat_proof(&p->o->run, l->fault, seed, p->repeats);
+        }
+        if (r.outcome == RUN_UNCHECKED) { /* another seed would hide it */
+            p->unchecked++;
+            return;
+        }
     }
     p->missed += !found;
 }
@@ -209,14 +223,27 @@ int proof(const struct matrix_options *o, const char *fault)
     (void)snprintf(text, sizeof(text), "%-18s %-10s %-20s %6s %8s  %-5s %s\n", "fault", "workload",
                    "nemesis", "seed", "after s", "", "anomalies");
     emit(&p, text);
+    char *repeats = NULL;
+    size_t repeats_len = 0;
+    p.repeats = memory_need(open_memstream(&repeats, &repeats_len));
     for (size_t i = 0; i < N_LINES; i++) {
         if (fault == NULL || has_word(fault, lines[i].fault)) {
             prove(&p, &lines[i]);
         }
     }
-    (void)snprintf(text, sizeof(text), "jepsen: %u faults, %u not detected; runs in %s\n", p.n,
-                   p.missed, o->store);
+    (void)snprintf(text, sizeof(text),
+                   "jepsen: %u faults, %u not detected, %u unchecked; runs in %s\n", p.n, p.missed,
+                   p.unchecked, o->store);
     emit(&p, text);
+    (void)fclose(p.repeats);
+    emit(&p, repeats);
+    free(repeats);
     (void)fclose(p.out);
-    return p.n == 0 ? 2 : p.missed > 0 ? 1 : 0;
+    if (p.n == 0) {
+        return 2;
+    }
+    if (p.missed > 0) {
+        return RUN_INVALID;
+    }
+    return p.unchecked > 0 ? RUN_UNCHECKED : RUN_VALID;
 }

@@ -10,7 +10,7 @@
 /* Tests every row of the table, or only those of the faults in `fault` (separated by commas). Seeds
  * count up until the fault is detected, for at most options->runs. Prints the results and writes
  * them to faults.txt in the store. The exit status: 0: all were detected; 1: one was not; 2:
- * unknown fault. */
+ * unknown fault; 3: a run was unchecked. */
 int proof(const struct matrix_options *options, const char *fault);
 
 #endif

@@ -11,8 +11,12 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "jepsen/control/audit.h"
 #include "jepsen/control/division.h"
+#include "jepsen/control/result.h"
+#include "jepsen/history/memory.h"
 #include "jepsen/hosts/backup.h"
+#include "jepsen/hosts/failure.h"
 #include "jepsen/hosts/relays.h"
 #include "net/http.h"
 
@@ -23,23 +27,20 @@
 #define READY_S         60  /* until all nodes serve; a slower cluster is a finding */
 #define DRAIN_S         400 /* until open operations have ended and all faults are undone */
 #define FINAL_S         120 /* for the workload's last reads */
+#define OVERTIME_S      60  /* after the faults, for what the run has not seen yet */
 #define TEMPO_MS        4000
 #define HEALTH_MS       2000
 #define HEALTH_PAUSE_NS 200000000u
-#define EDN_MAX         (1u << 20)
 #define SECOND_NS       1000000000u
-/* `weir log verify` and `weir replay --verify` */
-#define ANSWERS_LATE     4 /* their exit status when a node did not answer */
-#define COMPARE_TRIES    6
-#define COMPARE_PAUSE_MS 5000
 
 enum phase {
     PHASE_READY,  /* nodes start */
     PHASE_RELAYS, /* relays start */
     PHASE_START,  /* the workload creates its accounts and clients */
     PHASE_WORK,
-    PHASE_DRAIN, /* no new operations; the nemesis heals */
-    PHASE_HEAL,  /* nodes recover */
+    PHASE_OVERTIME, /* until a broadcast was read, and a request was forwarded */
+    PHASE_DRAIN,    /* no new operations; the nemesis heals */
+    PHASE_HEAL,     /* nodes recover */
     PHASE_FINAL,
     PHASE_STOP,
     PHASE_OVER
@@ -74,7 +75,8 @@ struct run {
     uint64_t health_ns;                           /* time of the next health check */
     struct env_timer tick;
     bool started, final_done, stopped, over;
-    char *edn; /* EDN_MAX */
+    bool has_read_broadcast;
+    struct error missed_fault; /* empty: all took effect */
 };
 
 static volatile sig_atomic_t interrupted;
@@ -128,7 +130,7 @@ struct process *run_process(struct run *run, unsigned slot)
 
 bool run_ending(struct run *run)
 {
-    return run->phase != PHASE_WORK;
+    return run->phase != PHASE_WORK && run->phase != PHASE_OVERTIME;
 }
 
 /* splitmix64 */
@@ -150,6 +152,11 @@ void run_started(struct run *run)
     run->started = true;
 }
 
+void run_broadcast_read(struct run *run)
+{
+    run->has_read_broadcast = true;
+}
+
 void run_final_done(struct run *run)
 {
     run->final_done = true;
@@ -162,17 +169,15 @@ void run_stopped(struct run *run)
 
 static void conclude(struct run *run, enum run_outcome outcome, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Only the first conclusion counts. */
 static void conclude(struct run *run, enum run_outcome outcome, const char *format, ...)
 {
+    char reason[sizeof(run->result->reason)];
     va_list args;
-    if (run->result->reason[0] != '\0') {
-        return;
-    }
-    run->result->outcome = outcome;
     va_start(args, format);
-    (void)vsnprintf(run->result->reason, sizeof(run->result->reason), format, args);
+    (void)vsnprintf(reason, sizeof(reason), format, args);
     va_end(args);
+    failure_save(run->options->dir);
+    result_conclude(run->result, outcome, reason);
 }
 
 void run_failed(struct run *run, const char *why)
@@ -180,29 +185,31 @@ void run_failed(struct run *run, const char *why)
     conclude(run, RUN_UNCHECKED, "%s", why);
 }
 
-static void find(struct run *run, const char *finding)
-{
-    size_t n = strlen(run->result->findings);
-    (void)snprintf(run->result->findings + n, sizeof(run->result->findings) - n, "%s%s",
-                   n > 0 ? " " : "", finding);
-}
-
 void run_found(struct run *run, const char *finding, const char *why)
 {
-    find(run, finding);
-    conclude(run, RUN_INVALID, "%s", why);
+    failure_save(run->options->dir);
+    result_find(run->result, finding, why);
+}
+
+/* The caller frees the text. A final read grows with the run, so it has no fixed limit. */
+static char *format_edn(const char *format, va_list args)
+{
+    char *edn = NULL;
+    int len = vasprintf(&edn, format, args);
+    return memory_need(len >= 0 ? edn : NULL);
 }
 
 void process_invoke(struct process *p, const char *f, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(p->run->edn, EDN_MAX, format, args);
+    char *edn = format_edn(format, args);
     va_end(args);
     (void)snprintf(p->f, sizeof(p->f), "%s", f);
     p->busy = true;
     p->run->result->operations++;
-    history_put(p->run->history, HISTORY_INVOKE, p->number, f, p->run->edn, NULL);
+    history_put(p->run->history, HISTORY_INVOKE, p->number, f, edn, NULL);
+    free(edn);
 }
 
 void process_end(struct process *p, enum history_type type, const char *error, const char *format,
@@ -212,10 +219,11 @@ void process_end(struct process *p, enum history_type type, const char *error, c
     char text[128];
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(run->edn, EDN_MAX, format, args);
+    char *edn = format_edn(format, args);
     va_end(args);
     (void)snprintf(text, sizeof(text), "\"%s\"", error != NULL ? error : "");
-    history_put(run->history, type, p->number, p->f, run->edn, error != NULL ? text : NULL);
+    history_put(run->history, type, p->number, p->f, edn, error != NULL ? text : NULL);
+    free(edn);
     p->busy = false;
     p->number += type == HISTORY_INFO ? run->n_processes : 0;
     uint64_t pause_us = run->options->pause_ms != 0 ? 1000u * (uint64_t)run->options->pause_ms
@@ -240,6 +248,7 @@ static unsigned n_started(const struct run *run)
 
 static void ask_health(struct run *run)
 {
+    const char *path = run->phase == PHASE_HEAL ? "/healthz" : "/readyz";
     for (unsigned i = 0; i < n_started(run); i++) {
         struct health *h = &run->health[i];
         struct error err = {0};
@@ -248,7 +257,7 @@ static void ask_health(struct run *run)
             struct http_call_options call = {.method = "GET",
                                              .host = hosts_at(&run->hosts, i)->address,
                                              .port = HOST_PORT_HTTP,
-                                             .path = "/healthz",
+                                             .path = path,
                                              .headers = "",
                                              .timeout_ms = HEALTH_MS,
                                              .response_max = 1u << 16};
@@ -284,6 +293,7 @@ static const char *find_unhealthy(struct run *run)
 
 static void enter(struct run *run, enum phase phase)
 {
+    failure_forget();
     run->phase = phase;
     run->since_ns = env_now_ns(run->env);
 }
@@ -299,16 +309,18 @@ static void abort_run(struct run *run)
     }
 }
 
-static bool too_long(struct run *run, uint64_t now, uint32_t seconds, enum run_outcome outcome,
+static bool too_long(struct run *run, uint64_t now, uint32_t seconds, const char *finding,
                      const char *what)
 {
     if (now - run->since_ns <= (uint64_t)seconds * SECOND_NS) {
         return false;
     }
-    if (outcome == RUN_INVALID) {
-        find(run, "unavailable");
+    /* A cluster need not recover on a machine that has failed. */
+    if (run->result->outcome != RUN_UNCHECKED) {
+        char why[128];
+        (void)snprintf(why, sizeof(why), "%s within %u s", what, seconds);
+        run_found(run, finding, why);
     }
-    conclude(run, outcome, "%s within %u s", what, seconds);
     abort_run(run);
     return true;
 }
@@ -324,14 +336,25 @@ static bool has_fault(struct run *run)
     return false;
 }
 
+static void fail_setup(struct run *run, int status, const struct error *err)
+{
+    if (status == WEIR_ETIMEOUT) {
+        run_found(run, "not-started", err->text);
+    } else {
+        run_failed(run, err->text);
+    }
+    abort_run(run);
+}
+
 static void begin_relays(struct run *run)
 {
     struct error err = {0};
-    enter(run, PHASE_RELAYS);
-    if (relays_add(&run->hosts, &err) != 0) {
-        conclude(run, RUN_UNCHECKED, "%s", err.text);
-        abort_run(run);
+    int rv = relays_add(&run->hosts, &err);
+    if (rv != 0) {
+        fail_setup(run, rv, &err);
+        return;
     }
+    enter(run, PHASE_RELAYS);
 }
 
 static void begin_workload(struct run *run)
@@ -343,9 +366,9 @@ static void begin_workload(struct run *run)
         abort_run(run);
         return;
     }
-    if (hosts_backup_start(&run->hosts, &run->backup, o->program, o->workload->media, &err) != 0) {
-        conclude(run, RUN_UNCHECKED, "%s", err.text);
-        abort_run(run);
+    int rv = hosts_backup_start(&run->hosts, &run->backup, o->program, o->workload->media, &err);
+    if (rv != 0) {
+        fail_setup(run, rv, &err);
         return;
     }
     if (o->workload->start(run, &run->state, &err) != 0) {
@@ -397,7 +420,12 @@ static void ask_processes(struct run *run, uint64_t now)
 static void end_work(struct run *run)
 {
     struct error err = {0};
-    if (nemesis_stop(run->nemesis, &err) != 0) {
+    int rv = nemesis_stop(run->nemesis, &err);
+    if (rv == WEIR_ETIMEOUT) {
+        run_found(run, "not-settled", err.text);
+    } else if (rv == WEIR_EUNAVAILABLE) {
+        run->missed_fault = err;
+    } else if (rv != 0) {
         conclude(run, RUN_UNCHECKED, "the nemesis: %s", err.text);
     }
     run->nemesis = NULL;
@@ -415,7 +443,7 @@ static uint32_t patience(const struct run *run, uint32_t seconds)
 static void await_hosts(struct run *run, uint64_t now)
 {
     if (!all_healthy(run, now)) {
-        (void)too_long(run, now, READY_S, RUN_UNCHECKED,
+        (void)too_long(run, now, READY_S, "not-started",
                        run->phase == PHASE_READY ? "the cluster does not serve"
                                                  : "the relays do not serve");
     } else if (run->phase == PHASE_READY) {
@@ -425,16 +453,46 @@ static void await_hosts(struct run *run, uint64_t now)
     }
 }
 
-/* The clients of a divided cluster work until the last move has ended. */
-static bool work_is_over(const struct run *run, uint64_t now)
+/* The clients work until the last fault or move has ended. */
+static bool faults_are_over(const struct run *run, uint64_t elapsed_s)
 {
-    if (run_interrupted() || run->result->reason[0] != '\0') {
-        return true;
-    }
-    if (now - run->since_ns <= (uint64_t)run->options->seconds * SECOND_NS) {
+    if (elapsed_s < run->options->seconds) {
         return false;
     }
-    return run->division == NULL || nemesis_done(run->nemesis);
+    return nemesis_done(run->nemesis) || elapsed_s >= run->options->seconds + DRAIN_S;
+}
+
+static bool lacks_broadcast(const struct run *run)
+{
+    return run->options->workload->media && !run->has_read_broadcast;
+}
+
+static bool needs_overtime(const struct run *run)
+{
+    return lacks_broadcast(run) ||
+           (run->division != NULL && division_forwarded(run->division) == 0);
+}
+
+static void work(struct run *run, uint64_t now)
+{
+    uint64_t elapsed_s = (now - run->since_ns) / SECOND_NS;
+    if (run_interrupted() || run->result->outcome != RUN_VALID) {
+        enter(run, PHASE_DRAIN);
+        return;
+    }
+    if (run->phase == PHASE_WORK && faults_are_over(run, elapsed_s)) {
+        enter(run, PHASE_OVERTIME);
+        return;
+    }
+    if (run->phase == PHASE_OVERTIME && (!needs_overtime(run) || elapsed_s >= OVERTIME_S)) {
+        if (lacks_broadcast(run)) {
+            run_found(run, "no-broadcast", "no edge showed a broadcast, even after the faults");
+        }
+        enter(run, PHASE_DRAIN);
+        return;
+    }
+    ask_processes(run, now);
+    division_tick(run->division, now);
 }
 
 static void step(struct run *run, uint64_t now)
@@ -448,29 +506,25 @@ static void step(struct run *run, uint64_t now)
         if (run->started) {
             begin_work(run);
         } else {
-            (void)too_long(run, now, READY_S, RUN_UNCHECKED, "the workload is not ready");
+            (void)too_long(run, now, READY_S, "not-started", "the workload is not ready");
         }
         return;
     case PHASE_WORK:
-        if (work_is_over(run, now)) {
-            enter(run, PHASE_DRAIN);
-        } else {
-            ask_processes(run, now);
-            division_tick(run->division, now);
-        }
+    case PHASE_OVERTIME:
+        work(run, now);
         return;
     case PHASE_DRAIN:
         if (n_busy(run) == 0 && (run_interrupted() || nemesis_done(run->nemesis))) {
             end_work(run);
         } else {
-            (void)too_long(run, now, DRAIN_S, RUN_UNCHECKED, "operations have not ended");
+            (void)too_long(run, now, DRAIN_S, "stuck", "operations have not ended");
         }
         return;
     case PHASE_HEAL:
         if (all_healthy(run, now)) {
             enter(run, PHASE_FINAL);
             run->options->workload->final(run->state);
-        } else if (too_long(run, now, patience(run, READY_S), RUN_INVALID,
+        } else if (too_long(run, now, patience(run, READY_S), "unavailable",
                             "a node did not recover after the faults")) {
             (void)fprintf(stderr, "unhealthy: %s\n", find_unhealthy(run));
         }
@@ -480,7 +534,7 @@ static void step(struct run *run, uint64_t now)
             enter(run, PHASE_STOP);
             run->options->workload->stop(run->state);
         } else {
-            (void)too_long(run, now, patience(run, FINAL_S), RUN_INVALID,
+            (void)too_long(run, now, patience(run, FINAL_S), "unavailable",
                            "the last reads have not ended");
         }
         return;
@@ -560,9 +614,7 @@ static int open_loop(struct run *run, struct error *err)
     }
     run->env = env_loop_env(run->loop);
     run->tick.data = run;
-    run->edn = malloc(EDN_MAX);
-    rv = run->edn == NULL ? error_set(err, WEIR_ENOMEM, "no memory") : 0;
-    rv = rv == 0 ? http_client_new(run->env, &run->http, err) : rv;
+    rv = http_client_new(run->env, &run->http, err);
     rv = rv == 0 ? env_timer_init(run->env, &run->tick) : rv;
     return rv;
 }
@@ -577,71 +629,14 @@ static void close_loop(struct run *run)
     if (run->loop != NULL) {
         env_loop_free(run->loop);
     }
-    free(run->edn);
 }
 
-/* An unexpected exit of a node is a finding, whatever the history says. */
-static void find_crashes(struct run *run)
+/* A run must have tested what it is for. This comes last, so that it hides no finding. */
+static void check_coverage(struct run *run)
 {
-    for (unsigned i = 0; hosts_at(&run->hosts, i) != NULL; i++) {
-        struct host *host = hosts_at(&run->hosts, i);
-        (void)host_runs(host);
-        if (host->crashes > 0) {
-            find(run, "crashed");
-            conclude(run, RUN_INVALID, "%s exited unexpectedly with status %d (see its output)",
-                     host->name, host->crash_status);
-        }
+    if (run->missed_fault.text[0] != '\0') {
+        conclude(run, RUN_UNCHECKED, "the nemesis: %s", run->missed_fault.text);
     }
-}
-
-/* Runs a comparing command of `weir`. It is retried only when a node does not answer. It gets the
- * nodes' faults too, because a fault that only the nodes have would appear as a difference. */
-static int compare(struct run *run, const char *command)
-{
-    const struct run_options *o = run->options;
-    bool faulty = o->environment != NULL && !o->environment_of_one;
-    int status = ANSWERS_LATE;
-    for (unsigned i = 0; i < COMPARE_TRIES && status == ANSWERS_LATE; i++) {
-        hosts_pause_ms(i == 0 ? 0 : COMPARE_PAUSE_MS);
-        status = hosts_runf(&run->hosts, "env %s %s %s --config %s/client.conf",
-                            faulty ? o->environment : "", o->program, command, run->hosts.work);
-    }
-    return status;
-}
-
-static int compare_views(struct run *run)
-{
-    for (unsigned i = 0; i < COMPARE_TRIES; i++) {
-        hosts_pause_ms(i == 0 ? 0 : COMPARE_PAUSE_MS);
-        int status = compare(run, "replay --verify");
-        if (status != 0 || !run->hosts.divided || division_has_compared_homes(&run->hosts)) {
-            return status;
-        }
-    }
-    return ANSWERS_LATE;
-}
-
-/* All replicas must be equal, and all views equal to the fold of their log. */
-static void compare_replicas(struct run *run)
-{
-    if (run->result->reason[0] != '\0') {
-        return;
-    }
-    int status = compare(run, "log verify");
-    if (status != 0) {
-        find(run, status == ANSWERS_LATE ? "unavailable" : "replicas-differ");
-        conclude(run, RUN_INVALID, "weir log verify finds differences (see commands)");
-    }
-    status = run->options->workload->views ? compare_views(run) : 0;
-    if (status != 0) {
-        find(run, status == ANSWERS_LATE ? "unavailable" : "views-differ");
-        conclude(run, RUN_INVALID, "weir replay --verify finds differences (see commands)");
-    }
-}
-
-/* A divided run must have tested what it is for. */
-static void check_division(struct run *run)
-{
     if (run->division == NULL) {
         return;
     }
@@ -651,45 +646,6 @@ static void check_division(struct run *run)
         conclude(run, RUN_UNCHECKED, "no home has moved");
     } else if (run->result->forwarded == 0) {
         conclude(run, RUN_UNCHECKED, "no request was forwarded to a home");
-    }
-}
-
-/* The backup has run through all faults. Now it is killed, continued and verified. */
-static void check_backup(struct run *run)
-{
-    const char *work = run->hosts.work;
-    char again[512], verify[512];
-    bool has_run = hosts_backup_kill(&run->backup);
-    if (run->result->reason[0] != '\0') {
-        return;
-    }
-    (void)snprintf(again, sizeof(again), "backup run %s/backup --once", work);
-    (void)snprintf(verify, sizeof(verify), "backup verify %s/backup --key %s/backup.key", work,
-                   work);
-    if (!has_run) {
-        find(run, "backup-failed");
-        conclude(run, RUN_INVALID, "weir backup run has exited (see backup.output)");
-    } else if (compare(run, again) != 0 || compare(run, verify) != 0) {
-        find(run, "backup-failed");
-        conclude(run, RUN_INVALID, "the backup can't be continued or restored (see commands)");
-    } else {
-        (void)hosts_runf(&run->hosts, "rm -rf %s/backup", work);
-    }
-}
-
-/* By the nodes' output: at most one of them was elected in each term of a group. */
-static void find_two_leaders(struct run *run)
-{
-    char line[1024];
-    (void)snprintf(line, sizeof(line),
-                   "awk '/ raft_leader_elected / { match($0, /group=[0-9]+ term=[0-9]+/);"
-                   " k = substr($0, RSTART, RLENGTH);"
-                   " if (k in by && by[k] != FILENAME) { print \"two leaders:\", k; bad = 1 }"
-                   " by[k] = FILENAME } END { exit bad }' %s/n*/output",
-                   run->hosts.work);
-    if (hosts_run(&run->hosts, (const char *const[]){"sh", "-c", line, NULL}) == 1) {
-        find(run, "two-leaders");
-        conclude(run, RUN_INVALID, "two nodes were elected in one term (see commands)");
     }
 }
 
@@ -705,8 +661,6 @@ static void check_history(struct run *run)
     int status = system(line);
     int verdict = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     if (verdict == 1) {
-        /* An invalid history counts more than later findings. */
-        run->result->reason[0] = '\0';
         conclude(run, RUN_INVALID, "the history is not valid (see verdict.edn)");
     } else if (verdict != 0) {
         conclude(run, RUN_UNCHECKED, "the checker could not decide (see verdict.edn, commands)");
@@ -757,6 +711,7 @@ void run_once(const struct run_options *options, struct run_result *ret_result)
     run->options = options;
     run->result = ret_result;
     run->random = options->seed ^ 0x57454952u;
+    failure_forget();
     make_processes(run);
     int rv = open_loop(run, &err);
     rv = rv == 0 ? raise_cluster(run, &err) : rv;
@@ -772,11 +727,11 @@ void run_once(const struct run_options *options, struct run_result *ret_result)
         }
         ret_result->seconds = (double)(env_now_ns(run->env) - began_ns) / 1e9;
         ret_result->faults = run->world.faults;
-        find_crashes(run);
-        compare_replicas(run);
-        check_division(run);
-        check_backup(run);
-        find_two_leaders(run);
+        audit_cluster(&(struct audit){.options = options,
+                                      .hosts = &run->hosts,
+                                      .backup = &run->backup,
+                                      .result = ret_result});
+        check_coverage(run);
     }
     close_loop(run);
     hosts_close(&run->hosts);

@@ -25,6 +25,7 @@ struct run_options {
     const char *dir;             /* results; created */
     const char *program;         /* weir */
     const char *other;           /* another build of it, for upgrades; may be NULL */
+    const char *other_name;      /* as the user gave it; may be NULL */
     const char *tools;           /* folder of weir-jepsen-delay */
     const char *checker;         /* weir-check */
     const char *environment;     /* of the nodes: a fault build's switch; may be NULL */
@@ -38,8 +39,9 @@ struct run_result {
     char reason[512]; /* why it is unchecked or invalid */
     /* Findings outside of the history, separated by blanks: unavailable (the cluster does not
      * recover after healing), crashed, replicas-differ, views-differ, unreadable (a reader received
-     * damaged data), two-leaders (in one term), backup-failed, copies-missing, gateway-silent. */
-    char findings[96];
+     * damaged data), two-leaders (in one term), backup-failed, copies-missing, gateway-silent,
+     * and those in jepsen/README.md. */
+    char findings[192];
     double seconds;
     uint64_t operations;
     unsigned faults;

@@ -15,12 +15,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "jepsen/hosts/failure.h"
+
 #define RUNS_MAX  16
 #define ARGV_MAX  32
 #define LINE_MAX_ 1024
 /* $LIB: the dynamic loader replaces it with this machine's library folder. */
 #define FAKETIME        "/usr/$LIB/faketime/libfaketime.so.1"
-#define MAPS_TRIES      20
+#define MAPS_TRIES      600
 #define MAPS_PAUSE_MS   50
 #define OUTPUT_MAX      256
 #define ENVIRONMENT_MAX 12
@@ -51,19 +53,17 @@ static void send_output(const char *path)
     }
 }
 
-static int run(const struct hosts *h, const char *netns, const char *const argv[])
+static int run_into(const char *output, const char *netns, const char *const argv[])
 {
-    char output[OUTPUT_MAX];
     int status = 0;
-    (void)snprintf(output, sizeof(output), "%s/commands", h->work);
     pid_t pid = fork();
     if (pid == 0) {
         send_output(output);
-        if (netns != NULL) {
-            enter(netns);
-        }
         for (unsigned i = 0; argv[i] != NULL; i++) {
             (void)dprintf(1, "%s%s", argv[i], argv[i + 1] != NULL ? " " : "\n");
+        }
+        if (netns != NULL) {
+            enter(netns);
         }
         (void)execvp(argv[0], (char *const *)(uintptr_t)argv);
         (void)dprintf(2, "%s: %s\n", argv[0], strerror(errno));
@@ -71,6 +71,19 @@ static int run(const struct hosts *h, const char *netns, const char *const argv[
     }
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {}
     return pid < 0 ? 126 : WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+static int run(const struct hosts *h, const char *netns, const char *const argv[])
+{
+    char output[OUTPUT_MAX];
+    struct stat before = {0};
+    (void)snprintf(output, sizeof(output), "%s/%s", h->work, h->closing ? "cleanup" : "commands");
+    (void)stat(output, &before);
+    int status = run_into(output, netns, argv);
+    if (status != 0 && !h->closing) {
+        failure_note(output, before.st_size, status);
+    }
+    return status;
 }
 
 int hosts_run(const struct hosts *h, const char *const argv[])
@@ -630,6 +643,7 @@ int hosts_open(struct hosts *h, const struct hosts_options *o, struct error *err
 
 void hosts_close(struct hosts *h)
 {
+    h->closing = true;
     for (unsigned i = 0; i < h->n_relays; i++) {
         host_signal(&h->relays[i], SIGKILL);
     }

@@ -61,6 +61,7 @@ struct host {
 struct hosts {
     unsigned run; /* R */
     int lock_fd;
+    bool closing; /* commands go to <work>/cleanup, so that <work>/commands ends with the run */
     bool fake_clock, tls;
     bool network, disks; /* each host's own, rather than shared */
     bool lose_names;     /* nodes log the file names they change: names.h */
@@ -121,7 +122,7 @@ int host_start(struct hosts *h, struct host *host, struct error *err);
 /* Waits for the process to end, unless the signal is SIGSTOP or SIGCONT. */
 void host_signal(struct host *host, int signal);
 /* True when the node has loaded the library that changes its clock: the loader silently ignores a
- * missing one. Waits a moment for a node that has just started. */
+ * missing one. Waits for a node that has just started. */
 bool host_clock_is_fake(const struct host *host);
 /* Detects (and counts) unexpected exits. */
 bool host_runs(struct host *host);

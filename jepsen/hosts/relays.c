@@ -3,10 +3,14 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #define PATH_SIZE 256
 #define LINE_SIZE 1024
+#define ADD_S     60
+#define RETRY_MS  300
 
+/* A new cluster refuses relays until it has raised its level of fold rules. */
 static int write_token(const struct hosts *h, const struct host *relay, struct error *err)
 {
     char line[LINE_SIZE];
@@ -14,8 +18,15 @@ static int write_token(const struct hosts *h, const struct host *relay, struct e
                    "'%s' relays add %s --public http://%s:%d --config '%s/client.conf' >'%s/token'",
                    relay->program, relay->name, relay->address, HOST_PORT_HTTP, h->work,
                    relay->dir);
-    if (hosts_run(h, (const char *const[]){"sh", "-c", line, NULL}) != 0) {
-        return error_set(err, WEIR_EIO, "%s: no token (see %s/commands)", relay->name, h->work);
+    time_t end = time(NULL) + ADD_S;
+    while (hosts_run(h, (const char *const[]){"sh", "-c", line, NULL}) != 0) {
+        if (time(NULL) >= end) {
+            return error_set(err, WEIR_ETIMEOUT, "%s: no token within %d s", relay->name, ADD_S);
+        }
+        hosts_pause_ms(RETRY_MS);
+        /* Only the answer may have been lost, and a token is shown once. */
+        (void)hosts_runf(h, "%s relays revoke %s --config %s/client.conf", relay->program,
+                         relay->name, h->work);
     }
     return 0;
 }

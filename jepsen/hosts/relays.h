@@ -4,7 +4,8 @@
 
 #include "jepsen/hosts/hosts.h"
 
-/* Gets a token for each relay from the running cluster, and starts the relays. */
+/* Gets a token for each relay from the running cluster, and starts the relays. WEIR_ETIMEOUT:
+ * the cluster gave none. */
 int relays_add(struct hosts *h, struct error *err);
 /* Starts every relay that is down. */
 int relays_start(struct hosts *h, struct error *err);

@@ -105,8 +105,7 @@ static int change(struct nemesis_world *w, const char *verb, const char *rest, s
             return 0;
         }
     }
-    return error_set(err, WEIR_EUNAVAILABLE, "weir cluster %s %s failed (see commands)", verb,
-                     rest);
+    return error_set(err, WEIR_ETIMEOUT, "weir cluster %s %s failed (see commands)", verb, rest);
 }
 
 int homes_drain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)

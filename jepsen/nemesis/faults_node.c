@@ -155,6 +155,9 @@ static int roll(struct nemesis_world *w, const char *program, struct error *err)
         }
         rv = host_start(w->hosts, host, err);
         rv = rv == 0 ? nemesis_settle(w, err) : rv;
+        if (rv == WEIR_ETIMEOUT && nemesis_end_others(w)) {
+            rv = nemesis_settle(w, err);
+        }
     }
     return rv;
 }

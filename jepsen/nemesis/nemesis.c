@@ -8,11 +8,14 @@
 #include <string.h>
 #include <time.h>
 
-#define SETTLE_S   60
-#define ACTIVE_MAX 2
-#define CHOSEN_MAX 64
-#define MIX        "mix"
-#define SLICE_NS   50000000 /* interval of checks for the end */
+#include "jepsen/hosts/failure.h"
+
+#define EXTRA_ROUNDS 10
+#define SETTLE_S     60
+#define ACTIVE_MAX   2
+#define CHOSEN_MAX   64
+#define MIX          "mix"
+#define SLICE_NS     50000000 /* interval of checks for the end */
 
 struct nemesis {
     struct nemesis_world *w;
@@ -135,6 +138,7 @@ int nemesis_settle(struct nemesis_world *w, struct error *err)
                          w->hosts->work);
         pause_ns(500000000u);
     } while (now_ns() < end_ns);
+    failure_save(w->hosts->work);
     return error_set(err, WEIR_ETIMEOUT, "the cluster is not in step after %d s", SETTLE_S);
 }
 
@@ -303,7 +307,16 @@ static void begin_fault(struct nemesis *n, const struct fault *f)
     n->w->alone = count_disturbing(n) == 0;
     n->tried[f - nemesis_faults] = true;
     record(n, "begin", f, "nil"); /* logged first: a rolling restart takes a while */
-    n->status = f->begin(n->w, what, &n->error);
+    failure_forget();
+    struct error err = {0};
+    n->w->beginning = n;
+    int rv = f->begin(n->w, what, &err);
+    n->w->beginning = NULL;
+    if (rv != 0 && n->status == 0) {
+        n->status = rv;
+        n->error = err;
+        failure_save(n->w->hosts->work);
+    }
     record(n, "start", f, what);
     memcpy(n->hit[n->n_active], n->w->hit, sizeof(n->w->hit));
     memcpy(n->missed[n->n_active], n->w->missed, sizeof(n->w->missed));
@@ -338,6 +351,7 @@ static void end_faults(struct nemesis *n)
         struct error err = {0};
         memcpy(n->w->hit, n->hit[i], sizeof(n->w->hit));
         memcpy(n->w->missed, n->missed[i], sizeof(n->w->missed));
+        failure_forget();
         int rv = f->end(n->w, what, &err);
         record(n, "stop", f, what);
         if (n->status == 0 && rv == 0) {
@@ -345,6 +359,7 @@ static void end_faults(struct nemesis *n)
         }
         settles |= f->settles;
         if (rv != 0 && n->status == 0) {
+            failure_save(n->w->hosts->work);
             n->status = error_set(&n->error, rv, "%s: %s", f->name, err.text);
         }
     }
@@ -352,6 +367,21 @@ static void end_faults(struct nemesis *n)
         n->status = nemesis_settle(n->w, &why);
         n->error = why;
     }
+}
+
+bool nemesis_end_others(struct nemesis_world *w)
+{
+    struct nemesis *n = w->beginning;
+    bool hit[HOSTS_MAX];
+    if (n == NULL || n->n_active == 0) {
+        return false;
+    }
+    w->beginning = NULL;
+    memcpy(hit, w->hit, sizeof(hit));
+    end_faults(n);
+    memcpy(w->hit, hit, sizeof(hit));
+    w->missed[0] = '\0';
+    return n->status == 0;
 }
 
 /* Sleeps. False: the schedule is over. */
@@ -428,6 +458,34 @@ static bool has_round(struct nemesis *n, bool is_first)
     return in_time && n->n_chosen > 0;
 }
 
+/* A fault that the run still needs in order to count; NULL: none. */
+static const struct fault *find_missing(const struct nemesis *n)
+{
+    for (unsigned i = 0; i < nemesis_n_faults; i++) {
+        if (n->tried[i] && !n->took_effect[i]) {
+            return &nemesis_faults[i];
+        }
+    }
+    return n->n_chosen > 0 && n->w->faults == 0 ? n->chosen[0] : NULL;
+}
+
+/* The end of the time can cut a fault short, and on a busy machine it can precede the first. */
+static void inject_missing(struct nemesis *n)
+{
+    n->end_ns = UINT64_MAX;
+    for (unsigned round = 0; round < EXTRA_ROUNDS && n->status == 0; round++) {
+        const struct fault *f = find_missing(n);
+        if (f == NULL || !wait_for(n, n->options.quiet_ms)) {
+            return;
+        }
+        begin_fault(n, f);
+        if (n->status == 0) {
+            (void)wait_for(n, n->options.fault_ms);
+        }
+        end_faults(n);
+    }
+}
+
 static void *work(void *arg)
 {
     struct nemesis *n = arg;
@@ -443,6 +501,7 @@ static void *work(void *arg)
         }
         end_faults(n);
     }
+    inject_missing(n);
     if (nemesis_start_all(n->w, &err) != 0 && n->status == 0) {
         n->status = WEIR_EIO;
         n->error = err;
@@ -493,7 +552,7 @@ static int check_effects(const struct nemesis *n, struct error *err)
     }
     return n->n_chosen == 0 || n->w->faults > 0
                ? 0
-               : error_set(err, WEIR_EUNAVAILABLE, "no fault was injected: the run was too short");
+               : error_set(err, WEIR_EUNAVAILABLE, "no fault was injected: the run ended early");
 }
 
 int nemesis_stop(struct nemesis *n, struct error *err)

@@ -2,8 +2,8 @@
  * how it begins, how it ends, and what it excludes. The nemesis has its own thread (its commands
  * block) and writes its actions into the history.
  *
- * A fault counts only if it took effect. A run in which a kind of fault was tried and never took
- * effect is unchecked.
+ * A fault counts only if it took effect. If none has, or a kind was tried and never took effect,
+ * up to ten more rounds follow after the time. If they don't change that, the run is unchecked.
  *
  * The schedule depends on the seed alone: quiet, a fault (of a mix sometimes two), quiet, ...; at
  * the end everything is healed. The same seed gives the same schedule (not the same run).
@@ -24,6 +24,7 @@ struct nemesis;
 struct nemesis_world {
     struct hosts *hosts;
     struct history *history;
+    struct nemesis *beginning;  /* NULL except during a fault's begin */
     const char *program;        /* weir */
     const char *other_program;  /* another build of it, for upgrades; NULL: none */
     bool media;                 /* nodes transcode */
@@ -63,8 +64,7 @@ struct fault {
     bool by_name_only;    /* not in a mix: it needs healthy nodes, and lasts long */
     bool rolls;           /* its begin waits for all replicas, which a partition prevents */
     bool settles;         /* replicas must be in step again before the next fault */
-    /* `what` is EDN: the targets. Negative: the fault could not be injected, and the run is
-     * unchecked. */
+    /* `what` is EDN: the targets. Errors: see nemesis_stop. */
     int (*begin)(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err);
     int (*end)(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err);
 };
@@ -84,6 +84,9 @@ unsigned nemesis_minority(const struct nemesis_world *w);
  * it. */
 void nemesis_missed(struct nemesis_world *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* For a begin that has waited for the cluster in vain: ends the other faults, which may be the
+ * cause. True: there were some, and the wait can start again. */
+bool nemesis_end_others(struct nemesis_world *w);
 /* Starts every member that is down. */
 int nemesis_start_all(struct nemesis_world *w, struct error *err);
 /* Waits until every partition has all its replicas, in step (`weir cluster status`). WEIR_ETIMEOUT
@@ -103,7 +106,10 @@ int nemesis_start(struct nemesis_world *world, const struct nemesis_options *opt
                   struct nemesis **ret_nemesis, struct error *err);
 /* Everything is healed and every node runs. Any thread. */
 bool nemesis_done(const struct nemesis *n);
-/* Stops the schedule, heals, waits, frees. Negative: a fault could not be injected or undone. */
+/* Stops the schedule, heals, waits, frees. Errors:
+ *   WEIR_ETIMEOUT      the cluster has not completed a change: the run is invalid
+ *   WEIR_EUNAVAILABLE  a fault had no effect; the cluster is healed
+ *   others             the machine could not inject or undo a fault */
 int nemesis_stop(struct nemesis *n, struct error *err);
 /* Why a cluster that began with so many `nodes` can't have a fault; NULL: it can. */
 const char *nemesis_lacks(const struct fault *f, unsigned nodes, bool other, bool network,

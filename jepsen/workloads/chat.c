@@ -204,18 +204,6 @@ static int room_of(json_t *m)
     return room != NULL && strncmp(room, "room", 4) == 0 ? (int)strtol(room + 4, NULL, 10) : -1;
 }
 
-static void show(struct worker *w, unsigned room, const char *type, json_t *m)
-{
-    struct bytes *out = &w->events[room];
-    if (!chat_wire_event(out, type, m)) {
-        return;
-    }
-    if (bytes_error(out) != 0) {
-        run_failed(w->chat->run, "too many events for a listener");
-    }
-    w->seen[room] = number(m, "offset");
-}
-
 static const char *gateway_of(const struct worker *w)
 {
     return host_of(w)->name;
@@ -235,6 +223,24 @@ static void recv_end(struct worker *w, unsigned room)
                 gateway_of(w), (int)w->events[room].len, (const char *)w->events[room].data);
     bytes_reset(&w->events[room]);
     w->p->next_ns = 0;
+}
+
+static void show(struct worker *w, unsigned room, const char *type, json_t *m)
+{
+    struct bytes *out = &w->events[room];
+    if (!chat_wire_event(out, type, m)) {
+        return;
+    }
+    if (bytes_error(out) != 0) {
+        run_failed(w->chat->run, "no memory for a listener's events");
+    }
+    w->seen[room] = number(m, "offset");
+    if (out->len > EVENTS_MAX / 2) { /* a burst can fill the buffer before the next sweep */
+        if (!w->receiving) {
+            recv_begin(w);
+        }
+        recv_end(w, room);
+    }
 }
 
 static unsigned fullest(const struct worker *w)
@@ -296,7 +302,7 @@ static void on_message(void *data, struct ws_client *c, const char *text, size_t
     (void)c;
     w->received_ns = now_of(w->chat);
     if (type == NULL) {
-        run_failed(w->chat->run, "a gateway sent invalid JSON");
+        run_found(w->chat->run, "malformed-event", "a gateway sent invalid JSON");
     } else if (strcmp(type, "authed") == 0) {
         w->authed = true;
     } else if (strcmp(type, "ack") == 0 && is_about_request(w, m)) {

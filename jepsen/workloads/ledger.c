@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "jepsen/workloads/web.h"
 
 #define CHANNELS  3
@@ -26,7 +27,8 @@
 #define PERIOD_S  2592000 /* of a payment */
 /* Files with one word that every machine has: they stand for the provider's secrets. */
 #define SECRET_FILE "/proc/sys/kernel/random/boot_id"
-#define EDN_BYTES   (256u << 10)
+#define EDN_BYTES   (1u << 30)
+#define RETRY_US    200000u /* after a final read that failed */
 
 static const int prices[] = {0, 499, 999, 2499};
 
@@ -63,9 +65,8 @@ struct ledger {
     unsigned node, partition;
     bool reading;
     json_t *accounts;
-    char *edn;
-    size_t len;
-    char secret[64]; /* signs the provider's reports */
+    struct bytes entries; /* their keys, as EDN */
+    char secret[64];      /* signs the provider's reports */
 };
 
 /* --- Texts --- */
@@ -252,11 +253,15 @@ static void next(void *state, struct process *p)
 /* --- The end: repeats open bookings until they are answered, then reads all nodes --- */
 
 static void read_node(struct ledger *all);
+static void on_final(struct env_timer *timer);
 
-static void fail_final(struct ledger *all, const char *why)
+/* The run limits the total time. */
+static void read_node_again(struct ledger *all, const char *error)
 {
-    run_failed(all->run, why);
-    run_final_done(all->run);
+    process_end(all->workers[0].p, HISTORY_FAIL, error, "nil");
+    json_decref(all->accounts);
+    all->accounts = NULL;
+    env_timer_start(&all->timer, RETRY_US, on_final);
 }
 
 static void on_page(void *data, int status, json_t *answer)
@@ -266,17 +271,17 @@ static void on_page(void *data, int status, json_t *answer)
     size_t i;
     json_t *entry, *more;
     if (web_outcome(status, answer, &error) != HISTORY_OK) {
-        fail_final(all, "the ledger entries can't be read");
+        read_node_again(all, error);
         return;
     }
     json_array_foreach(json_object_get(answer, "entries"), i, entry)
     {
-        all->len += (size_t)snprintf(all->edn + all->len, EDN_BYTES - all->len, " \"%s\"",
-                                     json_string_value(json_object_get(entry, "key")));
+        bytes_printf(&all->entries, " \"%s\"", json_string_value(json_object_get(entry, "key")));
     }
     more = json_object_get(answer, "next");
-    if (all->len + 1024 > EDN_BYTES) {
-        fail_final(all, "too many entries for this workload");
+    if (bytes_error(&all->entries) != 0) {
+        run_failed(all->run, "no memory for the ledger's entries");
+        run_final_done(all->run);
         return;
     }
     char path[128];
@@ -292,7 +297,8 @@ static void on_page(void *data, int status, json_t *answer)
         char accounts[2048];
         (void)put_accounts(all->accounts, accounts, sizeof(accounts));
         process_end(all->workers[0].p, HISTORY_OK, NULL,
-                    "{:accounts %s, :entries [%s], :final? true}", accounts, all->edn);
+                    "{:accounts %s, :entries [%.*s], :final? true}", accounts,
+                    (int)all->entries.len, (const char *)all->entries.data);
         json_decref(all->accounts);
         all->accounts = NULL;
         all->node++;
@@ -307,13 +313,12 @@ static void on_balances(void *data, int status, json_t *answer)
     struct ledger *all = data;
     const char *error = NULL;
     if (web_outcome(status, answer, &error) != HISTORY_OK) {
-        fail_final(all, "the balances can't be read");
+        read_node_again(all, error);
         return;
     }
     all->accounts = json_incref(json_object_get(answer, "balances_minor"));
     all->partition = 0;
-    all->len = 0;
-    all->edn[0] = '\0';
+    bytes_reset(&all->entries);
     web_ask(all->web, &run_hosts(all->run)->at[all->node], "GET",
             "/api/admin/ledger/entries?partition=0&limit=200&from=0", NULL, on_page, all);
 }
@@ -399,14 +404,14 @@ static int start(struct run *run, void **ret_state, struct error *err)
     all->run = run;
     all->n = run_n_processes(run);
     all->workers = calloc(all->n, sizeof(*all->workers));
-    all->edn = malloc(EDN_BYTES);
+    bytes_init(&all->entries, EDN_BYTES);
     FILE *file = fopen(SECRET_FILE, "r");
     if (file == NULL || fscanf(file, "%63s", all->secret) != 1) {
         return error_set(err, WEIR_ENOTFOUND, "no " SECRET_FILE);
     }
     (void)fclose(file);
-    int rv = all->workers == NULL || all->edn == NULL ? error_set(err, WEIR_ENOMEM, "no memory")
-                                                      : web_open(run, &all->web, err);
+    int rv = all->workers == NULL ? error_set(err, WEIR_ENOMEM, "no memory")
+                                  : web_open(run, &all->web, err);
     rv = rv == 0 ? env_timer_init(run_env(run), &all->timer) : rv;
     if (rv != 0) {
         return rv;
@@ -429,7 +434,7 @@ static void stop(void *state)
     web_close(all->web);
     json_decref(all->accounts);
     free(all->workers);
-    free(all->edn);
+    bytes_close(&all->entries);
     free(all);
     run_stopped(run);
 }

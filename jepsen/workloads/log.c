@@ -17,6 +17,7 @@
 #define READERS_AGAIN 60 /* one in so many polls is replaced by an assignment */
 #define COMMITS       4  /* one in so many of a group's operations is a commit */
 #define FINAL_US      5000u
+#define ENDS_RETRY_US 200000u
 
 static void poll_end(struct log_worker *w);
 
@@ -37,7 +38,7 @@ void log_take(struct log_worker *w, uint32_t key, int64_t offset, const void *va
         memcpy(text, value, len < sizeof(text) ? len : sizeof(text) - 1);
     }
     if (w->n == LOG_BUFFER_MAX) {
-        run_failed(w->log->run, "a reader's buffer is full");
+        run_found(w->log->run, "pause-ignored", "a paused consumer delivered more records");
         return;
     }
     w->buffer[(w->first + w->n++) % LOG_BUFFER_MAX] =
@@ -99,7 +100,11 @@ static void send_one(struct log_worker *w)
     w->key = (uint32_t)run_random(log->run, LOG_KEYS);
     w->value = log->values[w->key]++;
     int n = snprintf(text, sizeof(text), "%" PRId64, w->value);
-    process_invoke(w->p, "send", "[[:send %u %" PRId64 "]]", w->key, w->value);
+    char producer[32] = "";
+    if (log->driver->keeps_order) {
+        (void)snprintf(producer, sizeof(producer), ", :producer %u", w->p->slot);
+    }
+    process_invoke(w->p, "send", "[[:send %u %" PRId64 "]]%s", w->key, w->value, producer);
     log->driver->send(w, text, (size_t)n);
 }
 
@@ -360,11 +365,22 @@ static void on_final(struct env_timer *timer)
     }
 }
 
+static void on_ends_retry(struct env_timer *timer)
+{
+    log_final(timer->data);
+}
+
 void log_end_read(struct log *log, uint32_t key, int64_t end)
 {
     log->ends[key] = end;
-    if (--log->ends_missing > 0) {
+    if (--log->ends_missing > 0 || log->stopping) {
         return;
+    }
+    for (unsigned k = 0; k < LOG_KEYS; k++) {
+        if (log->ends[k] < 0) {
+            env_timer_start(&log->timer, ENDS_RETRY_US, on_ends_retry);
+            return;
+        }
     }
     for (unsigned i = 0; i < log->n; i++) {
         if (log->workers[i].role == LOG_READER) {
@@ -423,6 +439,7 @@ void log_closed(struct log *log)
 void log_stop(void *state)
 {
     struct log *log = state;
+    log->stopping = true;
     env_timer_close(&log->timer);
     for (unsigned i = 0; i < log->n; i++) {
         env_timer_close(&log->workers[i].timer);

@@ -49,12 +49,15 @@ struct log {
     int64_t given[LOG_KEYS]; /* next offset not yet received by a member of the group */
     int64_t ends[LOG_KEYS];  /* at the end */
     unsigned ends_missing;
+    bool stopping;
     struct env_timer timer;
 };
 
 /* A function that has a result names the call below with which it reports it. */
 struct log_driver {
     unsigned crashes; /* one in so many of a member's operations is a crash */
+    /* A producer keeps the order of its sends also after one with an unknown outcome. */
+    bool keeps_order;
     int (*open)(struct log *log, struct error *err);                /* run_started */
     void (*send)(struct log_worker *w, const char *text, size_t n); /* log_sent; to w->key */
     /* Reads these keys from the start, and no others. `mask`: a bit per key. */
@@ -78,6 +81,7 @@ void log_key_revoked(struct log_worker *w, uint32_t key);
 /* HISTORY_INFO drops the member. */
 void log_committed(struct log_worker *w, enum history_type type, const char *error);
 void log_dropped(struct log_worker *w);
+/* A negative `end` is a failure. All ends are then read again, until the run's time limit. */
 void log_end_read(struct log *log, uint32_t key, int64_t end);
 void log_closed(struct log *log);
 

@@ -11,7 +11,6 @@
 #define TICK_US        2000u
 #define RECORDS_A_TICK 256
 #define QUERY_MS       2000
-#define END_TRIES      15
 #define VERSION_2_3    0x020300ff
 
 struct client {
@@ -320,18 +319,10 @@ static bool read_end(const struct log *log, int32_t key, int64_t *ret_end)
 /* Blocks the loop; no operation is open. */
 static void read_ends(struct log *log)
 {
-    const struct timespec pause = {.tv_sec = 1};
-    unsigned failures = 0;
     for (int32_t k = 0; k < LOG_KEYS; k++) {
         int64_t end = 0;
-        while (!read_end(log, k, &end)) {
-            if (++failures == END_TRIES) {
-                run_failed(log->run, "the end of a partition can't be read");
-                return;
-            }
-            (void)nanosleep(&pause, NULL);
-        }
-        log_end_read(log, (uint32_t)k, end);
+        bool is_read = read_end(log, k, &end);
+        log_end_read(log, (uint32_t)k, is_read ? end : -1);
     }
 }
 

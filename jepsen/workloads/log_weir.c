@@ -89,7 +89,7 @@ static void on_failed(void *data, struct weir_consumer *consumer, int status, co
     if (status == WEIR_ECORRUPT) {
         run_found(w->log->run, "unreadable", why);
     } else {
-        run_failed(w->log->run, why);
+        run_found(w->log->run, "consumer-stopped", why);
     }
 }
 
@@ -214,11 +214,7 @@ static void on_offsets(struct weir_offsets_req *req, int status)
 {
     struct log *log = req->data;
     const struct all_clients *all = log->clients;
-    if (status != 0) {
-        run_failed(log->run, "the end of a partition can't be read");
-        return;
-    }
-    log_end_read(log, (uint32_t)(req - all->offsets), req->high_watermark);
+    log_end_read(log, (uint32_t)(req - all->offsets), status == 0 ? req->high_watermark : -1);
 }
 
 static void read_ends(struct log *log)
@@ -237,12 +233,15 @@ static void on_topic(struct weir_topic_req *req, int status, uint32_t n)
 {
     struct log *log = req->data;
     struct all_clients *all = log->clients;
+    if (status == WEIR_ECLOSED) { /* the end of the run */
+        return;
+    }
     if (status == WEIR_ETIMEOUT) { /* the run limits the total time */
         weir_topic(all->at[0].weir, LOG_TOPIC, &all->topic, on_topic);
         return;
     }
     if (status != 0 || n != LOG_KEYS) {
-        run_failed(log->run, "the topic is missing");
+        run_found(log->run, "topic-missing", "the topic is missing");
     }
     run_started(log->run);
 }
@@ -286,6 +285,7 @@ static void close_clients(struct log *log)
 static int start(struct run *run, void **ret_state, struct error *err)
 {
     static const struct log_driver driver = {.crashes = 150,
+                                             .keeps_order = true,
                                              .open = open_clients,
                                              .send = send_record,
                                              .assign = assign,

@@ -215,7 +215,7 @@ static void on_playlist(void *data, int status, struct http_body *body)
     if (status == 200 && body != NULL) {
         const char *wrong = hls_parse(body->data, body->len, &pl->playlist);
         if (wrong != NULL) {
-            run_failed(pl->stage->run, wrong);
+            run_found(pl->stage->run, "malformed-playlist", wrong);
             return;
         }
         take_playlist(pl);

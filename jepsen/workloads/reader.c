@@ -72,6 +72,7 @@ static void finish(struct reader *r)
         at += put_part(r->text + at, READER_TEXT - at, &p->parts[i],
                        known(v, number_of(&p->parts[i])));
     }
+    run_broadcast_read(r->stage->run);
     r->text[at] = '\0';
     if (p->hinted && !p->ended) {
         (void)snprintf(where, sizeof(where), ", :offset %" PRIu64 ", :hash %" PRIu32,

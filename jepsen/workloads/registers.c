@@ -33,6 +33,8 @@
 #define CRASHES      25                   /* one in so many of a process's operations is a crash */
 #define WRITE_NS     UINT64_C(1000000000) /* timeout of writes */
 #define NEAR_NS      UINT64_C(250000000)  /* timeout of reads near a node */
+/* Each write without a known outcome doubles the orders that the checker may have to search. */
+#define UNDECIDED_MAX 8
 
 enum action { READ, WRITE, CAS };
 
@@ -72,6 +74,7 @@ struct registers {
     struct worker *workers;
     unsigned n;
     uint64_t operations;
+    uint8_t undecided[KEYS_MAX]; /* writes that are open, or have an unknown outcome */
     struct env_timer sweep;
     struct weir_topic_req topic;
 };
@@ -98,6 +101,9 @@ static void finish(struct worker *w, enum history_type type, const char *error)
     put_value(w->a, a);
     put_value(w->b, b);
     w->waiting = false;
+    if (w->action != READ && type != HISTORY_INFO) {
+        w->all->undecided[w->key]--;
+    }
     if (w->action == CAS) {
         process_end(w->p, type, error, "[%u [%s %s]]", w->key, a, b);
     } else {
@@ -143,7 +149,7 @@ static void fold(struct worker *w, const struct batch_record *r)
     size_t n = r->value_len > 0 && r->value_len < RECORD_MAX ? (size_t)r->value_len : 0;
     memcpy(text, r->value, n);
     if (sscanf(text, "%u %u %u %d %d", &slot, &number, &key, &old, &new) != 5 || key >= KEYS_MAX) {
-        run_failed(w->all->run, "a record that was never written");
+        run_found(w->all->run, "phantom", "a record that was never written");
         return;
     }
     bool taken = old == -2 || w->values[key] == old;
@@ -175,7 +181,7 @@ static void on_failed(void *data, struct weir_consumer *c, int status, const cha
 {
     struct worker *w = data;
     if (status != WEIR_ERANGE) {
-        run_failed(w->all->run, text);
+        run_found(w->all->run, "consumer-stopped", text);
     }
     for (uint32_t k = 0; k < PARTITIONS; k++) {
         w->stalled[k] = w->stalled[k] || w->consumers[k] == c;
@@ -253,6 +259,7 @@ static void begin(struct worker *w)
         process_invoke(w->p, "read", "[%u nil]", w->key);
         rv = ask(w);
     } else {
+        w->all->undecided[w->key]++;
         if (w->action == WRITE) {
             process_invoke(w->p, "write", "[%u %s]", w->key, a);
         } else {
@@ -350,6 +357,9 @@ static void next(void *state, struct process *p)
     }
     w->key = draw_key(w, all->operations++ / KEY_OPS);
     w->action = p->slot % 2 == 1 ? READ : (enum action)run_random(run, 3);
+    if (all->undecided[w->key] >= UNDECIDED_MAX) {
+        w->action = READ;
+    }
     w->a = w->action == READ ? -1 : (int)run_random(run, VALUES);
     w->b = (int)run_random(run, VALUES);
     begin(w);
@@ -400,12 +410,15 @@ static void on_sweep(struct env_timer *timer)
 static void on_topic(struct weir_topic_req *req, int status, uint32_t n)
 {
     struct registers *all = req->data;
+    if (status == WEIR_ECLOSED) { /* the end of the run */
+        return;
+    }
     if (status == WEIR_ETIMEOUT) { /* the run limits the total time */
         weir_topic(all->workers[0].client, TOPIC, &all->topic, on_topic);
         return;
     }
     if (status != 0 || n != PARTITIONS) {
-        run_failed(all->run, "the topic is missing");
+        run_found(all->run, "topic-missing", "the topic is missing");
     }
     run_started(all->run);
 }

@@ -71,7 +71,9 @@ unsigned run_n_processes(struct run *run);
 struct process *run_process(struct run *run, unsigned slot);
 bool run_ending(struct run *run); /* start no new operations */
 void run_started(struct run *run);
-/* Ends the run as unchecked, with the reason. */
+/* A workload with `media` continues beyond its time until it has called this. */
+void run_broadcast_read(struct run *run);
+/* Ends the run as unchecked, with the reason. Only for failures of the machine or of the test. */
 void run_failed(struct run *run, const char *why);
 /* Makes the run invalid for a fault that no operation of the history shows. `finding`: one word. */
 void run_found(struct run *run, const char *finding, const char *why);

@@ -3,6 +3,8 @@ weir_test(jepsen_check SOURCES test_check.c DEPS jepsen/check jepsen/history)
 target_compile_definitions(test_jepsen_check PRIVATE WEIR_CHECK="$<TARGET_FILE:weir-check>")
 add_dependencies(test_jepsen_check weir-check)
 weir_test(jepsen_summary SOURCES test_summary.c DEPS jepsen/control)
+weir_test(jepsen_diagnosis SOURCES test_diagnosis.c
+  DEPS jepsen/control jepsen/workloads jepsen/nemesis jepsen/hosts jepsen/history base)
 weir_test(jepsen_names SOURCES test_names.c DEPS jepsen/hosts base)
 weir_test(jepsen_web SOURCES test_web.c DEPS jepsen/workloads jepsen/hosts jepsen/history base PKGS jansson)
 weir_test(jepsen_hls SOURCES test_hls.c DEPS jepsen/workloads jepsen/hosts jepsen/history base PKGS jansson)

@@ -35,6 +35,17 @@ static int fails(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct er
     return error_set(err, WEIR_EUNAVAILABLE, "the tool is missing");
 }
 
+static unsigned misses_left;
+
+static int misses_at_first(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    if (misses_left == 0) {
+        return 0;
+    }
+    misses_left--;
+    return has_no_effect(w, what, err);
+}
+
 static char events[64];
 
 #define NOTING(name, letter)                                                                       \
@@ -48,6 +59,15 @@ NOTING(move_ends, "m")
 NOTING(other_begins, "O")
 NOTING(other_ends, "o")
 
+static int ends_others(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    w->hit[2] = true;
+    if (!nemesis_end_others(w) || nemesis_end_others(w) || !w->hit[2]) {
+        return fails(w, what, err);
+    }
+    return other_begins(w, what, err);
+}
+
 const struct fault nemesis_faults[] = {
     {.name = "drain", .kinds = FAULT_HOMES, .begin = move_begins, .end = move_ends},
     {.name = "lose", .kinds = FAULT_HOMES | FAULT_PROCESS, .begin = move_begins, .end = move_ends},
@@ -55,6 +75,8 @@ const struct fault nemesis_faults[] = {
     {.name = "good", .kinds = FAULT_PROCESS, .begin = works, .end = works},
     {.name = "idle", .kinds = FAULT_CLOCK, .begin = has_no_effect, .end = works},
     {.name = "late", .kinds = FAULT_NETWORK, .begin = works, .end = has_no_effect},
+    {.name = "unlucky", .kinds = FAULT_NETWORK, .begin = misses_at_first, .end = works},
+    {.name = "blocked", .kinds = FAULT_MEMBERS, .begin = ends_others, .end = other_ends},
     {.name = "broken", .kinds = FAULT_DISK, .begin = fails, .end = works},
 };
 const unsigned nemesis_n_faults = sizeof(nemesis_faults) / sizeof(nemesis_faults[0]);
@@ -142,16 +164,43 @@ static void run__is_unchecked_when_a_fault_never_took_effect(void **state)
     }
 }
 
-static void run__is_unchecked_without_any_fault_or_with_a_broken_one(void **state)
+static void run__is_unchecked_with_a_broken_fault(void **state)
 {
     struct error err = {0};
     unsigned faults = 0;
     (void)state;
-    assert_int_equal(run("good", 0, &faults, &err), WEIR_EUNAVAILABLE);
-    assert_non_null(strstr(err.text, "no fault was injected"));
     assert_int_equal(run("broken", 1, &faults, &err), WEIR_EUNAVAILABLE);
     assert_non_null(strstr(err.text, "the tool is missing"));
     assert_int_equal(faults, 0);
+}
+
+static void schedule__continues_until_a_fault_took_effect(void **state)
+{
+    struct error err = {0};
+    unsigned faults = 0;
+    (void)state;
+    misses_left = 3;
+    assert_int_equal(run("unlucky", 0, &faults, &err), 0);
+    assert_int_equal(faults, 1);
+}
+
+static void run__is_unchecked_when_it_is_stopped_before_any_fault(void **state)
+{
+    static struct hosts hosts;
+    struct nemesis_world w = {.hosts = &hosts};
+    const struct nemesis_options options = {.names = "good", .quiet_ms = 600000};
+    struct nemesis *n = NULL;
+    struct error err = {0};
+    (void)state;
+    assert_int_equal(nemesis_start(&w, &options, &n, &err), 0);
+    assert_int_equal(nemesis_stop(n, &err), WEIR_EUNAVAILABLE);
+    assert_non_null(strstr(err.text, "no fault was injected"));
+}
+
+static void blocked_fault__ends_the_other_and_keeps_its_targets(void **state)
+{
+    (void)state;
+    assert_string_equal(first_round("drain,blocked"), "MmOo");
 }
 
 int main(void)
@@ -160,7 +209,10 @@ int main(void)
         cmocka_unit_test(divided_run__always_moves_a_home_around_the_other_fault),
         cmocka_unit_test(faults__count_when_they_took_effect),
         cmocka_unit_test(run__is_unchecked_when_a_fault_never_took_effect),
-        cmocka_unit_test(run__is_unchecked_without_any_fault_or_with_a_broken_one),
+        cmocka_unit_test(run__is_unchecked_with_a_broken_fault),
+        cmocka_unit_test(schedule__continues_until_a_fault_took_effect),
+        cmocka_unit_test(run__is_unchecked_when_it_is_stopped_before_any_fault),
+        cmocka_unit_test(blocked_fault__ends_the_other_and_keeps_its_targets),
     };
     int fd = mkstemp(path);
     if (fd < 0) {
