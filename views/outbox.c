@@ -58,7 +58,7 @@ int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__
     if (fold_rules(txn) < VIEW_RULES_6) {
         return 0;
     }
-    if (fold_rules(txn) < VIEW_RULES_9) {
+    if (fold_rules(txn) < VIEW_RULES_10) {
         event->posted_ms = 0;
     }
     r.room = message_text(room);

@@ -18,7 +18,7 @@
 #define OUTBOX_KIND_CLIP "clip" /* only for webhooks; no room gets it */
 
 struct fold_txn;
-/* For folds. Does nothing below rules level 6. Below level 9, it drops `posted_ms`. */
+/* For folds. Does nothing below rules level 6. Below level 10, it drops `posted_ms`. */
 int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__ChatCopy *event);
 /* The first event at or above `number`; the caller frees it. WEIR_ENOTFOUND: none. */
 int outbox_from(struct views *views, enum view_topic topic, uint32_t partition, int64_t number,

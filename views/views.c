@@ -248,7 +248,11 @@ uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t 
     if (p == NULL) {
         return 0;
     }
-    return p->hold == VIEW_NOT_HELD ? VIEW_RULES_DIVIDED : p->rules;
+    if (p->hold != VIEW_NOT_HELD) {
+        return p->rules;
+    }
+    const struct view_partition *accounts = view_partition_get(views, VIEW_ACCOUNTS, 0);
+    return accounts != NULL ? MAX(accounts->rules, VIEW_RULES_DIVIDED) : VIEW_RULES_DIVIDED;
 }
 
 int64_t views_offset(const struct views *views, enum view_topic topic, uint32_t partition)

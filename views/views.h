@@ -189,20 +189,23 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
 
 /* Levels of fold rules (views/rules.h). A record that older programs do not understand may only be
  * produced to a partition at its level or above. */
-#define VIEW_RULES_1       1u /* of the first release: partitions start with it */
-#define VIEW_RULES_2       2u /* tokens that expire; deleting broadcasts */
-#define VIEW_RULES_3       3u /* log-ins, roles, follows, invitations; titles of broadcasts */
-#define VIEW_RULES_4       4u /* payments, plans, tips, payouts and goals */
-#define VIEW_RULES_5       5u /* partial refunds and reversals; stream settings */
-#define VIEW_RULES_6       6u /* moderation, community features and outboxes */
-#define VIEW_RULES_7       7u /* cuts, clips, limits and tasks of recordings */
-#define VIEW_RULES_8       8u /* tasks, settings, suspensions, limits and indexes by user */
-#define VIEW_RULES_9       9u /* snapshots, migrations, erasure of text, the trash */
-#define VIEW_RULES_NEWEST  VIEW_RULES_9
+#define VIEW_RULES_1       1u  /* of the first release: partitions start with it */
+#define VIEW_RULES_2       2u  /* tokens that expire; deleting broadcasts */
+#define VIEW_RULES_3       3u  /* log-ins, roles, follows, invitations; titles of broadcasts */
+#define VIEW_RULES_4       4u  /* payments, plans, tips, payouts and goals */
+#define VIEW_RULES_5       5u  /* partial refunds and reversals; stream settings */
+#define VIEW_RULES_6       6u  /* moderation, community features and outboxes */
+#define VIEW_RULES_7       7u  /* cuts, clips, limits and tasks of recordings */
+#define VIEW_RULES_8       8u  /* tasks, settings, suspensions, limits and indexes by user */
+#define VIEW_RULES_9       9u  /* snapshots, migrations, erasure of text, the trash */
+#define VIEW_RULES_10      10u /* site settings, audiences, schedules, webhooks, statistics */
+#define VIEW_RULES_NEWEST  VIEW_RULES_10
 #define VIEW_RULES_KEY     "weir.rules"
 #define VIEW_RULES_DIVIDED VIEW_RULES_9 /* all partitions have it before any node drops one */
 /* The level after the last record folded here; 0: the partition is still unknown.
- * VIEW_RULES_DIVIDED for a partition that this node does not hold. */
+ * A partition that this node does not hold counts with the level of `accounts`, and at least with
+ * VIEW_RULES_DIVIDED. All nodes know that level, but the partition may reach it some seconds later.
+ * Its fold refuses the level's records until then. */
 uint32_t views_rules(const struct views *views, enum view_topic topic, uint32_t partition);
 
 /* True once the partition of this key accepts the records of that level. */

@@ -64,12 +64,12 @@ const struct channel_setting channel_settings[] = {
      .own_record = PRIVATE_BODY(LANGUAGES)},
     {"placeholder", SETTING_FLAG, 1, API_OWNER, .own_record = PRIVATE_BODY(PLACEHOLDER)},
     {"prices", SETTING_LINE, PRICES_TEXT_MAX, API_OWNER, .normalise = policy_normalise_own_prices,
-     .has_own_form = true, .rules = VIEW_RULES_9},
+     .has_own_form = true, .rules = VIEW_RULES_10},
     {"chat_rules", SETTING_TEXT, 1000, API_EDITOR, .is_public = true},
     {"no_recording", SETTING_FLAG, 1, API_OWNER, .normalise = normalise_since,
-     .rules = VIEW_RULES_9},
+     .rules = VIEW_RULES_10},
     {EMBED_SITES_SETTING, SETTING_LINE, EMBED_SITES_MAX, API_OWNER,
-     .normalise = embed_sites_normalise, .rules = VIEW_RULES_9},
+     .normalise = embed_sites_normalise, .rules = VIEW_RULES_10},
     {0},
 };
 

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "views/accounts/accounts.h"
 
-#define SHOWN_NAME_RULES          VIEW_RULES_9
+#define SHOWN_NAME_RULES          VIEW_RULES_10
 #define SHOWN_NAME_CHARACTERS_MAX 32
 #define SHOWN_NAME_BYTES_MAX      (4 * SHOWN_NAME_CHARACTERS_MAX)
 #define SHOWN_NAME_LABEL_SIZE     (SHOWN_NAME_BYTES_MAX + NAME_LEN_MAX + sizeof(" (@)"))

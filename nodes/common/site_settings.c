@@ -69,7 +69,7 @@ const struct site_setting *site_setting_find(const char *name)
 
 bool site_settings_ready(const struct node *node)
 {
-    return private_at_level(node->views, VIEW_RULES_9);
+    return private_at_level(node->views, VIEW_RULES_10);
 }
 
 /* --- Reading --- */

@@ -26,19 +26,22 @@
  * From rules level 9 on:
  *
  *   'w' channel 00 user 00        (empty) index of 'f' by channel
- *   'A' scope                     u8 level, u8 tier, be64 epochs of the password and of signed
- *                                 addresses, u8 has broadcast audiences, be64 live since ms,
- *                                 be64 chat from ms, salt[16], hash[32]. A scope is "" (the site),
- *                                 CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST, in 16 hex digits
- *   'G' scope 00 user             be64 ms: the user is invited to watch
  *   'R' relay 00                  RelayAdd
- *   'Q' relay 00                  be64 1: the relay is trusted
- *   'Y' address                   the channel that has claimed it, without NUL
  *   'N'                           be64: number of relays
  *   'X' hash[32]                  (empty) the token of a relay that was revoked
  *   'b' user 00 channel 00        (empty) the user may have a subscription there
  *   'B'                           one bit for each partition of the homes, lowest first: 'b' has
  *                                 its older subscriptions
+ *
+ * From rules level 10 on:
+ *
+ *   'A' scope                     u8 level, u8 tier, be64 epochs of the password and of signed
+ *                                 addresses, u8 has broadcast audiences, be64 live since ms,
+ *                                 be64 chat from ms, salt[16], hash[32]. A scope is "" (the site),
+ *                                 CHANNEL, CHANNEL/tSINCE_MS or CHANNEL/bBROADCAST, in 16 hex digits
+ *   'G' scope 00 user             be64 ms: the user is invited to watch
+ *   'Q' relay 00                  be64 1: the relay is trusted
+ *   'Y' address                   the channel that has claimed it, without NUL
  *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
@@ -237,15 +240,15 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CLOSE, VIEW_RULES_8, account_fold_channel_close_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRANSFER, VIEW_RULES_8, account_fold_channel_transfer_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_TRASH, VIEW_RULES_9, account_fold_channel_trash_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET, VIEW_RULES_9, account_fold_audience_set_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_ADDRESS_CLAIM, VIEW_RULES_9, account_fold_address_claim_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET, VIEW_RULES_10, account_fold_audience_set_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_ADDRESS_CLAIM, VIEW_RULES_10, account_fold_address_claim_row},
     {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESTORE_STATE, VIEW_RULES_9, account_fold_restore_state_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE, VIEW_RULES_9, account_fold_relay_revoke_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_TRUST, VIEW_RULES_9, account_fold_relay_trust_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_TRUST, VIEW_RULES_10, account_fold_relay_trust_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE, VIEW_RULES_9, account_fold_cache_purge_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SUBSCRIPTION_INDEXED, VIEW_RULES_9,
      account_fold_subscription_indexed_row},

@@ -6,7 +6,7 @@
 
 #include "views/views.h"
 
-#define ADDRESS_RULES VIEW_RULES_9
+#define ADDRESS_RULES VIEW_RULES_10
 
 /* The channel that has claimed this address. A channel's own name is not found. */
 int accounts_address(struct views *views, const char *address, char ret_channel[NAME_LEN_MAX + 1]);

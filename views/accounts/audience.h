@@ -9,7 +9,7 @@
 
 #include "views/accounts/accounts.h"
 
-#define AUDIENCE_RULES      VIEW_RULES_9
+#define AUDIENCE_RULES      VIEW_RULES_10
 #define AUDIENCE_SITE_KEY   "*"
 #define AUDIENCE_GUESTS_MAX 500
 #define AUDIENCE_TIER_MAX   3

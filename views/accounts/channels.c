@@ -120,7 +120,7 @@ int account_fold_channel_create(struct account_fold *f, const Weir__ChannelCreat
         return 0;
     }
     int rc = account_channel_get(f->txn, m->name, &ch);
-    if (rc == WEIR_ENOTFOUND) { /* there are addresses only from rules level 9 on */
+    if (rc == WEIR_ENOTFOUND) { /* there are addresses only from rules level 10 on */
         rc = account_address_get(f->txn, m->name, ch.name);
     }
     if (rc != WEIR_ENOTFOUND) {

@@ -177,11 +177,13 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_SETTING, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_MAILBOX, VIEW_RULES_1, fold_any_row},
     /* From level 9 on. */
+    {WEIR__PRIVATE_RECORD__BODY_BACKUP, VIEW_RULES_1, fold_any_row},
+    {WEIR__PRIVATE_RECORD__BODY_KEYS, VIEW_RULES_1, fold_any_row},
+    /* From level 10 on. */
     {WEIR__PRIVATE_RECORD__BODY_SITE_SETTING, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_SITE_LOGO, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_CONSENT, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_LOCALE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_BACKUP, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_SHOWN_NAME, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_ARTWORK, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_WEBHOOK, VIEW_RULES_1, fold_any_row},
@@ -191,7 +193,6 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_REMINDER, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_REMINDED, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_PAYEE, VIEW_RULES_1, fold_any_row},
-    {WEIR__PRIVATE_RECORD__BODY_KEYS, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

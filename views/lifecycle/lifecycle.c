@@ -506,7 +506,7 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, VIEW_RULES_1, fold_thumbnail_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, lifecycle_fold_delete_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
-    {WEIR__LIFECYCLE_RECORD__BODY_STATISTICS_ERASE, VIEW_RULES_9, statistics_fold_erase_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_STATISTICS_ERASE, VIEW_RULES_10, statistics_fold_erase_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT, VIEW_RULES_7, recording_fold_cut_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, VIEW_RULES_7, recording_fold_clip_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE, VIEW_RULES_7, recording_fold_clip_delete_row},

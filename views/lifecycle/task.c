@@ -27,9 +27,9 @@ static const struct {
     [TASK_DELETE_USER] = {VIEW_RULES_9, 10000},
     [TASK_REFUND_TRIAL] = {VIEW_RULES_9, 10000},
     [TASK_ERASE_CHANNEL] = {VIEW_RULES_9, 10000},
-    [TASK_REMIND] = {VIEW_RULES_9, 20000},
-    [TASK_COLLECT] = {VIEW_RULES_9, 2000},
-    [TASK_WEBHOOK] = {VIEW_RULES_9, 6000},
+    [TASK_REMIND] = {VIEW_RULES_10, 20000},
+    [TASK_COLLECT] = {VIEW_RULES_10, 2000},
+    [TASK_WEBHOOK] = {VIEW_RULES_10, 6000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)

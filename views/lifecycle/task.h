@@ -33,9 +33,10 @@ enum task_kind {
     TASK_DELETE_USER,   /* channel: the user; id: when the account was created */
     TASK_REFUND_TRIAL,  /* channel "trial"; id: 1 + a partition of the ledger */
     TASK_ERASE_CHANNEL, /* id: the end of its time in the trash */
-    TASK_REMIND,        /* channel: the user; id: the event */
-    TASK_COLLECT,       /* events for webhooks; id: 1 + a partition of the homes */
-    TASK_WEBHOOK,       /* the deliveries of one webhook */
+    /* From rules level 10 on. */
+    TASK_REMIND,  /* channel: the user; id: the event */
+    TASK_COLLECT, /* events for webhooks; id: 1 + a partition of the homes */
+    TASK_WEBHOOK, /* the deliveries of one webhook */
     TASK_KINDS
 };
 enum task_step {

@@ -154,7 +154,7 @@ static int count_for_user(struct lifecycle_fold *f, const char *user)
 static int post_clip(struct lifecycle_fold *f, uint64_t id)
 {
     Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
-    if (fold_rules(f->txn) < VIEW_RULES_9) {
+    if (fold_rules(f->txn) < VIEW_RULES_10) {
         return 0;
     }
     event.clip = id;

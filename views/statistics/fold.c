@@ -85,7 +85,7 @@ static int adopt_stored(const struct view_migration *migration, const struct sto
     return rc == 0 ? adopt(stored->txn, channel, &b) : rc;
 }
 
-const struct view_migration statistics_migration = {MIGRATION_STATISTICS, VIEW_RULES_9, "b",
+const struct view_migration statistics_migration = {MIGRATION_STATISTICS, VIEW_RULES_10, "b",
                                                     adopt_stored};
 
 /* The migration may not have reached this broadcast. */

@@ -16,7 +16,7 @@
 #define STATISTICS_BROADCAST 'S'
 #define STATISTICS_MONTH     'M'
 
-/* --- fold.c: 0, or an error of the store. The hooks do nothing below rules level 9 --- */
+/* --- fold.c: 0, or an error of the store. The hooks do nothing below rules level 10 --- */
 /* Each runs after its record is accepted and stored; the last one before the keys are deleted. */
 int statistics_on_begin(struct lifecycle_fold *f);
 int statistics_on_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);

@@ -1,5 +1,5 @@
 /* How long a channel was live and watched, per broadcast and per month. The lifecycle view sums it
- * from rules level 9 on. The sums outlive the recordings, and hold no text.
+ * from rules level 10 on. The sums outlive the recordings, and hold no text.
  *
  * A count of viewers holds until the next one. Time is counted up to the newest claim or part, so
  * the wait for a lost encoder at the end is left out.

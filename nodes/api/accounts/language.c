@@ -52,7 +52,7 @@ static void put_language(struct api_request *req)
                   "language: 2 or 3 small letters were expected, such as de");
     }
     if (req->answered || !api_find_self(req) ||
-        !api_require_rules(req, VIEW_PRIVATE, req->user.name, VIEW_RULES_9)) {
+        !api_require_rules(req, VIEW_PRIVATE, req->user.name, VIEW_RULES_10)) {
         return;
     }
     m.language = language.code;

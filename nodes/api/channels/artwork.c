@@ -56,7 +56,7 @@ static void store_picture(struct api_request *req)
 static void put_picture(struct api_request *req)
 {
     const struct conversion_kind *kind = find_kind(req);
-    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9)) {
+    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
         API_STEPS(req, store_picture, reply_artwork);
         conversion_start(req, kind);
     }

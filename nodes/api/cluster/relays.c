@@ -69,7 +69,7 @@ static void finish_trust(struct api_request *req)
 static void set_trust(struct api_request *req)
 {
     staff_check_reason(req);
-    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9)) {
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_10)) {
         API_STEPS(req, finish_trust);
         submit_trust(req, req->id, grants_trust(req));
     }
@@ -254,7 +254,8 @@ static void submit_addition(struct api_request *req)
     Weir__RelayAdd m = WEIR__RELAY_ADD__INIT;
     uint8_t random[ACCOUNT_RANDOM_SIZE];
     uint8_t hash[ACCOUNT_HASH_SIZE];
-    if (!api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9) ||
+    uint32_t level = a->is_trusted ? VIEW_RULES_10 : VIEW_RULES_9;
+    if (!api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, level) ||
         !api_check(req, accounts_relays(req->views, refuse_same_url, req), "relays")) {
         return;
     }

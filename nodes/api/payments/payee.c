@@ -94,7 +94,7 @@ static void put_own(struct api_request *req)
     if (channel_setting_parse(req->node, &details_format, api_text(req, "details", NULL), value,
                               &err) != 0) {
         api_error(req, 400, "malformed", "details: %s", err.text);
-    } else if (!private_at_level(req->views, VIEW_RULES_9)) {
+    } else if (!private_at_level(req->views, VIEW_RULES_10)) {
         api_error(req, 503, "unavailable", "this works once all nodes run this version");
     }
     API_STEPS(req, store, reply_payee);

@@ -214,7 +214,7 @@ static bool read_members(struct api_request *req, struct schedule_event *e)
     read_description(req, e);
     read_time(req, e);
     read_exceptions(req, e);
-    return api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9);
+    return api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
 }
 
 /* --- Changes --- */

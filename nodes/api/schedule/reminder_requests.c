@@ -66,7 +66,7 @@ static void put_reminder(struct api_request *req)
     char name[PRIVATE_NAME_MAX + 1];
     if (!api_find_self(req) || !api_gate(req, GATE_PURCHASE, "") ||
         !schedule_find_event(req, &event) ||
-        !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9)) {
+        !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
         return;
     }
     event_record_name(req->user.name, event.id, name);

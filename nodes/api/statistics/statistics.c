@@ -48,7 +48,7 @@ static void release_page(void *data)
 static struct statistics_page *page_new(struct api_request *req, const char *what,
                                         const statistics_stage *stages)
 {
-    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9)) {
+    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
         return NULL;
     }
     struct api_list *list = api_list_paged(req, what, run_stage);

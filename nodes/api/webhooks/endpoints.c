@@ -244,9 +244,9 @@ static void limit_hooks(struct api_request *req)
 /* Below that level, outboxes have no times, and tasks no claims. */
 static void require_rules(struct api_request *req)
 {
-    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_9) &&
-        (!views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_9) ||
-         !views_support_all(req->views, VIEW_LIFECYCLE, VIEW_RULES_9))) {
+    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10) &&
+        (!views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_10) ||
+         !views_support_all(req->views, VIEW_LIFECYCLE, VIEW_RULES_10))) {
         api_error(req, 503, "unavailable", "this works once all nodes run this version");
     }
 }

@@ -108,7 +108,7 @@ static void relays__trust_ends_with_the_token(void **state)
     char token[ACCOUNT_RELAY_TOKEN_SIZE];
     (void)state;
     feed_open(&f);
-    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_9);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_10);
     assert_int_equal(trust(&f, "fra", true), VERDICT_NOT_FOUND);
     assert_int_equal(trust(&f, "Fra", true), VERDICT_MALFORMED);
     assert_int_equal(add(&f, "fra", 1, token), VERDICT_OK);

@@ -22,7 +22,7 @@ static int setup(void **state)
 {
     (void)state;
     feed_open(&feed);
-    feed_rules(&feed, VIEW_RULES_8);
+    feed_rules(&feed, VIEW_RULES_9);
     return 0;
 }
 
@@ -109,7 +109,7 @@ static void expect_month(uint32_t month, uint32_t broadcasts, int64_t live, int6
 static void watch_time__adds_each_count_until_the_last_video(void **state)
 {
     (void)state;
-    feed_rules(&feed, VIEW_RULES_9);
+    feed_rules(&feed, VIEW_RULES_10);
     begin();
     send_video(1);
     report(3, 3);
@@ -129,7 +129,7 @@ static void watch_time__adds_each_count_until_the_last_video(void **state)
 static void broadcast__is_divided_at_the_end_of_a_month(void **state)
 {
     (void)state;
-    feed_rules(&feed, VIEW_RULES_9);
+    feed_rules(&feed, VIEW_RULES_10);
     feed.now_ms = statistics_month_start_ms(JANUARY + 12) - 10 * MINUTE_MS;
     begin();
     report(4, 50);
@@ -150,7 +150,7 @@ static void sums__outlive_the_recording_until_they_are_erased(void **state)
     struct statistics_broadcast b;
     (void)state;
     assert_int_equal(erase(), VERDICT_MALFORMED);
-    feed_rules(&feed, VIEW_RULES_9);
+    feed_rules(&feed, VIEW_RULES_10);
     begin();
     report(2, 2);
     send_video(5);
@@ -172,7 +172,7 @@ static void earlier_broadcast__is_estimated_from_its_minutes(void **state)
     send_video(10);
     end_at(10);
     expect_month(JANUARY, 0, 0, 0, 0);
-    feed_rules(&feed, VIEW_RULES_9);
+    feed_rules(&feed, VIEW_RULES_10);
     expect_broadcast(10, 24, 4);
     expect_month(JANUARY, 1, 10, 24, 4);
 }
@@ -184,7 +184,7 @@ static void running_broadcast__continues_over_the_upgrade(void **state)
     report(3, 3);
     send_video(4);
     report(1, 3);
-    feed_rules(&feed, VIEW_RULES_9);
+    feed_rules(&feed, VIEW_RULES_10);
     send_video(10);
     end_at(10);
     expect_broadcast(10, 18, 3);
@@ -200,7 +200,7 @@ static void deletion__during_the_migration_keeps_the_sums(void **state)
         assert_int_equal(feed_claim(&feed, "n1", id), VERDICT_OK);
         assert_int_equal(feed_end(&feed, feed.session), VERDICT_OK);
     }
-    feed_rules(&feed, VIEW_RULES_9);
+    feed_rules(&feed, VIEW_RULES_10);
     feed.now_ms += MINUTE_MS;
     assert_true(views_migrating(feed.views, VIEW_LIFECYCLE, 0));
     assert_int_equal(feed_delete(&feed, last, 0), VERDICT_OK);
