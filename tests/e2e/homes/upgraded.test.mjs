@@ -1,17 +1,15 @@
-// Five nodes of the released program are upgraded one by one, and then divided. Meanwhile a stream
+// Five nodes of the format 2 release are upgraded one by one, and then divided. Meanwhile a stream
 // runs and people chat.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, top, until, weir } from '../lib/cluster.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
 import * as homes from '../lib/homes.mjs';
 import { recording } from '../lib/media.mjs';
+import { format2Program } from '../lib/released.mjs';
 import { publishAnywhere } from '../lib/stream.mjs';
 import { download, segmentsOf, sha256, Talker, Viewer } from '../lib/traffic.mjs';
 
-const RELEASED = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
 const CONFIG = `log.free_mib_min = 1
 ${['chat', 'lifecycle', 'ledger'].map((name) => `log.topic = ${name} partitions=2`).join('\n')}
 log.topic = groups partitions=1
@@ -48,8 +46,7 @@ async function restartInTurn(config) {
 }
 
 before(async () => {
-  assert.ok(existsSync(RELEASED), `${RELEASED} is missing: set WEIR_OTHER`);
-  const prepare = (node) => Object.assign(node, { program: RELEASED });
+  const prepare = (node) => Object.assign(node, { program: format2Program() });
   cluster = await Cluster.start(CONFIG, undefined, 5, { prepare });
   const { key } = await cluster.channel('river');
   await cluster.user('fan');
@@ -147,9 +144,9 @@ test('everybody got each message once, in one order', async () => {
   assert.match(await cluster.cli('replay', '--verify'), / 0 different/);
 });
 
-test('a node of the released version is refused', async () => {
+test('a node of the format 2 release is refused', async () => {
   const node = await cluster.newNode('n6', CONFIG);
-  node.program = RELEASED;
+  node.program = format2Program();
   node.start();
   await until('its start', () => node.get('/metrics'));
   const adding = cluster.cli('cluster', 'add', 'n6', 'id=6', ...node.addresses());
@@ -158,9 +155,9 @@ test('a node of the released version is refused', async () => {
   cluster.nodes.pop();
 });
 
-test('weir cluster status names a member that has returned to the released version', async () => {
+test('weir cluster status names a member that has returned to the format 2 release', async () => {
   const node = cluster.nodes.at(-1);
-  await restart(node, RELEASED, CONFIG);
+  await restart(node, format2Program(), CONFIG);
   const failure = () => cluster.cli('cluster', 'status').then(String, ({ stdout }) => stdout);
   await until('its line', async () => /^n5 +TOO OLD: /m.test(await failure()), 60_000, 500);
 });

@@ -1,12 +1,10 @@
-// Nodes of the released version get the new program and their kafka addresses in the same restart.
+// Nodes of the format 2 release get the new program and their kafka addresses in the same restart.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, top, until, weir } from '../lib/cluster.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { kcat, OPEN_PORT } from '../lib/kafka.mjs';
+import { format2Program } from '../lib/released.mjs';
 
-const RELEASED = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
 const CONFIG = [
   'node.roles = log',
   'log.topic = meta partitions=1',
@@ -24,11 +22,7 @@ async function upgrade(node) {
 }
 
 before(async () => {
-  assert.ok(
-    existsSync(RELEASED),
-    `${RELEASED} is missing: run ./dev test kafka, or set WEIR_OTHER`,
-  );
-  const prepare = (node) => Object.assign(node, { program: RELEASED });
+  const prepare = (node) => Object.assign(node, { program: format2Program() });
   cluster = await Cluster.start(CONFIG.join('\n'), undefined, 3, {
     prepare,
     direct: 'it has no viewers',

@@ -1,25 +1,50 @@
-// The files of tests/golden/released.
+// Earlier releases: their programs, their sources, and the files of tests/golden/released.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { top } from './cluster.mjs';
 
-export const goldenPath = (name) => join(top, 'tests/golden/released', name);
-
-const entries = readFileSync(goldenPath('interface-v2.txt'), 'utf8')
-  .split('\n')
-  .filter((line) => line !== '' && !line.startsWith('#'))
-  .map((line) => line.split('\t'));
-
-/** The entries of one kind in interface-v2.txt: { name, details }. */
-export function released(kind) {
-  const found = entries.filter((entry) => entry[0] === kind);
-  assert.ok(found.length > 0, `no entry of the kind ${kind}`);
-  return found.map(([, name, details = '']) => ({ name, details }));
+function builtProgram(folder) {
+  const path = join(top, 'build', folder, 'weir');
+  assert.ok(existsSync(path), `${path} is missing: run this test with ./dev test`);
+  return path;
 }
 
-/** Asserts that `exists(name, details)` holds for all entries of a kind. */
-export function assertKept(kind, exists) {
-  const missing = released(kind).filter(({ name, details }) => !exists(name, details));
-  assert.deepEqual(missing, [], `${kind}: ${JSON.stringify(missing)}`);
+/** The program of the newest release. */
+export const releasedProgram = () => builtProgram('released');
+
+/** The program of the release of data format 2. It has no homes, Kafka port or trimming. */
+export const format2Program = () => builtProgram('format2');
+
+/** Unpacks these paths of a release, or all. `commit` names a variable of tools/dev/common.sh. */
+export function unpackSources(commit, folder, paths = []) {
+  const script = `. tools/dev/common.sh; git archive "$${commit}" "$@" | tar -x -C "$0"`;
+  execFileSync('bash', ['-euo', 'pipefail', '-c', script, folder, ...paths], { cwd: top });
+}
+
+export const goldenPath = (name) => join(top, 'tests/golden/released', name);
+
+/** What the release of a data format offers to programs. */
+export class ReleasedInterface {
+  constructor(format) {
+    this.openapi = JSON.parse(readFileSync(goldenPath(`openapi-v${format}.json`), 'utf8'));
+    this.rows = readFileSync(goldenPath(`interface-v${format}.txt`), 'utf8')
+      .split('\n')
+      .filter((line) => line !== '' && !line.startsWith('#'))
+      .map((line) => line.split('\t'));
+  }
+
+  /** The entries of one kind: { name, details }. */
+  entries(kind) {
+    const found = this.rows.filter((row) => row[0] === kind);
+    assert.ok(found.length > 0, `no entry of the kind ${kind}`);
+    return found.map(([, name, details = '']) => ({ name, details }));
+  }
+
+  /** Asserts that `exists(name, details)` holds for all entries of a kind. */
+  assertKept(kind, exists) {
+    const missing = this.entries(kind).filter(({ name, details }) => !exists(name, details));
+    assert.deepEqual(missing, [], `${kind}: ${JSON.stringify(missing)}`);
+  }
 }

@@ -1,20 +1,20 @@
 // Data folders of format 2: every node still gives the answers of the release.
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
-import { awaitSearch, folder, lack, startReleased, testEverything } from '../lib/data_v2.mjs';
+import { awaitSearch, lack, ReleasedData, testEverything } from '../lib/released_data.mjs';
 
+const data = new ReleasedData(2);
 let cluster;
 
 before(async () => {
-  cluster = await startReleased();
+  cluster = await data.startBehindProxy();
   await awaitSearch(cluster);
 });
 
 after(async () => {
   await cluster?.stop();
-  rmSync(folder, { recursive: true, force: true });
+  data.remove();
 });
 
 test('the comparison allows additions, and nothing else', () => {
@@ -28,7 +28,7 @@ test('the comparison allows additions, and nothing else', () => {
   assert.match(lack({ items: expected.items }, expected), /next is undefined/);
 });
 
-testEverything(() => cluster);
+testEverything(data, () => cluster);
 
 test('an operator erases the messages of an account that the release has deleted', async () => {
   const history = async () => {

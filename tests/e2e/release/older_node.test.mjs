@@ -1,11 +1,10 @@
-// A node of the released version founds a cluster with newer ones, and another one joins later.
+// A node of the format 2 release founds a cluster with newer ones, and another one joins later.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { Cluster, top, until, weir } from '../lib/cluster.mjs';
+import { Cluster, until, weir } from '../lib/cluster.mjs';
+import { format2Program } from '../lib/released.mjs';
 
-const RELEASED = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
 const CONFIG = [
   'node.roles = log',
   'log.topic = meta partitions=1',
@@ -23,8 +22,8 @@ async function restart(node, program) {
 }
 
 before(async () => {
-  assert.ok(existsSync(RELEASED), `${RELEASED} is missing: set WEIR_OTHER`);
-  const prepare = (node) => Object.assign(node, { program: node.name === 'n3' ? RELEASED : weir });
+  const prepare = (node) =>
+    Object.assign(node, { program: node.name === 'n3' ? format2Program() : weir });
   cluster = await Cluster.start(CONFIG, undefined, 3, { prepare, direct: 'it has no viewers' });
 });
 after(() => cluster?.stop());
@@ -41,7 +40,7 @@ test('the new formats begin when the older founder is upgraded', async () => {
 
 test('an older node that is added takes no part until it is upgraded', async () => {
   const node = await cluster.newNode('n4', CONFIG);
-  node.program = RELEASED;
+  node.program = format2Program();
   node.start();
   await until('its start', () => node.healthy());
   const add = ['cluster', 'add', 'n4', 'id=4', ...node.addresses(), '--timeout', '60000', '--wait'];

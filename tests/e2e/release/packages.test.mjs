@@ -8,11 +8,15 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Cluster, top, until } from '../lib/cluster.mjs';
-import { assertKept, released } from '../lib/released.mjs';
+import { ReleasedInterface, unpackSources } from '../lib/released.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const run = promisify(execFile);
 const RELEASED_VERSION = '0.1.0+20261225131255';
+const RELEASES = [
+  { format: 2, commit: 'FORMAT_2_RELEASE' },
+  { format: 3, commit: 'RELEASED' },
+];
 let folder, cluster;
 
 before(async () => {
@@ -116,9 +120,12 @@ test('the library has the headers, functions and error codes of the release', as
   const include = join(folder, 'root/usr/include/weir');
   const symbols = await exported();
   const errors = readFileSync(join(include, 'base/error.h'), 'utf8');
-  assertKept('header', (name) => existsSync(join(include, name)));
-  assertKept('function', (name) => symbols.includes(name));
-  assertKept('error', (name) => new RegExp(`\\b${name}\\b`).test(errors));
+  for (const { format } of RELEASES) {
+    const released = new ReleasedInterface(format);
+    released.assertKept('header', (name) => existsSync(join(include, name)));
+    released.assertKept('function', (name) => symbols.includes(name));
+    released.assertKept('error', (name) => new RegExp(`\\b${name}\\b`).test(errors));
+  }
 });
 
 test('the library exports no new function outside its headers, and all of weir_log.h', async () => {
@@ -129,13 +136,17 @@ test('the library exports no new function outside its headers, and all of weir_l
 });
 
 test('a program that was compiled with the released headers works with this library', async () => {
-  const source = join(folder, 'released');
   const main = 'clients/log/library/example/example.c';
-  mkdirSync(source);
-  await run('bash', ['-c', '. tools/dev/common.sh; git archive "$RELEASED" "$@" | tar -x -C "$0"', source, main,
-    ...released('header').map(({ name }) => name)], { cwd: top });
-  await run('gcc', ['-I', source, join(source, main), '-L', libraryFolder(), '-lweir', '-luv', '-o', join(source, 'example')]);
-  await writeAndRead(join(source, 'example'), { LD_LIBRARY_PATH: libraryFolder() });
+  for (const { format, commit } of RELEASES) {
+    const source = join(folder, `released-${format}`);
+    const program = join(source, 'example');
+    const headers = new ReleasedInterface(format).entries('header').map(({ name }) => name);
+    mkdirSync(source);
+    unpackSources(commit, source, [main, ...headers]);
+    const libraries = ['-L', libraryFolder(), '-lweir', '-luv'];
+    await run('gcc', ['-I', source, join(source, main), ...libraries, '-o', program]);
+    await writeAndRead(program, { LD_LIBRARY_PATH: libraryFolder() });
+  }
 });
 
 test('another project uses the client from git, without the libraries of the servers', async () => {

@@ -1,13 +1,10 @@
-// After eight days, a new cluster has trimmed its logs. One from the released version keeps them
+// After eight days, a new cluster has trimmed its logs. One from the format 2 release keeps them
 // until its operator sets a retention.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { fakeClock } from '../lib/clock.mjs';
-import { Cluster, top, until } from '../lib/cluster.mjs';
-
-const RELEASED_PROGRAM = process.env.WEIR_OTHER ?? join(top, 'build/released/weir');
+import { Cluster, until } from '../lib/cluster.mjs';
+import { format2Program } from '../lib/released.mjs';
 
 const config = (accounts = '') =>
   ['chat partitions=1', 'lifecycle partitions=1', 'ledger partitions=1']
@@ -43,8 +40,7 @@ test('a new cluster trims by default', async (t) => {
 });
 
 test('an upgraded cluster takes snapshots, and trims only with retain_ms', async (t) => {
-  assert.ok(existsSync(RELEASED_PROGRAM), `${RELEASED_PROGRAM} is missing: set WEIR_OTHER`);
-  const prepare = (node) => Object.assign(node, { program: RELEASED_PROGRAM });
+  const prepare = (node) => Object.assign(node, { program: format2Program() });
   const cluster = await Cluster.start(config(), undefined, 3, { prepare });
   t.after(() => cluster.stop());
   await cluster.user('mara');

@@ -5,16 +5,18 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { freePorts, until } from '../lib/cluster.mjs';
-import { awaitSearch, clock, folder, startReleased, testEverything } from '../lib/data_v2.mjs';
+import { awaitSearch, ReleasedData, testEverything } from '../lib/released_data.mjs';
 import { Backup } from '../lib/restore.mjs';
 
+const data = new ReleasedData(2);
+const { clock, folder } = data;
 let original;
 let restored;
 
 const restoreState = () => restored.admin('GET', '/api/admin/restore');
 
 before(async () => {
-  original = await startReleased();
+  original = await data.startBehindProxy();
   const backup = await Backup.make(original, folder, clock);
   await backup.pass();
   await original.stop();
@@ -36,7 +38,7 @@ before(async () => {
 after(async () => {
   await original?.stop();
   await restored?.stop();
-  rmSync(folder, { recursive: true, force: true });
+  data.remove();
 });
 
 test('the other nodes fetch the log and the media', async () => {
@@ -58,4 +60,4 @@ test('every node is on hold until the restore is finished', async () => {
   }
 });
 
-testEverything(() => restored);
+testEverything(data, () => restored, 'backup');

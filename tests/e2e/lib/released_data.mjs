@@ -1,10 +1,10 @@
-// The data folders of format 2 (tests/golden/released/README.md), and the checks that a cluster
-// gives the answers of the release. Further records, list items and members are allowed.
+// The data folders of formats 2 and 3 (tests/golden/released/README.md), and the checks that a
+// cluster gives the answers of the release. Further records, list items and members are allowed.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, readFileSync, symlinkSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,57 +13,79 @@ import { Chat } from './chat.mjs';
 import { fakeClock } from './clock.mjs';
 import { Cluster, until } from './cluster.mjs';
 import { openIrc } from './irc.mjs';
+import { kcat } from './kafka.mjs';
 import { Person } from './people.mjs';
 import { goldenPath } from './released.mjs';
 import { publish } from './stream.mjs';
 import { totp } from './totp.mjs';
 import { sha256 } from './traffic.mjs';
 
-export const folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-data-v2-'));
-execFileSync('tar', [
-  '--no-same-owner',
-  '--strip-components=1',
-  '-C',
-  folder,
-  '-xJf',
-  goldenPath('data-v2.tar.xz'),
-]);
-const read = (name) => readFileSync(join(folder, name), 'utf8');
-const facts = JSON.parse(read('facts.json'));
-const secrets = JSON.parse(read('secrets.json'));
-const config = read('n1/weir.conf');
-const option = (name) => new RegExp(`^${name} = (.*)$`, 'm').exec(config)[1];
+// Log-ins, subscriptions and the trash expire, so nodes run `ageS` after the data was made.
+const FORMATS = {
+  2: { archives: ['data-v2'], factCount: 173, ageS: 86_400 },
+  3: { archives: ['data-v3', 'backup-v3-1', 'backup-v3-2'], factCount: 271, ageS: 60 },
+};
 
-// Log-ins, subscriptions and invitations expire, so the nodes run a day after the data was made.
-const clockOffsetS = secrets.made + 86_400 - Math.round(Date.now() / 1000);
-export const clock = fakeClock({
-  FAKETIME: clockOffsetS < 0 ? `${clockOffsetS}` : `+${clockOffsetS}`,
-});
-const nodeTimeMs = () => Date.now() + clockOffsetS * 1000;
+export class ReleasedData {
+  /** Unpacks the data of a format into `folder`. `clock` is the environment for its nodes. */
+  constructor(format) {
+    const { archives, factCount, ageS } = FORMATS[format];
+    this.folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), `weir-data-v${format}-`));
+    const options = ['--no-same-owner', '--strip-components=1', '-C', this.folder];
+    for (const name of archives) {
+      execFileSync('tar', [...options, '-xJf', goldenPath(`${name}.tar.xz`)]);
+    }
+    this.facts = JSON.parse(this.read('facts.json'));
+    assert.equal(this.facts.length, factCount);
+    this.secrets = JSON.parse(this.read('secrets.json'));
+    this.config = this.read('n1/weir.conf');
+    const offsetS = this.secrets.made + ageS - Math.round(Date.now() / 1000);
+    this.clock = fakeClock({ FAKETIME: offsetS < 0 ? `${offsetS}` : `+${offsetS}` });
+    this.clockOffsetMs = offsetS * 1000;
+  }
 
-/** The data contains the addresses of its nodes. */
-function portsOf(name) {
-  const line = new RegExp(`^cluster.node = ${name} .*$`, 'm').exec(config)[0];
-  const irc = /^listen.irc = .*:(\d+)$/m.exec(read(`${name}/weir.conf`))[1];
-  const ports = [...line.matchAll(/(\w+)=127.0.0.1:(\d+)/g)].map(([, use, port]) => [
-    use,
-    Number(port),
-  ]);
-  return { ...Object.fromEntries(ports), irc: Number(irc) };
-}
+  read(name) {
+    return readFileSync(join(this.folder, name), 'utf8');
+  }
 
-export function startReleased() {
-  const shared = config.split('\n').filter((line) => !/^(node|cluster|listen)\./.test(line));
-  return Cluster.start(shared.join('\n'), folder, 3, {
-    secret: option('cluster.secret'),
-    portsOf,
-    pastClock: clock,
-    prepare(node) {
-      symlinkSync(join(folder, node.name, 'data'), join(node.dir, 'data'));
-      appendFileSync(node.config, `listen.irc = 127.0.0.1:${node.ports.irc}\n`);
-      node.env = clock;
-    },
-  });
+  option(name) {
+    return new RegExp(`^${name} = (.*)$`, 'm').exec(this.config)[1];
+  }
+
+  nodeTimeMs() {
+    return Date.now() + this.clockOffsetMs;
+  }
+
+  /** The data contains the addresses of its nodes. */
+  portsOf(name) {
+    const config = this.read(`${name}/weir.conf`);
+    const line = new RegExp(`^cluster.node = ${name} .*$`, 'm').exec(config)[0];
+    const irc = /^listen.irc = .*:(\d+)$/m.exec(config)[1];
+    const ports = [...line.matchAll(/(\w+)=127.0.0.1:(\d+)/g)].map(([, use, port]) => [
+      use,
+      Number(port),
+    ]);
+    return { ...Object.fromEntries(ports), irc: Number(irc) };
+  }
+
+  /** Starts n1 to n3 like other test clusters, with TLS and a proxy. */
+  startBehindProxy() {
+    const shared = this.config.split('\n').filter((line) => !/^(node|cluster|listen)\./.test(line));
+    return Cluster.start(shared.join('\n'), this.folder, 3, {
+      secret: this.option('cluster.secret'),
+      portsOf: (name) => this.portsOf(name),
+      pastClock: this.clock,
+      prepare: (node) => {
+        symlinkSync(join(this.folder, node.name, 'data'), join(node.dir, 'data'));
+        appendFileSync(node.config, `listen.irc = 127.0.0.1:${node.ports.irc}\n`);
+        node.env = this.clock;
+      },
+    });
+  }
+
+  remove() {
+    rmSync(this.folder, { recursive: true, force: true });
+  }
 }
 
 /** The search index is not stored: each node builds it after its start. */
@@ -74,15 +96,16 @@ export async function awaitSearch({ nodes }) {
   }
 }
 
-let cluster;
+let data, cluster, origin; // of the running check
 const checks = [];
 const check = (name, run) => checks.push({ name, run });
 
-/** Adds the checks as tests. The later ones change the data. */
-export function testEverything(getCluster) {
+/** Adds the checks as tests. The later ones change the data. `from` says where the cluster has its
+ * data from: 'folders' or 'backup'. */
+export function testEverything(releasedData, getCluster, from = 'folders') {
   for (const { name, run } of checks) {
-    test(name, (t) => {
-      cluster = getCluster();
+    test(`${from}: ${name}`, (t) => {
+      [data, cluster, origin] = [releasedData, getCluster(), from];
       return run(t);
     });
   }
@@ -96,6 +119,25 @@ function credentials(who) {
   if (who === 'operator') return { 'X-Weir-Secret': cluster.secret };
   if (who.includes('=')) return { Cookie: who };
   return { Authorization: `Bearer ${who}` };
+}
+
+/** Runs kcat at a node as a user of the log. */
+export function kcatAs(node, [user, password, mechanism], args) {
+  const settings = [
+    'security.protocol=SASL_PLAINTEXT',
+    `sasl.mechanism=${mechanism}`,
+    `sasl.username=${user}`,
+    `sasl.password=${password}`,
+    'check.crcs=true',
+    'fetch.wait.max.ms=10',
+  ];
+  return kcat({ nodes: [node] }, [...settings.flatMap((setting) => ['-X', setting]), ...args]);
+}
+
+function parseOutput(fact, output) {
+  const lines = output.split('\n');
+  if (fact.json_lines) return lines.filter(Boolean).map((line) => JSON.parse(line));
+  return fact.command?.includes('--json') ? JSON.parse(output) : lines;
 }
 
 /** For each kind of fact, its answer: { status, bytes, value }. */
@@ -127,26 +169,34 @@ const ASK = {
     return { status: 0, bytes: Buffer.from(state) };
   },
 
-  async command({ command }) {
-    const output = await cluster.cli(...command);
-    const value = command.includes('--json') ? JSON.parse(output) : output.split('\n');
-    return { status: 0, bytes: Buffer.from(output), value };
+  async command(fact) {
+    const output = await cluster.cli(...fact.command);
+    return { status: 0, bytes: Buffer.from(output), value: parseOutput(fact, output) };
+  },
+
+  kcat(fact, node) {
+    return kcatAs(node, fact.who, fact.kcat).then(
+      (output) => ({ status: 0, bytes: Buffer.from(output), value: parseOutput(fact, output) }),
+      ({ message }) => ({ status: 1, bytes: Buffer.from(message) }),
+    );
   },
 };
 
-/** The first part of `expected` that `actual` lacks, or undefined. Lists keep their order. */
-export function lack(actual, expected, at = '') {
+/** The first part of `expected` that `actual` lacks, or undefined. Lists keep their order, unless
+ * `anyOrder` is set. */
+export function lack(actual, expected, anyOrder = false, at = '') {
   if (Array.isArray(expected) && Array.isArray(actual)) {
     let next = 0;
     for (const item of expected) {
-      next = actual.findIndex((other, i) => i >= next && lack(other, item) === undefined) + 1;
+      const first = anyOrder ? 0 : next;
+      next = actual.findIndex((other, i) => i >= first && !lack(other, item, anyOrder)) + 1;
       if (next === 0) return `${at} lacks ${JSON.stringify(item)}`;
     }
     return undefined;
   }
   if (expected?.constructor === Object && actual?.constructor === Object) {
     const lacks = Object.keys(expected).map((name) =>
-      lack(actual[name], expected[name], `${at}.${name}`),
+      lack(actual[name], expected[name], anyOrder, `${at}.${name}`),
     );
     return lacks.find(Boolean);
   }
@@ -160,7 +210,8 @@ function faults(fact, { status, bytes, value }) {
   return [
     status !== fact.status && `has the status ${status}: ${bytes.subarray(0, 200)}`,
     'sha256' in fact && sha256(bytes) !== fact.sha256 && 'has other bytes',
-    'has' in fact && lack(value, fact.has),
+    'has' in fact && lack(value, fact.has, fact.any_order),
+    fact.exactly && value?.length !== fact.has.length && `has ${value?.length} lines`,
     bytes.length < sizeMin && `has only ${bytes.length} bytes`,
     ...words.map((word) => !bytes.includes(word) && `lacks ${word}`),
     ...never.map((word) => bytes.includes(word) && `contains ${word}`),
@@ -170,9 +221,9 @@ function faults(fact, { status, bytes, value }) {
 check('every fact holds on every node', async (t) => {
   const found = [];
   let checks = 0;
-  for (const fact of facts) {
+  for (const fact of data.facts.filter(({ only = origin }) => only === origin)) {
     const kind = Object.keys(ASK).find((name) => name in fact);
-    const nodes = kind === 'command' ? cluster.nodes.slice(0, 1) : cluster.nodes;
+    const nodes = ['command', 'kcat'].includes(kind) ? cluster.nodes.slice(0, 1) : cluster.nodes;
     const check = async (node) => {
       const wrong = faults(fact, await ASK[kind](fact, node));
       found.push(...wrong.map((fault) => `${fact.about} (${node.name}): ${fault}`));
@@ -181,7 +232,6 @@ check('every fact holds on every node', async (t) => {
     await Promise.all(nodes.map(check));
   }
   assert.deepEqual(found, []);
-  assert.equal(facts.length, 173);
   t.diagnostic(`${checks} answers`);
 });
 
@@ -189,37 +239,40 @@ check('every fact holds on every node', async (t) => {
 
 const post = (path, body) => new Person(cluster).ask('POST', path, body);
 const logIn = (name, more) =>
-  post('/api/login', { name, password: secrets.passwords[name], ...more });
+  post('/api/login', { name, password: data.secrets.passwords[name], ...more });
 
 check('passwords and the second factor work; replaced and deleted ones do not', async () => {
   for (const name of ['ottilie', 'mara', 'teo', 'yuki'])
     assert.equal((await logIn(name)).status, 200, name);
-  assert.equal((await logIn('teo', { password: secrets['replaced password of teo'] })).status, 401);
+  assert.equal(
+    (await logIn('teo', { password: data.secrets['replaced password of teo'] })).status,
+    401,
+  );
   assert.equal((await logIn('gone_gil')).status, 401);
   await assert.rejects(cluster.user('gone_gil'), /409/, 'its name stays reserved');
   assert.equal((await logIn('ines')).error, 'code_required');
   assert.equal(
-    (await logIn('ines', { code: totp(secrets['factor of ines'], nodeTimeMs()) })).status,
+    (await logIn('ines', { code: totp(data.secrets['factor of ines'], data.nodeTimeMs()) })).status,
     200,
   );
 });
 
 /** An OpenID provider for the person whom the data knows. The code of a log-in is its nonce. */
 async function startProvider() {
-  const issuer = option('oidc.issuer');
+  const issuer = data.option('oidc.issuer');
   const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
   const idToken = (nonce) => {
-    const iat = Math.floor(nodeTimeMs() / 1000);
+    const iat = Math.floor(data.nodeTimeMs() / 1000);
     const claims = {
       iss: issuer,
-      aud: option('oidc.client'),
+      aud: data.option('oidc.client'),
       sub: 'person-1',
       nonce,
       iat,
       exp: iat + 600,
     };
     const signed = `${encode({ alg: 'HS256' })}.${encode(claims)}`;
-    const mac = createHmac('sha256', option('oidc.secret')).update(signed);
+    const mac = createHmac('sha256', data.option('oidc.secret')).update(signed);
     return `${signed}.${mac.digest('base64url')}`;
   };
   const server = createServer(async (request, response) => {
@@ -253,8 +306,8 @@ check('the person of the OpenID provider logs in', async (t) => {
 check('the open invitation works, and the used one does not', async () => {
   const signUp = (name, invitation) =>
     post('/api/signup', { name, password: 'a new long password', invitation });
-  assert.equal((await signUp('late_one', secrets['used invitation'])).status, 403);
-  assert.equal((await signUp('late_two', secrets['open invitation'])).status, 201);
+  assert.equal((await signUp('late_one', data.secrets['used invitation'])).status, 403);
+  assert.equal((await signUp('late_two', data.secrets['open invitation'])).status, 201);
 });
 
 check('the key of a grant books nothing again', async () => {
@@ -267,9 +320,9 @@ check('the ban and the word filter refuse messages', async () => {
     ['rex', 'hello again', 'banned'],
     ['yuki', 'such Bilgewater', 'filtered'],
   ]) {
-    const chat = await Chat.open(cluster.nodes[1].ws, {
+    const chat = await Chat.open(cluster.nodes.at(-1).ws, {
       room: 'mara',
-      token: secrets.tokens[user],
+      token: data.secrets.tokens[user],
     });
     assert.equal((await chat.ask('send', { text })).code, code);
     await chat.close();
@@ -278,7 +331,10 @@ check('the ban and the word filter refuse messages', async () => {
 
 check('the stream key works, and the replaced one does not', async () => {
   const send = (key) => publish(`${cluster.nodes[0].rtmp}/${key}`, 1, 'testsrc2=size=96x54').done;
-  assert.match((await send(secrets['replaced stream key of mara'])).output, /Wrong stream key/);
-  const { code, output } = await send(secrets['stream keys'].mara);
+  assert.match(
+    (await send(data.secrets['replaced stream key of mara'])).output,
+    /Wrong stream key/,
+  );
+  const { code, output } = await send(data.secrets['stream keys'].mara);
   assert.equal(code, 0, output);
 });
