@@ -1,0 +1,66 @@
+// The newest release's own tests of the API, the chat and the commands, run against this program.
+// They find changes of behaviour, which the lists of names in tests/golden/released can't show.
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Child } from '../lib/child.mjs';
+import { top, weir } from '../lib/cluster.mjs';
+import { unpackSources } from '../lib/released.mjs';
+
+const FILES = [
+  'accounts/accounts',
+  'accounts/gifts',
+  'accounts/owners',
+  'accounts/revocation',
+  'chat/chat',
+  'chat/irc',
+  'chat/moderation',
+  'cluster/commands',
+  'cluster/operator',
+];
+
+// The intended differences. Each replaces one expectation, so the rest of its test still counts.
+// `now` must reject the behaviour of the release: the test then fails when the difference is gone.
+const DIFFERENCES = [
+  {
+    file: 'accounts/accounts',
+    reason: 'the list of broadcasts has the new optional parameter `personal`',
+    released: "['name', 'limit', 'after']",
+    now: "['name', 'limit', 'after', 'personal']",
+  },
+];
+
+const sources = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-released-'));
+const pathOf = (file) => join(sources, 'tests/e2e', `${file}.test.mjs`);
+
+function applyDifference({ file, reason, released, now }) {
+  assert.ok(FILES.includes(file), `${file} is not run: ${reason}`);
+  const parts = readFileSync(pathOf(file), 'utf8').split(released);
+  assert.equal(parts.length, 2, `${file} must contain ${released} once: ${reason}`);
+  writeFileSync(pathOf(file), parts.join(now));
+}
+
+before(() => {
+  unpackSources('RELEASED', sources);
+  for (const built of ['tests/e2e/node_modules', 'clients/web/dist']) {
+    symlinkSync(join(top, built), join(sources, built));
+  }
+  DIFFERENCES.forEach(applyDifference);
+});
+after(() => rmSync(sources, { recursive: true, force: true }));
+
+for (const file of FILES) {
+  test(`the released tests of ${file}`, async (t) => {
+    // With NODE_TEST_CONTEXT, the child would report in the runner's internal format.
+    const env = { ...process.env, WEIR_BIN: resolve(weir), NODE_TEST_CONTEXT: undefined };
+    const child = new Child(process.execPath, ['--test-reporter=tap', pathOf(file)], { env });
+    const { code } = await child.ended;
+    const output = child.out + child.err;
+    const count = (what) => Number(new RegExp(`^# ${what} (\\d+)$`, 'm').exec(child.out)?.[1]);
+    assert.equal(code, 0, output);
+    assert.ok(count('tests') > 0 && count('pass') === count('tests'), output);
+    t.diagnostic(`${count('pass')} tests`);
+  });
+}
