@@ -30,7 +30,15 @@ const DIFFERENCES = [
     released: "['name', 'limit', 'after']",
     now: "['name', 'limit', 'after', 'personal']",
   },
+  {
+    file: 'cluster/commands',
+    reason: 'the help lists two new commands',
+    released: 'const all = commands();',
+    now: "const all = commands(); covered.push('relays trust', 'relays distrust');",
+  },
 ];
+
+const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
 
 const sources = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-released-'));
 const pathOf = (file) => join(sources, 'tests/e2e', `${file}.test.mjs`);
@@ -57,7 +65,7 @@ for (const file of FILES) {
     const env = { ...process.env, WEIR_BIN: resolve(weir), NODE_TEST_CONTEXT: undefined };
     const child = new Child(process.execPath, ['--test-reporter=tap', pathOf(file)], { env });
     const { code } = await child.ended;
-    const output = child.out + child.err;
+    const output = child.out.replace(PASSED_TEST, '') + child.err;
     const count = (what) => Number(new RegExp(`^# ${what} (\\d+)$`, 'm').exec(child.out)?.[1]);
     assert.equal(code, 0, output);
     assert.ok(count('tests') > 0 && count('pass') === count('tests'), output);
