@@ -100,6 +100,7 @@ static uint32_t members_level(struct rules *r, const char **ret_missing)
     uint32_t level = VIEW_RULES_NEWEST;
     *ret_missing = NULL;
     if (homes_are_divided(r->node->homes)) {
+        *ret_missing = homes_front_below(r->node->homes, level);
         return MIN(level, homes_rules_known(r->node->homes));
     }
     for (uint32_t i = 0; i < config->n_nodes; i++) {

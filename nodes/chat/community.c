@@ -187,7 +187,7 @@ const struct command commands_community[] = {
     {"raid", NEEDS_OWNER, do_raid, VIEW_RULES_6, CHAT_BODY(RAID), "channel",
      .usage = "channel must be another channel", .exists = "wait a minute between raids",
      .not_found = "there is no such channel", .fenced = "this channel does not accept your raid"},
-    {"test_alert", NEEDS_MODERATOR | NEEDS_PACE, do_test_alert, VIEW_RULES_6, CHAT_BODY(COPY),
+    {"test_alert", NEEDS_MODERATOR | NEEDS_PACE, do_test_alert, VIEW_RULES_10, CHAT_BODY(COPY),
      .members = ""},
     {0},
 };

@@ -412,3 +412,14 @@ uint32_t homes_rules_known(const struct homes *h)
 {
     return homes_are_divided(h) ? h->rules_known : 0;
 }
+
+const char *homes_front_below(const struct homes *h, uint32_t level)
+{
+    for (uint32_t slot = 0; slot < homes_fronts(h); slot++) {
+        const struct front_node *front = homes_front_at(h, slot);
+        if (front != NULL && h->table->fronts[slot]->rules < level) {
+            return front->node.name;
+        }
+    }
+    return NULL;
+}

@@ -95,6 +95,8 @@ const struct front_node *homes_front(const struct homes *h, uint32_t node_id);
 const struct front_node *homes_front_named(const struct homes *h, const char *name);
 /* The level of fold rules that all front nodes know; 0: not known, or not divided. */
 uint32_t homes_rules_known(const struct homes *h);
+/* The name of a front node that does not know this level, or NULL. */
+const char *homes_front_below(const struct homes *h, uint32_t level);
 
 /* `changed` runs after any change of the homes, of the front nodes, or of an order. It never runs
  * inside a call of this header. It may remove its own listener. */

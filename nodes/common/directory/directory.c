@@ -46,8 +46,9 @@ static void follow_partitions(struct node_directory *d)
     for (uint32_t p = 0; p < homes_partitions(node->homes); p++) {
         if (!homes_serves(node->homes, p) || is_due_for_retry(d->sources[p])) {
             directory_source_close(d, p);
-        } else if (d->sources[p] == NULL && n_views > 0 &&
-                   views_partition_caught_up(node->views, VIEW_ACCOUNTS, 0) &&
+        } else if (d->sources[p] != NULL) {
+            directory_past_follow_rules(d->sources[p]);
+        } else if (n_views > 0 && views_partition_caught_up(node->views, VIEW_ACCOUNTS, 0) &&
                    views_partition_caught_up(node->views, VIEW_LIFECYCLE, p % n_views) &&
                    directory_source_open(d, p) == 0) {
             directory_past_scan(d->sources[p]);

@@ -8,6 +8,9 @@
 static int put(void *data, const Weir__DirectoryEntry *entry)
 {
     const struct directory_source *s = data;
+    if (findable_is_clip(entry) && !s->has_clips) {
+        return 0;
+    }
     bool is_own = homes_partition(s->directory->node->homes, entry->channel) == s->partition;
     return is_own ? directory_put_past(s->directory, entry) : 0;
 }
@@ -47,15 +50,29 @@ static void read_noted(struct directory_source *s, int rc)
     }
 }
 
+/* An older node would list a clip as a broadcast. */
+static bool all_nodes_know_clips(const struct directory_source *s)
+{
+    return views_support_all(s->directory->node->views, VIEW_ACCOUNTS, VIEW_RULES_10);
+}
+
 void directory_past_scan(struct directory_source *s)
 {
     struct views *views = s->directory->node->views;
+    s->has_clips = all_nodes_know_clips(s);
     s->findable.views = views;
     s->findable.data = s;
     s->findable.put = put;
     s->findable.forget_clips = directory_forget_clips;
     uint32_t partition = s->partition % views_partitions(views, VIEW_LIFECYCLE);
     read_noted(s, findable_note_partition(&s->findable, partition));
+}
+
+void directory_past_follow_rules(struct directory_source *s)
+{
+    if (!s->has_clips && s->retry_ns == 0 && all_nodes_know_clips(s)) {
+        directory_past_scan(s);
+    }
 }
 
 /* NULL: there is none that works. */

@@ -42,6 +42,7 @@ struct directory_source {
     struct work scan;
     struct findable findable;
     bool is_scanned;
+    bool has_clips;
     uint64_t retry_ns; /* not 0: reading has failed, and the source is replaced then */
 };
 
@@ -96,6 +97,8 @@ void directory_on_request(void *directory, struct http_exchange *ex);
 /* --- past.c --- */
 
 void directory_past_scan(struct directory_source *s);
+/* Adds the clips, once all nodes can tell them from broadcasts. */
+void directory_past_follow_rules(struct directory_source *s);
 void directory_past_on_event(void *directory, const struct view_event *event);
 void directory_past_on_accounts(void *directory, const struct view_event *event);
 
