@@ -202,6 +202,9 @@ static void prove(struct proof *p, const struct line *l)
             p->unchecked++;
             return;
         }
+        if (has_word(r.findings, "not-started") || has_word(r.findings, "stuck")) {
+            break;
+        }
     }
     p->missed += !found;
 }
