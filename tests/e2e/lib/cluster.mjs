@@ -346,18 +346,23 @@ export class Cluster {
     });
   }
 
+  /** Creates something that a test needs, also when an election hides the first outcome. */
+  create(path, body) {
+    return untilStored(() => this.admin('POST', path, body));
+  }
+
   /** A user with a token. */
   async user(name) {
-    await untilStored(() => this.admin('POST', '/api/admin/users', { name }));
-    const { token } = await untilStored(() => this.admin('POST', `/api/admin/users/${name}/tokens`, {}));
+    await this.create('/api/admin/users', { name });
+    const { token } = await this.create(`/api/admin/users/${name}/tokens`, {});
     return { name, token };
   }
 
   /** A channel of a user of the same name, with a stream key. */
   async channel(name, title = name) {
     const owner = await this.user(name);
-    await untilStored(() => this.admin('POST', '/api/admin/channels', { name, owner: name, title }));
-    const { stream_key: key } = await untilStored(() => this.admin('POST', `/api/admin/channels/${name}/key`, {}));
+    await this.create('/api/admin/channels', { name, owner: name, title });
+    const { stream_key: key } = await this.create(`/api/admin/channels/${name}/key`, {});
     return { name, key, owner };
   }
 

@@ -43,9 +43,9 @@ export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '
 export async function studio(cluster, name, owner) {
   if (!owner) {
     owner = await account(cluster, name);
-    await cluster.admin('POST', '/api/admin/channels', { name, owner: name });
+    await cluster.create('/api/admin/channels', { name, owner: name });
   }
-  const { stream_key: key } = await cluster.admin('POST', `/api/admin/channels/${name}/key`, {});
+  const { stream_key: key } = await cluster.create(`/api/admin/channels/${name}/key`, {});
   const [node] = cluster.nodes;
   const ask = async (method, path, body, person = owner) => {
     const answer = await person.api(method, `/api/channels/${name}${path}`, body);

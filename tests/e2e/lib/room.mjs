@@ -4,8 +4,8 @@ import { Chat } from './chat.mjs';
 import { until } from './cluster.mjs';
 
 export async function account(cluster, name) {
-  await cluster.admin('POST', '/api/admin/users', { name });
-  const { token } = await cluster.admin('POST', `/api/admin/users/${name}/tokens`, { scopes: ['chat', 'account', 'channel'] });
+  await cluster.create('/api/admin/users', { name });
+  const { token } = await cluster.create(`/api/admin/users/${name}/tokens`, { scopes: ['chat', 'account', 'channel'] });
   const api = (method, path, body) => fetch(cluster.nodes[0].http + path, {
     method, headers: { Authorization: `Bearer ${token}` }, body: Buffer.isBuffer(body) ? body : JSON.stringify(body) });
   return { name, token, api };
@@ -26,7 +26,7 @@ export async function openRoom(t, cluster, name) {
     return Object.assign(chat, { name: person.name, token: person.token, api: person.api });
   };
   const first = await account(cluster, name);
-  await cluster.admin('POST', '/api/admin/channels', { name, owner: name });
+  await cluster.create('/api/admin/channels', { name, owner: name });
   await knownEverywhere(cluster, name);
   const owner = await enter(first);
   await owner.must('log');

@@ -15,10 +15,10 @@ async function start(t, options) {
   const cluster = await Cluster.start('chat.rate_ms = 0', undefined, 3, options);
   t.after(() => cluster.stop());
   for (const name of ['mara', 'lou']) {
-    await cluster.admin('POST', '/api/admin/users', { name });
-    await cluster.admin('POST', `/api/admin/users/${name}/password`, { password: PASSWORD });
+    await cluster.create('/api/admin/users', { name });
+    await cluster.create(`/api/admin/users/${name}/password`, { password: PASSWORD });
   }
-  await cluster.admin('POST', '/api/admin/channels', { name: 'mara', owner: 'mara' });
+  await cluster.create('/api/admin/channels', { name: 'mara', owner: 'mara' });
   for (const node of cluster.nodes)
     await until('the channel', () => node.get('/api/channels/mara'));
   return cluster;
