@@ -46,7 +46,7 @@ declare -A PACKAGES=(
 )
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one there.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
-PACKAGES[build]="${PACKAGES[compiler]} ca-certificates nodejs npm"
+PACKAGES[build]="${PACKAGES[compiler]} ca-certificates procps nodejs npm"
 # The end-to-end tests of the gate need only `site`.
 PACKAGES[e2e]+=" ${PACKAGES[site]}"
 
@@ -93,11 +93,10 @@ reported() {
     local what=$1 log=$2 rc=0 reporter
     shift 2
     (
-        trap 'kill "${pause:-0}" 2>/dev/null; exit' TERM
+        trap 'kill $(jobs -p) 2>/dev/null; exit' TERM
         while kill -0 $$ 2>/dev/null; do
             sleep 10 &
-            pause=$!
-            wait $pause
+            wait $!
             echo "dev: $what: $(tail -n 1 "$log" | tr '\r' '\n' | sed '/^ *$/d' | tail -n 1 | cut -c 1-100)" >&2
         done
     ) &

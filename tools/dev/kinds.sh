@@ -89,7 +89,7 @@ run_ctest() {
 ctest_targets() {
     # Follows subdirs(), because the build folder keeps the files of folders that were removed.
     local folder=$1 subfolder
-    sed -nE 's/^add_test\((\[=*\[)?([^] ]+)(\]=*\])? "[^"]*\/([^"/]+)".*/\2 \4/p' \
+    sed -nE 's/^add_test\((\[=*\[)?([^] ]+)(\]=*\])? "([^"]*\/)?([^"/]+)".*/\2 \5/p' \
         "$folder/CTestTestfile.cmake"
     while read -r subfolder; do
         ctest_targets "$(cd "$folder" && realpath "$subfolder")"

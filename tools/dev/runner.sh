@@ -5,9 +5,9 @@
 # test with the flag `alone` has the machine to itself.
 
 LOGS=build/test-logs
-LIMIT_S=1800     # only ends a test that hangs; 0: none
-SHOW_OUTPUT=no   # also that of tests that pass
-NODE_LOGS_MAX=12 # of one test
+LIMIT_S=${WEIR_TEST_LIMIT_S:-1800} # only ends a test that hangs; 0: none
+SHOW_OUTPUT=no                     # also that of tests that pass
+NODE_LOGS_MAX=12                   # of one test
 
 PASSED=()
 FAILED=()
@@ -76,15 +76,26 @@ clear_logs() {
     mkdir -p "$LOGS/$1"
 }
 
+# end_group ID: its processes get 20 s, in which Jepsen removes its hosts.
+end_group() {
+    local deadline=$((SECONDS + 20))
+    kill -- "-$1" 2>/dev/null || return 0
+    kill -CONT -- "-$1" 2>/dev/null || true
+    while [ $SECONDS -lt $deadline ] && pgrep --pgroup "$1" --runstates D,R,S >/dev/null; do
+        sleep 0.1
+    done
+    kill -KILL -- "-$1" 2>/dev/null || true
+}
+
 # Runs in the background. `timeout` gives the test a process group, which ends with it.
 supervise() {
     local folder=$PWD/$LOGS/$1 status=0 group TIMEFORMAT='%0R %0U+%0S'
-    WEIR_E2E_LOGS=$folder timeout --verbose --kill-after 20 $LIMIT_S tools/dev/one_test.sh "$1" \
+    WEIR_E2E_LOGS=$folder timeout --verbose "$LIMIT_S" tools/dev/one_test.sh "$1" \
         </dev/null >"$folder/output" 2>&1 &
     group=$!
-    trap 'kill -- "-$group" 2>/dev/null' TERM
+    trap : TERM # ends the wait
     { time wait $group; } 2>"$folder/time" || status=$?
-    kill -- "-$group" 2>/dev/null || true
+    end_group $group
     return $status
 }
 

@@ -3,6 +3,7 @@
 # that passed CI, and on the commits after it. A further commit removes no test from the selection.
 
 BASE_FILE=.ci/base
+LANDED=origin/main
 CHANGE_BUDGET_S=120 # for changed tests, and again for the tests of changed sources
 
 ci_base() {
@@ -11,14 +12,24 @@ ci_base() {
     [[ $base =~ ^[0-9a-f]{40}$ ]] || die "$BASE_FILE: expected the full hash of a commit"
     git merge-base --is-ancestor "$base" HEAD ||
         die "$BASE_FILE names no commit of this history; try git fetch --unshallow"
+    if git rev-parse --verify --quiet $LANDED >/dev/null; then
+        git merge-base --is-ancestor "$base" $LANDED ||
+            die "$BASE_FILE names a commit that is not on $LANDED, so it has not passed CI"
+    fi
     echo "$base"
 }
 
-# share_in_turn BASE: counts only the updates of the file that have passed CI themselves.
+# share_in_turn BASE: later commits can't change it, because it follows from the history and the
+# plan of BASE.
 share_in_turn() {
-    local turn
+    local turn shares share
     turn=$(git rev-list --count "$1" -- $BASE_FILE)
-    echo "${SHARES[turn % ${#SHARES[@]}]}"
+    mapfile -t shares < <(git show "$1:$PLAN" 2>/dev/null |
+        sed -nE '/^\[gate\]/d; s/^\[(.*)\].*/\1/p')
+    [ ${#shares[@]} -gt 0 ] || shares=("${SHARES[@]}")
+    share=${shares[turn % ${#shares[@]}]}
+    [[ " ${SHARES[*]} " == *" $share "* ]] || die "the share $share has its turn; keep it in $PLAN"
+    echo "$share"
 }
 
 # changed_files BASE: the oldest change first, and those that are not committed last.
@@ -70,12 +81,12 @@ build_cost() {
     fi
 }
 
-# within_budget TEST...: prints the first ones that fit.
+# within_budget TEST...: prints the first one, however long it is, and the next ones that fit.
 within_budget() {
     local name cost left=$CHANGE_BUDGET_S
     for name in "$@"; do
         cost=$((${SECONDS_OF[$name]} + $(build_cost "$name")))
-        [ $cost -le $left ] || continue
+        [ $cost -le $left ] || [ "$name" = "$1" ] || continue
         left=$((left - cost))
         echo "$name"
     done
@@ -85,7 +96,7 @@ within_budget() {
 select_for_ci() {
     local base share others changed affected chosen left_out
     base=$(ci_base) || exit
-    share=$(share_in_turn "$base")
+    share=$(share_in_turn "$base") || exit
     mapfile -t others < <(tests_of "${SHARES[@]}" | grep -vxFf <(tests_of "$share"))
     mapfile -t changed < <(affected_tests "$base" own_files "${others[@]}")
     mapfile -t affected < <(affected_tests "$base" sources_of "${others[@]}")

@@ -49,11 +49,12 @@ select_shares() {
     tests_of "$@"
 }
 
-# The tests with that name, or else those in that folder.
+# A full folder name wins over a short test name: e2e/site is the folder, and not e2e/page/site.
 select_tests() {
     local name=$1 similar
-    matching "$name" {unit,page,tools,e2e}/"$name" "e2e/*/${name#e2e/}" && return
-    matching "$name/*" "e2e/$name/*" && return
+    matching "$name" "$name/*" && return
+    matching {unit,page,tools,e2e}/"$name" "e2e/*/${name#e2e/}" && return
+    matching "e2e/$name/*" && return
     name=${name##*/}
     similar=$(printf '%s\n' "${TESTS[@]}" | grep -iF -- "${name:0:5}" | xargs) || true
     [ -z "$similar" ] || echo "dev: similar tests: $similar" >&2
@@ -68,7 +69,7 @@ select_name() {
     away) select_away ;;
     quick) matching lint/fast lint/plan 'page/*' 'unit/*' | grep -vxE "unit/($LONG_TESTS)" ;;
     homes | kafka) matching "e2e/$1/*" ;;
-    *) if [[ " ${KINDS[*]} " == *" $1 "* ]]; then matching "$1/*"; else select_tests "$1"; fi ;;
+    *) select_tests "$1" ;;
     esac
 }
 

@@ -45,6 +45,14 @@ test('plan__has_every_test_once', (t) => {
   assertFails(result, /no test compiles tests\/unit\/test_lost/);
 });
 
+test('names__a_folder_wins_over_a_file_of_another_folder', (t) => {
+  const checkout = planned(t);
+  checkout.write({ 'tests/e2e/b/a.test.mjs': '' });
+  const listed = (name) => checkout.run('./dev', ['test', '--list', name]).stdout.match(/^\S+/gm);
+  assert.deepEqual(listed('e2e/a'), ['e2e/a/one']);
+  assert.deepEqual(listed('a'), ['e2e/b/a']);
+});
+
 test('ci__drops_no_test_until_the_base_moves', (t) => {
   const checkout = planned(t);
   const list = () => checkout.run('./dev', ['test', '--list', 'ci']);
@@ -60,10 +68,15 @@ test('ci__drops_no_test_until_the_base_moves', (t) => {
   const edits = { 'log/a.c': 'a', 'tests/e2e/b/edited.test.mjs': 'a' };
   assert.deepEqual(selectedAfter(edits), ['a/one', 'b/edited', 'b/net']);
   assertPasses(list(), /left out for time: e2e\/b\/log\n/);
+  const reordered = PLAN.replace('[first]', '[new]\n[first]');
+  assert.ok(selectedAfter({ 'tests/plan.txt': reordered }).includes('a/one'));
+  selectedAfter({ 'tests/plan.txt': PLAN });
 
   const moveBase = () => selectedAfter({ '.ci/base': checkout.git('rev-parse', 'HEAD') });
   assert.deepEqual(moveBase(), ['b/edited', 'b/log', 'b/net']);
   assert.deepEqual(moveBase(), ['a/one']);
+  checkout.git('update-ref', 'refs/remotes/origin/main', checkout.released);
+  assertFails(list(), /has not passed CI/);
   checkout.write({ '.ci/base': '1'.repeat(40) });
   assertFails(list(), /names no commit of this history/);
 });
