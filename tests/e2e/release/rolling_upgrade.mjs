@@ -33,7 +33,8 @@ const mails = []; // of all mail servers that have run
 const waiting = []; // people who signed up while no mail server ran
 
 const activities = () => [...viewers, ...talkers, ...tippers];
-const mailsTo = (name, pattern) => mails.filter((m) => m.to.includes(`${name}@example.org`) && pattern.test(m.text));
+const mailsTo = (name, pattern) =>
+  mails.filter((m) => m.to.includes(`${name}@example.org`) && pattern.test(m.text));
 const setGroup = () => cluster.cli('log', 'groups', 'team/a', '--set', 'new=begin');
 const logs = () => cluster.nodes.map((node) => readFileSync(node.log, 'utf8')).join('');
 
@@ -65,9 +66,12 @@ async function startCluster() {
   stripe = new FakeStripe({ ...STRIPE, random: Math.random });
   await stripe.open(stripePort);
   const prepare = (node) => {
-    for (const [name, secret] of Object.entries(STRIPE)) writeFileSync(join(node.dir, name), secret);
+    for (const [name, secret] of Object.entries(STRIPE))
+      writeFileSync(join(node.dir, name), secret);
     node.program = oldProgram;
-    node.cluster.rewrite(node, `log.free_mib_min = 1
+    node.cluster.rewrite(
+      node,
+      `log.free_mib_min = 1
 ${TOPICS.map((name) => `log.topic = ${name} partitions=2`).join('\n')}
 log.topic = groups partitions=1
 log.topic = kept partitions=1 compact=yes
@@ -83,7 +87,8 @@ payments.provider = stripe
 payments.prices = eur 499 999 2499
 payments.url = ${stripe.url}
 payments.key = ${join(node.dir, 'key')}
-payments.signing = ${join(node.dir, 'signing')}`);
+payments.signing = ${join(node.dir, 'signing')}`,
+    );
   };
   cluster = await Cluster.start('', undefined, 3, { prepare });
 }
@@ -106,7 +111,10 @@ async function followedChannel(name) {
 }
 
 function notified(channel) {
-  return until(`the notification about ${channel}`, () => mailsTo('fan', new RegExp(`${channel} is live`)).length > 0);
+  return until(
+    `the notification about ${channel}`,
+    () => mailsTo('fan', new RegExp(`${channel} is live`)).length > 0,
+  );
 }
 
 /** A short broadcast at `node`, of which the fan is notified. */
@@ -116,9 +124,23 @@ async function anotherBroadcast(channel, node) {
 }
 
 function startProducers() {
-  const start = (topic, ...options) => new Producer(cluster.nodes[0].config, topic, join(cluster.dir, `acks.${topic}`), '--window', '8192', '--timeout', '60000', ...options);
+  const start = (topic, ...options) =>
+    new Producer(
+      cluster.nodes[0].config,
+      topic,
+      join(cluster.dir, `acks.${topic}`),
+      '--window',
+      '8192',
+      '--timeout',
+      '60000',
+      ...options,
+    );
   // Compaction continues: replicas of both versions exchange their positions.
-  producers.push(start('new', '--rate', '200'), start('old', '--rate', '200', { program: oldProgram }), start('kept', '--rate', '60', '--size', '10000', '--key', 'k'));
+  producers.push(
+    start('new', '--rate', '200'),
+    start('old', '--rate', '200', { program: oldProgram }),
+    start('kept', '--rate', '60', '--size', '10000', '--key', 'k'),
+  );
 }
 
 async function everythingAdvances() {
@@ -142,16 +164,26 @@ async function upgrade(node) {
 }
 
 async function assertOldRules() {
-  for (const node of cluster.nodes) assert.deepEqual(await node.rulesInUse(), [oldRules], node.name);
+  for (const node of cluster.nodes)
+    assert.deepEqual(await node.rulesInUse(), [oldRules], node.name);
 }
 
 async function assertLogFeaturesRefused() {
-  await assert.rejects(cluster.cli('access', 'add', 'early', '--timeout', '60000'), { stderr: /upgraded/ });
+  await assert.rejects(cluster.cli('access', 'add', 'early', '--timeout', '60000'), {
+    stderr: /upgraded/,
+  });
   const verified = await cluster.cli('log', 'verify').catch((failure) => failure.stdout);
   assert.match(verified, /^chat-0: /m);
   assert.doesNotMatch(verified, /weir\.snapshots/, 'the topic begins after the last node');
-  await assert.rejects(cluster.cli('topic', 'create', 'early', '--timeout', '60000'), { stderr: /upgraded/ });
-  await until('a refused name', () => setGroup().then(() => false, (e) => /group's name/.test(e.stderr)));
+  await assert.rejects(cluster.cli('topic', 'create', 'early', '--timeout', '60000'), {
+    stderr: /upgraded/,
+  });
+  await until('a refused name', () =>
+    setGroup().then(
+      () => false,
+      (e) => /group's name/.test(e.stderr),
+    ),
+  );
 }
 
 async function useLogFeatures(topic) {
@@ -173,7 +205,10 @@ async function startEverything() {
   const payers = [fan];
   while (payers.length < PAYERS) payers.push(await newcomer(`payer${payers.length}`));
   const key = await followedChannel('river');
-  encoder = publishAnywhere(cluster.nodes.map((node) => `${node.rtmp}/${key}`), PICTURE);
+  encoder = publishAnywhere(
+    cluster.nodes.map((node) => `${node.rtmp}/${key}`),
+    PICTURE,
+  );
   for (const node of cluster.nodes) await offers(node, 'river', RENDITIONS);
   ({ broadcast } = await liveReady(cluster.nodes[0], 'river'));
   await notified('river');
@@ -229,7 +264,8 @@ step('features that the old node lacks are refused with a cause', async () => {
   if (oldRules < TOPIC_RULES) await assertLogFeaturesRefused();
   else await useLogFeatures('mixed');
   if (oldRules < SITE_RULES) {
-    for (const node of cluster.nodes.slice(0, 2)) await assertSiteFeaturesRefused(node, 'lake', receiver);
+    for (const node of cluster.nodes.slice(0, 2))
+      await assertSiteFeaturesRefused(node, 'lake', receiver);
   }
 });
 
@@ -243,7 +279,11 @@ step('the newest rules apply after the last node, and mails of the old rules arr
   await useLogFeatures('early');
   waiting.push(await newcomer('afterwards'));
   await startMailServer();
-  await Promise.all([...waiting.map(confirm), anotherBroadcast('sea', cluster.nodes[1]), everythingAdvances()]);
+  await Promise.all([
+    ...waiting.map(confirm),
+    anotherBroadcast('sea', cluster.nodes[1]),
+    everythingAdvances(),
+  ]);
 });
 
 step('the broadcast went on, and its recording has all that viewers got', async (t) => {
@@ -251,7 +291,10 @@ step('the broadcast went on, and its recording has all that viewers got', async 
   await encoder.stop();
   const { of } = await recording(cluster.nodes[0], 'river');
   const { broadcasts } = await cluster.nodes[0].json('/api/channels/river/broadcasts');
-  assert.deepEqual(broadcasts.map((one) => one.broadcast), [broadcast]);
+  assert.deepEqual(
+    broadcasts.map((one) => one.broadcast),
+    [broadcast],
+  );
   for (const node of cluster.nodes) {
     await recording(node, 'river');
     for (const [i, name] of RENDITIONS.entries()) {
@@ -274,7 +317,10 @@ step('each payment is booked once, and the ledger balances', async (t) => {
   const paid = tipper.done.reduce((sum, { minor }) => sum + minor, 0);
   for (const node of cluster.nodes) {
     const ask = (name) => cluster.admin('GET', `/api/admin/ledger/${name}`, undefined, node);
-    await until(`all entries on ${node.name}`, async () => (await ask('check')).entries >= tipper.done.length);
+    await until(
+      `all entries on ${node.name}`,
+      async () => (await ask('check')).entries >= tipper.done.length,
+    );
     const { balanced, entries } = await ask('check');
     assert.deepEqual([balanced, entries], [true, tipper.done.length]);
     assert.equal((await ask('balances')).other_currencies.eur['provider:stripe'], paid);
@@ -286,14 +332,36 @@ step('the chat has each message and each notice once, for everybody in one order
   await Promise.all(talkers.map((talker) => talker.stop()));
   const acks = talkers.flatMap(({ done }) => done).sort((a, b) => a.offset - b.offset);
   const tips = tippers[0].done.map(({ text }) => text);
-  const readers = await Promise.all(cluster.nodes.map((node) => Chat.open(node.ws, { room: 'river', after: -1 })));
-  const views = [...readers.map((chat) => () => chat.received), ...talkers.map((talker) => () => talker.events())];
+  const readers = await Promise.all(
+    cluster.nodes.map((node) => Chat.open(node.ws, { room: 'river', after: -1 })),
+  );
+  const views = [
+    ...readers.map((chat) => () => chat.received),
+    ...talkers.map((talker) => () => talker.events()),
+  ];
   for (const events of views) {
     const ofType = (type) => events().filter((event) => event.type === type);
-    await until('all events', () => ofType('message').length >= acks.length && ofType('notice').length >= tips.length && ofType('stream_end').length > 0);
-    assert.deepEqual(ofType('message').map(({ offset, text }) => [offset, text]), acks.map(({ offset, nonce }) => [offset, nonce]));
-    assert.deepEqual(ofType('notice').map(({ text }) => /tip \d+$/.exec(text)[0]).sort(), tips.sort());
-    assert.deepEqual(['follow', 'stream_start', 'stream_end'].map((type) => ofType(type).length), [1, 1, 1]);
+    await until(
+      'all events',
+      () =>
+        ofType('message').length >= acks.length &&
+        ofType('notice').length >= tips.length &&
+        ofType('stream_end').length > 0,
+    );
+    assert.deepEqual(
+      ofType('message').map(({ offset, text }) => [offset, text]),
+      acks.map(({ offset, nonce }) => [offset, nonce]),
+    );
+    assert.deepEqual(
+      ofType('notice')
+        .map(({ text }) => /tip \d+$/.exec(text)[0])
+        .sort(),
+      tips.sort(),
+    );
+    assert.deepEqual(
+      ['follow', 'stream_start', 'stream_end'].map((type) => ofType(type).length),
+      [1, 1, 1],
+    );
   }
   await Promise.all([...readers, ...talkers].map((chat) => chat.close()));
   t.diagnostic(`${acks.length} messages`);
@@ -310,18 +378,29 @@ step('no record of a log client is lost or stored twice', async (t) => {
   for (const [i, topic] of ['new', 'old'].entries()) {
     const found = await audit(cluster.nodes[0].config, topic, results[i].lines);
     assert.deepEqual(found, { stored: results[i].acked, lost: [], doubled: [] });
-    t.diagnostic(`${topic} client: ${found.stored} records, longest gap ${results[i].longest_ack_gap_ms} ms`);
+    t.diagnostic(
+      `${topic} client: ${found.stored} records, longest gap ${results[i].longest_ack_gap_ms} ms`,
+    );
   }
 });
 
 step('site settings, audiences, schedules and webhooks work after the last node', () =>
-  useSiteFeatures(cluster.nodes[2], 'lake', receiver));
+  useSiteFeatures(cluster.nodes[2], 'lake', receiver),
+);
 
-step('replicas are equal, views equal the log, and the versions understood each other', async () => {
-  assert.match(await cluster.cli('log', 'verify'), /all replicas are equal/);
-  assert.match(await cluster.cli('replay', '--verify'), / 3 nodes compared, 0 different/);
-  const reasons = [...logs().matchAll(/ peer_link_closed .* reason="(.*)"/g)].map(([, why]) => why);
-  const ofRestarts = /connection re|broken pipe|closed|silent|end of|replaced by a new one/i;
-  assert.deepEqual(reasons.filter((why) => !ofRestarts.test(why)), []);
-  for (const node of cluster.nodes) assert.equal(node.ended, undefined, `${node.name} runs`);
-});
+step(
+  'replicas are equal, views equal the log, and the versions understood each other',
+  async () => {
+    assert.match(await cluster.cli('log', 'verify'), /all replicas are equal/);
+    assert.match(await cluster.cli('replay', '--verify'), / 3 nodes compared, 0 different/);
+    const reasons = [...logs().matchAll(/ peer_link_closed .* reason="(.*)"/g)].map(
+      ([, why]) => why,
+    );
+    const ofRestarts = /connection re|broken pipe|closed|silent|end of|replaced by a new one/i;
+    assert.deepEqual(
+      reasons.filter((why) => !ofRestarts.test(why)),
+      [],
+    );
+    for (const node of cluster.nodes) assert.equal(node.ended, undefined, `${node.name} runs`);
+  },
+);
