@@ -65,7 +65,11 @@ test('a recording outlasts all its first homes, and leaves their disks', async (
     await homes.kill(cluster, node);
     assert.notDeepEqual(filesOf(node), []);
     await homes.addFront(cluster);
-    await homes.drain(cluster, node);
+    await cluster.cli('cluster', 'drain', node.name); // --wait would wait for its media too
+    await until(`${node.name} as a home of nothing`, async () => {
+      const { nodes } = await homes.homes(cluster);
+      return nodes.find(({ name }) => name === node.name).partitions === 0;
+    });
     if (node === forgetful) rmSync(join(node.dir, 'data', 'views'), { recursive: true });
     node.start();
     await until(`the handover of ${node.name}`, () => filesOf(node).length === 0, 60_000, 300);
