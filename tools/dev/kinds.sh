@@ -47,8 +47,12 @@ list_node_tests() {
 # run_node_test FILE [COMMAND...]: COMMAND starts Node, whose runner alone accepts skipped tests.
 run_node_test() {
     "${@:2}" node --test --test-reporter=spec "$1" | tee "$WEIR_E2E_LOGS/report"
-    if grep -Eq 'ℹ (pass 0|(skipped|todo) [1-9])' "$WEIR_E2E_LOGS/report"; then
+    if grep -Eq 'ℹ (pass 0|(skipped|todo) [1-9])|# SKIP$' "$WEIR_E2E_LOGS/report"; then
         die "a test was skipped"
+    fi
+    # Node reports a file without results as one test that has passed.
+    if grep -Eq '^✔ .*\.test\.mjs \(' "$WEIR_E2E_LOGS/report"; then
+        die "the file has reported no test"
     fi
 }
 

@@ -17,6 +17,7 @@ read_plan() {
         '[gate]') share=gate ;;
         '['*']')
             share=${name:1:-1}
+            [[ " ${SHARES[*]} " != *" $share "* ]] || die "$PLAN: $name appears twice"
             SHARES+=("$share")
             ;;
         *) add_row "$share" "$name" "$seconds" "${flags:--}" "$sources" ;;
@@ -84,11 +85,14 @@ all_in_gate() {
 
 find_wrong_rows() {
     local name source
+    for name in "${SHARES[@]}"; do
+        [ -n "$(tests_of "$name")" ] || echo "the share $name has no tests"
+    done
     for name in "${TESTS[@]}"; do
         [ -n "${SHARE_OF[$name]}" ] || echo "$name is neither in the gate nor in a share"
     done
     for name in "${ROWS[@]}"; do
-        if [[ $name != *'/*' && " ${TESTS[*]} " != *" $name "* ]]; then
+        if [[ " ${TESTS[*]} ${KINDS[*]/%//*} " != *" $name "* ]]; then
             echo "$name has a row, but there is no such test"
         fi
         for source in ${SOURCES_OF[$name]}; do
@@ -117,7 +121,7 @@ check_plan() {
     local findings
     read_plan
     find_tests "${KINDS[@]}"
-    findings=$(find_wrong_rows && find_stray_files)
+    findings=$({ find_wrong_rows && find_stray_files; } | sed 's/^/plan: /')
     [ -z "$findings" ] || die "$PLAN does not match the tests:"$'\n'"$findings"
     echo "plan: ${#TESTS[@]} tests, 0 findings"
 }

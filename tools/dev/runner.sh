@@ -45,7 +45,7 @@ show_failure() {
 # The few lines of a failed test's output that name the cause.
 failure_summary() {
     local pattern='^ *✖ .*ms\)$|Error|ERROR|error:|waiting for|\.test\.mjs:[0-9]|  FAILED  '
-    pattern+='|INVALID|UNCHECKED|^dev: '
+    pattern+='|INVALID|UNCHECKED|^dev: |^plan: |SUMMARY: '
     { grep -aE -m 10 "$pattern" "$LOGS/$1/output" || tail -n 5 "$LOGS/$1/output"; } |
         cut -c 1-200 | sed 's/^ */    /'
 }
@@ -90,12 +90,15 @@ end_group() {
 # Runs in the background. `timeout` gives the test a process group, which ends with it.
 supervise() {
     local folder=$PWD/$LOGS/$1 status=0 group TIMEFORMAT='%0R %0U+%0S'
-    WEIR_E2E_LOGS=$folder timeout --verbose "$LIMIT_S" tools/dev/one_test.sh "$1" \
+    WEIR_E2E_LOGS=$folder timeout "$LIMIT_S" tools/dev/one_test.sh "$1" \
         </dev/null >"$folder/output" 2>&1 &
     group=$!
-    trap : TERM # ends the wait
+    trap : TERM INT HUP # ends the wait
     { time wait $group; } 2>"$folder/time" || status=$?
     end_group $group
+    if [ $status -eq 124 ]; then
+        echo "dev: it did not end within $LIMIT_S s (WEIR_TEST_LIMIT_S)" >>"$folder/output"
+    fi
     return $status
 }
 

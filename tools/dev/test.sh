@@ -51,7 +51,13 @@ select_shares() {
 
 # A full folder name wins over a short test name: e2e/site is the folder, and not e2e/page/site.
 select_tests() {
-    local name=$1 similar
+    local name=${1%.test.mjs} similar
+    name=${name#tests/}
+    name=${name/#clients\/web\/test/page}
+    name=${name/#tools\/test\//tools/}
+    if [[ " ${SHARES[*]} " == *" $name "* ]]; then
+        echo "dev: for the share of this name, use ./dev test long $name" >&2
+    fi
     matching "$name" "$name/*" && return
     matching {unit,page,tools,e2e}/"$name" "e2e/*/${name#e2e/}" && return
     matching "e2e/$name/*" && return
@@ -96,10 +102,16 @@ list_tests() {
 cmd_test() {
     local selected
     export WEIR_WARNINGS=errors
-    if [ "$*" = build ]; then
+    case " $* " in
+    *' --help '* | *' -h '*)
+        usage | grep '^  test'
+        return
+        ;;
+    ' build ')
         cmd_build
         return
-    fi
+        ;;
+    esac
     # All at once, so that sudo asks for its password only at the start.
     [ $# -gt 0 ] || packages_need build lint site
     packages_need build

@@ -38,11 +38,17 @@ test('dev_test__long_continues_and_names_each_failure', (t) => {
   assertFails(checkout.run('./dev', ['test', 'good']), /1 passed, 1 failed\nunit\/good FAILED/);
 });
 
+test('dev_test__fails_for_a_file_without_tests', (t) => {
+  const checkout = project(t);
+  checkout.write({ 'clients/web/test/empty.test.mjs': '' });
+  assertFails(checkout.run('./dev', ['test', 'clients/web/test/empty.test.mjs']), /reported no t/);
+});
+
 test('dev_test__ends_a_test_that_hangs', (t) => {
   const checkout = project(t);
   checkout.write({ 'clients/web/test/hangs.test.mjs': nodeTest('setInterval(() => {}, 100);') });
   const result = checkout.run('./dev', ['test', 'hangs'], { WEIR_TEST_LIMIT_S: '1' });
-  assertFails(result, /timeout: [^]*page\/hangs FAILED/);
+  assertFails(result, /not end within 1 s[^]*page\/hangs FAILED/);
 });
 
 test('dev_test__fails_when_jepsen_lacks_root', (t) => {

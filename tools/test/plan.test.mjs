@@ -37,7 +37,9 @@ test('plan__has_every_test_once', (t) => {
     'tests/e2e/a/typed.test.ts': '',
     'tests/unit/test_lost.c': '',
   });
-  const result = check(`${PLAN}e2e/a/gone 1 - moved/`);
+  const result = check(`${PLAN}e2e/a/gone 1 - moved/\ne2e/a/* 1\n[empty]`);
+  assertFails(result, /e2e\/a\/\* has a row/);
+  assertFails(result, /the share empty has no tests/);
   assertFails(result, /e2e\/c\/d\/new is neither in the gate nor in a share/);
   assertFails(result, /e2e\/a\/gone has a row, but there is no such test/);
   assertFails(result, /no path begins with moved\//);
