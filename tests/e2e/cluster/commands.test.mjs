@@ -756,8 +756,8 @@ command('cluster recover', async (run) => {
   assert.match(await run({ input: 'yes\n' }), /^notes-0 +3 [^]*^Recovered as cluster/m);
 });
 
-test('every command of the help has a case', () => {
-  const all = commands();
+test('every command of the help has a case', async () => {
+  const all = await commands();
   const withoutCase = all.filter((name) => !covered.includes(name));
   assert.deepEqual(withoutCase, []);
   assert.equal(all.length, covered.length, 'the help lacks a command');

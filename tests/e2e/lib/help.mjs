@@ -1,19 +1,23 @@
-// What the program says about itself.
-import { execFileSync } from 'node:child_process';
+// What the program says about itself. Hundreds of these calls must not block the event loop: fetch
+// would afterwards use a connection that a node has closed meanwhile.
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { weir } from './cluster.mjs';
 
 /** The output of `weir COMMAND --help`. `command` is like 'log produce', or '' for the program. */
-export function helpOf(command) {
+export async function helpOf(command) {
   const words = command.split(' ').filter(Boolean);
-  return execFileSync(weir, [...words, '--help'], { encoding: 'utf8' });
+  return (await promisify(execFile)(weir, [...words, '--help'])).stdout;
 }
 
 /** All commands, such as 'node' and 'log produce'. */
-export function commands(group = '') {
+export async function commands(group = '') {
   const prefix = `weir ${group}`.trim();
-  const lines = helpOf(group).matchAll(new RegExp(`^ +${prefix} (\\S+) (COMMAND)?`, 'gm'));
-  return [...lines].flatMap(([, word, isGroup]) => {
+  const lines = (await helpOf(group)).matchAll(new RegExp(`^ +${prefix} (\\S+) (COMMAND)?`, 'gm'));
+  const names = [];
+  for (const [, word, isGroup] of lines) {
     const name = `${group} ${word}`.trim();
-    return isGroup ? commands(name) : [name];
-  });
+    names.push(...(isGroup ? await commands(name) : [name]));
+  }
+  return names;
 }

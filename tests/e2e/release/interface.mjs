@@ -40,8 +40,9 @@ export function testInterface(releasedInterface) {
 
 // --- The command line ---
 
-check('commands, their arguments and their flags', () => {
-  const help = new Map(commands().map((name) => [`weir ${name}`, helpOf(name)]));
+check('commands, their arguments and their flags', async () => {
+  const help = new Map();
+  for (const name of await commands()) help.set(`weir ${name}`, await helpOf(name));
   released.assertKept('command', (name, words) => {
     const usage = help.get(name)?.split('\n') ?? [];
     const text = usage

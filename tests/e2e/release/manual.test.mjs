@@ -13,12 +13,13 @@ const dir = mkdtempSync(join(tmpdir(), 'weir-manual-'));
 after(() => rmSync(dir, { recursive: true }));
 
 /** Descriptions are indented by 29 columns, and may begin with a flag. */
-function flagsOf(command) {
-  const flags = [...helpOf(command).matchAll(/^(?! {29}-) +(?:-., )?(--[\w-]+)/gm)];
+function flagsIn(help) {
+  const flags = [...help.matchAll(/^(?! {29}-) +(?:-., )?(--[\w-]+)/gm)];
   const ofArgp = ['--help', '--usage', '--version'];
   return flags.map(([, flag]) => flag).filter((flag) => !ofArgp.includes(flag));
 }
-const all = new Map(commands().map((command) => [command, flagsOf(command)]));
+const all = new Map();
+for (const command of await commands()) all.set(command, flagsIn(await helpOf(command)));
 
 /** The text of a page, which must format without a warning. */
 function show(path) {
