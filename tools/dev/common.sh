@@ -25,7 +25,7 @@ declare -A PACKAGES=(
         libswresample-dev libsrt-gnutls-dev tzdata"
     [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat"
     [lint]="clang-format-19 shellcheck git"
-    [tidy]="clang-tidy"
+    [tidy]="clang-tidy librdkafka-dev libnetfilter-queue-dev"
     [package]="dpkg-dev file"
     [image]="buildah uidmap"
     [container]="podman crun netavark aardvark-dns iptables nftables"
