@@ -165,7 +165,7 @@ export class FakeStripe {
       case 'POST refunds':
         return this.createRefund(form);
       case 'GET refunds':
-        return [200, list(this.chargeNamed(form)?.own.refunds.toReversed() ?? [])];
+        return [200, list(this.chargeNamed(form)?.own.refunds.slice().reverse() ?? [])];
       case 'POST subscriptions/ID':
         return this.update(found, form);
       case 'DELETE subscriptions/ID':

@@ -62,7 +62,7 @@ test('events arrive in order and at least once when their sender is killed', asy
     users.map((user) => user.name),
   );
   const ids = hook.requests.map((request) => request.headers['webhook-id']);
-  assert.deepEqual(ids, ids.toSorted());
+  assert.deepEqual(ids, [...ids].sort());
   assert.ok(ids.filter((id) => id === [...new Set(ids)][3]).length > 1);
   sender.start();
   await cluster.ready();
