@@ -84,7 +84,7 @@ unsigned nemesis_minority(const struct nemesis_world *w);
  * it. */
 void nemesis_missed(struct nemesis_world *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* For a begin that has waited for the cluster in vain: ends the other faults, which may be the
+/* For a begin that timed out waiting for the cluster: ends the other faults, which may be the
  * cause. True: there were some, and the wait can start again. */
 bool nemesis_end_others(struct nemesis_world *w);
 /* Starts every member that is down. */
