@@ -42,11 +42,34 @@ bool utf8_valid(const char *text, size_t len)
     return true;
 }
 
-/* C0, DEL or C1. The character is valid. */
-static bool is_control(const char *character)
+size_t utf8_whole(const char *text, size_t len)
+{
+    for (size_t tail = 1; tail <= 3 && tail <= len; tail++) {
+        const char *start = text + len - tail;
+        if (((uint8_t)*start & 0xc0) != 0x80) {
+            return utf8_length(start, tail) == 0 ? len - tail : len;
+        }
+    }
+    return len;
+}
+
+uint32_t utf8_code_point(const char *character, size_t len)
 {
     const uint8_t *s = (const uint8_t *)character;
-    return s[0] < 0x20 || s[0] == 0x7f || (s[0] == 0xc2 && s[1] < 0xa0);
+    uint32_t code = len == 1 ? s[0] : s[0] & (0x7fU >> len);
+    for (size_t i = 1; i < len; i++) {
+        code = code << 6 | (s[i] & 0x3fU);
+    }
+    return code;
+}
+
+bool utf8_is_control(uint32_t code)
+{
+    if (code < 0xa0) {
+        return code < 0x20 || code >= 0x7f;
+    }
+    return code == 0x61c || code == 0x200e || code == 0x200f ||
+           (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
 }
 
 char *utf8_printable(char *out, size_t size, const char *text, size_t len)
@@ -55,7 +78,7 @@ char *utf8_printable(char *out, size_t size, const char *text, size_t len)
     size_t used = 0;
     while (at < len) {
         size_t n = utf8_length(text + at, len - at);
-        bool replaced = n == 0 || is_control(text + at);
+        bool replaced = n == 0 || utf8_is_control(utf8_code_point(text + at, n));
         size_t written = replaced ? 1 : n;
         if (used + written >= size) {
             break;
