@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
+
 const char *error_name(int code)
 {
     switch (code) {
@@ -27,7 +29,7 @@ int(error_set)(struct error *err, int code, const char *fmt, ...)
     }
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(err->text, sizeof(err->text), fmt, args);
+    (void)str_vshorten(err->text, sizeof(err->text), fmt, args);
     va_end(args);
     err->code = code;
     return code;
@@ -56,15 +58,14 @@ int(error_errno)(struct error *err, const char *fmt, ...)
     if (err == NULL) {
         return code;
     }
+    const char *what = strerrordesc_np(errnum);
+    what = what != NULL ? what : "unknown error";
     va_list args;
     va_start(args, fmt);
-    int n = vsnprintf(err->text, sizeof(err->text), fmt, args);
+    /* A long path must not displace the reason. */
+    size_t n = str_vshorten(err->text, sizeof(err->text) - strlen(": ") - strlen(what), fmt, args);
     va_end(args);
-    if (n >= 0 && (size_t)n < sizeof(err->text)) {
-        const char *what = strerrordesc_np(errnum);
-        (void)snprintf(err->text + n, sizeof(err->text) - (size_t)n, ": %s",
-                       what != NULL ? what : "unknown error");
-    }
+    (void)snprintf(err->text + n, sizeof(err->text) - n, ": %s", what);
     err->code = code;
     return code;
 }

@@ -5,7 +5,6 @@
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 
 #define LINE_SIZE 2048
 
@@ -106,16 +106,12 @@ void log_event(enum log_level level, const char *event, const char *fmt, ...)
     (void)clock_gettime(CLOCK_REALTIME, &now);
     (void)gmtime_r(&now.tv_sec, &tm);
     size_t n = strftime(line, sizeof(line), "%Y-%m-%dT%H:%M:%S", &tm);
-    int more = snprintf(line + n, sizeof(line) - n, ".%03dZ %s %s ", (int)(now.tv_nsec / 1000000),
-                        names[level], event);
-    n += more > 0 ? (size_t)more : 0;
-    n = n < sizeof(line) - 1 ? n : sizeof(line) - 1;
+    n += str_shorten(line + n, sizeof(line) - n, ".%03dZ %s %s ", (int)(now.tv_nsec / 1000000),
+                     names[level], event);
     va_list args;
     va_start(args, fmt);
-    more = vsnprintf(line + n, sizeof(line) - n, fmt, args);
+    n += str_vshorten(line + n, sizeof(line) - n, fmt, args);
     va_end(args);
-    n += more > 0 ? (size_t)more : 0;
-    n = n < sizeof(line) - 1 ? n : sizeof(line) - 1; /* cut, leaving room for the newline */
     defuse(line, n);
     line[n++] = '\n';
     output(line, n);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/text/strbuf.h"
 #include "config/table.h"
 #include "config/text.h"
 
@@ -113,8 +114,7 @@ static int report_entry(const struct variable *v, const char *value, struct erro
         return rc;
     }
     /* No space behind the =, because the value may begin with a #. */
-    int len = snprintf(line, sizeof(line), "%s=%s%s%s", v->spec->name, quote, value, quote);
-    if (len >= (int)sizeof(line)) {
+    if (!str_format(line, sizeof(line), "%s=%s%s%s", v->spec->name, quote, value, quote)) {
         return error_set(err, WEIR_ECONFIG, "%s: the value is too long: %zu bytes", v->name,
                          strlen(value));
     }

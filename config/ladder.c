@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
+
 #define SEPARATORS " \t\r\n,;"
 #define WORD_MAX   16
 #define LINES_MIN  16
@@ -81,13 +83,14 @@ static bool has(const char *names, const char *word, size_t len)
 
 bool config_ladder_limit(char names[CONFIG_LADDER_MAX], const char *allowed)
 {
-    char kept[CONFIG_LADDER_MAX + 1] = "";
+    char kept[CONFIG_LADDER_MAX + 1];
+    struct strbuf b = strbuf_over(kept, sizeof(kept));
     const char *at = names;
     bool all = true;
-    for (size_t n = 0, len = 0; *(at += strspn(at, " ")) != '\0'; at += n) {
+    for (size_t n = 0; *(at += strspn(at, " ")) != '\0'; at += n) {
         n = strcspn(at, " ");
         if (has(allowed, at, n) || is(at, n, CONFIG_LADDER_NONE)) {
-            len += (size_t)snprintf(kept + len, sizeof(kept) - len, " %.*s", (int)n, at);
+            strbuf_printf(&b, " %.*s", (int)n, at);
         } else {
             all = false;
         }

@@ -2,8 +2,9 @@
 
 #include <ctype.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
+
+#include "base/text/strbuf.h"
 
 #define SEPARATORS " \t\r\n,;"
 #define LETTERS    "abcdefghijklmnopqrstuvwxyz"
@@ -40,7 +41,7 @@ int config_languages_parse(const char *text, struct config_languages *ret_langua
                            struct error *err)
 {
     struct config_languages all = {0};
-    size_t used = 0;
+    struct strbuf joined = strbuf_over(all.text, sizeof(all.text));
     for (unsigned i = 0; *(text += strspn(text, SEPARATORS)) != '\0'; i++) {
         size_t len = strcspn(text, SEPARATORS);
         if (i == CONFIG_LANGUAGES_MAX) {
@@ -50,9 +51,11 @@ int config_languages_parse(const char *text, struct config_languages *ret_langua
             return error_set(err, WEIR_EINVAL, "track %u: expected a code such as en or pt-BR",
                              i + 1);
         }
-        used += (size_t)snprintf(all.text + used, sizeof(all.text) - used, "%s%s", i > 0 ? " " : "",
-                                 all.tags[i]);
+        strbuf_printf(&joined, "%s%s", i > 0 ? " " : "", all.tags[i]);
         text += len;
+    }
+    if (!strbuf_fits(&joined)) {
+        return error_set(err, WEIR_EINVAL, "the codes are too long");
     }
     *ret_languages = all;
     return 0;

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 static bool exists(const char *path)
 {
     return access(path, F_OK) == 0;
@@ -24,9 +26,7 @@ static const char *home_folder(const char *path, size_t n)
         const char *home = getenv("HOME");
         return home != NULL && home[0] == '/' ? home : home_of(getpwuid(geteuid()));
     }
-    return snprintf(name, sizeof(name), "%.*s", (int)n - 1, path + 1) < (int)sizeof(name)
-               ? home_of(getpwnam(name))
-               : NULL;
+    return str_copy_n(name, sizeof(name), path + 1, n - 1) ? home_of(getpwnam(name)) : NULL;
 }
 
 /* Replaces a leading ~. False: too long. */
@@ -35,7 +35,7 @@ static bool expand(const char *path, char out[CONFIG_PATH_MAX])
     size_t n = path[0] == '~' ? strcspn(path, "/") : 0;
     const char *home = n > 0 ? home_folder(path, n) : NULL;
     path += home != NULL ? n : 0;
-    return snprintf(out, CONFIG_PATH_MAX, "%s%s", home != NULL ? home : "", path) < CONFIG_PATH_MAX;
+    return str_format(out, CONFIG_PATH_MAX, "%s%s", home != NULL ? home : "", path);
 }
 
 /* `path` in the folder of the configuration. False: too long. */
@@ -43,7 +43,7 @@ static bool beside(const char *config_file, const char *path, char out[CONFIG_PA
 {
     const char *slash = strrchr(config_file, '/');
     int folder = slash != NULL ? (int)(slash - config_file) + 1 : 0;
-    return snprintf(out, CONFIG_PATH_MAX, "%.*s%s", folder, config_file, path) < CONFIG_PATH_MAX;
+    return str_format(out, CONFIG_PATH_MAX, "%.*s%s", folder, config_file, path);
 }
 
 int config_path_choose(const char *config_file, const char *literal, const char *plain,

@@ -514,7 +514,7 @@ int group_open(struct env *env, struct transport *transport, const struct group_
     g->transport = transport;
     g->events = *events;
     g->self_id = transport_self(transport);
-    snprintf(g->self_address, sizeof(g->self_address), "%u", g->self_id);
+    (void)snprintf(g->self_address, sizeof(g->self_address), "%u", g->self_id);
     g->options = *options;
     g->options.dir = g->dir;
     g->options.voters = NULL; /* founders */

@@ -54,7 +54,7 @@ struct group_peer *peers_add(struct group *g, uint32_t id)
         return NULL;
     }
     peer->id = id;
-    snprintf(peer->address, sizeof(peer->address), "%u", id);
+    (void)snprintf(peer->address, sizeof(peer->address), "%u", id);
     g->peers[g->n_peers++] = peer;
     return peer;
 }

@@ -735,7 +735,7 @@ static int encode_voters(const uint32_t *ids, unsigned n, struct raft_buffer *re
     int rv = 0;
     for (unsigned i = 0; i < n && rv == 0; i++) {
         char address[12];
-        snprintf(address, sizeof(address), "%u", ids[i]);
+        (void)snprintf(address, sizeof(address), "%u", ids[i]);
         rv = raft_configuration_add(&conf, ids[i], address, RAFT_VOTER);
     }
     if (rv == 0) {

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 #define PATH_SIZE    1024
 #define NAMES_SIZE   2048
 #define CURVE        "P-256"
@@ -145,16 +147,18 @@ static X509 *authority_cert(EVP_PKEY *key, unsigned days)
     return NULL;
 }
 
-/* "DNS:n1,IP:10.0.0.1,..." */
-static void alternative_names(const struct tls_cert_node *node, char out[NAMES_SIZE])
+/* "DNS:n1,IP:10.0.0.1,..." False: they don't fit. */
+static bool alternative_names(const struct tls_cert_node *node, char out[NAMES_SIZE])
 {
-    size_t n = (size_t)snprintf(out, NAMES_SIZE, "DNS:%s", node->name);
-    for (unsigned i = 0; i < node->n_hosts && n < NAMES_SIZE; i++) {
+    struct strbuf b = strbuf_over(out, NAMES_SIZE);
+    strbuf_printf(&b, "DNS:%s", node->name);
+    for (unsigned i = 0; i < node->n_hosts; i++) {
         unsigned char address[16];
         bool ip = inet_pton(AF_INET, node->hosts[i], address) == 1 ||
                   inet_pton(AF_INET6, node->hosts[i], address) == 1;
-        n += (size_t)snprintf(out + n, NAMES_SIZE - n, ",%s:%s", ip ? "IP" : "DNS", node->hosts[i]);
+        strbuf_printf(&b, ",%s:%s", ip ? "IP" : "DNS", node->hosts[i]);
     }
+    return strbuf_fits(&b);
 }
 
 /* `ca` NULL: signs itself. */
@@ -162,8 +166,10 @@ static X509 *node_cert(const struct tls_cert_node *node, EVP_PKEY *key, X509 *ca
                        unsigned days)
 {
     char names[NAMES_SIZE];
+    if (!alternative_names(node, names)) {
+        return NULL;
+    }
     X509 *cert = cert_begin(node->subject != NULL ? node->subject : node->name, key, days);
-    alternative_names(node, names);
     ca = ca != NULL ? ca : cert;
     if (cert != NULL && X509_set_issuer_name(cert, X509_get_subject_name(ca)) == 1 &&
         add_extension(cert, ca, NID_basic_constraints, "critical,CA:FALSE") &&

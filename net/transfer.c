@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/backoff.h"
+#include "base/text/strbuf.h"
 #include "net/transfer_thread.h"
 
 #define BODY_MAX       (1u << 20)
@@ -174,7 +175,7 @@ void transfer_header(struct transfer *t, const char *fmt, ...)
     char line[HEADER_MAX];
     va_list args;
     va_start(args, fmt);
-    if (vsnprintf(line, sizeof(line), fmt, args) >= HEADER_MAX) {
+    if (!str_vformat(line, sizeof(line), fmt, args)) {
         t->incomplete = true;
     }
     va_end(args);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 
 #define PATH_SIZE   (CONFIG_PATH_MAX + 16)
 #define NODE_FORMAT "weir-node 1\nid %u\nname %s\n"
@@ -37,9 +38,9 @@ static int take_lock(const char *path, const char *dir, int *ret_fd, struct erro
         (void)close(fd);
         return rv;
     }
-    int n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
+    size_t n = str_print(pid, sizeof(pid), "%ld\n", (long)getpid());
     /* The number is only for the message above, so a full disk is no error. */
-    if ((ftruncate(fd, 0) != 0 || pwrite(fd, pid, (size_t)n, 0) != n) && errno != ENOSPC) {
+    if ((ftruncate(fd, 0) != 0 || pwrite(fd, pid, n, 0) != (ssize_t)n) && errno != ENOSPC) {
         int rv = error_errno(err, "data folder: write %s", path);
         (void)close(fd);
         return rv;
@@ -129,22 +130,22 @@ static int check_node(struct env *env, const struct config *config, const char *
     const struct config_node *self = config_self(config);
     char have[NODE_SIZE];
     size_t n = 0;
-    int own_len = snprintf(want, NODE_SIZE, NODE_FORMAT, self->id, self->name);
+    size_t own_len = str_print(want, NODE_SIZE, NODE_FORMAT, self->id, self->name);
     if (shards_of(config) > 1) {
-        (void)snprintf(want + own_len - 1, NODE_SIZE - (size_t)own_len, SHARDS_KEY "%u\n",
+        (void)snprintf(want + own_len - 1, NODE_SIZE - own_len, SHARDS_KEY "%u\n",
                        shards_of(config));
     }
     int rv = read_node(env, path, have, &n, err);
     if (rv != 0 || n == 0) {
         return rv != 0 ? rv : NODE_FILE_ABSENT;
     }
-    if (is_own_damaged(have, n, want, (size_t)own_len)) {
+    if (is_own_damaged(have, n, want, own_len)) {
         return NODE_FILE_DAMAGED;
     }
     if (strcmp(have, want) == 0) {
         return NODE_FILE_GOOD;
     }
-    return differs(config, have, strncmp(have, want, (size_t)own_len) == 0, err);
+    return differs(config, have, strncmp(have, want, own_len) == 0, err);
 }
 
 static int check_secret(struct config *config, bool is_new, struct error *err)

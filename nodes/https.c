@@ -235,14 +235,14 @@ static void respond_with_location(const struct node *node, struct http_exchange 
                                   const char *host)
 {
     char target[TARGET_SIZE];
-    (void)http_target(ex, target, sizeof(target));
+    bool fits = http_target(ex, target, sizeof(target)) >= 0;
     struct bytes headers;
     bytes_init(&headers, HTTP_HEADERS_MAX);
     bytes_printf(&headers, "Location: ");
     put_secure_origin(node, host, &headers);
     bytes_printf(&headers, "%s\r\n", target);
     bytes_put_u8(&headers, '\0');
-    if (bytes_error(&headers) == WEIR_ETOOBIG) {
+    if (!fits || bytes_error(&headers) == WEIR_ETOOBIG) {
         http_respond_text(ex, 414, "the address is too long for a redirect to HTTPS");
     } else if (bytes_error(&headers) != 0) {
         http_respond_text(ex, 503, "out of memory");

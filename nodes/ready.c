@@ -1,9 +1,9 @@
 #include "nodes/ready.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/condition.h"
 #include "nodes/homes/refusal.h"
 
@@ -11,26 +11,24 @@
 
 void ready_reasons(const struct ready_state *s, char *out, size_t size)
 {
-    size_t at = 0;
-    out[0] = '\0';
+    struct strbuf b = strbuf_over(out, size);
     if (s->silent_ns > READY_SILENT_NS) {
-        at += (size_t)snprintf(out + at, size - at,
-                               "cut off: no majority of the log's nodes answered for %" PRIu64
-                               " s; check this node's network. If most disks are lost for good, "
-                               "see `weir cluster recover`\n",
-                               s->silent_ns / 1000000000u);
+        strbuf_printf(&b,
+                      "cut off: no majority of the log's nodes answered for %" PRIu64
+                      " s; check this node's network. If most disks are lost for good, "
+                      "see `weir cluster recover`\n",
+                      s->silent_ns / 1000000000u);
     } else if (s->hindrance != NULL) {
-        at += (size_t)snprintf(out + at, size - at, "%s\n", s->hindrance);
+        strbuf_printf(&b, "%s\n", s->hindrance);
     }
-    if (s->replicas_failed > 0 && at < size) {
-        at += (size_t)snprintf(out + at, size - at,
-                               "replicas of the log failed: %" PRId64
-                               "; `weir cluster status` names them\n",
-                               s->replicas_failed);
+    if (s->replicas_failed > 0) {
+        strbuf_printf(&b,
+                      "replicas of the log failed: %" PRId64 "; `weir cluster status` names them\n",
+                      s->replicas_failed);
     }
-    if (s->has_views && !s->views_current && at < size) {
-        (void)snprintf(out + at, size - at, "the views have not caught up with the log yet%s\n",
-                       s->disk_full ? "; the disk is full" : "");
+    if (s->has_views && !s->views_current) {
+        strbuf_printf(&b, "the views have not caught up with the log yet%s\n",
+                      s->disk_full ? "; the disk is full" : "");
     }
 }
 

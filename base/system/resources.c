@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 #define TEXT_SIZE    128
 #define NO_LIMIT_MIN (UINT64_C(1) << 60) /* v1 writes "no limit" as a number near 2^63 */
 
@@ -23,8 +25,7 @@ struct group {
 static FILE *open_in(const char *dir, const char *name)
 {
     char path[PATH_MAX];
-    int len = snprintf(path, sizeof(path), "%s/%s", dir, name);
-    return len < (int)sizeof(path) ? fopen(path, "re") : NULL;
+    return str_format(path, sizeof(path), "%s/%s", dir, name) ? fopen(path, "re") : NULL;
 }
 
 static bool list_has(const char *list, const char *word)
@@ -91,8 +92,8 @@ static bool set_dir(struct group *g, const char *root, const char *mount_point)
         return false;
     }
     g->mount_len = strlen(mount_point);
-    return snprintf(g->dir, sizeof(g->dir), "%s%s", mount_point,
-                    strcmp(below, "/") == 0 ? "" : below) < (int)sizeof(g->dir);
+    return str_format(g->dir, sizeof(g->dir), "%s%s", mount_point,
+                      strcmp(below, "/") == 0 ? "" : below);
 }
 
 /* A line is "ID PARENT DEVICE ROOT MOUNT_POINT OPTIONS ... - TYPE SOURCE CONTROLLERS". */
@@ -195,18 +196,15 @@ static void find_usage(const char *proc_dir, const struct group *cpu, unsigned n
                        struct resources *r)
 {
     struct group accounts;
-    int len = (int)sizeof(r->usage_path);
+    struct strbuf path = strbuf_over(r->usage_path, sizeof(r->usage_path)); /* empty: none */
     if (cpu->is_v2) {
-        len = snprintf(r->usage_path, sizeof(r->usage_path), "%s/cpu.stat", cpu->dir);
+        strbuf_printf(&path, "%s/cpu.stat", cpu->dir);
     } else if (find_group(proc_dir, "cpuacct", &accounts) && !accounts.is_v2 &&
                strcmp(accounts.name, cpu->name) == 0) {
         while (n_levels_up > 0 && move_to_parent(&accounts)) {
             n_levels_up--;
         }
-        len = snprintf(r->usage_path, sizeof(r->usage_path), "%s/cpuacct.usage", accounts.dir);
-    }
-    if (len >= (int)sizeof(r->usage_path)) {
-        r->usage_path[0] = '\0';
+        strbuf_printf(&path, "%s/cpuacct.usage", accounts.dir);
     }
 }
 

@@ -6,4 +6,4 @@ target_link_libraries(chat_gateway PRIVATE weir_flags weir_nodes_common weir_nod
   weir_clients_log weir_store weir_media weir_net weir_proto weir_log weir_config weir_base PkgConfig::libuv
   PkgConfig::libprotobuf-c)
 add_executable(chat_load load.c)
-target_link_libraries(chat_load PRIVATE weir_flags)
+target_link_libraries(chat_load PRIVATE weir_flags weir_base)

@@ -23,6 +23,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 #define BUCKETS     1280 /* log-linear: 32 per power of two */
 #define OPENING_MAX 128  /* handshakes at a time */
 #define READ_SIZE   (1 << 20)
@@ -105,13 +107,13 @@ static void write_all(int fd, const char *data, size_t n)
 static void send_handshake(struct sub *s)
 {
     char request[512];
-    int n =
-        snprintf(request, sizeof(request),
-                 "GET %s HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
-                 "Connection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-                 "Sec-WebSocket-Version: 13\r\n%s\r\n",
-                 weir ? "/chat" : "/sub", weir ? "Sec-WebSocket-Protocol: weir.chat.v1\r\n" : "");
-    write_all(s->fd, request, (size_t)n);
+    size_t n =
+        str_print(request, sizeof(request),
+                  "GET %s HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
+                  "Connection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+                  "Sec-WebSocket-Version: 13\r\n%s\r\n",
+                  weir ? "/chat" : "/sub", weir ? "Sec-WebSocket-Protocol: weir.chat.v1\r\n" : "");
+    write_all(s->fd, request, n);
     s->state = SUB_HANDSHAKE;
 }
 
@@ -318,24 +320,23 @@ static void publish(uint64_t start, double gap_ns, uint64_t from, uint64_t to)
     for (uint64_t i = from; i < to; i++) {
         unsigned long long due = start + (uint64_t)((double)i * gap_ns);
         char json[400];
-        int size =
-            snprintf(json, sizeof(json),
-                     "{\"type\":\"message\",\"room\":\"bench\",\"offset\":%09llu,\"time\":"
-                     "1700000000000,\"user\":\"u00000\",\"display_name\":\"u00000\",\"text\":"
-                     "\"%016llx\",\"nonce\":\"%016llx\",\"badges\":[]}",
-                     (unsigned long long)i, due, due);
+        size_t size =
+            str_print(json, sizeof(json),
+                      "{\"type\":\"message\",\"room\":\"bench\",\"offset\":%09llu,\"time\":"
+                      "1700000000000,\"user\":\"u00000\",\"display_name\":\"u00000\",\"text\":"
+                      "\"%016llx\",\"nonce\":\"%016llx\",\"badges\":[]}",
+                      (unsigned long long)i, due, due);
         if (weir) {
-            len += (size_t)snprintf(body + len, sizeof(body) - len, "%016llx\n", due);
+            len += str_print(body + len, sizeof(body) - len, "%016llx\n", due);
             continue;
         }
-        n += (size_t)snprintf(
-            out + n, sizeof(out) - n,
-            "POST /pub HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", size, json);
+        n += str_print(out + n, sizeof(out) - n,
+                       "POST /pub HTTP/1.1\r\nHost: localhost\r\nContent-Length: %zu\r\n\r\n%s",
+                       size, json);
     }
     if (weir) {
-        n = (size_t)snprintf(out, sizeof(out),
-                             "POST /pub HTTP/1.1\r\nHost: localhost\r\nContent-Length: %zu\r\n\r\n",
-                             len);
+        n = str_print(out, sizeof(out),
+                      "POST /pub HTTP/1.1\r\nHost: localhost\r\nContent-Length: %zu\r\n\r\n", len);
         memcpy(out + n, body, len);
         n += len;
     }

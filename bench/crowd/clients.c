@@ -17,6 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 #define OPENING_MAX 256
 #define ROOMS_EACH  16 /* of a writer: a room takes one message a second from a user */
 #define TIMED_EACH  64 /* with many rooms */
@@ -57,10 +59,11 @@ __attribute__((format(printf, 2, 3))) static void say(const struct client *c, co
     char frame[6 + 126] = "\x81";
     va_list args;
     va_start(args, fmt);
-    int n = vsnprintf(frame + 6, sizeof(frame) - 6, fmt, args);
+    bool fits = str_vformat(frame + 6, sizeof(frame) - 6, fmt, args);
     va_end(args);
+    size_t n = strlen(frame + 6);
     frame[1] = (char)(0x80 | n);
-    errors += n > 125 || send(c->fd, frame, (size_t)n + 6, MSG_NOSIGNAL) != n + 6;
+    errors += !fits || send(c->fd, frame, n + 6, MSG_NOSIGNAL) != (ssize_t)n + 6;
 }
 
 static void dial(struct client *c)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/search/index.h"
 
 #define WORDS    30000
@@ -37,9 +38,9 @@ static void words_make(void)
     static const char *const parts[] = {"ka", "lo", "mir", "ten", "sa",  "ri", "no", "dal",
                                         "be", "vu", "pe",  "gos", "lan", "ti", "er", "qu"};
     for (unsigned i = 0; i < WORDS; i++) {
-        size_t len = 0;
+        struct strbuf b = strbuf_over(words[i], LETTERS);
         for (uint64_t n = 1 + number(4); n > 0; n--) {
-            len += (size_t)snprintf(words[i] + len, LETTERS - len, "%s", parts[number(16)]);
+            strbuf_put(&b, parts[number(16)]);
         }
     }
 }
@@ -52,10 +53,9 @@ static const char *word(void)
 
 static void title_make(char *out, size_t size, unsigned n)
 {
-    size_t len = 0;
-    out[0] = '\0';
-    for (unsigned i = 0; i < n && len < size; i++) {
-        len += (size_t)snprintf(out + len, size - len, i == 0 ? "%s" : " %s", word());
+    struct strbuf b = strbuf_over(out, size);
+    for (unsigned i = 0; i < n && strbuf_fits(&b); i++) {
+        strbuf_printf(&b, i == 0 ? "%s" : " %s", word());
     }
 }
 
@@ -113,9 +113,9 @@ static void query_make(enum kind kind, char *out, size_t size)
     } else if (kind == MISTAKE) {
         (void)snprintf(out, size, "%.60sx%.60s", a, word());
     } else { /* the most work: each matches many texts, all together match few */
-        size_t used = 0;
+        struct strbuf b = strbuf_over(out, size);
         for (unsigned i = 0; i < 16; i++) {
-            used += (size_t)snprintf(out + used, size - used, "%.2s ", word());
+            strbuf_printf(&b, "%.2s ", word());
         }
     }
 }

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 #define NAME     "lock"
 #define PREFIX   "weir-backup-lock-1 "
 #define RENEW_MS (LEASE_MS / 6)
@@ -102,9 +104,10 @@ int lease_hold(struct lease *lease, struct target *t, struct error *err)
     if (lease->owner == 0) {
         lease->owner = env_random_u64(t->env) | 1;
     }
-    int len = snprintf(text, sizeof(text), PREFIX "%016" PRIx64 " %016" PRIx64 " %ld %" PRId64 "\n",
-                       lease->owner, this_machine(), (long)getpid(), now_ms);
-    rc = target_put(t, NAME, text, (size_t)len, err);
+    size_t len =
+        str_print(text, sizeof(text), PREFIX "%016" PRIx64 " %016" PRIx64 " %ld %" PRId64 "\n",
+                  lease->owner, this_machine(), (long)getpid(), now_ms);
+    rc = target_put(t, NAME, text, len, err);
     if (rc == WEIR_ENOSPC && ours) {
         return 0; /* the holder must still be able to delete */
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "clients/backup/bucket_address.h"
 #include "clients/backup/lease.h"
 #include "net/transfer.h"
@@ -65,7 +66,7 @@ static void encode_key(const struct bucket_target *b, const char *name, bool in_
         if (strchr(PLAIN, *at) != NULL || (in_path && *at == '/')) {
             ret_text[n++] = *at;
         } else {
-            n += (size_t)snprintf(ret_text + n, 4, "%%%02X", (unsigned char)*at);
+            n += str_print(ret_text + n, 4, "%%%02X", (unsigned char)*at);
         }
     }
     ret_text[n] = '\0';
@@ -110,9 +111,9 @@ static void address_and_sign(const struct bucket_target *b, const struct request
     for (unsigned i = 0; i < S3_HEADERS; i++) {
         transfer_header(t, "%s", headers[i]);
     }
-    if (snprintf(t->url, sizeof(t->url), "%s%s%s%s", a->origin, path, r->listing ? "?" : "",
-                 signed_part.query) >= (int)sizeof(t->url)) {
-        t->url[0] = '\0'; /* the transfer fails */
+    if (!str_format(t->url, sizeof(t->url), "%s%s%s%s", a->origin, path, r->listing ? "?" : "",
+                    signed_part.query)) {
+        t->incomplete = true;
     }
 }
 
@@ -273,8 +274,7 @@ static int list_one(void *data, const char *key, uint64_t size)
     const char *slash = strrchr(key, '/');
     char name[TARGET_NAME_MAX];
     (void)size;
-    if (slash == NULL ||
-        snprintf(name, sizeof(name), "%s%s", l->folder, slash) >= (int)sizeof(name) ||
+    if (slash == NULL || !str_format(name, sizeof(name), "%s%s", l->folder, slash) ||
         strcmp(name, l->after) <= 0) {
         return 0;
     }
@@ -375,8 +375,9 @@ int target_bucket_open(const struct target_options *options, struct target **ret
         bucket_close(&b->base);
         return rc;
     }
-    int len = snprintf(b->base.root, sizeof(b->base.root), "%s/%s/%s", b->address.origin,
-                       b->address.bucket, b->address.folder);
+    /* Only messages use it. */
+    size_t len = str_shorten(b->base.root, sizeof(b->base.root), "%s/%s/%s", b->address.origin,
+                             b->address.bucket, b->address.folder);
     b->base.root[len - 1] = '\0';
     *ret_target = &b->base;
     return 0;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/backup/target.h"
 
 #define LOCK_NAME     "lock"
@@ -131,7 +132,7 @@ static int list_one(void *data, const char *file)
 {
     struct listing *l = data;
     char name[TARGET_NAME_MAX];
-    if (snprintf(name, sizeof(name), "%s/%s", l->folder, file) < (int)sizeof(name)) {
+    if (str_format(name, sizeof(name), "%s/%s", l->folder, file)) {
         l->result = l->cb(l->data, name);
     }
     return l->result;

@@ -5,6 +5,7 @@
 #include <strings.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/cli.h"
 #include "views/chat/settings.h"
 
@@ -60,7 +61,8 @@ static bool parse_value(const char *text, uint32_t max, uint32_t *ret_value)
 bool chat_owner_parse_setting(struct chat_owner *o, const char *text, char ret_why[128])
 {
     size_t n = strcspn(text, "=");
-    size_t at = (size_t)snprintf(ret_why, 128, "settings are");
+    struct strbuf names = strbuf_over(ret_why, 128);
+    strbuf_put(&names, "settings are");
     for (unsigned i = 0; i < CHAT_SETTINGS; i++) {
         const struct chat_setting_info *info = &chat_setting_infos[i];
         if (is_name(text, n, info->name)) {
@@ -69,8 +71,7 @@ bool chat_owner_parse_setting(struct chat_owner *o, const char *text, char ret_w
                            info->name, info->max);
             return text[n] == '=' && parse_value(text + n + 1, info->max, &o->value);
         }
-        at = at < 128 ? at : 127; /* a long list is cut */
-        at += (size_t)snprintf(ret_why + at, 128 - at, "%s %s", i > 0 ? "," : "", info->name);
+        strbuf_printf(&names, "%s %s", i > 0 ? "," : "", info->name);
     }
     return false;
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/control/diagnosis.h"
 #include "jepsen/history/memory.h"
 
@@ -107,15 +108,14 @@ static void read_anomalies(const char *dir, char *out, size_t size)
 {
     char path[PATH_SIZE + 16], line[1024], name[64];
     bool inside = false;
-    size_t len = 0;
+    struct strbuf b = strbuf_over(out, size);
     (void)snprintf(path, sizeof(path), "%s/verdict.edn", dir);
     FILE *f = fopen(path, "re");
-    out[0] = '\0';
     while (f != NULL && fgets(line, sizeof(line), f) != NULL) {
         if (strncmp(line, " :", 2) == 0) {
             inside = strncmp(line, " :anomalies", 11) == 0;
-        } else if (inside && sscanf(line, "  :%63s {:count", name) == 1 && len < size) {
-            len += (size_t)snprintf(out + len, size - len, "%s%s", len > 0 ? " " : "", name);
+        } else if (inside && sscanf(line, "  :%63s {:count", name) == 1) {
+            strbuf_printf(&b, "%s%s", b.len > 0 ? " " : "", name);
         }
     }
     if (f != NULL) {

@@ -2,6 +2,7 @@
  */
 #include <stdio.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/nemesis/faults.h"
 
 #define JUMP_S_MAX 300
@@ -22,7 +23,7 @@ static int set_some(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX],
                     void (*draw)(struct nemesis_world *, char *, size_t), unsigned n,
                     struct error *err)
 {
-    size_t len = (size_t)snprintf(what, NEMESIS_WHAT_MAX, "{");
+    size_t len = str_print(what, NEMESIS_WHAT_MAX, "{");
     char chosen[NEMESIS_WHAT_MAX];
     nemesis_choose(w, n, chosen);
     for (unsigned i = 0; i < w->hosts->n; i++) {
@@ -41,8 +42,8 @@ static int set_some(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX],
         if (rv != 0) {
             return rv;
         }
-        len += (size_t)snprintf(what + len, NEMESIS_WHAT_MAX - len, "\"%s\" \"%s\" ",
-                                w->hosts->at[i].name, text);
+        len += str_print(what + len, NEMESIS_WHAT_MAX - len, "\"%s\" \"%s\" ", w->hosts->at[i].name,
+                         text);
     }
     (void)snprintf(what + len, NEMESIS_WHAT_MAX - len, "}");
     return 0;

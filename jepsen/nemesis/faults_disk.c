@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/nemesis/faults.h"
 
 #define FILES_MAX  4096
@@ -246,7 +247,7 @@ static int damage(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], unsigned
                   bool (*harm)(struct nemesis_world *, const char *, off_t), struct error *err)
 {
     struct host *host = choose_one(w, what);
-    size_t len = (size_t)snprintf(what, NEMESIS_WHAT_MAX, "{\"%s\" [", host->name);
+    size_t len = str_print(what, NEMESIS_WHAT_MAX, "{\"%s\" [", host->name);
     unsigned harmed = 0;
     host_signal(host, SIGTERM);
     find_files(host);
@@ -256,7 +257,7 @@ static int damage(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], unsigned
         bool done = harm(w, found.paths[k], found.sizes[k]);
         harmed += done;
         if (done && len + strlen(name) + 8 < NEMESIS_WHAT_MAX) {
-            len += (size_t)snprintf(what + len, NEMESIS_WHAT_MAX - len, "\"%s\" ", name);
+            len += str_print(what + len, NEMESIS_WHAT_MAX - len, "\"%s\" ", name);
         }
     }
     (void)snprintf(what + len, NEMESIS_WHAT_MAX - len, "]}");

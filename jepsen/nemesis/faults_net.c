@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/nemesis/faults.h"
 
 /* `b` receives nothing from `a`. */
@@ -97,10 +98,10 @@ int net_ring(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error 
             }
         }
     }
-    size_t at = (size_t)snprintf(what, NEMESIS_WHAT_MAX, "[");
+    size_t at = str_print(what, NEMESIS_WHAT_MAX, "[");
     for (unsigned i = 0; i < n; i++) {
-        at += (size_t)snprintf(what + at, NEMESIS_WHAT_MAX - at, "%s\"%s\"%s", i > 0 ? " " : "",
-                               w->hosts->at[ring[i]].name, i + 1 == n ? "]" : "");
+        at += str_print(what + at, NEMESIS_WHAT_MAX - at, "%s\"%s\"%s", i > 0 ? " " : "",
+                        w->hosts->at[ring[i]].name, i + 1 == n ? "]" : "");
     }
     return rv;
 }

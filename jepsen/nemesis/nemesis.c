@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/hosts/failure.h"
 
 #define EXTRA_ROUNDS 10
@@ -83,8 +84,8 @@ static void choose(struct nemesis_world *w, unsigned n, bool with_log, char what
         left -= fits;
         if (w->hit[i]) {
             n--;
-            at += (size_t)snprintf(what + at, NEMESIS_WHAT_MAX - at, "%s\"%s\"", at > 1 ? " " : "",
-                                   host->name);
+            at += str_print(what + at, NEMESIS_WHAT_MAX - at, "%s\"%s\"", at > 1 ? " " : "",
+                            host->name);
         }
     }
     (void)snprintf(what + at, NEMESIS_WHAT_MAX - at, "]");

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/text/strbuf.h"
 #include "jepsen/workloads/copies.h"
 #include "jepsen/workloads/editor.h"
 #include "jepsen/workloads/publisher.h"
@@ -159,23 +160,22 @@ static void put_segment(struct chain *c, bool gone, const struct http_body *body
     char *out = c->text + c->len, marks[12 * HLS_MARKS_MAX + 1] = "";
     size_t at = 0;
     for (unsigned i = 0; i < n; i++) {
-        at +=
-            (size_t)snprintf(marks + at, sizeof(marks) - at, "%s%u", i > 0 ? " " : "", sessions[i]);
+        at += str_print(marks + at, sizeof(marks) - at, "%s%u", i > 0 ? " " : "", sessions[i]);
     }
     char content[40] = "nil nil";
     if (body != NULL) {
         (void)snprintf(content, sizeof(content), "%zu %" PRIu32, body->len,
                        crc32c(0, body->data, body->len));
     }
-    int k = snprintf(out, TEXT_MAX - c->len, "%s[%" PRIu64 " %s [%s] %" PRIu64 "%s]",
-                     c->len > 0 ? " " : "", msn, gone ? "nil :gone" : content, marks,
-                     c->playlist.first + c->segment,
-                     c->playlist.segments[c->segment].discontinuity ? " :discontinuity" : "");
-    if (k < 0 || (size_t)k >= TEXT_MAX - c->len) {
+    bool fits = str_format(out, TEXT_MAX - c->len, "%s[%" PRIu64 " %s [%s] %" PRIu64 "%s]",
+                           c->len > 0 ? " " : "", msn, gone ? "nil :gone" : content, marks,
+                           c->playlist.first + c->segment,
+                           c->playlist.segments[c->segment].discontinuity ? " :discontinuity" : "");
+    if (!fits) {
         run_failed(c->archive->stage->run, "too many segments for the reader");
         return;
     }
-    c->len += (size_t)k;
+    c->len += strlen(out);
 }
 
 static void expect_copies(const struct chain *c, const struct http_body *body)
@@ -303,9 +303,9 @@ static bool take_ids(struct chain *c, json_t *answer)
         const char *id = json_string_value(json_object_get(one, "broadcast"));
         if (id != NULL && c->n_ids < BROADCASTS) {
             (void)snprintf(c->ids[c->n_ids++], sizeof(c->ids[0]), "%s", id);
-            c->len += (size_t)snprintf(c->text + c->len, TEXT_MAX - c->len,
-                                       "%s[\"%s\" %" JSON_INTEGER_FORMAT "]", c->len > 0 ? " " : "",
-                                       id, json_integer_value(json_object_get(one, "duration_ms")));
+            c->len += str_print(c->text + c->len, TEXT_MAX - c->len,
+                                "%s[\"%s\" %" JSON_INTEGER_FORMAT "]", c->len > 0 ? " " : "", id,
+                                json_integer_value(json_object_get(one, "duration_ms")));
         }
     }
     c->text[c->len] = '\0';

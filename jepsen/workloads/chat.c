@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/workloads/chat_wire.h"
 #include "jepsen/workloads/web.h"
 #include "net/ws_client.h"
@@ -103,7 +104,7 @@ static unsigned id_of(const struct worker *w)
 
 static void put_request(const struct worker *w, char *out, size_t size)
 {
-    size_t n = (size_t)snprintf(out, size, "{:room %u", w->room);
+    size_t n = str_print(out, size, "{:room %u", w->room);
     if (w->action == SAY) {
         (void)snprintf(out + n, size - n, ", :user %u, :id %u, :token %u", w->user, id_of(w),
                        w->token);

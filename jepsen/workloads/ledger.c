@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/text/strbuf.h"
 #include "jepsen/workloads/web.h"
 
 #define CHANNELS  3
@@ -75,9 +76,9 @@ static size_t put_postings(const struct booking *b, char *out, size_t size)
 {
     int price = prices[b->tier] * b->months, share = price * SHARE / 100;
     int sign = b->kind == REFUND ? -1 : 1;
-    return (size_t)snprintf(out, size, "{\"provider:%s\" %d, \"channel:c%u\" %d, \"platform\" %d}",
-                            b->reported ? "stripe" : "manual", sign * price, b->channel,
-                            -sign * share, sign * (share - price));
+    return str_print(out, size, "{\"provider:%s\" %d, \"channel:c%u\" %d, \"platform\" %d}",
+                     b->reported ? "stripe" : "manual", sign * price, b->channel, -sign * share,
+                     sign * (share - price));
 }
 
 static void put_booking(const struct booking *b, char *out, size_t size)
@@ -208,13 +209,13 @@ static size_t put_accounts(json_t *accounts, char *out, size_t size)
 {
     const char *name;
     json_t *value;
-    size_t len = (size_t)snprintf(out, size, "{");
+    size_t len = str_print(out, size, "{");
     json_object_foreach(accounts, name, value)
     {
-        len += (size_t)snprintf(out + len, len < size ? size - len : 0, "%s\"%s\" %" PRId64,
-                                len > 1 ? ", " : "", name, (int64_t)json_integer_value(value));
+        len += str_print(out + len, size - len, "%s\"%s\" %" PRId64, len > 1 ? ", " : "", name,
+                         (int64_t)json_integer_value(value));
     }
-    return len + (size_t)snprintf(out + len, len < size ? size - len : 0, "}");
+    return len + str_print(out + len, size - len, "}");
 }
 
 static void on_read(void *data, int status, json_t *answer)

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/workloads/log_driver.h"
 
 #define POLL_MAX      100 /* records of one poll */
@@ -99,13 +100,13 @@ static void send_one(struct log_worker *w)
     char text[32];
     w->key = (uint32_t)run_random(log->run, LOG_KEYS);
     w->value = log->values[w->key]++;
-    int n = snprintf(text, sizeof(text), "%" PRId64, w->value);
+    size_t n = str_print(text, sizeof(text), "%" PRId64, w->value);
     char producer[32] = "";
     if (log->driver->keeps_order) {
         (void)snprintf(producer, sizeof(producer), ", :producer %u", w->p->slot);
     }
     process_invoke(w->p, "send", "[[:send %u %" PRId64 "]]%s", w->key, w->value, producer);
-    log->driver->send(w, text, (size_t)n);
+    log->driver->send(w, text, n);
 }
 
 /* --- Polling --- */
@@ -119,12 +120,12 @@ static size_t put_key(struct log_worker *w, uint32_t key, unsigned n, char *out,
         if (r->key != key) {
             continue;
         }
-        len += (size_t)snprintf(out + len, size - len, "%s[%" PRId64 " %" PRId64 "]",
-                                len == 0 ? "[" : " ", r->offset, r->value);
+        len += str_print(out + len, size - len, "%s[%" PRId64 " %" PRId64 "]", len == 0 ? "[" : " ",
+                         r->offset, r->value);
         w->next[key] = r->offset + 1;
     }
     if (len > 0) {
-        len += (size_t)snprintf(out + len, size - len, "]");
+        len += str_print(out + len, size - len, "]");
     }
     return len;
 }
@@ -135,8 +136,7 @@ static void put_rebalanced(struct log_worker *w, char *out, size_t size)
     out[0] = '\0';
     for (uint32_t k = 0; k < LOG_KEYS; k++) {
         if (w->rebalanced[k]) {
-            len += (size_t)snprintf(out + len, size - len, "%s%u",
-                                    len == 0 ? ", :rebalanced [" : " ", k);
+            len += str_print(out + len, size - len, "%s%u", len == 0 ? ", :rebalanced [" : " ", k);
             w->rebalanced[k] = false;
         }
     }
@@ -169,8 +169,8 @@ static void poll_end(struct log_worker *w)
     for (uint32_t k = 0; k < LOG_KEYS; k++) {
         size_t m = put_key(w, k, n, one, sizeof(one));
         if (m > 0) {
-            len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%u %.*s",
-                                    len > 0 ? ", " : "", k, (int)m, one);
+            len += str_print(text + len, sizeof(text) - len, "%s%u %.*s", len > 0 ? ", " : "", k,
+                             (int)m, one);
         }
     }
     w->first = (w->first + n) % LOG_BUFFER_MAX;
@@ -214,7 +214,7 @@ static void assign(struct log_worker *w, unsigned mask)
     for (uint32_t k = 0; k < LOG_KEYS; k++) {
         w->next[k] = -1;
         if ((mask >> k & 1) != 0) {
-            len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%u", len > 0 ? " " : "", k);
+            len += str_print(text + len, sizeof(text) - len, "%s%u", len > 0 ? " " : "", k);
         }
     }
     process_invoke(w->p, "assign", "[%s], :seek-to-beginning? true", text);
@@ -248,8 +248,8 @@ static void put_next(const struct log_worker *w, char *out, size_t size)
     out[0] = '\0';
     for (uint32_t k = 0; k < LOG_KEYS; k++) {
         if (w->held[k] && w->next[k] >= 0) {
-            len += (size_t)snprintf(out + len, size - len, "%s%u %" PRId64, len > 0 ? ", " : "", k,
-                                    w->next[k]);
+            len += str_print(out + len, size - len, "%s%u %" PRId64, len > 0 ? ", " : "", k,
+                             w->next[k]);
         }
     }
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/workloads/log_driver.h"
 
 #define TICK_US        2000u
@@ -409,8 +410,8 @@ static int open_clients(struct log *log, struct error *err)
     log->clients = all;
     size_t len = 0;
     for (unsigned i = 0; i < h->n_log; i++) {
-        len += (size_t)snprintf(all->brokers + len, sizeof(all->brokers) - len, "%s%s:%d",
-                                i > 0 ? "," : "", h->at[i].address, HOST_PORT_KAFKA);
+        len += str_print(all->brokers + len, sizeof(all->brokers) - len, "%s%s:%d",
+                         i > 0 ? "," : "", h->at[i].address, HOST_PORT_KAFKA);
     }
     (void)snprintf(path, sizeof(path), "%s/librdkafka.log", run_dir(log->run));
     all->log = fopen(path, "we");

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/text/strbuf.h"
+
 #define TIMEOUT_MS 500
 #define PAUSE_NS   UINT64_C(100000000) /* check/probes.c counts probes at this pace */
 #define ROUNDS_MAX 20
@@ -28,8 +30,8 @@ static void finish(struct prober *pr)
         if (!q->host->relay) {
             nodes_refuse = nodes_refuse && is_gone(q->status);
         } else if (q->status == 200) {
-            n += (size_t)snprintf(served + n, sizeof(served) - n, "%s\"%s\"", n > 0 ? " " : "",
-                                  q->host->name);
+            n += str_print(served + n, sizeof(served) - n, "%s\"%s\"", n > 0 ? " " : "",
+                           q->host->name);
         }
     }
     if (pr->removal == pr->n_settled && (n == 0 || ++pr->n_rounds == ROUNDS_MAX)) {

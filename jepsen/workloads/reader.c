@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/text/strbuf.h"
 #include "net/http.h"
 
 #define BLOCKING_MS 8000 /* edges answer after three target durations */
@@ -49,17 +50,14 @@ static size_t put_part(char *out, size_t size, const struct hls_part *part,
                        const struct reader_part *k)
 {
     char session[16] = "nil";
-    int n;
     if (k == NULL) {
-        n = snprintf(out, size, " [%" PRIu64 " %u nil nil nil]", part->msn, part->part);
-        return n < 0 ? 0 : (size_t)n;
+        return str_print(out, size, " [%" PRIu64 " %u nil nil nil]", part->msn, part->part);
     }
     if (k->session != 0) {
         (void)snprintf(session, sizeof(session), "%u", k->session);
     }
-    n = snprintf(out, size, " [%" PRIu64 " %u %" PRIu32 " %s %" PRIu32 "]", part->msn, part->part,
-                 k->crc, session, k->size);
-    return n < 0 ? 0 : (size_t)n;
+    return str_print(out, size, " [%" PRIu64 " %u %" PRIu32 " %s %" PRIu32 "]", part->msn,
+                     part->part, k->crc, session, k->size);
 }
 
 static void finish(struct reader *r)

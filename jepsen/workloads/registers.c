@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/text/strbuf.h"
 #include "jepsen/workloads/clients.h"
 #include "jepsen/workloads/workload.h"
 
@@ -265,11 +266,11 @@ static void begin(struct worker *w)
         } else {
             process_invoke(w->p, "cas", "[%u [%s %s]]", w->key, a, b);
         }
-        int n = snprintf(text, sizeof(text), "%u %u %u %d %d", w->p->slot, w->number, w->key,
-                         w->action == CAS ? w->a : -2, w->action == CAS ? w->b : w->a);
+        size_t n = str_print(text, sizeof(text), "%u %u %u %d %d", w->p->slot, w->number, w->key,
+                             w->action == CAS ? w->a : -2, w->action == CAS ? w->b : w->a);
         w->produce.data = w;
-        rv = weir_produce(w->client, TOPIC, partition_of(w->key), NULL, 0, text, (size_t)n,
-                          &w->produce, on_produced);
+        rv = weir_produce(w->client, TOPIC, partition_of(w->key), NULL, 0, text, n, &w->produce,
+                          on_produced);
     }
     if (rv != 0) {
         w->writing = false;

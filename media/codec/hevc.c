@@ -1,8 +1,7 @@
 #include "media/codec/hevc.h"
 
-#include <stdio.h>
-
 #include "base/bytes.h"
+#include "base/text/strbuf.h"
 #include "media/codec/bits.h"
 
 #define HEAD_SIZE     22
@@ -61,10 +60,11 @@ static void put_name(const uint8_t *head, char name[CODEC_NAME_MAX])
     while (constraints > 0 && head[5 + constraints] == 0) {
         constraints--;
     }
-    int n = snprintf(name, CODEC_NAME_MAX, "hvc1.%s%u.%X.%c%u", spaces[head[1] >> 6],
-                     head[1] & 0x1fu, reversed, (head[1] & 0x20) != 0 ? 'H' : 'L', head[12]);
-    for (unsigned i = 0; i < constraints && n + 3 < CODEC_NAME_MAX; i++) {
-        n += snprintf(name + n, CODEC_NAME_MAX - (size_t)n, ".%02X", head[6 + i]);
+    struct strbuf b = strbuf_over(name, CODEC_NAME_MAX);
+    strbuf_printf(&b, "hvc1.%s%u.%X.%c%u", spaces[head[1] >> 6], head[1] & 0x1fu, reversed,
+                  (head[1] & 0x20) != 0 ? 'H' : 'L', head[12]);
+    for (unsigned i = 0; i < constraints; i++) { /* the last ones are optional */
+        strbuf_printf(&b, ".%02X", head[6 + i]);
     }
 }
 

@@ -1,12 +1,13 @@
 /* The handler's side of an exchange: the request, and the answer. */
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
 #include "net/http/relayed.h"
@@ -70,17 +71,26 @@ const char *http_path(const struct http_exchange *ex)
 int http_target(const struct http_exchange *ex, char *out, size_t size)
 {
     static const char plain[] = "/-_.~!$&'()*+,;=:@";
-    size_t n = 0;
-    for (const char *p = http_path(ex); *p != '\0' && n + 4 < size; p++) {
-        if (isalnum((unsigned char)*p) || strchr(plain, *p) != NULL) {
-            out[n++] = *p;
-        } else {
-            n += (size_t)snprintf(out + n, size - n, "%%%02X", (unsigned char)*p);
+    struct strbuf b = strbuf_over(out, size);
+    const char *run = http_path(ex);
+    for (const char *p = run; *p != '\0'; p++) {
+        if (!isalnum((unsigned char)*p) && strchr(plain, *p) == NULL) {
+            strbuf_put_n(&b, run, (size_t)(p - run));
+            strbuf_printf(&b, "%%%02X", (unsigned char)*p);
+            run = p + 1;
         }
     }
+    strbuf_put(&b, run);
     const char *query = ex->head.query != 0 ? ex->head.text + ex->head.query : "";
-    int rest = snprintf(out + n, size - n, "%s%s", query[0] != '\0' ? "?" : "", query);
-    return (int)n + (rest < (int)(size - n) ? rest : (int)(size - n) - 1);
+    if (query[0] != '\0') {
+        strbuf_put(&b, "?");
+        strbuf_put(&b, query);
+    }
+    if (!strbuf_fits(&b)) {
+        out[0] = '\0';
+        return WEIR_ETOOBIG;
+    }
+    return (int)b.len;
 }
 
 const char *http_header(const struct http_exchange *ex, const char *name)
@@ -138,8 +148,7 @@ bool http_origin(const struct http_exchange *ex, char *ret_origin, size_t size)
             return false;
         }
     }
-    int n = snprintf(ret_origin, size, "%s://%s", http_is_secure(ex) ? "https" : "http", host);
-    return (size_t)n < size;
+    return str_format(ret_origin, size, "%s://%s", http_is_secure(ex) ? "https" : "http", host);
 }
 
 uint64_t exchange_address(const struct http_exchange *ex)
@@ -307,17 +316,21 @@ static struct http_reply *reply_new(struct http_conn *conn, const struct http_an
         return NULL;
     }
     *reply = (struct http_reply){0};
-    int n = snprintf(reply->head, cap, "HTTP/1.1 %d %s\r\nDate: %s\r\n", status,
-                     http_reason(status), server_date(conn->server));
+    struct strbuf head = strbuf_over(reply->head, cap);
+    strbuf_printf(&head, "HTTP/1.1 %d %s\r\nDate: %s\r\n", status, http_reason(status),
+                  server_date(conn->server));
     if (status != 204 && status != 304 && status >= 200) {
-        n += snprintf(reply->head + n, cap - (size_t)n, "Content-Length: %zu\r\n", a->len);
+        strbuf_printf(&head, "Content-Length: %zu\r\n", a->len);
     }
     if (a->content_type[0] != '\0' && status != 304) {
-        n += snprintf(reply->head + n, cap - (size_t)n, "Content-Type: %s\r\n", a->content_type);
+        strbuf_printf(&head, "Content-Type: %s\r\n", a->content_type);
     }
-    n += snprintf(reply->head + n, cap - (size_t)n, "%s%s%s%s\r\n", a->headers, a->more, secure,
-                  close ? "Connection: close\r\n" : "");
-    reply->head_len = (size_t)n;
+    strbuf_put(&head, a->headers);
+    strbuf_put(&head, a->more);
+    strbuf_put(&head, secure);
+    strbuf_put(&head, close ? "Connection: close\r\n\r\n" : "\r\n");
+    assert(strbuf_fits(&head));
+    reply->head_len = head.len;
     return reply;
 }
 
@@ -529,9 +542,8 @@ void http_respond_text(struct http_exchange *ex, int status, const char *fmt, ..
     char text[TEXT_ANSWER_MAX];
     va_list args;
     va_start(args, fmt);
-    int n = vsnprintf(text, sizeof(text) - 1, fmt, args);
+    size_t len = str_vshorten(text, sizeof(text) - 1, fmt, args);
     va_end(args);
-    size_t len = n < 0 ? 0 : (size_t)n < sizeof(text) - 1 ? (size_t)n : sizeof(text) - 2;
     if (len == 0 || text[len - 1] != '\n') {
         text[len++] = '\n';
     }
@@ -549,8 +561,8 @@ void conn_refuse(struct http_conn *conn, int status, const char *text)
 {
     struct http_body *body = NULL;
     char line[256];
-    int n = snprintf(line, sizeof(line), "%d %s: %s\n", status, http_reason(status), text);
-    body = http_body_copy(line, (size_t)n < sizeof(line) ? (size_t)n : sizeof(line) - 1);
+    size_t len = str_shorten(line, sizeof(line), "%d %s: %s\n", status, http_reason(status), text);
+    body = http_body_copy(line, len);
     const struct http_answer a = {.status = status,
                                   .content_type = "text/plain; charset=utf-8",
                                   .headers = "",

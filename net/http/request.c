@@ -1,10 +1,10 @@
 #include "net/http/request.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 
 struct http_request {
     struct env_send send;
@@ -44,24 +44,27 @@ struct http_request *http_request_new(const struct http_call_options *o, const c
     *request = (struct http_request){.refs = 1};
     /* A zone ("fe80::1%eth0") names an interface, valid only on this machine (RFC 6874, 4). */
     char host[ADDRESS_TEXT_MAX];
-    (void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(o->host, "%"), o->host);
-    int n = snprintf(request->head, cap, "%s %s HTTP/1.1\r\nHost: %s\r\n%s", o->method, o->path,
-                     host[0] == '/' ? "localhost" : ADDRESS_TEXT(host, o->port), headers);
+    bool host_fits = str_copy_n(host, sizeof(host), o->host, strcspn(o->host, "%"));
+    struct strbuf head = strbuf_over(request->head, cap);
+    strbuf_printf(&head, "%s %s HTTP/1.1\r\nHost: %s\r\n%s", o->method, o->path,
+                  host[0] == '/' ? "localhost" : ADDRESS_TEXT(host, o->port), headers);
     if (o->secret != NULL) {
-        n += snprintf(request->head + n, cap - (size_t)n, "X-Weir-Secret: %s\r\n", o->secret);
+        strbuf_printf(&head, "X-Weir-Secret: %s\r\n", o->secret);
     }
     if (protocol != NULL) {
-        n += snprintf(request->head + n, cap - (size_t)n,
-                      "Connection: Upgrade\r\nUpgrade: %.100s\r\n", protocol);
+        strbuf_printf(&head, "Connection: Upgrade\r\nUpgrade: %s\r\n", protocol);
     }
     bool with_body =
         o->body != NULL || strcmp(o->method, "POST") == 0 || strcmp(o->method, "PUT") == 0;
     if (with_body) {
-        n += snprintf(request->head + n, cap - (size_t)n, "Content-Length: %zu\r\n",
-                      o->body != NULL ? o->body->len : 0);
+        strbuf_printf(&head, "Content-Length: %zu\r\n", o->body != NULL ? o->body->len : 0);
     }
-    n += snprintf(request->head + n, cap - (size_t)n, "\r\n");
-    request->head_len = (size_t)n;
+    strbuf_put(&head, "\r\n");
+    if (!host_fits || !strbuf_fits(&head)) {
+        free(request);
+        return NULL;
+    }
+    request->head_len = head.len;
     if (o->body != NULL) {
         request->body = http_body_ref(o->body);
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "net/http/internal.h"
 
 static char initial_of(const char *path)
@@ -105,19 +106,16 @@ const struct http_route *route_find(const struct http_server *server, const stru
         return &best->r;
     }
     ret->status = any == NULL ? 404 : strcmp(method, "OPTIONS") == 0 ? 204 : 405;
-    size_t at = 0;
+    struct strbuf allow = strbuf_over(ret->allow, sizeof(ret->allow));
     for (unsigned i = 0; any != NULL && i < server->n_routes; i++) {
         const struct route *r = &server->routes[i];
-        if (strcmp(r->r.path, any->r.path) == 0 && !r->r.websocket && at < sizeof(ret->allow)) {
-            int n = snprintf(ret->allow + at, sizeof(ret->allow) - at, "%s%s, ", r->r.method,
-                             strcmp(r->r.method, "GET") == 0 ? ", HEAD" : "");
-            at += (size_t)n;
+        if (strcmp(r->r.path, any->r.path) == 0 && !r->r.websocket) {
+            strbuf_printf(&allow, "%s%s, ", r->r.method,
+                          strcmp(r->r.method, "GET") == 0 ? ", HEAD" : "");
             ret->open |= r->r.open;
         }
     }
-    if (at < sizeof(ret->allow)) {
-        (void)snprintf(ret->allow + at, sizeof(ret->allow) - at, "OPTIONS");
-    }
+    strbuf_put(&allow, "OPTIONS");
     return NULL;
 }
 

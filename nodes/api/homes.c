@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/common/directory/directory.h"
@@ -12,7 +13,7 @@
 #include "views/text.h"
 
 #define PREFIX       "/internal/api/"
-#define TARGET_MAX   8192
+#define TARGET_MAX   8000 /* fits into a request line, with its method and version */
 #define QUESTION_MAX (1U << 20)
 #define ANSWER_MAX   (256U << 20)
 #define QUICK_MS     4000
@@ -349,14 +350,15 @@ void api_cancel_asking(struct api_request *req)
     conclude(req->survey);
 }
 
-static void make_path(struct api_survey *s)
+/* False: the query is too long to be passed on. */
+static bool make_path(struct api_survey *s)
 {
     char target[TARGET_MAX] = "";
-    if (s->req->ex != NULL) {
-        (void)http_target(s->req->ex, target, sizeof(target));
+    if (s->req->ex != NULL && http_target(s->req->ex, target, sizeof(target)) < 0) {
+        return false;
     }
-    (void)snprintf(s->path, sizeof(s->path), PREFIX "%s%s", s->step->name,
-                   target + strcspn(target, "?"));
+    return str_format(s->path, sizeof(s->path), PREFIX "%s%s", s->step->name,
+                      target + strcspn(target, "?"));
 }
 
 struct partitions {
@@ -379,7 +381,7 @@ static void start_survey(struct api_request *req, const struct api_home_step *st
     for (uint32_t i = 0; rc == 0 && use >= USE_ALL && i < asked.end; i++) {
         rc = json_array_append_new(answers, json_null()) == 0 ? 0 : WEIR_ENOMEM;
     }
-    if (!api_check(req, rc, "homes") || !api_wait(req)) {
+    if (!api_check(req, rc, "homes")) {
         return;
     }
     *s = (struct api_survey){.req = req,
@@ -390,9 +392,15 @@ static void start_survey(struct api_request *req, const struct api_home_step *st
                              .wanted = asked.wanted,
                              .answers = answers,
                              .status = 200};
+    if (!make_path(s)) {
+        api_error(req, 414, "too_big", "The address is too long.");
+        return;
+    }
+    if (!api_wait(req)) {
+        return;
+    }
     req->survey = s;
     text_copy(s->name, sizeof(s->name), name);
-    make_path(s);
     for (unsigned i = 0; i < AT_ONCE; i++) {
         s->questions[i].survey = s;
         ask_next(&s->questions[i]);

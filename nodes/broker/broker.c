@@ -5,6 +5,7 @@
 #include "base/address.h"
 #include "base/descriptors.h"
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "config/shard.h"
 #include "net/tls.h"
 #include "nodes/broker/broker_priv.h"
@@ -613,9 +614,10 @@ static int listen_failed(const char *option, int code, const struct error *why, 
 static int open_votes(struct broker *b, struct error *err)
 {
     char dir[CONFIG_PATH_MAX + 32];
-    int n = snprintf(dir, sizeof(dir), "%s/votes", b->config->data_dir);
+    struct strbuf path = strbuf_over(dir, sizeof(dir));
+    strbuf_printf(&path, "%s/votes", b->config->data_dir);
     if (b->shard > 0) {
-        (void)snprintf(dir + n, sizeof(dir) - (size_t)n, "-%u", b->shard);
+        strbuf_printf(&path, "-%u", b->shard);
     }
     int rv = vote_log_open(b->env, dir, &b->votes, err);
     return rv == 0 ? history_open(b, err) : rv;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
@@ -56,14 +57,15 @@ static void on_request(void *data, struct http_exchange *ex)
                            http_header(ex, "sec-websocket-version"));
     if (wrong != NULL) {
         char text[512];
-        int n = snprintf(text, sizeof(text),
-                         "%.100s\nThis is the chat's WebSocket. A proxy in front of Weir must use "
-                         "HTTP/1.1 and forward the headers Upgrade and Connection. nginx: "
-                         "proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; "
-                         "proxy_set_header Connection \"upgrade\";\n",
-                         wrong);
+        size_t n =
+            str_print(text, sizeof(text),
+                      "%.100s\nThis is the chat's WebSocket. A proxy in front of Weir must use "
+                      "HTTP/1.1 and forward the headers Upgrade and Connection. nginx: "
+                      "proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; "
+                      "proxy_set_header Connection \"upgrade\";\n",
+                      wrong);
         http_respond(ex, 426, "text/plain; charset=utf-8", "Upgrade: websocket\r\n",
-                     http_body_copy(text, (size_t)n));
+                     http_body_copy(text, n));
     } else if (offer != NULL && !ws_protocol_offered(offer, json ? CHAT_PROTOCOL : IRC_PROTOCOL)) {
         http_respond_text(ex, 400,
                           json ? "the subprotocol here is " CHAT_PROTOCOL

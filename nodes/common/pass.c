@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/role.h"
 #include "nodes/homes/homes.h"
 
@@ -40,7 +41,7 @@ bool pass_write(const struct config *config, const struct pass *pass, char ret_t
     json_t *json =
         json_pack("[s, I, b]", pass->token, (json_int_t)pass->expires_ms, pass->replaces_cookie);
     return seal_to_text(&seal, json, sealed) &&
-           snprintf(ret_text, PASS_TEXT_MAX, PREFIX "%s", sealed) < PASS_TEXT_MAX;
+           str_format(ret_text, PASS_TEXT_MAX, PREFIX "%s", sealed);
 }
 
 bool pass_has_prefix(const char *text)

@@ -6,13 +6,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/broker/cluster/created.h"
 
 #define OPEN_FOLDERS_MAX 16
 
 const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char *name)
 {
-    if (snprintf(path, FOLDER_PATH_SIZE, "%s/%s", dir, name) >= FOLDER_PATH_SIZE) {
+    if (!str_format(path, FOLDER_PATH_SIZE, "%s/%s", dir, name)) {
         path[0] = '\0'; /* never another file's path */
     }
     return path;

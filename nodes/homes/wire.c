@@ -1,9 +1,9 @@
 #include "nodes/homes/wire.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/text/strbuf.h"
 #include "proto/messages.h"
 
 #define FILE_MAGIC       0x4d4f4857U /* "WHOM" */
@@ -55,11 +55,6 @@ void home_partition_to_message(const struct home_partition *partition,
     }
 }
 
-static bool copy_text(char *to, size_t size, const char *from)
-{
-    return (size_t)snprintf(to, size, "%s", from) < size;
-}
-
 int home_front_from_message(const Weir__HomesFront *m, struct home_front *ret_front)
 {
     struct home_front front = {.front.roles = m->roles,
@@ -71,9 +66,9 @@ int home_front_from_message(const Weir__HomesFront *m, struct home_front *ret_fr
                                .version = m->version};
     struct config_node *node = &front.front.node;
     bool good = m->id != 0 && m->name[0] != '\0' && m->slot < HOMES_NODES_MAX &&
-                copy_text(node->name, sizeof(node->name), m->name) &&
-                copy_text(front.front.zone, sizeof(front.front.zone), m->zone) &&
-                copy_text(node->public_url, sizeof(node->public_url), m->public_url);
+                str_copy(node->name, sizeof(node->name), m->name) &&
+                str_copy(front.front.zone, sizeof(front.front.zone), m->zone) &&
+                str_copy(node->public_url, sizeof(node->public_url), m->public_url);
     for (unsigned i = 0; good && i < NODE_ADDRESSES; i++) {
         const char *text = message_get_text(&m->base, node_addresses[i].name);
         good = text[0] == '\0' || config_address_parse(text, node_address_at(node, i), NULL) == 0;

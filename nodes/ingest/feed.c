@@ -1,5 +1,6 @@
 #include "nodes/ingest/feed.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 #include "base/env_pair.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "media/intake/timeline.h"
 #include "media/package/rendition.h"
 #include "nodes/homes/homes.h"
@@ -656,17 +658,18 @@ static void dial(struct feed *f)
         retry(f);
         return;
     }
-    int n = snprintf(
-        path, sizeof(path),
+    struct strbuf b = strbuf_over(path, sizeof(path));
+    strbuf_printf(
+        &b,
         "/internal/transcode/stream/%s?epoch=%" PRId64 "&broadcast=%016" PRIx64 "&wall_ms=%" PRId64
         "&msn0=%" PRIu64 "&part0=%u&msn1=%" PRIu64 "&part1=%u&discontinuity=%d",
         f->options.channel, f->worker_epoch, c->broadcast.id, f->options.wall_ms, p->next[0].msn,
         p->next[0].part, p->next[1].msn, p->next[1].part, p->discontinuity);
-    const char *names = f->start.planned ? path + n + strlen("&names=") : NULL;
+    const char *names = f->start.planned ? path + b.len + strlen("&names=") : NULL;
     for (unsigned i = 1; f->start.planned && i < WIRE_RENDITIONS; i++) {
-        n += snprintf(path + n, sizeof(path) - (size_t)n, "%s%s", i == 1 ? "&names=" : ",",
-                      f->start.names[i]);
+        strbuf_printf(&b, "%s%s", i == 1 ? "&names=" : ",", f->start.names[i]);
     }
+    assert(strbuf_fits(&b));
     if (dial_here(f, c->broadcast.id, names)) {
         return;
     }

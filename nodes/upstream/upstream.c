@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/fault.h"
+#include "base/text/strbuf.h"
 #include "nodes/upstream/audience.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/order.h"
@@ -146,9 +147,7 @@ void upstream_hop_init(struct upstream *u, enum upstream_kind kind, const struct
 void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const char *value)
 {
     size_t used = strlen(hop->headers), room = sizeof(hop->headers) - used;
-    int n = snprintf(hop->headers + used, room, "%s: %s\r\n", name, value);
-    assert(n > 0 && (size_t)n < room);
-    (void)n;
+    (void)str_print(hop->headers + used, room, "%s: %s\r\n", name, value);
 }
 
 int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)

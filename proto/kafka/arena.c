@@ -105,7 +105,7 @@ char *kafka_arena_printf(struct kafka_arena *arena, const char *fmt, ...)
     char *text = len < 0 ? NULL : kafka_arena_alloc(arena, (size_t)len + 1, 1);
     if (text != NULL) {
         va_start(args, fmt);
-        vsnprintf(text, (size_t)len + 1, fmt, args);
+        (void)vsnprintf(text, (size_t)len + 1, fmt, args);
         va_end(args);
     }
     return text;

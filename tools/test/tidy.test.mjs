@@ -47,3 +47,21 @@ test('tidy__refuses_skipped_unit_tests', (t) => {
   assert.equal(status, 1);
   assert.match(output, /tests\/a.c:3: .*skipped test/);
 });
+
+test('tidy__refuses_results_of_snprintf_and_silent_cuts', (t) => {
+  const refused = {
+    'base/sum.c': 'at += (size_t)snprintf(out + at, size - at, "%s", host);',
+    'base/broken.c': 'int n =\n    snprintf(out, size, "%s", host);',
+    'base/apart.c': 'return vsnprintf\n    (out, size, fmt, args);',
+    'bench/copy.c': '(void)strncpy(out, host, size);',
+    'jepsen/join.c': 'strncat(out, host, size);',
+  };
+  const { output } = tidy(t, {
+    ...refused,
+    'base/fits.c': '(void)snprintf(out, size, "%d", 1); /* not n = snprintf(...) */',
+    'base/measures.c': 'int n = vsnprintf(NULL, 0, fmt, args);',
+  });
+  const found = output.match(/^\S+(?=:\d+: .*strbuf\.h)/gm);
+  assert.deepEqual(found, Object.keys(refused).sort());
+  assert.match(output, /broken\.c:2:/);
+});

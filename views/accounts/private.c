@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "views/fold.h"
 #include "views/text.h"
 #include "views/values.h"
@@ -278,7 +279,7 @@ int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, con
     struct private_walk w = {cb, data};
     char prefix[PRIVATE_NAME_MAX + 1] = "";
     int rc = 0;
-    if (user[0] != '\0' && snprintf(prefix, sizeof(prefix), "%s.", user) >= (int)sizeof(prefix)) {
+    if (user[0] != '\0' && !str_format(prefix, sizeof(prefix), "%s.", user)) {
         return WEIR_EINVAL;
     }
     struct view_key k = state_key(kind, prefix);

@@ -1,12 +1,12 @@
 #include "views/accounts/relays.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include <sodium.h>
 
+#include "base/text/strbuf.h"
 #include "views/accounts/priv.h"
 #include "views/text.h"
 
@@ -27,7 +27,7 @@ void account_relay_token_make(const char *name, const uint8_t random[ACCOUNT_RAN
                               uint8_t ret_hash[ACCOUNT_HASH_SIZE])
 {
     assert(account_relay_name_valid(name));
-    int n = snprintf(ret_token, ACCOUNT_RELAY_TOKEN_SIZE, TOKEN_PREFIX "%s_", name);
+    size_t n = str_print(ret_token, ACCOUNT_RELAY_TOKEN_SIZE, TOKEN_PREFIX "%s_", name);
     sodium_bin2base64(ret_token + n, RANDOM_CHARS + 1, random, ACCOUNT_RANDOM_SIZE,
                       sodium_base64_VARIANT_URLSAFE_NO_PADDING);
     account_secret_hash(ret_token, ret_hash);

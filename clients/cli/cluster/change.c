@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/ask.h"
 #include "clients/cli/cluster/homes.h"
 #include "clients/cli/json.h"
@@ -332,18 +333,19 @@ static void print_progress(const struct change_args *a, const Weir__ClusterDescr
     if (d->complete && !d->settled) {
         return; /* a new controller lacks reports from some nodes */
     }
-    int len = n != NULL
-                  ? snprintf(line, sizeof(line),
-                             "%s: %s, holds %u, gives up %u, leads %u; %u of %u partitions moving",
-                             n->name, n->live ? "up" : "unreachable", n->placed, n->leaving,
-                             n->leading, d->moving, d->partitions)
-                  : snprintf(line, sizeof(line), "%u of %u partitions moving, leaders %s",
-                             d->moving, d->partitions, d->leaders_uneven ? "uneven" : "even");
+    struct strbuf b = strbuf_over(line, sizeof(line));
+    if (n != NULL) {
+        strbuf_printf(&b, "%s: %s, holds %u, gives up %u, leads %u; %u of %u partitions moving",
+                      n->name, n->live ? "up" : "unreachable", n->placed, n->leaving, n->leading,
+                      d->moving, d->partitions);
+    } else {
+        strbuf_printf(&b, "%u of %u partitions moving, leaders %s", d->moving, d->partitions,
+                      d->leaders_uneven ? "uneven" : "even");
+    }
     if (down != NULL && down != n) {
-        (void)snprintf(line + len, sizeof(line) - (size_t)len, ", %s is down", down->name);
+        strbuf_printf(&b, ", %s is down", down->name);
     } else if (n == NULL && behind != NULL) {
-        (void)snprintf(line + len, sizeof(line) - (size_t)len, ", %u replicas on %s are behind",
-                       behind->n_behind, behind->name);
+        strbuf_printf(&b, ", %u replicas on %s are behind", behind->n_behind, behind->name);
     }
     if (strcmp(line, last) != 0) {
         fprintf(stderr, "%s\n", line);

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/help/roff.h"
 #include "clients/cli/help/syntax.h"
 #include "config/table.h"
@@ -180,9 +181,8 @@ static bool page_open(struct page *page, struct env *env, const char *dir, const
                       unsigned section)
 {
     struct error err = {0};
-    int len =
-        snprintf(page->path, sizeof(page->path), "%s/man%u/%s.%u", dir, section, name, section);
-    if (len >= (int)sizeof(page->path)) {
+    if (!str_format(page->path, sizeof(page->path), "%s/man%u/%s.%u", dir, section, name,
+                    section)) {
         (void)cli_fail(CLI_FAILED, "the name of the folder is too long");
         return false;
     }

@@ -1,9 +1,10 @@
 #include "clients/cli/restore/files.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "base/text/strbuf.h"
 
 bool file_equals(struct env *env, const char *path, const void *data, size_t len)
 {
@@ -22,7 +23,7 @@ int file_replace(struct env *env, const char *path, const void *data, size_t len
 {
     char temporary[PATH_MAX];
     struct env_file *file = NULL;
-    if (snprintf(temporary, sizeof(temporary), "%s.new", path) >= (int)sizeof(temporary)) {
+    if (!str_format(temporary, sizeof(temporary), "%s.new", path)) {
         return error_set(err, WEIR_ETOOBIG, "%.200s: the path is too long", path);
     }
     int rc = env_file_open(env, temporary, ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, err);

@@ -124,8 +124,7 @@ static void add_line(struct merge *m, const char *text, int len)
 
 static void add_option(struct merge *m, const char *name, const char *value)
 {
-    char text[LINE_SIZE];
-    add_line(m, text, snprintf(text, sizeof(text), "%.80s = %.1000s", name, value));
+    bytes_printf(&m->text, "%s%s = %s\n", m->n_added++ == 0 ? HEADING : "", name, value);
 }
 
 static void add_path(struct merge *m, const char *option, const char *file, const char *ending)

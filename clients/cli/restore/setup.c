@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/cluster/cluster.h"
 #include "config/environment.h"
@@ -95,8 +96,8 @@ static int find_folder(struct setup *s, struct error *err)
     if (s->path[0] != '/' && getcwd(here, sizeof(here)) == NULL) {
         return error_errno(err, "the current folder");
     }
-    if (snprintf(s->folder, sizeof(s->folder), "%s%s%.*s" MERGE_FOLDER, here,
-                 here[0] != '\0' ? "/" : "", len, s->path) >= CONFIG_PATH_MAX) {
+    if (!str_format(s->folder, CONFIG_PATH_MAX, "%s%s%.*s" MERGE_FOLDER, here,
+                    here[0] != '\0' ? "/" : "", len, s->path)) {
         return error_set(err, WEIR_ETOOBIG, "%.100s: the path is too long", s->path);
     }
     return 0;

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/setup/files.h"
 #include "clients/cli/setup/site_address.h"
 
@@ -163,11 +164,11 @@ static int make_absolute(const char *path, char ret_path[CONFIG_PATH_MAX], struc
     if (path[0] != '/' && getcwd(here, sizeof(here)) == NULL) {
         return error_errno(err, "the current folder");
     }
-    int n = snprintf(ret_path, CONFIG_PATH_MAX, "%s%s%s", here, here[0] != '\0' ? "/" : "", path);
-    if (n >= CONFIG_PATH_MAX - FILE_NAME_ROOM) {
+    if (!str_format(ret_path, CONFIG_PATH_MAX - FILE_NAME_ROOM, "%s%s%s", here,
+                    here[0] != '\0' ? "/" : "", path)) {
         return error_set(err, WEIR_ETOOBIG, "%.100s: the path is too long", path);
     }
-    for (; n > 1 && ret_path[n - 1] == '/'; n--) {
+    for (size_t n = strlen(ret_path); n > 1 && ret_path[n - 1] == '/'; n--) {
         ret_path[n - 1] = '\0';
     }
     return 0;

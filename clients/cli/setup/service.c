@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/pause.h"
 #include "clients/cli/web.h"
 #include "proto/messages.h"
@@ -169,14 +170,14 @@ bool service_passes_check(const struct machine *m)
 struct machine_path service_start_command(const struct machine *m)
 {
     struct machine_path command = {"systemctl enable --now weir"};
-    size_t n = 0;
     if (m->has_systemd) {
         return command;
     }
+    struct strbuf b = strbuf_over(command.text, sizeof(command.text));
     for (const char *const *word = as_packaged_node; m->is_packaged && *word != NULL; word++) {
-        n += (size_t)snprintf(command.text + n, sizeof(command.text) - n, "%s ", *word);
+        strbuf_printf(&b, "%s ", *word);
     }
-    (void)snprintf(command.text + n, sizeof(command.text) - n, "weir node --config %s", m->config);
+    strbuf_printf(&b, "weir node --config %s", m->config);
     return command;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "config/origin.h"
 #include "config/text.h"
 
@@ -106,7 +107,7 @@ int site_address_parse(const char *given, struct site_address *ret_address, stru
     char copy[CONFIG_URL_MAX];
     char url[CONFIG_URL_MAX + 16];
     char origin[CONFIG_URL_MAX];
-    if (snprintf(copy, sizeof(copy), "%s", given) >= (int)sizeof(copy)) {
+    if (!str_copy(copy, sizeof(copy), given)) {
         return refuse(given, err);
     }
     const char *text = config_text_trim(copy, true);

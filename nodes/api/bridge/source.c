@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/gate/gate.h"
 #include "nodes/homes/homes.h"
@@ -65,10 +66,11 @@ static int tip_text(const struct node *node, const Weir__LedgerRecord *m, char *
     }
     bool has_text = m->tip->text[0] != '\0' &&
                     passes(node, m->channel, m->tip->user, GATE_MESSAGE, m->tip->text);
-    int n = snprintf(out, size, "%s tipped %.*f %c%c%c%s%s", who_paid(m), digits, amount,
-                     currency[0] - 'a' + 'A', currency[1] - 'a' + 'A', currency[2] - 'a' + 'A',
-                     has_text ? ": " : "", has_text ? m->tip->text : "");
-    return n < 0 || (size_t)n >= size ? WEIR_ETOOBIG : 0;
+    bool fits =
+        str_format(out, size, "%s tipped %.*f %c%c%c%s%s", who_paid(m), digits, amount,
+                   currency[0] - 'a' + 'A', currency[1] - 'a' + 'A', currency[2] - 'a' + 'A',
+                   has_text ? ": " : "", has_text ? m->tip->text : "");
+    return fits ? 0 : WEIR_ETOOBIG;
 }
 
 /* A notice with the memory of its fields. */

@@ -7,6 +7,8 @@
 
 #include <sodium.h>
 
+#include "base/text/strbuf.h"
+
 #define CONTENT_MAX   16384
 #define HOUR_MS       3600000
 #define SLICE_RECORDS 256
@@ -24,10 +26,10 @@ static void hash_text(const char *text, const uint8_t *key, size_t key_len,
 void report_id(const struct report *r, char ret_id[REPORT_ID_SIZE])
 {
     char text[2 * NAME_LEN_MAX + 80];
-    int n = snprintf(text, sizeof(text), "%s|%s|%" PRId64, r->channel, r->user, r->offset);
+    struct strbuf b = strbuf_over(text, sizeof(text));
+    strbuf_printf(&b, "%s|%s|%" PRId64, r->channel, r->user, r->offset);
     if (r->broadcast != 0 || r->clip != 0) {
-        (void)snprintf(text + n, sizeof(text) - (size_t)n, "|%" PRIx64 "|%" PRIx64, r->broadcast,
-                       r->clip);
+        strbuf_printf(&b, "|%" PRIx64 "|%" PRIx64, r->broadcast, r->clip);
     }
     hash_text(text, NULL, 0, ret_id);
 }

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
+
 static bool is_escape(const char *c)
 {
     return c[0] == '%' && isxdigit((unsigned char)c[1]) && isxdigit((unsigned char)c[2]);
@@ -21,7 +23,7 @@ static char *encode_login(const char *login, const char *end, char *out)
         if (c == colon || isalnum((unsigned char)*c) || is_escape(c)) {
             *out++ = *c;
         } else {
-            out += snprintf(out, sizeof("%XX"), "%%%02X", (unsigned char)*c);
+            out += str_print(out, sizeof("%XX"), "%%%02X", (unsigned char)*c);
         }
     }
     return out;

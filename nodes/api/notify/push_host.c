@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "net/public_socket.h"
 
 /* --- Addresses --- */
@@ -64,9 +65,10 @@ const char *push_url_problem(const char *hosts, const char *url, struct push_url
         curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
         strcmp(scheme, "https") == 0 && curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
         (void)curl_url_get(u, CURLUPART_PORT, &port, CURLU_NO_DEFAULT_PORT);
-        int n = snprintf(whole, sizeof(whole), "%s%s%s", host, port != NULL ? ":" : "",
-                         port != NULL ? port : "");
-        problem = n < (int)sizeof(whole) ? host_problem(hosts, whole, ret_url) : problem;
+        if (str_format(whole, sizeof(whole), "%s%s%s", host, port != NULL ? ":" : "",
+                       port != NULL ? port : "")) {
+            problem = host_problem(hosts, whole, ret_url);
+        }
     }
     curl_free(port);
     curl_free(host);

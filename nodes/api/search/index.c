@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/gate/words.h"
 
 #define ID_TRIES        65536
@@ -349,9 +350,9 @@ int search_index_channel(struct search_index *index, const struct account_channe
 {
     sqlite3_stmt *stmt = index->statements[SEARCH_CHANNEL_ADD];
     char tags[ACCOUNT_TAGS_MAX * (ACCOUNT_TAG_MAX + 1) + 1] = "";
-    size_t len = 0;
+    struct strbuf b = strbuf_over(tags, sizeof(tags));
     for (uint32_t i = 0; i < channel->n_tags; i++) {
-        len += (size_t)snprintf(tags + len, sizeof(tags) - len, "%s ", channel->tags[i]);
+        strbuf_printf(&b, "%s ", channel->tags[i]);
     }
     bind_text(index->statements[SEARCH_CHANNEL_REMOVE], 1, channel->name);
     bind_text(stmt, 2, channel->name);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/search/index_priv.h"
 
 #define CANDIDATES_MAX 250
@@ -121,14 +122,12 @@ static int find_categories(struct search_index *index, const struct search_terms
  * letter is the beginning of a word only at the end, where people still type. */
 static void expression_of(const struct search_terms *terms, char out[EXPRESSION_MAX])
 {
-    size_t len = 0;
-    out[0] = '\0';
+    struct strbuf b = strbuf_over(out, EXPRESSION_MAX);
     for (unsigned i = 0; i < terms->n; i++) {
         const struct search_phrase *p = &terms->phrases[i];
         bool beginning = p->len > 1 || i + 1 == terms->n;
-        len +=
-            (size_t)snprintf(out + len, EXPRESSION_MAX - len, "%s\"%.*s\"%s", i == 0 ? "" : " AND ",
-                             (int)p->len, terms->words + p->from, beginning ? " *" : "");
+        strbuf_printf(&b, "%s\"%.*s\"%s", i == 0 ? "" : " AND ", (int)p->len,
+                      terms->words + p->from, beginning ? " *" : "");
     }
 }
 
@@ -221,7 +220,7 @@ static bool corrected(const struct search_index *index, const struct search_term
                       size_t size)
 {
     char word[sizeof(terms->words)];
-    size_t len = 0;
+    struct strbuf b = strbuf_over(out, size);
     unsigned n = 0;
     for (const char *at = terms->words; *at != '\0'; at += strspn(at, " ")) {
         size_t word_len = strcspn(at, " ");
@@ -233,14 +232,13 @@ static bool corrected(const struct search_index *index, const struct search_term
         if ((near == NULL && first == 0) || ++n > SEARCH_PHRASES_MAX) {
             return false;
         }
-        len += (size_t)(first > 0 ? snprintf(out + len, size - len, "%.*s %s ", (int)first, word,
-                                             word + first)
-                                  : snprintf(out + len, size - len, "%s ", near));
-        if (len >= size) {
-            return false;
+        if (first > 0) {
+            strbuf_printf(&b, "%.*s %s ", (int)first, word, word + first);
+        } else {
+            strbuf_printf(&b, "%s ", near);
         }
     }
-    return len > 0;
+    return strbuf_fits(&b) && b.len > 0;
 }
 
 static const struct hit *best_of(const struct hits *hits)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "net/public_socket.h"
 
 static bool is_named(const char *hosts, const char *host)
@@ -68,9 +69,10 @@ enum webhook_address webhook_address_check(const char *hosts, const char *url,
         curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
         curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
         (void)curl_url_get(u, CURLUPART_PORT, &port, CURLU_NO_DEFAULT_PORT);
-        int n = snprintf(ret_host, WEBHOOK_HOST_MAX, "%s%s%s", host, port != NULL ? ":" : "",
-                         port != NULL ? port : "");
-        result = n < WEBHOOK_HOST_MAX ? judge(hosts, scheme, host, ret_host) : result;
+        if (str_format(ret_host, WEBHOOK_HOST_MAX, "%s%s%s", host, port != NULL ? ":" : "",
+                       port != NULL ? port : "")) {
+            result = judge(hosts, scheme, host, ret_host);
+        }
     }
     curl_free(port);
     curl_free(host);

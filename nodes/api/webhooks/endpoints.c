@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/webhooks/address.h"
 #include "nodes/api/webhooks/attempt.h"
@@ -160,8 +161,7 @@ static void parse_address(struct api_request *req, char ret_url[WEBHOOK_URL_MAX]
     const char *url = api_text(req, "url", NULL);
     enum webhook_address address =
         webhook_address_check(req->node->config->webhooks_hosts, url, host);
-    if (snprintf(ret_url, WEBHOOK_URL_MAX, "%s", url) >= WEBHOOK_URL_MAX ||
-        address == WEBHOOK_ADDRESS_MALFORMED) {
+    if (!str_copy(ret_url, WEBHOOK_URL_MAX, url) || address == WEBHOOK_ADDRESS_MALFORMED) {
         api_error(req, 400, "webhook_url",
                   "url: an https address of less than %d characters was expected, without a user "
                   "or a fragment",

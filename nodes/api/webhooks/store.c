@@ -4,11 +4,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
+
 #define EVENT_BYTES_MAX 8192
 
 void webhook_record_name(const char *first, const char *second, char ret_name[PRIVATE_NAME_MAX + 1])
 {
-    if (snprintf(ret_name, PRIVATE_NAME_MAX + 1, "%s.%s", first, second) > PRIVATE_NAME_MAX) {
+    if (!str_format(ret_name, PRIVATE_NAME_MAX + 1, "%s.%s", first, second)) {
         ret_name[0] = '\0'; /* no record has it */
     }
 }

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "base/text/strbuf.h"
 #include "base/text/utf8.h"
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
@@ -469,10 +470,10 @@ void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group
     Weir__GroupOffset body = WEIR__GROUP_OFFSET__INIT;
     Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
     const char *prefix = strchr(group, '/') != NULL ? COMMIT_KEY : OFFSET_KEY;
-    int n = snprintf(key, sizeof(key), "%s%s/%s/%u", prefix, group, topic, partition);
-    assert((size_t)n < sizeof(key) && o->metadata_len <= GROUP_METADATA_MAX);
+    size_t n = str_print(key, sizeof(key), "%s%s/%s/%u", prefix, group, topic, partition);
+    assert(o->metadata_len <= GROUP_METADATA_MAX);
     if (o->offset < 0) {
-        batch_add(b, now_ms, key, (size_t)n, NULL, 0);
+        batch_add(b, now_ms, key, n, NULL, 0);
         return;
     }
     body.group = unconst(group);
@@ -488,7 +489,7 @@ void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group
     body.metadata.len = o->metadata_len;
     m.body_case = WEIR__GROUPS_RECORD__BODY_OFFSET;
     m.offset = &body;
-    batch_add(b, now_ms, key, (size_t)n, value, weir__groups_record__pack(&m, value));
+    batch_add(b, now_ms, key, n, value, weir__groups_record__pack(&m, value));
 }
 
 void group_put_offset(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
@@ -502,11 +503,11 @@ void group_put_members(struct batch_builder *b, int64_t now_ms, const char *grou
                        const struct bytes *record)
 {
     char key[KEY_MAX];
-    int n = snprintf(key, sizeof(key), MEMBERS_KEY "%s", group);
+    size_t n = str_print(key, sizeof(key), MEMBERS_KEY "%s", group);
     if (record == NULL) {
-        batch_add(b, now_ms, key, (size_t)n, NULL, 0);
+        batch_add(b, now_ms, key, n, NULL, 0);
     } else {
-        batch_add(b, now_ms, key, (size_t)n, record->data, record->len);
+        batch_add(b, now_ms, key, n, record->data, record->len);
     }
 }
 
@@ -517,12 +518,12 @@ void group_put_producer(struct batch_builder *b, int64_t now_ms,
     uint8_t value[2 * KEY_MAX];
     Weir__NamedProducer p = WEIR__NAMED_PRODUCER__INIT;
     Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
-    int n = snprintf(key, sizeof(key), PRODUCER_KEY "%s", producer->name);
+    size_t n = str_print(key, sizeof(key), PRODUCER_KEY "%s", producer->name);
     p.name = unconst(producer->name);
     p.id = producer->id;
     p.epoch = producer->epoch;
     p.owner = producer->owner;
     m.body_case = WEIR__GROUPS_RECORD__BODY_PRODUCER;
     m.producer = &p;
-    batch_add(b, now_ms, key, (size_t)n, value, weir__groups_record__pack(&m, value));
+    batch_add(b, now_ms, key, n, value, weir__groups_record__pack(&m, value));
 }

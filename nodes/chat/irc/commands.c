@@ -2,6 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/common/json/members.h"
 
@@ -56,7 +57,7 @@ static void request_capabilities(struct irc *irc, const char *list)
                  {0}};
     char copy[256], *rest = copy;
     uint8_t format = irc->conn->format;
-    bool good = (size_t)snprintf(copy, sizeof(copy), "%s", list) < sizeof(copy);
+    bool good = str_copy(copy, sizeof(copy), list);
     while (good && rest[0] != '\0') {
         const char *name = irc_word(&rest);
         size_t i = 0;

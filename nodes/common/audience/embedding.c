@@ -1,8 +1,9 @@
 #include "nodes/common/audience/embedding.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
+
+#include "base/text/strbuf.h"
 
 #define SEPARATORS " ,;\n"
 #define LABELS     "abcdefghijklmnopqrstuvwxyz0123456789.-"
@@ -38,7 +39,7 @@ static size_t origin_length(const char *site)
 int embed_sites_normalise(const struct node *node, struct setting_value *value, struct error *err)
 {
     char sites[sizeof(value->text)] = "", *rest = NULL;
-    size_t used = 0;
+    struct strbuf b = strbuf_over(sites, sizeof(sites)); /* never longer than the input */
     (void)node;
     for (char *c = value->text; *c != '\0'; c++) {
         *c = (char)tolower((unsigned char)*c);
@@ -51,9 +52,8 @@ int embed_sites_normalise(const struct node *node, struct setting_value *value, 
                              "each site must look like example.org, *.example.org or "
                              "https://example.org:8443, in ASCII");
         }
-        used += (size_t)snprintf(sites + used, sizeof(sites) - used, "%s%.*s", used > 0 ? " " : "",
-                                 (int)n, site);
+        strbuf_printf(&b, "%s%.*s", b.len > 0 ? " " : "", (int)n, site);
     }
-    memcpy(value->text, sites, used + 1);
+    memcpy(value->text, sites, b.len + 1);
     return 0;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/directory/priv.h"
 #include "nodes/common/homes/call.h"
 #include "proto/checksummed.h"
@@ -163,7 +164,10 @@ int directory_forget_clips(void *source, const char *channel)
 {
     struct directory_source *s = source;
     char prefix[DIRECTORY_KEY_SIZE];
-    size_t len = (size_t)snprintf(prefix, sizeof(prefix), "%s/" CLIP_MARK, channel);
+    if (!str_format(prefix, sizeof(prefix), "%s/" CLIP_MARK, channel)) {
+        return 0; /* no key is that long */
+    }
+    size_t len = strlen(prefix);
     const uint64_t last = s->position;
     LIST_FOREACH_SAFE(it, next, &s->by_position)
     {

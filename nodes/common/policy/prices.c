@@ -1,9 +1,10 @@
 #include "nodes/common/policy/prices.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "base/text/strbuf.h"
 
 #define BLANKS     " \t"
 #define QUOTED_MAX 40
@@ -113,13 +114,11 @@ int prices_parse(const char *text, struct prices *ret_prices, struct error *err)
 
 void prices_format(const struct prices *prices, char ret_text[PRICES_TEXT_MAX + 1])
 {
-    size_t len = 0;
-    ret_text[0] = '\0';
+    struct strbuf b = strbuf_over(ret_text, PRICES_TEXT_MAX + 1);
     for (unsigned i = 0; i < prices->n; i++) { /* each takes at most 35 bytes */
         const struct price *p = &prices->items[i];
-        len +=
-            (size_t)snprintf(ret_text + len, PRICES_TEXT_MAX + 1 - len, "%s%s %u %u %u",
-                             i > 0 ? ", " : "", p->currency, p->minor[0], p->minor[1], p->minor[2]);
+        strbuf_printf(&b, "%s%s %u %u %u", i > 0 ? ", " : "", p->currency, p->minor[0], p->minor[1],
+                      p->minor[2]);
     }
 }
 

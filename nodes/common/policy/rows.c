@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/policy/policy.h"
 
@@ -167,11 +168,9 @@ int policy_normalise_categories(const struct node *node, struct site_value *valu
         }
         names[n++] = name;
     }
-    size_t len = 0;
-    value->text[0] = '\0';
+    struct strbuf b = strbuf_over(value->text, sizeof(value->text));
     for (unsigned i = 0; i < n; i++) {
-        len += (size_t)snprintf(value->text + len, sizeof(value->text) - len, "%s%s",
-                                i > 0 ? "\n" : "", names[i]);
+        strbuf_printf(&b, "%s%s", i > 0 ? "\n" : "", names[i]);
     }
-    return 0;
+    return strbuf_fits(&b) ? 0 : error_set(err, WEIR_EINVAL, "the list is too long");
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/homes/homes.h"
 #include "nodes/upstream/sketch.h"
@@ -76,9 +77,9 @@ static struct group *group_new(struct away_viewers *away, const char *key, const
 static struct group *group_use(struct away_viewers *away, const char *key, const char *region)
 {
     char name[NAME_SIZE];
-    int len = region != NULL ? snprintf(name, sizeof(name), "%s@%s", key, region)
-                             : snprintf(name, sizeof(name), "%s", key);
-    if ((size_t)len >= sizeof(name)) {
+    bool fits = region != NULL ? str_format(name, sizeof(name), "%s@%s", key, region)
+                               : str_copy(name, sizeof(name), key);
+    if (!fits) {
         return NULL;
     }
     struct group *g = MAP_GET(&away->groups, name, struct group, name);

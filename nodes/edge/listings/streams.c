@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/scheduler.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/viewers.h"
@@ -404,13 +405,13 @@ int edge_streams_page(struct edge_streams *s, const struct edge_streams_query *q
     struct bytes out;
     char name[512], state[EDGE_STATE_MAX];
     /* Lengths separate the texts. */
-    int n = snprintf(name, sizeof(name), "streams %d %u %zu %zu %zu %s %s %s %s", (int)q->order,
-                     q->limit, q->channel != NULL ? strlen(q->channel) + 1 : 0,
-                     q->category != NULL ? strlen(q->category) + 1 : 0,
-                     q->language != NULL ? strlen(q->language) + 1 : 0,
-                     q->channel != NULL ? q->channel : "", q->category != NULL ? q->category : "",
-                     q->language != NULL ? q->language : "", q->after != NULL ? q->after : "");
-    bool kept = n < (int)sizeof(name);
+    bool kept =
+        str_format(name, sizeof(name), "streams %d %u %zu %zu %zu %s %s %s %s", (int)q->order,
+                   q->limit, q->channel != NULL ? strlen(q->channel) + 1 : 0,
+                   q->category != NULL ? strlen(q->category) + 1 : 0,
+                   q->language != NULL ? strlen(q->language) + 1 : 0,
+                   q->channel != NULL ? q->channel : "", q->category != NULL ? q->category : "",
+                   q->language != NULL ? q->language : "", q->after != NULL ? q->after : "");
     (void)snprintf(state, sizeof(state), "%" PRIu64, s->version);
     struct http_body *body = kept ? edge_kept_find(s->edge->kept, name, state) : NULL;
     if (body == NULL) {

@@ -3,12 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/http/parse.h"
 #include "nodes/common/audience/right.h"
 #include "nodes/common/channel_look.h"
 #include "views/accounts/addresses.h"
 #include "views/accounts/standing.h"
-
-#define TARGET_MAX 1024 /* a longer query is dropped */
 
 /* The addresses of a hidden channel reveal nothing about each other. */
 static bool is_hidden(const struct node *node, const char *channel)
@@ -53,11 +52,14 @@ void edge_moved_path(const struct node *node, const struct edge_address *a,
 static void redirect(struct http_exchange *ex, const struct edge_address *to)
 {
     char path[EDGE_ADDRESS_PATH_MAX];
-    char target[TARGET_MAX];
-    char headers[2 * TARGET_MAX];
+    char target[HTTP_LINE_MAX];
+    char headers[HTTP_HEADERS_MAX];
     edge_address_path(to, to->embed, path);
-    (void)http_target(ex, target, sizeof(target));
-    const char *query = strlen(target) + 1 < sizeof(target) ? target + strcspn(target, "?") : "";
+    if (http_target(ex, target, sizeof(target)) < 0) {
+        http_respond_text(ex, 414, "the address is too long for a redirect");
+        return;
+    }
+    const char *query = target + strcspn(target, "?");
     (void)snprintf(headers, sizeof(headers), "Location: %s%s%s\r\nCache-Control: no-store\r\n",
                    to->dock ? "/dock" : "", path, query);
     http_respond(ex, 302, "text/plain", headers, NULL);

@@ -1,10 +1,10 @@
 #include "nodes/ingest/homes/channel_copy.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "proto/checksummed.h"
 
 #define VERSION 1
@@ -112,11 +112,6 @@ int channel_copy_write(const struct channel_copy *copy, struct bytes *out)
 
 /* --- Reading --- */
 
-static bool take_text(const char *text, char *ret_text, size_t size)
-{
-    return (size_t)snprintf(ret_text, size, "%s", text) < size;
-}
-
 static bool parse_segments(const json_t *list, struct rendition_memory *m)
 {
     struct lifecycle_rendition *r = &m->rendition;
@@ -156,7 +151,7 @@ static bool parse_rendition(json_t *o, struct rendition_memory *m)
     r->next_msn = (uint64_t)msn;
     r->next_part = (uint32_t)part;
     r->end_us = end_us;
-    return take_text(name, r->name, sizeof(r->name)) && parse_segments(segments, m);
+    return str_copy(r->name, sizeof(r->name), name) && parse_segments(segments, m);
 }
 
 /* `m` has room for its renditions. */
@@ -185,9 +180,9 @@ static bool parse_channel(json_t *o, struct channel_memory *m)
             return false;
         }
     }
-    return take_text(name, c->name, sizeof(c->name)) &&
-           take_text(node, c->session_node, sizeof(c->session_node)) &&
-           take_text(encoder, c->encoder, sizeof(c->encoder));
+    return str_copy(c->name, sizeof(c->name), name) &&
+           str_copy(c->session_node, sizeof(c->session_node), node) &&
+           str_copy(c->encoder, sizeof(c->encoder), encoder);
 }
 
 static int parse_live(json_t *o, struct channel_copy *copy)
@@ -218,7 +213,7 @@ static int parse_copy(json_t *o, struct channel_copy *ret_copy)
     json_t *live = NULL;
     if (json_unpack(o, COPY_FORMAT, "version", &version, "offset", &offset, "ended", &ended,
                     "ended_ms", &ended_ms, "reason", &reason, "live", &live) != 0 ||
-        version != VERSION || !take_text(reason, copy.end.reason, sizeof(copy.end.reason))) {
+        version != VERSION || !str_copy(copy.end.reason, sizeof(copy.end.reason), reason)) {
         return WEIR_EPROTO;
     }
     copy.offset = offset;

@@ -4,9 +4,9 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "net/http/streamed.h"
 
 #define PARAMETERS_MAX 6
@@ -46,9 +46,9 @@ __attribute__((format(printf, 2, 3))) static bool append(struct cache_key *key, 
     size_t used = strlen(key->text), room = sizeof(key->text) - used;
     va_list args;
     va_start(args, fmt);
-    int n = vsnprintf(key->text + used, room, fmt, args);
+    bool fits = str_vformat(key->text + used, room, fmt, args);
     va_end(args);
-    return n >= 0 && (size_t)n < room;
+    return fits;
 }
 
 /* --- Video --- */
@@ -104,15 +104,16 @@ static bool add_directives(struct http_exchange *ex, struct cache_key *key)
 
 static bool add_path(const struct http_exchange *ex, struct cache_key *key)
 {
-    char origin[ORIGIN_MAX] = "", target[CACHE_KEY_MAX];
+    char origin[ORIGIN_MAX] = "", target[HTTP_LINE_MAX];
     if (key->object.kind == CACHE_PAGE && !http_origin(ex, origin, sizeof(origin))) {
         return false;
     }
-    (void)http_target(ex, target, sizeof(target));
+    if (http_target(ex, target, sizeof(target)) < 0) {
+        return false;
+    }
     size_t len = strcspn(target, "?");
     key->object.target_at = (unsigned)strlen(origin);
-    /* A longer one may have been cut. */
-    return len < sizeof(target) / 2 && append(key, "%s%.*s", origin, (int)len, target);
+    return len < CACHE_KEY_MAX / 2 && append(key, "%s%.*s", origin, (int)len, target);
 }
 
 /* The first pair of the encoded query with this name; NULL: none. */

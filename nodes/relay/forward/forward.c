@@ -383,7 +383,9 @@ static int request_send(struct request *r)
     if (body_len > SMALL_BYTES && !hold(r, body_len)) {
         return WEIR_EBUSY;
     }
-    (void)http_target(r->ex, target, sizeof(target));
+    if (http_target(r->ex, target, sizeof(target)) < 0) {
+        return WEIR_ETOOBIG;
+    }
     struct bytes headers;
     bytes_init(&headers, HTTP_HEAD_MAX);
     r->has_token = f->scope == FORWARD_ALL && http_header(r->ex, UPSTREAM_TOKEN_HEADER) != NULL;
