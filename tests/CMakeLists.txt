@@ -1,3 +1,12 @@
+# With sanitizers, a program that links this target ends when snprintf cuts a text.
+if(WEIR_ASAN)
+  add_library(weir_no_cuts STATIC no_cuts.c)
+  target_link_libraries(weir_no_cuts PRIVATE weir_flags)
+  target_link_options(weir_no_cuts INTERFACE -Wl,--wrap=snprintf,--undefined=__wrap_snprintf)
+  target_link_libraries(weir PRIVATE weir_no_cuts)
+else()
+  add_library(weir_no_cuts INTERFACE)
+endif()
 include(faults.cmake)
 weir_faults_program()
 add_subdirectory(power)
