@@ -8,6 +8,7 @@
 
 #include "base/address.h"
 #include "base/system/resources.h"
+#include "base/text/strbuf.h"
 #include "config/environment.h"
 #include "config/homes.h"
 #include "config/kafka.h"
@@ -635,7 +636,9 @@ static int set_flag(struct parse *p, const struct config_flag *flag, struct erro
     const struct option_spec *spec = option_find(flag->option);
     char value[CONFIG_LINE_MAX], expects[160];
     struct error why = {0};
-    (void)snprintf(value, sizeof(value), "%s", flag->value);
+    if (!str_copy(value, sizeof(value), flag->value)) {
+        return error_set(err, WEIR_ECONFIG, "%s: the value is too long", flag->flag);
+    }
     p->given[spec - option_table] = ++p->line;
     int rc = option_set(spec, value, p->config, &why);
     option_expects(spec, expects, sizeof(expects));
@@ -686,7 +689,7 @@ void config_warn(struct config *config, const char *fmt, ...)
     if (config->n_warnings < CONFIG_WARNINGS_MAX) {
         char *warning = config->warnings[config->n_warnings++];
         va_start(args, fmt);
-        (void)vsnprintf(warning, CONFIG_WARNING_TEXT_MAX, fmt, args);
+        (void)str_vshorten(warning, CONFIG_WARNING_TEXT_MAX, fmt, args);
         va_end(args);
         config_redact(warning);
     }

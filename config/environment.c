@@ -287,7 +287,7 @@ void config_environment_warn(struct config *config)
             strncasecmp(*entry, PREFIX, strlen(PREFIX)) != 0) {
             continue;
         }
-        (void)snprintf(name, sizeof(name), "%.*s", (int)(equals - *entry), *entry);
+        (void)str_shorten(name, sizeof(name), "%.*s", (int)(equals - *entry), *entry);
         if (!is_foreign(name, equals + 1)) {
             warn_of_name(config, name);
         }

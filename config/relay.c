@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/system/resources.h"
+#include "base/text/strbuf.h"
 #include "config/origin.h"
 #include "config/text.h"
 
@@ -54,9 +55,9 @@ unsigned config_processes(const struct config *config)
 int config_url_parse(const char *text, struct config_url *ret_url, struct error *err)
 {
     char whole[CONFIG_URL_MAX + 16], origin[CONFIG_URL_MAX];
-    (void)snprintf(whole, sizeof(whole), "%s%s", strstr(text, "://") != NULL ? "" : "https://",
-                   text);
-    if (!config_origin_copy(whole, origin)) {
+    if (!str_format(whole, sizeof(whole), "%s%s", strstr(text, "://") != NULL ? "" : "https://",
+                    text) ||
+        !config_origin_copy(whole, origin)) {
         return error_set(err, WEIR_ECONFIG,
                          "'%.80s' is no address of a site; expected a URL without a path, such as "
                          "https://live.example.org",
@@ -94,7 +95,10 @@ int config_urls_parse(const char *text, struct config_url ret_urls[CONFIG_RELAY_
             return error_set(err, WEIR_ECONFIG, "too many addresses; expected at most %d",
                              CONFIG_RELAY_URLS_MAX);
         }
-        (void)snprintf(word, sizeof(word), "%.*s", (int)n, text);
+        if (!str_copy_n(word, sizeof(word), text, n)) {
+            return error_set(err, WEIR_ECONFIG, "an address has more than %d characters",
+                             CONFIG_URL_MAX);
+        }
         int rc = config_url_parse(word, &ret_urls[(*ret_n)++], err);
         if (rc != 0) {
             return rc;

@@ -16,12 +16,12 @@
  * replica counts as amnesiac. The same applies when nothing follows the gap and another replica has
  * committed up to its end. A log that is only a gap is reset. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "consensus/bootstrap.h"
 #include "consensus/entry_heap.h"
 #include "log/damage.h"
@@ -498,12 +498,12 @@ unsigned group_damage(struct group *g, char *ret_text, size_t size)
     struct partition_gap gap;
     unsigned n = partition_damage(g->partition, &gap, 1);
     if (n > 0) {
-        (void)snprintf(ret_text, size,
-                       "%u damaged range%s%s%s: entries %" PRIu64 " to %" PRIu64 ": %s", n,
-                       n == 1 ? "" : "s",
-                       g->repair.unrepairable ? ", no good copy on any connected replica" : "",
-                       g->phase == GROUP_REPAIRING ? ", waits for repair" : "", gap.first.v,
-                       gap.last.v, gap.text);
+        (void)str_shorten(ret_text, size,
+                          "%u damaged range%s%s%s: entries %" PRIu64 " to %" PRIu64 ": %s", n,
+                          n == 1 ? "" : "s",
+                          g->repair.unrepairable ? ", no good copy on any connected replica" : "",
+                          g->phase == GROUP_REPAIRING ? ", waits for repair" : "", gap.first.v,
+                          gap.last.v, gap.text);
     }
     return n;
 }

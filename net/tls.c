@@ -3,13 +3,13 @@
 #include <assert.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/admission.h"
 #include "base/descriptors.h"
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "net/tls_priv.h"
 
 #define COMPLAIN_NS    1000000000ull
@@ -316,8 +316,8 @@ static void report_failure(const struct stream *s, const char *reason)
     } else if (s->ended) {
         reason = "the client has left; it may refuse the certificate";
     } else if ((SSL_get_shutdown(s->ssl) & SSL_RECEIVED_SHUTDOWN) != 0) { /* it sent an alert */
-        (void)snprintf(text, sizeof(text), "the client refuses the certificate or settings: %s",
-                       reason);
+        (void)str_shorten(text, sizeof(text), "the client refuses the certificate or settings: %s",
+                          reason);
         reason = text;
     }
     l->on_failure(env_listener_data(&l->base), s->base.peer, reason);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "net/public_socket.h"
 
 #define RETRY_AFTER_MAX_S 3600
@@ -179,7 +180,7 @@ static void take_header(struct transfer *t)
     bool found =
         t->wanted_header != NULL && t->curl != NULL &&
         curl_easy_header(t->curl, t->wanted_header, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
-    (void)snprintf(t->header, sizeof(t->header), "%s", found ? header->value : "");
+    (void)str_shorten(t->header, sizeof(t->header), "%s", found ? header->value : "");
 }
 
 void transfer_curl_close(struct transfer *t, CURLcode code)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/env_call.h"
+#include "base/text/strbuf.h"
 
 #define CHALLENGES   16
 #define TOKEN_MAX    127
@@ -81,10 +82,16 @@ static void post_challenge(void *data, struct http_exchange *ex)
     if (!node_authorised(a->node, ex) || !take(ex, &body, names, values)) {
         return;
     }
-    struct challenge *c = &a->challenges[a->next++ % CHALLENGES];
-    (void)snprintf(c->token, sizeof(c->token), "%s", values[0]);
-    (void)snprintf(c->answer, sizeof(c->answer), "%s", values[1]);
+    struct challenge c;
+    bool fits = str_copy(c.token, sizeof(c.token), values[0]) &&
+                str_copy(c.answer, sizeof(c.answer), values[1]);
     json_decref(body);
+    if (!fits) {
+        http_respond_text(ex, 400, "a token has up to %d bytes, and an answer %d", TOKEN_MAX,
+                          ANSWER_MAX);
+        return;
+    }
+    a->challenges[a->next++ % CHALLENGES] = c;
     http_respond_json(ex, 200, "{}");
 }
 

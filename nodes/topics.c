@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/broker/cluster/file.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
@@ -54,7 +55,7 @@ static bool made_without(struct env *env, const struct config *config)
 static void leave_out(struct config *config, uint32_t i, char *left_out, size_t size)
 {
     size_t n = strlen(left_out);
-    (void)snprintf(left_out + n, size - n, " %s", config->topics[i].name);
+    (void)str_shorten(left_out + n, size - n, " %s", config->topics[i].name);
     config->n_topics--;
     memmove(&config->topics[i], &config->topics[i + 1],
             (config->n_topics - i) * sizeof(config->topics[0]));

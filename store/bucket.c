@@ -7,6 +7,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "store/s3.h"
 
 METRIC_STATIC(counter, errors_total, "weir_s3_errors_total", "Requests to the bucket that failed.");
@@ -116,8 +117,8 @@ static int status_of(const struct transfer *t)
     }
     metric_add(errors_total, 1);
     b->failure.status = t->error == 0 ? t->status : 0;
-    (void)snprintf(b->failure.reason, sizeof(b->failure.reason), "%s",
-                   t->error == 0 ? code : t->reason);
+    (void)str_shorten(b->failure.reason, sizeof(b->failure.reason), "%s",
+                      t->error == 0 ? code : t->reason);
     if (t->error != WEIR_ECLOSED &&
         log_throttle_pass(&b->complaints, env_now_ns(b->env), COMPLAIN_NS)) {
         log_warn("s3_failed", "method=%s object=%s status=%ld reason=\"%s\"", t->method, c->object,

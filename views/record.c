@@ -84,6 +84,9 @@ int views_submit_message(struct views *views, enum view_topic topic, const char 
     if (topic == VIEW_PRIVATE && views_partitions(views, topic) == 0) {
         return WEIR_EUNAVAILABLE; /* the cluster has no such topic yet */
     }
+    if (strlen(name) > (topic == VIEW_PRIVATE ? PRIVATE_NAME_MAX : sizeof(key) - 1)) {
+        return WEIR_EINVAL;
+    }
     bytes_init(&packed, RECORD_BYTES_MAX);
     record_pack(topic, name, message, &packed, key);
     int rc = bytes_error(&packed);

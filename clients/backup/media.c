@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "clients/backup/writer_priv.h"
 
 #define CHANNELS_MAX   4096 /* with new records; above it all are compared */
@@ -239,7 +240,7 @@ static void end_visit(struct writer *w)
     }
     if (r->work.failures >= QUICK_TRIES) {
         r->work.due_ms = now_ms + (int64_t)RETRY_MS * MIN(r->work.failures - 1, RETRY_STEPS);
-        (void)snprintf(work->failure, sizeof(work->failure), "%s", failure);
+        (void)str_shorten(work->failure, sizeof(work->failure), "%s", failure);
         writer_warn(w, "%s", failure);
     } else if (failure == NULL && r->work.stamp == STAMP_LIVE) {
         r->work.due_ms = now_ms + work->listing_ms * LISTING_SHARE;

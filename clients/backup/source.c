@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/grow.h"
+#include "base/text/strbuf.h"
 #include "clients/log/copying.h"
 #include "net/http.h"
 #include "store/store.h"
@@ -55,7 +56,7 @@ static void finish(struct cluster_source *c, int status, const char *text)
     if (!c->done) {
         c->done = true;
         c->status = status;
-        (void)snprintf(c->text, sizeof(c->text), "%s", text != NULL ? text : error_name(status));
+        (void)str_shorten(c->text, sizeof(c->text), "%s", text != NULL ? text : error_name(status));
     }
 }
 
@@ -427,7 +428,7 @@ static int ask_node(struct cluster_source *c, const struct http_call_options *op
     c->out = out;
     int rc = http_call(c->http, options, on_answer, c, &call, NULL);
     if (rc != 0) {
-        (void)snprintf(c->text, sizeof(c->text), "%s", error_name(rc));
+        (void)str_shorten(c->text, sizeof(c->text), "%s", error_name(rc));
         return rc;
     }
     rc = wait_ms(c, 0);

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/grow.h"
+#include "base/text/strbuf.h"
 #include "clients/backup/writer_priv.h"
 
 #define PATH_TEXT_MAX 1200
@@ -262,8 +263,8 @@ static int copy_file(struct visit *v, const struct media_file *file, const struc
     } else {
         rc = 0;
         if (!ranges->optional) {
-            (void)snprintf(v->failure, sizeof(v->failure), "%s of %s can't be read: %.100s",
-                           file->object, v->r->channel, why.text);
+            (void)str_shorten(v->failure, sizeof(v->failure), "%s of %s can't be read: %.100s",
+                              file->object, v->r->channel, why.text);
         }
     }
     free(contents);

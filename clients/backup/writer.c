@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "clients/backup/settings.h"
 #include "clients/backup/writer_priv.h"
 #include "views/snapshot/format.h"
@@ -23,7 +24,7 @@ void writer_warn(struct writer *w, const char *fmt, ...)
     char text[TARGET_TEXT_MAX + ERROR_TEXT_MAX];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
     w->o.warn(w->o.data, text);
 }

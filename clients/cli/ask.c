@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "clients/cli/ask_shards.h"
 #include "clients/log/user.h"
 
@@ -62,10 +63,10 @@ static void link_failed(struct ask_link *l, const char *text)
 {
     l->failed = true;
     l->link = NULL;
-    (void)snprintf(l->trouble, sizeof(l->trouble), "%s", text);
+    (void)str_shorten(l->trouble, sizeof(l->trouble), "%s", text);
     if (l->shard == 0) {
         l->node->ready = false;
-        (void)snprintf(l->node->trouble, sizeof(l->node->trouble), "%s", text);
+        (void)str_shorten(l->node->trouble, sizeof(l->node->trouble), "%s", text);
     }
 }
 
@@ -109,8 +110,8 @@ static void dial_node(struct ask_node *n, const struct config_address *address)
 static void fail_pending_links(struct ask_node *n)
 {
     char text[ERROR_TEXT_MAX];
-    (void)snprintf(text, sizeof(text), "broker %s: no answer within %u ms" LINK_SILENT_HELP,
-                   n->address, n->ask->cluster->timeout_ms);
+    (void)str_shorten(text, sizeof(text), "broker %s: no answer within %u ms" LINK_SILENT_HELP,
+                      n->address, n->ask->cluster->timeout_ms);
     for (uint32_t k = 0; k < SHARDS_MAX; k++) {
         struct ask_link *l = &n->links[k];
         if (l->dialled && !l->ready && !l->failed) {
@@ -436,10 +437,11 @@ static void on_reply(struct broker_request *req, int status, const struct frame 
     l->status = status;
     if (status == 0) {
         l->status = keep_answer(l, reply, &err);
-        (void)snprintf(l->text, sizeof(l->text), "%s", err.text);
+        (void)str_shorten(l->text, sizeof(l->text), "%s", err.text);
     } else {
-        (void)snprintf(l->text, sizeof(l->text), "%s",
-                       head != NULL ? ((const Weir__BrokerError *)head)->text : error_name(status));
+        (void)str_shorten(l->text, sizeof(l->text), "%s",
+                          head != NULL ? ((const Weir__BrokerError *)head)->text
+                                       : error_name(status));
     }
     if (!ask_next_page(l)) {
         settled(l);
@@ -451,7 +453,7 @@ static void send_to(struct ask_link *l, enum message_type type, const ProtobufCM
 {
     l->asked = true;
     l->status = WEIR_EUNAVAILABLE;
-    (void)snprintf(l->text, sizeof(l->text), "%s", l->trouble);
+    (void)str_shorten(l->text, sizeof(l->text), "%s", l->trouble);
     if (!l->ready) {
         return;
     }
@@ -461,7 +463,7 @@ static void send_to(struct ask_link *l, enum message_type type, const ProtobufCM
     if (l->status == 0) {
         l->node->ask->n_waiting++;
     } else {
-        (void)snprintf(l->text, sizeof(l->text), "%s", error_name(l->status));
+        (void)str_shorten(l->text, sizeof(l->text), "%s", error_name(l->status));
     }
 }
 
@@ -494,8 +496,8 @@ static void take(struct ask_node *n)
             broker_link_cancel(l->link, &l->request);
             n->ask->n_waiting--;
             l->status = WEIR_ETIMEOUT;
-            (void)snprintf(l->text, sizeof(l->text), "no answer within %u ms",
-                           n->ask->cluster->timeout_ms);
+            (void)str_shorten(l->text, sizeof(l->text), "no answer within %u ms",
+                              n->ask->cluster->timeout_ms);
         }
         ProtobufCMessage *answer = l->answer;
         l->answer = NULL;

@@ -289,6 +289,9 @@ static int channel_restream(int argc, char **argv)
     if (server == NULL) {
         return cli_fail(CLI_USAGE, "standard input has no URL");
     }
+    if (strlen(server) >= sizeof(url) - 1) {
+        return cli_fail(CLI_USAGE, "URL: too long");
+    }
     return channel_ask(&a, "POST", "/restream", json_pack("{s:s}", "server", server), print_change);
 }
 

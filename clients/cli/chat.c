@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "clients/cli/chat_owner.h"
 #include "clients/cli/cli.h"
 #include "net/tls.h"
@@ -530,7 +531,10 @@ static int parse_node(const char *text, struct chat_node *ret_node, struct error
     }
     size_t n = strcspn(text, "/");
     bool has_port = memchr(text, ':', n) != NULL && text[n - 1] != ']';
-    (void)snprintf(address, sizeof(address), "%.*s%s", (int)n, text, has_port ? "" : default_port);
+    if (!str_format(address, sizeof(address), "%.*s%s", (int)n, text,
+                    has_port ? "" : default_port)) {
+        return error_set(err, WEIR_ECONFIG, "the address is too long");
+    }
     return config_address_parse(address, &ret_node->at, err);
 }
 

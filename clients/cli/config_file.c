@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { KEY_CONFIG = 0x1000 };
 
@@ -42,4 +43,13 @@ enum cli_exit cli_config_load(const char *given, struct config **ret_config)
     }
     (void)cli_config_failed(given, path, &err);
     return CLI_USAGE;
+}
+
+const char *cli_take_path(struct argp_state *state, const char *what, const char *arg)
+{
+    if (strlen(arg) >= CONFIG_PATH_MAX) {
+        argp_error(state, "%s: the path is too long; expected less than %d bytes", what,
+                   CONFIG_PATH_MAX);
+    }
+    return arg;
 }

@@ -13,4 +13,7 @@ extern const struct argp_child cli_config_children[];
  * on stderr. */
 enum cli_exit cli_config_load(const char *given, struct config **ret_config);
 
+/* Returns `arg`. A path that no option of the configuration could hold is wrong usage. */
+const char *cli_take_path(struct argp_state *state, const char *what, const char *arg);
+
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "clients/cli/config_file.h"
 #include "config/environment.h"
 #include "config/relay.h"
@@ -27,8 +28,8 @@ static void on_answer(void *data, int status, struct http_body *body)
     struct probe *probe = data;
     probe->status = status;
     if (body != NULL && body->len > 0) {
-        (void)snprintf(probe->reason, sizeof(probe->reason), "%.*s", (int)body->len,
-                       (const char *)body->data);
+        (void)str_shorten(probe->reason, sizeof(probe->reason), "%.*s", (int)body->len,
+                          (const char *)body->data);
         probe->reason[strcspn(probe->reason, "\n")] = '\0';
     }
     cli_loop_stop(&probe->loop);

@@ -63,7 +63,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         a->acme = arg;
         return 0;
     case KEY_DIR:
-        a->dir = arg;
+        a->dir = cli_take_path(state, "--dir", arg);
         return 0;
     case KEY_KEEP:
         a->keeps_names = true;

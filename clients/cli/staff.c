@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 
 struct action {
@@ -167,7 +168,9 @@ int user_reuse(int argc, char **argv)
         return rv;
     }
     char name[256];
-    (void)snprintf(name, sizeof(name), "%s", a.words[0]);
+    if (!str_copy(name, sizeof(name), a.words[0])) {
+        return cli_fail(CLI_USAGE, "NAME: too long");
+    }
     for (char *at = name; *at != '\0'; at++) {
         *at = (char)tolower((unsigned char)*at);
     }

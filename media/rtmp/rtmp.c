@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/chunk.h"
 
@@ -178,14 +179,6 @@ struct command {
 };
 
 /* Cuts at the limit and at a zero byte, which some clients send as part of the string. */
-static void copy_name(char out[RTMP_NAME_MAX], struct amf0_string s)
-{
-    size_t n = s.len < RTMP_NAME_MAX ? s.len : RTMP_NAME_MAX - 1;
-    if (n > 0) {
-        memcpy(out, s.data, n);
-    }
-    out[n] = 0;
-}
 
 static int skip(struct rtmp *r, const char *what)
 {
@@ -234,7 +227,9 @@ static int on_connect(struct rtmp *r, const struct command *cmd, struct error *e
     }
     struct connect_args args = {0};
     amf0_read_object(cmd->args, connect_property, &args);
-    copy_name(r->app, args.app);
+    if (!str_copy_n(r->app, sizeof(r->app), args.app.data, args.app.len)) {
+        return refuse_message(r, "the server's address is too long", err);
+    }
     copy_encoder(r, args.encoder);
     put_control_u32(r, MSG_WINDOW_ACK_SIZE, WINDOW_BYTES);
     uint8_t bandwidth[5] = {0, 0, 0, 0, 2 /* dynamic */};
@@ -296,7 +291,10 @@ static int on_publish(struct rtmp *r, const struct command *cmd, struct error *e
     amf0_read(cmd->args, &null);
     amf0_read(cmd->args, &name);
     bool named = cursor_ok(cmd->args) && name.type == AMF0_STRING;
-    copy_name(r->name, named ? name.string : (struct amf0_string){0});
+    const struct amf0_string key = named ? name.string : (struct amf0_string){0};
+    if (!str_copy_n(r->name, sizeof(r->name), key.data, key.len)) {
+        return refuse_message(r, "the stream key is too long", err);
+    }
     r->state = RTMP_ASKED;
     r->events.publish(r->events.data, r->app, r->name);
     return 0;

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 void outlet_init(struct outlet *o, int fd)
 {
     *o = (struct outlet){.fd = fd};
@@ -55,7 +57,7 @@ void outlet_warn(struct outlet *o, enum wire_warning code, const char *fmt, ...)
     struct bytes b;
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
     bytes_init(&b, WIRE_PAYLOAD_MAX);
     wire_put_warning(&b, code, text);

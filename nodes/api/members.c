@@ -1,9 +1,9 @@
 /* Reads the members of a request's body, and the parameters of its query. */
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/request.h"
 
 #define BLANKS " \t\r\n"
@@ -36,8 +36,8 @@ bool api_has_only(const struct api_request *req, const char *names)
     json_object_foreach(req->body, name, value)
     {
         char word[64];
-        (void)snprintf(word, sizeof(word), " %s ", name);
-        if (strchr(name, ' ') != NULL || strstr(names, word) == NULL) {
+        if (!str_format(word, sizeof(word), " %s ", name) || strchr(name, ' ') != NULL ||
+            strstr(names, word) == NULL) {
             return false;
         }
     }

@@ -1,10 +1,10 @@
 /* Requests that wait for a provider or for another node. */
 #include <errno.h>
 #include <stdarg.h>
-#include <stdio.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "nodes/api/request.h"
 
 METRIC_STATIC_ARRAY(
@@ -33,7 +33,7 @@ struct transfer *api_transfer(struct api_request *req, struct transfer_lane *lan
         return NULL;
     }
     va_start(args, fmt);
-    (void)vsnprintf(t->url, sizeof(t->url), fmt, args);
+    t->incomplete = !str_vformat(t->url, sizeof(t->url), fmt, args);
     va_end(args);
     t->data = req;
     t->timeout_ms = FETCH_MS;

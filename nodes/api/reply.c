@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "nodes/api/request.h"
 
 #define HEADERS_MAX 16384
@@ -115,7 +116,7 @@ void api_error(struct api_request *req, int status, const char *code, const char
         return;
     }
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
     json_t *json = json_pack("{s:s, s:s}", "error", code, "message", text);
     if (json == NULL) { /* the text repeats client input that ends in a partial character */

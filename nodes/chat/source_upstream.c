@@ -1,6 +1,7 @@
 /* The source of a relay's rooms, and of those that a node does not serve: mirrors. */
 #include <stdio.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/feed/mirror.h"
 
@@ -56,8 +57,8 @@ static int open_room(struct chat *chat, const char *name, struct source_wait *wa
         ret_info->slow = m->slow;
         (void)snprintf(ret_info->settings, SOURCE_SETTINGS_MAX, "%s", m->text);
     } else if (rc < 0) {
-        (void)snprintf(ret_info->refusal, SOURCE_REFUSAL_MAX, "%s",
-                       rc == WEIR_ENOTFOUND ? m->text : "the room cannot be followed now");
+        (void)str_shorten(ret_info->refusal, SOURCE_REFUSAL_MAX, "%s",
+                          rc == WEIR_ENOTFOUND ? m->text : "the room cannot be followed now");
     }
     return rc;
 }

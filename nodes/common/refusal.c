@@ -1,9 +1,10 @@
 #include "nodes/common/refusal.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "base/text/strbuf.h"
 
 const struct channel_setting refusal_setting = {.name = "refusal", .type = SETTING_LINE};
 
@@ -17,7 +18,7 @@ bool refusal_stored(const struct node *node, const char *channel, struct refusal
         return false;
     }
     ret_refusal->at_ms = at_ms;
-    (void)snprintf(ret_refusal->reason, sizeof(ret_refusal->reason), "%s", rest + 1);
+    (void)str_shorten(ret_refusal->reason, sizeof(ret_refusal->reason), "%s", rest + 1);
     return true;
 }
 
@@ -57,7 +58,7 @@ void refusal_store(const struct node *node, const char *channel, const char *rea
         strcmp(last.reason, reason) == 0) {
         return;
     }
-    (void)snprintf(value.text, sizeof(value.text), "%" PRId64 " %s", now_ms, reason);
+    (void)str_shorten(value.text, sizeof(value.text), "%" PRId64 " %s", now_ms, reason);
     for (char *c = value.text; *c != '\0'; c++) { /* a worker's text is not trusted */
         if (*c < ' ' || *c > '~') {
             *c = ' ';

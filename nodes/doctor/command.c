@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/instance.h"
 #include "nodes/doctor/output.h"
@@ -198,8 +199,9 @@ static enum cli_exit report_unusable_config(const struct arguments *a, const str
         remedy =
             "Name the node's configuration with --config FILE, or create one with `weir init`.";
     }
-    (void)snprintf(finding.text, sizeof(finding.text), "%s", err->text);
-    (void)snprintf(finding.remedy, sizeof(finding.remedy), "%s Nothing else was checked.", remedy);
+    (void)str_shorten(finding.text, sizeof(finding.text), "%s", err->text);
+    (void)str_shorten(finding.remedy, sizeof(finding.remedy), "%s Nothing else was checked.",
+                      remedy);
     doctor_output_begin(&out, a->json);
     doctor_output_add(&out, "config", finding);
     return doctor_output_end(&out);

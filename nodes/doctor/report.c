@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/doctor/doctor.h"
 
 static void send_finding(const struct doctor *d, const struct finding *finding)
@@ -20,7 +21,7 @@ void doctor_good(const struct doctor *d, const char *fmt, ...)
     struct finding finding = {.status = FINDING_GOOD};
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(finding.text, sizeof(finding.text), fmt, args);
+    (void)str_vshorten(finding.text, sizeof(finding.text), fmt, args);
     va_end(args);
     send_finding(d, &finding);
 }
@@ -32,9 +33,9 @@ void doctor_report(const struct doctor *d, enum finding_status status, const cha
     va_list args;
     assert(status != FINDING_GOOD && remedy[0] != '\0');
     va_start(args, fmt);
-    (void)vsnprintf(finding.text, sizeof(finding.text), fmt, args);
+    (void)str_vshorten(finding.text, sizeof(finding.text), fmt, args);
     va_end(args);
-    (void)snprintf(finding.remedy, sizeof(finding.remedy), "%s", remedy);
+    (void)str_shorten(finding.remedy, sizeof(finding.remedy), "%s", remedy);
     send_finding(d, &finding);
 }
 
@@ -43,7 +44,7 @@ struct doctor_text doctor_text(const char *fmt, ...)
     struct doctor_text result;
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(result.text, sizeof(result.text), fmt, args);
+    (void)str_vshorten(result.text, sizeof(result.text), fmt, args);
     va_end(args);
     return result;
 }
@@ -51,7 +52,8 @@ struct doctor_text doctor_text(const char *fmt, ...)
 void doctor_list_add(struct doctor_text *list, const char *item)
 {
     size_t len = strlen(list->text);
-    (void)snprintf(list->text + len, sizeof(list->text) - len, "%s%s", len > 0 ? ", " : "", item);
+    (void)str_shorten(list->text + len, sizeof(list->text) - len, "%s%s", len > 0 ? ", " : "",
+                      item);
 }
 
 void doctor_give_up(const struct doctor *d, const char *reason)

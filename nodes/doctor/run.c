@@ -9,13 +9,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
+
 #define FINDINGS_MAX 64
 
 static void add_unknown(struct doctor_run *run, const char *text, const char *remedy)
 {
     struct finding finding = {.status = FINDING_UNKNOWN};
-    (void)snprintf(finding.text, sizeof(finding.text), "%s", text);
-    (void)snprintf(finding.remedy, sizeof(finding.remedy), "%s", remedy);
+    (void)str_shorten(finding.text, sizeof(finding.text), "%s", text);
+    (void)str_shorten(finding.remedy, sizeof(finding.remedy), "%s", remedy);
     bytes_put(&run->findings, &finding, sizeof(finding));
 }
 

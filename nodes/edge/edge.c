@@ -1,4 +1,5 @@
 #include "nodes/edge/edge.h"
+#include "base/text/strbuf.h"
 #include "net/http/relayed.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
@@ -36,7 +37,7 @@ void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)
     char text[ERROR_BYTES];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
     const char *headers = status == 404 || status == 400 ? ERROR_CACHING EDGE_CORS
                                                          : "Cache-Control: no-store\r\n" EDGE_CORS;

@@ -1,9 +1,9 @@
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "nodes/homes/priv.h"
 #include "nodes/homes/wire.h"
 
@@ -110,7 +110,7 @@ static void take_refusal(struct homes *h, const Weir__BrokerError *refusal)
 {
     report_after(h, REFUSED_MS);
     if (strncmp(h->refusal, refusal->text, sizeof(h->refusal) - 1) != 0) {
-        (void)snprintf(h->refusal, sizeof(h->refusal), "%s", refusal->text);
+        (void)str_shorten(h->refusal, sizeof(h->refusal), "%s", refusal->text);
         log_error("front_refused", "node=%s reason=\"%s\"", h->self.front.node.name, h->refusal);
     }
 }

@@ -1,8 +1,9 @@
 #include "nodes/ingest/rank.h"
 
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
+
+#include "base/text/strbuf.h"
 
 #define SEPARATORS " /?&,:\"'"
 
@@ -40,7 +41,7 @@ enum rank rank_asked(const char *app, const char *name)
 
 void rank_label(enum rank rank, const char *encoder, char *ret_label, size_t size)
 {
-    (void)snprintf(ret_label, size, "%s%s", ranks[rank].prefix, encoder + strspn(encoder, "["));
+    (void)str_shorten(ret_label, size, "%s%s", ranks[rank].prefix, encoder + strspn(encoder, "["));
 }
 
 enum rank rank_of_label(const char *label)

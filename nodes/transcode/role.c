@@ -15,6 +15,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/system/resources.h"
+#include "base/text/strbuf.h"
 #include "media/package/rendition.h"
 #include "nodes/common/role.h"
 #include "nodes/transcode/commit.h"
@@ -126,9 +127,9 @@ static void take_plan(struct transcode *t, const char *names, struct stream_opti
     }
     for (unsigned id = 1; names != NULL && id < WIRE_RENDITIONS; id++) {
         size_t n = strcspn(names, ",");
-        (void)snprintf(o->plan.names[id], WIRE_NAME_SIZE, "%.*s", (int)n, names);
+        bool fits = str_copy_n(o->plan.names[id], WIRE_NAME_SIZE, names, n); /* else: none */
         names += n + (names[n] == ',');
-        if (rendition_of(o->plan.names[id]).kind == RENDITION_ENCODED &&
+        if (fits && rendition_of(o->plan.names[id]).kind == RENDITION_ENCODED &&
             hardware_now(&t->hardware, env_now_ns(t->node->env)) != NULL) {
             o->hardware = &t->hardware;
         }

@@ -16,6 +16,8 @@ static const char *kind_name(Weir__PrivateRecord__BodyCase kind)
 }
 
 /* Letters, digits, _ and at most one dot: the name of a user and a credential. */
+/* Behind a first word of PRIVATE_NAME_MAX bytes, it accepts a second one of any length. The fold
+ * must keep that verdict, so readers ignore such names. */
 static bool name_good(const char *name)
 {
     char left[PRIVATE_NAME_MAX + 1];
@@ -142,7 +144,7 @@ static int fold_any(struct private_fold *f, const void *body)
 {
     const Weir__PrivateRecord *r = f->record->message;
     (void)body;
-    if (!name_good(r->name)) {
+    if (!name_good(r->name) || strlen(r->name) > FOLD_KEY_MAX - 2) {
         f->verdict = VERDICT_MALFORMED;
         return 0;
     }
@@ -235,7 +237,7 @@ int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const c
     const uint8_t *value = NULL;
     size_t len = 0;
     struct fold_txn *txn = NULL;
-    if (!name_good(name)) {
+    if (!name_good(name) || strlen(name) > PRIVATE_NAME_MAX) {
         return WEIR_ENOTFOUND;
     }
     if (views_partitions(views, VIEW_PRIVATE) == 0) {
@@ -311,6 +313,9 @@ static int slice_one(void *data, const uint8_t *key, size_t key_len, const uint8
     struct private_slice *s = data;
     if (s->left == 0) {
         return 1;
+    }
+    if (key_len - 2 > PRIVATE_NAME_MAX) {
+        return 0;
     }
     int rc = walk_one(&s->walk, key, key_len, value, value_len);
     if (rc == 0) {

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
+
 const struct cli_command cli_backup_commands[] = {
     {"keygen", "make the key pair", cli_backup_keygen},
     {"run", "copy the cluster to a folder or a bucket", cli_backup_run},
@@ -36,7 +38,9 @@ void backup_public_key_path(const char *given, const struct config *config, cons
     }
     const char *slash = strrchr(config_file, '/');
     int folder_len = slash != NULL ? (int)(slash - config_file) + 1 : 0;
-    (void)snprintf(ret_path, CONFIG_PATH_MAX, "%.*sbackup.pub", folder_len, config_file);
+    if (!str_format(ret_path, CONFIG_PATH_MAX, "%.*sbackup.pub", folder_len, config_file)) {
+        ret_path[0] = '\0'; /* never another file's path */
+    }
 }
 
 struct backup_text backup_time_text(int64_t ms)

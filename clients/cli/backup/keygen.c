@@ -34,7 +34,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         state->child_inputs[0] = &k->config_path;
         return 0;
     case KEY_PUBLIC:
-        k->given_public_path = arg;
+        k->given_public_path = cli_take_path(state, "--public-key", arg);
         return 0;
     case ARGP_KEY_ARG:
         return cli_take_word(state, "file", &k->private_path, arg);

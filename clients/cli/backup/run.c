@@ -63,7 +63,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         r->repair = r->once = true;
         return 0;
     case KEY_PUBLIC:
-        r->given_public_path = arg;
+        r->given_public_path = cli_take_path(state, "--public-key", arg);
         return 0;
     default:
         return backup_parse_target(key, arg, state, &r->location);

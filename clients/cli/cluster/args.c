@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/cli.h"
 #include "clients/cli/login.h"
 #include "nodes/founding/members.h"
@@ -112,7 +113,9 @@ static enum cli_exit parse_list(const char *what, const char *text, struct confi
         char one[160];
         size_t len = strcspn(at, ",");
         struct error err = {0};
-        (void)snprintf(one, sizeof(one), "%.*s", (int)(len < sizeof(one) ? len : sizeof(one)), at);
+        if (!str_copy_n(one, sizeof(one), at, len)) {
+            return cli_fail(CLI_USAGE, "%s: an address is too long", what);
+        }
         if (n == CONFIG_NODES_MAX) {
             return cli_fail(CLI_USAGE, "%s: more than %d addresses", what, CONFIG_NODES_MAX);
         }

@@ -39,7 +39,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         }
         return 0;
     case ARGP_KEY_ARG:
-        return cli_take_word(state, "folder", &a->dir, arg);
+        return cli_take_word(state, "folder", &a->dir, cli_take_path(state, "folder", arg));
     case ARGP_KEY_END:
         if (a->dir == NULL) {
             argp_error(state, "DIR is missing");

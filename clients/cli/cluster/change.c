@@ -361,7 +361,7 @@ static bool media_is_done(struct change_args *a, char *last, size_t size)
         cluster_media_moved(&a->media, &a->cluster, a->change.name, text, sizeof(text))) {
         return true;
     }
-    (void)snprintf(line, sizeof(line), "media: %s", text);
+    (void)str_shorten(line, sizeof(line), "media: %s", text);
     if (strcmp(line, last) != 0) {
         fprintf(stderr, "%s\n", line);
         (void)snprintf(last, size, "%s", line);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/json.h"
 #include "clients/cli/restore/hold.h"
 #include "clients/cli/restore/original.h"
@@ -76,7 +77,9 @@ static void take_exempt(struct argp_state *state, struct names *exempt, const ch
     }
     for (; *at != '\0'; at += strspn(at, between)) {
         size_t n = strcspn(at, between);
-        (void)snprintf(name, sizeof(name), "%.*s", (int)n, at);
+        if (!str_copy_n(name, sizeof(name), at, n)) {
+            argp_error(state, "--exempt: a name is too long");
+        }
         for (char *c = name; *c != '\0'; c++) {
             *c = (char)tolower((unsigned char)*c);
         }

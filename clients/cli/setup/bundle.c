@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/setup/files.h"
 #include "clients/cli/setup/service.h"
@@ -48,7 +49,9 @@ static bool is_file_of_site(const struct option_spec *spec)
 static const struct option_spec *option_of_line(const char *line)
 {
     char name[128];
-    (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(line, "=\n"), line);
+    if (!str_copy_n(name, sizeof(name), line, strcspn(line, "=\n"))) {
+        return NULL;
+    }
     return option_find(config_text_trim(name, true));
 }
 
@@ -254,7 +257,9 @@ int bundle_members(const json_t *bundle, struct config *ret_config, struct error
         if (spec == NULL || spec->type != OPTION_NODE || *words != '=') {
             return error_set(err, WEIR_EPROTO, "the invitation has a wrong list of nodes");
         }
-        (void)snprintf(value, sizeof(value), "%.*s", (int)strcspn(words + 1, "\n"), words + 1);
+        if (!str_copy_n(value, sizeof(value), words + 1, strcspn(words + 1, "\n"))) {
+            return error_set(err, WEIR_EPROTO, "the invitation has a line that is too long");
+        }
         rc = option_set(spec, config_text_trim(value, false), ret_config, err);
     }
     return rc;

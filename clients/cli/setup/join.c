@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/cluster/cluster.h"
 #include "clients/cli/cluster/homes.h"
@@ -54,7 +55,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case ARGP_KEY_ARG:
         if (state->arg_num > 0) {
             size_t n = strlen(j->token_text);
-            (void)snprintf(j->token_text + n, sizeof(j->token_text) - n, "%s", arg);
+            if (!str_copy(j->token_text + n, sizeof(j->token_text) - n, arg)) {
+                argp_error(state, "the token is too long");
+            }
         } else if (config_address_parse(arg, &j->inviter, NULL) != 0) {
             argp_error(state, "expected the inviting node's HOST:PORT before the token");
         }

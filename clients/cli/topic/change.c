@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/confirm.h"
 #include "clients/cli/login.h"
 #include "clients/cli/topic/topic.h"
@@ -247,8 +248,8 @@ static enum cli_exit erase(struct ask *ask, struct arguments *a)
     }
     if (!a->is_confirmed) {
         char question[QUESTION_SIZE];
-        (void)snprintf(question, sizeof(question),
-                       "This deletes the topic %s and all its records, for good.", a->name);
+        (void)str_shorten(question, sizeof(question),
+                          "This deletes the topic %s and all its records, for good.", a->name);
         ask_close(ask); /* brokers close connections that stay silent */
         rv = cli_confirm(stderr, question);
         enum cli_exit opened = ask_open(ask, &a->cluster);

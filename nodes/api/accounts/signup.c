@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "nodes/api/accounts/consent.h"
 #include "nodes/api/accounts/oidc.h"
 #include "nodes/api/accounts/owned.h"
@@ -166,9 +167,9 @@ static void parse_names(struct api_request *req)
     struct account_user *u = &req->user;
     api_name_parse(name, u->name);
     display += strspn(display, " \t\r\n@");
-    (void)snprintf(u->display_name, sizeof(u->display_name), "%.*s",
-                   (int)strcspn(display, " \t\r\n"), display);
-    if (u->name[0] == '\0' || strcasecmp(u->name, u->display_name) != 0) {
+    bool fits =
+        str_copy_n(u->display_name, sizeof(u->display_name), display, strcspn(display, " \t\r\n"));
+    if (!fits || u->name[0] == '\0' || strcasecmp(u->name, u->display_name) != 0) {
         api_error(req, 400, "name",
                   "a name has 2 to 25 of the letters a to z, digits and _; the display name may "
                   "only differ in capitals");

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
+
 const char *activity_kind_name(enum activity_kind kind)
 {
     static const char *const names[] = {"follow", "sub", "start", "title", "ban", "gifts", "tip"};
@@ -37,6 +39,6 @@ void activity_add(struct activity *a, enum activity_kind kind, int64_t at_ms, co
 {
     struct activity_event e = {.kind = kind, .at_ms = at_ms};
     (void)snprintf(e.user, sizeof(e.user), "%s", user);
-    (void)snprintf(e.text, sizeof(e.text), "%s", text);
+    (void)str_shorten(e.text, sizeof(e.text), "%s", text);
     activity_add_event(a, &e);
 }

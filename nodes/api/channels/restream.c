@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/common/private_test.h"
@@ -103,8 +104,8 @@ static bool is_own_key(struct api_request *req, const char *text)
 {
     char key[ACCOUNT_SECRET_MAX];
     struct account_channel channel;
-    (void)snprintf(key, sizeof(key), "%.*s", (int)strcspn(text, "?/"), text);
-    return accounts_by_stream_key(req->views, key, &channel) == 0 &&
+    return str_copy_n(key, sizeof(key), text, strcspn(text, "?/")) &&
+           accounts_by_stream_key(req->views, key, &channel) == 0 &&
            strcmp(channel.name, req->name) == 0;
 }
 

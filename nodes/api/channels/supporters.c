@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/list.h"
 #include "nodes/common/shown_name.h"
 #include "views/accounts/standing.h"
@@ -56,7 +57,9 @@ static int followers_step(struct api_list *l)
 {
     struct user_place place = {0};
     if (l->cursor[0] != '\0') {
-        (void)snprintf(place.user, sizeof(place.user), "%.*s", NAME_LEN_MAX, l->cursor);
+        if (!str_copy(place.user, sizeof(place.user), l->cursor)) {
+            return WEIR_EINVAL;
+        }
         place.partition = views_partition(l->views, VIEW_ACCOUNTS, place.user);
     }
     return accounts_followers_slice(l->views, l->channel, &place, SLICE_FOLLOWERS, add_follower, l);

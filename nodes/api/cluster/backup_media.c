@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/reading.h"
@@ -253,7 +254,10 @@ static void get_bytes(struct api_request *req)
         if (node == NULL) {
             break;
         }
-        (void)snprintf(o.nodes[o.n_nodes], sizeof(o.nodes[0]), "%s", node);
+        if (!str_copy(o.nodes[o.n_nodes], sizeof(o.nodes[0]), node)) {
+            api_error(req, 400, "malformed", "%s: the name is too long", name);
+            return;
+        }
     }
     const char *object = api_query(req, "object");
     if (object == NULL || !store_object_valid(object) || o.size == 0) {

@@ -2,10 +2,10 @@
 
 #include <argp.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/disk_space.h"
 #include "nodes/homes/refusal.h"
@@ -16,33 +16,34 @@
 bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
 {
     if (s->silent_ns > SILENT_NS) {
-        (void)snprintf(ret_text, size,
-                       "cut off: no majority of the nodes has answered for %" PRIu64
-                       " s; check this node's network",
-                       s->silent_ns / 1000000000u);
+        (void)str_shorten(ret_text, size,
+                          "cut off: no majority of the nodes has answered for %" PRIu64
+                          " s; check this node's network",
+                          s->silent_ns / 1000000000u);
     } else if (s->hindrance != NULL) {
-        (void)snprintf(ret_text, size, "%s", s->hindrance);
+        (void)str_shorten(ret_text, size, "%s", s->hindrance);
     } else if (s->replicas_failed > 0) {
-        (void)snprintf(ret_text, size,
-                       "replicas of the log failed: %" PRId64
-                       "; `weir cluster status` names them. Check the disk",
-                       s->replicas_failed);
+        (void)str_shorten(ret_text, size,
+                          "replicas of the log failed: %" PRId64
+                          "; `weir cluster status` names them. Check the disk",
+                          s->replicas_failed);
     } else if (s->log_full > 0) {
-        (void)snprintf(ret_text, size,
-                       "the disk is full: this node accepts no writes; free space or inodes");
+        (void)str_shorten(ret_text, size,
+                          "the disk is full: this node accepts no writes; free space or inodes");
     } else if (s->free_bytes < s->limit_bytes) {
-        (void)snprintf(ret_text, size,
-                       "the disk is too full for video; delete recordings or add disk space");
+        (void)str_shorten(ret_text, size,
+                          "the disk is too full for video; delete recordings or add disk space");
     } else if (!s->views_current) {
-        (void)snprintf(ret_text, size,
-                       "its answers are old: it has not caught up with the log yet");
+        (void)str_shorten(ret_text, size,
+                          "its answers are old: it has not caught up with the log yet");
     } else if (s->free_bytes < 2 * s->limit_bytes) {
-        (void)snprintf(ret_text, size,
-                       "little disk space is left for video; delete recordings or add disk space");
+        (void)str_shorten(
+            ret_text, size,
+            "little disk space is left for video; delete recordings or add disk space");
     } else if (s->settings_differ) {
-        (void)snprintf(ret_text, size,
-                       "its configuration differs from another node's; see the log events "
-                       "settings_differ and topic_limits_differ");
+        (void)str_shorten(ret_text, size,
+                          "its configuration differs from another node's; see the log events "
+                          "settings_differ and topic_limits_differ");
     } else {
         return false;
     }

@@ -71,9 +71,10 @@ static void parse_report(struct api_request *req, struct report *r)
     } else if (!chat_text_valid(reason) || strlen(reason) > CHAT_REASON_MAX) {
         api_error(req, 400, "malformed", "reason: 1 to %d bytes of text were expected",
                   CHAT_REASON_MAX);
+    } else {
+        (void)snprintf(r->text, sizeof(r->text), "%s", text);
+        (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
     }
-    (void)snprintf(r->text, sizeof(r->text), "%s", text);
-    (void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
 }
 
 static void announce_report(struct api_request *req)

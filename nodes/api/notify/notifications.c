@@ -66,9 +66,10 @@ static void parse_device(struct api_request *req, struct notify_device *d)
     } else if (strlen(name) > NOTIFY_DEVICE_NAME || (name[0] != '\0' && !chat_text_valid(name))) {
         api_error(req, 400, "malformed", "name: up to %d bytes of text were expected",
                   NOTIFY_DEVICE_NAME);
+    } else {
+        (void)snprintf(d->endpoint, sizeof(d->endpoint), "%s", endpoint);
+        (void)snprintf(d->name, sizeof(d->name), "%s", name);
     }
-    (void)snprintf(d->endpoint, sizeof(d->endpoint), "%s", endpoint);
-    (void)snprintf(d->name, sizeof(d->name), "%s", name);
     notify_device_id(endpoint, d->id);
 }
 

@@ -7,6 +7,8 @@
 
 #include <sodium.h>
 
+#include "base/text/strbuf.h"
+
 #define CONTENT_MAX 4096
 #define BASE64URL   sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
@@ -83,7 +85,9 @@ int notify_device(struct api *api, const char *user, const char *id,
 {
     char name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateRecord *r = NULL;
-    (void)snprintf(name, sizeof(name), "%s.%s", user, id);
+    if (!str_format(name, sizeof(name), "%s.%s", user, id)) {
+        return WEIR_ENOTFOUND;
+    }
     int rc = private_get(api->node->views, WEIR__PRIVATE_RECORD__BODY_DEVICE, name, &r);
     if (rc != 0) {
         return rc;

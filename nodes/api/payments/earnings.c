@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/channel_settings.h"
@@ -146,8 +147,11 @@ static void get_entries(struct api_request *req)
     }
     const char *line = api_query(req, "line"), *currency = api_query(req, "currency"),
                *tier = api_query(req, "tier");
-    (void)snprintf(w->line, sizeof(w->line), "%s", line != NULL ? line : "");
-    (void)snprintf(w->currency, sizeof(w->currency), "%s", currency != NULL ? currency : "");
+    if (!str_copy(w->line, sizeof(w->line), line != NULL ? line : "") ||
+        !str_copy(w->currency, sizeof(w->currency), currency != NULL ? currency : "")) {
+        api_error(req, 400, "malformed", "line or currency: it is too long");
+        return;
+    }
     w->tier = tier != NULL ? (uint32_t)strtoul(tier, NULL, 10) : UINT32_MAX;
     list->state = w;
     list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
@@ -218,7 +222,9 @@ static void post_payout(struct api_request *req)
     if (m.reference[0] == '\0' || strlen(m.reference) > LEDGER_KEY_MAX - 8) {
         api_error(req, 400, "malformed", "reference: 1 to %d bytes were expected",
                   LEDGER_KEY_MAX - 8);
-    } else if (minor == 0 || minor > owed) {
+        return;
+    }
+    if (minor == 0 || minor > owed) {
         api_error(req, 409, "limit", "minor: %s is owed %lld %s", req->name, (long long)owed,
                   postings.currency);
     }

@@ -24,7 +24,12 @@ static int read_secret(const char *option, const char *path, char out[PAYMENTS_S
                          path[0] == '\0' ? "" : strerror(errno));
     }
     size_t n = fread(out, 1, PAYMENTS_SECRET_MAX - 1, file);
+    bool is_whole = fgetc(file) == EOF;
     (void)fclose(file);
+    if (!is_whole) {
+        return error_set(err, WEIR_ECONFIG, "%s: %s has more than %d bytes", option, path,
+                         PAYMENTS_SECRET_MAX - 1);
+    }
     while (n > 0 && isspace((unsigned char)out[n - 1])) {
         n--;
     }

@@ -9,6 +9,7 @@
 #include <sodium.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "nodes/api/site.h"
 
 #define TRIES          3
@@ -56,8 +57,10 @@ int64_t stripe_sum_refunds(const json_t *refunds)
 /* `id` may be "". */
 static void address(const struct payments *p, struct transfer *t, const char *path, const char *id)
 {
-    (void)snprintf(t->url, sizeof(t->url), "%s/v1/%s%s%.100s", p->config->payments_url, path,
-                   id[0] != '\0' ? "/" : "", id);
+    if (!str_format(t->url, sizeof(t->url), "%s/v1/%s%s%s", p->config->payments_url, path,
+                    id[0] != '\0' ? "/" : "", id)) {
+        t->incomplete = true;
+    }
     t->tries = TRIES;
     t->answer.max = ANSWER_MAX;
     transfer_header(t, "Authorization: Bearer %s", p->key);
@@ -122,8 +125,12 @@ void stripe_get(struct api_request *req, const char *fmt, ...)
     char path[PATH_MAX_BYTES];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(path, sizeof(path), fmt, args);
+    bool fits = str_vformat(path, sizeof(path), fmt, args);
     va_end(args);
+    if (!fits) {
+        api_error(req, 503, "unavailable", "Stripe has sent an id that is too long.");
+        return;
+    }
     stripe_send(req, stripe_transfer(req, path, ""));
 }
 

@@ -13,6 +13,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/payments/stopper.h"
 #include "views/text.h"
@@ -83,8 +84,9 @@ static bool parse_metadata(const json_t *metadata, struct payment_order *o)
     api_name_parse(stripe_text(metadata, "weir_to"), o->to);
     o->tier = (uint32_t)strtoul(stripe_text(metadata, "weir_tier"), NULL, 10);
     o->anonymous = stripe_text(metadata, "weir_anonymous")[0] != '\0';
-    (void)snprintf(o->text, sizeof(o->text), "%s", stripe_text(metadata, "weir_text"));
-    if (!text_valid_within(o->text, LEDGER_TIP_TEXT_MAX)) { /* earlier versions sold such tips */
+    /* Earlier versions sold such tips. */
+    if (!str_copy(o->text, sizeof(o->text), stripe_text(metadata, "weir_text")) ||
+        !text_valid_within(o->text, LEDGER_TIP_TEXT_MAX)) {
         o->text[0] = '\0';
     }
     return o->channel[0] != '\0' && o->user[0] != '\0';
@@ -125,9 +127,11 @@ static bool parse_plan(struct stripe_event *e, const json_t *metadata, const cha
     if (!parse_metadata(metadata, &o) || id[0] == '\0' || hand_on(e, o.channel)) {
         return false;
     }
-    (void)snprintf(e->plan, sizeof(e->plan), STRIPE_PREFIX "%s", id);
-    if (e->is_test && !has_plan(e, o.channel)) {
-        (void)snprintf(e->plan, sizeof(e->plan), PAYMENTS_TRIAL_PLAN "%s", id);
+    if (!str_format(e->plan, sizeof(e->plan), STRIPE_PREFIX "%s", id) ||
+        (e->is_test && !has_plan(e, o.channel) &&
+         !str_format(e->plan, sizeof(e->plan), PAYMENTS_TRIAL_PLAN "%s", id))) {
+        api_error(e->req, 400, "malformed", "the id of the subscription is too long");
+        return false;
     }
     return accept_order(e, metadata, &o, has_plan(e, o.channel));
 }
@@ -298,7 +302,10 @@ static void on_session(struct stripe_event *e)
     }
     o->minor = (uint32_t)((total - tax) / o->count);
     o->tax_minor = (uint32_t)total - o->minor * o->count;
-    (void)snprintf(o->currency, sizeof(o->currency), "%s", stripe_text(e->object, "currency"));
+    if (!str_copy(o->currency, sizeof(o->currency), stripe_text(e->object, "currency"))) {
+        api_error(e->req, 400, "malformed", "currency: three letters were expected");
+        return;
+    }
     memcpy(e->key, o->key, sizeof(e->key));
     API_STEPS(e->req, log_late_payment);
     payments_once(e->req, o);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/api/payments/stripe_events.h"
 #include "views/text.h"
@@ -57,11 +58,14 @@ static void create_refund(struct api_request *req, const char *payment_intent)
 {
     struct purchase *p = req->state;
     char key[LEDGER_KEY_MAX + 1];
+    if (!str_copy(p->at_provider, sizeof(p->at_provider), payment_intent)) {
+        api_error(req, 503, "unavailable", "Stripe has sent an id that is too long.");
+        return;
+    }
     struct transfer *t = stripe_transfer(req, "refunds", "");
     if (t == NULL) {
         return;
     }
-    text_copy(p->at_provider, sizeof(p->at_provider), payment_intent);
     payments_key(req->api, "refund", key);
     transfer_form_add(&t->body, "payment_intent", payment_intent);
     transfer_header(t, "Idempotency-Key: %s", key);

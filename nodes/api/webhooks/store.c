@@ -166,7 +166,7 @@ int webhook_delivery_get(struct views *views, const char *hook_id, const char *e
 {
     struct webhook_delivery *d = ret_delivery;
     Weir__PrivateRecord *r = NULL;
-    delivery_init(d, hook_id, event_id);
+    delivery_init(d, hook_id, strlen(event_id) < sizeof(d->event_id) ? event_id : "");
     int rc = private_get(views, PRIVATE_BODY(DELIVERY), d->name, &r);
     if (rc != 0) {
         return rc;

@@ -1,4 +1,5 @@
 /* Translates the answers to a connection's own requests. */
+#include "base/text/strbuf.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/person.h"
 
@@ -132,8 +133,8 @@ static void on_success(struct irc *irc, const char *type, const json_t *e, const
     } else if (strcmp(type, "holders") == 0) {
         list_holders(irc, room, json_object_get(e, "users"));
     } else if (irc->slash->done != NULL) {
-        (void)snprintf(text, sizeof(text), "Done: /%s %s", irc->slash->name,
-                       member_text(irc->request, "user"));
+        (void)str_shorten(text, sizeof(text), "Done: /%s %s", irc->slash->name,
+                          member_text(irc->request, "user"));
         irc_notice(irc, room, irc->slash->done, text);
     } else if (json_object_get(irc->request, "text") != NULL) {
         send_userstate(irc, room, json_integer_value(json_object_get(e, "offset")));

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
@@ -51,7 +52,7 @@ void irc_say(struct irc *irc, const char *fmt, ...)
     char text[2 * LINE_BYTES_MAX];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text) - 2, fmt, args);
+    (void)str_vshorten(text, sizeof(text) - 2, fmt, args);
     va_end(args);
     size_t n = strlen(text);
     memcpy(text + n, "\r\n", 3);

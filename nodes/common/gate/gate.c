@@ -1,10 +1,10 @@
 #include "nodes/common/gate/gate.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/gate/text.h"
 #include "nodes/common/gate/words.h"
 #include "proto/messages.h"
@@ -23,7 +23,7 @@ __attribute__((format(printf, 3, 4))) static void refuse(struct gate_answer *ans
     }
     answer->verdict = verdict;
     va_start(args, fmt);
-    (void)vsnprintf(answer->reason, sizeof(answer->reason), fmt, args);
+    (void)str_vshorten(answer->reason, sizeof(answer->reason), fmt, args);
     va_end(args);
 }
 

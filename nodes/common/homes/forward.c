@@ -1,10 +1,10 @@
 #include "nodes/common/homes/forward.h"
 
 #include <fnmatch.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "net/http/relayed.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/relays/relays.h"
@@ -107,11 +107,12 @@ static void run_again_or_pass(void *data, struct http_exchange *ex, bool is_conf
     if (name[0] == '~' && strchr(name, '/') != NULL) { /* a ticket */
         name = strchr(name, '/') + 1;
     }
-    (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(name, "/"), name);
     if (is_confirmed) {
         http_continue(ex);
-    } else {
+    } else if (str_copy_n(channel, sizeof(channel), name, strcspn(name, "/"))) {
         pass(forwarding->node, ex, channel);
+    } else {
+        http_respond_text(ex, 404, "no such channel");
     }
 }
 

@@ -42,8 +42,7 @@ struct away_viewers {
 bool viewers_channel_of_key(const char *key, char ret_channel[NAME_LEN_MAX + 1])
 {
     size_t len = strcspn(key, "/");
-    (void)snprintf(ret_channel, NAME_LEN_MAX + 1, "%.*s", (int)len, key);
-    return len <= NAME_LEN_MAX && name_valid(ret_channel);
+    return str_copy_n(ret_channel, NAME_LEN_MAX + 1, key, len) && name_valid(ret_channel);
 }
 
 /* --- Groups --- */

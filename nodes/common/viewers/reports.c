@@ -1,9 +1,9 @@
 #include "nodes/common/viewers/reports.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/viewers/away.h"
@@ -71,7 +71,9 @@ static json_t *count_groups(const struct node *node, json_t *groups)
         char key[CONFIG_NAME_MAX];
         size_t len = strcspn(name, "@");
         const char *region = name[len] != '\0' ? name + len + 1 : NULL;
-        (void)snprintf(key, sizeof(key), "%.*s", (int)len, name);
+        if (!str_copy_n(key, sizeof(key), name, len)) {
+            continue;
+        }
         (void)json_object_set_new(figures, name, count_key(node, key, region, hashes));
     }
     return figures;

@@ -9,6 +9,7 @@
 
 #include "base/map.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/viewers/away.h"
 #include "nodes/common/viewers/peers.h"
 #include "nodes/common/viewers/person.h"
@@ -336,7 +337,9 @@ static struct persons *recent_of_key(struct viewers *v, const char *key)
 {
     char name[NAME_LEN_MAX + 1];
     size_t len = strcspn(key, "@");
-    (void)snprintf(name, sizeof(name), "%.*s", (int)len, key);
+    if (!str_copy_n(name, sizeof(name), key, len)) {
+        return NULL;
+    }
     struct channel *ch = channel_get(v, name);
     if (ch == NULL || key[len] == '\0') {
         return ch != NULL ? &ch->recent : NULL;

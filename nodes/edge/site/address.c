@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/schedule/event.h"
 #include "nodes/edge/hls/path.h"
@@ -142,11 +143,16 @@ void edge_site_url(const struct node *node, const struct http_exchange *ex,
     }
     if (node->config->site_url[0] != '\0') {
         (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", node->config->site_url);
-    } else if (public_url != NULL) {
-        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s", public_url);
-    } else if (!http_origin(ex, ret_url, CONFIG_URL_MAX)) {
-        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s://%s", http_is_secure(ex) ? "https" : "http",
-                       address != NULL ? address : ADDRESS_TEXT(self->http.host, self->http.port));
+        return;
+    }
+    if ((public_url != NULL && str_copy(ret_url, CONFIG_URL_MAX, public_url)) ||
+        http_origin(ex, ret_url, CONFIG_URL_MAX)) {
+        return;
+    }
+    const char *scheme = http_is_secure(ex) ? "https" : "http";
+    if (address == NULL || !str_format(ret_url, CONFIG_URL_MAX, "%s://%s", scheme, address)) {
+        (void)snprintf(ret_url, CONFIG_URL_MAX, "%s://%s", scheme,
+                       ADDRESS_TEXT(self->http.host, self->http.port));
     }
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/page.h"
@@ -158,7 +159,10 @@ static int render(const struct edge_subject *s, struct bytes *out)
 static void address_of(const char *path, struct edge_address *ret)
 {
     char name[NAME_LEN_MAX + 3];
-    (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(path + 1, "/") + 1, path);
+    if (!str_copy_n(name, sizeof(name), path, strcspn(path + 1, "/") + 1)) {
+        *ret = (struct edge_address){.place = EDGE_NOWHERE};
+        return;
+    }
     edge_address_parse(name, ret);
 }
 

@@ -596,7 +596,7 @@ static void publish__accepts_long_and_empty_names(void **state)
 {
     (void)state;
     for (int i = 0; i < 3; i++) {
-        char name[RTMP_NAME_MAX + 100];
+        char name[RTMP_NAME_MAX];
         memset(name, 'x', sizeof(name));
         name[i == 0 ? 360 : i == 1 ? 0 : sizeof(name) - 1] = 0;
         struct seen s = {.answer = WAIT};
@@ -605,6 +605,22 @@ static void publish__accepts_long_and_empty_names(void **state)
         assert_int_equal(s.name_len, i == 0 ? 360 : i == 1 ? 0 : RTMP_NAME_MAX - 1);
         rtmp_free(r);
     }
+}
+
+static void publish__refuses_a_name_that_does_not_fit(void **state)
+{
+    (void)state;
+    char name[RTMP_NAME_MAX + 1] = "";
+    struct seen s = {.answer = WAIT};
+    struct bytes b;
+    memset(name, 'x', RTMP_NAME_MAX);
+    bytes_init(&b, 16384);
+    put_publish(&b, name);
+    open_session(&s);
+    assert_int_equal(rtmp_receive(s.rtmp, b.data, b.len, NULL), WEIR_EPROTO);
+    assert_int_equal(s.publishes, 0);
+    bytes_close(&b);
+    rtmp_free(s.rtmp);
 }
 
 static void unpublish__is_reported_once_and_ends_the_media(void **state)
@@ -678,6 +694,7 @@ int main(void)
         cmocka_unit_test(chunk_streams__may_begin_with_format_one),
         cmocka_unit_test(malformed_messages__of_a_publisher_are_skipped),
         cmocka_unit_test(publish__accepts_long_and_empty_names),
+        cmocka_unit_test(publish__refuses_a_name_that_does_not_fit),
         cmocka_unit_test(unpublish__is_reported_once_and_ends_the_media),
         cmocka_unit_test(other_protocols__are_refused_at_the_first_byte),
     };
