@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/metrics.h"
+#include "base/text/fields.h"
 #include "base/text/strbuf.h"
 
 #define LINE_SIZE 2048
@@ -83,17 +84,6 @@ void log_set_level(enum log_level level)
     atomic_store_explicit(&log_level_now, (int)level, memory_order_relaxed);
 }
 
-/* Values may come from clients. They must not look like another line, or control a terminal. */
-static void defuse(char *s, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        unsigned char c = (unsigned char)s[i];
-        if (c < 0x20 || c == 0x7f) {
-            s[i] = '?';
-        }
-    }
-}
-
 void log_event(enum log_level level, const char *event, const char *fmt, ...)
 {
     static const char *const names[] = {"error", "warn", "info", "debug"};
@@ -105,16 +95,16 @@ void log_event(enum log_level level, const char *event, const char *fmt, ...)
     struct tm tm;
     (void)clock_gettime(CLOCK_REALTIME, &now);
     (void)gmtime_r(&now.tv_sec, &tm);
-    size_t n = strftime(line, sizeof(line), "%Y-%m-%dT%H:%M:%S", &tm);
-    n += str_shorten(line + n, sizeof(line) - n, ".%03dZ %s %s ", (int)(now.tv_nsec / 1000000),
-                     names[level], event);
+    struct strbuf b = strbuf_over(line, sizeof(line));
+    strbuf_printf(&b, "%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ %s %s ", tm.tm_year + 1900,
+                  tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec,
+                  now.tv_nsec / 1000000, names[level], event);
     va_list args;
     va_start(args, fmt);
-    n += str_vshorten(line + n, sizeof(line) - n, fmt, args);
+    fields_vprintf(&b, fmt, args);
     va_end(args);
-    defuse(line, n);
-    line[n++] = '\n';
-    output(line, n);
+    line[b.len] = '\n'; /* in place of the NUL */
+    output(line, b.len + 1);
 }
 
 bool log_throttle_pass(struct log_throttle *throttle, uint64_t now_ns, uint64_t interval_ns)

@@ -37,7 +37,7 @@ static struct list families = {&families, &families};
 static void *must(void *p)
 {
     if (p == NULL) {
-        log_error("metrics_no_memory", "%s", "out of memory at start");
+        log_error("metrics_no_memory", "reason=" LOG_Q, "out of memory at start");
         abort();
     }
     return p;

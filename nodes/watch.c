@@ -127,18 +127,20 @@ bool watch_ends_soon(struct env *env, const struct tls_net *net)
     return tls_net_ends_s(net) - env_wall_ms(env) / 1000 < SOON_S;
 }
 
-static void watch_certificate(struct env *env, struct watched_certificate *c, const char *label)
+static void watch_certificate(struct env *env, struct watched_certificate *c, const char *use)
 {
     if (c->net == NULL) {
         return;
     }
+    char label[32];
+    (void)snprintf(label, sizeof(label), "use=\"%s\"", use);
     int64_t ends_s = tls_net_ends_s(c->net);
     metric_set(metric_gauge("weir_tls_certificate_end_seconds", label,
                             "When the certificate expires, Unix time."),
                ends_s);
     if (watch_ends_soon(env, c->net) &&
         log_throttle_pass(&c->warnings, env_now_ns(env), DAY_S * 1000000000ull)) {
-        log_warn("certificate_expires", "%s hours_left=%lld", label,
+        log_warn("certificate_expires", "use=" LOG_Q " hours_left=%lld", use,
                  (long long)(ends_s - env_wall_ms(env) / 1000) / 3600);
     }
 }
@@ -184,8 +186,8 @@ static void on_timer(struct env_timer *timer)
     const struct node *node = w->node;
     env_timer_start_aligned(timer, TICK_US, on_timer);
     watch_folder(w);
-    watch_certificate(node->env, &w->between_nodes, "use=\"nodes\"");
-    watch_certificate(node->env, &w->for_viewers, "use=\"viewers\"");
+    watch_certificate(node->env, &w->between_nodes, "nodes");
+    watch_certificate(node->env, &w->for_viewers, "viewers");
     metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));
     if (w->fatal != NULL) {
         watch_fatal(w);

@@ -109,15 +109,16 @@ static uint64_t rest_us(const struct round *r, bool is_new_loss)
     return backoff(us > SCAN_REST_US ? us : SCAN_REST_US, r->rest_doublings, REST_US_MAX);
 }
 
+#define ROUND_FIELDS "objects=%" PRIu64 " made=%" PRIu64 " bad=%" PRIu64 " missing=%" PRIu64
+
 /* Permanent losses are logged once. */
 static void log_round(const struct round *r, uint64_t n_missing_before)
 {
     if (r->n_made + r->n_bad > 0 || r->n_missing != n_missing_before || r->kind == ROUND_SCRUB) {
         log_event(r->n_missing + r->n_bad > 0 ? LOG_WARN : LOG_INFO,
                   r->kind == ROUND_SCAN ? "copies_looked" : "copies_scrubbed",
-                  "objects=%" PRIu64 " made=%" PRIu64 " bad=%" PRIu64 " missing=%" PRIu64 "%s",
-                  r->n_objects, r->n_made, r->n_bad, r->n_missing,
-                  r->no_space ? " reason=\"no space left\"" : "");
+                  r->no_space ? ROUND_FIELDS " reason=\"no space left\"" : ROUND_FIELDS,
+                  r->n_objects, r->n_made, r->n_bad, r->n_missing);
     }
 }
 

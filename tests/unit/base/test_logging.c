@@ -1,4 +1,4 @@
-/* A reader of standard error that stands still. */
+/* Texts of clients in log lines, and a reader of standard error that stands still. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,9 +58,80 @@ static void full_socket__drops_and_counts_lines(void **state)
     assert_lines_are_dropped(ends);
 }
 
+static int captured[2];
+static int real_stderr;
+
+static void capture(void)
+{
+    assert_int_equal(pipe(captured), 0);
+    real_stderr = dup(STDERR_FILENO);
+    assert_int_equal(dup2(captured[1], STDERR_FILENO), STDERR_FILENO);
+}
+
+/* What follows the event "e" in the line that was logged since `capture`. */
+static const char *captured_fields(void)
+{
+    static char line[4096];
+    assert_int_equal(dup2(real_stderr, STDERR_FILENO), STDERR_FILENO);
+    ssize_t n = read(captured[0], line, sizeof(line));
+    assert_in_range(n, 1, 2048);
+    assert_int_equal(line[n - 1], '\n');
+    line[n - 1] = '\0';
+    (void)close(real_stderr);
+    (void)close(captured[0]);
+    (void)close(captured[1]);
+    return line + strlen("2026-01-02T03:04:05.678Z warn e ");
+}
+
+static void text__stays_one_value(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *fields;
+    } cases[] = {
+        {"", "a=\"\" b= c=:1"},
+        {"[::1]", "a=\"[::1]\" b=[::1] c=[::1]:1"},
+        {"x\" p=1", "a=\"x\\\" p=1\" b=\"x\\\" p=1\" c=x??p?1:1"},
+        {"x\\", "a=\"x\\\\\" b=\"x\\\\\" c=x?:1"},
+        {"\n\xc2\x9b\xe2\x80\xa8\xff\u00e4", "a=\"????\u00e4\" b=\"????\u00e4\" c=?????:1"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        capture();
+        log_warn("e", "a=" LOG_Q " b=%s c=%s:1", cases[i].text, cases[i].text, cases[i].text);
+        assert_string_equal(captured_fields(), cases[i].fields);
+    }
+}
+
+static void numbers_and_precisions__are_those_of_printf(void **state)
+{
+    (void)state;
+    const char unended[] = {'a', 'b'};
+    capture();
+    log_warn("e", "a=%d b=%04llx c=%zu d=%.2f%% e=%.*s f=%.1s g=%u h=%.0f", -1, 255ULL, SIZE_MAX,
+             0.5, 2, unended, "xy", UINT32_MAX, 1e300);
+    assert_string_equal(
+        captured_fields(),
+        "a=-1 b=00ff c=18446744073709551615 d=0.50% e=ab f=x g=4294967295 h=1e+300");
+}
+
+static void long_text__leaves_room_for_later_fields(void **state)
+{
+    (void)state;
+    char text[5000] = "";
+    memset(text, '"', sizeof(text) - 1);
+    capture();
+    log_warn("e", "a=" LOG_Q " peer=%s b=%s n=%zu", text, "192.0.2.1:5", text, SIZE_MAX);
+    const char *fields = captured_fields();
+    assert_non_null(strstr(fields, "\\\"...\" peer=192.0.2.1:5 b=\"\\\""));
+    assert_non_null(strstr(fields, "\\\"...\" n=18446744073709551615"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(text__stays_one_value),
+        cmocka_unit_test(numbers_and_precisions__are_those_of_printf),
+        cmocka_unit_test(long_text__leaves_room_for_later_fields),
         cmocka_unit_test(full_pipe__drops_and_counts_lines),
         cmocka_unit_test(full_socket__drops_and_counts_lines),
     };
