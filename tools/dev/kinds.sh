@@ -7,7 +7,7 @@
 
 # In the order in which they run.
 # shellcheck disable=SC2034 # for plan.sh and runner.sh
-KINDS=(lint page tools unit tsan fuzz e2e jepsen)
+KINDS=(lint page tools unit tsan fuzz e2e sanitized jepsen)
 
 # --- Linters ---
 
@@ -152,7 +152,7 @@ list_e2e() {
 }
 
 # The tests have no network, so they can't install anything themselves.
-prepare_e2e() {
+prepare_e2e_surroundings() {
     local names=("${@/#/e2e/}")
     if all_in_gate "${names[@]}"; then
         packages_need site
@@ -168,6 +168,10 @@ prepare_e2e() {
         packages_need container
         build_image docker
     fi
+}
+
+prepare_e2e() {
+    prepare_e2e_surroundings "$@"
     build_c build -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir weir_names
 }
 

@@ -40,6 +40,14 @@ add_row() {
     SOURCES_OF[$name]=$5
 }
 
+# inherit_row sanitized/NAME: it needs what e2e/NAME needs. Without a row, it runs only by name.
+inherit_row() {
+    local plain=e2e/${1#*/}
+    SHARE_OF[$1]=${SHARE_OF[$1]:-by-name}
+    SECONDS_OF[$1]=${SECONDS_OF[$1]:-${SECONDS_OF[$plain]:-1}}
+    FLAGS_OF[$1]=${FLAGS_OF[$1]:--},${FLAGS_OF[$plain]:--}
+}
+
 # find_tests KIND...: sets TESTS. A test without a row gets the values of the row KIND/*.
 find_tests() {
     local kind names name
@@ -49,6 +57,7 @@ find_tests() {
         for name in $names; do
             name=$kind/$name
             TESTS+=("$name")
+            [ "$kind" != sanitized ] || inherit_row "$name"
             [ -z "${SHARE_OF[$name]:-}" ] || continue
             SHARE_OF[$name]=${SHARE_OF["$kind/*"]:-}
             SECONDS_OF[$name]=${SECONDS_OF["$kind/*"]:-1}

@@ -161,7 +161,7 @@ lanes_of() {
     page | tools) jobs_max ;;
     unit) echo $((2 * $(jobs_max))) ;; # most of them wait for disks and timers
     # On one loopback, two files could choose the same port.
-    e2e) if can_isolate; then echo "${WEIR_E2E_LANES:-2}"; else echo 1; fi ;;
+    e2e | sanitized) if can_isolate; then echo "${WEIR_E2E_LANES:-2}"; else echo 1; fi ;;
     *) echo 1 ;;
     esac
 }

@@ -42,7 +42,7 @@ changed_files() {
 # own_files TEST
 own_files() {
     case $1 in
-    e2e/*) echo "tests/$1.test.mjs" ;;
+    e2e/* | sanitized/*) echo "tests/e2e/${1#*/}.test.mjs" ;;
     tools/*) echo "tools/test/${1#*/}.test.mjs" ;;
     page/*) echo "clients/web/test/${1#*/}.test.mjs" ;;
     unit/* | tsan/*) git ls-files "tests/unit/*/test_${1#*/}.c" ;;
@@ -74,7 +74,7 @@ affected_tests() {
 # Seconds for the builds that the gate has not made.
 build_cost() {
     local flags=${FLAGS_OF[$1]:-}
-    if [[ $1 == tsan/* || $1 == fuzz/* || $flags =~ released|format2|package|image ]]; then
+    if [[ $1 =~ ^(tsan|fuzz|sanitized)/ || $flags =~ released|format2|package|image ]]; then
         echo 60
     else
         echo 0

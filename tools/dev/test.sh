@@ -2,6 +2,7 @@
 # ./dev test: turns its arguments into a list of tests. Sourced after common.sh and lint.sh.
 . tools/dev/plan.sh
 . tools/dev/kinds.sh
+. tools/dev/sanitized.sh
 . tools/dev/runner.sh
 . tools/dev/selection.sh
 

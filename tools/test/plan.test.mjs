@@ -55,6 +55,15 @@ test('names__a_folder_wins_over_a_file_of_another_folder', (t) => {
   assert.deepEqual(listed('a'), ['e2e/b/a']);
 });
 
+test('sanitized__files_without_a_row_run_only_by_name', (t) => {
+  const checkout = planned(t);
+  checkout.write({ 'tests/plan.txt': `${PLAN}sanitized/b/net 1\n` });
+  const listed = (name) =>
+    checkout.run('./dev', ['test', '--list', name]).stdout.match(/(?<=^sanitized\/)\S+/gm);
+  assert.deepEqual(listed('long'), ['b/net']);
+  assert.deepEqual(listed('sanitized'), ['a/one', 'b/edited', 'b/log', 'b/net']);
+});
+
 test('ci__drops_no_test_until_the_base_moves', (t) => {
   const checkout = planned(t);
   const list = () => checkout.run('./dev', ['test', '--list', 'ci']);

@@ -292,7 +292,9 @@ tls.key = ${dir}/tls/${key}`;
 
     const delayed = (ms, when) => {
       const inject = `inject=fdatasync:delay_exit=${ms * 1000}:when=${when}`;
-      return { wrapper: ['strace', '-f', '-o', '/dev/null', '-e', 'fdatasync', '-e', inject] };
+      const wrapper = ['strace', '-f', '-o', '/dev/null', '-e', 'fdatasync', '-e', inject];
+      // The search for leaks traces the process, which can have only one tracer.
+      return { wrapper, env: { ASAN_OPTIONS: 'detect_leaks=0' } };
     };
     await finds(/^(warning|problem) disk: .*slow.* SSD/, config(2), 'disk', delayed(250, '1'));
     await finds(/^problem disk: too slow for live video/, config(2), 'disk', delayed(1000, '1+'));
