@@ -136,6 +136,9 @@ static char *unquoted(char *value)
 static int set_text(const struct option_spec *spec, const char *value, char *out, struct error *err)
 {
     size_t n = strlen(value);
+    if (spec->type == OPTION_PATH && strstr(value, "PRIVATE KEY-----") != NULL) {
+        return error_set(err, WEIR_ECONFIG, "it is a key, not the path of its file");
+    }
     if (n < spec->min || n > spec->max) {
         return error_set(err, WEIR_ECONFIG, "it has %zu characters", n);
     }

@@ -10,6 +10,8 @@
 #include "base/fault.h"
 #include "clients/cli/backup/keys.h"
 #include "clients/cli/cli.h"
+#include "clients/cli/terminal/filter.h"
+#include "clients/cli/terminal/secrets.h"
 #include "media/image/artwork.h"
 #include "media/image/emote.h"
 #include "media/image/logo.h"
@@ -88,6 +90,8 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "srt") == 0) {
         return srt_receiver_main();
     }
+    terminal_secrets_find(argc, argv);
+    terminal_filter_install();
     (void)on_exit(cli_on_exit, NULL);
     cli_set_program_groups(program_groups);
     cli_backup_set_key_check(keyring_misfits);

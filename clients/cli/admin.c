@@ -124,7 +124,8 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case ARGP_KEY_ARG:
         if (a->n_words == a->n_words_wanted + a->n_words_optional) {
-            argp_error(state, "unexpected argument '%s'", arg);
+            bool may_be_password = strstr(state->name, "password") != NULL;
+            argp_error(state, "unexpected argument '%s'", may_be_password ? "..." : arg);
             return EINVAL;
         }
         a->words[a->n_words++] = arg;

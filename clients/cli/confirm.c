@@ -8,6 +8,7 @@ enum cli_exit cli_confirm(FILE *to, const char *question)
 {
     char line[64] = "";
     fprintf(to, "%s Type yes to continue: ", question);
+    (void)fflush(stderr);
     if (!cli_output_flush()) {
         return CLI_FAILED;
     }

@@ -63,6 +63,7 @@ bool cli_read_password(FILE *in, const char *prompt, char *ret_password, size_t 
         hidden.c_lflag &= ~(tcflag_t)ECHO;
         (void)tcsetattr(fileno(in), TCSAFLUSH, &hidden);
         fputs(prompt, stderr);
+        (void)fflush(stderr);
     }
     bool good = fgets(ret_password, (int)size, in) != NULL;
     if (is_terminal) {

@@ -5,6 +5,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
+#include "config/redact.h"
 #include "nodes/api/request.h"
 
 METRIC_STATIC_ARRAY(
@@ -59,6 +60,7 @@ static void on_fetched(struct transfer *t)
         api_count_payment_request(t);
     }
     if (t->error != 0) {
+        config_redact(t->url);
         log_warn("fetch_failed", "url=\"%s\" reason=\"%s\"", t->url, t->reason);
     }
     req->remote_status = t->error != 0 ? t->error : (int)t->status;

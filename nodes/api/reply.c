@@ -5,6 +5,8 @@
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
+#include "base/text/utf8.h"
+#include "config/redact.h"
 #include "nodes/api/request.h"
 
 #define HEADERS_MAX 16384
@@ -118,11 +120,11 @@ void api_error(struct api_request *req, int status, const char *code, const char
     va_start(args, fmt);
     (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
-    json_t *json = json_pack("{s:s, s:s}", "error", code, "message", text);
-    if (json == NULL) { /* the text repeats client input that ends in a partial character */
-        json = json_pack("{s:s, s:s}", "error", code, "message", "");
-    }
-    api_reply(req, status, json);
+    /* The text may repeat the client's input. */
+    char shown[sizeof(text)];
+    config_redact(text);
+    utf8_printable(shown, sizeof(shown), text, strlen(text));
+    api_reply(req, status, json_pack("{s:s, s:s}", "error", code, "message", shown));
 }
 
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,

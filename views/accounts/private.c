@@ -15,8 +15,8 @@ static const char *kind_name(Weir__PrivateRecord__BodyCase kind)
     return protobuf_c_message_descriptor_get_field(&weir__private_record__descriptor, kind)->name;
 }
 
-/* Letters, digits, _ and at most one dot: the name of a user and a credential. */
-/* Behind a first word of PRIVATE_NAME_MAX bytes, it accepts a second one of any length. The fold
+/* Letters, digits, _ and at most one dot: the name of a user and a credential.
+ * Behind a first word of PRIVATE_NAME_MAX bytes, it accepts a second one of any length. The fold
  * must keep that verdict, so readers ignore such names. */
 static bool name_good(const char *name)
 {
@@ -268,7 +268,9 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 {
     const struct private_walk *w = data;
     (void)key;
-    (void)key_len;
+    if (key_len - 2 > PRIVATE_NAME_MAX) {
+        return 0;
+    }
     Weir__PrivateRecord *r = weir__private_record__unpack(NULL, value_len, value);
     int rc = r != NULL ? w->cb(w->data, r) : WEIR_ENOMEM;
     weir__private_record__free_unpacked(r, NULL);

@@ -20,7 +20,7 @@ void access_take_user(struct argp_state *state, char **at, char *arg)
 {
     struct error err = {0};
     if (*at != NULL) {
-        argp_error(state, "only one USER is allowed: unexpected '%s'", arg);
+        argp_error(state, "only one USER is allowed"); /* the other word may be a password */
     } else if (access_user_name_check(arg, &err) != 0) {
         argp_error(state, "%s", err.text);
     }

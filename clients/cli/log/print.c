@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "clients/cli/terminal/filter.h"
 #include "config/config.h"
 #include "proto/print.h"
 
@@ -132,6 +133,7 @@ void log_print_record(enum log_format format, const char *topic, uint32_t partit
         return;
     case LOG_FORMAT_AUTO: /* resolved by the argument parser */
     case LOG_FORMAT_VALUE:
+        terminal_filter_pass_data();
         (void)fwrite(r->value != NULL ? (const char *)r->value : "", 1, len, stdout);
         putchar('\n');
         return;

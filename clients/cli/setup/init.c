@@ -82,6 +82,7 @@ static bool ask_for_address(struct site_address *ret_site)
                 stderr);
     while (rc != 0) {
         (void)fprintf(stderr, "Address [%s]: ", own.host);
+        (void)fflush(stderr);
         if (getline(&line, &size, stdin) < 0) {
             break;
         }

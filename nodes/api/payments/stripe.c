@@ -128,7 +128,7 @@ void stripe_get(struct api_request *req, const char *fmt, ...)
     bool fits = str_vformat(path, sizeof(path), fmt, args);
     va_end(args);
     if (!fits) {
-        api_error(req, 503, "unavailable", "Stripe has sent an id that is too long.");
+        api_error(req, 503, "provider", "the payment provider has sent an id that is too long");
         return;
     }
     stripe_send(req, stripe_transfer(req, path, ""));

@@ -59,7 +59,7 @@ static void create_refund(struct api_request *req, const char *payment_intent)
     struct purchase *p = req->state;
     char key[LEDGER_KEY_MAX + 1];
     if (!str_copy(p->at_provider, sizeof(p->at_provider), payment_intent)) {
-        api_error(req, 503, "unavailable", "Stripe has sent an id that is too long.");
+        api_error(req, 503, "provider", "the payment provider has sent an id that is too long");
         return;
     }
     struct transfer *t = stripe_transfer(req, "refunds", "");
