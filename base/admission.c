@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
 
 #define COMPLAIN_NS 10000000000ull
 #define TAG_IPV4    0xffff000000000000ull /* no IPv6 unicast address starts like this */
@@ -44,7 +45,9 @@ uint64_t address_key(const char *peer, bool *ret_loopback)
     size_t len = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
     bool brackets = len >= 2 && peer[0] == '[' && peer[len - 1] == ']';
     *ret_loopback = strcmp(peer, ENV_PEER_UNIX) == 0;
-    (void)snprintf(host, sizeof(host), "%.*s", (int)(brackets ? len - 2 : len), peer + brackets);
+    if (!str_copy_n(host, sizeof(host), peer + brackets, brackets ? len - 2 : len)) {
+        return hash_text(peer, len);
+    }
     if (inet_pton(AF_INET, host, ip) == 1) {
         *ret_loopback = ip[0] == 127;
         return TAG_IPV4 | load_be32(ip);

@@ -1,4 +1,5 @@
 #include "clients/cli/admin.h"
+#include "base/text/strbuf.h"
 #include "clients/cli/json.h"
 
 #include <assert.h>
@@ -253,8 +254,7 @@ bool admin_user_path(char path[256], const char *name, const char *rest)
         return false;
     }
     size_t n = strlen(path);
-    (void)snprintf(path + n, 256 - n, "%s", rest);
-    return true;
+    return str_copy(path + n, 256 - n, rest);
 }
 
 void admin_minute(json_int_t ms, char out[32])

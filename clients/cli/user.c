@@ -1,6 +1,7 @@
 /* weir user create|token|tokens|revoke|list; account.h has the others */
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/account.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/staff.h"
@@ -78,7 +79,9 @@ static enum cli_exit revoke(const struct admin_args *a, const char *id)
 {
     char path[256], rest[128];
     json_t *answer = NULL;
-    (void)snprintf(rest, sizeof(rest), "/tokens/%s", id);
+    if (!str_format(rest, sizeof(rest), "/tokens/%s", id)) {
+        return cli_fail(CLI_USAGE, "TOKEN: too long");
+    }
     if (!admin_user_path(path, a->words[0], rest)) {
         return cli_fail(CLI_USAGE, "NAME: too long");
     }

@@ -1,11 +1,11 @@
 #include "clients/log/link.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "clients/log/user.h"
 #include "proto/auth.h"
 
@@ -485,7 +485,7 @@ int broker_link_open(struct env *env, struct env *sockets, const char *host, uin
     for (unsigned i = 0; i < REQUESTS_MAX; i++) {
         l->free_slots[i] = (uint16_t)(REQUESTS_MAX - 1 - i);
     }
-    (void)snprintf(l->name, sizeof(l->name), "%s", name);
+    (void)str_shorten(l->name, sizeof(l->name), "%s", name);
     (void)address_write(l->address, host, port);
     bytes_init(&l->out[0], OUT_BYTES_MAX);
     bytes_init(&l->out[1], OUT_BYTES_MAX);

@@ -1,10 +1,10 @@
 #include "net/http/budget.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/text/strbuf.h"
 
 #define HOST_BYTES 64
 
@@ -15,7 +15,9 @@ uint64_t http_budget_address(const char *peer)
     const char *colon = strrchr(peer, ':');
     size_t n = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
     bool brackets = n >= 2 && peer[0] == '[' && peer[n - 1] == ']';
-    (void)snprintf(host, sizeof(host), "%.*s", (int)(brackets ? n - 2 : n), peer + brackets);
+    if (!str_copy_n(host, sizeof(host), peer + brackets, brackets ? n - 2 : n)) {
+        return 1;
+    }
     if (inet_pton(AF_INET, host, ip) == 1) {
         return (uint64_t)1 << 32 | load_be32(ip);
     }

@@ -1,8 +1,8 @@
 /* Output of a client's connection. */
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
@@ -235,7 +235,7 @@ static void send_error(struct conn *c, const char *code, const char *nonce, int6
 {
     char text[1024]; /* more than the longest reason of a ban */
     struct bytes json;
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)str_vshorten(text, sizeof(text), fmt, args);
     bytes_init(&json, 4096);
     bytes_printf(&json, "{\"type\":\"error\"");
     json_put_member(&json, "code", code);

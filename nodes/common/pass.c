@@ -11,7 +11,7 @@
 #include "nodes/homes/homes.h"
 
 #define PREFIX     "wp_"
-#define ORIGIN_MAX (ADDRESS_TEXT_MAX + 16)
+#define ORIGIN_MAX CONFIG_URL_MAX
 
 static void derive_key(const char *secret, uint8_t ret_key[SEAL_KEY_SIZE])
 {
@@ -92,6 +92,9 @@ static void write_origin(const char *url, char ret[ORIGIN_MAX])
 bool pass_origin_is(const char *origin, const char *url)
 {
     char a[ORIGIN_MAX], b[ORIGIN_MAX];
+    if (strlen(origin) >= ORIGIN_MAX || strlen(url) >= ORIGIN_MAX) {
+        return false;
+    }
     write_origin(origin, a);
     write_origin(url, b);
     return url[0] != '\0' && strcasecmp(a, b) == 0;

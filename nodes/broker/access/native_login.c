@@ -1,8 +1,8 @@
 /* A user's log-in: two exchanges of SCRAM side by side, one for each hash. One must succeed. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/broker/access/login.h"
 #include "nodes/broker/access/native.h"
 #include "nodes/broker/broker_priv.h"
@@ -81,7 +81,7 @@ static int check_connections(const struct conn *c, struct error *err)
 /* The name goes into the log. */
 static void take_name(struct conn *c, const char *name)
 {
-    (void)snprintf(c->name, sizeof(c->name), "%s", name);
+    (void)str_shorten(c->name, sizeof(c->name), "%s", name);
     for (char *at = c->name; *at != '\0'; at++) {
         if (*at < ' ' || *at > '~' || *at == '"' || *at == '\\') {
             *at = '?';

@@ -121,6 +121,8 @@ static int check_addresses(const struct cluster *c, const struct cluster_node *n
     return rv;
 }
 
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
+
 /* Adds a node, changes the addresses of a known one, or cancels its draining. */
 static int plan_add(const struct cluster *c, const Weir__ClusterChange *m,
                     struct cluster_node *ret_node, struct error *err)
@@ -131,6 +133,10 @@ static int plan_add(const struct cluster *c, const Weir__ClusterChange *m,
     if (m->id == 0 || m->id > 0x80000000u || m->name[0] == '\0' ||
         strlen(m->name) >= sizeof(n.node.name)) {
         return error_set(err, WEIR_EINVAL, "a node needs a name and an id of 1 to 2147483648");
+    }
+    /* No configuration could have another name, and it becomes the label of a metric. */
+    if (by_id == NULL && m->name[strspn(m->name, NAME_CHARACTERS)] != '\0') {
+        return error_set(err, WEIR_EINVAL, "a node's name has only letters, digits, _ and -");
     }
     if (by_id != NULL && by_id->state == CLUSTER_REMOVED) {
         return error_set(err, WEIR_EEXISTS,

@@ -347,7 +347,7 @@ static bool recall(struct planning *p, const Weir__TopicChange *m)
         load(p, slot);
         return true;
     }
-    if (t != NULL || m->action != TOPIC_DELETE) {
+    if (t != NULL || m->action != TOPIC_DELETE || strlen(m->name) >= sizeof(p->topic.name)) {
         return false;
     }
     p->topic.partitions = 0;

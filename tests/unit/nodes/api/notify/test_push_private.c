@@ -93,6 +93,25 @@ static void private_slice__visits_each_record_once(void **state)
     close_devices(&f);
 }
 
+static void private_slice__ignores_names_that_are_too_long(void **state)
+{
+    struct fixture f;
+    struct seen s = {0};
+    struct private_place place = {0};
+    char name[600] = "";
+    (void)state;
+    open_devices(&f);
+    memset(name, 'a', sizeof(name) - 1);
+    name[PRIVATE_NAME_MAX] = '.';
+    put(&f, name, "x"); /* longer than a key of the view */
+    name[200] = '\0';
+    put(&f, name, "x");
+    assert_int_equal(
+        private_slice(f.views, WEIR__PRIVATE_RECORD__BODY_DEVICE, &place, 2 * DEVICES, see, &s), 0);
+    assert_int_equal(s.n, DEVICES);
+    close_devices(&f);
+}
+
 static void private_slice__repeats_the_record_at_which_it_was_stopped(void **state)
 {
     struct fixture f;
@@ -130,6 +149,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(private_slice__visits_each_record_once),
+        cmocka_unit_test(private_slice__ignores_names_that_are_too_long),
         cmocka_unit_test(private_slice__repeats_the_record_at_which_it_was_stopped),
         cmocka_unit_test(private_each_of__visits_one_user),
     };
