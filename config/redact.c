@@ -9,8 +9,7 @@
 #define SECRET_LEN_MIN 16
 #define RANDOM_LEN_MIN 20
 #define TOKEN_LEN_MIN  32
-#define CAPITALS       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define BASE64URL      CAPITALS "abcdefghijklmnopqrstuvwxyz0123456789-_"
+#define BASE64URL      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define LOGIN_EXAMPLE  "user:password@" /* in messages that show the form of a URL */
 
 /* Replaces the text from `start` to `end` by dots, which never take more room. */
@@ -52,15 +51,16 @@ static void hide_keys(char *text)
     }
 }
 
-/* Names can have these prefixes too, but they are shorter or have no capitals. */
+/* Names can have these prefixes too, but those of users and channels are shorter. */
 static void hide_tokens(char *text)
 {
     static const char *const prefixes[] = {"live_", "wt_", "wr_", "wp_", "wn_"};
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         for (char *token = text; (token = strstr(token, prefixes[i])) != NULL;) {
+            bool begins_word = token == text || !isalnum((unsigned char)token[-1]);
             token += strlen(prefixes[i]);
             size_t len = strspn(token, BASE64URL);
-            if (len >= TOKEN_LEN_MIN && strcspn(token, CAPITALS) < len) {
+            if (begins_word && len >= TOKEN_LEN_MIN) {
                 hide(token, token + len);
             }
         }

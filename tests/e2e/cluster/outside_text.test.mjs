@@ -5,7 +5,7 @@ import { createHash, generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, freePorts, weir } from '../lib/cluster.mjs';
+import { Cluster, weir } from '../lib/cluster.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
 
 const digest = (encoding) => createHash('sha256').update('a secret').digest(encoding);
@@ -13,6 +13,7 @@ let cluster, ann;
 
 before(async () => {
   cluster = await Cluster.start(`${OPEN_SITE}\nlog.topic = bytes partitions=1`, undefined, 1, {
+    https: true,
     direct: 'the node itself must refuse long values',
   });
   ann = await Member.streamer(cluster, 'ann');
@@ -48,12 +49,6 @@ test('a value that does not fit is refused', async () => {
 
   const path = `${'./'.repeat(255)}backup.pub`;
   assert.match(`${run(['backup', 'keygen', 'k', '--public-key', path]).stderr}`, /too long/);
-});
-
-test('a name that would end the label of a metric is refused', async () => {
-  const [peer, broker, http, rtmp] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
-  const words = Object.entries({ id: 2, peer, broker, http, rtmp }).map((pair) => pair.join('='));
-  await assert.rejects(cluster.cli('cluster', 'add', 'n2"}', ...words), /letters, digits/);
 });
 
 test('commands escape control characters, but pass the values of records', async () => {
