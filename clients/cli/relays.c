@@ -1,6 +1,7 @@
 /* weir relays add|list|trust|distrust|revoke */
 #include <stdio.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 
 #define RELAYS     "/api/admin/relays"
@@ -45,7 +46,7 @@ static void print_relay(const json_t *relay)
     const json_t *hit_ratio = json_object_get(relay, "hit_ratio");
     char hits[16] = "-";
     if (json_is_number(hit_ratio)) {
-        (void)snprintf(hits, sizeof(hits), "%.1f%%", 100 * json_number_value(hit_ratio));
+        (void)str_shorten(hits, sizeof(hits), "%.1f%%", 100 * json_number_value(hit_ratio));
     }
     printf("%-16s %-10s %-10s %3lld%% %11lld %8lld %6s  %-7s %-32s %s\n", admin_text(relay, "name"),
            admin_text(relay, "state"), or_dash(admin_text(relay, "region")),

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "net/tls.h"
 #include "nodes/broker/access/login.h"
 #include "nodes/broker/access/native.h"
@@ -96,7 +97,7 @@ void broker_conn_reply_error(struct conn *c, uint64_t correlation, int code, con
 {
     char copy[ERROR_TEXT_MAX];
     Weir__BrokerError m = WEIR__BROKER_ERROR__INIT;
-    (void)snprintf(copy, sizeof(copy), "%s", text);
+    (void)str_shorten(copy, sizeof(copy), "%s", text);
     m.code = code;
     m.text = copy;
     if (leader_of != NULL) {
@@ -223,7 +224,7 @@ static int take_hello(struct conn *c, const Weir__BrokerHello *m, struct error *
         return refuse(c, WRONG_SECRET, err);
     }
     auth_prove(secret, "broker", c->nonce, m->nonce.data, proof);
-    (void)snprintf(c->name, sizeof(c->name), "%s", m->name);
+    (void)str_shorten(c->name, sizeof(c->name), "%s", m->name);
     c->session.kind = ACCESS_CLUSTER_SECRET;
     welcome(c, (ProtobufCBinaryData){.len = sizeof(proof), .data = proof});
     return 0;

@@ -261,6 +261,11 @@ test("an operator's refund returns the rest of each kind of purchase, once", asy
     assert.equal((await refund({ key })).status, 404, key);
   }
 
+  stripe.invoicePayments = () => ({ data: [{ payment: { payment_intent: 'p'.repeat(200) } }] });
+  const withLongId = await refund(payments.find((p) => p.kind === 'subscription'));
+  delete stripe.invoicePayments;
+  assert.match(withLongId.message, /an id that is too long/);
+
   for (const payment of payments) {
     for (const answer of await Promise.all([refund(payment), refund(payment)])) {
       assert.equal(answer.refunded_minor, payment.minor, answer.message);

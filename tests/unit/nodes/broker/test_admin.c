@@ -55,10 +55,34 @@ static void remove_dead__is_busy_until_a_new_controller_has_reports(void **state
     harness_close(&h);
 }
 
+static void add__refuses_a_name_that_would_end_a_label(void **state)
+{
+    struct harness h;
+    Weir__ClusterChange m = WEIR__CLUSTER_CHANGE__INIT;
+    struct answer a = {.status = WEIR_EBUSY};
+    char name[] = "n9\"}";
+    (void)state;
+    m.action = WEIR__CLUSTER_CHANGE__ACTION__ADD;
+    m.name = name;
+    m.id = 9;
+    harness_open(&h, "log.topic = meta partitions=1\n");
+    harness_until_bootstrapped(&h);
+    while (a.status == WEIR_EBUSY || a.status == WEIR_ENOTLEADER) {
+        struct broker_link *link = harness_link(&h, harness_controller(&h));
+        a = (struct answer){0};
+        harness_ask(&h, link, BROKER_CLUSTER_CHANGE, &m.base, NULL, 0, BROKER_CLUSTER_CHANGED, &a);
+        harness_close_link(&h, link);
+        bytes_close(&a.attachment);
+    }
+    assert_non_null(strstr(a.text, "letters, digits"));
+    harness_close(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(remove_dead__is_busy_until_a_new_controller_has_reports),
+        cmocka_unit_test(add__refuses_a_name_that_would_end_a_label),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
