@@ -14,7 +14,7 @@ bool utf8_valid(const char *text, size_t len);
 size_t utf8_whole(const char *text, size_t len);
 /* Decodes a valid character, whose utf8_length is `len`. */
 uint32_t utf8_code_point(const char *character, size_t len);
-/* C0, DEL, C1, the separators of lines and paragraphs, and the controls of the writing direction. */
+/* C0, DEL, C1, the separators of lines and paragraphs, and the controls of writing direction. */
 bool utf8_is_control(uint32_t code);
 /* Copies as many whole characters as fit, and a NUL. Invalid bytes and control characters become
  * '?', so the copy is safe in JSON and in a terminal. Returns `out`. */
