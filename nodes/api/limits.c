@@ -41,7 +41,7 @@ static const struct {
                                "changes of channels in ten minutes"},
     [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
     [LIMIT_RIGHTS] = {"rights", 240, HOUR_S / 6, NULL, "new tokens and roles in ten minutes"},
-    [LIMIT_WATCH_PASSWORDS] = {"watch_passwords", 300, HOUR_S / 6, NULL,
+    [LIMIT_WATCH_PASSWORDS] = {"watch_passwords", 250, HOUR_S / 6, NULL,
                                "passwords in ten minutes from one network address"},
     [LIMIT_NEW_REMINDERS] = {"new_reminders", 120, HOUR_S, NULL, "new reminders an hour"},
     [LIMIT_EXPORTS] = {"exports", 20, HOUR_S, NULL, "exports an hour"},
@@ -160,6 +160,7 @@ void api_limit_rate(struct api_request *req, enum api_limit limit, const char *s
     Weir__Reservation m = WEIR__RESERVATION__INIT;
     (void)snprintf(random, sizeof(random), "%016" PRIx64, env_random_u64(req->node->env));
     m.item = message_text(item != NULL ? item : random);
+    assert(limits[limit].max <= RESERVATIONS_MAX); /* else the fold refuses every record */
     m.max = limits[limit].max;
     m.seconds = limits[limit].seconds;
     reserve(req, limit, subject, m);
