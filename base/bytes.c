@@ -63,7 +63,7 @@ uint8_t *bytes_reserve(struct bytes *b, size_t n)
         b->data = data;
         b->cap = cap;
     }
-    return b->data + b->len;
+    return b->len > 0 ? b->data + b->len : b->data; /* NULL + 0 is undefined */
 }
 
 void bytes_put(struct bytes *b, const void *data, size_t n)

@@ -171,8 +171,8 @@ int64_t ws_client_frame(const uint8_t *p, size_t have, size_t *ret_n)
 static void read_frames(struct ws_client *c)
 {
     size_t at = 0, len = 0;
-    int64_t size;
-    while ((size = ws_client_frame(c->in.data + at, c->in.len - at, &len)) > 0) {
+    int64_t size = 0;
+    while (at < c->in.len && (size = ws_client_frame(c->in.data + at, c->in.len - at, &len)) > 0) {
         const uint8_t *frame = c->in.data + at;
         at += (size_t)size;
         if (!on_frame(c, frame[0], frame + (size_t)size - len, len)) {

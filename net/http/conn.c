@@ -237,11 +237,11 @@ static bool body_put(struct http_conn *c, const uint8_t *data, size_t n)
 
 static bool step_body(struct http_conn *c)
 {
-    const uint8_t *data = c->in.data + c->taken;
     size_t n = c->in.len - c->taken;
     if (n == 0) {
         return false;
     }
+    const uint8_t *data = c->in.data + c->taken;
     if (c->ex->head.framing == HTTP_BODY_LENGTH) {
         size_t take = n < c->body_left ? n : (size_t)c->body_left;
         c->taken += take;

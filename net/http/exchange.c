@@ -616,7 +616,8 @@ void http_upgrade(struct http_exchange *ex, const char *headers, http_upgrade_cb
     }
     struct env_stream *stream = take_stream(conn);
     reply_send(reply, stream, NULL);
-    cb(data, stream, conn->in.data + conn->taken, conn->in.len - conn->taken);
+    size_t n_early = conn->in.len - conn->taken;
+    cb(data, stream, n_early > 0 ? conn->in.data + conn->taken : conn->in.data, n_early);
     conn_hand_over(conn);
 }
 

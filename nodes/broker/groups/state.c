@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
+
 int group_state_new(const char *name, const struct group_commits *commits, uint64_t generation,
                     uint64_t now_ns, uint64_t settle_ns, struct group_state **ret_group)
 {
@@ -228,7 +230,7 @@ int group_poll_begin(struct group_state *g, const struct group_poll *poll, uint6
     } else if (m->topics != poll->topics) {
         changed(g);
     }
-    (void)snprintf(m->client, sizeof(m->client), "%s", poll->client);
+    (void)str_shorten(m->client, sizeof(m->client), "%s", poll->client);
     (void)snprintf(m->peer, sizeof(m->peer), "%s", poll->peer);
     m->topics = poll->topics;
     m->sequence = poll->sequence;

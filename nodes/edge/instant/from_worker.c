@@ -43,7 +43,8 @@ static void on_read(struct env_stream *link, const uint8_t *data, size_t n, int 
     w->heard_ms = instant_source_now_ms(&w->source);
     bytes_put(&w->in, data, n);
     int rc = status < 0 ? status : bytes_error(&w->in);
-    while (rc == 0 && (rc = wire_next(w->in.data + at, w->in.len - at, &frame, NULL)) > 0) {
+    while (rc == 0 && at < w->in.len &&
+           (rc = wire_next(w->in.data + at, w->in.len - at, &frame, NULL)) > 0) {
         rc = instant_source_take(&w->source, &frame, w->in.data + at, w->heard_ms);
         at += frame.size;
     }
