@@ -11,14 +11,14 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/common/gate/text.h"
 
-static const struct command *const tables[] = {
+const struct command *const command_tables[] = {
     commands_send,      commands_room,   commands_moderation, commands_lists,
     commands_community, commands_person, commands_trial,      NULL};
 
 static const struct command *find_command(const char *name)
 {
-    for (size_t i = 0; name != NULL && tables[i] != NULL; i++) {
-        for (const struct command *row = tables[i]; row->name != NULL; row++) {
+    for (size_t i = 0; name != NULL && command_tables[i] != NULL; i++) {
+        for (const struct command *row = command_tables[i]; row->name != NULL; row++) {
             if (strcmp(row->name, name) == 0) {
                 return row;
             }
@@ -31,8 +31,8 @@ static void list_commands(struct conn *c, const char *nonce)
 {
     struct bytes names;
     bytes_init(&names, 1024);
-    for (size_t i = 0; tables[i] != NULL; i++) {
-        for (const struct command *row = tables[i]; row->name != NULL; row++) {
+    for (size_t i = 0; command_tables[i] != NULL; i++) {
+        for (const struct command *row = command_tables[i]; row->name != NULL; row++) {
             bytes_printf(&names, "%s%s", names.len > 0 ? ", " : "", row->name);
         }
     }

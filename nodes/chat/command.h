@@ -53,6 +53,8 @@ struct command {
 /* One table per file, each ended by an empty row. */
 extern const struct command commands_room[], commands_send[], commands_moderation[],
     commands_lists[], commands_community[], commands_person[], commands_trial[];
+/* All of them, then NULL. */
+extern const struct command *const command_tables[];
 
 static inline bool command_is_forwarded(const struct command *command)
 {

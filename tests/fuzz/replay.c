@@ -1,6 +1,7 @@
-/* Runs a fuzzer on each file of a folder, in builds without libFuzzer. */
+/* Runs a fuzzer on a file, or on each file of a folder, in builds without libFuzzer. */
 #include <dirent.h>
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+int LLVMFuzzerInitialize(int *argc, char ***argv) __attribute__((weak));
 
 static int is_input(const struct dirent *entry)
 {
@@ -36,11 +38,18 @@ static void replay(int folder, const char *name)
 
 int main(int argc, char **argv)
 {
+    if (LLVMFuzzerInitialize != NULL) {
+        (void)LLVMFuzzerInitialize(&argc, &argv);
+    }
     if (argc != 2) {
-        errx(EXIT_FAILURE, "expected one folder of inputs");
+        errx(EXIT_FAILURE, "expected one input, or one folder of them");
     }
     struct dirent **entries = NULL;
     int folder = open(argv[1], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0 && errno == ENOTDIR) {
+        replay(AT_FDCWD, argv[1]);
+        return EXIT_SUCCESS;
+    }
     int n = scandir(argv[1], &entries, is_input, alphasort);
     if (folder < 0 || n <= 0) {
         errx(EXIT_FAILURE, "%s has no inputs", argv[1]);

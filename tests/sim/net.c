@@ -82,6 +82,22 @@ struct listener {
     bool closed;
 };
 
+/* Ends and listeners outlive their closing, because events may still be in transit to them. */
+static struct kept {
+    struct kept *next;
+    bool is_end;
+    max_align_t object[];
+} *kept;
+
+static void *keep(size_t size, bool is_end)
+{
+    struct kept *k = sim_alloc(sizeof(*k) + size);
+    k->next = kept;
+    k->is_end = is_end;
+    kept = k;
+    return k->object;
+}
+
 static struct end *end_of(const struct env_stream *stream)
 {
     return container_of((void *)(uintptr_t)stream, struct end, base);
@@ -111,7 +127,7 @@ static bool alive(const struct end *e)
 
 static struct end *end_new(struct process *p, unsigned machine)
 {
-    struct end *e = sim_alloc(sizeof(*e));
+    struct end *e = keep(sizeof(*e), true);
     e->process = p;
     e->machine = machine;
     e->base.env = p != NULL ? &p->env : NULL;
@@ -459,7 +475,7 @@ static void op_close(struct env_stream *stream, env_close_cb cb, void *data)
 
 static int op_detach_fd(struct env_stream *stream)
 {
-    op_close(stream, NULL, NULL);
+    (void)stream;
     return -1;
 }
 
@@ -589,7 +605,7 @@ static int op_listen(struct env *env, const char *host, uint16_t port, env_accep
     if (listener_at(p->machine, port) != NULL) {
         return error_set(err, -EADDRINUSE, "listen on %s:%u: occupied", host, port);
     }
-    struct listener *l = sim_alloc(sizeof(*l));
+    struct listener *l = keep(sizeof(*l), false);
     l->base = (struct env_listener){.env = env, .data = data, .port = port};
     l->cb = cb;
     list_push_back(&p->listeners, &l->link);
@@ -643,6 +659,19 @@ void net_reset(unsigned a, unsigned b)
                 end_broken(e->other, sim_one_in(2) ? -ECONNRESET : -ETIMEDOUT);
             }
         }
+    }
+}
+
+void net_free_all(void)
+{
+    while (kept != NULL) {
+        struct kept *k = kept;
+        if (k->is_end) {
+            drop_pieces(&((struct end *)k->object)->flight);
+            drop_pieces(&((struct end *)k->object)->rx);
+        }
+        kept = k->next;
+        free(k);
     }
 }
 

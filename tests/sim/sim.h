@@ -258,6 +258,8 @@ extern const struct env_ops sim_net_ops; /* the socket part */
 void net_abandon(struct process *p, bool told);
 /* Breaks connections between the two machines, in both directions. */
 void net_reset(unsigned a, unsigned b);
+/* After the last event. */
+void net_free_all(void);
 /* The machine's monotonic clock. */
 uint64_t machine_now_ns(const struct machine *m);
 

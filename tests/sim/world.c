@@ -214,7 +214,9 @@ bool sim_step(void)
     struct event *event = sim.queue[1];
     struct process *p = event->owner;
     event_cancel(event);
-    sim.now_ns = event->due_ns;
+    if (event->due_ns > sim.now_ns) { /* in the node fuzzer, events take time */
+        sim.now_ns = event->due_ns;
+    }
     if (p != NULL && p->dead) {
         return true;
     }

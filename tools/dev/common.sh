@@ -30,6 +30,7 @@ declare -A PACKAGES=(
     [image]="buildah uidmap"
     [container]="podman crun netavark aardvark-dns iptables nftables"
     [fuzz]="clang libclang-rt-dev"
+    [coverage]="clang libclang-rt-dev llvm"
     [analyse]="cppcheck"
     [site]="openssl nginx-light curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell
         faketime xz-utils zstd kcat"

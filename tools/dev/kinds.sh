@@ -142,7 +142,8 @@ prepare_fuzz() {
 }
 
 run_fuzz() {
-    tools/dev/fuzz.sh "$1" 7 "$SHORT_FUZZ"
+    # The budget of work is a time, and holds only for an optimised build.
+    WEIR_FUZZ_TURN_MS=0 tools/dev/fuzz.sh "$1" 7 "$SHORT_FUZZ"
 }
 
 # --- End to end ---

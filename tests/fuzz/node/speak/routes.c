@@ -1,0 +1,160 @@
+/* Invents requests from the endpoint tables, and from the other routes that programs add. */
+#include <ctype.h>
+#include <string.h>
+
+#include "dice.h"
+#include "nodes/common/channel_settings.h"
+#include "nodes/common/endpoint.h"
+#include "nodes/common/site_settings.h"
+#include "speak/protocol.h"
+#include "words.h"
+#include "world/wrap.h"
+
+#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+static const struct role *const roles[] = {&role_api, &role_edge, &role_chat};
+static json_t *added_routes; /* "METHOD path" as keys */
+
+WRAP(int, http_server_route, (struct http_server * server, const struct http_route *route))
+{
+    if (added_routes == NULL) {
+        added_routes = json_object();
+    }
+    if (strchr(route->path, '*') == NULL) { /* the others are rows */
+        json_t *line =
+            json_sprintf("%s %s%s", route->method, route->path, route->prefix ? "ID" : "");
+        (void)json_object_set_new(added_routes, json_string_value(line), line);
+    }
+    return __real_http_server_route(server, route);
+}
+
+static bool matches(const char *pattern, const char *path)
+{
+    while (*pattern != '\0') {
+        size_t n = strspn(pattern, CAPITALS);
+        if (n > 0) {
+            pattern += n;
+            path += strspn(path, "abcdefghijklmnopqrstuvwxyz0123456789_");
+        } else if (*pattern++ != *path++) {
+            return false;
+        }
+    }
+    return *path == '\0';
+}
+
+bool routes_need_right(const char *request)
+{
+    ENDPOINT_FOREACH(e, role_api.endpoints)
+    {
+        size_t n = strlen(e->method);
+        if (strncmp(request, e->method, n) == 0 && request[n] == ' ' &&
+            matches(e->path, request + n + 1)) {
+            return e->right != API_ANYONE;
+        }
+    }
+    return false;
+}
+
+static const struct endpoint *any_endpoint(void)
+{
+    const struct endpoint *chosen = role_api.endpoints[0];
+    size_t n = 0;
+    for (size_t i = 0; i < COUNT(roles); i++) {
+        ENDPOINT_FOREACH(e, roles[i]->endpoints)
+        {
+            chosen = one_in(++n) ? e : chosen;
+        }
+    }
+    return chosen;
+}
+
+/* A parameter takes the words of "clips/ID", and else those of "ID". */
+static json_t *request_line(const char *method, size_t method_len, const char *path)
+{
+    struct bytes line = value_buffer();
+    const char *previous = path, *present = path;
+    bytes_printf(&line, "%.*s ", (int)method_len, method);
+    for (const char *at = path; *at != '\0';) {
+        size_t n = strspn(at, CAPITALS);
+        if (*at == '/') {
+            previous = present;
+            present = at + 1;
+        }
+        if (n == 0) {
+            bytes_put_u8(&line, (uint8_t)*at++);
+            continue;
+        }
+        json_t *name = json_stringn(previous, (size_t)(at + n - previous));
+        const char *full = json_string_value(name);
+        json_t *word = words_for(words_know(full) ? full : full + (at - previous));
+        value_put_text(&line, word);
+        json_decref(word);
+        json_decref(name);
+        at += n;
+    }
+    json_t *text = value_of_bytes(line.data, line.len);
+    bytes_close(&line);
+    return text;
+}
+
+static const char *any_setting(const char *placeholder)
+{
+    const char *chosen = placeholder;
+    for (size_t i = 0; strcmp(placeholder, "SETTING") == 0 && channel_settings[i].name != NULL;
+         i++) {
+        chosen = one_in(i + 1) ? channel_settings[i].name : chosen;
+    }
+    for (size_t i = 0; strcmp(placeholder, "SITE_SETTING") == 0 && site_settings[i].name != NULL;
+         i++) {
+        chosen = one_in(i + 1) ? site_settings[i].name : chosen;
+    }
+    return chosen;
+}
+
+json_t *invent_members(const char *names)
+{
+    json_t *members = json_object();
+    for (const char *at = names + strspn(names, ", "); *at != '\0'; at += strspn(at, "?, ")) {
+        json_t *word = json_stringn(at, strcspn(at, "?, "));
+        const char *name = any_setting(json_string_value(word));
+        bool is_setting = isupper((unsigned char)*at);
+        at += json_string_length(word);
+        if (*at != '?' || is_setting || one_in(2)) {
+            (void)json_object_set_new(members, name, words_for(name));
+        }
+        json_decref(word);
+    }
+    return members;
+}
+
+static json_t *step_of_row(const char *protocol, const struct endpoint *e)
+{
+    json_t *step =
+        json_pack("{s:o}", protocol, request_line(e->method, strlen(e->method), e->path));
+    const char *file_end = strchr(e->takes, ')');
+    bool is_query = file_end != NULL || strcmp(e->method, "GET") == 0;
+    if (e->right != API_ANYONE) {
+        (void)json_object_set_new(step, "as", json_string(api_right_name(e->right)));
+    }
+    if (file_end != NULL) {
+        (void)json_object_set_new(step, "body", words_for("FILE"));
+    }
+    (void)json_object_set_new(step, is_query ? "query" : "body",
+                              invent_members(file_end != NULL ? file_end + 1 : e->takes));
+    return step;
+}
+
+static json_t *step_of_route(const char *protocol)
+{
+    const char *line = any_key(added_routes), *path = strchr(line, ' ') + 1;
+    return json_pack("{s:o}", protocol, request_line(line, (size_t)(path - 1 - line), path));
+}
+
+json_t *routes_invent(const char *protocol)
+{
+    json_t *step = one_in(6) ? step_of_route(protocol) : step_of_row(protocol, any_endpoint());
+    if (strstr(get_text(step, protocol, ""), " /internal/") != NULL) {
+        (void)json_object_update_new(step, json_pack("{s:s, s:s}", "as", "node", "at", "internal"));
+    }
+    return step;
+}
