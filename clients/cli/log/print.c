@@ -138,7 +138,9 @@ void log_print_record(enum log_format format, const char *topic, uint32_t partit
         putchar('\n');
         return;
     case LOG_FORMAT_JSON:
+        flockfile(stdout); /* once, instead of for each small piece */
         print_json(partition, r, headers);
+        funlockfile(stdout);
         return;
     case LOG_FORMAT_COUNT:
         return;
