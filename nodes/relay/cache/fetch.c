@@ -116,7 +116,8 @@ static void on_head(void *data, const struct http_head *head)
     bytes_init(&f->body, f->cache->options.bytes_max / CACHE_OBJECT_SHARE);
     cache_unreserve(f->cache, f->reserved);
     f->reserved = 0;
-    int rc = cache_response_new(object, head, f->earlier, since_ns, &f->response);
+    int rc = cache_response_new(object, head, outbound_is_at_parent(f->outbound), f->earlier,
+                                since_ns, &f->response);
     if (rc == 0 && head->framing == HTTP_BODY_LENGTH) {
         rc = reserve(f, head->content_length);
     }

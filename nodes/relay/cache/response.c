@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "base/crc32c.h"
 #include "net/http/relayed.h"
+#include "nodes/relay/cache/from_parent.h"
 #include "nodes/relay/forward/headers.h"
 #include "nodes/relay/forward/outbound.h"
 
@@ -21,6 +23,7 @@
 /* What Cache-Control, Vary and some other fields say. */
 struct rules {
     const char *mark; /* of a protected answer: it replaces Cache-Control; NULL: none */
+    bool is_from_parent;
     bool is_stated, is_private, no_store, no_cache;
     bool varies_by_coding, varies_by_login, is_gzip;
     int64_t max_age_s, shared_max_age_s; /* negative: absent */
@@ -99,37 +102,17 @@ static bool is_shareable(const struct cache_object *object, int status, const st
     if (rules->mark != NULL && object->kind != CACHE_VIDEO) {
         return false;
     }
-    if (status >= 400) {
+    if (status >= 400 && status < 600) {
         return object->kind != CACHE_PAGE || status != 429; /* the limit of one viewer's address */
     }
     return (status == 200 || status == 204) && rules->is_stated && !rules->no_store;
 }
 
-static bool is_harmless(const char *type)
-{
-    static const char *const harmless[] = {"application/json", "application/vnd.apple.mpegurl",
-                                           "image/jpeg",       "image/webp",
-                                           "text/plain",       "text/vtt",
-                                           "video/mp4"};
-    size_t len = strcspn(type, ";");
-    for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++) {
-        if (len == strlen(harmless[i]) && strncmp(type, harmless[i], len) == 0) {
-            return strchr(type, ',') == NULL; /* browsers take the last of a list */
-        }
-    }
-    return false;
-}
-
-/* A channel's object may come from a parent relay. As HTML or SVG, or without a type, it could run
- * scripts at this relay's origin, where viewers log in. NULL: none. */
+/* Also a sibling's object may be from a parent: its process can run an older version. NULL: none. */
 static const char *content_type_of(const struct cache_object *object, const struct http_head *head)
 {
-    const char *type = http_head_field(head, "content-type");
     bool is_from_tree = object->kind != CACHE_PAGE && object->path.channel[0] != '\0';
-    if (!is_from_tree || head->status == 204 || (type != NULL && is_harmless(type))) {
-        return type;
-    }
-    return "application/octet-stream";
+    return is_from_tree ? from_parent_content_type(head) : http_head_field(head, "content-type");
 }
 
 /* Anybody can ask for the next part too early. The error would be wrong a moment later. */
@@ -143,6 +126,14 @@ static uint64_t lifetime_ns_of(const struct rules *rules)
 {
     int64_t s = rules->shared_max_age_s >= 0 ? rules->shared_max_age_s : rules->max_age_s;
     return rules->no_cache || rules->no_store || s < 0 ? 0 : (uint64_t)s * NS_PER_S;
+}
+
+static void limit_parent(struct rules *rules, const struct cache_object *object, int status)
+{
+    int64_t max_s = from_parent_lifetime_max_s(object, status);
+    rules->is_from_parent = true;
+    rules->max_age_s = MIN(rules->max_age_s, max_s);
+    rules->shared_max_age_s = MIN(rules->shared_max_age_s, max_s);
 }
 
 static uint64_t age_ns_of(const struct http_head *head)
@@ -180,6 +171,39 @@ static struct cache_response *allocate(const void *headers, size_t n, const char
     return r;
 }
 
+/* Only the lifetime stays of what a parent has written. Without any directive, caches would guess
+ * one. */
+static void put_caching(const char *name, const struct rules *rules, struct bytes *out)
+{
+    uint64_t lifetime_s = lifetime_ns_of(rules) / NS_PER_S;
+    if (lifetime_s == 0) {
+        bytes_printf(out, "%s: %s\r\n", name, rules->no_store ? "no-store" : "no-cache");
+        return;
+    }
+    bytes_printf(out, "%s: public, max-age=%" PRIu64 ", %s\r\n", name, lifetime_s,
+                 lifetime_s == FROM_PARENT_IMMUTABLE_S ? "immutable" : "stale-while-revalidate=0");
+}
+
+static void put_mark(const struct rules *rules, struct bytes *out)
+{
+    if (rules->is_from_parent) {
+        put_caching(HTTP_RELAY_CACHING, rules, out);
+    } else {
+        bytes_printf(out, HTTP_RELAY_CACHING ": %s\r\n", rules->mark);
+    }
+}
+
+static void put_fields_of_parent(const struct http_head *head, const struct rules *rules,
+                                 struct bytes *out)
+{
+    if (rules->mark != NULL) {
+        bytes_printf(out, "Cache-Control: private, no-store\r\n");
+    } else {
+        put_caching("Cache-Control", rules, out);
+    }
+    from_parent_put_fields(head, out);
+}
+
 static struct cache_response *allocate_for(const struct http_head *head, const struct rules *rules,
                                            const char *content_type)
 {
@@ -195,10 +219,14 @@ static struct cache_response *allocate_for(const struct http_head *head, const s
     struct bytes lines;
     bytes_init(&lines, 2 * HTTP_HEAD_MAX);
     if (rules->mark != NULL) {
-        bytes_printf(&lines, HTTP_RELAY_CACHING ": %s\r\n", rules->mark);
+        put_mark(rules, &lines);
     }
     size_t n_mark_bytes = lines.len;
-    headers_put_answer(head, rewritten, &lines);
+    if (rules->is_from_parent) {
+        put_fields_of_parent(head, rules, &lines);
+    } else {
+        headers_put_answer(head, rewritten, &lines);
+    }
     if (rules->varies_by_login) {
         bytes_printf(&lines, "Vary: Authorization, Cookie\r\n");
     }
@@ -214,12 +242,15 @@ static struct cache_response *allocate_for(const struct http_head *head, const s
 }
 
 int cache_response_new(const struct cache_object *object, const struct http_head *head,
-                       const struct cache_response *earlier, uint64_t since_ns,
+                       bool is_from_parent, const struct cache_response *earlier, uint64_t since_ns,
                        struct cache_response **ret_response)
 {
     bool confirms = head->status == 304 && earlier != NULL;
     int status = confirms ? earlier->status : head->status;
-    const struct rules rules = rules_of(head);
+    struct rules rules = rules_of(head);
+    if (is_from_parent) {
+        limit_parent(&rules, object, status);
+    }
     if (!is_shareable(object, status, &rules)) {
         return WEIR_EINVAL;
     }

@@ -26,9 +26,10 @@ struct cache_response {
 };
 
 /* `since_ns`: when the upstream's age was true. `earlier`: what a 304 confirms; may be NULL.
+ * `is_from_parent`: the limits of from_parent.h apply.
  * WEIR_EINVAL: the answer must not be shared. WEIR_ENOMEM. */
 int cache_response_new(const struct cache_object *object, const struct http_head *head,
-                       const struct cache_response *earlier, uint64_t since_ns,
+                       bool is_from_parent, const struct cache_response *earlier, uint64_t since_ns,
                        struct cache_response **ret_response);
 /* The segment that consists of these parts, with the node's tag. NULL: it can't be made. */
 struct cache_response *cache_response_join(struct cache_response *const *parts, unsigned n);

@@ -497,6 +497,11 @@ void outbound_cancel(struct outbound *o)
     free(o);
 }
 
+bool outbound_is_at_parent(const struct outbound *o)
+{
+    return o->watch->hop.kind == UPSTREAM_RELAY;
+}
+
 void outbound_commit(struct outbound *o)
 {
     o->is_committed = true;

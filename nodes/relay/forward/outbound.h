@@ -49,6 +49,8 @@ struct outbound_events {
 struct outbound *outbound_start(struct outbounds *all, const struct outbound_request *request,
                                 const struct outbound_events *events, void *data);
 void outbound_cancel(struct outbound *o);
+/* In `head`: another relay has answered. Only a request with a channel as its key goes there. */
+bool outbound_is_at_parent(const struct outbound *o);
 /* A part of the answer has been passed on, so the request can't be repeated. */
 void outbound_commit(struct outbound *o);
 /* After outbound_commit: back pressure, as of http_call_pause. */
