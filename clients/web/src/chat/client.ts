@@ -278,6 +278,7 @@ export class ChatClient {
     this.tries = 0;
     if (!this.isAuthed && this.token === null) this.events.user(undefined, ''); // the page's log-in has ended
     if (this.begins !== undefined && !resumed) this.events.gap();
+    if (!resumed) this.last = Math.min(this.last, offset); // a relay may have sent a false offset
     this.begins = Math.max(offset, this.last);
     this.events.begins(this.begins);
     this.events.state('joined', this.node);
