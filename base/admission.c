@@ -303,6 +303,16 @@ void admission_exempt(struct admission *a, struct admission_entry *entry)
     }
 }
 
+void admission_forget_trust(struct admission *a)
+{
+    a->n_members = 0;
+    for (unsigned i = 0; i < ADMISSION_BUCKETS; i++) {
+        for (struct admission_address *at = a->buckets[i]; at != NULL; at = at->next) {
+            at->exempt = false;
+        }
+    }
+}
+
 /* --- Setup --- */
 
 static void get_counters(const char *port, struct metric **ret_evicted, struct metric **ret_refused)

@@ -76,6 +76,8 @@ void admission_trust(struct admission *a, const char *peer);
 /* The same for the address of an entry, which may have left. Any number of addresses stay exempt
  * while they have entries. */
 void admission_exempt(struct admission *a, struct admission_entry *entry);
+/* Undoes both for all addresses. */
+void admission_forget_trust(struct admission *a);
 /* Closes the next idle connection; false: there is none. */
 bool admission_evict(struct admission *a);
 

@@ -17,6 +17,7 @@ static void conn_free(struct http_conn *c)
     list_remove(&c->due);
     bytes_close(&c->in);
     http2_free(c->h2);
+    free(c->credential);
     free(c);
     server->n_conns--;
     server_maybe_finish(server);
@@ -107,7 +108,6 @@ static bool conn_ask_route(struct http_conn *c)
     ex->head.keep_alive = false;
     if (ex->route->admit(ex->route->data, ex)) {
         ex->head.keep_alive = keep_alive;
-        admission_trust(&c->server->admission, env_stream_peer(c->stream));
         return true;
     }
     if (c->state == CONN_HEAD && c->ex != NULL) { /* the answer follows later */
@@ -125,6 +125,12 @@ static void conn_admit(struct http_conn *c)
     struct http_exchange *ex = c->ex;
     const struct http_head *head = &ex->head;
     if (head->framing == HTTP_BODY_NONE) {
+        conn_dispatch(c);
+        return;
+    }
+    if (exchange_has_false_token(ex)) {
+        ex->unread = true;
+        ex->head.keep_alive = false;
         conn_dispatch(c);
         return;
     }
@@ -184,6 +190,7 @@ static bool conn_begin(struct http_conn *c, size_t n)
     }
     struct route_answer otherwise = {0};
     c->ex = ex;
+    c->serves_credential &= ex->relayed;
     ex->route = route_find(c->server, &ex->head, &otherwise);
     if (ex->route == NULL) {
         conn_answer_early(c, &otherwise);

@@ -455,7 +455,8 @@ static void on_head(struct http2_stream *s, bool complete)
         exchange_answer_early(ex, &otherwise);
         return;
     }
-    if (complete) {
+    if (complete || exchange_has_false_token(ex)) {
+        ex->unread = !complete;
         pass_on(s);
         exchange_dispatch(ex);
         return;

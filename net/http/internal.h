@@ -49,9 +49,11 @@ struct http_conn {
     struct http_chunks chunks;
     uint8_t state, wait;
     bool running, paused, eof, close_after, handed_over, used;
-    bool secure;      /* over TLS */
-    bool proxy;       /* forwards requests of others */
-    bool is_of_relay; /* http_exempt_address has run */
+    bool secure;            /* over TLS */
+    bool proxy;             /* forwards requests of others */
+    bool is_of_relay;       /* http_exempt_address has run */
+    bool serves_credential; /* its last request had `credential`; with HTTP/2, any request */
+    char *credential;       /* of http_admit_relay; NULL: none */
     unsigned n_replies;
     size_t unsent;    /* bytes of a reply that were not given to the stream yet */
     uint64_t address; /* of http_budget_address; 0: not computed yet */
@@ -213,6 +215,10 @@ const struct http_route *route_find(const struct http_server *server, const stru
 void exchange_answer_early(struct http_exchange *ex, const struct route_answer *a);
 /* Passes a complete request to its handler. */
 void exchange_dispatch(struct http_exchange *ex);
+
+/* relayed.c */
+/* True when the gate must get the request at once, before its body is read or its route is asked. */
+bool exchange_has_false_token(const struct http_exchange *ex);
 
 /* memory.c */
 void memory_hold_reply(struct http_conn *c, struct http_reply *reply);

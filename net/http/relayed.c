@@ -7,7 +7,9 @@
 #include <strings.h>
 #include <sys/socket.h>
 
+#include "base/address.h"
 #include "net/http/internal.h"
+#include "net/http/streamed.h"
 
 void http_server_set_gate(struct http_server *server, const struct http_gate *gate)
 {
@@ -92,6 +94,40 @@ void http_exempt_address(struct http_exchange *ex)
     admission_exempt(&ex->conn->server->admission, &ex->conn->admission_entry);
 }
 
+void http_admit_relay(struct http_exchange *ex, const char *credential)
+{
+    struct http_conn *conn = ex->conn;
+    http_exempt_address(ex);
+    if (credential == NULL) {
+        return;
+    }
+    if (conn->credential == NULL || strcmp(conn->credential, credential) != 0) {
+        free(conn->credential);
+        conn->credential = strdup(credential);
+    }
+    conn->serves_credential = true;
+}
+
+void http_trust_address(struct http_exchange *ex)
+{
+    if (ex->conn != NULL) {
+        admission_exempt(&ex->conn->server->admission, &ex->conn->admission_entry);
+    }
+}
+
+void http_ignore_viewer(struct http_exchange *ex)
+{
+    const struct http_conn *conn = ex->conn;
+    const char *sender = http_head_field(&ex->head, HTTP_RELAYED_SENDER);
+    free(ex->client);
+    ex->client = NULL;
+    if (conn->proxy) {
+        ex->client = http_networks_client(&conn->server->proxies, &ex->head);
+    } else if (sender != NULL && strcmp(env_stream_peer(conn->stream), ENV_PEER_UNIX) == 0) {
+        ex->client = http_networks_first(sender);
+    }
+}
+
 void http_check_token(struct http_exchange *ex)
 {
     struct http_conn *conn = ex->conn;
@@ -103,6 +139,51 @@ void http_check_token(struct http_exchange *ex)
     ex->relayed = token != NULL && gate->is_valid(gate->data, token);
     if (ex->relayed) {
         believe_forwarded_fields(ex);
-        http_exempt_address(ex);
+        http_admit_relay(ex, token);
+    } else if (token != NULL) {
+        http_ignore_viewer(ex);
+    }
+}
+
+bool exchange_has_false_token(const struct http_exchange *ex)
+{
+    const struct http_gate *gate = &ex->conn->server->gate;
+    return !ex->relayed && gate->admit != NULL && gate->token_header != NULL &&
+           http_head_field(&ex->head, gate->token_header) != NULL;
+}
+
+bool http_is_unread(const struct http_exchange *ex)
+{
+    return ex->unread;
+}
+
+/* An idle connection stays: a proxy may be about to send another client's request on it. */
+static bool must_close(const struct http_conn *conn, enum http_relay_standing standing)
+{
+    if (standing == HTTP_RELAY_VALID || !conn->serves_credential) {
+        return false;
+    }
+    if (conn->ex == NULL) {
+        return conn->h2 != NULL || conn->n_replies > 0;
+    }
+    return standing == HTTP_RELAY_ENDED || http_method_is_safe(http_method(conn->ex));
+}
+
+void http_server_check_relays(struct http_server *server, http_standing_cb standing_of, void *data)
+{
+    admission_forget_trust(&server->admission);
+    LIST_FOREACH(it, &server->conns)
+    {
+        struct http_conn *conn = list_entry(it, struct http_conn, all);
+        if (conn->credential == NULL) {
+            continue;
+        }
+        enum http_relay_standing standing = standing_of(data, conn->credential);
+        if (standing != HTTP_RELAY_ENDED) {
+            admission_exempt(&server->admission, &conn->admission_entry);
+        }
+        if (must_close(conn, standing)) {
+            conn_close(conn); /* freed later, in a callback */
+        }
     }
 }

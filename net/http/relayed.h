@@ -12,12 +12,16 @@
 #define HTTP_RELAYED_FOR   "X-Weir-Relay-For"
 #define HTTP_RELAYED_PROTO "X-Weir-Relay-Proto"
 #define HTTP_RELAYED_HOST  "X-Weir-Relay-Host"
+/* The address from which a process in front of the server has got a request with a token. It counts
+ * only on a Unix socket. */
+#define HTTP_RELAYED_SENDER "X-Weir-Sender"
 
 struct http_gate {
     void *data;
     const char *token_header; /* static; NULL: no request is relayed */
     bool (*is_valid)(void *data, const char *token);
-    /* Runs before the filter and the handler. False: it answers, or calls http_continue. */
+    /* Runs before the filter and the handler. False: it answers, or calls http_continue. It
+     * gets a request with a false token before the body, and must not pass that one on unread. */
     bool (*admit)(void *data, struct http_exchange *ex);
 };
 /* The gate is copied. NULL removes it. */
@@ -32,8 +36,26 @@ bool http_is_relayed(const struct http_exchange *ex);
 /* For a request of a relay. Lifts the limit of connections of its address, and prepares the
  * connection for a long line. No forwarded field is believed. */
 void http_exempt_address(struct http_exchange *ex);
+/* The same, until http_server_check_relays ends the credential. That is copied, and may be NULL. */
+void http_admit_relay(struct http_exchange *ex, const char *credential);
+/* Only lifts the limit of connections. For a client that has proven to belong to the cluster. */
+void http_trust_address(struct http_exchange *ex);
 /* Checks the token of a held request again. */
 void http_check_token(struct http_exchange *ex);
+/* True when the request has a body that will not be read. Its handler must not get it. */
+bool http_is_unread(const struct http_exchange *ex);
+/* From now on, the client is the request's sender, not the viewer that it names. */
+void http_ignore_viewer(struct http_exchange *ex);
+
+enum http_relay_standing {
+    HTTP_RELAY_VALID,
+    HTTP_RELAY_DEMOTED, /* its open GET and HEAD requests end; it may repeat them */
+    HTTP_RELAY_ENDED,   /* all its open requests end */
+};
+typedef enum http_relay_standing (*http_standing_cb)(void *data, const char *credential);
+/* Closes the connections of requests that end. All addresses get their limit of connections back,
+ * except those that have a connection with a credential that has not ended. Not from a handler. */
+void http_server_check_relays(struct http_server *server, http_standing_cb standing_of, void *data);
 
 /* As http_keep_private, but the relay that asks may store the answer. It begins with the field
  * HTTP_RELAY_CACHING, which says what Cache-Control would have said. */

@@ -1,14 +1,16 @@
+#include "nodes/common/authorised.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/common/role.h"
+#include "net/http/relayed.h"
 
-/* A delayed 401. */
+/* A delayed answer. */
 struct refusal {
     struct env_timer timer;
     struct http_exchange *ex;
-    const char *text;
+    struct wrong_secret wrong;
 };
 
 static void refusal_free(struct refusal *r)
@@ -20,7 +22,7 @@ static void refusal_free(struct refusal *r)
 static void on_due(struct env_timer *timer)
 {
     struct refusal *r = timer->data;
-    http_respond_text(r->ex, 401, "%s", r->text);
+    r->wrong.respond(r->ex, r->wrong.status, r->wrong.reason);
     refusal_free(r);
 }
 
@@ -30,20 +32,26 @@ static void on_gone(void *data, struct http_exchange *ex)
     refusal_free(data);
 }
 
-static void refuse(const struct node *node, struct http_exchange *ex, const char *text)
+void node_refuse_secret(const struct node *node, struct http_exchange *ex,
+                        struct wrong_secret wrong)
 {
-    uint64_t hold_us = auth_failed(node->auth, "http", http_peer(ex), text);
+    uint64_t hold_us = auth_failed(node->auth, "http", http_peer(ex), wrong.reason);
     struct refusal *r = hold_us > 0 ? calloc(1, sizeof(*r)) : NULL;
     if (r == NULL || env_timer_init(node->env, &r->timer) != 0) {
         free(r);
-        http_respond_text(ex, 401, "%s", text);
+        wrong.respond(ex, wrong.status, wrong.reason);
         return;
     }
     r->timer.data = r;
     r->ex = ex;
-    r->text = text;
+    r->wrong = wrong;
     http_on_abort(ex, on_gone, r);
     env_timer_start(&r->timer, hold_us, on_due);
+}
+
+static void respond_with_text(struct http_exchange *ex, int status, const char *reason)
+{
+    http_respond_text(ex, status, "%s", reason);
 }
 
 /* Hashes are compared, so that neither length nor content shows in the time it takes. */
@@ -61,8 +69,10 @@ bool node_authorised(const struct node *node, struct http_exchange *ex)
     const char *given = http_header(ex, "X-Weir-Secret");
     if (given != NULL && (is_secret(given, config->secret) ||
                           (given[0] != '\0' && is_secret(given, config->other_secret)))) {
+        http_trust_address(ex);
         return true;
     }
-    refuse(node, ex, given == NULL ? "X-Weir-Secret: missing" : "X-Weir-Secret: wrong");
+    const char *reason = given == NULL ? "X-Weir-Secret: missing" : "X-Weir-Secret: wrong";
+    node_refuse_secret(node, ex, (struct wrong_secret){reason, 401, respond_with_text});
     return false;
 }

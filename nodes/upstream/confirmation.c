@@ -11,8 +11,6 @@
 struct held_request {
     struct confirmation_waiter waiter;
     struct http_exchange *ex;
-    /* One of them is NULL. */
-    void (*resume)(void *data, struct http_exchange *ex);
     void (*ended)(void *data, struct http_exchange *ex, bool confirmed);
     void *data;
 };
@@ -138,13 +136,7 @@ static void on_hold_ended(struct confirmation_waiter *waiter, bool confirmed)
 {
     struct held_request *held = container_of(waiter, struct held_request, waiter);
     http_on_abort(held->ex, NULL, NULL);
-    if (held->ended != NULL) {
-        held->ended(held->data, held->ex, confirmed);
-    } else if (confirmed) {
-        held->resume(held->data, held->ex);
-    } else {
-        confirmation_refuse(held->ex);
-    }
+    held->ended(held->data, held->ex, confirmed);
     free(held);
 }
 
@@ -168,12 +160,6 @@ static void hold(struct confirmation *c, const struct held_request *model, int64
     confirmation_wait(c, &held->waiter, need_us, on_hold_ended);
 }
 
-void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
-                       void (*resume)(void *data, struct http_exchange *ex))
-{
-    hold(c, &(struct held_request){.ex = ex, .resume = resume, .data = c->data}, need_us);
-}
-
 void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
                         void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
                         void *data)
@@ -181,10 +167,14 @@ void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_
     hold(c, &(struct held_request){.ex = ex, .ended = ended, .data = data}, need_us);
 }
 
-static void resume_with_handler(void *data, struct http_exchange *ex)
+static void continue_or_refuse(void *data, struct http_exchange *ex, bool confirmed)
 {
     (void)data;
-    http_continue(ex);
+    if (confirmed) {
+        http_continue(ex);
+    } else {
+        confirmation_refuse(ex);
+    }
 }
 
 bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_t need_us)
@@ -192,6 +182,6 @@ bool confirmation_admit(struct confirmation *c, struct http_exchange *ex, int64_
     if (need_us <= c->at_us) {
         return true;
     }
-    confirmation_hold(c, ex, need_us, resume_with_handler);
+    confirmation_await(c, ex, need_us, continue_or_refuse, NULL);
     return false;
 }

@@ -55,10 +55,7 @@ int64_t confirmation_stamp(const struct confirmation *c, const struct http_excha
 int64_t confirmation_time_of(const struct confirmation *c, const char *age_ms);
 /* Answers with 503. */
 void confirmation_refuse(struct http_exchange *ex);
-/* Holds a request of the gate (net/http/relayed.h). It then goes to `resume`, or gets 503. */
-void confirmation_hold(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
-                       void (*resume)(void *data, struct http_exchange *ex));
-/* The same, but `ended` decides about a request without a confirmation too. */
+/* Holds a request until it is confirmed at `need_us`, or CONFIRMATION_WAIT_US has passed. */
 void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
                         void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
                         void *data);

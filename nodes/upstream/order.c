@@ -46,3 +46,11 @@ void order_close(struct order *order)
     free(order->places);
     *order = (struct order){0};
 }
+
+bool order_is_before(const struct relay_entry *a, const struct relay_entry *b, const char *channel)
+{
+    const uint64_t key = order_hash(1, channel);
+    const struct order_place first = {order_hash(key, a->name), a};
+    const struct order_place second = {order_hash(key, b->name), b};
+    return compare(&first, &second) < 0;
+}

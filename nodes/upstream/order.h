@@ -26,5 +26,7 @@ struct order {
 struct order order_of_region(const struct relay_list *list, const char *region,
                              const char *channel);
 void order_close(struct order *order);
+/* For two relays of one region. */
+bool order_is_before(const struct relay_entry *a, const struct relay_entry *b, const char *channel);
 
 #endif

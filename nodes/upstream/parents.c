@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "net/http/streamed.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/order.h"
 #include "nodes/upstream/outages.h"
@@ -14,6 +15,8 @@
 #include "nodes/upstream/upstream_priv.h"
 
 #define CHOICES 1024
+/* Channels share these slots. A collision only lets a revocation purge another channel. */
+#define USE_SLOTS 65536
 
 /* A result of tree_parent, which sorts the region's relays. */
 struct choice {
@@ -38,6 +41,7 @@ struct parents {
     uint32_t children;
     uint64_t round; /* grows when the choices become invalid */
     struct choice choices[CHOICES];
+    bool is_used[USE_SLOTS];
 };
 
 /* --- Tickets --- */
@@ -89,16 +93,55 @@ const struct relay_entry *parents_child(struct parents *p, const char *ticket)
     return pair != NULL && ticket_equals(ticket, pair->from_child) ? child : NULL;
 }
 
+bool parents_drop_old_tickets(struct parents *p)
+{
+    const struct relay_list *list = control_relays(p->upstream->control);
+    bool has_dropped = false;
+    MAP_FOREACH(it, &p->pairs)
+    {
+        struct pair *pair = container_of(it, struct pair, link);
+        const struct relay_entry *other = relay_list_find(list, pair->name);
+        if (other == NULL || strcmp(other->announcement, pair->announcement) != 0) {
+            map_remove(&p->pairs, it);
+            free(pair);
+            has_dropped = true;
+        }
+    }
+    return has_dropped;
+}
+
+/* --- For revocations --- */
+
+void parents_note_use(struct parents *p, const char *channel)
+{
+    p->is_used[order_hash(0, channel) % USE_SLOTS] = true;
+}
+
+bool parents_were_used(const struct parents *p, const char *channel)
+{
+    return p->is_used[order_hash(0, channel) % USE_SLOTS];
+}
+
+void parents_disconnect(struct parents *p, const struct relay_entry *relay)
+{
+    struct config_url url;
+    struct upstream_hop hop;
+    if (config_url_parse(relay->public_url, &url, NULL) == 0) {
+        upstream_hop_init(p->upstream, UPSTREAM_RELAY, &url, &hop);
+        http_client_drop_idle(hop.client, hop.at.host, hop.at.port);
+    }
+}
+
 /* --- The choice --- */
 
-static uint64_t hop_id_of(const struct relay_entry *relay)
+uint64_t parents_hop_id(const struct relay_entry *relay)
 {
     return order_hash(order_hash(UPSTREAM_RELAY, relay->name), relay->public_url);
 }
 
 bool parents_has_failed(const struct parents *p, const struct relay_entry *relay)
 {
-    return outages_failed_ns(p->upstream->outages, hop_id_of(relay)) != 0;
+    return outages_failed_ns(p->upstream->outages, parents_hop_id(relay)) != 0;
 }
 
 static bool has_failed(void *data, const struct relay_entry *relay)
@@ -111,7 +154,7 @@ static const struct relay_entry *parent_for(struct parents *p, const char *key)
     const struct relay_list *list = control_relays(p->upstream->control);
     const struct relay_entry *self = control_self(p->upstream->control);
     const uint32_t children = p->upstream->config->relay_children;
-    if (self == NULL) {
+    if (self == NULL || control_awaits_list(p->upstream->control)) {
         return NULL;
     }
     if (list->generation != p->generation || children != p->children) {
@@ -142,7 +185,7 @@ bool parents_choose(struct parents *p, const char *key, struct upstream_hop *ret
     const struct pair *pair = pair_with(p, parent);
     bool has_ticket = pair != NULL && pair->to_parent[0] != '\0';
     upstream_hop_init(p->upstream, UPSTREAM_RELAY, &url, ret_hop);
-    ret_hop->id = hop_id_of(parent);
+    ret_hop->id = parents_hop_id(parent);
     upstream_hop_add_header(ret_hop, TICKET_HEADER, has_ticket ? pair->to_parent : "none");
     return true;
 }
@@ -156,7 +199,7 @@ bool parents_is_listed(const struct parents *p, uint64_t hop_id)
 {
     const struct relay_list *list = control_relays(p->upstream->control);
     for (unsigned i = 0; i < list->n; i++) {
-        if (hop_id_of(&list->entries[i]) == hop_id) {
+        if (parents_hop_id(&list->entries[i]) == hop_id) {
             return true;
         }
     }

@@ -162,6 +162,8 @@ int upstream_choose(struct upstream *u, const char *key, struct upstream_hop *re
     if (!upstream_siblings_choose(u, key, ret_hop) &&
         !(is_of_channel && parents_choose(u->parents, key, ret_hop))) {
         upstream_nodes_choose(u, key, ret_hop);
+    } else if (is_of_channel) {
+        parents_note_use(u->parents, key);
     }
     control_stamp(u->control, key, ret_hop);
     return 0;
@@ -222,6 +224,11 @@ bool upstream_relay_has_failed(const struct upstream *u, const struct relay_entr
     return u->outages != NULL && parents_has_failed(u->parents, relay);
 }
 
+const struct relay_entry *upstream_child(struct upstream *u, const char *ticket)
+{
+    return parents_child(u->parents, ticket);
+}
+
 struct relay_audience *upstream_audience(const struct upstream *u)
 {
     return u->audience;
@@ -269,6 +276,16 @@ void upstream_tell_purge(struct upstream *u, const char *channel)
     for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
         if (l->purge != NULL) {
             l->purge(l->data, channel);
+        }
+    }
+}
+
+void upstream_tell_revoked(struct upstream *u, const struct revocation *revocation)
+{
+    struct list *at = u->listeners.next;
+    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+        if (l->revoked != NULL) {
+            l->revoked(l->data, revocation);
         }
     }
 }

@@ -12,6 +12,7 @@
 #define UPSTREAM_TOKEN_HEADER "X-Weir-Relay"
 #define UPSTREAM_HEADERS_MAX  768
 
+struct revocation;
 struct upstream;
 
 /* `config` is borrowed. WEIR_ECONFIG, WEIR_ENOMEM. */
@@ -65,6 +66,8 @@ struct upstream_listener {
     void *data;
     /* Nothing fetched so far about this channel may be served. NULL: about any channel. */
     void (*purge)(void *data, const char *channel);
+    /* Nothing that came through another relay may be served (revocation.h). */
+    void (*revoked)(void *data, const struct revocation *revocation);
     /* upstream_is_confirmed has changed. */
     void (*lease)(void *data, bool confirmed);
     /* upstream_choose may give other hops now. */

@@ -47,6 +47,7 @@ void upstream_hop_add_header(struct upstream_hop *hop, const char *name, const c
 /* Tells the listeners later, because one of them may be the caller. */
 void upstream_reroute(void *upstream);
 void upstream_tell_purge(struct upstream *u, const char *channel);
+void upstream_tell_revoked(struct upstream *u, const struct revocation *revocation);
 void upstream_tell_lease(struct upstream *u, bool confirmed);
 void upstream_tell_rerouted(struct upstream *u);
 
@@ -86,5 +87,7 @@ void rights_free(struct rights *r); /* may be NULL */
 int control_new(struct upstream *u, struct control **ret_control, struct error *err);
 void control_free(struct control *control); /* may be NULL */
 bool control_is_confirmed(const struct control *control);
+/* The list may still have a relay whose revocation was missed. The new one is on its way. */
+bool control_awaits_list(const struct control *control);
 
 #endif

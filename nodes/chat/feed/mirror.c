@@ -8,6 +8,7 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/common/json/members.h"
+#include "nodes/upstream/revocation.h"
 #include "views/text.h"
 
 METRIC_STATIC(gauge, mirrors_open, "weir_relay_chat_rooms", "Rooms that this relay follows.");
@@ -599,6 +600,21 @@ static void on_lease(void *data, bool confirmed)
     }
 }
 
+/* Relays further below follow: they get FEED_OUTDATED, and FEED_LOST after a false position. */
+static void on_revoked(void *data, const struct revocation *revocation)
+{
+    struct mirrors *mirrors = data;
+    struct parent *parent = parent_find(&mirrors->parents, revocation->hop_id);
+    if (parent == NULL) {
+        return;
+    }
+    LIST_FOREACH(it, &parent->users)
+    {
+        outdate(list_entry(it, struct mirror, in_parent));
+    }
+    parent_end(parent);
+}
+
 int mirrors_start(struct chat *chat, struct error *err)
 {
     struct mirrors *mirrors = calloc(1, sizeof(*mirrors));
@@ -620,8 +636,8 @@ int mirrors_start(struct chat *chat, struct error *err)
                                         .behind = on_parent_behind,
                                         .ended = on_parent_ended};
     parents_init(&mirrors->parents);
-    mirrors->listener =
-        (struct upstream_listener){.data = mirrors, .lease = on_lease, .rerouted = on_rerouted};
+    mirrors->listener = (struct upstream_listener){
+        .data = mirrors, .revoked = on_revoked, .lease = on_lease, .rerouted = on_rerouted};
     upstream_listen(chat_upstream(chat), &mirrors->listener);
     chat->mirrors = mirrors;
     return 0;

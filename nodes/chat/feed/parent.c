@@ -52,7 +52,7 @@ bool parents_distrust(const struct parents *parents, uint64_t hop_id)
     return false;
 }
 
-static void parent_end(struct parent *p)
+void parent_end(struct parent *p)
 {
     list_remove(&p->link);
     if (p->call != NULL) {
@@ -139,16 +139,25 @@ static void on_dialled(void *data, int status, struct env_stream *socket, const 
     frame_stream_start(p->stream, early, n);
 }
 
-struct parent *parent_get(struct parents *parents, const struct upstream_hop *hop)
+struct parent *parent_find(struct parents *parents, uint64_t hop_id)
 {
     LIST_FOREACH(it, &parents->all)
     {
         struct parent *p = list_entry(it, struct parent, link);
-        if (p->hop.id == hop->id) {
+        if (p->hop.id == hop_id) {
             return p;
         }
     }
-    struct parent *p = malloc(sizeof(*p));
+    return NULL;
+}
+
+struct parent *parent_get(struct parents *parents, const struct upstream_hop *hop)
+{
+    struct parent *p = parent_find(parents, hop->id);
+    if (p != NULL) {
+        return p;
+    }
+    p = malloc(sizeof(*p));
     if (p == NULL) {
         return NULL;
     }

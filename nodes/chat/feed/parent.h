@@ -51,6 +51,10 @@ void parents_init(struct parents *parents);
 void parents_tick(struct parents *parents);
 /* Ends all parents without blaming their hops. */
 void parents_close(struct parents *parents);
+/* The same for one. */
+void parent_end(struct parent *parent);
+/* NULL: there is no feed from this hop. */
+struct parent *parent_find(struct parents *parents, uint64_t hop_id);
 /* Connects if necessary. NULL: that is not possible now. */
 struct parent *parent_get(struct parents *parents, const struct upstream_hop *hop);
 /* The hop has refused a room, or is behind. Its feed stays open. */

@@ -38,12 +38,6 @@ METRIC_STATIC(counter, answers_sent, "weir_relay_chat_answers_total",
 
 #define PROTECTED "this room is protected, and only nodes and trusted relays serve it"
 
-/* As watcher_name_child has found it. */
-struct child {
-    bool is_named;
-    char name[RELAY_NAME_MAX + 1];
-};
-
 struct feeds {
     struct chat *chat;
     struct list all;
@@ -52,7 +46,7 @@ struct feeds {
     unsigned behind_beats;
     struct relay_handle arriving; /* of the connection that is handed over */
     bool is_node_arriving;
-    struct child arriving_child;
+    char arriving_credential[WATCHER_CREDENTIAL_SIZE];
 };
 
 struct feed {
@@ -63,7 +57,7 @@ struct feed {
     struct list congested; /* waits for the stream to drain */
     unsigned silent_beats;
     struct relay_handle relay; /* on a node */
-    struct child child;
+    char credential[WATCHER_CREDENTIAL_SIZE];
     bool is_to_node;
     uint64_t beat_ns; /* of the last one sent */
 };
@@ -167,8 +161,7 @@ static bool send_event(void *data, const struct room_event *event)
 /* Precedes all that a follower gets. False: it may not carry the room. */
 static bool tell_audience(struct follower *f, bool is_protected)
 {
-    const struct child *child = &f->feed->child;
-    if (is_protected && !(child->is_named && watcher_trusts_child(chat_of(f)->node, child->name))) {
+    if (is_protected && !watcher_trusts_child(chat_of(f)->node, f->feed->credential)) {
         return false;
     }
     if (f->knows_protection != is_protected) {
@@ -500,11 +493,13 @@ static bool is_beat_due(const struct feed *feed)
            env_now_ns(feeds->chat->env) / NODE_BEAT_NS != feed->beat_ns / NODE_BEAT_NS;
 }
 
-/* A relay does not ask: a revoked child loses its lease, and its protected rooms at once. */
 static bool is_revoked(const struct feed *feed)
 {
     const struct node *node = feed->feeds->chat->node;
-    return node->upstream == NULL && !relays_still_valid(node->relays, &feed->relay);
+    if (node->upstream != NULL) {
+        return !watcher_knows_child(node, feed->credential);
+    }
+    return !relays_still_valid(node->relays, &feed->relay);
 }
 
 static void on_beat(struct env_timer *timer)
@@ -558,7 +553,7 @@ static void on_upgraded(void *data, struct env_stream *socket, const uint8_t *ea
     }
     feed->feeds = feeds;
     feed->relay = feeds->arriving;
-    feed->child = feeds->arriving_child;
+    memcpy(feed->credential, feeds->arriving_credential, sizeof(feed->credential));
     feed->is_to_node = feeds->is_node_arriving;
     list_init(&feed->congested);
     list_push_back(&feeds->all, &feed->link);
@@ -593,12 +588,12 @@ static void on_request(void *data, struct http_exchange *ex)
                chat->source->health(chat) == SOURCE_CUT_OFF) {
         http_respond_text(ex, 503, "rooms cannot be followed here now");
     } else {
-        struct child *child = &chat->feeds->arriving_child;
-        child->is_named = watcher_name_child(chat->node, ex, child->name);
+        watcher_child_credential(chat->node, ex, chat->feeds->arriving_credential);
         chat->feeds->arriving = relay;
         chat->feeds->is_node_arriving =
             upstream_token_names_node(http_header(ex, LINK_TOKEN_HEADER));
-        http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\n", on_upgraded, chat->feeds);
+        http_upgrade(ex, "Upgrade: " FEED_PROTOCOL "\r\nConnection: Upgrade\r\n", on_upgraded,
+                     chat->feeds);
     }
 }
 

@@ -1,14 +1,15 @@
 #include "nodes/common/audience/watcher.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "nodes/common/relays/relays.h"
-#include "nodes/upstream/control.h"
+#include "nodes/upstream/parents.h"
 #include "nodes/upstream/rights.h"
 #include "nodes/upstream/siblings.h"
-#include "nodes/upstream/ticket.h"
+#include "views/accounts/relays.h"
 
 #define DAY_MS 86400000
 
@@ -77,44 +78,48 @@ void watcher_ticket_of_login(const struct node *node, const char *channel, const
 
 /* --- Relays --- */
 
-static bool name_child_of_relay(struct upstream *upstream, const struct http_exchange *ex,
-                                char ret_name[RELAY_NAME_MAX + 1])
+static const char *credential_of(const struct node *node, const struct http_exchange *ex)
 {
-    char name[CONFIG_NAME_MAX] = "";
-    const char *ticket = http_header(ex, TICKET_HEADER);
-    if (!upstream_is_downstream(upstream, ex)) {
-        return false;
+    if (node->upstream != NULL) {
+        const char *ticket = http_header(ex, TICKET_HEADER);
+        return ticket != NULL && !upstream_is_from_sibling(ex) ? ticket : "";
     }
-    if (!upstream_is_from_sibling(ex) && (ticket == NULL || !ticket_child(ticket, name))) {
-        return false;
-    }
-    (void)snprintf(ret_name, RELAY_NAME_MAX + 1, "%.*s", RELAY_NAME_MAX, name);
-    return true;
+    char name[RELAY_NAME_MAX + 1];
+    const char *token = http_header(ex, UPSTREAM_TOKEN_HEADER);
+    return token != NULL && account_relay_token_name(token, name) ? token : "";
 }
 
-bool watcher_name_child(const struct node *node, const struct http_exchange *ex,
-                        char ret_name[RELAY_NAME_MAX + 1])
+void watcher_child_credential(const struct node *node, const struct http_exchange *ex,
+                              char ret_credential[WATCHER_CREDENTIAL_SIZE])
+{
+    const char *credential = credential_of(node, ex);
+    assert(strlen(credential) < WATCHER_CREDENTIAL_SIZE); /* it was found valid */
+    memcpy(ret_credential, credential, strlen(credential) + 1);
+}
+
+bool watcher_child_asks_itself(const struct node *node, const struct http_exchange *ex)
 {
     struct relay_handle handle;
-    if (node->upstream != NULL) {
-        return name_child_of_relay(node->upstream, ex, ret_name);
-    }
-    if (!relays_identify_link(node->relays, ex, &handle)) {
-        return false;
-    }
-    memcpy(ret_name, handle.name, sizeof(handle.name));
-    return true;
+    return node->upstream != NULL || relays_identify_link(node->relays, ex, &handle);
 }
 
-bool watcher_trusts_child(const struct node *node, const char *name)
+/* NULL: the credential has ended. */
+static const struct relay_entry *find_child(const struct node *node, const char *credential)
 {
-    if (name[0] == '\0') {
+    return node->upstream != NULL ? upstream_child(node->upstream, credential)
+                                  : relays_find_by_token(node->relays, credential);
+}
+
+bool watcher_knows_child(const struct node *node, const char *credential)
+{
+    return credential[0] == '\0' || find_child(node, credential) != NULL;
+}
+
+bool watcher_trusts_child(const struct node *node, const char *credential)
+{
+    if (credential[0] == '\0') {
         return true;
     }
-    if (node->upstream == NULL) {
-        return relays_trusts_name(node->relays, name);
-    }
-    const struct relay_entry *child =
-        relay_list_find(control_relays(upstream_control(node->upstream)), name);
+    const struct relay_entry *child = find_child(node, credential);
     return child != NULL && child->trusted;
 }

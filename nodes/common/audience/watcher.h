@@ -4,10 +4,11 @@
 #define NODES_COMMON_AUDIENCE_WATCHER_H
 
 #include "nodes/common/audience/right.h"
-#include "nodes/upstream/relay_list.h"
+#include "nodes/upstream/ticket.h"
 #include "views/accounts/accounts.h"
 
-#define WATCHER_CHECK_MS 1000
+#define WATCHER_CHECK_MS        1000
+#define WATCHER_CREDENTIAL_SIZE TICKET_TEXT_MAX
 
 enum watcher_verdict {
     WATCHER_REFUSED,
@@ -25,11 +26,16 @@ void watcher_ticket_of_login(const struct node *node, const char *channel, const
                              const uint8_t token_hash[ACCOUNT_HASH_SIZE],
                              char ret_ticket[WATCH_TICKET_SIZE]);
 
-/* The relay that asks for itself; "": a sibling, a process in front of this node, or a node. False:
- * the request comes from none of them. */
-bool watcher_name_child(const struct node *node, const struct http_exchange *ex,
-                        char ret_name[RELAY_NAME_MAX + 1]);
-/* True while the child of that name may carry protected channels. */
-bool watcher_trusts_child(const struct node *node, const char *name);
+/* The token or ticket of the relay that has sent the request; "": a sibling, a process in front of
+ * this node, or a node. A link keeps it, because a new relay can get a revoked one's name. The
+ * request must be from one of these. */
+void watcher_child_credential(const struct node *node, const struct http_exchange *ex,
+                              char ret_credential[WATCHER_CREDENTIAL_SIZE]);
+/* False when such a request may be one that the child forwards for a viewer. */
+bool watcher_child_asks_itself(const struct node *node, const struct http_exchange *ex);
+/* False once the child is revoked. At a relay, also while it is not listed. */
+bool watcher_knows_child(const struct node *node, const char *credential);
+/* True while the child may carry protected channels. */
+bool watcher_trusts_child(const struct node *node, const char *credential);
 
 #endif

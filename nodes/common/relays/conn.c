@@ -154,7 +154,7 @@ static json_t *welcome_of(const struct relay_conn *conn)
     } else {
         welcome = json_object();
     }
-    if (!purges_describe(r, welcome)) {
+    if (!purges_describe(conn, welcome)) {
         json_decref(welcome);
         return NULL;
     }

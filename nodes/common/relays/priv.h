@@ -32,6 +32,7 @@ struct relay {
     int64_t seen_us;              /* when it last had a link */
     unsigned n_conns;             /* to this node */
     size_t held_bytes;            /* by those links, at the last check */
+    bool has_lost_trust;          /* its open requests have not been ended yet */
 
     /* reach.c: this node's checks of its public address */
     enum reach reach;
@@ -55,6 +56,9 @@ struct purge {
     char channel[NAME_LEN_MAX + 1]; /* "": all */
     int64_t at_us;
     int64_t offset; /* of a CachePurge record; else negative */
+    /* Of a revocation; else NULL. */
+    json_t *revoked;       /* the relay's entry */
+    json_t *regions_below; /* as keys */
 };
 
 /* What another node has said about its links. */
@@ -85,6 +89,10 @@ struct node_relays {
     size_t n;
     const char *front_token; /* NULL: none */
     bool outdated;           /* `all` differs from the view */
+    bool has_loaded;
+
+    /* revocations.c */
+    struct env_defer request_check;
 
     /* rounds.c */
     struct confirmation confirmation;
@@ -134,6 +142,10 @@ struct relay *tokens_find(const struct node_relays *relays, const char *name);
 struct relay *tokens_find_valid(struct node_relays *relays, const struct relay_handle *handle);
 void tokens_set_gate(struct node_relays *relays);
 
+/* --- revocations.c */
+/* `all` has just replaced these `n` relays. */
+void revocations_apply(struct node_relays *relays, const struct relay *before, size_t n);
+
 /* --- rounds.c */
 /* Confirms this node soon. */
 void rounds_request(void *relays);
@@ -143,10 +155,13 @@ void rounds_stop(struct node_relays *relays);
 /* Call purges_stop also after a failure. */
 int purges_start(struct node_relays *relays, struct error *err);
 void purges_all(struct node_relays *relays);
+/* Takes ownership of `regions_below`. NULL (out of memory) purges everything. */
+void purges_revoke(struct node_relays *relays, const struct relay_entry *revoked,
+                   json_t *regions_below);
 void purges_tend(struct node_relays *relays);
 void purges_stop(struct node_relays *relays);
 /* Adds the recent ones to the head of LINK_WELCOME. False: out of memory. */
-bool purges_describe(const struct node_relays *relays, json_t *welcome);
+bool purges_describe(const struct relay_conn *conn, json_t *welcome);
 
 /* --- conn.c */
 void conns_on_request(void *relays, struct http_exchange *ex);

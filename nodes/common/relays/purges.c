@@ -16,15 +16,28 @@
 /* A relay that has missed older ones has lost its lease too. */
 #define KEEP_US ((int64_t)CONFIRMATION_LEASE_US * 3 / 2)
 
-/* `name` is a channel or a user, and ends at a dot. "": all. */
-static void purge_at(struct node_relays *r, const char *name, int64_t offset)
+static void purge_close(struct purge *p)
+{
+    json_decref(p->revoked);
+    json_decref(p->regions_below);
+}
+
+/* It may replace the oldest one. */
+static struct purge *purge_add(struct node_relays *r, int64_t offset)
 {
     struct purge *p = &r->purges[r->n_purges % PURGES_KEPT];
     if (r->n_purges++ >= PURGES_KEPT) {
-        r->purges_known_us = p->at_us + 1;
+        r->purges_known_us = MAX(r->purges_known_us, p->at_us + 1);
     }
-    p->at_us = relays_now_us(r);
-    p->offset = offset;
+    purge_close(p);
+    *p = (struct purge){.at_us = relays_now_us(r), .offset = offset};
+    return p;
+}
+
+/* `name` is a channel or a user, and ends at a dot. "": all. */
+static void purge_at(struct node_relays *r, const char *name, int64_t offset)
+{
+    struct purge *p = purge_add(r, offset);
     (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
     if (!list_empty(&r->conns)) {
         conns_tell_all(r, LINK_PURGE, json_pack("{s:s}", "channel", p->channel));
@@ -44,17 +57,57 @@ void purges_all(struct node_relays *r)
     purge(r, "");
 }
 
-bool purges_describe(const struct node_relays *r, json_t *welcome)
+/* `receiver` NULL: a process in front of this node. */
+static bool is_below(const struct purge *p, const struct relay *receiver)
 {
+    return receiver != NULL && json_object_get(p->regions_below, receiver->entry.region) != NULL;
+}
+
+static bool concerns(const struct purge *p, const struct relay *receiver)
+{
+    if (p->revoked == NULL || receiver == NULL || is_below(p, receiver)) {
+        return true;
+    }
+    const char *region = json_string_value(json_object_get(p->revoked, "region"));
+    return strcmp(region, receiver->entry.region) == 0;
+}
+
+/* A relay that does not know `revoked` purges all channels. NULL: out of memory. */
+static json_t *purge_json(const struct purge *p, const struct relay *receiver)
+{
+    return json_pack("{s:s, s:O*, s:o*}", "channel", p->channel, "revoked", p->revoked, "above",
+                     is_below(p, receiver) ? json_true() : NULL);
+}
+
+void purges_revoke(struct node_relays *r, const struct relay_entry *revoked, json_t *regions_below)
+{
+    struct purge *p = purge_add(r, -1);
+    p->regions_below = regions_below;
+    p->revoked = regions_below != NULL ? relay_entry_json(revoked) : NULL;
+    LIST_FOREACH(it, &r->conns)
+    {
+        const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
+        const struct relay *receiver = tokens_find(r, conn->handle.name);
+        if (conn->greeted && concerns(p, receiver)) {
+            link_send(conn->link, LINK_PURGE, purge_json(p, receiver));
+        }
+    }
+}
+
+bool purges_describe(const struct relay_conn *conn, json_t *welcome)
+{
+    const struct node_relays *r = conn->relays;
+    const struct relay *receiver = tokens_find(r, conn->handle.name);
     int64_t now_us = relays_now_us(r);
     int64_t known_us = MIN(now_us - r->purges_known_us, KEEP_US);
     json_t *list = json_array();
     bool failed = false;
     for (uint64_t i = 0; i < MIN(r->n_purges, PURGES_KEPT); i++) {
         const struct purge *p = &r->purges[i];
-        if (now_us - p->at_us <= known_us) {
-            json_t *item = json_pack("{s:s, s:I}", "channel", p->channel, "age_ms",
-                                     (json_int_t)((now_us - p->at_us) / 1000));
+        if (now_us - p->at_us <= known_us && concerns(p, receiver)) {
+            json_t *item = purge_json(p, receiver);
+            json_t *age_ms = json_integer((now_us - p->at_us) / 1000);
+            failed |= json_object_set_new(item, "age_ms", age_ms) != 0;
             failed |= json_array_append_new(list, item) != 0;
         }
     }
@@ -181,4 +234,7 @@ void purges_stop(struct node_relays *r)
     views_unlisten(&r->lifecycle);
     views_unlisten(&r->private);
     purge_copies_free(r->copies);
+    for (uint64_t i = 0; i < MIN(r->n_purges, PURGES_KEPT); i++) {
+        purge_close(&r->purges[i]);
+    }
 }

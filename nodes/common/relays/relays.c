@@ -82,6 +82,7 @@ void relays_stop(struct node_relays *r)
     r->is_stopping = true;
     conns_close_all(r);
     confirmation_close(&r->confirmation);
+    env_defer_cancel(&r->request_check);
     rounds_stop(r);
     purges_stop(r);
     reach_stop(r);

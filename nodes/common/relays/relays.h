@@ -47,8 +47,8 @@ bool relays_identify_link(struct node_relays *relays, const struct http_exchange
 bool relays_still_valid(struct node_relays *relays, const struct relay_handle *handle);
 /* True while it may carry protected channels. Nodes and their processes always may. */
 bool relays_trusts(struct node_relays *relays, const struct relay_handle *handle);
-/* The same for a relay of this name. */
-bool relays_trusts_name(struct node_relays *relays, const char *name);
+/* NULL: it is revoked, or no relay's token. Valid until the loop's next turn. */
+const struct relay_entry *relays_find_by_token(struct node_relays *relays, const char *token);
 /* True while a quorum has confirmed this node within the lease. Regular calls keep that fresh. */
 bool relays_node_is_current(struct node_relays *relays);
 /* False when the confirmation is due for renewal. With regular calls of the function above, that

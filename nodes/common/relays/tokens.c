@@ -8,6 +8,8 @@
 
 #include "base/grow.h"
 #include "net/http/relayed.h"
+#include "net/http/streamed.h"
+#include "nodes/common/authorised.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/relays/priv.h"
 #include "nodes/upstream/to_homes.h"
@@ -60,17 +62,6 @@ static int load_relay(void *data, const Weir__RelayAdd *m)
     return 0;
 }
 
-static bool has_any_lost_trust(const struct node_relays *r, const struct relay *before, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        const struct relay *now = tokens_find(r, before[i].entry.name);
-        if (before[i].entry.trusted && (now == NULL || !now->entry.trusted)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void tokens_refresh(struct node_relays *r)
 {
     struct loading l = {.relays = r};
@@ -91,8 +82,10 @@ void tokens_refresh(struct node_relays *r)
     r->outdated = false;
     conns_check(r);
     presence_update(r);
-    if (has_any_lost_trust(r, before, n_before)) {
-        purges_all(r); /* after the list, so that its parents refuse its new links */
+    revocations_apply(r, before, n_before); /* after the list, so that relays choose other hops */
+    if (!r->has_loaded) {                   /* earlier revocations have left no purge here */
+        r->has_loaded = true;
+        r->purges_known_us = relays_now_us(r);
     }
     free(before);
 }
@@ -145,12 +138,6 @@ bool relays_trusts(struct node_relays *r, const struct relay_handle *handle)
     return relay != NULL ? relay->entry.trusted : handle->name[0] == '\0';
 }
 
-bool relays_trusts_name(struct node_relays *r, const char *name)
-{
-    const struct relay *relay = tokens_find(r, name);
-    return relay != NULL && relay->entry.trusted;
-}
-
 static bool identify(struct node_relays *r, const char *token, struct relay_handle *ret_handle)
 {
     if (token == NULL) {
@@ -162,6 +149,13 @@ static bool identify(struct node_relays *r, const char *token, struct relay_hand
     }
     ret_handle->name[0] = '\0';
     return is_front_token(r, ret_handle->hash) || upstream_is_node_token(r->node->config, token);
+}
+
+const struct relay_entry *relays_find_by_token(struct node_relays *r, const char *token)
+{
+    struct relay_handle handle;
+    const struct relay *relay = identify(r, token, &handle) ? tokens_find(r, handle.name) : NULL;
+    return relay != NULL ? &relay->entry : NULL;
 }
 
 bool relays_identify_link(struct node_relays *r, const struct http_exchange *ex,
@@ -216,41 +210,73 @@ static bool is_valid(void *data, const char *token)
     return identify(data, token, &handle);
 }
 
-static void refuse(struct http_exchange *ex, int status, const char *message)
+static void respond_with_json(struct http_exchange *ex, int status, const char *reason)
 {
     char json[160];
-    (void)snprintf(json, sizeof(json),
-                   "{\"error\":\"relay_token\",\"message\":\"" UPSTREAM_TOKEN_HEADER ": %s\"}",
-                   message);
+    (void)snprintf(json, sizeof(json), "{\"error\":\"relay_token\",\"message\":\"%s\"}", reason);
     http_respond(ex, status, "application/json", "Cache-Control: no-store\r\n",
                  http_body_copy(json, strlen(json)));
 }
 
-/* True: the token can never become valid, and the request is answered. */
+static void refuse(const struct node_relays *r, struct http_exchange *ex, int status,
+                   const char *reason)
+{
+    node_refuse_secret(r->node, ex, (struct wrong_secret){reason, status, respond_with_json});
+}
+
+/* True: the token can never become valid, and the request is refused. */
 static bool refuse_for_good(const struct node_relays *r, struct http_exchange *ex)
 {
     const char *token = http_header(ex, UPSTREAM_TOKEN_HEADER);
     char name[RELAY_NAME_MAX + 1];
     if (!account_relay_token_name(token, name)) {
-        refuse(ex, 401, "this is no token of a relay");
+        refuse(r, ex, 401, UPSTREAM_TOKEN_HEADER ": this is no token of a relay");
         return true;
     }
     if (accounts_relay_was_revoked(r->node->views, token)) {
         bool is_link = strcmp(http_path(ex), LINK_PATH) == 0;
-        refuse(ex, is_link ? LINK_STATUS_REVOKED : 401, "this token was revoked");
+        refuse(r, ex, is_link ? LINK_STATUS_REVOKED : 401,
+               UPSTREAM_TOKEN_HEADER ": this token was revoked");
         return true;
     }
     return false;
 }
 
-static void check_again(void *data, struct http_exchange *ex)
+/* For a request with a valid token. False: it is refused. */
+static bool check_link(struct node_relays *r, struct http_exchange *ex)
 {
-    tokens_refresh(data);
+    const char *repeated = http_header(ex, LINK_TOKEN_HEADER);
+    if (repeated != NULL && strcmp(repeated, http_header(ex, UPSTREAM_TOKEN_HEADER)) != 0) {
+        http_ignore_viewer(ex);
+        refuse(r, ex, 401, LINK_TOKEN_HEADER ": this is not the sender's token");
+        return false;
+    }
+    /* Relays forward no upgrade. A chat connection would keep its false address after a revocation. */
+    if (http_request_head(ex)->upgrade && http_is_proxied(ex) && relays_sender(r, ex) != NULL) {
+        http_ignore_viewer(ex);
+    }
+    return true;
+}
+
+static void check_again(void *data, struct http_exchange *ex, bool is_confirmed)
+{
+    struct node_relays *r = data;
+    if (!is_confirmed) { /* the wait was its delay */
+        (void)auth_failed(r->node->auth, "http", http_peer(ex),
+                          UPSTREAM_TOKEN_HEADER ": this node knows no such token");
+        confirmation_refuse(ex);
+        return;
+    }
+    tokens_refresh(r);
     http_check_token(ex);
-    if (http_is_relayed(ex)) {
+    if (!http_is_relayed(ex)) {
+        if (!refuse_for_good(r, ex)) {
+            refuse(r, ex, 401, UPSTREAM_TOKEN_HEADER ": this site knows no such token");
+        }
+    } else if (http_is_unread(ex)) {
+        confirmation_refuse(ex);
+    } else if (check_link(r, ex)) {
         http_continue(ex);
-    } else if (!refuse_for_good(data, ex)) {
-        refuse(ex, 401, "this site knows no such token");
     }
 }
 
@@ -292,8 +318,11 @@ static bool admit(void *data, struct http_exchange *ex)
     }
     if (!http_is_relayed(ex)) {
         if (!refuse_for_good(r, ex)) { /* it may have been added a moment ago */
-            confirmation_hold(&r->confirmation, ex, relays_now_us(r), check_again);
+            confirmation_await(&r->confirmation, ex, relays_now_us(r), check_again, r);
         }
+        return false;
+    }
+    if (!check_link(r, ex)) {
         return false;
     }
     if (home_is_forwarded(r->node, ex)) {

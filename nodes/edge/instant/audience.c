@@ -18,7 +18,7 @@ METRIC_STATIC(gauge, relays_gauge, "weir_edge_instant_relays",
 
 #define LINGER_MS     3000 /* of a source without viewers */
 #define COUNT_MS      2000
-#define CHECK_MS      500  /* whether the channel is protected */
+#define CHECK_MS      500  /* whether the channel is protected, and whether relays are revoked */
 #define UNDECIDED_MS  3000 /* without a result, a viewer is sent elsewhere */
 #define WRITES_PER_MS 8    /* of a process, until the pause reaches its limit */
 #define PAUSE_MS_MAX  125
@@ -35,7 +35,7 @@ struct audience {
     int64_t successor_ms;             /* when it was opened */
     struct list viewers, relays, waiting;
     struct env_timer poll, write;
-    int64_t written_ms, counted_ms, checked_ms, used_ms, notified_ms;
+    int64_t written_ms, counted_ms, checked_ms, relays_checked_ms, used_ms, notified_ms;
     enum instant_state notified; /* the state that relays know */
     bool is_unknown;
     bool is_protected;
@@ -146,7 +146,7 @@ static void write_paced(struct audience *a, int64_t now_ms)
 
 static void check_relay(struct audience_member *m)
 {
-    m->is_admitted = m->child != NULL && watcher_trusts_child(m->audience->all->node, m->child);
+    m->is_admitted = m->asks_itself && watcher_trusts_child(m->audience->all->node, m->credential);
     if (!m->is_admitted) {
         ws_close(m->conn, INSTANT_CLOSE_OFF,
                  "this channel is protected, and the relay is not trusted");
@@ -223,8 +223,23 @@ static void read_protection(struct audience *a, int64_t now_ms)
     note_protection(a, now_ms);
 }
 
+static void close_revoked(struct audience *a, int64_t now_ms)
+{
+    a->relays_checked_ms = now_ms;
+    LIST_FOREACH(it, &a->relays)
+    {
+        struct audience_member *m = list_entry(it, struct audience_member, link);
+        if (!watcher_knows_child(a->all->node, m->credential)) {
+            ws_close(m->conn, INSTANT_CLOSE_ELSEWHERE, "the relay is revoked, or is not listed");
+        }
+    }
+}
+
 static void check_rights(struct audience *a, int64_t now_ms)
 {
+    if (now_ms - a->relays_checked_ms >= CHECK_MS) {
+        close_revoked(a, now_ms);
+    }
     if (now_ms - a->checked_ms >= CHECK_MS) {
         read_protection(a, now_ms);
     }

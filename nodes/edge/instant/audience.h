@@ -30,8 +30,9 @@ struct audiences {
 struct audience_member {
     struct ws_conn *conn;
     bool is_relay;
-    const char *ticket; /* of a viewer; may be "" */
-    const char *child;  /* a relay's name, as in watcher_name_child; NULL: unknown */
+    bool asks_itself;       /* as in watcher_child_asks_itself */
+    const char *ticket;     /* of a viewer; may be "" */
+    const char *credential; /* of a relay, as in watcher_child_credential */
     uint64_t person;
     struct list link;
     struct audience *audience; /* NULL: it has ended */

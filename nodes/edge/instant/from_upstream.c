@@ -10,7 +10,7 @@
 #include "net/ws_client.h"
 #include "nodes/edge/instant/protocol.h"
 #include "nodes/edge/instant/source.h"
-#include "nodes/upstream/upstream.h"
+#include "nodes/upstream/revocation.h"
 
 METRIC_STATIC(gauge, links_gauge, "weir_relay_instant_links",
               "Renditions that this relay receives in instant mode.");
@@ -228,6 +228,14 @@ static void on_purge(void *data, const char *channel)
     dial(u);
 }
 
+static void on_revoked(void *data, const struct revocation *revocation)
+{
+    struct from_upstream *u = data;
+    if (revocation_affects(revocation, u->source.channel)) {
+        on_purge(u, NULL);
+    }
+}
+
 static void on_lease(void *data, bool confirmed)
 {
     struct from_upstream *u = data;
@@ -274,11 +282,15 @@ struct instant_source *instant_from_upstream(struct node *node, const struct edg
     if (u == NULL) {
         return NULL;
     }
-    *u = (struct from_upstream){
-        .source = {.ops = &ops, .node = node},
-        .upstream = upstream,
-        .listener = {.data = u, .purge = on_purge, .lease = on_lease, .rerouted = on_rerouted},
-        .state = upstream_is_confirmed(upstream) ? INSTANT_OPENING : INSTANT_UNCONFIRMED};
+    *u = (struct from_upstream){.source = {.ops = &ops, .node = node},
+                                .upstream = upstream,
+                                .listener = {.data = u,
+                                             .purge = on_purge,
+                                             .revoked = on_revoked,
+                                             .lease = on_lease,
+                                             .rerouted = on_rerouted},
+                                .state = upstream_is_confirmed(upstream) ? INSTANT_OPENING
+                                                                         : INSTANT_UNCONFIRMED};
     instant_source_init(&u->source, path);
     upstream_listen(u->upstream, &u->listener);
     metric_add(links_gauge, 1);

@@ -1,5 +1,6 @@
 #include "nodes/edge/instant/instant.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -15,7 +16,12 @@
 #define UNREAD_MAX       (256u << 20)
 #define PATIENCE_S       5
 #define PING_INTERVAL_MS 10000
-#define CHILD_MARK       '+' /* in a note, before the name of a relay, which may be empty */
+/* In a relay's note, before its credential: whether it has asked for itself. */
+#define MARK_ITSELF    '+'
+#define MARK_FORWARDED '-'
+#define NOTE_SIZE      (1 + WATCHER_CREDENTIAL_SIZE)
+
+static_assert(WATCH_TICKET_SIZE <= NOTE_SIZE, "a viewer's note is its ticket");
 
 /* Viewers and relays have a server each, so that limits for viewers never refuse a relay. */
 struct server {
@@ -24,7 +30,7 @@ struct server {
     struct ws_server *ws; /* NULL until its first connection: it has tables for all descriptors */
     /* Of the connection that is handed over. */
     char peer[80];
-    char note[WATCH_TICKET_SIZE]; /* a viewer's ticket, or as note_child writes it */
+    char note[NOTE_SIZE]; /* a viewer's ticket, or as note_child writes it */
 };
 
 struct instant {
@@ -69,8 +75,9 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
     m->person = person_at(c);
     if (!m->is_relay) {
         m->ticket = ws_note(c);
-    } else if (ws_note(c)[0] == CHILD_MARK) {
-        m->child = ws_note(c) + 1;
+    } else {
+        m->asks_itself = ws_note(c)[0] == MARK_ITSELF;
+        m->credential = ws_note(c) + 1;
     }
     audience_join(a, m);
     return 0;
@@ -172,13 +179,11 @@ static void on_decided(void *data, struct http_exchange *ex, enum instant_state 
     }
 }
 
-/* False, and "": the request is not that of a relay itself. */
-static bool note_child(const struct node *node, const struct http_exchange *ex,
-                       char ret_note[WATCH_TICKET_SIZE])
+static void note_child(const struct node *node, const struct http_exchange *ex,
+                       char ret_note[NOTE_SIZE])
 {
-    bool is_named = watcher_name_child(node, ex, ret_note + 1);
-    ret_note[0] = is_named ? CHILD_MARK : '\0';
-    return is_named;
+    ret_note[0] = watcher_child_asks_itself(node, ex) ? MARK_ITSELF : MARK_FORWARDED;
+    watcher_child_credential(node, ex, ret_note + 1);
 }
 
 /* A node knows at once what is protected. A relay learns it from its source. */
@@ -191,14 +196,15 @@ static bool is_known_as_protected(const struct node *node, const char *channel)
 static bool may_open(struct instant *in, struct http_exchange *ex, const char *channel)
 {
     const struct node *node = in->audiences.node;
-    char note[WATCH_TICKET_SIZE];
+    char note[NOTE_SIZE];
     if (!is_known_as_protected(node, channel)) {
         return true;
     }
     if (viewers_is_viewer(node, ex)) {
         return door_admits(&in->door, ex, channel);
     }
-    if (!note_child(node, ex, note) || !watcher_trusts_child(node, note + 1)) {
+    note_child(node, ex, note);
+    if (note[0] != MARK_ITSELF || !watcher_trusts_child(node, note + 1)) {
         edge_error(ex, INSTANT_STATUS_OFF,
                    "this channel is protected, and this relay is not trusted\n");
         return false;
@@ -232,7 +238,7 @@ static void accept_relay(struct instant *in, struct http_exchange *ex)
     if (node->upstream == NULL && is_off(node)) {
         refuse_off(ex);
     } else {
-        (void)note_child(node, ex, in->relays.note);
+        note_child(node, ex, in->relays.note);
         hand_over(&in->relays, ex);
     }
 }

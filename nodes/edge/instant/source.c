@@ -79,13 +79,15 @@ int instant_source_take(struct instant_source *s, const struct wire_frame *frame
     if (s->expected != s->ring.head && !is_stored_at(s, s->expected, bytes, frame->size)) {
         /* Any other picture would depend on one that viewers lack. */
         s->expected = chunk.key ? find(s, bytes, frame->size) : INSTANT_NO_KEY;
+        if (chunk.key && s->is_withdrawn) {
+            ring_trim(&s->ring, s->expected);
+        }
     }
     if (s->expected == INSTANT_NO_KEY) {
         return 0;
     }
-    if (s->is_withdrawn) {
+    if (s->expected + 1 >= s->ring.head) { /* false pictures may follow a true key frame */
         s->is_withdrawn = false;
-        ring_trim(&s->ring, s->expected);
     }
     if (s->expected++ < s->ring.head) {
         return 0;

@@ -76,7 +76,7 @@ void instant_source_init(struct instant_source *s, const struct edge_path *path)
 void instant_source_close(struct instant_source *s);
 /* A new link begins. It starts with a key frame, and may repeat pictures that the ring has. */
 void instant_source_relink(struct instant_source *s);
-/* The ring may hold cut pictures. Only those from the next link's first one on stay. */
+/* The ring may hold cut or false pictures. Only those that the next link repeats stay. */
 void instant_source_withdraw(struct instant_source *s);
 /* Stores a message of the link, unless the ring has it. WEIR_EPROTO, WEIR_ENOMEM. */
 int instant_source_take(struct instant_source *s, const struct wire_frame *frame,

@@ -4,6 +4,7 @@
 
 #include "base/metrics.h"
 #include "nodes/relay/cache/cache_priv.h"
+#include "nodes/upstream/revocation.h"
 
 #define WAITER_BYTES 1024 /* about what the server keeps of a request, without its text */
 /* Outdated playlists that one request waits out. */
@@ -400,6 +401,14 @@ static void drop_all(struct cache *cache, struct list *waiters)
     }
 }
 
+static void serve_all_again(struct cache *cache, struct list *waiters)
+{
+    while (!list_empty(waiters)) {
+        const struct client client = take_first(waiters);
+        serve_again(cache, &client);
+    }
+}
+
 static void on_purge(void *data, const char *name)
 {
     struct cache *cache = data;
@@ -411,10 +420,24 @@ static void on_purge(void *data, const char *name)
     } else if (channel != NULL) {
         drop_channel(cache, channel, &waiters);
     }
-    while (!list_empty(&waiters)) {
-        const struct client client = take_first(&waiters);
-        serve_again(cache, &client);
+    serve_all_again(cache, &waiters);
+}
+
+static void on_revoked(void *data, const struct revocation *revocation)
+{
+    struct cache *cache = data;
+    struct list waiters;
+    list_init(&waiters);
+    MAP_FOREACH(it, &cache->channels)
+    {
+        struct cache_channel *channel = container_of(it, struct cache_channel, link);
+        if (revocation_affects(revocation, channel->name)) {
+            drop_channel(cache, channel, &waiters);
+        }
     }
+    /* After a false position, all true playlists would count as outdated. */
+    positions_clear(cache->options.positions);
+    serve_all_again(cache, &waiters);
 }
 
 static void on_lease(void *data, bool is_confirmed)
@@ -431,8 +454,8 @@ struct cache *cache_new(const struct cache_options *options)
         return NULL;
     }
     cache->options = *options;
-    cache->listener =
-        (struct upstream_listener){.data = cache, .purge = on_purge, .lease = on_lease};
+    cache->listener = (struct upstream_listener){
+        .data = cache, .purge = on_purge, .revoked = on_revoked, .lease = on_lease};
     list_init(&cache->recent);
     list_init(&cache->due_joins);
     list_init(&cache->unchecked);

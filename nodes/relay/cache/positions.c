@@ -72,3 +72,12 @@ struct cache_position positions_find(const struct positions *positions, uint64_t
                                    .msn = newest >> PART_BITS & ((1U << MSN_BITS) - 1),
                                    .part = (uint32_t)(newest & ((1U << PART_BITS) - 1))};
 }
+
+void positions_clear(struct positions *positions)
+{
+    for (size_t bucket = 0; bucket < POSITIONS_BUCKETS; bucket++) {
+        for (size_t i = 0; i < POSITIONS_WAYS; i++) {
+            positions->buckets[bucket][i].word = 0;
+        }
+    }
+}

@@ -34,5 +34,6 @@ void positions_advance(struct positions *positions, uint64_t rendition,
 /* Its msn and part are 0 when none is known. */
 struct cache_position positions_find(const struct positions *positions, uint64_t rendition,
                                      uint64_t broadcast, uint64_t now_ns);
+void positions_clear(struct positions *positions);
 
 #endif

@@ -99,8 +99,9 @@ void headers_put_request(const struct http_exchange *ex, bool with_secret, struc
 
 void headers_put_unchanged(const struct http_exchange *ex, struct bytes *out)
 {
-    static const char *const replaced[] = {"host", "expect", NULL};
+    static const char *const replaced[] = {"host", "expect", HTTP_RELAYED_SENDER, NULL};
     const struct http_head *head = http_request_head(ex);
+    bytes_printf(out, HTTP_RELAYED_SENDER ": %s\r\n", http_peer(ex));
     for (unsigned i = 0; i < head->n_fields; i++) {
         const char *name = head->text + head->fields[i].name;
         /* `Connection` may name the token. Without it, a node would see a local client. */

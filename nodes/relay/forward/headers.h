@@ -9,7 +9,7 @@
 void headers_put_viewer(const struct http_exchange *ex, struct bytes *out);
 /* The fields of a viewer's request. Of the cluster's own fields, only its secret can pass. */
 void headers_put_request(const struct http_exchange *ex, bool with_secret, struct bytes *out);
-/* The fields of a relay's request to a node, which checks its token. */
+/* The fields of a relay's request to a node, which checks its token, and the sender's address. */
 void headers_put_unchanged(const struct http_exchange *ex, struct bytes *out);
 /* The fields of an answer, except those that the server writes itself and those in `omitted`. That
  * list ends with NULL. */

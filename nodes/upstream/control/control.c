@@ -6,7 +6,10 @@
 
 #include "net/http/relayed.h"
 #include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/parents.h"
 #include "nodes/upstream/settings.h"
+#include "nodes/upstream/siblings.h"
+#include "nodes/upstream/ticket.h"
 
 int control_new(struct upstream *u, struct control **ret_control, struct error *err)
 {
@@ -28,7 +31,7 @@ static bool admit(void *data, struct http_exchange *ex)
 {
     struct control *c = data;
     if (upstream_is_downstream(c->upstream, ex)) {
-        http_exempt_address(ex);
+        http_admit_relay(ex, http_header(ex, TICKET_HEADER));
     }
     int64_t need_us = confirmation_stamp(&c->confirmation, ex);
     if (need_us > c->confirmation.at_us && c->failures >= c->upstream->n_nodes) {
@@ -91,6 +94,11 @@ const char *control_trouble(const struct control *c)
 const struct relay_list *control_relays(const struct control *c)
 {
     return &c->relays;
+}
+
+bool control_awaits_list(const struct control *c)
+{
+    return c->awaits_list;
 }
 
 const struct relay_entry *control_self(const struct control *c)
@@ -162,6 +170,21 @@ int control_welcome(struct control *c, const json_t *welcome)
     return 0;
 }
 
+static enum http_relay_standing standing_of(void *data, const char *ticket)
+{
+    const struct control *c = data;
+    return upstream_child(c->upstream, ticket) != NULL ? HTTP_RELAY_VALID : HTTP_RELAY_ENDED;
+}
+
+static void purge(struct control *c, const json_t *head)
+{
+    lease_apply_purge(c, head);
+    /* This process can't check tokens. The node's next answers exempt the valid ones again. */
+    if (upstream_process()->is_front && json_object_get(head, "revoked") != NULL) {
+        http_server_check_relays(c->options.http, standing_of, c);
+    }
+}
+
 static int change_relays(struct control *c, const json_t *changes)
 {
     uint64_t generation = c->relays.generation;
@@ -170,7 +193,11 @@ static int change_relays(struct control *c, const json_t *changes)
     if (self != NULL) {
         c->self.trusted = self->trusted;
     }
-    if (c->relays.generation != generation) {
+    if (parents_drop_old_tickets(c->upstream->parents)) {
+        http_server_check_relays(c->options.http, standing_of, c);
+    }
+    if (rc == 0 && (c->relays.generation != generation || c->awaits_list)) {
+        c->awaits_list = false;
         upstream_tell_rerouted(c->upstream);
     }
     return rc;
@@ -179,7 +206,7 @@ static int change_relays(struct control *c, const json_t *changes)
 int control_receive(struct control *c, const struct link_message *message)
 {
     if (message->type == LINK_PURGE) {
-        lease_purge(c, json_string_value(json_object_get(message->head, "channel")));
+        purge(c, message->head);
         return 0;
     }
     if (message->type == LINK_HOMES) {

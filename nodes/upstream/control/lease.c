@@ -6,6 +6,8 @@
 #include "base/map.h"
 #include "base/metrics.h"
 #include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/parents.h"
+#include "nodes/upstream/revocation.h"
 
 METRIC_STATIC(gauge, confirmed, "weir_relay_confirmed", "1 while this relay has a lease.");
 METRIC_STATIC_ARRAY(
@@ -81,6 +83,21 @@ void lease_purge(struct control *c, const char *channel)
     upstream_tell_purge(c->upstream, all ? NULL : channel);
 }
 
+void lease_apply_purge(struct control *c, const json_t *purge)
+{
+    struct revocation revocation = {.upstream = c->upstream};
+    if (!relay_entry_parse(json_object_get(purge, "revoked"), &revocation.relay)) {
+        lease_purge(c, json_string_value(json_object_get(purge, "channel")));
+        return;
+    }
+    revocation.hop_id = parents_hop_id(&revocation.relay);
+    revocation.is_region_above = json_is_true(json_object_get(purge, "above"));
+    c->all_purged_us = confirmation_now_us(&c->confirmation); /* a parent may not know it yet */
+    parents_disconnect(c->upstream->parents, &revocation.relay);
+    upstream_tell_revoked(c->upstream, &revocation);
+    log_info("relay_revocation_applied", "name=%s", revocation.relay.name);
+}
+
 /* Whatever the node folded before this process was confirmed has been applied here. The message's
  * delay makes every fold look later, which errs towards purging. */
 void lease_catch_up(struct control *c, const json_t *welcome)
@@ -91,13 +108,15 @@ void lease_catch_up(struct control *c, const json_t *welcome)
         return; /* nothing is kept */
     }
     if (link_number(welcome, "known_ms", INT32_MAX) * 1000 < gap_us) {
+        c->awaits_list = true;
         lease_purge(c, NULL);
         return;
     }
     for (size_t i = 0; i < json_array_size(recent); i++) {
         const json_t *purge = json_array_get(recent, i);
         if (link_number(purge, "age_ms", INT32_MAX) * 1000 <= gap_us) {
-            lease_purge(c, json_string_value(json_object_get(purge, "channel")));
+            c->awaits_list |= json_object_get(purge, "revoked") != NULL;
+            lease_apply_purge(c, purge);
         }
     }
 }

@@ -46,6 +46,7 @@ struct control {
 
     /* control.c */
     struct relay_list relays;
+    bool awaits_list;        /* see control_awaits_list */
     struct relay_entry self; /* without a name: unknown */
     char announcement[RELAY_ANNOUNCEMENT_MAX + 1];
 
@@ -75,6 +76,8 @@ void lease_extend(struct control *c, int64_t confirmed_us);
 void lease_end(struct control *c);
 /* NULL or "": all channels. */
 void lease_purge(struct control *c, const char *channel);
+/* For the head of LINK_PURGE, or an item of the welcome. */
+void lease_apply_purge(struct control *c, const json_t *purge);
 /* Applies the purges that were missed before this link. */
 void lease_catch_up(struct control *c, const json_t *welcome);
 

@@ -110,3 +110,34 @@ test("a node counts failed log-ins for the viewer's address, also behind nginx",
   assert.equal(first, 1);
   await until('a second failure', async () => (await failToLogIn(child, BOB)).includes(2));
 });
+
+test('a request with a body lifts the limit only with the cluster secret', async () => {
+  async function post(localAddress, headers) {
+    const options = { method: 'POST', agent: false, localAddress, headers };
+    const asking = request(`${node.inner}/api/admin/users`, options).end('{}');
+    (await once(asking, 'response'))[0].resume();
+  }
+  await post(ANN, { Authorization: 'Bearer invented' });
+  assert.equal(await isExempt(node, ANN), false);
+  await post(BOB, { 'X-Weir-Secret': cluster.secret });
+  assert.ok(await isExempt(node, BOB));
+});
+
+test('a token hides no address of a chat connection', async (t) => {
+  async function open(viewer) {
+    const headers = { 'X-Weir-Relay': child.token, 'X-Weir-Relay-For': viewer };
+    const tls = { localAddress: ANN, headers };
+    const chat = await Chat.open(`ws://127.0.0.1:${node.ports.http}/chat`, { tls });
+    t.after(() => chat.close());
+    return chat;
+  }
+  await until('a connection', () => open('192.0.2.98'));
+  await assert.rejects(open('192.0.2.99'));
+});
+
+test('the address of a revoked relay has its limits again', async () => {
+  await child.revoke();
+  for (const server of [node, parent]) {
+    await until(`the limit at ${server.name}`, async () => !(await isExempt(server, CHILD)));
+  }
+});

@@ -8,6 +8,7 @@
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/events.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/upstream/revocation.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
 
@@ -435,6 +436,82 @@ static void feed__of_a_revoked_relay_is_closed(void **state)
     client_free(c);
 }
 
+static void revoke_hop(struct relay *relay, uint16_t next_port)
+{
+    const struct revocation revocation = {.hop_id = relay->upstream.port};
+    relay->upstream.port = next_port;
+    LIST_FOREACH(it, &relay->upstream.listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
+        if (l->revoked != NULL) {
+            l->revoked(l->data, &revocation);
+        }
+    }
+}
+
+static void relay__leaves_a_revoked_parent_before_it_has_another_hop(void **state)
+{
+    (void)state;
+    struct client *c = reader_at(&lower);
+    revoke_hop(&lower, 0);
+    assert_null(mirror_at(&lower)->parent);
+    int64_t first = feed_messages(2);
+    set_route(&lower, node_port);
+    expect_messages(c, first);
+    client_free(c);
+}
+
+/* As if the hop of the upper relay had sent it. */
+static void receive_false_event(int64_t offset)
+{
+    static const char json[] = "{\"type\":\"notice\"}";
+    const struct room_event event = {.offset = offset,
+                                     .json = feed_text((const uint8_t *)json, strlen(json))};
+    kept_append(&mirror_at(&upper)->kept, &event);
+    mirror_publish(upper.role, "room", &event);
+}
+
+static void history__loses_the_events_of_a_revoked_relay_two_levels_below(void **state)
+{
+    (void)state;
+    struct client *early = join_at(&lower, ",\"history\":10");
+    (void)expect_message(early, "joined");
+    (void)expect_message(early, "history");
+    receive_false_event(next_offset[VIEW_CHAT]);
+    (void)expect_message(early, "notice");
+    revoke_hop(&upper, node_port);
+    int64_t first = feed_messages(2);
+    expect_messages(early, first + 1);
+    struct client *late = join_at(&lower, ",\"history\":10");
+    (void)expect_message(late, "joined");
+    const json_t *items = json_object_get(expect_message(late, "history"), "items");
+    assert_int_equal(json_array_size(items), 2);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *type = json_object_get(json_array_get(items, i), "type");
+        assert_string_equal(json_string_value(type), "message");
+    }
+    client_free(early);
+    client_free(late);
+}
+
+static void room__recovers_from_a_false_position_of_a_revoked_relay(void **state)
+{
+    (void)state;
+    struct client *c = reader_at(&lower);
+    receive_false_event(9000);
+    (void)expect_message(c, "notice");
+    hold_catch_up = true;
+    revoke_hop(&upper, node_port);
+    RUN_UNTIL(catching_up != NULL);
+    hold_catch_up = false;
+    caught_up(0);
+    RUN_UNTIL(c->closed);
+    client_free(c);
+    c = reader_at(&lower);
+    expect_messages(c, feed_messages(2));
+    client_free(c);
+}
+
 static void relay__without_a_lease_closes_its_connections_and_accepts_none(void **state)
 {
     (void)state;
@@ -697,6 +774,9 @@ int main(void)
         RELAY_TEST(relay__leaves_a_parent_that_has_lost_the_room),
         RELAY_TEST(relay__leaves_a_node_that_is_behind),
         RELAY_TEST(feed__of_a_revoked_relay_is_closed),
+        RELAY_TEST(relay__leaves_a_revoked_parent_before_it_has_another_hop),
+        RELAY_TEST(history__loses_the_events_of_a_revoked_relay_two_levels_below),
+        RELAY_TEST(room__recovers_from_a_false_position_of_a_revoked_relay),
         RELAY_TEST(relay__without_a_lease_closes_its_connections_and_accepts_none),
         RELAY_TEST(room__with_a_malformed_name_does_not_exist),
         RELAY_TEST(sample__is_the_same_as_at_the_node),

@@ -2,7 +2,8 @@
 file(GLOB relay_sources CONFIGURE_DEPENDS
   ${PROJECT_SOURCE_DIR}/nodes/relay/cache/*.c ${PROJECT_SOURCE_DIR}/nodes/relay/forward/*.c)
 weir_test(relay_http
-  SOURCES test_http.c test_cache.c test_live.c test_forward.c hops.c ${relay_sources}
+  SOURCES test_http.c test_cache.c test_live.c test_forward.c test_parent.c hops.c
+    ${relay_sources}
     ${PROJECT_SOURCE_DIR}/nodes/edge/hls/path.c ${PROJECT_SOURCE_DIR}/media/package/rendition.c
     ${PROJECT_SOURCE_DIR}/nodes/upstream/order.c
   DEPS net base PKGS libuv jansson

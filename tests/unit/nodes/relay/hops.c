@@ -3,6 +3,7 @@
 #include "base/env_uv.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
+#include "nodes/upstream/revocation.h"
 
 #define HOPS        2
 #define VIEWERS_MAX 1024
@@ -14,7 +15,7 @@ uint64_t clock_ms;
 bool is_confirmed, ticks_run, is_from_relay, is_at_sibling;
 unsigned n_hop_failures, n_exemptions, n_asked, n_ticks, ticks_at_first_failure;
 struct asked asked[ASKED_MAX];
-bool are_hops_homes;
+bool are_hops_homes, has_parent;
 
 static struct env *env;
 static uv_timer_t wake_up;
@@ -64,6 +65,7 @@ static int make_hop(unsigned number, const char *key, struct upstream_hop *ret_h
                                      .at = {.host = "127.0.0.1", .port = hop_ports[number]}};
     (void)snprintf(ret_hop->headers, sizeof(ret_hop->headers), "X-Key: %s\r\nX-Weir-Relay: own\r\n",
                    key != NULL ? key : "node");
+    ret_hop->kind = has_parent && key != NULL ? UPSTREAM_RELAY : UPSTREAM_NODE;
     ret_hop->is_home = are_hops_homes;
     return 0;
 }
@@ -172,6 +174,18 @@ void upstream_unlisten(struct upstream_listener *l)
 void purge(const char *channel)
 {
     listener->purge(listener->data, channel);
+}
+
+bool revocation_affects(const struct revocation *revocation, const char *channel)
+{
+    (void)revocation;
+    return strcmp(channel, "river") == 0;
+}
+
+void revoke_parent(void)
+{
+    has_parent = false;
+    listener->revoked(listener->data, &(struct revocation){0});
 }
 
 void lose_lease(void)
@@ -442,7 +456,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     memset(&positions, 0, sizeof(positions));
     n_ticks = ticks_at_first_failure = n_hop_failures = n_exemptions = n_asked = chosen_hop = 0;
     memset(asked, 0, sizeof(asked));
-    are_hops_homes = false;
+    are_hops_homes = has_parent = false;
     metric_set(fetch_counter(), 0);
     metric_set(result_counter("hit"), 0);
     metric_set(result_counter("combined"), 0);

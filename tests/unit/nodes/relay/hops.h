@@ -25,6 +25,8 @@ extern unsigned n_hop_failures, n_exemptions, ticks_at_first_failure;
 
 /* The hops are those of a node's upstream. */
 extern bool are_hops_homes;
+/* Requests with a key go to a parent relay. */
+extern bool has_parent;
 
 /* A request at a hop. Probes are not listed, and get no answer. */
 struct asked {
@@ -74,6 +76,8 @@ void reply_entity(const char *target, const char *headers, const char *body, uin
 struct http_body *filled(size_t len);
 void close_hop(unsigned hop);
 void purge(const char *channel);
+/* Only the channel "river" has come through it. */
+void revoke_parent(void);
 void lose_lease(void);
 /* For the one request that waits with the ticket "new". The ticket "good" always admits. */
 void decide_ticket(bool is_admitted);
@@ -84,6 +88,7 @@ int64_t n_results(const char *result);
 int64_t gauge(const char *name);
 
 int run_cache_tests(void);
+int run_parent_tests(void);
 int run_live_tests(void);
 int run_forward_tests(void);
 

@@ -5,6 +5,7 @@
 #include "base/env_pair.h"
 #include "base/logging.h"
 #include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/revocation.h"
 
 #define SECOND_US INT64_C(1000000)
 
@@ -222,6 +223,96 @@ static void stamped_request__is_refused_at_once_when_all_nodes_fail(void **state
     raw_close(&child);
 }
 
+/* --- Revocations --- */
+
+static struct relay_entry region[] = {
+    {.name = "other", .public_url = "http://127.0.0.1:1"},
+    {.name = "self", .public_url = "http://127.0.0.1:2"},
+};
+static struct revocation revoked;
+
+static void on_revoked(void *data, const struct revocation *revocation)
+{
+    (void)data;
+    revoked = *revocation;
+}
+
+static void receive(enum link_type type, json_t *head)
+{
+    assert_int_equal(control_receive(control, &(struct link_message){.type = type, .head = head}),
+                     0);
+    json_decref(head);
+}
+
+static void join_region(void)
+{
+    config.relay_children = 1;
+    control->self = region[1];
+    listener.revoked = on_revoked;
+    lease_extend(control, now_us);
+    receive(LINK_RELAYS, relay_list_changes(NULL, &(struct relay_list){.entries = region, .n = 2}));
+}
+
+static bool goes_to_parent(const char *channel)
+{
+    struct upstream_hop hop;
+    assert_int_equal(upstream_choose(upstream, channel, &hop), 0);
+    return hop.kind == UPSTREAM_RELAY;
+}
+
+static unsigned count_channels(bool (*test)(const char *channel))
+{
+    unsigned n = 0;
+    for (char channel[2] = "a"; channel[0] <= 'z'; channel[0]++) {
+        n += test(channel);
+    }
+    return n;
+}
+
+static bool is_affected(const char *channel)
+{
+    return revocation_affects(&revoked, channel);
+}
+
+static void receive_revocation(const struct relay_entry *relay, bool is_above)
+{
+    receive(LINK_PURGE, json_pack("{s:s, s:o, s:b}", "channel", "", "revoked",
+                                  relay_entry_json(relay), "above", is_above));
+}
+
+static void revocation__affects_only_channels_that_may_have_passed_that_relay(void **state)
+{
+    (void)state;
+    join_region();
+    pass_seconds(10);
+    unsigned n_from_parent = count_channels(goes_to_parent);
+    receive_revocation(&region[0], false);
+    for (char channel[2] = "a"; channel[0] <= 'z'; channel[0]++) {
+        assert_int_equal(is_affected(channel), goes_to_parent(channel));
+        assert_string_equal(stamp_of(channel), "0\r\n");
+    }
+    receive_revocation(&(struct relay_entry){.name = "third"}, false);
+    assert_in_range(count_channels(is_affected), 1, n_from_parent - 1);
+    receive_revocation(&(struct relay_entry){.name = "far", .region = "above"}, true);
+    assert_int_equal(count_channels(is_affected), n_from_parent);
+    assert_events("begins ");
+}
+
+static void revocation__that_was_missed_suspends_the_old_list(void **state)
+{
+    (void)state;
+    join_region();
+    unsigned n_from_parent = count_channels(goes_to_parent);
+    json_t *json = json_pack("{s:i, s:[{s:o}]}", "known_ms", 9000, "purges", "revoked",
+                             relay_entry_json(&region[0]));
+    assert_int_equal(control_welcome(control, json), 0);
+    json_decref(json);
+    assert_int_equal(count_channels(is_affected), n_from_parent);
+    assert_int_equal(count_channels(goes_to_parent), 0);
+    join_region();
+    assert_int_equal(count_channels(goes_to_parent), n_from_parent);
+}
+
 /* --- The list --- */
 
 static void list__sends_only_its_changes(void **state)
@@ -329,6 +420,8 @@ int main(void)
         TEST(stamps__follow_a_purge_and_a_new_lease),
         TEST(stamped_request__waits_for_a_confirmation_after_the_purge),
         TEST(stamped_request__is_refused_at_once_when_all_nodes_fail),
+        TEST(revocation__affects_only_channels_that_may_have_passed_that_relay),
+        TEST(revocation__that_was_missed_suspends_the_old_list),
         cmocka_unit_test(list__sends_only_its_changes),
         TEST(link__ends_at_damage_and_when_nobody_reads),
     };

@@ -134,6 +134,17 @@ static void purge__of_older_video_costs_viewers_no_picture(void **state)
     assert_gets(s, 3, 10, 16);
 }
 
+static void purge__shows_no_false_picture_behind_a_true_key_frame(void **state)
+{
+    struct instant_source *s = *state;
+    instant_source_withdraw(s);
+    receive(s, 'a', 10, 11);
+    assert_true(s->is_withdrawn);
+    receive(s, 'b', 12, 21);
+    assert_false(s->is_withdrawn);
+    assert_gets(s, 12, 20, 21);
+}
+
 static bool is_never_cut(const struct instant_source *s)
 {
     (void)s;
@@ -208,6 +219,7 @@ int main(void)
         WITH_PICTURES(link__of_another_worker_repeats_from_its_key_frame),
         WITH_PICTURES(link__that_differs_after_a_known_key_frame_waits_for_the_next),
         WITH_PICTURES(purge__drops_the_pictures_that_the_next_link_does_not_send),
+        WITH_PICTURES(purge__shows_no_false_picture_behind_a_true_key_frame),
         WITH_PICTURES(purge__of_older_video_costs_viewers_no_picture),
         WITH_PICTURES(successor__is_ready_when_it_has_the_newest_picture),
         WITH_PICTURES(successor__that_is_ahead_adds_its_pictures_without_a_gap),
