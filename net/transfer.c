@@ -353,7 +353,7 @@ bool transfer_url_is_secure(const char *url)
     for (size_t i = 0; i < sizeof(local) / sizeof(local[0]); i++) {
         size_t n = strlen(local[i]);
         if (strncmp(url, local[i], n) == 0 && strchr(":/", url[n]) != NULL) {
-            return true;
+            return url[n + strcspn(url + n, "/@")] != '@'; /* else that was a user's name */
         }
     }
     return strncmp(url, "https://", strlen("https://")) == 0;
