@@ -6,7 +6,7 @@
 #include "clients/cli/admin.h"
 #include "clients/cli/login.h"
 
-#define PASSWORD_BYTES 260
+#define PASSWORD_BYTES 4096 /* a line that fills it is too long for the node, too */
 
 static enum cli_exit ask(const struct admin_args *a, const char *method, const char *rest,
                          json_t *body, json_t **ret_answer)
@@ -30,7 +30,7 @@ static enum cli_exit print(enum cli_exit rv, json_t *answer, const char *member)
 
 int user_password(int argc, char **argv)
 {
-    struct admin_args a = {.n_words_wanted = 1};
+    struct admin_args a = {.n_words_wanted = 1, .options = ADMIN_END_TOKENS};
     char password[PASSWORD_BYTES];
     json_t *answer = NULL;
     enum cli_exit rv =
@@ -44,7 +44,11 @@ int user_password(int argc, char **argv)
     if (!cli_read_password(stdin, "New password: ", password, sizeof(password))) {
         return cli_fail(CLI_USAGE, "no password was given");
     }
-    rv = ask(&a, "POST", "/password", json_pack("{s:s}", "password", password), &answer);
+    json_t *body = json_pack("{s:s}", "password", password);
+    if (a.ends_tokens) {
+        (void)json_object_set_new(body, "end_tokens", json_true());
+    }
+    rv = ask(&a, "POST", "/password", body, &answer);
     if (answer != NULL) {
         printf("password of %s set\n", admin_text(answer, "user"));
         json_decref(answer);

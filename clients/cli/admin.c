@@ -32,6 +32,7 @@ static const struct {
     {ADMIN_UPSTREAM_REGION, "upstream-region", "NAME",
      "Region from which its region fetches (default: the nodes)"},
     {ADMIN_TRUSTED, "trusted", NULL, "Let it carry protected channels"},
+    {ADMIN_END_TOKENS, "end-tokens", NULL, "Also end the tokens of the user's programs"},
 };
 #define N_OPTIONS (sizeof(options) / sizeof(options[0]))
 
@@ -86,6 +87,8 @@ static void option_set(struct admin_args *a, struct argp_state *state, unsigned 
         a->now = true;
     } else if (bit == ADMIN_TRUSTED) {
         a->is_trusted = true;
+    } else if (bit == ADMIN_END_TOKENS) {
+        a->ends_tokens = true;
     } else if (bit == ADMIN_TIER) {
         a->tier = number_of(state, "tier", arg, 3);
     } else if (bit == ADMIN_DAYS) {

@@ -21,6 +21,7 @@ enum admin_option {
     ADMIN_REGION = 8192,
     ADMIN_UPSTREAM_REGION = 16384,
     ADMIN_TRUSTED = 32768,
+    ADMIN_END_TOKENS = 65536,
 };
 
 struct admin_args {
@@ -30,7 +31,7 @@ struct admin_args {
     const char *display_name, *owner, *title, *key, *channel, *user, *by, *reason;
     const char *public_url, *region, *upstream_region;
     uint32_t tier, months, days;
-    bool now, is_trusted;
+    bool now, is_trusted, ends_tokens;
     /* Set by the command. */
     unsigned options, required; /* admin_option */
     unsigned n_words_wanted, n_words_optional;

@@ -93,7 +93,7 @@ static enum cli_exit revoke(const struct admin_args *a, const char *id)
     return rv;
 }
 
-static enum cli_exit revoke_all(const struct admin_args *a)
+static enum cli_exit revoke_listed(const struct admin_args *a, size_t *ret_n)
 {
     char path[256];
     json_t *answer = NULL, *token = NULL;
@@ -107,8 +107,25 @@ static enum cli_exit revoke_all(const struct admin_args *a)
     {
         rv = rv == CLI_OK ? revoke(a, admin_text(token, "id")) : rv;
     }
+    *ret_n = i;
     json_decref(answer);
     return rv;
+}
+
+/* A stolen log-in can make further tokens until it is revoked itself. */
+static enum cli_exit revoke_all(const struct admin_args *a)
+{
+    enum { ROUNDS = 5 };
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        size_t n = 0;
+        enum cli_exit rv = revoke_listed(a, &n);
+        if (rv != CLI_OK || n == 0) {
+            return rv;
+        }
+    }
+    return cli_fail(CLI_FAILED,
+                    "somebody keeps logging in as %s; use weir user password --end-tokens",
+                    a->words[0]);
 }
 
 static int user_revoke(int argc, char **argv)

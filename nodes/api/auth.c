@@ -4,8 +4,8 @@
  * (nodes/common/pass.h) stands for its token. The node first catches up with the log, so that a
  * token is valid on every node once it was issued, and invalid once it was revoked. */
 #include <string.h>
-#include <strings.h>
 
+#include "nodes/api/accounts/pass_rules.h"
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/shared_bans.h"
@@ -13,38 +13,17 @@
 #include "nodes/common/pass.h"
 #include "nodes/common/relays/relays.h"
 
-#define BEARER "Bearer "
-
-/* A token or a pass. False: the request has none. */
-static bool credential_of(const struct http_exchange *ex, char ret_text[PASS_TEXT_MAX])
+/* False: the request has none. The cookie does not count beside another kind of Authorization. */
+static bool credential_of(const struct node *node, const struct http_exchange *ex, struct pass *ret)
 {
-    const char *given = http_header(ex, "authorization");
-    if (given == NULL) {
-        return node_cookie(http_header(ex, "cookie"), NODE_COOKIE, ret_text, ACCOUNT_SECRET_MAX);
-    }
-    size_t n = strncasecmp(given, BEARER, strlen(BEARER)) == 0 ? strlen(given + strlen(BEARER)) : 0;
-    if (n == 0 || n >= PASS_TEXT_MAX) {
-        return false;
-    }
-    memcpy(ret_text, given + strlen(BEARER), n + 1);
-    return true;
+    bool is_other_kind = http_header(ex, "authorization") != NULL && pass_bearer(ex) == NULL;
+    return !is_other_kind && pass_of_request(node, ex, ret);
 }
 
 bool api_credential(const struct api_request *req, struct pass *ret)
 {
-    char text[PASS_TEXT_MAX];
     *ret = (struct pass){0};
-    if (req->ex == NULL || !credential_of(req->ex, text)) {
-        return false;
-    }
-    if (api_header(req, "authorization") != NULL &&
-        pass_read(req->node->config, text, api_now_ms(req), ret)) {
-        return true;
-    }
-    if (strlen(text) < sizeof(ret->token)) {
-        memcpy(ret->token, text, strlen(text) + 1);
-    }
-    return true;
+    return req->ex != NULL && credential_of(req->node, req->ex, ret);
 }
 
 /* --- Rights --- */
@@ -187,7 +166,7 @@ static void identify(struct api_request *req)
     const struct pass *credential = req->state;
     const char *token = credential->token, *scope = scope_of(req->endpoint->right);
     struct account_identity id;
-    int rc = accounts_by_token(req->views, token, &id);
+    int rc = pass_find_user(req->views, credential, &id);
     if (rc == WEIR_EAUTH) {
         api_error(req, 401, "unauthorized", "this log-in or token has ended; log in again");
     }
@@ -200,6 +179,8 @@ static void identify(struct api_request *req)
     account_secret_hash(token, req->who.token);
     if (!req->who.session && !account_has_scope(&id, scope)) {
         api_error(req, 403, "forbidden", "this token lacks the scope '%s'", scope);
+    } else if (pass_is_limited(credential) && !pass_may_request(req->endpoint)) {
+        api_error(req, 403, PASS_REFUSAL_CODE, PASS_REFUSAL_TEXT);
     }
 }
 
@@ -228,24 +209,25 @@ static void authenticate(struct api_request *req)
 }
 
 /* With the secret, or without anything that could be checked later. */
-static bool needs_secret(const struct endpoint *e, const struct http_exchange *ex)
+static bool needs_secret(const struct node *node, const struct endpoint *e,
+                         const struct http_exchange *ex)
 {
-    char text[PASS_TEXT_MAX];
+    struct pass credential;
     return http_header(ex, "x-weir-secret") != NULL ||
-           (e->right == API_OPERATOR && !credential_of(ex, text));
+           (e->right == API_OPERATOR && !credential_of(node, ex, &credential));
 }
 
 static bool admit(void *role, const struct endpoint *e, struct http_exchange *ex)
 {
     const struct api *api = role;
-    return !needs_secret(e, ex) || node_authorised(api->node, ex);
+    return !needs_secret(api->node, e, ex) || node_authorised(api->node, ex);
 }
 
 static void begin(struct api_request *req)
 {
     if (req->endpoint->right == API_ANYONE) {
         run_endpoint(req);
-    } else if (needs_secret(req->endpoint, req->ex)) { /* `admit` has checked it */
+    } else if (needs_secret(req->node, req->endpoint, req->ex)) { /* `admit` has checked it */
         req->who.role = ACCOUNT_OPERATOR;
         run_endpoint(req);
     } else {

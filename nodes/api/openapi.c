@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/accounts/pass_rules.h"
 #include "nodes/api/request.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/site_settings.h"
@@ -17,7 +18,7 @@ static const struct {
     {" minutes ", "integer"},
     {" weekly unlisted ", "boolean"},
     {" events exceptions ", "array"},
-    {" consent ", "boolean"},
+    {" consent end_tokens ", "boolean"},
     {" tags scopes ", "array"},
 };
 
@@ -137,6 +138,9 @@ static void put_endpoint(const struct endpoint *e, json_t *paths)
         json_pack("{s:s, s:s, s:{s:{s:s}, s:{s:s}}}", "summary", e->about, "x-right",
                   api_right_name(e->right), "responses", "2XX", "description", "done", "default",
                   "$ref", "#/components/responses/Error");
+    if (e->right != API_ANYONE) {
+        (void)json_object_set_new(operation, "x-pass", json_boolean(pass_may_request(e)));
+    }
     put_members(e, operation, parameters);
     (void)json_object_set_new(operation, "parameters", parameters);
     (void)json_object_set_new(operation, "security",

@@ -51,7 +51,7 @@ void conn_login_ticket(const struct conn *c, const char *room, char ret_ticket[W
 {
     uint8_t hash[ACCOUNT_HASH_SIZE];
     account_secret_hash(c->token, hash);
-    watcher_ticket_of_login(c->chat->node, room, c->user, hash, ret_ticket);
+    watcher_ticket_of_login(c->chat->node, room, c->user, hash, conn_pass_end_ms(c), ret_ticket);
 }
 
 static void refuse(struct conn *c, const char *room, const char *nonce)

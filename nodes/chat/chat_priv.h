@@ -147,6 +147,7 @@ struct chat {
     size_t ring_bytes, ring_bytes_max;
     struct map users;    /* connections, by the user of their last log-in */
     struct map readings; /* requests that wait for the source, by connection */
+    struct map passes;   /* struct pass_login, by connection */
     struct list submissions;
     struct combiner *combiner; /* NULL on a relay */
     struct map policies;       /* policy.h */
@@ -256,8 +257,13 @@ uint32_t conn_count(struct conn *conn);
 
 /* --- login.c */
 bool chat_token_allowed(const struct account_identity *id);
+struct pass;
 /* Answers with "authed" or an error. */
-void conn_log_in(struct conn *conn, const char *token, const char *nonce);
+void conn_log_in(struct conn *conn, const struct pass *pass, const char *nonce);
+/* The end of the pass with which it has logged in. INT64_MAX: it has used none. */
+int64_t conn_pass_end_ms(const struct conn *conn);
+/* False: its pass has expired, or is not enough to give access to others. The client was told. */
+bool conn_check_pass(struct conn *conn, bool gives_access, const char *nonce);
 /* The connection closes. */
 void conn_forget_login(struct conn *conn);
 /* The user's next connection after `previous`, which is NULL at first. */

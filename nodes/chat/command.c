@@ -192,6 +192,10 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
                    CHAT_NONCE_MAX);
         return;
     }
+    /* Before the request is forwarded: a home gets the token, not the pass. */
+    if (!conn_check_pass(c, command != NULL && (command->needs & GIVES_ACCESS) != 0, r.nonce)) {
+        return;
+    }
     if (may_forward && (other_room_holds(c, &r) || forward_request(c, &r))) {
         return;
     }

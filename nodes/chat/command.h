@@ -21,6 +21,7 @@ enum {
     RUNS_ON_NODE = 64,
     RUNS_ON_NODE_FOR_USERS = 128,
     WRITES_NOTHING = 256, /* a relay may repeat it */
+    GIVES_ACCESS = 512,   /* which would outlast a pass */
 };
 
 /* What is known about this node's view (request_delay). */

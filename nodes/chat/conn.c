@@ -7,6 +7,7 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
+#include "nodes/common/cookie.h"
 #include "nodes/common/json/out.h"
 
 #define REST_US 1000000
@@ -16,15 +17,24 @@ _Static_assert(sizeof(struct conn) <= 256, "what an idle connection may cost us"
 /* A page of this site is logged in with its cookie. */
 static void log_in_with_cookie(struct conn *c)
 {
-    char cookies[2048], origin[256], host[256], token[ACCOUNT_SECRET_MAX];
-    if (ws_field(c->ws, WS_COOKIE, cookies, sizeof(cookies)) &&
-        ws_field(c->ws, WS_ORIGIN, origin, sizeof(origin)) &&
-        ws_field(c->ws, WS_HOST, host, sizeof(host)) && node_same_origin(origin, host) &&
-        node_cookie(cookies, NODE_COOKIE, token, sizeof(token))) {
-        json_t *auth = json_pack("{s:s, s:s}", "type", "auth", "token", token);
-        conn_request(c, auth);
-        json_decref(auth);
+    char cookies[4096], origin[256], host[256], agent[1024], token[ACCOUNT_SECRET_MAX];
+    if (!ws_field(c->ws, WS_COOKIE, cookies, sizeof(cookies)) ||
+        !ws_field(c->ws, WS_ORIGIN, origin, sizeof(origin)) ||
+        !ws_field(c->ws, WS_HOST, host, sizeof(host)) || !node_same_origin(origin, host)) {
+        return;
     }
+    bool is_https_browser = strncmp(origin, "https:", strlen("https:")) == 0 &&
+                            ws_field(c->ws, WS_AGENT, agent, sizeof(agent)) &&
+                            cookie_sender_is_browser(agent, NULL);
+    enum cookie_login found = cookie_login(cookies, is_https_browser, token);
+    if (found == COOKIE_NONE) {
+        return;
+    }
+    /* A member of the request, because a relay leaves the check to a node. */
+    json_t *auth = json_pack("{s:s, s:s, s:b}", "type", "auth", "token", token, "untrusted_cookie",
+                             found == COOKIE_UNTRUSTED);
+    conn_request(c, auth);
+    json_decref(auth);
 }
 
 void conn_init(struct conn *c, struct chat *chat, struct ws_conn *ws)

@@ -11,25 +11,30 @@
 /* Charged to the address of a client that makes the source ask the cluster for older events. */
 #define FETCH_COST_NS 1000000
 
+static struct pass credential_of(const struct conn *c, const struct request *r)
+{
+    struct pass pass = {0};
+    const char *text = member_text(r->json, "token");
+    if (text != NULL) {
+        pass_parse(c->chat->node, text, &pass);
+    }
+    pass.is_untrusted_cookie = json_is_true(json_object_get(r->json, "untrusted_cookie"));
+    return pass;
+}
+
 /* A token unknown to this node may have been created on another node a moment ago. */
 static void do_auth(struct conn *c, struct request *r)
 {
     struct account_identity id;
     char user[NAME_LEN_MAX + 1];
-    struct pass pass;
-    const char *token = member_text(r->json, "token");
-    if (token != NULL &&
-        pass_read(c->chat->node->config, token, env_wall_ms(c->chat->env), &pass)) {
-        token = pass.token;
-    }
-    token = token == NULL || strlen(token) >= sizeof(c->token) ? "" : token;
-    bool is_unknown = accounts_by_token(c->chat->views, token, &id) == WEIR_EAUTH;
+    const struct pass pass = credential_of(c, r);
+    bool is_unknown = accounts_by_token(c->chat->views, pass.token, &id) == WEIR_EAUTH;
     if (is_unknown && r->view == VIEW_UNCONFIRMED) {
         conn_error(c, "unavailable", r->nonce,
                    "this node cannot check new tokens now: it does not reach the others");
-    } else if (!is_unknown || r->view == VIEW_CAUGHT_UP || !account_token_user(token, user) ||
+    } else if (!is_unknown || r->view == VIEW_CAUGHT_UP || !account_token_user(pass.token, user) ||
                !request_delay(c, r, VIEW_ACCOUNTS, user)) {
-        conn_log_in(c, token, r->nonce);
+        conn_log_in(c, &pass, r->nonce);
     }
 }
 

@@ -1,15 +1,105 @@
 /* Login with a chat token. Tokens are checked again at each use: they may have been revoked. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/common/json/out.h"
+#include "nodes/common/pass.h"
 
-bool conn_check_token(struct conn *c, const char *token, const char *nonce,
-                      struct account_identity *ret_id)
+#define CLOSE_SERVICE_RESTART 1012
+
+/* --- Passes: their log-in ends with them --- */
+
+struct pass_login {
+    struct map_link link; /* in chat->passes */
+    struct conn *conn;
+    struct env_timer timer; /* a silent connection still gets what only its user may read */
+    int64_t expires_ms;
+    bool is_limited;
+};
+
+static struct pass_login *pass_login_of(const struct conn *c)
 {
-    int rv = accounts_by_token(c->chat->views, token, ret_id);
+    MAP_FIND(it, &c->chat->passes, conn_hash(c))
+    {
+        struct pass_login *login = container_of(it, struct pass_login, link);
+        if (login->conn == c) {
+            return login;
+        }
+    }
+    return NULL;
+}
+
+static void forget_pass(struct conn *c)
+{
+    struct pass_login *login = pass_login_of(c);
+    if (login != NULL) {
+        map_remove(&c->chat->passes, &login->link);
+        env_timer_close(&login->timer);
+        free(login);
+    }
+}
+
+/* A page connects again, with its newer pass. A relay may ignore that, so the log-in ends here. */
+static void end_pass(struct conn *c)
+{
+    forget_pass(c);
+    c->user[0] = '\0';
+    conn_disconnect(c, CLOSE_SERVICE_RESTART, "log in again");
+}
+
+static void on_pass_expired(struct env_timer *timer)
+{
+    end_pass(timer->data);
+}
+
+/* NULL: out of memory. */
+static struct pass_login *pass_login_new(struct conn *c, const struct pass *pass)
+{
+    struct pass_login *login = calloc(1, sizeof(*login));
+    if (login == NULL || env_timer_init(c->chat->env, &login->timer) != 0) {
+        free(login);
+        return NULL;
+    }
+    login->conn = c;
+    login->timer.data = c;
+    login->expires_ms = pass->expires_ms;
+    login->is_limited = pass_is_limited(pass);
+    int64_t left_ms = pass->expires_ms - env_wall_ms(c->chat->env);
+    env_timer_start(&login->timer, (uint64_t)MAX(left_ms, 0) * 1000, on_pass_expired);
+    return login;
+}
+
+int64_t conn_pass_end_ms(const struct conn *c)
+{
+    const struct pass_login *login = pass_login_of(c);
+    return login != NULL ? login->expires_ms : INT64_MAX;
+}
+
+bool conn_check_pass(struct conn *c, bool gives_access, const char *nonce)
+{
+    const struct pass_login *login = pass_login_of(c);
+    if (login == NULL) {
+        return true;
+    }
+    if (env_wall_ms(c->chat->env) >= login->expires_ms) { /* the clock may have jumped */
+        end_pass(c);
+        return false;
+    }
+    if (gives_access && login->is_limited) {
+        conn_error(c, PASS_REFUSAL_CODE, nonce, PASS_REFUSAL_TEXT);
+        return false;
+    }
+    return true;
+}
+
+/* --- Tokens --- */
+
+/* `rv` is the result of looking the token up. */
+static bool accept_lookup(struct conn *c, int rv, const char *nonce)
+{
     if (rv == WEIR_EAUTH && !views_ready(c->chat->views)) {
         rv = WEIR_EUNAVAILABLE; /* it may be in a record that is not folded yet */
     }
@@ -23,6 +113,12 @@ bool conn_check_token(struct conn *c, const char *token, const char *nonce,
     return rv == 0;
 }
 
+bool conn_check_token(struct conn *c, const char *token, const char *nonce,
+                      struct account_identity *ret_id)
+{
+    return accept_lookup(c, accounts_by_token(c->chat->views, token, ret_id), nonce);
+}
+
 bool chat_token_allowed(const struct account_identity *id)
 {
     return id->n_scopes == 0 || account_has_scope(id, "chat") ||
@@ -33,6 +129,7 @@ void conn_forget_login(struct conn *c)
 {
     if (c->token[0] != '\0') {
         map_remove(&c->chat->users, &c->link);
+        forget_pass(c);
     }
 }
 
@@ -49,19 +146,27 @@ struct conn *conn_next_of(struct chat *chat, const char *user, struct conn *prev
     return NULL;
 }
 
-void conn_log_in(struct conn *c, const char *token, const char *nonce)
+void conn_log_in(struct conn *c, const struct pass *pass, const char *nonce)
 {
     struct account_identity id;
-    if (!conn_check_token(c, token, nonce, &id)) {
+    if (!accept_lookup(c, pass_find_user(c->chat->views, pass, &id), nonce)) {
         return;
     }
     if (!chat_token_allowed(&id)) {
         conn_error(c, "forbidden", nonce, "this token is not for chat");
         return;
     }
+    struct pass_login *login = pass->expires_ms != 0 ? pass_login_new(c, pass) : NULL;
+    if (pass->expires_ms != 0 && login == NULL) {
+        conn_error(c, "unavailable", nonce, "out of memory");
+        return;
+    }
     conn_forget_login(c);
+    if (login != NULL) {
+        map_add(&c->chat->passes, &login->link, conn_hash(c));
+    }
     map_add(&c->chat->users, &c->link, map_hash_text(id.user.name));
-    memcpy(c->token, token, strlen(token) + 1);
+    memcpy(c->token, pass->token, sizeof(c->token));
     memcpy(c->user, id.user.name, sizeof(c->user));
     memcpy(c->display_name, id.user.display_name, sizeof(c->display_name));
     c->lacks_shown_name = false;

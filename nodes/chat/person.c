@@ -194,7 +194,7 @@ const struct command commands_person[] = {
      .usage = "color must look like #1e90ff, or be empty"},
     {"mute", NEEDS_USER | NEEDS_PACE, do_mute, .usage = "user must be the name of another user",
      .limit = "you can mute at most 500 users"},
-    {"role", NEEDS_OWNER, do_role, VIEW_RULES_6,
+    {"role", NEEDS_OWNER | GIVES_ACCESS, do_role, VIEW_RULES_6,
      .usage = "expected user, and role: vip, moderator or editor",
      .not_found = "there is no such user"},
     {0},

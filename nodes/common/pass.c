@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "base/text/strbuf.h"
+#include "nodes/common/cookie.h"
 #include "nodes/common/role.h"
 #include "nodes/homes/homes.h"
 
@@ -141,31 +142,80 @@ bool pass_origin_is_front(const struct homes *homes, const char *origin)
     return false;
 }
 
-/* False: the request has none. */
-static bool token_of(const struct node *node, const struct http_exchange *ex, struct pass *ret)
+/* --- Requests --- */
+
+bool pass_is_limited(const struct pass *pass)
 {
-    static const char bearer[] = "Bearer ";
+    return pass->expires_ms != 0 && !pass->replaces_cookie;
+}
+
+int pass_find_user(struct views *views, const struct pass *pass,
+                   struct account_identity *ret_identity)
+{
+    struct account_identity id;
+    int rc = accounts_by_token(views, pass->token, &id);
+    if (rc != 0) {
+        return rc;
+    }
+    /* Tokens of programs have no mark, and need not expire. */
+    if (pass->is_untrusted_cookie && !account_has_scope(&id, ACCOUNT_SESSION)) {
+        return WEIR_EAUTH;
+    }
+    *ret_identity = id;
+    return 0;
+}
+
+static bool read_cookie(const struct http_exchange *ex, struct pass *pass)
+{
+    bool is_browser =
+        cookie_sender_is_browser(http_header(ex, "user-agent"), http_header(ex, "sec-fetch-site"));
+    enum cookie_login found =
+        cookie_login(http_header(ex, "cookie"), is_browser && http_is_secure(ex), pass->token);
+    pass->is_untrusted_cookie = found == COOKIE_UNTRUSTED;
+    return found != COOKIE_NONE;
+}
+
+void pass_parse(const struct node *node, const char *text, struct pass *ret_pass)
+{
+    *ret_pass = (struct pass){0};
+    if (strlen(text) < sizeof(ret_pass->token)) {
+        memcpy(ret_pass->token, text, strlen(text) + 1);
+    } else {
+        (void)pass_read(node->config, text, env_wall_ms(node->env), ret_pass);
+    }
+}
+
+const char *pass_bearer(const struct http_exchange *ex)
+{
+    static const char scheme[] = "Bearer ";
     const char *given = http_header(ex, "authorization");
-    if (given == NULL || strncasecmp(given, bearer, strlen(bearer)) != 0) {
-        return node_cookie(http_header(ex, "cookie"), NODE_COOKIE, ret->token, sizeof(ret->token));
+    if (given == NULL || strncasecmp(given, scheme, strlen(scheme)) != 0) {
+        return NULL;
     }
-    given += strlen(bearer);
-    if (strlen(given) < sizeof(ret->token)) {
-        memcpy(ret->token, given, strlen(given) + 1);
-        return true;
+    return given + strlen(scheme);
+}
+
+bool pass_of_request(const struct node *node, const struct http_exchange *ex, struct pass *ret_pass)
+{
+    const char *given = pass_bearer(ex);
+    *ret_pass = (struct pass){0};
+    if (given == NULL) {
+        return read_cookie(ex, ret_pass);
     }
-    return strlen(given) < PASS_TEXT_MAX &&
-           pass_read(node->config, given, env_wall_ms(node->env), ret);
+    pass_parse(node, given, ret_pass);
+    return true;
 }
 
 bool pass_identify(const struct node *node, const struct http_exchange *ex,
-                   struct account_identity *ret_identity, uint8_t ret_hash[ACCOUNT_HASH_SIZE])
+                   struct pass_holder *ret_holder)
 {
-    struct pass pass = {0};
-    bool is_valid =
-        token_of(node, ex, &pass) && accounts_by_token(node->views, pass.token, ret_identity) == 0;
+    struct pass pass;
+    bool is_valid = pass_of_request(node, ex, &pass) &&
+                    pass_find_user(node->views, &pass, &ret_holder->identity) == 0;
     if (is_valid) {
-        account_secret_hash(pass.token, ret_hash);
+        account_secret_hash(pass.token, ret_holder->token_hash);
+        ret_holder->until_ms = pass.expires_ms != 0 ? pass.expires_ms : INT64_MAX;
+        ret_holder->is_limited = pass_is_limited(&pass);
     }
     sodium_memzero(&pass, sizeof(pass));
     return is_valid;
@@ -173,12 +223,12 @@ bool pass_identify(const struct node *node, const struct http_exchange *ex,
 
 bool pass_admits_staff(const struct node *node, struct http_exchange *ex)
 {
-    struct account_identity id;
-    uint8_t hash[ACCOUNT_HASH_SIZE];
+    struct pass_holder holder;
+    const struct account_identity *id = &holder.identity;
     enum account_role role = ACCOUNT_NONE;
-    bool is_staff = pass_identify(node, ex, &id, hash) &&
-                    (account_has_scope(&id, ACCOUNT_SESSION) || account_has_scope(&id, "admin")) &&
-                    accounts_role(node->views, "", id.user.name, &role) == 0 &&
+    bool is_staff = pass_identify(node, ex, &holder) &&
+                    (account_has_scope(id, ACCOUNT_SESSION) || account_has_scope(id, "admin")) &&
+                    accounts_role(node->views, "", id->user.name, &role) == 0 &&
                     role >= ACCOUNT_STAFF;
     if (is_staff) {
         http_keep_private(ex);

@@ -10,11 +10,24 @@
 #define PASS_LIFETIME_MS (24 * 3600000ll)
 #define PASS_TEXT_MAX    512
 
+/* A token, and how the client has shown it. */
 struct pass {
     char token[ACCOUNT_SECRET_MAX];
-    int64_t expires_ms;
-    bool replaces_cookie; /* the log-in was made at another node, and has no cookie yet */
+    int64_t expires_ms;       /* 0: the client has sent the token itself */
+    bool replaces_cookie;     /* the log-in was made at another node, and has no cookie yet */
+    bool is_untrusted_cookie; /* cookie.h */
 };
+
+/* True for a pass that was made from the cookie. Relays get such passes, so they must create no
+ * access that outlasts them. */
+bool pass_is_limited(const struct pass *pass);
+/* The error with which the API and the chat refuse such a pass. */
+#define PASS_REFUSAL_CODE "cookie_required"
+#define PASS_REFUSAL_TEXT "a pass is not enough for this; send it with the cookie of the log-in"
+
+/* As accounts_by_token. Loop thread. */
+int pass_find_user(struct views *views, const struct pass *pass,
+                   struct account_identity *ret_identity);
 
 /* False: out of memory. */
 bool pass_write(const struct config *config, const struct pass *pass, char ret_text[PASS_TEXT_MAX]);
@@ -30,10 +43,23 @@ struct http_exchange;
 struct node;
 bool pass_admits_staff(const struct node *node, struct http_exchange *ex);
 
-/* Finds the user of a request's log-in, pass or token, and the token's hash. False: it has no valid
- * one. Loop thread. */
+/* What follows `Authorization: Bearer`. NULL: the request has no such field. */
+const char *pass_bearer(const struct http_exchange *ex);
+/* Takes a token or a pass. The token is "" for a wrong or expired pass. Loop thread. */
+void pass_parse(const struct node *node, const char *text, struct pass *ret_pass);
+/* The same for a request's token, pass or cookie. False: it has none of them. */
+bool pass_of_request(const struct node *node, const struct http_exchange *ex,
+                     struct pass *ret_pass);
+
+struct pass_holder {
+    struct account_identity identity;
+    uint8_t token_hash[ACCOUNT_HASH_SIZE];
+    int64_t until_ms; /* the end of the pass, and of all that it gets; INT64_MAX: it is no pass */
+    bool is_limited;  /* pass_is_limited */
+};
+/* Finds the user of a request's log-in, pass or token. False: it has no valid one. Loop thread. */
 bool pass_identify(const struct node *node, const struct http_exchange *ex,
-                   struct account_identity *ret_identity, uint8_t ret_hash[ACCOUNT_HASH_SIZE]);
+                   struct pass_holder *ret_holder);
 
 /* True when the Origin field, which may be NULL, is the site's address or that of a node. */
 bool pass_origin_is_known(const struct config *config, const char *origin);

@@ -28,7 +28,7 @@ void mailbox_normalise(const char *address, bool bare, char *out, size_t size)
 
 static void hash_of(const struct api *api, const char *address, char ret_hash[SEAL_HASH_SIZE])
 {
-    char normal[EMAIL_MAX + 1];
+    char normal[EMAIL_MAX + 2]; /* so that a longer text equals no address */
     mailbox_normalise(address, false, normal, sizeof(normal));
     seal_hash(&api->seal, "mailbox", normal, ret_hash);
 }

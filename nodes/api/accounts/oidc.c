@@ -12,6 +12,8 @@
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/site.h"
+#include "nodes/common/cookie.h"
+#include "nodes/common/pass.h"
 
 METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
                     API_OUTCOME_LABELS("method=\"oidc\","));
@@ -38,7 +40,8 @@ struct oidc {
 
 /* A browser that comes back from the provider. */
 struct visit {
-    const char *user; /* who connects the account; "": a log-in */
+    const char *user;  /* who connects the account; "": a log-in */
+    const char *token; /* of that user's log-in; "" from an older node */
     const char *nonce, *verifier;
     const char *subject; /* of the ID token */
     char code[CODE_MAX];
@@ -78,19 +81,24 @@ static void make_cookie(struct api_request *req, const char *name, int seconds, 
                         char ret_line[COOKIE_LINE_MAX])
 {
     char text[SEAL_TEXT_MAX];
+    const bool is_of_host = session_uses_host_cookies(req);
     (void)json_object_set_new(content, "cookie", json_string(name));
     (void)json_object_set_new(content, "expires_s", json_integer(api_now_ms(req) / 1000 + seconds));
     (void)seal_to_text(&req->api->seal, content, text);
     (void)snprintf(ret_line, COOKIE_LINE_MAX,
-                   "Set-Cookie: %s=%s; Path=/api/; Max-Age=%d; HttpOnly; SameSite=Lax%s\r\n", name,
-                   text, seconds, req->ex != NULL && http_is_secure(req->ex) ? "; Secure" : "");
+                   "Set-Cookie: %s%s=%s; Path=%s; Max-Age=%d; HttpOnly; SameSite=Lax%s\r\n",
+                   is_of_host ? COOKIE_HOST_PREFIX : "", name, text, is_of_host ? "/" : "/api/",
+                   seconds, req->ex != NULL && http_is_secure(req->ex) ? "; Secure" : "");
 }
 
 /* NULL: absent, expired or forged. */
 static const json_t *read_cookie(struct api_request *req, const char *name)
 {
     char text[SEAL_TEXT_MAX];
-    if (!node_cookie(api_header(req, "cookie"), name, text, sizeof(text))) {
+    char sent_name[32];
+    (void)snprintf(sent_name, sizeof(sent_name), "%s%s",
+                   session_uses_host_cookies(req) ? COOKIE_HOST_PREFIX : "", name);
+    if (!node_cookie(api_header(req, "cookie"), sent_name, text, sizeof(text))) {
         return NULL;
     }
     const json_t *content = api_own_json(req, seal_from_text(&req->api->seal, text));
@@ -239,9 +247,11 @@ static void send_to_provider(struct api_request *req)
     transfer_form_add(&place, "code_challenge", challenge);
     transfer_form_add(&place, "code_challenge_method", "S256");
     bytes_put_u8(&place, 0);
+    struct pass login;
+    bool connects = is_script(req) && api_credential(req, &login);
     make_cookie(req, VISIT_COOKIE, VISIT_S,
-                json_pack("{s:s, s:s, s:s, s:s}", "state", state, "nonce", nonce, "verifier",
-                          verifier, "user", req->who.user),
+                json_pack("{s:s, s:s, s:s, s:s, s:s}", "state", state, "nonce", nonce, "verifier",
+                          verifier, "user", req->who.user, "token", connects ? login.token : ""),
                 cookie);
     bool made = api_check(req, bytes_error(&place), "log-in");
     if (made && is_script(req)) {
@@ -411,7 +421,10 @@ static void show_account(struct api_request *req)
 static void connect_account(struct api_request *req, bool known)
 {
     const struct visit *v = req->state;
-    if (known && strcmp(req->user.name, v->user) != 0) {
+    struct account_identity id;
+    if (v->token[0] != '\0' && accounts_by_token(req->views, v->token, &id) != 0) {
+        fail(req, "expired", "the log-in that began the connection has ended");
+    } else if (known && strcmp(req->user.name, v->user) != 0) {
         fail(req, "taken", "the person has another account");
     } else if (known) {
         show_account(req);
@@ -467,6 +480,7 @@ static void get_return(struct api_request *req)
         v->nonce = text_of(cookie, "nonce");
         v->verifier = text_of(cookie, "verifier");
         v->user = text_of(cookie, "user");
+        v->token = text_of(cookie, "token");
         memcpy(v->code, code, strlen(code) + 1);
         API_STEPS(req, load_metadata, fetch_token, read_claims, fetch_userinfo, catch_up,
                   admit_person);

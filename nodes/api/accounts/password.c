@@ -95,6 +95,14 @@ static void on_verified(struct hasher_job *job, int status)
     api_resume(req);
 }
 
+/* A longer text is no password, even if it begins with one. */
+static void add_form(struct hashing *h, const char *form)
+{
+    if (strlen(form) < sizeof(h->job.password)) {
+        h->forms[h->n_forms++] = form;
+    }
+}
+
 void password_verify(struct api_request *req, const char *hash, const char *password,
                      const char *refusal)
 {
@@ -106,12 +114,12 @@ void password_verify(struct api_request *req, const char *hash, const char *pass
     h->refusal = refusal;
     (void)snprintf(h->job.hash, sizeof(h->job.hash), "%s", hash);
     if (strcmp(separate, composed) != 0) {
-        h->forms[h->n_forms++] = separate;
+        add_form(h, separate);
     }
     if (strcmp(password, composed) != 0 && strcmp(password, separate) != 0) {
-        h->forms[h->n_forms++] = password;
+        add_form(h, password);
     }
-    h->forms[h->n_forms++] = composed;
+    add_form(h, composed);
     on_verified(&h->job, WEIR_EAUTH);
 }
 
@@ -172,19 +180,38 @@ bool proof_find_other(struct api_request *req)
 
 /* --- Changes --- */
 
-/* Other people may know the old password. After a reset, they may also have made tokens. */
-static void end_other_sessions(struct api_request *req)
+struct change {
+    bool ends_tokens;
+};
+
+static void start_new_session(struct api_request *req)
 {
-    bool was_reset = req->state != NULL && *(const bool *)req->state;
-    bool keeps_own = req->who.session && req->endpoint->right == API_USER;
+    session_start(req, 200);
+}
+
+/* Others may know the old password, or have the cookie or a pass of this very log-in. */
+static void end_sessions(struct api_request *req)
+{
+    const struct change *change = req->state;
+    if (req->endpoint->right == API_USER) {
+        API_STEPS(req, start_new_session);
+    }
     api_prepare(req, 200, json_pack("{s:s}", "user", req->user.name));
-    sessions_end(req, req->user.name, keeps_own ? req->who.token : NULL, was_reset);
+    sessions_end(req, req->user.name, change->ends_tokens);
 }
 
 static void replace_password(struct api_request *req)
 {
-    if (api_require_rules(req, VIEW_ACCOUNTS, req->user.name, VIEW_RULES_3)) {
-        API_STEPS(req, end_other_sessions);
+    struct change *change = api_state(req, sizeof(*change));
+    if (change == NULL) {
+        return;
+    }
+    /* A link for a first password is no sign of a stolen account. */
+    bool is_reset = req->endpoint->right == API_ANYONE && password_hash_of(req)[0] != '\0';
+    change->ends_tokens = api_flag(req, "end_tokens", is_reset);
+    uint32_t level = api_flag(req, "end_tokens", false) ? VIEW_RULES_8 : VIEW_RULES_3;
+    if (api_require_rules(req, VIEW_ACCOUNTS, req->user.name, level)) {
+        API_STEPS(req, end_sessions);
         password_store(req, api_text(req, "password", NULL));
     }
 }
@@ -206,6 +233,7 @@ static void find_named_user(struct api_request *req)
 static void post_any(struct api_request *req)
 {
     password_check(req, api_text(req, "password", NULL));
+    (void)api_flag(req, "end_tokens", false);
     API_STEPS(req, find_named_user, replace_password);
     session_catch_up(req, req->name);
 }
@@ -239,10 +267,6 @@ static void check_link(struct api_request *req)
     link_state(req, state);
     if (rc != 0 || !link_good(req->api, "reset", state, api_text(req, "code", NULL))) {
         api_error(req, 400, "link", "this link has expired or was used; ask for a new one");
-    }
-    bool *was_reset = api_state(req, sizeof(*was_reset));
-    if (was_reset != NULL) { /* not for a first password */
-        *was_reset = password_hash_of(req)[0] != '\0';
     }
 }
 
@@ -323,14 +347,14 @@ static void post_link(struct api_request *req)
 }
 
 const struct endpoint api_password[] = {
-    API_ROW("POST", "/api/me/password", API_USER, post_own, "old?, password",
-            "changes the password and ends all other log-ins"),
+    API_ROW("POST", "/api/me/password", API_USER, post_own, "old?, password, end_tokens?",
+            "changes the password, ends all log-ins, and sets the cookie of a new one"),
     API_ROW("POST", "/api/reset", API_ANYONE, post_reset, "name",
             "sends a link for a new password; `name` may be the e-mail address"),
-    API_ROW("POST", "/api/reset/confirm", API_ANYONE, post_confirm, "code, password",
-            "sets the new password, and ends all log-ins and tokens"),
-    API_ROW("POST", "/api/admin/users/NAME/password", API_OPERATOR, post_any, "password",
-            "sets a password, which enables log-in"),
+    API_ROW("POST", "/api/reset/confirm", API_ANYONE, post_confirm, "code, password, end_tokens?",
+            "sets the new password, and ends all log-ins; by default also all tokens"),
+    API_ROW("POST", "/api/admin/users/NAME/password", API_OPERATOR, post_any,
+            "password, end_tokens?", "sets a password, which enables log-in, and ends all log-ins"),
     API_ROW("POST", "/api/admin/users/NAME/reset", API_OPERATOR, post_link, "",
             "a link with which the user chooses a new password"),
     {0},

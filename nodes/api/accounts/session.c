@@ -10,12 +10,14 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/tokens.h"
+#include "nodes/common/cookie.h"
 #include "nodes/common/pass.h"
 
 METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
                     API_OUTCOME_LABELS("method=\"password\","));
 
-#define DAY_S 86400
+#define DAY_S            86400
+#define COOKIE_LINES_MAX 1024
 
 void session_catch_up(struct api_request *req, const char *user)
 {
@@ -69,21 +71,57 @@ void session_refuse(struct api_request *req, const char *account, const char *co
 struct new_session {
     int status;
     char token[ACCOUNT_SECRET_MAX];
+    const char *password_hash; /* against which a log-in was checked */
 };
+
+/* An older node would replace or delete only one of the two cookies. */
+static bool all_nodes_know_host_cookies(const struct api_request *req)
+{
+    return views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_10);
+}
+
+static bool is_secure(const struct api_request *req)
+{
+    return req->ex != NULL && http_is_secure(req->ex);
+}
+
+bool session_uses_host_cookies(const struct api_request *req)
+{
+    return is_secure(req) && all_nodes_know_host_cookies(req);
+}
+
+/* The page may read the second one, to show who is logged in. */
+static void put_cookies(struct bytes *lines, const struct api_request *req, const char *prefix,
+                        const char *user, const char *token)
+{
+    const char *secure = is_secure(req) ? "; Secure" : "";
+    const int age_s = token[0] != '\0' ? SESSION_DAYS * DAY_S : 0;
+    bytes_printf(
+        lines, "Set-Cookie: %s" NODE_COOKIE "=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Lax%s\r\n",
+        prefix, token, age_s, secure);
+    bytes_printf(lines, "Set-Cookie: %sweir_user=%s; Path=/; Max-Age=%d; SameSite=Lax%s\r\n",
+                 prefix, user, age_s, secure);
+}
 
 static void reply_cookies(struct api_request *req, int status, json_t *answer, const char *user,
                           const char *token)
 {
-    char cookies[2 * ACCOUNT_SECRET_MAX + 320];
-    const char *secure = req->ex != NULL && http_is_secure(req->ex) ? "; Secure" : "";
-    const int age_s = token[0] != '\0' ? SESSION_DAYS * DAY_S : 0;
-    /* The page may read the second one, to show who is logged in. */
-    (void)snprintf(
-        cookies, sizeof(cookies),
-        "Set-Cookie: " NODE_COOKIE "=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Lax%s\r\n"
-        "Set-Cookie: weir_user=%s; Path=/; Max-Age=%d; SameSite=Lax%s\r\n%s",
-        token, age_s, secure, user, age_s, secure, status == 303 ? "Location: /-/account\r\n" : "");
-    api_reply_with(req, status, answer, cookies);
+    struct bytes lines;
+    bytes_init(&lines, COOKIE_LINES_MAX);
+    if (session_uses_host_cookies(req)) {
+        put_cookies(&lines, req, COOKIE_HOST_PREFIX, user, token);
+    }
+    put_cookies(&lines, req, "", user, token);
+    if (status == 303) {
+        bytes_printf(&lines, "Location: /-/account\r\n");
+    }
+    bytes_put_u8(&lines, 0);
+    if (api_check(req, bytes_error(&lines), "log-in")) {
+        api_reply_with(req, status, answer, (const char *)lines.data);
+    } else {
+        json_decref(answer);
+    }
+    bytes_close(&lines);
 }
 
 void session_reply_ended(struct api_request *req, int status, json_t *answer)
@@ -158,18 +196,14 @@ static void refuse_suspended(struct api_request *req, int status)
     }
 }
 
-void session_start(struct api_request *req, int status)
+static void issue_token(struct api_request *req)
 {
     char *scopes[] = {message_text(ACCOUNT_SESSION)}, name[ACCOUNT_TOKEN_NAME_MAX + 1];
     Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
-    struct new_session *s = api_state(req, sizeof(*s));
-    if (s == NULL) {
-        return;
-    }
+    struct new_session *s = req->state;
     if (req->user.suspended) {
-        refuse_suspended(req, status);
+        refuse_suspended(req, s->status);
     }
-    s->status = status;
     device_name(req, name);
     m.user = req->user.name;
     m.name = name;
@@ -177,28 +211,56 @@ void session_start(struct api_request *req, int status)
     m.n_scopes = 1;
     m.expires_ms = api_now_ms(req) + SESSION_DAYS * (DAY_S * 1000ll);
     req->tolerant = false;
-    API_STEPS(req, reply_started);
+    token_make(req, m.user, s->token);
+    if (all_nodes_know_host_cookies(req)) {
+        cookie_mark_token(s->token);
+    }
     token_issue(req, &m, s->token);
+}
+
+void session_start(struct api_request *req, int status)
+{
+    struct new_session *s = api_state(req, sizeof(*s));
+    if (s != NULL) {
+        s->status = status;
+        API_STEPS(req, issue_token, reply_started);
+    }
 }
 
 /* --- Log in --- */
 
 static void check_password(struct api_request *req)
 {
+    struct new_session *s = api_state(req, sizeof(*s));
+    if (s == NULL) {
+        return;
+    }
+    s->status = 200;
     int rc = accounts_user(req->views, req->name, &req->user);
     if (rc == WEIR_ENOTFOUND) { /* it takes as long as a wrong password, and fails */
         req->user = (struct account_user){0};
         memcpy(req->user.name, req->name, sizeof(req->name));
         password_verify(req, "", api_text(req, "password", NULL), "wrong name or password");
     } else if (api_check(req, rc, "log-in")) {
-        password_verify(req, password_hash_of(req), api_text(req, "password", NULL),
+        s->password_hash = password_hash_of(req);
+        password_verify(req, s->password_hash, api_text(req, "password", NULL),
                         "wrong name or password");
     }
 }
 
-static void log_in(struct api_request *req)
+static void compare_password(struct api_request *req)
 {
-    session_start(req, 200);
+    const struct new_session *s = req->state;
+    if (strcmp(s->password_hash, password_hash_of(req)) != 0) {
+        token_withdraw(req, s->token);
+    }
+}
+
+/* A new password may have ended all log-ins while the old one was being checked. */
+static void confirm_password(struct api_request *req)
+{
+    API_STEPS(req, compare_password);
+    api_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 /* Before the second factor, whose codes work once. */
@@ -216,21 +278,17 @@ static void post_login(struct api_request *req)
     (void)api_text(req, "name", NULL);
     (void)api_text(req, "password", NULL);
     (void)api_text(req, "code", "");
-    API_STEPS(req, check_password, check_standing, factor_require, log_in);
+    API_STEPS(req, check_password, check_standing, factor_require, issue_token, confirm_password,
+              reply_started);
     session_find_account(req);
 }
 
 /* --- Passes --- */
 
-/* A pass that was made from the cookie gives neither a newer pass nor the cookie. */
 static void post_pass(struct api_request *req)
 {
     struct pass given;
     if (!api_require_session(req) || !api_credential(req, &given)) {
-        return;
-    }
-    if (given.expires_ms != 0 && !given.replaces_cookie) {
-        api_error(req, 403, "forbidden", "a new pass needs the cookie");
         return;
     }
     json_t *answer = add_pass(req, json_pack("{s:s}", "user", req->who.user), given.token, false);
@@ -243,13 +301,11 @@ static void post_pass(struct api_request *req)
 
 /* --- Log out --- */
 
-void sessions_end(struct api_request *req, const char *user, uint8_t except[ACCOUNT_HASH_SIZE],
-                  bool tokens_too)
+void sessions_end(struct api_request *req, const char *user, bool tokens_too)
 {
     Weir__SessionsEnd m = WEIR__SESSIONS_END__INIT;
     m.user = message_text(user);
     m.all_tokens = tokens_too;
-    m.except_hash = (ProtobufCBinaryData){except != NULL ? ACCOUNT_HASH_SIZE : 0, except};
     api_submit(req, "log-out", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
 }
 
@@ -262,7 +318,7 @@ static void post_logout(struct api_request *req)
 {
     API_STEPS(req, reply_logged_out);
     if (api_flag(req, "everywhere", false)) {
-        sessions_end(req, req->who.user, NULL, false);
+        sessions_end(req, req->who.user, false);
     } else {
         token_revoke(req, req->who.user, req->who.token);
     }

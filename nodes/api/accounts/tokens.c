@@ -16,17 +16,35 @@ static void check_issued(struct api_request *req)
     }
 }
 
-void token_issue(struct api_request *req, Weir__TokenIssue *issue,
-                 char ret_token[ACCOUNT_SECRET_MAX])
+void token_make(struct api_request *req, const char *user, char ret_token[ACCOUNT_SECRET_MAX])
 {
     uint8_t random[ACCOUNT_RANDOM_SIZE], hash[ACCOUNT_HASH_SIZE];
-    Weir__TokenIssue m = *issue;
     env_random(req->node->env, random, sizeof(random));
-    account_token_make(m.user, random, ret_token, hash);
+    account_token_make(user, random, ret_token, hash);
+}
+
+void token_issue(struct api_request *req, const Weir__TokenIssue *issue, const char *token)
+{
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    Weir__TokenIssue m = *issue;
+    account_secret_hash(token, hash);
     m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
     /* A token is random: an existing one is this one, sent twice. */
     API_STEPS(req, check_issued);
     api_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
+}
+
+static void refuse_ended(struct api_request *req)
+{
+    api_error(req, 401, "unauthorized", "this log-in or password has just ended; log in again");
+}
+
+void token_withdraw(struct api_request *req, const char *token)
+{
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    account_secret_hash(token, hash);
+    API_STEPS(req, refuse_ended);
+    token_revoke(req, req->user.name, hash);
 }
 
 static bool scopes_known(char *const *scopes, size_t n)
@@ -60,6 +78,7 @@ static void issue_for_user(struct api_request *req)
     if (days > 0 && api_require_rules(req, VIEW_ACCOUNTS, m.user, VIEW_RULES_2)) {
         m.expires_ms = api_now_ms(req) + (int64_t)days * DAY_MS;
     }
+    token_make(req, m.user, token);
     token_issue(req, &m, token);
     account_secret_hash(token, hash);
     account_token_id(hash, id);
@@ -73,12 +92,28 @@ static void post_token(struct api_request *req)
     }
 }
 
+static int has_hash(void *hash, const struct account_token *t)
+{
+    return memcmp(t->hash, hash, sizeof(t->hash)) == 0;
+}
+
+/* The log may have ended all tokens after the log-in was checked, and before the new one. */
+static void confirm_login(struct api_request *req)
+{
+    int found = accounts_tokens(req->views, req->who.user, has_hash, req->who.token);
+    const char *token = json_string_value(json_object_get(req->prepared, "token"));
+    if (api_check(req, found, "log-in") && found == 0 && token != NULL) {
+        token_withdraw(req, token);
+    }
+}
+
 /* Only a log-in can do this: a token can't make stronger ones. */
 static void post_own_token(struct api_request *req)
 {
     if (!req->who.session) {
         api_error(req, 403, "forbidden", "log in to create tokens");
     } else if (api_find_self(req)) {
+        API_STEPS(req, confirm_login);
         issue_for_user(req);
     }
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/limits.h"
@@ -97,16 +98,16 @@ static bool offer(struct api_request *req, struct subject subject,
 /* As offer. `password_epoch` may be 0. */
 static bool offer_login(struct api_request *req, struct subject subject, uint64_t password_epoch)
 {
-    struct account_identity id;
-    uint8_t hash[ACCOUNT_HASH_SIZE];
-    if (req->ex == NULL || !pass_identify(req->node, req->ex, &id, hash)) {
+    struct pass_holder holder;
+    if (req->ex == NULL || !pass_identify(req->node, req->ex, &holder)) {
         return false;
     }
+    const int64_t end_ms = api_now_ms(req) + LOGIN_TICKET_MS;
     struct watch_ticket ticket = {.kind = WATCH_TICKET_LOGIN,
-                                  .expires_ms = api_now_ms(req) + LOGIN_TICKET_MS,
-                                  .proof = load_be64(hash),
+                                  .expires_ms = MIN(end_ms, holder.until_ms),
+                                  .proof = load_be64(holder.token_hash),
                                   .extra = password_epoch};
-    memcpy(ticket.user, id.user.name, sizeof(ticket.user));
+    memcpy(ticket.user, holder.identity.user.name, sizeof(ticket.user));
     watch_note_subscription(req->node, req->name, &ticket);
     return offer(req, subject, &ticket);
 }
@@ -124,6 +125,20 @@ uint64_t channel_password_at_hand(struct api_request *req)
     bool has_it = held.extra == a.password_epoch ||
                   (held.kind == WATCH_TICKET_PASSWORD && held.proof == a.password_epoch);
     return has_it ? a.password_epoch : 0;
+}
+
+/* On a private site, only the log-in has let the viewer enter the password. */
+static int64_t password_ticket_end_ms(const struct api_request *req)
+{
+    struct pass_holder holder;
+    const int64_t end_ms = api_now_ms(req) + PASSWORD_TICKET_MS;
+    if (!watch_is_protected(req->views, "")) {
+        return end_ms;
+    }
+    if (req->ex == NULL || !pass_identify(req->node, req->ex, &holder)) {
+        return 0;
+    }
+    return MIN(end_ms, holder.until_ms);
 }
 
 static void check_password(struct api_request *req)
@@ -144,7 +159,7 @@ static void check_password(struct api_request *req)
         return;
     }
     const struct watch_ticket ticket = {.kind = WATCH_TICKET_PASSWORD,
-                                        .expires_ms = api_now_ms(req) + PASSWORD_TICKET_MS,
+                                        .expires_ms = password_ticket_end_ms(req),
                                         .proof = a.password_epoch,
                                         .extra = channel_password_at_hand(req)};
     if (!offer(req, subject, &ticket) && !offer_login(req, subject, a.password_epoch)) {

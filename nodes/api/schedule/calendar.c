@@ -210,8 +210,7 @@ static void reply_address(struct api_request *req)
 /* The router has checked the channel's right, which a ticket alone may have given. */
 static void get_address(struct api_request *req)
 {
-    struct account_identity id;
-    uint8_t hash[ACCOUNT_HASH_SIZE];
+    struct pass_holder holder;
     if (!api_find_channel(req, NULL)) {
         return;
     }
@@ -220,13 +219,18 @@ static void get_address(struct api_request *req)
         return;
     }
     /* Not for a token: the address would outlast its revocation. */
-    if (!pass_identify(req->node, req->ex, &id, hash) || !account_has_scope(&id, ACCOUNT_SESSION)) {
+    if (!pass_identify(req->node, req->ex, &holder) ||
+        !account_has_scope(&holder.identity, ACCOUNT_SESSION)) {
         api_error(req, 403, "forbidden", "a personal feed needs a log-in");
         return;
     }
-    req->user = id.user;
+    if (holder.is_limited) {
+        api_error(req, 403, PASS_REFUSAL_CODE, PASS_REFUSAL_TEXT);
+        return;
+    }
+    req->user = holder.identity.user;
     API_STEPS(req, reply_address);
-    session_catch_up(req, id.user.name); /* the password may just have changed */
+    session_catch_up(req, holder.identity.user.name); /* the password may just have changed */
 }
 
 /* The router leaves the check of the right to this row. */

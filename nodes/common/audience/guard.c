@@ -74,11 +74,10 @@ void watch_refuse_broadcast(const struct node *node, struct http_exchange *ex, c
 void watch_user_of(const struct node *node, const struct http_exchange *ex,
                    char ret_user[NAME_LEN_MAX + 1])
 {
-    struct account_identity id;
-    uint8_t hash[ACCOUNT_HASH_SIZE];
+    struct pass_holder holder;
     ret_user[0] = '\0';
-    if (pass_identify(node, ex, &id, hash)) {
-        memcpy(ret_user, id.user.name, NAME_LEN_MAX + 1);
+    if (pass_identify(node, ex, &holder)) {
+        memcpy(ret_user, holder.identity.user.name, NAME_LEN_MAX + 1);
     }
 }
 

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
 #include "nodes/common/relays/relays.h"
@@ -66,11 +67,12 @@ enum watcher_verdict watcher_check(const struct node *node, const char *channel,
 }
 
 void watcher_ticket_of_login(const struct node *node, const char *channel, const char *user,
-                             const uint8_t token_hash[ACCOUNT_HASH_SIZE],
+                             const uint8_t token_hash[ACCOUNT_HASH_SIZE], int64_t until_ms,
                              char ret_ticket[WATCH_TICKET_SIZE])
 {
+    const int64_t end_ms = (env_wall_ms(node->env) / DAY_MS + 2) * DAY_MS;
     struct watch_ticket ticket = {.kind = WATCH_TICKET_LOGIN,
-                                  .expires_ms = (env_wall_ms(node->env) / DAY_MS + 2) * DAY_MS,
+                                  .expires_ms = MIN(end_ms, until_ms),
                                   .proof = load_be64(token_hash)};
     (void)snprintf(ticket.user, sizeof(ticket.user), "%s", user);
     watch_ticket_write(node->config, channel, &ticket, ret_ticket);

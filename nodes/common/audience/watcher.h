@@ -21,9 +21,9 @@ enum watcher_verdict watcher_check(const struct node *node, const char *channel,
                                    const char *ticket);
 
 /* On a node. A ticket that stands for a log-in, whether its user has the right or not. Its text
- * changes once a day, so answers about it can be kept. */
+ * changes once a day, so answers about it can be kept. It ends at `until_ms` at the latest. */
 void watcher_ticket_of_login(const struct node *node, const char *channel, const char *user,
-                             const uint8_t token_hash[ACCOUNT_HASH_SIZE],
+                             const uint8_t token_hash[ACCOUNT_HASH_SIZE], int64_t until_ms,
                              char ret_ticket[WATCH_TICKET_SIZE]);
 
 /* The token or ticket of the relay that has sent the request; "": a sibling, a process in front of

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "nodes/common/cookie.h"
 #include "nodes/common/role.h"
 #include "nodes/upstream/order.h"
 #include "views/accounts/accounts.h"
@@ -16,7 +17,7 @@ enum { SEED_ACCOUNT = 1, SEED_ADDRESS };
 uint64_t person_of(const struct person_fields *fields)
 {
     char token[ACCOUNT_SECRET_MAX];
-    if (node_cookie(fields->cookies, NODE_COOKIE, token, sizeof(token)) &&
+    if (cookie_login(fields->cookies, false, token) != COOKIE_NONE &&
         strlen(token) > TOKEN_HEAD + TOKEN_TAIL) {
         token[strlen(token) - TOKEN_TAIL] = '\0';
         return order_hash(SEED_ACCOUNT, token + TOKEN_HEAD);

@@ -6,6 +6,7 @@
 
 #include "base/metrics.h"
 #include "nodes/common/audience/right.h"
+#include "nodes/common/cookie.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/viewers/person.h"
 #include "nodes/common/viewers/viewers.h"
@@ -130,7 +131,7 @@ static bool may_redirect(const struct node *node, struct http_exchange *ex)
     char token[ACCOUNT_SECRET_MAX];
     return viewers_is_viewer(node, ex) && http_header(ex, TICKET_HEADER) == NULL &&
            http_query(ex, STEERING_PARAMETER) == NULL && http_header(ex, "authorization") == NULL &&
-           !node_cookie(http_header(ex, "cookie"), NODE_COOKIE, token, sizeof(token));
+           cookie_login(http_header(ex, "cookie"), false, token) == COOKIE_NONE;
 }
 
 /* Only a node knows it. */

@@ -45,12 +45,12 @@ static bool may_use_login(const struct http_exchange *ex)
 static bool copy_login(const struct node *node, struct http_exchange *ex, const char *channel,
                        char ret_ticket[WATCH_TICKET_SIZE])
 {
-    struct account_identity id;
-    uint8_t hash[ACCOUNT_HASH_SIZE];
-    if (node->views == NULL || !may_use_login(ex) || !pass_identify(node, ex, &id, hash)) {
+    struct pass_holder holder;
+    if (node->views == NULL || !may_use_login(ex) || !pass_identify(node, ex, &holder)) {
         return false;
     }
-    watcher_ticket_of_login(node, channel, id.user.name, hash, ret_ticket);
+    watcher_ticket_of_login(node, channel, holder.identity.user.name, holder.token_hash,
+                            holder.until_ms, ret_ticket);
     return true;
 }
 

@@ -1,7 +1,7 @@
 // Log-in with an OpenID provider, in a browser.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { launch, openTab } from '../lib/browser.mjs';
+import { launch, openAs, openTab } from '../lib/browser.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
@@ -30,6 +30,10 @@ const open = () => browser.newContext();
 /** At the provider: says who it is, and agrees. */
 async function logInAs(page, name) {
   await page.getByRole('link', { name: 'Log in with Example' }).click();
+  await agreeAs(page, name);
+}
+
+async function agreeAs(page, name) {
   await page.locator('[name=login]').fill(name);
   await page.locator('[name=password]').fill('any');
   await page.locator('[type=submit]').click();
@@ -67,7 +71,7 @@ test('a log-in that begins at a relay ends at the address that the provider know
   await until('no second move', async () =>
     (await follow(`${relay.http}/api/oidc/login?moved=1`)).startsWith(`http://127.0.0.1:${port}/`));
   const answer = await fetch(moved, { redirect: 'manual' });
-  assert.match(answer.headers.get('set-cookie'), /^weir_visit=/);
+  assert.match(answer.headers.get('set-cookie'), /^__Host-weir_visit=/);
   const { searchParams } = new URL(answer.headers.get('location'));
   assert.equal(searchParams.get('redirect_uri'), `${node.https}/api/oidc/return`);
   await relay.kill();
@@ -102,11 +106,33 @@ test('an account with a password connects, and then logs in with the provider', 
   await other.close();
 });
 
+test('a connection is not completed after its log-in has ended', async (t) => {
+  const [node] = cluster.nodes;
+  await cluster.user('cleo');
+  const { token } = await cluster.create('/api/admin/users/cleo/tokens', { scopes: ['session'] });
+  const page = await openAs(t, browser, node, { name: 'cleo', token }, '/-/account/security');
+  await page.use('Connect with Example');
+  await page.locator('[name=login]').waitFor();
+  await cluster.cli('user', 'revoke', 'cleo', 'all');
+  await agreeAs(page, 'thief');
+  await page.waitForURL('**/login?problem=expired');
+});
+
+test('a visit counts only in a cookie that no sibling name can set', async () => {
+  const [node] = cluster.nodes;
+  const person = new Person(cluster);
+  const { headers } = await person.askOf(node, 'GET', '/api/oidc/login');
+  const back = `/api/oidc/return?state=${new URL(headers.location).searchParams.get('state')}`;
+  const problem = async (cookie) => (await person.askOf(node, 'GET', back, undefined, { cookie })).headers.location;
+  assert.match(await problem(person.cookie), /denied$/);
+  assert.match(await problem(person.cookie.replace('__Host-', '')), /expired$/);
+});
+
 test('without the provider nobody signs up; a forged return is refused', async () => {
   const [node] = cluster.nodes;
   const person = new Person(cluster);
   assert.equal((await person.ask('POST', '/api/signup', { name: 'eve', password: 'long enough' })).error, 'closed');
-  person.cookie = 'weir_person=AAAA; weir_visit=AAAA';
+  person.cookie = '__Host-weir_person=AAAA; __Host-weir_visit=AAAA';
   assert.equal((await person.ask('POST', '/api/signup', { name: 'eve' })).error, 'malformed');
   const answer = await person.askOf(node, 'GET', '/api/oidc/return?code=x&state=y');
   assert.deepEqual([answer.status, answer.headers.location], [303, '/-/login?problem=expired']);

@@ -151,7 +151,8 @@ export async function openAs(t, browser, node, person, path, options = {}) {
     await context.close();
     assert.deepEqual(errors, []);
   });
-  if (person) await context.addCookies([{ name: 'weir_session', value: person.token, url: node.http }, { name: 'weir_user', value: person.name, url: node.http }]);
+  const prefix = node.http.startsWith('https:') ? '__Host-' : '';
+  if (person) await context.addCookies([{ name: `${prefix}weir_session`, value: person.token, url: node.http }, { name: 'weir_user', value: person.name, url: node.http }]);
   const page = await context.newPage();
   page.on('pageerror', (e) => errors.push(e.message)).on('dialog', (d) => d.accept());
   page.use = (name) => pressOn(page.getByRole('button', { name }));

@@ -163,6 +163,16 @@ async function upgrade(node) {
   await everythingAdvances();
 }
 
+async function assertBrowsersLoggedIn() {
+  const headers = { 'user-agent': 'Mozilla/5.0' };
+  for (const person of [fan, ...waiting]) {
+    for (const node of cluster.nodes) {
+      const ask = () => person.askOf(node, 'GET', '/api/me', undefined, headers);
+      await until(`${person.name} at ${node.name}`, async () => (await ask()).status === 200);
+    }
+  }
+}
+
 async function assertOldRules() {
   for (const node of cluster.nodes)
     assert.deepEqual(await node.rulesInUse(), [oldRules], node.name);
@@ -250,6 +260,7 @@ step('with one new node, everything goes on under the old rules', async () => {
   waiting.push(await newcomer('before'));
   await upgrade(cluster.nodes[0]);
   waiting.push(await newcomer('during'));
+  await assertBrowsersLoggedIn();
   await startMailServer();
   await assertOldRules();
 });
@@ -285,6 +296,8 @@ step('the newest rules apply after the last node, and mails of the old rules arr
     everythingAdvances(),
   ]);
 });
+
+step('browsers stay logged in with the cookies of both versions', assertBrowsersLoggedIn);
 
 step('the broadcast went on, and its recording has all that viewers got', async (t) => {
   await Promise.all(viewers.map((viewer) => viewer.stop()));

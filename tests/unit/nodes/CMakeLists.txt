@@ -4,7 +4,7 @@ weir_test(node_rules SOURCES test_node_rules.c ${CMAKE_SOURCE_DIR}/nodes/rules.c
   PKGS libuv LIBS -Wl,--wrap=weir_produce)
 target_include_directories(test_node_rules PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
-weir_test(pass SOURCES common/test_pass.c DEPS nodes/common store media views net clients/log log config base)
+weir_test(pass SOURCES common/test_pass.c DEPS nodes/common store media views net clients/log log config base nodes/upstream)
 weir_test(watch_ticket SOURCES common/test_watch_ticket.c
   DEPS nodes/common store media views net clients/log log config base)
 weir_fuzz(watch_ticket SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/watch_ticket.c

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { day } from '../app/format';
-import { loadMe, logOut } from '../app/session';
+import { loadMe, logInReplaced, logOut } from '../app/session';
 import { toast } from '../app/toast';
 import { ask, site, type Me } from '../net/api';
 import { Dialog } from '../parts/dialog';
@@ -12,6 +12,7 @@ import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 import { NewFactor, NewRecoveryCodes } from './factor';
+import { NewPasswordForm } from './new_password';
 import { Proof } from './proof';
 import { tokens, type Token } from './tokens';
 
@@ -93,10 +94,10 @@ export function Security({ user }: { user: Me }) {
       )}
       {isOpen === 'password' && (
         <Dialog title={t.password} close={() => open(undefined)}>
-          <Form path="/api/me/password" button={t.save} done={() => { toast(t.saved); open(undefined); again(); void loadMe(); }}>
+          <NewPasswordForm done={(answer) => { toast(t.saved); open(undefined); void logInReplaced(answer).then(again); }}>
             {user.has_password && <PasswordField label={t.oldPassword} name="old" autocomplete="current-password" required />}
             <PasswordField label={t.newPassword} hint={t.passwordHint} name="password" autocomplete="new-password" required />
-          </Form>
+          </NewPasswordForm>
         </Dialog>
       )}
     </div>

@@ -2,7 +2,7 @@
 import { effect, signal } from '@preact/signals';
 import { ask, askAt, type Me } from '../net/api';
 import * as nodes from '../net/nodes';
-import { cookieUser, pass } from '../net/pass';
+import { cookieUser, forgetCookieUser, ownChannels, pass, replacements } from '../net/pass';
 import { explain } from '../parts/problem';
 import { storeMailLanguage } from './mail_language';
 import { address, go } from './router';
@@ -10,6 +10,8 @@ import { toast } from './toast';
 
 const AGAIN_MS = 5000;
 const PASS_RENEWAL_MS = 3_600_000;
+
+let otherTabs: BroadcastChannel | undefined;
 
 /** What a node answers to a log-in or a sign-up. Other nodes than the page's own add a pass. */
 export interface LoggedIn { user: string; pass?: string }
@@ -35,6 +37,7 @@ export async function loadMe(): Promise<void> {
   }
   const answer = await ask<Me>('GET', '/api/me');
   if (answer.ok) {
+    ownChannels.value = answer.value.channels;
     me.value = answer.value;
     void storeMailLanguage(answer.value);
   } else if (answer.status === 401) loggedOut();
@@ -46,8 +49,21 @@ export async function loggedIn({ user, pass: given }: LoggedIn): Promise<void> {
   await loadMe();
 }
 
+/** A new password has replaced the log-in, also that of the other tabs. */
+export async function logInReplaced(answer: LoggedIn): Promise<void> {
+  otherTabs?.postMessage('replaced');
+  await loggedIn(answer);
+}
+
+function adoptNewCookie(): void {
+  pass.value = undefined;
+  replacements.value++;
+  void loadMe();
+}
+
 /** A node has said that the log-in has ended. */
 export function loggedOut(): void {
+  ownChannels.value = [];
   pass.value = undefined;
   me.value = null;
 }
@@ -71,6 +87,8 @@ async function renewPass(): Promise<void> {
 
 /** Somebody may have logged in or out in another tab. */
 export function followLogIns(): void {
+  otherTabs = new BroadcastChannel('log-in');
+  otherTabs.onmessage = adoptNewCookie;
   document.addEventListener('visibilitychange', () => { if (!document.hidden && me.value?.user !== userName()) void loadMe(); });
   effect(() => {
     if (!me.value || !nodes.hasOthers.value) return undefined;
@@ -88,7 +106,7 @@ export async function logOut(everywhere = false): Promise<boolean> {
     toast(explain(answer));
     return false;
   }
-  document.cookie = 'weir_user=; Path=/; Max-Age=0'; // another node can't delete it
+  forgetCookieUser();
   loggedOut();
   return true;
 }

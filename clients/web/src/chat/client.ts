@@ -4,7 +4,7 @@
 import * as delivery from '../net/delivery';
 import { Heartbeat } from '../net/heartbeat';
 import * as nodes from '../net/nodes';
-import { cookieUser, pass, passFor } from '../net/pass';
+import { cookieUser, ownChannels, pass, passFor, replacements } from '../net/pass';
 import { ticketOf } from '../net/tickets';
 import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
@@ -61,6 +61,7 @@ export class ChatClient {
   private tries = 0;
   private joined = false;
   private isAuthed = false; // on this connection
+  private readonly unwatchLogIn = replacements.subscribe(() => { if (this.socket) this.drop(this.socket, false); });
   private hasCredential = false; // this connection has sent a token or a pass
   private readonly unwatchPass: () => void;
   private readonly unfollow: () => void;
@@ -112,6 +113,7 @@ export class ChatClient {
     document.removeEventListener('visibilitychange', this.onWake);
     window.removeEventListener('beforeunload', this.onUnload);
     this.unwatchPass();
+    this.unwatchLogIn();
     this.unfollow();
     this.beat?.stop();
     clearTimeout(this.retry);
@@ -144,7 +146,9 @@ export class ChatClient {
 
   /** A relay gets no cookie, so a user stays at the node until there is a pass for relays. */
   private mayUseRelay(): boolean {
-    return this.token !== null || (pass.peek()?.suitsRelays ?? cookieUser() === undefined);
+    if (this.token !== null) return true;
+    if (ownChannels.peek().includes(this.room)) return false;
+    return pass.peek()?.suitsRelays ?? cookieUser() === undefined;
   }
 
   private move(): void {

@@ -139,7 +139,7 @@ const ANSWER_MS = 20_000;
 const UPLOAD_MS = 120_000;
 
 /** These set or need a cookie of the page's own address. */
-const WITH_COOKIES = new Set(['/api/login', '/api/signup', '/api/logout', '/api/me/oidc']);
+const WITH_COOKIES = new Set(['/api/login', '/api/signup', '/api/logout', '/api/me/oidc', '/api/me/password']);
 
 /** One request to the node at `origin`. It throws without an answer. */
 export async function askAt<T>(origin: string, method: string, path: string, body?: BodyInit): Promise<Result<T>> {
@@ -150,6 +150,13 @@ export async function askAt<T>(origin: string, method: string, path: string, bod
   const answer = (await response.json()) as T & { error?: string; message?: string };
   if (response.ok) return { ok: true, value: answer };
   return { ok: false, status: response.status, code: answer.error ?? '', message: answer.message ?? '' };
+}
+
+/** What a pass may not do is repeated at the page's own address, if that answers. */
+async function askWithFallback<T>(origin: string, method: string, path: string, body?: BodyInit): Promise<Result<T>> {
+  const result = await askAt<T>(origin, method, path, body);
+  if (result.ok || result.code !== 'cookie_required' || !(await nodes.answers(location.origin))) return result;
+  return askAt<T>(location.origin, method, path, body);
 }
 
 function isPassing(method: string, code: string): boolean {
@@ -178,7 +185,7 @@ export async function ask<T = object>(method: string, path: string, body?: objec
   for (let tries = 1; ; tries++) {
     const origin = await originFor(method, path);
     try {
-      const result = await askAt<T>(origin, method, path, data);
+      const result = await askWithFallback<T>(origin, method, path, data);
       if (result.ok || tries === TRIES) return result;
       // The pass may have expired, or be of an earlier log-in. The cookie decides.
       if (result.status === 401 && method === 'GET' && passFor(origin) !== undefined) pass.value = undefined;

@@ -11,11 +11,25 @@ export interface Pass {
   suitsRelays: boolean;
 }
 
+/** The user's channels. Their chat stays at a node, because a pass can't give roles. */
+export const ownChannels = signal<string[]>([]);
+
+/** Counts how often another tab has replaced the log-in. Open chats then connect again. */
+export const replacements = signal(0);
+
 export const pass = signal<Pass | undefined>(undefined);
 
 /** The name is known at once, from a cookie beside the log-in. */
 export function cookieUser(): string | undefined {
-  return /(?:^|; )weir_user=([a-z0-9_]+)/.exec(document.cookie)?.[1];
+  // A server on a sibling name can set only the second one.
+  const ofHost = /(?:^|; )__Host-weir_user=([a-z0-9_]+)/.exec(document.cookie);
+  return (ofHost ?? /(?:^|; )weir_user=([a-z0-9_]+)/.exec(document.cookie))?.[1];
+}
+
+/** After a log-out at another node, which can't delete the cookies of this address. */
+export function forgetCookieUser(): void {
+  document.cookie = '__Host-weir_user=; Path=/; Max-Age=0; Secure';
+  document.cookie = 'weir_user=; Path=/; Max-Age=0';
 }
 
 /** The pass for a request to this origin; undefined where the cookie counts. */

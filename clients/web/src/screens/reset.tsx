@@ -1,5 +1,6 @@
 // A forgotten password: asks for a link, and takes the new password behind it.
 import { useState } from 'preact/hooks';
+import { NewPasswordForm } from '../account/new_password';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { toast } from '../app/toast';
@@ -18,9 +19,9 @@ export default function Reset({ query }: Place) {
   if (code !== '') {
     return (
       <Quay title={t.newPassword}>
-        <Form path="/api/reset/confirm" button={t.save} fixed={{ code }} done={() => { toast(t.saved); go('/-/login'); }}>
+        <NewPasswordForm code={code} done={() => { toast(t.saved); go('/-/login'); }}>
           <PasswordField label={t.password} hint={t.passwordHint} name="password" autocomplete="new-password" required autofocus />
-        </Form>
+        </NewPasswordForm>
       </Quay>
     );
   }

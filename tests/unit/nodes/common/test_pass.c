@@ -1,4 +1,4 @@
-/* Passes, and the origins that may ask for one. */
+/* Passes, the origins that may ask for one, and cookies. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +7,9 @@
 
 #include <cmocka.h>
 
+#include "base/env_ops.h"
+#include "nodes/common/audience/watcher.h"
+#include "nodes/common/cookie.h"
 #include "nodes/common/pass.h"
 
 static void pass__is_read_only_by_its_cluster_and_in_time(void **state)
@@ -57,11 +60,78 @@ static void origin__is_known_as_browsers_write_it(void **state)
     }
 }
 
+static void cookie__of_a_sibling_name_does_not_count(void **state)
+{
+    static const struct {
+        const char *cookies;
+        bool is_https_browser;
+        enum cookie_login found;
+        const char *token;
+    } cases[] = {
+        {NULL, true, COOKIE_NONE, ""},
+        {"weir_session=b; __Host-weir_session=a; weir_session=c", true, COOKIE_TRUSTED, "a"},
+        {"weir_session=b; __Host-weir_session=a", false, COOKIE_TRUSTED, "a"},
+        {"__Host-weir_session=a; __Host-weir_session=b; weir_session=c", true, COOKIE_NONE, ""},
+        {"__host-weir_session=a; x__Host-weir_session=a", true, COOKIE_NONE, ""},
+        {"x=1, __Host-weir_session=a; y= __Host-weir_session=a", true, COOKIE_NONE, ""},
+        {"weir_session=a; weir_session=b", false, COOKIE_NONE, ""},
+        {"weir_session=; weir_session", true, COOKIE_NONE, ""},
+        {"weir_session=a", true, COOKIE_UNTRUSTED, "a"},
+        {"weir_session=ah", true, COOKIE_NONE, ""},
+        {"weir_session=ah", false, COOKIE_TRUSTED, "ah"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char token[ACCOUNT_SECRET_MAX] = "";
+        assert_int_equal(cookie_login(cases[i].cookies, cases[i].is_https_browser, token),
+                         cases[i].found);
+        assert_string_equal(token, cases[i].token);
+    }
+}
+
+static void mark__is_in_no_other_token(void **state)
+{
+    uint8_t random[ACCOUNT_RANDOM_SIZE], hash[ACCOUNT_HASH_SIZE];
+    char token[ACCOUNT_SECRET_MAX], marked[ACCOUNT_SECRET_MAX];
+    (void)state;
+    for (int byte = 0; byte <= UINT8_MAX; byte++) {
+        memset(random, byte, sizeof(random));
+        account_token_make("ann", random, token, hash);
+        memcpy(marked, token, sizeof(marked));
+        cookie_mark_token(marked);
+        assert_string_not_equal(marked, token);
+    }
+}
+
+static int64_t fixed_wall_ms(struct env *env)
+{
+    (void)env;
+    return 1000;
+}
+
+static void ticket__of_a_connection_ends_with_its_pass(void **state)
+{
+    static struct config config = {.secret = "one secret"};
+    static const struct env_ops ops = {.wall_ms = fixed_wall_ms};
+    static const uint8_t hash[ACCOUNT_HASH_SIZE];
+    struct env env = {.ops = &ops};
+    const struct node node = {.env = &env, .config = &config};
+    struct watch_ticket ticket;
+    char text[WATCH_TICKET_SIZE];
+    (void)state;
+    watcher_ticket_of_login(&node, "mara", "ann", hash, 5000, text);
+    assert_true(watch_ticket_read(&config, "mara", text, 4999, &ticket));
+    assert_false(watch_ticket_read(&config, "mara", text, 5000, &ticket));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pass__is_read_only_by_its_cluster_and_in_time),
         cmocka_unit_test(origin__is_known_as_browsers_write_it),
+        cmocka_unit_test(cookie__of_a_sibling_name_does_not_count),
+        cmocka_unit_test(mark__is_in_no_other_token),
+        cmocka_unit_test(ticket__of_a_connection_ends_with_its_pass),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

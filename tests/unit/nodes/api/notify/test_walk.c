@@ -5,6 +5,7 @@
 
 #include "nodes/api/notify/notifier.h"
 #include "proto/accounts.pb-c.h"
+#include "views/accounts/audience.h"
 #include "views/accounts/private.h"
 #include "views/store.h"
 
@@ -212,7 +213,26 @@ static void devices_of_others__are_not_visited(void **state)
     assert_in_range(n_visited, FANS, 5 * FANS);
 }
 
-static uint32_t unindexed = VIEW_RULES_8, indexed = VIEW_RULES_9;
+static void followers__without_the_right_to_watch_are_not_notified(void **state)
+{
+    char *guests[] = {message_text("bob")};
+    Weir__AudienceSet audience = WEIR__AUDIENCE_SET__INIT;
+    (void)state;
+    audience.channel = live.name;
+    audience.level = AUDIENCE_INVITED;
+    audience.tier = 1;
+    audience.guests = guests;
+    audience.n_guests = 1;
+    assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, live.name, &audience.base), VERDICT_OK);
+    start_node(0);
+    RUN_UNTIL(n_sends > 0);
+    answer(0, 201);
+    RUN_UNTIL(n_open() == -1 || n_sends > 1);
+    assert_int_equal(n_sends, 1);
+    assert_string_equal(sends[0].recipient, "bob.0123456789abcdef");
+}
+
+static uint32_t unindexed = VIEW_RULES_8, indexed = VIEW_RULES_9, with_audiences = VIEW_RULES_10;
 #define TEST(name, level) cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, &(level))
 
 int main(void)
@@ -223,6 +243,7 @@ int main(void)
         TEST(failing_service__delays_only_its_recipient, indexed),
         TEST(next_node__continues_with_those_who_were_not_notified, indexed),
         TEST(devices_of_others__are_not_visited, indexed),
+        TEST(followers__without_the_right_to_watch_are_not_notified, with_audiences),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
