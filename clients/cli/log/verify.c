@@ -150,8 +150,8 @@ static uint64_t ask_range(struct verify *v, struct replica *replicas, uint64_t f
             continue;
         }
         if (end != 0 && answers[k].last < end) {
-            memset(answers, 0, ASK_NODES_MAX * sizeof(*answers));
             last = answers[k].last;
+            memset(answers, 0, ASK_NODES_MAX * sizeof(*answers));
             k = UINT_MAX; /* restart with the shorter range */
             end = 0;
             bytes = UINT32_MAX;
