@@ -74,6 +74,18 @@ const char *group_shown(const char *name)
     return utf8_printable(shown, sizeof(shown), name, strlen(name));
 }
 
+size_t group_position(json_t *index, const char *topic, uint32_t partition, size_t next)
+{
+    char key[GROUP_TEXT_SIZE + sizeof("4294967295/")];
+    (void)snprintf(key, sizeof(key), "%u/%s", partition, topic);
+    const json_t *known = json_object_get(index, key);
+    if (known != NULL) {
+        return (size_t)json_integer_value(known);
+    }
+    int rv = json_object_set_new_nocheck(index, key, json_integer((json_int_t)next));
+    return rv == 0 ? next : SIZE_MAX;
+}
+
 uint32_t group_topic_partitions(struct ask *ask, const char *topic)
 {
     Weir__BrokerMetadataRequest m = WEIR__BROKER_METADATA_REQUEST__INIT;
@@ -187,6 +199,7 @@ struct line {
 struct lines {
     struct line *lines;
     size_t n;
+    json_t *index; /* for group_position */
     char *group;
     uint32_t n_members;
     uint64_t generation;
@@ -195,10 +208,9 @@ struct lines {
 
 static struct line *line_of(struct lines *l, const char *topic, uint32_t partition)
 {
-    for (size_t i = 0; i < l->n; i++) {
-        if (l->lines[i].partition == partition && strcmp(l->lines[i].topic, topic) == 0) {
-            return &l->lines[i];
-        }
+    size_t at = group_position(l->index, topic, partition, l->n);
+    if (at < l->n) {
+        return &l->lines[at];
     }
     struct line *line = &l->lines[l->n++];
     (void)snprintf(line->topic, sizeof(line->topic), "%s", topic);
@@ -249,11 +261,27 @@ static enum cli_exit collect(struct lines *l, const Weir__BrokerGroupDescription
     return CLI_OK;
 }
 
-/* After one partition has failed to answer, it waits for no further election. */
+/* The partition of the last request exists on no node. */
+static bool was_unknown(const struct ask *ask)
+{
+    for (unsigned i = 0; i < ask->n_nodes; i++) {
+        if (ask->nodes[i].ready && ask->nodes[i].status != WEIR_ENOTFOUND) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The lines are sorted. After one partition has failed to answer, it waits for no further election.
+ * Older nodes also list assigned partitions that don't exist. */
 static void find_ends(struct ask *ask, struct lines *l)
 {
     uint32_t patience_ms = MIN(ask->cluster->timeout_ms, ASK_ELECTION_MS);
+    const char *ended_topic = "";
     for (struct line *line = l->lines; line < l->lines + l->n; line++) {
+        if (strcmp(line->topic, ended_topic) == 0) {
+            continue;
+        }
         Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
         m.topic = line->topic;
         m.partition = line->partition;
@@ -262,6 +290,7 @@ static void find_ends(struct ask *ask, struct lines *l)
             line->end = offsets->high_watermark;
         } else {
             patience_ms = 0;
+            ended_topic = was_unknown(ask) ? line->topic : "";
         }
     }
 }
@@ -331,7 +360,7 @@ static void print_lines(const struct lines *l, json_t *out)
 static enum cli_exit print_one(struct ask *ask, char *group, json_t *out)
 {
     const Weir__BrokerGroups *groups = NULL;
-    struct lines l = {.group = group};
+    struct lines l = {.group = group, .index = json_object()};
     uint32_t n = group_topic_partitions(ask, CONFIG_TOPIC_GROUPS);
     enum cli_exit rv =
         describe(ask, group, n > 0 ? murmur2_partition(group, strlen(group), n) : 0, &groups);
@@ -339,11 +368,12 @@ static enum cli_exit print_one(struct ask *ask, char *group, json_t *out)
         rv = collect(&l, groups->groups[0]);
     }
     if (rv == CLI_OK) {
-        find_ends(ask, &l);
         qsort(l.lines, l.n, sizeof(*l.lines), compare);
+        find_ends(ask, &l);
         print_lines(&l, out);
     }
     free(l.lines);
+    json_decref(l.index);
     return rv;
 }
 

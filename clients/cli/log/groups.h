@@ -27,6 +27,10 @@ bool group_setting_parse(const char *text, struct group_setting *ret_setting);
 /* A name that others chose, without control characters. Valid until the next call. */
 const char *group_shown(const char *name);
 
+/* The position of a partition in a list, which the object `index` remembers. A partition that it
+ * lacks is added as `next`. SIZE_MAX: no memory. */
+size_t group_position(json_t *index, const char *topic, uint32_t partition, size_t next);
+
 /* Partitions of a topic, from any node's metadata; 0: unknown. */
 uint32_t group_topic_partitions(struct ask *ask, const char *topic);
 

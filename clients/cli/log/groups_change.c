@@ -18,6 +18,7 @@ struct change {
 struct changes {
     struct change *all;
     size_t n, cap;
+    json_t *index; /* for group_position */
 };
 
 /* --- Arguments --- */
@@ -74,10 +75,9 @@ bool group_setting_parse(const char *text, struct group_setting *ret_setting)
 /* The entry of a partition, created if missing; NULL: no memory. */
 static struct change *change_of(struct changes *c, const char *topic, uint32_t partition)
 {
-    for (size_t i = 0; i < c->n; i++) {
-        if (c->all[i].partition == partition && strcmp(c->all[i].topic, topic) == 0) {
-            return &c->all[i];
-        }
+    size_t at = group_position(c->index, topic, partition, c->n);
+    if (at != c->n) {
+        return at < c->n ? &c->all[at] : NULL;
     }
     struct change *all = grow(c->all, c->n, &c->cap, sizeof(*all));
     if (all == NULL) {
@@ -187,18 +187,18 @@ static enum cli_exit refused(const char *group, int status, const struct ask_nod
 static enum cli_exit take_committed(struct changes *c, const Weir__BrokerGroupDescription *d,
                                     bool all)
 {
+    size_t n_listed = c->n;
     for (size_t i = 0; i < d->n_offsets; i++) {
         const Weir__BrokerGroupTopic *t = d->offsets[i];
         for (size_t k = 0; k < t->n_offsets && k < t->n_partitions; k++) {
-            size_t before = c->n;
             struct change *change = change_of(c, t->topic, t->partitions[k]);
             if (change == NULL) {
                 return cli_fail(CLI_FAILED, "out of memory");
             }
             change->before = t->offsets[k];
-            c->n = all ? c->n : before;
         }
     }
+    c->n = all ? c->n : n_listed;
     return CLI_OK;
 }
 
@@ -332,7 +332,7 @@ static enum cli_exit ask_committed(struct ask *ask, char *group, struct changes 
 enum cli_exit group_set(struct ask *ask, char *group, const struct group_setting *settings,
                         unsigned n_settings, json_t *out)
 {
-    struct changes c = {0};
+    struct changes c = {.index = json_object()};
     enum cli_exit rv = CLI_OK;
     for (unsigned i = 0; i < n_settings && rv == CLI_OK; i++) {
         rv = plan(ask, &settings[i], &c);
@@ -343,17 +343,19 @@ enum cli_exit group_set(struct ask *ask, char *group, const struct group_setting
         tell(group, &c, out);
     }
     free(c.all);
+    json_decref(c.index);
     return rv;
 }
 
 enum cli_exit group_delete(struct ask *ask, char *group, json_t *out)
 {
-    struct changes c = {0};
+    struct changes c = {.index = json_object()};
     enum cli_exit rv = ask_committed(ask, group, &c, true);
     rv = rv == CLI_OK ? commit(ask, group, &c, true) : rv;
     if (rv == CLI_OK) {
         tell(group, &c, out);
     }
     free(c.all);
+    json_decref(c.index);
     return rv;
 }

@@ -7,6 +7,7 @@
 #ifndef NODES_BROKER_GROUPS_ASSIGN_H
 #define NODES_BROKER_GROUPS_ASSIGN_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define GROUP_TOPICS_MAX 64 /* of one group: bits of assign_member.topics */
@@ -14,15 +15,20 @@
 struct assign_member {
     uint64_t topics; /* those it subscribes to, one bit each */
     uint32_t load;   /* out: partitions it gets */
+    /* Used during the call: */
+    uint64_t owned_topics;
+    int32_t first_slot[GROUP_TOPICS_MAX]; /* of each owned topic */
+    bool is_settled;                      /* it had nothing to give away */
 };
 
 struct assign_slot {
     uint32_t topic; /* bit */
     int32_t owner;  /* index of a member, -1: none; before and after */
+    int32_t next;   /* used during the call: of the same owner and topic; -1: none */
 };
 
-/* Slots that no member subscribes to end with owner -1. Takes O(slots) plus O(topics * members +
- * slots) for each partition that moves. */
+/* Slots that no member subscribes to end with owner -1. Takes O(slots) plus O(members)
+ * for each partition that moves. */
 void group_assign(struct assign_member *members, uint32_t n_members, struct assign_slot *slots,
                   uint32_t n_slots);
 

@@ -96,9 +96,9 @@ int part_classics_load(struct groups_part *part)
         .delay_ms = part->coordinator->broker->config->kafka_group_delay_ms,
         .serial = part->term << SERIAL_BITS,
     };
-    MAP_FOREACH(it, &part->view.groups)
+    LIST_FOREACH(it, &part->view.in_order)
     {
-        const struct view_group *known = container_of(it, struct view_group, link);
+        const struct view_group *known = list_entry(it, struct view_group, order);
         struct classic_group *g = NULL;
         if (known->members != NULL && known->members->n_members > 0 &&
             load(part, known->name, known->members, &g) != 0) {

@@ -79,7 +79,9 @@ static int fold_piece(struct groups_part *part, struct partition *p, struct erro
     bytes_init(&in, 64u << 20);
     int rv = partition_fetch(p, LOG_OFFSET(part->next), FOLD_BYTES, &in, &next, err);
     if (rv == 0) {
+        group_view_begin_run(&part->view);
         rv = fold_batches(part, &in, err);
+        group_view_end_run(&part->view);
     }
     if (rv == 0) {
         part->next = next.v > part->next ? next.v : part->next;
@@ -188,14 +190,8 @@ int part_ready(struct groups_part *part)
 
 struct group_state *part_state(struct groups_part *part, const char *group)
 {
-    LIST_FOREACH(it, &part->states)
-    {
-        struct group_state *g = list_entry(it, struct group_state, link);
-        if (strcmp(g->name, group) == 0) {
-            return g;
-        }
-    }
-    return NULL;
+    return map_get(&part->states_by_name, group, offsetof(struct group_state, name_link),
+                   offsetof(struct group_state, name));
 }
 
 bool part_is_new(const struct groups_part *part)
@@ -225,6 +221,7 @@ int part_state_make(struct groups_part *part, const char *group, struct group_st
                              claims ? GROUP_FAILOVER_NS : GROUP_SETTLE_NS, &g);
     if (rv == 0) {
         list_push_back(&part->states, &g->link);
+        map_add(&part->states_by_name, &g->name_link, map_hash_text(g->name));
         part->n_states++;
         *ret_group = g;
     }
@@ -235,6 +232,7 @@ static void state_forget(struct groups_part *part, struct group_state *g)
 {
     part->generation = g->generation > part->generation ? g->generation : part->generation;
     list_remove(&g->link);
+    map_remove(&part->states_by_name, &g->name_link);
     part->n_states--;
     group_state_free(g);
 }

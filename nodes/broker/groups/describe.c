@@ -4,7 +4,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/text/utf8.h"
 #include "nodes/broker/groups/classic/consumer.h"
 #include "nodes/broker/groups/summary.h"
 #include "proto/kafka/arena.h"
@@ -207,47 +206,70 @@ static int members_fill(struct members_memory *o, const struct group_state *g)
     return 0;
 }
 
-static Weir__BrokerGroupTopic *copy_assigned(struct kafka_arena *arena,
-                                             const struct consumer_topic *t)
+/* A group's leader may assign anything. Only partitions that exist are shown, and only so many are
+ * examined that a proper assignment is complete. */
+struct assignments {
+    const struct broker *broker;
+    struct kafka_arena *arena;
+    size_t topics_left, partitions_left;
+};
+
+/* NULL: there is nothing to show. */
+static Weir__BrokerGroupTopic *copy_assigned(struct assignments *a, const struct consumer_topic *t)
 {
-    size_t size = MIN(t->name_len + 1, TOPIC_NAME_MAX);
-    Weir__BrokerGroupTopic *out = kafka_arena_alloc(arena, 1, sizeof(*out));
-    char *name = kafka_arena_alloc(arena, size, 1);
-    uint32_t *partitions = kafka_arena_alloc(arena, t->n_partitions, sizeof(*partitions));
-    if (out == NULL || name == NULL || partitions == NULL) {
+    char name[TOPIC_NAME_MAX];
+    if (t->name_len >= sizeof(name) || memchr(t->name, '\0', t->name_len) != NULL) {
         return NULL;
     }
-    weir__broker_group_topic__init(out);
-    out->topic = utf8_printable(name, size, t->name, t->name_len);
-    out->partitions = partitions;
-    out->n_partitions = t->n_partitions;
-    for (size_t i = 0; i < t->n_partitions; i++) {
-        partitions[i] = load_be32(t->partitions + i * sizeof(uint32_t));
+    memcpy(name, t->name, t->name_len);
+    name[t->name_len] = '\0';
+    const struct topic *topic = broker_topic(a->broker, name);
+    if (topic == NULL) {
+        return NULL;
     }
-    return out;
+    size_t n = MIN(MIN(t->n_partitions, TOPIC_PARTITIONS_MAX), a->partitions_left);
+    Weir__BrokerGroupTopic *out = kafka_arena_alloc(a->arena, 1, sizeof(*out));
+    uint32_t *partitions = kafka_arena_alloc(a->arena, n, sizeof(*partitions));
+    if (out == NULL || partitions == NULL) {
+        return NULL;
+    }
+    a->partitions_left -= n;
+    weir__broker_group_topic__init(out);
+    out->topic = unconst(topic->name);
+    out->partitions = partitions;
+    for (size_t i = 0; i < n; i++) {
+        uint32_t partition = load_be32(t->partitions + i * sizeof(uint32_t));
+        if (partition < topic->partitions) {
+            partitions[out->n_partitions++] = partition;
+        }
+    }
+    return out->n_partitions > 0 ? out : NULL;
 }
 
-/* Shows as much as is well-formed, and as the arena holds. */
-static void fill_assigned(struct kafka_arena *arena, const struct classic_member *m,
+static void fill_assigned(struct assignments *a, const struct classic_member *m,
                           Weir__BrokerGroupMember *out)
 {
     struct consumer_reader r;
     struct consumer_topic t;
     consumer_read_assignment(&r, (struct classic_data){m->assignment, m->assignment_len});
-    size_t n = MIN(r.left, m->assignment_len);
-    out->assigned = kafka_arena_alloc(arena, n, sizeof(Weir__BrokerGroupTopic *));
-    while (out->assigned != NULL && consumer_next_topic(&r, &t)) {
-        Weir__BrokerGroupTopic *topic = copy_assigned(arena, &t);
-        if (topic == NULL) {
-            return;
+    size_t n = MIN(MIN(r.left, m->assignment_len), a->topics_left);
+    a->topics_left -= n;
+    out->assigned = kafka_arena_alloc(a->arena, n, sizeof(Weir__BrokerGroupTopic *));
+    for (size_t i = 0; i < n && out->assigned != NULL && consumer_next_topic(&r, &t); i++) {
+        Weir__BrokerGroupTopic *topic = t.n_partitions > 0 ? copy_assigned(a, &t) : NULL;
+        if (topic != NULL) {
+            out->assigned[out->n_assigned++] = topic;
         }
-        out->assigned[out->n_assigned++] = topic;
     }
 }
 
-static int fill_classic_members(struct kafka_arena *arena, const struct classic_group *g,
-                                Weir__BrokerGroupDescription *d)
+static int fill_classic_members(const struct broker *b, struct kafka_arena *arena,
+                                const struct classic_group *g, Weir__BrokerGroupDescription *d)
 {
+    struct assignments assignments = {.broker = b,
+                                      .arena = arena,
+                                      .topics_left = b->n_replicas + CONSUMER_TOPICS_MAX,
+                                      .partitions_left = b->n_replicas + TOPIC_PARTITIONS_MAX};
     Weir__BrokerGroupMember *members = kafka_arena_alloc(arena, g->n_members, sizeof(*members));
     d->members = kafka_arena_alloc(arena, g->n_members, sizeof(Weir__BrokerGroupMember *));
     if (members == NULL || d->members == NULL) {
@@ -263,7 +285,7 @@ static int fill_classic_members(struct kafka_arena *arena, const struct classic_
         out->client = m->client_id;
         out->peer = m->host;
         if (strcmp(g->protocol_type, CONSUMER_PROTOCOL_TYPE) == 0) {
-            fill_assigned(arena, m, out);
+            fill_assigned(&assignments, m, out);
         }
         d->members[d->n_members++] = out;
     }
@@ -302,7 +324,7 @@ int broker_handle_group_describe(struct conn *c, const struct frame *frame,
         one.members = members.list;
         one.n_members = members.n;
     } else if (rv == 0 && s.classic != NULL) {
-        rv = fill_classic_members(&arena, s.classic, &one);
+        rv = fill_classic_members(c->broker, &arena, s.classic, &one);
     }
     if (rv == 0) {
         one.offsets = offsets.list;

@@ -74,9 +74,9 @@ static enum fate fate_of(struct groups_part *part, const struct view_group *g, i
 static void collect(struct groups_part *part, struct batch_builder *b, int64_t now_ms,
                     bool may_forget)
 {
-    MAP_FOREACH(link, &part->view.groups)
+    LIST_FOREACH(link, &part->view.in_order)
     {
-        const struct view_group *g = container_of(link, struct view_group, link);
+        const struct view_group *g = list_entry(link, struct view_group, order);
         if (is_full(b)) {
             return;
         }

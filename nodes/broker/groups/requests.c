@@ -101,10 +101,10 @@ static void take_owned(struct group_state *g, struct membership *member,
 {
     for (size_t i = 0; i < m->n_owned; i++) {
         const Weir__BrokerGroupTopic *t = m->owned[i];
-        for (size_t k = 0; k < t->n_partitions; k++) {
-            struct group_slot *slot = group_state_slot(g, t->topic, t->partitions[k]);
-            if (slot != NULL) {
-                group_poll_owned(g, member, m->generation, slot);
+        struct group_slot *first = group_state_slot(g, t->topic, 0);
+        for (size_t k = 0; first != NULL && k < t->n_partitions; k++) {
+            if (t->partitions[k] < g->topics[first->topic].n_partitions) {
+                group_poll_owned(g, member, m->generation, first + t->partitions[k]);
             }
         }
     }
@@ -311,7 +311,7 @@ static int check_commit(struct groups_part *part, const Weir__BrokerGroupCommit 
                              t->n_partitions);
         }
         n += t->n_partitions;
-        for (size_t k = 0; k < t->n_partitions; k++) {
+        for (size_t k = 0; k < t->n_partitions && n <= GROUP_COMMIT_MAX; k++) {
             int rv = check_partition(part, m, g, member, t, k, why);
             if (rv != 0) {
                 return rv;

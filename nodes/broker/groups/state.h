@@ -75,6 +75,7 @@ struct group_topic {
 
 struct group_state {
     struct list link; /* the coordinator's */
+    struct map_link name_link;
     char name[GROUP_NAME_MAX + 1];
     const struct group_commits *commits;
     uint64_t generation;

@@ -34,9 +34,9 @@ void part_each_group(struct groups_part *part,
                      void (*visit)(void *data, const struct group_summary *summary), void *data)
 {
     struct group_summary s;
-    MAP_FOREACH(it, &part->view.groups)
+    LIST_FOREACH(it, &part->view.in_order)
     {
-        if (part_summary(part, container_of(it, struct view_group, link)->name, &s)) {
+        if (part_summary(part, list_entry(it, struct view_group, order)->name, &s)) {
             visit(data, &s);
         }
     }

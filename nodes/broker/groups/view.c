@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "base/text/utf8.h"
 #include "proto/groups.pb-c.h"
@@ -33,15 +32,11 @@ bool group_name_is_plain(const char *name)
            strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-") == n;
 }
 
-/* Not map_hash: the order of groups reaches the log, and a simulation must repeat it. */
-static uint32_t hash_of(const char *name)
-{
-    return crc32c(0, name, strlen(name));
-}
-
 void group_view_init(struct group_view *v)
 {
     memset(v, 0, sizeof(*v));
+    list_init(&v->in_order);
+    list_init(&v->stale);
 }
 
 static void offset_clear(struct group_view *v, struct view_offset *o)
@@ -80,6 +75,8 @@ static void group_free(struct group_view *v, struct view_group *g)
     }
     members_free(v, g);
     map_remove(&v->groups, &g->link);
+    list_remove(&g->order);
+    list_remove(&g->stale_link);
     free(g);
 }
 
@@ -101,14 +98,7 @@ void group_view_close(struct group_view *v)
 
 struct view_group *group_view_find(struct group_view *v, const char *group)
 {
-    MAP_FIND(it, &v->groups, hash_of(group))
-    {
-        struct view_group *g = container_of(it, struct view_group, link);
-        if (strcmp(g->name, group) == 0) {
-            return g;
-        }
-    }
-    return NULL;
+    return MAP_GET(&v->groups, group, struct view_group, name);
 }
 
 struct view_topic *view_group_topic(const struct view_group *g, const char *topic)
@@ -143,14 +133,7 @@ uint64_t group_view_generation(struct group_view *v, const char *group, const ch
 
 static struct view_producer *producer_find(struct group_view *v, const char *name)
 {
-    MAP_FIND(it, &v->producers, hash_of(name))
-    {
-        struct view_producer *p = container_of(it, struct view_producer, link);
-        if (strcmp(p->name, name) == 0) {
-            return p;
-        }
-    }
-    return NULL;
+    return MAP_GET(&v->producers, name, struct view_producer, name);
 }
 
 const struct view_producer *group_view_producer(struct group_view *v, const char *name)
@@ -197,7 +180,9 @@ static struct view_group *group_make(struct group_view *v, const char *name)
     if (g != NULL) {
         (void)snprintf(g->name, sizeof(g->name), "%s", name);
         list_init(&g->topics);
-        map_add(&v->groups, &g->link, hash_of(name));
+        list_init(&g->stale_link);
+        list_push_back(&v->in_order, &g->order);
+        map_add(&v->groups, &g->link, map_hash_text(name));
     }
     return g;
 }
@@ -268,6 +253,28 @@ static void recount(struct view_group *g)
     g->generation_max = generation;
 }
 
+static void recount_soon(struct group_view *v, struct view_group *g)
+{
+    if (!v->is_in_run) {
+        recount(g);
+    } else if (list_empty(&g->stale_link)) {
+        list_push_back(&v->stale, &g->stale_link);
+    }
+}
+
+void group_view_begin_run(struct group_view *v)
+{
+    v->is_in_run = true;
+}
+
+void group_view_end_run(struct group_view *v)
+{
+    v->is_in_run = false;
+    for (struct list *el = list_pop(&v->stale); el != NULL; el = list_pop(&v->stale)) {
+        recount(list_entry(el, struct view_group, stale_link));
+    }
+}
+
 static bool was_newest(const struct view_group *g, const struct view_offset *o)
 {
     return o->offset >= 0 && (o->time_ms == g->committed_ms || o->generation == g->generation_max);
@@ -305,7 +312,7 @@ static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t 
     g->committed_ms = MAX(g->committed_ms, time_ms);
     g->generation_max = MAX(g->generation_max, m->generation);
     if (was_newest(g, &was) && (time_ms < was.time_ms || m->generation < was.generation)) {
-        recount(g);
+        recount_soon(v, g);
     }
     return 0;
 }
@@ -342,7 +349,7 @@ static void remove_offset(struct group_view *v, char *key)
     g->n_offsets--;
     v->n_offsets--;
     if (recounts) {
-        recount(g);
+        recount_soon(v, g);
     }
     drop_if_empty(v, g, t);
 }
@@ -386,7 +393,7 @@ static int put_producer(struct group_view *v, const Weir__NamedProducer *m)
             return WEIR_ENOMEM;
         }
         (void)snprintf(p->name, sizeof(p->name), "%s", m->name);
-        map_add(&v->producers, &p->link, hash_of(m->name));
+        map_add(&v->producers, &p->link, map_hash_text(m->name));
     }
     p->id = m->id;
     p->epoch = m->epoch;

@@ -56,6 +56,8 @@ struct view_members {
 /* Exists while it has offsets or stored members. */
 struct view_group {
     struct map_link link;
+    struct list order;      /* in group_view.in_order */
+    struct list stale_link; /* in group_view.stale */
     char name[GROUP_NAME_MAX + 1];
     struct list topics; /* struct view_topic.link, in order of appearance */
     struct map topics_by_name;
@@ -76,6 +78,10 @@ struct view_producer {
 
 struct group_view {
     struct map groups, producers; /* struct view_group, struct view_producer */
+    /* The groups, oldest first. Their order reaches the log, and a simulation must repeat it. */
+    struct list in_order;
+    struct list stale; /* groups that may have lost their newest offset */
+    bool is_in_run;
     uint32_t n_offsets;
     size_t bytes;       /* of topics, offsets, metadata and members */
     uint64_t n_ignored; /* records of other kinds */
@@ -92,6 +98,9 @@ void group_view_close(struct group_view *v);
 /* Folds one record. Other kinds of records are counted and ignored. WEIR_ENOMEM: nothing
  * changed. */
 int group_view_apply(struct group_view *v, const struct batch_record *r);
+/* Around many records. Each group then searches for its newest offset only once, at the end. */
+void group_view_begin_run(struct group_view *v);
+void group_view_end_run(struct group_view *v);
 
 struct view_group *group_view_find(struct group_view *v, const char *group);        /* or NULL */
 struct view_topic *view_group_topic(const struct view_group *g, const char *topic); /* or NULL */

@@ -377,13 +377,16 @@ static enum classic_result find_current(const struct classic_group *g,
 static enum classic_result take_assignments(struct classic_group *g,
                                             const struct classic_sync *sync)
 {
+    size_t copied = 0; /* the list may repeat a member */
     for (size_t i = 0; i < sync->n_assignments; i++) {
         const struct classic_assignment *a = &sync->assignments[i];
         struct classic_member *m = classic_member_find(g, a->member_id);
         if (m == NULL || m->is_candidate) {
             continue;
         }
-        if (!classic_has_room(g, a->data.len, m->assignment_len)) {
+        copied += a->data.len;
+        if (copied > CLASSIC_GROUP_BYTES_MAX ||
+            !classic_has_room(g, a->data.len, m->assignment_len)) {
             return CLASSIC_TOO_LARGE;
         }
         if (!classic_member_set_assignment(g, m, a->data)) {
@@ -606,17 +609,30 @@ const char *classic_state_name(enum classic_state state)
 bool classic_each_topic(const struct classic_group *g,
                         void (*visit)(void *data, const char *topic, size_t len), void *data)
 {
+    struct classic_data last = {0};
+    size_t n_topics = 0;
     LIST_FOREACH(it, &g->members)
     {
+        struct classic_data subscription = classic_member_at(it)->protocols[0].metadata;
         struct consumer_reader r;
         struct consumer_topic t;
-        consumer_read_subscription(&r, classic_member_at(it)->protocols[0].metadata);
+        /* Most members have the same topics. */
+        if (last.len > 0 && subscription.len >= last.len &&
+            memcmp(subscription.data, last.data, last.len) == 0) {
+            continue;
+        }
+        consumer_read_subscription(&r, subscription);
+        n_topics += r.left;
+        if (n_topics > CONSUMER_TOPICS_MAX) {
+            return false;
+        }
         while (consumer_next_topic(&r, &t)) {
             visit(data, t.name, t.name_len);
         }
         if (!cursor_ok(&r.cursor)) {
             return false;
         }
+        last = (struct classic_data){subscription.data, r.cursor.pos};
     }
     return true;
 }

@@ -44,7 +44,7 @@ static uint64_t sum_topics(struct classic_data subscription)
     struct consumer_topic t;
     uint64_t sum = 0;
     consumer_read_subscription(&r, subscription);
-    while (consumer_next_topic(&r, &t)) {
+    for (unsigned n = 0; n < CONSUMER_TOPICS_MAX && consumer_next_topic(&r, &t); n++) {
         sum += (uint32_t)murmur2(t.name, t.name_len);
     }
     return sum;

@@ -11,6 +11,8 @@
 #include "nodes/broker/groups/classic/classic.h"
 
 #define CONSUMER_PROTOCOL_TYPE "consumer"
+/* No more topics are read for one request. Subscriptions have room for two million. */
+#define CONSUMER_TOPICS_MAX 32768u
 
 struct consumer_reader {
     struct cursor cursor; /* failed: the data is malformed */

@@ -541,9 +541,34 @@ static void group_name_valid__accepts_utf8_that_fits_into_a_key(void **state)
     assert_true(group_name_valid(name));
 }
 
+static void group_view__searches_the_newest_offset_once_for_a_run(void **state)
+{
+    struct group_view v;
+    struct batch_builder b;
+    struct bytes out;
+    (void)state;
+    group_view_init(&v);
+    bytes_init(&out, 1u << 20);
+    batch_begin(&b, &out, 1000);
+    group_put_offset(&b, 1000, "g", "chat", 0, 10, 5);
+    group_put_offset(&b, 1001, "g", "chat", 1, 10, 6);
+    group_put_offset(&b, 1001, "gone", "chat", 1, 10, 6);
+    group_put_offset(&b, 1002, "g", "chat", 1, -1, 0);
+    group_put_offset(&b, 1002, "gone", "chat", 1, -1, 0);
+    group_view_begin_run(&v);
+    apply_all(&v, &b);
+    assert_int_equal(group_view_find(&v, "g")->generation_max, 6);
+    group_view_end_run(&v);
+    assert_int_equal(group_view_find(&v, "g")->generation_max, 5);
+    assert_int_equal(group_view_find(&v, "g")->committed_ms, 1000);
+    bytes_close(&out);
+    group_view_close(&v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(group_view__searches_the_newest_offset_once_for_a_run),
         cmocka_unit_test(group_assign__balances_equal_subscribers_with_the_fewest_moves),
         cmocka_unit_test(group_assign__assigns_a_topic_only_to_its_subscribers),
         cmocka_unit_test(group_state__waits_for_members_and_assigns_evenly),
