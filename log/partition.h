@@ -239,10 +239,6 @@ struct partition_record {
     int64_t timestamp_ms;
     struct log_term term;
 };
-/* Finds the first committed record, not below the start, whose own timestamp is >= ms. 1: found; 0:
- * there is none. WEIR_ECORRUPT: a damaged range may hold it. */
-int partition_record_for_time(struct partition *p, int64_t ms, struct partition_record *ret_record,
-                              struct error *err);
 /* Some entry has its producer's timestamps, or had until it was removed. */
 bool partition_has_client_times(const struct partition *p);
 /* First offset, not below the start, whose batch's append time is >= ms; the high watermark when

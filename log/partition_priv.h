@@ -399,8 +399,12 @@ int walk_next(struct walk *w, struct frame *ret_frame, const uint8_t **ret_paylo
 
 /* --- partition_search.c --- */
 
-/* partition_record_for_time among the records from offset `from` on. */
-int search_records(struct partition *p, int64_t from, int64_t ms,
+/* It is compressed or large: reading its records may take tens of milliseconds. */
+bool search_is_costly(const struct frame *f, const uint8_t *payload);
+/* Finds the first committed record from offset `from` on whose own timestamp is >= ms. 1: found; 0:
+ * there is none. WEIR_ECORRUPT: a damaged range may hold it. WEIR_EBUSY: a costly batch may hold
+ * it, and was copied to `aside`; *ret_record has that batch's first offset and term. */
+int search_records(struct partition *p, int64_t from, int64_t ms, struct bytes *aside,
                    struct partition_record *ret_record, struct error *err);
 
 #endif

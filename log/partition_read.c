@@ -286,8 +286,11 @@ static int fetch_past_empty(struct partition *p, int64_t offset, struct fetching
                             struct error *err)
 {
     struct partition_record found = {.offset = LOG_OFFSET(p->high_watermark - 1)};
-    int rc = search_records(p, offset, ENTRY_NO_RECORDS + 1, &found, err);
-    if (rc < 0) {
+    struct bytes unread; /* the batch's offset is enough */
+    bytes_init(&unread, FRAME_PAYLOAD_MAX);
+    int rc = search_records(p, offset, ENTRY_NO_RECORDS + 1, &unread, &found, err);
+    bytes_close(&unread);
+    if (rc < 0 && rc != WEIR_EBUSY) {
         return rc;
     }
     fetch->out->len = fetch->start;

@@ -4,12 +4,21 @@
 
 #include "log/partition_priv.h"
 
+#define CHEAP_BYTES_MAX (1U << 20)
+
 struct search {
     struct partition *p;
     int64_t from, ms;
-    struct bytes plain;
+    struct bytes *aside;
     struct partition_record found;
 };
+
+bool search_is_costly(const struct frame *f, const uint8_t *payload)
+{
+    struct batch_info info;
+    return batch_parse(payload, f->len, &info, NULL) == 0 &&
+           (info.size > CHEAP_BYTES_MAX || batch_codec_of(&info) != BATCH_CODEC_NONE);
+}
 
 /* All steps return 1: found; 0: not there; or an error. */
 static int search_batch(struct search *s, const struct frame *f, const uint8_t *payload,
@@ -21,7 +30,13 @@ static int search_batch(struct search *s, const struct frame *f, const uint8_t *
         f->base_offset.v + batch_producer_of(payload).records <= s->from) {
         return 0;
     }
-    int rc = batch_iter_expand(&it, payload, f->len, &s->plain, err);
+    if (search_is_costly(f, payload)) {
+        bytes_put(s->aside, payload, f->len);
+        s->found = (struct partition_record){.offset = f->base_offset, .term = f->term};
+        return bytes_error(s->aside) == 0 ? WEIR_EBUSY
+                                          : error_set(err, WEIR_ENOMEM, "no memory for a batch");
+    }
+    int rc = batch_iter_init(&it, payload, f->len, err);
     if (rc != 0) {
         return rc;
     }
@@ -93,29 +108,23 @@ static int check_gaps(struct partition *p, int64_t from, int64_t upto, struct er
     return 0;
 }
 
-int search_records(struct partition *p, int64_t from, int64_t ms,
+int search_records(struct partition *p, int64_t from, int64_t ms, struct bytes *aside,
                    struct partition_record *ret_record, struct error *err)
 {
-    struct search s = {.p = p, .from = from, .ms = ms};
+    struct search s = {.p = p, .from = from, .ms = ms, .aside = aside};
     int rc = 0;
-    bytes_init(&s.plain, BATCH_PLAIN_MAX);
     for (uint32_t i = 0; rc == 0 && i < p->n_segments; i++) {
         rc = may_hold(&s, p->segments[i]) ? search_segment(&s, p->segments[i], err) : 0;
     }
-    bytes_close(&s.plain);
-    if (rc >= 0 && check_gaps(p, from, rc == 1 ? s.found.offset.v : p->high_watermark, err) != 0) {
+    bool has_stopped = rc == 1 || rc == WEIR_EBUSY;
+    int64_t upto = has_stopped ? s.found.offset.v : p->high_watermark;
+    if ((rc == 0 || has_stopped) && check_gaps(p, from, upto, err) != 0) {
         return WEIR_ECORRUPT;
     }
-    if (rc == 1) {
+    if (has_stopped) {
         *ret_record = s.found;
     }
     return rc;
-}
-
-int partition_record_for_time(struct partition *p, int64_t ms, struct partition_record *ret_record,
-                              struct error *err)
-{
-    return search_records(p, partition_start_offset(p).v, ms, ret_record, err);
 }
 
 bool partition_has_client_times(const struct partition *p)

@@ -57,6 +57,13 @@ static int check_times(const struct batch_summary *s, const struct replica *r, s
     return 0;
 }
 
+int append_read(struct append *a, const void *data, size_t n, size_t plain_max, struct error *err)
+{
+    int rv = batch_validate(data, n, plain_max, &a->summary, err);
+    a->is_read = rv == 0;
+    return rv;
+}
+
 static int check_batch(struct append *a, const struct replica *r, const void *data, size_t n,
                        const struct append_client *client, struct error *err)
 {
@@ -69,18 +76,16 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
     if (event_topic_source(topic->name) != NULL) {
         return check_events(a, r, data, n, err);
     }
-    /* Only Kafka's port limits how much one connection has decompressed in a turn of the loop. */
+    /* Only Kafka's port decompresses off the loop. */
     struct batch_info header;
     if (!client->is_kafka && batch_parse(data, n, &header, NULL) == 0 &&
         batch_codec_of(&header) != BATCH_CODEC_NONE) {
         return error_set(err, WEIR_EINVAL, "compressed batches need Kafka's protocol");
     }
-    int rv = batch_validate(data, n, BATCH_PLAIN_MAX, &a->summary, err);
+    int rv = a->is_read ? 0 : append_read(a, data, n, BATCH_PLAIN_MAX, err);
     if (rv != 0) {
-        a->expanded_bytes = BATCH_PLAIN_MAX;
         return rv;
     }
-    a->expanded_bytes = batch_codec_of(&s->info) == BATCH_CODEC_NONE ? 0 : s->plain_size;
     a->options = (struct propose_options){
         .keeps_times = client->has_times && !topic->append_time && !entry_asks_append_time(data),
         .max_timestamp_ms = s->max_timestamp_ms,
@@ -100,9 +105,9 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
     return a->options.keeps_times ? check_times(s, r, err) : 0;
 }
 
-static void complain(const struct replica *r, const struct append_client *client,
-                     const char *reason)
+void append_refuse(const struct replica *r, const struct append_client *client, const char *reason)
 {
+    metric_add(r->broker->metrics.invalid, 1);
     if (log_throttle_pass(&r->broker->invalid_batches, env_now_ns(r->broker->env), COMPLAINT_NS)) {
         log_warn("batch_invalid", "peer=%s name=\"%s\" topic=%s partition=%u reason=\"%s\"",
                  client->peer, client->name, r->topic->name, r->partition, reason);
@@ -114,8 +119,7 @@ int append_check(struct append *a, const struct replica *r, const void *data, si
 {
     int rv = check_batch(a, r, data, n, client, err);
     if (rv != 0) {
-        metric_add(r->broker->metrics.invalid, 1);
-        complain(r, client, err->text);
+        append_refuse(r, client, err->text);
     }
     return rv;
 }

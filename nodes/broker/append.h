@@ -5,6 +5,9 @@
 #include "consensus/group.h"
 #include "log/records/validate.h"
 
+/* The records of a user's larger batch are read off the loop. */
+#define APPEND_QUICK_BYTES_MAX (512u << 10)
+
 struct replica;
 
 /* Whether this node accepts batches for the partition now. WEIR_EINVAL: clients never write there.
@@ -18,10 +21,11 @@ typedef void (*append_cb)(struct append *a, int status);
 struct append {
     void *data;                   /* the caller's */
     struct group_propose propose; /* the caller sets its inputs, and reads its outputs */
-    /* append_check */
+    /* append_read */
+    bool is_read;
     struct batch_summary summary;
+    /* append_check */
     struct propose_options options;
-    uint32_t expanded_bytes; /* what it has decompressed, at most; also after an error */
     /* append_start */
     struct group_read confirm;
     struct replica *replica;
@@ -35,6 +39,11 @@ struct append_client {
     bool is_kafka;  /* Kafka's rules for keys and producer ids apply */
     bool has_times; /* it has chosen the records' timestamps, and expects to read them again */
 };
+/* The costly part of append_check, for a caller that wants it off the loop. Any thread. Errors:
+ * those of batch_validate; pass them to append_refuse. */
+int append_read(struct append *a, const void *data, size_t n, size_t plain_max, struct error *err);
+/* Counts and logs an invalid batch. */
+void append_refuse(const struct replica *r, const struct append_client *client, const char *reason);
 /* Checks that `data` is exactly one batch that the client may write there. Counts and logs a
  * refusal. Errors: those of batch_validate; WEIR_ERANGE for a timestamp beyond the topic's
  * limits. */

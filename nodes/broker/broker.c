@@ -462,6 +462,8 @@ static void on_sweep(struct env_timer *timer)
 
 static void broker_free(struct broker *b)
 {
+    turns_close(&b->own_turns);
+    turns_close(&b->user_turns);
     kafka_server_free(b->kafka);
     coordinator_free(b->coordinator);
     controller_close(&b->controller);
@@ -771,6 +773,9 @@ int broker_open(struct env *env, struct env *sockets, const struct config *confi
     };
     admission_init(&b->admission, env, &rules);
     auth_guard_init(&b->auth, env);
+    turns_init(&b->own_turns, env);
+    turns_init(&b->user_turns, env);
+    turn_share_init(&b->own_share, &b->own_turns);
     list_init(&b->conns);
     list_init(&b->unsettled);
     list_init(&b->topic_requests);

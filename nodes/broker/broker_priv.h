@@ -2,6 +2,7 @@
  *
  *   broker.c              replicas, opening and closing, the periodic sweep
  *   conn.c                connections: handshake, frames in, replies out, back-pressure
+ *   turns.c               the clients' shares of the loop's time
  *   requests.c            the table of requests; status, hash
  *   metadata.c            nodes, topics and leaders for clients
  *   append.c, waiters.c   batches on their way to groups, and waiting readers; for both protocols
@@ -27,7 +28,6 @@
 #include "base/admission.h"
 #include "base/auth_guard.h"
 #include "base/metrics.h"
-#include "base/scheduler.h"
 #include "consensus/group.h"
 #include "nodes/broker/access/access.h"
 #include "nodes/broker/broker.h"
@@ -48,6 +48,7 @@
 #include "nodes/broker/topics/folders.h"
 #include "nodes/broker/topics/leaders.h"
 #include "nodes/broker/topics/topics.h"
+#include "nodes/broker/turns.h"
 #include "nodes/broker/waiters.h"
 #include "proto/auth.h"
 #include "proto/messages.h"
@@ -63,6 +64,9 @@
 #define BROKER_FETCH_BYTES_MAX   (4u << 20)
 #define BROKER_FETCH_WAIT_MS_MAX 30000u
 #define BROKER_HASH_BYTES_MAX    (4u << 20)
+#define BROKER_USER_FETCH_MAX    (1u << 20) /* bytes */
+#define BROKER_USER_HASH_MAX     (256u << 10)
+#define BROKER_ADDRESS_SHARES    251u
 #define BROKER_HANDSHAKE_NS      5000000000u
 #define BROKER_IDLE_NS           30000000000u /* clients ping; silent ones are closed */
 #define BROKER_SWEEP_US          100000u
@@ -143,6 +147,10 @@ struct broker {
     struct admission admission; /* connections without a hello */
     struct auth_guard auth;
     struct access access;
+    /* Weir's own connections have slices of their own, so they never wait behind users. */
+    struct turns own_turns, user_turns;
+    struct turn_share own_share;
+    struct turn_share user_shares[ACCESS_USERS_MAX], address_shares[BROKER_ADDRESS_SHARES];
     struct log_throttle invalid_batches;
     uint64_t inflight_bytes, inflight_bytes_max;
     uint64_t started_ns;
@@ -190,7 +198,8 @@ struct conn {
     struct scram *login; /* access/native_login.c */
     bool throttled;      /* its user has produced more than the quota allows */
     bool has_produced;
-    struct work turn; /* a user's: continues with its requests */
+    struct turn_share *share;
+    struct turn turn; /* continues with its requests */
     bool awaits_turn;
     uint64_t access_version; /* of the users' table, when a user last got all metadata */
     struct frame_parser parser;
@@ -213,6 +222,8 @@ struct conn {
     struct list fetches; /* struct fetch.conn_link */
     unsigned n_fetches;
     bool fetches_held; /* some have records, and wait for the output to drain */
+    struct turn fetch_sweep;
+    struct list searches; /* offsets.c: by time; the first one runs */
     bool stream_gone;
     struct list members; /* struct membership.conn_link: of consumer groups */
 };
@@ -221,6 +232,7 @@ struct conn {
 struct fetch {
     struct list conn_link;
     struct replica_waiter waiter;
+    struct turn turn;
     struct conn *conn;
     struct replica *replica;
     uint64_t correlation;
@@ -257,6 +269,8 @@ void broker_attach(struct broker *b);
 void broker_detach(struct broker *b); /* while stopping; one more part to wait for */
 
 /* conn.c */
+/* That of its user, or else of its address. */
+struct turn_share *broker_share(struct broker *b, const struct access_session *s, const char *peer);
 void broker_conn_accept(struct env_listener *listener, struct env_stream *stream);
 /* Appends a reply, which is sent at the end of this turn. */
 void broker_conn_reply(struct conn *c, enum message_type type, uint64_t correlation,
@@ -319,6 +333,6 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
                         struct error *err);
 void broker_conn_serve_fetches(struct conn *c); /* its output has drained */
 void broker_conn_drop_fetches(struct conn *c);
-void broker_fetches_sweep(struct conn *c, uint64_t now_ns);
+void broker_fetches_sweep(struct conn *c);
 
 #endif

@@ -1,5 +1,6 @@
 /* Connections of clients. The broker speaks first, with a challenge. A peer that can't prove the
  * cluster secret or a user's password, or breaks the protocol, gets an error and is disconnected. */
+#include "base/address.h"
 #include "nodes/broker/broker_priv.h"
 
 #include <stdio.h>
@@ -13,7 +14,22 @@
 #include "nodes/broker/access/native.h"
 
 #define OUT_KEPT_MAX (1u << 20) /* a larger buffer is freed when it is empty */
-#define USER_TURN_NS 5000000u   /* for a user's requests, before the loop does other work */
+
+struct turn_share *broker_share(struct broker *b, const struct access_session *s, const char *peer)
+{
+    bool is_loopback = false;
+    if (s->kind == ACCESS_CLUSTER_SECRET) {
+        return &b->own_share;
+    }
+    struct turn_share *share =
+        s->kind == ACCESS_USER
+            ? &b->user_shares[s->slot]
+            : &b->address_shares[address_key(peer, &is_loopback) % BROKER_ADDRESS_SHARES];
+    if (share->turns == NULL) { /* most are never used, and take no memory */
+        turn_share_init(share, &b->user_turns);
+    }
+    return share;
+}
 
 /* --- Output --- */
 
@@ -142,7 +158,8 @@ void broker_conn_close(struct conn *c)
     broker_conn_drop_fetches(c);
     coordinator_conn_closed(c);
     env_defer_cancel(&c->flush);
-    work_close(&c->turn);
+    turn_cancel(&c->turn);
+    turn_cancel(&c->fetch_sweep);
     env_stream_close(c->stream, on_stream_closed, c);
 }
 
@@ -192,6 +209,7 @@ static void welcome(struct conn *c, ProtobufCBinaryData proof)
     frame_parser_set_max(&c->parser, (b->config->log_batch_kib_max << 10) +
                                          BROKER_REQUEST_HEAD_MAX + FRAME_HEADER_SIZE);
     c->state = CONN_OPEN;
+    c->share = broker_share(b, &c->session, c->peer);
     c->access_version = access_version(b);
     w.proof = proof;
     w.node_id = b->self->id;
@@ -235,10 +253,6 @@ static int take_login(struct conn *c, const Weir__AccessLogin *m, struct error *
     struct scram_message proof;
     int rv = access_take_login(c, m, &proof, err);
     if (rv == 1) {
-        if (work_init(c->broker->env, &c->turn) != 0) {
-            return error_set(err, WEIR_ENOMEM, "out of memory");
-        }
-        c->turn.data = c;
         welcome(c, (ProtobufCBinaryData){.len = proof.len, .data = (uint8_t *)proof.text});
         return 0;
     }
@@ -276,6 +290,7 @@ static int take_users_batch(struct conn *c, const struct frame *frame, struct er
                                 NULL);
         return 0;
     }
+    turn_count(c->share, TURN_RAFT_STEPS);
     return broker_dispatch(c, frame, err);
 }
 
@@ -298,39 +313,41 @@ static bool must_pause(const struct conn *c)
            c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
 }
 
-static void on_turn(struct work *work)
+static void on_turn(struct turn *turn)
 {
-    struct conn *c = work->data;
+    struct conn *c = container_of(turn, struct conn, turn);
     c->awaits_turn = false;
     broker_conn_settle(c);
 }
 
-/* One read can bring thousands of requests that each take milliseconds and have a small reply, such
- * as hashes and searches by time. Meanwhile Weir's own partitions would lose their leader. */
-static void limit_turn(struct conn *c, uint64_t began_ns)
+/* 1: it has handled one; 0: there is none. */
+static int take_frame(struct conn *c, struct error *err)
 {
-    if (c->state == CONN_OPEN && c->session.kind == ACCESS_USER &&
-        env_now_ns(c->broker->env) - began_ns >= USER_TURN_NS) {
-        c->awaits_turn = true;
-        work_start(&c->turn, 0, on_turn);
+    struct frame frame;
+    int rv = frame_parser_next(&c->parser, &frame, err);
+    if (rv != 1) {
+        return rv;
     }
+    rv = c->state == CONN_HELLO ? take_opening(c, &frame, err) : take_request(c, &frame, err);
+    return rv == 0 ? 1 : rv;
 }
 
-/* Handles frames until there are none or the connection has to pause. */
+/* Handles frames until there are none or the connection has to pause. One read can bring thousands
+ * of requests that each take milliseconds and have a small reply, such as hashes. */
 static void parse(struct conn *c)
 {
     struct error err = {0};
-    struct frame frame;
-    uint64_t began_ns = env_now_ns(c->broker->env);
-    int rv = 0;
+    int rv = 1;
     c->parsing = true;
-    while (c->state != CONN_CLOSED && !must_pause(c) &&
-           (rv = frame_parser_next(&c->parser, &frame, &err)) == 1) {
-        rv = c->state == CONN_HELLO ? take_opening(c, &frame, &err) : take_request(c, &frame, &err);
-        if (rv != 0) {
+    while (rv == 1 && c->state != CONN_CLOSED && !must_pause(c)) {
+        struct turn_share *share = c->share; /* a log-in changes it */
+        if (!turn_begin(share)) {
+            c->awaits_turn = true;
+            turn_wait(share, &c->turn, on_turn);
             break;
         }
-        limit_turn(c, began_ns);
+        rv = take_frame(c, &err);
+        turn_end(share);
     }
     c->parsing = false;
     if (rv < 0) {
@@ -427,7 +444,7 @@ void broker_conn_sweep(struct conn *c, uint64_t now_ns)
     } else if (c->state == CONN_OPEN && !c->paused && now_ns - c->received_ns > BROKER_IDLE_NS) {
         broker_conn_fail(c, WEIR_ETIMEOUT, "silent for 30 s");
     } else if (c->state == CONN_OPEN) {
-        broker_fetches_sweep(c, now_ns);
+        broker_fetches_sweep(c);
     }
 }
 
@@ -468,6 +485,10 @@ void broker_conn_accept(struct env_listener *listener, struct env_stream *stream
     frame_parser_init(&c->parser, BROKER_HELLO_MAX);
     list_init(&c->fetches);
     list_init(&c->members);
+    list_init(&c->searches);
+    turn_init(&c->turn);
+    turn_init(&c->fetch_sweep);
+    c->share = broker_share(b, &c->session, c->peer);
     list_push_back(&b->conns, &c->link);
     b->n_conns++;
     metric_set(b->metrics.connections, b->n_conns);

@@ -11,6 +11,7 @@ static void fetch_release(struct fetch *f)
 {
     list_remove(&f->conn_link);
     replica_wait_end(&f->waiter);
+    turn_cancel(&f->turn);
     f->conn->n_fetches--;
     free(f);
 }
@@ -122,14 +123,34 @@ static void fetch_answer(struct fetch *f)
 
 /* --- Waiting fetches --- */
 
-static void on_news(struct replica_waiter *waiter)
+static bool is_due(const struct fetch *f)
 {
-    struct fetch *f = container_of(waiter, struct fetch, waiter);
-    if (f->replica->group == NULL || ready(f)) {
+    const struct conn *c = f->conn;
+    return broker_conn_queued(c) <= BROKER_OUT_HIGH &&
+           (may_send_records(f) || env_now_ns(c->broker->env) >= f->deadline_ns || !is_allowed(f));
+}
+
+static void answer_if_due(struct turn *turn)
+{
+    struct fetch *f = container_of(turn, struct fetch, turn);
+    if (is_due(f)) {
         fetch_answer(f);
     } else {
         f->conn->fetches_held |= has_records(f);
-        replica_wait(f->replica, waiter);
+    }
+}
+
+/* One batch can wake thousands of fetches. They stay with their replica until their turn. */
+static void on_news(struct replica_waiter *waiter)
+{
+    struct fetch *f = container_of(waiter, struct fetch, waiter);
+    if (f->replica->group == NULL) {
+        fetch_answer(f);
+        return;
+    }
+    replica_wait(f->replica, waiter);
+    if (has_records(f)) {
+        turn_run(f->conn->share, &f->turn, answer_if_due);
     }
 }
 
@@ -152,8 +173,10 @@ void broker_conn_drop_fetches(struct conn *c)
     }
 }
 
-void broker_fetches_sweep(struct conn *c, uint64_t now_ns)
+static void sweep(struct turn *turn)
 {
+    struct conn *c = container_of(turn, struct conn, fetch_sweep);
+    uint64_t now_ns = env_now_ns(c->broker->env);
     struct list todo;
     list_init(&todo);
     list_move_all(&todo, &c->fetches);
@@ -163,7 +186,7 @@ void broker_fetches_sweep(struct conn *c, uint64_t now_ns)
         if (broker_conn_queued(c) <= BROKER_OUT_HIGH) {
             bool has_changed = c->session.kind == ACCESS_USER && (ready(f) || !is_allowed(f));
             if (now_ns >= f->deadline_ns || has_changed) {
-                fetch_answer(f);
+                turn_run(c->share, &f->turn, answer_if_due);
             } else if (f->replica->group != NULL && group_behind(f->replica->group) && !ready(f)) {
                 /* Its high watermark may be stuck, so the client must ask another replica. */
                 fetch_fail(f, WEIR_EUNAVAILABLE, behind_text, f->replica);
@@ -174,6 +197,13 @@ void broker_fetches_sweep(struct conn *c, uint64_t now_ns)
                 fetch_release(list_entry(el, struct fetch, conn_link));
             }
         }
+    }
+}
+
+void broker_fetches_sweep(struct conn *c)
+{
+    if (c->n_fetches > 0) {
+        turn_run(c->share, &c->fetch_sweep, sweep);
     }
 }
 
@@ -232,13 +262,14 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
     }
     uint64_t wait_ms = MIN(m->wait_ms_max, BROKER_FETCH_WAIT_MS_MAX);
     bool has_room = c->n_fetches < BROKER_FETCHES_MAX;
+    uint32_t most = c->session.kind == ACCESS_USER ? BROKER_USER_FETCH_MAX : BROKER_FETCH_BYTES_MAX;
     const struct fetch asked = {
         .conn = c,
         .replica = r,
         .correlation = frame->correlation,
         .form = form_of(c, m),
         .offset = m->offset,
-        .bytes_max = MIN(m->bytes_max, BROKER_FETCH_BYTES_MAX),
+        .bytes_max = MIN(m->bytes_max, most),
         .follow_bytes = has_room ? MIN(m->follow_bytes, BROKER_FETCH_BYTES_MAX) : 0,
         .deadline_ns = env_now_ns(c->broker->env) + wait_ms * 1000000,
     };
@@ -252,6 +283,7 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
     *f = asked;
+    turn_init(&f->turn);
     list_push_back(&c->fetches, &f->conn_link);
     replica_waiter_init(&f->waiter, on_news);
     replica_wait(r, &f->waiter);

@@ -191,6 +191,7 @@ struct lookup {
     struct conn *conn;
     uint64_t correlation;
     struct meta_request catch_up;
+    struct turn turn;
     unsigned n_names;
     char names[][TOPIC_NAME_MAX];
 };
@@ -216,21 +217,28 @@ static void answer_lookup(const struct lookup *lookup)
     }
 }
 
-/* Without a controller, the view is the best answer there is. */
-static void on_caught_up(struct meta_request *req, const struct error *err, const uint8_t *reply,
-                         size_t len)
+static void end_lookup(struct turn *turn)
 {
-    struct lookup *lookup = req->data;
+    struct lookup *lookup = container_of(turn, struct lookup, turn);
     struct conn *c = lookup->conn;
-    (void)err;
-    (void)reply;
-    (void)len;
-    if (!c->broker->stopping) {
+    if (!c->broker->stopping && c->state != CONN_CLOSED) {
         answer_lookup(lookup);
     }
     free(lookup);
     c->n_reads--;
     broker_conn_settle(c);
+}
+
+/* Without a controller, the view is the best answer there is. */
+static void on_caught_up(struct meta_request *req, const struct error *err, const uint8_t *reply,
+                         size_t len)
+{
+    struct lookup *lookup = req->data;
+    (void)err;
+    (void)reply;
+    (void)len;
+    turn_init(&lookup->turn);
+    turn_run(lookup->conn->share, &lookup->turn, end_lookup);
 }
 
 static bool has_name(const struct lookup *lookup, const char *name)

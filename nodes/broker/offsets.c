@@ -3,78 +3,121 @@
  * the answer then covers everything that was acknowledged before the request. */
 #include <stdlib.h>
 
+#include "log/records/time_search.h"
 #include "nodes/broker/broker_priv.h"
 
-struct time_search {
-    bool is_wanted, by_record_time;
-    int64_t ms;
-};
-
+/* A request that waits for a majority, or searches. It keeps the connection's memory. */
 struct offsets_read {
     struct group_read req;
     struct conn *conn;
-    struct replica *replica;
+    struct replica *replica; /* valid until it is confirmed */
+    uint32_t group_id;
     uint64_t correlation;
+    bool by_time, by_record_time;
+    struct list link; /* in conn.searches */
+    struct turn turn;
     struct time_search search;
 };
 
-static struct time_search search_of(const Weir__BrokerOffsetsRequest *m)
-{
-    return (struct time_search){m->by_time, m->by_record_time, m->time_ms};
-}
-
-static int find_by_time(struct replica *r, const struct time_search *search,
-                        struct log_offset *ret_offset, struct error *err)
-{
-    struct partition *p = group_partition(r->group);
-    if (!search->by_record_time || !partition_has_client_times(p)) {
-        return group_offset_for_time(r->group, search->ms, ret_offset, err);
-    }
-    struct partition_record found = {.offset = partition_high_watermark(p)};
-    int rv = partition_record_for_time(p, search->ms, &found, err);
-    *ret_offset = found.offset;
-    return rv < 0 ? rv : 0;
-}
-
-static void answer(struct conn *c, struct replica *r, uint64_t correlation,
-                   struct time_search search)
+static void answer(struct conn *c, const struct replica *r, uint64_t correlation, int64_t by_time)
 {
     Weir__BrokerOffsets reply = WEIR__BROKER_OFFSETS__INIT;
-    struct partition *p = group_partition(r->group);
-    struct error why = {0};
+    const struct partition *p = group_partition(r->group);
     reply.start = partition_start_offset(p).v;
     reply.high_watermark = partition_high_watermark(p).v;
     reply.end = partition_end_offset(p).v;
     reply.leader = group_is_leader(r->group);
-    if (search.is_wanted) {
-        struct log_offset at;
-        int rv = find_by_time(r, &search, &at, &why);
-        if (rv != 0) {
-            broker_conn_reply_error(c, correlation, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv,
-                                    why.text, r);
-            return;
-        }
-        reply.by_time = at.v;
-    }
+    reply.by_time = by_time;
     broker_conn_reply(c, BROKER_OFFSETS, correlation, &reply.base);
 }
+
+static void end_read(struct offsets_read *read)
+{
+    struct conn *c = read->conn;
+    time_search_close(&read->search);
+    free(read);
+    c->n_reads--;
+    broker_conn_settle(c);
+}
+
+/* --- Searches by time. One of a connection runs at a time, because it may hold a batch. --- */
+
+/* WEIR_EBUSY: the search has a batch to scan. */
+static int find_by_time(struct offsets_read *read, struct replica *r, struct log_offset *ret_offset,
+                        struct error *err)
+{
+    if (read->conn->state == CONN_CLOSED || r == NULL || r->group == NULL) {
+        return error_set(err, WEIR_EUNAVAILABLE, "the replica has closed");
+    }
+    struct partition *p = group_partition(r->group);
+    if (!read->by_record_time || !partition_has_client_times(p)) {
+        return group_offset_for_time(r->group, read->search.ms, ret_offset, err);
+    }
+    struct partition_record found = {.offset = partition_high_watermark(p)};
+    int rv = time_search_step(&read->search, p, &found, err);
+    *ret_offset = found.offset;
+    return rv < 0 ? rv : 0;
+}
+
+static void scan(struct turn *turn)
+{
+    time_search_scan(&container_of(turn, struct offsets_read, turn)->search);
+}
+
+static void search(struct turn *turn)
+{
+    struct offsets_read *read = container_of(turn, struct offsets_read, turn);
+    struct conn *c = read->conn;
+    struct replica *r = broker_replica_of_group(c->broker, read->group_id);
+    struct log_offset at = LOG_OFFSET(0);
+    struct error why = {0};
+    int rv = find_by_time(read, r, &at, &why);
+    if (rv == WEIR_EBUSY && time_search_needs_scan(&read->search)) {
+        turn_offload(c->share, turn, scan, search);
+        return;
+    }
+    if (rv == 0) {
+        answer(c, r, read->correlation, at.v);
+    } else {
+        broker_conn_reply_error(c, read->correlation, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv,
+                                why.text, r);
+    }
+    list_remove(&read->link);
+    if (!list_empty(&c->searches)) {
+        turn_wait(c->share, &list_entry(c->searches.next, struct offsets_read, link)->turn, search);
+    }
+    end_read(read);
+}
+
+static void queue_search(struct offsets_read *read)
+{
+    struct conn *c = read->conn;
+    bool is_first = list_empty(&c->searches);
+    list_push_back(&c->searches, &read->link);
+    if (is_first) {
+        turn_run(c->share, &read->turn, search);
+    }
+}
+
+/* --- The request --- */
 
 static void on_read(struct group_read *req, int status)
 {
     struct offsets_read *read = req->data;
-    struct conn *c = read->conn;
     struct replica *r = read->replica;
-    c->n_reads--;
     if (status == 0 && r->group == NULL) {
         status = WEIR_EUNAVAILABLE; /* it is being closed */
     }
-    if (status == 0) {
-        answer(c, r, read->correlation, read->search);
-    } else {
-        broker_conn_reply_error(c, read->correlation, status, error_name(status), r);
+    if (status == 0 && read->by_time) {
+        queue_search(read);
+        return;
     }
-    free(read);
-    broker_conn_settle(c);
+    if (status == 0) {
+        answer(read->conn, r, read->correlation, 0);
+    } else {
+        broker_conn_reply_error(read->conn, read->correlation, status, error_name(status), r);
+    }
+    end_read(read);
 }
 
 static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
@@ -91,7 +134,16 @@ static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
                                   .conn = c,
                                   .replica = r,
                                   .correlation = correlation,
-                                  .search = search_of(m)};
+                                  .group_id = r->group_id,
+                                  .by_time = m->by_time,
+                                  .by_record_time = m->by_record_time};
+    turn_init(&read->turn);
+    time_search_init(&read->search, m->time_ms);
+    if (!m->linearizable) {
+        c->n_reads++;
+        queue_search(read);
+        return 0;
+    }
     int rv = group_read_index(r->group, &read->req, on_read);
     if (rv != 0) {
         free(read);
@@ -113,8 +165,8 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
                                 r == NULL ? "no such topic or partition" : replica_trouble(r), r);
         return 0;
     }
-    if (!m->linearizable) {
-        answer(c, r, frame->correlation, search_of(m));
+    if (!m->linearizable && !m->by_time) {
+        answer(c, r, frame->correlation, 0);
         return 0;
     }
     int rv = begin_read(c, r, frame->correlation, m);

@@ -227,8 +227,8 @@ static int handle_hash(struct conn *c, const struct frame *frame, const Protobuf
                                 r == NULL ? "no such topic or partition" : replica_trouble(r), r);
         return 0;
     }
-    uint32_t bytes_max =
-        m->bytes_max < BROKER_HASH_BYTES_MAX ? m->bytes_max : BROKER_HASH_BYTES_MAX;
+    uint32_t most = c->session.kind == ACCESS_USER ? BROKER_USER_HASH_MAX : BROKER_HASH_BYTES_MAX;
+    uint32_t bytes_max = MIN(m->bytes_max, most);
     if (!charge_hash(c, r, bytes_max)) {
         broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, "the user is over the quota",
                                 NULL);

@@ -21,8 +21,9 @@
 #include "proto/kafka/errors.h"
 #include "proto/kafka/schema.h"
 
-#define KAFKA_DECODE_FACTOR 20
-#define KAFKA_STRING_MAX    INT16_MAX
+#define KAFKA_DECODE_FACTOR   20
+#define KAFKA_HEADER_TAGS_MAX 64
+#define KAFKA_STRING_MAX      INT16_MAX
 
 /* Of a request. It also determines the form of the response. */
 struct kafka_header {
@@ -38,9 +39,18 @@ const struct kafka_api *kafka_header_api(const struct kafka_header *header, stru
  * ApiVersions must be answered in any version. */
 int kafka_decode_header(struct cursor *in, struct kafka_arena *arena,
                         struct kafka_header *ret_header, struct error *err);
-/* The body behind that header, as a struct kafka_<api>_request in the arena. */
+/* What a request may have in all its lists together. */
+struct kafka_limits {
+    size_t entries;    /* elements of arrays, and tagged fields */
+    size_t text_bytes; /* of all STRINGs */
+};
+#define KAFKA_NO_LIMITS ((struct kafka_limits){SIZE_MAX, SIZE_MAX})
+
+/* The body behind that header, as a struct kafka_<api>_request in the arena. WEIR_ERANGE: it
+ * exceeds the limits. A list is refused by its count, before it is read. */
 int kafka_decode_request(const struct kafka_header *header, struct cursor *in,
-                         struct kafka_arena *arena, void **ret_request, struct error *err);
+                         struct kafka_limits limits, struct kafka_arena *arena, void **ret_request,
+                         struct error *err);
 /* The response to the request with this header. Its correlation id must be the header's. */
 int kafka_decode_response(const struct kafka_header *header, struct cursor *in,
                           struct kafka_arena *arena, void **ret_response, struct error *err);

@@ -8,6 +8,7 @@ struct decoder {
     struct cursor *in;
     struct kafka_arena *arena;
     size_t budget; /* bytes that may still be allocated */
+    struct kafka_limits left;
     int version;
     bool is_flexible;
     /* The first failure. */
@@ -38,6 +39,16 @@ static bool spend(struct decoder *d, size_t size)
         return false;
     }
     d->budget -= size;
+    return true;
+}
+
+static bool take(struct decoder *d, size_t *left, size_t n, const char *problem)
+{
+    if (n > *left) {
+        fail(d, WEIR_ERANGE, problem);
+        return false;
+    }
+    *left -= n;
     return true;
 }
 
@@ -106,6 +117,9 @@ static const char *read_string(struct decoder *d, const struct kafka_field *fiel
     if (text.len == 0) {
         return "";
     }
+    if (!take(d, &d->left.text_bytes, text.len, "the request has too much text")) {
+        return NULL;
+    }
     if (memchr(text.data, 0, text.len) != NULL) {
         fail(d, WEIR_EPROTO, "a string contains a NUL byte");
         return NULL;
@@ -152,7 +166,8 @@ static struct kafka_array read_array(struct decoder *d, const struct kafka_field
         fail(d, WEIR_EPROTO, "the count exceeds what the frame can hold");
         return array;
     }
-    if (!spend(d, count * type->size)) {
+    if (!take(d, &d->left.entries, count, "the request has too many entries") ||
+        !spend(d, count * type->size)) {
         return array;
     }
     array.items = allocated(d, kafka_new(d->arena, type, count));
@@ -227,6 +242,9 @@ static const struct kafka_field *find_tag(const struct kafka_type *type, int ver
 static void read_tags(struct decoder *d, const struct kafka_type *type, char *message)
 {
     for (uint32_t left = read_uvarint(d); left > 0 && is_ok(d); left--) {
+        if (!take(d, &d->left.entries, 1, "the request has too many tagged fields")) {
+            return;
+        }
         const struct kafka_field *field = find_tag(type, d->version, read_uvarint(d));
         uint32_t size = read_uvarint(d);
         const uint8_t *data = cursor_take(d->in, size);
@@ -262,6 +280,7 @@ static struct decoder decoder_of(const struct kafka_api *api, int version, struc
         .in = in,
         .arena = arena,
         .budget = cursor_left(in) * KAFKA_DECODE_FACTOR,
+        .left = KAFKA_NO_LIMITS,
         .version = version,
         .is_flexible = version >= api->flexible_since,
     };
@@ -331,6 +350,7 @@ int kafka_decode_header(struct cursor *in, struct kafka_arena *arena,
     d.is_flexible = false; /* the client id has the old form in every version */
     read_field(&d, &client_id, &header.client_id);
     if (has_tags) {
+        d.left.entries = KAFKA_HEADER_TAGS_MAX;
         read_tags(&d, NULL, NULL);
     }
     int r = decoder_result(&d, api->request->name, err);
@@ -341,13 +361,15 @@ int kafka_decode_header(struct cursor *in, struct kafka_arena *arena,
 }
 
 int kafka_decode_request(const struct kafka_header *header, struct cursor *in,
-                         struct kafka_arena *arena, void **ret_request, struct error *err)
+                         struct kafka_limits limits, struct kafka_arena *arena, void **ret_request,
+                         struct error *err)
 {
     const struct kafka_api *api = kafka_header_api(header, err);
     if (api == NULL) {
         return WEIR_EVERSION;
     }
     struct decoder d = decoder_of(api, header->api_version, in, arena);
+    d.left = limits;
     return read_body(&d, api->request, ret_request, err);
 }
 

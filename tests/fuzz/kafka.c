@@ -28,7 +28,7 @@ static bool recode(const struct kafka_header *response_to, const uint8_t *data, 
             assert(kafka_encode_response(response_to, message, out, &err) == 0);
         }
     } else if (kafka_decode_header(&in, &arena, &header, &err) == 0 &&
-               kafka_decode_request(&header, &in, &arena, &message, &err) == 0) {
+               kafka_decode_request(&header, &in, KAFKA_NO_LIMITS, &arena, &message, &err) == 0) {
         assert(kafka_encode_request(&header, message, out, &err) == 0);
     }
     /* The arena's blocks double. */

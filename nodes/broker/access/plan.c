@@ -212,11 +212,23 @@ static int add_decoy(struct planning *p)
     return write_record(p);
 }
 
+static size_t count_comparisons(const struct planning *p, const Weir__AccessChange *m)
+{
+    size_t n = m->n_removals;
+    for (size_t i = 0; i < m->n_users; i++) {
+        n += m->users[i]->remove != 0;
+    }
+    return p->before != NULL ? n * p->before->n_rule_slots : 0;
+}
+
 static int plan_change(struct planning *p, const Weir__AccessChange *m)
 {
     if (m->n_removals > ACCESS_FILTERS_MAX || m->n_users > ACCESS_USERS_MAX) {
         return error_set(p->err, WEIR_ETOOBIG, "a request has at most %d filters and %d users",
                          ACCESS_FILTERS_MAX, ACCESS_USERS_MAX);
+    }
+    if (count_comparisons(p, m) > ACCESS_COMPARISONS_MAX) {
+        return error_set(p->err, WEIR_ETOOBIG, "too many removals at once: send them in parts");
     }
     int rv = add_decoy(p);
     for (size_t i = 0; rv == 0 && i < m->n_users; i++) {

@@ -118,17 +118,31 @@ static void weigh_literal(struct question *q, const char *user, const char *name
     }
 }
 
+/* Searches only for those beginnings of the name that a rule could have. The user's other rules may
+ * be thousands. */
 static void weigh_prefixed(struct question *q, const char *user)
 {
-    const char initial[] = {q->name[0], '\0'};
-    for (uint32_t at = find_first(q, user, true, initial);; at++) {
-        const struct access_rule *rule = rule_at(q, user, at);
-        if (rule == NULL || strcmp(rule->name, q->name) > 0) {
-            return;
-        }
-        if (access_rule_names(rule, q->name)) {
+    char prefix[sizeof(q->table->rules->name)];
+    size_t len = strnlen(q->name, sizeof(prefix) - 1);
+    memcpy(prefix, q->name, len);
+    while (len > 0) {
+        prefix[len] = '\0';
+        uint32_t first = find_first(q, user, true, prefix);
+        const struct access_rule *rule = NULL;
+        for (uint32_t at = first;
+             (rule = rule_at(q, user, at)) != NULL && strcmp(rule->name, prefix) == 0; at++) {
             weigh(q, rule, false);
         }
+        /* A shorter beginning that has a rule is also a beginning of the preceding rule. */
+        rule = first > 0 ? rule_at(q, user, first - 1) : NULL;
+        if (rule == NULL || !rule->prefixed) {
+            return;
+        }
+        size_t common = 0;
+        while (common + 1 < len && rule->name[common] == prefix[common]) {
+            common++;
+        }
+        len = common;
     }
 }
 

@@ -1,6 +1,7 @@
 #include "nodes/broker/kafka/catch_up.h"
 
 #include "nodes/broker/cluster/meta_request.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define PATIENCE_MS 1000
 
@@ -19,7 +20,7 @@ static void on_answered(struct meta_request *meta, const struct error *err, cons
     const struct catch_up *c = r->data;
     r->data = NULL;
     r->cancel = NULL;
-    c->then(r);
+    kafka_continue(r, c->then);
 }
 
 static void cancel(struct kafka_request *r)

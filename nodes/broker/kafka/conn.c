@@ -8,9 +8,13 @@
 
 #include "nodes/broker/access/login.h"
 #include "nodes/broker/kafka/priv.h"
+#include "nodes/broker/kafka/slices.h"
 
 /* Small replies are collected, and one large one may follow. */
 #define OUTPUT_MAX (2 * (size_t)KAFKA_RESPONSE_MAX)
+/* A response with more is encoded off the loop. */
+#define QUICK_ARENA_MAX   (512u << 10)
+#define QUICK_RECORDS_MAX (2u << 20)
 
 static uint64_t now_ns(const struct kafka_conn *c)
 {
@@ -30,9 +34,12 @@ static void count_memory(struct kafka_conn *c, size_t before, size_t after)
     kafka_share_count(&c->server->shares, c->share, before, after);
 }
 
-static void count_request(struct kafka_request *r)
+void kafka_request_count(struct kafka_request *r)
 {
-    size_t bytes = sizeof(*r) + r->frame.cap + r->arena.size + r->reply.cap;
+    if (r->slices.compute != NULL) {
+        return;
+    }
+    size_t bytes = sizeof(*r) + r->frame.cap + r->arena.size + r->records.len + r->reply.cap;
     count_memory(r->conn, r->counted_bytes, bytes);
     r->counted_bytes = bytes;
 }
@@ -63,6 +70,7 @@ int kafka_count_login(struct kafka_request *r, struct error *err)
     kafka_share_count(shares, c->share, c->memory_bytes, 0);
     kafka_share_leave(c->share);
     c->share = share;
+    c->turn_share = broker_share(r->broker, &c->session.access, c->session.peer);
     kafka_share_count(shares, c->share, 0, c->memory_bytes);
     return 0;
 }
@@ -76,6 +84,7 @@ struct kafka_request *kafka_request_new(struct kafka_conn *c, size_t frame_size)
     r->broker = c->server->broker;
     r->conn = c;
     r->session = &c->session;
+    turn_init(&r->slices.turn);
     kafka_arena_init(&r->arena, KAFKA_ARENA_MAX);
     bytes_init(&r->reply, KAFKA_RESPONSE_MAX);
     bytes_init(&r->frame, MAX(frame_size, 1));
@@ -85,7 +94,7 @@ struct kafka_request *kafka_request_new(struct kafka_conn *c, size_t frame_size)
         return NULL;
     }
     c->n_requests++;
-    count_request(r);
+    kafka_request_count(r);
     return r;
 }
 
@@ -134,9 +143,10 @@ void kafka_close_after(struct kafka_request *r)
 
 void kafka_reply_none(struct kafka_request *r)
 {
-    assert(r->state == KAFKA_RUNNING);
+    assert(r->state == KAFKA_RUNNING && !r->slices.is_waiting);
     r->state = KAFKA_ENDED;
-    count_request(r);
+    bytes_close(&r->records);
+    kafka_request_count(r);
     kafka_resume(r);
 }
 
@@ -150,16 +160,35 @@ void kafka_fail(struct kafka_request *r, const char *reason)
     kafka_reply_none(r);
 }
 
-void kafka_reply(struct kafka_request *r)
+static void encode(struct kafka_request *r)
 {
-    struct error err = {0};
+    (void)kafka_encode_response(&r->header, r->response, &r->reply, &r->error);
+    bytes_close(&r->records);
+}
+
+static void end_with_reply(struct kafka_request *r)
+{
     if (r->arena.failed) {
         kafka_fail(r, "a request needs too much memory");
-    } else if (!kafka_client_left(r) &&
-               kafka_encode_response(&r->header, r->response, &r->reply, &err) != 0) {
-        kafka_fail(r, err.text);
+    } else if (r->error.code != 0) {
+        kafka_fail(r, r->error.text);
     } else {
         kafka_reply_none(r);
+    }
+}
+
+void kafka_reply(struct kafka_request *r)
+{
+    bool is_large = r->arena.size > QUICK_ARENA_MAX || r->records.len > QUICK_RECORDS_MAX;
+    r->cancel = NULL;
+    r->error.code = 0;
+    if (r->arena.failed || kafka_client_left(r)) {
+        end_with_reply(r);
+    } else if (r->is_sliced && is_large) {
+        kafka_offload(r, encode, end_with_reply);
+    } else {
+        encode(r);
+        end_with_reply(r);
     }
 }
 
@@ -176,13 +205,21 @@ void kafka_reply_token(struct kafka_request *r, const void *token, size_t len)
 
 /* --- Closing --- */
 
-static void cancel_started(struct kafka_conn *c, bool also_pipelined)
+/* A request between two slices is cancelled when it has done them, unless it has ended by then. */
+static void cancel_started(struct kafka_conn *c)
 {
+    bool is_closed = c->state == KAFKA_CONN_CLOSED;
     LIST_FOREACH(it, &c->started)
     {
         struct kafka_request *r = list_entry(it, struct kafka_request, link);
-        void (*cancel)(struct kafka_request *) = r->cancel;
-        if (r->state == KAFKA_RUNNING && cancel != NULL && (also_pipelined || !r->is_pipelined)) {
+        if (is_closed) {
+            turn_skip_offload(&r->slices.turn);
+        }
+        if (r->state != KAFKA_RUNNING || r->slices.is_waiting || r->cancel == NULL) {
+            continue;
+        }
+        if (is_closed || !r->is_pipelined) {
+            kafka_handler cancel = r->cancel;
             r->cancel = NULL;
             cancel(r);
         }
@@ -212,7 +249,7 @@ void kafka_conn_close(struct kafka_conn *c, const char *reason)
     }
     count_memory(c, c->unsent.len, 0);
     bytes_close(&c->unsent);
-    cancel_started(c, true);
+    cancel_started(c);
     env_stream_close(c->stream, on_stream_closed, c);
 }
 
@@ -221,7 +258,7 @@ void kafka_conn_leave(struct kafka_conn *c)
 {
     if (c->state == KAFKA_CONN_OPEN) {
         c->state = KAFKA_CONN_LEFT;
-        cancel_started(c, false);
+        cancel_started(c);
         kafka_conn_wake(c);
     }
 }
@@ -236,6 +273,7 @@ static void attachment_free(const struct kafka_attachment *attachment)
 static void conn_free(struct kafka_conn *c)
 {
     env_defer_cancel(&c->advance);
+    turn_cancel(&c->turn);
     attachment_free(&c->session.sasl);
     attachment_free(&c->session.produce);
     count_memory(c, c->unsent.len + c->sending.len, 0);
@@ -351,7 +389,7 @@ static void start(struct kafka_conn *c, struct kafka_request *r)
     r->state = KAFKA_RUNNING;
     metric_add(c->server->metrics.requests, 1);
     kafka_dispatch(r);
-    count_request(r);
+    kafka_request_count(r);
 }
 
 static bool is_finished(const struct kafka_conn *c)
@@ -362,15 +400,38 @@ static bool is_finished(const struct kafka_conn *c)
     return c->closes_when_sent && c->unsent.len + c->sending.len == 0;
 }
 
-static void advance(struct env_defer *defer)
+static void on_turn(struct turn *turn);
+
+static void start_requests(struct kafka_conn *c)
 {
-    struct kafka_conn *c = defer->data;
     struct kafka_request *r = NULL;
     collect_replies(c);
     while ((r = first_of(&c->queued)) != NULL && may_start(c, r) && !waits_for_quota(c, r)) {
+        struct turn_share *share = c->turn_share; /* a log-in changes it */
+        if (!turn_begin(share)) {
+            turn_wait(share, &c->turn, on_turn);
+            return;
+        }
         start(c, r);
         collect_replies(c);
+        turn_end(share);
     }
+}
+
+static void on_turn(struct turn *turn)
+{
+    struct kafka_conn *c = container_of(turn, struct kafka_conn, turn);
+    start_requests(c);
+    kafka_conn_wake(c);
+}
+
+static void advance(struct env_defer *defer)
+{
+    struct kafka_conn *c = defer->data;
+    if (c->state != KAFKA_CONN_OPEN) {
+        cancel_started(c);
+    }
+    start_requests(c);
     if (c->session.access.kind != ACCESS_NOBODY) {
         admission_leave(&c->server->admission, &c->admission_entry);
     }
@@ -404,6 +465,8 @@ void kafka_conn_open(struct kafka_conn *c)
 {
     c->opened_ns = c->active_ns = now_ns(c);
     c->advance.data = c->send.data = c;
+    c->turn_share = broker_share(c->server->broker, &c->session.access, c->session.peer);
+    turn_init(&c->turn);
     list_init(&c->started);
     list_init(&c->queued);
     bytes_init(&c->unsent, OUTPUT_MAX);

@@ -6,6 +6,7 @@
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/change.h"
 #include "nodes/broker/topics/epochs.h"
 
@@ -165,7 +166,7 @@ static void describe_topic(struct kafka_request *r, const struct live_nodes *liv
 {
     const struct kafka_metadata_request *request = r->body;
     out->error_code = KAFKA_NONE;
-    out->name = topic->name;
+    out->name = kafka_keep_text(r, topic->name);
     memcpy(out->topic_id.bytes, topic->id, TOPIC_ID_SIZE);
     if (request->include_topic_authorized_operations) {
         out->topic_authorized_operations =
@@ -174,27 +175,6 @@ static void describe_topic(struct kafka_request *r, const struct live_nodes *liv
     (void)KAFKA_ALLOC(&r->arena, out, partitions, topic->partitions);
     for (uint32_t i = 0; i < out->n_partitions; i++) {
         describe_partition(r, live, topic_replica(topic, i), &out->partitions[i]);
-    }
-}
-
-static void describe_all_topics(struct kafka_request *r, const struct live_nodes *live)
-{
-    struct kafka_metadata_response *response = r->response;
-    const struct topic *topic = NULL;
-    size_t n = 0;
-    uint32_t cursor = 0;
-    while (broker_next_topic(r->broker, &cursor) != NULL) {
-        n++;
-    }
-    if (!KAFKA_ALLOC(&r->arena, response, topics, n)) {
-        return;
-    }
-    response->n_topics = 0;
-    cursor = 0;
-    while ((topic = broker_next_topic(r->broker, &cursor)) != NULL) {
-        if (kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
-            describe_topic(r, live, topic, &response->topics[response->n_topics++]);
-        }
     }
 }
 
@@ -228,6 +208,13 @@ struct creations {
     struct topic_request *running;
 };
 
+/* r->data */
+struct listing {
+    struct creations *creations; /* NULL: none */
+    struct live_nodes live;
+    const char **all_names;
+};
+
 /* -1: none. `c` may be NULL. */
 static int creation_index(const struct creations *c, const char *name)
 {
@@ -259,7 +246,8 @@ static enum kafka_error creation_refusal(const struct kafka_request *r, const ch
 
 static enum kafka_error missing_topic_error(const struct kafka_request *r, const char *name)
 {
-    const struct creations *c = r->data;
+    const struct listing *l = r->data;
+    const struct creations *c = l->creations;
     enum kafka_error refusal = creation_refusal(r, name);
     if (refusal != KAFKA_NONE) {
         return refusal;
@@ -274,31 +262,29 @@ static enum kafka_error missing_topic_error(const struct kafka_request *r, const
     return KAFKA_LEADER_NOT_AVAILABLE; /* clients ask again */
 }
 
-/* NULL: the request creates nothing. */
-static struct creations *plan_creations(struct kafka_request *r)
+static bool plan_creation(struct kafka_request *r, size_t i, size_t part)
 {
     const struct kafka_metadata_request *request = r->body;
-    struct creations *c = NULL;
-    for (size_t i = 0; i < request->n_topics && (c == NULL || c->n < CREATIONS_MAX); i++) {
-        const char *name = request->topics[i].name;
-        if (is_asked_by_id(&request->topics[i]) || broker_topic(r->broker, name) != NULL ||
-            !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, name) ||
-            creation_refusal(r, name) != KAFKA_NONE || creation_index(c, name) >= 0) {
-            continue;
-        }
-        if (c == NULL) {
-            c = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
-        }
-        if (c == NULL) {
-            return NULL;
-        }
+    const char *name = request->topics[i].name;
+    struct listing *l = r->data;
+    struct creations *c = l->creations;
+    (void)part;
+    if ((c != NULL && c->n == CREATIONS_MAX) || is_asked_by_id(&request->topics[i]) ||
+        broker_topic(r->broker, name) != NULL || creation_refusal(r, name) != KAFKA_NONE ||
+        !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, name) || creation_index(c, name) >= 0) {
+        return true;
+    }
+    if (c == NULL) {
+        c = l->creations = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
+    }
+    if (c != NULL) {
         c->changes[c->n++] = (struct topic_change){
             .action = TOPIC_CREATE,
             .name = name,
             .partitions = (int32_t)r->broker->config->kafka_auto_partitions,
         };
     }
-    return c;
+    return true;
 }
 
 /* --- Metadata --- */
@@ -317,82 +303,109 @@ static void describe_named_topic(struct kafka_request *r, const struct live_node
     }
 }
 
-static void describe_asked_topics(struct kafka_request *r, const struct live_nodes *live)
+static bool describe_asked_topic(struct kafka_request *r, size_t i, size_t part)
 {
     const struct kafka_metadata_request *request = r->body;
+    const struct kafka_metadata_request_topic *asked = &request->topics[i];
     struct kafka_metadata_response *response = r->response;
-    (void)KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
-    for (size_t i = 0; i < response->n_topics && !r->arena.failed; i++) {
-        const struct kafka_metadata_request_topic *asked = &request->topics[i];
-        if (is_asked_by_id(asked)) {
-            describe_topic_with_id(r, live, &asked->topic_id, &response->topics[i]);
-        } else {
-            describe_named_topic(r, live, asked->name, &response->topics[i]);
-        }
+    const struct listing *l = r->data;
+    (void)part;
+    if (is_asked_by_id(asked)) {
+        describe_topic_with_id(r, &l->live, &asked->topic_id, &response->topics[i]);
+    } else {
+        describe_named_topic(r, &l->live, asked->name, &response->topics[i]);
     }
+    return true;
+}
+
+static bool describe_if_visible(struct kafka_request *r, size_t i, size_t part)
+{
+    struct kafka_metadata_response *response = r->response;
+    const struct listing *l = r->data;
+    const struct topic *topic = broker_topic(r->broker, l->all_names[i]);
+    (void)part;
+    if (topic != NULL && kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
+        describe_topic(r, &l->live, topic, &response->topics[response->n_topics++]);
+    }
+    return true;
 }
 
 static void answer(struct kafka_request *r)
 {
     const struct kafka_metadata_request *request = r->body;
     struct kafka_metadata_response *response = r->response;
-    struct live_nodes live;
+    struct listing *l = r->data;
     size_t n = 0;
-    find_live_nodes(r->broker, &live);
-    const struct kafka_broker *brokers = list_brokers(r, &live, &n);
+    if (kafka_client_left(r)) {
+        kafka_reply_none(r);
+        return;
+    }
+    find_live_nodes(r->broker, &l->live);
+    const struct kafka_broker *brokers = list_brokers(r, &l->live, &n);
     (void)KAFKA_ALLOC(&r->arena, response, brokers, n);
     for (size_t i = 0; i < response->n_brokers; i++) {
         response->brokers[i].node_id = brokers[i].id;
-        response->brokers[i].host = brokers[i].host;
+        response->brokers[i].host = kafka_keep_text(r, brokers[i].host);
         response->brokers[i].port = brokers[i].port;
-        response->brokers[i].rack = brokers[i].rack;
+        response->brokers[i].rack = kafka_keep_text(r, brokers[i].rack);
     }
     response->cluster_id = cluster_id(r);
-    response->controller_id = controller_id(r->broker, &live);
+    response->controller_id = controller_id(r->broker, &l->live);
     if (request->include_cluster_authorized_operations) {
         response->cluster_authorized_operations = cluster_operations(r);
     }
     /* Version 0 has no null, and asks for all topics with an empty list. */
     if (request->topics == NULL || (r->header.api_version == 0 && request->n_topics == 0)) {
-        describe_all_topics(r, &live);
+        l->all_names = kafka_keep_topic_names(r, &n);
+        (void)KAFKA_ALLOC(&r->arena, response, topics, n);
+        response->n_topics = 0;
+        kafka_each(r, n, describe_if_visible, kafka_reply);
     } else {
-        describe_asked_topics(r, &live);
+        (void)KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
+        kafka_each(r, request->n_topics, describe_asked_topic, kafka_reply);
     }
-    kafka_reply(r);
 }
 
 static void on_created(void *data, const struct topic_result *results, unsigned n)
 {
     struct kafka_request *r = data;
-    struct creations *c = r->data;
+    const struct listing *l = r->data;
+    r->cancel = NULL;
     for (unsigned i = 0; i < n; i++) {
-        c->outcomes[i] = results[i].outcome;
+        l->creations->outcomes[i] = results[i].outcome;
     }
-    if (kafka_client_left(r)) {
-        kafka_reply_none(r);
-    } else {
-        answer(r);
-    }
+    kafka_continue(r, answer);
 }
 
 static void cancel_creations(struct kafka_request *r)
 {
-    struct creations *c = r->data;
-    topic_request_cancel(c->running);
+    const struct listing *l = r->data;
+    topic_request_cancel(l->creations->running);
     kafka_reply_none(r);
 }
 
-static void create_and_answer(struct kafka_request *r)
+static void create(struct kafka_request *r)
 {
     const struct topic_request_options options = {.timeout_ms = CREATION_TIMEOUT_MS};
-    struct creations *c = plan_creations(r);
-    r->data = c;
+    const struct listing *l = r->data;
+    struct creations *c = r->arena.failed ? NULL : l->creations;
     if (c != NULL && topic_request_start(r->broker, c->changes, c->n, &options, &c->running,
                                          on_created, r) == 0) {
         r->cancel = cancel_creations;
     } else {
         answer(r);
     }
+}
+
+static void create_and_answer(struct kafka_request *r)
+{
+    const struct kafka_metadata_request *request = r->body;
+    r->data = kafka_arena_alloc(&r->arena, 1, sizeof(struct listing));
+    if (r->data == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    kafka_each(r, request->n_topics, plan_creation, create);
 }
 
 static bool names_unknown_topic(const struct kafka_request *r)

@@ -1,4 +1,4 @@
-/* Internals of the port: server.c, conn.c, input.c and table.c. */
+/* Internals of the port: server.c, conn.c, input.c, slices.c and table.c. */
 #ifndef NODES_BROKER_KAFKA_PRIV_H
 #define NODES_BROKER_KAFKA_PRIV_H
 
@@ -77,6 +77,8 @@ struct kafka_conn {
     uint64_t first_produce_ns;         /* since when that one waits; 0: it doesn't */
     bool is_ending;                    /* a request closes it: no further one starts */
     struct env_defer advance;
+    struct turn_share *turn_share;
+    struct turn turn; /* starts its next request */
     struct bytes unsent, sending;
     struct env_send send;
     uint64_t sending_since_ns; /* 0: nothing is being sent */
@@ -88,6 +90,8 @@ void kafka_conn_open(struct kafka_conn *c);
 /* NULL: out of memory. */
 struct kafka_request *kafka_request_new(struct kafka_conn *c, size_t frame_size);
 void kafka_request_free(struct kafka_request *request);
+/* Updates the memory that it counts with. */
+void kafka_request_count(struct kafka_request *request);
 /* Its frame is complete. */
 void kafka_conn_enqueue(struct kafka_conn *c, struct kafka_request *request);
 /* Starts the requests that may start, and sends replies, at the end of this turn. */

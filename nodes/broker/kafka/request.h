@@ -12,6 +12,7 @@
 
 #include "base/list.h"
 #include "nodes/broker/access/access.h"
+#include "nodes/broker/turns.h"
 #include "proto/kafka/codec.h"
 
 #define KAFKA_FRAME_MAX    (32u << 20) /* of a request */
@@ -35,14 +36,33 @@ struct kafka_session {
     struct kafka_attachment sasl, produce;
 };
 
+struct kafka_request;
+typedef void (*kafka_handler)(struct kafka_request *request);
+/* Handles a part of an entry. Parts count from 0. True: that was its last one. */
+typedef bool (*kafka_step)(struct kafka_request *request, size_t entry, size_t part);
+
+/* slices.c */
+struct kafka_slices {
+    struct turn turn;
+    bool is_waiting;
+    bool is_long; /* it has more entries or text than one piece of work may handle */
+    kafka_handler resume;
+    kafka_handler compute; /* not NULL: another thread may be using the request's memory */
+    kafka_step step;
+    size_t entry, part, n_entries;
+    kafka_handler after_steps;
+};
+
 struct kafka_request {
     struct broker *broker;
     struct kafka_session *session;
     struct kafka_header header; /* client_id is not NULL */
     struct kafka_arena arena;
-    const void *body;   /* struct kafka_<api>_request; NULL for a token */
-    void *response;     /* struct kafka_<api>_response, with its defaults */
-    struct bytes frame; /* without its size */
+    const void *body;     /* struct kafka_<api>_request; NULL for a token */
+    void *response;       /* struct kafka_<api>_response, with its defaults */
+    struct bytes frame;   /* without its size */
+    struct bytes records; /* that the response points to */
+    uint64_t n_breaks;    /* between its slices so far */
     uint64_t received_ns;
     void *data; /* the handler's */
     /* Set by a handler that waits: the client has left, or the broker closes. It is called once,
@@ -54,13 +74,16 @@ struct kafka_request {
     struct list link;
     enum { KAFKA_QUEUED, KAFKA_RUNNING, KAFKA_ENDED } state;
     struct bytes reply;
+    size_t body_at; /* in the frame */
     size_t counted_bytes;
     bool is_pipelined, holds, closes;
+    bool is_sliced; /* see slices.h */
+    struct kafka_slices slices;
+    struct error error; /* of decoding or encoding */
 };
 
-typedef void (*kafka_handler)(struct kafka_request *request);
-
-/* Encodes `response` at once. If the arena was full, it closes the connection instead. */
+/* Encodes `response`: at once, unless the handler is sliced. If the arena was full, it closes the
+ * connection instead. */
 void kafka_reply(struct kafka_request *request);
 void kafka_reply_none(struct kafka_request *request);
 /* A frame without a header. */

@@ -1,61 +1,73 @@
 /* The requests that the port serves. ApiVersions lists them. */
+#include <string.h>
+
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/priv.h"
+#include "nodes/broker/kafka/slices.h"
+
+/* What a handler gets by default. It may walk that much in one piece. */
+static const struct kafka_limits short_limits = {.entries = 2048, .text_bytes = 512u << 10};
+/* Enough to name every topic and partition that a cluster can have. */
+static const struct kafka_limits long_limits = {.entries = 65536, .text_bytes = 8u << 20};
 
 struct row {
     kafka_handler handle; /* NULL: not served */
     bool before_login;
+    bool is_sliced; /* it follows slices.h, and gets the long limits */
 };
 
 static void handle_api_versions(struct kafka_request *r);
 
 static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_API_VERSIONS] = {handle_api_versions, .before_login = true},
-    [KAFKA_API_METADATA] = {kafka_handle_metadata},
+    [KAFKA_API_METADATA] = {kafka_handle_metadata, .is_sliced = true},
     [KAFKA_API_DESCRIBE_CLUSTER] = {kafka_handle_describe_cluster},
 
     /* records/ */
-    [KAFKA_API_PRODUCE] = {kafka_handle_produce},
-    [KAFKA_API_FETCH] = {kafka_handle_fetch},
-    [KAFKA_API_LIST_OFFSETS] = {kafka_handle_list_offsets},
+    [KAFKA_API_PRODUCE] = {kafka_handle_produce, .is_sliced = true},
+    [KAFKA_API_FETCH] = {kafka_handle_fetch, .is_sliced = true},
+    [KAFKA_API_LIST_OFFSETS] = {kafka_handle_list_offsets, .is_sliced = true},
     [KAFKA_API_INIT_PRODUCER_ID] = {kafka_handle_init_producer_id},
-    [KAFKA_API_OFFSET_FOR_LEADER_EPOCH] = {kafka_handle_offset_for_leader_epoch},
+    [KAFKA_API_OFFSET_FOR_LEADER_EPOCH] = {kafka_handle_offset_for_leader_epoch, .is_sliced = true},
 
     /* groups/ */
-    [KAFKA_API_FIND_COORDINATOR] = {kafka_handle_find_coordinator},
+    [KAFKA_API_FIND_COORDINATOR] = {kafka_handle_find_coordinator, .is_sliced = true},
     [KAFKA_API_JOIN_GROUP] = {kafka_handle_join_group},
     [KAFKA_API_SYNC_GROUP] = {kafka_handle_sync_group},
     [KAFKA_API_HEARTBEAT] = {kafka_handle_heartbeat},
-    [KAFKA_API_LEAVE_GROUP] = {kafka_handle_leave_group},
-    [KAFKA_API_OFFSET_COMMIT] = {kafka_handle_offset_commit},
-    [KAFKA_API_OFFSET_FETCH] = {kafka_handle_offset_fetch},
-    [KAFKA_API_OFFSET_DELETE] = {kafka_handle_offset_delete},
-    [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups},
-    [KAFKA_API_LIST_GROUPS] = {kafka_handle_list_groups},
-    [KAFKA_API_DELETE_GROUPS] = {kafka_handle_delete_groups},
-    [KAFKA_API_CONSUMER_GROUP_HEARTBEAT] = {kafka_handle_consumer_group_heartbeat},
+    [KAFKA_API_LEAVE_GROUP] = {kafka_handle_leave_group, .is_sliced = true},
+    [KAFKA_API_OFFSET_COMMIT] = {kafka_handle_offset_commit, .is_sliced = true},
+    [KAFKA_API_OFFSET_FETCH] = {kafka_handle_offset_fetch, .is_sliced = true},
+    [KAFKA_API_OFFSET_DELETE] = {kafka_handle_offset_delete, .is_sliced = true},
+    [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups, .is_sliced = true},
+    [KAFKA_API_LIST_GROUPS] = {kafka_handle_list_groups, .is_sliced = true},
+    [KAFKA_API_DELETE_GROUPS] = {kafka_handle_delete_groups, .is_sliced = true},
+    [KAFKA_API_CONSUMER_GROUP_HEARTBEAT] = {kafka_handle_consumer_group_heartbeat,
+                                            .is_sliced = true},
 
     /* admin/ */
-    [KAFKA_API_CREATE_TOPICS] = {.handle = kafka_handle_create_topics},
-    [KAFKA_API_DELETE_TOPICS] = {.handle = kafka_handle_delete_topics},
-    [KAFKA_API_CREATE_PARTITIONS] = {.handle = kafka_handle_create_partitions},
-    [KAFKA_API_DESCRIBE_CONFIGS] = {.handle = kafka_handle_describe_configs},
-    [KAFKA_API_ALTER_CONFIGS] = {.handle = kafka_handle_alter_configs},
-    [KAFKA_API_INCREMENTAL_ALTER_CONFIGS] = {.handle = kafka_handle_incremental_alter_configs},
-    [KAFKA_API_DELETE_RECORDS] = {.handle = kafka_handle_delete_records},
-    [KAFKA_API_DESCRIBE_LOG_DIRS] = {.handle = kafka_handle_describe_log_dirs},
-    [KAFKA_API_LIST_PARTITION_REASSIGNMENTS] = {.handle = kafka_handle_list_reassignments},
+    [KAFKA_API_CREATE_TOPICS] = {kafka_handle_create_topics, .is_sliced = true},
+    [KAFKA_API_DELETE_TOPICS] = {kafka_handle_delete_topics, .is_sliced = true},
+    [KAFKA_API_CREATE_PARTITIONS] = {kafka_handle_create_partitions, .is_sliced = true},
+    [KAFKA_API_DESCRIBE_CONFIGS] = {kafka_handle_describe_configs, .is_sliced = true},
+    [KAFKA_API_ALTER_CONFIGS] = {kafka_handle_alter_configs, .is_sliced = true},
+    [KAFKA_API_INCREMENTAL_ALTER_CONFIGS] = {kafka_handle_incremental_alter_configs,
+                                             .is_sliced = true},
+    [KAFKA_API_DELETE_RECORDS] = {kafka_handle_delete_records, .is_sliced = true},
+    [KAFKA_API_DESCRIBE_LOG_DIRS] = {kafka_handle_describe_log_dirs, .is_sliced = true},
+    [KAFKA_API_LIST_PARTITION_REASSIGNMENTS] = {kafka_handle_list_reassignments, .is_sliced = true},
 
     /* access/ */
     [KAFKA_API_SASL_HANDSHAKE] = {kafka_handle_sasl_handshake, .before_login = true},
     [KAFKA_API_SASL_AUTHENTICATE] = {kafka_handle_sasl_authenticate, .before_login = true},
-    [KAFKA_API_DESCRIBE_ACLS] = {kafka_handle_describe_acls},
-    [KAFKA_API_CREATE_ACLS] = {kafka_handle_create_acls},
-    [KAFKA_API_DELETE_ACLS] = {kafka_handle_delete_acls},
+    [KAFKA_API_DESCRIBE_ACLS] = {kafka_handle_describe_acls, .is_sliced = true},
+    [KAFKA_API_CREATE_ACLS] = {kafka_handle_create_acls, .is_sliced = true},
+    [KAFKA_API_DELETE_ACLS] = {kafka_handle_delete_acls, .is_sliced = true},
     [KAFKA_API_DESCRIBE_CLIENT_QUOTAS] = {kafka_handle_describe_client_quotas},
-    [KAFKA_API_ALTER_CLIENT_QUOTAS] = {kafka_handle_alter_client_quotas},
+    [KAFKA_API_ALTER_CLIENT_QUOTAS] = {kafka_handle_alter_client_quotas, .is_sliced = true},
     [KAFKA_API_DESCRIBE_USER_SCRAM_CREDENTIALS] = {kafka_handle_describe_user_scram_credentials},
-    [KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS] = {kafka_handle_alter_user_scram_credentials},
+    [KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS] = {kafka_handle_alter_user_scram_credentials,
+                                                .is_sliced = true},
 };
 
 static void handle_api_versions(struct kafka_request *r)
@@ -128,44 +140,90 @@ static int check_allowed(const struct kafka_request *r, const struct kafka_api *
     return 0;
 }
 
-static int decode(struct kafka_request *r, struct error *err)
+/* --- Decoding --- */
+
+static int decode_header(struct kafka_request *r)
 {
     struct cursor in;
-    void *body = NULL;
     cursor_init(&in, r->frame.data, r->frame.len);
-    int rv = kafka_decode_header(&in, &r->arena, &r->header, err);
-    if (rv != 0) {
-        return rv;
-    }
-    const struct kafka_api *api = kafka_api(r->header.api_key);
-    rv = check_allowed(r, api, err);
-    if (rv == 0) {
-        rv = kafka_decode_request(&r->header, &in, &r->arena, &body, err);
-    }
+    int rv = kafka_decode_header(&in, &r->arena, &r->header, &r->error);
     if (rv != 0) {
         return rv;
     }
     if (r->header.client_id == NULL) {
         r->header.client_id = "";
     }
-    r->body = body;
+    const struct kafka_api *api = kafka_api(r->header.api_key);
+    r->body_at = in.pos;
+    r->is_sliced = rows[api->key].is_sliced;
     r->response = kafka_new(&r->arena, api->response, 1);
-    return r->response != NULL ? 0 : error_set(err, WEIR_ENOMEM, "out of memory");
+    if (r->response == NULL) {
+        return error_set(&r->error, WEIR_ENOMEM, "out of memory");
+    }
+    return check_allowed(r, api, &r->error);
+}
+
+static void decode_body(struct kafka_request *r)
+{
+    struct cursor in;
+    void *body = NULL;
+    cursor_init(&in, r->frame.data + r->body_at, r->frame.len - r->body_at);
+    r->error.code =
+        kafka_decode_request(&r->header, &in, r->slices.is_long ? long_limits : short_limits,
+                             &r->arena, &body, &r->error);
+    r->body = body;
+}
+
+/* Most responses have errors only for their entries. Kafka, too, closes the connection then. */
+static void refuse_as_too_long(struct kafka_request *r)
+{
+    const struct kafka_type *type = kafka_api(r->header.api_key)->response;
+    const int16_t code = KAFKA_INVALID_REQUEST;
+    for (size_t i = 0; i < type->n_fields; i++) {
+        const struct kafka_field *field = &type->fields[i];
+        if (strcmp(field->name, "error_code") == 0 &&
+            kafka_field_in(field, r->header.api_version)) {
+            memcpy((char *)r->response + field->offset, &code, sizeof(code));
+            kafka_reply(r);
+            return;
+        }
+    }
+    kafka_fail(r, r->error.text);
+}
+
+static void handle(struct kafka_request *r)
+{
+    if (r->arena.failed) {
+        kafka_reply(r);
+    } else if (r->error.code == WEIR_ERANGE) {
+        refuse_as_too_long(r);
+    } else if (r->error.code != 0) {
+        kafka_fail(r, r->error.text);
+    } else {
+        rows[r->header.api_key].handle(r);
+    }
 }
 
 void kafka_dispatch(struct kafka_request *r)
 {
-    struct error err = {0};
     if (r->session->expects_token) {
         kafka_handle_sasl_token(r);
         return;
     }
-    int rv = decode(r, &err);
-    if (rv == 0) {
-        rows[r->header.api_key].handle(r);
-    } else if (rv == WEIR_EVERSION && r->header.api_key == KAFKA_API_API_VERSIONS) {
+    int rv = decode_header(r);
+    if (rv == WEIR_EVERSION && r->header.api_key == KAFKA_API_API_VERSIONS) {
         refuse_newer_api_versions(r);
-    } else {
-        kafka_fail(r, err.text);
+        return;
     }
+    if (rv != 0) {
+        kafka_fail(r, r->error.text);
+        return;
+    }
+    decode_body(r);
+    if (r->error.code == WEIR_ERANGE && r->is_sliced) {
+        r->slices.is_long = true;
+        kafka_offload(r, decode_body, handle);
+        return;
+    }
+    handle(r);
 }

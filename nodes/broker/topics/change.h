@@ -8,6 +8,8 @@
 #include "proto/topics.pb-c.h"
 
 #define TOPIC_CHANGES_MAX 4096 /* in one request */
+/* The controller plans a request in one piece, so users send it only this many at once. */
+#define TOPIC_USER_CHANGES_MAX 64
 
 struct broker;
 struct replica;

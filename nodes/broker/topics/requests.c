@@ -4,7 +4,7 @@
 
 #include "nodes/broker/broker_priv.h"
 
-#define PAGE_BYTES (512U << 10U) /* of a description, before its last topic */
+#define PAGE_BYTES (32U << 10U) /* of a description, before its last topic */
 
 /* A request whose reply comes later. It keeps the connection's memory. */
 struct waiting {
@@ -99,13 +99,18 @@ static void on_changed(void *data, const struct topic_result *results, unsigned 
 int broker_handle_topic_change(struct conn *c, const struct frame *frame,
                                const ProtobufCMessage *head, struct error *err)
 {
-    struct waiting *w = waiting_new(c, frame);
+    const Weir__BrokerTopicChange *m = (const Weir__BrokerTopicChange *)head;
     (void)err;
+    if (c->session.kind == ACCESS_USER && m->n_changes > TOPIC_USER_CHANGES_MAX) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_ETOOBIG,
+                                "the request is too large; change fewer topics at a time", NULL);
+        return 0;
+    }
+    struct waiting *w = waiting_new(c, frame);
     if (w == NULL) {
         return 0;
     }
-    int rv =
-        topic_request_send(c->broker, (const Weir__BrokerTopicChange *)head, NULL, on_changed, w);
+    int rv = topic_request_send(c->broker, m, NULL, on_changed, w);
     if (rv != 0) {
         free(w);
         broker_conn_reply_error(c, frame->correlation, rv, error_name(rv), NULL);
@@ -176,7 +181,7 @@ static size_t select_topics(const struct conn *c, const Weir__BrokerTopicDescrib
     }
     for (const struct topic *t = broker_next_topic(c->broker, &cursor); t != NULL;
          t = broker_next_topic(c->broker, &cursor)) {
-        if (strcmp(t->name, m->after) > 0 && may(c, ACCESS_DESCRIBE, t)) {
+        if (strcmp(t->name, m->after) > 0) {
             ret_topics[n++] = t;
         }
     }
@@ -199,6 +204,9 @@ int broker_handle_topic_describe(struct conn *c, const struct frame *frame,
     size_t n = select_topics(c, m, d->topics), at = 0;
     bytes_init(&d->head, MESSAGE_HEAD_MAX);
     for (; at < n && d->head.len < PAGE_BYTES; at++) {
+        if (!may(c, ACCESS_DESCRIBE, d->topics[at])) {
+            continue;
+        }
         bool with_settings = may(c, ACCESS_DESCRIBE_CONFIGS, d->topics[at]);
         pack_topic(d, d->topics[at], with_settings, with_settings && is_named);
     }

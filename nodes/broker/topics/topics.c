@@ -261,7 +261,7 @@ static void free_deleted(struct broker *b, struct topic *t)
     for (uint32_t i = 0; i < t->partitions; i++) {
         replica_drop_fetches(t->replicas[i]);
     }
-    list_remove(&t->closing_link);
+    map_remove(&b->topics.closing, &t->number_link);
     topic_free(t);
     folders_check_soon(b);
 }
@@ -276,13 +276,7 @@ void topics_replica_closed(struct replica *r)
 
 bool topics_is_closing(const struct broker *b, uint32_t number)
 {
-    LIST_FOREACH(it, &b->topics.closing)
-    {
-        if (list_entry(it, struct topic, closing_link)->number == number) {
-            return true;
-        }
-    }
-    return false;
+    return map_find(&b->topics.closing, NULL, number) != NULL;
 }
 
 /* Takes it out of the table. Nothing is notified before the table is whole again. */
@@ -307,7 +301,7 @@ static void unlink_deleted(struct topics *topics, uint32_t slot, struct list *de
 
 static void close_deleted(struct broker *b, struct topic *t)
 {
-    list_push_back(&b->topics.closing, &t->closing_link);
+    map_add(&b->topics.closing, &t->number_link, t->number);
     for (uint32_t i = 0; i < t->partitions; i++) {
         struct replica *r = t->replicas[i];
         t->n_closing += r->group != NULL || r->closing;
@@ -499,7 +493,6 @@ static bool add_line(struct broker *b, const struct config_topic *line)
 
 int topics_open(struct broker *b, struct error *err)
 {
-    list_init(&b->topics.closing);
     list_init(&b->activity.replicas);
     list_init(&b->news);
     int rv = topics_check(b->config, err);

@@ -36,8 +36,9 @@ struct topic {
     /* topics.c */
     struct map_link link, id_link;
     struct created_topic *created;
-    struct list closing_link; /* once it is deleted */
-    unsigned n_closing;       /* of its replicas */
+    struct list closing_link; /* while it is being deleted */
+    struct map_link number_link;
+    unsigned n_closing; /* of its replicas */
 };
 
 struct topics {
@@ -45,7 +46,7 @@ struct topics {
     uint32_t n_configured;
     struct topic **created; /* by slot; NULL: there never was one */
     struct map by_name, by_id;
-    struct list closing;
+    struct map closing;                         /* struct topic.number_link */
     uint32_t cap_replicas;                      /* of broker.replicas */
     const struct cluster_placement *placements; /* those that the replicas point into */
     uint64_t states_of_nodes;                   /* a checksum */

@@ -14,7 +14,7 @@
 #include "compress.h"
 #include "damage.h"
 #include "log/partition_priv.h"
-#include "log/records/newest.h"
+#include "log/records/time_search.h"
 #include "log/records/validate.h"
 #include "log/writer.h"
 
@@ -130,6 +130,31 @@ static void append_invented(unsigned batches)
     }
 }
 
+/* Counts the steps that leave no batch to scan. */
+static int run_search(struct time_search *search, struct partition_record *ret_found,
+                      unsigned *steps)
+{
+    int rc = WEIR_EBUSY;
+    while (rc == WEIR_EBUSY) {
+        rc = time_search_step(search, h.p, ret_found, &err);
+        if (time_search_needs_scan(search)) {
+            time_search_scan(search);
+        } else {
+            ++*steps;
+        }
+    }
+    time_search_close(search);
+    return rc;
+}
+
+static int find_by_time(int64_t ms, struct partition_record *ret_found)
+{
+    struct time_search search;
+    unsigned steps = 0;
+    time_search_init(&search, ms);
+    return run_search(&search, ret_found, &steps);
+}
+
 static void check_search(int64_t ms)
 {
     struct partition_record found;
@@ -137,7 +162,7 @@ static void check_search(int64_t ms)
     while (expected < end_offset() && (sent[expected].is_removed || sent[expected].time_ms < ms)) {
         expected++;
     }
-    assert_int_equal(partition_record_for_time(h.p, ms, &found, &err), expected < end_offset());
+    assert_int_equal(find_by_time(ms, &found), expected < end_offset());
     if (expected < end_offset()) {
         assert_int_equal(found.offset.v, expected);
         assert_int_equal(found.timestamp_ms, sent[expected].time_ms);
@@ -147,7 +172,7 @@ static void check_search(int64_t ms)
 /* Returns the number of steps. */
 static unsigned check_newest(void)
 {
-    struct newest_search search;
+    struct time_search search;
     struct partition_record found = {.offset = LOG_OFFSET(-1), .timestamp_ms = BATCH_NO_TIME};
     struct partition_record expected = found;
     for (int64_t i = partition_start_offset(h.p).v; i < partition_high_watermark(h.p).v; i++) {
@@ -157,10 +182,8 @@ static unsigned check_newest(void)
         }
     }
     unsigned steps = 0;
-    int rc = WEIR_EBUSY;
-    for (newest_search_init(&search); rc == WEIR_EBUSY; steps++) {
-        rc = newest_search_step(&search, h.p, &found, &err);
-    }
+    time_search_init_newest(&search);
+    int rc = run_search(&search, &found, &steps);
     assert_int_equal(rc, expected.offset.v >= 0);
     assert_int_equal(found.offset.v, expected.offset.v);
     assert_int_equal(found.timestamp_ms, expected.timestamp_ms);
@@ -206,7 +229,7 @@ static void search__ignores_truncated_and_uncommitted_records(void **state)
     close_partition();
     assert_int_equal(harness_open(&h, &err), 0);
     partition_set_commit(h.p, LOG_INDEX(1));
-    assert_int_equal(partition_record_for_time(h.p, 2000, &found, &err), 0);
+    assert_int_equal(find_by_time(2000, &found), 0);
     (void)check_newest();
     assert_int_equal(harness_truncate(&h, 2), 0);
     append_at(3000, NOW_MS, -1);
@@ -258,7 +281,7 @@ static void damaged_entries__fail_a_search_until_they_are_repaired(void **state)
     fault_env_data(h.env, damage_segment(&h, 0), &size)[SEGMENT_HEADER_SIZE + 100] ^= 1;
     fault_env_remove(h.env, damage_segment(&h, 2));
     open_partition();
-    assert_int_equal(partition_record_for_time(h.p, 0, &found, &err), WEIR_ECORRUPT);
+    assert_int_equal(find_by_time(0, &found), WEIR_ECORRUPT);
     h.no_commit = true; /* the harness fetches only entries of version 1 */
     assert_true(damage_repair_all(&h, 2) >= 2);
     partition_set_commit(h.p, partition_last_index(h.p));

@@ -126,7 +126,9 @@ static void encode(const struct sample *s, const void *message)
 static int decode_request(struct cursor *in, struct kafka_header *ret_header, void **ret_request)
 {
     int r = kafka_decode_header(in, &arena, ret_header, &err);
-    return r != 0 ? r : kafka_decode_request(ret_header, in, &arena, ret_request, &err);
+    return r != 0
+               ? r
+               : kafka_decode_request(ret_header, in, KAFKA_NO_LIMITS, &arena, ret_request, &err);
 }
 
 static int decode(struct sample *s, struct kafka_bytes frame, void **ret_message)
@@ -440,9 +442,35 @@ static void arena__stays_within_its_limit(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_memory, close_memory)
 
+static int decode_within(size_t entries, size_t text_bytes)
+{
+    /* Metadata 9: the topics "ab" and "c", the second with two tagged fields. */
+    static const uint8_t body[] = {3, 3, 'a', 'b', 0, 2, 'c', 2, 7, 0, 8, 0, 0, 0, 0, 0};
+    const struct kafka_header header = {.api_key = KAFKA_API_METADATA, .api_version = 9};
+    const struct kafka_limits limits = {entries, text_bytes};
+    struct kafka_arena memory;
+    struct cursor in;
+    void *request = NULL;
+    kafka_arena_init(&memory, LIMIT);
+    cursor_init(&in, body, sizeof(body));
+    int rv = kafka_decode_request(&header, &in, limits, &memory, &request, &err);
+    kafka_arena_close(&memory);
+    return rv;
+}
+
+static void limits__count_elements_tags_and_text_of_the_whole_request(void **state)
+{
+    (void)state;
+    assert_int_equal(decode_within(4, 3), 0);
+    assert_int_equal(decode_within(3, 3), WEIR_ERANGE);
+    assert_int_equal(decode_within(1, 3), WEIR_ERANGE);
+    assert_int_equal(decode_within(4, 2), WEIR_ERANGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(limits__count_elements_tags_and_text_of_the_whole_request),
         TEST(encode__writes_the_golden_frame_of_every_version),
         TEST(decode__loses_nothing_of_any_version),
         TEST(decode__refuses_a_frame_that_is_cut_at_any_byte),

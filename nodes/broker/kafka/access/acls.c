@@ -7,6 +7,7 @@
 #include "nodes/broker/kafka/access/submit.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define USER_PREFIX "User:"
 #define NO_RESOURCE 0 /* in a filter: it selects nothing */
@@ -101,12 +102,12 @@ static void put_resources(struct kafka_request *r, const struct selected *list, 
         if (resource == NULL || compare_resources(list[i - 1].rule, rule) != 0) {
             resource = &response->resources[response->n_resources++];
             resource->resource_type = (int8_t)rule->resource;
-            resource->resource_name = rule->name;
+            resource->resource_name = kafka_keep_text(r, rule->name);
             resource->pattern_type = pattern_of(rule->prefixed);
             resource->acls = &acls[i];
         }
         acls[i].principal = principal_of(r, rule->user);
-        acls[i].host = rule->host;
+        acls[i].host = kafka_keep_text(r, rule->host);
         acls[i].operation = (int8_t)rule->operation;
         acls[i].permission_type = permission_of(rule->deny);
         resource->n_acls++;
@@ -188,43 +189,49 @@ static int take_creation(const struct kafka_create_acls_request_creation *from,
     return rv == 0 ? access_rule_check_own(&rule, err) : rv;
 }
 
-static void finish_creations(struct kafka_request *r, struct kafka_access_outcome outcome,
-                             const Weir__AccessChanged *reply)
+static void finish_creations(struct kafka_request *r, struct kafka_access_part *part)
 {
     struct kafka_create_acls_response *response = r->response;
-    (void)reply;
-    for (size_t i = 0; i < response->n_results; i++) {
+    for (size_t i = part->from; i < part->to; i++) {
         if (response->results[i].error_code == KAFKA_NONE) {
-            response->results[i].error_code = outcome.code;
-            response->results[i].error_message = outcome.text;
+            response->results[i].error_code = part->outcome.code;
+            response->results[i].error_message = part->outcome.text;
         }
     }
-    kafka_reply(r);
+}
+
+static void build_creations(struct kafka_request *r, struct kafka_access_part *part)
+{
+    const struct kafka_create_acls_request *body = r->body;
+    struct kafka_create_acls_response *response = r->response;
+    Weir__AccessChange *m = &part->change;
+    size_t n = part->to - part->from;
+    Weir__AccessRule *rules = kafka_arena_alloc(&r->arena, n, sizeof(*rules));
+    m->additions = (Weir__AccessRule **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
+    for (size_t i = part->from; i < part->to && !r->arena.failed; i++) {
+        struct error err = {0};
+        if (take_creation(&body->creations[i], &rules[i - part->from], &err) == 0) {
+            m->additions[m->n_additions++] = &rules[i - part->from];
+        } else {
+            response->results[i].error_code = KAFKA_INVALID_REQUEST;
+            response->results[i].error_message = kafka_arena_strdup(&r->arena, err.text);
+        }
+    }
 }
 
 void kafka_handle_create_acls(struct kafka_request *r)
 {
     const struct kafka_create_acls_request *body = r->body;
     struct kafka_create_acls_response *response = r->response;
-    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
-    size_t n = body->n_creations;
-    struct kafka_access_outcome outcome = kafka_access_admit(r, ACCESS_ALTER, n, ACCESS_RULES_MAX);
-    if (!KAFKA_ALLOC(&r->arena, response, results, n) || outcome.code != KAFKA_NONE) {
-        finish_creations(r, outcome, NULL);
-        return;
-    }
-    Weir__AccessRule *rules = kafka_arena_alloc(&r->arena, n, sizeof(*rules));
-    m.additions = (Weir__AccessRule **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
-    for (size_t i = 0; i < n && !r->arena.failed; i++) {
-        struct error err = {0};
-        if (take_creation(&body->creations[i], &rules[i], &err) == 0) {
-            m.additions[m.n_additions++] = &rules[i];
-        } else {
-            response->results[i].error_code = KAFKA_INVALID_REQUEST;
-            response->results[i].error_message = kafka_arena_strdup(&r->arena, err.text);
-        }
-    }
-    kafka_access_submit(r, &m, finish_creations);
+    const struct kafka_access_plan plan = {
+        .n_items = body->n_creations,
+        .part_size = KAFKA_ACCESS_PART_SIZE,
+        .refusal = kafka_access_admit(r, ACCESS_ALTER, body->n_creations, ACCESS_RULES_MAX),
+        .build = build_creations,
+        .finish = finish_creations,
+    };
+    (void)KAFKA_ALLOC(&r->arena, response, results, plan.n_items);
+    kafka_access_submit(r, plan);
 }
 
 /* --- DeleteAcls --- */
@@ -237,55 +244,61 @@ static void put_removed(struct kafka_request *r, const Weir__AccessRemoved *remo
         const Weir__AccessRule *rule = removed->rules[i];
         struct kafka_delete_acls_response_matching_acl *acl = &result->matching_acls[i];
         acl->resource_type = (int8_t)rule->resource;
-        acl->resource_name = rule->name;
+        acl->resource_name = kafka_keep_text(r, rule->name);
         acl->pattern_type = pattern_of(rule->prefixed);
         acl->principal = principal_of(r, rule->user);
-        acl->host = rule->host;
+        acl->host = kafka_keep_text(r, rule->host);
         acl->operation = (int8_t)rule->operation;
         acl->permission_type = permission_of(rule->deny);
     }
 }
 
-static void finish_deletions(struct kafka_request *r, struct kafka_access_outcome outcome,
-                             const Weir__AccessChanged *reply)
+static void finish_deletions(struct kafka_request *r, struct kafka_access_part *part)
 {
     struct kafka_delete_acls_response *response = r->response;
     size_t n_submitted = 0;
-    for (size_t i = 0; i < response->n_filter_results; i++) {
+    for (size_t i = part->from; i < part->to; i++) {
         struct kafka_delete_acls_response_result *result = &response->filter_results[i];
         if (result->error_code != KAFKA_NONE) {
             continue;
         }
-        result->error_code = outcome.code;
-        result->error_message = outcome.text;
-        if (reply != NULL && n_submitted < reply->n_removed) {
-            put_removed(r, reply->removed[n_submitted++], result);
+        result->error_code = part->outcome.code;
+        result->error_message = part->outcome.text;
+        if (part->reply != NULL && n_submitted < part->reply->n_removed) {
+            put_removed(r, part->reply->removed[n_submitted++], result);
         }
     }
-    kafka_reply(r);
+}
+
+static void build_deletions(struct kafka_request *r, struct kafka_access_part *part)
+{
+    const struct kafka_delete_acls_request *body = r->body;
+    struct kafka_delete_acls_response *response = r->response;
+    Weir__AccessChange *m = &part->change;
+    size_t n = part->to - part->from;
+    Weir__AccessFilter *filters = kafka_arena_alloc(&r->arena, n, sizeof(*filters));
+    m->removals = (Weir__AccessFilter **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
+    for (size_t i = part->from; i < part->to && !r->arena.failed; i++) {
+        if (take_filter(&body->filters[i], &filters[i - part->from])) {
+            m->removals[m->n_removals++] = &filters[i - part->from];
+        } else {
+            response->filter_results[i].error_code = KAFKA_INVALID_REQUEST;
+            response->filter_results[i].error_message = BAD_FILTER;
+        }
+    }
 }
 
 void kafka_handle_delete_acls(struct kafka_request *r)
 {
     const struct kafka_delete_acls_request *body = r->body;
     struct kafka_delete_acls_response *response = r->response;
-    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
-    size_t n = body->n_filters;
-    struct kafka_access_outcome outcome =
-        kafka_access_admit(r, ACCESS_ALTER, n, ACCESS_FILTERS_MAX);
-    if (!KAFKA_ALLOC(&r->arena, response, filter_results, n) || outcome.code != KAFKA_NONE) {
-        finish_deletions(r, outcome, NULL);
-        return;
-    }
-    Weir__AccessFilter *filters = kafka_arena_alloc(&r->arena, n, sizeof(*filters));
-    m.removals = (Weir__AccessFilter **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
-    for (size_t i = 0; i < n && !r->arena.failed; i++) {
-        if (take_filter(&body->filters[i], &filters[i])) {
-            m.removals[m.n_removals++] = &filters[i];
-        } else {
-            response->filter_results[i].error_code = KAFKA_INVALID_REQUEST;
-            response->filter_results[i].error_message = BAD_FILTER;
-        }
-    }
-    kafka_access_submit(r, &m, finish_deletions);
+    const struct kafka_access_plan plan = {
+        .n_items = body->n_filters,
+        .part_size = ACCESS_COMPARISONS_MAX / ACCESS_RULES_MAX,
+        .refusal = kafka_access_admit(r, ACCESS_ALTER, body->n_filters, ACCESS_FILTERS_MAX),
+        .build = build_deletions,
+        .finish = finish_deletions,
+    };
+    (void)KAFKA_ALLOC(&r->arena, response, filter_results, plan.n_items);
+    kafka_access_submit(r, plan);
 }

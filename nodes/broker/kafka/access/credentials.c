@@ -5,6 +5,7 @@
 #include "nodes/broker/kafka/access/submit.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define NO_CREDENTIAL "the user has no such credential"
 
@@ -167,18 +168,15 @@ static void take_upsertion(struct kafka_request *r, struct edit *e,
     }
 }
 
-static void finish_edits(struct kafka_request *r, struct kafka_access_outcome outcome,
-                         const Weir__AccessChanged *reply)
+static void finish_edits(struct kafka_request *r, struct kafka_access_part *part)
 {
     struct kafka_alter_user_scram_credentials_response *response = r->response;
-    (void)reply;
-    for (size_t i = 0; i < response->n_results; i++) {
+    for (size_t i = part->from; i < part->to; i++) {
         if (response->results[i].error_code == KAFKA_NONE) {
-            response->results[i].error_code = outcome.code;
-            response->results[i].error_message = outcome.text;
+            response->results[i].error_code = part->outcome.code;
+            response->results[i].error_message = part->outcome.text;
         }
     }
-    kafka_reply(r);
 }
 
 /* The response has no error of its own, so each item gets it. */
@@ -190,15 +188,56 @@ static void refuse_all(struct kafka_request *r, struct kafka_access_outcome outc
         response->results[i].user = i < body->n_deletions
                                         ? body->deletions[i].name
                                         : body->upsertions[i - body->n_deletions].name;
+        response->results[i].error_code = outcome.code;
+        response->results[i].error_message = outcome.text;
     }
-    finish_edits(r, outcome, NULL);
+    kafka_reply(r);
+}
+
+static bool take_item(struct kafka_request *r, size_t i, size_t part)
+{
+    const struct kafka_alter_user_scram_credentials_request *body = r->body;
+    (void)part;
+    if (i < body->n_deletions) {
+        take_deletion(r, edit_of(r, r->data, body->deletions[i].name),
+                      body->deletions[i].mechanism);
+    } else {
+        size_t k = i - body->n_deletions;
+        take_upsertion(r, edit_of(r, r->data, body->upsertions[k].name), &body->upsertions[k]);
+    }
+    return true;
+}
+
+static void build_edits(struct kafka_request *r, struct kafka_access_part *part)
+{
+    struct edit *edits = part->data;
+    Weir__AccessChange *m = &part->change;
+    m->users = (Weir__AccessUserChange **)kafka_arena_alloc(&r->arena, part->to - part->from,
+                                                            sizeof(void *));
+    for (size_t i = part->from; i < part->to && m->users != NULL; i++) {
+        if (edits[i].result->error_code == KAFKA_NONE) {
+            m->users[m->n_users++] = &edits[i].change;
+        }
+    }
+}
+
+static void submit_edits(struct kafka_request *r)
+{
+    const struct kafka_alter_user_scram_credentials_response *response = r->response;
+    const struct kafka_access_plan plan = {
+        .n_items = response->n_results,
+        .part_size = KAFKA_ACCESS_PART_SIZE,
+        .build = build_edits,
+        .finish = finish_edits,
+        .data = r->data,
+    };
+    kafka_access_submit(r, plan);
 }
 
 static void alter_user_scram_credentials(struct kafka_request *r)
 {
     const struct kafka_alter_user_scram_credentials_request *body = r->body;
     struct kafka_alter_user_scram_credentials_response *response = r->response;
-    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
     size_t n = body->n_deletions + body->n_upsertions;
     struct kafka_access_outcome outcome = kafka_access_admit(r, ACCESS_ALTER, n, ACCESS_USERS_MAX);
     if (!KAFKA_ALLOC(&r->arena, response, results, n) || outcome.code != KAFKA_NONE) {
@@ -206,20 +245,8 @@ static void alter_user_scram_credentials(struct kafka_request *r)
         return;
     }
     response->n_results = 0;
-    struct edit *edits = kafka_arena_alloc(&r->arena, n, sizeof(*edits));
-    m.users = (Weir__AccessUserChange **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
-    for (size_t i = 0; i < body->n_deletions && !r->arena.failed; i++) {
-        take_deletion(r, edit_of(r, edits, body->deletions[i].name), body->deletions[i].mechanism);
-    }
-    for (size_t i = 0; i < body->n_upsertions && !r->arena.failed; i++) {
-        take_upsertion(r, edit_of(r, edits, body->upsertions[i].name), &body->upsertions[i]);
-    }
-    for (size_t i = 0; i < response->n_results; i++) {
-        if (response->results[i].error_code == KAFKA_NONE) {
-            m.users[m.n_users++] = &edits[i].change;
-        }
-    }
-    kafka_access_submit(r, &m, finish_edits);
+    r->data = kafka_arena_alloc(&r->arena, n, sizeof(struct edit));
+    kafka_each(r, n, take_item, submit_edits);
 }
 
 void kafka_handle_alter_user_scram_credentials(struct kafka_request *r)

@@ -140,45 +140,50 @@ static void repeat_entity(struct kafka_request *r,
     }
 }
 
-static void finish_entries(struct kafka_request *r, struct kafka_access_outcome outcome,
-                           const Weir__AccessChanged *reply)
+static void finish_entries(struct kafka_request *r, struct kafka_access_part *part)
 {
     const struct kafka_alter_client_quotas_request *body = r->body;
     struct kafka_alter_client_quotas_response *response = r->response;
-    (void)reply;
-    for (size_t i = 0; i < response->n_entries; i++) {
+    for (size_t i = part->from; i < part->to; i++) {
         struct kafka_alter_client_quotas_response_entry *entry = &response->entries[i];
         repeat_entity(r, &body->entries[i], entry);
         if (entry->error_code == KAFKA_NONE) {
-            entry->error_code = outcome.code;
-            entry->error_message = outcome.text;
+            entry->error_code = part->outcome.code;
+            entry->error_message = part->outcome.text;
         }
     }
-    kafka_reply(r);
+}
+
+static void build_entries(struct kafka_request *r, struct kafka_access_part *part)
+{
+    const struct kafka_alter_client_quotas_request *body = r->body;
+    struct kafka_alter_client_quotas_response *response = r->response;
+    Weir__AccessChange *m = &part->change;
+    size_t n = part->to - part->from;
+    Weir__AccessUserChange *users = kafka_arena_alloc(&r->arena, n, sizeof(*users));
+    m->users = (Weir__AccessUserChange **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
+    for (size_t i = part->from; i < part->to && !r->arena.failed; i++) {
+        struct error err = {0};
+        if (take_entry(&body->entries[i], &users[i - part->from], &err) != 0) {
+            response->entries[i].error_code = KAFKA_INVALID_REQUEST;
+            response->entries[i].error_message = kafka_arena_strdup(&r->arena, err.text);
+        } else if (!body->validate_only) {
+            m->users[m->n_users++] = &users[i - part->from];
+        }
+    }
 }
 
 void kafka_handle_alter_client_quotas(struct kafka_request *r)
 {
     const struct kafka_alter_client_quotas_request *body = r->body;
     struct kafka_alter_client_quotas_response *response = r->response;
-    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
-    size_t n = body->n_entries;
-    struct kafka_access_outcome outcome =
-        kafka_access_admit(r, ACCESS_ALTER_CONFIGS, n, ACCESS_USERS_MAX);
-    if (!KAFKA_ALLOC(&r->arena, response, entries, n) || outcome.code != KAFKA_NONE) {
-        finish_entries(r, outcome, NULL);
-        return;
-    }
-    Weir__AccessUserChange *users = kafka_arena_alloc(&r->arena, n, sizeof(*users));
-    m.users = (Weir__AccessUserChange **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
-    for (size_t i = 0; i < n && !r->arena.failed; i++) {
-        struct error err = {0};
-        if (take_entry(&body->entries[i], &users[i], &err) != 0) {
-            response->entries[i].error_code = KAFKA_INVALID_REQUEST;
-            response->entries[i].error_message = kafka_arena_strdup(&r->arena, err.text);
-        } else if (!body->validate_only) {
-            m.users[m.n_users++] = &users[i];
-        }
-    }
-    kafka_access_submit(r, &m, finish_entries);
+    const struct kafka_access_plan plan = {
+        .n_items = body->n_entries,
+        .part_size = KAFKA_ACCESS_PART_SIZE,
+        .refusal = kafka_access_admit(r, ACCESS_ALTER_CONFIGS, body->n_entries, ACCESS_USERS_MAX),
+        .build = build_entries,
+        .finish = finish_entries,
+    };
+    (void)KAFKA_ALLOC(&r->arena, response, entries, plan.n_items);
+    kafka_access_submit(r, plan);
 }

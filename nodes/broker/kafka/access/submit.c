@@ -1,11 +1,15 @@
 #include "nodes/broker/kafka/access/submit.h"
 
+#include <sys/param.h>
+
 #include "nodes/broker/access/change.h"
+#include "nodes/broker/kafka/slices.h"
 
 struct submission {
     struct access_change change;
     struct kafka_request *request;
-    kafka_access_finish finish;
+    struct kafka_access_plan plan;
+    struct kafka_access_part part;
 };
 
 struct kafka_access_outcome kafka_access_refusal(struct kafka_request *r, enum kafka_error code,
@@ -47,32 +51,61 @@ static enum kafka_error code_of(int status)
     }
 }
 
+static void submit_next(struct kafka_request *r);
+
+static void finish_part(struct submission *s, const Weir__AccessChanged *reply)
+{
+    s->part.reply = reply;
+    s->plan.finish(s->request, &s->part);
+    kafka_yield(s->request, submit_next);
+}
+
 static void on_changed(struct access_change *change, const struct error *err,
                        const Weir__AccessChanged *reply)
 {
-    const struct submission *s = change->data;
-    struct kafka_access_outcome outcome = {0};
+    struct submission *s = change->data;
     if (reply == NULL) {
-        outcome = kafka_access_refusal(s->request, code_of(err->code), err->text);
+        s->part.outcome = kafka_access_refusal(s->request, code_of(err->code), err->text);
     }
-    s->finish(s->request, outcome, reply);
+    finish_part(s, reply);
 }
 
-void kafka_access_submit(struct kafka_request *r, const Weir__AccessChange *change,
-                         kafka_access_finish finish)
+static void submit_next(struct kafka_request *r)
 {
-    struct submission *s = kafka_arena_alloc(&r->arena, 1, sizeof(*s));
-    if (r->arena.failed) {
+    struct submission *s = r->data;
+    struct kafka_access_part *part = &s->part;
+    const Weir__AccessChange *m = &part->change;
+    if (part->to == s->plan.n_items || r->arena.failed) {
         kafka_reply(r);
         return;
     }
-    if (change->n_users + change->n_removals + change->n_additions == 0) {
-        finish(r, (struct kafka_access_outcome){0}, NULL);
+    part->from = part->to;
+    part->to = MIN(s->plan.n_items, part->from + s->plan.part_size);
+    weir__access_change__init(&part->change);
+    if (part->outcome.code == KAFKA_NONE) {
+        s->plan.build(r, part);
+    }
+    if (m->n_users + m->n_removals + m->n_additions == 0 || r->arena.failed) {
+        finish_part(s, NULL);
         return;
     }
-    *s = (struct submission){.change = {.data = s}, .request = r, .finish = finish};
-    int rv = access_change_start(r->broker, &s->change, &r->session->access, change, on_changed);
+    s->change = (struct access_change){.data = s};
+    int rv = access_change_start(r->broker, &s->change, &r->session->access, m, on_changed);
     if (rv != 0) {
-        finish(r, kafka_access_refusal(r, code_of(rv), error_name(rv)), NULL);
+        part->outcome = kafka_access_refusal(r, code_of(rv), error_name(rv));
+        finish_part(s, NULL);
     }
+}
+
+void kafka_access_submit(struct kafka_request *r, struct kafka_access_plan plan)
+{
+    struct submission *s = kafka_arena_alloc(&r->arena, 1, sizeof(*s));
+    if (s == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    *s = (struct submission){
+        .request = r, .plan = plan, .part = {.data = plan.data, .outcome = plan.refusal}};
+    r->data = s;
+    submit_next(r);
 }

@@ -17,12 +17,27 @@ struct kafka_access_outcome kafka_access_admit(struct kafka_request *request,
 struct kafka_access_outcome kafka_access_refusal(struct kafka_request *request,
                                                  enum kafka_error code, const char *text);
 
-/* Ends the request. `reply` is borrowed; NULL: nothing was submitted, or it has failed. */
-typedef void (*kafka_access_finish)(struct kafka_request *request,
-                                    struct kafka_access_outcome outcome,
-                                    const Weir__AccessChanged *reply);
-/* Stores the change, unless it is empty. `finish` runs once, at once or later. */
-void kafka_access_submit(struct kafka_request *request, const Weir__AccessChange *change,
-                         kafka_access_finish finish);
+/* Some items of a request. The controller plans a change in one piece, so a long request becomes
+ * several changes. */
+struct kafka_access_part {
+    size_t from, to;
+    void *data; /* the handler's */
+    Weir__AccessChange change;
+    struct kafka_access_outcome outcome;
+    const Weir__AccessChanged *reply; /* NULL: there is none */
+};
+typedef void (*kafka_access_cb)(struct kafka_request *r, struct kafka_access_part *part);
+
+struct kafka_access_plan {
+    size_t n_items, part_size;
+    struct kafka_access_outcome refusal; /* of all items; only `finish` is called then */
+    kafka_access_cb build;               /* fills the change */
+    kafka_access_cb finish;              /* writes the outcome into the response */
+    void *data;
+};
+#define KAFKA_ACCESS_PART_SIZE 256
+
+/* Stores one part after the other, and replies. A failure also applies to all later parts. */
+void kafka_access_submit(struct kafka_request *r, struct kafka_access_plan plan);
 
 #endif

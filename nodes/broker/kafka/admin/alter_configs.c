@@ -44,7 +44,16 @@ static void add_replacement(struct admin_changes *c, struct admin_entry entry,
         settings[change.n_settings++] = (struct topic_setting_change){
             in->configs[i].name, in->configs[i].value, TOPIC_SETTING_SET};
     }
-    admin_changes_add(c, entry, &change);
+    admin_changes_add(c, entry, change.name, &change);
+}
+
+static void take_replacement(struct kafka_request *r, struct admin_changes *c, size_t i)
+{
+    const struct kafka_alter_configs_request *request = r->body;
+    struct kafka_alter_configs_response *response = r->response;
+    response->responses[i].resource_type = request->resources[i].resource_type;
+    response->responses[i].resource_name = request->resources[i].resource_name;
+    add_replacement(c, ADMIN_ENTRY(r, &response->responses[i]), &request->resources[i]);
 }
 
 void kafka_handle_alter_configs(struct kafka_request *r)
@@ -52,16 +61,9 @@ void kafka_handle_alter_configs(struct kafka_request *r)
     const struct kafka_alter_configs_request *request = r->body;
     struct kafka_alter_configs_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, responses, request->n_resources);
-    struct admin_changes *c = admin_changes_new(r, request->n_resources, NULL);
-    if (c == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < request->n_resources && !r->arena.failed; i++) {
-        response->responses[i].resource_type = request->resources[i].resource_type;
-        response->responses[i].resource_name = request->resources[i].resource_name;
-        add_replacement(c, ADMIN_ENTRY(r, &response->responses[i]), &request->resources[i]);
-    }
-    admin_changes_run(c, request->validate_only, 0);
+    admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
+                                             .add = take_replacement,
+                                             .validate_only = request->validate_only});
 }
 
 static void add_increment(struct admin_changes *c, struct admin_entry entry,
@@ -93,7 +95,16 @@ static void add_increment(struct admin_changes *c, struct admin_entry entry,
             .operation = (enum topic_setting_operation)config->config_operation,
         };
     }
-    admin_changes_add(c, entry, &change);
+    admin_changes_add(c, entry, change.name, &change);
+}
+
+static void take_increment(struct kafka_request *r, struct admin_changes *c, size_t i)
+{
+    const struct kafka_incremental_alter_configs_request *request = r->body;
+    struct kafka_incremental_alter_configs_response *response = r->response;
+    response->responses[i].resource_type = request->resources[i].resource_type;
+    response->responses[i].resource_name = request->resources[i].resource_name;
+    add_increment(c, ADMIN_ENTRY(r, &response->responses[i]), &request->resources[i]);
 }
 
 void kafka_handle_incremental_alter_configs(struct kafka_request *r)
@@ -101,14 +112,7 @@ void kafka_handle_incremental_alter_configs(struct kafka_request *r)
     const struct kafka_incremental_alter_configs_request *request = r->body;
     struct kafka_incremental_alter_configs_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, responses, request->n_resources);
-    struct admin_changes *c = admin_changes_new(r, request->n_resources, NULL);
-    if (c == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < request->n_resources && !r->arena.failed; i++) {
-        response->responses[i].resource_type = request->resources[i].resource_type;
-        response->responses[i].resource_name = request->resources[i].resource_name;
-        add_increment(c, ADMIN_ENTRY(r, &response->responses[i]), &request->resources[i]);
-    }
-    admin_changes_run(c, request->validate_only, 0);
+    admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
+                                             .add = take_increment,
+                                             .validate_only = request->validate_only});
 }

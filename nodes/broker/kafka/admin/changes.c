@@ -3,7 +3,11 @@
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
+
+#include "base/map.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define MESSAGE_MAX    512 /* a topic's name, and a sentence */
 #define TIMEOUT_MS_MAX 300000
@@ -63,86 +67,185 @@ bool admin_may(struct admin_entry entry, enum access_operation operation, const 
     return false;
 }
 
-struct admin_changes *admin_changes_new(struct kafka_request *request, size_t count,
-                                        admin_done_cb done)
+/* --- Collecting changes --- */
+
+struct item {
+    struct map_link link;
+    const char *topic;
+    struct admin_entry entry;
+    struct topic_change change;
+    bool is_done;
+    struct topic_result result; /* without its texts */
+};
+
+/* One request to the controller. */
+struct part {
+    struct admin_changes *all;
+    struct item *items[TOPIC_USER_CHANGES_MAX];
+    struct topic_request *running; /* NULL: not now */
+};
+
+struct admin_changes {
+    struct kafka_request *request;
+    struct admin_plan plan;
+    struct item *items;
+    size_t n;
+    struct map by_topic; /* struct item */
+    struct part *parts;
+    size_t n_parts, n_waiting;
+};
+
+static void refuse_twice(struct admin_entry entry)
 {
-    struct kafka_arena *arena = &request->arena;
-    struct admin_changes *c = kafka_arena_alloc(arena, 1, sizeof(*c));
-    if (c != NULL) {
-        c->request = request;
-        c->changes = kafka_arena_alloc(arena, MIN(count, TOPIC_CHANGES_MAX), sizeof(*c->changes));
-        c->entries = kafka_arena_alloc(arena, MIN(count, TOPIC_CHANGES_MAX), sizeof(*c->entries));
-        c->done = done;
-    }
-    if (c == NULL || arena->failed) {
-        kafka_reply(request);
-        return NULL;
-    }
-    return c;
+    admin_refuse(entry, KAFKA_INVALID_REQUEST, "The request names this topic twice");
 }
 
-void admin_changes_add(struct admin_changes *c, struct admin_entry entry,
+void admin_changes_add(struct admin_changes *c, struct admin_entry entry, const char *topic,
                        const struct topic_change *change)
 {
+    uint32_t hash = map_hash_text(topic);
+    MAP_FIND(it, &c->by_topic, hash)
+    {
+        const struct item *earlier = container_of(it, struct item, link);
+        if (strcmp(earlier->topic, topic) == 0) {
+            refuse_twice(earlier->entry);
+            refuse_twice(entry);
+            return;
+        }
+    }
     if (c->n == TOPIC_CHANGES_MAX) {
         admin_refuse(entry, KAFKA_POLICY_VIOLATION, "a request changes at most %d topics",
                      TOPIC_CHANGES_MAX);
         return;
     }
-    c->changes[c->n] = *change;
-    c->entries[c->n++] = entry;
+    struct item *item = &c->items[c->n++];
+    *item = (struct item){.topic = topic, .entry = entry, .change = *change};
+    map_add(&c->by_topic, &item->link, hash);
+}
+
+static bool add_entry(struct kafka_request *r, size_t i, size_t part)
+{
+    struct admin_changes *c = r->data;
+    (void)part;
+    c->plan.add(r, c, i);
+    return true;
+}
+
+/* --- Outcomes --- */
+
+static bool finish_item(struct kafka_request *r, size_t i, size_t part)
+{
+    const struct admin_changes *c = r->data;
+    (void)part;
+    if (c->items[i].is_done && c->plan.done != NULL) {
+        c->plan.done(c->items[i].entry, &c->items[i].result);
+    }
+    return true;
+}
+
+static void stop_waiting(struct kafka_request *r)
+{
+    struct admin_changes *c = r->data;
+    if (--c->n_waiting == 0) {
+        kafka_each(r, c->n, finish_item, kafka_reply);
+    }
 }
 
 static void on_results(void *data, const struct topic_result *results, unsigned n)
 {
-    struct admin_changes *c = data;
+    struct part *part = data;
+    part->running = NULL;
     for (unsigned i = 0; i < n; i++) {
-        if (results[i].outcome != TOPIC_DONE) {
-            admin_refuse(c->entries[i], (enum kafka_error)results[i].outcome, "%s",
-                         results[i].text);
-        } else if (c->done != NULL) {
-            c->done(c->entries[i], &results[i]);
+        struct item *item = part->items[i];
+        item->is_done = results[i].outcome == TOPIC_DONE;
+        item->result = results[i];
+        item->result.name = item->result.text = NULL;
+        if (!item->is_done) {
+            admin_refuse(item->entry, (enum kafka_error)results[i].outcome, "%s", results[i].text);
         }
     }
-    kafka_reply(c->request);
+    stop_waiting(part->all->request);
 }
 
-static void refuse_all(struct admin_changes *c, int status)
+static void cancel(struct kafka_request *r)
 {
-    for (unsigned i = 0; i < c->n; i++) {
-        if (status == WEIR_ETOOBIG) {
-            admin_refuse(c->entries[i], KAFKA_POLICY_VIOLATION,
-                         "the request is too large; change fewer topics at a time");
-        } else {
-            /* Clients look up the controller again, and repeat the request. */
-            admin_refuse(c->entries[i], KAFKA_NOT_CONTROLLER, "%s", error_name(status));
+    const struct admin_changes *c = r->data;
+    for (size_t i = 0; i < c->n_parts; i++) {
+        if (c->parts[i].running != NULL) {
+            topic_request_cancel(c->parts[i].running);
         }
+    }
+    kafka_reply_none(r);
+}
+
+/* --- Sending --- */
+
+static void refuse_unsent(struct admin_entry entry, int status)
+{
+    if (status == WEIR_ETOOBIG) {
+        admin_refuse(entry, KAFKA_POLICY_VIOLATION,
+                     "the request is too large; change fewer topics at a time");
+    } else {
+        /* Clients look up the controller again, and repeat the request. */
+        admin_refuse(entry, KAFKA_NOT_CONTROLLER, "%s", error_name(status));
     }
 }
 
-static void cancel(struct kafka_request *request)
+static bool send_part(struct kafka_request *r, size_t i, size_t step)
 {
-    struct admin_changes *c = request->data;
-    topic_request_cancel(c->running);
-    kafka_reply_none(request);
-}
-
-void admin_changes_run(struct admin_changes *c, bool validate_only, int32_t timeout_ms)
-{
-    struct topic_request_options options = {
-        .validate_only = validate_only,
-        .timeout_ms = timeout_ms <= 0 ? 0 : (uint32_t)MIN(timeout_ms, TIMEOUT_MS_MAX),
+    struct admin_changes *c = r->data;
+    struct part *part = &c->parts[i];
+    const struct topic_request_options options = {
+        .validate_only = c->plan.validate_only,
+        .timeout_ms = (uint32_t)MIN(MAX(c->plan.timeout_ms, 0), TIMEOUT_MS_MAX),
     };
-    /* With a full arena, a change may lack its settings. */
-    if (c->n > 0 && !c->request->arena.failed) {
-        int rv = topic_request_start(c->request->broker, c->changes, c->n, &options, &c->running,
-                                     on_results, c);
-        if (rv == 0) {
-            c->request->data = c;
-            c->request->cancel = cancel;
-            return;
+    struct topic_change changes[TOPIC_USER_CHANGES_MAX];
+    size_t first = i * TOPIC_USER_CHANGES_MAX;
+    unsigned n = 0;
+    (void)step;
+    for (size_t k = first; k < MIN(c->n, first + TOPIC_USER_CHANGES_MAX); k++) {
+        if (*c->items[k].entry.error_code == KAFKA_NONE) {
+            part->items[n] = &c->items[k];
+            changes[n++] = c->items[k].change;
         }
-        refuse_all(c, rv);
     }
-    kafka_reply(c->request);
+    if (n == 0) {
+        return true;
+    }
+    part->all = c;
+    int rv = topic_request_start(r->broker, changes, n, &options, &part->running, on_results, part);
+    c->n_waiting += rv == 0;
+    for (unsigned k = 0; k < n && rv != 0; k++) {
+        refuse_unsent(part->items[k]->entry, rv);
+    }
+    return true;
+}
+
+static void send_parts(struct kafka_request *r)
+{
+    struct admin_changes *c = r->data;
+    map_close(&c->by_topic);
+    c->n_parts = howmany(c->n, TOPIC_USER_CHANGES_MAX);
+    c->parts = kafka_arena_alloc(&r->arena, c->n_parts, sizeof(*c->parts));
+    if (r->arena.failed) { /* a change may lack its settings */
+        kafka_reply(r);
+        return;
+    }
+    c->n_waiting = 1;
+    r->cancel = cancel;
+    kafka_each(r, c->n_parts, send_part, stop_waiting);
+}
+
+void admin_changes_run(struct kafka_request *request, struct admin_plan plan)
+{
+    struct admin_changes *c = kafka_arena_alloc(&request->arena, 1, sizeof(*c));
+    struct item *items =
+        kafka_arena_alloc(&request->arena, MIN(plan.n_entries, TOPIC_CHANGES_MAX), sizeof(*items));
+    if (c == NULL || items == NULL) {
+        kafka_reply(request);
+        return;
+    }
+    *c = (struct admin_changes){.request = request, .plan = plan, .items = items};
+    request->data = c;
+    kafka_each(request, plan.n_entries, add_entry, send_parts);
 }

@@ -1,6 +1,6 @@
-/* The part that all requests which change topics share. A handler refuses an entry of its request,
- * or adds a change for it. admin_changes_run sends the changes to the controller, writes their
- * outcomes into the response, and replies. All memory is in the request's arena. */
+/* The part that all requests which change topics share. A handler's step refuses an entry of its
+ * request, or adds a change for it. The changes go to the controller in parts. Their outcomes are
+ * written into the response. All memory is in the request's arena. */
 #ifndef NODES_BROKER_KAFKA_ADMIN_CHANGES_H
 #define NODES_BROKER_KAFKA_ADMIN_CHANGES_H
 
@@ -40,21 +40,21 @@ bool admin_may(struct admin_entry entry, enum access_operation operation, const 
 /* Fills the further fields of an entry whose change has succeeded. */
 typedef void (*admin_done_cb)(struct admin_entry entry, const struct topic_result *result);
 
-struct admin_changes {
-    struct kafka_request *request;
-    struct topic_change *changes;
-    struct admin_entry *entries; /* one for each change */
-    unsigned n;
-    admin_done_cb done; /* may be NULL */
-    struct topic_request *running;
-};
-
-/* With room for `count` changes. NULL: the arena is full, and the request has ended. */
-struct admin_changes *admin_changes_new(struct kafka_request *request, size_t count,
-                                        admin_done_cb done);
-void admin_changes_add(struct admin_changes *c, struct admin_entry entry,
+struct admin_changes;
+/* For entry i of the request. */
+typedef void (*admin_add_cb)(struct kafka_request *r, struct admin_changes *c, size_t i);
+/* `topic` is its name, in the arena. */
+void admin_changes_add(struct admin_changes *c, struct admin_entry entry, const char *topic,
                        const struct topic_change *change);
-/* Ends the request, at once or later. A timeout of 0 or less is the default. */
-void admin_changes_run(struct admin_changes *c, bool validate_only, int32_t timeout_ms);
+
+struct admin_plan {
+    size_t n_entries;
+    admin_add_cb add;
+    admin_done_cb done; /* may be NULL */
+    bool validate_only;
+    int32_t timeout_ms; /* 0 or less: the default */
+};
+/* Ends the request, at once or later. */
+void admin_changes_run(struct kafka_request *request, struct admin_plan plan);
 
 #endif

@@ -1,9 +1,9 @@
 /* DeleteRecords: the leader proposes each new start. The reply waits for all commits. */
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/change.h"
 
-#define PROPOSALS_MAX  16384 /* of one request */
 #define NO_OFFSET      (-1)
 #define HIGH_WATERMARK (-1) /* as an offset of the request */
 
@@ -43,6 +43,14 @@ static enum kafka_error error_of(int status)
     }
 }
 
+static void stop_waiting(struct kafka_request *r)
+{
+    struct deletions *all = r->data;
+    if (--all->n_waiting == 0) {
+        kafka_reply(r);
+    }
+}
+
 static void on_committed(struct group_propose *propose, int status)
 {
     struct deletion *d = propose->data;
@@ -53,9 +61,7 @@ static void on_committed(struct group_propose *propose, int status)
     if (status == 0) {
         d->out->low_watermark = partition_start_offset(group_partition(d->replica->group)).v;
     }
-    if (--d->all->n_waiting == 0) {
-        kafka_reply(d->all->request);
-    }
+    stop_waiting(d->all->request);
 }
 
 static enum kafka_error propose(struct deletions *all, const struct topic *topic,
@@ -72,9 +78,6 @@ static enum kafka_error propose(struct deletions *all, const struct topic *topic
     if (in->offset < HIGH_WATERMARK) {
         return KAFKA_OFFSET_OUT_OF_RANGE;
     }
-    if (all->n_waiting == PROPOSALS_MAX) {
-        return KAFKA_INVALID_REQUEST;
-    }
     struct deletion *d = kafka_arena_alloc(&all->request->arena, 1, sizeof(*d));
     if (d == NULL) {
         return KAFKA_UNKNOWN_SERVER_ERROR;
@@ -83,27 +86,33 @@ static enum kafka_error propose(struct deletions *all, const struct topic *topic
     int rv = replica_delete_records(replica, in->offset, &d->propose, on_committed, NULL);
     if (rv == 0) {
         all->n_waiting++;
+        kafka_count_raft(all->request);
     }
     return error_of(rv);
 }
 
-static void start_topic(struct deletions *all, const struct kafka_delete_records_request_topic *in,
-                        struct kafka_delete_records_response_topic *out)
+static bool start_partition(struct kafka_request *r, size_t t, size_t i)
 {
-    struct kafka_request *r = all->request;
-    const struct topic *topic = broker_topic(r->broker, in->name);
-    bool is_allowed = kafka_allows(r, ACCESS_DELETE, ACCESS_TOPIC, in->name);
-    out->name = in->name;
-    KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
-    for (size_t i = 0; i < out->n_partitions; i++) {
-        struct kafka_delete_records_response_partition *partition = &out->partitions[i];
-        partition->partition_index = in->partitions[i].partition_index;
-        partition->low_watermark = NO_OFFSET;
-        partition->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
-        if (is_allowed) {
-            partition->error_code = (int16_t)propose(all, topic, &in->partitions[i], partition);
-        }
+    const struct kafka_delete_records_request *request = r->body;
+    const struct kafka_delete_records_request_topic *in = &request->topics[t];
+    struct kafka_delete_records_response *response = r->response;
+    struct kafka_delete_records_response_topic *out = &response->topics[t];
+    if (i == 0) {
+        out->name = in->name;
+        KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
     }
+    if (i == out->n_partitions) {
+        return true;
+    }
+    struct kafka_delete_records_response_partition *partition = &out->partitions[i];
+    partition->partition_index = in->partitions[i].partition_index;
+    partition->low_watermark = NO_OFFSET;
+    partition->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    if (kafka_allows(r, ACCESS_DELETE, ACCESS_TOPIC, in->name)) {
+        const struct topic *topic = broker_topic(r->broker, in->name);
+        partition->error_code = (int16_t)propose(r->data, topic, &in->partitions[i], partition);
+    }
+    return false;
 }
 
 void kafka_handle_delete_records(struct kafka_request *r)
@@ -111,13 +120,11 @@ void kafka_handle_delete_records(struct kafka_request *r)
     const struct kafka_delete_records_request *request = r->body;
     struct kafka_delete_records_response *response = r->response;
     struct deletions *all = kafka_arena_alloc(&r->arena, 1, sizeof(*all));
-    if (all != NULL && KAFKA_ALLOC(&r->arena, response, topics, request->n_topics)) {
-        all->request = r;
-        for (size_t i = 0; i < request->n_topics; i++) {
-            start_topic(all, &request->topics[i], &response->topics[i]);
-        }
-    }
-    if (all == NULL || all->n_waiting == 0) {
+    if (all == NULL || !KAFKA_ALLOC(&r->arena, response, topics, request->n_topics)) {
         kafka_reply(r);
+        return;
     }
+    *all = (struct deletions){.request = r, .n_waiting = 1};
+    r->data = all;
+    kafka_each(r, request->n_topics, start_partition, stop_waiting);
 }

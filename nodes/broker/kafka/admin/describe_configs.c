@@ -7,8 +7,9 @@
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
-#define KEYS_MAX            65536 /* named in one request; each is compared with every setting */
+#define KEYS_MAX            1024 /* named for one resource; each is compared with every setting */
 #define BROKER_SETTINGS_MAX 24
 #define NUMBER_SIZE         24
 #define MS_PER_MINUTE       60000
@@ -207,30 +208,34 @@ static void describe_broker(struct listing *l)
     }
 }
 
+static bool describe_resource(struct kafka_request *r, size_t i, size_t part)
+{
+    const struct kafka_describe_configs_request *request = r->body;
+    struct kafka_describe_configs_response *response = r->response;
+    struct listing l = {r, &request->resources[i], &response->results[i], 0};
+    int8_t type = l.in->resource_type;
+    (void)part;
+    l.out->resource_type = type;
+    l.out->resource_name = l.in->resource_name;
+    if (l.in->n_configuration_keys > KEYS_MAX) {
+        admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST,
+                     "a request names at most %d settings of a resource", KEYS_MAX);
+    } else if (type == ADMIN_RESOURCE_TOPIC) {
+        describe_topic(&l);
+    } else if (type == ADMIN_RESOURCE_BROKER || type == ADMIN_RESOURCE_BROKER_LOGGER) {
+        describe_broker(&l);
+    } else {
+        admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST, ADMIN_NO_SETTINGS);
+    }
+    return true;
+}
+
 static void describe_all(struct kafka_request *r)
 {
     const struct kafka_describe_configs_request *request = r->body;
     struct kafka_describe_configs_response *response = r->response;
-    size_t keys = 0;
     KAFKA_ALLOC(&r->arena, response, results, request->n_resources);
-    for (size_t i = 0; i < response->n_results && !r->arena.failed; i++) {
-        struct listing l = {r, &request->resources[i], &response->results[i], 0};
-        int8_t type = l.in->resource_type;
-        l.out->resource_type = type;
-        l.out->resource_name = l.in->resource_name;
-        keys += l.in->n_configuration_keys;
-        if (keys > KEYS_MAX) {
-            admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST,
-                         "a request names at most %d settings", KEYS_MAX);
-        } else if (type == ADMIN_RESOURCE_TOPIC) {
-            describe_topic(&l);
-        } else if (type == ADMIN_RESOURCE_BROKER || type == ADMIN_RESOURCE_BROKER_LOGGER) {
-            describe_broker(&l);
-        } else {
-            admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST, ADMIN_NO_SETTINGS);
-        }
-    }
-    kafka_reply(r);
+    kafka_each(r, response->n_results, describe_resource, kafka_reply);
 }
 
 void kafka_handle_describe_configs(struct kafka_request *r)

@@ -3,6 +3,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 /* Some partitions of a topic. */
 struct selection {
@@ -20,9 +21,12 @@ static struct selection select_some(const struct kafka_request *r, const struct 
     return (struct selection){topic, partitions, n};
 }
 
-static struct selection select_all(const struct kafka_request *r, const struct topic *topic)
+/* r->data has the names of all topics. */
+static struct selection select_all(const struct kafka_request *r, size_t i)
 {
-    return select_some(r, topic, NULL, topic->partitions);
+    const char *const *names = (const char *const *)r->data;
+    const struct topic *topic = broker_topic(r->broker, names[i]);
+    return select_some(r, topic, NULL, topic != NULL ? topic->partitions : 0);
 }
 
 /* NULL: the topic has no such partition. */
@@ -37,15 +41,6 @@ static size_t count_selected(const struct selection *s, bool (*is_listed)(const 
     size_t count = 0;
     for (size_t i = 0; i < s->n; i++) {
         count += is_listed(selected(s, i));
-    }
-    return count;
-}
-
-static size_t count_topics(const struct broker *b)
-{
-    size_t count = 0;
-    for (uint32_t cursor = 0; broker_next_topic(b, &cursor) != NULL;) {
-        count++;
     }
     return count;
 }
@@ -66,7 +61,7 @@ static void add_sizes(struct kafka_request *r, struct selection s,
     if (count == 0 || !KAFKA_ALLOC(&r->arena, out, partitions, count)) {
         return;
     }
-    out->name = s.topic->name;
+    out->name = kafka_keep_text(r, s.topic->name);
     dir->n_topics++;
     for (size_t i = 0, k = 0; i < s.n; i++) {
         const struct replica *replica = selected(&s, i);
@@ -78,40 +73,40 @@ static void add_sizes(struct kafka_request *r, struct selection s,
     }
 }
 
-static void describe_dir(struct kafka_request *r,
-                         struct kafka_describe_log_dirs_response_result *dir)
+static bool describe_topic(struct kafka_request *r, size_t i, size_t part)
 {
     const struct kafka_describe_log_dirs_request *request = r->body;
-    const struct broker *b = r->broker;
-    dir->log_dir = kafka_arena_printf(&r->arena, "%s/log", b->config->data_dir);
-    if (!KAFKA_ALLOC(&r->arena, dir, topics,
-                     request->topics == NULL ? count_topics(b) : request->n_topics)) {
-        return;
-    }
-    dir->n_topics = 0;
+    struct kafka_describe_log_dirs_response *response = r->response;
+    (void)part;
     if (request->topics == NULL) {
-        uint32_t cursor = 0;
-        for (const struct topic *t; (t = broker_next_topic(b, &cursor)) != NULL;) {
-            add_sizes(r, select_all(r, t), dir);
-        }
-        return;
+        add_sizes(r, select_all(r, i), response->results);
+        return true;
     }
-    for (size_t i = 0; i < request->n_topics; i++) {
-        const struct kafka_describe_log_dirs_request_topic *in = &request->topics[i];
-        add_sizes(r, select_some(r, broker_topic(b, in->topic), in->partitions, in->n_partitions),
-                  dir);
-    }
+    const struct kafka_describe_log_dirs_request_topic *in = &request->topics[i];
+    const struct topic *topic = broker_topic(r->broker, in->topic);
+    add_sizes(r, select_some(r, topic, in->partitions, in->n_partitions), response->results);
+    return true;
 }
 
 /* These versions have no error code. Clients take an answer without folders as a missing right. */
 void kafka_handle_describe_log_dirs(struct kafka_request *r)
 {
+    const struct kafka_describe_log_dirs_request *request = r->body;
     struct kafka_describe_log_dirs_response *response = r->response;
-    if (kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "") &&
-        KAFKA_ALLOC(&r->arena, response, results, 1)) {
-        describe_dir(r, &response->results[0]);
+    size_t n = request->n_topics;
+    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "") ||
+        !KAFKA_ALLOC(&r->arena, response, results, 1)) {
+        kafka_reply(r);
+        return;
     }
-    kafka_reply(r);
+    if (request->topics == NULL) {
+        r->data = (void *)kafka_keep_topic_names(r, &n);
+    }
+    struct kafka_describe_log_dirs_response_result *dir = response->results;
+    dir->log_dir = kafka_arena_printf(&r->arena, "%s/log", r->broker->config->data_dir);
+    (void)KAFKA_ALLOC(&r->arena, dir, topics, n);
+    dir->n_topics = 0;
+    kafka_each(r, n, describe_topic, kafka_reply);
 }
 
 /* --- ListPartitionReassignments --- */
@@ -149,7 +144,7 @@ static void add_moves(struct kafka_request *r, struct selection s)
     if (count == 0 || !KAFKA_ALLOC(&r->arena, out, partitions, count)) {
         return;
     }
-    out->name = s.topic->name;
+    out->name = kafka_keep_text(r, s.topic->name);
     response->n_topics++;
     for (size_t i = 0, k = 0; i < s.n; i++) {
         if (is_moving(selected(&s, i))) {
@@ -158,38 +153,35 @@ static void add_moves(struct kafka_request *r, struct selection s)
     }
 }
 
-static void list_moves(struct kafka_request *r)
+static bool list_moves(struct kafka_request *r, size_t i, size_t part)
 {
     const struct kafka_list_partition_reassignments_request *request = r->body;
-    struct kafka_list_partition_reassignments_response *response = r->response;
-    const struct broker *b = r->broker;
-    if (!KAFKA_ALLOC(&r->arena, response, topics,
-                     request->topics == NULL ? count_topics(b) : request->n_topics)) {
-        return;
-    }
-    response->n_topics = 0;
+    (void)part;
     if (request->topics == NULL) {
-        uint32_t cursor = 0;
-        for (const struct topic *t; (t = broker_next_topic(b, &cursor)) != NULL;) {
-            add_moves(r, select_all(r, t));
-        }
-        return;
+        add_moves(r, select_all(r, i));
+        return true;
     }
-    for (size_t i = 0; i < request->n_topics; i++) {
-        const struct kafka_list_partition_reassignments_request_topic *in = &request->topics[i];
-        add_moves(r, select_some(r, broker_topic(b, in->name), in->partition_indexes,
-                                 in->n_partition_indexes));
-    }
+    const struct kafka_list_partition_reassignments_request_topic *in = &request->topics[i];
+    const struct topic *topic = broker_topic(r->broker, in->name);
+    add_moves(r, select_some(r, topic, in->partition_indexes, in->n_partition_indexes));
+    return true;
 }
 
 void kafka_handle_list_reassignments(struct kafka_request *r)
 {
+    const struct kafka_list_partition_reassignments_request *request = r->body;
     struct kafka_list_partition_reassignments_response *response = r->response;
-    if (kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "")) {
-        list_moves(r);
-    } else {
+    size_t n = request->n_topics;
+    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "")) {
         response->error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
         response->error_message = "the right Describe is missing for the cluster";
+        kafka_reply(r);
+        return;
     }
-    kafka_reply(r);
+    if (request->topics == NULL) {
+        r->data = (void *)kafka_keep_topic_names(r, &n);
+    }
+    (void)KAFKA_ALLOC(&r->arena, response, topics, n);
+    response->n_topics = 0;
+    kafka_each(r, n, list_moves, kafka_reply);
 }

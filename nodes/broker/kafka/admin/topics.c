@@ -5,6 +5,7 @@
 #include "nodes/broker/kafka/admin/changes.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define UNSPECIFIED (-1)
 
@@ -108,7 +109,7 @@ static void add_creation(struct admin_changes *c, struct admin_entry entry,
         return;
     }
     struct topic_setting_change *settings =
-        kafka_arena_alloc(&c->request->arena, in->n_configs, sizeof(*settings));
+        kafka_arena_alloc(&entry.request->arena, in->n_configs, sizeof(*settings));
     for (size_t i = 0; settings != NULL && i < in->n_configs; i++) {
         if (in->configs[i].value == NULL) {
             admin_refuse(entry, KAFKA_INVALID_CONFIG, "the setting '%s' has no value",
@@ -119,7 +120,15 @@ static void add_creation(struct admin_changes *c, struct admin_entry entry,
             in->configs[i].name, in->configs[i].value, TOPIC_SETTING_SET};
     }
     change.settings = settings;
-    admin_changes_add(c, entry, &change);
+    admin_changes_add(c, entry, change.name, &change);
+}
+
+static void take_creation(struct kafka_request *r, struct admin_changes *c, size_t i)
+{
+    const struct kafka_create_topics_request *request = r->body;
+    struct kafka_create_topics_response *response = r->response;
+    response->topics[i].name = request->topics[i].name;
+    add_creation(c, ADMIN_ENTRY(r, &response->topics[i]), &request->topics[i]);
 }
 
 void kafka_handle_create_topics(struct kafka_request *r)
@@ -127,15 +136,11 @@ void kafka_handle_create_topics(struct kafka_request *r)
     const struct kafka_create_topics_request *request = r->body;
     struct kafka_create_topics_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
-    struct admin_changes *c = admin_changes_new(r, request->n_topics, on_created);
-    if (c == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < request->n_topics && !r->arena.failed; i++) {
-        response->topics[i].name = request->topics[i].name;
-        add_creation(c, ADMIN_ENTRY(r, &response->topics[i]), &request->topics[i]);
-    }
-    admin_changes_run(c, request->validate_only, request->timeout_ms);
+    admin_changes_run(r, (struct admin_plan){.n_entries = response->n_topics,
+                                             .add = take_creation,
+                                             .done = on_created,
+                                             .validate_only = request->validate_only,
+                                             .timeout_ms = request->timeout_ms});
 }
 
 /* --- DeleteTopics --- */
@@ -146,10 +151,9 @@ static void on_deleted(struct admin_entry entry, const struct topic_result *resu
     memcpy(out->topic_id.bytes, result->id, TOPIC_ID_SIZE);
 }
 
-static void add_deletion_by_id(struct admin_changes *c,
+static void add_deletion_by_id(struct kafka_request *r, struct admin_changes *c,
                                struct kafka_delete_topics_response_topic *out)
 {
-    struct kafka_request *r = c->request;
     struct admin_entry entry = ADMIN_ENTRY(r, out);
     const struct topic *topic = broker_topic_with_id(r->broker, out->topic_id.bytes);
     if (topic == NULL || topic->hidden) {
@@ -159,7 +163,7 @@ static void add_deletion_by_id(struct admin_changes *c,
     if (admin_may(entry, ACCESS_DELETE, topic->name)) {
         struct topic_change change = {.action = TOPIC_DELETE};
         memcpy(change.id, topic->id, TOPIC_ID_SIZE);
-        admin_changes_add(c, entry, &change);
+        admin_changes_add(c, entry, kafka_keep_text(r, topic->name), &change);
     } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
         out->error_message = "the right Delete is missing"; /* without the topic's name */
         return;
@@ -168,42 +172,45 @@ static void add_deletion_by_id(struct admin_changes *c,
 }
 
 /* `out` has the name and the id of the request. */
-static void add_deletion(struct admin_changes *c, struct kafka_delete_topics_response_topic *out)
+static void add_deletion(struct kafka_request *r, struct admin_changes *c,
+                         struct kafka_delete_topics_response_topic *out)
 {
     static const struct kafka_uuid no_id;
-    struct admin_entry entry = ADMIN_ENTRY(c->request, out);
+    struct admin_entry entry = ADMIN_ENTRY(r, out);
     bool has_id = memcmp(&out->topic_id, &no_id, sizeof(no_id)) != 0;
     if (has_id == (out->name != NULL)) {
         admin_refuse(entry, KAFKA_INVALID_REQUEST, "give either the topic's name or its id");
     } else if (has_id) {
-        add_deletion_by_id(c, out);
+        add_deletion_by_id(r, c, out);
     } else if (admin_may(entry, ACCESS_DELETE, out->name)) {
-        admin_changes_add(c, entry,
+        admin_changes_add(c, entry, out->name,
                           &(struct topic_change){.action = TOPIC_DELETE, .name = out->name});
     }
+}
+
+static void take_deletion(struct kafka_request *r, struct admin_changes *c, size_t i)
+{
+    const struct kafka_delete_topics_request *request = r->body;
+    struct kafka_delete_topics_response *response = r->response;
+    struct kafka_delete_topics_response_topic *out = &response->responses[i];
+    if (request->n_topics > 0) { /* a version has one of the two lists */
+        out->name = request->topics[i].name;
+        out->topic_id = request->topics[i].topic_id;
+    } else {
+        out->name = request->topic_names[i];
+    }
+    add_deletion(r, c, out);
 }
 
 static void delete_all(struct kafka_request *r)
 {
     const struct kafka_delete_topics_request *request = r->body;
     struct kafka_delete_topics_response *response = r->response;
-    size_t count = request->n_topics + request->n_topic_names; /* a version has one of them */
-    KAFKA_ALLOC(&r->arena, response, responses, count);
-    struct admin_changes *c = admin_changes_new(r, count, on_deleted);
-    if (c == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < count && !r->arena.failed; i++) {
-        struct kafka_delete_topics_response_topic *out = &response->responses[i];
-        if (request->n_topics > 0) {
-            out->name = request->topics[i].name;
-            out->topic_id = request->topics[i].topic_id;
-        } else {
-            out->name = request->topic_names[i];
-        }
-        add_deletion(c, out);
-    }
-    admin_changes_run(c, false, request->timeout_ms);
+    KAFKA_ALLOC(&r->arena, response, responses, request->n_topics + request->n_topic_names);
+    admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
+                                             .add = take_deletion,
+                                             .done = on_deleted,
+                                             .timeout_ms = request->timeout_ms});
 }
 
 /* The right for an id depends on its topic's name, which this broker must know. */
@@ -228,7 +235,15 @@ static void add_enlargement(struct admin_changes *c, struct admin_entry entry,
             return;
         }
     }
-    admin_changes_add(c, entry, &change);
+    admin_changes_add(c, entry, change.name, &change);
+}
+
+static void take_enlargement(struct kafka_request *r, struct admin_changes *c, size_t i)
+{
+    const struct kafka_create_partitions_request *request = r->body;
+    struct kafka_create_partitions_response *response = r->response;
+    response->results[i].name = request->topics[i].name;
+    add_enlargement(c, ADMIN_ENTRY(r, &response->results[i]), &request->topics[i]);
 }
 
 void kafka_handle_create_partitions(struct kafka_request *r)
@@ -236,13 +251,8 @@ void kafka_handle_create_partitions(struct kafka_request *r)
     const struct kafka_create_partitions_request *request = r->body;
     struct kafka_create_partitions_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, results, request->n_topics);
-    struct admin_changes *c = admin_changes_new(r, request->n_topics, NULL);
-    if (c == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < request->n_topics && !r->arena.failed; i++) {
-        response->results[i].name = request->topics[i].name;
-        add_enlargement(c, ADMIN_ENTRY(r, &response->results[i]), &request->topics[i]);
-    }
-    admin_changes_run(c, request->validate_only, request->timeout_ms);
+    admin_changes_run(r, (struct admin_plan){.n_entries = response->n_results,
+                                             .add = take_enlargement,
+                                             .validate_only = request->validate_only,
+                                             .timeout_ms = request->timeout_ms});
 }

@@ -4,6 +4,7 @@
 #include "base/logging.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define COMMIT_BYTES_MAX (4u << 20) /* of the batch */
 #define COMPLAIN_NS      10000000000u
@@ -12,10 +13,10 @@ struct commit {
     struct groups_write write;
     struct kafka_request *request;
     struct groups_part *part;
-    const struct view_group *known;
     struct groups_batch batch;
     struct view_offset shared; /* the fields that all of its offsets have */
     size_t n_new, more_bytes;  /* what it adds to the view */
+    bool may_read;             /* the current topic */
 };
 
 /* `error` is that of each partition without one of its own. */
@@ -32,7 +33,7 @@ static void finish(struct kafka_request *r, int16_t error)
     kafka_reply(r);
 }
 
-static bool mirror_partitions(struct kafka_request *r)
+static void mirror_partitions(struct kafka_request *r)
 {
     const struct kafka_offset_commit_request *in = r->body;
     struct kafka_offset_commit_response *out = r->response;
@@ -45,7 +46,6 @@ static bool mirror_partitions(struct kafka_request *r)
             t->partitions[k].partition_index = in->topics[i].partitions[k].partition_index;
         }
     }
-    return !r->arena.failed;
 }
 
 static int16_t check_sender(const struct kafka_request *r, struct groups_part *part)
@@ -66,6 +66,12 @@ static int16_t check_sender(const struct kafka_request *r, struct groups_part *p
     return sender.generation < 0 ? KAFKA_NONE : KAFKA_UNKNOWN_MEMBER_ID;
 }
 
+static bool is_too_large(const struct commit *c)
+{
+    return c->batch.bytes.len > COMMIT_BYTES_MAX ||
+           c->batch.builder.count > kafka_group_records_max(c->request);
+}
+
 static int16_t add_partition(struct commit *c, const struct topic *topic,
                              const struct kafka_offset_commit_request_partition *p)
 {
@@ -77,10 +83,11 @@ static int16_t add_partition(struct commit *c, const struct topic *topic,
     if (p->committed_metadata.len > GROUP_METADATA_MAX) {
         return KAFKA_OFFSET_METADATA_TOO_LARGE;
     }
-    if (c->batch.bytes.len > COMMIT_BYTES_MAX) {
+    if (is_too_large(c)) {
         return KAFKA_INVALID_COMMIT_OFFSET_SIZE;
     }
-    const struct view_offset *old = view_group_offset(c->known, topic->name, partition);
+    const struct view_group *known = group_view_find(&c->part->view, in->group_id);
+    const struct view_offset *old = view_group_offset(known, topic->name, partition);
     struct view_offset o = c->shared;
     o.offset = p->committed_offset;
     o.topic_number = topic->number;
@@ -94,30 +101,31 @@ static int16_t add_partition(struct commit *c, const struct topic *topic,
     return KAFKA_NONE;
 }
 
-static void add_partitions(struct commit *c)
+static bool take_partition(struct kafka_request *r, size_t i, size_t k)
 {
-    const struct kafka_request *r = c->request;
     const struct kafka_offset_commit_request *in = r->body;
+    const struct kafka_offset_commit_request_topic *t = &in->topics[i];
     struct kafka_offset_commit_response *out = r->response;
-    for (size_t i = 0; i < in->n_topics; i++) {
-        const struct kafka_offset_commit_request_topic *t = &in->topics[i];
-        const struct topic *topic = broker_topic(r->broker, t->name);
-        bool allowed = kafka_allows(r, ACCESS_READ, ACCESS_TOPIC, t->name);
-        for (size_t k = 0; k < t->n_partitions; k++) {
-            int16_t error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
-            if (allowed) {
-                error = add_partition(c, topic, &t->partitions[k]);
-            }
-            out->topics[i].partitions[k].error_code = error;
-        }
+    struct commit *c = r->data;
+    if (k == t->n_partitions) {
+        return true;
     }
+    if (k == 0) {
+        c->may_read = kafka_allows(r, ACCESS_READ, ACCESS_TOPIC, t->name);
+    }
+    int16_t error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    if (c->may_read) {
+        error = add_partition(c, broker_topic(r->broker, t->name), &t->partitions[k]);
+    }
+    out->topics[i].partitions[k].error_code = error;
+    return false;
 }
 
 static bool has_room(const struct commit *c, const char *group)
 {
     struct error why = {0};
     if (group_view_check_room(&c->part->view, group, c->n_new, c->more_bytes, &why) == 0) {
-        return c->batch.bytes.len <= COMMIT_BYTES_MAX;
+        return !is_too_large(c);
     }
     if (log_throttle_pass(&c->part->refusals, env_now_ns(c->request->broker->env), COMPLAIN_NS)) {
         log_warn("group_commit_refused", "group=" LOG_Q " reason=" LOG_Q, group, why.text);
@@ -130,21 +138,31 @@ static void on_written(struct groups_write *write, int status)
     finish(container_of(write, struct commit, write)->request, kafka_group_error(status));
 }
 
-static void commit(struct commit *c)
+static int16_t check_group(struct commit *c)
 {
-    struct kafka_request *r = c->request;
+    const struct kafka_offset_commit_request *in = c->request->body;
+    if (c->request->arena.failed) {
+        return KAFKA_COORDINATOR_NOT_AVAILABLE;
+    }
+    int16_t error = kafka_group_part(c->request, in->group_id, ACCESS_READ, &c->part);
+    if (error != KAFKA_NONE) {
+        return error;
+    }
+    return check_sender(c->request, c->part);
+}
+
+/* The group may have changed while the batch was built. */
+static void write_batch(struct kafka_request *r)
+{
     const struct kafka_offset_commit_request *in = r->body;
-    c->known = group_view_find(&c->part->view, in->group_id);
-    /* Above the generation of every earlier native member, whose claims are thus rejected. */
-    c->shared.generation =
-        MAX(c->part->generation, c->known != NULL ? c->known->generation_max : 0);
-    c->shared.by_kafka = true;
-    c->shared.cluster_id = r->broker->cluster_view.cluster.id;
-    groups_batch_begin(&c->batch, c->part);
-    add_partitions(c);
-    if (c->batch.builder.count == 0 || !has_room(c, in->group_id)) {
+    struct commit *c = r->data;
+    int16_t error = check_group(c);
+    if (error == KAFKA_NONE && (c->batch.builder.count == 0 || !has_room(c, in->group_id))) {
+        error = KAFKA_INVALID_COMMIT_OFFSET_SIZE;
+    }
+    if (error != KAFKA_NONE) {
         bytes_close(&c->batch.bytes);
-        finish(r, KAFKA_INVALID_COMMIT_OFFSET_SIZE);
+        finish(r, error);
         return;
     }
     int rv = part_write(c->part, &c->write, &c->batch, on_written);
@@ -153,22 +171,31 @@ static void commit(struct commit *c)
     }
 }
 
-void kafka_handle_offset_commit(struct kafka_request *r)
+static void begin_batch(struct kafka_request *r)
 {
     const struct kafka_offset_commit_request *in = r->body;
     struct commit *c = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
-    if (c == NULL || !mirror_partitions(r)) {
+    if (c == NULL) {
         kafka_reply(r);
         return;
     }
     c->request = r;
-    int16_t error = kafka_group_part(r, in->group_id, ACCESS_READ, &c->part);
-    if (error == KAFKA_NONE) {
-        error = check_sender(r, c->part);
-    }
+    int16_t error = check_group(c);
     if (error != KAFKA_NONE) {
         finish(r, error);
         return;
     }
-    commit(c);
+    const struct view_group *known = group_view_find(&c->part->view, in->group_id);
+    /* Above the generation of every earlier native member, whose claims are thus rejected. */
+    c->shared.generation = MAX(c->part->generation, known != NULL ? known->generation_max : 0);
+    c->shared.by_kafka = true;
+    c->shared.cluster_id = r->broker->cluster_view.cluster.id;
+    groups_batch_begin(&c->batch, c->part);
+    r->data = c;
+    kafka_each(r, in->n_topics, take_partition, write_batch);
+}
+
+void kafka_handle_offset_commit(struct kafka_request *r)
+{
+    kafka_prepare(r, mirror_partitions, begin_batch);
 }

@@ -5,13 +5,16 @@
 #include "nodes/broker/groups/summary.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 /* --- Writing --- */
 
 /* r->data: the request ends when all of its writes have. */
 struct writes {
     struct kafka_request *request;
+    const struct kafka_confirmed *confirmed;
     size_t n_waiting;
+    bool is_overloaded;
 };
 
 struct deletion {
@@ -20,10 +23,11 @@ struct deletion {
     int16_t *error_code; /* in the response */
 };
 
-static void stop_waiting(struct writes *all)
+static void stop_waiting(struct kafka_request *r)
 {
+    struct writes *all = r->data;
     if (--all->n_waiting == 0) {
-        kafka_reply(all->request);
+        kafka_reply(r);
     }
 }
 
@@ -31,7 +35,7 @@ static void on_written(struct groups_write *write, int status)
 {
     struct deletion *d = container_of(write, struct deletion, write);
     *d->error_code = kafka_group_error(status);
-    stop_waiting(d->all);
+    stop_waiting(d->all->request);
 }
 
 /* Frees the batch. */
@@ -48,19 +52,20 @@ static void write_batch(struct kafka_request *r, struct groups_part *part,
     int rv = part_write(part, &d->write, batch, on_written);
     *error_code = kafka_group_error(rv);
     d->all->n_waiting += rv == 0;
+    kafka_count_raft(r);
 }
 
-static void start(struct kafka_request *r, const char *const *groups, size_t n_groups,
-                  kafka_confirmed_cb next)
+/* Follows kafka_groups_confirm. NULL: the request has ended. */
+static struct writes *begin_writes(struct kafka_request *r)
 {
     struct writes *all = kafka_arena_alloc(&r->arena, 1, sizeof(*all));
-    if (all == NULL) {
+    if (all == NULL || r->arena.failed) {
         kafka_reply(r);
-        return;
+        return NULL;
     }
-    *all = (struct writes){.request = r, .n_waiting = 1};
+    *all = (struct writes){.request = r, .confirmed = r->data, .n_waiting = 1};
     r->data = all;
-    kafka_groups_confirm(r, groups, n_groups, ACCESS_DELETE, next);
+    return all;
 }
 
 static int16_t find_group(const struct kafka_confirmed *confirmed, const char *name,
@@ -96,29 +101,37 @@ static void delete_group(struct kafka_request *r, const struct kafka_confirmed *
     }
 }
 
-static void delete_groups(struct kafka_request *r, const struct kafka_confirmed *confirmed)
+static bool delete_listed(struct kafka_request *r, size_t i, size_t part)
 {
     const struct kafka_delete_groups_request *in = r->body;
     struct kafka_delete_groups_response *out = r->response;
-    bool is_overloaded = false;
-    (void)KAFKA_ALLOC(&r->arena, out, results, in->n_groups_names);
-    for (size_t i = 0; i < out->n_results; i++) {
-        struct kafka_delete_groups_response_result *result = &out->results[i];
-        result->group_id = in->groups_names[i];
-        result->error_code = KAFKA_COORDINATOR_NOT_AVAILABLE;
-        if (!is_overloaded) {
-            delete_group(r, confirmed, result);
-            is_overloaded = result->error_code == KAFKA_COORDINATOR_NOT_AVAILABLE;
-        }
+    struct kafka_delete_groups_response_result *result = &out->results[i];
+    struct writes *all = r->data;
+    (void)part;
+    result->group_id = in->groups_names[i];
+    result->error_code = KAFKA_COORDINATOR_NOT_AVAILABLE;
+    if (!all->is_overloaded) {
+        delete_group(r, all->confirmed, result);
+        all->is_overloaded = result->error_code == KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
-    stop_waiting(r->data);
+    return true;
+}
+
+static void delete_groups(struct kafka_request *r)
+{
+    const struct kafka_delete_groups_request *in = r->body;
+    struct kafka_delete_groups_response *out = r->response;
+    if (begin_writes(r) != NULL) {
+        (void)KAFKA_ALLOC(&r->arena, out, results, in->n_groups_names);
+        kafka_each(r, out->n_results, delete_listed, stop_waiting);
+    }
 }
 
 void kafka_handle_delete_groups(struct kafka_request *r)
 {
     const struct kafka_delete_groups_request *in = r->body;
     if (kafka_groups_fit(r, in->n_groups_names)) {
-        start(r, in->groups_names, in->n_groups_names, delete_groups);
+        kafka_groups_confirm(r, in->groups_names, in->n_groups_names, ACCESS_DELETE, delete_groups);
     }
 }
 
@@ -179,61 +192,100 @@ static int16_t find_subscribed(struct subscribed *s, const struct group_summary 
     return KAFKA_NONE;
 }
 
-static int16_t check_partition(const struct subscribed *s, const char *topic, int32_t partition)
+/* The errors that don't depend on the group. */
+static bool check_topic(struct kafka_request *r, size_t i, size_t part)
 {
-    if (!kafka_allows(s->request, ACCESS_READ, ACCESS_TOPIC, topic)) {
-        return KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    const struct kafka_offset_delete_request *request = r->body;
+    const struct kafka_offset_delete_request_topic *in = &request->topics[i];
+    struct kafka_offset_delete_response *response = r->response;
+    struct kafka_offset_delete_response_topic *out = &response->topics[i];
+    const struct topic *topic = broker_topic(r->broker, in->name);
+    bool is_allowed = kafka_allows(r, ACCESS_READ, ACCESS_TOPIC, in->name);
+    (void)part;
+    out->name = in->name;
+    (void)KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
+    for (size_t k = 0; k < out->n_partitions; k++) {
+        out->partitions[k].partition_index = in->partitions[k].partition_index;
+        if (!is_allowed) {
+            out->partitions[k].error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        } else if (topic_replica(topic, (uint32_t)in->partitions[k].partition_index) == NULL) {
+            out->partitions[k].error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+        }
     }
-    if (broker_replica(s->request->broker, topic, (uint32_t)partition) == NULL) {
-        return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    return true;
+}
+
+static size_t count_valid(const struct kafka_offset_delete_response *out)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < out->n_topics; i++) {
+        for (size_t k = 0; k < out->topics[i].n_partitions; k++) {
+            n += out->topics[i].partitions[k].error_code == KAFKA_NONE;
+        }
     }
-    return is_subscribed(s, topic) ? KAFKA_GROUP_SUBSCRIBED_TO_TOPIC : KAFKA_NONE;
+    return n;
 }
 
 static void delete_in_topic(const struct subscribed *s, const struct view_group *known,
-                            const struct kafka_offset_delete_request_topic *in,
                             struct groups_batch *batch,
-                            struct kafka_offset_delete_response_topic *out)
+                            struct kafka_offset_delete_response_topic *topic)
 {
-    out->name = in->name;
-    (void)KAFKA_ALLOC(&s->request->arena, out, partitions, in->n_partitions);
-    for (size_t k = 0; k < out->n_partitions; k++) {
-        int32_t partition = in->partitions[k].partition_index;
-        out->partitions[k].partition_index = partition;
-        out->partitions[k].error_code = check_partition(s, in->name, partition);
-        if (out->partitions[k].error_code == KAFKA_NONE &&
-            view_group_offset(known, in->name, (uint32_t)partition) != NULL) {
-            group_put_offset(&batch->builder, batch->now_ms, known->name, in->name,
-                             (uint32_t)partition, -1, 0);
+    for (size_t k = 0; k < topic->n_partitions; k++) {
+        uint32_t partition = (uint32_t)topic->partitions[k].partition_index;
+        if (topic->partitions[k].error_code != KAFKA_NONE) {
+            continue;
+        }
+        if (is_subscribed(s, topic->name)) {
+            topic->partitions[k].error_code = KAFKA_GROUP_SUBSCRIBED_TO_TOPIC;
+        } else if (view_group_offset(known, topic->name, partition) != NULL) {
+            group_put_offset(&batch->builder, batch->now_ms, known->name, topic->name, partition,
+                             -1, 0);
         }
     }
 }
 
-static void delete_offsets(struct kafka_request *r, const struct kafka_confirmed *confirmed)
+static void delete_offsets(struct kafka_request *r)
 {
     const struct kafka_offset_delete_request *in = r->body;
     struct kafka_offset_delete_response *out = r->response;
     struct groups_part *part = NULL;
     struct group_summary summary = {0};
     struct subscribed subscribed = {.request = r};
-    out->error_code = find_group(confirmed, in->group_id, &part, &summary);
+    const struct writes *all = begin_writes(r);
+    if (all == NULL) {
+        return;
+    }
+    out->error_code = find_group(all->confirmed, in->group_id, &part, &summary);
+    if (out->error_code == KAFKA_NONE && count_valid(out) > kafka_group_records_max(r)) {
+        out->error_code = KAFKA_INVALID_REQUEST;
+    }
     if (out->error_code == KAFKA_NONE) {
         out->error_code = find_subscribed(&subscribed, &summary);
     }
-    if (out->error_code == KAFKA_NONE && KAFKA_ALLOC(&r->arena, out, topics, in->n_topics)) {
+    if (out->error_code == KAFKA_NONE) {
         struct groups_batch batch;
         groups_batch_begin(&batch, part);
-        for (size_t i = 0; i < in->n_topics; i++) {
-            delete_in_topic(&subscribed, summary.known, &in->topics[i], &batch, &out->topics[i]);
+        for (size_t i = 0; i < out->n_topics; i++) {
+            delete_in_topic(&subscribed, summary.known, &batch, &out->topics[i]);
         }
         write_batch(r, part, &batch, &out->error_code);
+    } else {
+        out->n_topics = 0;
     }
     map_close(&subscribed.topics);
-    stop_waiting(r->data);
+    stop_waiting(r);
+}
+
+static void confirm_group(struct kafka_request *r)
+{
+    const struct kafka_offset_delete_request *in = r->body;
+    kafka_groups_confirm(r, &in->group_id, 1, ACCESS_DELETE, delete_offsets);
 }
 
 void kafka_handle_offset_delete(struct kafka_request *r)
 {
     const struct kafka_offset_delete_request *in = r->body;
-    start(r, &in->group_id, 1, delete_offsets);
+    struct kafka_offset_delete_response *out = r->response;
+    (void)KAFKA_ALLOC(&r->arena, out, topics, in->n_topics);
+    kafka_each(r, out->n_topics, check_topic, confirm_group);
 }

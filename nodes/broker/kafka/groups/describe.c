@@ -7,6 +7,7 @@
 #include "nodes/broker/groups/summary.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define NATIVE_PROTOCOL  "weir"
 #define NATIVE_BYTES_MAX (1u << 20) /* of a subscription or assignment */
@@ -31,18 +32,19 @@ static void fill_classic(struct kafka_request *r, const struct classic_group *g,
 {
     struct kafka_describe_groups_response_member *next = out->members;
     bool is_stable = g->state == CLASSIC_STABLE;
-    out->protocol_data = is_stable ? g->protocol : "";
+    out->protocol_data = is_stable ? kafka_keep_text(r, g->protocol) : "";
     LIST_FOREACH(it, &g->members)
     {
         const struct classic_member *m = list_entry(it, struct classic_member, order);
-        next->member_id = m->id;
-        next->group_instance_id = m->instance_id[0] != '\0' ? m->instance_id : NULL;
-        next->client_id = m->client_id;
+        next->member_id = kafka_keep_text(r, m->id);
+        next->group_instance_id =
+            m->instance_id[0] != '\0' ? kafka_keep_text(r, m->instance_id) : NULL;
+        next->client_id = kafka_keep_text(r, m->client_id);
         next->client_host = host_of(r, m->host);
         if (is_stable) {
             struct classic_data metadata = classic_member_protocol(m, g->protocol)->metadata;
-            next->member_metadata = (struct kafka_bytes){metadata.data, metadata.len};
-            next->member_assignment = (struct kafka_bytes){m->assignment, m->assignment_len};
+            next->member_metadata = kafka_keep_bytes(r, metadata.data, metadata.len);
+            next->member_assignment = kafka_keep_bytes(r, m->assignment, m->assignment_len);
         }
         next++;
     }
@@ -82,7 +84,7 @@ static struct kafka_bytes encode_native(struct kafka_request *r, const struct me
     consumer_put_end(&out);
     struct kafka_bytes copy = {0};
     if (bytes_error(&out) == 0) {
-        copy = (struct kafka_bytes){kafka_arena_copy(&r->arena, out.data, out.len), out.len};
+        copy = kafka_keep_bytes(r, out.data, out.len);
     }
     bytes_close(&out);
     return copy;
@@ -96,8 +98,8 @@ static void fill_native(struct kafka_request *r, const struct group_state *g,
     LIST_FOREACH(it, &g->members)
     {
         const struct membership *m = list_entry(it, struct membership, link);
-        next->member_id = m->id;
-        next->client_id = m->client;
+        next->member_id = kafka_keep_text(r, m->id);
+        next->client_id = kafka_keep_text(r, m->client);
         next->client_host = host_of(r, m->peer);
         next->member_metadata = encode_native(r, m, false);
         next->member_assignment = encode_native(r, m, true);
@@ -123,7 +125,7 @@ static void describe(struct kafka_request *r, struct kafka_describe_groups_respo
         return;
     }
     out->group_state = classic_state_name(s.state);
-    out->protocol_type = protocol_type_of(&s);
+    out->protocol_type = kafka_keep_text(r, protocol_type_of(&s));
     if (!KAFKA_ALLOC(&r->arena, out, members, s.n_members)) {
         return;
     }
@@ -134,6 +136,16 @@ static void describe(struct kafka_request *r, struct kafka_describe_groups_respo
     }
 }
 
+static bool describe_listed(struct kafka_request *r, size_t i, size_t part)
+{
+    const struct kafka_describe_groups_request *in = r->body;
+    struct kafka_describe_groups_response *out = r->response;
+    (void)part;
+    out->groups[i].group_id = in->groups[i];
+    describe(r, &out->groups[i]);
+    return true;
+}
+
 void kafka_handle_describe_groups(struct kafka_request *r)
 {
     const struct kafka_describe_groups_request *in = r->body;
@@ -142,11 +154,7 @@ void kafka_handle_describe_groups(struct kafka_request *r)
         return;
     }
     (void)KAFKA_ALLOC(&r->arena, out, groups, in->n_groups);
-    for (size_t i = 0; i < out->n_groups && !r->arena.failed; i++) {
-        out->groups[i].group_id = in->groups[i];
-        describe(r, &out->groups[i]);
-    }
-    kafka_reply(r);
+    kafka_each(r, out->n_groups, describe_listed, kafka_reply);
 }
 
 /* --- ListGroups --- */
@@ -155,6 +163,7 @@ struct listing {
     struct kafka_request *request;
     bool sees_all;
     bool wants[CLASSIC_STABLE + 1]; /* by state */
+    size_t room;                    /* in the response's list */
 };
 
 static void choose_states(struct listing *l, const struct kafka_list_groups_request *in)
@@ -170,39 +179,78 @@ static void choose_states(struct listing *l, const struct kafka_list_groups_requ
 static void list_group(void *data, const struct group_summary *s)
 {
     const struct listing *l = data;
-    struct kafka_list_groups_response *out = l->request->response;
-    if (l->wants[s->state] &&
-        (l->sees_all || kafka_allows(l->request, ACCESS_DESCRIBE, ACCESS_GROUP, s->name))) {
-        out->groups[out->n_groups++] =
-            (struct kafka_list_groups_response_group){.group_id = s->name,
-                                                      .protocol_type = protocol_type_of(s),
-                                                      .group_state = classic_state_name(s->state)};
+    struct kafka_request *r = l->request;
+    struct kafka_list_groups_response *out = r->response;
+    if (l->wants[s->state]) {
+        out->groups[out->n_groups++] = (struct kafka_list_groups_response_group){
+            .group_id = kafka_keep_text(r, s->name),
+            .protocol_type = kafka_keep_text(r, protocol_type_of(s)),
+            .group_state = classic_state_name(s->state)};
     }
+}
+
+/* False: the arena is full. */
+static bool make_room(struct listing *l, size_t more)
+{
+    struct kafka_list_groups_response *out = l->request->response;
+    if (out->n_groups + more <= l->room) {
+        return true;
+    }
+    l->room = 2 * out->n_groups + more;
+    void *larger = kafka_arena_alloc(&l->request->arena, l->room, sizeof(*out->groups));
+    if (larger != NULL && out->n_groups > 0) {
+        memcpy(larger, out->groups, out->n_groups * sizeof(*out->groups));
+    }
+    out->groups = larger;
+    return larger != NULL;
+}
+
+static bool list_part(struct kafka_request *r, size_t i, size_t step)
+{
+    struct kafka_list_groups_response *out = r->response;
+    struct groups_part *part = &r->broker->coordinator->parts[i];
+    (void)step;
+    if (!part_is_led(part)) {
+        return true;
+    }
+    if (part_ready(part) != 0) {
+        out->error_code = KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    } else if (make_room(r->data, part_groups_max(part))) {
+        part_each_group(part, list_group, r->data);
+    }
+    return true;
+}
+
+static bool keep_if_visible(struct kafka_request *r, size_t i, size_t step)
+{
+    const struct listing *l = r->data;
+    struct kafka_list_groups_response *out = r->response;
+    (void)step;
+    if (l->sees_all || kafka_allows(r, ACCESS_DESCRIBE, ACCESS_GROUP, out->groups[i].group_id)) {
+        out->groups[out->n_groups++] = out->groups[i];
+    }
+    return true;
+}
+
+static void filter_groups(struct kafka_request *r)
+{
+    struct kafka_list_groups_response *out = r->response;
+    size_t n = out->error_code == KAFKA_NONE ? out->n_groups : 0;
+    out->n_groups = 0;
+    kafka_each(r, n, keep_if_visible, kafka_reply);
 }
 
 /* Clients ask every broker for the groups that it coordinates. */
 void kafka_handle_list_groups(struct kafka_request *r)
 {
-    struct kafka_list_groups_response *out = r->response;
-    const struct coordinator *co = r->broker->coordinator;
-    struct listing l = {.request = r,
-                        .sees_all = kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "")};
-    size_t n = 0;
-    choose_states(&l, r->body);
-    for (uint32_t i = 0; i < co->n_parts; i++) {
-        if (part_ready(&co->parts[i]) == 0) {
-            n += part_groups_max(&co->parts[i]);
-        } else if (part_is_led(&co->parts[i])) {
-            out->error_code = KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
-        }
+    struct listing *l = kafka_arena_alloc(&r->arena, 1, sizeof(*l));
+    if (l == NULL) {
+        kafka_reply(r);
+        return;
     }
-    if (out->error_code == KAFKA_NONE && KAFKA_ALLOC(&r->arena, out, groups, n)) {
-        out->n_groups = 0;
-        for (uint32_t i = 0; i < co->n_parts; i++) {
-            if (part_is_led(&co->parts[i])) {
-                part_each_group(&co->parts[i], list_group, &l);
-            }
-        }
-    }
-    kafka_reply(r);
+    l->request = r;
+    l->sees_all = kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "");
+    choose_states(l, r->body);
+    r->data = l;
+    kafka_each(r, r->broker->coordinator->n_parts, list_part, filter_groups);
 }

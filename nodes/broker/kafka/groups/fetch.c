@@ -1,27 +1,36 @@
 /* OffsetFetch. An offset of -1 makes a client start anew, so it means only that nothing is
  * committed. A coordinator that can't be sure answers with an error. */
+#include <sys/param.h>
+
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define HAS_GROUP_ERROR_SINCE 2
 #define HAS_GROUPS_SINCE      8
+#define PARTITIONS_A_STEP     128
 
+/* r->data. Requests of all versions are handled as a list of groups. */
 struct fetching {
     struct kafka_request *request;
-    const struct groups_part *part;
-    const struct view_group *known;
+    const struct kafka_confirmed *confirmed;
+    const struct kafka_offset_fetch_request_group *groups;
+    struct kafka_offset_fetch_request_group only_group;
+    /* Of the current group: its topics, and the next partition. */
+    const struct kafka_offset_fetch_request_topic *topics;
+    size_t n_topics, topic, partition;
+    bool wants_all;
 };
 
 /* `o` may be NULL. */
-static void fill_partition(const struct kafka_request *r, int32_t partition,
-                           const struct view_offset *o,
+static void fill_partition(struct kafka_request *r, int32_t partition, const struct view_offset *o,
                            struct kafka_offset_fetch_response_partition *out)
 {
     out->partition_index = partition;
     out->committed_offset = o != NULL ? o->offset : -1;
     out->metadata = (struct kafka_bytes){(const uint8_t *)"", 0};
     if (o != NULL && o->metadata_len > 0) {
-        out->metadata = (struct kafka_bytes){o->metadata, o->metadata_len};
+        out->metadata = kafka_keep_bytes(r, o->metadata, o->metadata_len);
     }
     /* After a restore, Java would wait for metadata with an epoch of the former cluster. */
     if (o != NULL && o->by_kafka && o->cluster_id == r->broker->cluster_view.cluster.id) {
@@ -29,135 +38,153 @@ static void fill_partition(const struct kafka_request *r, int32_t partition,
     }
 }
 
-static void fill_named(const struct fetching *f, const struct kafka_offset_fetch_request_topic *in,
-                       int16_t error, struct kafka_offset_fetch_response_topic *out)
+/* Names the partitions that have offsets, as a client could have. */
+static void list_committed(struct fetching *f, const struct view_group *known)
 {
     struct kafka_request *r = f->request;
-    if (error == KAFKA_NONE && !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, in->name)) {
-        error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
-    }
-    out->name = in->name;
-    (void)KAFKA_ALLOC(&r->arena, out, partitions, in->n_partition_indexes);
-    for (size_t k = 0; k < out->n_partitions; k++) {
-        int32_t partition = in->partition_indexes[k];
-        const struct view_offset *o = NULL;
-        if (error == KAFKA_NONE) {
-            o = part_offset(f->part, f->known, in->name, (uint32_t)partition);
-        }
-        fill_partition(r, partition, o, &out->partitions[k]);
-        out->partitions[k].error_code = error;
-    }
-}
-
-/* False: the topic is left out. */
-static bool fill_committed(const struct fetching *f, const struct view_topic *t,
-                           struct kafka_offset_fetch_response_topic *out)
-{
-    struct kafka_request *r = f->request;
-    size_t n = 0;
-    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name) ||
-        !KAFKA_ALLOC(&r->arena, out, partitions, t->n_offsets)) {
-        return false;
-    }
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        const struct view_offset *o = part_offset(f->part, f->known, t->name, i);
-        if (o != NULL) {
-            fill_partition(r, (int32_t)i, o, &out->partitions[n++]);
-        }
-    }
-    out->name = t->name;
-    out->n_partitions = n;
-    return n > 0;
-}
-
-static void fill_all(const struct fetching *f, struct kafka_offset_fetch_response_group *out)
-{
-    size_t n = 0;
-    if (f->known == NULL ||
-        !KAFKA_ALLOC(&f->request->arena, out, topics, f->known->topics_by_name.n)) {
+    struct kafka_offset_fetch_request_group all = {0};
+    if (known == NULL || !KAFKA_ALLOC(&r->arena, &all, topics, known->topics_by_name.n)) {
         return;
     }
-    LIST_FOREACH(it, &f->known->topics)
+    f->topics = all.topics;
+    LIST_FOREACH(it, &known->topics)
     {
-        n += fill_committed(f, list_entry(it, struct view_topic, link), &out->topics[n]);
-    }
-    out->n_topics = n;
-}
-
-/* One of the requested offsets belongs to a topic that this node does not know yet. */
-static bool lags(const struct fetching *f, const struct kafka_offset_fetch_request_group *in)
-{
-    for (size_t i = 0; i < in->n_topics; i++) {
-        const struct kafka_offset_fetch_request_topic *t = &in->topics[i];
-        for (size_t k = 0; k < t->n_partition_indexes; k++) {
-            const struct view_offset *o =
-                view_group_offset(f->known, t->name, (uint32_t)t->partition_indexes[k]);
-            if (o != NULL && offset_standing(f->part, t->name, o) == OFFSET_AHEAD) {
-                return true;
+        const struct view_topic *t = list_entry(it, struct view_topic, link);
+        struct kafka_offset_fetch_request_topic *named = &all.topics[f->n_topics++];
+        named->name = kafka_keep_text(r, t->name);
+        (void)KAFKA_ALLOC(&r->arena, named, partition_indexes, t->n_offsets);
+        for (uint32_t i = 0, n = 0; n < named->n_partition_indexes; i++) {
+            if (t->offsets[i].offset >= 0) {
+                named->partition_indexes[n++] = (int32_t)i;
             }
         }
+    }
+}
+
+/* Adds the next partitions of a topic. Returns the error of the group, which was `error`. */
+static int16_t fill_some(struct fetching *f, const struct groups_part *part,
+                         const struct view_group *known, int16_t error,
+                         struct kafka_offset_fetch_response_topic *out)
+{
+    const struct kafka_offset_fetch_request_topic *in = &f->topics[f->topic];
+    bool is_allowed = kafka_allows(f->request, ACCESS_DESCRIBE, ACCESS_TOPIC, in->name);
+    size_t end = MIN(in->n_partition_indexes, f->partition + PARTITIONS_A_STEP);
+    for (; f->partition < end; f->partition++) {
+        int32_t partition = in->partition_indexes[f->partition];
+        const struct view_offset *o = NULL;
+        if (error == KAFKA_NONE && is_allowed) {
+            o = part_offset(part, known, in->name, (uint32_t)partition);
+        }
+        if (o != NULL && !f->wants_all && offset_standing(part, in->name, o) == OFFSET_AHEAD) {
+            error = KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* this node does not know the topic yet */
+            o = NULL;
+        }
+        if (o == NULL && f->wants_all) {
+            continue;
+        }
+        struct kafka_offset_fetch_response_partition *p = &out->partitions[out->n_partitions++];
+        fill_partition(f->request, partition, o, p);
+        p->error_code = error;
+        if (error == KAFKA_NONE && !is_allowed) {
+            p->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        }
+    }
+    return error;
+}
+
+static void begin_group(struct fetching *f, const struct kafka_offset_fetch_request_group *in,
+                        const struct view_group *known,
+                        struct kafka_offset_fetch_response_group *out)
+{
+    f->topics = in->topics;
+    f->n_topics = in->n_topics;
+    f->topic = 0;
+    f->partition = 0;
+    f->wants_all = in->topics == NULL;
+    if (f->wants_all) {
+        list_committed(f, known);
+    }
+    (void)KAFKA_ALLOC(&f->request->arena, out, topics, f->n_topics);
+    out->n_topics = 0;
+}
+
+static bool fill_group(struct kafka_request *r, size_t i, size_t step)
+{
+    struct fetching *f = r->data;
+    struct kafka_offset_fetch_response *response = r->response;
+    struct kafka_offset_fetch_response_group *out = &response->groups[i];
+    struct groups_part *part = NULL;
+    const struct view_group *known = NULL;
+    out->group_id = f->groups[i].group_id;
+    if (out->error_code == KAFKA_NONE) {
+        out->error_code = kafka_confirmed_part(f->confirmed, out->group_id, &part);
+    }
+    if (out->error_code == KAFKA_NONE) {
+        known = group_view_find(&part->view, out->group_id);
+    } else if (r->header.api_version >= HAS_GROUP_ERROR_SINCE) {
+        out->n_topics = 0;
+        return true;
+    }
+    if (step == 0) {
+        begin_group(f, &f->groups[i], known, out);
+    }
+    if (f->topic == f->n_topics || r->arena.failed) {
+        return true;
+    }
+    const struct kafka_offset_fetch_request_topic *named = &f->topics[f->topic];
+    struct kafka_offset_fetch_response_topic *topic = &out->topics[out->n_topics];
+    if (f->partition == 0) {
+        if (!KAFKA_ALLOC(&r->arena, topic, partitions, named->n_partition_indexes)) {
+            return true;
+        }
+        topic->name = named->name;
+        topic->n_partitions = 0;
+    }
+    out->error_code = fill_some(f, part, known, out->error_code, topic);
+    if (f->partition == named->n_partition_indexes) {
+        out->n_topics += topic->n_partitions > 0 || !f->wants_all;
+        f->topic++;
+        f->partition = 0;
     }
     return false;
 }
 
-static void fill_group(struct kafka_request *r, const struct kafka_confirmed *confirmed,
-                       const struct kafka_offset_fetch_request_group *in,
-                       struct kafka_offset_fetch_response_group *out)
+static void finish(struct kafka_request *r)
 {
-    struct groups_part *part = NULL;
-    struct fetching f = {.request = r};
-    out->group_id = in->group_id;
-    out->error_code = kafka_confirmed_part(confirmed, in->group_id, &part);
-    if (out->error_code == KAFKA_NONE) {
-        f.part = part;
-        f.known = group_view_find(&part->view, in->group_id);
-        if (lags(&f, in)) {
-            out->error_code = KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
-        }
-    }
-    if (out->error_code != KAFKA_NONE && r->header.api_version >= HAS_GROUP_ERROR_SINCE) {
-        return;
-    }
-    if (in->topics == NULL) {
-        fill_all(&f, out);
-        return;
-    }
-    (void)KAFKA_ALLOC(&r->arena, out, topics, in->n_topics);
-    for (size_t i = 0; i < out->n_topics; i++) {
-        fill_named(&f, &in->topics[i], out->error_code, &out->topics[i]);
-    }
-}
-
-static void answer_one(struct kafka_request *r, const struct kafka_confirmed *confirmed)
-{
-    const struct kafka_offset_fetch_request *in = r->body;
     struct kafka_offset_fetch_response *out = r->response;
-    struct kafka_offset_fetch_request_group asked = {
-        .group_id = in->group_id, .topics = in->topics, .n_topics = in->n_topics};
-    struct kafka_offset_fetch_response_group found = {0};
-    fill_group(r, confirmed, &asked, &found);
-    out->error_code = found.error_code;
-    out->topics = found.topics;
-    out->n_topics = found.n_topics;
+    if (r->header.api_version < HAS_GROUPS_SINCE) {
+        out->error_code = out->groups->error_code;
+        out->topics = out->groups->topics;
+        out->n_topics = out->groups->n_topics;
+    }
     kafka_reply(r);
 }
 
-static void answer_several(struct kafka_request *r, const struct kafka_confirmed *confirmed)
+static void answer(struct kafka_request *r)
 {
     const struct kafka_offset_fetch_request *in = r->body;
     struct kafka_offset_fetch_response *out = r->response;
-    (void)KAFKA_ALLOC(&r->arena, out, groups, in->n_groups);
-    for (size_t i = 0; i < out->n_groups && !r->arena.failed; i++) {
-        fill_group(r, confirmed, &in->groups[i], &out->groups[i]);
+    bool has_list = r->header.api_version >= HAS_GROUPS_SINCE;
+    struct fetching *f = kafka_arena_alloc(&r->arena, 1, sizeof(*f));
+    if (f == NULL || !KAFKA_ALLOC(&r->arena, out, groups, has_list ? in->n_groups : 1)) {
+        kafka_reply(r);
+        return;
     }
-    kafka_reply(r);
+    *f = (struct fetching){
+        .request = r,
+        .confirmed = r->data,
+        .groups = has_list ? in->groups : &f->only_group,
+        .only_group = {.group_id = in->group_id, .topics = in->topics, .n_topics = in->n_topics},
+    };
+    r->data = f;
+    kafka_each(r, out->n_groups, fill_group, finish);
 }
 
 void kafka_handle_offset_fetch(struct kafka_request *r)
 {
     const struct kafka_offset_fetch_request *in = r->body;
     if (r->header.api_version < HAS_GROUPS_SINCE) {
-        kafka_groups_confirm(r, &in->group_id, 1, ACCESS_DESCRIBE, answer_one);
+        kafka_groups_confirm(r, &in->group_id, 1, ACCESS_DESCRIBE, answer);
         return;
     }
     if (!kafka_groups_fit(r, in->n_groups)) {
@@ -171,5 +198,5 @@ void kafka_handle_offset_fetch(struct kafka_request *r)
     for (size_t i = 0; i < in->n_groups; i++) {
         names[i] = in->groups[i].group_id;
     }
-    kafka_groups_confirm(r, names, in->n_groups, ACCESS_DESCRIBE, answer_several);
+    kafka_groups_confirm(r, names, in->n_groups, ACCESS_DESCRIBE, answer);
 }

@@ -2,6 +2,7 @@
 
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/leaders.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
@@ -69,15 +70,17 @@ struct confirmation {
 struct kafka_confirmed {
     struct kafka_request *request;
     enum access_operation operation;
-    kafka_confirmed_cb next;
+    kafka_handler next;
+    const char *const *groups;
     size_t n_waiting;
     struct confirmation *parts; /* by partition of `groups` */
 };
 
-static void stop_waiting(struct kafka_confirmed *all)
+static void stop_waiting(struct kafka_request *r)
 {
+    struct kafka_confirmed *all = r->data;
     if (--all->n_waiting == 0) {
-        all->next(all->request, all);
+        kafka_continue(r, all->next);
     }
 }
 
@@ -85,11 +88,26 @@ static void on_read(struct groups_read *read, int status)
 {
     struct confirmation *one = container_of(read, struct confirmation, read);
     one->error = kafka_group_error(status);
-    stop_waiting(one->all);
+    stop_waiting(one->all->request);
+}
+
+static bool confirm_group(struct kafka_request *r, size_t i, size_t step)
+{
+    struct kafka_confirmed *all = r->data;
+    struct groups_part *part = NULL;
+    (void)step;
+    if (kafka_group_part(r, all->groups[i], all->operation, &part) == KAFKA_NONE &&
+        all->parts[part->index].all == NULL) {
+        struct confirmation *one = &all->parts[part->index];
+        one->all = all;
+        one->error = kafka_group_error(part_read(part, &one->read, on_read));
+        all->n_waiting += one->error == KAFKA_NONE;
+    }
+    return true;
 }
 
 void kafka_groups_confirm(struct kafka_request *r, const char *const *groups, size_t n_groups,
-                          enum access_operation operation, kafka_confirmed_cb next)
+                          enum access_operation operation, kafka_handler next)
 {
     struct kafka_confirmed *all = kafka_arena_alloc(&r->arena, 1, sizeof(*all));
     struct confirmation *parts =
@@ -98,20 +116,14 @@ void kafka_groups_confirm(struct kafka_request *r, const char *const *groups, si
         kafka_reply(r);
         return;
     }
-    *all = (struct kafka_confirmed){
-        .request = r, .operation = operation, .next = next, .n_waiting = 1, .parts = parts};
-    for (size_t i = 0; i < n_groups; i++) {
-        struct groups_part *part = NULL;
-        if (kafka_group_part(r, groups[i], operation, &part) != KAFKA_NONE ||
-            parts[part->index].all != NULL) {
-            continue;
-        }
-        struct confirmation *one = &parts[part->index];
-        one->all = all;
-        one->error = kafka_group_error(part_read(part, &one->read, on_read));
-        all->n_waiting += one->error == KAFKA_NONE;
-    }
-    stop_waiting(all);
+    *all = (struct kafka_confirmed){.request = r,
+                                    .operation = operation,
+                                    .next = next,
+                                    .groups = groups,
+                                    .n_waiting = 1,
+                                    .parts = parts};
+    r->data = all;
+    kafka_each(r, n_groups, confirm_group, stop_waiting);
 }
 
 int16_t kafka_confirmed_part(const struct kafka_confirmed *confirmed, const char *group,
@@ -137,7 +149,7 @@ static void refuse(struct kafka_find_coordinator_response_coordinator *out, int1
     out->error_message = message;
 }
 
-static void find_leader(const struct kafka_request *r,
+static void find_leader(struct kafka_request *r,
                         struct kafka_find_coordinator_response_coordinator *out)
 {
     const struct replica *replica = part_replica(part_of(r->broker->coordinator, out->key));
@@ -153,12 +165,12 @@ static void find_leader(const struct kafka_request *r,
                "The group's coordinator is a node without a kafka= address.");
     } else {
         out->node_id = leader.id;
-        out->host = leader.host;
+        out->host = kafka_keep_text(r, leader.host);
         out->port = leader.port;
     }
 }
 
-static void find(const struct kafka_request *r, int8_t key_type, const char *key,
+static void find(struct kafka_request *r, int8_t key_type, const char *key,
                  struct kafka_find_coordinator_response_coordinator *out)
 {
     *out = (struct kafka_find_coordinator_response_coordinator){
@@ -181,6 +193,15 @@ static void find(const struct kafka_request *r, int8_t key_type, const char *key
     }
 }
 
+static bool find_listed(struct kafka_request *r, size_t i, size_t part)
+{
+    const struct kafka_find_coordinator_request *in = r->body;
+    struct kafka_find_coordinator_response *out = r->response;
+    (void)part;
+    find(r, in->key_type, in->coordinator_keys[i], &out->coordinators[i]);
+    return true;
+}
+
 void kafka_handle_find_coordinator(struct kafka_request *r)
 {
     const struct kafka_find_coordinator_request *in = r->body;
@@ -196,10 +217,9 @@ void kafka_handle_find_coordinator(struct kafka_request *r)
         out->node_id = one.node_id;
         out->host = one.host;
         out->port = one.port;
-    } else if (KAFKA_ALLOC(&r->arena, out, coordinators, in->n_coordinator_keys)) {
-        for (size_t i = 0; i < in->n_coordinator_keys; i++) {
-            find(r, in->key_type, in->coordinator_keys[i], &out->coordinators[i]);
-        }
+        kafka_reply(r);
+        return;
     }
-    kafka_reply(r);
+    (void)KAFKA_ALLOC(&r->arena, out, coordinators, in->n_coordinator_keys);
+    kafka_each(r, out->n_coordinators, find_listed, kafka_reply);
 }

@@ -15,6 +15,13 @@
 
 #define KAFKA_GROUPS_PER_REQUEST 16384u
 
+/* Every node folds a batch of `groups` in one piece. No client needs more records in one than this:
+ * only a request that repeats partitions has them. */
+static inline size_t kafka_group_records_max(const struct kafka_request *r)
+{
+    return r->broker->n_replicas + TOPIC_PARTITIONS_MAX;
+}
+
 /* The partition that coordinates the group, if it is ready here and the client has the right.
  * Otherwise Kafka's error. */
 int16_t kafka_group_part(const struct kafka_request *r, const char *group,
@@ -26,13 +33,11 @@ bool kafka_groups_fit(struct kafka_request *r, size_t n_groups);
 struct classic_sender kafka_group_sender(const char *member_id, const char *instance_id,
                                          int32_t generation);
 
-/* Runs part_read for the partitions of these groups, and then `next`. If
- * the arena is full, it ends the request instead. */
+/* Runs part_read for the partitions of these groups, and then `next` as in slices.h. r->data is the
+ * struct kafka_confirmed then. If the arena is full, it may end the request instead. */
 struct kafka_confirmed;
-typedef void (*kafka_confirmed_cb)(struct kafka_request *r,
-                                   const struct kafka_confirmed *confirmed);
 void kafka_groups_confirm(struct kafka_request *r, const char *const *groups, size_t n_groups,
-                          enum access_operation operation, kafka_confirmed_cb next);
+                          enum access_operation operation, kafka_handler next);
 /* kafka_group_part for one of those groups. The view has every commit that was acknowledged before
  * the request. */
 int16_t kafka_confirmed_part(const struct kafka_confirmed *confirmed, const char *group,

@@ -4,6 +4,7 @@
 #include "base/text/utf8.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define JOIN_REQUIRES_ID_SINCE 4
 #define LEAVE_HAS_LIST_SINCE   3
@@ -259,14 +260,30 @@ void kafka_handle_heartbeat(struct kafka_request *r)
 
 /* --- LeaveGroup --- */
 
-static int16_t leave(const struct kafka_request *r, struct classic_group *g, const char *member_id,
-                     const char *instance_id)
+static int16_t leave(const struct kafka_request *r, const char *member_id, const char *instance_id)
 {
+    const struct kafka_leave_group_request *in = r->body;
     struct classic_sender sender = kafka_group_sender(member_id, instance_id, -1);
-    if (g == NULL) {
-        return KAFKA_UNKNOWN_MEMBER_ID;
+    struct groups_part *part = NULL;
+    struct classic_group *g = NULL;
+    int16_t error = find_group(r, in->group_id, &part, &g);
+    if (error == KAFKA_NONE) {
+        error = (int16_t)classic_leave(g, &sender, now_of(r));
+        part_classic_run(part, g);
     }
-    return (int16_t)classic_leave(g, &sender, now_of(r));
+    return error;
+}
+
+static bool leave_listed(struct kafka_request *r, size_t i, size_t part)
+{
+    const struct kafka_leave_group_request *in = r->body;
+    struct kafka_leave_group_response *out = r->response;
+    struct kafka_leave_group_response_member *m = &out->members[i];
+    (void)part;
+    m->member_id = in->members[i].member_id;
+    m->group_instance_id = in->members[i].group_instance_id;
+    m->error_code = leave(r, m->member_id, m->group_instance_id);
+    return true;
 }
 
 void kafka_handle_leave_group(struct kafka_request *r)
@@ -282,21 +299,13 @@ void kafka_handle_leave_group(struct kafka_request *r)
         kafka_reply(r);
         return;
     }
-    struct classic_group *g = part_classic(part, in->group_id);
     if (r->header.api_version < LEAVE_HAS_LIST_SINCE) {
-        out->error_code = leave(r, g, in->member_id, NULL);
-    } else if (KAFKA_ALLOC(&r->arena, out, members, in->n_members)) {
-        for (size_t i = 0; i < in->n_members; i++) {
-            struct kafka_leave_group_response_member *m = &out->members[i];
-            m->member_id = in->members[i].member_id;
-            m->group_instance_id = in->members[i].group_instance_id;
-            m->error_code = leave(r, g, m->member_id, m->group_instance_id);
-        }
+        out->error_code = leave(r, in->member_id, NULL);
+        kafka_reply(r);
+        return;
     }
-    if (g != NULL) {
-        part_classic_run(part, g);
-    }
-    kafka_reply(r);
+    (void)KAFKA_ALLOC(&r->arena, out, members, in->n_members);
+    kafka_each(r, out->n_members, leave_listed, kafka_reply);
 }
 
 /* --- KIP-848 --- */

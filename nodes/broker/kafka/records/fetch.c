@@ -1,12 +1,16 @@
 /* Fetch. Only a partition's leader answers. There are no sessions.
  *
  * A waiting fetch holds no records. It looks at its partitions again after each piece of news, and
- * reads them when it has min_bytes, an error, or no time left. */
+ * reads them when it has min_bytes, an error, or no time left. Such a review has up to three
+ * passes, each in slices:
+ *
+ *   waiting -> look_up -> count -> read_source -> the answer, or waiting again */
 #include <sys/param.h>
 
 #include "consensus/contact.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/partitions.h"
+#include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/epochs.h"
 
 #define VERSION_TOPIC_IDS 13
@@ -15,6 +19,7 @@
 #define ANSWER_BYTES_MAX      (16u << 20)
 #define SHORT_ANSWER_BYTES    (256u << 10) /* while the connections hold much memory */
 #define BUFFER_BYTES_MAX      (KAFKA_RESPONSE_MAX - (16u << 20))
+#define PIECE_BYTES           (1u << 20) /* read in one step */
 #define WAIT_MS_MAX           300000
 #define LEADER_EPOCH_AT       12
 
@@ -26,7 +31,9 @@ struct source {
     const struct kafka_fetch_request_topic *topic;
     const struct kafka_fetch_request_partition *asked;
     struct kafka_fetch_response_partition *result;
-    struct replica *replica; /* only until the fetch waits; NULL: it has an error */
+    struct replica *replica; /* only until the next break; NULL: it has an error */
+    uint64_t n_breaks;       /* of the request, when it was found */
+    bool is_readable;        /* it had batches when this review began */
     struct replica_waiter waiter;
     enum leadership leadership;
     struct group_read confirm;
@@ -35,11 +42,24 @@ struct source {
     size_t records_at; /* in the buffer */
 };
 
+struct review {
+    bool is_running, has_news, has_error, asks_majority, has_records;
+    size_t bytes_max, min_bytes;
+    size_t wanted_bytes;               /* the limits of the readable partitions */
+    size_t counted_bytes, found_bytes; /* towards min_bytes; all that was read for that */
+    size_t first;                      /* source to read */
+    size_t n_left;                     /* readable partitions that are not read yet */
+    size_t left_bytes;                 /* that may still be read */
+    /* Of the partition that is being read: */
+    int64_t offset;
+    size_t share_bytes;
+};
+
 struct fetch_job {
     struct kafka_request *request;
     struct source *sources;
     size_t n, n_confirming;
-    size_t bytes_max;
+    struct review now;
     bool has_time;
     struct env_timer deadline;
     struct env_defer review;
@@ -69,6 +89,7 @@ static enum kafka_error find_replica(struct source *s)
     const struct kafka_request *request = s->job->request;
     const char *name = s->topic->topic;
     const struct topic *topic = NULL;
+    s->n_breaks = request->n_breaks;
     if (request->header.api_version >= VERSION_TOPIC_IDS) {
         topic = broker_topic_with_id(request->broker, s->topic->topic_id.bytes);
         if (topic == NULL || topic->hidden) {
@@ -102,6 +123,8 @@ static enum kafka_error confirm_leadership(struct source *s)
         return KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
     s->job->n_confirming++;
+    s->job->now.asks_majority = true;
+    kafka_count_raft(s->job->request);
     return KAFKA_NONE;
 }
 
@@ -124,19 +147,33 @@ static enum kafka_error check_range(struct source *s)
 
 static void set_error(struct source *s, enum kafka_error error)
 {
-    s->result->error_code = (int16_t)error;
+    struct kafka_fetch_response_partition *result = s->result;
+    result->error_code = (int16_t)error;
+    result->high_watermark = result->last_stable_offset = result->log_start_offset = -1;
+    result->records.len = 0;
     s->replica = NULL;
+    s->job->now.has_error = true;
 }
 
-/* Topics, rights and leaders may have changed since the last time. An error stays. */
-static void look_up(struct source *s)
+static void set_marks(const struct source *s)
 {
-    enum kafka_error error = s->result->error_code;
-    error = error == KAFKA_NONE ? find_replica(s) : error;
-    error = error == KAFKA_NONE ? check_range(s) : error;
+    s->result->high_watermark = partition_high_watermark(partition_of(s)).v;
+    s->result->last_stable_offset = s->result->high_watermark;
+    s->result->log_start_offset = partition_start_offset(partition_of(s)).v;
+}
+
+/* Call it before each use of the replica in a later pass. */
+static void refresh(struct source *s)
+{
+    if (s->replica == NULL || s->n_breaks == s->job->request->n_breaks) {
+        return;
+    }
+    enum kafka_error error = find_replica(s);
     if (error != KAFKA_NONE) {
         set_error(s, error);
+        return;
     }
+    set_marks(s);
 }
 
 static bool has_batches(const struct source *s, int64_t offset)
@@ -149,6 +186,35 @@ static size_t partition_bytes_max(const struct source *s)
     return (size_t)MAX(s->asked->partition_max_bytes, 0);
 }
 
+/* Topics, rights and leaders may have changed since the last time. An error stays. */
+static bool look_up(struct kafka_request *request, size_t i, size_t part)
+{
+    struct fetch_job *job = request->data;
+    struct source *s = &job->sources[i];
+    enum kafka_error error = s->result->error_code;
+    (void)part;
+    s->is_readable = false;
+    s->result->records.len = 0;
+    if (error == KAFKA_NONE) {
+        error = find_replica(s);
+    }
+    if (error == KAFKA_NONE) {
+        error = check_range(s);
+    }
+    if (error != KAFKA_NONE) {
+        set_error(s, error);
+        return true;
+    }
+    set_marks(s);
+    replica_wait(s->replica, &s->waiter);
+    if (has_batches(s, s->asked->fetch_offset)) {
+        s->is_readable = true;
+        job->now.n_left++;
+        job->now.wanted_bytes += partition_bytes_max(s);
+    }
+    return true;
+}
+
 /* --- Reading --- */
 
 /* Appends batches, at least one. Returns their size, or 0 after an error. */
@@ -157,8 +223,8 @@ static size_t read_batches(struct source *s, int64_t *offset, size_t bytes_max, 
     struct error err = {0};
     struct log_offset next = LOG_OFFSET(*offset);
     size_t before = out->len;
-    int rv = partition_fetch_as(partition_of(s), FETCH_FROM_RECORDS, next, (uint32_t)bytes_max, out,
-                                &next, &err);
+    int rv = partition_fetch_as(partition_of(s), FETCH_FROM_RECORDS, next,
+                                (uint32_t)MIN(bytes_max, PIECE_BYTES), out, &next, &err);
     if (rv != 0) {
         set_error(s, RECORDS_READ_ERROR);
         return 0;
@@ -174,29 +240,34 @@ static bool is_empty_end(const uint8_t *batches, size_t n)
     return batch_parse(batches, n, &info, NULL) == 0 && info.record_count == 0;
 }
 
-/* Counts what has arrived since the last call, as far as it matters for min_bytes. A batch is read
- * whole even if little of it counts, so the size of a full answer is always enough. */
-static bool has_min_bytes(struct fetch_job *job, size_t min_bytes)
+/* A batch is read whole even if little of it counts, so the size of a full answer is enough. */
+static bool has_min_bytes(const struct review *now)
 {
-    struct bytes scratch;
-    size_t sum = 0, read_bytes = 0;
-    bytes_init(&scratch, BUFFER_BYTES_MAX);
-    for (size_t i = 0; i < job->n && sum < min_bytes && read_bytes < ANSWER_BYTES_MAX; i++) {
-        struct source *s = &job->sources[i];
-        size_t limit = MAX(MIN(partition_bytes_max(s), min_bytes), 1);
-        while (s->counted_bytes < limit && has_batches(s, s->counted_upto)) {
-            bytes_reset(&scratch);
-            size_t n = read_batches(s, &s->counted_upto, limit - s->counted_bytes, &scratch);
-            if (n == 0) {
-                break;
-            }
-            s->counted_bytes += n;
-        }
-        sum += MIN(s->counted_bytes, MAX(partition_bytes_max(s), 1));
-        read_bytes += s->counted_bytes;
+    return now->counted_bytes >= now->min_bytes || now->found_bytes >= ANSWER_BYTES_MAX;
+}
+
+/* Counts what has arrived since the last review, as far as it matters for min_bytes. */
+static bool count(struct kafka_request *request, size_t i, size_t part)
+{
+    struct fetch_job *job = request->data;
+    struct source *s = &job->sources[i];
+    size_t limit = MAX(MIN(partition_bytes_max(s), job->now.min_bytes), 1);
+    (void)part;
+    if (!s->is_readable || has_min_bytes(&job->now)) {
+        return true;
     }
-    bytes_close(&scratch);
-    return sum >= min_bytes || read_bytes >= ANSWER_BYTES_MAX;
+    refresh(s);
+    if (s->counted_bytes < limit && has_batches(s, s->counted_upto)) {
+        size_t n = read_batches(s, &s->counted_upto, limit - s->counted_bytes, &request->records);
+        bytes_reset(&request->records);
+        s->counted_bytes += n;
+        if (n > 0) {
+            return false;
+        }
+    }
+    job->now.counted_bytes += MIN(s->counted_bytes, MAX(partition_bytes_max(s), 1));
+    job->now.found_bytes += s->counted_bytes;
+    return true;
 }
 
 /* A stored batch has its Raft term as the leader epoch. The CRC does not cover that field.
@@ -213,70 +284,69 @@ static void set_epochs(const struct replica *r, uint8_t *batches, size_t n)
     }
 }
 
-struct answer {
-    struct bytes buffer;
-    size_t left_bytes; /* that may still be read */
-    size_t n_left;     /* partitions with batches that are not read yet */
-    bool has_records;
-};
+/* Keeps what it reads if that has at most `limit` bytes. True: the partition has its share. */
+static bool read_piece(struct source *s, size_t limit)
+{
+    struct kafka_request *request = s->job->request;
+    struct review *now = &s->job->now;
+    struct bytes *buffer = &request->records;
+    size_t at = buffer->len, wanted = now->share_bytes;
+    if (at >= PIECE_BYTES) { /* growing in steps would copy megabytes at once */
+        bytes_expect(buffer, now->bytes_max + PIECE_BYTES);
+    }
+    size_t n = read_batches(s, &now->offset, wanted, buffer);
+    bool is_empty = n == 0 || is_empty_end(buffer->data + at, n);
+    if (n <= limit || s->result->records.len == 0) {
+        now->left_bytes -= MIN(n, now->left_bytes);
+    }
+    if (n == 0 || n > limit || (is_empty && request->header.api_version < VERSION_EMPTY_BATCHES)) {
+        buffer->len = at;
+        return true;
+    }
+    set_epochs(s->replica, buffer->data + at, n);
+    s->result->records.len += n;
+    now->has_records |= !is_empty;
+    now->share_bytes -= MIN(n, wanted);
+    return wanted <= PIECE_BYTES || n >= wanted;
+}
 
 /* Each partition gets an equal share of what is left. One batch may exceed its share. The first
  * batch of the answer may exceed every limit, or its reader would be stuck. */
-static void read_source(struct source *s, struct answer *a)
+static bool read_source(struct kafka_request *request, size_t i, size_t part)
 {
-    int64_t offset = s->asked->fetch_offset;
-    size_t limit = MIN(partition_bytes_max(s), a->left_bytes);
-    size_t share = MIN(limit, a->left_bytes / a->n_left);
-    size_t at = a->buffer.len;
-    a->n_left--;
-    if (a->has_records && limit < BATCH_HEADER_SIZE) {
-        return;
+    struct fetch_job *job = request->data;
+    struct review *now = &job->now;
+    struct source *s = &job->sources[(now->first + i) % job->n];
+    size_t limit = now->share_bytes;
+    if (!s->is_readable) {
+        return true;
     }
-    size_t n = read_batches(s, &offset, share, &a->buffer);
-    bool is_empty = n == 0 || is_empty_end(a->buffer.data + at, n);
-    bool fits = n <= limit || !a->has_records;
-    a->left_bytes -= MIN(n, a->left_bytes);
-    if (!fits || (is_empty && s->job->request->header.api_version < VERSION_EMPTY_BATCHES)) {
-        a->buffer.len = at;
-        return;
+    if (part == 0) {
+        limit = MIN(partition_bytes_max(s), now->left_bytes);
+        now->share_bytes = MIN(limit, now->left_bytes / now->n_left);
+        now->offset = s->asked->fetch_offset;
+        now->n_left--;
+        s->records_at = request->records.len;
     }
-    if (n > 0) {
-        set_epochs(s->replica, a->buffer.data + at, n);
+    /* Other fetches may have taken the memory since this one began. */
+    bool is_full = request->records.len >= SHORT_ANSWER_BYTES && kafka_memory_is_short(request);
+    if (now->has_records && (limit < BATCH_HEADER_SIZE || is_full)) {
+        return true;
     }
-    a->has_records |= !is_empty;
-    s->records_at = at;
-    s->result->records.len = n;
+    refresh(s);
+    return !has_batches(s, now->offset) || read_piece(s, now->has_records ? limit : SIZE_MAX);
 }
 
 /* Clients rotate their partitions when their own limit applies. When this broker's lower limit
  * applies, it chooses the start, so that no partition is always left out. */
-static size_t first_source(const struct fetch_job *job, size_t wanted_bytes)
+static size_t first_source(const struct fetch_job *job)
 {
     const struct kafka_fetch_request *body = job->request->body;
-    if (wanted_bytes <= job->bytes_max || (size_t)MAX(body->max_bytes, 0) <= job->bytes_max) {
+    size_t most = job->now.bytes_max;
+    if (job->now.wanted_bytes <= most || (size_t)MAX(body->max_bytes, 0) <= most) {
         return 0;
     }
     return env_random_u64(job->request->broker->env) % job->n;
-}
-
-static void read_sources(struct fetch_job *job, struct answer *a)
-{
-    size_t wanted_bytes = 0;
-    for (size_t i = 0; i < job->n; i++) {
-        const struct source *s = &job->sources[i];
-        s->result->records.len = 0;
-        if (has_batches(s, s->asked->fetch_offset)) {
-            a->n_left++;
-            wanted_bytes += partition_bytes_max(s);
-        }
-    }
-    size_t first = first_source(job, wanted_bytes);
-    for (size_t i = 0; i < job->n; i++) {
-        struct source *s = &job->sources[(first + i) % job->n];
-        if (has_batches(s, s->asked->fetch_offset)) {
-            read_source(s, a);
-        }
-    }
 }
 
 /* --- Waiting and answering --- */
@@ -290,20 +360,15 @@ static void stop_waiting(struct fetch_job *job)
     }
 }
 
-static void send_answer(struct fetch_job *job, const struct bytes *buffer)
+static void send_answer(struct fetch_job *job)
 {
     struct kafka_request *request = job->request;
     struct kafka_fetch_response *response = request->response;
-    for (size_t i = 0; i < job->n; i++) {
+    const struct bytes *buffer = &request->records;
+    for (size_t i = 0; i < job->n && buffer->len > 0; i++) {
         const struct source *s = &job->sources[i];
-        struct kafka_fetch_response_partition *result = s->result;
-        if (s->replica != NULL) {
-            result->high_watermark = partition_high_watermark(partition_of(s)).v;
-            result->last_stable_offset = result->high_watermark;
-            result->log_start_offset = partition_start_offset(partition_of(s)).v;
-        }
-        if (result->records.len > 0) {
-            result->records.data = buffer->data + s->records_at;
+        if (s->result->records.len > 0) {
+            s->result->records.data = buffer->data + s->records_at;
         }
     }
     metric_add(request->broker->metrics.fetched_bytes, (int64_t)buffer->len);
@@ -312,41 +377,67 @@ static void send_answer(struct fetch_job *job, const struct bytes *buffer)
     kafka_reply(request);
 }
 
-static bool has_error(const struct fetch_job *job)
+static void wait_again(struct fetch_job *job)
 {
-    for (size_t i = 0; i < job->n; i++) {
-        if (job->sources[i].replica == NULL) {
-            return true;
-        }
+    bytes_close(&job->request->records);
+    job->now.is_running = false;
+    if (job->now.has_news) {
+        review_soon(job);
     }
-    return false;
 }
 
-/* False: it goes on waiting. An empty batch does not end the wait, because some clients stay in
- * front of it and would ask again at once. */
-static bool try_answer(struct fetch_job *job)
+static bool is_due(const struct fetch_job *job)
 {
-    const struct kafka_fetch_request *body = job->request->body;
-    size_t limit = kafka_memory_is_short(job->request) ? SHORT_ANSWER_BYTES : ANSWER_BYTES_MAX;
-    job->bytes_max = MIN((size_t)MAX(body->max_bytes, 0), limit);
-    size_t min_bytes = MIN((size_t)MAX(body->min_bytes, 0), MAX(job->bytes_max, 1));
-    bool is_due = !job->has_time || min_bytes == 0 || job->n == 0 || has_error(job);
-    if (!is_due && min_bytes > 1 && !has_min_bytes(job, min_bytes) && !has_error(job)) {
-        return false;
+    return !job->has_time || job->now.min_bytes == 0 || job->n == 0 || job->now.has_error ||
+           job->request->arena.failed;
+}
+
+/* An empty batch does not end the wait, because some clients stay in front of it and would ask
+ * again at once. */
+static void after_reading(struct kafka_request *request)
+{
+    struct fetch_job *job = request->data;
+    if (is_due(job) || job->now.has_records) {
+        send_answer(job);
+    } else {
+        wait_again(job);
     }
-    struct answer a = {.left_bytes = job->bytes_max};
-    bytes_init(&a.buffer, BUFFER_BYTES_MAX);
-    read_sources(job, &a);
-    is_due = is_due || a.has_records || has_error(job);
-    if (is_due) {
-        send_answer(job, &a.buffer);
+}
+
+static void after_counting(struct kafka_request *request)
+{
+    struct fetch_job *job = request->data;
+    if (!is_due(job) && job->now.min_bytes > 1 && !has_min_bytes(&job->now)) {
+        wait_again(job);
+        return;
     }
-    bytes_close(&a.buffer);
-    return is_due;
+    job->now.first = first_source(job);
+    kafka_each(request, job->now.n_left > 0 ? job->n : 0, read_source, after_reading);
+}
+
+static void after_looking_up(struct kafka_request *request)
+{
+    const struct kafka_fetch_request *body = request->body;
+    struct fetch_job *job = request->data;
+    struct review *now = &job->now;
+    size_t limit = kafka_memory_is_short(request) ? SHORT_ANSWER_BYTES : ANSWER_BYTES_MAX;
+    now->bytes_max = now->left_bytes = MIN((size_t)MAX(body->max_bytes, 0), limit);
+    now->min_bytes = MIN((size_t)MAX(body->min_bytes, 0), MAX(now->bytes_max, 1));
+    if (now->asks_majority) {
+        wait_again(job);
+    } else if (!is_due(job) && now->min_bytes > 1) {
+        kafka_each(request, job->n, count, after_counting);
+    } else {
+        after_counting(request);
+    }
 }
 
 static void review(struct fetch_job *job)
 {
+    if (job->now.is_running) {
+        job->now.has_news = true;
+        return;
+    }
     if (job->n_confirming > 0) {
         return;
     }
@@ -355,15 +446,8 @@ static void review(struct fetch_job *job)
         kafka_reply_none(job->request);
         return;
     }
-    for (size_t i = 0; i < job->n; i++) {
-        look_up(&job->sources[i]);
-    }
-    if (job->n_confirming > 0 || try_answer(job)) {
-        return;
-    }
-    for (size_t i = 0; i < job->n; i++) {
-        replica_wait(job->sources[i].replica, &job->sources[i].waiter);
-    }
+    job->now = (struct review){.is_running = true};
+    kafka_each(job->request, job->n, look_up, after_looking_up);
 }
 
 static void on_news(struct replica_waiter *waiter)
@@ -386,18 +470,19 @@ static void on_cancel(struct kafka_request *request)
 /* --- The request --- */
 
 /* Builds the response, with a source for each of its partitions. */
-static bool list_sources(struct fetch_job *job)
+static void list_sources(struct kafka_request *request)
 {
-    struct kafka_arena *arena = &job->request->arena;
-    const struct kafka_fetch_request *body = job->request->body;
-    struct kafka_fetch_response *response = job->request->response;
+    struct fetch_job *job = request->data;
+    struct kafka_arena *arena = &request->arena;
+    const struct kafka_fetch_request *body = request->body;
+    struct kafka_fetch_response *response = request->response;
     size_t n = 0;
     for (size_t t = 0; t < body->n_topics; t++) {
         n += body->topics[t].n_partitions;
     }
     job->sources = kafka_arena_alloc(arena, n, sizeof(*job->sources));
     if (job->sources == NULL || !KAFKA_ALLOC(arena, response, responses, body->n_topics)) {
-        return false;
+        return;
     }
     for (size_t t = 0; t < body->n_topics; t++) {
         const struct kafka_fetch_request_topic *asked = &body->topics[t];
@@ -405,7 +490,7 @@ static bool list_sources(struct fetch_job *job)
         topic->topic = asked->topic;
         topic->topic_id = asked->topic_id;
         if (!KAFKA_ALLOC(arena, topic, partitions, asked->n_partitions)) {
-            return false;
+            return;
         }
         for (size_t i = 0; i < asked->n_partitions; i++) {
             struct source *s = &job->sources[job->n++];
@@ -420,7 +505,25 @@ static bool list_sources(struct fetch_job *job)
             (void)KAFKA_ALLOC(arena, s->result, aborted_transactions, 0);
         }
     }
-    return true;
+}
+
+static void begin(struct kafka_request *request)
+{
+    const struct kafka_fetch_request *body = request->body;
+    struct fetch_job *job = request->data;
+    if (request->arena.failed || env_timer_init(request->broker->env, &job->deadline) != 0) {
+        kafka_fail(request, "a request needs too much memory");
+        return;
+    }
+    job->deadline.data = job->review.data = job;
+    job->has_time = body->max_wait_ms > 0;
+    if (job->has_time) {
+        uint64_t wait_ms = (uint64_t)MIN(body->max_wait_ms, WAIT_MS_MAX);
+        env_timer_start(&job->deadline, wait_ms * 1000, on_deadline);
+    }
+    bytes_init(&request->records, BUFFER_BYTES_MAX);
+    request->cancel = on_cancel;
+    review(job);
 }
 
 void kafka_handle_fetch(struct kafka_request *request)
@@ -433,21 +536,11 @@ void kafka_handle_fetch(struct kafka_request *request)
         return;
     }
     struct fetch_job *job = kafka_arena_alloc(&request->arena, 1, sizeof(*job));
-    if (job != NULL) {
-        job->request = request;
-    }
-    if (job == NULL || !list_sources(job) ||
-        env_timer_init(request->broker->env, &job->deadline) != 0) {
-        kafka_fail(request, "a request needs too much memory");
+    if (job == NULL) {
+        kafka_reply(request);
         return;
     }
-    job->deadline.data = job->review.data = job;
-    job->has_time = body->max_wait_ms > 0;
-    if (job->has_time) {
-        uint64_t wait_ms = (uint64_t)MIN(body->max_wait_ms, WAIT_MS_MAX);
-        env_timer_start(&job->deadline, wait_ms * 1000, on_deadline);
-    }
+    job->request = request;
     request->data = job;
-    request->cancel = on_cancel;
-    review(job);
+    kafka_prepare(request, list_sources, begin);
 }

@@ -1,18 +1,16 @@
 /* ListOffsets and OffsetForLeaderEpoch. Each partition is answered after a majority has confirmed
  * that this node leads it, so the answer covers all that was acknowledged before the request. */
-#include "log/records/newest.h"
+#include "log/records/time_search.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/partitions.h"
+#include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/epochs.h"
 
 #define TIME_LATEST     (-1)
 #define TIME_EARLIEST   (-2)
 #define TIME_HIGHEST    (-3)
 #define VERSION_HIGHEST 7
-/* After this many answers, the loop does other work. It also does before each step of a search,
- * which reads from the disk and may decompress a batch of the largest size. */
-#define ANSWERS_A_TURN 64
-#define PAUSE_US       1000u
+#define CONFIRMING_MAX  64 /* partitions at a time */
 
 struct question;
 typedef enum kafka_error (*answer_fn)(struct question *q, const struct replica *r);
@@ -28,8 +26,7 @@ struct question {
     struct replica *replica; /* valid until it is confirmed */
     uint32_t group_id;
     bool is_search;
-    bool needs_step; /* the answer is not complete yet */
-    struct newest_search newest;
+    bool needs_step;  /* the answer is not complete yet */
     struct list link; /* in inquiry.searches */
 };
 
@@ -38,14 +35,14 @@ struct inquiry {
     answer_fn answer;
     struct question *questions;
     size_t n, n_started, n_open;
-    struct list searches; /* confirmed, and waiting for their turn */
-    struct env_timer pause;
+    struct list searches;      /* confirmed, and waiting for their turn */
+    struct time_search search; /* of the first one */
+    bool is_searching;
 };
 
 /* --- Confirming --- */
 
-static void ask_more(struct inquiry *in);
-static void continue_if_answered(struct inquiry *in);
+static void proceed(struct kafka_request *request);
 
 static enum kafka_error search(struct question *q)
 {
@@ -57,35 +54,22 @@ static enum kafka_error search(struct question *q)
     return error == KAFKA_NONE ? q->inquiry->answer(q, r) : error;
 }
 
-static void on_pause_end(struct env_timer *timer)
+static void step_first_search(struct inquiry *in)
 {
-    struct inquiry *in = timer->data;
-    struct list *first = list_pop(&in->searches);
-    if (first == NULL) {
-        ask_more(in);
-        return;
-    }
-    struct question *q = list_entry(first, struct question, link);
+    struct question *q = list_entry(in->searches.next, struct question, link);
     q->needs_step = false;
     *q->error_code = (int16_t)search(q);
-    if (q->needs_step) {
-        list_push_back(&in->searches, &q->link);
+    in->is_searching = q->needs_step;
+    if (!q->needs_step) {
+        time_search_close(&in->search);
+        list_remove(&q->link);
     }
-    continue_if_answered(in);
 }
 
-static void continue_if_answered(struct inquiry *in)
+static void scan(struct kafka_request *request)
 {
-    if (in->n_open > 0) {
-        return;
-    }
-    bool has_more = in->n_started < in->n || !list_empty(&in->searches);
-    if (has_more && !kafka_client_left(in->request)) {
-        env_timer_start(&in->pause, PAUSE_US, on_pause_end);
-        return;
-    }
-    env_timer_close(&in->pause);
-    kafka_reply(in->request);
+    struct inquiry *in = request->data;
+    time_search_scan(&in->search);
 }
 
 static void on_confirmed(struct group_read *read, int status)
@@ -98,8 +82,9 @@ static void on_confirmed(struct group_read *read, int status)
         error = q->inquiry->answer(q, q->replica);
     }
     *q->error_code = (int16_t)error;
-    q->inquiry->n_open--;
-    continue_if_answered(q->inquiry);
+    if (--q->inquiry->n_open == 0) {
+        kafka_yield(q->inquiry->request, proceed);
+    }
 }
 
 static enum kafka_error ask(struct question *q)
@@ -119,22 +104,43 @@ static enum kafka_error ask(struct question *q)
         return KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
     q->inquiry->n_open++;
+    kafka_count_raft(q->inquiry->request);
     return KAFKA_NONE;
 }
 
 static void ask_more(struct inquiry *in)
 {
-    while (in->n_started < in->n && in->n_open < ANSWERS_A_TURN) {
+    do {
         struct question *q = &in->questions[in->n_started++];
         q->inquiry = in;
         *q->error_code = (int16_t)ask(q);
-    }
-    continue_if_answered(in);
+    } while (in->n_started < in->n && in->n_open < CONFIRMING_MAX && kafka_has_time(in->request));
 }
 
-static void on_cancel(struct kafka_request *request)
+/* No confirmation is open. */
+static void proceed(struct kafka_request *request)
 {
-    continue_if_answered(request->data);
+    struct inquiry *in = request->data;
+    if (in == NULL) {
+        kafka_reply(request);
+        return;
+    }
+    bool has_more = in->n_started < in->n || !list_empty(&in->searches);
+    if (!has_more || request->arena.failed || kafka_client_left(request)) {
+        time_search_close(&in->search);
+        kafka_reply(request);
+        return;
+    }
+    if (list_empty(&in->searches)) {
+        ask_more(in);
+    } else {
+        step_first_search(in);
+    }
+    if (time_search_needs_scan(&in->search)) {
+        kafka_offload(request, scan, proceed);
+    } else if (in->n_open == 0) {
+        kafka_yield(request, proceed);
+    }
 }
 
 /* With room for n questions. NULL: the arena is full. */
@@ -147,20 +153,8 @@ static struct inquiry *inquiry_new(struct kafka_request *request, size_t n, answ
     }
     *in = (struct inquiry){.request = request, .answer = answer, .questions = questions};
     list_init(&in->searches);
-    return in;
-}
-
-static void inquiry_start(struct kafka_request *request, struct inquiry *in)
-{
-    if (in == NULL || request->arena.failed ||
-        env_timer_init(request->broker->env, &in->pause) != 0) {
-        kafka_fail(request, "a request needs too much memory");
-        return;
-    }
-    in->pause.data = in;
     request->data = in;
-    request->cancel = on_cancel;
-    ask_more(in);
+    return in;
 }
 
 /* --- ListOffsets --- */
@@ -183,13 +177,14 @@ static enum kafka_error find_record(struct question *q, struct partition *p)
     struct kafka_list_offsets_response_partition *result = q->result;
     struct partition_record record;
     struct error err = {0};
-    int rv = 0;
-    if (asked->timestamp == TIME_HIGHEST) {
-        rv = newest_search_step(&q->newest, p, &record, &err);
-        q->needs_step = rv == WEIR_EBUSY;
-    } else {
-        rv = partition_record_for_time(p, asked->timestamp, &record, &err);
+    struct inquiry *in = q->inquiry;
+    if (!in->is_searching && asked->timestamp == TIME_HIGHEST) {
+        time_search_init_newest(&in->search);
+    } else if (!in->is_searching) {
+        time_search_init(&in->search, asked->timestamp);
     }
+    int rv = time_search_step(&in->search, p, &record, &err);
+    q->needs_step = rv == WEIR_EBUSY;
     if (rv == 1) {
         result->offset = record.offset.v;
         result->timestamp = record.timestamp_ms;
@@ -229,7 +224,7 @@ static enum kafka_error answer_offset(struct question *q, const struct replica *
     return KAFKA_NONE;
 }
 
-void kafka_handle_list_offsets(struct kafka_request *request)
+static void list_offset_questions(struct kafka_request *request)
 {
     const struct kafka_list_offsets_request *body = request->body;
     struct kafka_list_offsets_response *response = request->response;
@@ -256,10 +251,13 @@ void kafka_handle_list_offsets(struct kafka_request *request)
                                    .asked = asked,
                                    .result = result,
                                    .error_code = &result->error_code};
-            newest_search_init(&q->newest);
         }
     }
-    inquiry_start(request, in);
+}
+
+void kafka_handle_list_offsets(struct kafka_request *request)
+{
+    kafka_prepare(request, list_offset_questions, proceed);
 }
 
 /* --- OffsetForLeaderEpoch --- */
@@ -281,7 +279,7 @@ static enum kafka_error answer_epoch(struct question *q, const struct replica *r
     return KAFKA_NONE;
 }
 
-void kafka_handle_offset_for_leader_epoch(struct kafka_request *request)
+static void list_epoch_questions(struct kafka_request *request)
 {
     const struct kafka_offset_for_leader_epoch_request *body = request->body;
     struct kafka_offset_for_leader_epoch_response *response = request->response;
@@ -308,5 +306,9 @@ void kafka_handle_offset_for_leader_epoch(struct kafka_request *request)
                                                        .error_code = &result->error_code};
         }
     }
-    inquiry_start(request, in);
+}
+
+void kafka_handle_offset_for_leader_epoch(struct kafka_request *request)
+{
+    kafka_prepare(request, list_epoch_questions, proceed);
 }

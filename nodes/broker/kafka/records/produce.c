@@ -11,6 +11,7 @@
 #include "nodes/broker/kafka/records/order.h"
 #include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/records/resume.h"
+#include "nodes/broker/kafka/slices.h"
 
 #define VERSION_MIN      3 /* the first with record batches */
 #define VERSION_ZSTD     7
@@ -19,13 +20,16 @@
 #define WAIT_MS_MIN      1000 /* for a busy group, whatever the request's timeout */
 #define WAIT_MS_MAX      30000
 #define ELECTION_WAIT_NS 1000000000u
-/* Decompressed for one connection before the loop does other work. */
-#define WORK_BYTES_MAX (4u << 20)
+/* Larger compressed batches are read off the loop: as sent; after decompression. */
+#define QUICK_PACKED_MAX   (32u << 10)
+#define QUICK_EXPANDED_MAX (256u << 10)
+
+/* What became of the attempt to start a batch. */
+enum attempt { ATTEMPT_DONE, ATTEMPT_BUSY, ATTEMPT_NEEDS_READING };
 
 struct producer_conn {
     struct batch_order order;
     struct resumptions resumptions;
-    size_t work_bytes;
 };
 
 struct batch {
@@ -33,7 +37,8 @@ struct batch {
     const char *topic;
     struct kafka_bytes records;
     struct kafka_produce_response_partition *result;
-    struct append *append; /* NULL: not checked yet */
+    struct append *append; /* NULL: not read yet */
+    bool is_checked;
 };
 
 struct produce {
@@ -46,6 +51,8 @@ struct produce {
     struct env_timer retry;
     bool has_timer;
     enum kafka_error first_error;
+    enum kafka_error refusal; /* of all batches that have not started */
+    struct error read_error;  /* of the next batch */
 };
 
 static uint64_t now_ns(const struct produce *p)
@@ -197,22 +204,49 @@ static bool is_about_to_lead(const struct produce *p, const struct replica *r)
            now_ns(p) < p->started_ns + ELECTION_WAIT_NS;
 }
 
+/* False: it takes too long for the loop. */
+static bool read_quickly(struct batch *b, const struct replica *r)
+{
+    struct error *err = &b->produce->read_error;
+    struct batch_info header;
+    err->code = 0;
+    if (b->records.len > r->topic->batch_bytes_max ||
+        batch_parse(b->records.data, b->records.len, &header, NULL) != 0) {
+        return true; /* append_check refuses it */
+    }
+    bool is_plain = batch_codec_of(&header) == BATCH_CODEC_NONE;
+    if (b->records.len > (is_plain ? APPEND_QUICK_BYTES_MAX : QUICK_PACKED_MAX)) {
+        return false;
+    }
+    err->code = append_read(b->append, b->records.data, b->records.len, QUICK_EXPANDED_MAX, err);
+    return err->code != WEIR_ETOOBIG;
+}
+
+static void read_off_loop(struct kafka_request *request)
+{
+    struct produce *p = request->data;
+    struct batch *b = &p->batches[p->n_started];
+    p->read_error.code =
+        append_read(b->append, b->records.data, b->records.len, BATCH_PLAIN_MAX, &p->read_error);
+}
+
 /* False: the batch has failed. */
 static bool check(struct batch *b, const struct replica *r)
 {
     struct kafka_request *request = b->produce->request;
+    const struct error *unread = &b->produce->read_error;
+    struct append *a = b->append;
     struct error err = {0};
-    struct append *a = kafka_arena_alloc(&request->arena, 1, sizeof(*a));
-    if (a == NULL) {
-        fail(b, error_of(WEIR_ENOMEM), NULL);
-        return false;
-    }
     struct append_client client = {.peer = request->session->peer,
                                    .name = request->header.client_id,
                                    .is_kafka = true,
                                    .has_times = true};
+    if (unread->code != 0) {
+        append_refuse(r, &client, unread->text);
+        fail(b, error_of(unread->code), unread->text);
+        return false;
+    }
     int rv = append_check(a, r, b->records.data, b->records.len, &client, &err);
-    b->produce->conn->work_bytes += a->expanded_bytes;
     if (rv != 0) {
         fail(b, error_of(rv), err.text);
         return false;
@@ -223,7 +257,7 @@ static bool check(struct batch *b, const struct replica *r)
         return false;
     }
     a->data = b;
-    b->append = a;
+    b->is_checked = true;
     return true;
 }
 
@@ -240,8 +274,7 @@ static bool check_start(struct batch *b, const struct resume_batch *numbered, st
     return b->append->options.may_resume;
 }
 
-/* False: the group is busy, and the batch has to wait. */
-static bool propose(struct batch *b, struct replica *r)
+static enum attempt propose(struct batch *b, struct replica *r)
 {
     struct produce *p = b->produce;
     struct order_batch in_order = order_batch_of(b);
@@ -249,42 +282,58 @@ static bool propose(struct batch *b, struct replica *r)
     int rv = append_check_replica(r, &err);
     if (rv != 0) {
         fail(b, error_of(rv), err.text);
-        return true;
+        return ATTEMPT_DONE;
     }
     if (!cluster_has_open_log(&r->broker->cluster_view.cluster)) {
         fail(b, KAFKA_NOT_ENOUGH_REPLICAS, "not all nodes run a version with Kafka's protocol yet");
-        return true;
+        return ATTEMPT_DONE;
     }
-    if (b->append == NULL && !check(b, r)) {
-        return true;
+    if (b->append == NULL) {
+        b->append = kafka_arena_alloc(&p->request->arena, 1, sizeof(*b->append));
+        if (b->append == NULL) {
+            fail(b, error_of(WEIR_ENOMEM), NULL);
+            return ATTEMPT_DONE;
+        }
+        if (!read_quickly(b, r)) {
+            return ATTEMPT_NEEDS_READING;
+        }
+    }
+    if (!b->is_checked && !check(b, r)) {
+        return ATTEMPT_DONE;
     }
     if (!batch_order_admits(&p->conn->order, &in_order, now_ns(p))) {
         fail_behind_another(b);
-        return true;
+        return ATTEMPT_DONE;
     }
     struct resume_batch numbered = resume_batch_of(b);
     if (!check_start(b, &numbered, r)) {
         fail(b, KAFKA_NOT_LEADER_OR_FOLLOWER, "the producer is unknown: repeat its oldest batch");
-        return true;
+        return ATTEMPT_DONE;
     }
     rv = append_start(b->append, r, b->records.data, on_appended, &err);
     if (rv == WEIR_EBUSY && may_wait(p)) {
-        return false;
+        return ATTEMPT_BUSY;
     }
     if (rv == 0) {
         p->n_proposed++;
+        kafka_count_raft(p->request);
         resumptions_proposed(&p->conn->resumptions, &numbered);
     } else {
         fail(b, error_of(rv), err.text);
     }
-    return true;
+    return ATTEMPT_DONE;
 }
 
-/* False: it has to wait. */
-static bool start_batch(struct batch *b)
+static enum attempt start_batch(struct batch *b)
 {
     const struct topic *topic = NULL;
     struct replica *r = NULL;
+    enum kafka_error refusal = b->produce->refusal;
+    if (refusal != KAFKA_NONE) {
+        bool is_transactional = refusal == KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+        fail(b, refusal, is_transactional ? "Weir has no transactions" : NULL);
+        return ATTEMPT_DONE;
+    }
     enum kafka_error error =
         records_find_topic(b->produce->request, b->topic, ACCESS_WRITE, &topic);
     if (error == KAFKA_NONE) {
@@ -293,80 +342,81 @@ static bool start_batch(struct batch *b)
     }
     if (r == NULL) {
         fail(b, error, NULL);
-        return true;
+        return ATTEMPT_DONE;
     }
-    return !is_about_to_lead(b->produce, r) && propose(b, r);
+    return is_about_to_lead(b->produce, r) ? ATTEMPT_BUSY : propose(b, r);
 }
 
 /* --- The request --- */
 
-static void fail_rest(struct produce *p, enum kafka_error error, const char *text)
+static void start_batches(struct kafka_request *request);
+
+static void on_retry(struct env_timer *timer)
 {
-    while (p->n_started < p->n_batches) {
-        fail(&p->batches[p->n_started++], error, text);
-    }
-    end_if_done(p);
+    kafka_continue(timer->data, start_batches);
 }
 
-static void on_retry(struct env_timer *timer);
-
-static void start_batches(struct produce *p)
+static void retry_later(struct produce *p)
 {
-    while (p->n_started < p->n_batches && p->conn->work_bytes < WORK_BYTES_MAX &&
-           start_batch(&p->batches[p->n_started])) {
-        p->n_started++;
-    }
-    if (p->n_started == p->n_batches) {
-        kafka_resume(p->request);
-        end_if_done(p);
-        return;
-    }
     if (!p->has_timer && env_timer_init(p->request->broker->env, &p->retry) != 0) {
-        fail_rest(p, error_of(WEIR_ENOMEM), NULL);
+        p->refusal = error_of(WEIR_ENOMEM);
+        kafka_yield(p->request, start_batches);
         return;
     }
     p->has_timer = true;
-    p->retry.data = p;
+    p->retry.data = p->request;
     kafka_hold(p->request);
     env_timer_start(&p->retry, RETRY_US, on_retry);
 }
 
-static void on_retry(struct env_timer *timer)
-{
-    struct produce *p = timer->data;
-    p->conn->work_bytes = 0;
-    start_batches(p);
-}
-
-static void on_cancel(struct kafka_request *request)
+/* It waits only while batches are left, so no commit ends the request meanwhile. */
+static void start_batches(struct kafka_request *request)
 {
     struct produce *p = request->data;
-    if (p->has_timer) {
-        env_timer_stop(&p->retry);
+    while (p->n_started < p->n_batches && !request->arena.failed) {
+        enum attempt attempt = start_batch(&p->batches[p->n_started]);
+        if (attempt == ATTEMPT_BUSY) {
+            retry_later(p);
+            return;
+        }
+        if (attempt == ATTEMPT_NEEDS_READING) {
+            kafka_offload(request, read_off_loop, start_batches);
+            return;
+        }
+        if (++p->n_started < p->n_batches && !kafka_has_time(request)) {
+            kafka_yield(request, start_batches);
+            return;
+        }
     }
-    fail_rest(p, KAFKA_NOT_LEADER_OR_FOLLOWER, NULL);
+    if (request->arena.failed) {
+        p->n_started = p->n_batches;
+        kafka_close_after(request);
+    }
+    kafka_resume(request);
+    end_if_done(p);
 }
 
 /* Builds the response, with a batch for each of its partitions. */
-static bool list_batches(struct produce *p)
+static void list_batches(struct kafka_request *request)
 {
-    struct kafka_arena *arena = &p->request->arena;
-    const struct kafka_produce_request *body = p->request->body;
-    struct kafka_produce_response *response = p->request->response;
+    struct produce *p = request->data;
+    struct kafka_arena *arena = &request->arena;
+    const struct kafka_produce_request *body = request->body;
+    struct kafka_produce_response *response = request->response;
     size_t n = 0;
     for (size_t t = 0; t < body->n_topic_data; t++) {
         n += body->topic_data[t].n_partition_data;
     }
     p->batches = kafka_arena_alloc(arena, n, sizeof(*p->batches));
     if (p->batches == NULL || !KAFKA_ALLOC(arena, response, responses, body->n_topic_data)) {
-        return false;
+        return;
     }
     for (size_t t = 0; t < body->n_topic_data; t++) {
         const struct kafka_produce_request_topic *asked = &body->topic_data[t];
         struct kafka_produce_response_topic *topic = &response->responses[t];
         topic->name = asked->name;
         if (!KAFKA_ALLOC(arena, topic, partition_responses, asked->n_partition_data)) {
-            return false;
+            return;
         }
         for (size_t i = 0; i < asked->n_partition_data; i++) {
             struct kafka_produce_response_partition *result = &topic->partition_responses[i];
@@ -378,7 +428,6 @@ static bool list_batches(struct produce *p)
                                                         .result = result};
         }
     }
-    return true;
 }
 
 static void producer_conn_free(void *data)
@@ -401,32 +450,35 @@ static struct producer_conn *producer_conn_of(struct kafka_session *session)
     return session->produce.data;
 }
 
-void kafka_handle_produce(struct kafka_request *request)
+static void begin(struct kafka_request *request)
 {
     const struct kafka_produce_request *body = request->body;
     struct kafka_produce_response *response = request->response;
-    struct produce *p = kafka_arena_alloc(&request->arena, 1, sizeof(*p));
-    if (p != NULL) {
-        p->request = request;
-        p->conn = producer_conn_of(request->session);
-    }
-    if (p == NULL || p->conn == NULL || !list_batches(p)) {
-        kafka_fail(request, "a request needs too much memory");
-        return;
-    }
+    struct produce *p = request->data;
     p->started_ns = now_ns(p);
     p->order.received_ns = request->received_ns;
     batch_order_begin(&p->conn->order, &p->order);
-    request->data = p;
-    request->cancel = on_cancel;
     response->throttle_time_ms = records_charge(request, ACCESS_PRODUCED, request->frame.len);
     if (request->header.api_version < VERSION_MIN) {
-        fail_rest(p, KAFKA_UNSUPPORTED_VERSION, NULL);
+        p->refusal = KAFKA_UNSUPPORTED_VERSION;
     } else if (body->acks < -1 || body->acks > 1) {
-        fail_rest(p, KAFKA_INVALID_REQUIRED_ACKS, NULL);
+        p->refusal = KAFKA_INVALID_REQUIRED_ACKS;
     } else if (body->transactional_id != NULL && body->transactional_id[0] != '\0') {
-        fail_rest(p, KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "Weir has no transactions");
-    } else {
-        start_batches(p);
+        p->refusal = KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
+    start_batches(request);
+}
+
+void kafka_handle_produce(struct kafka_request *request)
+{
+    struct produce *p = kafka_arena_alloc(&request->arena, 1, sizeof(*p));
+    struct producer_conn *conn = producer_conn_of(request->session);
+    if (p == NULL || conn == NULL) {
+        kafka_fail(request, "a request needs too much memory");
+        return;
+    }
+    p->request = request;
+    p->conn = conn;
+    request->data = p;
+    kafka_prepare(request, list_batches, begin);
 }

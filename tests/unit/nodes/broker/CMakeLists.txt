@@ -20,7 +20,7 @@ add_library(kafka_client STATIC kafka_client.c kafka_records.c)
 target_link_libraries(kafka_client PUBLIC broker_harness PRIVATE log_harness weir_flags
   weir_nodes_broker weir_clients_log weir_log weir_proto_kafka weir_proto weir_config weir_base
   PkgConfig::cmocka PkgConfig::libuv)
-foreach(name kafka_produce kafka_fetch)
+foreach(name kafka_produce kafka_fetch kafka_limits)
   weir_test(${name} SOURCES test_${name}.c LIBS kafka_client
     DEPS nodes/broker clients/log log proto proto/kafka config base PKGS libuv)
 endforeach()
@@ -28,6 +28,7 @@ if(TARGET test_kafka_fetch)
   target_link_libraries(test_kafka_fetch PRIVATE weir_consensus
     -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index)
 endif()
+weir_test(turns SOURCES test_turns.c DEPS nodes/broker base PKGS libuv)
 weir_test(kafka_order SOURCES test_kafka_order.c DEPS nodes/broker log base)
 weir_test(kafka_shares SOURCES test_kafka_shares.c DEPS nodes/broker base)
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)

@@ -384,12 +384,48 @@ static void golden_file__has_users_rules_and_quotas(void **state)
     bytes_close(&file);
 }
 
+static void prefixes__are_found_between_other_rules(void **state)
+{
+    (void)state;
+    RULE(ACCESS_READ, "x", .prefixed = true);
+    RULE(ACCESS_READ, "xab", .prefixed = true, .deny = true);
+    RULE(ACCESS_WRITE, "xaa", .prefixed = true);
+    RULE(ACCESS_ALTER, "xaa", .prefixed = true);
+    RULE(ACCESS_READ, "xabc", .prefixed = true);
+    RULE(ACCESS_DELETE, "xb");
+    assert_true(may(ACCESS_READ, "x") && may(ACCESS_READ, "xa") && may(ACCESS_READ, "xac"));
+    assert_true(may(ACCESS_WRITE, "xaaz") && may(ACCESS_ALTER, "xaaz") && may(ACCESS_READ, "xaaz"));
+    assert_false(may(ACCESS_READ, "xab") || may(ACCESS_READ, "xabcd") || may(ACCESS_READ, "xabd"));
+    assert_false(may(ACCESS_WRITE, "xa") || may(ACCESS_WRITE, "xab") || may(ACCESS_DELETE, "xbc"));
+    assert_false(may(ACCESS_READ, "y") || may(ACCESS_READ, "w") || may(ACCESS_READ, ""));
+}
+
+static void many_filters__are_refused_for_many_rules(void **state)
+{
+    Weir__AccessFilter filter = WEIR__ACCESS_FILTER__INIT, *filters[ACCESS_FILTERS_MAX];
+    Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
+    (void)state;
+    for (unsigned i = 0; i <= ACCESS_COMPARISONS_MAX / ACCESS_FILTERS_MAX; i++) {
+        struct access_rule rule = {.operation = ACCESS_READ};
+        (void)snprintf(rule.name, sizeof(rule.name), "t%u", i);
+        assert_int_equal(add_rule(rule), 0);
+    }
+    for (m.removals = filters; m.n_removals < ACCESS_FILTERS_MAX; m.n_removals++) {
+        filters[m.n_removals] = &filter;
+    }
+    assert_int_equal(submit(&m), WEIR_ETOOBIG);
+    m.n_removals = ACCESS_COMPARISONS_MAX / ACCESS_RULES_MAX;
+    assert_int_equal(submit(&m), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(rules__allow_by_name_prefix_and_host_and_a_denial_wins),
+        TEST(prefixes__are_found_between_other_rules),
+        TEST(many_filters__are_refused_for_many_rules),
         TEST(own_topics__are_hidden_or_read_with_their_exact_name),
         TEST(anonymous__may_do_what_no_rule_denies),
         TEST(session__ends_with_its_user_or_password),
