@@ -251,7 +251,7 @@ static bool check_link(struct node_relays *r, struct http_exchange *ex)
         refuse(r, ex, 401, LINK_TOKEN_HEADER ": this is not the sender's token");
         return false;
     }
-    /* Relays forward no upgrade. A chat connection would keep its false address after a revocation. */
+    /* Relays forward no upgrade. A chat's false address would outlast a revocation. */
     if (http_request_head(ex)->upgrade && http_is_proxied(ex) && relays_sender(r, ex) != NULL) {
         http_ignore_viewer(ex);
     }

@@ -108,7 +108,7 @@ static bool is_shareable(const struct cache_object *object, int status, const st
     return (status == 200 || status == 204) && rules->is_stated && !rules->no_store;
 }
 
-/* Also a sibling's object may be from a parent: its process can run an older version. NULL: none. */
+/* A channel's object has a listed type, whichever hop has sent it. NULL: none. */
 static const char *content_type_of(const struct cache_object *object, const struct http_head *head)
 {
     bool is_from_tree = object->kind != CACHE_PAGE && object->path.channel[0] != '\0';

@@ -151,7 +151,7 @@ test('a child leaves a revoked parent in instant mode, and withdraws its picture
   await until('the purge', () => child.metric('weir_relay_instant_purges_total'));
 });
 
-test('a node ends the links and requests of a revoked relay, also if its name returns', async () => {
+test('a node ends links and requests of a revoked relay, also if its name returns', async () => {
   const token = await addRelay(cluster, 'stolen', { trusted: true });
   const honest = await watch(node, asItself(await addRelay(cluster, 'honest')));
   const links = {
