@@ -274,12 +274,16 @@ static int with_input(struct stream *s, const uint8_t *data, size_t n,
     return bytes_error(&s->rest);
 }
 
+static void on_inner_read(struct env_stream *inner, const uint8_t *data, size_t n, int status);
+
 static void on_more(struct env_defer *defer)
 {
-    (void)with_input(defer->data, NULL, 0, deliver);
+    struct stream *s = defer->data;
+    (void)with_input(s, NULL, 0, deliver);
+    if (s->reading && !s->closing && !s->ended) {
+        env_stream_read_start(s->inner, on_inner_read);
+    }
 }
-
-static void on_inner_read(struct env_stream *inner, const uint8_t *data, size_t n, int status);
 
 static void tls_stream_read_start(struct env_stream *stream, env_read_cb cb)
 {
@@ -289,7 +293,9 @@ static void tls_stream_read_start(struct env_stream *stream, env_read_cb cb)
         return;
     }
     s->reading = true;
-    env_stream_read_start(s->inner, on_inner_read);
+    if (s->rest.len == 0) { /* else it would grow each time that the reader stops and starts */
+        env_stream_read_start(s->inner, on_inner_read);
+    }
     env_defer(net_of(s->base.env)->inner, &s->more, on_more);
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scheduler.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
 
@@ -16,6 +17,7 @@ static void conn_free(struct http_conn *c)
     list_remove(&c->all);
     list_remove(&c->due);
     bytes_close(&c->in);
+    env_defer_cancel(&c->next_slice);
     http2_free(c->h2);
     free(c->credential);
     free(c);
@@ -218,7 +220,7 @@ static bool step_head(struct http_conn *c)
         if (preface == HTTP2_YES) {
             http2_begin(c);
         }
-        return false;
+        return preface == HTTP2_YES;
     }
     const char *why = "";
     int n = http_head_end(c->in.data + c->taken, c->in.len - c->taken, &c->scan, &why);
@@ -280,6 +282,8 @@ static bool conn_step(struct http_conn *c)
         return step_head(c);
     case CONN_BODY:
         return step_body(c);
+    case CONN_HTTP2:
+        return http2_step(c->h2);
     case CONN_LINGER:
         c->taken = c->in.len;
         return false;
@@ -339,11 +343,12 @@ void conn_settle(struct http_conn *c)
         bytes_consume(&c->in, c->taken);
         c->taken = 0;
     }
-    if (c->in.len == 0 && (c->in.cap > IN_KEEP || c->state == CONN_HANDLER)) {
+    if (c->in.len == 0 && (c->in.cap > IN_KEEP || c->state == CONN_HANDLER || c->h2 != NULL)) {
         bytes_close(&c->in);
     }
     memory_hold_input(c);
-    if ((c->close_after || c->eof) && c->state == CONN_HEAD && c->n_replies == 0) {
+    bool has_ended = c->eof && !c->next_slice.scheduled;
+    if ((c->close_after || has_ended) && c->state == CONN_HEAD && c->n_replies == 0) {
         conn_close(c);
         return;
     }
@@ -355,7 +360,7 @@ void conn_settle(struct http_conn *c)
 
 static void conn_flow(struct http_conn *c)
 {
-    bool full = c->in.len > IN_PAUSE;
+    bool full = c->in.len - c->taken > IN_PAUSE || c->next_slice.scheduled;
     if (full && !c->paused) {
         env_stream_read_stop(c->stream);
     } else if (!full && c->paused) {
@@ -364,13 +369,45 @@ static void conn_flow(struct http_conn *c)
     c->paused = full;
 }
 
+bool conn_slice_is_over(const struct http_conn *c)
+{
+    return c->busy_ns + env_now_ns(c->server->env) - c->step_began_ns >= SCHEDULER_TURN_NS;
+}
+
+static void on_next_slice(struct env_defer *defer)
+{
+    struct http_conn *c = defer->data;
+    c->busy_ns = 0;
+    conn_run(c);
+}
+
+/* One read can hold thousands of requests, chunks or frames, and one turn of the loop has many
+ * reads. So the time adds up over calls, and after each slice the other connections are served. */
+static void conn_run_slice(struct http_conn *c)
+{
+    struct env *env = c->server->env;
+    c->step_began_ns = env_now_ns(env);
+    while (!c->next_slice.scheduled && conn_step(c)) {
+        uint64_t now_ns = env_now_ns(env);
+        c->busy_ns += now_ns - c->step_began_ns;
+        c->step_began_ns = now_ns;
+        if (c->busy_ns >= SCHEDULER_TURN_NS) {
+            c->next_slice.data = c;
+            env_defer(env, &c->next_slice, on_next_slice);
+        }
+    }
+    if (c->h2 != NULL) {
+        http2_flush(c->h2);
+    }
+}
+
 void conn_run(struct http_conn *c)
 {
     if (c->running) {
         return;
     }
     c->running = true;
-    while (conn_step(c)) {}
+    conn_run_slice(c);
     c->running = false;
     if (c->state != CONN_GONE && !c->eof) {
         conn_flow(c);
@@ -388,11 +425,6 @@ void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int 
             return;
         }
         conn_close(c);
-        return;
-    }
-    if (c->h2 != NULL) {
-        http2_read(c->h2, data, n);
-        conn_settle(c);
         return;
     }
     if (c->state == CONN_BODY && c->ex->head.framing == HTTP_BODY_LENGTH && c->in.len == 0) {

@@ -9,7 +9,10 @@
 
 #define STREAMS_MAX 128
 #define PIECE_BYTES TLS_PIECE_BYTES /* one write; more follows when the socket has accepted it */
-#define FIELDS_MAX  40              /* of an answer */
+#define PIECES_MAX  8               /* in a row */
+#define FIELDS_MAX  (HTTP_FIELDS_MAX + 16) /* of an answer: another server's, and own ones */
+#define STEP_BYTES  4096                   /* of input between two looks at the clock */
+#define DECODED_MAX (256u << 10) /* of one block of fields, in which a byte can stand for 4 KiB */
 #define FRAME_HEAD  9
 
 static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -35,6 +38,9 @@ struct http2 {
     struct rest *rest; /* being sent */
     struct env_defer flush;
     bool leaving;
+    bool is_paused; /* inside a block of fields, possibly behind its last byte */
+    bool has_failed;
+    size_t n_decoded;
     size_t n_sent, n_input;
 };
 
@@ -156,7 +162,7 @@ static int send_body(nghttp2_session *session, nghttp2_frame *frame, const uint8
     return 0;
 }
 
-static void flush(struct http2 *h);
+static void flush_later(struct http2 *h);
 
 static void on_sent(struct env_send *send, int status)
 {
@@ -171,7 +177,7 @@ static void on_sent(struct env_send *send, int status)
         conn_close(h->conn);
         return;
     }
-    flush(h);
+    http2_flush(h);
     conn_settle(h->conn);
 }
 
@@ -197,13 +203,16 @@ static bool send_bytes(struct http2 *h, const uint8_t *data, size_t n)
     return true;
 }
 
-/* Sends what nghttp2 has to say. Not from its callbacks. */
-static void flush(struct http2 *h)
+void http2_flush(struct http2 *h)
 {
     struct bytes *out = &h->conn->server->out;
     const uint8_t *data = NULL;
     env_defer_cancel(&h->flush);
-    while (h->rest == NULL && !is_gone(h)) {
+    for (unsigned i = 0; h->rest == NULL && !is_gone(h); i++) {
+        if (i == PIECES_MAX) {
+            flush_later(h);
+            return;
+        }
         ssize_t n = 0;
         bytes_reset(out);
         while (out->len < PIECE_BYTES && (n = nghttp2_session_mem_send(h->session, &data)) > 0) {
@@ -226,7 +235,7 @@ static void flush(struct http2 *h)
 static void on_flush(struct env_defer *defer)
 {
     struct http2 *h = defer->data;
-    flush(h);
+    http2_flush(h);
     conn_settle(h->conn);
 }
 
@@ -331,6 +340,7 @@ void http2_answer(struct http_exchange *ex, const struct http_answer *a)
 static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame, void *data)
 {
     struct http2 *h = data;
+    h->n_decoded = 0;
     if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) {
         return 0;
     }
@@ -364,11 +374,18 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     struct http2_stream *s = stream_of(session, frame->hd.stream_id);
     struct http2 *h = data;
     (void)flags;
+    bool is_first = h->n_decoded == 0;
+    h->n_decoded += n_name + n_value;
+    if (h->n_decoded > DECODED_MAX) {
+        return NGHTTP2_ERR_CALLBACK_FAILURE;
+    }
+    h->is_paused = is_first && conn_slice_is_over(h->conn);
+    int result = h->is_paused ? NGHTTP2_ERR_PAUSE : 0;
     if (s == NULL || s->ex != NULL || frame->headers.cat != NGHTTP2_HCAT_REQUEST) {
-        return 0; /* trailers */
+        return result; /* trailers */
     }
     if (n_name == 7 && memcmp(name, ":method", 7) == 0) {
-        size_t n = n_value < sizeof(h->method) ? n_value : sizeof(h->method) - 1;
+        size_t n = n_value < sizeof(h->method) ? n_value : 0; /* an empty one is refused */
         memcpy(h->method, value, n);
         h->method[n] = '\0';
     } else if (n_name == 5 && memcmp(name, ":path", 5) == 0) {
@@ -382,7 +399,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     } else if (name[0] != ':') {
         put_field(&h->fields, name, n_name, value, n_value);
     }
-    return 0;
+    return result;
 }
 
 static void refuse(struct http2_stream *s, int status)
@@ -399,13 +416,27 @@ static void done_receiving(struct http2_stream *s)
     s->receiving = false;
 }
 
+/* 0, or the status for a head that exceeds the limits of HTTP/1.1. */
+static int check_size(const struct http2 *h, const struct bytes *head)
+{
+    const char *why = "";
+    size_t scan = 0;
+    if (bytes_error(&h->path) != 0) {
+        return 414;
+    }
+    if (bytes_error(&h->fields) != 0 || bytes_error(&h->cookies) != 0 || bytes_error(head) != 0) {
+        return 431;
+    }
+    int end = head->len > HTTP_LINE_MAX ? http_head_end(head->data, head->len, &scan, &why) : 0;
+    return end < 0 ? -end : 0;
+}
+
 /* NULL: it was refused. */
 static struct http_exchange *make_exchange(struct http2_stream *s)
 {
     struct http2 *h = s->h2;
     struct bytes *head = &h->conn->server->out; /* nothing is being sent now */
     const char *why = "";
-    int status = 431;
     struct http_exchange *ex = NULL;
     bytes_reset(head);
     bytes_put(head, h->method, strlen(h->method));
@@ -417,8 +448,8 @@ static struct http_exchange *make_exchange(struct http2_stream *s)
         put_field(head, "cookie", 6, h->cookies.data, h->cookies.len);
     }
     bytes_put(head, "\r\n", 2);
-    if (bytes_error(&h->path) == 0 && bytes_error(&h->fields) == 0 &&
-        bytes_error(&h->cookies) == 0 && head->len <= HTTP_HEAD_MAX) {
+    int status = check_size(h, head);
+    if (status == 0) {
         ex = exchange_new(h->conn, head->data, head->len, &status, &why);
     }
     if (ex != NULL && status != 0) {
@@ -590,27 +621,34 @@ void http2_begin(struct http_conn *conn)
     conn->state = CONN_HTTP2;
     if (session_new(h) != 0) {
         conn_close(conn);
-        return;
     }
-    struct bytes in = conn->in;
-    conn->in = (struct bytes){.max = in.max};
-    http2_read(h, in.data, in.len);
-    bytes_close(&in);
 }
 
-void http2_read(struct http2 *h, const uint8_t *data, size_t n)
+bool http2_step(struct http2 *h)
 {
-    if (nghttp2_session_mem_recv(h->session, data, n) < 0 && !is_gone(h)) {
+    struct http_conn *c = h->conn;
+    size_t n = c->in.len - c->taken;
+    if (h->has_failed || (n == 0 && !h->is_paused)) {
+        c->taken = c->in.len;
+        return false;
+    }
+    const uint8_t *data = n > 0 ? c->in.data + c->taken : (const uint8_t *)"";
+    h->is_paused = false;
+    ssize_t used = nghttp2_session_mem_recv(h->session, data, n < STEP_BYTES ? n : STEP_BYTES);
+    if (used >= 0) {
+        c->taken += (size_t)used;
+    } else if (!is_gone(h)) {
+        h->has_failed = true;
         (void)nghttp2_session_terminate_session(h->session, NGHTTP2_PROTOCOL_ERROR);
     }
-    flush(h);
+    return true;
 }
 
 void http2_leave(struct http2 *h)
 {
     if (!is_gone(h)) {
         submit_goaway(h);
-        flush(h);
+        http2_flush(h);
     }
 }
 

@@ -8,15 +8,18 @@
 /* Whether a connection's first bytes are the client's preface. */
 enum http2_preface { HTTP2_NO, HTTP2_YES, HTTP2_INCOMPLETE };
 enum http2_preface http2_preface(const uint8_t *data, size_t n);
-/* Takes over the connection and its bytes so far; on failure it is closed. */
+/* Takes over the connection; on failure it is closed. */
 void http2_begin(struct http_conn *conn);
-void http2_read(struct http2 *h, const uint8_t *data, size_t n);
+/* Consumes a part of the connection's input. False: there is nothing to do. */
+bool http2_step(struct http2 *h);
+/* Sends what nghttp2 has to say. Not from its callbacks. */
+void http2_flush(struct http2 *h);
 /* Before the connection is closed: sends GOAWAY, if the socket accepts it at once. Not from a
  * handler. */
 void http2_leave(struct http2 *h);
 /* The connection is closed: tells the handlers of open requests. */
 void http2_abort(struct http2 *h);
-/* After http2_abort, outside of http2_read. May be NULL. */
+/* After http2_abort, outside of http2_step. May be NULL. */
 void http2_free(struct http2 *h);
 /* Owns the exchange and the reference to the body. */
 void http2_answer(struct http_exchange *ex, const struct http_answer *a);

@@ -54,6 +54,8 @@ struct http_conn {
     bool is_of_relay;       /* http_exempt_address has run */
     bool serves_credential; /* its last request had `credential`; with HTTP/2, any request */
     char *credential;       /* of http_admit_relay; NULL: none */
+    uint64_t busy_ns, step_began_ns; /* of its slice (conn.c) */
+    struct env_defer next_slice;     /* scheduled: its input waits */
     unsigned n_replies;
     size_t unsent;    /* bytes of a reply that were not given to the stream yet */
     uint64_t address; /* of http_budget_address; 0: not computed yet */
@@ -186,6 +188,8 @@ const char *http_reason(int status);
 void conn_refuse(struct http_conn *conn, int status, const char *text);
 /* Continues with the bytes already read. */
 void conn_run(struct http_conn *conn);
+/* Inside conn_run: true when the connection has used up its slice of time. */
+bool conn_slice_is_over(const struct http_conn *conn);
 void conn_close(struct http_conn *conn);
 void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status);
 /* Puts the connection into the queue of a timeout. */

@@ -3,9 +3,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define CHUNK_LINE_MAX    256
-#define CHUNK_TRAILER_MAX 4096
-#define CHUNK_DIGITS_MAX  12
+#define CHUNK_LINE_MAX      256
+#define CHUNK_TRAILER_MAX   4096
+#define CHUNK_DIGITS_MAX    12
+#define UPGRADE_OPTIONS_MAX 120 /* bytes; libwebsockets drops a client with a longer Connection */
 
 /* RFC 9110 section 5.6.2. */
 static bool is_token_char(unsigned char ch)
@@ -386,6 +387,10 @@ int http_request_parse(char *text, size_t n, struct http_head *ret_head, const c
         return bad(ret_why, hosts > 1 ? "more than one Host" : "no Host");
     }
     parse_connection(ret_head);
+    if (ret_head->upgrade &&
+        strlen(http_head_field(ret_head, "connection")) > UPGRADE_OPTIONS_MAX) {
+        return bad(ret_why, "Connection is too long for an upgrade");
+    }
     const char *expect = http_head_field(ret_head, "expect");
     ret_head->expect_continue =
         expect != NULL && ret_head->minor == 1 && strcasecmp(expect, "100-continue") == 0;

@@ -14,6 +14,8 @@ weir_test(http_time SOURCES http/test_time.c DEPS net base PKGS libuv
   LIBS -Wl,--wrap=env_timer_start)
 weir_test(http_limits SOURCES http/test_limits.c DEPS net base PKGS libuv)
 weir_test(http_relayed SOURCES http/test_relayed.c DEPS net base PKGS libuv)
+weir_test(http_slices SOURCES http/test_slices.c DEPS net base PKGS libuv)
+target_compile_definitions(test_http_slices PRIVATE HTTP_OVER_TLS)
 weir_test(http_file SOURCES http/test_file.c DEPS net base PKGS libuv)
 weir_test(tls SOURCES test_tls.c DEPS net base)
 weir_test(push_crypto SOURCES test_push_crypto.c DEPS net base PKGS libsodium openssl)
