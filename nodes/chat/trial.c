@@ -6,6 +6,7 @@
 
 #include "base/grow.h"
 #include "base/scheduler.h"
+#include "base/system/cpu_limit.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/common/gate/filter.h"
@@ -158,8 +159,9 @@ static void check(struct trial *t, const struct batch_record *record)
                  chat_text_valid(r->message->text);
     char *normal = valid ? words_normal(r->message->text) : NULL;
     char *unmasked = normal != NULL ? words_unmasked(normal) : NULL;
+    const struct cpu_limit limit = cpu_limit_start(t->conn->chat->env, FILTERS_NS_MAX);
     bool matches =
-        normal != NULL && filter_apply_both(t->filter, normal, unmasked) != FILTER_PASSES;
+        normal != NULL && filter_apply_both(t->filter, normal, unmasked, &limit) != FILTER_PASSES;
     free(unmasked);
     t->checked += normal != NULL;
     t->matched += matches;

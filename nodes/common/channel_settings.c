@@ -95,7 +95,11 @@ bool channel_setting_ready(const struct node *node, const struct channel_setting
 static bool copy_trimmed(const char *text, char out[SETTING_BYTES_MAX + 1])
 {
     size_t n = 0;
-    for (text += strspn(text, BLANKS); text[strspn(text, BLANKS)] != '\0'; text++) {
+    const char *end = text + strlen(text);
+    while (end > text && strchr(BLANKS, end[-1]) != NULL) {
+        end--;
+    }
+    for (text += strspn(text, BLANKS); text < end; text++) {
         if (n == SETTING_BYTES_MAX) {
             return false;
         }

@@ -82,7 +82,7 @@ static int check_content(const char *text, struct error *err)
 int shown_name_parse(const char *given, char ret_text[SHOWN_NAME_BYTES_MAX + 1], struct error *err)
 {
     char text[SHOWN_NAME_BYTES_MAX + 1] = "";
-    char *composed = (char *)utf8proc_NFC((const uint8_t *)given);
+    char *composed = words_composed(given, true);
     if (composed == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }

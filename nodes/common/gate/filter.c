@@ -4,20 +4,39 @@
 #include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <utf8proc.h>
 
 #include "base/bytes.h"
+#include "base/system/cpu_limit.h"
 #include "nodes/common/gate/words.h"
 #include "views/chat/room.h"
 
-#define HEAP_KIB_MAX 256
-#define SOURCE_MAX   8192
+#define HEAP_KIB_MAX   256
+#define SOURCE_MAX     8192
+#define ITEMS_PER_LOOK 32 /* of a pattern, between two looks at the clock */
+#define CODE_MAX       0x10ffff
+#define RANGES_MAX     1300000 /* code points: all of Unicode once, and some more */
+#define FIRST_EMOJI    0x1f000
 
 struct filter {
     char *word; /* may start or end with a star */
     pcre2_code *code;
     pcre2_match_context *limits;
     char *exceptions[CHAT_EXCEPTIONS_MAX + 1];
+    size_t n_normal;               /* exceptions are made normal at the first match */
+    const struct cpu_limit *limit; /* during a search; may be NULL */
+    unsigned n_items;
 };
+
+/* The limit on steps does not bound the time: one step can read the whole text. */
+static int before_item(pcre2_callout_block *block, void *data)
+{
+    struct filter *f = data;
+    (void)block;
+    bool is_late = ++f->n_items % ITEMS_PER_LOOK == 0 && cpu_limit_is_reached(f->limit);
+    return is_late ? PCRE2_ERROR_CALLOUT : 0;
+}
 
 /* Makes the letters outside ASCII normal. ASCII must stay: \D is not \d. */
 static void put_pattern(struct bytes *out, const char *pattern)
@@ -38,6 +57,52 @@ static void put_pattern(struct bytes *out, const char *pattern)
     }
 }
 
+/* Reads a character, which may be written as a number. */
+static uint32_t take_code(const char **pattern)
+{
+    static const struct {
+        const char *start;
+        int base;
+    } numbers[] = {{"\\x{", 16}, {"\\N{U+", 16}, {"\\o{", 8}};
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        size_t len = strlen(numbers[i].start);
+        if (strncmp(*pattern, numbers[i].start, len) == 0) {
+            char *end = NULL;
+            unsigned long code = strtoul(*pattern + len, &end, numbers[i].base);
+            *pattern = end + (*end == '}');
+            return (uint32_t)MIN(code, CODE_MAX);
+        }
+    }
+    utf8proc_int32_t code = 0;
+    utf8proc_ssize_t len = utf8proc_iterate((const uint8_t *)*pattern, -1, &code);
+    *pattern += MAX(len, 1);
+    return (uint32_t)MAX(code, 0);
+}
+
+/* PCRE2 looks up the other case of each character in a range, and can't be stopped meanwhile. This
+ * estimate knows no classes or quotes, so it does not believe a very high start. */
+static bool has_wide_ranges(const char *pattern)
+{
+    uint64_t covered = 0;
+    uint32_t before[2] = {0}; /* the last character, and the one before it */
+    while (*pattern != '\0') {
+        if (strncmp(pattern, "\\Q", 2) == 0 || strncmp(pattern, "\\E", 2) == 0) {
+            pattern += 2;
+            continue;
+        }
+        uint32_t code = take_code(&pattern);
+        uint32_t start = MIN(before[1], FIRST_EMOJI);
+        if (before[0] == '-' && code > start) {
+            covered += code - start;
+        }
+        if (before[0] != '-' || code != ' ') { /* (?xx) allows blanks in a range */
+            before[1] = before[0];
+            before[0] = code;
+        }
+    }
+    return covered > RANGES_MAX;
+}
+
 /* PCRE2 counts steps for each start position. So the search has one, and skips text by itself. */
 static int compile(struct filter *f, const char *pattern, struct error *err)
 {
@@ -47,15 +112,23 @@ static int compile(struct filter *f, const char *pattern, struct error *err)
     PCRE2_UCHAR reason[160];
     PCRE2_SIZE at = 0;
     int code = 0;
-    pcre2_code *alone =
-        pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED, options, &code, &at, NULL);
     bytes_init(&source, SOURCE_MAX);
     bytes_printf(&source, ".*?(?:");
     put_pattern(&source, pattern);
     bytes_printf(&source, "\\E)");
+    bytes_put_u8(&source, 0);
+    if (has_wide_ranges(pattern) ||
+        (bytes_error(&source) == 0 && has_wide_ranges((const char *)source.data))) {
+        bytes_close(&source);
+        return error_set(err, WEIR_EINVAL, "the ranges of this pattern cover too many characters");
+    }
+    pcre2_code *alone = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
+                                      options & ~PCRE2_CASELESS, &code, &at, NULL);
     f->limits = bytes_error(&source) == 0 ? pcre2_match_context_create(NULL) : NULL;
     if (alone != NULL && f->limits != NULL) {
-        f->code = pcre2_compile(source.data, source.len, options, &code, &at, NULL);
+        f->code = pcre2_compile(source.data, source.len - 1, options | PCRE2_AUTO_CALLOUT, &code,
+                                &at, NULL);
+        (void)pcre2_set_callout(f->limits, before_item, f);
         (void)pcre2_set_match_limit(f->limits, FILTER_STEPS_MAX);
         (void)pcre2_set_heap_limit(f->limits, HEAP_KIB_MAX);
     }
@@ -73,7 +146,7 @@ int filter_new(const Weir__ChatFilter *m, struct filter **ret_filter, struct err
     struct filter *f = calloc(1, sizeof(*f));
     int rc = f == NULL ? WEIR_ENOMEM : 0;
     for (size_t i = 0; rc == 0 && i < m->n_exceptions; i++) {
-        rc = (f->exceptions[i] = words_normal(m->exceptions[i])) == NULL ? WEIR_ENOMEM : 0;
+        rc = (f->exceptions[i] = strdup(m->exceptions[i])) == NULL ? WEIR_ENOMEM : 0;
     }
     if (rc == 0 && m->regex) {
         rc = compile(f, m->pattern, err);
@@ -136,13 +209,26 @@ static enum filter_result search(const struct filter *f, const char *text)
     return rc >= 0 ? FILTER_MATCHES : rc == PCRE2_ERROR_NOMATCH ? FILTER_PASSES : FILTER_UNDECIDED;
 }
 
+static bool make_exceptions_normal(struct filter *f)
+{
+    for (; f->exceptions[f->n_normal] != NULL; f->n_normal++) {
+        char *normal = words_normal(f->exceptions[f->n_normal]);
+        if (normal == NULL) {
+            return false;
+        }
+        free(f->exceptions[f->n_normal]);
+        f->exceptions[f->n_normal] = normal;
+    }
+    return true;
+}
+
 enum filter_result filter_apply(struct filter *f, const char *normal)
 {
     enum filter_result result = search(f, normal);
     if (result != FILTER_MATCHES || f->exceptions[0] == NULL) {
         return result;
     }
-    char *rest = strdup(normal);
+    char *rest = make_exceptions_normal(f) ? strdup(normal) : NULL;
     for (size_t i = 0; rest != NULL && f->exceptions[i] != NULL; i++) {
         size_t n = strlen(f->exceptions[i]);
         for (const char *p = normal; n > 0 && (p = strstr(p, f->exceptions[i])) != NULL; p += n) {
@@ -154,8 +240,14 @@ enum filter_result filter_apply(struct filter *f, const char *normal)
     return result;
 }
 
-enum filter_result filter_apply_both(struct filter *f, const char *normal, const char *unmasked)
+enum filter_result filter_apply_both(struct filter *f, const char *normal, const char *unmasked,
+                                     const struct cpu_limit *limit)
 {
+    f->limit = limit;
     enum filter_result result = filter_apply(f, normal);
-    return result == FILTER_PASSES && unmasked != NULL ? filter_apply(f, unmasked) : result;
+    if (result == FILTER_PASSES && unmasked != NULL) {
+        result = filter_apply(f, unmasked);
+    }
+    f->limit = NULL;
+    return result;
 }

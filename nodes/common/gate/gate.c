@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/cpu_limit.h"
 #include "base/text/strbuf.h"
 #include "nodes/common/gate/text.h"
 #include "nodes/common/gate/words.h"
@@ -12,7 +13,7 @@
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
 
-#define FILTERS_NS_MAX 20000000 /* for one text; it needs a review after that */
+#define FREE_NS 500000 /* of word filters, before the sender is charged for the time */
 
 __attribute__((format(printf, 3, 4))) static void refuse(struct gate_answer *answer,
                                                          enum verdict verdict, const char *fmt, ...)
@@ -46,16 +47,11 @@ int gate_policy_load(struct views *views, const char *room, struct gate_policy *
         return rc;
     }
     p->filters = calloc(p->stored->n_entries + 1, sizeof(void *));
-    rc = p->filters == NULL ? WEIR_ENOMEM : 0;
-    for (size_t i = 0; rc == 0 && i < p->stored->n_entries; i++) {
-        const Weir__ChatRecord *r = p->stored->entries[i];
-        rc = r->body_case == CHAT_BODY(FILTER) ? filter_new(r->filter, &p->filters[i], NULL) : 0;
-        rc = rc == WEIR_EINVAL ? 0 : rc; /* another version of PCRE2 may have accepted it */
-    }
-    if (rc != 0) {
+    if (p->filters == NULL) {
         gate_policy_close(p);
+        return WEIR_ENOMEM;
     }
-    return rc;
+    return 0;
 }
 
 bool gate_is_on_ban_list(const struct gate_request *r, const char *list)
@@ -77,6 +73,22 @@ static void check_shared_ban(const struct gate_request *r, const char *list,
     }
 }
 
+/* Compiling a filter counts for the limit too. */
+static enum filter_result apply_entry(const struct gate_policy *p, size_t i, const char *normal,
+                                      const char *unmasked, const struct cpu_limit *limit)
+{
+    if (cpu_limit_is_reached(limit)) {
+        return FILTER_UNDECIDED;
+    }
+    if (p->filters[i] == NULL) {
+        int rc = filter_new(p->stored->entries[i]->filter, &p->filters[i], NULL);
+        if (rc != 0) { /* another version of PCRE2 may have accepted the pattern */
+            return rc == WEIR_EINVAL ? FILTER_PASSES : FILTER_UNDECIDED;
+        }
+    }
+    return filter_apply_both(p->filters[i], normal, unmasked, limit);
+}
+
 void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
                  enum account_role role, const char *normal, struct gate_answer *answer)
 {
@@ -84,19 +96,17 @@ void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
         return;
     }
     uint64_t began_ns = env_now_ns(r->env);
+    const struct cpu_limit limit = cpu_limit_start(r->env, FILTERS_NS_MAX);
     char *unmasked = words_unmasked(normal);
     for (size_t i = 0; answer->verdict == VERDICT_OK && i < policy->stored->n_entries; i++) {
         const Weir__ChatRecord *e = policy->stored->entries[i];
         if (e->body_case == CHAT_BODY(BAN_LIST) && role < ACCOUNT_VIP) {
             check_shared_ban(r, e->ban_list->channel, answer);
         }
-        if (policy->filters[i] == NULL || normal[0] == '\0') {
+        if (e->body_case != CHAT_BODY(FILTER) || normal[0] == '\0') {
             continue;
         }
-        bool late = e->filter->regex && answer->used_patterns &&
-                    env_now_ns(r->env) - began_ns > FILTERS_NS_MAX;
-        enum filter_result result =
-            late ? FILTER_UNDECIDED : filter_apply_both(policy->filters[i], normal, unmasked);
+        enum filter_result result = apply_entry(policy, i, normal, unmasked, &limit);
         answer->used_patterns |= e->filter->regex != 0;
         if (result == FILTER_MATCHES && strcmp(e->filter->action, "block") == 0) {
             refuse(answer, VERDICT_FILTERED, "a filter of %s does not allow this text", r->channel);
@@ -104,6 +114,7 @@ void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
             answer->held_by = e->filter->pattern;
         }
     }
+    answer->used_patterns |= env_now_ns(r->env) - began_ns > FREE_NS;
     free(unmasked);
 }
 

@@ -15,7 +15,7 @@
 /* A room's filters, ban lists and emotes. Zeroed: not loaded. */
 struct gate_policy {
     Weir__ChatPolicy *stored;
-    struct filter **filters; /* for each entry; NULL: it is none */
+    struct filter **filters; /* for each entry; NULL until a text needs it */
 };
 int gate_policy_load(struct views *views, const char *room, struct gate_policy *policy);
 void gate_policy_close(struct gate_policy *policy);

@@ -6,6 +6,7 @@
 #include <utf8proc.h>
 
 #include "base/bytes.h"
+#include "nodes/common/gate/unicode.h"
 
 #define DIGITS   "0123456789"
 #define LETTERS  "abcdefghijklmnopqrstuvwxyz"
@@ -48,12 +49,9 @@ static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
 
 static char *fold_unicode(const char *text)
 {
-    utf8proc_uint8_t *out = NULL;
-    (void)utf8proc_map_custom((const uint8_t *)text, 0, &out,
-                              UTF8PROC_NULLTERM | UTF8PROC_STABLE | UTF8PROC_COMPOSE |
-                                  UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE,
-                              plain_form, NULL);
-    return (char *)out;
+    const utf8proc_option_t options =
+        UTF8PROC_STABLE | UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE;
+    return unicode_map(text, options, plain_form);
 }
 
 char *words_normal(const char *text)
@@ -78,7 +76,8 @@ char *words_normal(const char *text)
 
 char *words_composed(const char *text, bool composed)
 {
-    return (char *)(composed ? utf8proc_NFC : utf8proc_NFD)((const uint8_t *)text);
+    utf8proc_option_t form = composed ? UTF8PROC_COMPOSE : UTF8PROC_DECOMPOSE;
+    return unicode_map(text, UTF8PROC_STABLE | form, NULL);
 }
 
 void words_trim_end(char *text)

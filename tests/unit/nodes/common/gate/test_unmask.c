@@ -18,7 +18,7 @@ static bool matches(const char *pattern, const char *text)
     m.pattern = message_text(pattern);
     assert_int_equal(filter_new(&m, &filter, NULL), 0);
     char *normal = words_normal(text), *unmasked = words_unmasked(normal);
-    enum filter_result result = filter_apply_both(filter, normal, unmasked);
+    enum filter_result result = filter_apply_both(filter, normal, unmasked, NULL);
     free(unmasked);
     free(normal);
     filter_free(filter);

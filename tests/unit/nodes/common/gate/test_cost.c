@@ -1,0 +1,131 @@
+/* Texts and filters that are made to cost time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <uv.h>
+
+#include "base/bytes.h"
+#include "base/env_uv.h"
+#include "base/system/cpu_limit.h"
+#include "nodes/common/gate/filter.h"
+#include "nodes/common/gate/unicode.h"
+#include "nodes/common/gate/words.h"
+
+#define ABOVE "\u0301"
+#define BELOW "\u0316"
+
+/* Stored password hashes depend on it. */
+static void unicode_map__equals_the_library(void **state)
+{
+    static const char *const pieces[] = {"",       "A",      "ß",      "ệ",      ABOVE,
+                                         BELOW,    "\u0300", "\u0344", "\u0345", "\u00ad",
+                                         "\u0f73", "\u1100", "\u1161", "한",     "\ufdfa"};
+    static const utf8proc_option_t forms[] = {UTF8PROC_COMPOSE, UTF8PROC_DECOMPOSE,
+                                              UTF8PROC_COMPOSE | UTF8PROC_COMPAT |
+                                                  UTF8PROC_CASEFOLD | UTF8PROC_IGNORE};
+    const size_t n = sizeof(pieces) / sizeof(pieces[0]);
+    (void)state;
+    for (size_t i = 0; i < 3 * n * n * n * n; i++) {
+        char text[32] = "";
+        char *end = text;
+        for (size_t rest = i / 3; rest > 0; rest /= n) {
+            end = stpcpy(end, pieces[rest % n]);
+        }
+        const utf8proc_option_t options = forms[i % 3] | UTF8PROC_STABLE;
+        uint8_t *expected = NULL;
+        assert_true(utf8proc_map((uint8_t *)text, end - text, &expected, options) >= 0);
+        char *got = unicode_map(text, options, NULL);
+        assert_string_equal(got, (char *)expected);
+        free(got);
+        free(expected);
+    }
+    assert_null(unicode_map("a\xe2\x82", UTF8PROC_COMPOSE, NULL));
+}
+
+static char *runs_of(const char *first, const char *second, size_t n)
+{
+    struct bytes text;
+    bytes_init(&text, 8 * n);
+    for (size_t i = 0; i < 2 * n; i++) {
+        const char *piece = i < n ? first : second;
+        bytes_put(&text, piece, strlen(piece));
+    }
+    bytes_put_u8(&text, 0);
+    return (char *)text.data;
+}
+
+/* The library would need about an hour. */
+static void marks__are_ordered_however_many(void **state)
+{
+    char *text = runs_of(ABOVE, BELOW, 400000);
+    char *expected = runs_of(BELOW, ABOVE, 400000);
+    char *got = words_composed(text, true);
+    (void)state;
+    assert_int_equal(strcmp(got, expected), 0);
+    free(got);
+    free(expected);
+    free(text);
+}
+
+static void pattern__stops_inside_a_search_when_its_time_is_over(void **state)
+{
+    char pattern[] = "[ab]c?[0-9]";
+    Weir__ChatFilter m = {0};
+    struct filter *filter = NULL;
+    struct env *env = NULL;
+    uv_loop_t loop;
+    (void)state;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    assert_int_equal(env_uv_new(&loop, &env, NULL), 0);
+    m.pattern = pattern;
+    m.regex = true;
+    assert_int_equal(filter_new(&m, &filter, NULL), 0);
+    char *text = runs_of("a", "b", 100);
+
+    struct cpu_limit limit = cpu_limit_start(env, 0);
+    assert_int_equal(filter_apply_both(filter, text, NULL, &limit), FILTER_UNDECIDED);
+    limit.cpu_end_ns = UINT64_MAX; /* as if other processes had used the time */
+    assert_int_equal(filter_apply_both(filter, text, NULL, &limit), FILTER_PASSES);
+
+    free(text);
+    filter_free(filter);
+    env_uv_free(env);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
+static void pattern__may_cover_unicode_only_once(void **state)
+{
+    static struct {
+        char pattern[64];
+        int result;
+    } rows[] = {
+        {"[\\x{80}-\\x{10ffff}][😀-🙏][🌀-🗿][🚀-🛅]", 0},
+        {"[a-\\x{10ffff}b-\\o{4177777}]", WEIR_EINVAL},
+        {"(?xx)[a- \\E\\N{U+10ffff}b-\U0010fffd]", WEIR_EINVAL},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        Weir__ChatFilter m = {0};
+        struct filter *filter = NULL;
+        m.pattern = rows[i].pattern;
+        m.regex = true;
+        assert_int_equal(filter_new(&m, &filter, NULL), rows[i].result);
+        filter_free(filter);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(unicode_map__equals_the_library),
+        cmocka_unit_test(marks__are_ordered_however_many),
+        cmocka_unit_test(pattern__stops_inside_a_search_when_its_time_is_over),
+        cmocka_unit_test(pattern__may_cover_unicode_only_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
