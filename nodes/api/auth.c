@@ -9,6 +9,7 @@
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/shared_bans.h"
+#include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
 #include "nodes/common/pass.h"
 #include "nodes/common/relays/relays.h"
@@ -137,7 +138,7 @@ static void run_endpoint(struct api_request *req)
     }
     req->state = NULL;
     API_STEPS(req, check_channel_state, channel_require_watcher, api_limit_endpoint,
-              shared_bans_ask, run_first_step);
+              shared_bans_ask, staff_check_reason, run_first_step);
     if (strcmp(e->method, "GET") != 0) {
         API_STEPS(req, api_await_rules);
     }

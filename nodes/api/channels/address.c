@@ -94,7 +94,6 @@ static void put_address(struct api_request *req)
     if (!name_valid(address)) {
         api_error(req, 400, "name", "address: 2 to 25 of a-z, 0-9 and _ were expected");
     }
-    staff_check_reason(req);
     if (!api_require_rules(req, VIEW_PRIVATE, "", ADDRESS_RULES)) {
         return;
     }

@@ -154,7 +154,6 @@ static void erase_trashed(struct api_request *req)
 /* Another node may have changed the trash a moment ago. */
 static void post_restore(struct api_request *req)
 {
-    staff_check_reason(req);
     API_STEPS(req, restore);
     api_catch_up(req, VIEW_ACCOUNTS, req->name);
 }

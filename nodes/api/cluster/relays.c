@@ -68,7 +68,6 @@ static void finish_trust(struct api_request *req)
 
 static void set_trust(struct api_request *req)
 {
-    staff_check_reason(req);
     if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_10)) {
         API_STEPS(req, finish_trust);
         submit_trust(req, req->id, grants_trust(req));
@@ -282,7 +281,6 @@ static void post_relay(struct api_request *req)
     parse_name(req, "upstream_region", "", a->upstream_region);
     parse_url(req, a);
     a->is_trusted = api_flag(req, "trusted", false);
-    staff_check_reason(req);
     if (a->region[0] != '\0' && strcmp(a->region, a->upstream_region) == 0) {
         api_error(req, 400, "malformed", "upstream_region: a region can't fetch from itself");
     }
@@ -307,7 +305,6 @@ static void delete_relay(struct api_request *req)
 {
     Weir__RelayRevoke m = WEIR__RELAY_REVOKE__INIT;
     m.name = req->id;
-    staff_check_reason(req);
     if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9)) {
         API_STEPS(req, finish_revocation);
         api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,

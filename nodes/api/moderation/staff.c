@@ -29,17 +29,24 @@ static char *reason_of(struct api_request *req)
     return reason;
 }
 
+static bool acts_as_staff(const struct api_request *req)
+{
+    return req->who.role >= ACCOUNT_STAFF && req->who.channel_role < ACCOUNT_EDITOR &&
+           req->endpoint->right != API_USER;
+}
+
 void staff_check_reason(struct api_request *req)
 {
-    (void)reason_of(req);
+    if (acts_as_staff(req) && api_has(req, "reason")) {
+        (void)reason_of(req);
+    }
 }
 
 void staff_record(struct api_request *req, const char *action, const char *user,
                   const char *channel, const char *target)
 {
     Weir__StaffAction m = WEIR__STAFF_ACTION__INIT;
-    if (req->who.role < ACCOUNT_STAFF || req->who.channel_role >= ACCOUNT_EDITOR ||
-        req->endpoint->right == API_USER) {
+    if (!acts_as_staff(req)) {
         return;
     }
     m.action = message_text(action);

@@ -8,7 +8,7 @@
  * role in the channel. Call it once the request is known to be valid. Unused texts are "". */
 void staff_record(struct api_request *req, const char *action, const char *user,
                   const char *channel, const char *target);
-/* For an action that is recorded after its change: answers a malformed `reason` before it. */
+/* A step before every endpoint. A `reason` refused later would leave a change unrecorded. */
 void staff_check_reason(struct api_request *req);
 
 #endif

@@ -55,7 +55,6 @@ static void submit(struct api_request *req, Weir__BroadcastTrash *m, uint64_t ac
     m->broadcast_id = node_id_parse(req->id);
     m->by = api_author(req);
     m->by_staff = is_of_staff(req);
-    staff_check_reason(req);
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9);
     api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, accepted);
 }
@@ -158,7 +157,6 @@ static void erase(struct api_request *req)
 
 static void delete_trashed(struct api_request *req)
 {
-    staff_check_reason(req);
     API_STEPS(req, erase);
     api_catch_up(req, VIEW_LIFECYCLE, req->name);
 }
