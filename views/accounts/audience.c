@@ -332,7 +332,8 @@ int accounts_live_audience(struct views *views, const char *channel, struct acco
     struct account_audience of_channel;
     struct fold_txn *txn = NULL;
     int rc = accounts_audience(views, channel, &of_channel);
-    rc = rc == 0 ? read_begin(views, channel, &txn) : rc;
+    const char *scope = name_valid(channel) ? channel : "";
+    rc = rc == 0 ? read_begin(views, scope, &txn) : rc;
     if (rc == 0) {
         rc = live_audience_get(txn, &of_channel, ret);
         views_read_end(txn);

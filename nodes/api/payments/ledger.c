@@ -538,6 +538,11 @@ static void entries_end(struct api_list *l)
 static void get_entries(struct api_request *req)
 {
     uint32_t partition = (uint32_t)api_query_number(req, "partition", 0, UINT32_MAX);
+    uint32_t n_partitions = views_partitions(req->views, VIEW_LEDGER); /* 0: not known yet */
+    if (n_partitions > 0 && partition >= n_partitions) {
+        api_error(req, 404, "not_found", "partition: the ledger has %u", n_partitions);
+        return;
+    }
     if (api_hand_to_partition(req, &home_entries, partition)) {
         return;
     }

@@ -75,13 +75,21 @@ bool forward_has_login(const struct http_exchange *ex)
            (cookies != NULL && strstr(cookies, NODE_COOKIE "=") != NULL);
 }
 
+static const char *error_code_of(int status)
+{
+    if (status == 431) {
+        return "too_big";
+    }
+    return status == 404 ? "not_found" : "unavailable";
+}
+
 void forward_refuse(struct http_exchange *ex, int status, const char *message)
 {
     char text[REFUSAL_MAX];
     bool is_json = strncmp(http_path(ex), "/api/", strlen("/api/")) == 0;
     if (is_json) {
         (void)snprintf(text, sizeof(text), "{\"error\":\"%s\",\"message\":\"%s\"}",
-                       status == 404 ? "not_found" : "unavailable", message);
+                       error_code_of(status), message);
     } else {
         (void)snprintf(text, sizeof(text), "%s\n", message);
     }
@@ -410,8 +418,9 @@ static int request_send(struct request *r)
         r->outbound = outbound_start(f->outbounds, &request, upgrades ? &upgrading : &plain, r);
     }
     http_body_unref(request.body);
+    int failure = bytes_error(&headers) != 0 ? bytes_error(&headers) : WEIR_ENOMEM;
     bytes_close(&headers);
-    return r->outbound != NULL ? 0 : WEIR_ENOMEM;
+    return r->outbound != NULL ? 0 : failure;
 }
 
 void forward(struct forwarder *f, struct http_exchange *ex)
@@ -438,6 +447,10 @@ void forward(struct forwarder *f, struct http_exchange *ex)
     bytes_init(&r->body, WHOLE_MAX);
     list_push_back(&f->requests, &r->link);
     int rc = request_send(r);
+    if (rc == WEIR_ETOOBIG) {
+        forward_refuse(request_free(r), 431, "the head of this request is too long to pass it on");
+        return;
+    }
     if (rc != 0) {
         request_fail(r, rc);
         return;
