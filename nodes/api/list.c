@@ -4,8 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SLICE_ITEMS 64 /* half a millisecond */
-#define LISTS_MAX   64 /* being made */
+#include "nodes/api/slices.h"
+
+#define SLICE_ITEMS 64  /* half a millisecond */
+#define ITEM_BYTES  512 /* a larger one counts as several */
+#define LISTS_MAX   64  /* being made */
 #define BYTES_MAX   (256u << 20)
 #define PIECE_BYTES 16384 /* compressed at once */
 
@@ -42,10 +45,11 @@ int api_list_add(struct api_list *l, json_t *item, const char *cursor)
     if (l->n++ > 0) {
         bytes_put_u8(&l->out, ',');
     }
-    bytes_put(&l->out, text + member, strlen(text) - 2 * member); /* without its braces */
+    size_t len = strlen(text);
+    bytes_put(&l->out, text + member, len - 2 * member); /* without its braces */
     free(text);
     (void)snprintf(l->cursor, sizeof(l->cursor), "%s", cursor);
-    return api_list_spend(l, 1) ? 1 : bytes_error(&l->out);
+    return api_list_spend(l, 1 + (unsigned)(len / ITEM_BYTES)) ? 1 : bytes_error(&l->out);
 }
 
 static void send_body(struct api_list *l, struct http_body *body)
@@ -159,7 +163,6 @@ static void release_list(void *list)
     struct api_list *l = list;
     struct api_lists *lists = l->req->api->lists;
     struct list waiting;
-    lists->n_running--;
     bytes_close(&l->out);
     for (unsigned i = 0; i < l->n_pieces; i++) {
         free(l->pieces[i].data);
@@ -173,6 +176,22 @@ static void release_list(void *list)
     while (!list_empty(&waiting)) {
         api_resume(list_entry(list_pop(&waiting), struct api_list, link)->req);
     }
+}
+
+static void end_slices(void *data)
+{
+    struct api_lists *lists = data;
+    lists->n_running--;
+}
+
+bool api_begin_slices(struct api_request *req)
+{
+    struct api_lists *lists = req->api->lists;
+    if (!api_check(req, lists->n_running < LISTS_MAX ? 0 : WEIR_EBUSY, "long answers")) {
+        return false;
+    }
+    lists->n_running++;
+    return api_own(req, lists, end_slices) != NULL;
 }
 
 static void begin(struct api_request *req)
@@ -190,10 +209,9 @@ static void begin(struct api_request *req)
         }
         return;
     }
-    if (!api_check(req, lists->n_running < LISTS_MAX ? 0 : WEIR_EBUSY, l->what)) {
+    if (!api_begin_slices(req)) {
         return;
     }
-    lists->n_running++;
     if (l->shared) {
         lists->maker = l;
         l->version = lists->version;

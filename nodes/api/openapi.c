@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/accounts/pass_rules.h"
-#include "nodes/api/request.h"
+#include "nodes/api/slices.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/site_settings.h"
 
@@ -156,17 +156,44 @@ static void put_endpoint(const struct endpoint *e, json_t *paths)
     bytes_close(&path);
 }
 
-static void get_openapi(struct api_request *req)
+struct description {
+    json_t *paths;
+    size_t n_done; /* rows */
+};
+
+/* The rows of all roles are numbered from 0. NULL: behind the last. */
+static const struct endpoint *row_at(const struct node *node, size_t number)
 {
-    json_t *paths = json_object();
-    for (const struct role *const *role = req->node->described; *role != NULL; role++) {
+    for (const struct role *const *role = node->described; *role != NULL; role++) {
         ENDPOINT_FOREACH(e, (*role)->endpoints)
         {
-            if (strncmp(e->path, "/internal/", strlen("/internal/")) != 0) {
-                put_endpoint(e, paths);
+            if (number-- == 0) {
+                return e;
             }
         }
     }
+    return NULL;
+}
+
+static bool describe_next(struct api_request *req)
+{
+    struct description *d = req->state;
+    const struct endpoint *e = row_at(req->node, d->n_done++);
+    if (e != NULL && strncmp(e->path, "/internal/", strlen("/internal/")) != 0) {
+        put_endpoint(e, d->paths);
+    }
+    return e != NULL;
+}
+
+static void describe_rows(struct api_request *req)
+{
+    api_in_slices(req, describe_rows, describe_next);
+}
+
+static void reply_description(struct api_request *req)
+{
+    const struct description *d = req->state;
+    json_t *paths = json_incref(d->paths);
     json_t *error = json_pack("{s:s, s:{s:{}, s:{s:{s:s, s:{s:{s:s}, s:{s:s}}}}}}", "description",
                               "the reason, for programs and for people", "content", "text/plain",
                               "application/json", "schema", "type", "object", "properties", "error",
@@ -175,10 +202,20 @@ static void get_openapi(struct api_request *req)
         json_pack("{s:{s:s, s:s, s:s}, s:{s:s, s:s, s:s}, s:{s:s, s:s}}", "secret", "type",
                   "apiKey", "in", "header", "name", "X-Weir-Secret", "session", "type", "apiKey",
                   "in", "cookie", "name", NODE_COOKIE, "token", "type", "http", "scheme", "bearer");
-    api_reply(req, 200,
-              json_pack("{s:s, s:{s:s, s:s}, s:o, s:{s:o, s:{s:o}}}", "openapi", "3.1.0", "info",
-                        "title", "Weir", "version", "1", "paths", paths, "components",
-                        "securitySchemes", schemes, "responses", "Error", error));
+    api_reply_large(req,
+                    json_pack("{s:s, s:{s:s, s:s}, s:o, s:{s:o, s:{s:o}}}", "openapi", "3.1.0",
+                              "info", "title", "Weir", "version", "1", "paths", paths, "components",
+                              "securitySchemes", schemes, "responses", "Error", error),
+                    "");
+}
+
+static void get_openapi(struct api_request *req)
+{
+    struct description *d = api_state(req, sizeof(*d));
+    if (d != NULL && api_begin_slices(req)) {
+        d->paths = api_own_json(req, json_object());
+        API_STEPS(req, describe_rows, reply_description);
+    }
 }
 
 const struct endpoint api_openapi[] = {

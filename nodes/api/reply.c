@@ -7,7 +7,7 @@
 #include "base/text/strbuf.h"
 #include "base/text/utf8.h"
 #include "config/redact.h"
-#include "nodes/api/request.h"
+#include "nodes/api/slices.h"
 
 #define HEADERS_MAX 16384
 #define READABLE    "Access-Control-Allow-Origin: *\r\n"
@@ -39,6 +39,18 @@ static enum api_outcome outcome_of(int status)
     return status >= 400 ? API_REFUSED : API_SUCCEEDED;
 }
 
+static void respond(struct http_exchange *ex, int status, struct http_body *body,
+                    const char *access, const char *headers)
+{
+    char all[HEADERS_MAX];
+    if (body == NULL) {
+        http_respond_json(ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
+        return;
+    }
+    (void)snprintf(all, sizeof(all), "Cache-Control: no-store\r\n%s%s", access, headers);
+    http_respond(ex, status, "application/json", all, body);
+}
+
 static void reply(struct api_request *req, int status, json_t *json, const char *access,
                   const char *headers)
 {
@@ -50,18 +62,12 @@ static void reply(struct api_request *req, int status, json_t *json, const char 
     api_count(req, outcome_of(status));
     struct http_exchange *ex = api_take_exchange(req);
     char *text = ex != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
-    char all[HEADERS_MAX];
     json_decref(json);
     if (ex == NULL) {
         return;
     }
     struct http_body *body = text == NULL ? NULL : http_body_new((uint8_t *)text, strlen(text));
-    if (body == NULL) {
-        http_respond_json(ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
-        return;
-    }
-    (void)snprintf(all, sizeof(all), "Cache-Control: no-store\r\n%s%s", access, headers);
-    http_respond(ex, status, "application/json", all, body);
+    respond(ex, status, body, access, headers);
 }
 
 void api_reply_with(struct api_request *req, int status, json_t *json, const char *headers)
@@ -73,6 +79,18 @@ void api_reply(struct api_request *req, int status, json_t *json)
 {
     /* A page whose node fails asks another one, which is another origin. */
     reply(req, status, json, READABLE, "");
+}
+
+void api_reply_body(struct api_request *req, struct http_body *body, const char *headers)
+{
+    bool is_readable =
+        req->endpoint->right == API_ANYONE || api_header(req, "authorization") != NULL;
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex == NULL) {
+        http_body_unref(body);
+        return;
+    }
+    respond(ex, 200, body, is_readable ? READABLE : "", headers);
 }
 
 void api_reply_query(struct api_request *req, int rc, const char *what, json_t *json)

@@ -229,7 +229,9 @@ static size_t body_max(const struct endpoint *e)
     if (e->takes[0] != '(') {
         return ENDPOINT_BODY_MAX;
     }
-    return e->right == API_ANYONE ? ENDPOINT_WEBHOOK_MAX : ENDPOINT_FILE_MAX;
+    /* Another process reads pictures. All other files are parsed on the loop. */
+    bool is_picture = e->right != API_ANYONE && strstr(e->takes, "(picture)") != NULL;
+    return is_picture ? ENDPOINT_FILE_MAX : ENDPOINT_WEBHOOK_MAX;
 }
 
 static int add_route(const struct node *node, struct route *route, struct error *err)

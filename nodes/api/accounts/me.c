@@ -6,6 +6,7 @@
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/slices.h"
 #include "nodes/common/shown_name.h"
 
 /* The staff's reasons, by channel. */
@@ -51,14 +52,14 @@ static void get_me(struct api_request *req)
 
 static void reply_export(struct api_request *req)
 {
-    api_reply_with(req, 200, json_incref(req->state),
-                   "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
+    api_reply_large(req, json_incref(req->state),
+                    "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
 }
 
 static void get_export(struct api_request *req)
 {
     uint64_t began_ns = env_now_ns(req->node->env);
-    if (!api_find_self(req) || !api_within_budget(req)) {
+    if (!api_find_self(req) || !api_within_budget(req) || !api_begin_slices(req)) {
         return;
     }
     req->state = api_own_json(req, profile_json(req));

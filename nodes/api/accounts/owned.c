@@ -5,6 +5,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/slices.h"
 #include "views/chat/erasure.h"
 #include "views/migrate.h"
 
@@ -21,17 +22,23 @@ struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
     json_t *channels;             /* that are left */
     json_t *answer;               /* of an export */
-    bool erases, with_user;
+    bool erases, with_user, asks_homes;
     bool has_task; /* that finishes the deletion */
 };
+
+static void export_row(struct api_request *req, const struct owned_kind *row, json_t *answer)
+{
+    if (row->export != NULL && json_object_set_new(answer, row->name, row->export(req)) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, row->name);
+    }
+}
 
 static void export_rows(struct api_request *req, const struct owned_kind *row, json_t *answer,
                         bool in_channels)
 {
     for (; row->name != NULL; row++) {
-        if (row->export != NULL && row->is_in_channels == in_channels &&
-            json_object_set_new(answer, row->name, row->export(req)) != 0) {
-            (void)api_check(req, WEIR_ENOMEM, row->name);
+        if (row->is_in_channels == in_channels) {
+            export_row(req, row, answer);
         }
     }
 }
@@ -96,34 +103,53 @@ static void ask_all_partitions(struct api_request *req)
     (void)api_ask_partitions(req, &home_export_user);
 }
 
-/* Bans and clips have no index across partitions, so each export costs all homes some work. */
-static void export_from_homes(struct api_request *req, json_t *channels, json_t *answer)
+/* --- The export of what this node has --- */
+
+/* One row of the user's table, or of that of the channel req->name. */
+static bool export_next(struct api_request *req)
 {
-    req->owned = api_alloc(req, sizeof(*req->owned));
-    if (req->owned != NULL) {
-        *req->owned = (struct owned_walk){.channels = channels, .answer = answer};
-        API_STEPS(req, ask_all_partitions, join_partitions, ask_next_channel);
-        api_limit_rate(req, LIMIT_EXPORTS, req->user.name, NULL);
+    struct owned_walk *w = req->owned;
+    json_t *all = json_object_get(w->answer, "channel_data");
+    if (w->row->name == NULL) {
+        if (w->asks_homes || !take_channel(req, w)) {
+            return false;
+        }
+        w->row = owned_by_channel;
+        w->with_user = false;
+        (void)json_object_set_new(all, req->name, json_object());
     }
+    const struct owned_kind *row = w->row++;
+    if (!row->is_in_channels || !w->asks_homes) {
+        export_row(req, row, w->with_user ? w->answer : json_object_get(all, req->name));
+    }
+    return true;
+}
+
+static void export_here(struct api_request *req)
+{
+    api_in_slices(req, export_here, export_next);
 }
 
 void owned_export(struct api_request *req, json_t *answer)
 {
-    json_t *channels = api_own_json(req, json_array()), *all = api_own_json(req, json_object());
-    export_rows(req, owned_by_user, answer, false);
-    channels_owned(req, channels);
-    (void)json_object_set(answer, "channel_data", all);
-    if (api_is_divided(req)) {
-        export_from_homes(req, channels, answer);
+    req->owned = api_alloc(req, sizeof(*req->owned));
+    if (req->owned == NULL) {
         return;
     }
-    export_rows(req, owned_by_user, answer, true);
-    for (size_t i = 0; i < json_array_size(channels); i++) {
-        json_t *data = json_object();
-        api_name_parse(json_string_value(json_array_get(channels, i)), req->name);
-        export_rows(req, owned_by_channel, data, false);
-        (void)json_object_set_new(all, req->name, data);
+    *req->owned = (struct owned_walk){.row = owned_by_user,
+                                      .channels = api_own_json(req, json_array()),
+                                      .answer = answer,
+                                      .with_user = true,
+                                      .asks_homes = api_is_divided(req)};
+    channels_owned(req, req->owned->channels);
+    (void)json_object_set_new(answer, "channel_data", json_object());
+    if (!req->owned->asks_homes) {
+        API_STEPS(req, export_here);
+        return;
     }
+    /* Bans and clips have no index across partitions, so each export costs all homes some work. */
+    API_STEPS(req, export_here, ask_all_partitions, join_partitions, ask_next_channel);
+    api_limit_rate(req, LIMIT_EXPORTS, req->user.name, NULL);
 }
 
 /* --- Erasing and suspending --- */

@@ -4,6 +4,7 @@
 #define TIMEOUT_US                                                                                 \
     5000000 /* the process ends itself within its limits; this is for one that hangs */
 #define EXIT_TOO_BIG 2
+#define PIECE_BYTES  (256u << 10)
 
 static void on_read(void *data, const uint8_t *bytes, size_t n)
 {
@@ -11,9 +12,20 @@ static void on_read(void *data, const uint8_t *bytes, size_t n)
     bytes_put(&c->out, bytes, n);
 }
 
-static void on_drained(void *data)
+/* What the pipe does not accept is copied. For a whole picture, that would hold the loop. */
+static void send_more(void *data)
 {
-    (void)data;
+    struct conversion *c = data;
+    size_t len = 0;
+    const uint8_t *body = c->req->ex != NULL ? http_request_body(c->req->ex, &len) : NULL;
+    while (c->n_sent < len && process_queued_bytes(c->process) == 0) {
+        size_t n = len - c->n_sent < PIECE_BYTES ? len - c->n_sent : PIECE_BYTES;
+        if (!api_check(c->req, process_write(c->process, body + c->n_sent, n), "picture")) {
+            api_wake(c->req);
+            return;
+        }
+        c->n_sent += n;
+    }
 }
 
 static void on_exited(void *data, int status, int signal)
@@ -54,7 +66,7 @@ void conversion_start(struct api_request *req, const struct conversion_kind *kin
     uint8_t size[4];
     const uint8_t *data = req->ex != NULL ? http_request_body(req->ex, &n) : NULL;
     struct conversion *c = api_state(req, sizeof(*c));
-    if (n == 0) {
+    if (data == NULL || n == 0) {
         api_error(req, 400, "picture", "the body must be a picture");
     }
     if (!api_check(req, req->api->n_pictures < AT_ONCE_MAX ? 0 : WEIR_EBUSY, "picture")) {
@@ -67,12 +79,13 @@ void conversion_start(struct api_request *req, const struct conversion_kind *kin
         return;
     }
     const struct process_events events = {
-        .data = c, .read = on_read, .drained = on_drained, .exited = on_exited};
+        .data = c, .read = on_read, .drained = send_more, .exited = on_exited};
     store_le32(size, (uint32_t)n);
     int rc = process_spawn(req->node->env, kind->verb, &events, &c->process, NULL);
     rc = rc == 0 ? process_write(c->process, size, sizeof(size)) : rc;
-    rc = rc == 0 ? process_write(c->process, data, n) : rc;
-    (void)api_check(req, rc, "picture");
+    if (api_check(req, rc, "picture")) {
+        send_more(c);
+    }
     API_STEPS(req, read_result);
     api_sleep(req, TIMEOUT_US);
 }

@@ -19,6 +19,7 @@ struct conversion {
     const struct conversion_kind *kind;
     struct process *process;
     struct bytes out;
+    size_t n_sent; /* of the body */
     bool exited;
     int status; /* of the process; -1: it was killed */
 };

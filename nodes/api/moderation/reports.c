@@ -14,7 +14,7 @@
 #include "proto/chat.pb-c.h"
 #include "views/recording/recording.h"
 
-#define SLICE_RECORDS 64
+#define SLICE_RECORDS 32
 #define REASONS_MAX   20   /* different ones of a report */
 #define REPORTS_MAX   1000 /* in one answer; others follow when these are handled */
 
@@ -186,6 +186,9 @@ struct listing {
     const struct api *api;
     struct private_place place;
     json_t *by_id;
+    bool is_complete;
+    json_t *sorted[REPORTS_MAX]; /* then those of by_id, newest first */
+    size_t n_sorted;
 };
 
 static json_t *report_json(const struct report *r)
@@ -245,13 +248,6 @@ static int join(void *data, const Weir__PrivateRecord *record)
     return r.by[0] == '\0' ? 0 : json_array_append_new(json_object_get(o, "by"), json_string(r.by));
 }
 
-static int reports_step(struct api_list *list)
-{
-    struct listing *l = list->state;
-    return private_slice(list->views, WEIR__PRIVATE_RECORD__BODY_REPORT, &l->place, SLICE_RECORDS,
-                         join, l);
-}
-
 static int by_time(const void *a, const void *b)
 {
     json_int_t x = json_integer_value(json_object_get(*(json_t *const *)a, "created_ms"));
@@ -259,34 +255,43 @@ static int by_time(const void *a, const void *b)
     return (x < y) - (x > y);
 }
 
-/* Newest first. */
-static void reports_end(struct api_list *list)
+static void sort_reports(struct listing *l)
 {
-    const struct listing *l = list->state;
-    json_t *all[REPORTS_MAX], *o = NULL;
+    json_t *o = NULL;
     const char *id = NULL;
-    size_t n = 0;
     json_object_foreach(l->by_id, id, o)
     {
-        all[n++] = o;
+        l->sorted[l->n_sorted++] = o;
     }
-    qsort(all, n, sizeof(all[0]), by_time);
-    bytes_put_u8(&list->out, '[');
-    for (size_t i = 0; i < n; i++) {
-        char *text = json_dumps(all[i], JSON_COMPACT);
-        bytes_printf(&list->out, "%s%s", i > 0 ? "," : "", text != NULL ? text : "null");
-        free(text);
+    qsort(l->sorted, l->n_sorted, sizeof(l->sorted[0]), by_time);
+    l->is_complete = true;
+}
+
+static int reports_step(struct api_list *list)
+{
+    struct listing *l = list->state;
+    int rc = 0;
+    if (!l->is_complete) {
+        rc = private_slice(list->views, PRIVATE_BODY(REPORT), &l->place, SLICE_RECORDS, join, l);
+        if (rc != 0) {
+            return rc;
+        }
+        sort_reports(l);
     }
-    bytes_put_u8(&list->out, ']');
+    while (rc == 0 && list->n < l->n_sorted) {
+        json_t *report = l->sorted[list->n];
+        rc = api_list_add(list, json_incref(report), "");
+        (void)json_object_clear(report); /* freeing all at the end would take too long */
+    }
+    return rc;
 }
 
 static void list_reports(struct api_request *req)
 {
     struct listing *l = api_alloc(req, sizeof(*l));
-    struct api_list *list = api_list(req, "reports", 0, reports_step);
+    struct api_list *list = api_list(req, "reports", '[', reports_step);
     if (list != NULL) {
         *l = (struct listing){.api = req->api, .by_id = api_own_json(req, json_object())};
-        list->end = reports_end;
         list->state = l;
     }
 }

@@ -10,6 +10,7 @@
 #include "nodes/api/schedule/ical.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/site.h"
+#include "nodes/api/slices.h"
 #include "nodes/common/audience/right.h"
 #include "nodes/common/pass.h"
 
@@ -25,7 +26,9 @@ struct zone_use {
 
 struct calendar {
     struct api_request *req;
-    struct bytes events;
+    struct bytes stored; /* struct schedule_event, as they were at the start */
+    struct bytes events, out;
+    size_t n_events_done, n_zones_done;
     struct zone_use zones[2 * EVENTS_MAX]; /* a restore can exceed the limit */
     size_t n_zones;
 };
@@ -99,9 +102,8 @@ static void put_weekly(struct calendar *c, const struct schedule_event *e)
     }
 }
 
-static int add_event(void *data, const struct schedule_event *e)
+static int add_event(struct calendar *c, const struct schedule_event *e)
 {
-    struct calendar *c = data;
     const struct zone *zone = schedule_zone_of(c->req, e);
     char when[ICAL_TIME_SIZE];
     if (zone == NULL) {
@@ -117,23 +119,33 @@ static int add_event(void *data, const struct schedule_event *e)
     return 0;
 }
 
-static void put_zones(const struct calendar *c, struct bytes *out)
+/* One event, or after them one of their zones. */
+static bool put_next(struct api_request *req)
 {
-    int64_t now_s = api_now_ms(c->req) / 1000;
-    for (size_t i = 0; i < c->n_zones; i++) {
-        const struct zone_use *use = &c->zones[i];
-        ical_zone(out, use->name, use->zone, use->first_s - EVENT_WEEK_S,
-                  MAX(use->last_s, now_s) + ZONE_AHEAD_S);
+    struct calendar *c = req->state;
+    const struct schedule_event *stored = (const void *)c->stored.data;
+    if (c->n_events_done < c->stored.len / sizeof(*stored)) {
+        return api_check(req, add_event(c, &stored[c->n_events_done++]), "calendar");
     }
-    if (c->events.len == 0) { /* a calendar needs one component */
-        ical_zone(out, "UTC", &(const struct zone){0}, 0, 0);
+    if (c->n_zones_done == c->n_zones) {
+        return false;
     }
+    const struct zone_use *use = &c->zones[c->n_zones_done++];
+    ical_zone(&c->out, use->name, use->zone, use->first_s - EVENT_WEEK_S,
+              MAX(use->last_s, api_now_ms(req) / 1000) + ZONE_AHEAD_S);
+    return true;
+}
+
+static void put_components(struct api_request *req)
+{
+    api_in_slices(req, put_components, put_next);
 }
 
 /* Takes the memory of `text`. */
 static void respond(struct api_request *req, struct bytes *text)
 {
     struct http_body *body = http_body_new(text->data, text->len);
+    bytes_init(text, 0);
     (void)api_check(req, body != NULL ? 0 : WEIR_ENOMEM, "calendar");
     struct http_exchange *ex = api_take_exchange(req);
     if (ex == NULL) {
@@ -145,33 +157,57 @@ static void respond(struct api_request *req, struct bytes *text)
     http_respond_entity(ex, &entity);
 }
 
+static void finish_calendar(struct api_request *req)
+{
+    struct calendar *c = req->state;
+    if (c->events.len == 0) { /* a calendar needs one component */
+        ical_zone(&c->out, "UTC", &(const struct zone){0}, 0, 0);
+    }
+    bytes_put(&c->out, c->events.data, c->events.len);
+    ical_line(&c->out, "END:VCALENDAR");
+    if (api_check(req, bytes_error(&c->events), "calendar") &&
+        api_check(req, bytes_error(&c->out), "calendar")) {
+        respond(req, &c->out);
+    }
+}
+
+static int keep_event(void *data, const struct schedule_event *e)
+{
+    struct calendar *c = data;
+    bytes_put(&c->stored, e, sizeof(*e));
+    return bytes_error(&c->stored);
+}
+
+static void release_calendar(void *data)
+{
+    struct calendar *c = data;
+    bytes_close(&c->stored);
+    bytes_close(&c->events);
+    bytes_close(&c->out);
+}
+
 /* `only` is NULL for the whole schedule. */
 static void reply_calendar(struct api_request *req, const struct schedule_event *only)
 {
-    struct calendar c = {.req = req};
-    struct bytes out;
-    bytes_init(&c.events, CALENDAR_MAX);
-    bytes_init(&out, CALENDAR_MAX);
-    int rc = only != NULL ? add_event(&c, only) : events_each(req->views, req->name, add_event, &c);
-    ical_line(&out, "BEGIN:VCALENDAR");
-    ical_line(&out, "VERSION:2.0");
-    ical_line(&out, "PRODID:-//Weir//Schedule//EN");
+    struct calendar *c = api_own(req, api_state(req, sizeof(*c)), release_calendar);
+    if (c == NULL || !api_begin_slices(req)) {
+        return;
+    }
+    c->req = req;
+    bytes_init(&c->stored, CALENDAR_MAX);
+    bytes_init(&c->events, CALENDAR_MAX);
+    bytes_init(&c->out, CALENDAR_MAX);
+    ical_line(&c->out, "BEGIN:VCALENDAR");
+    ical_line(&c->out, "VERSION:2.0");
+    ical_line(&c->out, "PRODID:-//Weir//Schedule//EN");
     if (only == NULL) { /* with a name, some programs import a file as a new calendar */
-        ical_text(&out, "NAME", req->name);
-        ical_text(&out, "X-WR-CALNAME", req->name);
-        ical_line(&out, "REFRESH-INTERVAL;VALUE=DURATION:PT1H");
+        ical_text(&c->out, "NAME", req->name);
+        ical_text(&c->out, "X-WR-CALNAME", req->name);
+        ical_line(&c->out, "REFRESH-INTERVAL;VALUE=DURATION:PT1H");
     }
-    put_zones(&c, &out);
-    bytes_put(&out, c.events.data, c.events.len);
-    ical_line(&out, "END:VCALENDAR");
-    rc = rc == 0 ? bytes_error(&c.events) : rc;
-    rc = rc == 0 ? bytes_error(&out) : rc;
-    bytes_close(&c.events);
-    if (api_check(req, rc, "calendar")) {
-        respond(req, &out);
-    } else {
-        bytes_close(&out);
-    }
+    int rc = only != NULL ? keep_event(c, only) : events_each(req->views, req->name, keep_event, c);
+    (void)api_check(req, rc, "calendar");
+    API_STEPS(req, put_components, finish_calendar);
 }
 
 static void get_calendar(struct api_request *req)

@@ -1,0 +1,122 @@
+#include "nodes/api/slices.h"
+
+#include "nodes/common/json/out.h"
+
+#define DEPTH_MAX 4 /* deeper values are written at once */
+#define BYTES_MAX (256U << 20)
+
+void api_in_slices(struct api_request *req, api_step self, bool (*next)(struct api_request *req))
+{
+    uint64_t began_ns = env_now_ns(req->node->env);
+    uint64_t took_ns = 0;
+    bool has_more = true;
+    while (has_more && !req->answered && took_ns < SCHEDULER_TURN_NS) {
+        has_more = next(req);
+        took_ns = env_now_ns(req->node->env) - began_ns;
+    }
+    if (req->ex == NULL) {
+        (void)api_check(req, WEIR_ECLOSED, "request"); /* nobody waits for the rest */
+        return;
+    }
+    http_charge(req->ex, took_ns);
+    if (has_more) {
+        API_STEPS(req, self);
+        api_sleep(req, 0);
+    }
+}
+
+/* --- Large answers --- */
+
+struct level {
+    json_t *container;
+    void *member; /* the next one of an object */
+    size_t n_written;
+};
+
+struct writer {
+    struct bytes out;
+    const char *headers;
+    struct level levels[DEPTH_MAX];
+    unsigned depth;
+};
+
+static int put_text(const char *text, size_t len, void *out)
+{
+    bytes_put(out, text, len);
+    return bytes_error(out);
+}
+
+static void put_whole(struct writer *w, const json_t *value)
+{
+    if (json_dump_callback(value, put_text, &w->out, JSON_COMPACT | JSON_ENCODE_ANY) != 0) {
+        w->out.error = WEIR_ENOMEM;
+    }
+}
+
+static void begin_value(struct writer *w, json_t *value)
+{
+    if (w->depth == DEPTH_MAX || (!json_is_object(value) && !json_is_array(value))) {
+        put_whole(w, value);
+        return;
+    }
+    bytes_put_u8(&w->out, json_is_object(value) ? '{' : '[');
+    w->levels[w->depth++] = (struct level){.container = value, .member = json_object_iter(value)};
+}
+
+static bool write_next(struct api_request *req)
+{
+    struct writer *w = req->state;
+    struct level *l = &w->levels[w->depth - 1];
+    const json_t *element = json_array_get(l->container, l->n_written);
+    void *member = l->member;
+    if (element == NULL && member == NULL) {
+        bytes_put_u8(&w->out, json_is_object(l->container) ? '}' : ']');
+        return --w->depth > 0;
+    }
+    if (l->n_written++ > 0) {
+        bytes_put_u8(&w->out, ',');
+    }
+    if (element != NULL) {
+        put_whole(w, element);
+        (void)json_array_set_new(l->container, l->n_written - 1, json_null()); /* frees it */
+        return true;
+    }
+    l->member = json_object_iter_next(l->container, member);
+    json_put_string(&w->out, json_object_iter_key(member));
+    bytes_put_u8(&w->out, ':');
+    begin_value(w, json_object_iter_value(member));
+    return true;
+}
+
+static void write_slice(struct api_request *req)
+{
+    api_in_slices(req, write_slice, write_next);
+}
+
+static void send_written(struct api_request *req)
+{
+    struct writer *w = req->state;
+    if (api_check(req, bytes_error(&w->out), "answer")) {
+        api_reply_body(req, http_body_new(w->out.data, w->out.len), w->headers);
+        bytes_init(&w->out, 0);
+    }
+}
+
+static void release_writer(void *data)
+{
+    struct writer *w = data;
+    bytes_close(&w->out);
+}
+
+void api_reply_large(struct api_request *req, json_t *object, const char *headers)
+{
+    (void)api_check(req, api_own_json(req, object) != NULL ? 0 : WEIR_ENOMEM, "answer");
+    struct writer *w = api_own(req, api_state(req, sizeof(*w)), release_writer);
+    if (w == NULL || req->answered) {
+        return;
+    }
+    w->headers = headers;
+    bytes_init(&w->out, BYTES_MAX);
+    begin_value(w, object);
+    API_STEPS(req, write_slice, send_written);
+}

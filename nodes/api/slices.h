@@ -1,0 +1,21 @@
+/* Long work of a request, in slices (base/scheduler.h). For lists of a view, see list.h. */
+#ifndef NODES_API_SLICES_H
+#define NODES_API_SLICES_H
+
+#include "nodes/api/request.h"
+
+/* In list.c: unfinished answers hold memory, so they share the limit on lists that are being made.
+ * False: the request was answered. */
+bool api_begin_slices(struct api_request *req);
+/* For the step `self`: calls `next`, which does a little work, until that returns false. When a
+ * slice is over before, `self` runs again later. The client's address is charged for the time. */
+void api_in_slices(struct api_request *req, api_step self, bool (*next)(struct api_request *req));
+
+/* Like api_reply_with and status 200, for an object of any size. It empties its arrays, and
+ * replaces req->state. `headers` must outlive the request. */
+void api_reply_large(struct api_request *req, json_t *object, const char *headers);
+
+/* In reply.c: like api_reply_with and status 200, for JSON as text. Owns the reference. */
+void api_reply_body(struct api_request *req, struct http_body *body, const char *headers);
+
+#endif
