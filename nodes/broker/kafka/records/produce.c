@@ -30,6 +30,7 @@ enum attempt { ATTEMPT_DONE, ATTEMPT_BUSY, ATTEMPT_NEEDS_READING };
 struct producer_conn {
     struct batch_order order;
     struct resumptions resumptions;
+    unsigned n_proposed;
 };
 
 struct batch {
@@ -184,6 +185,7 @@ static void on_appended(struct append *a, int status)
         fail(b, error_of(status), NULL);
     }
     p->n_proposed--;
+    p->conn->n_proposed--;
     end_if_done(p);
 }
 
@@ -316,6 +318,7 @@ static enum attempt propose(struct batch *b, struct replica *r)
     }
     if (rv == 0) {
         p->n_proposed++;
+        p->conn->n_proposed++;
         kafka_count_raft(p->request);
         resumptions_proposed(&p->conn->resumptions, &numbered);
     } else {
@@ -333,6 +336,9 @@ static enum attempt start_batch(struct batch *b)
         bool is_transactional = refusal == KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         fail(b, refusal, is_transactional ? "Weir has no transactions" : NULL);
         return ATTEMPT_DONE;
+    }
+    if (b->produce->conn->n_proposed >= BROKER_PRODUCES_MAX) {
+        return ATTEMPT_BUSY; /* one fsync can complete all of them in one turn */
     }
     enum kafka_error error =
         records_find_topic(b->produce->request, b->topic, ACCESS_WRITE, &topic);
