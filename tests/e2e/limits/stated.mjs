@@ -1,0 +1,70 @@
+// The limits that the manual and the error messages state, by "METHOD PATH WORD". The first pattern
+// that matches counts. Each of a limit's `makers` returns a value of a given size.
+import { newName } from './scene.mjs';
+import { constant } from './table.mjs';
+import { bytes, characters, FILLERS, textOf } from './texts.mjs';
+
+const limit = (max, ...makers) => ({ max: Number.isInteger(max) ? max : constant(max), makers });
+const text = (max, measure = bytes, fillers = FILLERS) =>
+  limit(max, ...fillers.map((filler) => (size) => textOf(size, filler, measure)));
+const word = (max) => text(max, bytes, ['a']);
+const number = (max) => limit(max, (size) => size);
+const url = (max, scheme) => limit(max, (size, scene) => scene.url(scheme, size));
+
+export const STATED = [
+  [/^POST \S*(signup|channels|users) name$| address$/, word('NAME_LEN_MAX')],
+  [/tokens name$/, text('ACCOUNT_TOKEN_NAME_MAX')],
+  [/push name$/, text('NOTIFY_DEVICE_NAME')],
+  [/relays (name|region|upstream_region)$/, word('ACCOUNT_RELAY_NAME_MAX')],
+  [/settings name$/, text('SITE_NAME_CHARACTERS', characters)],
+  [/ shown_name$/, text('SHOWN_NAME_CHARACTERS_MAX', characters, ['a', '𠮷'])],
+  [/^PUT .*emotes\/ID ID$/, word('CHAT_EMOTE_NAME_MAX')],
+  [/audience\S* password$/, text('AUDIENCE_PASSWORD_MAX')],
+  [/(signup|confirm|password) password$/, text('PASSWORD_MAX', characters, ['😀'])],
+  [/ email$/, limit('EMAIL_MAX', (size) => `${textOf(size - 12)}@example.org`)],
+  [/clips title$/, text('CLIP_TITLE_POINTS', characters)],
+  [/schedule\S* title$/, text('EVENT_TITLE_MAX', characters)],
+  [/goal title$/, text('LEDGER_GOAL_MAX')],
+  [/ title$/, text(140, characters)],
+  [/schedule\S* description$/, text('EVENT_DESCRIPTION_MAX', characters)],
+  [/ description$/, text('ACCOUNT_DESCRIPTION_MAX')],
+  [/^POST .* category$/, text('ACCOUNT_CATEGORY_MAX')],
+  [/^POST .* language$/, word('ACCOUNT_LANGUAGE_MAX')],
+  [/me\/language language$/, word(3)],
+  [/admin.* tags$/, limit('ACCOUNT_TAGS_MAX', (length) => Array.from({ length }, newName))],
+  [/ tags$/, limit('ACCOUNT_TAG_MAX', (size) => [textOf(size, '😀')])],
+  [/refund reason$/, text('LEDGER_REASON_MAX')],
+  [/ reason$/, text('ACCOUNT_REASON_MAX', bytes, ['"', '😀'])],
+  [/reports text$/, text('CHAT_TEXT_CODEPOINTS_MAX', characters)],
+  [/tip text$/, text('LEDGER_TIP_TEXT_MAX')],
+  [/(tip|subscribe) key$/, word(64)],
+  [/subs\S* key$/, text('LEDGER_KEY_MAX')],
+  [/ reference$/, text(120)],
+  [/ details$/, text('DETAILS_CHARACTERS_MAX', characters)],
+  [/ chat_rules$/, text(1000, characters)],
+  [/ welcome$/, text(500, characters)],
+  [/ q$/, text('SEARCH_QUERY_MAX')],
+  [/webhooks url$/, url(constant('WEBHOOK_URL_MAX') - 1, 'http')],
+  [/ endpoint$/, url(constant('PUSH_URL_MAX') - 1, 'https')],
+  [/search limit$/, number('SEARCH_RESULTS_MAX')],
+  [/ledger\/entries limit$/, number(500)],
+  [/NAME\/(broadcasts|clips) limit$/, number(100)],
+  [/ limit$/, number('API_PAGE_MAX')],
+  [/(subs|subscribe|emotes\/ID) tier$/, number('LEDGER_TIER_MAX')],
+  [/ months$/, number('LEDGER_MONTHS_MAX')],
+  [/ minutes$/, number('EVENT_MINUTES_MAX')],
+  [/tip minor$/, number('PAYMENTS_MINOR_MAX')],
+  [/invitations days$/, number(365)],
+  [/ retain_days$/, number(36500)],
+  [/(bans\/ID|addresses) seconds$/, number(366 * 86400)],
+  [/ (viewing_ms|start_ms)$/, number('PLAYBACK_TIME_MAX_MS')],
+  [/ (stalls|errors)$/, number('PLAYBACK_EVENTS_MAX')],
+];
+
+/** The bytes of a route's body. */
+export function bodyLimit({ file, path }) {
+  if (path === '/api/playback') return constant('PLAYBACK_REPORT_BYTES_MAX');
+  if (!file) return constant('ENDPOINT_BODY_MAX');
+  if (file === 'markdown') return constant('SITE_PAGE_BYTES_MAX');
+  return file === 'picture' ? 8 << 20 : 256 << 10;
+}

@@ -1,0 +1,68 @@
+// What the program serves and reads, taken from the program and its sources.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { top, weir } from '../lib/cluster.mjs';
+import { filesIn } from '../lib/recording.mjs';
+
+const sources = ['net', 'nodes', 'views']
+  .flatMap((folder) => filesIn(join(top, folder)))
+  .map((file) => readFileSync(file, 'utf8'))
+  .join('\n');
+const found = (pattern) => [...sources.matchAll(pattern)].map((match) => match[1]);
+
+/** The value of a #define that is a plain number. */
+export function constant(name) {
+  const values = found(new RegExp(`^#define ${name} +(\\d+)u?\\b`, 'gm'));
+  assert.equal(values.length, 1, `definitions of ${name}`);
+  return Number(values[0]);
+}
+
+export const REGION_HEADER = 'x-region';
+
+export const HEADERS = [
+  ...new Set(
+    [
+      ...found(/\b(?:http_header|api_header|http_head_field)\([^,]+, "([\w-]+)"/g),
+      ...found(/^#define \w+ +"(X-Weir-[\w-]+)"/gm),
+      // Loops over all fields read these.
+      ...['accept-encoding', 'range', 'if-range', 'if-match', 'if-none-match'],
+      ...['x-forwarded-for', 'x-forwarded-host', REGION_HEADER],
+    ].map((name) => name.toLowerCase()),
+  ),
+];
+
+// One route outside the table serves the page at all of these.
+const PAGES = ['/', '/NAME', '/NAME/vod/ID', '/NAME/clip/CLIP', '/embed/NAME', '/category/WORD'];
+
+function routeOf(right, method, path, takes, settings) {
+  const file = /^\((.*?)\)/.exec(takes)?.[1];
+  const listed = takes.replace(/^\(`(\w+)` in the query\)|^\(.*?\)/, '$1').match(/\w+\??/g) ?? [];
+  const words = settings[takes]?.map(({ name }) => `${name}?`) ?? listed;
+  return {
+    name: `${method} ${path}`,
+    right,
+    method,
+    path,
+    file,
+    parts: path.match(/[A-Z]+/g) ?? [],
+    place: method === 'GET' || file ? 'query' : 'body',
+    members: words.map((word) => word.replace('?', '')),
+    required: words.filter((word) => !word.endsWith('?')),
+  };
+}
+
+/** `settings` has the fields for which the table has one word, such as SETTING?. */
+export function readRoutes(settings) {
+  const routes = [];
+  let right;
+  for (const line of execFileSync(weir, ['node', '--help-api']).toString().split('\n')) {
+    right = /^\| (\w+).* \| takes \|/.exec(line)?.[1] ?? right;
+    if (!line.startsWith('| `')) continue;
+    const [, method, path, takes = ''] = /^\| `(\w+) (\S+)` \| (?:`(.*?)`)? \|/.exec(line);
+    routes.push(routeOf(right, method, path, takes, settings));
+  }
+  assert.ok(routes.length > 200, 'the table has another format');
+  return [...routes, ...PAGES.map((path) => routeOf('anyone', 'GET', path, 'ticket?, t?', {}))];
+}

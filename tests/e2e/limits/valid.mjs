@@ -1,0 +1,206 @@
+// A valid request for each route. In the tables, the first pattern that matches counts.
+import { createHmac } from 'node:crypto';
+import { until } from '../lib/cluster.mjs';
+import { DEVICE, EVENT, newName, PASSWORD, Scene } from './scene.mjs';
+import { SIGNING } from './site.mjs';
+import { textOf } from './texts.mjs';
+
+export const lookUp = (table, text) => table.find(([pattern]) => pattern.test(text))?.[1];
+const the = (thing) => (scene) => scene.get(thing);
+
+async function delivery(s, path) {
+  s.test ??= await s.site.must('POST', `${path}/test`);
+  const finished = async () => {
+    const { deliveries } = await s.site.must('GET', `${path}/deliveries`);
+    return deliveries.every(({ state }) => state !== 'pending') && deliveries[0].id;
+  };
+  return until('a delivery', finished, undefined, 5);
+}
+
+async function recordedFile(s, member) {
+  const path = `/internal/recordings/${s.name}/${await s.get('broadcast')}`;
+  const { rows } = await s.site.must('GET', path);
+  return new URLSearchParams(rows[0].query).get(member);
+}
+
+async function initNumber(s) {
+  const path = `/hls/${s.name}/vod/${await s.get('broadcast')}/source.m3u8`;
+  return /init-(\d+)/.exec((await s.site.ways[0].send({ method: 'GET', path })).text)[1];
+}
+
+/** By "METHOD PATH WORD", for the parts of paths and for required members. */
+const VALUES = [
+  [/users\/NAME.* NAME$| (owner|user)$|(login|reset) name$/, the('user')],
+  [/addresses\/NAME NAME$/, the('address')],
+  [/ (NAME|channel|q)$/, the('channel')],
+  [/pages\/ID ID$/, the('page')],
+  [/schedule.* ID$/, the('event')],
+  [/reminders.* ID$/, the('reminder')],
+  [/emotes.* ID$/, the('emote')],
+  [/artwork.* ID$/, the('artwork')],
+  [/tokens.* ID$/, the('spareToken')],
+  [/push.* ID$/, the('device')],
+  [/clips.* ID$| CLIP$/, the('clip')],
+  [/^DELETE .*bans.* ID$/, the('banned')],
+  [/(bans|roles).* ID$/, the('other')],
+  [/^(POST|DELETE) .*trash.* ID$/, the('trashed')],
+  [/restream.* ID$/, the('target')],
+  [/admin\/webhooks.* ID$/, the('siteWebhook')],
+  [/webhooks.* ID$/, the('webhook')],
+  [/reports.* ID$/, the('report')],
+  [/relays.* ID$/, the('relay')],
+  [/backups.* ID$/, '0123456789abcdef'],
+  [/^PUT .*audience.* ID$/, 'live'],
+  [/ (ID|broadcast)$/, the('broadcast')],
+  [/ WORD$/, the('category')],
+  [/ QUALITY$/, 'source'],
+  [/init-.* NUMBER$/, initNumber],
+  [/ (NUMBER|PART|SECONDS)$/, 0],
+  [/(login|\/me\S*) (password|old)$/, the('password')],
+  [/ password$/, PASSWORD],
+  [/reset\/confirm code$/, the('resetCode')],
+  [/verify code$/, the('mailCode')],
+  [/factor\/confirm code$/, the('factorCode')],
+  [/factor code$/, the('recoveryCode')],
+  [/personal.ics code$/, the('feedCode')],
+  [/ order$/, the('order')],
+  [/subs\/refund of$/, the('grant')],
+  [/ of$/, the('payment')],
+  [
+    /admin.* delivery$/,
+    async (s) => delivery(s, `/api/admin/webhooks/${await s.get('siteWebhook')}`),
+  ],
+  [
+    / delivery$/,
+    async (s) => delivery(s, `/api/channels/${s.name}/webhooks/${await s.get('webhook')}`),
+  ],
+  [/internal\/recorded /, recordedFile],
+  [/oembed url$/, (s) => `${s.site.node.innerHttps}/${s.name}`],
+  [/ url$/, (s) => s.url('http')],
+  [/ endpoint$/, (s) => s.url('https')],
+  [/ server$/, (s) => s.url('rtmp')],
+  [/ public$/, () => `http://${newName()}.localhost`],
+  [/ email$/, () => `${newName()}@example.org`],
+  [/ (p256dh|auth|start|zone)$/, (s, member) => ({ ...DEVICE, ...EVENT })[member]],
+  [/admin.* role$/, 'staff'],
+  [/ role$/, 'vip'],
+  [/ languages?$/, 'de'],
+  [/ ladder$/, ''],
+  [/ audience$/, 'password'],
+  [/ private$/, false],
+  [/ (renews|clips|channels)$/, true],
+  [/ stage$/, 'confirmed'],
+  [/ mode$/, 'hls'],
+  [/ currency$/, 'usd'],
+  [/ tier$|payouts minor$|cut seconds$/, 1],
+  [/ seconds$/, 5],
+  [/ minor$/, 500],
+  [/./, newName],
+];
+
+/** Optional members without which a request fails, or does nothing. */
+const ALSO_SENT = [
+  [/signup$|^PUT .*NAME\/audience|^(POST|PUT|DELETE) \/api\/me(\/payout|\/email)?$/, ['password']],
+  [/^POST \/api\/me\/(oidc|factor|factor\/recovery)$/, ['password']],
+  [/me\/password$/, ['old']],
+  [/^DELETE \/api\/me\/factor$/, ['code']],
+  [/^POST .*(clips|cut)$/, ['broadcast', 'seconds']],
+  [/^POST .*restream$/, ['key']],
+  [/^PUT .*goal$/, ['title', 'minor']],
+  [/^PUT .*storage$/, ['clips']],
+  [/^PUT .*subscriptions/, ['renews']],
+  [/internal\/recorded$/, ['channel', 'node0']],
+];
+
+/** What must exist, beside the things that the request names. */
+const NEEDED = [
+  [/factor\/recovery$|admin.*factor$/, 'recoveryCode'],
+  [
+    /^(POST|PUT|DELETE) \/api\/(logout|me|me\/(tokens|pass|oidc|password|email|factor|payout))$/,
+    'login',
+  ],
+  [/^GET \/api\/me\/payout$/, 'login'],
+  [/^(GET|DELETE) .*picture$/, 'picture'],
+  [/^(GET|DELETE) .*logo$/, 'logo'],
+  [/^DELETE .*shown-name$/, 'shownName'],
+  [/^GET .*ID\/(export|video.mp4)$/, 'export'],
+  [/trash\/channels\/NAME/, 'trashedChannel'],
+  [/messages$/, 'deletedUser'],
+  [/subscriptions\/NAME|payouts$/, 'payment'],
+  [/^POST \/api\/admin\/webhooks$/, 'noSiteWebhooks'],
+  [/\/end$/, 'live'],
+  [/ID\/title$/, 'finished'],
+];
+
+/** The answers of handlers that can refuse even a valid request on this site. */
+export const REFUSALS = [
+  [/^POST \/api\/unsubscribe$/, 400], // needs the code of a notification
+  [/reports\/anonymous$/, 429], // after 60; the members are checked before
+  [/admin\/restore/, 409], // needs a restored cluster
+  [/NAME\/payment$/, 503], // the test provider has no page for cards
+];
+
+const WEBSOCKET = {
+  connection: 'Upgrade',
+  upgrade: 'websocket',
+  'sec-websocket-version': '13',
+  'sec-websocket-key': Buffer.alloc(16).toString('base64'),
+};
+
+export const isWebSocket = (route) => /^\/chat$|\.ws$/.test(route.path);
+export const needsSecret = (route) => /^\/(internal|metrics|api\/admin\/restore)/.test(route.path);
+
+/** These change their scene, so they can't use the one that all other GETs share. */
+export const needsOwnScene = (route) =>
+  route.method !== 'GET' || /personal.ics|addresses|payout$|admin\/webhooks/.test(route.path);
+
+async function valuesOf(route, scene, words) {
+  const values = {};
+  for (const word of words) {
+    const value = lookUp(VALUES, `${route.name} ${word}`);
+    values[word] = typeof value === 'function' ? await value(scene, word) : value;
+  }
+  return values;
+}
+
+function fileOf({ file }, site) {
+  if (file === 'picture') return site.picture;
+  if (file === 'markdown') return Buffer.from(textOf(100));
+  const report = { target: 'folder', copied: {} };
+  return Buffer.from(
+    JSON.stringify(file === 'the report' ? report : { id: 'evt_1', type: 'ping' }),
+  );
+}
+
+export function stripeSignature(body) {
+  const time = Math.floor(Date.now() / 1000);
+  return `t=${time},v1=${createHmac('sha256', SIGNING).update(`${time}.${body}`).digest('hex')}`;
+}
+
+async function credentialsOf(route, scene, way) {
+  if (needsSecret(route)) return { 'x-weir-secret': scene.site.cluster.secret };
+  if (route.right === 'staff' || route.right === 'operator') {
+    const owner = route.path.includes('webhooks') ? scene : scene.site; // they have a rate limit
+    owner.operator ??= new Scene(scene.site);
+    await owner.operator.get('operator');
+    return owner.operator.credentials(way);
+  }
+  const isVisitor = route.right === 'anyone' && !/validate$|ticket$/.test(route.path);
+  return isVisitor ? {} : scene.credentials(way);
+}
+
+export async function validRequest(route, scene, way) {
+  const needed = lookUp(NEEDED, route.name);
+  if (needed) await scene.get(needed);
+  const parts = await valuesOf(route, scene, route.parts);
+  for (const word of route.parts) parts[word] = encodeURIComponent(parts[word]);
+  const request = { method: route.method, path: route.path, parts, query: {} };
+  const members = [...route.required, ...(lookUp(ALSO_SENT, route.name) ?? [])];
+  request[route.place] = await valuesOf(route, scene, members);
+  if (route.file) request.body = fileOf(route, scene.site);
+  request.headers = await credentialsOf(route, scene, way);
+  if (isWebSocket(route)) Object.assign(request.headers, WEBSOCKET);
+  if (route.path.endsWith('stripe'))
+    request.headers['stripe-signature'] = stripeSignature(request.body);
+  return request;
+}
