@@ -1,4 +1,6 @@
 /* Channels of the accounts view: their texts, stream keys and owners. */
+#include "views/accounts/channels.h"
+
 #include <string.h>
 
 #include "proto/messages.h"
@@ -182,6 +184,11 @@ static bool update_valid(const Weir__ChannelUpdate *m)
         }
     }
     return true;
+}
+
+bool account_channel_update_is_valid(const Weir__ChannelUpdate *m)
+{
+    return update_valid(m) && description_valid(m->description);
 }
 
 int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdate *m)

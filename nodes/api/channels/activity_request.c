@@ -5,6 +5,7 @@
 
 #include "nodes/api/payments/payments.h"
 #include "proto/accounts.pb-c.h"
+#include "views/accounts/channels.h"
 
 /* Newest records of each partition of `accounts` that are searched: about a megabyte. Log-ins are
  * among them. */
@@ -80,13 +81,15 @@ static void add_record(struct search *s, const Weir__AccountsRecord *m, int64_t 
 {
     const char *channel = s->channel.name;
     if (m->body_case == WEIR__ACCOUNTS_RECORD__BODY_FOLLOW_SET && m->follow_set->follow &&
-        strcmp(m->follow_set->channel, channel) == 0) {
+        name_valid(m->follow_set->user) && strcmp(m->follow_set->channel, channel) == 0) {
         activity_add(&s->activity, ACTIVITY_FOLLOW, at_ms, m->follow_set->user, "");
     } else if (m->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE &&
-               strcmp(m->channel_create->name, channel) == 0) {
+               strcmp(m->channel_create->name, channel) == 0 && at_ms == s->channel.created_ms &&
+               strlen(m->channel_create->title) < sizeof(s->title)) {
         (void)snprintf(s->title, sizeof(s->title), "%s", m->channel_create->title);
     } else if (m->body_case == WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE &&
                strcmp(m->channel_update->name, channel) == 0 &&
+               account_channel_update_is_valid(m->channel_update) &&
                strcmp(m->channel_update->title, s->title) != 0) {
         (void)snprintf(s->title, sizeof(s->title), "%s", m->channel_update->title);
         activity_add(&s->activity, ACTIVITY_TITLE, at_ms, "", s->title);
