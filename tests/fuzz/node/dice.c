@@ -46,14 +46,19 @@ size_t any_size(unsigned bits)
     }
 }
 
-int64_t any_number(void)
+int64_t any_edge(void)
 {
     static const int64_t edges[] = {INT8_MAX,  UINT8_MAX,     INT16_MAX,    UINT16_MAX,
                                     INT32_MAX, INT32_MIN,     UINT32_MAX,   INT64_MAX / 1000,
                                     1LL << 53, INT64_MAX - 1, INT64_MIN + 1};
+    return ANY_OF(edges) - 1 + (int64_t)dice(3);
+}
+
+int64_t any_number(void)
+{
     switch (dice(3)) {
     case 0:
-        return ANY_OF(edges) - 1 + (int64_t)dice(3);
+        return any_edge();
     case 1:
         return (int64_t)any_size(31);
     default:

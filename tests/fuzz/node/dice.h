@@ -18,6 +18,8 @@ const char *any_key(json_t *object);
 json_t *any_element(json_t *array);
 /* Below 2^bits, or just above. Each magnitude is equally likely, and usual limits are preferred. */
 size_t any_size(unsigned bits);
+/* At or beside the limit of an integer type. */
+int64_t any_edge(void);
 int64_t any_number(void);
 
 #endif

@@ -1,6 +1,5 @@
 #include "mutate.h"
 
-#include <ctype.h>
 #include <fnmatch.h>
 #include <glob.h>
 #include <string.h>
@@ -85,14 +84,11 @@ static void mutate_member(json_t *object, const char *name)
 static void add_member(json_t *step, const char *place)
 {
     bool is_header = strcmp(place, "headers") == 0;
-    json_t *name =
-        is_header && one_in(2) ? words_for("HEADER") : json_string(words_looked_for(step, place));
-    char *text = (char *)(uintptr_t)json_string_value(name);
+    json_t *name = is_header && one_in(2) ? words_for("HEADER")
+                                          : json_string(any_key(words_looked_for(step, place)));
+    const char *text = json_string_value(name);
     if (text == NULL) {
         return;
-    }
-    for (char *c = text; is_header && *c != '\0'; c++) {
-        *c = (char)tolower((unsigned char)*c);
     }
     if (json_object_get(step, place) == NULL) {
         (void)json_object_set_new(step, place, json_object());
@@ -238,6 +234,19 @@ static void keep_a_window(json_t *steps)
     while (json_array_remove(steps, STEPS_MAX) == 0) {}
 }
 
+static json_t *random_variants(json_t *model)
+{
+    json_t *variants = json_array();
+    for (size_t i = 0, n = is_slow(model) ? 1 : VARIANTS; i < n; i++) {
+        json_t *variant = json_deep_copy(model);
+        do {
+            mutate_step(variant);
+        } while (one_in(3));
+        (void)json_array_append_new(variants, variant);
+    }
+    return variants;
+}
+
 /* Many variants of one step share the cost of its connection, and of libFuzzer's bookkeeping. */
 static void vary_one_step(json_t *steps)
 {
@@ -252,28 +261,26 @@ static void vary_one_step(json_t *steps)
     while (json_array_size(steps) > CONTEXT) {
         (void)json_array_remove(steps, 0);
     }
-    if (one_in(4)) {
+    if (json_object_get(model, "at") == NULL && one_in(2)) {
         (void)json_object_set_new(model, "at", words_for("AT"));
     }
-    for (size_t i = 0, n = is_slow(model) ? 1 : VARIANTS; i < n; i++) {
-        json_t *variant = json_deep_copy(model);
-        do {
-            mutate_step(variant);
-        } while (one_in(3));
-        (void)json_array_append_new(steps, variant);
-    }
+    json_t *variants =
+        one_in(2) && !is_slow(model) ? mutate_stretch(model) : random_variants(model);
+    (void)json_array_extend(steps, variants);
+    json_decref(variants);
     json_decref(model);
 }
 
 void mutate_script(json_t *steps, bool may_destroy)
 {
     bool may_be_slow = one_in(8);
+    size_t bytes_left = may_be_slow ? VALUE_BYTES_MAX : VALUE_BYTES_MAX / 6;
     if (one_in(4)) {
         (void)json_array_clear(steps);
         insert_examples(steps, 0);
     }
     keep_a_window(steps);
-    if (one_in(2)) {
+    if (!one_in(3)) {
         vary_one_step(steps);
     } else {
         for (size_t n = 1 + dice(8); n > 0; n--) {
@@ -283,8 +290,12 @@ void mutate_script(json_t *steps, bool may_destroy)
     for (size_t i = json_array_size(steps); i-- > 0;) {
         json_t *step = json_array_get(steps, i);
         (void)json_object_del(step, "expect");
-        if ((!may_destroy && is_destructive(step)) || (!may_be_slow && is_slow(step))) {
+        size_t cost = value_cost(step) * get_up_to(step, "times", 1, SCRIPT_TIMES_MAX);
+        if (cost > bytes_left || (!may_destroy && is_destructive(step)) ||
+            (!may_be_slow && is_slow(step))) {
             (void)json_array_remove(steps, i);
+        } else {
+            bytes_left -= cost;
         }
     }
 }

@@ -8,6 +8,8 @@
 void mutate_init(void);
 /* Unless it `may_destroy`, the script keeps no step that would spoil the site for later inputs. */
 void mutate_script(json_t *steps, bool may_destroy);
+/* An array of copies of the step, each with one extreme value. */
+json_t *mutate_stretch(json_t *step);
 /* A new value, for a member of that name. */
 json_t *mutate_value(json_t *value, const char *name);
 

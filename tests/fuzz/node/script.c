@@ -11,7 +11,6 @@
 #define STRICT_TRIES    60
 #define STRICT_PAUSE_MS 250
 #define STRICT_WAIT_MS  10000
-#define TIMES_MAX       1200
 #define SHOWN_MAX       400
 
 struct bytes read_file(const char *path)
@@ -133,7 +132,7 @@ static json_t *exchange(const struct protocol *protocol, json_t *step, uint64_t 
         return protocol->act(step);
     }
     struct client *c = client_for(protocol, step);
-    uint64_t times = get_up_to(step, "times", 1, TIMES_MAX);
+    uint64_t times = get_up_to(step, "times", 1, SCRIPT_TIMES_MAX);
     for (uint64_t i = 0; i < times && c->out.len < VALUE_BYTES_MAX; i++) {
         protocol->put(c, step);
     }

@@ -4,6 +4,8 @@
 
 #include "value.h"
 
+#define SCRIPT_TIMES_MAX 1200
+
 /* An array of steps. Other lines are left out. */
 json_t *script_parse(const uint8_t *data, size_t size);
 /* Any line but a step, a comment or an empty one ends the fuzzer. */

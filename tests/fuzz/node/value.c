@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define ELEMENT_COST 24 /* of VALUE_BYTES_MAX */
 
@@ -287,4 +288,26 @@ json_t *value_expand(json_t *value)
 {
     struct expansion e = {0};
     return expand(&e, value);
+}
+
+size_t value_cost(json_t *value)
+{
+    size_t cost = ELEMENT_COST;
+    const char *name = NULL, *text = json_string_value(value);
+    json_t *member = NULL;
+    while (text != NULL && (text = strstr(text, "${")) != NULL) {
+        char *unit = NULL;
+        size_t times = strtoul(text + 2, &unit, 10);
+        cost += *unit == '*' ? MIN(times, VALUE_BYTES_MAX) * strcspn(unit + 1, "}") : 0;
+        text = unit;
+    }
+    json_object_foreach(value, name, member)
+    {
+        cost += value_cost(member);
+    }
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        cost += value_cost(json_array_get(value, i));
+    }
+    size_t times = (size_t)get_number(json_array_get(value, 0), "$times", 1);
+    return MIN(cost * MIN(times, VALUE_BYTES_MAX), VALUE_BYTES_MAX);
 }

@@ -18,6 +18,8 @@
 
 /* A new value without any of these forms. */
 json_t *value_expand(json_t *value);
+/* About the bytes of the expansion, at most VALUE_BYTES_MAX. */
+size_t value_cost(json_t *value);
 /* Appends a string as it is, NULL as nothing, and anything else as JSON. */
 void value_put_text(struct bytes *out, json_t *value);
 /* The same as a new string. */

@@ -133,9 +133,9 @@ void words_watch(json_t *step)
     watched = step != NULL ? looked_for_by(step) : NULL;
 }
 
-const char *words_looked_for(json_t *step, const char *place)
+json_t *words_looked_for(json_t *step, const char *place)
 {
-    return any_key(json_object_get(looked_for_by(step), place));
+    return json_object_get(looked_for_by(step), place);
 }
 
 static void note_name(const char *place, const char *name)
@@ -151,7 +151,11 @@ static void note_name(const char *place, const char *name)
 
 WRAP(const char *, http_header, (const struct http_exchange *ex, const char *name))
 {
-    note_name("headers", name);
+    char lower[ANSWERED_SIZE_MAX] = "";
+    for (size_t i = 0; name[i] != '\0' && i + 1 < sizeof(lower); i++) {
+        lower[i] = (char)tolower((unsigned char)name[i]);
+    }
+    note_name("headers", lower);
     return __real_http_header(ex, name);
 }
 

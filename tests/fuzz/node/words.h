@@ -18,7 +18,7 @@ json_t *words_number_for(const char *name);
 
 /* Until the next call, notes which headers, parameters and members the programs look for. */
 void words_watch(json_t *step);
-/* One of those names, for `place`: "headers", "query" or "body". NULL: there is none. */
-const char *words_looked_for(json_t *step, const char *place);
+/* Those names as keys, for `place`: "headers", "query" or "body". NULL: there is none. */
+json_t *words_looked_for(json_t *step, const char *place);
 
 #endif
