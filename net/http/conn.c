@@ -145,7 +145,8 @@ static void conn_admit(struct http_conn *c)
         return;
     }
     bytes_init(&ex->body, ex->route->body_max);
-    if (ex->route->admit != NULL && !c->server->draining && head->framing == HTTP_BODY_LENGTH) {
+    if (memory_trusts_bodies(ex->route) && !c->server->draining &&
+        head->framing == HTTP_BODY_LENGTH) {
         bytes_expect(&ex->body, head->content_length); /* the route trusts this client */
     }
     c->body_left = head->content_length;

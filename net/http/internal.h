@@ -227,6 +227,8 @@ bool exchange_has_false_token(const struct http_exchange *ex);
 /* memory.c */
 void memory_hold_reply(struct http_conn *c, struct http_reply *reply);
 void memory_release_reply(struct http_conn *c, struct http_reply *reply);
+/* Its bodies come from the cluster's nodes, and do not count. */
+bool memory_trusts_bodies(const struct http_route *route);
 /* Recounts the memory of the connection's requests. */
 void memory_hold_input(struct http_conn *c);
 void memory_release_conn(struct http_conn *c);

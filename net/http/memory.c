@@ -101,10 +101,15 @@ void memory_release_reply(struct http_conn *c, struct http_reply *reply)
     }
 }
 
+/* Nodes limit themselves. An open route also admits users, whose log-in it checks only later. */
+bool memory_trusts_bodies(const struct http_route *route)
+{
+    return route->admit != NULL && !route->open;
+}
+
 void memory_hold_input(struct http_conn *c)
 {
-    /* Bodies admitted by a route come from the cluster's nodes, which limit themselves. */
-    bool counts = c->ex != NULL && c->ex->route != NULL && c->ex->route->admit == NULL;
+    bool counts = c->ex != NULL && c->ex->route != NULL && !memory_trusts_bodies(c->ex->route);
     size_t held =
         c->in.cap + (counts ? c->ex->body.cap : 0) + (c->h2 != NULL ? http2_input_bytes(c->h2) : 0);
     c->server->input_bytes += held;

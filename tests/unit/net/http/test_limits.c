@@ -118,6 +118,37 @@ static void memory__of_one_response_may_be_more_than_the_limit(void **state)
     raw_close(&readers[0]);
 }
 
+static bool admit_all(void *data, struct http_exchange *ex)
+{
+    (void)data;
+    (void)ex;
+    return true;
+}
+
+static void memory__of_an_upload_to_an_open_route_counts(void **state)
+{
+    static const struct http_route route = {.method = "PUT",
+                                            .path = "/picture",
+                                            .body_max = LARGE,
+                                            .handler = on_echo,
+                                            .admit = admit_all,
+                                            .open = true};
+    static char start_of_body[(1U << 20) + 1];
+    struct raw *r = &readers[0];
+    (void)state;
+    memset(start_of_body, 'a', sizeof(start_of_body) - 1);
+    struct metric *closed = metric_counter("weir_http_slow_closed_total", "", "");
+    int64_t before = metric_value(closed);
+    limit_to(sizeof(start_of_body) / 2);
+    assert_int_equal(http_server_route(server, &route), 0);
+    raw_open(r);
+    raw_send(r, "PUT /picture HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\n");
+    raw_send(r, start_of_body);
+    RUN_UNTIL(r->ended);
+    assert_int_equal(metric_value(closed), before + 1);
+    raw_close(r);
+}
+
 static void rejection__may_be_sent_before_the_body_is_complete(void **state)
 {
     static const struct http_route route = {.method = "PUT",
@@ -151,6 +182,7 @@ int main(void)
         TEST(memory_limit__spares_readers_that_just_started),
         TEST(memory__of_a_shared_body_counts_once),
         TEST(memory__of_one_response_may_be_more_than_the_limit),
+        TEST(memory__of_an_upload_to_an_open_route_counts),
         TEST(rejection__may_be_sent_before_the_body_is_complete),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
