@@ -169,7 +169,8 @@ bool request_filter(struct conn *c, const struct request *r, struct filter **ret
         request_wrong(c, r);
         return false;
     }
-    int rc = filter_new(&r->draft.filter, ret_filter, &err);
+    int rc = filter_check_cost(&r->draft.filter, &err);
+    rc = rc == 0 ? filter_new(&r->draft.filter, ret_filter, &err) : rc;
     if (rc == WEIR_EINVAL) {
         conn_error(c, "bad_request", r->nonce, "%s", err.text);
         return false;

@@ -103,6 +103,24 @@ static bool has_wide_ranges(const char *pattern)
     return covered > RANGES_MAX;
 }
 
+int filter_check_cost(const Weir__ChatFilter *m, struct error *err)
+{
+    if (!m->regex) {
+        return 0;
+    }
+    struct bytes normal;
+    bytes_init(&normal, SOURCE_MAX);
+    put_pattern(&normal, m->pattern);
+    bytes_put_u8(&normal, 0);
+    bool is_wide = has_wide_ranges(m->pattern) ||
+                   (bytes_error(&normal) == 0 && has_wide_ranges((const char *)normal.data));
+    bytes_close(&normal);
+    if (is_wide) {
+        return error_set(err, WEIR_EINVAL, "the ranges of this pattern cover too many characters");
+    }
+    return 0;
+}
+
 /* PCRE2 counts steps for each start position. So the search has one, and skips text by itself. */
 static int compile(struct filter *f, const char *pattern, struct error *err)
 {
@@ -117,11 +135,6 @@ static int compile(struct filter *f, const char *pattern, struct error *err)
     put_pattern(&source, pattern);
     bytes_printf(&source, "\\E)");
     bytes_put_u8(&source, 0);
-    if (has_wide_ranges(pattern) ||
-        (bytes_error(&source) == 0 && has_wide_ranges((const char *)source.data))) {
-        bytes_close(&source);
-        return error_set(err, WEIR_EINVAL, "the ranges of this pattern cover too many characters");
-    }
     pcre2_code *alone = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
                                       options & ~PCRE2_CASELESS, &code, &at, NULL);
     f->limits = bytes_error(&source) == 0 ? pcre2_match_context_create(NULL) : NULL;

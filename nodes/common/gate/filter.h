@@ -11,6 +11,8 @@
 
 struct cpu_limit;
 struct filter;
+/* WEIR_EINVAL: compiling it would take too long. Only for new filters: stored ones stay in force. */
+int filter_check_cost(const Weir__ChatFilter *m, struct error *err);
 /* `m` is valid (chat_filter_valid). WEIR_EINVAL with a text for the moderator; WEIR_ENOMEM. */
 int filter_new(const Weir__ChatFilter *m, struct filter **ret_filter, struct error *err);
 void filter_free(struct filter *filter);

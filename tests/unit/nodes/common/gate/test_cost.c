@@ -114,7 +114,11 @@ static void pattern__may_cover_unicode_only_once(void **state)
         struct filter *filter = NULL;
         m.pattern = rows[i].pattern;
         m.regex = true;
-        assert_int_equal(filter_new(&m, &filter, NULL), rows[i].result);
+        assert_int_equal(filter_check_cost(&m, NULL), rows[i].result);
+        if (i == 1) { /* as a stored one */
+            assert_int_equal(filter_new(&m, &filter, NULL), 0);
+            assert_int_equal(filter_apply(filter, "c"), FILTER_MATCHES);
+        }
         filter_free(filter);
     }
 }
