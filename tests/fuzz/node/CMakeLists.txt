@@ -4,8 +4,10 @@ set(sim ${PROJECT_SOURCE_DIR}/tests/sim)
 set(main ${PROJECT_SOURCE_DIR}/nodes/main.c)
 weir_folder_sources(sources)
 weir_fuzz(node SOURCES ${sources} ${main} ${sim}/env.c ${sim}/net.c ${sim}/world.c
-  "$<FILTER:$<TARGET_OBJECTS:weir>,EXCLUDE,/(main|reports).c.o$>" DEPS consensus proto/kafka nodes/upstream)
-set_source_files_properties(${main} PROPERTIES COMPILE_OPTIONS "-Dmain=weir_main;-Wno-missing-prototypes")
+  "$<FILTER:$<TARGET_OBJECTS:weir>,EXCLUDE,/(main|reports).c.o$>"
+  DEPS consensus proto/kafka nodes/upstream)
+set_source_files_properties(${main}
+  PROPERTIES COMPILE_OPTIONS "-Dmain=weir_main;-Wno-missing-prototypes")
 
 get_target_property(libraries weir LINK_LIBRARIES)
 target_link_libraries(fuzz_node PRIVATE ${libraries} PkgConfig::raft PkgConfig::libcurl)

@@ -2,7 +2,7 @@
  *
  * The linker replaces base/env_loop.c. A program starts and stops on a thread of its own, while the
  * fuzzer's thread waits. In between, the fuzzer's thread runs the events of all loops. Files are
- * real, because RocksDB needs that. So are the child processes; time stands still while they work. */
+ * real, because RocksDB needs that. So are child processes; time stops while they work. */
 #ifndef TESTS_FUZZ_NODE_WORLD_WORLD_H
 #define TESTS_FUZZ_NODE_WORLD_WORLD_H
 
