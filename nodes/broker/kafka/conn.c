@@ -381,7 +381,7 @@ static void start(struct kafka_conn *c, struct kafka_request *r)
     c->first_produce_ns = 0;
     list_remove(&r->link);
     r->is_pipelined = kafka_is_pipelined(r);
-    if (c->state == KAFKA_CONN_LEFT && !r->is_pipelined) {
+    if (c->state == KAFKA_CONN_LEFT && !kafka_outlives_client(r)) {
         kafka_request_free(r);
         return;
     }

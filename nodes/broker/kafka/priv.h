@@ -112,6 +112,8 @@ void kafka_server_forget(struct kafka_conn *c);
 
 /* table.c */
 bool kafka_is_pipelined(const struct kafka_request *request);
+/* It still starts after the client has closed, which may not wait for this answer. */
+bool kafka_outlives_client(const struct kafka_request *r);
 /* The quota that the request counts against. False: none. */
 bool kafka_quota_of(const struct kafka_request *request, enum access_quota *ret_quota);
 /* Decodes the frame and calls its handler, or ends the request. */

@@ -111,6 +111,12 @@ bool kafka_is_pipelined(const struct kafka_request *r)
     return has_key(r, KAFKA_API_PRODUCE);
 }
 
+bool kafka_outlives_client(const struct kafka_request *r)
+{
+    return kafka_is_pipelined(r) || has_key(r, KAFKA_API_OFFSET_COMMIT) ||
+           has_key(r, KAFKA_API_LEAVE_GROUP);
+}
+
 bool kafka_quota_of(const struct kafka_request *r, enum access_quota *ret_quota)
 {
     if (has_key(r, KAFKA_API_PRODUCE)) {
