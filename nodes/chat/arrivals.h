@@ -15,8 +15,10 @@ struct arrivals {
 
 void arrivals_init(struct arrivals *a, struct env *env, struct ws_server *ws);
 /* As ws_server_adopt, now or later. */
-void arrivals_add(struct arrivals *a, struct env_stream *stream, const char *peer,
+void arrivals_add(struct arrivals *a, struct env_stream *stream, const char *peer, bool is_secure,
                   const uint8_t *head, size_t n);
+/* Its request came over HTTPS, as far as this process knows. */
+bool arrival_was_secure(const struct ws_conn *ws);
 /* Closes those that wait. */
 void arrivals_close(struct arrivals *a);
 

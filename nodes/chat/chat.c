@@ -44,7 +44,13 @@ struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash)
 static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
 {
     struct chat *chat = data;
-    arrivals_add(&chat->arrivals, stream, chat->peer, head, n);
+    arrivals_add(&chat->arrivals, stream, chat->peer, false, head, n);
+}
+
+static void on_secure_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
+{
+    struct chat *chat = data;
+    arrivals_add(&chat->arrivals, stream, chat->peer, true, head, n);
 }
 
 static void on_request(void *data, struct http_exchange *ex)
@@ -76,7 +82,7 @@ static void on_request(void *data, struct http_exchange *ex)
         http_respond_text(ex, 503, "this node has no free chat connections; use another node");
     } else {
         (void)snprintf(chat->peer, sizeof(chat->peer), "%s", http_peer(ex));
-        http_hand_over(ex, on_stream, chat);
+        http_hand_over(ex, http_is_secure(ex) ? on_secure_stream : on_stream, chat);
     }
 }
 

@@ -23,7 +23,7 @@ static void log_in_with_cookie(struct conn *c)
         !ws_field(c->ws, WS_HOST, host, sizeof(host)) || !node_same_origin(origin, host)) {
         return;
     }
-    bool is_https_browser = strncmp(origin, "https:", strlen("https:")) == 0 &&
+    bool is_https_browser = arrival_was_secure(c->ws) &&
                             ws_field(c->ws, WS_AGENT, agent, sizeof(agent)) &&
                             cookie_sender_is_browser(agent, NULL);
     enum cookie_login found = cookie_login(cookies, is_https_browser, token);

@@ -30,7 +30,8 @@ export class Person {
         const parts = [];
         res.on('data', (d) => parts.push(d));
         res.on('end', () => {
-          const [cookie] = res.headers['set-cookie'] ?? [];
+          const cookies = res.headers['set-cookie'] ?? [];
+          const cookie = cookies.find((line) => line.startsWith('__Host-')) ?? cookies[0];
           if (cookie) [this.cookie] = cookie.split(';');
           const data = Buffer.concat(parts);
           const isJson = res.headers['content-type'] === 'application/json';

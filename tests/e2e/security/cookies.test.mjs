@@ -56,7 +56,7 @@ test('the cookies have their attributes, and a log-out deletes all', async () =>
   const login = { name: 'eve', password: PASSWORD };
   const lines = ({ headers }) => headers['set-cookie'].map((line) => line.replace(/=[^;]*/, ''));
   const expected = (age) =>
-    ['__Host-', ''].flatMap((prefix) => [
+    ['', '__Host-'].flatMap((prefix) => [
       `${prefix}weir_session; Path=/; Max-Age=${age}; HttpOnly; SameSite=Lax; Secure`,
       `${prefix}weir_user; Path=/; Max-Age=${age}; SameSite=Lax; Secure`,
     ]);
@@ -70,6 +70,12 @@ test('the cookies have their attributes, and a log-out deletes all', async () =>
   const [cookie] = plain.headers.get('set-cookie').split(';');
   assert.equal(await userAt({ http: node.inner }, { ...BROWSER, cookie }), 'eve');
   assert.equal(await userAt(node, { ...BROWSER, cookie }), undefined);
+  // A proxy that ends TLS, but is not in http.trusted_proxies.
+  const proxy = {
+    http: node.inner.replace('http:', 'https:'),
+    ws: `${node.inner.replace('http:', 'ws:')}/chat`,
+  };
+  assert.equal(await chatUserAt(proxy, { ...BROWSER, cookie }), 'eve');
 });
 
 test('from a browser, the cookie without the prefix counts only for an older log-in', async () => {
