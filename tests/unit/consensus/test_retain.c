@@ -382,14 +382,26 @@ static uint64_t first_of(uint32_t id)
     return partition_first_index(group_partition(c.nodes[id].group)).v;
 }
 
+/* A file above a replica's snapshot stays until further entries cause the next snapshot. */
+static bool deletion_rests(struct cluster *cl)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        struct group *g = cl->nodes[id].group;
+        if (partition_removable(group_partition(g)).v > g->snapshot.index) {
+            return true;
+        }
+    }
+    return nothing_to_delete(cl);
+}
+
 /* Each replica deletes files when its own snapshot allows it, so this writes more until all start
  * at the same entry. */
 static bool all_start_alike(struct cluster *cl)
 {
     cluster_propose_many(cl, 20, 10, 1000);
     cluster_await_equal(cl);
-    return cluster_run_until(cl, nothing_to_delete) && first_of(1) == first_of(2) &&
-           first_of(2) == first_of(3);
+    return cluster_run_until(cl, deletion_rests) && nothing_to_delete(cl) &&
+           first_of(1) == first_of(2) && first_of(2) == first_of(3);
 }
 
 /* Nothing is written anymore, so retention does not help. */
