@@ -108,10 +108,10 @@ static void reply_cookies(struct api_request *req, int status, json_t *answer, c
 {
     struct bytes lines;
     bytes_init(&lines, COOKIE_LINES_MAX);
-    put_cookies(&lines, req, "", user, token); /* first, where older programs expect it */
     if (session_uses_host_cookies(req)) {
         put_cookies(&lines, req, COOKIE_HOST_PREFIX, user, token);
     }
+    put_cookies(&lines, req, "", user, token);
     if (status == 303) {
         bytes_printf(&lines, "Location: /-/account\r\n");
     }

@@ -30,8 +30,7 @@ export class Person {
         const parts = [];
         res.on('data', (d) => parts.push(d));
         res.on('end', () => {
-          const cookies = res.headers['set-cookie'] ?? [];
-          const cookie = cookies.find((line) => line.startsWith('__Host-')) ?? cookies[0];
+          const [cookie] = res.headers['set-cookie'] ?? [];
           if (cookie) [this.cookie] = cookie.split(';');
           const data = Buffer.concat(parts);
           const isJson = res.headers['content-type'] === 'application/json';

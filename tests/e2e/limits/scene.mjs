@@ -39,7 +39,7 @@ const COSTLY = {
   async login(s) {
     const body = { name: s.name, password: await s.get('password') };
     const { headers } = await s.site.must('POST', '/api/login', body, {});
-    return headers['set-cookie'].findLast((line) => line.includes('weir_session=')).split(';')[0];
+    return headers['set-cookie'][0].split(';')[0];
   },
   async broadcast(s) {
     const args = ['-f', 'flv', '-i', '-', '-c', 'copy', '-f', 'flv', await streamUrl(s)];

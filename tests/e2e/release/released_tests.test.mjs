@@ -36,22 +36,15 @@ const DIFFERENCES = [
     released: 'const all = commands();',
     now: "const all = commands(); covered.push('relays trust', 'relays distrust');",
   },
-  {
-    file: 'lib/browser',
-    reason: 'a cookie that a sibling name could have put into the browser is no log-in',
-    released: "name: 'weir_session'",
-    now: "name: node.http.startsWith('https:') ? '__Host-weir_session' : 'weir_session'",
-  },
 ];
 
 const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
 
 const sources = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-released-'));
-const isHelper = (file) => file.startsWith('lib/');
-const pathOf = (file) => join(sources, 'tests/e2e', file + (isHelper(file) ? '.mjs' : '.test.mjs'));
+const pathOf = (file) => join(sources, 'tests/e2e', `${file}.test.mjs`);
 
 function applyDifference({ file, reason, released, now }) {
-  assert.ok(FILES.includes(file) || isHelper(file), `${file} is not run: ${reason}`);
+  assert.ok(FILES.includes(file), `${file} is not run: ${reason}`);
   const parts = readFileSync(pathOf(file), 'utf8').split(released);
   assert.equal(parts.length, 2, `${file} must contain ${released} once: ${reason}`);
   writeFileSync(pathOf(file), parts.join(now));

@@ -56,7 +56,7 @@ test('the cookies have their attributes, and a log-out deletes all', async () =>
   const login = { name: 'eve', password: PASSWORD };
   const lines = ({ headers }) => headers['set-cookie'].map((line) => line.replace(/=[^;]*/, ''));
   const expected = (age) =>
-    ['', '__Host-'].flatMap((prefix) => [
+    ['__Host-', ''].flatMap((prefix) => [
       `${prefix}weir_session; Path=/; Max-Age=${age}; HttpOnly; SameSite=Lax; Secure`,
       `${prefix}weir_user; Path=/; Max-Age=${age}; SameSite=Lax; Secure`,
     ]);
