@@ -43,7 +43,13 @@ int main(int argc, char **argv)
 function build(checkout) {
   checkout.write({ 'planted.c': PROGRAM, 'build-asan/libweir_names.so': '' });
   const flags = ['-g1', '-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
-  const real = ['tests/sanitized/reports.c', 'media/sandbox.c', 'base/error.c'];
+  const real = [
+    'tests/sanitized/reports.c',
+    'media/sandbox.c',
+    'base/error.c',
+    'base/text/strbuf.c',
+    'base/text/utf8.c',
+  ];
   const sources = ['-D_GNU_SOURCE', `-I${top}`, 'planted.c', ...real.map((f) => join(top, f))];
   const result = checkout.run('cc', [...flags, ...sources, '-lseccomp', '-o', 'build-asan/weir']);
   assert.equal(result.status, 0, result.output);
