@@ -1,6 +1,6 @@
 /* Operational log: one line an event on stderr, `2026-01-02T03:04:05.678Z level event key=value
  * ...`. `event` names what happened in snake_case (leader_elected, part_committed); keys are
- * snake_case, string values with spaces are quoted by the caller with LOG_Q. Log where an error is
+ * snake_case. Each %s stays in one value, whatever it holds (text/fields.h). Log where an error is
  * handled, never also where it is returned. Any thread. */
 #ifndef BASE_LOGGING_H
 #define BASE_LOGGING_H
@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Around a string value that may hold spaces: log_warn("x", "path=" LOG_Q, path). Control
- * characters become '?' in any case. */
+/* For a value that always has quotes: log_warn("x", "path=" LOG_Q, path). A plain %s gets them only
+ * where it needs them. */
 #define LOG_Q "\"%s\""
 
 enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };

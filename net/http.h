@@ -122,7 +122,7 @@ void http_server_close(struct http_server *server, void (*cb)(void *data), void 
 const char *http_method(const struct http_exchange *ex);
 /* Percent-decoded, normalised, starts with '/', no "..". */
 const char *http_path(const struct http_exchange *ex);
-/* Writes path and query as they would be in a URL; returns the length. */
+/* Writes path and query as they would be in a URL. Returns the length, or WEIR_ETOOBIG and "". */
 int http_target(const struct http_exchange *ex, char *out, size_t size);
 /* Decoded value of a query parameter; NULL when absent, "" when empty. */
 const char *http_query(struct http_exchange *ex, const char *name);
