@@ -266,8 +266,10 @@ static void begin(struct worker *w)
         } else {
             process_invoke(w->p, "cas", "[%u [%s %s]]", w->key, a, b);
         }
+        int expected = w->action == CAS ? w->a : -2;
+        int written = w->action == CAS ? w->b : w->a;
         size_t n = str_print(text, sizeof(text), "%u %u %u %d %d", w->p->slot, w->number, w->key,
-                             w->action == CAS ? w->a : -2, w->action == CAS ? w->b : w->a);
+                             expected, written);
         w->produce.data = w;
         rv = weir_produce(w->client, TOPIC, partition_of(w->key), NULL, 0, text, n, &w->produce,
                           on_produced);
