@@ -41,10 +41,11 @@ int kafka_decode_header(struct cursor *in, struct kafka_arena *arena,
                         struct kafka_header *ret_header, struct error *err);
 /* What a request may have in all its lists together. */
 struct kafka_limits {
-    size_t entries;    /* elements of arrays, and tagged fields */
-    size_t text_bytes; /* of all STRINGs */
+    size_t entries;      /* elements of arrays, and tagged fields */
+    size_t text_bytes;   /* of all STRINGs */
+    size_t list_entries; /* of any one array; 0: no limit of its own */
 };
-#define KAFKA_NO_LIMITS ((struct kafka_limits){SIZE_MAX, SIZE_MAX})
+#define KAFKA_NO_LIMITS ((struct kafka_limits){.entries = SIZE_MAX, .text_bytes = SIZE_MAX})
 
 /* The body behind that header, as a struct kafka_<api>_request in the arena. WEIR_ERANGE: it
  * exceeds the limits. A list is refused by its count, before it is read. */

@@ -166,6 +166,10 @@ static struct kafka_array read_array(struct decoder *d, const struct kafka_field
         fail(d, WEIR_EPROTO, "the count exceeds what the frame can hold");
         return array;
     }
+    if (d->left.list_entries != 0 && count > d->left.list_entries) {
+        fail(d, WEIR_ERANGE, "a list has too many entries");
+        return array;
+    }
     if (!take(d, &d->left.entries, count, "the request has too many entries") ||
         !spend(d, count * type->size)) {
         return array;

@@ -7,8 +7,6 @@
 #include "nodes/broker/cluster/meta_request.h"
 
 #define ACCESS_FILTERS_MAX 1024 /* in one change */
-/* In one change: its filters and removed users, times the cluster's rules. */
-#define ACCESS_COMPARISONS_MAX (32 * 8192)
 
 struct access_change;
 /* `reply` is borrowed; this shard has applied the change. NULL: see `err`. Its code is WEIR_EINVAL,

@@ -1,20 +1,64 @@
 /* Turns a change into records of `meta`, on the controller. Each record is also folded into a draft
- * of the table, so that later parts of the change see the earlier ones. */
+ * of the table, so that later parts of the change see the earlier ones.
+ *
+ * The entries of a change are its users, then its filters, then its new rules. Each takes one or
+ * more steps. The controller may write other batches between two steps, so the records are collected
+ * here until the last one. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/broker/access/change.h"
 #include "nodes/broker/broker_priv.h"
 
-struct planning {
-    struct meta_plan *plan;
-    const struct access_table *before;
-    struct access_table *draft;
-    struct cluster_record record;
-    uint32_t next_rule_slot; /* none before it is free */
-    struct error *err;
+#define RULES_A_STEP      128U
+#define RECORDS_BYTES_MAX (8U << 20U) /* more than a request can cause */
+
+struct removed_rules {
+    Weir__AccessRule rules[ACCESS_RULES_MAX], *list[ACCESS_RULES_MAX];
 };
+
+struct planning {
+    struct meta_plan *plan; /* of this slice, as is `err` */
+    struct error *err;
+    Weir__AccessChange *change;
+    struct access_table *before, *draft;
+    struct cluster_record record;
+    struct bytes records;    /* keys and values, each behind its length */
+    uint32_t next_rule_slot; /* none before it is free */
+    size_t entry;
+    /* Of that entry. */
+    uint32_t next_rule;
+    size_t n_removed;
+    struct removed_rules *removed; /* NULL: there was no filter yet */
+};
+
+/* --- Records --- */
+
+static void keep_bytes(struct bytes *records, const struct bytes *piece)
+{
+    bytes_put_le32(records, (uint32_t)piece->len);
+    bytes_put(records, piece->data, piece->len);
+}
+
+static void restore_bytes(struct cursor *records, struct bytes *piece)
+{
+    uint32_t len = cursor_le32(records);
+    bytes_reset(piece);
+    bytes_put(piece, cursor_take(records, len), len);
+}
+
+static void put_records(struct planning *p)
+{
+    struct cursor records;
+    cursor_init(&records, p->records.data, p->records.len);
+    while (cursor_left(&records) > 0) {
+        restore_bytes(&records, &p->record.key);
+        restore_bytes(&records, &p->record.value);
+        meta_plan_put(p->plan, &p->record);
+    }
+}
 
 static int write_record(struct planning *p)
 {
@@ -27,7 +71,11 @@ static int write_record(struct planning *p)
     if (!is_whole || !access_table_fold(&p->draft, key, r->value.data, r->value.len)) {
         return error_set(p->err, WEIR_ENOMEM, "no memory for the users and their rights");
     }
-    meta_plan_put(p->plan, r);
+    keep_bytes(&p->records, &r->key);
+    keep_bytes(&p->records, &r->value);
+    if (bytes_error(&p->records) != 0) {
+        return error_set(p->err, WEIR_ENOMEM, "out of memory");
+    }
     return 0;
 }
 
@@ -54,31 +102,40 @@ static void put_removed(struct planning *p, Weir__AccessRule **rules, size_t n)
     message_pack(p->plan->reply, &m.base);
 }
 
+static int remove_if_selected(struct planning *p, const Weir__AccessFilter *filter, uint32_t slot)
+{
+    if (!access_filter_selects(filter, &p->before->rules[slot])) {
+        return 0;
+    }
+    Weir__AccessRule *rule = &p->removed->rules[p->n_removed];
+    access_rule_to_message(&p->before->rules[slot], rule);
+    p->removed->list[p->n_removed++] = rule;
+    return free_rule(p, slot);
+}
+
 static int remove_rules(struct planning *p, const Weir__AccessFilter *filter)
 {
-    struct {
-        Weir__AccessRule rules[ACCESS_RULES_MAX], *list[ACCESS_RULES_MAX];
-    } *removed = malloc(sizeof(*removed));
-    size_t n = 0;
-    int rv = 0;
-    if (removed == NULL) {
+    uint32_t n_rules = p->before != NULL ? p->before->n_rules : 0;
+    if (p->removed == NULL) {
+        p->removed = malloc(sizeof(*p->removed));
+    }
+    if (p->removed == NULL) {
         return error_set(p->err, WEIR_ENOMEM, "out of memory");
     }
-    for (uint32_t i = 0; rv == 0 && p->before != NULL && i < p->before->n_rules; i++) {
-        uint32_t slot = p->before->sorted[i];
-        if (access_filter_selects(filter, &p->before->rules[slot])) {
-            access_rule_to_message(&p->before->rules[slot], &removed->rules[n]);
-            removed->list[n] = &removed->rules[n];
-            n++;
-            rv = free_rule(p, slot);
+    for (uint32_t end = MIN(n_rules, p->next_rule + RULES_A_STEP); p->next_rule < end;) {
+        int rv = remove_if_selected(p, filter, p->before->sorted[p->next_rule++]);
+        if (rv != 0) {
+            return rv;
         }
     }
-    put_removed(p, removed->list, n);
-    free(removed);
-    if (rv == 0 && bytes_error(p->plan->reply) != 0) {
+    if (p->next_rule < n_rules) {
+        return META_PLAN_UNFINISHED;
+    }
+    put_removed(p, p->removed->list, p->n_removed);
+    if (bytes_error(p->plan->reply) != 0) {
         return error_set(p->err, WEIR_ETOOBIG, "too many rights at once: remove them in parts");
     }
-    return rv;
+    return 0;
 }
 
 static int add_rule(struct planning *p, const Weir__AccessRule *m)
@@ -108,20 +165,30 @@ static int add_rule(struct planning *p, const Weir__AccessRule *m)
 
 static int remove_user(struct planning *p, const char *name)
 {
-    unsigned n_before = p->plan->n_records;
-    const struct access_user *user = access_table_user(p->draft, name);
+    const struct access_user *user = p->next_rule == 0 ? access_table_user(p->draft, name) : NULL;
+    uint32_t end = MIN(p->draft->n_rule_slots, p->next_rule + RULES_A_STEP);
     int rv = 0;
     if (user != NULL) {
         access_put_user(&p->record, (uint32_t)(user - p->draft->users), NULL);
+        p->n_removed++;
         rv = write_record(p);
     }
-    for (uint32_t slot = 0; rv == 0 && slot < p->draft->n_rule_slots; slot++) {
-        rv = strcmp(p->draft->rules[slot].user, name) == 0 ? free_rule(p, slot) : 0;
+    for (; rv == 0 && p->next_rule < end; p->next_rule++) {
+        if (strcmp(p->draft->rules[p->next_rule].user, name) == 0) {
+            p->n_removed++;
+            rv = free_rule(p, p->next_rule);
+        }
     }
-    if (rv == 0 && p->plan->n_records == n_before && !p->plan->repeated) {
+    if (rv != 0) {
+        return rv;
+    }
+    if (p->next_rule < p->draft->n_rule_slots) {
+        return META_PLAN_UNFINISHED;
+    }
+    if (p->n_removed == 0 && !p->plan->repeated) {
         return error_set(p->err, WEIR_ENOTFOUND, "no user '%s'", name);
     }
-    return rv;
+    return 0;
 }
 
 static int edit_user(const Weir__AccessUserChange *m, struct access_user *user, struct error *err)
@@ -212,50 +279,99 @@ static int add_decoy(struct planning *p)
     return write_record(p);
 }
 
-static size_t count_comparisons(const struct planning *p, const Weir__AccessChange *m)
+/* META_PLAN_UNFINISHED: this entry needs another step. */
+static int step(struct planning *p)
 {
-    size_t n = m->n_removals;
-    for (size_t i = 0; i < m->n_users; i++) {
-        n += m->users[i]->remove != 0;
+    const Weir__AccessChange *m = p->change;
+    size_t i = p->entry;
+    if (i < m->n_users) {
+        return change_user(p, m->users[i]);
     }
-    return p->before != NULL ? n * p->before->n_rule_slots : 0;
+    i -= m->n_users;
+    if (i < m->n_removals) {
+        return remove_rules(p, m->removals[i]);
+    }
+    return add_rule(p, m->additions[i - m->n_removals]);
 }
 
-static int plan_change(struct planning *p, const Weir__AccessChange *m)
+static int plan_change(struct planning *p)
 {
+    const Weir__AccessChange *m = p->change;
+    if (m == NULL) {
+        return error_set(p->err, WEIR_EPROTO, "the change of users or rights can't be read");
+    }
     if (m->n_removals > ACCESS_FILTERS_MAX || m->n_users > ACCESS_USERS_MAX) {
         return error_set(p->err, WEIR_ETOOBIG, "a request has at most %d filters and %d users",
                          ACCESS_FILTERS_MAX, ACCESS_USERS_MAX);
     }
-    if (count_comparisons(p, m) > ACCESS_COMPARISONS_MAX) {
-        return error_set(p->err, WEIR_ETOOBIG, "too many removals at once: send them in parts");
-    }
     int rv = add_decoy(p);
-    for (size_t i = 0; rv == 0 && i < m->n_users; i++) {
-        rv = change_user(p, m->users[i]);
+    if (rv != 0) {
+        return rv;
     }
-    for (size_t i = 0; rv == 0 && i < m->n_removals; i++) {
-        rv = remove_rules(p, m->removals[i]);
+    while (p->entry < m->n_users + m->n_removals + m->n_additions) {
+        rv = step(p);
+        if (rv < 0) {
+            return rv;
+        }
+        if (rv == 0) {
+            p->entry++;
+            p->next_rule = 0;
+            p->n_removed = 0;
+        }
+        if (!meta_plan_has_time(p->plan)) {
+            return META_PLAN_UNFINISHED;
+        }
     }
-    for (size_t i = 0; rv == 0 && i < m->n_additions; i++) {
-        rv = add_rule(p, m->additions[i]);
+    put_records(p);
+    return 0;
+}
+
+static void planning_free(void *data)
+{
+    struct planning *p = data;
+    cluster_record_close(&p->record);
+    bytes_close(&p->records);
+    access_table_release(p->before);
+    access_table_release(p->draft);
+    weir__access_change__free_unpacked(p->change, NULL);
+    free(p->removed);
+    free(p);
+}
+
+/* NULL: no memory. */
+static struct planning *planning_new(const struct meta_plan *plan, struct access_table *table)
+{
+    struct planning *p = calloc(1, sizeof(*p));
+    if (p == NULL) {
+        return NULL;
     }
-    return rv;
+    p->change = weir__access_change__unpack(NULL, plan->len, plan->request);
+    p->before = access_table_share(table);
+    p->draft = access_table_share(table);
+    cluster_record_init(&p->record);
+    bytes_init(&p->records, RECORDS_BYTES_MAX);
+    return p;
 }
 
 int access_plan(struct meta_plan *plan, struct error *err)
 {
     struct access_table *table = plan->broker->cluster_view.cluster.access;
-    Weir__AccessChange *m = weir__access_change__unpack(NULL, plan->len, plan->request);
-    if (m == NULL) {
-        return error_set(err, WEIR_EPROTO, "the change of users or rights can't be read");
+    struct planning *p = plan->progress->data;
+    if (p == NULL) {
+        p = planning_new(plan, table);
     }
-    struct planning p = {
-        .plan = plan, .before = table, .draft = access_table_share(table), .err = err};
-    cluster_record_init(&p.record);
-    int rv = plan_change(&p, m);
-    cluster_record_close(&p.record);
-    access_table_release(p.draft);
-    weir__access_change__free_unpacked(m, NULL);
+    if (p == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    p->plan = plan;
+    p->err = err;
+    /* A fold copies a shared table, so the same address means the same contents. */
+    int rv = p->before == table ? plan_change(p)
+                                : error_set(err, WEIR_ENOTLEADER, "another controller has written");
+    if (rv != META_PLAN_UNFINISHED) {
+        planning_free(p);
+        p = NULL;
+    }
+    *plan->progress = (struct meta_progress){p, planning_free};
     return rv;
 }

@@ -27,6 +27,9 @@ struct meta_job {
     uint32_t node_id;
     Weir__MetaAsk *ask;
     struct bytes reply;
+    struct broker *broker;
+    struct turn turn;
+    struct meta_progress progress;
 };
 
 /* --- Answers --- */
@@ -61,6 +64,10 @@ static void ask_again(struct broker *b, const struct meta_job *job)
 
 static void job_free(struct meta_requests *all, struct meta_job *job)
 {
+    if (job->progress.data != NULL) {
+        job->progress.free(job->progress.data);
+    }
+    turn_cancel(&job->turn);
     list_remove(&job->link);
     all->n_jobs--;
     all->job_bytes -= job->ask->body.len;
@@ -70,6 +77,11 @@ static void job_free(struct meta_requests *all, struct meta_job *job)
 }
 
 /* --- Planning --- */
+
+bool meta_plan_has_time(struct meta_plan *plan)
+{
+    return turn_has_time(&plan->broker->own_share);
+}
 
 void meta_plan_put(struct meta_plan *plan, const struct cluster_record *record)
 {
@@ -118,9 +130,13 @@ static void run_job(struct broker *b, struct meta_job *job)
                              .token = job->ask->token,
                              .repeated = job->ask->repeated_ask != 0,
                              .reply = &job->reply,
-                             .builder = &builder};
+                             .builder = &builder,
+                             .progress = &job->progress};
     controller_batch_begin(k, &builder);
     int rv = make_plan(&plan, job->ask->kind, &err);
+    if (rv == META_PLAN_UNFINISHED) {
+        return;
+    }
     if (rv == 0 && plan.n_records > 0) {
         rv = controller_batch_propose(k, &builder);
         if (rv == 0) {
@@ -150,24 +166,30 @@ static bool can_plan(const struct broker *b)
             (controller_settled(k) && controller_older_node(k) != NULL));
 }
 
-static void on_run(struct env_defer *defer)
+/* Of the first job. */
+static void on_turn(struct turn *turn)
 {
-    struct broker *b = defer->data;
-    struct meta_requests *all = &b->meta_requests;
-    controller_catch_up(&b->controller);
-    if (all->writing != NULL || list_empty(&all->jobs)) {
-        return;
-    }
-    struct meta_job *job = list_entry(all->jobs.next, struct meta_job, link);
+    struct meta_job *job = container_of(turn, struct meta_job, turn);
+    struct broker *b = job->broker;
     if (!leads_meta(b)) {
         ask_again(b, job);
-        job_free(all, job);
+        job_free(&b->meta_requests, job);
     } else if (can_plan(b)) {
         run_job(b, job);
     } else {
         return;
     }
     meta_queue_wake(b);
+}
+
+static void on_run(struct env_defer *defer)
+{
+    struct broker *b = defer->data;
+    struct meta_requests *all = &b->meta_requests;
+    controller_catch_up(&b->controller);
+    if (all->writing == NULL && !list_empty(&all->jobs)) {
+        turn_run(&b->own_share, &list_entry(all->jobs.next, struct meta_job, link)->turn, on_turn);
+    }
 }
 
 void meta_queue_wake(struct broker *b)
@@ -221,6 +243,8 @@ bool meta_queue_take(struct broker *b, uint32_t node_id, const void *body, size_
     }
     job->node_id = node_id;
     job->ask = ask;
+    job->broker = b;
+    turn_init(&job->turn);
     bytes_init(&job->reply, META_REQUEST_BYTES_MAX);
     list_push_back(&all->jobs, &job->link);
     all->n_jobs++;

@@ -57,6 +57,12 @@ void meta_request_cancel(struct meta_request *req);
 
 /* --- The planner, on the controller --- */
 
+/* What a planner keeps between its slices. The queue frees it with the request. */
+struct meta_progress {
+    void *data; /* NULL: none */
+    void (*free)(void *data);
+};
+
 struct meta_plan {
     struct broker *broker; /* its view has all of `meta` */
     const uint8_t *request;
@@ -66,9 +72,14 @@ struct meta_plan {
     struct bytes *reply;
     struct batch_builder *builder;
     unsigned n_records;
+    struct meta_progress *progress;
 };
-/* Negative: nothing is written, and the caller gets the error. */
+#define META_PLAN_UNFINISHED 1
+/* Negative: nothing is written, and the caller gets the error; after WEIR_ENOTLEADER it asks again.
+ * META_PLAN_UNFINISHED: it has put no record, and continues in a later slice with the same reply. */
 typedef int (*meta_planner)(struct meta_plan *plan, struct error *err);
+/* Counts one step. False: the slice is used up. */
+bool meta_plan_has_time(struct meta_plan *plan);
 /* Adds a record to the batch. Errors stick, and fail the whole request. */
 void meta_plan_put(struct meta_plan *plan, const struct cluster_record *record);
 /* Bytes of records that still fit. */

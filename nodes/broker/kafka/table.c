@@ -9,11 +9,15 @@
 static const struct kafka_limits short_limits = {.entries = 2048, .text_bytes = 512u << 10};
 /* Enough to name every topic and partition that a cluster can have. */
 static const struct kafka_limits long_limits = {.entries = 65536, .text_bytes = 8u << 20};
+/* For partitions of many groups, or settings of many topics. The arena limits them as well. */
+static const struct kafka_limits nested_limits = {
+    .entries = 2u << 20, .text_bytes = KAFKA_FRAME_MAX, .list_entries = 65536};
 
 struct row {
     kafka_handler handle; /* NULL: not served */
     bool before_login;
     bool is_sliced; /* it follows slices.h, and gets the long limits */
+    bool is_nested; /* it gets the nested limits instead: no step walks more than one list */
 };
 
 static void handle_api_versions(struct kafka_request *r);
@@ -37,7 +41,7 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_HEARTBEAT] = {kafka_handle_heartbeat},
     [KAFKA_API_LEAVE_GROUP] = {kafka_handle_leave_group, .is_sliced = true},
     [KAFKA_API_OFFSET_COMMIT] = {kafka_handle_offset_commit, .is_sliced = true},
-    [KAFKA_API_OFFSET_FETCH] = {kafka_handle_offset_fetch, .is_sliced = true},
+    [KAFKA_API_OFFSET_FETCH] = {kafka_handle_offset_fetch, .is_sliced = true, .is_nested = true},
     [KAFKA_API_OFFSET_DELETE] = {kafka_handle_offset_delete, .is_sliced = true},
     [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups, .is_sliced = true},
     [KAFKA_API_LIST_GROUPS] = {kafka_handle_list_groups, .is_sliced = true},
@@ -49,7 +53,8 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_CREATE_TOPICS] = {kafka_handle_create_topics, .is_sliced = true},
     [KAFKA_API_DELETE_TOPICS] = {kafka_handle_delete_topics, .is_sliced = true},
     [KAFKA_API_CREATE_PARTITIONS] = {kafka_handle_create_partitions, .is_sliced = true},
-    [KAFKA_API_DESCRIBE_CONFIGS] = {kafka_handle_describe_configs, .is_sliced = true},
+    [KAFKA_API_DESCRIBE_CONFIGS] = {kafka_handle_describe_configs, .is_sliced = true,
+                                    .is_nested = true},
     [KAFKA_API_ALTER_CONFIGS] = {kafka_handle_alter_configs, .is_sliced = true},
     [KAFKA_API_INCREMENTAL_ALTER_CONFIGS] = {kafka_handle_incremental_alter_configs,
                                              .is_sliced = true},
@@ -169,14 +174,21 @@ static int decode_header(struct kafka_request *r)
     return check_allowed(r, api, &r->error);
 }
 
+static struct kafka_limits limits_of(const struct kafka_request *r)
+{
+    if (!r->slices.is_long) {
+        return short_limits;
+    }
+    return rows[r->header.api_key].is_nested ? nested_limits : long_limits;
+}
+
 static void decode_body(struct kafka_request *r)
 {
     struct cursor in;
     void *body = NULL;
     cursor_init(&in, r->frame.data + r->body_at, r->frame.len - r->body_at);
     r->error.code =
-        kafka_decode_request(&r->header, &in, r->slices.is_long ? long_limits : short_limits,
-                             &r->arena, &body, &r->error);
+        kafka_decode_request(&r->header, &in, limits_of(r), &r->arena, &body, &r->error);
     r->body = body;
 }
 

@@ -447,7 +447,7 @@ static int decode_within(size_t entries, size_t text_bytes)
     /* Metadata 9: the topics "ab" and "c", the second with two tagged fields. */
     static const uint8_t body[] = {3, 3, 'a', 'b', 0, 2, 'c', 2, 7, 0, 8, 0, 0, 0, 0, 0};
     const struct kafka_header header = {.api_key = KAFKA_API_METADATA, .api_version = 9};
-    const struct kafka_limits limits = {entries, text_bytes};
+    const struct kafka_limits limits = {.entries = entries, .text_bytes = text_bytes};
     struct kafka_arena memory;
     struct cursor in;
     void *request = NULL;

@@ -294,7 +294,7 @@ void kafka_handle_delete_acls(struct kafka_request *r)
     struct kafka_delete_acls_response *response = r->response;
     const struct kafka_access_plan plan = {
         .n_items = body->n_filters,
-        .part_size = ACCESS_COMPARISONS_MAX / ACCESS_RULES_MAX,
+        .part_size = ACCESS_FILTERS_MAX, /* a rule is reported for each filter that selects it */
         .refusal = kafka_access_admit(r, ACCESS_ALTER, body->n_filters, ACCESS_FILTERS_MAX),
         .build = build_deletions,
         .finish = finish_deletions,

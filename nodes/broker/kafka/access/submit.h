@@ -17,7 +17,7 @@ struct kafka_access_outcome kafka_access_admit(struct kafka_request *request,
 struct kafka_access_outcome kafka_access_refusal(struct kafka_request *request,
                                                  enum kafka_error code, const char *text);
 
-/* Some items of a request. The controller plans a change in one piece, so a long request becomes
+/* Some items of a request. A change is built and applied in one piece, so a long request becomes
  * several changes. */
 struct kafka_access_part {
     size_t from, to;

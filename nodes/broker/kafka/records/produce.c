@@ -276,6 +276,15 @@ static bool check_start(struct batch *b, const struct resume_batch *numbered, st
     return b->append->options.may_resume;
 }
 
+static int start_append(struct batch *b, struct replica *r, struct error *err)
+{
+    /* One fsync can complete all of them in one turn. */
+    if (b->produce->conn->n_proposed >= BROKER_PRODUCES_MAX) {
+        return error_set(err, WEIR_EBUSY, "too many uncommitted batches of this connection");
+    }
+    return append_start(b->append, r, b->records.data, on_appended, err);
+}
+
 static enum attempt propose(struct batch *b, struct replica *r)
 {
     struct produce *p = b->produce;
@@ -312,7 +321,7 @@ static enum attempt propose(struct batch *b, struct replica *r)
         fail(b, KAFKA_NOT_LEADER_OR_FOLLOWER, "the producer is unknown: repeat its oldest batch");
         return ATTEMPT_DONE;
     }
-    rv = append_start(b->append, r, b->records.data, on_appended, &err);
+    rv = start_append(b, r, &err);
     if (rv == WEIR_EBUSY && may_wait(p)) {
         return ATTEMPT_BUSY;
     }
@@ -336,9 +345,6 @@ static enum attempt start_batch(struct batch *b)
         bool is_transactional = refusal == KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         fail(b, refusal, is_transactional ? "Weir has no transactions" : NULL);
         return ATTEMPT_DONE;
-    }
-    if (b->produce->conn->n_proposed >= BROKER_PRODUCES_MAX) {
-        return ATTEMPT_BUSY; /* one fsync can complete all of them in one turn */
     }
     enum kafka_error error =
         records_find_topic(b->produce->request, b->topic, ACCESS_WRITE, &topic);

@@ -10,7 +10,7 @@ weir_test(shards SOURCES test_shards.c LIBS broker_harness
 weir_test(admin SOURCES test_admin.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(user_requests SOURCES test_user_requests.c LIBS broker_harness
-  DEPS nodes/broker clients/log log proto config base PKGS libuv libsodium)
+  DEPS nodes/broker consensus clients/log log proto config base PKGS libuv libsodium)
 weir_test(topics SOURCES test_topics.c LIBS broker_harness
   DEPS nodes/broker clients/log log proto config base PKGS libuv)
 weir_test(created SOURCES test_created.c DEPS nodes/founding nodes/broker log proto config base)
@@ -27,6 +27,9 @@ endforeach()
 if(TARGET test_kafka_fetch)
   target_link_libraries(test_kafka_fetch PRIVATE weir_consensus
     -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index)
+endif()
+if(TARGET test_kafka_limits)
+  target_link_libraries(test_kafka_limits PRIVATE weir_consensus -Wl,--wrap=append_start)
 endif()
 weir_test(turns SOURCES test_turns.c DEPS nodes/broker base PKGS libuv)
 weir_test(kafka_order SOURCES test_kafka_order.c DEPS nodes/broker log base)
@@ -57,7 +60,8 @@ endif()
 weir_test(homes_controller SOURCES test_homes_controller.c
   LIBS log_harness -Wl,--wrap=controller_write_homes
   DEPS nodes/broker nodes/homes consensus proto log config base)
-weir_test(access SOURCES test_access.c LIBS log_harness -Wl,--wrap=meta_plan_put
+weir_test(access SOURCES test_access.c
+  LIBS log_harness -Wl,--wrap=meta_plan_put,--wrap=meta_plan_has_time
   DEPS nodes/broker consensus proto log config base PKGS libsodium)
 weir_fuzz(access SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/access.c
   DEPS nodes/broker proto log config base)

@@ -38,6 +38,32 @@ void __wrap_meta_plan_put(struct meta_plan *plan, const struct cluster_record *r
     plan->n_records++;
 }
 
+static unsigned n_slices;            /* of the last plan */
+static void (*between_slices)(void); /* called once */
+
+/* Each step is a slice. */
+bool __wrap_meta_plan_has_time(struct meta_plan *plan);
+bool __wrap_meta_plan_has_time(struct meta_plan *plan)
+{
+    (void)plan;
+    return false;
+}
+
+static int run_slices(struct meta_plan *plan, struct error *err)
+{
+    for (n_slices = 1;; n_slices++) {
+        int rv = access_plan(plan, err);
+        if (rv != META_PLAN_UNFINISHED) {
+            return rv;
+        }
+        assert_int_equal(plan->n_records, 0);
+        if (between_slices != NULL) {
+            between_slices();
+            between_slices = NULL;
+        }
+    }
+}
+
 static int submit(const Weir__AccessChange *m)
 {
     struct bytes request, reply;
@@ -45,10 +71,14 @@ static int submit(const Weir__AccessChange *m)
     bytes_init(&request, META_REQUEST_BYTES_MAX);
     bytes_init(&reply, META_REQUEST_BYTES_MAX);
     message_pack(&request, &m->base);
-    struct meta_plan plan = {
-        .broker = &broker, .request = request.data, .len = request.len, .reply = &reply};
+    struct meta_progress progress = {0};
+    struct meta_plan plan = {.broker = &broker,
+                             .request = request.data,
+                             .len = request.len,
+                             .reply = &reply,
+                             .progress = &progress};
     planned = access_table_share(cluster->access);
-    int rv = access_plan(&plan, &err);
+    int rv = run_slices(&plan, &err);
     access_table_release(rv == 0 ? cluster->access : planned);
     cluster->access = rv == 0 ? planned : cluster->access;
     bytes_close(&request);
@@ -400,22 +430,45 @@ static void prefixes__are_found_between_other_rules(void **state)
     assert_false(may(ACCESS_READ, "y") || may(ACCESS_READ, "w") || may(ACCESS_READ, ""));
 }
 
-static void many_filters__are_refused_for_many_rules(void **state)
+static void long_removals__are_planned_in_slices(void **state)
 {
-    Weir__AccessFilter filter = WEIR__ACCESS_FILTER__INIT, *filters[ACCESS_FILTERS_MAX];
+    enum { RULES = 300 };
+    Weir__AccessFilter nothing = WEIR__ACCESS_FILTER__INIT, last = nothing;
+    Weir__AccessFilter *filters[ACCESS_FILTERS_MAX];
     Weir__AccessChange m = WEIR__ACCESS_CHANGE__INIT;
     (void)state;
-    for (unsigned i = 0; i <= ACCESS_COMPARISONS_MAX / ACCESS_FILTERS_MAX; i++) {
-        struct access_rule rule = {.operation = ACCESS_READ};
+    for (unsigned i = 0; i < RULES; i++) {
+        struct access_rule rule = {.operation = i % 2 == 0 ? ACCESS_READ : ACCESS_WRITE};
         (void)snprintf(rule.name, sizeof(rule.name), "t%u", i);
         assert_int_equal(add_rule(rule), 0);
     }
-    for (m.removals = filters; m.n_removals < ACCESS_FILTERS_MAX; m.n_removals++) {
-        filters[m.n_removals] = &filter;
+    for (m.removals = filters; m.n_removals < ACCESS_FILTERS_MAX - 1; m.n_removals++) {
+        filters[m.n_removals] = &nothing;
     }
-    assert_int_equal(submit(&m), WEIR_ETOOBIG);
-    m.n_removals = ACCESS_COMPARISONS_MAX / ACCESS_RULES_MAX;
+    last.resource = last.pattern = last.permission = ACCESS_ANY;
+    last.operation = ACCESS_READ;
+    filters[m.n_removals++] = &last;
     assert_int_equal(submit(&m), 0);
+    assert_true(n_slices > 2 * ACCESS_FILTERS_MAX);
+    assert_int_equal(cluster->access->n_rules, RULES / 2);
+    assert_true(!may(ACCESS_READ, "t298") && may(ACCESS_WRITE, "t299"));
+
+    assert_int_equal(remove_user("app"), 0);
+    assert_true(n_slices > 2);
+    assert_int_equal(cluster->access->n_rules, 0);
+    assert_int_equal(remove_user("app"), WEIR_ENOTFOUND);
+}
+
+static void fold_removal_of_app(void)
+{
+    assert_true(access_table_fold(&cluster->access, "access/user/0", (const uint8_t *)"", 0));
+}
+
+static void plan__is_dropped_when_the_table_changes_between_slices(void **state)
+{
+    (void)state;
+    between_slices = fold_removal_of_app;
+    assert_int_equal(TRY_RULE(ACCESS_READ, "orders"), WEIR_ENOTLEADER);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -425,7 +478,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(rules__allow_by_name_prefix_and_host_and_a_denial_wins),
         TEST(prefixes__are_found_between_other_rules),
-        TEST(many_filters__are_refused_for_many_rules),
+        TEST(long_removals__are_planned_in_slices),
+        TEST(plan__is_dropped_when_the_table_changes_between_slices),
         TEST(own_topics__are_hidden_or_read_with_their_exact_name),
         TEST(anonymous__may_do_what_no_rule_denies),
         TEST(session__ends_with_its_user_or_password),

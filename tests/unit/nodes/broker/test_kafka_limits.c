@@ -1,6 +1,7 @@
 /* Long requests on Kafka's port: they are refused, or answered completely in slices. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -8,7 +9,9 @@
 #include <cmocka.h>
 
 #include "kafka_records.h"
-#include "nodes/broker/turns.h"
+#include "nodes/broker/append.h"
+#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/groups/classic/classic.h"
 
 #define SHORT_ENTRIES 2048
 #define LONG_ENTRIES  65536
@@ -73,6 +76,48 @@ static void limit__is_higher_for_a_sliced_handler(void **state)
     assert_false(is_refused(sync->key, request_with(sync, SHORT_ENTRIES)));
     assert_true(is_refused(sync->key, request_with(sync, SHORT_ENTRIES + 1)));
     assert_false(is_refused(list->key, request_with(list, LONG_ENTRIES)));
+}
+
+static const char *name_of_length(int len)
+{
+    return kafka_arena_printf(&c.arena, "%0*d", len, 0);
+}
+
+static void short_limits__hold_all_members_and_all_users(void **state)
+{
+    struct kafka_sync_group_request *sync =
+        request_with(kafka_api(KAFKA_API_SYNC_GROUP), CLASSIC_MEMBERS_MAX);
+    struct kafka_describe_user_scram_credentials_request *describe =
+        request_with(kafka_api(KAFKA_API_DESCRIBE_USER_SCRAM_CREDENTIALS), ACCESS_USERS_MAX);
+    (void)state;
+    for (size_t i = 0; i < sync->n_assignments; i++) {
+        sync->assignments[i].member_id = name_of_length(CLASSIC_MEMBER_ID_MAX);
+    }
+    for (size_t i = 0; i < describe->n_users; i++) {
+        describe->users[i].name = name_of_length(ACCESS_USER_SIZE - 1);
+    }
+    assert_false(is_refused(KAFKA_API_SYNC_GROUP, sync));
+    assert_false(is_refused(KAFKA_API_DESCRIBE_USER_SCRAM_CREDENTIALS, describe));
+}
+
+static void nested_limits__hold_partitions_of_many_groups_and_settings_of_all_topics(void **state)
+{
+    enum { GROUPS = 100, SETTINGS = 20 };
+    struct kafka_offset_fetch_request *offsets =
+        request_with(kafka_api(KAFKA_API_OFFSET_FETCH), GROUPS);
+    struct kafka_describe_configs_request *configs =
+        request_with(kafka_api(KAFKA_API_DESCRIBE_CONFIGS), CREATED_TOPICS_MAX);
+    (void)state;
+    for (size_t i = 0; i < offsets->n_groups; i++) {
+        struct kafka_offset_fetch_request_group *group = &offsets->groups[i];
+        assert_true(KAFKA_ALLOC(&c.arena, group, topics, 1));
+        assert_true(KAFKA_ALLOC(&c.arena, group->topics, partition_indexes, TOPIC_PARTITIONS_MAX));
+    }
+    for (size_t i = 0; i < configs->n_resources; i++) {
+        assert_true(KAFKA_ALLOC(&c.arena, &configs->resources[i], configuration_keys, SETTINGS));
+    }
+    assert_false(is_refused(KAFKA_API_OFFSET_FETCH, offsets));
+    assert_false(is_refused(KAFKA_API_DESCRIBE_CONFIGS, configs));
 }
 
 /* The sanitizers and the broker's assertions judge this. */
@@ -171,6 +216,105 @@ static void many_acls__are_stored_across_parts(void **state)
     assert_int_equal(described->n_resources, N - 1);
 }
 
+static void many_filters__each_report_the_rule_that_they_select(void **state)
+{
+    enum { N = 500 };
+    struct kafka_create_acls_request_creation rule = {
+        ACCESS_TOPIC, "filtered", ACCESS_LITERAL, "User:app", "*", ACCESS_READ, ACCESS_ALLOW};
+    const struct kafka_create_acls_request create = {.creations = &rule, .n_creations = 1};
+    struct kafka_delete_acls_request *request = request_with(kafka_api(KAFKA_API_DELETE_ACLS), N);
+    const struct kafka_delete_acls_response *deleted = NULL;
+    (void)state;
+    for (unsigned i = 0; i < N; i++) {
+        request->filters[i] = (struct kafka_delete_acls_request_filter){
+            ACCESS_ANY, "filtered", ACCESS_ANY, NULL, NULL, ACCESS_ANY, ACCESS_ANY};
+    }
+    do { /* a change that is repeated for a new controller finds nothing */
+        (void)kafka_client_ask(&c, 0, KAFKA_API_CREATE_ACLS, 2, &create);
+        deleted = kafka_client_ask(&c, 0, KAFKA_API_DELETE_ACLS, 2, request);
+        assert_int_equal(deleted->filter_results[0].error_code, KAFKA_NONE);
+    } while (deleted->filter_results[0].n_matching_acls == 0);
+    for (unsigned i = 0; i < N; i++) {
+        assert_int_equal(deleted->filter_results[i].n_matching_acls, 1);
+    }
+}
+
+/* --- Uncommitted batches --- */
+
+/* The broker's own loop counts the ticks. So it has many turns after the timeout of one second. */
+#define STALL_TICK_US 20000
+#define STALL_TICKS   65
+
+static atomic_bool commits_stall;
+static struct {
+    struct append *appends[BROKER_PRODUCES_MAX];
+    unsigned n, ticks;
+    struct env_timer timer;
+} stalled;
+
+static void on_stall_tick(struct env_timer *timer)
+{
+    if (++stalled.ticks < STALL_TICKS) {
+        env_timer_start(timer, STALL_TICK_US, on_stall_tick);
+        return;
+    }
+    env_timer_close(timer);
+    for (unsigned i = 0; i < stalled.n; i++) {
+        stalled.appends[i]->cb(stalled.appends[i], 0);
+    }
+    stalled.n = 0;
+    atomic_store(&commits_stall, false);
+}
+
+int __real_append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
+                        struct error *err);
+int __wrap_append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
+                        struct error *err);
+
+int __wrap_append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
+                        struct error *err)
+{
+    if (!atomic_load(&commits_stall)) {
+        return __real_append_start(a, r, batch, cb, err);
+    }
+    if (stalled.n == 0) {
+        assert_int_equal(env_timer_init(r->broker->env, &stalled.timer), 0);
+        env_timer_start(&stalled.timer, STALL_TICK_US, on_stall_tick);
+    }
+    assert_true(stalled.n < BROKER_PRODUCES_MAX);
+    a->replica = r;
+    a->cb = cb;
+    stalled.appends[stalled.n++] = a;
+    stalled.ticks = 0;
+    return 0;
+}
+
+static void batch_beyond_the_cap__fails_after_its_timeout(void **state)
+{
+    const struct target to = {"many", 2};
+    struct kafka_produce_request *request =
+        produce_request(&c, to, -1, make_batch(&c, (struct batch_spec){0}));
+    struct kafka_produce_request_topic *topic = request->topic_data;
+    const struct kafka_produce_request_partition batch = topic->partition_data[0];
+    int16_t error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+    (void)state;
+    (void)store(&c, to, (struct batch_spec){0});
+    request->timeout_ms = 1000;
+    assert_true(KAFKA_ALLOC(&c.arena, topic, partition_data, BROKER_PRODUCES_MAX + 1));
+    for (size_t i = 0; i < topic->n_partition_data; i++) {
+        topic->partition_data[i] = batch;
+    }
+    while (error == KAFKA_NOT_LEADER_OR_FOLLOWER) {
+        unsigned node = kafka_client_leader(&c, to.topic, to.partition, NULL);
+        atomic_store(&commits_stall, true);
+        const struct kafka_produce_response *response =
+            kafka_client_ask(&c, node, KAFKA_API_PRODUCE, 9, request);
+        error = response->responses->partition_responses[BROKER_PRODUCES_MAX].error_code;
+        kafka_client_disconnect(&c, node);
+    }
+    assert_int_equal(error, KAFKA_NOT_ENOUGH_REPLICAS);
+}
+
 static int start(void **state)
 {
     (void)state;
@@ -193,10 +337,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_api__refuses_a_list_beyond_the_limit),
         cmocka_unit_test(limit__is_higher_for_a_sliced_handler),
+        cmocka_unit_test(short_limits__hold_all_members_and_all_users),
+        cmocka_unit_test(nested_limits__hold_partitions_of_many_groups_and_settings_of_all_topics),
         cmocka_unit_test(long_fetch__answers_each_entry),
         cmocka_unit_test(large_fetch__joins_its_pieces_and_keeps_its_limit),
         cmocka_unit_test(many_topic_changes__have_their_own_results_across_parts),
         cmocka_unit_test(many_acls__are_stored_across_parts),
+        cmocka_unit_test(many_filters__each_report_the_rule_that_they_select),
+        cmocka_unit_test(batch_beyond_the_cap__fails_after_its_timeout),
         cmocka_unit_test(stopping_broker__ends_long_requests_of_every_api),
     };
     return cmocka_run_group_tests(tests, start, stop);
