@@ -1,4 +1,5 @@
 /* Fetch, ListOffsets, OffsetForLeaderEpoch and OffsetFetch, with hand-made requests. */
+#include <netinet/tcp.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -425,7 +426,8 @@ int __wrap_group_view_apply(struct group_view *v, const struct batch_record *r)
     return atomic_load(&loading_stalls) ? WEIR_ENOMEM : __real_group_view_apply(v, r);
 }
 
-static void commit_offset(const char *topic, int64_t offset, const char *note)
+static struct kafka_header send_commit(unsigned node, const char *topic, int64_t offset,
+                                       const char *note)
 {
     struct kafka_offset_commit_request_partition partition = {
         .committed_offset = offset,
@@ -438,9 +440,16 @@ static void commit_offset(const char *topic, int64_t offset, const char *note)
                                                         .member_id = "",
                                                         .topics = &asked,
                                                         .n_topics = 1};
+    return kafka_client_send(&c, node, KAFKA_API_OFFSET_COMMIT, 8, &request);
+}
+
+static void commit_offset(const char *topic, int64_t offset, const char *note)
+{
     for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
+        unsigned node = pauses % HARNESS_NODES;
         const struct kafka_offset_commit_response *response =
-            kafka_client_ask(&c, pauses % HARNESS_NODES, KAFKA_API_OFFSET_COMMIT, 8, &request);
+            kafka_client_receive(&c, node, send_commit(node, topic, offset, note));
+        assert_non_null(response);
         if (response->topics[0].partitions[0].error_code == KAFKA_NONE) {
             return;
         }
@@ -511,6 +520,31 @@ static void loading_coordinator__answers_error_14_and_then_the_commit(void **sta
     assert_memory_equal(result.metadata.data, "note", 4);
 }
 
+/* A long request, the commit and the end of the stream arrive together. So the broker sees the end
+ * while the commit is still queued. */
+static void commit_and_close(unsigned node, const char *topic, int64_t offset)
+{
+    struct kafka_find_coordinator_request slow = {0};
+    const int yes = 1;
+    (void)fetch_offset(node, 8, topic); /* connects */
+    assert_true(KAFKA_ALLOC(&c.arena, &slow, coordinator_keys, 5000));
+    assert_int_equal(setsockopt(c.fd[node], IPPROTO_TCP, TCP_CORK, &yes, sizeof(yes)), 0);
+    (void)kafka_client_send(&c, node, KAFKA_API_FIND_COORDINATOR, 4, &slow);
+    (void)send_commit(node, topic, offset, "");
+    kafka_client_disconnect(&c, node);
+}
+
+static void commit_just_before_a_close__is_stored(void **state)
+{
+    enum { ROUNDS_MAX = 300 };
+    (void)state;
+    for (unsigned round = 0; await_answer(8, "one", KAFKA_NONE).committed_offset != 9;
+         kafka_client_pause(&round)) {
+        assert_true(round < ROUNDS_MAX);
+        commit_and_close(round % HARNESS_NODES, "one", 9); /* one of them is the coordinator */
+    }
+}
+
 static int start(void **state)
 {
     (void)state;
@@ -532,6 +566,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(loading_coordinator__answers_error_14_and_then_the_commit),
+        cmocka_unit_test(commit_just_before_a_close__is_stored),
         cmocka_unit_test(new_partition__ends_at_0),
         cmocka_unit_test(fetch_inside_a_batch__returns_that_batch),
         cmocka_unit_test(size_limit__skips_nothing_and_lets_the_first_batch_pass),
