@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/backoff.h"
 #include "base/logging.h"
+#include "base/text/strbuf.h"
 #include "clients/log/copying.h"
 #include "clients/log/user.h"
 #include "log/producers.h"
@@ -297,8 +298,9 @@ static void nodes_learn(struct weir_client *c, const Weir__BrokerMetadata *m)
             continue;
         }
         *n = (struct client_node){.id = from->id, .port = (uint16_t)from->port};
-        (void)snprintf(n->host, sizeof(n->host), "%s", from->host);
-        c->n_nodes++;
+        if (str_copy(n->host, sizeof(n->host), from->host)) {
+            c->n_nodes++;
+        }
     }
     for (uint32_t k = 0; k < SHARDS_MAX; k++) {
         if (k == 0 || c->shards_used[k]) {

@@ -1,9 +1,11 @@
 /* weir log dump: shows the contents of a stopped node's partition folder. */
 #include <inttypes.h>
 #include <jansson.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/log/log.h"
 #include "clients/cli/log/print.h"
 #include "log/control.h"
@@ -179,11 +181,13 @@ static void on_damage(void *data, const char *file, uint64_t at, uint64_t next, 
     }
 }
 
-/* "data/log/chat-3/" holds partition 3 of topic chat. */
-static void name_topic(struct dump_state *s)
+/* "data/log/chat-3/" holds partition 3 of topic chat. False: the name is too long. */
+static bool name_topic(struct dump_state *s)
 {
-    char path[1024];
-    (void)snprintf(path, sizeof(path), "%s", s->args->dir);
+    char path[PATH_MAX];
+    if (!str_copy(path, sizeof(path), s->args->dir)) {
+        return false;
+    }
     for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--) {
         path[n - 1] = '\0';
     }
@@ -194,8 +198,8 @@ static void name_topic(struct dump_state *s)
     if (dash != NULL && cli_parse_u64(dash + 1, 0, UINT32_MAX, &partition)) {
         s->partition = (uint32_t)partition;
     }
-    (void)snprintf(s->topic, sizeof(s->topic), "%.*s",
-                   (int)(dash != NULL ? (size_t)(dash - name) : strlen(name)), name);
+    size_t len = dash != NULL ? (size_t)(dash - name) : strlen(name);
+    return str_copy_n(s->topic, sizeof(s->topic), name, len);
 }
 
 int log_dump_command(int argc, char **argv)
@@ -210,14 +214,16 @@ int log_dump_command(int argc, char **argv)
                "\v" CLI_EXIT_HELP,
     };
     argp_parse(&argp, argc, argv, 0, NULL, &args);
+    struct dump_state s = {.args = &args};
+    if (!name_topic(&s)) {
+        return cli_fail(CLI_FAILED, "DIR, or the topic's name in it, is too long");
+    }
     struct cli_loop loop;
     struct error err = {0};
     enum cli_exit status = cli_loop_open(&loop);
     if (status != CLI_OK) {
         return status;
     }
-    struct dump_state s = {.args = &args};
-    name_topic(&s);
     struct dump_events events = {&s, on_entry, on_damage};
     int rc = log_dump(loop.env, args.dir, args.from, &events, &err);
     cli_loop_close(&loop);

@@ -49,6 +49,10 @@ test('a value that does not fit is refused', async () => {
 
   const path = `${'./'.repeat(255)}backup.pub`;
   assert.match(`${run(['backup', 'keygen', 'k', '--public-key', path]).stderr}`, /too long/);
+
+  for (const folder of [`${'t'.repeat(256)}-0`, `${'./'.repeat(2048)}meta-0`]) {
+    assert.match(`${run(['log', 'dump', folder]).stderr}`, /topic's name in it, is too long/);
+  }
 });
 
 test('commands escape control characters, but pass the values of records', async () => {
@@ -64,6 +68,21 @@ test('commands escape control characters, but pass the values of records', async
   const json = await cluster.cli('log', 'consume', 'bytes', '--format', 'json');
   assert.match(json, /^[ -~\u20ac]+\n$/);
   assert.equal(JSON.parse(json).value, value);
+});
+
+test('piped records keep every byte and every character', async () => {
+  const codes = [...Array(0x10100).keys()].filter((code) => code !== 10);
+  const text = codes.map((code) => `\\${String.fromCodePoint(code)}`).join('');
+  const values = [Buffer.from(text), Buffer.from(codes.slice(0, 255)), Buffer.from([0xe2, 0x82])];
+  const input = Buffer.concat(values.flatMap((value) => [value, Buffer.from('\n')]));
+  await cluster.cli('topic', 'create', 'all');
+  assert.equal(run(['log', 'produce', 'all'], { input }).status, 0);
+  assert.deepEqual(run(['log', 'consume', 'all']).stdout, input);
+
+  const lines = `${run(['log', 'consume', 'all', '--format', 'json']).stdout}`.trim().split('\n');
+  const decode = ({ value, value_hex: hex }) => Buffer.from(hex ?? value, hex ? 'hex' : 'utf8');
+  const decoded = lines.map((line) => decode(JSON.parse(line)));
+  assert.deepEqual(decoded, values);
 });
 
 test('no error repeats a key that is given in place of its file', async () => {

@@ -158,7 +158,7 @@ static void add_subscribed(void *data, const char *topic, size_t len)
 {
     struct subscribed *s = data;
     struct subscribed_topic found = {0};
-    if (len >= sizeof(found.name)) {
+    if (len >= sizeof(found.name) || memchr(topic, '\0', len) != NULL) {
         return;
     }
     memcpy(found.name, topic, len);
