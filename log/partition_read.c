@@ -2,7 +2,9 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "log/partition_hasher.h"
 #include "log/partition_priv.h"
 #include "log/records/validate.h"
 
@@ -399,7 +401,7 @@ static void hash_entry(crypto_generichash_state *hash, const struct frame *f,
 /* Reads entries from disk and checks every checksum, from `first` up to `last` or bytes_max. `hash`
  * may be NULL. *ret_done: the last good entry, also on failure. */
 static int check_range(struct partition *p, uint64_t first, uint64_t last, uint64_t bytes_max,
-                       crypto_generichash_state *hash, uint64_t *ret_done, struct error *err)
+                       struct partition_hasher *hash, uint64_t *ret_done, struct error *err)
 {
     struct walk w;
     uint64_t bytes = 0;
@@ -419,7 +421,8 @@ static int check_range(struct partition *p, uint64_t first, uint64_t last, uint6
         rc = f.type == LOG_ENTRY_BATCH ? entry_check(payload, f.len, &info, err) : 0;
         if (rc == 0) {
             if (hash != NULL) {
-                hash_entry(hash, &f, payload);
+                hash_entry(&hash->state, &f, payload);
+                hash->bytes_left -= MIN(hash->bytes_left, (uint64_t)f.len + 1);
             }
             bytes += f.len + 1;
             *ret_done = f.index.v;
@@ -438,26 +441,48 @@ static int check_bounds(const struct partition *p, uint64_t first, uint64_t last
                            first, last);
 }
 
+int partition_hasher_init(struct partition_hasher *h, struct log_index first, struct log_index last,
+                          uint64_t bytes_max, struct error *err)
+{
+    *h = (struct partition_hasher){
+        .done = LOG_INDEX(first.v - 1), .last = last, .bytes_left = bytes_max};
+    if (sodium_init() < 0) {
+        return error_set(err, WEIR_EUNAVAILABLE, "libsodium failed to start");
+    }
+    crypto_generichash_init(&h->state, NULL, 0, PARTITION_HASH_SIZE);
+    return 0;
+}
+
+int partition_hasher_step(struct partition_hasher *h, struct partition *p, uint64_t step_bytes,
+                          uint8_t ret_hash[PARTITION_HASH_SIZE], struct error *err)
+{
+    uint64_t first = h->done.v + 1;
+    int rc = check_bounds(p, first, h->last.v, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = check_range(p, first, h->last.v, MIN(step_bytes, h->bytes_left), h, &h->done.v, err);
+    if (rc != 0 || (h->done.v < h->last.v && h->bytes_left > 0)) {
+        return rc;
+    }
+    crypto_generichash_final(&h->state, ret_hash, PARTITION_HASH_SIZE);
+    return 1;
+}
+
 int partition_hash(struct partition *p, struct log_index first, struct log_index last,
                    uint64_t bytes_max, uint8_t ret_hash[PARTITION_HASH_SIZE],
                    struct log_index *ret_last, struct error *err)
 {
-    crypto_generichash_state hash;
-    uint64_t done;
-    int rc = check_bounds(p, first.v, last.v, err);
-    if (rc != 0) {
+    struct partition_hasher h;
+    int rc = partition_hasher_init(&h, first, last, bytes_max, err);
+    while (rc == 0) {
+        rc = partition_hasher_step(&h, p, bytes_max, ret_hash, err);
+    }
+    if (rc < 0) {
         return rc;
     }
-    if (sodium_init() < 0) {
-        return error_set(err, WEIR_EUNAVAILABLE, "libsodium failed to start");
-    }
-    crypto_generichash_init(&hash, NULL, 0, PARTITION_HASH_SIZE);
-    rc = check_range(p, first.v, last.v, bytes_max, &hash, &done, err);
-    if (rc == 0) {
-        crypto_generichash_final(&hash, ret_hash, PARTITION_HASH_SIZE);
-        *ret_last = LOG_INDEX(done);
-    }
-    return rc;
+    *ret_last = h.done;
+    return 0;
 }
 
 int partition_check(struct partition *p, struct log_index first, uint64_t bytes_max,

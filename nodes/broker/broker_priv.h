@@ -3,7 +3,8 @@
  *   broker.c              replicas, opening and closing, the periodic sweep
  *   conn.c                connections: handshake, frames in, replies out, back-pressure
  *   turns.c               the clients' shares of the loop's time
- *   requests.c            the table of requests; status, hash
+ *   requests.c            the table of requests; status
+ *   hash.c                hashes of entries
  *   metadata.c            nodes, topics and leaders for clients
  *   append.c, waiters.c   batches on their way to groups, and waiting readers; for both protocols
  *   produce.c             produce requests
@@ -65,7 +66,7 @@
 #define BROKER_FETCH_WAIT_MS_MAX 30000u
 #define BROKER_HASH_BYTES_MAX    (4u << 20)
 #define BROKER_USER_FETCH_MAX    (1u << 20) /* bytes */
-#define BROKER_USER_HASH_MAX     (256u << 10)
+#define BROKER_SEARCHES_MAX      1024u      /* by time, per connection; then it is not read */
 #define BROKER_ADDRESS_SHARES    251u
 #define BROKER_HANDSHAKE_NS      5000000000u
 #define BROKER_IDLE_NS           30000000000u /* clients ping; silent ones are closed */
@@ -224,6 +225,8 @@ struct conn {
     bool fetches_held; /* some have records, and wait for the output to drain */
     struct turn fetch_sweep;
     struct list searches; /* offsets.c: by time; the first one runs */
+    unsigned n_searches;
+    bool is_hashing;
     bool stream_gone;
     struct list members; /* struct membership.conn_link: of consumer groups */
 };
@@ -299,6 +302,10 @@ int broker_handle_cluster_describe(struct conn *c, const struct frame *frame,
 /* produce.c */
 int broker_handle_produce(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err);
+
+/* hash.c */
+int broker_handle_hash(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
+                       struct error *err);
 
 /* offsets.c */
 int broker_handle_offsets(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,

@@ -308,9 +308,9 @@ static int take_request(struct conn *c, const struct frame *frame, struct error 
 
 static bool must_pause(const struct conn *c)
 {
-    return c->refuse_ns != 0 || c->throttled || c->awaits_turn ||
-           broker_conn_queued(c) > BROKER_OUT_HIGH || c->n_produces >= BROKER_PRODUCES_MAX ||
-           c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
+    return c->refuse_ns != 0 || c->throttled || c->awaits_turn || c->is_hashing ||
+           c->n_searches >= BROKER_SEARCHES_MAX || broker_conn_queued(c) > BROKER_OUT_HIGH ||
+           c->n_produces >= BROKER_PRODUCES_MAX || c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
 }
 
 static void on_turn(struct turn *turn)
@@ -388,7 +388,8 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
 void broker_conn_settle(struct conn *c)
 {
     if (c->state == CONN_CLOSED) {
-        if (c->stream_gone && c->n_produces == 0 && c->n_reads == 0) {
+        if (c->stream_gone && c->n_produces == 0 && c->n_reads == 0 && c->n_searches == 0 &&
+            !c->is_hashing) {
             conn_release(c);
         }
         return;

@@ -36,7 +36,6 @@ static void end_read(struct offsets_read *read)
     struct conn *c = read->conn;
     time_search_close(&read->search);
     free(read);
-    c->n_reads--;
     broker_conn_settle(c);
 }
 
@@ -83,6 +82,7 @@ static void search(struct turn *turn)
                                 why.text, r);
     }
     list_remove(&read->link);
+    c->n_searches--;
     if (!list_empty(&c->searches)) {
         turn_wait(c->share, &list_entry(c->searches.next, struct offsets_read, link)->turn, search);
     }
@@ -94,6 +94,7 @@ static void queue_search(struct offsets_read *read)
     struct conn *c = read->conn;
     bool is_first = list_empty(&c->searches);
     list_push_back(&c->searches, &read->link);
+    c->n_searches++;
     if (is_first) {
         turn_run(c->share, &read->turn, search);
     }
@@ -105,6 +106,7 @@ static void on_read(struct group_read *req, int status)
 {
     struct offsets_read *read = req->data;
     struct replica *r = read->replica;
+    read->conn->n_reads--;
     if (status == 0 && r->group == NULL) {
         status = WEIR_EUNAVAILABLE; /* it is being closed */
     }
@@ -123,7 +125,7 @@ static void on_read(struct group_read *req, int status)
 static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
                       const Weir__BrokerOffsetsRequest *m)
 {
-    if (c->n_reads == BROKER_READS_MAX) {
+    if (m->linearizable && c->n_reads >= BROKER_READS_MAX) {
         return WEIR_EBUSY;
     }
     struct offsets_read *read = malloc(sizeof(*read));
@@ -140,7 +142,6 @@ static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
     turn_init(&read->turn);
     time_search_init(&read->search, m->time_ms);
     if (!m->linearizable) {
-        c->n_reads++;
         queue_search(read);
         return 0;
     }

@@ -195,63 +195,6 @@ static int handle_status(struct conn *c, const struct frame *frame, const Protob
     return rv;
 }
 
-/* --- Hash --- */
-
-/* Counts the most that the hash may read, which ends with a whole batch. False: the user is over
- * the quota. */
-static bool charge_hash(struct conn *c, const struct replica *r, uint32_t bytes_max)
-{
-    struct broker *b = c->broker;
-    if (access_charge(b, &c->session, ACCESS_FETCHED, 0) > 0) {
-        return false;
-    }
-    uint64_t most = bytes_max + ((uint64_t)b->config->log_batch_kib_max << 10);
-    uint64_t size = partition_size_bytes(group_partition(r->group));
-    (void)access_charge(b, &c->session, ACCESS_FETCHED, MIN(most, size));
-    return true;
-}
-
-static int handle_hash(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
-                       struct error *err)
-{
-    const Weir__BrokerHashRequest *m = (const Weir__BrokerHashRequest *)head;
-    const struct replica *r = broker_replica(c->broker, m->topic, m->partition);
-    Weir__BrokerHash reply = WEIR__BROKER_HASH__INIT;
-    uint8_t hash[PARTITION_HASH_SIZE];
-    struct log_index last = LOG_INDEX(0);
-    struct error why = {0};
-    (void)err;
-    if (r == NULL || r->group == NULL) {
-        broker_conn_reply_error(c, frame->correlation,
-                                r == NULL ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE,
-                                r == NULL ? "no such topic or partition" : replica_trouble(r), r);
-        return 0;
-    }
-    uint32_t most = c->session.kind == ACCESS_USER ? BROKER_USER_HASH_MAX : BROKER_HASH_BYTES_MAX;
-    uint32_t bytes_max = MIN(m->bytes_max, most);
-    if (!charge_hash(c, r, bytes_max)) {
-        broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, "the user is over the quota",
-                                NULL);
-        return 0;
-    }
-    int rv = partition_hash(group_partition(r->group), LOG_INDEX(m->first_index),
-                            LOG_INDEX(m->last_index), bytes_max, hash, &last, &why);
-    if (rv != 0) {
-        broker_conn_reply_error(c, frame->correlation, rv, why.text, r);
-        return 0;
-    }
-    reply.hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
-    reply.last_index = last.v;
-    struct partition_compaction compaction;
-    partition_compaction(group_partition(r->group), &compaction);
-    reply.compacted_offset = compaction.upto.v;
-    reply.tombstones_ms = compaction.tombstones_ms;
-    reply.compacting =
-        !partition_range_compacted(group_partition(r->group), LOG_INDEX(m->first_index), last);
-    broker_conn_reply(c, BROKER_HASH, frame->correlation, &reply.base);
-    return 0;
-}
-
 /* --- The table --- */
 
 static const struct {
@@ -264,7 +207,7 @@ static const struct {
     [BROKER_OFFSETS_REQUEST] = {broker_handle_offsets},
     [BROKER_TRIM] = {broker_handle_trim},
     [BROKER_STATUS_REQUEST] = {handle_status},
-    [BROKER_HASH_REQUEST] = {handle_hash},
+    [BROKER_HASH_REQUEST] = {broker_handle_hash},
     [BROKER_PING] = {handle_ping},
     [BROKER_INIT_PRODUCER] = {broker_handle_init_producer},
     [BROKER_GROUP_POLL] = {broker_handle_group_poll},

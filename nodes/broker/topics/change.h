@@ -8,8 +8,9 @@
 #include "proto/topics.pb-c.h"
 
 #define TOPIC_CHANGES_MAX 4096 /* in one request */
-/* The controller plans a request in one piece, so users send it only this many at once. */
+/* The controller plans a request in one piece, so a user's reaches it in parts of this size. */
 #define TOPIC_USER_CHANGES_MAX 64
+#define TOPIC_NAMED_TWICE      "The request names this topic twice"
 
 struct broker;
 struct replica;
@@ -89,6 +90,9 @@ int topic_request_send(struct broker *b, const Weir__BrokerTopicChange *m,
 void topic_request_cancel(struct topic_request *request);
 /* While stopping, after meta_requests_close. */
 void topic_requests_close(struct broker *b);
+
+/* plan.c. The name of its topic, also if it gives an id; "" for an unknown id. */
+const char *topic_change_name(const struct broker *b, const Weir__TopicChange *m);
 
 /* On the leader: proposes that the partition starts at `offset`; -1: at its high watermark. After
  * cb with status 0, read partition_start_offset. Errors, without cb: WEIR_EAUTH (Weir's own topic),

@@ -234,7 +234,7 @@ static const struct topic *topic_of(const struct broker *b, const Weir__TopicCha
     return broker_topic(b, m->name);
 }
 
-static const char *name_of(const struct broker *b, const Weir__TopicChange *m)
+const char *topic_change_name(const struct broker *b, const Weir__TopicChange *m)
 {
     const struct topic *t = topic_of(b, m);
     return t != NULL ? t->name : m->name;
@@ -359,9 +359,9 @@ static bool recall(struct planning *p, const Weir__TopicChange *m)
 
 static int plan_change(struct planning *p, const Weir__TopicChange *m, struct error *why)
 {
-    const char *name = name_of(p->broker, m);
+    const char *name = topic_change_name(p->broker, m);
     if (is_named_twice(p, name)) {
-        return error_set(why, TOPIC_BAD_REQUEST, "The request names this topic twice");
+        return error_set(why, TOPIC_BAD_REQUEST, TOPIC_NAMED_TWICE);
     }
     if (!may_change(p, name)) {
         return error_set(why, TOPIC_IS_OWN, "The name '%.100s' belongs to Weir's own topics", name);
@@ -443,7 +443,7 @@ static void plan_all(struct planning *p)
     p->n_partitions = created->n_partitions;
     find_nodes(p);
     for (size_t i = 0; i < m->n_changes; i++) {
-        p->names[i] = name_of(p->broker, m->changes[i]);
+        p->names[i] = topic_change_name(p->broker, m->changes[i]);
     }
     qsort((void *)p->names, m->n_changes, sizeof(char *), by_text);
     cluster_record_init(&p->record);

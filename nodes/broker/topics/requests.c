@@ -1,6 +1,7 @@
 /* Requests of Weir's own protocol for topics. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
 
@@ -83,40 +84,170 @@ static void pack_result(struct bytes *out, const struct topic_result *result)
     message_pack(out, &outer.base);
 }
 
-static void on_changed(void *data, const struct topic_result *results, unsigned n)
+/* One request to the controller. */
+struct part {
+    struct changes *all;
+    size_t from, to;               /* of the entries */
+    struct topic_request *request; /* NULL: none was sent */
+    struct bytes results;          /* packed */
+};
+
+struct changes {
+    struct waiting *waiting;
+    size_t n_parts, n_running;
+    struct part parts[TOPIC_CHANGES_MAX / TOPIC_USER_CHANGES_MAX];
+    bool is_repeated[]; /* by entry; such a one is not sent */
+};
+
+/* `results` are those of the entries that were sent. */
+static void pack_part(struct part *part, const struct topic_result *results)
 {
-    struct waiting *w = data;
+    static const struct topic_result repeated = {.outcome = TOPIC_BAD_REQUEST,
+                                                 .text = TOPIC_NAMED_TWICE};
+    for (size_t i = part->from; i < part->to; i++) {
+        bool was_sent = results != NULL && !part->all->is_repeated[i];
+        pack_result(&part->results, was_sent ? results++ : &repeated);
+    }
+}
+
+static void answer_changes(struct changes *all)
+{
+    struct waiting *w = all->waiting;
     struct bytes head;
     bytes_init(&head, MESSAGE_HEAD_MAX);
-    for (unsigned i = 0; i < n; i++) {
-        pack_result(&head, &results[i]);
+    for (size_t i = 0; i < all->n_parts; i++) {
+        struct bytes *results = &all->parts[i].results;
+        if (bytes_error(results) != 0) {
+            head.error = bytes_error(results);
+        }
+        bytes_put(&head, results->data, results->len);
+        bytes_close(results);
     }
     reply_packed(w->conn, BROKER_TOPIC_CHANGED, w->correlation, &head);
     bytes_close(&head);
+    free(all);
     waiting_end(w);
+}
+
+static void on_changed(void *data, const struct topic_result *results, unsigned n)
+{
+    struct part *part = data;
+    (void)n;
+    pack_part(part, results);
+    if (--part->all->n_running == 0) {
+        answer_changes(part->all);
+    }
+}
+
+struct entry_name {
+    const char *name;
+    size_t entry;
+};
+
+static int by_entry_name(const void *a, const void *b)
+{
+    return strcmp(((const struct entry_name *)a)->name, ((const struct entry_name *)b)->name);
+}
+
+/* The controller finds only the repetitions within a part. */
+static int find_repeated(struct changes *all, const Weir__BrokerTopicChange *m)
+{
+    struct entry_name *names = calloc(m->n_changes, sizeof(*names));
+    if (names == NULL) {
+        return WEIR_ENOMEM;
+    }
+    for (size_t i = 0; i < m->n_changes; i++) {
+        names[i] =
+            (struct entry_name){topic_change_name(all->waiting->conn->broker, m->changes[i]), i};
+    }
+    qsort(names, m->n_changes, sizeof(*names), by_entry_name);
+    for (size_t i = 1; i < m->n_changes; i++) {
+        if (names[i].name[0] != '\0' && strcmp(names[i - 1].name, names[i].name) == 0) {
+            all->is_repeated[names[i - 1].entry] = true;
+            all->is_repeated[names[i].entry] = true;
+        }
+    }
+    free(names);
+    return 0;
+}
+
+static int send_part(struct changes *all, const Weir__BrokerTopicChange *m, size_t from, size_t to)
+{
+    Weir__TopicChange *list[TOPIC_CHANGES_MAX];
+    Weir__BrokerTopicChange some = WEIR__BROKER_TOPIC_CHANGE__INIT;
+    struct part *part = &all->parts[all->n_parts++];
+    *part = (struct part){.all = all, .from = from, .to = to};
+    bytes_init(&part->results, MESSAGE_HEAD_MAX);
+    some.validate_only = m->validate_only;
+    some.as_weir = m->as_weir;
+    some.timeout_ms = m->timeout_ms;
+    some.changes = list;
+    for (size_t i = from; i < to; i++) {
+        if (!all->is_repeated[i]) {
+            list[some.n_changes++] = m->changes[i];
+        }
+    }
+    if (some.n_changes == 0) {
+        pack_part(part, NULL);
+        return 0;
+    }
+    all->n_running++;
+    return topic_request_send(all->waiting->conn->broker, &some, &part->request, on_changed, part);
+}
+
+/* In the turn that has started its parts, so none has left this shard. */
+static void drop_changes(struct changes *all)
+{
+    for (size_t i = 0; i < all->n_parts; i++) {
+        if (all->parts[i].request != NULL) {
+            topic_request_cancel(all->parts[i].request);
+        }
+        bytes_close(&all->parts[i].results);
+    }
+    free(all);
+}
+
+/* 0: it has taken over `w`. */
+static int start_changes(struct waiting *w, const Weir__BrokerTopicChange *m)
+{
+    size_t n = m->n_changes;
+    if (n == 0 || n > TOPIC_CHANGES_MAX) {
+        return n == 0 ? WEIR_EINVAL : WEIR_ETOOBIG;
+    }
+    struct changes *all = calloc(1, sizeof(*all) + n * sizeof(all->is_repeated[0]));
+    if (all == NULL) {
+        return WEIR_ENOMEM;
+    }
+    all->waiting = w;
+    size_t part_size = w->conn->session.kind == ACCESS_USER ? TOPIC_USER_CHANGES_MAX : n;
+    int rv = n > part_size ? find_repeated(all, m) : 0;
+    for (size_t from = 0; rv == 0 && from < n; from += part_size) {
+        rv = send_part(all, m, from, MIN(n, from + part_size));
+    }
+    if (rv != 0) {
+        drop_changes(all);
+        return rv;
+    }
+    w->conn->n_reads++;
+    if (all->n_running == 0) {
+        answer_changes(all);
+    }
+    return 0;
 }
 
 int broker_handle_topic_change(struct conn *c, const struct frame *frame,
                                const ProtobufCMessage *head, struct error *err)
 {
-    const Weir__BrokerTopicChange *m = (const Weir__BrokerTopicChange *)head;
-    (void)err;
-    if (c->session.kind == ACCESS_USER && m->n_changes > TOPIC_USER_CHANGES_MAX) {
-        broker_conn_reply_error(c, frame->correlation, WEIR_ETOOBIG,
-                                "the request is too large; change fewer topics at a time", NULL);
-        return 0;
-    }
     struct waiting *w = waiting_new(c, frame);
+    (void)err;
     if (w == NULL) {
         return 0;
     }
-    int rv = topic_request_send(c->broker, m, NULL, on_changed, w);
+    int rv = start_changes(w, (const Weir__BrokerTopicChange *)head);
     if (rv != 0) {
         free(w);
         broker_conn_reply_error(c, frame->correlation, rv, error_name(rv), NULL);
-        return 0;
     }
-    c->n_reads++;
     return 0;
 }
 

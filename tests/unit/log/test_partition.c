@@ -9,6 +9,7 @@
 
 #include "harness.h"
 #include "log/meta.h"
+#include "log/partition_hasher.h"
 #include "log/segment.h"
 
 static struct harness h;
@@ -451,6 +452,26 @@ static void hash__depends_on_the_entries_and_not_on_how_they_were_written(void *
     harness_close(&other);
 }
 
+static void hash_in_steps__equals_the_hash_in_one_piece(void **state)
+{
+    (void)state;
+    append_many(100);
+    for (uint64_t bytes_max = 0; bytes_max < 1 << 20; bytes_max = 3 * bytes_max + 1) {
+        uint8_t whole[PARTITION_HASH_SIZE], stepped[PARTITION_HASH_SIZE];
+        struct partition_hasher hasher;
+        struct log_index last;
+        assert_int_equal(
+            partition_hash(h.p, LOG_INDEX(2), LOG_INDEX(99), bytes_max, whole, &last, &err), 0);
+        int rc = partition_hasher_init(&hasher, LOG_INDEX(2), LOG_INDEX(99), bytes_max, &err);
+        while (rc == 0) {
+            rc = partition_hasher_step(&hasher, h.p, 300, stepped, &err);
+        }
+        assert_int_equal(rc, 1);
+        assert_int_equal(hasher.done.v, last.v);
+        assert_memory_equal(stepped, whole, sizeof(whole));
+    }
+}
+
 static uint64_t marked_index(void)
 {
     size_t size = 0;
@@ -499,6 +520,7 @@ int main(void)
         T(offset_for_time__finds_the_first_batch_not_older),
         T(meta__survives_reopening),
         T(meta__keeps_the_recovering_mark_until_it_is_cleared),
+        T(hash_in_steps__equals_the_hash_in_one_piece),
         T(hash__depends_on_the_entries_and_not_on_how_they_were_written),
         T(mark__is_written_rarely_and_lags_less_than_a_second),
     };

@@ -97,7 +97,7 @@ struct admin_changes {
 
 static void refuse_twice(struct admin_entry entry)
 {
-    admin_refuse(entry, KAFKA_INVALID_REQUEST, "The request names this topic twice");
+    admin_refuse(entry, KAFKA_INVALID_REQUEST, TOPIC_NAMED_TWICE);
 }
 
 void admin_changes_add(struct admin_changes *c, struct admin_entry entry, const char *topic,

@@ -3,12 +3,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "clients/log/user.h"
 #include "harness.h"
+#include "nodes/broker/topics/change.h"
 #include "proto/access_rule.h"
 
 #define USER        "shop"
@@ -16,6 +18,7 @@
 #define TOPIC       "one"
 #define LARGE_BYTES (900U << 10)
 #define HASHES      200
+#define CHANGES     200
 #define ROUNDS_MAX  50
 
 static struct harness h;
@@ -41,6 +44,7 @@ static void add_user(void)
     rule.host = message_text(ACCESS_EVERY);
     rule.resource = ACCESS_TOPIC;
     rule.name = message_text(TOPIC);
+    rule.prefixed = true;
     rule.operation = ACCESS_ALL;
     m.users = changes;
     m.additions = rules;
@@ -238,9 +242,125 @@ static void many_costly_requests__let_the_log_commit_between_them(void **state)
     }
 }
 
+static struct answer ask_hash(const Weir__BrokerHashRequest *m)
+{
+    struct answer a = {.status = WEIR_ETIMEOUT};
+    while (a.status != 0) {
+        log_in();
+        harness_ask(&h, session.link, BROKER_HASH_REQUEST, &m->base, NULL, 0, BROKER_HASH, &a);
+        log_out();
+    }
+    bytes_close(&a.attachment);
+    return a;
+}
+
+static void hash__covers_megabytes_and_keeps_its_limit(void **state)
+{
+    Weir__BrokerHashRequest m = WEIR__BROKER_HASH_REQUEST__INIT;
+    (void)state;
+    m.topic = message_text(TOPIC);
+    m.first_index = commit_index() + 1;
+    for (unsigned i = 0; i < 3; i++) {
+        (void)store(LARGE_BYTES / 2);
+    }
+    while (m.last_index < m.first_index + 2) {
+        m.last_index = commit_index();
+    }
+    m.bytes_max = UINT32_MAX;
+    assert_int_equal(ask_hash(&m).hash_last, m.last_index);
+    m.bytes_max = LARGE_BYTES;
+    assert_in_range(ask_hash(&m).hash_last, m.first_index + 1, m.last_index - 1);
+}
+
+static void on_found(struct broker_request *req, int status, const struct frame *reply,
+                     const ProtobufCMessage *head)
+{
+    unsigned *n_open = req->data;
+    (void)reply;
+    (void)head;
+    assert_int_not_equal(status, WEIR_EBUSY);
+    session.has_news = --*n_open == 0;
+}
+
+/* The first ones read a large batch off the loop, so the others pile up. */
+static void thousands_of_searches__wait_and_are_not_refused(void **state)
+{
+    enum { N = 3000, SLOW = 50 };
+    static struct broker_request requests[N];
+    static unsigned n_open = N;
+    Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
+    (void)state;
+    (void)store(LARGE_BYTES);
+    m.topic = message_text(TOPIC);
+    m.by_time = m.by_record_time = true;
+    log_in();
+    for (unsigned i = 0; i < N; i++) {
+        m.time_ms = i < SLOW ? 1000 : INT64_MAX;
+        requests[i].data = &n_open;
+        assert_int_equal(broker_link_request(session.link, BROKER_OFFSETS_REQUEST, &m.base, NULL, 0,
+                                             BROKER_OFFSETS, &requests[i], on_found),
+                         0);
+    }
+    session.has_news = false;
+    harness_run_until(&h, &session.has_news);
+    log_out();
+}
+
+/* The first and the last change name the same topic, and so do all of the second part. */
+static bool is_repeated(size_t i)
+{
+    return i == 0 || i == CHANGES - 1 || i / TOPIC_USER_CHANGES_MAX == 1;
+}
+
+static void on_changed(struct broker_request *req, int status, const struct frame *reply,
+                       const ProtobufCMessage *head)
+{
+    const Weir__BrokerTopicChange *asked = req->data;
+    const Weir__BrokerTopicChanged *m = (const Weir__BrokerTopicChanged *)head;
+    (void)reply;
+    assert_int_equal(status, 0);
+    assert_int_equal(m->n_results, CHANGES);
+    for (size_t i = 0; i < CHANGES; i++) {
+        assert_int_equal(m->results[i]->outcome,
+                         is_repeated(i) ? TOPIC_BAD_REQUEST : TOPIC_UNKNOWN);
+        assert_non_null(
+            strstr(m->results[i]->text, is_repeated(i) ? "twice" : asked->changes[i]->name));
+    }
+    session.has_news = true;
+}
+
+static void many_topic_changes__have_their_own_results_across_parts(void **state)
+{
+    Weir__BrokerTopicChange m = WEIR__BROKER_TOPIC_CHANGE__INIT;
+    Weir__TopicChange changes[CHANGES], *list[CHANGES];
+    char names[CHANGES][16];
+    struct broker_request request = {.data = &m};
+    (void)state;
+    for (unsigned i = 0; i < CHANGES; i++) {
+        (void)snprintf(names[i], sizeof(names[i]), TOPIC "%03u", is_repeated(i) ? 0 : i);
+        weir__topic_change__init(&changes[i]);
+        changes[i].action = TOPIC_DELETE;
+        changes[i].name = names[i];
+        list[i] = &changes[i];
+    }
+    m.changes = list;
+    m.n_changes = CHANGES;
+    m.timeout_ms = 300000;
+    log_in();
+    assert_int_equal(broker_link_request(session.link, BROKER_TOPIC_CHANGE, &m.base, NULL, 0,
+                                         BROKER_TOPIC_CHANGED, &request, on_changed),
+                     0);
+    session.has_news = false;
+    harness_run_until(&h, &session.has_news);
+    log_out();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(thousands_of_searches__wait_and_are_not_refused),
+        cmocka_unit_test(many_topic_changes__have_their_own_results_across_parts),
+        cmocka_unit_test(hash__covers_megabytes_and_keeps_its_limit),
         cmocka_unit_test(fetch_without_a_form__is_not_converted),
         cmocka_unit_test(many_costly_requests__let_the_log_commit_between_them),
     };

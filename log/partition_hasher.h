@@ -1,0 +1,24 @@
+/* partition_hash in steps of bounded work (partition_read.c). Loop thread. */
+#ifndef LOG_PARTITION_HASHER_H
+#define LOG_PARTITION_HASHER_H
+
+#include <sodium.h>
+
+#include "log/partition.h"
+
+/* On the heap it needs aligned_alloc. */
+struct partition_hasher {
+    crypto_generichash_state state;
+    struct log_index done, last; /* hashed so far; wanted */
+    uint64_t bytes_left;
+};
+
+/* WEIR_EUNAVAILABLE: libsodium failed to start. */
+int partition_hasher_init(struct partition_hasher *h, struct log_index first, struct log_index last,
+                          uint64_t bytes_max, struct error *err);
+/* Hashes whole entries until it has read `step_bytes`. 0: call again; the partition may change
+ * meanwhile. 1: `ret_hash` covers the entries up to h->done. Errors: those of partition_hash. */
+int partition_hasher_step(struct partition_hasher *h, struct partition *p, uint64_t step_bytes,
+                          uint8_t ret_hash[PARTITION_HASH_SIZE], struct error *err);
+
+#endif

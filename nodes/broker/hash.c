@@ -1,0 +1,126 @@
+/* The hash of a range of entries, for `weir log verify`. It is computed in slices, and the
+ * connection's later requests wait for it. */
+#include <stdalign.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "log/partition_hasher.h"
+#include "nodes/broker/broker_priv.h"
+
+#define STEP_BYTES (256U << 10U)
+
+/* It keeps the connection's memory. */
+struct hash_job {
+    struct partition_hasher hasher;
+    struct turn turn;
+    struct conn *conn;
+    uint64_t correlation;
+    struct partition_compaction compaction; /* at its start */
+    uint32_t group_id;
+    bool is_compacting; /* during any step: a different hash then proves nothing */
+};
+
+static void answer(const struct hash_job *job, ProtobufCBinaryData hash)
+{
+    Weir__BrokerHash reply = WEIR__BROKER_HASH__INIT;
+    reply.hash = hash;
+    reply.last_index = job->hasher.done.v;
+    reply.compacted_offset = job->compaction.upto.v;
+    reply.tombstones_ms = job->compaction.tombstones_ms;
+    reply.compacting = job->is_compacting;
+    broker_conn_reply(job->conn, BROKER_HASH, job->correlation, &reply.base);
+}
+
+/* Returns as partition_hasher_step. */
+static int step(struct hash_job *job, const struct replica *r,
+                uint8_t ret_hash[PARTITION_HASH_SIZE], struct error *err)
+{
+    if (job->conn->state == CONN_CLOSED || r == NULL || r->group == NULL) {
+        return error_set(err, WEIR_EUNAVAILABLE, "the replica has closed");
+    }
+    struct partition *p = group_partition(r->group);
+    struct log_index first = LOG_INDEX(job->hasher.done.v + 1);
+    int rv = partition_hasher_step(&job->hasher, p, STEP_BYTES, ret_hash, err);
+    if (rv < 0) {
+        return rv;
+    }
+    struct partition_compaction now;
+    partition_compaction(p, &now);
+    if (now.upto.v != job->compaction.upto.v ||
+        now.tombstones_ms != job->compaction.tombstones_ms ||
+        !partition_range_compacted(p, first, job->hasher.done)) {
+        job->is_compacting = true;
+    }
+    return rv;
+}
+
+static void proceed(struct turn *turn)
+{
+    struct hash_job *job = container_of(turn, struct hash_job, turn);
+    struct conn *c = job->conn;
+    const struct replica *r = broker_replica_of_group(c->broker, job->group_id);
+    uint8_t hash[PARTITION_HASH_SIZE];
+    struct error why = {0};
+    int rv = step(job, r, hash, &why);
+    if (rv == 0) {
+        turn_wait(c->share, turn, proceed);
+        return;
+    }
+    if (rv < 0) {
+        broker_conn_reply_error(c, job->correlation, rv, why.text, r);
+    } else {
+        answer(job, (ProtobufCBinaryData){.len = sizeof(hash), .data = hash});
+    }
+    free(job);
+    c->is_hashing = false;
+    broker_conn_settle(c);
+}
+
+/* Counts the most that the hash may read, which ends with a whole batch. False: the user is over
+ * the quota. */
+static bool charge_hash(struct conn *c, const struct replica *r, uint32_t bytes_max)
+{
+    struct broker *b = c->broker;
+    if (access_charge(b, &c->session, ACCESS_FETCHED, 0) > 0) {
+        return false;
+    }
+    uint64_t most = bytes_max + ((uint64_t)b->config->log_batch_kib_max << 10);
+    uint64_t size = partition_size_bytes(group_partition(r->group));
+    (void)access_charge(b, &c->session, ACCESS_FETCHED, MIN(most, size));
+    return true;
+}
+
+int broker_handle_hash(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
+                       struct error *err)
+{
+    const Weir__BrokerHashRequest *m = (const Weir__BrokerHashRequest *)head;
+    const struct replica *r = broker_replica(c->broker, m->topic, m->partition);
+    if (r == NULL || r->group == NULL) {
+        broker_conn_reply_error(c, frame->correlation,
+                                r == NULL ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE,
+                                r == NULL ? "no such topic or partition" : replica_trouble(r), r);
+        return 0;
+    }
+    uint32_t bytes_max = MIN(m->bytes_max, BROKER_HASH_BYTES_MAX);
+    if (!charge_hash(c, r, bytes_max)) {
+        broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, "the user is over the quota",
+                                NULL);
+        return 0;
+    }
+    struct hash_job *job = aligned_alloc(alignof(struct hash_job), sizeof(*job));
+    if (job == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    *job = (struct hash_job){.conn = c, .correlation = frame->correlation, .group_id = r->group_id};
+    int rv = partition_hasher_init(&job->hasher, LOG_INDEX(m->first_index),
+                                   LOG_INDEX(m->last_index), bytes_max, err);
+    if (rv != 0) {
+        free(job);
+        return rv;
+    }
+    partition_compaction(group_partition(r->group), &job->compaction);
+    c->is_hashing = true;
+    turn_init(&job->turn);
+    turn_run(c->share, &job->turn, proceed);
+    return 0;
+}
