@@ -112,6 +112,16 @@ static bool offer_login(struct api_request *req, struct subject subject, uint64_
     return offer(req, subject, &ticket);
 }
 
+static bool is_of_other_login(const struct api_request *req, const struct watch_ticket *ticket)
+{
+    struct pass_holder holder;
+    if (ticket->user[0] == '\0') {
+        return false;
+    }
+    return req->ex == NULL || !pass_identify(req->node, req->ex, &holder) ||
+           load_be64(holder.token_hash) != watch_ticket_login(ticket);
+}
+
 uint64_t channel_password_at_hand(struct api_request *req)
 {
     struct account_audience a;
@@ -119,7 +129,7 @@ uint64_t channel_password_at_hand(struct api_request *req)
     const char *text = api_query(req, WATCH_TICKET_PARAMETER);
     if (text == NULL || accounts_audience(req->views, req->name, &a) != 0 ||
         !watch_ticket_read(req->node->config, req->name, text, api_now_ms(req), &held) ||
-        held.kind == WATCH_TICKET_ADDRESS) {
+        held.kind == WATCH_TICKET_ADDRESS || is_of_other_login(req, &held)) {
         return 0;
     }
     bool has_it = held.extra == a.password_epoch ||
@@ -127,18 +137,16 @@ uint64_t channel_password_at_hand(struct api_request *req)
     return has_it ? a.password_epoch : 0;
 }
 
-/* On a private site, only the log-in has let the viewer enter the password. */
-static int64_t password_ticket_end_ms(const struct api_request *req)
+static void end_with_login(const struct api_request *req, struct watch_ticket *ticket)
 {
     struct pass_holder holder;
-    const int64_t end_ms = api_now_ms(req) + PASSWORD_TICKET_MS;
-    if (!watch_is_protected(req->views, "")) {
-        return end_ms;
-    }
     if (req->ex == NULL || !pass_identify(req->node, req->ex, &holder)) {
-        return 0;
+        ticket->expires_ms = 0;
+        return;
     }
-    return MIN(end_ms, holder.until_ms);
+    ticket->expires_ms = MIN(ticket->expires_ms, holder.until_ms);
+    ticket->login = load_be64(holder.token_hash);
+    memcpy(ticket->user, holder.identity.user.name, sizeof(ticket->user));
 }
 
 static void check_password(struct api_request *req)
@@ -158,10 +166,14 @@ static void check_password(struct api_request *req)
         api_error(req, 403, "wrong_watch_password", "this is not the password");
         return;
     }
-    const struct watch_ticket ticket = {.kind = WATCH_TICKET_PASSWORD,
-                                        .expires_ms = password_ticket_end_ms(req),
-                                        .proof = a.password_epoch,
-                                        .extra = channel_password_at_hand(req)};
+    struct watch_ticket ticket = {.kind = WATCH_TICKET_PASSWORD,
+                                  .expires_ms = api_now_ms(req) + PASSWORD_TICKET_MS,
+                                  .proof = a.password_epoch,
+                                  .extra = channel_password_at_hand(req)};
+    /* On a private site, only the log-in has let the viewer enter the password. */
+    if (watch_is_protected(req->views, "")) {
+        end_with_login(req, &ticket);
+    }
     if (!offer(req, subject, &ticket) && !offer_login(req, subject, a.password_epoch)) {
         refuse(req, (struct subject){false, WATCH_LIVE});
     }

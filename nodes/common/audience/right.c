@@ -170,19 +170,21 @@ static int match_login(void *data, const struct account_token *token)
     return load_be64(token->hash) == search->proof && !account_token_expired(token, search->now_ms);
 }
 
+static bool is_logged_in(const struct node *node, const struct watch_ticket *ticket)
+{
+    struct login_search search = {watch_ticket_login(ticket), env_wall_ms(node->env)};
+    return accounts_tokens(node->views, ticket->user, match_login, &search) > 0 &&
+           accounts_user_state(node->views, ticket->user) == ACCOUNT_ACTIVE;
+}
+
 static bool admits_login(const struct node *node, const char *channel,
                          const struct account_audience *audience, const struct watch_ticket *ticket)
 {
-    struct login_search search = {ticket->proof, env_wall_ms(node->env)};
-    if (accounts_tokens(node->views, ticket->user, match_login, &search) <= 0 ||
-        accounts_user_state(node->views, ticket->user) != ACCOUNT_ACTIVE) {
-        return false;
-    }
     if (admits_user(node, channel, audience, ticket->user)) {
         return true;
     }
     return audience->level == AUDIENCE_SUBSCRIBERS && !node_serves_channel(node, channel) &&
-           ticket->tier >= audience->tier && ticket->paid_until_ms > search.now_ms;
+           ticket->tier >= audience->tier && ticket->paid_until_ms > env_wall_ms(node->env);
 }
 
 /* An address admits to its channel, and to one broadcast or to those of the live audience. */
@@ -216,6 +218,10 @@ static bool admits_ticket(const struct node *node, const struct claim *claim,
     struct watch_ticket ticket;
     if (!watch_ticket_read(node->config, claim->channel, claim->ticket, env_wall_ms(node->env),
                            &ticket)) {
+        return false;
+    }
+    bool needs_login = ticket.kind == WATCH_TICKET_LOGIN || ticket.user[0] != '\0';
+    if (needs_login && !is_logged_in(node, &ticket)) {
         return false;
     }
     switch (ticket.kind) {

@@ -90,3 +90,8 @@ bool watch_ticket_read(const struct config *config, const char *channel, const c
     memcpy(ret_ticket->user, bytes + AT_USER, n - AT_USER);
     return now_ms < ret_ticket->expires_ms;
 }
+
+uint64_t watch_ticket_login(const struct watch_ticket *ticket)
+{
+    return ticket->kind == WATCH_TICKET_LOGIN ? ticket->proof : ticket->login;
+}

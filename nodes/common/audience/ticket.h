@@ -4,8 +4,8 @@
  *
  * Its text is base64url of these bytes; numbers are big-endian:
  *
- *   u8 version (1), u8 kind, u8 tier, u64 expires ms, u64 paid until ms, u64 proof, u64 extra,
- *   user, 16 bytes of keyed BLAKE2b over the channel, a NUL and all bytes before */
+ *   u8 version (1), u8 kind, u8 tier, u64 expires ms, u64 paid until ms or log-in, u64 proof,
+ *   u64 extra, user, 16 bytes of keyed BLAKE2b over the channel, a NUL and all bytes before */
 #ifndef NODES_COMMON_AUDIENCE_TICKET_H
 #define NODES_COMMON_AUDIENCE_TICKET_H
 
@@ -29,10 +29,14 @@ struct watch_ticket {
     /* Of an address: the broadcast to which it admits; 0: the live audience. Of the other kinds:
      * the epoch of one more password; 0: none. A channel and its broadcast may need two rights. */
     uint64_t extra;
-    char user[NAME_LEN_MAX + 1];
-    /* The user's subscription as a home saw it, for nodes without the channel's ledger. */
+    char user[NAME_LEN_MAX + 1]; /* empty: the ticket depends on no log-in */
     uint8_t tier;
-    int64_t paid_until_ms;
+    union {
+        /* Of a log-in: with `tier`, the user's subscription as a home saw it, for nodes without
+         * the channel's ledger. */
+        int64_t paid_until_ms;
+        uint64_t login; /* of a password with a user: the first bytes of the log-in's hash */
+    };
 };
 
 void watch_ticket_write(const struct config *config, const char *channel,
@@ -40,5 +44,7 @@ void watch_ticket_write(const struct config *config, const char *channel,
 /* False: the text is no ticket of this cluster for this channel, or it has expired. */
 bool watch_ticket_read(const struct config *config, const char *channel, const char *text,
                        int64_t now_ms, struct watch_ticket *ret_ticket);
+/* The first bytes of the hash of the log-in, for a ticket that has a user. */
+uint64_t watch_ticket_login(const struct watch_ticket *ticket);
 
 #endif

@@ -185,6 +185,24 @@ test('a log-in that is being checked does not outlast the new password', async (
   await assertNoneOutlasts(user, () => visit('/api/login', { name: 'lea', password: PASSWORD }));
 });
 
+test("a stream's password keeps no ticket of an ended log-in alive", async (t) => {
+  const pia = await Member.streamer(cluster, 'pia');
+  const [guest, other] = [await Member.join(cluster, 'gil'), await Member.join(cluster, 'otis')];
+  const path = '/api/channels/pia';
+  await pia.must('PUT', `${path}/audience`, { audience: 'password', password: PASSWORD });
+  await cluster.admin('PUT', '/api/admin/audience', { private: true });
+  t.after(() => cluster.admin('PUT', '/api/admin/audience', { private: false }));
+  const renew = (user, { ticket }) => user.ask('POST', `${path}/ticket?ticket=${ticket}`, {});
+  const access = async ({ ticket }) => (await node.fetch(`${path}/access?ticket=${ticket}`)).status;
+
+  const ofPassword = await guest.must('POST', `${path}/ticket`, { password: PASSWORD });
+  const tickets = [ofPassword, await renew(guest, ofPassword)];
+  assert.deepEqual(await Promise.all(tickets.map(access)), [200, 200]);
+  for (const ticket of tickets) assert.equal((await renew(other, ticket)).status, 403);
+  await cluster.cli('user', 'revoke', 'gil', 'all');
+  assert.deepEqual(await Promise.all(tickets.map(access)), [403, 403]);
+});
+
 test('tickets and open chats end with their pass', async (t) => {
   const tia = await Member.streamer(cluster, 'tia');
   const pass = await passOf(tia);
