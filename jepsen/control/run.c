@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "base/text/strbuf.h"
 #include "jepsen/control/audit.h"
 #include "jepsen/control/division.h"
 #include "jepsen/control/result.h"
@@ -174,7 +175,7 @@ static void conclude(struct run *run, enum run_outcome outcome, const char *form
     char reason[sizeof(run->result->reason)];
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(reason, sizeof(reason), format, args);
+    (void)str_vshorten(reason, sizeof(reason), format, args);
     va_end(args);
     failure_save(run->options->dir);
     result_conclude(run->result, outcome, reason);

@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "jepsen/hosts/failure.h"
 
 #define RUNS_MAX  16
@@ -101,7 +102,9 @@ static int run_line(const struct hosts *h, const char *netns, const char *format
     char line[LINE_MAX_], *rest = line;
     const char *argv[ARGV_MAX + 1];
     unsigned n = 0;
-    (void)vsnprintf(line, sizeof(line), format, args);
+    if (!str_vformat(line, sizeof(line), format, args)) {
+        return WEIR_ETOOBIG;
+    }
     for (char *word = strsep(&rest, " "); word != NULL && n < ARGV_MAX; word = strsep(&rest, " ")) {
         if (word[0] != '\0') {
             argv[n++] = word;

@@ -51,7 +51,7 @@ void nemesis_missed(struct nemesis_world *w, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(w->missed, sizeof(w->missed), format, args);
+    (void)str_vshorten(w->missed, sizeof(w->missed), format, args);
     va_end(args);
 }
 

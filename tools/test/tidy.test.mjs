@@ -52,6 +52,7 @@ test('tidy__refuses_results_of_snprintf_and_silent_cuts', (t) => {
   const refused = {
     'base/sum.c': 'at += (size_t)snprintf(out + at, size - at, "%s", host);',
     'base/broken.c': 'int n =\n    snprintf(out, size, "%s", host);',
+    'base/unchecked.c': '(void)vsnprintf(out, size, fmt, args);',
     'base/apart.c': 'return vsnprintf\n    (out, size, fmt, args);',
     'bench/copy.c': '(void)strncpy(out, host, size);',
     'jepsen/join.c': 'strncat(out, host, size);',

@@ -1,10 +1,13 @@
 #include "nodes/api/schedule/ical.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#include "base/text/strbuf.h"
 
 #define FOLDED_MAX 75 /* bytes, without the line's end */
 #define PLAIN_MAX  1000
@@ -49,8 +52,9 @@ void ical_line(struct bytes *out, const char *fmt, ...)
     char text[PLAIN_MAX + 1];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    bool fits = str_vformat(text, sizeof(text), fmt, args);
     va_end(args);
+    assert(fits);
     put_plain(&line, text);
     bytes_put(out, "\r\n", 2);
 }

@@ -2,11 +2,11 @@
 
 #include <ctype.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/map.h"
+#include "base/text/strbuf.h"
 #include "nodes/broker/kafka/slices.h"
 
 #define MESSAGE_MAX    512 /* a topic's name, and a sentence */
@@ -17,7 +17,7 @@ void admin_refuse(struct admin_entry entry, enum kafka_error code, const char *f
     char text[MESSAGE_MAX];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args);
+    (void)str_vshorten(text, sizeof(text), fmt, args);
     va_end(args);
     /* A quoted name may be cut inside a character, and clients fail on invalid UTF-8. */
     for (char *at = text; *at != '\0'; at++) {
