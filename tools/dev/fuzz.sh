@@ -24,12 +24,13 @@ fuzz_one() {
     [ ! -d "tests/fuzz/corpus/$target" ] || seeds=("tests/fuzz/corpus/$target")
     echo "fuzz: $target for $seconds s"
     if ! "$bin" "$corpus" "${seeds[@]}" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=2048 \
-        -artifact_prefix="$build/$target-" -verbosity=0 -print_final_stats=0 \
+        -artifact_prefix="$build/$target-" -verbosity=0 -print_final_stats=1 \
         >"$build/$target.log" 2>&1; then
         tail -n 60 "$build/$target.log"
         echo "fuzz target $target failed; the input is $build/$target-*"
         return 1
     fi
+    sed -n '/^slow turn/p' "$build/$target.log" | sort -k 4nr | cut -c 1-200 | sed -n 1,20p
 }
 export -f fuzz_one
 

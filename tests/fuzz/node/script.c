@@ -126,6 +126,20 @@ static bool is_as_expected(json_t *step, json_t *answer)
 
 /* --- Running --- */
 
+/* After such a header, the next bytes may not be read as the next request. */
+static bool sets_framing(json_t *step)
+{
+    char *headers = json_dumps(json_object_get(step, "headers"), 0);
+    static const char *const signs[] = {
+        "content-length", "transfer-encoding", "upgrade", "expect", "\\n", "\\r"};
+    bool does = false;
+    for (size_t i = 0; headers != NULL && i < sizeof(signs) / sizeof(signs[0]); i++) {
+        does |= strcasestr(headers, signs[i]) != NULL;
+    }
+    free(headers);
+    return does;
+}
+
 static json_t *exchange(const struct protocol *protocol, json_t *step, uint64_t wait_ms)
 {
     if (protocol->act != NULL) {
@@ -141,7 +155,7 @@ static json_t *exchange(const struct protocol *protocol, json_t *step, uint64_t 
     if (protocol->check != NULL && answer != NULL) {
         protocol->check(c, step, answer);
     }
-    c->is_distorted |= answer == NULL || times != 1 || json_object_get(step, "headers") != NULL;
+    c->is_distorted |= answer == NULL || times != 1 || sets_framing(step);
     if (get_flag(step, "close")) {
         client_close(c);
     }
