@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # The kind `sanitized`: the end-to-end files, with the program that has ASan and UBSan.
 
-# They run no program of the build: only the packages, the image, or the page's files.
-NOT_SANITIZED='release/(image|install|packages)|site/budget'
+# They run no program of the build: only the packages or the image, or they read files.
+NOT_SANITIZED='release/(image|install|packages)|site/budget|security/hardened'
 
 list_sanitized() {
     list_e2e | sed -E "\#^($NOT_SANITIZED)\$#d"

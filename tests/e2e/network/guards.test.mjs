@@ -5,7 +5,7 @@ import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
+import { Cluster, freePorts, until, weir } from '../lib/cluster.mjs';
 import { publish } from '../lib/stream.mjs';
 
 let cluster;
@@ -41,10 +41,6 @@ async function idleMany(port, n) {
   while (all.length < n) all.push(...await Promise.all(Array.from({ length: 50 }, () => idle(port))));
   return all;
 }
-
-test('the program is hardened', () => {
-  execFileSync(join(top, 'tests/hardening.sh'), [weir], { stdio: ['ignore', 'inherit', 'inherit'] });
-});
 
 test('a node accepts encoders at listen.rtmp', async () => {
   (await idle(rtmp)).destroy();
