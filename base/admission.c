@@ -142,8 +142,9 @@ static void evict_oldest(struct admission *a, struct admission_address *address)
 {
     struct admission_entry *entry = list_entry(address->idle.next, struct admission_entry, idle);
     metric_add(a->evicted, 1);
-    entry->evict(entry); /* the address may be freed now */
-    assert(entry->address == NULL);
+    const uint32_t n_before = a->n;
+    entry->evict(entry); /* may free the entry and the address */
+    assert(a->n < n_before);
 }
 
 /* At most this many addresses share the level of one that has more than half of all. */

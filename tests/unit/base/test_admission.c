@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -248,6 +249,23 @@ static void descriptors__limit_is_raised_up_to_what_libraries_support(void **sta
     assert_true(descriptors_share(DESCRIPTORS_RTMP) < descriptors_share(DESCRIPTORS_LOG));
 }
 
+static void evict_and_free(struct admission_entry *entry)
+{
+    admission_leave(&port, entry);
+    free(entry);
+}
+
+static void admission__lets_the_port_free_an_evicted_entry(void **state)
+{
+    (void)state;
+    struct admission_entry *entry = calloc(1, sizeof(*entry));
+    assert_non_null(entry);
+    open_port(1, 0, false);
+    assert_true(admission_enter(&port, entry, "192.0.2.1:1", 10, evict_and_free));
+    assert_true(admission_evict(&port));
+    assert_int_equal(port.n, 0);
+}
+
 #define TEST(f) cmocka_unit_test_setup(f, setup)
 
 int main(void)
@@ -259,6 +277,7 @@ int main(void)
         TEST(admission__has_no_limit_for_an_exempt_address_among_many),
         TEST(admission__frees_a_connection_of_the_address_with_the_most),
         TEST(admission__frees_a_connection_when_descriptors_are_scarce),
+        TEST(admission__lets_the_port_free_an_evicted_entry),
         TEST(fair_port__does_not_close_a_connection_for_an_equal_one),
         TEST(fair_port__does_not_close_connections_of_a_local_proxy),
         TEST(auth_failed__holds_back_answers_to_one_address),
