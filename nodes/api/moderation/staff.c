@@ -37,7 +37,9 @@ static bool acts_as_staff(const struct api_request *req)
 
 void staff_check_reason(struct api_request *req)
 {
-    if (acts_as_staff(req) && api_has(req, "reason")) {
+    /* A suspension checks the rank first, and then the reason. */
+    bool checks_it_itself = strstr(req->endpoint->path, "/suspension") != NULL;
+    if (!checks_it_itself && acts_as_staff(req) && api_has(req, "reason")) {
         (void)reason_of(req);
     }
 }
