@@ -116,7 +116,10 @@ static void add_lines(struct field_list *f, const char *lines)
         while (lines[value] == ' ') {
             value++;
         }
-        add_field(f, lines, name, lines + value, n - value);
+        /* A 426 has that field, which HTTP/2 forbids (RFC 9113 section 8.2.2). */
+        if (strncmp(lines, "Upgrade:", strlen("Upgrade:")) != 0) {
+            add_field(f, lines, name, lines + value, n - value);
+        }
         lines += n + 2;
     }
 }

@@ -24,6 +24,7 @@ before(async () => {
     'SETTING?': (await scene.inChannel('GET', '/settings')).fields,
     'SITE_SETTING?': (await scene.admin('GET', '/site/settings')).fields,
   }).filter(({ name }) => SELECTED.test(name));
+  assert.ok(routes.length > 0, 'WEIR_ROUTES selects no route');
 });
 after(() => site.stop());
 

@@ -64,6 +64,11 @@ export const STATED = [
 /** The bytes of a route's body. */
 export function bodyLimit({ file, path }) {
   if (path === '/api/playback') return constant('PLAYBACK_REPORT_BYTES_MAX');
+  if (path.endsWith('weir-join')) return 1 + 2 * constant('JOIN_KEY_SIZE');
+  if (path === '/api/relay/rights') {
+    const line = constant('RIGHTS_ID_DIGITS') + 1 + constant('RIGHTS_TICKET_SIZE');
+    return constant('RIGHTS_BATCH_MAX') * line;
+  }
   if (!file) return constant('ENDPOINT_BODY_MAX');
   if (file === 'markdown') return constant('SITE_PAGE_BYTES_MAX');
   return file === 'picture' ? 8 << 20 : 256 << 10;

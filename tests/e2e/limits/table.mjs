@@ -36,6 +36,16 @@ export const HEADERS = [
 // One route outside the table serves the page at all of these.
 const PAGES = ['/', '/NAME', '/NAME/vod/ID', '/NAME/clip/CLIP', '/embed/NAME', '/category/WORD'];
 
+// The other routes outside the table that need no cluster secret: right, method, path, takes.
+const UNLISTED = [
+  ['anyone', 'POST', '/.well-known/weir-join', '(bytes)'],
+  ['anyone', 'GET', '/.well-known/acme-challenge/TOKEN', ''],
+  ['anyone', 'GET', '/api/relay/steer', 'channel'],
+  ['anyone', 'GET', '/api/relay/name', ''],
+  ['relay', 'POST', '/api/relay/rights', '(bytes) channel'],
+  ...['control', 'commands', 'rooms'].map((link) => ['relay', 'GET', `/api/relay/${link}`, '']),
+];
+
 function routeOf(right, method, path, takes, settings) {
   const file = /^\((.*?)\)/.exec(takes)?.[1];
   const listed = takes.replace(/^\(`(\w+)` in the query\)|^\(.*?\)/, '$1').match(/\w+\??/g) ?? [];
@@ -64,5 +74,6 @@ export function readRoutes(settings) {
     routes.push(routeOf(right, method, path, takes, settings));
   }
   assert.ok(routes.length > 200, 'the table has another format');
-  return [...routes, ...PAGES.map((path) => routeOf('anyone', 'GET', path, 'ticket?, t?', {}))];
+  const pages = PAGES.map((path) => ['anyone', 'GET', path, 'ticket?, t?']);
+  return [...routes, ...[...pages, ...UNLISTED].map((row) => routeOf(...row, {}))];
 }

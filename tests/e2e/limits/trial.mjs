@@ -62,7 +62,7 @@ export class Trial {
 
   /** Pictures, exports and playlists appear in the background. */
   async awaitSuccess() {
-    const [way] = this.site.ways;
+    const way = this.site.ways.find((one) => this.canUse(one, {}));
     const request = await validRequest(this.route, this.scene, way);
     await until(
       'a valid request',
@@ -84,7 +84,9 @@ export class Trial {
     if (way.name === 'HTTP/1.1' && prefersHttp2) return false;
     // A relay drops wrong secrets. The change would then run beside the next probes.
     if (way.isRelay && probe.isDelayed && needsOwnScene(this.route)) return false;
-    return !way.isRelay || !needsSecret(this.route);
+    if (/relay\/(steer|name)$/.test(this.route.path)) return way.isRelay;
+    const isOfNodes = this.route.right === 'relay' || this.route.path.endsWith('weir-join');
+    return !way.isRelay || !(isOfNodes || needsSecret(this.route));
   }
 
   isAccepted(status) {

@@ -136,6 +136,10 @@ const NEEDED = [
 export const REFUSALS = [
   [/^POST \/api\/unsubscribe$/, 400], // needs the code of a notification
   [/reports\/anonymous$/, 429], // after 60; the members are checked before
+  [/weir-join$/, 403], // needs an invitation
+  [/acme-challenge/, 404], // needs an order of a certificate
+  [/relay\/rights$/, 400], // a padded body is no list of tickets
+  [/relay\/(control|commands|rooms)$/, 426], // the node fuzzer speaks these links
   [/admin\/restore/, 409], // needs a restored cluster
   [/NAME\/payment$/, 503], // the test provider has no page for cards
 ];
@@ -166,6 +170,7 @@ async function valuesOf(route, scene, words) {
 function fileOf({ file }, site) {
   if (file === 'picture') return site.picture;
   if (file === 'markdown') return Buffer.from(textOf(100));
+  if (file === 'bytes') return Buffer.from(`${'0'.repeat(16)} ticket\n`);
   const report = { target: 'folder', copied: {} };
   return Buffer.from(
     JSON.stringify(file === 'the report' ? report : { id: 'evt_1', type: 'ping' }),
@@ -179,6 +184,10 @@ export function stripeSignature(body) {
 
 async function credentialsOf(route, scene, way) {
   if (needsSecret(route)) return { 'x-weir-secret': scene.site.cluster.secret };
+  if (route.right === 'relay') {
+    const { token } = scene.site.relay;
+    return { 'x-weir-relay': token, 'x-weir-relay-link': token };
+  }
   if (route.right === 'staff' || route.right === 'operator') {
     const owner = route.path.includes('webhooks') ? scene : scene.site; // they have a rate limit
     owner.operator ??= new Scene(scene.site);
