@@ -2,8 +2,8 @@
  * of the table, so that later parts of the change see the earlier ones.
  *
  * The entries of a change are its users, then its filters, then its new rules. Each takes one or
- * more steps. The controller may write other batches between two steps, so the records are collected
- * here until the last one. */
+ * more steps. The controller may write other batches between two steps, so the records are
+ * collected here until the last one. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -76,7 +76,7 @@ struct meta_plan {
 };
 #define META_PLAN_UNFINISHED 1
 /* Negative: nothing is written, and the caller gets the error; after WEIR_ENOTLEADER it asks again.
- * META_PLAN_UNFINISHED: it has put no record, and continues in a later slice with the same reply. */
+ * META_PLAN_UNFINISHED: it has put no record, and continues later with the same reply. */
 typedef int (*meta_planner)(struct meta_plan *plan, struct error *err);
 /* Counts one step. False: the slice is used up. */
 bool meta_plan_has_time(struct meta_plan *plan);

@@ -61,7 +61,7 @@ static void add_user(void)
 static int open_cluster(void **state)
 {
     (void)state;
-    harness_open(&h, "log.topic = meta partitions=1\n");
+    harness_open(&h, "log.topic = meta partitions=1\nlog.batch_kib_max = 2048\n");
     harness_until_bootstrapped(&h);
     add_user();
     return link_user_new(USER, PASSWORD, &user, NULL);
@@ -285,12 +285,12 @@ static void on_found(struct broker_request *req, int status, const struct frame 
 /* The first ones read a large batch off the loop, so the others pile up. */
 static void thousands_of_searches__wait_and_are_not_refused(void **state)
 {
-    enum { N = 3000, SLOW = 50 };
+    enum { N = 3000, SLOW = 50, COSTLY_BYTES = 1100 << 10 };
     static struct broker_request requests[N];
     static unsigned n_open = N;
     Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
     (void)state;
-    (void)store(LARGE_BYTES);
+    (void)store(COSTLY_BYTES);
     m.topic = message_text(TOPIC);
     m.by_time = m.by_record_time = true;
     log_in();
