@@ -4,20 +4,18 @@
 #include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
-#include <utf8proc.h>
 
 #include "base/bytes.h"
 #include "base/system/cpu_limit.h"
+#include "nodes/common/gate/ranges.h"
 #include "nodes/common/gate/words.h"
 #include "views/chat/room.h"
 
 #define HEAP_KIB_MAX   256
 #define SOURCE_MAX     8192
-#define ITEMS_PER_LOOK 32 /* of a pattern, between two looks at the clock */
-#define CODE_MAX       0x10ffff
-#define RANGES_MAX     1300000 /* code points: all of Unicode once, and some more */
-#define FIRST_EMOJI    0x1f000
+#define ITEMS_PER_LOOK 32      /* of a pattern, between two looks at the clock */
+#define RANGES_QUICK   150000  /* code points that compile in about a millisecond */
+#define RANGES_MAX     1300000 /* unless they can be folded: all of Unicode once, and some more */
 
 struct filter {
     char *word; /* may start or end with a star */
@@ -57,50 +55,15 @@ static void put_pattern(struct bytes *out, const char *pattern)
     }
 }
 
-/* Reads a character, which may be written as a number. */
-static uint32_t take_code(const char **pattern)
+static bool is_slow_to_compile(const char *pattern)
 {
-    static const struct {
-        const char *start;
-        int base;
-    } numbers[] = {{"\\x{", 16}, {"\\N{U+", 16}, {"\\o{", 8}};
-    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-        size_t len = strlen(numbers[i].start);
-        if (strncmp(*pattern, numbers[i].start, len) == 0) {
-            char *end = NULL;
-            unsigned long code = strtoul(*pattern + len, &end, numbers[i].base);
-            *pattern = end + (*end == '}');
-            return (uint32_t)MIN(code, CODE_MAX);
-        }
+    if (ranges_width(pattern) <= RANGES_MAX) {
+        return false;
     }
-    utf8proc_int32_t code = 0;
-    utf8proc_ssize_t len = utf8proc_iterate((const uint8_t *)*pattern, -1, &code);
-    *pattern += MAX(len, 1);
-    return (uint32_t)MAX(code, 0);
-}
-
-/* PCRE2 looks up the other case of each character in a range, and can't be stopped meanwhile. This
- * estimate knows no classes or quotes, so it does not believe a very high start. */
-static bool has_wide_ranges(const char *pattern)
-{
-    uint64_t covered = 0;
-    uint32_t before[2] = {0}; /* the last character, and the one before it */
-    while (*pattern != '\0') {
-        if (strncmp(pattern, "\\Q", 2) == 0 || strncmp(pattern, "\\E", 2) == 0) {
-            pattern += 2;
-            continue;
-        }
-        uint32_t code = take_code(&pattern);
-        uint32_t start = MIN(before[1], FIRST_EMOJI);
-        if (before[0] == '-' && code > start) {
-            covered += code - start;
-        }
-        if (before[0] != '-' || code != ' ') { /* (?xx) allows blanks in a range */
-            before[1] = before[0];
-            before[0] = code;
-        }
-    }
-    return covered > RANGES_MAX;
+    char *folded = ranges_fold(pattern);
+    bool is_slow = folded == NULL;
+    free(folded);
+    return is_slow;
 }
 
 int filter_check_cost(const Weir__ChatFilter *m, struct error *err)
@@ -112,13 +75,23 @@ int filter_check_cost(const Weir__ChatFilter *m, struct error *err)
     bytes_init(&normal, SOURCE_MAX);
     put_pattern(&normal, m->pattern);
     bytes_put_u8(&normal, 0);
-    bool is_wide = has_wide_ranges(m->pattern) ||
-                   (bytes_error(&normal) == 0 && has_wide_ranges((const char *)normal.data));
+    bool is_wide = is_slow_to_compile(m->pattern) ||
+                   (bytes_error(&normal) == 0 && is_slow_to_compile((const char *)normal.data));
     bytes_close(&normal);
     if (is_wide) {
         return error_set(err, WEIR_EINVAL, "the ranges of this pattern cover too many characters");
     }
     return 0;
+}
+
+static pcre2_code *compile_text(const char *pattern, uint32_t options, int *ret_error)
+{
+    PCRE2_SIZE at = 0;
+    char *folded = ranges_width(pattern) > RANGES_QUICK ? ranges_fold(pattern) : NULL;
+    pcre2_code *code = pcre2_compile((PCRE2_SPTR)(folded != NULL ? folded : pattern),
+                                     PCRE2_ZERO_TERMINATED, options, ret_error, &at, NULL);
+    free(folded);
+    return code;
 }
 
 /* PCRE2 counts steps for each start position. So the search has one, and skips text by itself. */
@@ -128,19 +101,16 @@ static int compile(struct filter *f, const char *pattern, struct error *err)
         PCRE2_UTF | PCRE2_UCP | PCRE2_CASELESS | PCRE2_ANCHORED | PCRE2_NEVER_BACKSLASH_C;
     struct bytes source;
     PCRE2_UCHAR reason[160];
-    PCRE2_SIZE at = 0;
     int code = 0;
     bytes_init(&source, SOURCE_MAX);
     bytes_printf(&source, ".*?(?:");
     put_pattern(&source, pattern);
     bytes_printf(&source, "\\E)");
     bytes_put_u8(&source, 0);
-    pcre2_code *alone = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
-                                      options & ~PCRE2_CASELESS, &code, &at, NULL);
+    pcre2_code *alone = compile_text(pattern, options & ~PCRE2_CASELESS, &code);
     f->limits = bytes_error(&source) == 0 ? pcre2_match_context_create(NULL) : NULL;
     if (alone != NULL && f->limits != NULL) {
-        f->code = pcre2_compile(source.data, source.len - 1, options | PCRE2_AUTO_CALLOUT, &code,
-                                &at, NULL);
+        f->code = compile_text((const char *)source.data, options | PCRE2_AUTO_CALLOUT, &code);
         (void)pcre2_set_callout(f->limits, before_item, f);
         (void)pcre2_set_match_limit(f->limits, FILTER_STEPS_MAX);
         (void)pcre2_set_heap_limit(f->limits, HEAP_KIB_MAX);

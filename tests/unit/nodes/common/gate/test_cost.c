@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/env_uv.h"
 #include "base/system/cpu_limit.h"
+#include "base/text/strbuf.h"
 #include "nodes/common/gate/filter.h"
 #include "nodes/common/gate/unicode.h"
 #include "nodes/common/gate/words.h"
@@ -98,15 +99,18 @@ static void pattern__stops_inside_a_search_when_its_time_is_over(void **state)
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
-static void pattern__may_cover_unicode_only_once(void **state)
+static void wide_ranges__are_refused_only_with_rare_syntax(void **state)
 {
     static struct {
         char pattern[64];
         int result;
     } rows[] = {
         {"[\\x{80}-\\x{10ffff}][😀-🙏][🌀-🗿][🚀-🛅]", 0},
-        {"[a-\\x{10ffff}b-\\o{4177777}]", WEIR_EINVAL},
+        {"(?#)[a-\\x{10ffff}b-\\o{4177777}]", WEIR_EINVAL},
         {"(?xx)[a- \\E\\N{U+10ffff}b-\U0010fffd]", WEIR_EINVAL},
+        {"[一-鿿぀-ヿ가-힣\\x{20000}-\\x{323af}]{5}", 0},
+        {"[\\x{e0020}-\\x{e007f}\\x{e0100}-\\x{e01ef}]", 0},
+        {"(?i)[\\x{10000}-\\x{10ffff}].*[\\x{10000}-\\x{10ffff}]", 0},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -123,13 +127,60 @@ static void pattern__may_cover_unicode_only_once(void **state)
     }
 }
 
+static struct filter *pattern_of(const char *start, const char *end)
+{
+    char pattern[200];
+    Weir__ChatFilter m = {.pattern = pattern, .regex = true};
+    struct filter *filter = NULL;
+    (void)str_print(pattern, sizeof(pattern), "%s%s", start, end);
+    assert_int_equal(filter_check_cost(&m, NULL), 0);
+    assert_int_equal(filter_new(&m, &filter, NULL), 0);
+    return filter;
+}
+
+static void folded_classes__match_the_same_texts(void **state)
+{
+    static const char never[] = "|^no[a-\\x{10ffff}][a-\\x{10ffff}]";
+    static const char *const patterns[] = {
+        "[\\x80-\\x{10ffff}]",  "[^\\x{2000}-\\x{10427}]", "[]A-F]|Z",
+        "[^-B-D-X\\d]{1,2}?",   "\\[|\\Q[A\\E|[\\]Q-]",    "[Б-Ж\\x{394}\\p{Nd}]+",
+        "(?i)[\\t-C\\x{1e900}]"};
+    enum { N = sizeof(patterns) / sizeof(patterns[0]) };
+    struct filter *plain[N];
+    struct filter *folded[N];
+    (void)state;
+    for (size_t i = 0; i < N; i++) {
+        plain[i] = pattern_of(patterns[i], "(?#a comment prevents the folding)");
+        folded[i] = pattern_of(patterns[i], never);
+    }
+    for (utf8proc_int32_t code = ' '; code < 0x20000; code++) {
+        uint8_t text[5] = {0};
+        if (code > 0xff && utf8proc_tolower(code) == code) {
+            continue;
+        }
+        (void)utf8proc_encode_char(code, text);
+        char *normal = words_normal((const char *)text);
+        for (size_t i = 0; i < N; i++) {
+            if (filter_apply(plain[i], normal) != filter_apply(folded[i], normal)) {
+                fail_msg("%s differs for U+%04X", patterns[i], (unsigned)code);
+            }
+        }
+        free(normal);
+    }
+    for (size_t i = 0; i < N; i++) {
+        filter_free(plain[i]);
+        filter_free(folded[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unicode_map__equals_the_library),
         cmocka_unit_test(marks__are_ordered_however_many),
         cmocka_unit_test(pattern__stops_inside_a_search_when_its_time_is_over),
-        cmocka_unit_test(pattern__may_cover_unicode_only_once),
+        cmocka_unit_test(wide_ranges__are_refused_only_with_rare_syntax),
+        cmocka_unit_test(folded_classes__match_the_same_texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
