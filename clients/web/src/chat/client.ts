@@ -8,6 +8,7 @@ import { cookieUser, ownChannels, pass, passFor, replacements } from '../net/pas
 import { ticketOf } from '../net/tickets';
 import type { Hint, RoomEvent } from './events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
+import { askAtOwnAddress, PROTOCOL } from './own_address';
 import { Questions, type Outcome } from './questions';
 
 type Answer =
@@ -46,7 +47,6 @@ const silent = () => undefined;
 const SILENT: ChatEvents = { state: silent, event: silent, settings: silent, user: silent, error: silent, done: silent, refused: silent,
   gap: silent, waiting: silent, hint: silent, begins: silent };
 
-const PROTOCOL = 'weir.chat.v1';
 const HISTORY = 50;
 const BACKOFF_MAX_MS = 5000;
 // Closed for what this client did or asked for: the node is well.
@@ -176,11 +176,13 @@ export class ChatClient {
     return this.outbox.cancel(entry);
   }
 
-  /** A request that is not repeated. */
-  ask<T = object>(command: object): Promise<Outcome<T>> {
-    const outcome = this.questions.ask<T>(command);
+  /** A request that is not repeated, unless it needs the cookie and the page's own address answers. */
+  async ask<T = object>(command: object): Promise<Outcome<T>> {
+    const asked = this.questions.ask<T>(command);
     if (this.socket?.readyState !== WebSocket.OPEN) this.questions.giveUp();
-    return outcome;
+    const outcome = await asked;
+    if (outcome.ok || outcome.code !== 'cookie_required' || !(await nodes.answers(location.origin))) return outcome;
+    return askAtOwnAddress<T>({ ...command, room: this.room, ticket: ticketOf(this.room) });
   }
 
   private tell(command: object): void {
