@@ -71,9 +71,13 @@ bool stripe_is_signed(const char *header, const void *body, size_t n, const char
 
 /* --- Reading events --- */
 
+/* Only its key keeps a payment from being booked twice, so all versions must cut a long id alike. */
 void stripe_key(char ret_key[LEDGER_KEY_MAX + 1], const char *kind, const char *id)
 {
     (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, STRIPE_PREFIX "%s%.*s", kind, ID_MAX - 8, id);
+    if (strlen(id) > ID_MAX - 8) {
+        log_warn("payment_id_cut", "provider=stripe key=%s id=%s", ret_key, id);
+    }
 }
 
 /* What the purchase was for: see put_metadata in stripe.c. */

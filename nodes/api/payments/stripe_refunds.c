@@ -1,10 +1,14 @@
 /* Stripe's events about refunds and disputes. They arrive in any order, so each one requests the
  * charge, and the books follow its present state. The refund of a payment that is not booked yet is
  * an error, and Stripe repeats the event. */
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/payments/stripe_events.h"
+
+#define KEY_PART_MAX 48 /* bytes of an id in the key of a refund */
 
 /* --- What the charge was for; e->order stays empty if it is no purchase of this site --- */
 
@@ -79,10 +83,25 @@ static void get_charge(struct stripe_event *e, const char *charge)
 
 /* --- Refunds --- */
 
-/* A charge can be refunded again after a failure, so the key names the event. */
+/* A long id is replaced by its hash. */
+static void make_key_part(const char *id, char ret_part[KEY_PART_MAX + 1])
+{
+    uint8_t hash[KEY_PART_MAX / 2];
+    if (!str_copy(ret_part, KEY_PART_MAX + 1, id)) {
+        crypto_generichash(hash, sizeof(hash), (const uint8_t *)id, strlen(id), NULL, 0);
+        sodium_bin2hex(ret_part, KEY_PART_MAX + 1, hash, sizeof(hash));
+    }
+}
+
+/* A charge can be refunded again after a failure, so the key names the event. Older nodes cut long
+ * ids. An event under both keys still counts once, because the books follow the charge's total. */
 static void make_refund_key(struct stripe_event *e, const char *prefix)
 {
-    (void)snprintf(e->key, sizeof(e->key), "%s%.48s-%.48s", prefix, e->charge, e->id);
+    char charge[KEY_PART_MAX + 1];
+    char event[KEY_PART_MAX + 1];
+    make_key_part(e->charge, charge);
+    make_key_part(e->id, event);
+    (void)snprintf(e->key, sizeof(e->key), "%s%s-%s", prefix, charge, event);
 }
 
 static void book_refunds(struct api_request *req)

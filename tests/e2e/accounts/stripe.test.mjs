@@ -215,6 +215,22 @@ test('tax is not shared, and a refund that fails is booked back', async () => {
   assert.equal((await cluster.admin('GET', '/api/admin/ledger/check')).balanced, true);
 });
 
+test('refunds whose long ids begin alike are each booked once', async () => {
+  const charge = stripe.chargeOf(await subscribe(await Member.join(cluster, 'lona'), 'mara'));
+  const moved = await watch('provider:stripe');
+  const start = 'evt_'.padEnd(48, '0');
+  let events;
+  for (const total of [100, 200]) {
+    stripe.refund(charge, 100);
+    events = [...stripe.events];
+    for (const event of events) event.id = start + event.id;
+    assert.deepEqual(await moved(), [-total]);
+  }
+  // An older node books them under this id.
+  stripe.events.push(...events.map((event) => ({ ...event, id: start })));
+  assert.deepEqual(await moved(), [-200]);
+});
+
 const REFUNDS = '/api/admin/channels/mara/refunds';
 
 async function paymentsOf({ name }) {
