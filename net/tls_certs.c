@@ -288,10 +288,10 @@ void tls_certs_file_each_name(const char *path, void (*cb)(void *data, const cha
         cert != NULL ? X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL) : NULL;
     for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
         const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-        if (name->type == GEN_DNS) {
-            char text[NAMES_SIZE];
-            (void)snprintf(text, sizeof(text), "%.*s", ASN1_STRING_length(name->d.dNSName),
-                           (const char *)ASN1_STRING_get0_data(name->d.dNSName));
+        char text[NAMES_SIZE]; /* far more than a name in the DNS can have */
+        if (name->type == GEN_DNS &&
+            str_copy_n(text, sizeof(text), (const char *)ASN1_STRING_get0_data(name->d.dNSName),
+                       (size_t)ASN1_STRING_length(name->d.dNSName))) {
             cb(data, text);
         }
     }

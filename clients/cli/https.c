@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/restore/hold.h"
 #include "clients/cli/setup/files.h"
@@ -77,6 +78,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     case ARGP_KEY_ARG:
         if (a->n_words == NAMES_MAX) {
             argp_error(state, "more than %d names", NAMES_MAX);
+        }
+        if (!a->hook && strlen(arg) >= NAME_SIZE) {
+            argp_error(state, "NAME: too long; expected less than %d bytes", NAME_SIZE);
         }
         a->words[a->n_words++] = arg;
         return 0;
@@ -332,11 +336,17 @@ static void keep_name(void *data, const char *name)
         }
     }
     /* The node can write that file, and the name becomes an argument of uacme. */
-    if (a->n_words < NAMES_MAX && isalnum((unsigned char)name[0])) {
-        (void)snprintf(a->kept[a->n_words], NAME_SIZE, "%s", name);
-        a->words[a->n_words] = a->kept[a->n_words];
-        a->n_words++;
+    if (!isalnum((unsigned char)name[0])) {
+        return;
     }
+    /* The other names must still be renewed. */
+    if (a->n_words == NAMES_MAX || !str_copy(a->kept[a->n_words], NAME_SIZE, name)) {
+        (void)fprintf(stderr, "%.80s is left out: at most %d names of %d bytes can be ordered\n",
+                      name, NAMES_MAX, NAME_SIZE - 1);
+        return;
+    }
+    a->words[a->n_words] = a->kept[a->n_words];
+    a->n_words++;
 }
 
 /* Each machine's timer knows only the site's name, and its certificate goes to all nodes. */

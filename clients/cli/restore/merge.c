@@ -5,9 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/strbuf.h"
 #include "config/text.h"
 
-#define LINE_SIZE 2048
+#define LINE_SIZE CONFIG_LINE_MAX
 #define NODE      "cluster.node"
 #define TOPIC     "log.topic"
 #define HEADING   "\n# From the backup, added by weir restore\n"
@@ -35,10 +36,12 @@ static bool next_line(const char **at, struct line *l)
     l->raw = *at;
     l->len = (int)strcspn(*at, "\n");
     *at += l->len + ((*at)[l->len] == '\n');
-    (void)snprintf(l->text, sizeof(l->text), "%.*s", l->len, l->raw);
+    l->name = l->value = "";
+    if (!str_copy_n(l->text, sizeof(l->text), l->raw, (size_t)l->len)) {
+        return true; /* config_parse refuses it, with its number */
+    }
     (void)config_text_comment(l->text);
     char *equals = strchr(l->text, '=');
-    l->name = l->value = "";
     if (equals != NULL) {
         *equals = '\0';
         char *inner = config_text_unquote(equals + 1);
@@ -90,7 +93,7 @@ const struct config_node *merge_founder(const struct config *config)
 }
 
 /* Without node.name, the file is that of the first node with the log. */
-static int read_own(struct merge *m, struct own *own)
+static int read_own(struct merge *m, struct own *own, struct error *err)
 {
     char option[NAMES_TEXT_MAX + 1];
     struct line l;
@@ -98,9 +101,10 @@ static int read_own(struct merge *m, struct own *own)
     for (const char *at = m->own; rc == 0 && next_line(&at, &l);) {
         bool is_node = is_named(&l, NODE);
         bool may_found = is_node && own->node[0] == '\0' && strstr(l.value, "log=no") == NULL;
-        if (is_named(&l, "node.name") || may_found) {
-            (void)snprintf(own->node, sizeof(own->node), "%.*s", (int)strcspn(l.value, " \t"),
-                           l.value);
+        if ((is_named(&l, "node.name") || may_found) &&
+            !str_copy_n(own->node, sizeof(own->node), l.value, strcspn(l.value, " \t"))) {
+            return error_set(err, WEIR_ECONFIG, "%.100s: %s: a node's name has at most %d bytes",
+                             m->name, l.name, CONFIG_NAME_MAX - 1);
         }
         own->n_nodes += is_node;
         own->is_remote = own->is_remote || (is_node && !is_local(l.value));
@@ -112,7 +116,7 @@ static int read_own(struct merge *m, struct own *own)
     if (own->node[0] == '\0' && merge_founder(m->was) != NULL) {
         memcpy(own->node, merge_founder(m->was)->name, sizeof(own->node));
     }
-    return rc;
+    return rc == 0 ? 0 : error_set(err, rc, "%s: out of memory", m->name);
 }
 
 /* --- Adding --- */
@@ -165,7 +169,7 @@ static void add_old_line(struct merge *m, const struct line *l)
 {
     static const char word[] = "partitions=";
     char option[NAMES_TEXT_MAX + 1];
-    char value[LINE_SIZE];
+    char value[LINE_SIZE + sizeof("4294967295")];
     const char *count = strstr(l->value, word);
     option_of(l, option);
     if (m->partitions == 0 || count == NULL ||
@@ -297,13 +301,13 @@ static int keep_earlier_key(struct merge *m, struct config *config, struct error
 int merge_config(struct merge *m, struct config *ret_config, struct error *err)
 {
     struct own own = {0};
-    int rc = read_own(m, &own);
+    int rc = read_own(m, &own, err);
     if (rc == 0) {
         add_all(m, &own);
     }
     names_close(&own.options);
     if (rc != 0) {
-        return error_set(err, rc, "%s: out of memory", m->name);
+        return rc;
     }
     bytes_put_u8(&m->left_out, 0);
     rc = parse_text(m, ret_config, err);

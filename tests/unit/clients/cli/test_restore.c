@@ -272,7 +272,7 @@ static int merge(const char *own, const char *left_out)
     bytes_init(&m.text, SIZE_MAX);
     bytes_init(&m.left_out, SIZE_MAX);
     int rc = merge_config(&m, &merged, &why);
-    assert_string_equal((const char *)m.left_out.data, left_out);
+    assert_string_equal(m.left_out.len > 0 ? (const char *)m.left_out.data : "", left_out);
     if (rc == 0) { /* a second run adds nothing */
         struct merge again = m;
         again.own = (const char *)m.text.data;
@@ -343,6 +343,18 @@ static void more_partitions__are_named_with_or_without_an_old_line(void **state)
 
 #define WITH_VIEWS(name) cmocka_unit_test_setup_teardown(name, open_then, close_then)
 
+static void long_lines_and_names__are_refused(void **state)
+{
+    char own[4096];
+    (void)state;
+    (void)snprintf(own, sizeof(own), "node.name = n2%3000s", "x");
+    assert_int_equal(merge(own, " listen.http"), WEIR_ECONFIG);
+    assert_non_null(strstr(why.text, "longer than"));
+    (void)snprintf(own, sizeof(own), "node.name = n%0*d", CONFIG_NAME_MAX - 1, 2);
+    assert_int_equal(merge(own, ""), WEIR_ECONFIG);
+    assert_non_null(strstr(why.text, "a node's name has at most"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -356,6 +368,7 @@ int main(void)
         cmocka_unit_test(absent_configuration__is_that_of_the_first_node),
         cmocka_unit_test(own_lines__win_and_the_key_of_personal_data_survives),
         cmocka_unit_test(more_partitions__are_named_with_or_without_an_old_line),
+        cmocka_unit_test(long_lines_and_names__are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
