@@ -1,6 +1,5 @@
 #include "net/ws.h"
 
-#include <arpa/inet.h>
 #include <libwebsockets.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -14,8 +13,9 @@
 #include "base/env_uv.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/scheduler.h"
 #include "base/system/shared_ports.h"
-#include "net/ws_pipe.h"
+#include "net/ws_origin.h"
 
 METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",
               "Connections closed because of too many unread bytes.");
@@ -32,23 +32,16 @@ METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",
  * connections, one for the context's own timer and idle handles, and some to spare. */
 #define DESTROY_TURNS 8
 #define TURN_US       1000 /* a timer of 0 may fire again in the same iteration */
-#define PEER_MAX      64
-
-/* What libwebsockets doesn't know of a connection. */
-struct origin {
-    struct ws_pipe *pipe; /* NULL: libwebsockets has the client's socket */
-    char peer[PEER_MAX];
-    char note[];
-};
 
 struct ws_conn {
     struct lws *wsi;
-    struct origin *origin; /* NULL: nothing more */
-    struct list ping;      /* all open connections, ordered by last ping */
+    struct ws_origin *origin; /* NULL: nothing more */
+    struct list ping;         /* all open connections, ordered by last ping */
     struct admission_entry admission_entry;
     struct list unread;    /* in server->unread while either of these is not 0 */
     size_t unsent;         /* bytes that libwebsockets may buffer */
     size_t held;           /* bytes that the owner buffers */
+    struct list yield;     /* in server->yielding until the next turn of the loop */
     struct list rest;      /* in server->resting while it is not read */
     uint32_t rest_tick;    /* until then */
     uint32_t unread_since; /* tick */
@@ -78,8 +71,12 @@ struct ws_server {
     int unsent_max;
     const char *raw_ping;
     struct list resting;
-    struct origin *adopting; /* during lws_adopt_socket_vhost_readbuf */
-    char peer[PEER_MAX];     /* the last result of ws_peer */
+    struct list yielding;
+    const struct ws_conn *reader; /* the last one with input in this turn; may be NULL */
+    uint64_t reader_ns;           /* what that input has taken */
+    struct env_defer turn_end;
+    struct ws_origin *adopting; /* during lws_adopt_socket_vhost_readbuf */
+    char peer[WS_PEER_MAX];     /* the last result of ws_peer */
     struct env_timer timer;
     unsigned turns_left;
     void (*close_cb)(void *data);
@@ -246,35 +243,19 @@ void ws_close(struct ws_conn *c, uint16_t code, const char *reason)
     }
 }
 
-/* Writes the address in the form of env_stream_peer. */
-static void name_peer(struct lws *wsi, char ret_peer[PEER_MAX])
-{
-    struct sockaddr_storage addr;
-    socklen_t len = sizeof(addr);
-    char host[INET6_ADDRSTRLEN] = "?";
-    if (getpeername(lws_get_socket_fd(wsi), (struct sockaddr *)&addr, &len) == 0) {
-        const void *ip = addr.ss_family == AF_INET6
-                             ? (const void *)&((struct sockaddr_in6 *)(void *)&addr)->sin6_addr
-                             : (const void *)&((struct sockaddr_in *)(void *)&addr)->sin_addr;
-        (void)inet_ntop(addr.ss_family, ip, host, sizeof(host));
-    }
-    const char *shown = strncmp(host, "::ffff:", 7) == 0 ? host + 7 : host;
-    (void)snprintf(ret_peer, PEER_MAX, strchr(shown, ':') != NULL ? "[%s]:0" : "%s:0", shown);
-}
-
 const char *ws_peer(const struct ws_conn *c)
 {
     struct ws_server *s = server_of(c);
     if (c->origin != NULL) {
         return c->origin->peer;
     }
-    name_peer(c->wsi, s->peer);
+    ws_socket_peer(lws_get_socket_fd(c->wsi), s->peer);
     return s->peer;
 }
 
 static void set_reading(struct ws_conn *c)
 {
-    (void)lws_rx_flow_control(c->wsi, !c->paused && list_empty(&c->rest));
+    (void)lws_rx_flow_control(c->wsi, !c->paused && list_empty(&c->rest) && list_empty(&c->yield));
 }
 
 void ws_pause(struct ws_conn *c, bool paused)
@@ -306,6 +287,34 @@ static void end_rests(struct ws_server *s)
     }
 }
 
+static void on_turn_end(struct env_defer *defer)
+{
+    struct ws_server *s = defer->data;
+    s->reader = NULL;
+    while (!list_empty(&s->yielding)) {
+        struct ws_conn *c = list_entry(s->yielding.next, struct ws_conn, yield);
+        list_remove(&c->yield);
+        set_reading(c);
+    }
+}
+
+/* One read can hold many costly messages. After a slice, the rest waits for the next turn. */
+static void deliver(struct ws_server *s, struct ws_conn *c, const void *message, size_t n)
+{
+    uint64_t began_ns = env_now_ns(s->env);
+    s->events.message(s->events.data, c, message, n, lws_frame_is_binary(c->wsi) != 0);
+    if (s->reader != c) {
+        s->reader = c;
+        s->reader_ns = 0;
+        env_defer(s->env, &s->turn_end, on_turn_end);
+    }
+    s->reader_ns += env_now_ns(s->env) - began_ns;
+    if (s->reader_ns >= SCHEDULER_TURN_NS && !c->closing && list_empty(&c->yield)) {
+        list_push_back(&s->yielding, &c->yield);
+        set_reading(c);
+    }
+}
+
 static void on_evicted(struct admission_entry *entry)
 {
     struct ws_conn *c = container_of(entry, struct ws_conn, admission_entry);
@@ -318,6 +327,8 @@ static void forget(struct ws_server *s, struct ws_conn *c)
     admission_leave(&s->admission, &c->admission_entry);
     set_unread(s, c, 0, 0);
     list_remove(&c->rest);
+    list_remove(&c->yield);
+    s->reader = NULL;
 }
 
 /* The client has read everything from a pipe. */
@@ -343,11 +354,12 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
                            : lws_hdr_total_length(wsi, WSI_TOKEN_PROTOCOL) > 0
                                ? lws_get_protocol(wsi)->name
                                : "";
-    struct origin *origin = lws_get_opaque_user_data(wsi);
+    struct ws_origin *origin = lws_get_opaque_user_data(wsi);
     *c = (struct ws_conn){
         .wsi = wsi, .origin = origin != NULL ? origin : s->adopting, .pinged = s->tick, .raw = raw};
     list_init(&c->unread);
     list_init(&c->rest);
+    list_init(&c->yield);
     if (s->close_cb != NULL || !admission_enter(&s->admission, &c->admission_entry, ws_peer(c),
                                                 (uint32_t)lws_get_socket_fd(wsi), on_evicted)) {
         return -1;
@@ -419,7 +431,7 @@ static void on_receive(struct ws_server *s, struct ws_conn *c, const void *in, s
         return;
     }
     if (first && last) {
-        s->events.message(s->events.data, c, in, n, lws_frame_is_binary(c->wsi) != 0);
+        deliver(s, c, in, n);
         return;
     }
     if (rx_append(c, in, n) < 0) {
@@ -434,7 +446,7 @@ static void on_receive(struct ws_server *s, struct ws_conn *c, const void *in, s
     c->rx = NULL;
     c->rx_len = 0;
     c->rx_cap = 0;
-    s->events.message(s->events.data, c, rx, len, lws_frame_is_binary(c->wsi) != 0);
+    deliver(s, c, rx, len);
     free(rx);
 }
 
@@ -477,14 +489,6 @@ static int confirm_upgrade(struct lws *wsi)
     return n > 0 && strcasecmp(upgrade, "websocket") == 0
                ? 0
                : -1; /* no h2c: raw writes would break it */
-}
-
-static void origin_free(struct origin *origin)
-{
-    if (origin != NULL && origin->pipe != NULL) {
-        ws_pipe_leave(origin->pipe);
-    }
-    free(origin);
 }
 
 static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in, size_t n)
@@ -538,7 +542,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     case LWS_CALLBACK_HTTP:
         return -1; /* not an upgrade */
     case LWS_CALLBACK_WSI_DESTROY:
-        origin_free(lws_get_opaque_user_data(wsi));
+        ws_origin_free(lws_get_opaque_user_data(wsi));
         lws_set_opaque_user_data(wsi, NULL);
         return 0;
     default:
@@ -644,6 +648,8 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
     admission_init(&s->admission, env, &rules);
     list_init(&s->unread);
     list_init(&s->resting);
+    list_init(&s->yielding);
+    s->turn_end.data = s;
     s->unread_max = options->unread_max > 0 ? options->unread_max : UINT64_MAX;
     s->patience_ticks = options->patience_s;
     s->unsent_max = options->unsent_max;
@@ -689,34 +695,6 @@ unsigned ws_server_count(const struct ws_server *server)
     return server->n_conns;
 }
 
-/* For a stream without a descriptor, a client behind a proxy, or a note; else NULL. Returns the
- * socket for libwebsockets. */
-static int open_origin(struct ws_server *s, struct env_stream *stream, const char *peer,
-                       const char *note, struct origin **ret_origin)
-{
-    struct origin *origin = calloc(1, sizeof(*origin) + strlen(note) + 1);
-    if (origin == NULL) {
-        env_stream_close(stream, NULL, NULL);
-        return WEIR_ENOMEM;
-    }
-    (void)snprintf(origin->peer, sizeof(origin->peer), "%s", peer);
-    memcpy(origin->note, note, strlen(note) + 1);
-    bool proxied = strcmp(peer, env_stream_peer(stream)) != 0;
-    int fd = env_stream_detach_fd(stream);
-    if (fd < 0) {
-        fd = ws_pipe_open(s->env, stream, &origin->pipe);
-    } else if (!proxied && note[0] == '\0') {
-        free(origin);
-        origin = NULL;
-    }
-    if (fd < 0) {
-        free(origin);
-        return fd;
-    }
-    *ret_origin = origin;
-    return fd;
-}
-
 int ws_server_adopt(struct ws_server *s, struct env_stream *stream, const char *peer,
                     const uint8_t *head, size_t n, struct error *err)
 {
@@ -726,7 +704,7 @@ int ws_server_adopt(struct ws_server *s, struct env_stream *stream, const char *
 int ws_server_adopt_noted(struct ws_server *s, struct env_stream *stream, const char *peer,
                           const char *note, const uint8_t *head, size_t n, struct error *err)
 {
-    struct origin *origin = NULL;
+    struct ws_origin *origin = NULL;
     if (!ws_server_has_room(s, peer)) {
         env_stream_close(stream, NULL, NULL);
         return error_set(err, WEIR_EBUSY, "%u connections", s->n_conns);
@@ -735,7 +713,7 @@ int ws_server_adopt_noted(struct ws_server *s, struct env_stream *stream, const 
         (void)setsockopt((int)env_stream_descriptor(stream), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
                          &s->unsent_max, sizeof(s->unsent_max));
     }
-    int fd = open_origin(s, stream, peer, note, &origin);
+    int fd = ws_origin_open(s->env, stream, peer, note, &origin);
     if (fd < 0) {
         return error_set(err, fd, "no socket for the connection");
     }
@@ -748,7 +726,7 @@ int ws_server_adopt_noted(struct ws_server *s, struct env_stream *stream, const 
                                                        s->protocols[0].name, NULL);
     s->adopting = NULL;
     if (wsi == NULL) {
-        origin_free(origin);
+        ws_origin_free(origin);
         return error_set(err, WEIR_EPROTO, "libwebsockets refused the handshake");
     }
     lws_set_opaque_user_data(wsi, origin);
@@ -783,6 +761,7 @@ void ws_server_close(struct ws_server *s, void (*cb)(void *data), void *data)
     s->close_cb = cb != NULL ? cb : no_callback;
     s->close_data = data;
     s->turns_left = DESTROY_TURNS;
+    env_defer_cancel(&s->turn_end);
     /* libwebsockets 4.1 closes its eventfd now, and again at the end of this turn. Another thread
      * must not get that number in between, so the reserve's lower numbers are freed. */
     while (descriptors_lend()) {}

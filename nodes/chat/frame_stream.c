@@ -11,6 +11,8 @@ struct frame_stream {
     struct bytes sending; /* not empty: `send` is in progress */
     struct env_send send;
     struct env_defer flush;
+    struct env_defer next_slice; /* scheduled: the socket is not read */
+    uint64_t busy_ns;            /* of this slice, which may span several reads */
     bool has_read, is_closed;
 };
 
@@ -61,16 +63,51 @@ size_t frame_stream_unsent(const struct frame_stream *s)
 
 /* --- Input --- */
 
+static void on_read(struct env_stream *socket, const uint8_t *data, size_t n, int status);
+static void on_next_slice(struct env_defer *defer);
+
+static int deliver_frames(struct frame_stream *s)
+{
+    s->has_read = true;
+    while (s->options.slice_ns == 0 || s->busy_ns < s->options.slice_ns) {
+        struct frame frame;
+        struct error err;
+        uint64_t began_ns = env_now_ns(s->env);
+        int rc = frame_parser_next(&s->parser, &frame, &err);
+        if (rc <= 0) {
+            return rc;
+        }
+        rc = s->options.frame(s->options.data, &frame);
+        if (rc < 0 || s->is_closed) {
+            return rc;
+        }
+        s->busy_ns += env_now_ns(s->env) - began_ns;
+    }
+    env_stream_read_stop(s->socket);
+    s->next_slice.data = s;
+    env_defer(s->env, &s->next_slice, on_next_slice);
+    return frame_parser_keep(&s->parser);
+}
+
+static void on_next_slice(struct env_defer *defer)
+{
+    struct frame_stream *s = defer->data;
+    s->busy_ns = 0;
+    int rc = deliver_frames(s);
+    if (s->is_closed) {
+        return;
+    }
+    if (rc < 0) {
+        s->options.broken(s->options.data, rc);
+    } else if (!s->next_slice.scheduled) {
+        env_stream_read_start(s->socket, on_read);
+    }
+}
+
 static int receive(struct frame_stream *s, const uint8_t *data, size_t n)
 {
-    struct frame frame;
-    struct error err;
-    s->has_read = true;
     int rc = frame_parser_feed(&s->parser, data, n);
-    while (rc >= 0 && !s->is_closed && (rc = frame_parser_next(&s->parser, &frame, &err)) > 0) {
-        rc = s->options.frame(s->options.data, &frame);
-    }
-    return rc;
+    return rc < 0 || s->is_closed ? rc : deliver_frames(s);
 }
 
 static void on_read(struct env_stream *socket, const uint8_t *data, size_t n, int status)
@@ -128,5 +165,6 @@ void frame_stream_close(struct frame_stream *s)
 {
     s->is_closed = true;
     env_defer_cancel(&s->flush);
+    env_defer_cancel(&s->next_slice);
     env_stream_close(s->socket, on_closed, s);
 }

@@ -13,6 +13,8 @@ struct frame_stream;
 struct frame_stream_options {
     uint32_t frame_max; /* bytes of a received frame */
     size_t unsent_max;  /* more break the stream */
+    uint64_t
+        slice_ns; /* after this time, further frames wait for the loop's other work; 0: never */
     void *data;
     /* A negative result breaks the stream, unless it was closed. */
     int (*frame)(void *data, const struct frame *frame);

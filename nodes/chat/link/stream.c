@@ -4,6 +4,8 @@
 
 #include "nodes/chat/frame_stream.h"
 
+#define SLICE_NS 2000000 /* longer than that of one client, because a link carries many */
+
 struct chat_link {
     struct frame_stream *stream;
     struct chat_link_events events;
@@ -46,6 +48,7 @@ struct chat_link *chat_link_new(struct env *env, struct env_stream *socket, uint
     }
     const struct frame_stream_options options = {.frame_max = frame_max,
                                                  .unsent_max = CHAT_LINK_UNSENT_MAX,
+                                                 .slice_ns = SLICE_NS,
                                                  .data = s,
                                                  .frame = on_frame,
                                                  .broken = on_broken};

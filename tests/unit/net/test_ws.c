@@ -13,6 +13,7 @@
 
 #include "../run_until.h"
 #include "base/env_uv.h"
+#include "base/scheduler.h"
 #include "net/http.h"
 #include "net/ws.h"
 #include "tls_sockets.h"
@@ -51,6 +52,22 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
     return ws_send_raw(c, hello, 7) ? 0 : -1;
 }
 
+static struct env_defer other_work;
+
+static void on_other_work(struct env_defer *defer)
+{
+    (void)defer;
+}
+
+/* Other work must run before the next call. */
+static void use_a_slice(void)
+{
+    assert_false(other_work.scheduled);
+    env_defer(env, &other_work, on_other_work);
+    uint64_t end_ns = env_now_ns(env) + SCHEDULER_TURN_NS;
+    while (env_now_ns(env) < end_ns) {}
+}
+
 static void on_message(void *data, struct ws_conn *c, const uint8_t *text, size_t n, bool binary)
 {
     (void)data;
@@ -59,6 +76,9 @@ static void on_message(void *data, struct ws_conn *c, const uint8_t *text, size_
     if (n == 5 && memcmp(text, "close", 5) == 0) {
         ws_close(c, 4000, "as asked");
         return;
+    }
+    if (n >= 6 && memcmp(text, "costly", 6) == 0) {
+        use_a_slice();
     }
     memcpy(frame + head, text, n);
     assert_false(ws_blocked(c));
@@ -644,6 +664,28 @@ static void server__keeps_only_clients_that_answer_its_pings(void **state)
     client_close(&answering);
 }
 
+static void costly_messages__let_other_work_run_and_keep_their_order(void **state)
+{
+    enum { SHORTEST = 6, LONGEST = 600, STEP = 5 }; /* they fill several reads */
+    static const char text[LONGEST] = "costly";
+    struct client c;
+    struct bytes out;
+    (void)state;
+    bytes_init(&out, 1 << 20);
+    for (size_t n = SHORTEST; n < LONGEST; n += STEP) {
+        put_frame(&out, 0x82, text, n);
+    }
+    open_plain(&c);
+    for (unsigned round = 0; round < 2; round++) {
+        client_send(&c, out.data, out.len);
+        for (size_t n = SHORTEST; n < LONGEST; n += STEP) {
+            expect(&c, 0x82, text, n);
+        }
+    }
+    bytes_close(&out);
+    client_close(&c);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -661,6 +703,7 @@ int main(void)
         TEST(server__keeps_only_clients_that_answer_its_pings),
         TEST(server__closes_with_connections_open),
         TEST(server__disconnects_the_slowest_reader_when_too_much_is_unread),
+        TEST(costly_messages__let_other_work_run_and_keep_their_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

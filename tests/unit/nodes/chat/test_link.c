@@ -8,6 +8,7 @@
 #include "nodes/common/relays/relays.h"
 #include "records.h"
 
+#define SLICE_NS  2000000
 #define HEARD_MAX 64
 #define RELAY     "X-Test: relay\r\n"
 
@@ -53,15 +54,34 @@ struct heard {
 static struct {
     struct chat_link *stream;
     int status;
-    bool is_broken;
+    bool is_broken, is_slow;
     unsigned n, taken, n_pongs;
     uint32_t pong;
     struct heard heard[HEARD_MAX]; /* a ring */
 } relay;
 
+static struct env_defer other_work;
+
+static void on_other_work(struct env_defer *defer)
+{
+    (void)defer;
+}
+
+/* Other work must run before the next call. */
+static void use_a_slice(void)
+{
+    assert_false(other_work.scheduled);
+    env_defer(env, &other_work, on_other_work);
+    uint64_t end_ns = env_now_ns(env) + SLICE_NS;
+    while (env_now_ns(env) < end_ns) {}
+}
+
 static void on_link_message(void *data, const struct chat_link_message *m)
 {
     (void)data;
+    if (relay.is_slow) {
+        use_a_slice();
+    }
     if (m->type == CHAT_LINK_PONG) {
         relay.n_pongs++;
         relay.pong = m->number;
@@ -341,6 +361,19 @@ static void damaged_frame__ends_only_its_link(void **state)
     client_free(direct);
 }
 
+static void costly_messages__let_other_work_run(void **state)
+{
+    enum { PINGS = 20 };
+    (void)state;
+    assert_int_equal(dial("", RELAY, CHAT_LINK_PROTOCOL), 101);
+    relay.is_slow = true;
+    for (unsigned i = 0; i < PINGS; i++) {
+        tell(CHAT_LINK_PING, 0, 0, "");
+    }
+    RUN_UNTIL(relay.n_pongs == PINGS);
+    ping();
+}
+
 #define LINK_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -352,6 +385,7 @@ int main(void)
         LINK_TEST(notices__reach_only_moderators),
         LINK_TEST(bad_messages__harm_no_other_viewer),
         LINK_TEST(damaged_frame__ends_only_its_link),
+        LINK_TEST(costly_messages__let_other_work_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
