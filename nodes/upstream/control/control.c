@@ -11,6 +11,8 @@
 #include "nodes/upstream/siblings.h"
 #include "nodes/upstream/ticket.h"
 
+#define WRONG_TICKET_LOG_NS 10000000000ULL
+
 int control_new(struct upstream *u, struct control **ret_control, struct error *err)
 {
     struct control *c = calloc(1, sizeof(*c));
@@ -27,11 +29,24 @@ int control_new(struct upstream *u, struct control **ret_control, struct error *
     return 0;
 }
 
+/* Its sender is served as a viewer, without a delay: it may be a child that is not listed yet. */
+static void log_wrong_ticket(struct control *c, const struct http_exchange *ex)
+{
+    const char *ticket = http_header(ex, TICKET_HEADER);
+    if (ticket != NULL && strcmp(ticket, "none") != 0 && control_self(c) != NULL &&
+        log_throttle_pass(&c->wrong_tickets, env_now_ns(c->upstream->env), WRONG_TICKET_LOG_NS)) {
+        log_warn("authentication_failed", "port=http peer=%s reason=" LOG_Q, http_peer(ex),
+                 TICKET_HEADER ": wrong");
+    }
+}
+
 static bool admit(void *data, struct http_exchange *ex)
 {
     struct control *c = data;
     if (upstream_is_downstream(c->upstream, ex)) {
         http_admit_relay(ex, http_header(ex, TICKET_HEADER));
+    } else {
+        log_wrong_ticket(c, ex);
     }
     int64_t need_us = confirmation_stamp(&c->confirmation, ex);
     if (need_us > c->confirmation.at_us && c->failures >= c->upstream->n_nodes) {

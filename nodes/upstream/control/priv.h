@@ -23,6 +23,7 @@ struct control {
     struct upstream *upstream;
     struct control_options options;
     struct list listeners;
+    struct log_throttle wrong_tickets;
 
     /* dial.c */
     enum control_state state;

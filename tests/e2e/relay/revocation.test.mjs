@@ -1,6 +1,7 @@
 // A revocation ends all that a compromised relay has begun, without that relay's help.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
@@ -196,6 +197,18 @@ test('a parent ends the links of a revoked child', async (t) => {
   const links = { feed: await openFeed(parent, headers), instant: await watch(parent, headers) };
   await child.revoke();
   await allClose(links);
+});
+
+test('a parent logs wrong tickets, but not each one', async (t) => {
+  const parent = await startRelay(t, { region: 'doubting' });
+  const tries = 50;
+  for (let i = 0; i < tries; i++) {
+    await answer(parent, '/api/site', { 'X-Weir-Ticket': `1.${'0'.repeat(64)}.child` });
+  }
+  const lines = await until('a line', () =>
+    readFileSync(parent.log, 'utf8').match(/authentication_failed.*X-Weir-Ticket: wrong/g),
+  );
+  assert.ok(lines.length < tries / 2, lines.join('\n'));
 });
 
 test('a relay that loses its trust loses its protected links and its open reads', async (t) => {
