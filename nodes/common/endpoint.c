@@ -169,6 +169,18 @@ static void respond_hidden(struct http_exchange *ex, const char *word)
     respond_not_found(ex, json);
 }
 
+static bool is_below_api(const struct endpoint *e)
+{
+    return strncmp(e->path, "/api/", strlen("/api/")) == 0;
+}
+
+/* `admit` leaves a log-in unchecked. The server counts an admitted body against its memory only
+ * for an open route, so other routes admit after the body. */
+static bool admits_before_body(const struct endpoint *e)
+{
+    return e->right != API_ANYONE && is_below_api(e);
+}
+
 static void handle(void *data, struct http_exchange *ex)
 {
     static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
@@ -176,8 +188,8 @@ static void handle(void *data, struct http_exchange *ex)
     struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
     size_t body_len = 0;
     (void)http_request_body(ex, &body_len);
-    /* The server has asked already if there is a body. */
-    if (route->endpoint->right != API_ANYONE && body_len == 0 && !admit(data, ex)) {
+    bool is_admitted = body_len > 0 && admits_before_body(route->endpoint);
+    if (route->endpoint->right != API_ANYONE && !is_admitted && !admit(data, ex)) {
         return;
     }
     if (!parse_arguments(http_path(ex), &call)) {
@@ -246,9 +258,9 @@ static int add_route(const struct node *node, struct route *route, struct error 
         .body_max = body_max(e),
         .handler = handle,
         .data = route,
-        .admit = e->right == API_ANYONE ? NULL : admit,
+        .admit = admits_before_body(e) ? admit : NULL,
         /* A page whose node fails asks another one. Browsers add no cookie to such requests. */
-        .open = is_public || strncmp(e->path, "/api/", strlen("/api/")) == 0,
+        .open = is_public || is_below_api(e),
         .metered = is_public,
     };
     return node_routes(node, &http, 1, err);
