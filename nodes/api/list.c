@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/api/slices.h"
+#include "nodes/common/json/dump.h"
 
 #define SLICE_ITEMS 64  /* half a millisecond */
 #define ITEM_BYTES  512 /* a larger one counts as several */
@@ -37,7 +38,7 @@ int api_list_add(struct api_list *l, json_t *item, const char *cursor)
     }
     bool member = l->bracket == '{';
     json_t *whole = member && item != NULL ? json_pack("{s:o}", cursor, item) : item;
-    char *text = whole == NULL ? NULL : json_dumps(whole, JSON_COMPACT);
+    char *text = whole == NULL ? NULL : json_dump_printable(whole);
     json_decref(whole);
     if (text == NULL) {
         return WEIR_ENOMEM;

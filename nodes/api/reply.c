@@ -8,6 +8,7 @@
 #include "base/text/utf8.h"
 #include "config/redact.h"
 #include "nodes/api/slices.h"
+#include "nodes/common/json/dump.h"
 
 #define HEADERS_MAX 16384
 #define READABLE    "Access-Control-Allow-Origin: *\r\n"
@@ -61,7 +62,7 @@ static void reply(struct api_request *req, int status, json_t *json, const char 
     }
     api_count(req, outcome_of(status));
     struct http_exchange *ex = api_take_exchange(req);
-    char *text = ex != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    char *text = ex != NULL ? json_dump_printable(json) : NULL;
     json_decref(json);
     if (ex == NULL) {
         return;

@@ -1,5 +1,9 @@
 #include "nodes/api/slices.h"
 
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/json/dump.h"
 #include "nodes/common/json/out.h"
 
 #define DEPTH_MAX 4 /* deeper values are written at once */
@@ -40,17 +44,15 @@ struct writer {
     unsigned depth;
 };
 
-static int put_text(const char *text, size_t len, void *out)
-{
-    bytes_put(out, text, len);
-    return bytes_error(out);
-}
-
 static void put_whole(struct writer *w, const json_t *value)
 {
-    if (json_dump_callback(value, put_text, &w->out, JSON_COMPACT | JSON_ENCODE_ANY) != 0) {
+    char *text = json_dump_printable(value);
+    if (text == NULL) {
         w->out.error = WEIR_ENOMEM;
+        return;
     }
+    bytes_put(&w->out, text, strlen(text));
+    free(text);
 }
 
 static void begin_value(struct writer *w, json_t *value)

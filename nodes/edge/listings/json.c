@@ -7,6 +7,7 @@
 #include "media/package/rendition.h"
 #include "nodes/common/channel_look.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/json/dump.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/listings/profiles.h"
 #include "views/accounts/audience.h"
@@ -17,7 +18,7 @@
 
 struct http_body *edge_json_body(json_t *value)
 {
-    char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+    char *text = value != NULL ? json_dump_printable(value) : NULL;
     json_decref(value);
     return text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "nodes/common/gate/words.h"
+#include "nodes/common/json/dump.h"
 #include "nodes/common/shown_name.h"
 #include "nodes/edge/listings/json.h"
 #include "proto/accounts.pb-c.h"
@@ -132,7 +133,7 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
                              a.category, "language", a.language, "owner", a.owner, "display_name",
                              display_name, "tags", edge_tags_json(&a));
     shown_name_add(p->views, a.owner, json, "shown_name");
-    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    char *text = json != NULL ? json_dump_printable(json) : NULL;
     profile = text != NULL ? calloc(1, sizeof(*profile)) : NULL;
     json_decref(json);
     if (profile == NULL) {
