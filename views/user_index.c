@@ -4,6 +4,7 @@
 
 #include "views/name.h"
 #include "views/text.h"
+#include "views/user_slices.h"
 #include "views/values.h"
 
 struct walk {
@@ -13,6 +14,8 @@ struct walk {
     size_t prefix_len;
     user_index_cb cb;
     void *data;
+    struct user_index_place *place; /* of a slice; else NULL */
+    unsigned left;
 };
 
 static void user_key(struct view_key *k, enum user_index_kind kind, const char *user)
@@ -46,7 +49,7 @@ int user_index_add(const struct view_migration *migration, const struct stored_k
 
 static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
 {
-    const struct walk *w = data;
+    struct walk *w = data;
     char channel[NAME_LEN_MAX + 1];
     struct cursor c;
     (void)value;
@@ -54,7 +57,16 @@ static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *
     cursor_init(&c, key + w->prefix_len, key_len - w->prefix_len);
     text_take(&c, channel, sizeof(channel));
     int64_t number = (int64_t)cursor_be64(&c);
-    return cursor_ok(&c) ? w->cb(w->data, channel, number) : WEIR_ECORRUPT;
+    if (!cursor_ok(&c)) {
+        return WEIR_ECORRUPT;
+    }
+    int rc = w->cb(w->data, channel, number);
+    if (rc != 0 || w->place == NULL) {
+        return rc;
+    }
+    text_copy(w->place->channel, sizeof(w->place->channel), channel);
+    w->place->number = number;
+    return --w->left == 0;
 }
 
 int user_index_scan(struct fold_txn *txn, enum user_index_kind kind, const char *user,
@@ -83,7 +95,29 @@ static int walk_partition(struct walk *w)
     if (rc != WEIR_ENOTFOUND) {
         return rc == 0 ? fold_scan(w->txn, source, strlen(source), false, visit_source, w) : rc;
     }
-    return user_index_scan(w->txn, w->index->kind, w->user, w->cb, w->data);
+    struct view_key from;
+    user_key(&from, w->index->kind, w->user);
+    w->prefix_len = from.len;
+    if (w->place != NULL && w->place->channel[0] != '\0') {
+        view_key_text(&from, w->place->channel);
+        view_key_number(&from, w->place->number);
+        view_key_u8(&from, 0); /* the lowest key above it */
+    }
+    return fold_scan_from(w->txn, from.data, w->prefix_len, from.data, from.len, false, visit, w);
+}
+
+static int walk_if_held(struct views *views, enum view_topic topic, uint32_t partition,
+                        struct walk *w)
+{
+    if (!views_hold(views, topic, partition)) {
+        return 0;
+    }
+    int rc = views_read_begin(views, topic, partition, &w->txn);
+    if (rc == 0) {
+        rc = walk_partition(w);
+        views_read_end(w->txn);
+    }
+    return rc;
 }
 
 int user_index_each(struct views *views, enum view_topic topic, const struct user_index *index,
@@ -92,16 +126,33 @@ int user_index_each(struct views *views, enum view_topic topic, const struct use
     struct walk w = {.index = index, .user = user, .cb = cb, .data = data};
     int rc = name_valid(user) ? 0 : WEIR_ENOTFOUND;
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, topic); i++) {
-        if (!views_hold(views, topic, i)) {
-            continue;
-        }
-        rc = views_read_begin(views, topic, i, &w.txn);
-        if (rc == 0) {
-            rc = walk_partition(&w);
-            views_read_end(w.txn);
-        }
+        rc = walk_if_held(views, topic, i, &w);
     }
     return rc;
+}
+
+int user_index_slice(struct views *views, enum view_topic topic, const struct user_index *index,
+                     struct user_slice slice, user_index_cb cb, void *data)
+{
+    struct walk w = {.index = index,
+                     .user = slice.user,
+                     .cb = cb,
+                     .data = data,
+                     .place = slice.place,
+                     .left = slice.max};
+    uint32_t partition = slice.place->partition;
+    if (!name_valid(slice.user)) {
+        return WEIR_ENOTFOUND;
+    }
+    if (partition >= views_partitions(views, topic)) {
+        return 0;
+    }
+    int rc = walk_if_held(views, topic, partition, &w);
+    if (rc != 0) {
+        return rc;
+    }
+    *slice.place = (struct user_index_place){.partition = partition + 1};
+    return 1;
 }
 
 bool user_index_complete(const struct views *views, enum view_topic topic)

@@ -6,6 +6,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/purchase.h"
+#include "nodes/api/slices.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/homes/forward.h"
@@ -105,6 +106,13 @@ static void run_step(struct api_request *req)
     }
 }
 
+static void reply_if_large(struct api_request *req)
+{
+    if (req->home_step == &home_export_user || req->home_step == &home_export_channel) {
+        api_reply_large(req, json_incref(req->prepared), "");
+    }
+}
+
 static const struct api_home_step *step_named(const char *name)
 {
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
@@ -132,7 +140,7 @@ static void begin_at_home(struct api_request *req)
     req->user.created_ms = json_integer_value(json_object_get(req->body, "created_ms"));
     req->body = json_object_get(req->body, "body");
     api_prepare(req, 200, json_object());
-    API_STEPS(req, require_home, catch_up, require_home, run_step, require_home);
+    API_STEPS(req, require_home, catch_up, require_home, run_step, require_home, reply_if_large);
 }
 
 static bool admit(void *data, struct http_exchange *ex)

@@ -6,6 +6,7 @@
 #include "views/fold.h"
 #include "views/text.h"
 #include "views/user_index.h"
+#include "views/user_slices.h"
 
 #define BAN_READS_MAX 1000 /* entries read for one page, ended bans included */
 
@@ -253,6 +254,11 @@ int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const
         text_copy(ret_next, NAME_LEN_MAX + 1, more ? w.user : "");
     }
     return rc;
+}
+
+int user_slice_bans(struct views *views, struct user_slice slice, user_index_cb cb, void *data)
+{
+    return user_index_slice(views, VIEW_CHAT, &chat_bans_index, slice, cb, data);
 }
 
 int chat_ban_rooms(struct views *views, const char *user,

@@ -4,6 +4,7 @@
 
 #include "views/ledger/state.h"
 #include "views/user_index.h"
+#include "views/user_slices.h"
 
 const char *ledger_payer(const Weir__LedgerRecord *m)
 {
@@ -82,6 +83,13 @@ static int visit_entry(void *data, const char *channel, int64_t offset)
     rc = rc == 0 ? w->cb(w->data, &e, m) : rc;
     weir__ledger_record__free_unpacked(m, NULL);
     return rc;
+}
+
+int user_slice_payments(struct views *views, struct user_slice slice, ledger_entry_cb cb,
+                        void *data)
+{
+    struct payer_walk w = {views, cb, data};
+    return user_index_slice(views, VIEW_LEDGER, &ledger_payments_index, slice, visit_entry, &w);
 }
 
 int ledger_entries_paid_by(struct views *views, const char *user, ledger_entry_cb cb, void *data)

@@ -8,6 +8,7 @@
 #include "views/outbox.h"
 #include "views/recording/priv.h"
 #include "views/user_index.h"
+#include "views/user_slices.h"
 
 #define CLIP            'k'
 #define DAY_MS          86400000
@@ -314,6 +315,11 @@ static int list_one(void *data, const uint8_t *key, size_t key_len, const uint8_
     (void)key_len;
     int rc = len == 8 ? clip_read(l->txn, l->channel, load_be64(value), &clip) : WEIR_ECORRUPT;
     return rc == 0 ? l->cb(l->data, &clip) : rc;
+}
+
+int user_slice_clips(struct views *views, struct user_slice slice, user_index_cb cb, void *data)
+{
+    return user_index_slice(views, VIEW_LIFECYCLE, &recording_clips_index, slice, cb, data);
 }
 
 int clips_of_user(struct views *views, const char *user,

@@ -22,25 +22,52 @@ struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */
     json_t *channels;             /* that are left */
     json_t *answer;               /* of an export */
+    struct owned_list list;       /* of `row`; without items before its first slice */
     bool erases, with_user, asks_homes;
     bool has_task; /* that finishes the deletion */
 };
 
-static void export_row(struct api_request *req, const struct owned_kind *row, json_t *answer)
+int owned_list_add(struct owned_list *list, json_t *item)
 {
-    if (row->export != NULL && json_object_set_new(answer, row->name, row->export(req)) != 0) {
-        (void)api_check(req, WEIR_ENOMEM, row->name);
+    if (json_array_append_new(list->items, item) != 0) {
+        return WEIR_ENOMEM;
     }
+    size_t n = json_array_size(list->items);
+    return n % OWNED_SLICE_ITEMS == 0 || n == list->req->owned->row->exported_max;
 }
 
-static void export_rows(struct api_request *req, const struct owned_kind *row, json_t *answer,
-                        bool in_channels)
+struct user_slice owned_list_slice(struct owned_list *list)
 {
-    for (; row->name != NULL; row++) {
-        if (row->is_in_channels == in_channels) {
-            export_row(req, row, answer);
+    return (struct user_slice){list->req->user.name, &list->in_index, OWNED_SLICE_ITEMS};
+}
+
+static bool set_member(struct api_request *req, json_t *answer, json_t *value)
+{
+    const char *name = req->owned->row->name;
+    return api_check(req, json_object_set_new(answer, name, value) == 0 ? 0 : WEIR_ENOMEM, name);
+}
+
+/* Exports the walk's row, or a slice of it. True: the row is complete. */
+static bool export_row(struct api_request *req, json_t *answer)
+{
+    const struct owned_kind *row = req->owned->row;
+    struct owned_list *list = &req->owned->list;
+    if (row->export_slice == NULL) {
+        return row->export == NULL || set_member(req, answer, row->export(req));
+    }
+    if (list->items == NULL) {
+        *list = (struct owned_list){.req = req, .items = json_array(), .before = INT64_MAX};
+        if (!set_member(req, answer, list->items)) {
+            return false;
         }
     }
+    int rc = row->export_slice(list);
+    bool is_full = row->exported_max > 0 && json_array_size(list->items) >= row->exported_max;
+    if (!api_check(req, rc, "export") || (rc > 0 && !is_full)) {
+        return false;
+    }
+    list->items = NULL;
+    return true;
 }
 
 /* Sets req->name. False: none is left. */
@@ -56,14 +83,38 @@ static bool take_channel(struct api_request *req, struct owned_walk *w)
 
 /* --- The export in a divided cluster --- */
 
+static bool export_next_at_home(struct api_request *req)
+{
+    struct owned_walk *w = req->owned;
+    bool is_wanted = !w->with_user || w->row->is_in_channels;
+    if (!is_wanted || export_row(req, req->prepared)) {
+        w->row++;
+    }
+    return w->row->name != NULL;
+}
+
+static void export_at_home(struct api_request *req)
+{
+    api_in_slices(req, export_at_home, export_next_at_home);
+}
+
+static void begin_export_at_home(struct api_request *req, const struct owned_kind *table)
+{
+    req->owned = api_alloc(req, sizeof(*req->owned));
+    if (req->owned != NULL) {
+        *req->owned = (struct owned_walk){.row = table, .with_user = table == owned_by_user};
+        API_STEPS(req, export_at_home);
+    }
+}
+
 static void export_user_at_home(struct api_request *req)
 {
-    export_rows(req, owned_by_user, req->prepared, true);
+    begin_export_at_home(req, owned_by_user);
 }
 
 static void export_channel_at_home(struct api_request *req)
 {
-    export_rows(req, owned_by_channel, req->prepared, false);
+    begin_export_at_home(req, owned_by_channel);
 }
 
 const struct api_home_step home_export_user = {
@@ -105,7 +156,7 @@ static void ask_all_partitions(struct api_request *req)
 
 /* --- The export of what this node has --- */
 
-/* One row of the user's table, or of that of the channel req->name. */
+/* One row or slice of the user's table, or of that of the channel req->name. */
 static bool export_next(struct api_request *req)
 {
     struct owned_walk *w = req->owned;
@@ -118,9 +169,9 @@ static bool export_next(struct api_request *req)
         w->with_user = false;
         (void)json_object_set_new(all, req->name, json_object());
     }
-    const struct owned_kind *row = w->row++;
-    if (!row->is_in_channels || !w->asks_homes) {
-        export_row(req, row, w->with_user ? w->answer : json_object_get(all, req->name));
+    bool is_here = !w->row->is_in_channels || !w->asks_homes;
+    if (!is_here || export_row(req, w->with_user ? w->answer : json_object_get(all, req->name))) {
+        w->row++;
     }
     return true;
 }

@@ -5,6 +5,24 @@
 #define NODES_API_ACCOUNTS_OWNED_H
 
 #include "nodes/api/request.h"
+#include "views/user_slices.h"
+
+#define OWNED_SLICE_ITEMS 32
+
+/* A long array of an export, while it is made. */
+struct owned_list {
+    struct api_request *req;
+    json_t *items;
+    /* The position; the row chooses its kind */
+    int64_t before; /* starts with INT64_MAX, the others with 0 */
+    uint64_t after;
+    struct user_index_place in_index;
+    struct private_place in_private;
+};
+/* Takes ownership of the item. 1: the slice is over; else 0 or WEIR_ENOMEM. */
+int owned_list_add(struct owned_list *list, json_t *item);
+/* The next slice of an index of req->user. */
+struct user_slice owned_list_slice(struct owned_list *list);
 
 struct owned_kind {
     const char *name; /* its member in the export */
@@ -15,6 +33,9 @@ struct owned_kind {
     api_step erase, suspend;
     const char *exception; /* why it is not exported or not erased */
     bool is_in_channels;   /* of a user: its export is an array with a part from each partition */
+    /* In place of `export`: adds the next items. 1: call again; 0: complete; negative: failed. */
+    int (*export_slice)(struct owned_list *list);
+    size_t exported_max; /* items, if the API has all of them in pages; 0: all */
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];

@@ -19,7 +19,8 @@
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
 
-#define LISTED_MAX 10000 /* broadcasts, or clips; the API has all of them in pages */
+#define LISTED_MAX     10000 /* broadcasts, or clips; the API has all of them in pages */
+#define STATISTICS_MAX 1000  /* of the newest broadcasts */
 
 /* --- Exporting --- */
 
@@ -43,37 +44,35 @@ static json_t *refusal_json(struct api_request *req)
     return json_pack("{s:s, s:I}", "reason", last.reason, "at_ms", (json_int_t)last.at_ms);
 }
 
-static int add_video(json_t *list, uint64_t id, const char *title, int64_t time_ms)
+static int add_video(struct owned_list *list, uint64_t id, const char *title, int64_t time_ms)
 {
-    int rc = json_array_append_new(list, json_pack("{s:o, s:s*, s:I}", "id",
-                                                   json_sprintf("%016" PRIx64, id), "title", title,
-                                                   "time_ms", (json_int_t)time_ms));
-    return rc != 0 ? WEIR_ENOMEM : json_array_size(list) == LISTED_MAX;
+    return owned_list_add(list, json_pack("{s:o, s:s*, s:I}", "id", json_sprintf("%016" PRIx64, id),
+                                          "title", title, "time_ms", (json_int_t)time_ms));
 }
 
-static int add_broadcast(void *list, const struct lifecycle_broadcast *b)
+static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
 {
+    struct owned_list *list = data;
+    list->before = b->start_offset;
     return add_video(list, b->id, NULL, b->started_ms);
 }
 
-static json_t *broadcasts_json(struct api_request *req)
+static int export_broadcasts(struct owned_list *list)
 {
-    json_t *list = json_array();
-    (void)api_check(req, lifecycle_broadcasts(req->views, req->name, add_broadcast, list),
-                    "export");
-    return list;
+    return lifecycle_broadcasts_before(list->req->views, list->req->name, list->before,
+                                       add_broadcast, list);
 }
 
-static int add_clip(void *list, const struct clip *clip)
+static int add_clip(void *data, const struct clip *clip)
 {
+    struct owned_list *list = data;
+    list->before = clip->offset;
     return add_video(list, clip->id, clip->title, clip->created_ms);
 }
 
-static json_t *clips_json(struct api_request *req)
+static int export_clips(struct owned_list *list)
 {
-    json_t *list = json_array();
-    (void)api_check(req, clips_before(req->views, req->name, INT64_MAX, add_clip, list), "export");
-    return list;
+    return clips_before(list->req->views, list->req->name, list->before, add_clip, list);
 }
 
 static json_t *targets_json(struct api_request *req)
@@ -192,16 +191,18 @@ const struct owned_kind owned_by_channel[] = {
      "lifecycle/part_committed lifecycle/broadcast_end lifecycle/thumbnail "
      "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
      "lifecycle/channel_limits",
-     broadcasts_json, channel_erase_broadcasts, .suspend = channel_end_broadcast},
-    {"statistics", "lifecycle/statistics_erase", statistics_export, .erase = statistics_erase},
-    {"trash", "lifecycle/broadcast_trash accounts/channel_trash", editing_trash_json,
-     .exception = "it is erased with the broadcasts"},
+     .export_slice = export_broadcasts, .exported_max = LISTED_MAX,
+     .erase = channel_erase_broadcasts, .suspend = channel_end_broadcast},
+    {"statistics", "lifecycle/statistics_erase", .export_slice = statistics_export,
+     .exported_max = STATISTICS_MAX, .erase = statistics_erase},
+    {"trash", "lifecycle/broadcast_trash accounts/channel_trash",
+     .export_slice = editing_export_trash, .exception = "it is erased with the broadcasts"},
     {"earnings", "ledger/payout ledger/handover",
      .exception = "the ledger is permanent; the page has the statement"},
     {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},
     {"webhooks", "private/webhook private/delivery", webhooks_export, .erase = webhooks_erase},
-    {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json,
-     .erase = channel_erase_clips},
+    {"clips", "lifecycle/clip_create lifecycle/clip_delete", .export_slice = export_clips,
+     .exported_max = LISTED_MAX, .erase = channel_erase_clips},
     {"emotes", "chat/emote private/emote", emotes_json, .erase = channel_erase_emotes},
     {"artwork", "private/artwork", channel_export_artwork, .erase = channel_erase_artwork},
     {"address", "accounts/address_claim", channel_export_address, .erase = channel_erase_address,

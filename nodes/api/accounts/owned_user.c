@@ -1,6 +1,7 @@
 /* What a user owns, outside the user's channels. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/identity.h"
@@ -52,21 +53,23 @@ static json_t *follows_json(struct api_request *req)
 
 static int add_sub(void *data, const struct ledger_sub *s)
 {
-    const struct listing *l = data;
+    struct owned_list *l = data;
+    memcpy(l->in_index.channel, s->channel, sizeof(l->in_index.channel));
     if (!api_covers(l->req, s->channel)) {
         return 0;
     }
     uint32_t tier = ledger_sub_at(l->req->views, s, api_now_ms(l->req)).tier;
-    return json_array_append_new(
-        l->list, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier", (int)tier,
-                           "months_total", (int)s->months_total, "started_ms",
-                           (json_int_t)s->started_ms, "expires_ms", (json_int_t)s->expires_ms));
+    return owned_list_add(l, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier",
+                                       (int)tier, "months_total", (int)s->months_total,
+                                       "started_ms", (json_int_t)s->started_ms, "expires_ms",
+                                       (json_int_t)s->expires_ms));
 }
 
-static json_t *subscriptions_json(struct api_request *req)
+static int export_subscriptions(struct owned_list *list)
 {
-    struct listing l = {req, json_array()};
-    return checked(req, ledger_subs_by_user(req->views, req->user.name, add_sub, &l), l.list);
+    const struct user_index_place after = list->in_index;
+    return ledger_subs_by_user_after(list->req->views, list->req->user.name, after.channel, add_sub,
+                                     list);
 }
 
 static int add_role(void *data, const char *channel)
@@ -99,10 +102,10 @@ static int add_ban(void *data, const char *room, int64_t unused)
                                            "until_ms", (json_int_t)ban.until_ms));
 }
 
-static json_t *bans_json(struct api_request *req)
+static int export_bans(struct owned_list *list)
 {
-    struct listing l = {req, json_array()};
-    return checked(req, chat_ban_rooms(req->views, req->user.name, add_ban, &l), l.list);
+    struct listing l = {list->req, list->items};
+    return user_slice_bans(list->req->views, owned_list_slice(list), add_ban, &l);
 }
 
 static int add_clip(void *data, const char *channel, int64_t id)
@@ -122,10 +125,10 @@ static int add_clip(void *data, const char *channel, int64_t id)
                                            clip.title, "created_ms", (json_int_t)clip.created_ms));
 }
 
-static json_t *clips_json(struct api_request *req)
+static int export_clips(struct owned_list *list)
 {
-    struct listing l = {req, json_array()};
-    return checked(req, clips_of_user(req->views, req->user.name, add_clip, &l), l.list);
+    struct listing l = {list->req, list->items};
+    return user_slice_clips(list->req->views, owned_list_slice(list), add_clip, &l);
 }
 
 static json_t *chatter_json(struct api_request *req)
@@ -261,15 +264,16 @@ const struct owned_kind owned_by_user[] = {
     {"subscriptions",
      "ledger/grant ledger/payment ledger/plan ledger/subscription_reset "
      "accounts/subscription_indexed",
-     subscriptions_json, plans_end_of_user, plans_stop_of_user,
-     "they end, but the ledger is permanent", true},
-    {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal", payments_of_user,
-     .exception = "the ledger is permanent", .is_in_channels = true},
-    {"payout", "private/payee", payee_json, .erase = payee_erase},
-    {"clips", "lifecycle/clip_create lifecycle/clip_delete", clips_json, .erase = user_erase_clips,
+     NULL, plans_end_of_user, plans_stop_of_user, "they end, but the ledger is permanent", true,
+     .export_slice = export_subscriptions},
+    {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal",
+     .export_slice = payments_export, .exception = "the ledger is permanent",
      .is_in_channels = true},
-    {"reports", "private/report", reports_of_user, .erase = reports_forget},
-    {"bans", "chat/ban chat/unban private/address", bans_json,
+    {"payout", "private/payee", payee_json, .erase = payee_erase},
+    {"clips", "lifecycle/clip_create lifecycle/clip_delete", .export_slice = export_clips,
+     .erase = user_erase_clips, .is_in_channels = true},
+    {"reports", "private/report", .export_slice = reports_export, .erase = reports_forget},
+    {"bans", "chat/ban chat/unban private/address", .export_slice = export_bans,
      .exception = "they belong to the room; addresses expire", .is_in_channels = true},
     {"chat", "private/chatter", chatter_json, .erase = erase_chatter},
     {"picture", "private/picture", picture_json, .erase = erase_picture},

@@ -8,6 +8,7 @@
 #include <sodium.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/api/accounts/owned.h"
 
 #define CONTENT_MAX   16384
 #define HOUR_MS       3600000
@@ -178,47 +179,59 @@ void reports_handled(struct api_request *req)
 /* --- A user's own --- */
 
 struct own {
-    struct api_request *req;
-    json_t *list; /* NULL: the user is removed from them */
+    struct owned_list *list;
+    char reporter[REPORT_ID_SIZE];
 };
 
-static int visit_own(void *data, const Weir__PrivateRecord *record)
+/* Where a record of another user is, in the order of its partition. */
+enum { BEFORE_OWN = 2, BEHIND_OWN };
+
+static int export_own(void *data, const Weir__PrivateRecord *record)
 {
     const struct own *own = data;
     struct report r;
-    if (!report_read(own->req->api, record, &r)) {
+    int order = strncmp(record->name, own->reporter, strlen(own->reporter));
+    if (order != 0) {
+        return order < 0 ? BEFORE_OWN : BEHIND_OWN;
+    }
+    if (!report_read(own->list->req->api, record, &r)) {
         return 0;
     }
-    if (own->list != NULL) {
-        return json_array_append_new(
-            own->list, json_pack("{s:s, s:s, s:s, s:I}", "channel", r.channel, "user", r.user,
-                                 "reason", r.reason, "created_ms", (json_int_t)r.created_ms));
+    json_t *item = json_pack("{s:s, s:s, s:s, s:I}", "channel", r.channel, "user", r.user, "reason",
+                             r.reason, "created_ms", (json_int_t)r.created_ms);
+    return json_array_append_new(own->list->items, item) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+int reports_export(struct owned_list *list)
+{
+    struct own own = {.list = list};
+    struct private_place *place = &list->in_private;
+    reporter_of(list->req->api, list->req->user.name, own.reporter);
+    int rc = private_slice(list->req->views, PRIVATE_BODY(REPORT), place, OWNED_SLICE_ITEMS,
+                           export_own, &own);
+    if (rc == BEFORE_OWN) {
+        memcpy(place->name, own.reporter, sizeof(own.reporter));
+    } else if (rc == BEHIND_OWN) {
+        *place = (struct private_place){.partition = place->partition + 1};
     }
-    r.by[0] = '\0';
-    put_record(own->req, record->name, &r);
+    return rc > 0 ? 1 : rc;
+}
+
+static int forget_reporter(void *data, const Weir__PrivateRecord *record)
+{
+    struct api_request *req = data;
+    struct report r;
+    if (report_read(req->api, record, &r)) {
+        r.by[0] = '\0';
+        put_record(req, record->name, &r);
+    }
     return 0;
-}
-
-static void walk_own(struct api_request *req, json_t *list)
-{
-    char reporter[REPORT_ID_SIZE];
-    reporter_of(req->api, req->user.name, reporter);
-    (void)api_check(req,
-                    private_each_of(req->views, PRIVATE_BODY(REPORT), reporter, visit_own,
-                                    &(struct own){req, list}),
-                    "reports");
-}
-
-json_t *reports_of_user(struct api_request *req)
-{
-    json_t *list = json_array();
-    if (list != NULL) {
-        walk_own(req, list);
-    }
-    return list;
 }
 
 void reports_forget(struct api_request *req)
 {
-    walk_own(req, NULL);
+    char reporter[REPORT_ID_SIZE];
+    reporter_of(req->api, req->user.name, reporter);
+    int rc = private_each_of(req->views, PRIVATE_BODY(REPORT), reporter, forget_reporter, req);
+    (void)api_check(req, rc, "reports");
 }

@@ -33,8 +33,9 @@ int report_allowed(struct api *api, const struct report *report);
 
 /* Steps. Erases what everybody reported under the id req->id; 404 if that is nothing. */
 void reports_handled(struct api_request *req);
+struct owned_list;
 /* What req->user has reported, while it is open. */
-json_t *reports_of_user(struct api_request *req);
+int reports_export(struct owned_list *list);
 /* At the end of the account req->user: erases its name in its own reports. Those about it stay
  * until the staff has handled them. */
 void reports_forget(struct api_request *req);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/api/accounts/owned.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/payments/payments.h"
@@ -477,12 +478,11 @@ static int add_payment(void *data, const struct ledger_entry *e, const Weir__Led
     return json_array_append_new(paid->list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-json_t *payments_of_user(struct api_request *req)
+int payments_export(struct owned_list *list)
 {
-    struct paid paid = {req, json_array(), req->user.reused ? req->user.created_ms : 0};
-    (void)api_check(req, ledger_entries_paid_by(req->views, req->user.name, add_payment, &paid),
-                    "export");
-    return paid.list;
+    const struct api_request *req = list->req;
+    struct paid paid = {req, list->items, req->user.reused ? req->user.created_ms : 0};
+    return user_slice_payments(req->views, owned_list_slice(list), add_payment, &paid);
 }
 
 const struct endpoint api_payments[] = {

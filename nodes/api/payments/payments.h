@@ -179,8 +179,9 @@ const char *ledger_kind_name(enum ledger_kind kind);
 void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_MAX + 1]);
 /* {minor, currency, digits}; the currency "" is LEDGER_CURRENCY. */
 json_t *payments_amount_json(int64_t minor, const char *currency);
+struct owned_list;
 /* The tips, gifts and months that req->user has paid. */
-json_t *payments_of_user(struct api_request *req);
+int payments_export(struct owned_list *list);
 
 /* True when one of the header's signatures is that of the body (docs.stripe.com/webhooks), and not
  * older than five minutes. Pure. */

@@ -19,7 +19,8 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted);
 
+struct owned_list;
 /* The recordings of the channel req->name that are in the trash (trash.c). */
-json_t *editing_trash_json(struct api_request *req);
+int editing_export_trash(struct owned_list *list);
 
 #endif

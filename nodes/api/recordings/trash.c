@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/accounts/owned.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
@@ -209,25 +210,17 @@ static void get_trash(struct api_request *req)
 const struct api_home_step home_trash = {
     .name = "trash", .run = get_trash, .freshness = FRESH_PARTITION, .is_slow = true};
 
-struct export
-{
-    struct views *views;
-    json_t *list;
-};
-
 static int export_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
-    const struct export *e = data;
-    return json_array_append_new(e->list, trashed_json(e->views, channel, b)) == 0 ? 0
-                                                                                   : WEIR_ENOMEM;
+    struct owned_list *list = data;
+    list->after = b->id;
+    return owned_list_add(list, trashed_json(list->req->views, channel, b));
 }
 
-json_t *editing_trash_json(struct api_request *req)
+int editing_export_trash(struct owned_list *list)
 {
-    struct export e = {req->views, json_array()};
-    (void)api_check(req, recordings_in_trash(req->views, req->name, 0, true, export_one, &e),
-                    "export");
-    return e.list;
+    return recordings_in_trash(list->req->views, list->req->name, list->after, true, export_one,
+                               list);
 }
 
 const struct endpoint api_recording_trash[] = {

@@ -3,22 +3,16 @@
 #include "nodes/api/statistics/page.h"
 #include "proto/lifecycle.pb-c.h"
 
-#define EXPORTED_MAX 1000 /* the newest broadcasts; the API has all of them in pages */
-
-static int export_one(void *list, const struct statistics_broadcast *b)
+static int export_one(void *data, const struct statistics_broadcast *b)
 {
-    if (json_array_append_new(list, statistics_broadcast_json(b)) != 0) {
-        return WEIR_ENOMEM;
-    }
-    return json_array_size(list) == EXPORTED_MAX;
+    struct owned_list *list = data;
+    list->before = b->start_offset;
+    return owned_list_add(list, statistics_broadcast_json(b));
 }
 
-json_t *statistics_export(struct api_request *req)
+int statistics_export(struct owned_list *list)
 {
-    json_t *list = json_array();
-    (void)api_check(req, statistics_broadcasts(req->views, req->name, INT64_MAX, export_one, list),
-                    "export");
-    return list;
+    return statistics_broadcasts(list->req->views, list->req->name, list->before, export_one, list);
 }
 
 static int find_any(void *data, const struct statistics_broadcast *b)

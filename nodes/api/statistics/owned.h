@@ -2,9 +2,9 @@
 #ifndef NODES_API_STATISTICS_OWNED_H
 #define NODES_API_STATISTICS_OWNED_H
 
-#include "nodes/api/request.h"
+#include "nodes/api/accounts/owned.h"
 
-json_t *statistics_export(struct api_request *req);
+int statistics_export(struct owned_list *list);
 /* A step. */
 void statistics_erase(struct api_request *req);
 

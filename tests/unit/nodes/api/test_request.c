@@ -3,12 +3,20 @@
 
 #include <string.h>
 
+#include "base/text/strbuf.h"
+#include "nodes/api/accounts/owned.h"
+#include "nodes/api/moderation/report_store.h"
 #include "nodes/api/request.h"
+#include "nodes/api/slices.h"
+#include "proto/lifecycle.pb-c.h"
+#include "views/lifecycle/lifecycle.h"
 
 static struct api api;
 static struct api_request *waiting;
 static char trace[16]; /* a letter for each step and release */
 static int status;
+static struct http_body *answer;
+static api_step chosen_step; /* of /api/chosen */
 
 static void note(char letter)
 {
@@ -56,6 +64,8 @@ static void begin(struct api_request *req)
         API_STEPS(req, step_wait);
     } else if (strcmp(req->name, "sleep") == 0) {
         API_STEPS(req, step_sleep);
+    } else if (strcmp(req->name, "chosen") == 0) {
+        API_STEPS(req, chosen_step);
     } else {
         API_STEPS(req, step_fail);
     }
@@ -95,7 +105,8 @@ static int teardown(void **state)
 static void on_answer(void *data, int answered, struct http_body *body)
 {
     (void)data;
-    (void)body;
+    http_body_unref(answer);
+    answer = body != NULL ? http_body_copy(body->data, body->len) : NULL;
     status = answered;
 }
 
@@ -108,7 +119,7 @@ static struct http_call *get(const char *path)
                                               .path = path,
                                               .headers = "",
                                               .timeout_ms = 600000,
-                                              .response_max = 4096};
+                                              .response_max = 16U << 20};
     assert_int_equal(http_call(nodes[0].http_client, &options, on_answer, NULL, &call, NULL), 0);
     return call;
 }
@@ -166,6 +177,148 @@ static void too_many_waiting__are_refused(void **state)
     assert_string_equal(trace, "w21");
 }
 
+/* --- Slices --- */
+
+static struct env_defer other_work;
+static unsigned n_slices;
+
+static void on_other_work(struct env_defer *defer)
+{
+    (void)defer;
+}
+
+static bool use_a_slice(struct api_request *req)
+{
+    struct env *env = req->node->env;
+    assert_false(other_work.scheduled);
+    env_defer(env, &other_work, on_other_work);
+    uint64_t end_ns = env_now_ns(env) + SCHEDULER_TURN_NS;
+    while (env_now_ns(env) < end_ns) {}
+    n_slices++;
+    return true;
+}
+
+static void step_endless(struct api_request *req)
+{
+    api_in_slices(req, step_endless, use_a_slice);
+}
+
+static void slices__let_other_work_run_and_end_with_their_client(void **state)
+{
+    (void)state;
+    chosen_step = step_endless;
+    struct http_call *call = get("/api/chosen");
+    RUN_UNTIL(n_slices >= 5);
+    http_call_cancel(call);
+    RUN_UNTIL(api.n_waiting == 0);
+    assert_string_equal(trace, "21");
+}
+
+static int run_step(api_step step)
+{
+    memset(trace, 0, sizeof(trace));
+    status = 0;
+    chosen_step = step;
+    (void)get("/api/chosen");
+    RUN_UNTIL(status != 0);
+    return status;
+}
+
+static const char nested[] = "{\"a\":[],\"\\\"\":{},\"b\":[1,null,[2]],\"c\":{\"d\":{\"e\":{\"f\":"
+                             "{\"g\":[3]}}}},\"h\":\"\\u007f\\u009b£\\u061cب\\u202e…\\u2069\"}";
+
+static void step_large(struct api_request *req)
+{
+    api_reply_large(req, json_loads(nested, 0, NULL), "");
+}
+
+static void large_answer__is_the_same_json_with_escapes(void **state)
+{
+    (void)state;
+    assert_int_equal(run_step(step_large), 200);
+    assert_int_equal(answer->len, strlen(nested));
+    assert_memory_equal(answer->data, nested, answer->len);
+}
+
+enum { ITEMS = 2 * OWNED_SLICE_ITEMS + 1 };
+
+static void step_report(struct api_request *req)
+{
+    static unsigned number;
+    number++;
+    struct report report = {.channel = "ann", .by = "ann", .offset = number, .created_ms = number};
+    report_id(&report, report.id);
+    report_put(req, &report);
+    (void)str_print(report.by, sizeof(report.by), "other%u", number);
+    report_put(req, &report);
+}
+
+static void put(enum view_topic topic, const char *name, const ProtobufCMessage *message)
+{
+    assert_int_equal(two_nodes_submit(topic, name, message), VERDICT_OK);
+}
+
+static void put_ban_and_broadcast(unsigned number)
+{
+    Weir__ChatBan ban = WEIR__CHAT_BAN__INIT;
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    Weir__BroadcastEnd end = WEIR__BROADCAST_END__INIT;
+    char room[NAME_LEN_MAX + 1];
+    (void)str_print(room, sizeof(room), "room%u", number);
+    ban.user = message_text("ann");
+    ban.by = room;
+    put(VIEW_CHAT, room, &ban.base);
+    claim.node = message_text("n1");
+    claim.broadcast_id = number;
+    put(VIEW_LIFECYCLE, "ann", &claim.base);
+    end.session_epoch = lifecycle_live(nodes[0].views, "ann")->session_epoch;
+    end.reason = message_text(LIFECYCLE_REASON_OPERATOR);
+    put(VIEW_LIFECYCLE, "ann", &end.base);
+}
+
+static void step_send_export(struct api_request *req)
+{
+    api_reply_large(req, json_incref(req->state), "");
+}
+
+static void step_export(struct api_request *req)
+{
+    assert_true(api_find_user(req, "ann"));
+    req->state = api_own_json(req, json_object());
+    API_STEPS(req, step_send_export);
+    owned_export(req, req->state);
+}
+
+static void assert_each_once(const json_t *object, const char *member)
+{
+    const json_t *list = json_object_get(object, member);
+    assert_int_equal(json_array_size(list), ITEMS);
+    for (size_t i = 1; i < ITEMS; i++) {
+        assert_false(json_equal(json_array_get(list, i - 1), json_array_get(list, i)));
+    }
+}
+
+static void export__has_each_item_of_long_lists_once(void **state)
+{
+    Weir__UserCreate user = WEIR__USER_CREATE__INIT;
+    Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
+    (void)state;
+    seal_init(&api.seal, nodes[0].config);
+    user.name = user.display_name = channel.name = channel.owner = message_text("ann");
+    put(VIEW_ACCOUNTS, "ann", &user.base);
+    put(VIEW_ACCOUNTS, "ann", &channel.base);
+    for (unsigned i = 1; i <= ITEMS; i++) {
+        put_ban_and_broadcast(i);
+        assert_int_equal(run_step(step_report), 201);
+    }
+    assert_int_equal(run_step(step_export), 200);
+    json_t *all = json_loadb((const char *)answer->data, answer->len, 0, NULL);
+    assert_each_once(all, "bans");
+    assert_each_once(all, "reports");
+    assert_each_once(json_object_get(json_object_get(all, "channel_data"), "ann"), "broadcasts");
+    json_decref(all);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -176,6 +329,9 @@ int main(void)
         TEST(disconnect__lets_a_change_complete),
         TEST(disconnect__ends_a_sleep),
         TEST(too_many_waiting__are_refused),
+        TEST(slices__let_other_work_run_and_end_with_their_client),
+        TEST(large_answer__is_the_same_json_with_escapes),
+        TEST(export__has_each_item_of_long_lists_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

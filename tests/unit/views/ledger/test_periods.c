@@ -7,6 +7,7 @@
 #include "proto/messages.h"
 #include "views/chat/chat.h"
 #include "views/ledger/ledger.h"
+#include "views/user_slices.h"
 
 #define DAY 86400000LL
 
@@ -422,6 +423,13 @@ static void earlier_entries__keep_their_tier_and_are_indexed(void **state)
     change(&b, "stripe:a", 3, true);
     assert_string_equal(shown(&b), "3 by alice; 3:30 2:60 1:90");
     assert_int_equal(ledger_entries_paid_by(b.f.views, "otto", add_key, paid), 0);
+    assert_string_equal(paid, "k2 k3 ");
+    struct user_index_place place = {0};
+    const struct user_slice one = {"otto", &place, 1};
+    paid[0] = '\0';
+    while (paid[0] == '\0' && user_slice_payments(b.f.views, one, add_key, paid) == 1) {}
+    assert_string_equal(paid, "k2 ");
+    while (user_slice_payments(b.f.views, one, add_key, paid) == 1) {}
     assert_string_equal(paid, "k2 k3 ");
     assert_int_equal(ledger_entries_newest(b.f.views, "demo", add_key, newest), 0);
     assert_string_equal(newest, "k3 k2 k1 ");
