@@ -169,6 +169,12 @@ test('a backup that has only the earlier key is not called restorable', async ()
   await backup.verify();
 });
 
+test('a node without the API only logs that its key does not fit', async () => {
+  await restart(n1, [`accounts.key = ${KEY_1}`, 'node.roles = log edge chat']);
+  await until('the warning', () => /key_does_not_fit.*accounts\.old_key/.test(n1.logTail(200)));
+  assert.ok(await n1.healthy());
+});
+
 test('a node whose key does not fit stops, and a lost key can be given up', async () => {
   await restart(n1, [`accounts.key = ${KEY_1}`]);
   assert.equal((await n1.exited).code, 1);

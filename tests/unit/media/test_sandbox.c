@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -26,12 +27,12 @@
 enum { STEP_WORKED, STEP_FAILED, NO_SANDBOX };
 
 /* The wait status of a process that has entered the sandbox and run `step`. */
-static int run_confined(bool (*step)(void))
+static int run_confined_with(const struct sandbox_options *options, bool (*step)(void))
 {
     pid_t pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
-        if (sandbox_enter(STDERR_FILENO, MEMORY_BYTES, NULL) < 0) {
+        if (sandbox_enter_with(options, NULL) < 0) {
             _exit(NO_SANDBOX);
         }
         _exit(step() ? STEP_WORKED : STEP_FAILED);
@@ -39,6 +40,12 @@ static int run_confined(bool (*step)(void))
     int status = 0;
     assert_int_equal(waitpid(pid, &status, 0), pid);
     return status;
+}
+
+static int run_confined(bool (*step)(void))
+{
+    const struct sandbox_options options = {.keep_fd = STDERR_FILENO, .memory_bytes = MEMORY_BYTES};
+    return run_confined_with(&options, step);
 }
 
 static void assert_killed(bool (*step)(void))
@@ -107,12 +114,30 @@ static void sandbox__kills_for_a_socket_or_a_process(void **state)
     assert_killed(make_process);
 }
 
+/* Landlock does not judge O_PATH, so the first call shows that seccomp lets openat pass. */
+static bool open_own_file(void)
+{
+    bool has_landlock = syscall(SYS_landlock_create_ruleset, NULL, 0, 1 /* its version */) >= 1;
+    return openat(AT_FDCWD, OWN_FILE, O_PATH) >= 0 &&
+           is_refused(openat(AT_FDCWD, OWN_FILE, O_RDONLY)) == has_landlock;
+}
+
+static void landlock__refuses_files_that_seccomp_allows(void **state)
+{
+    static const int allowed[] = {SYS_openat, SYS_landlock_create_ruleset};
+    const struct sandbox_options options = {
+        .keep_fd = STDERR_FILENO, .memory_bytes = MEMORY_BYTES, .allowed = allowed, .n_allowed = 2};
+    (void)state;
+    assert_int_equal(run_confined_with(&options, open_own_file), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sandbox__refuses_files_without_killing),
         cmocka_unit_test(sandbox__allows_threads_and_waiting),
         cmocka_unit_test(sandbox__kills_for_a_socket_or_a_process),
+        cmocka_unit_test(landlock__refuses_files_that_seccomp_allows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
