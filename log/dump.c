@@ -221,6 +221,9 @@ int log_dump(struct env *env, const char *dir, uint64_t first, const struct dump
 {
     struct dump d = {.env = env, .dir = dir, .first = first, .events = events};
     struct env_file *lock = NULL;
+    if (strlen(dir) + 1 + sizeof(d.file) > DUMP_PATH_MAX) {
+        return error_set(err, WEIR_EINVAL, "the path of the partition's folder is too long");
+    }
     int rc = open_file(&d, "meta", ENV_OPEN_READ | ENV_OPEN_LOCK, &lock, err);
     if (rc == WEIR_EBUSY) {
         return error_set(err, rc, "%s: in use by a node; stop the node first", dir);

@@ -92,6 +92,9 @@ static void dump__refuses_open_partitions_and_other_folders(void **state)
     harness_init(&h, 32, 0);
     assert_int_equal(env_dir_make(h.env, HARNESS_DIR, &err), 0);
     (void)dump(WEIR_ENOTFOUND);
+    char too_long[2000] = "";
+    memset(too_long, '/', sizeof(too_long) - 1);
+    assert_int_equal(log_dump(h.env, too_long, 0, &(struct dump_events){0}, &err), WEIR_EINVAL);
     harness_close(&h);
 }
 
