@@ -13,23 +13,20 @@
  * A compressed batch that loses records is written uncompressed: versions of a compressor differ in
  * their output, and replicas must not.
  *
- * Everything is done in steps from a timer; writes and syncs are off the loop. A log with gaps
- * waits until they are repaired. */
+ * Everything is done in steps from a timer. Writes, syncs and the records of costly batches are
+ * off the loop. A log with gaps waits until they are repaired. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/env_call.h"
 #include "base/logging.h"
-#include "base/metrics.h"
-#include "log/batch.h"
 #include "log/partition_priv.h"
-
-METRIC_STATIC(counter, compacted_total, "weir_log_compacted_records_total",
-              "Records that compaction removed.");
+#include "log/records/compact_step.h"
 
 #define MAP_BYTES_MAX (16u << 20)
-#define STEP_BYTES    (128u << 10) /* read per step, which blocks the loop */
+#define CALL_KEY      1 /* the same for all partitions, so that they occupy one I/O thread */
 #define WRITE_BYTES   (512u << 10) /* written and synced at once */
 #define STEP_US       1000
 #define WAIT_US       1000000 /* for a segment to close, damage to be repaired, or after an error */
@@ -45,6 +42,18 @@ struct compact_op {
     bool busy;
     struct bytes buf;
     char dir[PARTITION_PATH_MAX];
+};
+
+/* Ends a step, with the result of its last entry. */
+typedef void (*step_end_fn)(struct partition *p, int rc);
+
+/* A step that continues on an I/O thread. May outlive the partition. */
+struct compact_job {
+    struct partition *p; /* NULL: abandoned */
+    struct env_call call;
+    struct compact_step step;
+    size_t noted; /* bytes of step.out that `fresh` describes */
+    step_end_fn end;
 };
 
 static void on_step(struct env_timer *timer);
@@ -100,12 +109,22 @@ static void drop_file(struct partition *p)
     (void)env_unlink(p->env, partition_path(p, COMPACT_NAME), NULL); /* opening removes it too */
 }
 
+static void drop_round(struct partition *p)
+{
+    struct compaction *c = &p->compact;
+    if (c->job != NULL) {
+        c->job->p = NULL; /* its callback frees it */
+        c->job = NULL;
+    }
+    drop_file(p);
+    keymap_close(&c->map);
+    c->phase = COMPACT_IDLE;
+}
+
 /* Ends the round and starts the next one after `us`. */
 static void restart(struct partition *p, uint64_t us)
 {
-    drop_file(p);
-    keymap_close(&p->compact.map);
-    p->compact.phase = COMPACT_IDLE;
+    drop_round(p);
     later(p, us);
 }
 
@@ -127,9 +146,7 @@ void compact_start(struct partition *p)
 void compact_stop(struct partition *p)
 {
     env_timer_stop(&p->compact.timer);
-    drop_file(p);
-    keymap_close(&p->compact.map);
-    p->compact.phase = COMPACT_IDLE;
+    drop_round(p);
 }
 
 /* The segment being read; NULL: it has changed since. */
@@ -178,68 +195,144 @@ static void plan(struct partition *p)
     later(p, STEP_US);
 }
 
-/* --- The map --- */
+/* --- Reading entries --- */
 
-/* Records without a readable key stay. Only a lack of memory is an error, because it differs
- * between replicas. 1: `it` is ready; 0: unreadable. */
-static int open_batch(struct compaction *c, const uint8_t *payload, uint32_t len,
-                      struct batch_iter *it)
+/* Lends the map and the new file's buffer to a step, or takes them back. */
+static void swap_memory(struct compaction *c, struct compact_step *s)
 {
-    int rc = batch_iter_expand(it, payload, len, &c->plain, NULL);
-    if (rc == 0 && it->info.size > len) {
-        c->step_bytes += it->info.size - len;
+    struct keymap map = c->map;
+    c->map = s->map;
+    s->map = map;
+    if (c->phase == COMPACT_COPYING) {
+        struct bytes buf = c->op->buf;
+        c->op->buf = s->out;
+        s->out = buf;
     }
-    return rc == WEIR_ENOMEM ? rc : rc == 0;
 }
 
-/* 0: continue; 1: the map is full or complete; negative: out of memory. */
-static int map_batch(struct compaction *c, const uint8_t *payload, uint32_t len)
+static void step_open(struct compaction *c, struct compact_step *s, compact_entry_fn visit)
 {
-    struct batch_iter it;
-    struct batch_record r;
-    int opened = open_batch(c, payload, len, &it);
-    if (opened != 1) {
-        return opened;
+    compact_step_init(s, visit);
+    s->clean = c->clean;
+    s->dirty_from = c->dirty_from;
+    s->next = c->next;
+    s->salt = c->fresh.salt;
+    swap_memory(c, s);
+}
+
+static void step_close(struct partition *p, struct compact_step *s)
+{
+    struct compaction *c = &p->compact;
+    c->clean = s->clean;
+    c->next = s->next;
+    count_bytes(p, s->bytes);
+    swap_memory(c, s);
+    compact_step_close(s);
+}
+
+/* Adds the frames from byte `at` on to the description of the new file. */
+static int note_frames(struct compaction *c, const struct bytes *out, size_t at)
+{
+    int rc = 0;
+    while (rc == 0 && at < out->len) {
+        struct frame f = frame_peek(out->data + at);
+        rc = segment_note(&c->fresh, &f, out->data + at + FRAME_HEADER_SIZE, NULL);
+        at += frame_size(f.len);
     }
-    while (batch_iter_next(&it, &r, NULL) == 1) {
-        if (r.offset.v >= c->clean.upto) {
-            return 1;
-        }
-        if (r.offset.v < c->dirty_from || r.key == NULL) {
-            continue;
-        }
-        int rc = keymap_put(&c->map, r.key, (size_t)r.key_len, r.offset.v);
-        if (rc == WEIR_ETOOBIG) {
-            c->clean.upto = r.offset.v; /* the rest in another round */
-            return 1;
-        }
-        if (rc != 0) {
-            return rc;
-        }
+    return rc;
+}
+
+static bool awaits_repair(const struct partition *p)
+{
+    return p->gaps.n > 0 || p->repairing.on;
+}
+
+static int run_job(struct env_call *call)
+{
+    struct compact_job *job = call->data;
+    return compact_step_run_postponed(&job->step);
+}
+
+static void on_job_done(struct env_call *call, int status)
+{
+    struct compact_job *job = call->data;
+    struct partition *p = job->p;
+    if (p == NULL) {
+        compact_step_close(&job->step);
+        free(job);
+        return;
     }
+    p->compact.job = NULL;
+    int rc = status == 0 ? note_frames(&p->compact, &job->step.out, job->noted) : status;
+    step_close(p, &job->step);
+    job->end(p, p->failed || awaits_repair(p) ? WEIR_EBUSY : rc);
+    free(job);
+}
+
+/* The job takes over the step. WEIR_ENOMEM. */
+static int start_job(struct partition *p, struct compact_step *s, step_end_fn end)
+{
+    struct compact_job *job = malloc(sizeof(*job));
+    if (job == NULL) {
+        return WEIR_ENOMEM;
+    }
+    count_bytes(p, s->bytes); /* now, or all partitions would start a job at once */
+    s->bytes = 0;
+    *job =
+        (struct compact_job){.p = p, .call.data = job, .step = *s, .noted = s->out.len, .end = end};
+    p->compact.job = job;
+    env_call_start(p->env, CALL_KEY, &job->call, run_job, on_job_done);
     return 0;
 }
 
-static void step_map(struct partition *p)
+static int read_entries(struct partition *p, struct compact_step *s, uint64_t last)
 {
-    struct compaction *c = &p->compact;
     struct walk w;
+    uint64_t bytes = 0;
     int rc = 0;
-    walk_init(&w, p, c->next);
-    while (rc == 0 && w.next <= c->last && c->step_bytes < STEP_BYTES) {
+    walk_init(&w, p, s->next);
+    w.disk_only = p->compact.phase != COMPACT_MAPPING;
+    while (rc == 0 && w.next <= last && bytes < COMPACT_STEP_BYTES &&
+           s->records < COMPACT_STEP_RECORDS) {
         struct frame f;
         const uint8_t *payload;
+        size_t noted = s->out.len;
         rc = walk_next(&w, &f, &payload, NULL);
         if (rc != 1) {
             rc = rc == 0 ? WEIR_ECORRUPT : rc;
             break;
         }
-        c->step_bytes += frame_size(f.len);
-        rc = f.type == LOG_ENTRY_BATCH ? map_batch(c, payload, f.len) : 0;
+        bytes += frame_size(f.len);
+        rc = compact_step_take(s, &f, payload);
+        if (rc == 0) {
+            rc = note_frames(&p->compact, &s->out, noted);
+        }
     }
-    c->next = w.next;
     walk_close(&w);
-    count_bytes(p, c->step_bytes);
+    return rc;
+}
+
+/* Visits the next entries, at most up to `last`. Calls `end` now, or after a job. */
+static void run_step(struct partition *p, uint64_t last, compact_entry_fn visit, step_end_fn end)
+{
+    struct compact_step s;
+    step_open(&p->compact, &s, visit);
+    int rc = read_entries(p, &s, last);
+    if (rc == 0 && s.postponed.len > 0) {
+        rc = start_job(p, &s, end);
+        if (rc == 0) {
+            return;
+        }
+    }
+    step_close(p, &s);
+    end(p, rc);
+}
+
+/* --- The map --- */
+
+static void end_map_step(struct partition *p, int rc)
+{
+    struct compaction *c = &p->compact;
     if (rc < 0) {
         restart(p, WAIT_US);
         return;
@@ -249,47 +342,6 @@ static void step_map(struct partition *p)
         c->segment = 0;
     }
     later(p, STEP_US);
-}
-
-/* --- Which records stay --- */
-
-struct choice {
-    const struct compaction *c;
-    int64_t time_ms; /* append time of the batch */
-};
-
-static bool stays(void *data, const struct batch_record *r)
-{
-    const struct choice *choice = data;
-    const struct compaction *c = choice->c;
-    if (r->offset.v >= c->clean.upto || r->key == NULL) {
-        return true;
-    }
-    if (keymap_get(&c->map, r->key, (size_t)r->key_len) > r->offset.v) {
-        return false;
-    }
-    return r->value != NULL || choice->time_ms >= c->clean.tombstones_ms;
-}
-
-/* 1: yes; 0: no; negative: out of memory. */
-static int loses_records(struct compaction *c, const struct frame *f, const uint8_t *payload)
-{
-    if (f->type != LOG_ENTRY_BATCH || f->base_offset.v >= c->clean.upto) {
-        return 0;
-    }
-    struct choice choice = {c, entry_append_ms(payload, f->len)};
-    struct batch_iter it;
-    struct batch_record r;
-    int opened = open_batch(c, payload, f->len, &it);
-    if (opened != 1) {
-        return opened;
-    }
-    while (batch_iter_next(&it, &r, NULL) == 1) {
-        if (!stays(&choice, &r)) {
-            return 1;
-        }
-    }
-    return 0;
 }
 
 /* --- Checking a segment --- */
@@ -311,6 +363,9 @@ void compact_unmark(struct partition *p, struct segment *seg)
 {
     if (seg->clean.upto > 0) {
         set_mark(p, seg, &(struct segment_clean){0});
+    }
+    if (p->compact.job != NULL) {
+        drop_round(p); /* its copies of entries may be out of date */
     }
     if (p->begin.compacted.v > 0 && p->compact.phase == COMPACT_IDLE) {
         later(p, WAIT_US);
@@ -358,6 +413,24 @@ static int begin_copy(struct partition *p, struct segment *seg)
     return rc == 0 ? env_file_truncate(op->file, 0, NULL) : rc;
 }
 
+static void end_check_step(struct partition *p, int rc)
+{
+    struct compaction *c = &p->compact;
+    struct segment *seg = rc >= 0 ? current(p) : NULL;
+    if (seg == NULL || (rc == 1 && begin_copy(p, seg) != 0)) {
+        restart(p, WAIT_US);
+        return;
+    }
+    if (rc == 1) {
+        c->next = seg->first_index.v;
+        c->phase = COMPACT_COPYING;
+    } else if (c->next > seg->s.last_index.v) {
+        set_mark(p, seg, &c->clean);
+        c->segment = 0;
+    }
+    later(p, STEP_US);
+}
+
 /* Reads on until it finds a record to remove. */
 static void step_check(struct partition *p)
 {
@@ -371,74 +444,10 @@ static void step_check(struct partition *p)
         }
         return;
     }
-    struct walk w;
-    int rc = 1;
-    bool found = false;
-    walk_init(&w, p, c->next);
-    w.disk_only = true;
-    while (rc == 1 && !found && w.next <= seg->s.last_index.v && c->step_bytes < STEP_BYTES) {
-        struct frame f;
-        const uint8_t *payload;
-        rc = walk_next(&w, &f, &payload, NULL);
-        if (rc == 1) {
-            c->step_bytes += frame_size(f.len);
-            int loses = loses_records(c, &f, payload);
-            found = loses == 1;
-            rc = loses < 0 ? loses : rc;
-        }
-    }
-    c->next = w.next;
-    walk_close(&w);
-    count_bytes(p, c->step_bytes);
-    if (rc == 1 && found) {
-        c->next = seg->first_index.v;
-        rc = begin_copy(p, seg) == 0;
-        c->phase = COMPACT_COPYING;
-    } else if (rc == 1 && c->next > seg->s.last_index.v) {
-        set_mark(p, seg, &c->clean);
-        c->segment = 0;
-    }
-    if (rc == 1) {
-        later(p, STEP_US);
-    } else {
-        restart(p, WAIT_US);
-    }
+    run_step(p, seg->s.last_index.v, compact_check_entry, end_check_step);
 }
 
 /* --- Rewriting a segment --- */
-
-static int copy_entry(struct partition *p, struct frame *f, const uint8_t *payload,
-                      struct bytes *thinned)
-{
-    struct compaction *c = &p->compact;
-    struct bytes *out = &c->op->buf;
-    int loses = loses_records(c, f, payload);
-    if (loses < 0) {
-        return loses;
-    }
-    if (loses == 1) {
-        struct choice choice = {c, entry_append_ms(payload, f->len)};
-        struct entry_filter filter = {stays, &choice, &c->plain};
-        uint32_t removed;
-        thinned->len = 0;
-        int rc = entry_thin(payload, f->len, &filter, thinned, &removed, NULL);
-        if (rc != 0) {
-            return rc;
-        }
-        payload = thinned->data;
-        f->len = (uint32_t)thinned->len;
-        metric_add(compacted_total, removed);
-    }
-    uint64_t size = frame_size(f->len);
-    uint8_t *at = bytes_reserve(out, size);
-    if (at == NULL) {
-        return WEIR_ENOMEM;
-    }
-    frame_write(at, f, payload);
-    frame_seal(at, frame_seed(c->fresh.salt), LOG_INDEX(f->index.v - 1));
-    out->len += size;
-    return segment_note(&c->fresh, f, payload, NULL);
-}
 
 static void on_written(struct env_io *io, int status)
 {
@@ -486,6 +495,19 @@ static int write_header(struct partition *p)
     return 0;
 }
 
+static void end_copy_step(struct partition *p, int rc)
+{
+    struct compaction *c = &p->compact;
+    const struct segment *seg = rc == 0 ? current(p) : NULL;
+    if (seg == NULL) {
+        restart(p, WAIT_US);
+    } else if (c->op->buf.len >= WRITE_BYTES || c->next > seg->s.last_index.v) {
+        write_buffer(c->op, c->fresh.s.end - c->op->buf.len);
+    } else {
+        later(p, STEP_US);
+    }
+}
+
 static void step_copy(struct partition *p)
 {
     struct compaction *c = &p->compact;
@@ -502,33 +524,7 @@ static void step_copy(struct partition *p)
         }
         return;
     }
-    struct bytes thinned;
-    struct walk w;
-    uint64_t had = c->op->buf.len;
-    int rc = 0;
-    bytes_init(&thinned, BUFFER_MAX);
-    walk_init(&w, p, c->next);
-    w.disk_only = true;
-    while (rc == 0 && w.next <= seg->s.last_index.v && c->step_bytes < STEP_BYTES) {
-        struct frame f;
-        const uint8_t *payload;
-        rc = walk_next(&w, &f, &payload, NULL);
-        c->step_bytes += rc == 1 ? frame_size(f.len) : 0;
-        rc = rc == 1 ? copy_entry(p, &f, payload, &thinned) : rc == 0 ? WEIR_ECORRUPT : rc;
-    }
-    c->next = w.next;
-    walk_close(&w);
-    bytes_close(&thinned);
-    count_bytes(p, c->step_bytes + c->op->buf.len - had);
-    if (rc != 0) {
-        restart(p, WAIT_US);
-        return;
-    }
-    if (c->op->buf.len >= WRITE_BYTES || c->next > seg->s.last_index.v) {
-        write_buffer(c->op, c->fresh.s.end - c->op->buf.len);
-    } else {
-        later(p, STEP_US);
-    }
+    run_step(p, seg->s.last_index.v, compact_copy_entry, end_copy_step);
 }
 
 /* --- Replacing the old file --- */
@@ -607,24 +603,22 @@ static void on_step(struct env_timer *timer)
 {
     struct partition *p = timer->data;
     struct compaction *c = &p->compact;
-    if (p->failed || (c->op != NULL && c->op->busy)) {
+    if (p->failed || c->job != NULL || (c->op != NULL && c->op->busy)) {
         return; /* its callback continues */
     }
-    if (p->gaps.n > 0 || p->repairing.on) {
+    if (awaits_repair(p)) {
         restart(p, WAIT_US);
         return;
     }
     if (!within_limit(p)) {
         return;
     }
-    c->step_bytes = 0;
-    bytes_init(&c->plain, BATCH_PLAIN_MAX);
     switch (c->phase) {
     case COMPACT_IDLE:
         plan(p);
         break;
     case COMPACT_MAPPING:
-        step_map(p);
+        run_step(p, c->last, compact_map_entry, end_map_step);
         break;
     case COMPACT_CHECKING:
         step_check(p);
@@ -636,7 +630,6 @@ static void on_step(struct env_timer *timer)
         step_switch(p);
         break;
     }
-    bytes_close(&c->plain);
 }
 
 void partition_compact(struct partition *p, struct log_offset upto, int64_t tombstones_ms)

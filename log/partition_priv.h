@@ -96,8 +96,7 @@ struct compaction {
     uint64_t next, last;         /* entries: the next to read, the last of this round */
     uint64_t segment, salt;      /* the segment being read */
     struct segment fresh;        /* contents of its new file so far */
-    uint64_t step_bytes;         /* read and decompressed in this step */
-    struct bytes plain;          /* the batch being read, decompressed; only during a step */
+    struct compact_job *job;     /* a step off the loop, which has the map and op's buffer */
     struct compact_op *op;       /* NULL: no new file */
     bool unsynced;               /* a new file was renamed, the folder is not synced yet */
     struct segment_clean stored; /* the limits in the file `begin` */

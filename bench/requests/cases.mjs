@@ -1,5 +1,6 @@
-// The requests. A case gets a new connection, and returns its last reply.
+// The requests. A case gets a new connection and the cluster, and returns its last reply.
 import { int16, int32, string } from '../../tests/e2e/lib/kafka.mjs';
+import { counted } from '../../tests/e2e/lib/metrics.mjs';
 import { range } from '../lib/run.mjs';
 import {
   batch,
@@ -82,6 +83,21 @@ async function assignNonsense(client) {
   const member = joined.subarray(17, 19 + joined.readInt16BE(17));
   const assignment = sized(join(int16(0), times(250_000, WIDE, one(NONE))));
   return client.ask(kafka(14, 0, group, joined.subarray(10, 14), member, one(member, assignment)));
+}
+
+/** Compaction empties the first batch, and takes one record from the second. */
+async function awaitCompaction(client, cluster) {
+  const name = string('topic0');
+  const settings = [
+    join(string('cleanup.policy'), string('compact')),
+    join(string('max.compaction.lag.ms'), string('1000')),
+  ];
+  await client.ask(kafka(33, 0, one(bytes(2), name, list(settings)), bytes(0)));
+  const records = 100_000;
+  const packed = batch(records, 140, true, records - 1);
+  const reply = await client.ask(produce(one(name, times(2, NONE, sized(packed)))));
+  await counted(cluster, 'weir_log_compacted_records_total', records);
+  return reply;
 }
 
 /** `topics`: pairs of a name and the number of partitions. */
@@ -175,6 +191,7 @@ export function casesFor(topics) {
       'Produce.all': send(produce(all(sized(TINY)))),
       'Fetch.all': send(fetch(all(int64(0), int32(MIB)))),
       'ListOffsets.all': send(kafka(2, 1, NULL, all(int64(-1)))),
+      'Produce.compacted': awaitCompaction,
       'AlterConfigs.all': send(
         kafka(33, 0, list(names.map((n) => join(bytes(2), string(n), NONE))), bytes(0)),
       ),

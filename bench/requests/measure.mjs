@@ -33,7 +33,7 @@ async function measure(name, run) {
 /** Returns the size of the reply. */
 async function runCase(open, user, ask) {
   const client = await open(node, user);
-  const reply = await ask(client);
+  const reply = await ask(client, cluster);
   client.close();
   return reply?.length ?? 'closed';
 }

@@ -25,11 +25,12 @@ const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 });
 const crc32c = (data) => ~data.reduce((crc, b) => CRC_TABLE[(crc ^ b) & 255] ^ (crc >>> 8), -1);
 
-/** Its records have the time 1000. */
-export function batch(count, valueSize, isCompressed = false) {
-  const rest = join(bytes(1), varint(2 * valueSize), Buffer.alloc(valueSize + 1));
+/** Its records have the time 1000. They have `keys` different keys, or none. */
+export function batch(count, valueSize, isCompressed = false, keys = 0) {
+  const rest = join(varint(2 * valueSize), Buffer.alloc(valueSize + 1));
   const records = Array.from({ length: count }, (_, i) => {
-    const head = join(bytes(0, 0), varint(2 * i));
+    const key = keys > 0 ? [varint(2 * 4), int32(i % keys)] : bytes(1);
+    const head = join(bytes(0, 0), varint(2 * i), key);
     return join(varint(2 * (head.length + rest.length)), head, rest);
   });
   const body = join(

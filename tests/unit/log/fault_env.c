@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/env_call.h"
 #include "base/env_ops.h"
 #include "fault_disk.h"
 
@@ -20,7 +21,8 @@ struct fault_env {
     struct env base;
     uint64_t now_ns, random, free_bytes;
     struct list inodes, names, durable_names, name_changes;
-    struct list deferred, ios, timers;
+    struct list deferred, ios, timers, calls;
+    bool holds_calls;
     unsigned step, crash_at, fail_at;
     int fail_status;
     bool crashed;
@@ -415,6 +417,12 @@ static int op_unlink(struct env *env, const char *path, struct error *err)
     return rc == 0 ? 0 : failed(err, rc);
 }
 
+static void op_call_start(struct env *env, uint64_t key, struct env_io *io)
+{
+    (void)key;
+    list_push_back(&of(env)->calls, &io->link);
+}
+
 static const struct env_ops fault_ops = {
     .now_ns = op_now_ns,
     .wall_ms = op_wall_ms,
@@ -434,6 +442,7 @@ static const struct env_ops fault_ops = {
     .file_allocate = do_allocate,
     .io_start = op_io_start,
     .file_wait = op_wait,
+    .call_start = op_call_start,
     .dir_make = op_dir_make,
     .dir_sync = op_dir_sync,
     .dir_list = op_dir_list,
@@ -451,7 +460,7 @@ struct env *fault_env_new(uint64_t seed)
     e->random = seed * 0x9e3779b97f4a7c15U + 1;
     e->free_bytes = UINT64_MAX;
     struct list *lists[] = {&e->inodes,   &e->names, &e->durable_names, &e->name_changes,
-                            &e->deferred, &e->ios,   &e->timers};
+                            &e->deferred, &e->ios,   &e->timers,        &e->calls};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         list_init(lists[i]);
     }
@@ -481,10 +490,28 @@ void fault_env_free(struct env *env)
     free(e);
 }
 
+void fault_env_hold_calls(struct env *env, bool holds)
+{
+    of(env)->holds_calls = holds;
+}
+
+bool fault_env_run_call(struct env *env)
+{
+    struct list *it = list_pop(&of(env)->calls);
+    if (it == NULL) {
+        return false;
+    }
+    struct env_io *io = list_entry(it, struct env_io, link);
+    struct env_call *call = io->data;
+    io->cb(io, call->fn(call));
+    return true;
+}
+
 void fault_env_run(struct env *env)
 {
     struct fault_env *e = of(env);
-    while (!list_empty(&e->deferred) || !list_empty(&e->ios)) {
+    while ((!e->holds_calls && fault_env_run_call(env)) || !list_empty(&e->deferred) ||
+           !list_empty(&e->ios)) {
         env_run_deferred(&e->deferred);
         struct list *it = list_pop(&e->ios);
         if (it != NULL) {

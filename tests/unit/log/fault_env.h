@@ -17,6 +17,10 @@ void fault_env_free(struct env *env);
 void fault_env_run(struct env *env);
 /* Advances the clock, firing timers on the way, and runs. */
 void fault_env_advance(struct env *env, uint64_t us);
+/* While they are held, the calls of base/env_call.h wait for fault_env_run_call. */
+void fault_env_hold_calls(struct env *env, bool holds);
+/* False: none waits. */
+bool fault_env_run_call(struct env *env);
 
 unsigned fault_env_open_files(const struct env *env);
 unsigned fault_env_steps(const struct env *env);

@@ -416,6 +416,40 @@ static void compaction__reads_all_codecs_and_expires_tombstones_by_append_time(v
     }
 }
 
+/* Runs a compaction until a step of that phase waits for an I/O thread. */
+static void compact_until_job_of(unsigned phase)
+{
+    fault_env_hold_calls(h.env, true);
+    partition_compact(h.p, partition_active(h.p)->first_offset, 0);
+    for (unsigned i = 0; h.p->compact.job == NULL || h.p->compact.phase != phase; i++) {
+        assert_true(i < 1000);
+        (void)fault_env_run_call(h.env);
+        fault_env_advance(h.env, 20000);
+    }
+    fault_env_hold_calls(h.env, false);
+}
+
+static void compaction__decompresses_off_the_loop_and_can_be_interrupted_there(void **state)
+{
+    (void)state;
+    invent(100);
+    for (unsigned i = 0; i < 100; i++) {
+        append(ENCODER_LZ4, NOW_MS + i, -1);
+    }
+    for (unsigned phase = COMPACT_MAPPING; phase <= COMPACT_COPYING; phase++) {
+        compact_until_job_of(phase);
+        close_partition();
+        open_partition();
+        compact_until_job_of(phase);
+        compact_unmark(h.p, h.p->segments[0]); /* as a repair does */
+        assert_true(fault_env_run_call(h.env));
+        assert_int_equal(h.p->compact.phase, COMPACT_IDLE);
+        (void)check_records();
+    }
+    compact(0);
+    (void)check_records();
+}
+
 static void newest_record__is_not_one_that_compaction_removed(void **state)
 {
     (void)state;
@@ -582,6 +616,7 @@ int main(void)
         TEST(producer_expiry__follows_the_append_time),
         TEST(forgotten_producer__may_resume_but_a_new_one_starts_at_zero),
         TEST(compaction__reads_all_codecs_and_expires_tombstones_by_append_time),
+        TEST(compaction__decompresses_off_the_loop_and_can_be_interrupted_there),
         TEST(newest_record__is_not_one_that_compaction_removed),
         TEST(compaction__may_make_a_segment_larger),
         TEST(fetch__can_begin_behind_a_compacted_run),

@@ -1,0 +1,194 @@
+#include "log/records/compact_step.h"
+
+#include <string.h>
+
+#include "base/metrics.h"
+#include "log/batch.h"
+#include "log/records/entry.h"
+
+METRIC_STATIC(counter, compacted_total, "weir_log_compacted_records_total",
+              "Records that compaction removed.");
+
+#define BUFFER_MAX     (64U << 20)
+#define OFF_LOOP_BYTES (4U << 20) /* the limit of a step there */
+#define CHEAP_KEYS_MAX 32768U     /* a larger map takes milliseconds to grow */
+
+/* --- The map --- */
+
+/* Records without a readable key stay. Only a lack of memory is an error, because it differs
+ * between replicas. 1: `it` is ready; 0: unreadable. */
+static int open_batch(struct compact_step *s, const uint8_t *payload, uint32_t len,
+                      struct batch_iter *it)
+{
+    int rc = batch_iter_expand(it, payload, len, &s->plain, NULL);
+    if (rc == 0 && it->info.size > len) {
+        s->bytes += it->info.size - len;
+    }
+    return rc == WEIR_ENOMEM ? rc : rc == 0;
+}
+
+int compact_map_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    if (f->type != LOG_ENTRY_BATCH) {
+        return 0;
+    }
+    struct batch_iter it;
+    struct batch_record r;
+    int opened = open_batch(s, payload, f->len, &it);
+    if (opened != 1) {
+        return opened;
+    }
+    while (batch_iter_next(&it, &r, NULL) == 1) {
+        if (r.offset.v >= s->clean.upto) {
+            return 1;
+        }
+        if (r.offset.v < s->dirty_from || r.key == NULL) {
+            continue;
+        }
+        int rc = keymap_put(&s->map, r.key, (size_t)r.key_len, r.offset.v);
+        if (rc == WEIR_ETOOBIG) {
+            s->clean.upto = r.offset.v; /* the rest in another round */
+            return 1;
+        }
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+/* --- Which records stay --- */
+
+struct choice {
+    const struct compact_step *s;
+    int64_t time_ms; /* append time of the batch */
+};
+
+static bool stays(void *data, const struct batch_record *r)
+{
+    const struct choice *choice = data;
+    const struct compact_step *s = choice->s;
+    if (r->offset.v >= s->clean.upto || r->key == NULL) {
+        return true;
+    }
+    if (keymap_get(&s->map, r->key, (size_t)r->key_len) > r->offset.v) {
+        return false;
+    }
+    return r->value != NULL || choice->time_ms >= s->clean.tombstones_ms;
+}
+
+int compact_check_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    if (f->type != LOG_ENTRY_BATCH || f->base_offset.v >= s->clean.upto) {
+        return 0;
+    }
+    struct choice choice = {s, entry_append_ms(payload, f->len)};
+    struct batch_iter it;
+    struct batch_record r;
+    int opened = open_batch(s, payload, f->len, &it);
+    if (opened != 1) {
+        return opened;
+    }
+    while (batch_iter_next(&it, &r, NULL) == 1) {
+        if (!stays(&choice, &r)) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
+int compact_copy_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    struct frame copy = *f;
+    int loses = compact_check_entry(s, f, payload);
+    if (loses < 0) {
+        return loses;
+    }
+    if (loses == 1) {
+        struct choice choice = {s, entry_append_ms(payload, f->len)};
+        struct entry_filter filter = {stays, &choice, &s->plain};
+        uint32_t removed;
+        s->thinned.len = 0;
+        int rc = entry_thin(payload, f->len, &filter, &s->thinned, &removed, NULL);
+        if (rc != 0) {
+            return rc;
+        }
+        payload = s->thinned.data;
+        copy.len = (uint32_t)s->thinned.len;
+        metric_add(compacted_total, removed);
+    }
+    uint64_t size = frame_size(copy.len);
+    uint8_t *at = bytes_reserve(&s->out, size);
+    if (at == NULL) {
+        return WEIR_ENOMEM;
+    }
+    frame_write(at, &copy, payload);
+    frame_seal(at, frame_seed(s->salt), LOG_INDEX(copy.index.v - 1));
+    s->out.len += size;
+    s->bytes += size;
+    return 0;
+}
+
+/* --- Steps --- */
+
+void compact_step_init(struct compact_step *s, compact_entry_fn visit)
+{
+    *s = (struct compact_step){.visit = visit};
+    bytes_init(&s->postponed, BUFFER_MAX);
+    bytes_init(&s->plain, BATCH_PLAIN_MAX);
+    bytes_init(&s->thinned, BUFFER_MAX);
+}
+
+static void free_scratch(struct compact_step *s)
+{
+    bytes_close(&s->postponed);
+    bytes_close(&s->plain);
+    bytes_close(&s->thinned);
+}
+
+void compact_step_close(struct compact_step *s)
+{
+    free_scratch(s);
+    keymap_close(&s->map);
+    bytes_close(&s->out);
+}
+
+static int visit_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    s->next = f->index.v + 1;
+    return s->visit(s, f, payload);
+}
+
+static bool is_costly(const struct compact_step *s, const struct batch_info *info)
+{
+    return batch_codec_of(info) != BATCH_CODEC_NONE || info->size > COMPACT_STEP_BYTES ||
+           info->record_count > COMPACT_STEP_RECORDS || s->map.n > CHEAP_KEYS_MAX;
+}
+
+int compact_step_take(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    struct batch_info info;
+    bool is_batch = f->type == LOG_ENTRY_BATCH && batch_parse(payload, f->len, &info, NULL) == 0;
+    s->bytes += frame_size(f->len);
+    if (s->postponed.len > 0 || (is_batch && is_costly(s, &info))) {
+        bytes_put(&s->postponed, f, sizeof(*f));
+        bytes_put(&s->postponed, payload, f->len);
+        return bytes_error(&s->postponed);
+    }
+    s->records += is_batch ? info.record_count : 0;
+    return visit_entry(s, f, payload);
+}
+
+int compact_step_run_postponed(struct compact_step *s)
+{
+    uint64_t bytes_max = s->bytes + OFF_LOOP_BYTES;
+    int rc = 0;
+    for (size_t at = 0; rc == 0 && at < s->postponed.len && s->bytes < bytes_max;) {
+        struct frame f;
+        memcpy(&f, s->postponed.data + at, sizeof(f));
+        rc = visit_entry(s, &f, s->postponed.data + at + sizeof(f));
+        at += sizeof(f) + f.len;
+    }
+    free_scratch(s);
+    return rc;
+}
