@@ -86,6 +86,10 @@ void log_time_tick(struct group *g)
               partition_start_offset(g->partition).v, now_ns);
     every_ns = every_ns < SAVE_NS_MIN ? SAVE_NS_MIN : every_ns;
     every_ns = every_ns > SAVE_NS_MAX ? SAVE_NS_MAX : every_ns;
+    /* Otherwise one write to all partitions would make all save in the same tick. */
+    if (g->ages_saved_ns == 0 && g->ages.n > 0 && transport_has_many_groups(g->transport)) {
+        g->ages_saved_ns = now_ns - env_random_u64(g->env) % every_ns;
+    }
     if (g->ages.n > 0 && now_ns - g->ages_saved_ns >= every_ns) {
         save(g, now_ns);
     }

@@ -11,7 +11,8 @@
 #include "base/logging.h"
 #include "consensus/transport_impl.h"
 
-#define TICK_US_MIN 1000
+#define TICK_US_MIN   1000
+#define TICK_SLICE_NS 1000000
 /* Votes, heartbeats and results may exceed a queue full of entries by this much. */
 #define SMALL_BYTES       4096
 #define SMALL_EXTRA_BYTES (1u << 20)
@@ -377,21 +378,49 @@ bool transport_tick_is_beat(const struct transport *t)
     return t->beat;
 }
 
-static void tick_groups(struct transport *t, uint64_t now_ns)
+bool transport_has_many_groups(const struct transport *t)
 {
-    bool one_sleeping = t->beat;
-    for (unsigned i = 0; i < t->n_groups; i++) {
+    return t->n_groups > TRANSPORT_FEW_GROUPS;
+}
+
+static void continue_round(struct env_defer *defer);
+
+static void tick_groups(struct transport *t, bool in_slices)
+{
+    struct tick_round *round = &t->round;
+    uint64_t end_ns = in_slices ? env_now_ns(t->env) + TICK_SLICE_NS : 0;
+    for (unsigned i = group_position(t, round->next_id); i < t->n_groups; i++) {
         struct transport_group *group = &t->groups[i];
         if (group->sleeping) {
-            if (!t->ticks_sleeping && !one_sleeping && !(t->beat && now_ns >= group->due_ns)) {
+            bool is_due = t->beat && round->began_ns >= group->due_ns;
+            if (!t->ticks_sleeping && !round->one_sleeping && !is_due) {
                 continue;
             }
-            one_sleeping = false;
-            group->due_ns = now_ns + TRANSPORT_SLEEP_TICK_NS;
+            round->one_sleeping = false;
+            group->due_ns = round->began_ns + TRANSPORT_SLEEP_TICK_NS;
         }
         group->handler.tick(group->handler.data);
+        if (in_slices && i + 1 < t->n_groups && env_now_ns(t->env) >= end_ns) {
+            round->next_id = t->groups[i + 1].id;
+            env_defer(t->env, &round->rest, continue_round);
+            return;
+        }
     }
     t->ticks_sleeping = false;
+}
+
+static void continue_round(struct env_defer *defer)
+{
+    tick_groups(defer->data, true);
+}
+
+/* Late heartbeats would cause elections, and so more work. Slices delay them by one tick at most. */
+static void finish_round(struct transport *t)
+{
+    if (t->round.rest.scheduled) {
+        env_defer_cancel(&t->round.rest);
+        tick_groups(t, false);
+    }
 }
 
 static void tick(struct env_timer *timer)
@@ -410,6 +439,7 @@ static void tick(struct env_timer *timer)
     }
     t->tick_due_ns = now_ns + t->tick_us * 1000;
     env_timer_start(&t->timer, t->tick_us, tick);
+    finish_round(t);
     t->beat = now_ns - t->beat_ns >= 2 * t->tick_us * 1000;
     t->beat_ns = t->beat ? now_ns : t->beat_ns;
     for (unsigned i = 0; i < t->n_peers; i++) {
@@ -424,7 +454,8 @@ static void tick(struct env_timer *timer)
     {
         link_tick(list_entry(el, struct peer_link, link));
     }
-    tick_groups(t, now_ns);
+    t->round = (struct tick_round){.began_ns = now_ns, .one_sleeping = t->beat, .rest.data = t};
+    tick_groups(t, transport_has_many_groups(t));
 }
 
 /* --- Opening and closing --- */
@@ -718,6 +749,7 @@ void transport_close(struct transport *t, void (*cb)(void *data), void *data)
     t->close_cb = cb;
     t->close_data = data;
     env_timer_stop(&t->timer);
+    env_defer_cancel(&t->round.rest);
     env_listener_close(t->listener);
     close_links(t);
     transport_link_freed(t);

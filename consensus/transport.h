@@ -113,6 +113,9 @@ int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
 /* True in every second tick, and in late ones. Groups send their heartbeats then, so that one write
  * to a peer carries all of them. */
 bool transport_tick_is_beat(const struct transport *transport);
+/* More groups than that get their ticks in slices, and spread their costly upkeep over time. */
+#define TRANSPORT_FEW_GROUPS 256
+bool transport_has_many_groups(const struct transport *t);
 
 /* Sleeping groups (consensus/sleep.c) get a tick about once a second. In every beat, one of them
  * gets a tick. */

@@ -110,6 +110,14 @@ struct transport_group {
     struct transport_handler handler;
 };
 
+/* One tick of all groups. */
+struct tick_round {
+    uint64_t began_ns;
+    uint32_t next_id;  /* groups may come and go between two slices */
+    bool one_sleeping; /* the next sleeping group gets the tick */
+    struct env_defer rest;
+};
+
 struct transport {
     struct env *env;
     struct env *sockets;
@@ -138,6 +146,7 @@ struct transport {
     uint64_t tick_us, tick_due_ns;
     uint64_t clock_ns, clock_at_ns; /* transport_clock_ns as of a tick at this time */
     uint64_t beat_ns;               /* time of the last tick that was a beat */
+    struct tick_round round;
     bool tick_delayed, beat;
     bool ticks_sleeping; /* in this tick, all of them */
     bool duplicate;      /* transport_is_duplicate */

@@ -42,6 +42,12 @@ void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleepin
     (void)sleeping;
 }
 
+bool transport_has_many_groups(const struct transport *t)
+{
+    (void)t;
+    return false;
+}
+
 void transport_tick_sleeping(struct transport *t)
 {
     (void)t;
