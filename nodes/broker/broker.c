@@ -15,13 +15,12 @@
 #define PEER_QUEUE_BYTES (64u << 20)
 #define TAIL_BYTES       (2u << 20)
 #define INDEX_BYTES      (64u << 10)
-#define METRICS_SWEEPS   10 /* sweeps between two updates of the gauges */
 #define REOPEN_NS        5000000000u
 /* Opening and closing wait for the disk. A turn of the loop does so much of it. */
-#define SETTLE_REPLICAS 8
-#define SETTLE_NS       20000000u
-#define SETTLE_PAUSE_US 1000u
-#define LEADERLESS_NS   3000000000u /* longer than an election */
+#define SETTLE_REPLICAS            8
+#define SETTLE_REPLICAS_AMONG_MANY 3 /* the others' upkeep takes a part of the turn */
+#define SETTLE_NS                  20000000u
+#define SETTLE_PAUSE_US            1000u
 
 /* --- Replicas --- */
 
@@ -292,8 +291,10 @@ static void settle_now(struct replica *r)
 static void on_settle(struct env_timer *timer)
 {
     struct broker *b = timer->data;
-    uint64_t end_ns = env_now_ns(b->env) + SETTLE_NS;
-    for (unsigned n = 0; n < SETTLE_REPLICAS && env_now_ns(b->env) < end_ns; n++) {
+    bool has_many = b->n_replicas > TRANSPORT_FEW_GROUPS || transport_has_many_groups(b->transport);
+    uint64_t end_ns = env_now_ns(b->env) + (has_many ? TURN_SLICE_NS : SETTLE_NS);
+    unsigned n_max = has_many ? SETTLE_REPLICAS_AMONG_MANY : SETTLE_REPLICAS;
+    for (unsigned n = 0; n < n_max && env_now_ns(b->env) < end_ns; n++) {
         struct list *el = list_pop(&b->unsettled);
         if (el == NULL) {
             return;
@@ -305,7 +306,7 @@ static void on_settle(struct env_timer *timer)
             settle_now(r);
         }
     }
-    env_timer_start(&b->settle, SETTLE_PAUSE_US, on_settle);
+    env_timer_start(&b->settle, has_many ? 0 : SETTLE_PAUSE_US, on_settle);
 }
 
 static void settle_later(struct replica *r)
@@ -350,8 +351,7 @@ static bool is_shortage(int code)
     return code == WEIR_ENOMEM || descriptors_ran_out(code);
 }
 
-/* Opens the replica again when a shortage is over. This reads what is really on disk. */
-static void replica_try_again(struct replica *r, uint64_t now_ns)
+void replica_try_again(struct replica *r, uint64_t now_ns)
 {
     struct broker *b = r->broker;
     uint64_t free_bytes = 0;
@@ -381,88 +381,12 @@ int broker_check(struct env *env, const struct config *config, struct error *err
     return rv == 0 ? topics_check(config, err) : rv;
 }
 
-/* --- The sweep --- */
-
-/* Once a second. */
-static void update_replicas(struct broker *b)
-{
-    int64_t leading = 0, damaged = 0;
-    for (uint32_t i = 0; i < b->n_replicas; i++) {
-        struct replica *r = b->replicas[i];
-        char text[ERROR_TEXT_MAX];
-        uint64_t lag = 0;
-        replica_try_again(r, env_now_ns(b->env));
-        activity_check(r);
-        if (r->group == NULL) {
-            continue;
-        }
-        const struct partition *p = group_partition(r->group);
-        uint64_t last = partition_last_index(p).v;
-        const struct cluster_ids *ids = &r->placement->replicas;
-        for (uint32_t k = 0; k < ids->n && group_is_leader(r->group); k++) {
-            uint32_t id = ids->at[k];
-            uint64_t match = id == b->self->id ? last : group_match_index(r->group, id).v;
-            lag = last > match && last - match > lag ? last - match : lag;
-        }
-        leading += group_is_leader(r->group);
-        damaged += group_damage(r->group, text, sizeof(text));
-        metric_set(r->lag, (int64_t)lag);
-        metric_set(r->high_watermark, partition_high_watermark(p).v);
-    }
-    metric_set(b->metrics.damaged, damaged);
-    metric_set(b->metrics.leading, leading);
-    metric_set(b->metrics.inflight_bytes, (int64_t)b->inflight_bytes);
-}
-
-/* Every member with the log has a replica of `meta`, so its leader shows that this node belongs to
- * a working majority. */
-static void update_membership(struct broker *b, uint64_t now_ns)
-{
-    const struct replica *meta = b->cluster_view.meta;
-    if (meta == NULL || replica_leader(meta) != 0) {
-        b->led_ns = now_ns;
-    }
-    metric_set(b->metrics.no_controller, b->led_ns == 0 || now_ns - b->led_ns > LEADERLESS_NS);
-    metric_set(b->metrics.duplicate, transport_is_duplicate(b->transport));
-    transport_set_former(b->transport, b->cluster_view.cluster.former_id);
-    metric_set(b->metrics.replaced, transport_is_replaced(b->transport));
-    metric_set(b->metrics.displaced, b->own_line.displaced && !b->own_line.pending);
-}
-
-static void on_sweep(struct env_timer *timer)
-{
-    struct broker *b = timer->data;
-    uint64_t now = env_now_ns(b->env);
-    LIST_FOREACH_SAFE(it, nx, &b->conns)
-    {
-        broker_conn_sweep(list_entry(it, struct conn, link), now);
-    }
-    kafka_server_sweep(b->kafka, now);
-    coordinator_sweep(b->coordinator, now);
-    if (b->sweeps++ % METRICS_SWEEPS == 0) {
-        update_replicas(b);
-        topic_limits_apply(b);
-    }
-    update_membership(b, now);
-    cluster_view_tick(&b->cluster_view, now);
-    activity_tick(b, now);
-    folders_tick(b);
-    clocks_tick(b, now);
-    space_tick(b, now);
-    reconcile_tick(b, now);
-    report_tick(b, now);
-    controller_tick(&b->controller, now);
-    topics_events_tick(b, now);
-    meta_requests_tick(b, now);
-    leaders_tick(b, now);
-    env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);
-}
-
 /* --- Closing --- */
 
 static void broker_free(struct broker *b)
 {
     turns_close(&b->own_turns);
+    turns_close(&b->upkeep_turns);
     turns_close(&b->user_turns);
     kafka_server_free(b->kafka);
     coordinator_free(b->coordinator);
@@ -491,6 +415,8 @@ static void on_nothing_open(struct env_defer *defer)
 static void close_transport(struct broker *b)
 {
     env_timer_close(&b->sweep);
+    turn_cancel(&b->sweep_turn);
+    turn_cancel(&b->fold_turn);
     env_timer_close(&b->settle);
     env_defer_cancel(&b->notify_leaders);
     env_defer_cancel(&b->send_metadata);
@@ -733,8 +659,7 @@ static int start(struct broker *b, struct env *kafka_tls, struct error *err)
     if (b->scrub == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for scrubbing");
     }
-    update_membership(b, env_now_ns(b->env));
-    env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);
+    broker_sweep_start(b);
     broker_attach(b);
     log_info("broker_started", "node=%s id=%u shard=%u listen=%s replicas=%u", b->self->name,
              b->self->id, b->shard, ADDRESS_TEXT(b->config->listen.broker.host, port),
@@ -776,6 +701,10 @@ int broker_open(struct env *env, struct env *sockets, const struct config *confi
     turns_init(&b->own_turns, env);
     turns_init(&b->user_turns, env);
     turn_share_init(&b->own_share, &b->own_turns);
+    turns_init(&b->upkeep_turns, env);
+    turn_share_init(&b->upkeep_share, &b->upkeep_turns);
+    turn_init(&b->sweep_turn);
+    turn_init(&b->fold_turn);
     list_init(&b->conns);
     list_init(&b->unsettled);
     list_init(&b->topic_requests);

@@ -1,6 +1,7 @@
 /* The broker's internals; all of it runs on its loop.
  *
- *   broker.c              replicas, opening and closing, the periodic sweep
+ *   broker.c              replicas, opening and closing
+ *   sweep.c               periodic work
  *   conn.c                connections: handshake, frames in, replies out, back-pressure
  *   turns.c               the clients' shares of the loop's time
  *   requests.c            the table of requests; status
@@ -157,6 +158,15 @@ struct broker {
     uint64_t started_ns;
     uint64_t sweeps;
     struct env_timer sweep;
+    /* The rest of a sweep, or of a fold of `meta`, with many partitions. */
+    struct turns upkeep_turns;
+    struct turn_share upkeep_share;
+    struct turn sweep_turn, fold_turn;
+    struct replica_census {
+        uint32_t next; /* index of a replica */
+        int64_t leading, damaged;
+    } census;
+    unsigned n_feeding; /* replicas */
     struct env_defer notify_leaders, send_metadata;
     unsigned pushed_topics;  /* the number of configured ones in the last pushed metadata */
     uint64_t pushed_created; /* value of created.changes at that time */
@@ -171,6 +181,7 @@ struct broker {
     uint64_t reported_ns;
     uint32_t reports, reported_to;
     bool reporting;
+    struct report_progress report;
     struct broker_sizes sizes;
     bool stopping;
     unsigned parts_open; /* while stopping: connections and groups */
@@ -258,6 +269,8 @@ uint64_t replica_term(const struct replica *r);
 void replica_settle(struct replica *r);
 /* Its topic is deleted: it serves nothing from now on, and closes in its turn. */
 void replica_close_deleted(struct replica *r);
+/* Opens it again when a shortage is over. This reads what is really on disk. */
+void replica_try_again(struct replica *r, uint64_t now_ns);
 /* The settings of its topic have changed. */
 void replica_set_limits(struct replica *r);
 /* Wanted here, but could not take over from its leader now. */
@@ -266,6 +279,9 @@ void replica_dir(const struct replica *r, char *ret_dir, size_t size);
 /* Why it can't serve requests now. */
 const char *replica_trouble(const struct replica *r);
 void broker_part_closed(void *data); /* one part less to wait for while stopping */
+
+/* sweep.c */
+void broker_sweep_start(struct broker *b);
 
 /* shard_mail.c. No effect with a single shard. */
 void broker_attach(struct broker *b);

@@ -293,16 +293,6 @@ uint32_t reconcile_heir_with_space(const struct replica *r)
                                 r->broker);
 }
 
-static unsigned catching_up(const struct broker *b)
-{
-    unsigned count = 0;
-    LIST_FOREACH(it, &b->activity.replicas)
-    {
-        count += list_entry(it, struct replica, active_link)->feeding;
-    }
-    return count;
-}
-
 /* True when a learner of the group is catching up. */
 static bool feeds(const struct group_member *members, unsigned n, uint64_t last)
 {
@@ -320,6 +310,7 @@ static void check_one(struct replica *r, uint64_t now_ns)
     struct group_member members[MEMBERS_MAX];
     struct reconcile_want want;
     struct broker *b = r->broker;
+    b->n_feeding -= r->feeding;
     r->feeding = false;
     if (r->group == NULL || r->failed[0] != '\0' || !group_is_leader(r->group)) {
         r->moving_ns = 0;
@@ -329,6 +320,7 @@ static void check_one(struct replica *r, uint64_t now_ns)
     unsigned n = group_members(r->group, members, MEMBERS_MAX);
     uint64_t last = partition_last_index(group_partition(r->group)).v;
     r->feeding = feeds(members, n, last);
+    b->n_feeding += r->feeding;
     if (r->changing || r->transferring || now_ns < r->step_ns) {
         replica_stir(r);
         return;
@@ -344,7 +336,7 @@ static void check_one(struct replica *r, uint64_t now_ns)
         transfer(r, heir);
     } else if (s.kind != RECONCILE_NOTHING &&
                (s.kind != RECONCILE_CHANGE || s.role != GROUP_LEARNER ||
-                r == b->cluster_view.meta || catching_up(b) < CATCHING_UP_MAX)) {
+                r == b->cluster_view.meta || b->n_feeding < CATCHING_UP_MAX)) {
         take_step(r, &s);
     }
 }

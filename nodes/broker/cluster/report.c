@@ -1,6 +1,7 @@
 #include "nodes/broker/cluster/report.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
 #include "proto/meta.pb-c.h"
@@ -104,13 +105,35 @@ static bool fill_news(struct part_memory *m, struct replica *r)
     return leads || resigned;
 }
 
+/* The controller takes the totals from every message. So they improve only with the last slice. */
+static void fill_totals(struct broker *b, bool is_last, Weir__Report *m)
+{
+    struct report_totals *sum = &b->report.so_far, *previous = &b->report.previous;
+    LIST_FOREACH(it, &b->activity.replicas)
+    {
+        const struct replica *r = list_entry(it, struct replica, active_link);
+        sum->n_replicas += r->group != NULL && r->topic->line != NULL;
+        sum->n_behind += replica_is_behind(r);
+        sum->disk_bad = sum->disk_bad || r->failed_code == WEIR_EIO ||
+                        (r->group != NULL && group_disk_stalls(r->group));
+    }
+    if (is_last) {
+        *previous = *sum;
+    }
+    m->n_replicas = MAX(sum->n_replicas, previous->n_replicas);
+    m->n_behind = MAX(sum->n_behind, previous->n_behind);
+    m->disk_bad = sum->disk_bad || previous->disk_bad;
+}
+
+/* Of the current slice of the active replicas. */
 static void report(struct broker *b, uint32_t to, struct part_memory *memory,
                    Weir__ReportPartition **list)
 {
     Weir__Report m = WEIR__REPORT__INIT;
     struct own_line_texts texts;
+    bool is_last = list_empty(&b->activity.unvisited);
     own_line_report(b, &m, &texts);
-    m.sequence = ++b->reports;
+    m.sequence = b->reports;
     m.disk_full = b->space.full;
     m.knows_private = true;
     m.knows_snapshots = true;
@@ -119,14 +142,7 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     m.partitions = list;
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &m.disk_free_bytes, NULL);
     m.level = CLUSTER_LEVEL;
-    LIST_FOREACH(it, &b->activity.replicas)
-    {
-        const struct replica *r = list_entry(it, struct replica, active_link);
-        m.n_replicas += r->group != NULL && r->topic->line != NULL;
-        m.n_behind += replica_is_behind(r);
-        m.disk_bad = m.disk_bad || r->failed_code == WEIR_EIO ||
-                     (r->group != NULL && group_disk_stalls(r->group));
-    }
+    fill_totals(b, is_last, &m);
     LIST_FOREACH(it, &b->activity.replicas)
     {
         if (!fill_news(&memory[m.n_partitions], list_entry(it, struct replica, active_link))) {
@@ -138,7 +154,7 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
             m.n_partitions = 0;
         }
     }
-    m.last = true;
+    m.last = is_last;
     deliver(b, to, &m);
 }
 
@@ -161,13 +177,21 @@ void report_tick(struct broker *b, uint64_t now_ns)
         b->reported_to = to;
         activity_stir_all(b); /* a new controller knows nothing */
     }
-    if (to == 0 || now_ns < b->reported_ns + REPORT_NS) {
+    bool is_first = b->activity.slice == 0;
+    bool is_due = is_first ? now_ns >= b->reported_ns + REPORT_NS : to == b->report.to;
+    b->report.to = 0;
+    if (to == 0 || !is_due) {
         return;
     }
     struct part_memory *memory = calloc(REPORT_PARTITIONS, sizeof(*memory));
     Weir__ReportPartition **list = calloc(REPORT_PARTITIONS, sizeof(Weir__ReportPartition *));
     if (memory != NULL && list != NULL) {
-        b->reported_ns = now_ns;
+        if (is_first) {
+            b->reported_ns = now_ns;
+            b->reports++;
+            b->report.so_far = (struct report_totals){0};
+        }
+        b->report.to = to;
         report(b, to, memory, list);
     }
     free(memory);
@@ -285,6 +309,7 @@ int report_open(struct broker *b, struct error *err)
         .data = b, .receive = on_receive, .link = on_link, .tick = on_tick};
     int rv = transport_attach(b->transport, REPORT_GROUP_ID, REPORT_TICK_MS, &handler, err);
     b->reporting = rv == 0;
+    b->report.previous.n_behind = 1; /* until a whole report shows otherwise */
     return rv;
 }
 

@@ -8,12 +8,22 @@
 #ifndef NODES_BROKER_CLUSTER_REPORT_H
 #define NODES_BROKER_CLUSTER_REPORT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"
 #include "proto/meta.pb-c.h"
 
 struct broker;
+
+/* A report covers one pass over the active replicas (topics/activity.h). */
+struct report_progress {
+    uint32_t to; /* 0: this pass does not report, or has left out a slice */
+    struct report_totals {
+        uint32_t n_replicas, n_behind;
+        bool disk_bad;
+    } so_far, previous;
+};
 
 #define REPORT_GROUP_ID UINT32_MAX /* no partition has this id: topics.c checks */
 

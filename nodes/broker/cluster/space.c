@@ -147,7 +147,7 @@ static uint64_t state_of(const struct broker *b)
     return state;
 }
 
-static void notify_groups(struct broker *b)
+void space_notify_groups(struct broker *b)
 {
     struct group_member members[CONFIG_NODES_MAX];
     bool maybe_scarce = any_below(b);
@@ -176,7 +176,7 @@ static void notify_groups(struct broker *b)
 void space_tick(struct broker *b, uint64_t now_ns)
 {
     space_check(b);
-    notify_groups(b);
+    space_notify_groups(b);
     if (now_ns >= b->space.reported_ns + REPORT_NS) {
         b->space.reported_ns = now_ns;
         report_space(b);

@@ -45,6 +45,8 @@ bool space_reserve_is_for(const char *topic);
 void space_check(struct broker *b);
 /* Ten times a second: checks the disk, and informs the peers and the groups. */
 void space_tick(struct broker *b, uint64_t now_ns);
+/* The part of that which visits the active replicas. */
+void space_notify_groups(struct broker *b);
 /* Accepts a peer's report. */
 void space_take(struct broker *b, uint32_t peer_id, const Weir__Room *m);
 /* It has recently reported that it has space. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "config/shard.h"
@@ -11,11 +12,13 @@
 #include "nodes/broker/cluster/placement.h"
 #include "nodes/homes/table.h"
 
-#define FOLD_BYTES    (1u << 20) /* in one turn of the loop */
-#define FORGET_NS     3000000000u
-#define SAVE_HOMES_NS 2000000000u /* between two writes of the file for homes alone */
-#define FILE_NAME_MAX 64
-#define DELETE_FILES  4 /* at once */
+#define FOLD_BYTES      (1u << 20) /* in one turn of the loop */
+#define FOLD_TOPICS     256u       /* their records in one turn */
+#define FOLD_PARTITIONS 512u       /* new ones, after which a turn ends */
+#define FORGET_NS       3000000000u
+#define SAVE_HOMES_NS   2000000000u /* between two writes of the file for homes alone */
+#define FILE_NAME_MAX   64
+#define DELETE_FILES    4 /* at once */
 
 /* --- Between shards --- */
 
@@ -515,9 +518,12 @@ bool cluster_view_current(const struct cluster_view *m)
            m->done_changes == m->cluster.changes && !m->broker->topics.incomplete;
 }
 
+/* 1: it has stopped after many topics, maybe within the batch. */
 static int fold_batch(struct cluster_view *m, struct cluster *c, const uint8_t *data, size_t n,
                       size_t *ret_size, struct error *err)
 {
+    uint64_t changes_max = c->created.changes + FOLD_TOPICS;
+    uint32_t partitions_max = c->created.n_partitions + FOLD_PARTITIONS;
     struct batch_iter it;
     struct batch_record record;
     int rv = batch_iter_init(&it, data, n, err);
@@ -531,6 +537,9 @@ static int fold_batch(struct cluster_view *m, struct cluster *c, const uint8_t *
         }
         if (rejected && c != m->reread) {
             log_warn("meta_record_void", "offset=%lld", (long long)record.offset.v);
+        }
+        if (c->created.changes >= changes_max || c->created.n_partitions >= partitions_max) {
+            return 1;
         }
     }
     *ret_size = it.info.size;
@@ -577,9 +586,12 @@ static int reread_merge(struct cluster_view *m, struct error *err)
     return 0;
 }
 
-static void on_fold(struct env_defer *defer)
+static void continue_fold(struct turn *turn);
+
+static void fold(struct cluster_view *m)
 {
-    struct cluster_view *m = defer->data;
+    uint64_t topic_changes = m->cluster.created.changes;
+    uint32_t n_replicas = m->broker->n_replicas;
     struct error err = {0};
     if (m->meta == NULL || m->meta->group == NULL || m->broker->stopping) {
         return;
@@ -600,8 +612,14 @@ static void on_fold(struct env_defer *defer)
                   err.text);
         return; /* the next commit retries */
     }
+    /* With many partitions, folding and acting take a slice each. */
+    if (m->cluster.created.changes != topic_changes &&
+        MAX(n_replicas, m->broker->n_replicas) > FOLD_PARTITIONS) {
+        turn_wait(&m->broker->upkeep_share, &m->broker->fold_turn, continue_fold);
+        return;
+    }
     if (rv == 1) {
-        env_defer(m->broker->env, &m->fold, on_fold);
+        cluster_view_news(m);
         return;
     }
     /* New metadata tells front nodes of the division: until then they report rarely. */
@@ -610,6 +628,16 @@ static void on_fold(struct env_defer *defer)
         act(m);
     }
     meta_queue_wake(m->broker);
+}
+
+static void continue_fold(struct turn *turn)
+{
+    fold(&container_of(turn, struct broker, fold_turn)->cluster_view);
+}
+
+static void on_fold(struct env_defer *defer)
+{
+    fold(defer->data);
 }
 
 void cluster_view_news(struct cluster_view *m)

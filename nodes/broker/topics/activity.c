@@ -4,7 +4,15 @@
 
 #define STIRRED_NS  4000000000ULL /* a new controller takes reports by then */
 #define VISITED_NS  700000000ULL  /* longer than from one report to the next */
+#define PASS_NS_MAX 500000000ULL  /* then it ends at once: a node without reports counts as dead */
 #define ROUND_TICKS (ACTIVITY_ROUND_NS / (BROKER_SWEEP_US * 1000ULL))
+
+void activity_init(struct activity *a)
+{
+    list_init(&a->replicas);
+    list_init(&a->visited);
+    list_init(&a->unvisited);
+}
 
 static void activate(struct replica *r, uint64_t for_ns)
 {
@@ -16,7 +24,7 @@ static void activate(struct replica *r, uint64_t for_ns)
         r->active_until_ns = a->now_ns + for_ns;
     }
     if (list_empty(&r->active_link)) {
-        list_push_back(&a->replicas, &r->active_link);
+        list_push_back(a->slice > 0 ? &a->visited : &a->replicas, &r->active_link);
     }
 }
 
@@ -67,10 +75,17 @@ static void continue_round(struct broker *b)
     }
 }
 
-void activity_tick(struct broker *b, uint64_t now_ns)
+static void take_slice(struct activity *a)
+{
+    for (unsigned n = 0; n < ACTIVITY_SLICE_REPLICAS && !list_empty(&a->unvisited); n++) {
+        list_push_back(&a->replicas, list_pop(&a->unvisited));
+    }
+}
+
+static void start_pass(struct broker *b, uint64_t now_ns)
 {
     struct activity *a = &b->activity;
-    /* By the time of the last tick: after a stalled loop, the work has not seen them yet. */
+    /* By the time of the last pass: after a stalled loop, the work has not seen them yet. */
     LIST_FOREACH_SAFE(it, nx, &a->replicas)
     {
         const struct replica *r = list_entry(it, struct replica, active_link);
@@ -84,4 +99,32 @@ void activity_tick(struct broker *b, uint64_t now_ns)
     }
     a->stirs_all = false;
     continue_round(b);
+    list_move_all(&a->unvisited, &a->replicas);
+    take_slice(a);
+}
+
+void activity_tick(struct broker *b, uint64_t now_ns)
+{
+    struct activity *a = &b->activity;
+    if (a->slice == 0) {
+        start_pass(b, now_ns);
+        return;
+    }
+    continue_round(b);
+    if (now_ns >= a->now_ns + PASS_NS_MAX) {
+        list_move_all(&a->replicas, &a->unvisited);
+    }
+}
+
+bool activity_next_slice(struct activity *a)
+{
+    list_move_all(&a->visited, &a->replicas);
+    if (list_empty(&a->unvisited)) {
+        list_move_all(&a->replicas, &a->visited);
+        a->slice = 0;
+        return false;
+    }
+    take_slice(a);
+    a->slice++;
+    return true;
 }

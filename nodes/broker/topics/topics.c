@@ -292,6 +292,7 @@ static void unlink_deleted(struct topics *topics, uint32_t slot, struct list *de
     for (uint32_t i = 0; i < t->partitions; i++) {
         struct replica *r = t->replicas[i];
         r->gone = true;
+        r->broker->n_feeding -= r->feeding;
         r->wanted = false;
         r->placement = &nowhere;
         list_remove(&r->news_link);
@@ -493,7 +494,7 @@ static bool add_line(struct broker *b, const struct config_topic *line)
 
 int topics_open(struct broker *b, struct error *err)
 {
-    list_init(&b->activity.replicas);
+    activity_init(&b->activity);
     list_init(&b->news);
     int rv = topics_check(b->config, err);
     if (rv != 0) {
