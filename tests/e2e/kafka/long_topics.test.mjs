@@ -34,6 +34,8 @@ test('one request creates a thousand topics, and each takes a record', async () 
     admin.createTopics({ topics, waitForLeaders: false, timeout: 100_000 }),
   );
   await healthyPartitions(cluster, LIMIT_MS);
+  // KafkaJS repeats some records of a sendBatch, and omits others, if a leader moves meanwhile.
+  await succeeds('cluster', 'balance', '--wait');
   const producer = kafkajs(cluster, { requestTimeout: 120_000 }).producer({ idempotent: true });
   await producer.connect();
   const topicMessages = TOPICS.map((topic) => ({ topic, messages: [{ value: topic }] }));
