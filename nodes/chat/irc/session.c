@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scheduler.h"
 #include "base/text/strbuf.h"
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/irc/irc.h"
@@ -12,6 +13,7 @@
 #define LINE_BYTES_MAX 4096
 #define IN_MAX         (4 * CHAT_COMMAND_MAX)
 #define LOGIN_US       30000000
+#define NEXT_TURN_US   1000 /* a timer of 0 may fire in the same turn */
 #define TOO_FAST_US    250000
 
 static void on_timer(struct env_timer *timer);
@@ -158,9 +160,11 @@ static void run_text(struct irc *irc, char *text, size_t n)
 
 static void run_lines(struct irc *irc)
 {
-    bool too_fast = false;
+    struct env *env = irc->conn->chat->env;
+    uint64_t rest_us = 0;
     irc_continue_memberships(irc);
-    while (irc->request == NULL && irc->in.len > 0 && !too_fast) {
+    const uint64_t began_ns = env_now_ns(env);
+    while (irc->request == NULL && irc->in.len > 0 && rest_us == 0) {
         char text[LINE_BYTES_MAX];
         const uint8_t *end = memchr(irc->in.data, '\n', irc->in.len);
         size_t n = end != NULL ? (size_t)(end - irc->in.data) : irc->in.len;
@@ -170,8 +174,11 @@ static void run_lines(struct irc *irc)
         if (end == NULL || n >= sizeof(text)) {
             break;
         }
-        too_fast = conn_count(irc->conn) > CHAT_COMMANDS_PER_S_MAX;
-        if (!too_fast) {
+        if (env_now_ns(env) - began_ns >= SCHEDULER_TURN_NS) {
+            rest_us = NEXT_TURN_US;
+        } else if (conn_count(irc->conn) > CHAT_COMMANDS_PER_S_MAX) {
+            rest_us = TOO_FAST_US;
+        } else {
             memcpy(text, irc->in.data, n);
             bytes_consume(&irc->in, n + 1);
             run_text(irc, text, n);
@@ -180,10 +187,10 @@ static void run_lines(struct irc *irc)
     if (irc->in.len == 0) {
         bytes_close(&irc->in);
     }
-    if (too_fast) {
-        env_timer_start(&irc->timer, TOO_FAST_US, on_timer);
+    if (rest_us > 0) {
+        env_timer_start(&irc->timer, rest_us, on_timer);
     }
-    ws_pause(irc->conn->ws, too_fast || irc->request != NULL);
+    ws_pause(irc->conn->ws, rest_us > 0 || irc->request != NULL);
 }
 
 static void on_timer(struct env_timer *timer)
