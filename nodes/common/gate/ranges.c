@@ -204,19 +204,27 @@ static void put_folded_letters(struct bytes *out, const struct capitals *all,
     }
 }
 
+static bool begins_with_nothing(const char *text)
+{
+    return begins_with(text, "\\Q\\E") || begins_with(text, "\\E");
+}
+
 /* Returns the text behind the class; NULL: rare syntax. */
 static const char *put_class(struct bytes *out, const struct capitals *capitals, const char *at)
 {
     struct members m = {0};
     bool is_negated = at[1] == '^';
     const char *first = at + 1 + is_negated;
-    bool has_hidden_start = begins_with(first, "\\Q\\E") || begins_with(first, "\\E");
-    const char *end = has_hidden_start ? NULL : take_members(first, &m);
+    const char *end = begins_with_nothing(first) ? NULL : take_members(first, &m);
     if (end == NULL) {
         return NULL;
     }
     /* A quantifier stays at its class, because a repeated group needs more steps. */
-    end += strspn(end, "*+?{}, 0123456789");
+    size_t quantifier_len = strspn(end, "*+?{}, 0123456789");
+    end += quantifier_len;
+    if (quantifier_len > 0 && begins_with_nothing(end)) {
+        return NULL; /* a further quantifier would apply to the whole group */
+    }
     bytes_printf(out, "(?-i:[%s", is_negated ? "^" : "");
     put_folded_letters(out, capitals, &m);
     if (*first == ']' || *first == '-') {

@@ -107,6 +107,7 @@ static void wide_ranges__are_refused_only_with_rare_syntax(void **state)
     } rows[] = {
         {"[\\x{80}-\\x{10ffff}][😀-🙏][🌀-🗿][🚀-🛅]", 0},
         {"(?#)[a-\\x{10ffff}b-\\o{4177777}]", WEIR_EINVAL},
+        {"[a-\\x{10ffff}b-\\x{10ffff}]1\\Q\\E?x", WEIR_EINVAL},
         {"(?xx)[a- \\E\\N{U+10ffff}b-\U0010fffd]", WEIR_EINVAL},
         {"[一-鿿぀-ヿ가-힣\\x{20000}-\\x{323af}]{5}", 0},
         {"[\\x{e0020}-\\x{e007f}\\x{e0100}-\\x{e01ef}]", 0},
