@@ -2,11 +2,19 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
-import { kafkajs, startKafka } from '../lib/kafka.mjs';
+import { python, startKafka } from '../lib/kafka.mjs';
 import { consume, foldersOf, healthyPartitions, LOG_ONLY, withAdmin } from './created_topics.mjs';
 
 const TOPICS = Array.from({ length: 1000 }, (_, i) => `topic-${i}`);
 const LIMIT_MS = 900_000;
+// If one broker fails a call of KafkaJS, it can send the others' records again with new sequences.
+const PRODUCE = `
+from confluent_kafka import Producer
+
+producer = Producer({'bootstrap.servers': BOOTSTRAP, 'enable.idempotence': True})
+for topic in ${JSON.stringify(TOPICS)}:
+    producer.produce(topic, topic)
+producer.flush()`;
 let cluster;
 
 const replicas = () => cluster.nodes.reduce((sum, node) => sum + foldersOf(node).length, 0);
@@ -34,12 +42,7 @@ test('one request creates a thousand topics, and each takes a record', async () 
     admin.createTopics({ topics, waitForLeaders: false, timeout: 100_000 }),
   );
   await healthyPartitions(cluster, LIMIT_MS);
-  // KafkaJS repeats some records of a sendBatch, and omits others, if a leader moves meanwhile.
-  await succeeds('cluster', 'balance', '--wait');
-  const producer = kafkajs(cluster, { requestTimeout: 120_000 }).producer({ idempotent: true });
-  await producer.connect();
-  const topicMessages = TOPICS.map((topic) => ({ topic, messages: [{ value: topic }] }));
-  await producer.sendBatch({ topicMessages }).finally(() => producer.disconnect());
+  await python(cluster, PRODUCE);
   await assertOneRecordEach();
 });
 
