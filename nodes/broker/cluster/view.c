@@ -518,12 +518,16 @@ bool cluster_view_current(const struct cluster_view *m)
            m->done_changes == m->cluster.changes && !m->broker->topics.incomplete;
 }
 
+/* The counts of a cluster at which one turn of its fold ends. */
+struct fold_end {
+    uint64_t changes;
+    uint32_t n_partitions;
+};
+
 /* 1: it has stopped after many topics, maybe within the batch. */
 static int fold_batch(struct cluster_view *m, struct cluster *c, const uint8_t *data, size_t n,
-                      size_t *ret_size, struct error *err)
+                      struct fold_end end, size_t *ret_size, struct error *err)
 {
-    uint64_t changes_max = c->created.changes + FOLD_TOPICS;
-    uint32_t partitions_max = c->created.n_partitions + FOLD_PARTITIONS;
     struct batch_iter it;
     struct batch_record record;
     int rv = batch_iter_init(&it, data, n, err);
@@ -538,7 +542,7 @@ static int fold_batch(struct cluster_view *m, struct cluster *c, const uint8_t *
         if (rejected && c != m->reread) {
             log_warn("meta_record_void", "offset=%lld", (long long)record.offset.v);
         }
-        if (c->created.changes >= changes_max || c->created.n_partitions >= partitions_max) {
+        if (c->created.changes >= end.changes || c->created.n_partitions >= end.n_partitions) {
             return 1;
         }
     }
@@ -558,10 +562,12 @@ static int fold_some(struct cluster_view *m, struct cluster *c, struct partition
     }
     bytes_reset(&m->batches);
     int rv = partition_fetch(p, next, FOLD_BYTES, &m->batches, &next, err);
+    const struct fold_end turn_end = {c->created.changes + FOLD_TOPICS,
+                                      c->created.n_partitions + FOLD_PARTITIONS};
     size_t at = 0;
     while (rv == 0 && at < m->batches.len) {
         size_t size = 0;
-        rv = fold_batch(m, c, m->batches.data + at, m->batches.len - at, &size, err);
+        rv = fold_batch(m, c, m->batches.data + at, m->batches.len - at, turn_end, &size, err);
         at += size;
     }
     if (rv == 0 && next.v > c->next) {
