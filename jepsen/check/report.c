@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text/strbuf.h"
 #include "jepsen/history/memory.h"
 
 void report_open(struct report *r)
@@ -38,7 +37,7 @@ static void add(struct report *r, const char *name, bool harmless, const char *f
     struct report_anomaly *a = find(r, name);
     a->harmless = harmless;
     if (a->n < REPORT_SHOWN_MAX) {
-        (void)str_vshorten(a->shown[a->n], REPORT_TEXT_MAX, format, args);
+        (void)vsnprintf(a->shown[a->n], REPORT_TEXT_MAX, format, args);
     }
     a->n++;
 }
