@@ -1,7 +1,9 @@
 // TLS between nodes: encrypted traffic, access by strangers, and renewed certificates.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync, unlinkSync } from 'node:fs';
 import { request } from 'node:https';
+import { createConnection } from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { launch, plays } from '../lib/browser.mjs';
@@ -62,6 +64,21 @@ test('a broadcast plays on each node, and its parts are encrypted between nodes'
   }
   assert.ok(await metric('weir_store_remote_gets_total') > 0, 'no part was fetched from another node');
   await encoder.stop();
+});
+
+test('handshakes that never begin give way to new ones', async (t) => {
+  const [node] = cluster.nodes;
+  const held = [];
+  t.after(() => held.forEach((socket) => socket.destroy()));
+  const evicted = 'weir_connections_evicted_total{port="tls"}';
+  await until('an eviction', async () => {
+    for (let i = 0; i < 100; i++) {
+      held.push(createConnection(node.ports.internal, '127.0.0.1').on('error', () => {}));
+      await once(held.at(-1), 'connect');
+    }
+    return (await metric(evicted)) > 0;
+  });
+  assert.equal(await ask(node, '/internal/views', cluster.clientCertificate()), 200);
 });
 
 test('internal requests are refused on the public port, with or without the secret', async () => {

@@ -32,6 +32,7 @@ static struct ws_conn *conns[CONNS_MAX]; /* open, as the server sees them */
 static struct bytes backlog;             /* what a slow reader has not been sent yet */
 static size_t frame_at[N_FRAMES + 1], n_frames, backlog_at; /* frame starts; the next to send */
 static int adopt_status;
+static const char *next_peer; /* NULL: the real one */
 
 /* --- The server: echoes every message in its own frame --- */
 
@@ -119,7 +120,8 @@ static void on_ws_closed(void *data, struct ws_conn *c)
 static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
 {
     (void)data;
-    adopt_status = ws_server_adopt(ws, stream, env_stream_peer(stream), head, n, NULL);
+    const char *peer = next_peer != NULL ? next_peer : env_stream_peer(stream);
+    adopt_status = ws_server_adopt(ws, stream, peer, head, n, NULL);
 }
 
 static void on_request(void *data, struct http_exchange *ex)
@@ -164,6 +166,7 @@ static int setup(void **state)
     (void)state;
     static const struct http_route route = {.method = "GET", .path = "/ws", .handler = on_request};
     n_closed = n_open = 0;
+    next_peer = NULL;
     http_closed = ws_closed = false;
     backlog_at = n_frames = 0;
     memset(conns, 0, sizeof(conns));
@@ -686,6 +689,25 @@ static void costly_messages__let_other_work_run_and_keep_their_order(void **stat
     client_close(&c);
 }
 
+static void full_server__closes_the_oldest_of_an_address_that_has_all(void **state)
+{
+    struct client crowd[CONNS_MAX];
+    struct client other;
+    (void)state;
+    next_peer = "192.0.2.1:0";
+    for (unsigned i = 0; i < CONNS_MAX; i++) {
+        open_plain(&crowd[i]);
+    }
+    next_peer = "192.0.2.2:0";
+    open_plain(&other);
+    RUN_UNTIL(crowd[0].ended);
+    assert_int_equal(n_closed, 1);
+    client_close(&other);
+    for (unsigned i = 0; i < CONNS_MAX; i++) {
+        client_close(&crowd[i]);
+    }
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -700,6 +722,7 @@ int main(void)
         TEST(protocol_errors__close_the_connection),
         TEST(slow_reader__gets_every_frame_whole_and_in_order),
         TEST(server__refuses_more_than_connections_max),
+        TEST(full_server__closes_the_oldest_of_an_address_that_has_all),
         TEST(server__keeps_only_clients_that_answer_its_pings),
         TEST(server__closes_with_connections_open),
         TEST(server__disconnects_the_slowest_reader_when_too_much_is_unread),
