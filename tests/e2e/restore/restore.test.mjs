@@ -314,6 +314,9 @@ test('with --time, later additions are undone', async () => {
   assert.ok(!(await history()).includes('undone'));
   assert.ok((await history()).includes('kept'));
   assert.ok(!(await broadcasts()).some(({ broadcast }) => broadcast === video.live.broadcast));
+  // The new password has replaced her log-in, after that time.
+  assert.equal((await people.vera.ask('GET', '/api/me')).status, 401);
+  await people.vera.must('POST', '/api/login', { name: 'vera', password: NEW_PASSWORD });
   assert.equal((await people.vera.must('GET', '/api/me')).email, 'vera@example.org');
   assert.ok((await inRoom(restored, mara.owner, 'send', { text: 'new' })).offset > lastOffset);
 });
