@@ -111,6 +111,18 @@ test('a private site asks a visitor to log in, and lists its channels for a user
   await playsOn(page);
 });
 
+test("a private site's refusal does not replace that of a channel", async (t) => {
+  await choose({ audience: 'password', password: 'open sesame' });
+  await cluster.admin('PUT', '/api/admin/audience', { private: true });
+  t.after(() => cluster.admin('PUT', '/api/admin/audience', { private: false }));
+  const visitor = await openAs(t, browser, cluster.nodes[0], undefined, '/mara');
+  const field = visitor.getByLabel('Password of the channel');
+  await field.pressSequentially('open sesame', { delay: 200 });
+  await field.press('Enter');
+  await visitor.getByText(/log in first/i).waitFor();
+  assert.equal(await field.inputValue(), 'open sesame');
+});
+
 test('a subscriber watches through the death of the node, until a refund', async (t) => {
   await choose({ audience: 'subscribers' });
   const page = await openAs(t, browser, cluster.nodes[2], pupil, '/mara');

@@ -6,7 +6,7 @@ import { useLoaded } from '../app/hooks';
 import type { Place } from '../app/router';
 import { json } from '../net/api';
 import { sleep } from '../net/nodes';
-import { holdTicket, liveRefusal, refusal, ticketOf, tickets } from '../net/tickets';
+import { holdTicket, liveRefusal, refusal, siteRefusal, ticketOf, tickets } from '../net/tickets';
 import type { Audience, Refusal, Subject } from '../net/tickets';
 
 const CHECK_MS = 3000;
@@ -79,8 +79,8 @@ function RightCheck({ channel, past }: { channel: string; past: Subject }) {
 
 /** The refusal that replaces the screen. `channel` is '' for a screen of no channel. */
 function refusalOf(channel: string, screen: string, isPast: boolean): Refusal | undefined {
+  if (channel === '') return OF_SITE.has(screen) ? siteRefusal.value : undefined;
   const why = refusal.value?.channel === channel ? refusal.value : undefined;
-  if (channel === '') return OF_SITE.has(screen) ? why : undefined;
   if (isPast || (why && why.broadcast === undefined)) return why;
   return OF_LIVE.has(screen) ? liveRefusalOf(channel) : undefined;
 }

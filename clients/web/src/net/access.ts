@@ -4,7 +4,7 @@ import type { Result } from './api';
 import * as nodes from './nodes';
 import { cookieUser } from './pass';
 import { channelOfRequest, holdTicket, isSitePrivate, refusal, ticketOf } from './tickets';
-import { liveRefusal, subjectOfRequest, type Refusal, type Subject } from './tickets';
+import { liveRefusal, siteRefusal, subjectOfRequest, type Refusal, type Subject } from './tickets';
 
 type Ask = (method: string, path: string, body: object) => Promise<Result<Issued>>;
 
@@ -70,6 +70,10 @@ async function mend(why: Refusal, used: string | undefined, ask: Ask): Promise<b
 /** The channel's refusal outranks that of a broadcast, which leaves the ticket in use. */
 function noteRefusal(why: Refusal): void {
   const shown = refusal.peek();
+  if (why.channel === '') {
+    siteRefusal.value = why;
+    return;
+  }
   if (why.broadcast === 'live') {
     liveRefusal.value = why;
     return;

@@ -15,15 +15,17 @@ export interface Refusal {
 
 /** By channel. */
 export const tickets = signal<ReadonlyMap<string, string>>(new Map());
-/** Of a site, a channel or a recording. */
+/** Of a channel or a recording. */
 export const refusal = signal<Refusal | undefined>(undefined);
 /** Kept apart: a page that plays the live broadcast also asks for it by its id. */
 export const liveRefusal = signal<Refusal | undefined>(undefined);
+/** Kept apart too: a channel's page also asks for things of the site. */
+export const siteRefusal = signal<Refusal | undefined>(undefined);
 /** Lists need the log-in, also at other nodes. */
 export const isSitePrivate = signal(false);
 
 export function forgetRefusals(): void {
-  refusal.value = liveRefusal.value = undefined;
+  refusal.value = liveRefusal.value = siteRefusal.value = undefined;
 }
 
 export function ticketOf(channel: string): string | undefined {
