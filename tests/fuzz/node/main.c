@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "dice.h"
 #include "finding.h"
@@ -62,14 +63,22 @@ static void stop_last_site(void)
  * code, the entropic schedule would take almost half of the time. */
 static void add_options(int *argc, char ***argv)
 {
-    static char options[][40] = {"-detect_leaks=0", "-max_len=16384", "-timeout=120",
-                                 "-entropic=0"};
+    static char options[][40] = {"-detect_leaks=0", "-entropic=0", "-max_len=16384",
+                                 "-timeout=120"};
+    static char no_timeout[] = "-timeout=0";
     static char **all;
     all = calloc((size_t)*argc + COUNT(options) + 1, sizeof(*all));
     if (all == NULL) {
         finding("out of memory");
     }
     *argv = memcpy(all, *argv, (size_t)*argc * sizeof(*all));
+    /* A site's history is longer than any input, and libFuzzer would cut it. */
+    struct stat last;
+    if (*argc > 1 && stat(all[*argc - 1], &last) == 0 && S_ISREG(last.st_mode)) {
+        all[(*argc)++] = options[0];
+        all[(*argc)++] = no_timeout;
+        return;
+    }
     for (size_t i = 0; i < COUNT(options); i++) {
         all[(*argc)++] = options[i];
     }
