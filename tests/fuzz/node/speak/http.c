@@ -78,7 +78,10 @@ static json_t *headers_of(const struct client *c, json_t *step, const json_t *bo
         (void)json_object_set_new(headers, "content-length",
                                   json_integer((json_int_t)json_string_length(body)));
     }
-    add_credentials(headers, get_text(step, "as", ""), body);
+    const char *as = get_text(step, "as", NULL);
+    if (as != NULL) {
+        add_credentials(headers, as, body);
+    }
     (void)json_object_update(headers, json_object_get(step, "headers"));
     return headers;
 }
