@@ -84,6 +84,20 @@ test('a viewer sees the name, the pictures and the address of a channel', async 
   await guest.waitForURL('**/tides');
 });
 
+test('a step in the history counts while the page still loads its texts', async (t) => {
+  const page = await openAs(t, browser, cluster.nodes[0], undefined, '/-/channels');
+  await page.getByRole('link', { name: 'Log in' }).first().click();
+  await page.waitForURL('**/-/login*');
+  await page.goBack();
+  const texts = await page.locator('script[data-texts]').getAttribute('data-texts');
+  const held = [];
+  await page.route(`**${/\ben=(\S+)/.exec(texts)[1]}`, (route) => held.push(route));
+  await page.reload({ waitUntil: 'domcontentloaded' });
+  await page.goForward({ waitUntil: 'commit' });
+  await (await until('the request for the texts', () => held[0])).continue();
+  await page.locator('input[type=password]').waitFor();
+});
+
 test('an editor renames a recording', async (t) => {
   const { owner, record, ask } = await studio(cluster, 'noor');
   const { broadcast } = await record(4);

@@ -118,4 +118,5 @@ export function followLinks(): void {
     go(link.href);
   });
   window.addEventListener('popstate', () => { address.value = location.href; });
+  address.value = location.href; // it may have changed while the texts were loading
 }
