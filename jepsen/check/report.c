@@ -37,7 +37,12 @@ static void add(struct report *r, const char *name, bool harmless, const char *f
     struct report_anomaly *a = find(r, name);
     a->harmless = harmless;
     if (a->n < REPORT_SHOWN_MAX) {
-        (void)vsnprintf(a->shown[a->n], REPORT_TEXT_MAX, format, args);
+        char *whole = NULL;
+        if (vasprintf(&whole, format, args) < 0) {
+            abort();
+        }
+        (void)snprintf(a->shown[a->n], REPORT_TEXT_MAX, "%.*s", (int)REPORT_TEXT_MAX - 1, whole);
+        free(whole);
     }
     a->n++;
 }
