@@ -56,7 +56,11 @@ static json_t *take_frame(struct client *c)
 
 static json_t *token_of(json_t *step)
 {
-    json_t *token = json_object_get(variables(), get_text(step, "as", ""));
+    const char *as = get_text(step, "as", NULL);
+    if (as == NULL) {
+        return NULL;
+    }
+    json_t *token = json_object_get(variables(), as);
     return json_is_string(token) ? token : NULL;
 }
 
