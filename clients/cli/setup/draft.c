@@ -73,7 +73,7 @@ void draft_begin(struct draft *d, const struct machine *m, struct config_node *n
 {
     d->machine = m;
     bytes_init(&d->text, DRAFT_BYTES_MAX);
-    bytes_printf(&d->text, "# `weir node --help-config` explains every option.\n\n# This node\n");
+    bytes_printf(&d->text, DRAFT_HEADING);
     draft_put(d, "node.name", node->name);
     draft_put_path(d, "node.data", m->data);
     if (with_tls) {
@@ -83,7 +83,7 @@ void draft_begin(struct draft *d, const struct machine *m, struct config_node *n
 }
 
 /* Two hosts in the node's line can hide this from the parser. */
-static int check_ports_differ(const struct config *config, struct error *err)
+int draft_check_ports(const struct config *config, struct error *err)
 {
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         uint16_t port = node_address(&config->listen, i)->port;
@@ -99,7 +99,7 @@ static int check_ports_differ(const struct config *config, struct error *err)
     return 0;
 }
 
-int draft_finish(struct draft *d, struct error *err)
+int draft_end(struct draft *d, struct error *err)
 {
     for (unsigned i = 0; i < d->machine->n_sets; i++) {
         const char *setting = d->machine->sets[i];
@@ -113,8 +113,17 @@ int draft_finish(struct draft *d, struct error *err)
                          error_name(bytes_error(&d->text)));
     }
     d->text.len--;
-    int rc = config_parse("the new configuration", (const char *)d->text.data, &d->config, err);
-    return rc == 0 ? check_ports_differ(&d->config, err) : rc;
+    return 0;
+}
+
+int draft_finish(struct draft *d, struct error *err)
+{
+    int rc = draft_end(d, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = config_parse("the new configuration", (const char *)d->text.data, &d->config, err);
+    return rc == 0 ? draft_check_ports(&d->config, err) : rc;
 }
 
 int draft_write(const struct draft *d, struct error *err)

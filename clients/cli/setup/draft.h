@@ -6,6 +6,7 @@
 #include "clients/cli/setup/machine.h"
 
 #define DRAFT_BYTES_MAX (1U << 20)
+#define DRAFT_HEADING   "# `weir node --help-config` explains every option.\n\n# This node\n"
 
 struct draft {
     const struct machine *machine;
@@ -19,7 +20,11 @@ void draft_begin(struct draft *d, const struct machine *m, struct config_node *n
 /* Adds a line, unless --set names the option. */
 void draft_put(struct draft *d, const char *option, const char *value);
 void draft_put_path(struct draft *d, const char *option, const char *path);
-/* Adds the lines of --set, and checks the whole. */
+/* Adds the lines of --set, and a zero byte that is not counted. */
+int draft_end(struct draft *d, struct error *err);
+/* WEIR_ECONFIG: the node would use a port twice. */
+int draft_check_ports(const struct config *config, struct error *err);
+/* Ends the text, parses it, and checks its ports. */
 int draft_finish(struct draft *d, struct error *err);
 /* Creates the data folder, the certificate and, last, the configuration. */
 int draft_write(const struct draft *d, struct error *err);

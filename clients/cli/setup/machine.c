@@ -28,7 +28,10 @@ enum {
     KEY_NO_START,
 };
 
+/* The first one is not in machine_node_argp. */
 static const struct argp_option options[] = {
+    {"config", KEY_CONFIG, "FILE", 0,
+     "The configuration to write (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 100},
     {0, 0, 0, 0, "The node:", 100},
     {"host", KEY_HOST, "HOST", 0, "Its address for other nodes (default: one of this machine)", 0},
     {"public", KEY_PUBLIC, "HOST", 0,
@@ -37,8 +40,6 @@ static const struct argp_option options[] = {
     {"port", KEY_PORT, "NAME=PORT", 0,
      "A port: http, https, rtmp, rtmps, srt, kafka, peer, broker or internal; repeatable", 0},
     {"set", KEY_SET, "OPTION=VALUE", 0, "A further line of the configuration; repeatable", 0},
-    {"config", KEY_CONFIG, "FILE", 0,
-     "The configuration to write (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 0},
     {"data", KEY_DATA, "DIR", 0,
      "The data folder (default: " MACHINE_DATA "; for another FILE, data beside it)", 0},
     {"no-start", KEY_NO_START, 0, 0, "Only write the files", 0},
@@ -131,6 +132,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
 }
 
 static const struct argp machine_argp = {.options = options, .parser = parse};
+const struct argp machine_node_argp = {.options = options + 1, .parser = parse};
 const struct argp_child machine_children[] = {{&machine_argp, 0, NULL, 0}, {0}};
 
 bool machine_sets(const struct machine *m, const char *option)

@@ -1,4 +1,4 @@
-/* What `weir init` and `weir join` share: their options, and the places of a new node's files.
+/* What `weir init`, `join` and `restore` share: options, and the places of a new node's files.
  *
  * A node is *packaged* when root sets it up at the default path, and the package has created the
  * user `weir`. It then runs as that user, which can read its files but not change them. Otherwise
@@ -35,6 +35,8 @@ struct machine {
 
 /* For a command's argp; the input of its first child is the struct machine, zeroed. */
 extern const struct argp_child machine_children[];
+/* The same child, for a command that has its own --config. */
+extern const struct argp machine_node_argp;
 
 /* Finds the places, creates the configuration's folder and locks it against a second command. */
 int machine_open(struct machine *m, struct error *err);
