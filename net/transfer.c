@@ -12,10 +12,10 @@
 
 #define BODY_MAX       (1u << 20)
 #define ANSWER_MAX     (256u << 10)
-#define HEADER_MAX     4096
+#define HEADER_MAX     12288 /* fits a session token of S3 */
 #define TIMEOUT_MS     10000
-#define PAUSE_FIRST_US 100000u
-#define PAUSE_MAX_US   2000000u
+#define PAUSE_FIRST_MS 100
+#define PAUSE_MAX_MS   2000
 
 struct transfer_lane {
     struct transfers *transfers;
@@ -64,12 +64,18 @@ static void free_when_idle(struct transfers *all)
     }
 }
 
-static void transfer_free(struct transfer *t)
+static void drop_headers(struct transfer *t)
 {
     for (struct curl_slist *header = t->headers; header != NULL; header = header->next) {
         sodium_memzero(header->data, strlen(header->data));
     }
     curl_slist_free_all(t->headers);
+    t->headers = NULL;
+}
+
+static void transfer_free(struct transfer *t)
+{
+    drop_headers(t);
     curl_slist_free_all(t->recipients);
     if (t->body.data != NULL) {
         sodium_memzero(t->body.data, t->body.len);
@@ -83,7 +89,9 @@ static void transfer_free(struct transfer *t)
 
 static void hand_over(struct env_timer *pause)
 {
-    transfer_thread_add(thread_of(pause->data), pause->data);
+    struct transfer *t = pause->data;
+    t->pausing = false;
+    transfer_thread_add(thread_of(t), t);
 }
 
 static void start_waiting(struct transfer_lane *lane)
@@ -107,6 +115,17 @@ static bool may_pass(const struct transfer *t)
     return t->error == WEIR_EUNAVAILABLE;
 }
 
+/* False: this was the last try. */
+static bool plan_retry(struct transfer *t, uint32_t *ret_pause_ms)
+{
+    if (t->retries == NULL) {
+        *ret_pause_ms = (uint32_t)backoff(PAUSE_FIRST_MS, t->failures, PAUSE_MAX_MS);
+        return t->failures + 1 < t->tries && may_pass(t);
+    }
+    drop_headers(t);
+    return !atomic_load(&t->aborted) && t->retries(t, ret_pause_ms);
+}
+
 static void complete(struct transfer *t)
 {
     struct transfers *all = t->lane->transfers;
@@ -122,8 +141,11 @@ static void on_tried(struct env_post *post)
 {
     struct transfer *t = post->data;
     struct transfer_lane *lane = t->lane;
-    if (t->failures + 1 < t->tries && may_pass(t)) {
-        env_timer_start(&t->pause, backoff(PAUSE_FIRST_US, t->failures++, PAUSE_MAX_US), hand_over);
+    uint32_t pause_ms = 0;
+    if (plan_retry(t, &pause_ms)) {
+        t->failures++;
+        t->pausing = true;
+        env_timer_start(&t->pause, pause_ms * 1000ull, hand_over);
         return;
     }
     list_remove(&t->link);
@@ -258,6 +280,9 @@ int transfer_start(struct transfer *t, transfer_cb cb)
 static void abort_one(struct transfer *t)
 {
     atomic_store(&t->aborted, true);
+    if (t->pausing) {
+        env_timer_start(&t->pause, 0, hand_over);
+    }
     transfer_thread_check_aborted(thread_of(t));
 }
 

@@ -51,6 +51,12 @@ struct transfer {
     uint32_t timeout_ms;       /* of each try */
     uint32_t queue_ms;         /* longest wait for a place in the lane; 0: no limit */
     unsigned tries;            /* after 429, 5xx and broken connections; HTTP only */
+    /* timeout_ms counts only time in which no byte moves. For transfers that share a slow line. */
+    bool times_stalls;
+    /* Replaces `tries`. It sees the result of each try, and may change the request. True: the
+     * transfer keeps its place in the lane, and starts again after the pause. Its headers are
+     * dropped then, and `prepare` runs again. */
+    bool (*retries)(struct transfer *transfer, uint32_t *ret_pause_ms);
     /* Runs once on the transfers' thread, for signing and encryption. It may add headers and write
      * the body, and may read only the transfer. False: the transfer fails with WEIR_EINVAL. */
     bool (*prepare)(struct transfer *transfer);
@@ -78,7 +84,7 @@ struct transfer {
     const char *sender;
     size_t sent;
     unsigned failures;
-    bool incomplete, blocked;
+    bool incomplete, blocked, pausing;
     atomic_bool aborted;
 };
 

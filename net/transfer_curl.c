@@ -99,12 +99,23 @@ static bool set_http(struct transfer *t)
            curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, secure ? "https" : "http") == CURLE_OK;
 }
 
+static void set_timeout(struct transfer *t)
+{
+    if (!t->times_stalls) {
+        (void)curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)t->timeout_ms);
+        return;
+    }
+    (void)curl_easy_setopt(t->curl, CURLOPT_CONNECTTIMEOUT_MS, (long)t->timeout_ms);
+    (void)curl_easy_setopt(t->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    (void)curl_easy_setopt(t->curl, CURLOPT_LOW_SPEED_TIME, (t->timeout_ms + 999L) / 1000);
+}
+
 static bool set_options(struct transfer *t)
 {
     (void)curl_easy_setopt(t->curl, CURLOPT_PRIVATE, t);
     (void)curl_easy_setopt(t->curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(t->curl, CURLOPT_QUICK_EXIT, 1L); /* an abort waits for no DNS answer */
-    (void)curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)t->timeout_ms);
+    set_timeout(t);
     (void)curl_easy_setopt(t->curl, CURLOPT_ERRORBUFFER, t->reason);
     (void)curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, take_answer);
     (void)curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
@@ -133,7 +144,9 @@ bool transfer_curl_open(struct transfer *t)
 {
     static_assert(TRANSFER_REASON_MAX >= CURL_ERROR_SIZE, "libcurl writes the reason");
     bool prepared = t->prepare == NULL || t->prepare(t);
-    t->prepare = NULL;
+    if (t->retries == NULL) {
+        t->prepare = NULL;
+    }
     if (!prepared || t->incomplete || bytes_error(&t->body) != 0) {
         t->error = WEIR_EINVAL;
         (void)snprintf(t->reason, sizeof(t->reason), "the request could not be made");
