@@ -25,7 +25,8 @@
 
 #define CONFIG_PARTITIONS_MAX 1024 /* of a topic */
 
-#define CONFIG_TARGETS_MAX 8 /* restream.targets_max */
+#define CONFIG_TARGETS_MAX 8    /* restream.targets_max */
+#define CONFIG_PROXIES_MAX 8001 /* bytes of http.trusted_proxies */
 
 #define CONFIG_WARNINGS_MAX     16
 #define CONFIG_WARNING_TEXT_MAX 320
@@ -145,7 +146,7 @@ struct config {
     char site_url[CONFIG_URL_MAX]; /* "": not set */
     /* site.rtmp, .rtmps, .srt. Port 0: not set. Host "": that of the site. */
     struct config_address site_rtmp, site_rtmps, site_srt;
-    char http_proxies[CONFIG_PATH_MAX]; /* http.trusted_proxies: net/http/networks.h */
+    char http_proxies[CONFIG_PROXIES_MAX]; /* http.trusted_proxies: net/http/networks.h */
     /* Addresses to listen on: those of this node's line, or listen.peer, .broker, .http, .rtmp,
      * .internal. Name and id as in its line. */
     struct config_node listen;

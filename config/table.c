@@ -61,7 +61,7 @@ const struct option_spec option_table[] = {
      "Redirect viewers from http to https."},
     {"https.hsts_days", OPTION_U32, AT(https_hsts_days), 0, 3650, "0",
      "Days for which browsers should use https only (HSTS). 0: not sent."},
-    {"http.trusted_proxies", OPTION_TEXT, AT(http_proxies), 0, CONFIG_PATH_MAX - 1, "",
+    {"http.trusted_proxies", OPTION_TEXT, AT(http_proxies), 0, CONFIG_PROXIES_MAX - 1, "",
      "Addresses or networks of proxies whose X-Forwarded-For and X-Forwarded-Proto are used."},
     {"listen.peer", OPTION_ADDRESS, AT(listen.peer), 0, 0, "",
      "Address to listen on for other nodes, if it differs from cluster.node."},

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 
-#define CONFIG_LINE_MAX 2048
+#define CONFIG_LINE_MAX 8192
 
 /* Converts `n` bytes of a file, followed by a zero byte, to UTF-8 lines that end in \n. Decodes
  * UTF-16, skips a byte-order mark, turns lone carriage returns into line ends. The caller frees the

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "net/http/parse.h"
 
-#define HTTP_NETWORKS_MAX 32
+#define HTTP_NETWORKS_MAX 512
 
 struct http_networks {
     unsigned n;

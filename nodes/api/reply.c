@@ -61,6 +61,9 @@ static void reply(struct api_request *req, int status, json_t *json, const char 
         before_error(req);
     }
     api_count(req, outcome_of(status));
+    if (!req->answered) {
+        req->status = status;
+    }
     struct http_exchange *ex = api_take_exchange(req);
     char *text = ex != NULL ? json_dump_printable(json) : NULL;
     json_decref(json);

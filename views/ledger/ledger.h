@@ -54,6 +54,10 @@ struct ledger_plan {
     uint32_t paid_tier; /* of the newest paid month; 0: none */
     int64_t paid_minor;
     char currency[4]; /* "": LEDGER_CURRENCY */
+
+    uint64_t status_version; /* of `paused_ms` */
+    int64_t paused_ms;       /* the limit of `until_ms` during a pause; 0: there is none */
+    int64_t resume_until_ms; /* `until_ms` without that limit; 0: the same */
 };
 
 /* Stored: never renumber. */

@@ -30,6 +30,7 @@ static const struct {
     [TASK_REMIND] = {VIEW_RULES_10, 20000},
     [TASK_COLLECT] = {VIEW_RULES_10, 2000},
     [TASK_WEBHOOK] = {VIEW_RULES_10, 6000},
+    [TASK_FETCH_PAYMENTS] = {VIEW_RULES_10, 10000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)

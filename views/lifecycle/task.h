@@ -37,6 +37,8 @@ enum task_kind {
     TASK_REMIND,  /* channel: the user; id: the event */
     TASK_COLLECT, /* events for webhooks; id: 1 + a partition of the homes */
     TASK_WEBHOOK, /* the deliveries of one webhook */
+    /* The provider's events. Channel "payments"; id: from which time on. */
+    TASK_FETCH_PAYMENTS,
     TASK_KINDS
 };
 enum task_step {

@@ -278,6 +278,7 @@ static int task_step(const struct later_record *l, const void *body)
     case TASK_BRIDGE:
     case TASK_COLLECT:
     case TASK_WEBHOOK:
+    case TASK_FETCH_PAYMENTS:
         return RESTORE_UNDO;
     default:
         return keep_if(!is_undeleted_user(l, channel_of(l)) &&

@@ -345,9 +345,9 @@ static void more_partitions__are_named_with_or_without_an_old_line(void **state)
 
 static void long_lines_and_names__are_refused(void **state)
 {
-    char own[4096];
+    char own[16384];
     (void)state;
-    (void)snprintf(own, sizeof(own), "node.name = n2%3000s", "x");
+    (void)snprintf(own, sizeof(own), "node.name = n2%9000s", "x");
     assert_int_equal(merge(own, " listen.http"), WEIR_ECONFIG);
     assert_non_null(strstr(why.text, "longer than"));
     (void)snprintf(own, sizeof(own), "node.name = n%0*d", CONFIG_NAME_MAX - 1, 2);
