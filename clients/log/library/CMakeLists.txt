@@ -43,7 +43,8 @@ foreach(kind SHARED STATIC)
     $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include/base> $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include/log>
     $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include/clients_log> $<BUILD_INTERFACE:${root}>)
 endforeach()
-target_link_options(weir_client_shared PRIVATE -Wl,--version-script=${map})
+target_link_options(weir_client_shared PRIVATE -Wl,--version-script=${map}
+  -Wl,--no-undefined-version)
 set_property(TARGET weir_client_shared PROPERTY LINK_DEPENDS ${map})
 add_library(weir::client ALIAS weir_client_shared)
 
