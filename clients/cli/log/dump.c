@@ -13,6 +13,8 @@
 #include "log/records/compression.h"
 #include "log/records/entry.h"
 
+#define NODE_LOCK "/../../lock" /* from a partition's folder; see nodes/data_dir.h */
+
 struct arguments {
     const char *dir;
     uint64_t from;
@@ -202,6 +204,17 @@ static bool name_topic(struct dump_state *s)
     return str_copy_n(s->topic, sizeof(s->topic), name, len);
 }
 
+/* An idle replica holds no lock of its own, so the lock of its data folder decides. */
+static bool has_running_node(struct env *env, const char *dir)
+{
+    char path[PATH_MAX + sizeof(NODE_LOCK)];
+    struct env_file *lock = NULL;
+    (void)snprintf(path, sizeof(path), "%s" NODE_LOCK, dir); /* name_topic checked the length */
+    int rc = env_file_open(env, path, ENV_OPEN_READ | ENV_OPEN_LOCK, &lock, NULL);
+    env_file_close(lock);
+    return rc == WEIR_EBUSY;
+}
+
 int log_dump_command(int argc, char **argv)
 {
     struct arguments args = {0};
@@ -223,6 +236,10 @@ int log_dump_command(int argc, char **argv)
     enum cli_exit status = cli_loop_open(&loop);
     if (status != CLI_OK) {
         return status;
+    }
+    if (has_running_node(loop.env, args.dir)) {
+        cli_loop_close(&loop);
+        return cli_fail(CLI_FAILED, "%s: in use by a node; stop the node first", args.dir);
     }
     struct dump_events events = {&s, on_entry, on_damage};
     int rc = log_dump(loop.env, args.dir, args.from, &events, &err);

@@ -239,6 +239,12 @@ test('a replica that lost its files gets equal entries again', async () => {
   }
 });
 
+test('a replica of a running node is not dumped, although it holds no lock', async () => {
+  const dump = await command(['log', 'dump', replicaFolder(cluster.nodes[0], 'kept')]);
+  assert.notEqual(dump.code, 0);
+  assert.match(dump.err, /in use by a node; stop the node first/);
+});
+
 /** Stops the node. */
 async function assertCopied(to, node) {
   assert.deepEqual(await consume(to, 'kept'), RECORDS);
