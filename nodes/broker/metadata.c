@@ -188,6 +188,7 @@ static int metadata(struct broker *b, struct metadata_request request)
 
 /* A request that names topics. It keeps the connection's memory while the view catches up. */
 struct lookup {
+    bool may_lack_topics; /* no controller has confirmed the view */
     struct conn *conn;
     uint64_t correlation;
     struct meta_request catch_up;
@@ -202,6 +203,13 @@ static void answer_lookup(const struct lookup *lookup)
     Weir__BrokerTopic created[NAMED_MAX];
     struct metadata_request request = {
         .to = c, .correlation = lookup->correlation, .created = created};
+    for (unsigned i = 0; lookup->may_lack_topics && i < lookup->n_names; i++) {
+        if (broker_topic(c->broker, lookup->names[i]) == NULL) {
+            broker_conn_reply_error(c, lookup->correlation, WEIR_EUNAVAILABLE,
+                                    "the controller did not answer whether the topic exists", NULL);
+            return; /* the client asks another broker */
+        }
+    }
     bool is_whole = true;
     for (unsigned i = 0; is_whole && i < lookup->n_names; i++) {
         const struct topic *t = broker_topic(c->broker, lookup->names[i]);
@@ -229,12 +237,11 @@ static void end_lookup(struct turn *turn)
     broker_conn_settle(c);
 }
 
-/* Without a controller, the view is the best answer there is. */
 static void on_caught_up(struct meta_request *req, const struct error *err, const uint8_t *reply,
                          size_t len)
 {
     struct lookup *lookup = req->data;
-    (void)err;
+    lookup->may_lack_topics = err->code != 0 && err->code != WEIR_EVERSION;
     (void)reply;
     (void)len;
     turn_init(&lookup->turn);
@@ -275,6 +282,7 @@ static int start_lookup(struct conn *c, uint64_t correlation, const Weir__Broker
         c->n_reads++;
         return 0;
     }
+    lookup->may_lack_topics = b->cluster_view.cluster.level > 0;
     answer_lookup(lookup);
     free(lookup);
     return 0;

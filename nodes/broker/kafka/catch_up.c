@@ -13,11 +13,12 @@ struct catch_up {
 static void on_answered(struct meta_request *meta, const struct error *err, const uint8_t *reply,
                         size_t len)
 {
-    (void)err; /* an old answer is better than none */
     (void)reply;
     (void)len;
     struct kafka_request *r = meta->data;
     const struct catch_up *c = r->data;
+    /* WEIR_EVERSION: this cluster can't create topics. */
+    r->may_lack_topics = err->code != 0 && err->code != WEIR_EVERSION;
     r->data = NULL;
     r->cancel = NULL;
     kafka_continue(r, c->then);
@@ -41,6 +42,7 @@ void kafka_catch_up(struct kafka_request *request, kafka_handler then)
     c->then = then;
     if (meta_request_start(request->broker, &c->meta, META_CATCH_UP, NULL, 0, PATIENCE_MS,
                            on_answered) != 0) {
+        request->may_lack_topics = true;
         then(request);
         return;
     }

@@ -191,7 +191,7 @@ static void describe_topic_with_id(struct kafka_request *r, const struct live_no
     const struct topic *topic = broker_topic_with_id(r->broker, id->bytes);
     out->topic_id = *id;
     if (topic == NULL) {
-        out->error_code = KAFKA_UNKNOWN_TOPIC_ID;
+        out->error_code = r->may_lack_topics ? KAFKA_LEADER_NOT_AVAILABLE : KAFKA_UNKNOWN_TOPIC_ID;
     } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
         out->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
     } else {
@@ -232,6 +232,9 @@ static enum kafka_error creation_refusal(const struct kafka_request *r, const ch
     const struct kafka_metadata_request *request = r->body;
     if (topic_name_check(name, NULL) != 0) {
         return KAFKA_INVALID_TOPIC_EXCEPTION;
+    }
+    if (r->may_lack_topics) {
+        return KAFKA_LEADER_NOT_AVAILABLE; /* clients ask again */
     }
     if (!request->allow_auto_topic_creation || r->broker->config->kafka_auto_partitions == 0 ||
         topic_name_is_own(name)) {

@@ -64,7 +64,8 @@ struct kafka_request {
     struct bytes records; /* that the response points to */
     uint64_t n_breaks;    /* between its slices so far */
     uint64_t received_ns;
-    void *data; /* the handler's */
+    bool may_lack_topics; /* kafka_catch_up has failed */
+    void *data;           /* the handler's */
     /* Set by a handler that waits: the client has left, or the broker closes. It is called once,
      * and must make the request end soon. NULL: the request ends by itself. */
     void (*cancel)(struct kafka_request *request);

@@ -111,6 +111,10 @@ static void describe_topic(struct listing *l)
         return;
     }
     const struct topic *topic = broker_topic(l->request->broker, name);
+    if (topic == NULL && l->request->may_lack_topics) {
+        admin_refuse(entry, KAFKA_REQUEST_TIMED_OUT, KAFKA_NOT_CAUGHT_UP);
+        return;
+    }
     if (topic == NULL) {
         admin_refuse(entry, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, "no topic '%s'", name);
         return;

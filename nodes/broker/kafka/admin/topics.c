@@ -156,6 +156,10 @@ static void add_deletion_by_id(struct kafka_request *r, struct admin_changes *c,
 {
     struct admin_entry entry = ADMIN_ENTRY(r, out);
     const struct topic *topic = broker_topic_with_id(r->broker, out->topic_id.bytes);
+    if (topic == NULL && r->may_lack_topics) {
+        admin_refuse(entry, KAFKA_REQUEST_TIMED_OUT, KAFKA_NOT_CAUGHT_UP);
+        return;
+    }
     if (topic == NULL || topic->hidden) {
         admin_refuse(entry, KAFKA_UNKNOWN_TOPIC_ID, "no topic has this id");
         return;

@@ -377,6 +377,32 @@ static void cut_off_leader__reports_no_high_watermark(void **state)
     harness_start_broker(&h, (node + 2) % HARNESS_NODES);
 }
 
+static int16_t metadata_error(struct kafka_metadata_request_topic asked)
+{
+    struct kafka_metadata_request request = {.topics = &asked, .n_topics = 1};
+    const struct kafka_metadata_response *response =
+        kafka_client_ask(&c, 0, KAFKA_API_METADATA, 12, &request);
+    return response->topics->error_code;
+}
+
+static void broker_without_controller__denies_no_topic(void **state)
+{
+    (void)state;
+    const struct kafka_metadata_request_topic by_name = {.name = "missed"};
+    const struct kafka_metadata_request_topic by_id = {.topic_id.bytes = {1}};
+    for (unsigned node = 0; node < HARNESS_NODES; node++) {
+        kafka_client_stop_broker(&c, node);
+    }
+    harness_start_broker(&h, 0);
+    assert_int_equal(metadata_error(by_name), KAFKA_LEADER_NOT_AVAILABLE);
+    assert_int_equal(metadata_error(by_id), KAFKA_LEADER_NOT_AVAILABLE);
+    harness_start_broker(&h, 1);
+    harness_start_broker(&h, 2);
+    for (unsigned pauses = 0; metadata_error(by_name) != KAFKA_UNKNOWN_TOPIC_OR_PARTITION;) {
+        kafka_client_pause(&pauses);
+    }
+}
+
 static atomic_bool hears_nobody, is_deposed;
 
 bool __real_group_hears_majority(const struct group *g);
@@ -585,6 +611,7 @@ int main(void)
         cmocka_unit_test(leader_without_contact__reports_only_a_confirmed_high_watermark),
         cmocka_unit_test(new_leader__has_truncated_nothing_and_fences_the_old_epoch),
         cmocka_unit_test(cut_off_leader__reports_no_high_watermark),
+        cmocka_unit_test(broker_without_controller__denies_no_topic),
     };
     return cmocka_run_group_tests(tests, start, stop);
 }
