@@ -227,7 +227,7 @@ enum fetch_form {
     FETCH_BATCHES, /* as partition_fetch */
     FETCH_ENTRIES, /* with their append times (log/records/entry.h) */
     FETCH_BASIC,   /* converted by batch_make_basic (log/records/validate.h) */
-    /* Begins at the first batch that has records. If there is none, gives only the last batch. */
+    /* Only batches that have records. If there is none, gives only the last batch. */
     FETCH_FROM_RECORDS,
 };
 int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_offset offset,

@@ -213,6 +213,10 @@ static int put_batch(struct fetching *fetch, const struct frame *f, const uint8_
     if (fetch->form == FETCH_BASIC) {
         return batch_make_basic(payload, f->len, fetch->out, err);
     }
+    if (fetch->form == FETCH_FROM_RECORDS && fetch->used > 0 &&
+        entry_record_ms(payload) == ENTRY_NO_RECORDS) {
+        return (int)len; /* it still counts, which limits the work */
+    }
     bytes_put(fetch->out, payload, len);
     return bytes_error(fetch->out) != 0 ? bytes_error(fetch->out) : (int)len;
 }

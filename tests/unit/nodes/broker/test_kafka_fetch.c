@@ -279,6 +279,9 @@ static void compacted_partition__is_read_to_its_end_without_empty_answers(void *
     for (unsigned pauses = 0; read_to_end(from, 4, 8) > 2 || read_to_end(from, 12, 8) > 2;) {
         kafka_client_pause(&pauses);
     }
+    /* kafka-go fails on two empty batches in a row. */
+    struct kafka_bytes all = fetch(&c, from, 0, PLENTY).records;
+    assert_int_equal(all.len, 2 * first_batch(all).size);
     assert_int_equal(list_offset(&c, from, LATEST).offset, 8);
 }
 
