@@ -45,7 +45,8 @@ struct group_options {
     /* Compact the newest records, too, once the oldest of those that never were is this old. 0:
      * only when there is as much new data as old. */
     uint64_t compact_within_ms;
-    uint64_t decide_ms; /* interval of these decisions; 0: 10 s, or a quarter of a shorter
+    uint64_t compact_after_ms; /* younger records are not compacted, and replace no older ones */
+    uint64_t decide_ms;        /* interval of these decisions; 0: 10 s, or a quarter of a shorter
                            retain_ms */
 };
 

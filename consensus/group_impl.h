@@ -426,6 +426,8 @@ int64_t log_time_now(struct group *g);
 int64_t log_time_oldest(struct group *g);
 /* Records below this offset may be deleted, whatever their append times. */
 struct log_offset log_time_expired(struct group *g);
+/* Records below this offset are committed, and surely at least this old. */
+struct log_offset log_time_older(struct group *g, uint64_t age_ms);
 
 /* storage.c */
 void storage_io(struct group *g, struct raft_io *ret_io);

@@ -1,5 +1,7 @@
 /* The current time for a group, and the age of its records. With a cluster clock (cluster_clock.h)
  * no single wall clock decides them. Without one, as in tests, this node's clock does. */
+#include <sys/param.h>
+
 #include "base/logging.h"
 #include "consensus/group_impl.h"
 
@@ -25,19 +27,19 @@ int64_t log_time_now(struct group *g)
                                   partition_last_timestamp_ms(g->partition));
 }
 
-static bool passed(struct group *g, int64_t *ret_ms)
+static bool passed(struct group *g, uint64_t age_ms, int64_t *ret_ms)
 {
     *ret_ms = env_wall_ms(g->env);
     return g->options.clock == NULL ||
-           cluster_clock_passed(g->options.clock, *ret_ms, env_now_ns(g->env), g->options.retain_ms,
-                                ret_ms);
+           cluster_clock_passed(g->options.clock, *ret_ms, env_now_ns(g->env), age_ms, ret_ms);
 }
 
 int64_t log_time_oldest(struct group *g)
 {
     int64_t now_ms;
-    return g->options.retain_ms > 0 && passed(g, &now_ms) ? now_ms - (int64_t)g->options.retain_ms
-                                                          : 0;
+    return g->options.retain_ms > 0 && passed(g, g->options.retain_ms, &now_ms)
+               ? now_ms - (int64_t)g->options.retain_ms
+               : 0;
 }
 
 struct log_offset log_time_expired(struct group *g)
@@ -49,6 +51,17 @@ struct log_offset log_time_expired(struct group *g)
     return LOG_OFFSET(older < high ? older : high);
 }
 
+struct log_offset log_time_older(struct group *g, uint64_t age_ms)
+{
+    int64_t now_ms, older = ages_older(&g->ages, age_ms, env_now_ns(g->env));
+    struct log_offset young;
+    if (passed(g, age_ms, &now_ms) &&
+        partition_offset_for_time(g->partition, now_ms - (int64_t)age_ms, &young, NULL) == 0) {
+        older = MAX(older, young.v);
+    }
+    return LOG_OFFSET(MIN(older, partition_high_watermark(g->partition).v));
+}
+
 /* --- Marks --- */
 
 /* The log's append times do not show how old its records are. */
@@ -58,8 +71,8 @@ static bool needs_marks(struct group *g)
     if (newest_ms > log_time_now(g) + CLUSTER_CLOCK_SLACK_MS) {
         return true;
     }
-    return g->options.retain_ms > 0 &&
-           (!passed(g, &now_ms) || newest_ms > now_ms + CLUSTER_CLOCK_SLACK_MS);
+    return g->options.retain_ms > 0 && (!passed(g, g->options.retain_ms, &now_ms) ||
+                                        newest_ms > now_ms + CLUSTER_CLOCK_SLACK_MS);
 }
 
 /* If the file is not written, records only look younger after a restart. */

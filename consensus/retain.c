@@ -2,6 +2,7 @@
  * and proposes control entries (log/control.h). Every replica acts when such an entry is
  * applied. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/fault.h"
 #include "base/logging.h"
@@ -296,18 +297,32 @@ static void settle(struct group *g, const struct overview *o)
     }
 }
 
-/* The open segment, too: the next entry closes it. */
-static bool is_overdue(const struct group *g, const struct partition_compaction *done,
-                       struct log_offset *ret_upto)
+static bool is_overdue(const struct group *g, struct log_offset compacted)
 {
     uint64_t within_ms = g->options.compact_within_ms;
-    struct log_offset newest = partition_high_watermark(g->partition);
-    int64_t ms =
-        within_ms > 0 && done->upto.v < newest.v ? partition_time_at(g->partition, done->upto) : 0;
-    if (ms == 0 || env_wall_ms(g->env) - ms < (int64_t)within_ms) {
+    struct log_offset first = LOG_OFFSET(MAX(compacted.v, partition_start_offset(g->partition).v));
+    int64_t ms = within_ms > 0 ? partition_time_at(g->partition, first) : 0;
+    return ms != 0 && env_wall_ms(g->env) - ms >= (int64_t)within_ms;
+}
+
+/* Where the next round ends. If that is in the open segment, the next entry closes it. */
+static bool is_round_due(struct group *g, struct log_offset compacted, struct log_offset *ret_upto)
+{
+    struct log_offset limit = partition_high_watermark(g->partition), unlimited;
+    bool overdue = is_overdue(g, compacted);
+    if (!overdue && !partition_compactable(g->partition, limit, &unlimited)) {
+        return false; /* before the search by time, which would open an idle partition's files */
+    }
+    if (g->options.compact_after_ms > 0) {
+        limit = log_time_older(g, g->options.compact_after_ms);
+    }
+    if (partition_compactable(g->partition, limit, ret_upto)) {
+        return true;
+    }
+    if (!overdue || limit.v <= compacted.v) {
         return false;
     }
-    *ret_upto = newest;
+    *ret_upto = limit;
     return true;
 }
 
@@ -322,8 +337,7 @@ static void decide_compact(struct group *g)
     struct control control = {CONTROL_COMPACT, LOG_OFFSET(o.upto), o.tombstones_ms};
     settle(g, &o);
     partition_compaction(g->partition, &done);
-    if (!done.running && (partition_compactable(g->partition, &control.offset) ||
-                          is_overdue(g, &done, &control.offset))) {
+    if (!done.running && is_round_due(g, done.upto, &control.offset)) {
         int64_t ms = g->retain.settled > 0
                          ? partition_time_at(g->partition, LOG_OFFSET(g->retain.settled))
                          : 0;
@@ -344,6 +358,7 @@ void group_set_limits(struct group *g, const struct group_options *options)
     g->options.retain_bytes = options->retain_bytes;
     g->options.compact = options->compact;
     g->options.tombstone_ms = options->tombstone_ms;
+    g->options.compact_after_ms = options->compact_after_ms;
     g->options.compact_within_ms = options->compact_within_ms;
     g->options.decide_ms = options->decide_ms;
     g->options.partition.segment_span_ms = options->partition.segment_span_ms;

@@ -113,13 +113,15 @@ bool partition_range_compacted(const struct partition *p, struct log_index first
     return true;
 }
 
-bool partition_compactable(const struct partition *p, struct log_offset *ret_upto)
+bool partition_compactable(const struct partition *p, struct log_offset limit,
+                           struct log_offset *ret_upto)
 {
     uint64_t dirty = 0, all = 0;
     int64_t upto = 0;
     for (uint32_t i = 0; i + 1 < p->n_segments; i++) {
         const struct segment *seg = p->segments[i];
-        if (!seg->closed || seg->s.last_index.v > p->commit || seg->s.last_index.v > p->durable) {
+        if (!seg->closed || seg->s.last_index.v > p->commit || seg->s.last_index.v > p->durable ||
+            seg->s.next_offset.v > limit.v) {
             break;
         }
         all += seg->s.end;

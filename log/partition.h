@@ -147,8 +147,9 @@ void partition_compaction(const struct partition *p, struct partition_compaction
 bool partition_range_compacted(const struct partition *p, struct log_index first,
                                struct log_index last);
 /* Where the next compaction should end. False until at least half the bytes in closed, committed
- * segments were never compacted. */
-bool partition_compactable(const struct partition *p, struct log_offset *ret_upto);
+ * segments below `limit` were never compacted. */
+bool partition_compactable(const struct partition *p, struct log_offset limit,
+                           struct log_offset *ret_upto);
 /* Append time of the first batch that ends behind `offset`; 0: none, or unreadable. */
 int64_t partition_time_at(struct partition *p, struct log_offset offset);
 

@@ -46,6 +46,7 @@ void trim_set_options(const struct replica *r, struct group_options *options)
     options->retain_ms = r->topic->retain_ms;
     options->retain_bytes = r->topic->retain_bytes;
     options->compact = r->topic->compact;
+    options->compact_after_ms = r->topic->compact_after_ms;
     options->compact_within_ms = r->topic->compact_within_ms;
     options->tombstone_ms = sizes->tombstone_ms > 0 ? sizes->tombstone_ms : r->topic->tombstone_ms;
     options->decide_ms = sizes->decide_ms;

@@ -330,9 +330,11 @@ void partition_compaction(const struct partition *p, struct partition_compaction
     *ret = (struct partition_compaction){.upto = {0}};
 }
 
-bool partition_compactable(const struct partition *p, struct log_offset *ret_upto)
+bool partition_compactable(const struct partition *p, struct log_offset limit,
+                           struct log_offset *ret_upto)
 {
     (void)p;
+    (void)limit;
     (void)ret_upto;
     return false;
 }

@@ -152,8 +152,27 @@ static int add_partitions(struct planning *p, const Weir__TopicChange *m, int32_
 
 /* --- One change --- */
 
+/* A topic of an older version may have such a pair. Its other settings can still be changed. */
+static int check_lags(const struct topic_settings *before, const struct topic_settings *s,
+                      struct error *why)
+{
+    int64_t min = s->values[TOPIC_MIN_COMPACTION_LAG_MS];
+    int64_t max = s->values[TOPIC_MAX_COMPACTION_LAG_MS];
+    if (min <= max || (min == before->values[TOPIC_MIN_COMPACTION_LAG_MS] &&
+                       max == before->values[TOPIC_MAX_COMPACTION_LAG_MS])) {
+        return 0;
+    }
+    return error_set(why, TOPIC_BAD_SETTING,
+                     "min.compaction.lag.ms (%lld) can't be above max.compaction.lag.ms (%lld)",
+                     (long long)min, (long long)max);
+}
+
 static int change_settings(struct topic_settings *s, const Weir__TopicChange *m, struct error *why)
 {
+    const struct topic_settings before = *s;
+    if (m->action == TOPIC_REPLACE_SETTINGS) {
+        topic_settings_init(s);
+    }
     for (size_t i = 0; i < m->n_settings; i++) {
         const Weir__TopicSetting *item = m->settings[i];
         struct topic_setting_change change = {.name = item->name,
@@ -170,7 +189,7 @@ static int change_settings(struct topic_settings *s, const Weir__TopicChange *m,
             return why->code;
         }
     }
-    return 0;
+    return check_lags(&before, s, why);
 }
 
 /* Kafka's tools can't take an id whose base64 form starts with a dash, or one of the lowest. */
@@ -269,8 +288,6 @@ static int plan_existing(struct planning *p, const Weir__TopicChange *m, struct 
     load(p, created_numbered(&p->cluster->created, t->number));
     switch (m->action) {
     case TOPIC_REPLACE_SETTINGS:
-        topic_settings_init(&p->topic.settings);
-        return change_settings(&p->topic.settings, m, why);
     case TOPIC_CONFIGURE:
         return change_settings(&p->topic.settings, m, why);
     case TOPIC_ENLARGE:

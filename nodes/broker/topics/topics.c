@@ -117,8 +117,10 @@ static void take_settings(const struct broker *b, struct topic *t, const struct 
     uint64_t policy = (uint64_t)values[TOPIC_CLEANUP_POLICY];
     bool deletes = (policy & TOPIC_CLEANUP_DELETE) != 0;
     int64_t bytes = values[TOPIC_RETENTION_BYTES], within_ms = values[TOPIC_MAX_COMPACTION_LAG_MS];
-    if (topic_setting_is_given(s, TOPIC_SEGMENT_MS)) {
-        within_ms = MIN(within_ms, values[TOPIC_SEGMENT_MS]);
+    int64_t after_ms = MIN(values[TOPIC_MIN_COMPACTION_LAG_MS], (int64_t)TOPIC_MS_MAX);
+    if (topic_setting_is_given(s, TOPIC_SEGMENT_MS) &&
+        values[TOPIC_SEGMENT_MS] < within_ms - after_ms) {
+        within_ms = after_ms + values[TOPIC_SEGMENT_MS];
     }
     t->settings = *s;
     t->compact = (policy & TOPIC_CLEANUP_COMPACT) != 0;
@@ -128,6 +130,7 @@ static void take_settings(const struct broker *b, struct topic *t, const struct 
         t->retain_bytes = (uint64_t)MAX(bytes, 1);
     }
     t->tombstone_ms = duration_ms(MIN(values[TOPIC_DELETE_RETENTION_MS], (int64_t)TOPIC_MS_MAX));
+    t->compact_after_ms = (uint64_t)after_ms;
     t->compact_within_ms = t->compact ? duration_ms(within_ms) : 0;
     t->append_time = values[TOPIC_TIMESTAMP_TYPE] == TOPIC_LOG_APPEND_TIME;
     t->batch_bytes_max = node_batch_bytes_max(b);

@@ -29,7 +29,7 @@ struct topic {
     struct topic_settings settings;
     /* What the settings amount to. */
     uint64_t retain_ms, retain_bytes; /* 0: unlimited */
-    uint64_t tombstone_ms, compact_within_ms;
+    uint64_t tombstone_ms, compact_after_ms, compact_within_ms;
     uint32_t batch_bytes_max;
     bool compact;
     bool append_time; /* the log's time replaces the producer's */

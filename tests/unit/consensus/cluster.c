@@ -214,6 +214,7 @@ static int open_group(struct cluster *c, struct cluster_node *n, struct error *e
         .retain_bytes = c->retain_bytes,
         .may_sleep = c->may_sleep,
         .compact = c->compact,
+        .compact_after_ms = c->compact_after_ms,
         .compact_within_ms = c->compact_within_ms,
         .tombstone_ms = 1,
         .decide_ms = 100,

@@ -51,7 +51,7 @@ struct cluster {
     struct cluster_clock clocks[CLUSTER_NODES + 1];
     bool may_sleep;
     bool compact;
-    uint64_t compact_within_ms;
+    uint64_t compact_after_ms, compact_within_ms;
     unsigned keys, keys_from; /* records use 50 keys from keys_from on */
     bool tombstones;          /* all records are tombstones */
     unsigned n_founders;      /* nodes 1..n found the group; the others join it */

@@ -483,7 +483,7 @@ static bool is_quiet(struct cluster *cl)
     struct log_offset upto;
     struct group *leader = leading(cl);
     if (leader == NULL || leader->retain.pending ||
-        partition_compactable(group_partition(leader), &upto)) {
+        partition_compactable(group_partition(leader), LOG_OFFSET(INT64_MAX), &upto)) {
         return false;
     }
     uint64_t last = partition_last_index(group_partition(leader)).v;
@@ -663,6 +663,35 @@ static void compaction__reaches_the_newest_records_in_time(void **state)
     check_compacted(150);
 }
 
+static uint64_t written_ns;
+
+static bool has_decided_since_writing(struct cluster *cl)
+{
+    return leading(cl) != NULL && leading(cl)->retain.decided_ns > written_ns + 2000000;
+}
+
+static void compaction__waits_until_records_are_old_enough(void **state)
+{
+    (void)state;
+    c.compact = true;
+    c.compact_within_ms = 1;
+    c.compact_after_ms = 86400000;
+    cluster_start_all(&c);
+    cluster_await_leader(&c);
+    cluster_propose_many(&c, 150, 10, 1000);
+    written_ns = env_now_ns(c.nodes[1].group->env);
+    assert_true(cluster_run_until(&c, has_decided_since_writing));
+    cluster_await_equal(&c);
+    assert_int_equal(status_of_leader().upto.v, 0);
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        struct group_options options = c.nodes[id].group->options;
+        options.compact_after_ms = 100;
+        group_set_limits(c.nodes[id].group, &options);
+    }
+    assert_true(cluster_run_until(&c, newest_is_compacted));
+    check_compacted(150);
+}
+
 static void gap__is_repaired_by_replicas_that_have_compacted_its_entries(void **state)
 {
     (void)state;
@@ -711,6 +740,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(compaction__leaves_equal_logs),
         TEST(compaction__reaches_the_newest_records_in_time),
+        TEST(compaction__waits_until_records_are_old_enough),
         TEST(retention__by_bytes_applies_to_all_replicas),
         TEST(gap__is_repaired_by_replicas_that_have_compacted_its_entries),
         TEST(tombstones__stay_while_a_member_is_down),

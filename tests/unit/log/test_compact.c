@@ -495,7 +495,7 @@ static void compactable__when_half_of_the_closed_segments_is_new(void **state)
     struct log_offset upto;
     struct partition_compaction c;
     live(61);
-    assert_true(partition_compactable(h.p, &upto));
+    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
     assert_int_equal(upto.v, closed_end(&h));
     partition_compact(h.p, upto, 0);
     partition_compaction(h.p, &c);
@@ -505,11 +505,12 @@ static void compactable__when_half_of_the_closed_segments_is_new(void **state)
     assert_true(!c.running && c.clean.v == upto.v);
     assert_true(partition_time_at(h.p, upto) > 0);
     assert_int_equal(partition_time_at(h.p, partition_high_watermark(h.p)), 0);
-    assert_false(partition_compactable(h.p, &upto));
+    assert_false(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
     append_many(&h, 100, 7);
-    assert_false(partition_compactable(h.p, &upto)); /* not committed */
+    assert_false(
+        partition_compactable(h.p, partition_high_watermark(h.p), &upto)); /* not committed */
     partition_set_commit(h.p, partition_last_index(h.p));
-    assert_true(partition_compactable(h.p, &upto));
+    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
     harness_close(&h);
 }
 
@@ -531,7 +532,7 @@ static void retention__of_all_compacted_segments_leaves_nothing_pending(void **s
     assert_false(c.running);
     append_many(&h, 100, 11);
     partition_set_commit(h.p, partition_last_index(h.p));
-    assert_true(partition_compactable(h.p, &upto));
+    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
     die(&h);
     h.p = NULL;
     fault_env_free(h.env);

@@ -148,6 +148,7 @@ static void add_topic_defaults(struct listing *l)
         [TOPIC_RETENTION_MS] = "log.retention.ms",
         [TOPIC_RETENTION_BYTES] = "log.retention.bytes",
         [TOPIC_DELETE_RETENTION_MS] = "log.cleaner.delete.retention.ms",
+        [TOPIC_MIN_COMPACTION_LAG_MS] = "log.cleaner.min.compaction.lag.ms",
         [TOPIC_MAX_COMPACTION_LAG_MS] = "log.cleaner.max.compaction.lag.ms",
         [TOPIC_SEGMENT_MS] = "log.roll.ms",
         [TOPIC_TIMESTAMP_TYPE] = "log.message.timestamp.type",

@@ -556,6 +556,21 @@ static void changes__of_own_and_configured_topics_are_refused(void **state)
     assert_int_equal(harness_produce(&h, client, "many", 0), 0);
 }
 
+static enum outcome set_lag(const char *name, const char *value)
+{
+    return change((struct change){.action = CONFIGURE, "lags", 0, name, value});
+}
+
+static void min_compaction_lag__is_never_above_the_max(void **state)
+{
+    (void)state;
+    create("lags", 1);
+    assert_int_equal(set_lag("max.compaction.lag.ms", "5000"), DONE);
+    assert_int_equal(set_lag("min.compaction.lag.ms", "5001"), BAD_SETTING);
+    assert_int_equal(set_lag("min.compaction.lag.ms", "5000"), DONE);
+    assert_int_equal(set_lag("max.compaction.lag.ms", "4999"), BAD_SETTING);
+}
+
 static void new_retention__applies_to_open_partitions(void **state)
 {
     (void)state;
@@ -625,6 +640,7 @@ int main(void)
         cmocka_unit_test(created_topic__takes_records_and_grows),
         cmocka_unit_test(changes__of_own_and_configured_topics_are_refused),
         cmocka_unit_test(new_retention__applies_to_open_partitions),
+        cmocka_unit_test(min_compaction_lag__is_never_above_the_max),
         cmocka_unit_test(deletion__ends_consumers_and_removes_files),
         cmocka_unit_test(topic_created_again__is_empty_also_on_a_node_that_was_down),
     };
