@@ -8,10 +8,11 @@
 #include "clients/backup/manifest.h"
 #include "clients/backup/media_list.h"
 #include "clients/backup/settings.h"
+#include "clients/backup/variables.h"
 
 #define BYTES_MAX (16u << 20)
 
-enum format { MANIFEST, MEDIA_LIST, BLOCKS, SETTINGS, KEY, FORMATS };
+enum format { MANIFEST, MEDIA_LIST, BLOCKS, SETTINGS, KEY, VARIABLES, FORMATS };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -55,6 +56,19 @@ static void fuzz_blocks(struct cursor *c)
     bytes_close(&contents);
 }
 
+static void fuzz_variables(const uint8_t *data, size_t size)
+{
+    struct variables variables;
+    char *words[VARIABLES_WORDS_MAX];
+    const char *target = NULL;
+    char *text = strndup((const char *)data, size);
+    if (text != NULL && variables_parse("file", text, &variables, NULL) == 0 && variables.n > 0) {
+        (void)variables_target("file", &variables, &target, NULL);
+        (void)variables_split(variables.at[0].value, words);
+    }
+    free(text);
+}
+
 static int check_file(void *data, const struct backup_file *file)
 {
     assert(strlen(file->option) + strlen(file->path) + file->len < *(const size_t *)data);
@@ -80,6 +94,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         fuzz_blocks(&c);
     } else if (format == SETTINGS) {
         (void)settings_each(data, size, check_file, &size);
+    } else if (format == VARIABLES) {
+        fuzz_variables(data, size);
     } else {
         (void)backup_key_parse("key", data, size, BACKUP_KEY_PRIVATE, &key, NULL);
     }

@@ -17,15 +17,14 @@ const struct cli_command cli_backup_commands[] = {
 
 error_t backup_parse_target(int key, const char *arg, struct argp_state *state, const char **target)
 {
-    switch (key) {
-    case ARGP_KEY_ARG:
-        return cli_take_word(state, "target", target, arg);
-    case ARGP_KEY_NO_ARGS:
-        argp_error(state, "name the target: a folder, or https://SERVER/BUCKET/FOLDER");
-        return EINVAL;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
+    return key == ARGP_KEY_ARG ? cli_take_word(state, "target", target, arg) : ARGP_ERR_UNKNOWN;
+}
+
+bool backup_path_beside(const char *config_file, const char *name, char *ret_path, size_t size)
+{
+    const char *slash = strrchr(config_file, '/');
+    int folder_len = slash != NULL ? (int)(slash - config_file) + 1 : 0;
+    return str_format(ret_path, size, "%.*s%s", folder_len, config_file, name);
 }
 
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
@@ -36,11 +35,7 @@ void backup_public_key_path(const char *given, const struct config *config, cons
                        given != NULL ? given : config->backup_public_key);
         return;
     }
-    const char *slash = strrchr(config_file, '/');
-    int folder_len = slash != NULL ? (int)(slash - config_file) + 1 : 0;
-    if (!str_format(ret_path, CONFIG_PATH_MAX, "%.*sbackup.pub", folder_len, config_file)) {
-        ret_path[0] = '\0'; /* never another file's path */
-    }
+    (void)backup_path_beside(config_file, "backup.pub", ret_path, CONFIG_PATH_MAX);
 }
 
 struct backup_text backup_time_text(int64_t ms)

@@ -159,11 +159,12 @@ int cli_backup_list(int argc, char **argv)
         .options = options,
         .parser = parse,
         .children = cli_config_children,
-        .args_doc = "TARGET",
+        .args_doc = "[TARGET]",
         .doc =
             "Show which times can be restored from a backup.\v" BACKUP_TARGET_HELP CLI_EXIT_HELP};
     struct inspection in = {0};
-    if (argp_parse(&argp, argc, argv, 0, NULL, &in) != 0) {
+    if (argp_parse(&argp, argc, argv, 0, NULL, &in) != 0 ||
+        backup_env_use(in.config_path, &in.location) != CLI_OK) {
         return CLI_USAGE;
     }
     return (int)inspect(&in, list);
@@ -291,11 +292,12 @@ int cli_backup_verify(int argc, char **argv)
         .options = options,
         .parser = parse,
         .children = cli_config_children,
-        .args_doc = "TARGET",
+        .args_doc = "[TARGET]",
         .doc = "Prove that a backup can be restored: decrypt and check every file, then fold "
                "snapshots and records into views in $TMPDIR.\v" BACKUP_TARGET_HELP CLI_EXIT_HELP};
     struct inspection in = {.key_path = getenv("WEIR_BACKUP_KEY")};
-    if (argp_parse(&argp, argc, argv, 0, NULL, &in) != 0) {
+    if (argp_parse(&argp, argc, argv, 0, NULL, &in) != 0 ||
+        backup_env_use(in.config_path, &in.location) != CLI_OK) {
         return CLI_USAGE;
     }
     if (in.key_path == NULL || in.key_path[0] == '\0') {

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "clients/backup/settings.h"
+#include "clients/backup/variables.h"
 #include "clients/backup/writer.h"
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/config_file.h"
@@ -16,11 +17,12 @@
 #define RETRY_MS     2000  /* after a failed pass, unless the interval is shorter */
 #define COMPLAINT_MS 60000 /* between two reports of the same failure */
 
-enum { KEY_ONCE = 0x3000, KEY_MEDIA, KEY_REPAIR, KEY_PUBLIC };
+enum { KEY_ONCE = 0x3000, KEY_MEDIA, KEY_REPAIR, KEY_PUBLIC, KEY_DEFAULT };
 
 struct run {
     struct cli_cluster cluster;
-    const char *location, *given_public_path;
+    const char *location, *default_location, *given_public_path;
+    char *file_options; /* OPTIONS of backup.env; other members point into it */
     bool once, media, repair;
     struct config *config;
     struct backup_key key;
@@ -43,6 +45,8 @@ static const struct argp_option options[] = {
      "Of `weir backup keygen` (default: backup.public_key, else backup.pub beside the "
      "configuration)",
      0},
+    {"default-target", KEY_DEFAULT, "FOLDER", 0,
+     "For a service: the target if neither backup.env nor $TARGET names one", 0},
     {0},
 };
 
@@ -61,6 +65,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_REPAIR:
         r->repair = r->once = true;
+        return 0;
+    case KEY_DEFAULT:
+        r->default_location = arg;
         return 0;
     case KEY_PUBLIC:
         r->given_public_path = cli_take_path(state, "--public-key", arg);
@@ -303,12 +310,54 @@ static enum cli_exit run_on_loop(struct run *r)
     return rv;
 }
 
+/* Parses the command line again, behind these options, so that it overrides them. */
+static enum cli_exit add_file_options(struct run *r, const struct argp *argp, int argc, char **argv,
+                                      const char *text)
+{
+    const char *location = r->location;
+    *r = (struct run){.file_options = strdup(text)};
+    char **words = calloc((size_t)argc + VARIABLES_WORDS_MAX + 1, sizeof(*words));
+    if (r->file_options == NULL || words == NULL) {
+        free(words);
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    int n = variables_split(r->file_options, words + 1);
+    /* Credentials may have slipped into the line, and the parser quotes what it refuses. */
+    bool is_valid = n >= 0 && strcasestr(text, "AWS_") == NULL;
+    if (is_valid) {
+        words[0] = argv[0];
+        memcpy(words + 1 + n, argv + 1, (size_t)(argc - 1) * sizeof(*words));
+        is_valid = argp_parse(argp, argc + n, words, 0, NULL, r) == 0;
+    }
+    free(words);
+    if (!is_valid || r->location != NULL) {
+        return cli_fail(CLI_USAGE, "OPTIONS in " VARIABLES_FILE " may have only the options of "
+                                   "`weir backup run --help`, such as --media");
+    }
+    r->location = location;
+    return CLI_OK;
+}
+
+static enum cli_exit read_arguments(struct run *r, const struct argp *argp, int argc, char **argv)
+{
+    if (argp_parse(argp, argc, argv, 0, NULL, r) != 0) {
+        return CLI_USAGE;
+    }
+    bool is_named = r->location != NULL;
+    enum cli_exit rv = backup_env_use_or(r->cluster.config_path, r->default_location, &r->location);
+    const char *text = getenv("OPTIONS");
+    if (rv != CLI_OK || is_named || text == NULL) {
+        return rv;
+    }
+    return add_file_options(r, argp, argc, argv, text);
+}
+
 int cli_backup_run(int argc, char **argv)
 {
     const struct argp argp = {
         .options = options,
         .parser = parse,
-        .args_doc = "TARGET",
+        .args_doc = "[TARGET]",
         .doc =
             "Copy the records, the configuration and its key files to TARGET, encrypted, and keep "
             "the copy current. After an interruption it continues.\v" BACKUP_TARGET_HELP
@@ -319,7 +368,7 @@ int cli_backup_run(int argc, char **argv)
         return cli_fail(CLI_FAILED, "out of memory");
     }
     enum cli_exit rv = CLI_USAGE;
-    if (argp_parse(&argp, argc, argv, 0, NULL, r) == 0 &&
+    if (read_arguments(r, &argp, argc, argv) == CLI_OK &&
         cli_config_load(r->cluster.config_path, &r->config) == CLI_OK) {
         r->cluster.config_path = config_path(r->cluster.config_path);
         rv = cli_cluster_resolve(&r->cluster);
@@ -331,6 +380,7 @@ int cli_backup_run(int argc, char **argv)
         rv = run_on_loop(r);
         cli_loop_close(&r->loop);
     }
+    free(r->file_options);
     free(r->config);
     free(r);
     return (int)rv;

@@ -6,4 +6,5 @@ weir_test(backup_faults SOURCES test_faults.c model.c
 weir_test(backup_formats SOURCES test_formats.c model.c LIBS log_harness DEPS ${backup_deps})
 weir_test(backup_verify SOURCES test_verify.c model.c ../../views/feed.c
   LIBS log_harness DEPS ${backup_deps})
+weir_test(backup_variables SOURCES test_variables.c DEPS ${backup_deps})
 weir_fuzz(backup SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/backup.c DEPS ${backup_deps})
