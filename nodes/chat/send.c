@@ -91,7 +91,7 @@ static void add_facts(struct sending *s)
     m->role = message_text(person_badge(s->r->role));
     person_color(views, &s->r->identity.user, s->color);
     m->color = s->color;
-    m->has_link = words_have_link(s->normal);
+    m->has_link = words_have_link(m->text, s->normal);
     m->digest = words_digest(s->normal);
     find_emotes(s);
     if (accounts_follow(views, m->user, s->r->room, &m->follows_ms) != 0) {
@@ -109,7 +109,7 @@ static bool passes_policy(struct sending *s)
     const struct gate_request request = conn_gate(s->c, s->r->room);
     struct gate_answer answer = {0};
     uint64_t began_ns = env_now_ns(request.env);
-    gate_screen(&request, s->policy, s->r->role, s->normal, &answer);
+    gate_screen(&request, s->policy, s->r->role, s->m->text, s->normal, &answer);
     if (answer.verdict != VERDICT_OK) {
         conn_error(s->c, verdict_name(answer.verdict), s->r->nonce, "%s", answer.reason);
     } else if (answer.held_by != NULL) {

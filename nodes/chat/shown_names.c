@@ -51,7 +51,7 @@ static bool passes_filters(struct conn *c, const struct request *r,
     if (normal == NULL) {
         return false;
     }
-    gate_screen(&request, policy, r->role, normal, &answer);
+    gate_screen(&request, policy, r->role, name, normal, &answer);
     free(normal);
     if (answer.used_patterns) {
         conn_charge(c, began_ns);

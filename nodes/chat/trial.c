@@ -158,7 +158,7 @@ static void check(struct trial *t, const struct batch_record *record)
     bool valid = r != NULL && r->body_case == CHAT_BODY(MESSAGE) && name_valid(r->message->user) &&
                  chat_text_valid(r->message->text);
     char *normal = valid ? words_normal(r->message->text) : NULL;
-    char *unmasked = normal != NULL ? words_unmasked(normal) : NULL;
+    char *unmasked = normal != NULL ? words_as_read(r->message->text, normal) : NULL;
     const struct cpu_limit limit = cpu_limit_start(t->conn->chat->env, FILTERS_NS_MAX);
     bool matches =
         normal != NULL && filter_apply_both(t->filter, normal, unmasked, &limit) != FILTER_PASSES;

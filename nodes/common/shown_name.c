@@ -74,7 +74,7 @@ static int check_content(const char *text, struct error *err)
     if (normal == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    bool misleads = strchr(normal, '@') != NULL || words_have_link(normal);
+    bool misleads = strchr(normal, '@') != NULL || words_have_link(text, normal);
     free(normal);
     return misleads ? error_set(err, WEIR_EINVAL, "links and @ are not allowed") : 0;
 }

@@ -15,7 +15,7 @@ static void as_message(const char *text)
     struct bytes json, out;
     struct irc_line line;
     char *normal = words_normal(text);
-    (void)words_have_link(normal);
+    (void)words_have_link(text, normal);
     free(normal);
     bytes_init(&json, CHAT_EVENT_MAX);
     bytes_init(&out, CHAT_EVENT_MAX);

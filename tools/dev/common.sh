@@ -20,7 +20,7 @@ declare -A PACKAGES=(
     [compiler]="gcc libc6-dev cmake ninja-build pkg-config
         libuv1-dev libprotobuf-c-dev protobuf-c-compiler librocksdb-dev libwebsockets-dev
         libsnappy-dev liblz4-dev
-        libzstd-dev libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
+        libzstd-dev libssl-dev libnghttp2-dev libcurl4-openssl-dev zlib1g-dev libjansson-dev libsqlite3-dev libutf8proc-dev libfribidi-dev libpcre2-dev libsodium-dev libseccomp-dev libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libsrt-gnutls-dev tzdata"
     [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat"

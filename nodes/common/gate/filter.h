@@ -20,7 +20,7 @@ void filter_free(struct filter *filter);
 enum filter_result { FILTER_PASSES, FILTER_MATCHES, FILTER_UNDECIDED /* a limit was reached */ };
 /* `normal`: see words_normal. */
 enum filter_result filter_apply(struct filter *filter, const char *normal);
-/* The same, and for the result of words_unmasked, which may be NULL. So may `limit`. */
+/* The same, and for the result of words_as_read, which may be NULL. So may `limit`. */
 enum filter_result filter_apply_both(struct filter *filter, const char *normal,
                                      const char *unmasked, const struct cpu_limit *limit);
 

@@ -90,14 +90,15 @@ static enum filter_result apply_entry(const struct gate_policy *p, size_t i, con
 }
 
 void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
-                 enum account_role role, const char *normal, struct gate_answer *answer)
+                 enum account_role role, const char *text, const char *normal,
+                 struct gate_answer *answer)
 {
     if (role >= ACCOUNT_MODERATOR || policy->stored->n_entries == 0) {
         return;
     }
     uint64_t began_ns = env_now_ns(r->env);
     const struct cpu_limit limit = cpu_limit_start(r->env, FILTERS_NS_MAX);
-    char *unmasked = words_unmasked(normal);
+    char *unmasked = words_as_read(text, normal);
     for (size_t i = 0; answer->verdict == VERDICT_OK && i < policy->stored->n_entries; i++) {
         const Weir__ChatRecord *e = policy->stored->entries[i];
         if (e->body_case == CHAT_BODY(BAN_LIST) && role < ACCOUNT_VIP) {
@@ -200,12 +201,12 @@ static int check_text(const struct gate_request *r, enum gate_kind kind, const c
     int rc = normal != NULL ? gate_policy_load(r->views, r->channel, &policy) : WEIR_ENOMEM;
     (void)gate_role(r, &role);
     if (rc == 0 && text[0] != '\0' && role < ACCOUNT_VIP) {
-        m.has_link = words_have_link(normal);
+        m.has_link = words_have_link(text, normal);
         m.only_emotes = kind != GATE_MESSAGE || has_only_emotes(&policy, text);
         rc = check_modes(r, kind, &m, answer);
     }
     if (rc == 0) {
-        gate_screen(r, &policy, role, normal, answer);
+        gate_screen(r, &policy, role, text, normal, answer);
     }
     if (answer->held_by != NULL) {
         refuse(answer, VERDICT_FILTERED, "a filter of %s does not allow this text", r->channel);

@@ -47,7 +47,8 @@ int gate_check(const struct gate_request *request, enum gate_kind kind, const ch
                struct gate_answer *ret_answer);
 /* Applies shared bans and filters to a normal text (words.h). */
 void gate_screen(const struct gate_request *request, const struct gate_policy *policy,
-                 enum account_role role, const char *normal, struct gate_answer *answer);
+                 enum account_role role, const char *text, const char *normal,
+                 struct gate_answer *answer);
 /* True if the channel `list` shares a permanent ban of the user. False if this node does not hold
  * that channel. */
 bool gate_is_on_ban_list(const struct gate_request *request, const char *list);

@@ -15,13 +15,6 @@ static bool is_accent(utf8proc_int32_t c)
            (c >= 0xfe20 && c < 0xfe30);
 }
 
-/* True for characters that take space and show nothing. */
-static bool is_blank(utf8proc_int32_t c, utf8proc_category_t category)
-{
-    return words_is_filler(c) || category == UTF8PROC_CATEGORY_ZS ||
-           category == UTF8PROC_CATEGORY_ZL || category == UTF8PROC_CATEGORY_ZP;
-}
-
 /* Lengths of the runs that end at the current character; `visible`: any character so far was. */
 struct runs {
     unsigned marks, accents, hidden, blank;
@@ -32,7 +25,7 @@ static void check_one(struct runs *r, utf8proc_int32_t c)
 {
     const utf8proc_property_t *p = utf8proc_get_property(c);
     utf8proc_category_t category = (utf8proc_category_t)p->category;
-    if (is_blank(c, category)) {
+    if (words_is_blank(c)) {
         r->blank += c != ' ';
         r->hidden = r->marks = r->accents = 0;
     } else if (p->ignorable || (c >= 0xfff9 && c <= 0xfffb)) {

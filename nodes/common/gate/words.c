@@ -12,6 +12,9 @@
 #define LETTERS  "abcdefghijklmnopqrstuvwxyz"
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
+#define SOFT_HYPHEN        0xad
+#define OBJECT_REPLACEMENT 0xfffc
+
 static int32_t code_at(const char *text)
 {
     utf8proc_int32_t c = 0;
@@ -31,20 +34,34 @@ static bool is_invisible(int32_t c)
            (c >= 0xfff0 && c <= 0xfff8);
 }
 
-/* Fillers become spaces. Typographic quotes become plain. The optional marks of Hebrew and Arabic
- * become a soft hyphen, which is dropped. */
+bool words_is_blank(int32_t c)
+{
+    utf8proc_category_t category = utf8proc_category(c);
+    return words_is_filler(c) || category == UTF8PROC_CATEGORY_ZS ||
+           category == UTF8PROC_CATEGORY_ZL || category == UTF8PROC_CATEGORY_ZP;
+}
+
+/* Of Hebrew and Arabic. */
+static bool is_optional_mark(int32_t c)
+{
+    return c == 0x640 || (c >= 0x591 && c < 0x700 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN &&
+                          (c < 0x653 || c > 0x655));
+}
+
 static utf8proc_int32_t plain_form(utf8proc_int32_t c, void *data)
 {
     (void)data;
-    if (words_is_filler(c)) {
+    if (words_is_blank(c)) {
         return ' ';
     }
-    if (is_invisible(c) || c == 0x640 ||
-        (c >= 0x591 && c < 0x700 && utf8proc_category(c) == UTF8PROC_CATEGORY_MN &&
-         (c < 0x653 || c > 0x655))) {
-        return 0xad;
+    if (is_invisible(c) || is_optional_mark(c) || utf8proc_category(c) == UTF8PROC_CATEGORY_CF ||
+        c == OBJECT_REPLACEMENT) {
+        return SOFT_HYPHEN; /* which is dropped */
     }
-    return c == 0x2018 || c == 0x2019 || c == 0x2bc ? '\'' : c >= 0x201c && c <= 0x201e ? '"' : c;
+    if (c == 0x2018 || c == 0x2019 || c == 0x2bc) {
+        return '\'';
+    }
+    return c >= 0x201c && c <= 0x201e ? '"' : c;
 }
 
 static char *fold_unicode(const char *text)
@@ -140,9 +157,9 @@ static bool has_link(const char *normal)
     return strstr(normal, "://") != NULL || has_numeric_link(normal);
 }
 
-bool words_have_link(const char *normal)
+bool words_have_link(const char *text, const char *normal)
 {
-    char *unmasked = words_unmasked(normal);
+    char *unmasked = words_as_read(text, normal);
     bool found = has_link(normal) || (unmasked != NULL && has_link(unmasked));
     free(unmasked);
     return found;

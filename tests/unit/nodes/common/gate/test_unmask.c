@@ -17,7 +17,7 @@ static bool matches(const char *pattern, const char *text)
     struct filter *filter = NULL;
     m.pattern = message_text(pattern);
     assert_int_equal(filter_new(&m, &filter, NULL), 0);
-    char *normal = words_normal(text), *unmasked = words_unmasked(normal);
+    char *normal = words_normal(text), *unmasked = words_as_read(text, normal);
     enum filter_result result = filter_apply_both(filter, normal, unmasked, NULL);
     free(unmasked);
     free(normal);
@@ -28,7 +28,7 @@ static bool matches(const char *pattern, const char *text)
 static bool has_link(const char *text)
 {
     char *normal = words_normal(text);
-    bool found = words_have_link(normal);
+    bool found = words_have_link(text, normal);
     free(normal);
     return found;
 }
@@ -46,6 +46,33 @@ static void disguised_words__match(void **state)
     assert_true(matches("репа дня", "репа днЯ"));
     assert_true(matches("дурак", "\u0434y\u0440a\u043a"));
 }
+
+static void any_blank__is_a_space(void **state)
+{
+    (void)state;
+    assert_true(matches("buy followers", "buy\u2029followers"));
+    assert_true(matches("buy followers", "buy \u2028\u1680followers"));
+    assert_true(matches("turnip", "tur\ufff9n\ufffci\U00013430p"));
+}
+
+// NOLINTBEGIN(misc-misleading-bidirectional): such texts are the subject
+static void reordered_words__match_as_shown_and_as_typed(void **state)
+{
+    (void)state;
+    assert_true(matches("turnip", "tur\u202epin\u202c"));
+    assert_true(matches("turnip", "\u202e\u0440inrut"));
+    assert_true(matches("turnip", "a\u2029\u202epinrut"));
+    assert_true(matches("turnip", "\u200fnip\u200ftur"));
+    assert_true(matches("turnip", "\u2067\u2066nip\u2069\u2066tur\u2069\u2069"));
+    assert_true(matches("turnip", "\u202eturnip\u202c"));
+    assert_true(matches("לפת", "\u202dתפל\u202c"));
+    assert_true(matches("لفت", "\u202dتفل\u202c"));
+    assert_true(has_link("\u202emoc.elpmaxe"));
+    assert_false(matches("turnip", "pinrut\u200f"));
+    assert_false(matches("לפת", "תפל\u200f!"));
+    assert_false(matches("لفت", "\u2067تفل\u2069"));
+}
+// NOLINTEND(misc-misleading-bidirectional)
 
 static void ordinary_words__pass(void **state)
 {
@@ -77,6 +104,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(disguised_words__match),
+        cmocka_unit_test(any_blank__is_a_space),
+        cmocka_unit_test(reordered_words__match_as_shown_and_as_typed),
         cmocka_unit_test(ordinary_words__pass),
         cmocka_unit_test(numeric_and_disguised_links__are_found),
         cmocka_unit_test(invisible_end__is_trimmed),

@@ -72,11 +72,11 @@ static void links__differ_from_sentences(void **state)
     (void)state;
     EACH(i, links)
     {
-        assert_true(words_have_link(links[i]));
+        assert_true(words_have_link(links[i], links[i]));
     }
     EACH(i, others)
     {
-        assert_false(words_have_link(others[i]));
+        assert_false(words_have_link(others[i], others[i]));
     }
 }
 
