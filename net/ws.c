@@ -16,6 +16,7 @@
 #include "base/scheduler.h"
 #include "base/system/shared_ports.h"
 #include "net/ws_origin.h"
+#include "net/ws_wakeup.h"
 
 METRIC_STATIC(counter, slow_closed_total, "weir_chat_slow_closed_total",
               "Connections closed because of too many unread bytes.");
@@ -61,6 +62,7 @@ struct ws_server {
     size_t message_max;
     uint32_t ping_ticks, n_conns, tick;
     struct lws_context *context;
+    int wakeup_fd;
     struct lws_vhost *vhost;
     struct lws_protocols protocols[PROTOCOLS_MAX + 1];
     struct list conns;
@@ -622,6 +624,7 @@ static int context_new(struct ws_server *s, struct error *err)
         return error_set(err, WEIR_EUNAVAILABLE,
                          "libwebsockets: no context (is libwebsockets-evlib-uv installed?)");
     }
+    s->wakeup_fd = ws_wakeup_find(s->env);
     s->vhost = lws_get_vhost_by_name(s->context, "default");
     return s->vhost != NULL ? 0 : error_set(err, WEIR_EUNAVAILABLE, "libwebsockets: no vhost");
 }
@@ -762,9 +765,6 @@ void ws_server_close(struct ws_server *s, void (*cb)(void *data), void *data)
     s->close_data = data;
     s->turns_left = DESTROY_TURNS;
     env_defer_cancel(&s->turn_end);
-    /* libwebsockets 4.1 closes its eventfd now, and again at the end of this turn. Another thread
-     * must not get that number in between, so the reserve's lower numbers are freed. */
-    while (descriptors_lend()) {}
-    lws_context_destroy(s->context); /* closes every connection */
+    ws_wakeup_destroy(s->env, s->context, s->wakeup_fd); /* closes every connection */
     env_timer_start(&s->timer, TURN_US, on_iteration);
 }

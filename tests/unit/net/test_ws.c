@@ -606,7 +606,14 @@ static void server__closes_with_connections_open(void **state)
     open_plain(&c[0]);
     open_plain(&c[1]);
     ws_server_close(ws, on_done, &ws_closed);
+    int opened_meanwhile[64];
+    for (unsigned i = 0; i < 64; i++) {
+        opened_meanwhile[i] = dup(STDERR_FILENO);
+    }
     RUN_UNTIL(ws_closed);
+    for (unsigned i = 0; i < 64; i++) {
+        assert_int_equal(close(opened_meanwhile[i]), 0);
+    }
     assert_int_equal(n_closed, 2);
     RUN_UNTIL(c[0].ended && c[1].ended);
     client_close(&c[0]);
