@@ -132,7 +132,7 @@ static bool is_open_ended(const struct playlist_media *p)
     return p->kind != PLAYLIST_VOD && !p->ended;
 }
 
-/* Parts, hints and blocking reloads are only useful at the live edge. */
+/* Parts and hints are only useful at the live edge. */
 static bool is_low_latency(const struct playlist_media *p)
 {
     return p->kind == PLAYLIST_LIVE && !p->ended && !p->text;
@@ -175,10 +175,11 @@ unsigned playlist_skipped(const struct playlist_media *p)
     return p->n_segments - segments_ending_within(p, targets_us(p, PLAYLIST_SKIP_TARGETS));
 }
 
+/* Section 6.2.4: all renditions have the same tag, also captions, which have no parts. */
 static void put_server_control(const struct playlist_media *p, struct bytes *out)
 {
     uint64_t part_us = (uint64_t)p->part_target_ms * US_PER_MS;
-    if (!is_low_latency(p)) {
+    if (p->kind != PLAYLIST_LIVE || p->ended) {
         bytes_printf(out, "#EXT-X-SERVER-CONTROL:CAN-SKIP-UNTIL=");
         put_seconds(out, targets_us(p, PLAYLIST_SKIP_TARGETS));
         bytes_printf(out, "\n");
@@ -190,8 +191,10 @@ static void put_server_control(const struct playlist_media *p, struct bytes *out
     put_seconds(out, targets_us(p, PLAYLIST_HOLD_BACK_TARGETS));
     bytes_printf(out, ",CAN-SKIP-UNTIL=");
     put_seconds(out, targets_us(p, PLAYLIST_SKIP_TARGETS));
-    bytes_printf(out, "\n#EXT-X-PART-INF:PART-TARGET=");
-    put_seconds(out, part_us);
+    if (is_low_latency(p)) {
+        bytes_printf(out, "\n#EXT-X-PART-INF:PART-TARGET=");
+        put_seconds(out, part_us);
+    }
     bytes_printf(out, "\n");
 }
 

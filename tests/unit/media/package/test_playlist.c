@@ -127,6 +127,20 @@ static void live__has_parts_hint_and_reports_at_the_edge(void **state)
     assert_media_golden("live", &live);
 }
 
+static void captions__have_the_server_control_of_the_video_and_no_parts(void **state)
+{
+    (void)state;
+    char *video = render(&live);
+    char *control = strstr(video, "#EXT-X-SERVER-CONTROL");
+    control[strcspn(control, "\n") + 1] = '\0';
+    live.text = true;
+    char *captions = render(&live);
+    assert_non_null(strstr(captions, control));
+    assert_null(strstr(captions, "#EXT-X-PART"));
+    free(captions);
+    free(video);
+}
+
 static void live__names_parts_only_within_three_targets_of_the_edge(void **state)
 {
     (void)state;
@@ -293,6 +307,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(master__lists_variants_with_their_attributes),
         TEST(live__has_parts_hint_and_reports_at_the_edge),
+        TEST(captions__have_the_server_control_of_the_video_and_no_parts),
         TEST(live__names_parts_only_within_three_targets_of_the_edge),
         TEST(live__names_all_parts_of_a_long_segment_that_grows),
         TEST(live__hints_part_zero_after_a_complete_segment),
