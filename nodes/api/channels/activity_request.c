@@ -6,6 +6,7 @@
 #include "nodes/api/payments/payments.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/channels.h"
+#include "views/accounts/standing.h"
 
 /* Newest records of each partition of `accounts` that are searched: about a megabyte. Log-ins are
  * among them. */
@@ -62,13 +63,28 @@ static json_t *event_json(const struct search *s, const struct activity_event *e
     return json;
 }
 
+/* As in the chat. A ban keeps its name, which moderators need to lift it. */
+static struct activity_event without_hidden_names(struct views *views,
+                                                  const struct activity_event *e)
+{
+    struct activity_event shown = *e;
+    if (e->kind != ACTIVITY_BAN && accounts_hides_author(views, e->user, e->at_ms)) {
+        shown.user[0] = '\0';
+    }
+    if (accounts_hides_author(views, e->purchase.by, e->at_ms)) {
+        shown.purchase.by[0] = '\0';
+    }
+    return shown;
+}
+
 static void reply(const struct search *s)
 {
     json_t *list = json_array();
     for (unsigned i = 0; i < s->activity.n && json_array_size(list) < ACTIVITY_MAX; i++) {
         const struct activity_event *e = &s->activity.events[i];
         if (is_current(s, e)) {
-            (void)json_array_append_new(list, event_json(s, e));
+            const struct activity_event shown = without_hidden_names(s->req->views, e);
+            (void)json_array_append_new(list, event_json(s, &shown));
         }
     }
     api_reply(s->req, 200, json_pack("{s:o}", "activity", list));
