@@ -27,18 +27,24 @@ static bool refuse_shorter_ban(struct conn *c, const char *room, const char *use
     return true;
 }
 
+/* Bots ban known spammers before they sign up. False: the client got an error. */
+static bool check_account(struct conn *c, struct request *r, const char *name)
+{
+    struct account_user user;
+    return !json_is_true(json_object_get(r->json, "must_exist")) ||
+           request_read(c, r, accounts_user(c->chat->views, name, &user));
+}
+
 static void do_ban(struct conn *c, struct request *r)
 {
     const Weir__ChatBan *m = &r->draft.ban;
-    struct account_user user;
     if (!name_valid(m->user) || m->seconds > CHAT_BAN_SECONDS_MAX ||
         strlen(m->reason) > CHAT_REASON_MAX ||
         (m->reason[0] != '\0' && text_fault(m->reason) != NULL)) {
         request_wrong(c, r);
     } else if (strcmp(m->user, r->channel.owner) == 0) {
         conn_error(c, "forbidden", r->nonce, "the owner cannot be banned");
-    } else if (request_read(c, r, accounts_user(c->chat->views, m->user, &user)) &&
-               request_outranks(c, r, m->user) &&
+    } else if (check_account(c, r, m->user) && request_outranks(c, r, m->user) &&
                !refuse_shorter_ban(c, r->room, m->user, m->seconds, r->nonce)) {
         request_submit(c, r);
     }

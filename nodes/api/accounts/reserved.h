@@ -4,6 +4,9 @@
 
 #include <stdbool.h>
 
+/* Nobody's channel can have it. */
+bool api_name_is_page(const char *name);
+/* The same, or it looks official, and is left to operators. */
 bool api_name_is_reserved(const char *name);
 
 #endif

@@ -113,7 +113,8 @@ static void post_channels(struct api_request *req)
         api_error(req, 409, "exists", "there is a channel %s already", m.name);
     } else if (rc != WEIR_ENOTFOUND) {
         (void)api_check(req, rc, "channel");
-    } else if (api_name_is_reserved(m.name)) {
+    } else if (api_name_is_page(m.name) ||
+               (req->who.role != ACCOUNT_OPERATOR && api_name_is_reserved(m.name))) {
         api_error(req, 400, "reserved", "/%s is an address of this site; choose another name",
                   m.name);
     }

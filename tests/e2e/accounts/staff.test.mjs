@@ -238,7 +238,18 @@ test('a resume has no deleted text, and needs an offset that exists', async (t) 
   assert.equal((await lost.sees('joined')).resumed, false);
   await room.send('Still here');
   await lost.sees('message', { text: 'Still here' });
-  assert.equal((await room.ask('ban', { user: 'mistyped' })).code, 'not_found');
+  assert.equal((await room.ask('ban', { user: 'mistyped', must_exist: true })).code, 'not_found');
+  assert.equal((await room.ask('ban', { user: 'known_spammer' })).type, 'ack');
+});
+
+test("a suspended follower's name leaves the channel's activity", async () => {
+  const owner = await Member.streamer(cluster, 'wren');
+  const follower = await Member.join(cluster, 'an_insult');
+  const newest = async () => (await owner.must('GET', '/api/channels/wren/activity')).activity[0];
+  await follower.must('PUT', '/api/channels/wren/follow');
+  await until('the follow', async () => (await newest()).user === 'an_insult');
+  await cluster.admin('PUT', '/api/admin/users/an_insult/suspension', { reason: 'The name' });
+  await until('no name', async () => !JSON.stringify(await newest()).includes('an_insult'));
 });
 
 test('what a user owns is exported and deleted; the channel is given away empty', async (t) => {

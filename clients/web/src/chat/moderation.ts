@@ -84,14 +84,19 @@ export class Moderation {
   /** A typed command. */
   order(command: Command): void {
     const { type, user = '', seconds = 0, reason, timeout } = command;
-    if (type === 'ban') this.ban(user, seconds, reason);
+    if (type === 'ban') this.submitBan({ type, user, seconds, reason, must_exist: true });
     else if (type === 'unban') this.unban(user, timeout);
     else this.act(command);
   }
 
   ban(user: string, seconds: number, reason?: string): void {
+    this.submitBan({ type: 'ban', user, seconds, reason });
+  }
+
+  private submitBan(command: Command & { user: string }): void {
+    const { user } = command;
     const before = this.until.get(user);
-    this.act({ type: 'ban', user, seconds, reason }, () => {
+    this.act(command, () => {
       this.act({ type: 'unban', user });
       this.banUntil(user, before); // the ban replaced a shorter one
     });

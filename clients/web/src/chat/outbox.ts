@@ -10,6 +10,8 @@ export interface Command {
   reason?: string;
   user?: string;
   seconds?: number;
+  /** Of `ban`: a mistyped name is refused. */
+  must_exist?: boolean;
   /** Of `unban`: it leaves a permanent ban. */
   timeout?: boolean;
   offset?: number;

@@ -56,7 +56,8 @@ export default function Embed({ name, id, query }: Place) {
   const clip = id.split('-')[1];
   const { value, failed } = useLoaded(async () => {
     const found = await find(name, id);
-    return found ?? ((await api.channel(name)) ? null : false); // false: there is no such channel
+    if (found) return found;
+    return (await api.channel(name)) ? null : false; // false: there is no such channel
   }, `${name}/${id}`, isPast ? 0 : LIVE_MS);
   useTitle(name);
   const timeline = useTimeline(name, (!clip && value && value.broadcast) || undefined);

@@ -332,6 +332,8 @@ static void channel__does_not_take_the_name_of_a_page(void **state)
     }
     assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"apis\",\"owner\":\"alice\"}"),
                      201);
+    assert_int_equal(ask("POST", "/api/admin/channels", "{\"name\":\"staff\",\"owner\":\"alice\"}"),
+                     201);
     assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"about\"}"), 201);
 }
 
