@@ -23,6 +23,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Too little free space, or too few inodes, for writes."}
+      - alert: WeirVideoNotStored
+        expr: weir_disk_video_failing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The node can't store video, although there is space."}
       - alert: WeirDiskLow
         expr: weir_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 10m

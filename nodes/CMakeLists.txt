@@ -8,11 +8,11 @@ add_subdirectory(founding)
 # The program. Its own files see all roles' starts, and the broker.
 set(main_root ${CMAKE_BINARY_DIR}/include/nodes_main)
 file(MAKE_DIRECTORY ${main_root}/nodes)
-foreach(h acme.h check.h data_access.h data_dir.h directory.h holding.h verdicts.h https.h invitations.h kafka_certificate.h metrics_page.h migrator.h eraser.h node.h own_names.h ready.h rules.h services.h settings.h snapshots.h topics.h watch.h)
+foreach(h acme.h check.h data_access.h data_dir.h directory.h holding.h verdicts.h https.h invitations.h kafka_certificate.h metrics_page.h migrator.h eraser.h node.h own_names.h ready.h rules.h services.h settings.h snapshots.h topics.h view_origin.h watch.h)
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${h} ${main_root}/nodes/${h} SYMBOLIC)
 endforeach()
 add_executable(weir main.c acme.c check.c node.c own_names.c services.c data_access.c data_dir.c directory.c https.c kafka_certificate.c ready.c rules.c
-  settings.c snapshots.c topics.c watch.c invitations.c metrics_page.c migrator.c eraser.c holding.c verdicts.c)
+  settings.c snapshots.c topics.c view_origin.c watch.c invitations.c metrics_page.c migrator.c eraser.c holding.c verdicts.c)
 # Runs in every build, and rewrites version.c only after a change. Another compiler or other flags
 # show in the lowest layer.
 add_custom_target(weir_version VERBATIM

@@ -23,6 +23,7 @@
 #include "nodes/rules.h"
 #include "nodes/settings.h"
 #include "nodes/snapshots.h"
+#include "nodes/view_origin.h"
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
 #include "views/store.h"
@@ -255,6 +256,7 @@ static int views_start(struct services *s, const struct step *step, struct error
     (void)step;
     (void)snprintf(dir, sizeof(dir), "%s/views", s->node->config->data_dir);
     view_store_set_cache_bytes((size_t)s->node->config->views_cache_mib << 20);
+    view_origin_bind(s->node);
     return views_open(s->node->env, s->node->client, dir, &s->node->views, err);
 }
 

@@ -5,14 +5,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/env_call.h"
+#include "clients/log/binding.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/disk_space.h"
 #include "nodes/common/keyring.h"
 #include "nodes/founding/start.h"
 #include "nodes/ready.h"
+#include "nodes/view_origin.h"
 
 #define TICK_US       1000000u
 #define PATH_SIZE     (CONFIG_PATH_MAX + 16)
@@ -31,7 +34,8 @@ struct watch_probe {
     uint64_t limit_bytes;
     char dir[CONFIG_PATH_MAX];
     /* Results */
-    struct disk_space space;
+    struct disk_space space; /* of the video's disk */
+    int video_errno;         /* why its folder can't be written */
     bool measured, reserve_used, missing;
 };
 
@@ -47,25 +51,41 @@ static void reserve_make(const char *path, uint64_t bytes)
 static void check_reserve(struct watch_probe *p)
 {
     char path[PATH_SIZE];
+    uint64_t free_bytes = 0;
+    if (env_dir_free_bytes(p->env, p->dir, &free_bytes, NULL) != 0) {
+        return;
+    }
     /* The disk still counts as full without it. */
     uint64_t bytes = MIN(RESERVE_BYTES, p->limit_bytes / 2);
     (void)snprintf(path, sizeof(path), "%s/reserve", p->dir);
-    if (p->space.free_bytes < RELEASE_BYTES) {
+    if (free_bytes < RELEASE_BYTES) {
         p->reserve_used = unlink(path) == 0;
-    } else if (p->space.free_bytes > 2 * p->limit_bytes + bytes && access(path, F_OK) != 0) {
+    } else if (free_bytes > 2 * p->limit_bytes + bytes && access(path, F_OK) != 0) {
         reserve_make(path, bytes);
     }
+}
+
+/* `store` may be a link or a mount point. A node that has only the role `log` lacks it. */
+static void check_video(struct watch_probe *p)
+{
+    char store[PATH_SIZE];
+    struct stat st;
+    const char *dir = p->dir;
+    (void)snprintf(store, sizeof(store), "%s/store", p->dir);
+    if (lstat(store, &st) == 0 || errno != ENOENT) {
+        dir = store;
+        p->video_errno = access(store, W_OK | X_OK) == 0 ? 0 : errno;
+    }
+    p->measured = env_dir_free_bytes(p->env, dir, &p->space.free_bytes, NULL) == 0;
+    (void)env_dir_total_bytes(p->env, dir, &p->space.total_bytes, NULL);
 }
 
 static int probe_run(struct env_call *call)
 {
     struct watch_probe *p = call->data;
     char path[PATH_SIZE];
-    p->measured = env_dir_free_bytes(p->env, p->dir, &p->space.free_bytes, NULL) == 0;
-    if (p->measured) {
-        (void)env_dir_total_bytes(p->env, p->dir, &p->space.total_bytes, NULL);
-        check_reserve(p);
-    }
+    check_reserve(p);
+    check_video(p);
     (void)snprintf(path, sizeof(path), "%s/lock", p->dir);
     p->missing = access(path, F_OK) != 0 && errno == ENOENT;
     return 0;
@@ -102,6 +122,7 @@ static void on_probed(struct env_call *call, int status)
     if (p->watch != NULL) {
         struct metric *missing = condition_gauge(CONDITION_DATA_MISSING);
         p->watch->probe = NULL;
+        video_health_probed(&p->watch->video, p->video_errno);
         report_space(p);
         if (p->missing && metric_value(missing) == 0) {
             log_error("data_folder_missing", "dir=" LOG_Q, p->dir);
@@ -118,6 +139,24 @@ static void watch_folder(struct watch *w)
         w->probe->watch = w;
         env_call_start(w->node->env, 0, &w->probe->call, probe_run, on_probed);
     }
+}
+
+static void watch_video(struct watch *w)
+{
+    struct disk_space disk;
+    struct metric *failing = condition_gauge(CONDITION_VIDEO_FAILING);
+    uint64_t full_bytes = config_media_free_bytes(w->node->config) + STORE_PUT_MAX;
+    const struct video_writes writes = {
+        /* The store has described them. */
+        .bytes = metric_value(metric_counter("weir_store_put_bytes_total", "", "")),
+        .errors = metric_value(metric_counter("weir_store_put_errors_total", "", "")),
+        .is_full = disk_space_get(&disk) && disk.free_bytes < full_bytes,
+    };
+    const char *reason = video_health_tick(&w->video, &writes);
+    if (reason != NULL && metric_value(failing) == 0) {
+        log_error("video_not_stored", "reason=" LOG_Q, reason);
+    }
+    metric_set(failing, reason != NULL);
 }
 
 /* --- Certificates --- */
@@ -149,6 +188,25 @@ static void watch_certificate(struct env *env, struct watched_certificate *c, co
 
 #define MISFIT_TICKS 3 /* a view that still catches up may show a former key for a moment */
 
+#define FOREIGN_TICKS 3 /* brokers of the node's own cluster may answer later */
+
+/* Only brokers of another cluster answer. The node would serve its old views for good. */
+static bool has_foreign_views(struct watch *w)
+{
+    struct weir_client *client = w->node->client;
+    if (client == NULL) {
+        return false;
+    }
+    uint64_t n_refusals = client_binding(client)->n_refusals;
+    if (client_is_connected(client)) {
+        w->foreign_ticks = 0;
+    } else if (n_refusals > w->n_refusals) {
+        w->foreign_ticks++;
+    }
+    w->n_refusals = n_refusals;
+    return w->foreign_ticks >= FOREIGN_TICKS;
+}
+
 /* Only the role `api` stops for a wrong key: other nodes may lack accounts.key. */
 static void watch_fatal(struct watch *w)
 {
@@ -160,6 +218,8 @@ static void watch_fatal(struct watch *w)
             log_error("file_not_written", "reason=" LOG_Q, err.text);
         }
         w->fatal(w->fatal_data, FOUNDING_REPLACED_TEXT);
+    } else if (has_foreign_views(w)) {
+        w->fatal(w->fatal_data, VIEW_ORIGIN_FOREIGN_TEXT);
     } else if (!keyring_problem(node, problem)) {
         w->misfit_ticks = 0;
     } else if (++w->misfit_ticks >= MISFIT_TICKS) {
@@ -186,6 +246,9 @@ static void on_timer(struct env_timer *timer)
     const struct node *node = w->node;
     env_timer_start_aligned(timer, TICK_US, on_timer);
     watch_folder(w);
+    if (node->store != NULL) {
+        watch_video(w);
+    }
     watch_certificate(node->env, &w->between_nodes, "nodes");
     watch_certificate(node->env, &w->for_viewers, "viewers");
     metric_set(metric_gauge("weir_ready", "", "1 while /readyz answers 200."), ready_now(node));

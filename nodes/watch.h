@@ -9,6 +9,7 @@
 #include "base/logging.h"
 #include "net/tls.h"
 #include "nodes/common/role.h"
+#include "store/video_health.h"
 
 struct watched_certificate {
     const struct tls_net *net; /* NULL: none */
@@ -24,6 +25,9 @@ struct watch {
     void *fatal_data;
     struct log_throttle key_warnings;
     unsigned misfit_ticks; /* in a row */
+    unsigned foreign_ticks;
+    uint64_t n_refusals; /* of the client, at the last tick */
+    struct video_health video;
 };
 
 /* Deletes or makes the reserve, and measures the space, before the data folder is opened. It waits

@@ -198,6 +198,17 @@ static void dial(struct client_broker *b)
         return;
     }
     broker_link_log_in(b->link, c->user);
+    broker_link_bind(b->link, &c->binding);
+}
+
+struct cluster_binding *client_binding(struct weir_client *client)
+{
+    return &client->binding;
+}
+
+bool client_is_connected(const struct weir_client *client)
+{
+    return client_any_link(client) != NULL;
 }
 
 /* A node that has never answered counts from the client's start. */

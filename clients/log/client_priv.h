@@ -4,6 +4,7 @@
 #define CLIENTS_LOG_CLIENT_PRIV_H
 
 #include "base/map.h"
+#include "clients/log/binding.h"
 #include "clients/log/link.h"
 #include "clients/log/topic_name.h"
 #include "clients/log/weir_log.h"
@@ -150,6 +151,7 @@ struct weir_client {
     struct link_user *user; /* instead of the secret; NULL: none */
     char *name;
     struct named named;
+    struct cluster_binding binding;
     /* During a `records` callback: its array, and the headers of each record. */
     struct delivery {
         const struct batch_record *records;

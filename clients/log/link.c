@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/text/strbuf.h"
+#include "clients/log/binding.h"
 #include "clients/log/user.h"
 #include "proto/auth.h"
 
@@ -36,6 +37,8 @@ struct broker_link {
     char *secret;
     struct link_user *user; /* NULL: it proves the secret */
     struct link_login *login;
+    struct cluster_binding *binding; /* NULL: any cluster */
+    struct broker_identity identity;
     char name[CLIENT_NAME_SIZE];
     char address[ADDRESS_TEXT_MAX];
     uint8_t broker_nonce[AUTH_NONCE_SIZE], nonce[AUTH_NONCE_SIZE];
@@ -309,6 +312,16 @@ static int take_challenge(struct broker_link *l, const Weir__BrokerChallenge *m,
     return put_frame(l, BROKER_HELLO, 0, &hello.base, NULL, 0);
 }
 
+void broker_link_bind(struct broker_link *link, struct cluster_binding *binding)
+{
+    link->binding = binding;
+}
+
+static bool is_foreign(struct broker_link *l, const ProtobufCMessage *head, struct error *err)
+{
+    return l->binding != NULL && cluster_binding_check(l->binding, &l->identity, head, err) != 0;
+}
+
 static int take_welcome(struct broker_link *l, const Weir__BrokerWelcome *m, struct error *err)
 {
     if (l->user != NULL && !link_login_trusts(l->login, m)) {
@@ -317,6 +330,9 @@ static int take_welcome(struct broker_link *l, const Weir__BrokerWelcome *m, str
     if (l->user == NULL &&
         !auth_check(l->secret, "broker", l->broker_nonce, l->nonce, m->proof.data, m->proof.len)) {
         return error_set(err, WEIR_EAUTH, "it does not know the cluster secret");
+    }
+    if (is_foreign(l, &m->base, err)) {
+        return err->code;
     }
     l->state = LINK_READY;
     l->events.ready(l->events.data, l, m);
@@ -381,6 +397,9 @@ static int take_frame(struct broker_link *l, const struct frame *frame, Protobuf
     case LINK_DIALLING:
     case LINK_CLOSED:
         return 0;
+    }
+    if (is_foreign(l, head, err)) {
+        return err->code;
     }
     if (frame->correlation != 0) {
         return take_reply(l, frame, head, err);

@@ -215,6 +215,7 @@ static void welcome(struct conn *c, ProtobufCBinaryData proof)
     w.node_id = b->self->id;
     w.node_name = message_text(b->self->name);
     w.batch_bytes_max = (b->config->log_batch_kib_max << 10) + BROKER_BATCH_EXTRA;
+    w.cluster_id = b->cluster_view.cluster_id;
     w.shards = b->n_shards;
     w.shard = b->shard;
     broker_conn_reply(c, BROKER_WELCOME, 0, &w.base);

@@ -163,6 +163,7 @@ static void send_metadata(struct broker *b, const struct metadata_request *reque
         }
     }
     m.nodes = node_list;
+    m.cluster_id = b->cluster_view.cluster_id;
     m.meta_offset = cluster->next;
     m.topics = topic_list;
     m.leaders = request->list;

@@ -18,6 +18,8 @@ struct metric *condition_gauge(enum condition_gauge which)
                                     "1 while the cluster has other addresses for a log=no node."},
         [CONDITION_SETTINGS_DIFFER] = {"weir_cluster_settings_differing",
                                        "Site-wide options in which other nodes differ."},
+        [CONDITION_VIDEO_FAILING] = {"weir_disk_video_failing",
+                                     "1 while video can't be stored, although there is space."},
     };
     return metric_gauge(gauges[which].name, "", gauges[which].help);
 }

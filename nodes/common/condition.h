@@ -10,6 +10,7 @@ enum condition_gauge {
     CONDITION_DATA_MISSING,
     CONDITION_LINE_DIFFERS,
     CONDITION_SETTINGS_DIFFER,
+    CONDITION_VIDEO_FAILING,
     CONDITION_GAUGES
 };
 struct metric *condition_gauge(enum condition_gauge which);

@@ -5,6 +5,7 @@
 #include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 
@@ -153,11 +154,9 @@ static void check_speed(const struct doctor *d, const char *dir)
     }
 }
 
-void doctor_check_disk(struct doctor *d)
+static void check_disk(const struct doctor *d, const char *dir)
 {
-    char dir[CONFIG_PATH_MAX];
     struct statfs fs;
-    data_dir_nearest(d->config, dir);
     if (statfs(dir, &fs) != 0) {
         doctor_report(d, FINDING_UNKNOWN, "Check node.data, and that the node's user can open it.",
                       "%s: %m", dir);
@@ -169,5 +168,28 @@ void doctor_check_disk(struct doctor *d)
     } else {
         doctor_report(d, FINDING_UNKNOWN, "Check again when it has more space.",
                       "the speed was not measured, because the disk is full");
+    }
+}
+
+/* Also true for a link that leads nowhere. */
+static bool is_on_other_disk(const char *path, const char *dir)
+{
+    struct stat own;
+    struct stat above;
+    if (lstat(path, &own) != 0 || stat(dir, &above) != 0) {
+        return false;
+    }
+    return stat(path, &own) != 0 || own.st_dev != above.st_dev;
+}
+
+void doctor_check_disk(struct doctor *d)
+{
+    char dir[CONFIG_PATH_MAX];
+    char store[CONFIG_PATH_MAX + 8];
+    data_dir_nearest(d->config, dir);
+    check_disk(d, dir);
+    (void)snprintf(store, sizeof(store), "%s/store", d->config->data_dir);
+    if (is_on_other_disk(store, dir)) {
+        check_disk(d, store);
     }
 }

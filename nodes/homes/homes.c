@@ -174,6 +174,11 @@ int homes_new(struct env *env, const struct config *config, struct weir_client *
     return error_set(err, WEIR_ENOMEM, "homes: out of memory");
 }
 
+uint64_t homes_cluster_id(const struct homes *h)
+{
+    return h->cluster_id;
+}
+
 void homes_free(struct homes *h)
 {
     if (h != NULL) {

@@ -2,9 +2,13 @@
 #ifndef NODES_HOMES_REFUSAL_H
 #define NODES_HOMES_REFUSAL_H
 
+#include <stdint.h>
+
 struct homes;
 
 /* Why the controller does not accept this node. NULL: it does, or has not answered. */
 const char *homes_refusal(const struct homes *h);
+/* The cluster of the known homes; 0: none. */
+uint64_t homes_cluster_id(const struct homes *h);
 
 #endif

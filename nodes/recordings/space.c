@@ -55,8 +55,7 @@ int space_open(struct recordings *r, struct error *err)
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
     s->timer.data = s;
-    s->free_bytes =
-        metric_gauge("weir_disk_free_bytes", "", "Free space of the data folder's disk.");
+    s->free_bytes = metric_gauge("weir_disk_free_bytes", "", "Free space of the video's disk.");
     env_timer_start(&s->timer, 0, on_timer);
     return 0;
 }

@@ -38,6 +38,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirDiskFull",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_disk_video_failing{job="bad"}', values: 1+0x130}
+      - {series: 'weir_disk_video_failing{job="good"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirVideoNotStored",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_disk_free_bytes{job="bad"}', values: 2000000000+0x130}
       - {series: 'weir_disk_free_bytes{job="good"}', values: 2200000000+0x130}
     promql_expr_test:

@@ -8,3 +8,4 @@ weir_test(store_erase SOURCES test_store_erase.c DEPS store media net config bas
 weir_test(store_suspect SOURCES test_store_suspect.c DEPS store media net config base PKGS libuv)
 weir_test(s3 SOURCES test_s3.c DEPS store base)
 weir_fuzz(s3 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/s3.c DEPS store base)
+weir_test(video_health SOURCES test_video_health.c DEPS store base)
