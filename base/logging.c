@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/metrics.h"
+#include "base/system/systemd.h"
 #include "base/text/fields.h"
 #include "base/text/strbuf.h"
 
@@ -96,6 +97,7 @@ void log_event(enum log_level level, const char *event, const char *fmt, ...)
     (void)clock_gettime(CLOCK_REALTIME, &now);
     (void)gmtime_r(&now.tv_sec, &tm);
     struct strbuf b = strbuf_over(line, sizeof(line));
+    strbuf_put(&b, systemd_priority(level));
     strbuf_printf(&b, "%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ %s %s ", tm.tm_year + 1900,
                   tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec,
                   now.tv_nsec / 1000000, names[level], event);

@@ -668,7 +668,7 @@ bool tls_net_names(const struct tls_net *net, const char *host)
 
 bool tls_net_is_self_signed(const struct tls_net *net)
 {
-    return X509_self_signed(SSL_CTX_get0_certificate(net->ctx), 1) == 1;
+    return X509_self_signed(SSL_CTX_get0_certificate(net->ctx), 0) == 1;
 }
 
 static int64_t end_of_s(const X509 *cert)
@@ -713,6 +713,11 @@ void tls_net_free(struct tls_net *net)
 struct env *tls_net_env(struct tls_net *net)
 {
     return &net->base;
+}
+
+const struct tls_net *tls_net_of(struct env *env)
+{
+    return net_of(env);
 }
 
 void tls_listener_admit_guests(struct env_listener *listener, bool (*admits)(void *data))

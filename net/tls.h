@@ -54,6 +54,8 @@ void tls_net_set_key_records(struct tls_net *net, uint32_t n);
 /* Listeners and streams must be closed. May be NULL. */
 void tls_net_free(struct tls_net *net);
 struct env *tls_net_env(struct tls_net *net);
+/* `env` is a result of tls_net_env. */
+const struct tls_net *tls_net_of(struct env *env);
 
 /* Lets a listener between nodes also accept guests: clients without a certificate. It calls `admits`
  * with its data before each handshake. No effect on a listener of another env. */

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "clients/cli/setup/unit.h"
 #include "net/http/networks.h"
 #include "net/tls.h"
 #include "nodes/api/check.h"
@@ -246,10 +247,26 @@ static int check_all(struct config *config, struct error *err)
     return rv;
 }
 
+static int check_unit(const char *path, struct config *config, struct error *err)
+{
+    struct unit unit;
+    if (!unit_read_of_node(path, 0, &unit) || unit_check_paths(&unit, config, err) == 0) {
+        return 0;
+    }
+    if (unit_is_used(&unit)) {
+        return WEIR_ECONFIG;
+    }
+    config_warn(config, "%s", err->text);
+    return 0;
+}
+
 bool node_check(const char *path, struct config *config)
 {
     struct error err = {0};
     int rv = check_all(config, &err);
+    if (rv == 0) {
+        rv = check_unit(path, config, &err);
+    }
     for (uint32_t i = 0; i < config->n_warnings; i++) {
         fprintf(stderr, "weir node: warning: %s\n", config->warnings[i]);
     }

@@ -25,9 +25,15 @@ static bool is_own(const char *name)
     return strncmp(name, "votes-", strlen("votes-")) == 0;
 }
 
+static bool has_certificates(const char *name)
+{
+    return strcmp(name, "acme") == 0 || strcmp(name, "https") == 0;
+}
+
 /* `path` has PATH_MAX bytes. Files of a running node may disappear meanwhile. */
 // NOLINTNEXTLINE(misc-no-recursion): at most `depth` levels
-static int visit(char *path, unsigned level, unsigned depth, struct error *err)
+static int visit(char *path, bool (*is_chosen)(const char *name), unsigned level, unsigned depth,
+                 struct error *err)
 {
     size_t len = strlen(path);
     DIR *dir = opendir(path);
@@ -36,17 +42,17 @@ static int visit(char *path, unsigned level, unsigned depth, struct error *err)
         return 0;
     }
     for (const struct dirent *e; rv == 0 && (e = readdir(dir)) != NULL;) {
-        if (e->d_name[0] == '.' || (level == 0 && !is_own(e->d_name))) {
+        if (e->d_name[0] == '.' || (level == 0 && !is_chosen(e->d_name))) {
             continue;
         }
         (void)snprintf(path + len, PATH_MAX - len, "/%s", e->d_name);
         if (faccessat(dirfd(dir), e->d_name, R_OK | W_OK, AT_EACCESS) != 0 && errno == EACCES) {
             rv = error_set(err, WEIR_ECONFIG,
-                           "data folder: this user can't change %.150s; if root has started the "
-                           "node, give the folder back with chown -R",
+                           "data folder: this user can't change %.150s; if root has written there, "
+                           "give the folder back with chown -R",
                            path);
         } else if (level < depth && e->d_type != DT_REG) {
-            rv = visit(path, level + 1, depth, err);
+            rv = visit(path, is_chosen, level + 1, depth, err);
         }
         path[len] = '\0';
     }
@@ -58,7 +64,14 @@ int data_access_files(const char *dir, enum data_access_depth depth, struct erro
 {
     char path[PATH_MAX];
     (void)snprintf(path, sizeof(path), "%s", dir);
-    return visit(path, 0, depth, err);
+    return visit(path, is_own, 0, depth, err);
+}
+
+int data_access_certificates(const char *dir, struct error *err)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof(path), "%s", dir);
+    return visit(path, has_certificates, 0, DATA_ACCESS_ALL, err);
 }
 
 /* --- The disk --- */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/fault.h"
+#include "base/system/systemd.h"
 #include "clients/cli/backup/keys.h"
 #include "clients/cli/cli.h"
 #include "clients/cli/terminal/filter.h"
@@ -54,6 +55,7 @@ static void occupy_standard_streams(void)
 int main(int argc, char **argv)
 {
     occupy_standard_streams();
+    systemd_detect_journal();
 #ifdef WEIR_FAULTS
     if (!faults_begin()) {
         return EXIT_USAGE;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/address.h"
@@ -14,9 +15,12 @@
 #include "base/env_loop.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/owner.h"
 #include "base/system/resources.h"
+#include "base/system/systemd.h"
 #include "clients/cli/cli.h"
 #include "clients/cli/instance.h"
+#include "config/changes.h"
 #include "net/tls.h"
 #include "nodes/acme.h"
 #include "nodes/broker/broker_thread.h"
@@ -47,6 +51,8 @@
 enum node_phase { NODE_RUNNING, NODE_STOPPING_ROLES, NODE_STOPPING_HTTP };
 
 struct process {
+    const struct arguments *arguments;
+    struct config loaded; /* before the start has completed it */
     struct config config; /* as read from the file; for the log role */
     struct config front;  /* for the front loop: its nodes follow the cluster */
     struct env_loop *loop;
@@ -295,12 +301,38 @@ static void renew_kafka_certificate(struct process *p)
     }
 }
 
+/* Options take effect only at a start. Their values may be secret. */
+static void log_changed_options(const struct process *p)
+{
+    const struct arguments *a = p->arguments;
+    struct error err = {0};
+    struct stat file;
+    if (stat(a->config_path, &file) == 0 && !S_ISREG(file.st_mode)) {
+        return; /* reading a pipe again would block */
+    }
+    struct config *now = calloc(1, sizeof(*now));
+    if (now == NULL) {
+        return;
+    }
+    int rc = cli_instance_load(a->config_path, &a->instance, now, &err);
+    if (rc != 0) {
+        log_error("configuration_unusable", "reason=" LOG_Q, err.text);
+    }
+    for (size_t i = 0; i < option_table_len && rc == 0; i++) {
+        if (config_option_differs(&option_table[i], &p->loaded, now)) {
+            log_warn("restart_needed", "changed_option=%s", option_table[i].name);
+        }
+    }
+    free(now);
+}
+
 /* SIGHUP: reloads renewed certificates. Open connections stay. */
 static void on_hangup(void *data, int signum)
 {
     struct process *p = data;
     struct error err = {0};
     (void)signum;
+    log_changed_options(p);
     if (p->broker != NULL) {
         broker_reload(p->broker);
     }
@@ -450,6 +482,9 @@ static int run(struct process *p)
                  p->node.self->id, (long)getpid(),
                  ADDRESS_TEXT(p->config.listen.http.host, p->config.listen.http.port));
     }
+    if (rv == 0 && p->processes == NULL) {
+        systemd_notify_ready();
+    }
     env_loop_run_until(p->loop, &p->down);
     if (p->broker != NULL) {
         broker_stop(p->broker);
@@ -495,6 +530,17 @@ static void log_resources(const struct config *config)
     }
 }
 
+static int configure(struct process *p, const struct arguments *a, struct error *err)
+{
+    int rc = cli_instance_load(a->config_path, &a->instance, &p->config, err);
+    if (rc != 0) {
+        return rc;
+    }
+    p->arguments = a;
+    p->loaded = p->config;
+    return owner_become_node(p->config.data_dir, err);
+}
+
 int node_main(int argc, char **argv)
 {
     static const struct argp argp = {
@@ -527,8 +573,8 @@ int node_main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     int rv = EXIT_SUCCESS;
-    if (cli_instance_load(a.config_path, &a.instance, &p->config, &err) != 0) {
-        fprintf(stderr, "weir node: %s\n", err.text);
+    if (configure(p, &a, &err) != 0) {
+        fprintf(stderr, "%sweir node: %s\n", systemd_priority(LOG_ERROR), err.text);
         rv = EXIT_USAGE;
     } else if (a.check) {
         rv = node_check(a.config_path, &p->config) ? EXIT_SUCCESS : EXIT_USAGE;

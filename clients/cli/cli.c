@@ -5,11 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/systemd.h"
+
 enum cli_exit(cli_fail)(enum cli_exit status, const char *fmt, ...)
 {
     va_list args;
     va_start(args, fmt);
-    fputs("weir: ", stderr);
+    (void)fprintf(stderr, "%sweir: ", systemd_priority(LOG_ERROR));
     (void)vfprintf(stderr, fmt, args);
     fputc('\n', stderr);
     va_end(args);

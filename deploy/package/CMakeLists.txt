@@ -31,7 +31,14 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/cdn
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir
   FILES_MATCHING PATTERN "*.md")
 
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir COMPONENT weir)
+file(READ ${CMAKE_CURRENT_SOURCE_DIR}/notice notice)
+file(READ ${PROJECT_SOURCE_DIR}/LICENSE licence)
+file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/copyright "${notice}${licence}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS notice ../weir.service)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir
+  COMPONENT weir)
+install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libweir-dev COMPONENT dev)
 # The page contains these npm packages. They are absent if the page was built elsewhere.
 foreach(module hls.js preact @preact/signals @preact/signals-core unicode-emoji-json uplot uqr)
   install(FILES ${page}/node_modules/${module}/LICENSE RENAME copyright OPTIONAL
@@ -61,7 +68,7 @@ set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS
 # libraft is linked statically. Its licence asks for this notice.
 install(FILES ${WEIR_LIBRAFT_COPYRIGHT} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/libraft COMPONENT weir)
 set(CPACK_DEBIAN_WEIR_PACKAGE_RECOMMENDS "uacme")
-set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm")
+set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")
 set(CPACK_COMPONENT_WEIR_DESCRIPTION "Live streaming platform\n Low-latency video, chat and subscriptions on your own machines.")
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libweir-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)

@@ -4,6 +4,7 @@
 
 #include "nodes/check.h"
 #include "nodes/doctor/request.h"
+#include "nodes/founding/members.h"
 #include "nodes/https.h"
 #include "nodes/watch.h"
 
@@ -81,6 +82,42 @@ static bool must_name_site(const struct config *config)
            config->http_proxies[0] == '\0';
 }
 
+/* Pages change only to nodes that the certificate names. */
+static void check_names_of_nodes(const struct doctor *d, const struct tls_net *net)
+{
+    struct members members = {0};
+    struct doctor_text unnamed = {""};
+    if (!must_name_site(d->config) || d->config->https_cert[0] != '\0' ||
+        config_self(d->config)->public_url[0] != '\0' || !members_read(d->config, &members) ||
+        members.n == 1) {
+        return;
+    }
+    for (unsigned i = 0; i < members.n; i++) {
+        const struct config_node *node = &members.at[i];
+        if (node->https.port != 0 && !tls_net_names(net, node->https.host)) {
+            doctor_list_add(&unnamed, node->https.host);
+        }
+    }
+    if (unnamed.text[0] != '\0') {
+        doctor_report(d, FINDING_UNUSED, "See \"A name for each node\" in the installation guide.",
+                      "pages can't change to nodes that the certificate does not name: %s",
+                      unnamed.text);
+    }
+}
+
+static void check_owners(const struct doctor *d)
+{
+    const char *data = d->config->data_dir;
+    struct error err = {0};
+    if (d->config->https_cert[0] == '\0' && data_access_certificates(data, &err) != 0) {
+        doctor_report(d, FINDING_PROBLEM,
+                      doctor_text("Renewals fail until you run `chown -R %s %s`.",
+                                  doctor_user_name().text, data)
+                          .text,
+                      "%s", err.text);
+    }
+}
+
 static void check_for_viewers(const struct doctor *d)
 {
     static const char what[] = "the certificate for viewers";
@@ -107,6 +144,7 @@ static void check_for_viewers(const struct doctor *d)
         doctor_report(d, FINDING_PROBLEM, remedy.text, "%s is not for %s", what, site.name);
     } else if (check_end(d, net, what, remedy.text)) {
         report_good(d, net, what);
+        check_names_of_nodes(d, net);
     }
 }
 
@@ -114,4 +152,5 @@ void doctor_check_certificates(struct doctor *d)
 {
     check_between_nodes(d);
     check_for_viewers(d);
+    check_owners(d);
 }

@@ -18,17 +18,20 @@
 
 #define LATE_DISK    "The disk of node.data may be stuck or overloaded. See `dmesg`."
 #define LATE_NETWORK "Check the network and the name servers, or raise --timeout."
+#define LATE_SYSTEMD "See `systemctl status`."
 #define LATE_NAMES   "Check the name servers in /etc/resolv.conf."
 
 /* In the order of the output. Checks of one subject are adjacent. */
 static const struct doctor_check checks[] = {
     {"config", doctor_check_config, .if_late = LATE_DISK},
+    {"config", doctor_check_unit, .if_late = LATE_SYSTEMD, .keeps_root = true},
     {"cluster", doctor_check_node, .if_late = LATE_NETWORK, .count = doctor_count_nodes},
     {"cluster", doctor_check_other_members, .if_late = LATE_NETWORK},
     {"ports", doctor_check_ports, .if_late = LATE_NETWORK, .count = doctor_count_nodes,
      .keeps_root = true},
     {"dns", doctor_check_name, .if_late = LATE_NAMES, .count = doctor_count_names},
     {"certificates", doctor_check_certificates, .if_late = LATE_DISK},
+    {"certificates", doctor_check_renewal, .if_late = LATE_SYSTEMD, .keeps_root = true},
     {"site", doctor_check_site, .if_late = LATE_NETWORK, .count = doctor_count_sites},
     {"clocks", doctor_check_synchronisation, .if_late = "Raise --timeout."},
     {"clocks", doctor_check_clock, .if_late = LATE_NETWORK, .count = doctor_count_nodes},
@@ -202,6 +205,10 @@ static enum cli_exit report_unusable_config(const struct arguments *a, const str
     (void)str_shorten(finding.text, sizeof(finding.text), "%s", err->text);
     (void)str_shorten(finding.remedy, sizeof(finding.remedy), "%s Nothing else was checked.",
                       remedy);
+    if (err->code == -ENOENT && strcmp(a->doctor.config_path, CONFIG_PATH_DEFAULT) == 0 &&
+        doctor_machine_has_relay()) {
+        finding = doctor_relay_finding();
+    }
     doctor_output_begin(&out, a->json);
     doctor_output_add(&out, "config", finding);
     return doctor_output_end(&out);

@@ -56,6 +56,12 @@ void doctor_become_user(const struct doctor *d);
 /* Of this process. */
 struct doctor_text doctor_user_name(void);
 
+/* --- units.c --- */
+
+bool doctor_machine_has_relay(void);
+/* For such a machine, if it has no node. */
+struct finding doctor_relay_finding(void);
+
 /* --- The checks --- */
 
 unsigned doctor_count_nodes(const struct config *config);
@@ -63,11 +69,13 @@ unsigned doctor_count_names(const struct config *config);
 unsigned doctor_count_sites(const struct config *config);
 
 void doctor_check_config(struct doctor *d);
+void doctor_check_unit(struct doctor *d);
 void doctor_check_node(struct doctor *d); /* for each node */
 void doctor_check_other_members(struct doctor *d);
 void doctor_check_ports(struct doctor *d); /* for each node */
 void doctor_check_name(struct doctor *d);  /* for each name */
 void doctor_check_certificates(struct doctor *d);
+void doctor_check_renewal(struct doctor *d);
 void doctor_check_site(struct doctor *d); /* for each site */
 void doctor_check_synchronisation(struct doctor *d);
 void doctor_check_clock(struct doctor *d); /* for each node */

@@ -1,6 +1,5 @@
 /* The process and the user of the node on this machine. */
 #include <errno.h>
-#include <grp.h>
 #include <inttypes.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/system/owner.h"
 #include "nodes/doctor/doctor.h"
 
 static long read_pid(const char *path)
@@ -70,21 +70,12 @@ struct doctor_node doctor_find_node(const struct config *config)
 
 void doctor_become_user(const struct doctor *d)
 {
-    struct stat folder = {0};
-    if (geteuid() != 0 || (d->user == NULL && stat(d->config->data_dir, &folder) != 0)) {
-        return;
-    }
-    const struct passwd *user = d->user != NULL ? getpwnam(d->user) : getpwuid(folder.st_uid);
-    /* The user of a container may have no entry. */
-    uid_t uid = user != NULL ? user->pw_uid : folder.st_uid;
-    gid_t gid = user != NULL ? user->pw_gid : folder.st_gid;
-    if (uid == 0) {
-        return;
-    }
-    int rc = user != NULL ? initgroups(user->pw_name, gid) : setgroups(0, NULL);
-    if (rc != 0 || setgid(gid) != 0 || setuid(uid) != 0) {
-        doctor_report(d, FINDING_UNKNOWN, "Run `weir doctor` as the node's user.",
-                      "can't change to the user %u: %m", uid);
+    struct error err = {0};
+    const struct passwd *user = d->user != NULL ? getpwnam(d->user) : NULL;
+    int rc = user != NULL ? owner_become_user(user->pw_uid, user->pw_gid, &err)
+                          : owner_become(d->config->data_dir, &err);
+    if (rc != 0) {
+        doctor_report(d, FINDING_UNKNOWN, "Run `weir doctor` as the node's user.", "%s", err.text);
         _exit(CLI_OK);
     }
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/systemd.h"
 #include "config/relay.h"
 #include "nodes/relay/cores/certificate.h"
 #include "nodes/relay/cores/child.h"
@@ -148,7 +149,7 @@ int relay_main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     if (configure(&a, config, &err) != 0) {
-        fprintf(stderr, "weir relay: %s\n", err.text);
+        fprintf(stderr, "%sweir relay: %s\n", systemd_priority(LOG_ERROR), err.text);
         free(config);
         return EXIT_USAGE;
     }

@@ -9,6 +9,7 @@
 #include "base/env_loop.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/systemd.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
 #include "nodes/relay/control.h"
@@ -189,6 +190,7 @@ int relay_process_run(struct config *config)
         log_error("relay_failed", "reason=\"%s\"", err.text);
         begin_stop(&p);
     } else if (!child_is_open()) {
+        systemd_notify_ready();
         log_info("relay_started", "pid=%ld http=%s", (long)getpid(),
                  ADDRESS_TEXT(config->listen.http.host, config->listen.http.port));
     }

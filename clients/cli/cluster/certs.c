@@ -4,8 +4,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/system/owner.h"
 #include "clients/cli/cluster/cluster.h"
 #include "clients/cli/config_file.h"
+#include "clients/cli/setup/files.h"
 #include "net/tls_certs.h"
 
 #define DAYS_DEFAULT   3650
@@ -72,7 +74,7 @@ static enum cli_exit make(const char *dir, const struct tls_cert_node *node, uin
         rv = tls_certs_follow_hosts(dir, node, (unsigned)days, &replaced, &err);
         outcome = replaced ? "replaced" : "kept";
     }
-    if (rv != 0) {
+    if (rv != 0 || files_share_certificate(dir, node->name, true, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
     (void)fprintf(out, "%s  %s/%s.pem %s/%s.key\n", outcome, dir, node->name, dir, node->name);
@@ -86,7 +88,8 @@ static enum cli_exit make_all(const struct arguments *a, const struct config *co
     if (mkdir(a->dir, 0700) != 0 && errno != EEXIST) {
         return cli_fail(CLI_FAILED, "%s: %m", a->dir);
     }
-    if (tls_certs_authority(a->dir, (unsigned)a->days, &made, &err) != 0) {
+    if (tls_certs_authority(a->dir, (unsigned)a->days, &made, &err) != 0 ||
+        files_share_certificate(a->dir, AUTHORITY_NAME, false, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
     (void)fprintf(out, "%s  %s/" AUTHORITY_NAME ".pem %s/" AUTHORITY_NAME ".key\n",
@@ -129,10 +132,14 @@ int cluster_certs(int argc, char **argv)
     };
     struct arguments a = {.days = DAYS_DEFAULT};
     struct config *config = NULL;
+    struct error err = {0};
     if (argp_parse(&argp, argc, argv, 0, NULL, &a) != 0) {
         return CLI_USAGE;
     }
     enum cli_exit rv = cli_config_load(a.config_path, &config);
+    if (rv == CLI_OK && owner_become(a.dir, &err) != 0) {
+        rv = cli_fail(CLI_FAILED, "%s", err.text);
+    }
     if (rv == CLI_OK) {
         rv = make_all(&a, config, stdout);
     }

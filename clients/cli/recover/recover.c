@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/system/owner.h"
 #include "clients/cli/cluster/cluster.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/confirm.h"
@@ -206,6 +207,9 @@ static enum cli_exit run(const struct arguments *a, struct survivors *s)
     struct cli_loop loop;
     struct founding *f = NULL;
     struct error err = {0};
+    if (owner_become_node(s->config->data_dir, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
     enum cli_exit rv = take_folders(a, s);
     rv = rv == CLI_OK ? cli_loop_open(&loop) : rv;
     if (rv != CLI_OK) {

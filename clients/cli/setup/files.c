@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <pwd.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -141,6 +142,22 @@ static int share(const struct machine *m, const char *dir, const char *name, con
     char file[CONFIG_NAME_MAX + 8];
     (void)snprintf(file, sizeof(file), "%s%s", name, ending);
     return set_access_durably(m, machine_path(dir, file).text, 0, FILE_SHARED, err);
+}
+
+int files_share_certificate(const char *dir, const char *name, bool with_key, struct error *err)
+{
+    const struct passwd *user = getpwnam(MACHINE_USER);
+    struct stat folder;
+    if (geteuid() != 0 || user == NULL || stat(dir, &folder) != 0 || folder.st_uid != 0 ||
+        folder.st_gid != user->pw_gid) {
+        return 0;
+    }
+    const struct machine m = {.is_packaged = true, .gid = user->pw_gid};
+    int rc = share(&m, dir, name, ".pem", err);
+    if (rc == 0 && with_key) {
+        rc = share(&m, dir, name, ".key", err);
+    }
+    return rc == -ENOENT ? 0 : rc; /* the key of another node may have been moved there */
 }
 
 int files_make_certificate(const struct machine *m, const struct config_node *node,

@@ -28,5 +28,7 @@ int files_read(const char *path, struct bytes *out, struct error *err);
  * Files of an interrupted command are used again. */
 int files_make_certificate(const struct machine *m, const struct config_node *node,
                            struct error *err);
+/* Lets the services read NAME.pem, and NAME.key, if root has given `dir` to their group. */
+int files_share_certificate(const char *dir, const char *name, bool with_key, struct error *err);
 
 #endif

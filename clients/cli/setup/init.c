@@ -87,8 +87,7 @@ static bool ask_for_address(struct site_address *ret_site)
             break;
         }
         line[strcspn(line, "\r\n")] = '\0';
-        bool is_empty = line[strspn(line, " \t")] == '\0';
-        rc = site_address_parse(is_empty ? own.host : line, ret_site, &err);
+        rc = site_address_parse_answer(line, own.host, ret_site, &err);
         if (rc != 0) {
             (void)fprintf(stderr, "%s\n", err.text);
         }
@@ -139,6 +138,20 @@ static void choose_ports(const struct init *in, struct config_node *node)
     }
 }
 
+static uint16_t port_for_viewers(const struct init *in, const struct config_node *node)
+{
+    return serves_https(in) ? node->https.port : node->http.port;
+}
+
+/* A port that --url names itself may be forwarded to the node's. */
+static void follow_port_option(struct init *in)
+{
+    uint16_t port = port_for_viewers(in, &in->machine.ports);
+    if (port != 0 && in->proxy == NULL && in->site.url[0] != '\0' && !in->site.names_port) {
+        site_address_set_port(&in->site, port);
+    }
+}
+
 static void put_secret(struct draft *d, const char *option)
 {
     uint8_t random[SECRET_BYTES];
@@ -156,6 +169,7 @@ static int compose(struct init *in, struct error *err)
     bool has_public_host = in->machine.public_host.host[0] != '\0';
     choose_hosts(in);
     choose_ports(in, &node);
+    follow_port_option(in);
     draft_begin(d, &in->machine, &node, true);
     if (!has_public_host) { /* the site's name will lead to further nodes too */
         memcpy(node.kafka.host, in->machine.host.host, sizeof(node.kafka.host));
@@ -186,6 +200,13 @@ static void warn_of_address(const struct init *in)
                       "https://, or see \"HTTPS\" in the installation guide.\n",
                       site->url);
     }
+    uint16_t port = port_for_viewers(in, &in->draft.config.listen);
+    if (site->url[0] != '\0' && in->proxy == NULL && site->at.port != port) {
+        (void)fprintf(stderr,
+                      "%s does not name the node's port, %u. Unless it is forwarded there, correct "
+                      "site.url in %s, and restart the node.\n",
+                      site->url, port, in->machine.config);
+    }
     local_host_choose(site->at.host, &own);
     if (site->is_numeric && in->proxy == NULL && strcmp(own.host, site->at.host) != 0) {
         (void)fprintf(stderr,
@@ -197,24 +218,6 @@ static void warn_of_address(const struct init *in)
 
 /* --- The start --- */
 
-/* Before the start, so that the site gets its certificate also if this command ends early. */
-static void arrange_renewal(const struct init *in)
-{
-    const char *name = in->site.at.host;
-    if (in->acme == NULL && service_renew_certificate(&in->machine, name)) {
-        (void)fprintf(stderr,
-                      "A daily timer orders the certificate when it is missing or due. To run it "
-                      "now: systemctl start weir-https@%s\n",
-                      name);
-    } else {
-        (void)fprintf(stderr,
-                      "To renew the certificate, run this daily as the node's user: weir https %s "
-                      "--keep-names --config %s --dir %s/acme%s%s\n",
-                      name, in->machine.config, in->machine.data,
-                      in->acme != NULL ? " --acme " : "", in->acme != NULL ? in->acme : "");
-    }
-}
-
 static void get_certificate(const struct init *in)
 {
     const char *name = in->site.at.host;
@@ -225,9 +228,7 @@ static void get_certificate(const struct init *in)
         }
         return;
     }
-    if (!service_order_certificate(&in->machine, name, in->acme)) {
-        (void)fprintf(stderr, "Browsers and encoders get a self-signed certificate for now.\n");
-    }
+    (void)service_order_certificate(&in->machine, name, in->acme);
 }
 
 static enum cli_exit start(const struct init *in)
@@ -235,7 +236,8 @@ static enum cli_exit start(const struct init *in)
     const struct machine *m = &in->machine;
     json_t *setup = NULL;
     if (orders_certificate(in)) {
-        arrange_renewal(in);
+        /* First, so that the site gets its certificate also if this command ends early. */
+        service_arrange_renewal(m, in->site.at.host, in->acme);
     }
     enum cli_exit rv = service_start(m, &in->draft.config, "/api/admin/setup", &setup);
     if (rv != CLI_OK) {
@@ -280,6 +282,10 @@ static enum cli_exit create_site(struct init *in)
         return cli_fail(CLI_USAGE, "%s", err.text);
     }
     if (!m->no_start && service_check_ports(&in->draft.config) != CLI_OK) {
+        if (in->site.names_port && in->proxy == NULL) {
+            (void)fprintf(stderr, "To change port %u, change the site's address instead.\n",
+                          in->site.at.port);
+        }
         return CLI_FAILED;
     }
     (void)unlink(machine_path(m->folder, MACHINE_JOIN_KEY).text);

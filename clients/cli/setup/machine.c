@@ -250,7 +250,8 @@ int machine_check_unused(const struct machine *m, struct error *err)
     if (faccessat(AT_FDCWD, m->config, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
         return error_set(err, WEIR_EEXISTS,
                          "%.120s exists, so nothing was changed. `weir user setup-link` prints "
-                         "the link for that site's first operator",
+                         "the link for that site's first operator. To start again, see "
+                         "\"Uninstall\" in the installation guide",
                          m->config);
     }
     if (access(machine_path(m->data, "node").text, F_OK) == 0 ||

@@ -8,9 +8,10 @@
 
 #include <sys/types.h>
 
+#include "base/system/owner.h"
 #include "clients/cli/cli.h"
 
-#define MACHINE_USER     "weir"
+#define MACHINE_USER     OWNER_OF_SERVICES
 #define MACHINE_DATA     "/var/lib/weir"
 #define MACHINE_SETS_MAX 64
 #define MACHINE_JOIN_KEY "join.key" /* beside the configuration, while a join is unfinished */

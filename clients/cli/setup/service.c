@@ -7,11 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "clients/cli/config_file.h"
 #include "clients/cli/pause.h"
+#include "clients/cli/setup/site_address.h"
+#include "clients/cli/setup/unit.h"
 #include "clients/cli/web.h"
 #include "proto/messages.h"
 
@@ -103,6 +107,23 @@ static bool systemctl(const char *const *words)
     return run(&c, STDERR_FILENO);
 }
 
+bool service_show(const char *unit, const char *properties, char *out, size_t size)
+{
+    struct command c = {0};
+    int fd = memfd_create("properties", MFD_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    add_words(&c, WORDS("systemctl", "show", "--property", properties, unit));
+    ssize_t n = run(&c, fd) ? pread(fd, out, size, 0) : -1;
+    (void)close(fd);
+    if (n < 0 || (size_t)n == size) {
+        return false;
+    }
+    out[n] = '\0';
+    return true;
+}
+
 /* --- Before the start --- */
 
 static void on_accept(struct env_listener *listener, struct env_stream *stream)
@@ -119,6 +140,13 @@ static enum cli_exit check_port(struct env *env, const char *name, const struct 
     if (rc == 0) {
         env_listener_close(listener);
         return CLI_OK;
+    }
+    if (rc == -EADDRINUSE && (at->port == SITE_PORT_HTTP || at->port == SITE_PORT_HTTPS)) {
+        return cli_fail(
+            CLI_FAILED,
+            "port %u: %s. If a web server such as nginx has it, stop that, or run the site behind "
+            "it: see `weir init --proxy 127.0.0.1`. Or choose another one with --port %s=PORT",
+            at->port, error_name(rc), name);
     }
     if (rc == -EADDRINUSE || rc == -EACCES) {
         return cli_fail(CLI_FAILED, "port %u: %s; choose another one with --port %s=PORT", at->port,
@@ -145,11 +173,31 @@ enum cli_exit service_check_ports(const struct config *config)
     return rv;
 }
 
+/* `weir node --check` only warns of this while the unit is not in use. */
+static bool fits_unit(const struct machine *m)
+{
+    struct unit unit;
+    struct config *config = NULL;
+    struct error err = {0};
+    if (!m->has_systemd || !unit_read_of_node(m->config, 0, &unit)) {
+        return true;
+    }
+    enum cli_exit rv = cli_config_load(m->config, &config);
+    if (rv == CLI_OK && unit_check_paths(&unit, config, &err) != 0) {
+        rv = cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    free(config);
+    return rv == CLI_OK;
+}
+
 /* Shows the output only after a failure: it warns of every empty data folder. */
 bool service_passes_check(const struct machine *m)
 {
     struct command c;
     char line[1024];
+    if (!fits_unit(m)) {
+        return false;
+    }
     FILE *output = tmpfile();
     begin_as_node(&c, m);
     add_words(&c, WORDS("node", "--check", "--config", m->config));
@@ -296,11 +344,15 @@ bool service_order_certificate(const struct machine *m, const char *name, const 
     const struct machine_path dir = machine_path(m->data, "acme");
     struct command c;
     begin_as_node(&c, m);
-    add_words(&c, WORDS("https", name, "--config", m->config, "--dir", dir.text));
+    add_words(&c, WORDS("https", name, "--keep-names", "--config", m->config, "--dir", dir.text));
     if (acme != NULL) {
         add_words(&c, WORDS("--acme", acme));
     }
-    return run(&c, STDERR_FILENO);
+    if (run(&c, STDERR_FILENO)) {
+        return true;
+    }
+    (void)fprintf(stderr, "Browsers and encoders get a self-signed certificate for now.\n");
+    return false;
 }
 
 bool service_renew_certificate(const struct machine *m, const char *name)
@@ -308,6 +360,22 @@ bool service_renew_certificate(const struct machine *m, const char *name)
     char timer[CONFIG_URL_MAX];
     (void)snprintf(timer, sizeof(timer), TIMER_FORMAT, name);
     return m->has_systemd && systemctl(WORDS("enable", "--now", timer));
+}
+
+void service_arrange_renewal(const struct machine *m, const char *name, const char *acme)
+{
+    if (acme == NULL && service_renew_certificate(m, name)) {
+        (void)fprintf(stderr,
+                      "A timer orders the certificate when it is missing or due. To run it "
+                      "now: systemctl start weir-https@%s\n",
+                      name);
+    } else {
+        (void)fprintf(stderr,
+                      "To renew the certificate, run this daily as the node's user: weir https %s "
+                      "--keep-names --config %s --dir %s/acme%s%s\n",
+                      name, m->config, m->data, acme != NULL ? " --acme " : "",
+                      acme != NULL ? acme : "");
+    }
 }
 
 bool service_renews_certificate(const char *name)

@@ -7,6 +7,9 @@
 
 #include "clients/cli/setup/machine.h"
 
+/* The output of `systemctl show` for these properties, which commas separate. Prints nothing. */
+bool service_show(const char *unit, const char *properties, char *out, size_t size);
+
 /* Fails if the node could not listen on one of its TCP ports. */
 enum cli_exit service_check_ports(const struct config *config);
 /* Runs `weir node --check` as the node's user. */
@@ -25,6 +28,9 @@ enum cli_exit service_disable(const struct machine *m);
 bool service_order_certificate(const struct machine *m, const char *name, const char *acme);
 /* Enables the timer that renews it. False: there is no systemd, or it has failed. */
 bool service_renew_certificate(const struct machine *m, const char *name);
+/* The same, and prints how the certificate is renewed. With `acme`, or without systemd, that is a
+ * command for the operator. */
+void service_arrange_renewal(const struct machine *m, const char *name, const char *acme);
 /* True when this machine has that timer. */
 bool service_renews_certificate(const char *name);
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/address.h"
 #include "base/text/strbuf.h"
@@ -125,6 +126,8 @@ int site_address_parse(const char *given, struct site_address *ret_address, stru
     if (rc != 0) {
         return rc;
     }
+    const char *colon = strrchr(url, ':');
+    a.names_port = isdigit((unsigned char)colon[1]) && strchr(colon, ']') == NULL;
     a.is_numeric = is_numeric(AF_INET, a.at.host) || is_numeric(AF_INET6, a.at.host);
     a.is_public_name = !a.is_numeric && is_public_name(a.at.host);
     if (!has_scheme && a.at.port == 0) {
@@ -136,4 +139,29 @@ int site_address_parse(const char *given, struct site_address *ret_address, stru
     write_url(&a);
     *ret_address = a;
     return 0;
+}
+
+int site_address_parse_answer(char *answer, const char *offered, struct site_address *ret_address,
+                              struct error *err)
+{
+    const char *text = config_text_trim(answer, true);
+    if (text[0] == '\0' || strcasecmp(text, "y") == 0 || strcasecmp(text, "yes") == 0) {
+        return site_address_parse(offered, ret_address, err);
+    }
+    /* A single word is more often a reply, such as "no" or "ok", than a host. */
+    struct config_address word;
+    if (site_host_parse(text, &word) && strpbrk(word.host, ".:") == NULL &&
+        strcmp(word.host, "localhost") != 0) {
+        return error_set(err, WEIR_ECONFIG,
+                         "Type an address, or press Enter for the offered one. For a machine of "
+                         "that name, type %.80s:%d",
+                         word.host, SITE_PORT_PLAIN);
+    }
+    return site_address_parse(text, ret_address, err);
+}
+
+void site_address_set_port(struct site_address *address, uint16_t port)
+{
+    address->at.port = port;
+    write_url(address);
 }

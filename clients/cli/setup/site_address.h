@@ -17,12 +17,17 @@ struct site_address {
     char url[CONFIG_URL_MAX]; /* for site.url */
     struct config_address at; /* the URL's host and port */
     bool is_https;
+    bool names_port; /* as it was typed */
     bool is_numeric;
     bool is_public_name;
 };
 
 /* WEIR_ECONFIG names what is wrong. */
 int site_address_parse(const char *given, struct site_address *ret_address, struct error *err);
+/* The same for the answer to a question that offers an address. It changes `answer`. */
+int site_address_parse_answer(char *answer, const char *offered, struct site_address *ret_address,
+                              struct error *err);
+void site_address_set_port(struct site_address *address, uint16_t port);
 /* Copies a name or a numeric address, in lower case and without brackets. False: it is none that
  * others can connect to. */
 bool site_host_parse(const char *given, struct config_address *ret_address);

@@ -9,6 +9,7 @@
 #include <sodium.h>
 
 #include "base/address.h"
+#include "net/tls.h"
 #include "nodes/api/request.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/homes/homes.h"
@@ -80,9 +81,23 @@ static void get_views(struct api_request *req)
     api_error(req, 404, "not_found", "no such topic and partition");
 }
 
-static void add_node(json_t *list, const struct config_node *n)
+/* Browsers refuse a host that the certificate does not name. Only the one of `weir https` is known
+ * to be the same on all nodes. */
+static bool serves_https(const struct node *node, const struct config_node *n)
 {
-    const char *https = n->https.port != 0 ? ADDRESS_TEXT(n->https.host, n->https.port) : NULL;
+    if (n->https.port == 0) {
+        return false;
+    }
+    if (node->public_sockets == NULL || node->config->https_cert[0] != '\0') {
+        return true;
+    }
+    const struct tls_net *net = tls_net_of(node->public_sockets);
+    return tls_net_names(net, n->https.host) || tls_net_is_self_signed(net);
+}
+
+static void add_node(json_t *list, const struct node *node, const struct config_node *n)
+{
+    const char *https = serves_https(node, n) ? ADDRESS_TEXT(n->https.host, n->https.port) : NULL;
     json_array_append_new(list, json_pack("{s:s, s:s, s:s?, s:s?}", "name", n->name, "http",
                                           ADDRESS_TEXT(n->http.host, n->http.port), "https", https,
                                           "public", n->public_url[0] ? n->public_url : NULL));
@@ -98,20 +113,21 @@ static bool takes_viewers(const struct front_node *front)
 static void add_fronts(json_t *list, const struct node *node)
 {
     uint32_t n = homes_fronts(node->homes);
-    add_node(list, node->self);
+    add_node(list, node, node->self);
     for (uint32_t i = 0; i < n && json_array_size(list) < CONFIG_NODES_MAX; i++) {
         const struct front_node *front = homes_front_at(node->homes, (node->self->id + i) % n);
         if (takes_viewers(front) && front->node.id != node->self->id) {
-            add_node(list, &front->node);
+            add_node(list, node, &front->node);
         }
     }
 }
 
-static void add_members(json_t *list, const struct config *config)
+static void add_members(json_t *list, const struct node *node)
 {
+    const struct config *config = node->config;
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         if (config->nodes[i].standing != CONFIG_NODE_GONE) {
-            add_node(list, &config->nodes[i]);
+            add_node(list, node, &config->nodes[i]);
         }
     }
 }
@@ -124,7 +140,7 @@ static void get_nodes(struct api_request *req)
     if (homes_are_divided(req->node->homes)) {
         add_fronts(list, req->node);
     } else {
-        add_members(list, req->node->config);
+        add_members(list, req->node);
     }
     json_t *relays = steering_relays_json(req->node, req->ex, api_query(req, "channel"));
     api_reply(req, 200, json_pack("{s:o, s:o*}", "nodes", list, "relays", relays));

@@ -10,6 +10,7 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/system/systemd.h"
 #include "nodes/relay/cores/scrape.h"
 #include "nodes/relay/cores/socket_folder.h"
 #include "nodes/relay/cores/sockets.h"
@@ -125,6 +126,7 @@ static void on_ready(void *data, const uint8_t *bytes, size_t n)
     }
     if (s->phase == PHASE_FIRST) {
         s->phase = PHASE_RUNNING;
+        systemd_notify_ready(); /* only now the public ports are open */
     } else if (s->phase == PHASE_REPLACING && index == s->replacing && is_up_to_date(c)) {
         s->slots[index].is_replaced = true;
         s->replacing++;
