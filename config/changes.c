@@ -28,10 +28,21 @@ static bool nodes_differ(const struct config *a, const struct config *b)
     return a->n_nodes != b->n_nodes;
 }
 
+static bool topic_differs(const struct config_topic *a, const struct config_topic *b)
+{
+    return strcmp(a->name, b->name) != 0 || a->partitions != b->partitions ||
+           a->retain_ms != b->retain_ms || a->retain_mib != b->retain_mib ||
+           a->compact != b->compact || a->tombstone_ms != b->tombstone_ms;
+}
+
 static bool topics_differ(const struct config *a, const struct config *b)
 {
-    return a->n_topics != b->n_topics ||
-           memcmp(a->topics, b->topics, a->n_topics * sizeof(a->topics[0])) != 0;
+    for (uint32_t i = 0; i < a->n_topics && i < b->n_topics; i++) {
+        if (topic_differs(&a->topics[i], &b->topics[i])) {
+            return true;
+        }
+    }
+    return a->n_topics != b->n_topics;
 }
 
 bool config_option_differs(const struct option_spec *spec, const struct config *a,

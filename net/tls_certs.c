@@ -280,26 +280,6 @@ bool tls_certs_file_names(const char *path, const char *host)
     return names;
 }
 
-void tls_certs_file_each_name(const char *path, void (*cb)(void *data, const char *name),
-                              void *data)
-{
-    X509 *cert = read_cert(path);
-    GENERAL_NAMES *names =
-        cert != NULL ? X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL) : NULL;
-    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
-        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-        char text[NAMES_SIZE]; /* far more than a name in the DNS can have */
-        if (name->type == GEN_DNS &&
-            str_copy_n(text, sizeof(text), (const char *)ASN1_STRING_get0_data(name->d.dNSName),
-                       (size_t)ASN1_STRING_length(name->d.dNSName))) {
-            cb(data, text);
-        }
-    }
-    GENERAL_NAMES_free(names);
-    X509_free(cert);
-    ERR_clear_error();
-}
-
 static int replace_cert(const char *dir, const char *name, X509 *cert, struct error *err)
 {
     char path[PATH_SIZE], next[PATH_SIZE];

@@ -34,8 +34,5 @@ int tls_certs_self(const char *dir, const struct tls_cert_node *node, unsigned d
 
 /* Whether the first certificate in this PEM file is for that name or numeric address. */
 bool tls_certs_file_names(const char *path, const char *host);
-/* Calls back with each of its DNS names. An unreadable file has none. */
-void tls_certs_file_each_name(const char *path, void (*cb)(void *data, const char *name),
-                              void *data);
 
 #endif

@@ -10,10 +10,13 @@
 
 #include "base/env_call.h"
 #include "base/text/strbuf.h"
+#include "clients/cli/setup/files.h"
 
 #define CHALLENGES   16
 #define TOKEN_MAX    127
 #define ANSWER_MAX   255
+#define HOLDER_MAX   64
+#define LEASE_MAX_S  3600
 #define BODY_MAX     65536
 #define PATH_SIZE    (CONFIG_PATH_MAX + 32)
 #define CHALLENGE_AT "/.well-known/acme-challenge/"
@@ -25,18 +28,20 @@ struct acme {
         char token[TOKEN_MAX + 1], answer[ANSWER_MAX + 1];
     } challenges[CHALLENGES]; /* the oldest is replaced */
     unsigned next;
-    struct list installs;
+    char lease_holder[HOLDER_MAX + 1];
+    uint64_t lease_end_ns;
+    struct list jobs;
 };
 
-/* A certificate on its way to the disk. It may outlive its request and its `acme`. */
-struct install {
+/* Reads or writes the certificate. It may outlive its request and its `acme`. */
+struct job {
     struct env_call call;
     struct list link;
     struct acme *acme;        /* NULL: it is freed */
     struct http_exchange *ex; /* NULL: the client is gone */
     struct env *env;
-    json_t *body;
-    const char *texts[2]; /* the key and the certificate, in `body` */
+    json_t *pair; /* to write; NULL: it reads */
+    char *answer; /* what was read, as JSON */
     char dir[PATH_SIZE];
     struct error err;
 };
@@ -95,6 +100,33 @@ static void post_challenge(void *data, struct http_exchange *ex)
     http_respond_json(ex, 200, "{}");
 }
 
+/* 0 seconds end the lease. */
+static void post_lease(void *data, struct http_exchange *ex)
+{
+    struct acme *a = data;
+    if (!node_authorised(a->node, ex)) {
+        return;
+    }
+    size_t n = 0;
+    const uint8_t *text = http_request_body(ex, &n);
+    json_t *body = json_loadb((const char *)text, n, 0, NULL);
+    const char *holder = NULL;
+    json_int_t seconds = 0;
+    uint64_t now_ns = env_now_ns(a->node->env);
+    if (json_unpack(body, "{s:s, s:I}", "holder", &holder, "seconds", &seconds) != 0 ||
+        strlen(holder) > HOLDER_MAX || seconds < 0 || seconds > LEASE_MAX_S) {
+        http_respond_text(ex, 400, "expected a holder of up to %d bytes, and 0 to %d seconds",
+                          HOLDER_MAX, LEASE_MAX_S);
+    } else if (now_ns < a->lease_end_ns && strcmp(holder, a->lease_holder) != 0) {
+        http_respond_text(ex, 409, "another machine has the lease");
+    } else {
+        (void)snprintf(a->lease_holder, sizeof(a->lease_holder), "%s", holder);
+        a->lease_end_ns = now_ns + (uint64_t)seconds * 1000000000;
+        http_respond_json(ex, 200, "{}");
+    }
+    json_decref(body);
+}
+
 /* Whole or not at all, and durable. */
 static int write_file(const char *path, const char *text, struct error *err)
 {
@@ -114,68 +146,112 @@ static int write_file(const char *path, const char *text, struct error *err)
     return 0;
 }
 
-/* On an io thread. */
-static int install_run(struct env_call *call)
+static const struct {
+    const char *member, *file;
+} pair_parts[2] = {{"key", "cert.key"}, {"cert", "cert.pem"}};
+
+/* On an io thread. A file that can't be read is left out. */
+static json_t *read_pair(const char *dir)
 {
-    struct install *in = call->data;
     char path[PATH_SIZE + 16];
-    int rv = env_dir_make(in->env, in->dir, &in->err);
-    for (unsigned i = 0; i < 2 && rv == 0; i++) {
-        (void)snprintf(path, sizeof(path), "%s/cert.%s", in->dir, i == 0 ? "key" : "pem");
-        rv = write_file(path, in->texts[i], &in->err);
+    json_t *pair = json_object();
+    for (unsigned i = 0; i < 2; i++) {
+        struct bytes text;
+        bytes_init(&text, BODY_MAX);
+        (void)snprintf(path, sizeof(path), "%s/%s", dir, pair_parts[i].file);
+        if (files_read(path, &text, NULL) == 0) {
+            (void)json_object_set_new(pair, pair_parts[i].member,
+                                      json_string((const char *)text.data));
+        }
+        bytes_close(&text);
     }
-    return rv == 0 ? env_dir_sync(in->env, in->dir, &in->err) : rv;
+    return pair;
 }
 
-static void on_installed(struct env_call *call, int status)
+static int read_run(struct env_call *call)
 {
-    struct install *in = call->data;
-    list_remove(&in->link);
-    if (status == 0 && in->acme != NULL) {
-        https_reload(in->acme->https);
-    }
-    if (in->ex != NULL) {
-        http_on_abort(in->ex, NULL, NULL);
-        if (status == 0) {
-            http_respond_json(in->ex, 200, "{}");
-        } else {
-            http_respond_text(in->ex, 500, "%s", in->err.text);
+    struct job *job = call->data;
+    json_t *pair = read_pair(job->dir);
+    job->answer = json_dumps(pair, JSON_COMPACT);
+    json_decref(pair);
+    return job->answer != NULL ? 0 : error_set(&job->err, WEIR_ENOMEM, "out of memory");
+}
+
+/* Every machine's timer sends the certificate. Unchanged files cause no reload. */
+static int write_run(struct env_call *call)
+{
+    struct job *job = call->data;
+    char path[PATH_SIZE + 16];
+    json_t *present = read_pair(job->dir);
+    int rv = env_dir_make(job->env, job->dir, &job->err);
+    for (unsigned i = 0; i < 2 && rv == 0; i++) {
+        const json_t *text = json_object_get(job->pair, pair_parts[i].member);
+        if (!json_equal(text, json_object_get(present, pair_parts[i].member))) {
+            (void)snprintf(path, sizeof(path), "%s/%s", job->dir, pair_parts[i].file);
+            rv = write_file(path, json_string_value(text), &job->err);
         }
     }
-    json_decref(in->body);
-    free(in);
+    json_decref(present);
+    return rv == 0 ? env_dir_sync(job->env, job->dir, &job->err) : rv;
+}
+
+static void on_job_done(struct env_call *call, int status)
+{
+    struct job *job = call->data;
+    list_remove(&job->link);
+    if (status == 0 && job->pair != NULL && job->acme != NULL) {
+        https_reload(job->acme->https);
+    }
+    if (job->ex != NULL) {
+        http_on_abort(job->ex, NULL, NULL);
+        if (status == 0) {
+            http_respond_json(job->ex, 200, job->answer != NULL ? job->answer : "{}");
+        } else {
+            http_respond_text(job->ex, 500, "%s", job->err.text);
+        }
+    }
+    json_decref(job->pair);
+    free(job->answer);
+    free(job);
 }
 
 static void on_gone(void *data, struct http_exchange *ex)
 {
     (void)ex;
-    ((struct install *)data)->ex = NULL;
+    ((struct job *)data)->ex = NULL;
+}
+
+static void start_job(struct acme *a, struct http_exchange *ex, json_t *pair)
+{
+    struct job *job = malloc(sizeof(*job));
+    if (job == NULL) {
+        json_decref(pair);
+        http_respond_text(ex, 500, "out of memory");
+        return;
+    }
+    *job = (struct job){.call.data = job, .acme = a, .ex = ex, .env = a->node->env, .pair = pair};
+    (void)snprintf(job->dir, sizeof(job->dir), "%s/https", a->node->config->data_dir);
+    list_push_back(&a->jobs, &job->link);
+    http_on_abort(ex, on_gone, job);
+    env_call_start(job->env, 0, &job->call, pair != NULL ? write_run : read_run, on_job_done);
+}
+
+static void get_certificate(void *data, struct http_exchange *ex)
+{
+    struct acme *a = data;
+    if (node_authorised(a->node, ex)) {
+        start_job(a, ex, NULL);
+    }
 }
 
 static void post_certificate(void *data, struct http_exchange *ex)
 {
     struct acme *a = data;
     const char *names[2] = {"key", "cert"}, *values[2];
-    json_t *body = NULL;
-    if (!node_authorised(a->node, ex) || !take(ex, &body, names, values)) {
-        return;
+    json_t *pair = NULL;
+    if (node_authorised(a->node, ex) && take(ex, &pair, names, values)) {
+        start_job(a, ex, pair);
     }
-    struct install *in = malloc(sizeof(*in));
-    if (in == NULL) {
-        json_decref(body);
-        http_respond_text(ex, 500, "out of memory");
-        return;
-    }
-    *in = (struct install){.call.data = in,
-                           .acme = a,
-                           .ex = ex,
-                           .env = a->node->env,
-                           .body = body,
-                           .texts = {values[0], values[1]}};
-    (void)snprintf(in->dir, sizeof(in->dir), "%s/https", a->node->config->data_dir);
-    list_push_back(&a->installs, &in->link);
-    http_on_abort(ex, on_gone, in);
-    env_call_start(in->env, 0, &in->call, install_run, on_installed);
 }
 
 int acme_start(struct node *node, struct https *https, struct acme **ret_acme, struct error *err)
@@ -185,7 +261,7 @@ int acme_start(struct node *node, struct https *https, struct acme **ret_acme, s
         return error_set(err, WEIR_ENOMEM, "https: out of memory");
     }
     *a = (struct acme){.node = node, .https = https};
-    list_init(&a->installs);
+    list_init(&a->jobs);
     *ret_acme = a;
     const struct http_route routes[] = {
         {.method = "GET", .path = CHALLENGE_AT, .prefix = true, .handler = on_challenge, .data = a},
@@ -199,14 +275,23 @@ int acme_start(struct node *node, struct https *https, struct acme **ret_acme, s
          .body_max = BODY_MAX,
          .handler = post_certificate,
          .data = a},
+        {.method = "GET",
+         .path = "/internal/https/certificate",
+         .handler = get_certificate,
+         .data = a},
+        {.method = "POST",
+         .path = "/internal/https/lease",
+         .body_max = BODY_MAX,
+         .handler = post_lease,
+         .data = a},
     };
     return node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
 }
 
 void acme_free(struct acme *a)
 {
-    for (struct list *it; a != NULL && (it = list_pop(&a->installs)) != NULL;) {
-        list_entry(it, struct install, link)->acme = NULL;
+    for (struct list *it; a != NULL && (it = list_pop(&a->jobs)) != NULL;) {
+        list_entry(it, struct job, link)->acme = NULL;
     }
     free(a);
 }

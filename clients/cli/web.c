@@ -168,9 +168,15 @@ int web_get(const struct cli_cluster *cluster, const struct config_address *at, 
             json_t **ret_answer)
 {
     const struct web_ask ask = {.method = "GET", .path = path};
+    return web_ask_quietly(cluster, at, &ask, ret_answer);
+}
+
+int web_ask_quietly(const struct cli_cluster *cluster, const struct config_address *at,
+                    const struct web_ask *ask, json_t **ret_answer)
+{
     struct web_call c = {0};
     *ret_answer = NULL;
-    if (call_node(&c, cluster, at, &ask) != CLI_OK) {
+    if (call_node(&c, cluster, at, ask) != CLI_OK) {
         return WEIR_EUNAVAILABLE;
     }
     *ret_answer = c.answer;

@@ -15,7 +15,7 @@ writable=$(realpath -m "$2/writable")
 downloads=$(realpath -m "$3")
 
 # base-files comes first: it has the links from /lib and /bin to /usr.
-ADDED=(base-files busybox tini uacme)
+ADDED=(base-files busybox tini)
 # Only the installation scripts of other packages need these, or parts of FFmpeg that draw.
 OMITTED=(adduser passwd debconf dpkg ucf init-system-helpers mawk fontconfig fontconfig-config
     shared-mime-info libx11-data)

@@ -67,7 +67,6 @@ set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS
   "libwebsockets-evlib-uv, libsrt${srt_abi}-gnutls, libavformat${avformat_abi}, passwd, openssl, ca-certificates, tzdata")
 # libraft is linked statically. Its licence asks for this notice.
 install(FILES ${WEIR_LIBRAFT_COPYRIGHT} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/libraft COMPONENT weir)
-set(CPACK_DEBIAN_WEIR_PACKAGE_RECOMMENDS "uacme")
 set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")
 set(CPACK_COMPONENT_WEIR_DESCRIPTION "Live streaming platform\n Low-latency video, chat and subscriptions on your own machines.")
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libweir-dev)

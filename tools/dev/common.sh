@@ -34,7 +34,7 @@ declare -A PACKAGES=(
     [analyse]="cppcheck"
     [site]="openssl nginx-light curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell
         faketime xz-utils zstd kcat"
-    [e2e]="firefox-esr uacme pebble caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
+    [e2e]="firefox-esr pebble caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
         python3-confluent-kafka python3-kafka"
     [trial]="curl ffmpeg jq iproute2 git"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"

@@ -12,8 +12,9 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/process.h"
-#include "clients/cli/https.h"
+#include "clients/cli/https/command.h"
 #include "config/relay.h"
+#include "net/acme/order.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/upstream/siblings.h"
 
@@ -69,7 +70,7 @@ int certificate_configure(struct config *config, const char *name, const char *d
 struct lookup {
     struct env_call call;
     struct http_exchange *ex; /* NULL: the client is gone */
-    char path[CONFIG_PATH_MAX + sizeof(HTTPS_RELAY_ANSWERS) + HTTPS_TOKEN_MAX + 2];
+    char path[CONFIG_PATH_MAX + sizeof(HTTPS_RELAY_ANSWERS) + ACME_TOKEN_MAX + 2];
     char answer[ANSWER_MAX];
 };
 
@@ -109,7 +110,7 @@ static void on_challenge(void *data, struct http_exchange *ex)
 {
     const char *token = http_path(ex) + strlen(CHALLENGE_AT);
     (void)data;
-    if (!https_is_token(token)) {
+    if (!acme_is_token(token)) {
         http_respond_text(ex, 404, "no such challenge");
         return;
     }
@@ -120,7 +121,7 @@ static void on_challenge(void *data, struct http_exchange *ex)
     }
     *l = (struct lookup){.call.data = l, .ex = ex};
     (void)snprintf(l->path, sizeof(l->path), "%s/" HTTPS_RELAY_ANSWERS "/%.*s",
-                   acme.node->config->data_dir, HTTPS_TOKEN_MAX, token);
+                   acme.node->config->data_dir, ACME_TOKEN_MAX, token);
     acme.n_lookups++;
     http_on_abort(ex, on_gone, l);
     env_call_start(acme.node->env, 0, &l->call, read_answer, on_answer);

@@ -99,7 +99,7 @@ test("with names, they use an authority's certificate, whose renewal keeps them"
     await assertUsable({ ...client, ca });
   }
   await order(first, SITE, ...names);
-  await order(second, SITE, '--keep-names'); // as its timer does
+  await order(second, SITE, '--keep-names', '--force'); // as its timer does when it is due
 });
 
 test('a joining node gets the port and a note about it, unless it lacks the log', async (t) => {

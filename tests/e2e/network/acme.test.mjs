@@ -1,4 +1,4 @@
-// `weir https` with Debian's uacme and pebble, a certificate authority for tests.
+// `weir https` with Debian's pebble, a certificate authority for tests.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { certificateAt, startAuthority } from '../lib/acme.mjs';
@@ -28,13 +28,6 @@ test('weir https gets a certificate for all nodes; any node answers the authorit
     const second = new Child(program, args);
     assert.equal((await second.ended).code, 0, second.out + second.err);
     assert.match(second.out, /present certificate, used by 3 of 3 nodes/);
-
-    const token = '-begins_like_an_option_as_one_token_in_64_does';
-    const hook = new Child(`${authority.options.at(-1)}/hook`, ['begin', 'http-01', NAME, token, `${token}.key`],
-      { env: { ...process.env, WEIR_PROGRAM: weir, WEIR_CONFIG: cluster.nodes[0].config } });
-    assert.equal((await hook.ended).code, 0, hook.err);
-    const answer = await fetch(`${cluster.nodes[2].inner}/.well-known/acme-challenge/${token}`);
-    assert.equal(await answer.text(), `${token}.key`);
   } finally {
     authority?.stop();
     await cluster.stop();

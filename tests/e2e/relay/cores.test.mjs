@@ -24,7 +24,7 @@ import { Cluster, freePorts, top, until, weir } from '../lib/cluster.mjs';
 import { openIrc } from '../lib/irc.mjs';
 import { Relay, UNCHECKED } from '../lib/relay.mjs';
 
-const ACME_LIMIT_MS = 300_000; // uacme makes RSA keys, and pauses between its requests
+const ACME_LIMIT_MS = 300_000; // the longest that an order may take
 const REQUEST = 'GET /healthz HTTP/1.1\r\nHost: relay\r\n';
 let cluster, node, ircPort, relay, temporary;
 

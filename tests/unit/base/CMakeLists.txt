@@ -19,6 +19,7 @@ weir_test(resolver SOURCES test_resolver.c LIBS -Wl,--wrap=getaddrinfo DEPS base
 weir_test(resources SOURCES test_resources.c DEPS base)
 weir_test(shared_ports SOURCES test_shared_ports.c DEPS base PKGS libuv)
 weir_test(strbuf SOURCES test_strbuf.c DEPS base)
+weir_test(systemd SOURCES test_systemd.c DEPS base)
 if(WEIR_ASAN)
   weir_test(no_cuts SOURCES test_no_cuts.c DEPS base LIBS weir_no_cuts)
 endif()

@@ -4,4 +4,5 @@ weir_test(commands SOURCES test_commands.c LIBS broker_harness
 weir_test(restore SOURCES test_restore.c ../../views/feed.c
   DEPS clients/cli views clients/log log proto config base)
 weir_test(site_address SOURCES test_site_address.c DEPS clients/cli config base)
+weir_test(service_unit SOURCES test_service_unit.c DEPS clients/cli config base)
 weir_test(cli_plan SOURCES test_plan.c DEPS clients/cli config base LIBS m)

@@ -47,9 +47,25 @@ static void address__is_refused_unless_browsers_can_open_it(void **state)
     }
 }
 
+static void answer__of_one_word_is_no_host(void **state)
+{
+    char accepting[][8] = {"", " ", "y", " YES "};
+    char others[][8] = {"n", "No", "ok", "ja", "yes."};
+    struct site_address a;
+    (void)state;
+    for (size_t i = 0; i < sizeof(accepting) / sizeof(accepting[0]); i++) {
+        assert_int_equal(site_address_parse_answer(accepting[i], "192.0.2.7", &a, NULL), 0);
+        assert_string_equal(a.url, "http://192.0.2.7:8080");
+    }
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        assert_int_equal(site_address_parse_answer(others[i], "192.0.2.7", &a, NULL), WEIR_ECONFIG);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(answer__of_one_word_is_no_host),
         cmocka_unit_test(address__is_read_as_people_type_it),
         cmocka_unit_test(address__is_refused_unless_browsers_can_open_it),
     };

@@ -1,0 +1,28 @@
+/* Orders a certificate with the challenge http-01 (RFC 8555 sections 7.4, 7.5 and 8.3). It blocks,
+ * so it is for commands only. */
+#ifndef NET_ACME_ORDER_H
+#define NET_ACME_ORDER_H
+
+#include "base/error.h"
+#include "net/acme/keys.h"
+
+#define ACME_TOKEN_MAX 127
+
+struct acme_order {
+    const char *directory_url;
+    const char *account_key, *key;
+    const struct acme_names *names;
+    /* Makes http://NAME/.well-known/acme-challenge/TOKEN give `answer`. */
+    int (*publish)(void *data, const char *token, const char *answer, struct error *err);
+    void (*withdraw)(void *data, const char *token);
+    void *data;
+};
+
+/* The caller frees the chain. WEIR_EAUTH: the authority did not get the answer to a challenge.
+ * Other codes are those of session.h. */
+int acme_order_run(const struct acme_order *order, char **ret_chain, struct error *err);
+
+/* True for base64url, which is safe as the name of a file. */
+bool acme_is_token(const char *text);
+
+#endif

@@ -1,0 +1,268 @@
+#include "net/acme/session.h"
+
+#include <curl/curl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/text/strbuf.h"
+#include "net/acme/keys.h"
+
+#define ANSWER_MAX        (1U << 20)
+#define REQUEST_S         30L
+#define PAUSE_STEP_MS     250
+#define ATTEMPTS_MAX      20 /* with a new nonce */
+#define SERVER_ERRORS_MAX 4
+#define PROBLEM           "urn:ietf:params:acme:error:"
+
+const char *acme_member(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
+const char *acme_problem_text(const json_t *problem)
+{
+    const char *text = acme_member(problem, "detail");
+    if (text[0] == '\0') {
+        text = acme_member(problem, "type");
+    }
+    return text[0] != '\0' ? text : "no reason is given";
+}
+
+/* --- Time --- */
+
+static int64_t now_ms(void)
+{
+    struct timespec now;
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static int too_slow(struct error *err)
+{
+    return error_set(err, WEIR_ETIMEOUT, "the authority needs more than %d s", ACME_SESSION_S);
+}
+
+int acme_session_pause(const struct acme_session *s, unsigned attempt, struct error *err)
+{
+    int64_t pause_ms = (int64_t)(attempt + 1) * PAUSE_STEP_MS;
+    if (s->retry_after_s > ACME_SESSION_S) {
+        return too_slow(err);
+    }
+    if (s->retry_after_s > pause_ms / 1000) {
+        pause_ms = s->retry_after_s * 1000;
+    }
+    if (now_ms() + pause_ms > s->deadline_ms) {
+        return too_slow(err);
+    }
+    (void)poll(NULL, 0, (int)pause_ms);
+    return 0;
+}
+
+/* --- HTTP --- */
+
+static size_t on_data(char *data, size_t size, size_t n, void *body)
+{
+    bytes_put(body, data, size * n);
+    return bytes_error(body) == 0 ? size * n : 0;
+}
+
+static bool copy_header(CURL *curl, const char *name, char *out, size_t size)
+{
+    struct curl_header *header = NULL;
+    bool is_there = curl_easy_header(curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
+    return str_copy(out, size, is_there ? header->value : "");
+}
+
+static int read_answer(struct acme_session *s, struct error *err)
+{
+    curl_off_t retry_after_s = 0;
+    bytes_put_u8(&s->body, 0);
+    if (bytes_error(&s->body) != 0 ||
+        !copy_header(s->curl, "Replay-Nonce", s->nonce, sizeof(s->nonce)) ||
+        !copy_header(s->curl, "Location", s->location, sizeof(s->location))) {
+        return error_set(err, WEIR_ETOOBIG, "the authority's answer is too long");
+    }
+    (void)curl_easy_getinfo(s->curl, CURLINFO_RESPONSE_CODE, &s->status);
+    (void)curl_easy_getinfo(s->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    s->retry_after_s = retry_after_s;
+    s->json = json_loads((const char *)s->body.data, 0, NULL);
+    if (s->status >= 200 && s->status < 300) {
+        return 0;
+    }
+    if (s->status == 429) {
+        return error_set(err, WEIR_EBUSY, "a limit of the authority is reached: %s",
+                         acme_problem_text(s->json));
+    }
+    return error_set(err, WEIR_EPROTO, "the authority answers %ld: %s", s->status,
+                     acme_problem_text(s->json));
+}
+
+/* `body` NULL: GET. */
+static int exchange(struct acme_session *s, const char *url, const char *body, struct error *err)
+{
+    char content_type[] = "Content-Type: application/jose+json";
+    struct curl_slist headers = {.data = content_type};
+    s->status = 0;
+    bytes_reset(&s->body);
+    json_decref(s->json);
+    s->json = NULL;
+    if (now_ms() > s->deadline_ms) {
+        return too_slow(err);
+    }
+    curl_easy_reset(s->curl);
+    (void)curl_easy_setopt(s->curl, CURLOPT_URL, url);
+    (void)curl_easy_setopt(s->curl, CURLOPT_PROTOCOLS_STR, "https,http");
+    (void)curl_easy_setopt(s->curl, CURLOPT_USERAGENT, "weir libcurl/" LIBCURL_VERSION);
+    (void)curl_easy_setopt(s->curl, CURLOPT_TIMEOUT, REQUEST_S);
+    (void)curl_easy_setopt(s->curl, CURLOPT_WRITEFUNCTION, on_data);
+    (void)curl_easy_setopt(s->curl, CURLOPT_WRITEDATA, &s->body);
+    if (body != NULL) {
+        (void)curl_easy_setopt(s->curl, CURLOPT_HTTPHEADER, &headers);
+        (void)curl_easy_setopt(s->curl, CURLOPT_POSTFIELDS, body);
+    }
+    CURLcode code = curl_easy_perform(s->curl);
+    if (code != CURLE_OK) {
+        return error_set(err, WEIR_EUNAVAILABLE,
+                         "this machine can't reach the authority at '%.120s': %s", url,
+                         curl_easy_strerror(code));
+    }
+    return read_answer(s, err);
+}
+
+/* --- Signatures (RFC 7515) --- */
+
+static char *encode_json(const json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+    char *encoded = text != NULL ? acme_base64url(text, strlen(text)) : NULL;
+    free(text);
+    return encoded;
+}
+
+static char *encode_header(const struct acme_session *s, const char *url)
+{
+    bool has_account = s->account[0] != '\0';
+    char *jwk = has_account ? NULL : acme_key_jwk(s->key);
+    json_t *signer = has_account ? json_string(s->account) : json_loads(jwk, 0, NULL);
+    json_t *header = json_pack("{s:s, s:s, s:s, s:o}", "alg", "RS256", "nonce", s->nonce, "url",
+                               url, has_account ? "kid" : "jwk", signer);
+    char *encoded = encode_json(header);
+    json_decref(header);
+    free(jwk);
+    return encoded;
+}
+
+/* NULL: out of memory. */
+static char *sign(const struct acme_session *s, const char *url, const char *payload)
+{
+    char *header = encode_header(s, url);
+    char *input = NULL;
+    if (header == NULL || asprintf(&input, "%s.%s", header, payload) < 0) {
+        free(header);
+        return NULL;
+    }
+    char *signature = acme_key_sign(s->key, input);
+    json_t *message = json_pack("{s:s, s:s, s:s}", "protected", header, "payload", payload,
+                                "signature", signature);
+    char *text = json_dumps(message, JSON_COMPACT);
+    json_decref(message);
+    free(signature);
+    free(input);
+    free(header);
+    return text;
+}
+
+/* --- Requests --- */
+
+static int send_signed(struct acme_session *s, const char *url, const char *payload,
+                       struct error *err)
+{
+    if (s->nonce[0] == '\0') {
+        int rc = exchange(s, acme_member(s->directory, "newNonce"), NULL, err);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    char *body = sign(s, url, payload);
+    if (body == NULL) {
+        return error_set(err, WEIR_ENOMEM, "a request to the authority can't be signed");
+    }
+    int rc = exchange(s, url, body, err);
+    free(body);
+    return rc;
+}
+
+/* `payload` is in base64url; NULL: an unsigned GET. */
+static int request(struct acme_session *s, const char *url, const char *payload, struct error *err)
+{
+    unsigned server_errors = 0;
+    for (unsigned attempt = 1;; attempt++) {
+        int rc = payload != NULL ? send_signed(s, url, payload, err) : exchange(s, url, NULL, err);
+        if (rc != WEIR_EPROTO || attempt == ATTEMPTS_MAX) {
+            return rc;
+        }
+        if (strcmp(acme_member(s->json, "type"), PROBLEM "badNonce") == 0) {
+            continue;
+        }
+        server_errors++;
+        if (s->status < 500 || server_errors == SERVER_ERRORS_MAX ||
+            acme_session_pause(s, server_errors, NULL) != 0) {
+            return rc;
+        }
+    }
+}
+
+int acme_session_read(struct acme_session *s, const char *url, struct error *err)
+{
+    return request(s, url, "", err);
+}
+
+int acme_session_post(struct acme_session *s, const char *url, json_t *payload, struct error *err)
+{
+    char *encoded = encode_json(payload);
+    json_decref(payload);
+    if (encoded == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    int rc = request(s, url, encoded, err);
+    free(encoded);
+    return rc;
+}
+
+int acme_session_open(struct acme_session *s, const char *directory_url, const char *key,
+                      struct error *err)
+{
+    *s = (struct acme_session){.curl = curl_easy_init(),
+                               .key = key,
+                               .deadline_ms = now_ms() + ACME_SESSION_S * INT64_C(1000)};
+    bytes_init(&s->body, ANSWER_MAX);
+    if (s->curl == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    int rc = request(s, directory_url, NULL, err);
+    if (rc != 0) {
+        return rc;
+    }
+    s->directory = json_incref(s->json);
+    const char *accounts = acme_member(s->directory, "newAccount");
+    if (accounts[0] == '\0') {
+        return error_set(err, WEIR_EPROTO, "%.150s is not the directory of an ACME authority",
+                         directory_url);
+    }
+    rc = acme_session_post(s, accounts, json_pack("{s:b}", "termsOfServiceAgreed", true), err);
+    if (rc == 0) {
+        memcpy(s->account, s->location, sizeof(s->account));
+    }
+    return rc;
+}
+
+void acme_session_close(struct acme_session *s)
+{
+    curl_easy_cleanup(s->curl);
+    json_decref(s->directory);
+    json_decref(s->json);
+    bytes_close(&s->body);
+}
