@@ -179,6 +179,8 @@ const struct option_spec option_table[] = {
     {"s3.region", OPTION_TEXT, AT(s3_region), 1, 63, "us-east-1", "Region of the bucket."},
     {"s3.key", OPTION_TEXT, AT(s3_key), 0, 128, "", "Access key id."},
     {"s3.secret", OPTION_SECRET, AT(s3_secret), 0, 255, "", "Secret access key."},
+    {"s3.ca", OPTION_PATH, AT(s3_ca), 0, CONFIG_PATH_MAX - 1, "",
+     "CA certificates used to verify a bucket's server (PEM). Empty: those of the system."},
     {"s3.after_ms", OPTION_U32, AT(s3_after_ms), 0, UINT32_MAX, "86400000",
      "Move a recording to the bucket this long after its end, ms."},
     {"s3.timeout_ms", OPTION_U32, AT(s3_timeout_ms), 100, 600000, "10000",

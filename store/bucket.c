@@ -1,33 +1,27 @@
 #include "store/bucket.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
-#include "store/s3.h"
+#include "store/s3_client.h"
 
 METRIC_STATIC(counter, errors_total, "weir_s3_errors_total", "Requests to the bucket that failed.");
 
 METRIC_STATIC(counter, requests_total, "weir_s3_requests_total", "Requests to the bucket.");
 
-#define TRIES           3
 #define CONNECTIONS_MAX 64
-#define BYTES_PER_MS    250
-#define TEXT_MAX        (1u << 20)
 #define COMPLAIN_NS     5000000000ull
-#define LETTERS         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-static const char *const methods[] = {"GET", "PUT", "DELETE", "GET"};
+static const enum s3_verb verbs[] = {[BUCKET_GET] = S3_GET,
+                                     [BUCKET_PUT] = S3_PUT,
+                                     [BUCKET_DELETE] = S3_DELETE,
+                                     [BUCKET_LIST] = S3_LIST};
 
 struct bucket {
-    struct env *env;
-    const struct config *config;
-    struct transfer_lane *lane;
-    char origin[CONFIG_URL_MAX], path[CONFIG_URL_MAX]; /* of s3.url, without a last slash */
+    struct s3_client client;
     unsigned n_calls;
     bool warned_of_versions;
     struct log_throttle complaints;
@@ -36,95 +30,42 @@ struct bucket {
     void *closed_data;
 };
 
-/* The context of a transfer. */
 struct call {
     struct bucket *bucket;
-    char object[STORE_OBJECT_NAME_MAX + 1], path[512], query[512];
-    int64_t now_ms;
+    char object[STORE_OBJECT_NAME_MAX + 1];
     store_get_cb cb;
+    void *data;
 };
 
-/* On the transfers' thread, because it hashes the body. */
-static bool sign(struct transfer *t)
+/* Such a bucket keeps the bytes of a deleted object. */
+static void warn_of_versions(struct bucket *b)
 {
-    const struct call *c = t->context;
-    const struct config *config = c->bucket->config;
-    char headers[S3_HEADERS][S3_HEADER_MAX];
-    const struct s3_request request = {.method = t->method,
-                                       .host = strrchr(c->bucket->origin, '/') + 1,
-                                       .path = c->path,
-                                       .query = c->query,
-                                       .region = config->s3_region,
-                                       .key = config->s3_key,
-                                       .secret = config->s3_secret,
-                                       .now_ms = c->now_ms,
-                                       .body = t->shared_body != NULL ? t->shared_body->data : NULL,
-                                       .len = t->shared_body != NULL ? t->shared_body->len : 0};
-    s3_sign(&request, headers);
-    transfer_header(t, "Expect:"); /* removes them */
-    transfer_header(t, "Content-Type:");
-    for (unsigned i = 0; i < S3_HEADERS; i++) {
-        transfer_header(t, "%s", headers[i]);
-    }
-    return true;
-}
-
-static void address(struct transfer *t, enum bucket_verb verb)
-{
-    struct call *c = t->context;
-    const struct bucket *b = c->bucket;
-    const char *folder = b->config->s3_folder;
-    (void)snprintf(c->path, sizeof(c->path), "%s/%s/%s", b->path, folder, c->object);
-    if (verb == BUCKET_LIST) {
-        c->path[strlen(b->path) + (b->path[0] == '\0')] = '\0';
-        (void)snprintf(
-            c->query, sizeof(c->query),
-            "list-type=2&max-keys=%d&prefix=%s%%2F%.16s%%2F&start-after=%s%%2F%.16s%%2F%s",
-            BUCKET_PAGE, folder, c->object, folder, c->object, c->object + 17);
-    }
-    (void)snprintf(t->url, sizeof(t->url), "%s%s%s%s", b->origin, c->path,
-                   c->query[0] != '\0' ? "?" : "", c->query);
-}
-
-/* Such a bucket keeps the bytes of a deleted object. "null" is the version where versioning is
- * suspended. */
-static void warn_of_versions(struct bucket *b, const struct transfer *t)
-{
-    if (t->header[0] != '\0' && strcmp(t->header, "null") != 0 && !b->warned_of_versions) {
+    if (b->client.keeps_versions && !b->warned_of_versions) {
         b->warned_of_versions = true;
         log_warn("s3_keeps_versions", "reason=\"%s\"",
                  "erased video stays in the bucket unless a lifecycle rule removes old versions");
     }
 }
 
-static int status_of(const struct transfer *t)
+static int status_of(const struct call *c, const struct s3_result *r)
 {
-    const struct call *c = t->context;
     struct bucket *b = c->bucket;
-    struct cursor xml;
-    char code[64];
-    metric_add(requests_total, t->failures + 1);
-    metric_add(errors_total, t->failures);
-    if (t->error == 0 && t->status / 100 == 2) {
-        warn_of_versions(b, t);
-        return 0;
-    }
-    cursor_init(&xml, t->answer.data, t->answer.len);
-    (void)s3_element(&xml, "Code", code, sizeof(code));
-    code[strspn(code, LETTERS)] = '\0';
-    if (t->status == 404 && strcmp(code, "NoSuchKey") == 0) {
-        return WEIR_ENOTFOUND;
+    metric_add(requests_total, r->retries + 1);
+    metric_add(errors_total, r->retries);
+    warn_of_versions(b);
+    if (r->error == 0 || r->error == WEIR_ENOTFOUND) {
+        return r->error;
     }
     metric_add(errors_total, 1);
-    b->failure.status = t->error == 0 ? t->status : 0;
+    b->failure.status = r->status;
     (void)str_shorten(b->failure.reason, sizeof(b->failure.reason), "%s",
-                      t->error == 0 ? code : t->reason);
-    if (t->error != WEIR_ECLOSED &&
-        log_throttle_pass(&b->complaints, env_now_ns(b->env), COMPLAIN_NS)) {
-        log_warn("s3_failed", "method=%s object=%s status=%ld reason=\"%s\"", t->method, c->object,
-                 t->status, b->failure.reason);
+                      r->status != 0 ? r->refusal.code : r->reason);
+    if (r->error != WEIR_ECLOSED &&
+        log_throttle_pass(&b->complaints, env_now_ns(b->client.env), COMPLAIN_NS)) {
+        log_warn("s3_failed", "method=%s object=%s status=%ld reason=" LOG_Q " message=" LOG_Q,
+                 r->method, c->object, r->status, b->failure.reason, r->refusal.message);
     }
-    return t->error == WEIR_ETIMEOUT ? WEIR_ETIMEOUT : WEIR_EUNAVAILABLE;
+    return r->error == WEIR_ETIMEOUT ? WEIR_ETIMEOUT : WEIR_EUNAVAILABLE;
 }
 
 static void close_when_done(struct bucket *b)
@@ -137,50 +78,45 @@ static void close_when_done(struct bucket *b)
     }
 }
 
-static void on_done(struct transfer *t)
+static void on_done(void *data, const struct s3_result *result)
 {
-    const struct call *c = t->context;
-    int status = status_of(t);
-    struct http_body *body = http_body_new(t->answer.data, t->answer.len);
-    bytes_init(&t->answer, 0);
+    struct call *c = data;
+    struct bucket *b = c->bucket;
+    int status = status_of(c, result);
+    struct http_body *body = http_body_new(result->body->data, result->body->len);
+    bytes_init(result->body, 0);
     if (body == NULL) {
         status = WEIR_ENOMEM;
     }
-    c->cb(t->data, status, status == 0 ? body : NULL);
+    c->cb(c->data, status, status == 0 ? body : NULL);
     http_body_unref(body);
-    c->bucket->n_calls--;
-    close_when_done(c->bucket);
+    free(c);
+    b->n_calls--;
+    close_when_done(b);
 }
 
 int bucket_ask(struct bucket *b, const struct bucket_request *r, store_get_cb cb, void *data)
 {
-    struct transfer *t = transfer_new(b->lane, sizeof(struct call));
-    if (t == NULL) {
+    const struct s3_call call = {.verb = verbs[r->verb],
+                                 .name = r->object,
+                                 .position = r->position,
+                                 .size = r->size,
+                                 .body = r->body,
+                                 .place = r->place,
+                                 .page_keys = BUCKET_PAGE};
+    struct call *c = malloc(sizeof(*c));
+    if (c == NULL) {
         return WEIR_ENOMEM;
     }
-    struct call *c = t->context;
-    *c = (struct call){.bucket = b, .now_ms = env_wall_ms(b->env), .cb = cb};
-    (void)snprintf(c->object, sizeof(c->object), "%s", r->object);
-    address(t, r->verb);
-    size_t bytes = r->body != NULL ? r->body->len : r->size;
-    t->data = data;
-    t->method = methods[r->verb];
-    t->prepare = sign;
-    t->wanted_header = "x-amz-version-id";
-    t->tries = TRIES;
-    t->timeout_ms = (uint32_t)(b->config->s3_timeout_ms + bytes / BYTES_PER_MS);
-    t->queue_ms = b->config->s3_timeout_ms;
-    t->answer.max = r->size + TEXT_MAX;
-    if (r->body != NULL) {
-        t->shared_body = http_body_ref(r->body);
-    } else if (r->verb == BUCKET_GET) {
-        bytes_expect(&t->answer, r->size);
-        transfer_header(t, "Range: bytes=%" PRIu64 "-%" PRIu64, r->position,
-                        r->position + r->size - 1);
+    *c = (struct call){.bucket = b, .cb = cb, .data = data};
+    (void)str_shorten(c->object, sizeof(c->object), "%s", r->object);
+    int rc = s3_ask(&b->client, &call, on_done, c, NULL);
+    if (rc != 0) {
+        free(c);
+        return rc;
     }
-    int rc = transfer_start(t, on_done);
-    b->n_calls += rc == 0;
-    return rc;
+    b->n_calls++;
+    return 0;
 }
 
 const struct bucket_failure *bucket_last_failure(const struct bucket *b)
@@ -188,24 +124,40 @@ const struct bucket_failure *bucket_last_failure(const struct bucket *b)
     return &b->failure;
 }
 
+/* False: a text is too long. */
+static bool take_address(const struct config *config, const char *host, struct s3_address *a)
+{
+    const char *path = strchrnul(host, '/');
+    const char *name = path + strspn(path, "/");
+    a->timeout_ms = config->s3_timeout_ms;
+    return str_copy_n(a->origin, sizeof(a->origin), config->s3_url,
+                      (size_t)(path - config->s3_url)) &&
+           str_copy_n(a->bucket, sizeof(a->bucket), name, strcspn(name, "/")) &&
+           str_format(a->folder, sizeof(a->folder), "%s/", config->s3_folder) &&
+           str_copy(a->region, sizeof(a->region), config->s3_region) &&
+           str_copy(a->key, sizeof(a->key), config->s3_key) &&
+           str_copy(a->secret, sizeof(a->secret), config->s3_secret) &&
+           str_copy(a->ca, sizeof(a->ca), s3_authorities(config->s3_ca));
+}
+
 int bucket_open(struct env *env, struct transfers *transfers, const struct config *config,
                 struct bucket **ret_bucket, struct error *err)
 {
-    const char *url = config->s3_url, *host = strstr(url, "://");
+    const char *scheme_end = strstr(config->s3_url, "://");
     *ret_bucket = NULL;
-    if (host == NULL) {
+    if (scheme_end == NULL) {
         return 0;
     }
     struct transfer_lane *lane = transfer_lane_new(transfers, CONNECTIONS_MAX, UINT32_MAX);
-    struct bucket *b = lane != NULL ? malloc(sizeof(*b)) : NULL;
+    struct bucket *b = lane != NULL ? calloc(1, sizeof(*b)) : NULL;
     if (b == NULL) {
         return error_set(err, WEIR_ENOMEM, "s3: out of memory");
     }
-    const char *path = strchrnul(host + 3, '/');
-    *b = (struct bucket){.env = env, .config = config, .lane = lane};
-    memcpy(b->origin, url, (size_t)(path - url));
-    if (*path != '\0') {
-        memcpy(b->path, path, strlen(path) - (url[strlen(url) - 1] == '/'));
+    b->client.env = env;
+    b->client.lane = lane;
+    if (!take_address(config, scheme_end + strlen("://"), &b->client.address)) {
+        free(b);
+        return error_set(err, WEIR_ECONFIG, "s3: AWS_CA_BUNDLE or SSL_CERT_FILE is too long");
     }
     *ret_bucket = b;
     return 0;
@@ -214,7 +166,7 @@ int bucket_open(struct env *env, struct transfers *transfers, const struct confi
 void bucket_abort(struct bucket *b)
 {
     if (b != NULL) {
-        transfer_lane_abort(b->lane);
+        transfer_lane_abort(b->client.lane);
     }
 }
 

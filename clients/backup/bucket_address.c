@@ -1,8 +1,12 @@
 #include "clients/backup/bucket_address.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
+
+#include "base/text/strbuf.h"
 
 #define TIMEOUT_MS_DEFAULT 10000
 #define REGION_DEFAULT     "us-east-1"
@@ -35,7 +39,7 @@ static bool starts_with(const char *text, const char *prefix)
 }
 
 /* Returns the URL's path; NULL: it has no server of HTTP. */
-static const char *take_origin(const char *url, struct bucket_address *a)
+static const char *take_origin(const char *url, struct s3_address *a)
 {
     if (!starts_with(url, "http://") && !starts_with(url, "https://")) {
         return NULL;
@@ -50,7 +54,7 @@ static const char *take_origin(const char *url, struct bucket_address *a)
 }
 
 /* Repeated slashes count once. */
-static bool take_path(const char *path, struct bucket_address *a)
+static bool take_path(const char *path, struct s3_address *a)
 {
     path += strspn(path, "/");
     size_t len = strcspn(path, "/"), used = 0;
@@ -60,7 +64,7 @@ static bool take_path(const char *path, struct bucket_address *a)
     }
     for (path += len; *(path += strspn(path, "/")) != '\0'; path += len) {
         len = strcspn(path, "/");
-        if (used + len > BUCKET_FOLDER_MAX || strspn(path, ".") == len) {
+        if (used + len > S3_FOLDER_MAX || strspn(path, ".") == len) {
             return false;
         }
         memcpy(a->folder + used, path, len);
@@ -70,7 +74,7 @@ static bool take_path(const char *path, struct bucket_address *a)
     return true;
 }
 
-static int take_location(const struct target_options *options, struct bucket_address *a,
+static int take_location(const struct target_options *options, struct s3_address *a,
                          struct error *err)
 {
     const char *location = options->location, *path = NULL;
@@ -98,15 +102,48 @@ static int take_location(const struct target_options *options, struct bucket_add
     return 0;
 }
 
-int bucket_address_parse(const struct target_options *options, struct bucket_address *ret_address,
+/* s3.ca may be meant for another server, or name a file that a restore has yet to write. */
+static const char *configured_authorities(const struct config *config, const struct s3_address *a)
+{
+    if (config == NULL) {
+        return "";
+    }
+    bool is_for_other = config->s3_url[0] != '\0' && !starts_with(config->s3_url, a->origin);
+    bool has_variable = s3_authorities("")[0] != '\0';
+    if (access(config->s3_ca, R_OK) != 0 || (is_for_other && has_variable)) {
+        return "";
+    }
+    return config->s3_ca;
+}
+
+static int take_authorities(const struct config *config, struct s3_address *a, struct error *err)
+{
+    const char *path = s3_authorities(configured_authorities(config, a));
+    if (path[0] == '\0' || !starts_with(a->origin, "https:")) {
+        return 0;
+    }
+    FILE *file = str_copy(a->ca, sizeof(a->ca), path) ? fopen(path, "re") : NULL;
+    if (file == NULL) {
+        return error_set(err, WEIR_EINVAL,
+                         "%.120s can't be read; correct AWS_CA_BUNDLE or SSL_CERT_FILE", path);
+    }
+    (void)fclose(file);
+    return 0;
+}
+
+int bucket_address_parse(const struct target_options *options, struct s3_address *ret_address,
                          struct error *err)
 {
     const struct config *config = options->config;
-    struct bucket_address a = {.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct s3_address a = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     const char *key = variable("AWS_ACCESS_KEY_ID", NULL, "");
     const char *secret = variable("AWS_SECRET_ACCESS_KEY", NULL, "");
+    const char *token = variable("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "");
     const char *region = REGION_DEFAULT;
     int rc = take_location(options, &a, err);
+    if (rc == 0) {
+        rc = take_authorities(config, &a, err);
+    }
     if (rc != 0) {
         return rc;
     }
@@ -117,6 +154,7 @@ int bucket_address_parse(const struct target_options *options, struct bucket_add
     if (config != NULL && key[0] == '\0' && secret[0] == '\0') {
         key = config->s3_key;
         secret = config->s3_secret;
+        token = ""; /* it belongs to the key of the environment */
     }
     region = variable("AWS_REGION", "AWS_DEFAULT_REGION", region);
     if (!copy_text(a.key, sizeof(a.key), key, strlen(key)) ||
@@ -128,6 +166,12 @@ int bucket_address_parse(const struct target_options *options, struct bucket_add
     }
     if (!copy_text(a.region, sizeof(a.region), region, strlen(region))) {
         return error_set(err, WEIR_EINVAL, "'%.80s' is no region", region);
+    }
+    if (!str_copy(a.session_token, sizeof(a.session_token), token) ||
+        strpbrk(token, " \t\r\n") != NULL) {
+        return error_set(err, WEIR_EINVAL,
+                         "AWS_SESSION_TOKEN has white space, or more than %d bytes",
+                         S3_SESSION_TOKEN_MAX);
     }
     *ret_address = a;
     return 0;

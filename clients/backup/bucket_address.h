@@ -3,18 +3,10 @@
 #define CLIENTS_BACKUP_BUCKET_ADDRESS_H
 
 #include "clients/backup/target.h"
+#include "store/s3_client.h"
 
-#define BUCKET_FOLDER_MAX 200
-
-struct bucket_address {
-    char origin[CONFIG_URL_MAX]; /* scheme, host and port */
-    char bucket[64];
-    char folder[BUCKET_FOLDER_MAX + 2]; /* empty, or with a last slash; not encoded */
-    char region[64], key[129], secret[256];
-    uint32_t timeout_ms;
-};
 /* WEIR_EINVAL, with the remedy. */
-int bucket_address_parse(const struct target_options *options, struct bucket_address *ret_address,
+int bucket_address_parse(const struct target_options *options, struct s3_address *ret_address,
                          struct error *err);
 
 #endif

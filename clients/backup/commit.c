@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/grow.h"
+#include "clients/backup/lease.h"
 #include "clients/backup/writer_priv.h"
 
 #define COMMIT_ROOM_BYTES (256u << 10) /* for a manifest, and the growth of the index */
@@ -57,7 +58,8 @@ static int put_file(struct writer *w, uint64_t file, const struct bytes *content
     if (bytes_error(contents) != 0 || ids_add(&w->files, file) != 0) {
         return writer_no_memory(err);
     }
-    return target_put(w->o.target, files_data_name(file).text, contents->data, contents->len, err);
+    return target_put_start(w->o.target, files_data_name(file).text, contents->data, contents->len,
+                            err);
 }
 
 int writer_require_room(struct writer *w, size_t bytes, struct error *err)
@@ -137,7 +139,7 @@ static int collect(struct writer *w, struct error *err)
     for (size_t i = 0; i < w->files.n; i++) {
         uint64_t file = w->files.at[i];
         if (rc == 0 && !ids_have(&named, named.n, file)) {
-            rc = target_delete(w->o.target, files_data_name(file).text, err);
+            rc = target_delete_start(w->o.target, files_data_name(file).text, err);
         } else {
             w->files.at[kept++] = file;
         }
@@ -145,7 +147,7 @@ static int collect(struct writer *w, struct error *err)
     w->files.n = w->n_committed = kept;
     ids_sort(&w->files);
     free(named.at);
-    return rc;
+    return rc == 0 ? target_flush(w->o.target, err) : rc;
 }
 
 static int store_index(struct writer *w, struct bytes *bytes, struct error *err)
@@ -156,6 +158,21 @@ static int store_index(struct writer *w, struct bytes *bytes, struct error *err)
         return 0;
     }
     return store(w, bytes, &w->m.index, err);
+}
+
+/* The upload may have waited for the bucket until another writer took the lock. That one may need
+ * the files that this commit is about to delete. */
+static int follow_numbered(struct writer *w, int64_t upload_ms, struct error *err)
+{
+    struct target *t = w->o.target;
+    int rc = writer_now_ms(w) - upload_ms > LEASE_MS / 2 ? target_lock(t, err) : 0;
+    if (rc == 0) {
+        rc = files_store_hint(t, &w->m, err);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    return target_delete_start(t, files_manifest_name(true, w->m.sequence - 1).text, err);
 }
 
 static int store_manifest(struct writer *w, struct bytes *bytes, struct error *err)
@@ -170,13 +187,14 @@ static int store_manifest(struct writer *w, struct bytes *bytes, struct error *e
     if (rc != 0) {
         return rc;
     }
+    int64_t start_ms = writer_now_ms(w);
     rc = target_put(w->o.target, files_manifest_name(w->m.numbered, w->m.sequence).text,
                     bytes->data, bytes->len, err);
     if (rc != WEIR_ENOSPC || w->o.target->remote) {
         w->n_committed = w->files.n; /* it may name them, also after an error */
     }
     if (rc == 0 && w->m.numbered) {
-        rc = target_delete(w->o.target, files_manifest_name(true, w->m.sequence - 1).text, err);
+        rc = follow_numbered(w, start_ms, err);
     }
     return rc;
 }
@@ -193,6 +211,7 @@ int writer_commit(struct writer *w, struct error *err)
         rc = store_manifest(w, &bytes, err);
     }
     bytes_close(&bytes);
+    w->has_mended = false;
     w->committed_ms = writer_now_ms(w);
     return rc == 0 ? collect(w, err) : rc;
 }
@@ -215,7 +234,7 @@ static int note_numbered(void *ids, const char *name)
 static int delete_earlier_manifests(struct writer *w, struct error *err)
 {
     struct file_ids found = {0};
-    int rc = target_list(w->o.target, FILES_NUMBERED, note_numbered, &found, err);
+    int rc = files_list_manifests(w->o.target, w->m.hint, note_numbered, &found, err);
     for (size_t i = 0; rc == 0 && i < found.n; i++) {
         if (found.at[i] < w->m.sequence) {
             rc = target_delete(w->o.target, files_manifest_name(true, found.at[i]).text, err);
@@ -295,9 +314,12 @@ int writer_load(struct writer *w, uint64_t cluster_id, struct error *err)
 void writer_unload(struct writer *w)
 {
     int rc = 0;
+    audit_close(w);
+    target_reset(w->o.target);
     for (size_t i = w->n_committed; rc == 0 && i < w->files.n; i++) {
-        rc = target_delete(w->o.target, files_data_name(w->files.at[i]).text, NULL);
+        rc = target_delete_start(w->o.target, files_data_name(w->files.at[i]).text, NULL);
     }
+    target_reset(w->o.target);
     media_close(w);
     manifest_close(&w->m);
     bytes_close(&w->pack);

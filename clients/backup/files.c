@@ -4,7 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOAD_TRIES 5
+#include "base/text/strbuf.h"
+
+#define LOAD_TRIES  5
+#define HINT_NAME   "hint"
+#define HINT_PREFIX "weir-backup-hint-1 "
+#define HINT_SIZE   64
+#define HINT_EVERY  32 /* commits */
+#define HINT_BEHIND 8
 
 struct file_name files_data_name(uint64_t file)
 {
@@ -96,20 +103,99 @@ int files_load_extent(struct target *t, const struct extent *e, struct bytes *ou
     return rc;
 }
 
-int files_load_list(struct target *t, const struct manifest_recording *r, struct media_list *list,
-                    struct error *err)
+bool files_window_take(struct files_window *window, uint64_t size)
+{
+    if (window->files == window->files_max ||
+        (window->files > 0 && window->bytes + size > TARGET_WINDOW_BYTES)) {
+        return false;
+    }
+    window->files++;
+    window->bytes += size;
+    return true;
+}
+
+bool files_prefetch(struct target *t, const struct extent *e, struct files_window *window)
+{
+    if (!files_window_take(window, e->size)) {
+        return false;
+    }
+    if (e->file != 0) {
+        target_prefetch(t, files_data_name(e->file).text, (uint64_t)e->position + e->size);
+    }
+    return true;
+}
+
+/* --- Lists of media --- */
+
+static int load_one_list(struct target *t, uint64_t broadcast, const struct extent *e,
+                         struct media_list *list, struct error *err)
 {
     struct bytes bytes;
-    if (r->list.file == 0) {
+    if (e->file == 0) {
         return 0;
     }
     bytes_init(&bytes, FILE_BYTES_MAX);
-    int rc = files_load_extent(t, &r->list, &bytes, err);
-    if (rc == 0 && (rc = media_list_decode(list, r->id, bytes.data, bytes.len)) != 0) {
-        rc = files_refuse(t, files_data_name(r->list.file).text, rc, err);
+    int rc = files_load_extent(t, e, &bytes, err);
+    if (rc == 0 && (rc = media_list_decode(list, broadcast, bytes.data, bytes.len)) != 0) {
+        rc = files_refuse(t, files_data_name(e->file).text, rc, err);
     }
     bytes_close(&bytes);
     return rc;
+}
+
+int files_load_list(struct target *t, const struct manifest_recording *r, struct media_list *list,
+                    struct error *err)
+{
+    struct media_list additions = {0};
+    int rc = load_one_list(t, r->id, &r->additions, &additions, err);
+    if (rc == 0) {
+        rc = load_one_list(t, r->id, &r->list, list, err);
+    }
+    size_t n_sorted = list->n;
+    for (size_t i = 0; rc == 0 && i < additions.n; i++) {
+        if (media_list_put(list, n_sorted, &additions.at[i]) != 0) {
+            rc = error_set(err, WEIR_ENOMEM, "out of memory");
+        }
+    }
+    if (additions.n > 0) {
+        media_list_sort(list);
+    }
+    media_list_close(&additions);
+    return rc;
+}
+
+/* --- The hint --- */
+
+int files_list_manifests(struct target *t, uint64_t hint, target_list_cb cb, void *data,
+                         struct error *err)
+{
+    return target_list_after(t, FILES_NUMBERED, files_manifest_name(true, hint).text, cb, data,
+                             err);
+}
+
+/* It stays behind the manifest, so that a new writer also finds the ones that were not deleted. */
+int files_store_hint(struct target *t, struct manifest *m, struct error *err)
+{
+    char text[HINT_SIZE];
+    if (m->sequence < m->hint + HINT_BEHIND + HINT_EVERY) {
+        return 0;
+    }
+    m->hint = m->sequence - HINT_BEHIND;
+    size_t len = str_print(text, sizeof(text), HINT_PREFIX "%016" PRIx64 "\n", m->hint);
+    return target_put_start(t, HINT_NAME, text, len, err);
+}
+
+static int load_hint(struct target *t, struct bytes *bytes, uint64_t *ret_hint, struct error *err)
+{
+    char text[HINT_SIZE];
+    int rc = t->remote ? target_get(t, HINT_NAME, 0, HINT_SIZE, bytes, err) : WEIR_ENOTFOUND;
+    if (rc == 0 && bytes->len > 0 &&
+        str_copy_n(text, sizeof(text), (const char *)bytes->data, bytes->len) &&
+        strncmp(text, HINT_PREFIX, strlen(HINT_PREFIX)) == 0) {
+        *ret_hint = strtoull(text + strlen(HINT_PREFIX), NULL, 16);
+    }
+    /* A key whose right to list is limited to a prefix gets 403 for an absent file. */
+    return rc == WEIR_ENOTFOUND || rc == WEIR_EAUTH ? 0 : rc;
 }
 
 /* --- The manifest --- */
@@ -162,7 +248,14 @@ static int keep_highest(void *data, const char *name)
 static int load_once(struct target *t, struct manifest *m, struct bytes *bytes, struct error *err)
 {
     uint64_t highest = 0;
-    int rc = target_list(t, FILES_NUMBERED, keep_highest, &highest, err);
+    int rc = load_hint(t, bytes, &m->hint, err);
+    if (rc == 0) {
+        rc = files_list_manifests(t, m->hint, keep_highest, &highest, err);
+    }
+    if (rc == 0 && highest == 0 && m->hint != 0) {
+        m->hint = 0;
+        rc = files_list_manifests(t, 0, keep_highest, &highest, err);
+    }
     const struct file_name name = files_manifest_name(highest != 0, highest);
     if (rc == 0) {
         rc = target_get(t, name.text, 0, 0, bytes, err);

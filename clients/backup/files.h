@@ -26,6 +26,23 @@ struct file_name files_media_folder(uint64_t broadcast);
 /* Fills a zeroed manifest; it stays zeroed after a failure. WEIR_ENOTFOUND: the target has no
  * backup. */
 int files_load_manifest(struct target *t, struct manifest *ret_manifest, struct error *err);
+/* The names in manifests/ behind a hint (manifest.h). */
+int files_list_manifests(struct target *t, uint64_t hint, target_list_cb cb, void *data,
+                         struct error *err);
+/* After a numbered manifest was stored: renews the hint now and then. */
+int files_store_hint(struct target *t, struct manifest *m, struct error *err);
+
+#define FILES_WINDOW_WIDE 768 /* for many small files */
+/* What a caller has prefetched and not read yet. */
+struct files_window {
+    size_t files_max, files;
+    uint64_t bytes;
+};
+/* Counts a file. False: the window has no room for it. */
+bool files_window_take(struct files_window *window, uint64_t size);
+/* The same, and prefetches the extent's file. */
+bool files_prefetch(struct target *t, const struct extent *e, struct files_window *window);
+
 /* Replaces the contents of `out`. WEIR_ENOTFOUND: the file is missing. */
 int files_load_extent(struct target *t, const struct extent *e, struct bytes *out,
                       struct error *err);

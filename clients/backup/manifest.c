@@ -126,6 +126,9 @@ int manifest_each_extent(const struct manifest *m, extent_cb cb, void *data)
     }
     for (size_t i = 0; rc == 0 && i < m->n_recordings; i++) {
         rc = each_of(&m->recordings[i]->list, 1, cb, data);
+        if (rc == 0) {
+            rc = each_of(&m->recordings[i]->additions, 1, cb, data);
+        }
     }
     return rc;
 }

@@ -3,6 +3,9 @@
  *   manifest             replaced by each commit; what it does not name is garbage
  *   manifests/<16 hex>   the same in a bucket, named after its sequence; the highest one counts, so
  *                        a request that arrives after its timeout replaces nothing
+ *   hint                 in a bucket: the line "weir-backup-hint-1 <16 hex>". A listing of
+ *                        manifests/ starts behind that number, and so skips old delete markers. It
+ *                        starts again if it finds nothing, so a wrong hint only costs time.
  *   data/<16 hex>        blocks (block.h), the index, and lists of media (media_list.h); immutable
  *   media/<object>       one block
  *
@@ -21,7 +24,8 @@
  *   extent     le64 file, le32 position, size, le64 from, to, u8 flags (1 shared, 2 lost), 16 hash
  *
  * The version is 2 while a stream is of a created topic (topic_name.h), else 1. Both have the same
- * layout.
+ * layout. The version is 3 while an open recording has additions. Each open recording then ends with
+ * their extent.
  *
  * Hashes are BLAKE2b. Any thread; no state. */
 #ifndef CLIENTS_BACKUP_MANIFEST_H
@@ -85,11 +89,15 @@ struct manifest_recording {
     uint64_t bytes;
     uint32_t files;
     struct extent list;
-    bool open; /* its folder may have files that the list does not name */
+    struct extent additions; /* a second list, which overrides the first; only while it is open */
+    bool open;               /* its folder may have files that the list does not name */
     struct map_link link;
     struct {
         bool wanted, seen, cleanable;
+        bool suspect; /* the target may have lost some of its files */
         unsigned failures;
+        uint32_t missing;
+        struct visit_memory *memory;
         int64_t stamp, since_ms, due_ms;
     } work; /* the writer's; not stored */
 };
@@ -97,6 +105,7 @@ struct manifest_recording {
 struct manifest {
     uint64_t id, cluster_id, sequence;
     bool numbered; /* its file is in manifests/; not stored */
+    uint64_t hint; /* of the file `hint`; 0: none */
     uint8_t public_key[BACKUP_KEY_BYTES];
     int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
     int64_t media_ms;                                 /* the same for media */

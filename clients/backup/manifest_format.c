@@ -1,4 +1,5 @@
 /* The bytes of a manifest and its index; manifest.h has the layout. */
+#include <assert.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -9,7 +10,7 @@
 #define PARTITIONS_MAX 1024
 #define NAME_LETTERS   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
-enum { VERSION_CONFIGURED = 1, VERSION_CREATED = 2 };
+enum { VERSION_CONFIGURED = 1, VERSION_CREATED = 2, VERSION_ADDITIONS = 3 };
 enum { FLAG_SHARED = 1, FLAG_LOST = 2 };
 
 void manifest_hash(const void *data, size_t len, uint8_t ret_hash[MANIFEST_HASH_SIZE])
@@ -54,8 +55,20 @@ static void put_extents(struct bytes *out, const struct extents *list, size_t fr
     }
 }
 
+static bool has_additions(const struct manifest *m)
+{
+    for (size_t i = 0; i < m->n_recordings; i++) {
+        if (m->recordings[i]->additions.file != 0) {
+            assert(m->recordings[i]->open);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void put_recordings(struct bytes *out, const struct manifest *m, bool open)
 {
+    bool with_additions = open && has_additions(m);
     uint32_t n = 0;
     for (size_t i = 0; i < m->n_recordings; i++) {
         n += m->recordings[i]->open == open;
@@ -70,12 +83,18 @@ static void put_recordings(struct bytes *out, const struct manifest *m, bool ope
             bytes_put_le64(out, r->bytes);
             bytes_put_le32(out, r->files);
             put_extent(out, &r->list);
+            if (with_additions) {
+                put_extent(out, &r->additions);
+            }
         }
     }
 }
 
 static uint32_t version_of(const struct manifest *m)
 {
+    if (has_additions(m)) {
+        return VERSION_ADDITIONS;
+    }
     for (size_t i = 0; i < m->n_streams; i++) {
         if (backup_topic_split(m->streams[i].p.topic, NULL) != 0) {
             return VERSION_CREATED;
@@ -224,7 +243,7 @@ static void require_order(struct cursor *c, const struct extents *list)
     }
 }
 
-static int take_recordings(struct cursor *c, struct manifest *m, bool open)
+static int take_recordings(struct cursor *c, struct manifest *m, bool open, bool with_additions)
 {
     for (uint32_t n = cursor_le32(c); cursor_ok(c) && n > 0; n--) {
         uint64_t id = cursor_le64(c);
@@ -239,6 +258,9 @@ static int take_recordings(struct cursor *c, struct manifest *m, bool open)
         r->bytes = cursor_le64(c);
         r->files = cursor_le32(c);
         r->list = take_extent(c);
+        if (with_additions) {
+            r->additions = take_extent(c);
+        }
         r->open = open;
     }
     return verdict(c);
@@ -291,7 +313,7 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
     cursor_init(&c, data, len);
     (void)cursor_take(&c, MAGIC_SIZE);
     uint32_t version = cursor_le32(&c);
-    if (version != VERSION_CONFIGURED && version != VERSION_CREATED) {
+    if (version < VERSION_CONFIGURED || version > VERSION_ADDITIONS) {
         return WEIR_EVERSION;
     }
     m->id = cursor_le64(&c);
@@ -309,7 +331,7 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
         rc = take_stream(&c, m, n == 1);
     }
     if (rc == 0) {
-        rc = take_recordings(&c, m, true);
+        rc = take_recordings(&c, m, true, version == VERSION_ADDITIONS);
     }
     require(&c, version == version_of(m));
     require(&c, cursor_left(&c) == 0 && (m->index.file != 0 || m->n_streams == 0));
@@ -362,7 +384,7 @@ int manifest_decode_index(struct manifest *m, const void *data, size_t len)
         rc = take_extents(&c, &m->settings);
     }
     if (rc == 0) {
-        rc = take_recordings(&c, m, false);
+        rc = take_recordings(&c, m, false, false);
     }
     require(&c, cursor_left(&c) == 0);
     return rc != 0 ? rc : verdict(&c);

@@ -5,22 +5,20 @@
  *
  * A recording is committed as open before its first file is written. It is closed when it has ended
  * and its folder is clean. So no file is ever forgotten, whenever the writer dies. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "clients/backup/pages.h"
 #include "clients/backup/writer_priv.h"
 
-#define CHANNELS_MAX   4096 /* with new records; above it all are compared */
-#define PAGE_BYTES_MAX (16u << 20)
-#define PATH_TEXT_MAX  512
-#define QUICK_TRIES    2     /* a file may have been cut since it was listed */
-#define RETRY_MS       60000 /* grows with each further failure */
-#define CLEANING_MS    2000  /* after a commit: deleting a long recording must not delay a pass */
-#define RETRY_STEPS    60
-/* Listing a live recording takes longer as it grows. It gets at most this share of the time. */
-#define LISTING_SHARE 20
+#define CHANNELS_MAX 4096  /* with new records; above it all are compared */
+#define QUICK_TRIES  2     /* a file may have been cut since it was listed */
+#define RETRY_MS     60000 /* grows with each further failure */
+#define CLEANING_MS  2000  /* after a commit: deleting a long recording must not delay a pass */
+#define RETRY_STEPS  60
 
 struct channel {
     struct map_link link;
@@ -35,7 +33,7 @@ struct media_work {
     size_t next;           /* recordings take turns */
     struct visit *visit;   /* NULL: none is running */
     struct manifest_recording *visited;
-    int64_t visit_stamp, listing_ms;
+    int64_t visit_stamp;
     bool changed; /* since the last commit */
     bool cleaning_left;
     char failure[ERROR_TEXT_MAX];
@@ -57,6 +55,9 @@ void media_close(struct writer *w)
         visit_free(w->media->visit);
         free(w->media);
         w->media = NULL;
+    }
+    for (size_t i = 0; i < w->m.n_recordings; i++) {
+        visit_forget(w->m.recordings[i]);
     }
 }
 
@@ -80,45 +81,6 @@ void media_note_channel(struct writer *w, const uint8_t *channel, size_t len)
     map_add(&work->channels, &c->link, map_hash_text(name));
 }
 
-/* --- Lists of the API --- */
-
-static int pass_rows(const json_t *page, media_row_cb cb, void *data)
-{
-    const json_t *rows = json_object_get(page, "rows");
-    int rc = json_is_array(rows) ? 0 : WEIR_EPROTO;
-    for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++) {
-        rc = cb(data, json_array_get(rows, i));
-    }
-    return rc;
-}
-
-int media_each_row(struct writer *w, const char *path, media_row_cb cb, void *data,
-                   struct error *err)
-{
-    char page_path[PATH_TEXT_MAX];
-    struct bytes answer;
-    int rc = 0;
-    bytes_init(&answer, PAGE_BYTES_MAX);
-    (void)snprintf(page_path, sizeof(page_path), "%s", path);
-    for (bool more = true; rc == 0 && more;) {
-        rc = w->o.source->ops->ask(w->o.source, "GET", page_path, NULL, &answer, err);
-        if (rc != 0) {
-            break;
-        }
-        json_t *page = json_loadb((const char *)answer.data, answer.len, 0, NULL);
-        const char *next = json_string_value(json_object_get(page, "next"));
-        rc = pass_rows(page, cb, data);
-        if (rc != 0) {
-            (void)error_set(err, rc, "the answer to %s: %s", path, error_name(rc));
-        }
-        more = next != NULL;
-        (void)snprintf(page_path, sizeof(page_path), "%s?after=%s", path, more ? next : "");
-        json_decref(page);
-    }
-    bytes_close(&answer);
-    return rc;
-}
-
 /* --- Comparing stamps --- */
 
 static void want(struct writer *w, struct manifest_recording *r, int64_t stamp)
@@ -138,7 +100,7 @@ static void want(struct writer *w, struct manifest_recording *r, int64_t stamp)
 static void compare(struct writer *w, struct manifest_recording *r, int64_t stamp)
 {
     bool is_visited = r == w->media->visited && stamp == w->media->visit_stamp;
-    if (stamp == STAMP_LIVE || (!is_visited && (stamp != r->stamp || r->open || w->o.repair))) {
+    if (stamp == STAMP_LIVE || (!is_visited && (stamp != r->stamp || r->open))) {
         want(w, r, stamp);
     }
 }
@@ -171,14 +133,15 @@ static int compare_stamps(struct writer *w, struct error *err)
 {
     struct media_work *work = w->media;
     bool all = work->compare_all || work->checkpoint_ms != w->m.checkpoint_ms;
-    int rc = all ? media_each_row(w, "/internal/recordings", compare_row, w, err) : 0;
+    int rc =
+        all ? pages_each_row(w->o.source, "/internal/recordings", NULL, compare_row, w, err) : 0;
     MAP_FOREACH(it, &work->channels)
     {
         char path[64 + NAME_LEN_MAX];
         (void)snprintf(path, sizeof(path), "/internal/recordings/%s",
                        container_of(it, struct channel, link)->name);
         if (rc == 0 && !all) {
-            rc = media_each_row(w, path, compare_row, w, err);
+            rc = pages_each_row(w->o.source, path, NULL, compare_row, w, err);
         }
     }
     for (size_t i = 0; rc == 0 && i < w->m.n_recordings; i++) {
@@ -189,6 +152,9 @@ static int compare_stamps(struct writer *w, struct error *err)
         }
         if (r->removed_ms != 0 && r->removed_ms <= w->m.oldest_ms && !r->open) {
             want(w, r, r->stamp);
+        }
+        if (r->work.suspect) {
+            want(w, r, r->open || r->stamp == STAMP_LIVE ? r->work.stamp : r->stamp);
         }
         r->work.seen = false;
     }
@@ -217,12 +183,13 @@ static struct manifest_recording *next_wanted(struct writer *w, int64_t now_ms)
 static int begin_visit(struct writer *w, struct manifest_recording *r, struct error *err)
 {
     struct media_work *work = w->media;
-    int64_t start_ms = writer_now_ms(w);
     r->work.wanted = false;
     work->visited = r;
     work->visit_stamp = r->work.stamp;
     int rc = visit_begin(w, r, &work->visit, err);
-    work->listing_ms = writer_now_ms(w) - start_ms;
+    if (rc == 0) {
+        r->work.missing = MAX(r->work.missing, visit_missing(work->visit));
+    }
     return rc;
 }
 
@@ -238,14 +205,19 @@ static void end_visit(struct writer *w)
     if (failure != NULL) {
         r->work.wanted = true;
     }
+    r->work.missing = MIN(r->work.missing, visit_missing(work->visit));
     if (r->work.failures >= QUICK_TRIES) {
+        r->work.missing = visit_missing(work->visit);
         r->work.due_ms = now_ms + (int64_t)RETRY_MS * MIN(r->work.failures - 1, RETRY_STEPS);
         (void)str_shorten(work->failure, sizeof(work->failure), "%s", failure);
         writer_warn(w, "%s", failure);
     } else if (failure == NULL && r->work.stamp == STAMP_LIVE) {
-        r->work.due_ms = now_ms + work->listing_ms * LISTING_SHARE;
+        r->work.due_ms = visit_next_ms(work->visit);
     }
     visit_free(work->visit);
+    if (work->visit_stamp != STAMP_LIVE) {
+        visit_forget(r);
+    }
     work->visit = NULL;
     work->visited = NULL;
 }
@@ -255,8 +227,10 @@ static void take_stock(struct writer *w)
 {
     int64_t media_ms = w->media->compared_ms;
     w->progress.recordings_left = 0;
+    w->progress.missing_media_files = 0;
     for (size_t i = 0; i < w->m.n_recordings; i++) {
         const struct manifest_recording *r = w->m.recordings[i];
+        w->progress.missing_media_files += r->work.missing;
         if (r->work.wanted || r == w->media->visited) {
             media_ms = MIN(media_ms, r->work.since_ms);
             w->progress.recordings_left++;
@@ -274,6 +248,7 @@ static void close_if_done(struct writer *w, size_t i)
     if (r->work.wanted || r == w->media->visited || r->work.stamp == STAMP_LIVE) {
         return;
     }
+    assert(r->work.memory == NULL && r->additions.file == 0);
     r->open = false;
     w->media->changed = true;
     if (r->files == 0 && r->stamp == STAMP_GONE) {
@@ -354,7 +329,10 @@ int media_run(struct writer *w, int64_t until_ms, struct error *err)
     }
     struct media_work *work = w->media;
     work->failure[0] = '\0';
-    int rc = compare_stamps(w, err);
+    int rc = audit_media(w, until_ms == INT64_MAX, err);
+    if (rc == 0) {
+        rc = compare_stamps(w, err);
+    }
     take_stock(w);
     if (rc == 0 && work->changed) {
         rc = commit_and_clean(w, err);

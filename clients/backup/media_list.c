@@ -36,10 +36,25 @@ struct media_file *media_list_find(const struct media_list *list, size_t n_sorte
     return n_sorted > 0 ? bsearch(object, list->at, n_sorted, sizeof(*list->at), by_name) : NULL;
 }
 
-void media_list_encode(const struct media_list *list, struct bytes *out)
+int media_list_put(struct media_list *list, size_t n_sorted, const struct media_file *file)
+{
+    struct media_file *known = media_list_find(list, n_sorted, file->object);
+    struct media_file addition = *file;
+    addition.is_addition = true;
+    if (known == NULL) {
+        return media_list_add(list, &addition);
+    }
+    *known = addition;
+    return 0;
+}
+
+void media_list_encode(const struct media_list *list, bool only_additions, struct bytes *out)
 {
     for (size_t i = 0; i < list->n; i++) {
         const struct media_file *file = &list->at[i];
+        if (only_additions && !file->is_addition) {
+            continue;
+        }
         bytes_put(out, file->object, strlen(file->object) + 1);
         bytes_put_le32(out, file->size);
         bytes_put_le64(out, (uint64_t)file->removed_ms);

@@ -11,6 +11,7 @@
 
 struct media_file {
     char object[STORE_OBJECT_NAME_MAX + 1];
+    bool is_addition; /* the recording's first list lacks it; not stored */
     uint32_t size;
     int64_t removed_ms; /* 0: the site has it */
 };
@@ -25,8 +26,10 @@ void media_list_sort(struct media_list *list);
 /* Searches the first `n_sorted` files. NULL: it is not among them. */
 struct media_file *media_list_find(const struct media_list *list, size_t n_sorted,
                                    const char *object);
+/* Replaces the file among the first `n_sorted`, else appends it, as an addition. WEIR_ENOMEM. */
+int media_list_put(struct media_list *list, size_t n_sorted, const struct media_file *file);
 /* Of a sorted list. Errors stick in `out`. */
-void media_list_encode(const struct media_list *list, struct bytes *out);
+void media_list_encode(const struct media_list *list, bool only_additions, struct bytes *out);
 /* Fills an empty list, which must be closed also after a failure. WEIR_ECORRUPT, WEIR_ENOMEM. */
 int media_list_decode(struct media_list *list, uint64_t broadcast, const void *data, size_t len);
 void media_list_close(struct media_list *list);

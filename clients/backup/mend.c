@@ -4,13 +4,13 @@
 #include "clients/backup/writer_priv.h"
 
 /* 1: it is damaged or missing. */
-static int is_damaged(struct writer *w, const struct extent *e, struct error *err)
+static int examine(struct writer *w, const struct extent *e, struct error *err)
 {
     struct bytes bytes;
     if (!writer_has_file(w, e->file)) {
         return 1;
     }
-    if (!w->o.repair) {
+    if (!w->o.repair && !e->lost && !audit_suspects(w, e->file)) {
         return 0;
     }
     bytes_init(&bytes, FILE_BYTES_MAX);
@@ -18,6 +18,13 @@ static int is_damaged(struct writer *w, const struct extent *e, struct error *er
     bytes_close(&bytes);
     writer_show_progress(w);
     return rc == WEIR_ECORRUPT || rc == WEIR_ENOTFOUND ? 1 : rc;
+}
+
+static int is_damaged(struct writer *w, const struct extent *e, struct error *err)
+{
+    int rc = e->file != 0 ? examine(w, e, err) : 0;
+    w->has_mended |= (rc == 1) != e->lost;
+    return rc;
 }
 
 static void warn_of(struct writer *w, const struct extent *e, const char *consequence)
@@ -50,9 +57,11 @@ static int mend_stream(struct writer *w, struct stream *s, struct error *err)
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < s->extents.n; i++) {
         struct extent *e = &s->extents.at[i];
-        rc = e->lost ? 0 : is_damaged(w, e, err);
-        if (rc == 1) {
-            rc = copy_again(w, s, e, err);
+        rc = is_damaged(w, e, err);
+        if (rc == 0) {
+            e->lost = false; /* the operator may have put it back */
+        } else if (rc == 1) {
+            rc = e->lost ? 0 : copy_again(w, s, e, err);
         }
     }
     for (size_t i = 0; rc == 0 && i < s->n_points; i++) {
@@ -78,11 +87,52 @@ static int mend_settings(struct writer *w, struct error *err)
     return 0;
 }
 
+/* The next visit writes a list again. */
+static int mend_lists(struct writer *w, struct error *err)
+{
+    for (size_t i = 0; i < w->m.n_recordings; i++) {
+        struct manifest_recording *r = w->m.recordings[i];
+        int rc = is_damaged(w, &r->list, err);
+        if (rc == 0) {
+            rc = is_damaged(w, &r->additions, err);
+        }
+        if (rc < 0) {
+            return rc;
+        }
+        r->work.suspect |= rc == 1;
+    }
+    return 0;
+}
+
+/* A commit writes the manifest and its index from memory. */
+static int mend_contents(struct writer *w, struct error *err)
+{
+    struct bytes bytes;
+    int rc = is_damaged(w, &w->m.index, err);
+    if (rc == 1) {
+        warn_of(w, &w->m.index, "it is written again");
+        w->m.index = (struct extent){0};
+        return 0;
+    }
+    if (rc != 0 || !w->checked) {
+        return rc;
+    }
+    bytes_init(&bytes, FILE_BYTES_MAX);
+    rc = target_get(w->o.target, files_manifest_name(w->m.numbered, w->m.sequence).text, 0, 1,
+                    &bytes, err);
+    w->has_mended |= bytes.len == 0;
+    bytes_close(&bytes);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
 int mend_all(struct writer *w, struct error *err)
 {
     int rc = mend_settings(w, err);
     for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
         rc = mend_stream(w, &w->m.streams[i], err);
     }
-    return rc;
+    if (rc == 0) {
+        rc = mend_lists(w, err);
+    }
+    return rc == 0 ? mend_contents(w, err) : rc;
 }

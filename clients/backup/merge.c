@@ -139,10 +139,26 @@ static int merge_stream(struct merge *g, struct stream *s)
     return 0;
 }
 
+/* Requests the files that the last run of each partition needs, as far as they fit. */
+static void prefetch(struct writer *w)
+{
+    struct files_window window = {.files_max = FILES_WINDOW_WIDE};
+    for (size_t i = 0; i < w->m.n_streams; i++) {
+        const struct stream *s = &w->m.streams[i];
+        const struct extent *at = s->extents.at;
+        size_t n = s->extents.n;
+        size_t first = n > s->n_settled ? run_start(s, n - 1) : n;
+        for (size_t k = first; k < n && (first + 1 < n || at[k].shared); k++) {
+            (void)files_prefetch(w->o.target, &at[k], &window);
+        }
+    }
+}
+
 int merge_all(struct writer *w, struct error *err)
 {
     struct merge g = {.w = w, .err = err};
     int rc = 0;
+    prefetch(w);
     bytes_init(&g.piece, FILE_BYTES_MAX);
     bytes_init(&g.joined, FILE_BYTES_MAX);
     for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {

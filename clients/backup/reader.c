@@ -13,8 +13,10 @@
 #include "clients/backup/settings.h"
 #include "config/text.h"
 
-#define RECORDS_CHUNK 256
-#define ALL_RECORDS   (-1) /* as the time of a fresh copy: the partition's own extents */
+#define RECORDS_CHUNK    256
+#define SMALL_FILE_BYTES (256u << 10)
+#define CHECKED_AT_ONCE  4096 /* media files */
+#define ALL_RECORDS      (-1) /* as the time of a fresh copy: the partition's own extents */
 
 struct topic_start {
     struct map_link link;
@@ -34,6 +36,7 @@ struct backup {
     size_t n_recordings;
     int64_t time_ms;
     uint64_t bytes_read;
+    bool has_prefetched; /* the small files of records */
 };
 
 /* --- Files --- */
@@ -148,7 +151,40 @@ static int pass_extent(struct walk *w, const struct extent *e, struct error *err
     return reached == e->to ? 0 : files_refuse(w->b->target, name.text, WEIR_ECORRUPT, err);
 }
 
-/* The first extent that ends behind w->next; file 0: there is none. */
+static void prefetch_small(struct backup *b, const struct extents *list,
+                           struct files_window *window)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        if (list->at[i].size <= SMALL_FILE_BYTES) {
+            (void)files_prefetch(b->target, &list->at[i], window);
+        }
+    }
+}
+
+/* Most partitions have a few small files, and are read more than once. */
+static void prefetch_all_small(struct backup *b)
+{
+    struct files_window window = {.files_max = FILES_WINDOW_WIDE};
+    for (size_t i = 0; !b->has_prefetched && i < b->m.n_streams; i++) {
+        const struct stream *s = &b->m.streams[i];
+        prefetch_small(b, &s->extents, &window);
+        if (s->n_points > 0) {
+            prefetch_small(b, &s->points[s->n_points - 1].copy, &window);
+        }
+    }
+    b->has_prefetched = true;
+}
+
+static void prefetch_from(struct backup *b, const struct extents *list, size_t i)
+{
+    struct files_window window = {.files_max = TARGET_WINDOW_FILES};
+    prefetch_all_small(b);
+    while (i < list->n && files_prefetch(b->target, &list->at[i], &window)) {
+        i++;
+    }
+}
+
+/* The first extent that ends behind w->next; file 0: there is none. Prefetches it and later ones. */
 static struct extent next_extent(const struct walk *w, int64_t copy_ms)
 {
     const struct stream *s = manifest_stream(&w->b->m, w->p->topic, w->p->partition);
@@ -160,6 +196,7 @@ static struct extent next_extent(const struct walk *w, int64_t copy_ms)
     }
     for (size_t i = 0; list != NULL && i < list->n; i++) {
         if (list->at[i].to > w->next) {
+            prefetch_from(w->b, list, i);
             return list->at[i];
         }
     }
@@ -369,12 +406,31 @@ static int load_list(struct backup *b, uint64_t id, struct media_list *list,
     return rc;
 }
 
+int backup_media_list(struct backup *b, uint64_t broadcast, struct media_list *list,
+                      struct error *err)
+{
+    char channel[NAME_LEN_MAX + 1];
+    return load_list(b, broadcast, list, channel, err);
+}
+
+static void prefetch_lists(struct backup *b, size_t from)
+{
+    struct files_window window = {.files_max = TARGET_WINDOW_FILES};
+    for (size_t i = from; i < b->n_recordings; i++) {
+        const struct manifest_recording *r = manifest_recording(&b->m, b->recordings[i]);
+        if (r != NULL && !files_prefetch(b->target, &r->list, &window)) {
+            return;
+        }
+    }
+}
+
 int backup_media_each(struct backup *b, backup_media_cb cb, void *data, struct error *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < b->n_recordings; i++) {
         struct media_list list = {0};
         char channel[NAME_LEN_MAX + 1] = "";
+        prefetch_lists(b, i);
         rc = load_list(b, b->recordings[i], &list, channel, err);
         for (size_t k = 0; rc == 0 && k < list.n; k++) {
             const struct media_file *file = &list.at[k];
@@ -406,46 +462,82 @@ int backup_media_get(struct backup *b, const char *object, struct bytes *out, st
     return rc;
 }
 
+int backup_media_get_all(struct backup *b, const struct media_list *files, backup_object_cb cb,
+                         void *data, struct error *err)
+{
+    struct files_window window = {.files_max = TARGET_WINDOW_FILES};
+    struct bytes contents;
+    size_t ahead = 0;
+    int rc = 0;
+    bytes_init(&contents, FILE_BYTES_MAX);
+    for (size_t i = 0; rc == 0 && i < files->n; i++) {
+        const struct media_file *file = &files->at[i];
+        for (; ahead < files->n && files_window_take(&window, files->at[ahead].size); ahead++) {
+            target_prefetch(b->target, files_media_name(files->at[ahead].object).text,
+                            files->at[ahead].size);
+        }
+        rc = cb(data, file, backup_media_get(b, file->object, &contents, err), &contents);
+        window.files--;
+        window.bytes -= file->size;
+    }
+    bytes_close(&contents);
+    return rc;
+}
+
 /* --- Checking --- */
 
 struct check {
     struct backup *b;
     void (*progress)(void *data);
     void *data;
-    struct bytes contents;
+    struct media_list unread;
     struct error *err;
 };
 
 /* True if the newest manifest no longer has the file. */
-static bool has_expired(struct backup *b, const struct backup_media *media)
+static bool has_expired(struct backup *b, const char *object)
 {
     struct media_list list = {0};
-    char channel[NAME_LEN_MAX + 1];
     (void)refresh(b, NULL);
-    bool gone = load_list(b, media->broadcast, &list, channel, NULL) == 0 &&
-                media_list_find(&list, list.n, media->object) == NULL;
+    bool gone = backup_media_list(b, strtoull(object, NULL, 16), &list, NULL) == 0 &&
+                media_list_find(&list, list.n, object) == NULL;
     media_list_close(&list);
     return gone;
 }
 
-static int check_media(void *data, const struct backup_media *media)
+static int check_media(void *data, const struct media_file *file, int status,
+                       const struct bytes *contents)
 {
     struct check *c = data;
-    int rc = backup_media_get(c->b, media->object, &c->contents, c->err);
-    if (rc == WEIR_ENOTFOUND && has_expired(c->b, media)) {
-        return 0;
+    if (status == WEIR_ENOTFOUND) {
+        return has_expired(c->b, file->object) ? 0 : WEIR_ECORRUPT;
     }
-    if (rc == WEIR_ENOTFOUND) {
-        return WEIR_ECORRUPT;
-    }
-    if (rc == 0 && c->contents.len < media->size) {
-        return files_refuse(c->b->target, files_media_name(media->object).text, WEIR_ECORRUPT,
+    if (status == 0 && contents->len < file->size) {
+        return files_refuse(c->b->target, files_media_name(file->object).text, WEIR_ECORRUPT,
                             c->err);
     }
     if (c->progress != NULL) {
         c->progress(c->data);
     }
+    return status;
+}
+
+static int check_unread(struct check *c)
+{
+    int rc = backup_media_get_all(c->b, &c->unread, check_media, c, c->err);
+    c->unread.n = 0;
     return rc;
+}
+
+static int queue_media(void *data, const struct backup_media *media)
+{
+    struct check *c = data;
+    struct media_file file = {.size = (uint32_t)media->size};
+    (void)snprintf(file.object, sizeof(file.object), "%s", media->object);
+    if (media_list_add(&c->unread, &file) != 0) {
+        return error_set(c->err, WEIR_ENOMEM, "out of memory");
+    }
+    return c->unread.n == CHECKED_AT_ONCE ? check_unread(c) : 0;
 }
 
 /* The time of the first fresh copy after that one; ALL_RECORDS: there is none. */
@@ -486,11 +578,13 @@ int backup_check_files(struct backup *b, void (*progress)(void *data), void *dat
     for (unsigned i = 0; rc == 0 && i < b->info.n_partitions; i++) {
         rc = check_partition(&c, &b->partitions[i]);
     }
-    bytes_init(&c.contents, FILE_BYTES_MAX);
     if (rc == 0) {
-        rc = backup_media_each(b, check_media, &c, err);
+        rc = backup_media_each(b, queue_media, &c, err);
     }
-    bytes_close(&c.contents);
+    if (rc == 0) {
+        rc = check_unread(&c);
+    }
+    media_list_close(&c.unread);
     return rc;
 }
 
@@ -609,6 +703,19 @@ const struct backup_partition *backup_partition(const struct backup *b, const ch
         }
     }
     return NULL;
+}
+
+struct target *backup_target(const struct backup *b)
+{
+    return b->target;
+}
+
+int backup_check_present(struct backup *b, struct error *err)
+{
+    struct manifest m = {0};
+    int rc = files_load_manifest(b->target, &m, err);
+    manifest_close(&m);
+    return rc;
 }
 
 uint64_t backup_bytes_read(const struct backup *b)

@@ -12,6 +12,7 @@
 #define CLIENTS_BACKUP_READER_H
 
 #include "clients/backup/keys.h"
+#include "clients/backup/media_list.h"
 #include "clients/backup/target.h"
 #include "clients/backup/topic_name.h"
 #include "log/records/entry.h"
@@ -50,6 +51,9 @@ const struct backup_info *backup_info(const struct backup *b);
 /* NULL: there is none. */
 const struct backup_partition *backup_partition(const struct backup *b, const char *topic,
                                                 uint32_t partition);
+struct target *backup_target(const struct backup *b);
+/* Fails if the whole backup has gone since it was opened, as with an unmounted share. */
+int backup_check_present(struct backup *b, struct error *err);
 /* Bytes read from the target so far. */
 uint64_t backup_bytes_read(const struct backup *b);
 
@@ -99,6 +103,15 @@ typedef int (*backup_media_cb)(void *data, const struct backup_media *media);
 int backup_media_each(struct backup *b, backup_media_cb cb, void *data, struct error *err);
 /* Replaces the contents of `out` with the whole object. WEIR_ENOTFOUND: it is not there. */
 int backup_media_get(struct backup *b, const char *object, struct bytes *out, struct error *err);
+/* The same for many objects in order, with parallel requests. Their sizes may be estimates. cb gets
+ * each result as `status`, with its text in `err`. */
+typedef int (*backup_object_cb)(void *data, const struct media_file *file, int status,
+                                const struct bytes *contents);
+int backup_media_get_all(struct backup *b, const struct media_list *files, backup_object_cb cb,
+                         void *data, struct error *err);
+/* The files of one broadcast. Fills an empty list, which must be closed also after a failure. */
+int backup_media_list(struct backup *b, uint64_t broadcast, struct media_list *list,
+                      struct error *err);
 
 /* Reads every file of the backup that the calls above may need, for any time. `progress` (may be
  * NULL) runs after each one. */

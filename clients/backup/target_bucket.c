@@ -1,5 +1,4 @@
-/* An S3 bucket as a target: one request at a time. */
-#include <inttypes.h>
+/* An S3 bucket as a target. Jobs advance whenever the loop runs. */
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,46 +7,35 @@
 #include "base/text/strbuf.h"
 #include "clients/backup/bucket_address.h"
 #include "clients/backup/lease.h"
-#include "net/transfer.h"
-#include "store/s3.h"
 
-#define TRIES        3
-#define BYTES_PER_MS 250
-#define ERROR_MAX    65536 /* bytes of an answer that is no file */
-#define LISTING_MAX  (4u << 20)
-#define LISTING_PAGE "1000"
-#define KEY_MAX      (BUCKET_FOLDER_MAX + 2 + TARGET_NAME_MAX)
-#define ENCODED_MAX  (3 * KEY_MAX)
-#define PLAIN        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
-/* The size of a whole file is not known before, so it is read in pieces with their own timeouts. */
-#define FIRST_PIECE (256u << 10)
-#define LATER_PIECE (16u << 20)
+#define CONNECTIONS_MAX (2 * TARGET_WINDOW_FILES)
+#define LISTING_PAGE    1000
+#define RETRY_MS        600000
+/* A later upload of the lock could replace that of another writer. */
+#define LOCK_RETRY_MS (LEASE_MS / 4)
+#define TICK_US       200000
+#define GRACE_TICKS   15 /* of waiting, after an interruption */
 
 struct bucket_target {
     struct target base;
     struct env_loop *loop;
-    struct bucket_address address;
     struct transfers *transfers;
-    struct transfer_lane *lane;
+    struct s3_client client;
     struct lease lease;
+    struct env_timer tick; /* while a call waits; a signal handler can only set a flag */
+    struct target_job *awaited;
+    unsigned ticks_interrupted;
+    bool is_locking, upload_failed;
     bool silent; /* the last request got no answer */
     bool warned_of_versions;
 };
 
+/* A running job. */
 struct request {
-    const char *method, *name; /* the latter for messages, too */
-    bool listing;
-    const char *query;
-    const void *body;
-    size_t len;
-    uint64_t position, size; /* size 0: no range */
-    /* The result */
-    bool done;
-    int error;
-    long status;
-    bool versioned;
-    struct bytes answer;
-    char reason[TRANSFER_REASON_MAX];
+    struct bucket_target *bucket;
+    struct target_job *job;
+    struct transfer *transfer;
+    struct s3_place place;
 };
 
 static struct bucket_target *bucket_of(struct target *t)
@@ -55,276 +43,268 @@ static struct bucket_target *bucket_of(struct target *t)
     return container_of(t, struct bucket_target, base);
 }
 
-/* The key of a file, percent-encoded. In a path, slashes stay. */
-static void encode_key(const struct bucket_target *b, const char *name, bool in_path,
-                       char ret_text[ENCODED_MAX])
+/* --- Messages --- */
+
+static const char *remedy_of_refusal(const struct s3_address *address, const char *code)
 {
-    char key[KEY_MAX];
-    size_t n = 0;
-    (void)snprintf(key, sizeof(key), "%s%.*s", b->address.folder, TARGET_NAME_MAX - 1, name);
-    for (const char *at = key; *at != '\0'; at++) {
-        if (strchr(PLAIN, *at) != NULL || (in_path && *at == '/')) {
-            ret_text[n++] = *at;
-        } else {
-            n += str_print(ret_text + n, 4, "%%%02X", (unsigned char)*at);
-        }
+    if (strcmp(code, "RequestTimeTooSkewed") == 0) {
+        return "correct this machine's clock";
     }
-    ret_text[n] = '\0';
+    if (strcmp(code, "InvalidObjectState") == 0) {
+        return "retrieve the file from its archive class";
+    }
+    if (strstr(code, "Token") != NULL) {
+        return "renew AWS_SESSION_TOKEN and its keys";
+    }
+    if (address->session_token[0] != '\0' || strncmp(address->key, "ASIA", strlen("ASIA")) == 0) {
+        return "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN";
+    }
+    return "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION";
 }
 
-/* --- Requests --- */
-
-static void on_done(struct transfer *t)
+static int explain_refusal(const struct s3_address *address, const char *path,
+                           const struct s3_result *r, struct error *err)
 {
-    struct request *r = t->data;
-    r->done = true;
-    r->error = t->error;
-    r->status = t->status;
-    r->versioned = t->header[0] != '\0' && strcmp(t->header, "null") != 0;
-    r->answer = t->answer;
-    bytes_init(&t->answer, 0);
-    memcpy(r->reason, t->reason, sizeof(r->reason));
-}
-
-static void address_and_sign(const struct bucket_target *b, const struct request *r,
-                             struct transfer *t)
-{
-    const struct bucket_address *a = &b->address;
-    char key[ENCODED_MAX], path[sizeof(a->bucket) + ENCODED_MAX + 2];
-    char headers[S3_HEADERS][S3_HEADER_MAX];
-    encode_key(b, r->name, true, key);
-    (void)snprintf(path, sizeof(path), "/%s%s%s", a->bucket, r->listing ? "" : "/",
-                   r->listing ? "" : key);
-    const struct s3_request signed_part = {.method = r->method,
-                                           .host = strrchr(a->origin, '/') + 1,
-                                           .path = path,
-                                           .query = r->listing ? r->query : "",
-                                           .region = a->region,
-                                           .key = a->key,
-                                           .secret = a->secret,
-                                           .now_ms = env_wall_ms(b->base.env),
-                                           .body = r->body,
-                                           .len = r->len};
-    s3_sign(&signed_part, headers);
-    transfer_header(t, "Expect:"); /* removes them */
-    transfer_header(t, "Content-Type:");
-    for (unsigned i = 0; i < S3_HEADERS; i++) {
-        transfer_header(t, "%s", headers[i]);
-    }
-    if (!str_format(t->url, sizeof(t->url), "%s%s%s%s", a->origin, path, r->listing ? "?" : "",
-                    signed_part.query)) {
-        t->incomplete = true;
-    }
-}
-
-static int exchange(struct bucket_target *b, struct request *r)
-{
-    struct http_body *body = r->len > 0 ? http_body_copy(r->body, r->len) : NULL;
-    struct transfer *t = r->len == 0 || body != NULL ? transfer_new(b->lane, 0) : NULL;
-    if (t == NULL) {
-        http_body_unref(body);
-        return WEIR_ENOMEM;
-    }
-    address_and_sign(b, r, t);
-    t->shared_body = body;
-    t->data = r;
-    t->method = r->method;
-    t->wanted_header = "x-amz-version-id";
-    t->tries = TRIES;
-    t->timeout_ms = (uint32_t)(b->address.timeout_ms + (r->len + r->size) / BYTES_PER_MS);
-    t->answer.max = r->listing ? LISTING_MAX : r->size + ERROR_MAX;
-    if (r->size > 0) {
-        transfer_header(t, "Range: bytes=%" PRIu64 "-%" PRIu64, r->position,
-                        r->position + r->size - 1);
-    }
-    int rc = transfer_start(t, on_done);
-    if (rc == 0) {
-        env_loop_run_until(b->loop, &r->done);
-    }
-    return rc;
-}
-
-static int refusal(struct bucket_target *b, const struct request *r, struct error *err)
-{
-    const char *path = target_path(&b->base, r->name);
-    struct cursor xml;
-    char code[64];
-    cursor_init(&xml, r->answer.data, r->answer.len);
-    (void)s3_element(&xml, "Code", code, sizeof(code));
-    code[strspn(code, PLAIN)] = '\0';
-    if (r->status == 404 && strcmp(code, "NoSuchKey") == 0 && !r->listing) {
-        return error_set(err, WEIR_ENOTFOUND, "%s: not found", path);
-    }
+    const struct s3_error *e = &r->refusal;
+    const char *colon = e->message[0] != '\0' ? ": " : "";
     if (r->status == 404) {
         return error_set(err, WEIR_ECONFIG,
                          "%s has no bucket '%s'; create it, and write the target as "
                          "https://SERVER/BUCKET/FOLDER",
-                         b->address.origin, b->address.bucket);
+                         address->origin, address->bucket);
     }
-    if (r->status == 507 || strstr(code, "Quota") != NULL || strstr(code, "StorageFull") != NULL) {
+    if (r->status / 100 == 3 && (e->endpoint[0] != '\0' || e->region[0] != '\0')) {
+        return error_set(err, r->status == 301 ? WEIR_ECONFIG : WEIR_EUNAVAILABLE,
+                         "the bucket '%s' is at %s; name the server of that region in the target",
+                         address->bucket, e->endpoint[0] != '\0' ? e->endpoint : e->region);
+    }
+    if (s3_is_full(r)) {
         return error_set(err, WEIR_ENOSPC,
-                         "%s: the target is full (%s); free space, or lower "
-                         "backup.keep_days",
-                         path, code);
+                         "%s: the target is full (%s); free space, or lower backup.keep_days", path,
+                         e->code);
     }
-    if (r->status == 401 || r->status == 403) {
-        return error_set(err, WEIR_EAUTH,
-                         "%s: refused (%s); check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and "
-                         "AWS_REGION",
-                         path, code);
+    if (r->status == 401 || r->status == 403 || strstr(e->code, "Token") != NULL) {
+        return error_set(err, WEIR_EAUTH, "%s: refused (%s); %s%s%s", path, e->code,
+                         remedy_of_refusal(address, e->code), colon, e->message);
     }
-    return error_set(err, WEIR_EUNAVAILABLE, "%s: %s was answered with status %ld %s", path,
-                     r->method, r->status, code);
+    return error_set(err, WEIR_EUNAVAILABLE, "%s: %s was answered with status %ld %s%s%s", path,
+                     r->method, r->status, e->code, colon, e->message);
 }
 
-/* The caller closes r->answer. */
-static int ask(struct bucket_target *b, struct request *r, struct error *err)
+static int explain(struct bucket_target *b, struct target_job *job, const struct s3_result *r)
 {
-    int rc = exchange(b, r);
-    if (rc == 0 && r->error == WEIR_ETIMEOUT) { /* transfers repeat only other failures */
-        bytes_close(&r->answer);
-        r->done = false;
-        rc = exchange(b, r);
+    const struct s3_address *address = &b->client.address;
+    const char *path = target_path(&b->base, job->name);
+    if (r->error == WEIR_ETOOBIG || (r->error == WEIR_ENOTFOUND && job->verb == TARGET_GET)) {
+        return error_set(&job->error, r->error, "%s: %s", path, error_name(r->error));
     }
+    if (r->status != 0) {
+        return explain_refusal(address, path, r, &job->error);
+    }
+    if (strstr(r->reason, "certificate") != NULL) {
+        return error_set(&job->error, r->error,
+                         "%s: %.120s; for your own authority, set AWS_CA_BUNDLE or s3.ca",
+                         address->origin, r->reason);
+    }
+    return error_set(&job->error, r->error, "%s: %s", path, r->reason);
+}
+
+/* --- Jobs --- */
+
+static void finish(struct target_job *job, int status)
+{
+    free(job->impl);
+    job->impl = NULL;
+    job->status = status;
+    job->done = true;
+}
+
+static void fail(struct bucket_target *b, struct target_job *job, int code, const char *text)
+{
+    finish(job, error_set(&job->error, code, "%s: %s", target_path(&b->base, job->name), text));
+}
+
+static void on_result(void *data, const struct s3_result *result);
+
+static void ask(struct request *r, struct s3_call *call)
+{
+    struct bucket_target *b = r->bucket;
+    if (b->base.waits) {
+        call->retry_ms = b->is_locking && call->verb == S3_PUT ? LOCK_RETRY_MS : RETRY_MS;
+    }
+    int rc = s3_ask(&b->client, call, on_result, r, &r->transfer);
     if (rc != 0) {
-        return error_set(err, rc, "%s: %s", target_path(&b->base, r->name), error_name(rc));
+        fail(b, r->job, rc, error_name(rc));
     }
-    b->silent = r->error != 0;
-    if (r->error != 0) {
-        return error_set(err, r->error, "%s: %s", target_path(&b->base, r->name), r->reason);
+}
+
+static void ask_page(struct request *r)
+{
+    char prefix[TARGET_NAME_MAX + 1];
+    (void)snprintf(prefix, sizeof(prefix), "%s/", r->job->name);
+    struct s3_call call = {.verb = S3_LIST,
+                           .name = prefix,
+                           .place = &r->place,
+                           .after = r->job->after[0] != '\0' ? r->job->after : NULL,
+                           .page_keys = LISTING_PAGE};
+    ask(r, &call);
+}
+
+static int take_key(void *data, const char *key, uint64_t size)
+{
+    struct target_job *job = data;
+    const char *slash = strrchr(key, '/');
+    char name[TARGET_NAME_MAX];
+    if (slash != NULL && slash[1] != '\0' &&
+        str_format(name, sizeof(name), "%s%s", job->name, slash)) {
+        job->status = job->listed(job->data, name, size);
     }
-    if (r->status == 416 && r->size > 0) { /* the range begins behind the end */
-        r->answer.len = 0;
-        return 0;
+    return job->status;
+}
+
+static void take_page(struct request *r, const struct bytes *page)
+{
+    struct target_job *job = r->job;
+    int rc = s3_listing(page->data, page->len, &r->place, take_key, job);
+    if (job->status != 0 || rc == 0) {
+        finish(job, job->status);
+    } else if (rc == 1) {
+        ask_page(r);
+    } else {
+        fail(r->bucket, job, rc, "the answer is no listing of a bucket");
     }
-    if (r->status / 100 != 2) {
-        return refusal(b, r, err);
+}
+
+static void take_file(struct request *r, struct bytes *body)
+{
+    struct bytes *out = r->job->out;
+    if (body->len > 0) {
+        bytes_expect(out, body->len);
+        bytes_put(out, body->data, body->len);
     }
-    if (r->versioned && r->len > 0 && !b->warned_of_versions) {
+    if (bytes_error(out) != 0) {
+        fail(r->bucket, r->job, bytes_error(out), error_name(bytes_error(out)));
+    } else {
+        finish(r->job, 0);
+    }
+}
+
+static void warn_of_versions(struct bucket_target *b)
+{
+    if (b->client.keeps_versions && !b->warned_of_versions) {
         b->warned_of_versions = true;
         log_warn("s3_keeps_versions", "reason=" LOG_Q,
                  "expired backups stay in the bucket unless a lifecycle rule removes old versions");
     }
-    return 0;
 }
 
-/* --- Files --- */
-
-/* Appends to `out`. */
-static int get_range(struct target *t, const char *name, uint64_t position, uint64_t size,
-                     struct bytes *out, struct error *err)
+static void on_result(void *data, const struct s3_result *result)
 {
-    struct request r = {.method = "GET", .name = name, .position = position, .size = size};
-    int rc = ask(bucket_of(t), &r, err);
-    if (rc == 0 && r.answer.len > 0) {
-        bytes_put(out, r.answer.data, r.answer.len);
-        rc = bytes_error(out);
-        if (rc != 0) {
-            (void)error_set(err, rc, "%s: %s", target_path(t, name), error_name(rc));
-        }
+    struct request *r = data;
+    struct target_job *job = r->job;
+    bool is_behind_end = job->verb == TARGET_GET && result->status == 416;
+    bool is_deleted = job->verb == TARGET_DELETE && result->error == WEIR_ENOTFOUND;
+    r->bucket->silent = result->status == 0;
+    r->bucket->upload_failed |= job->verb == TARGET_PUT && result->error != 0;
+    if (is_behind_end || is_deleted) {
+        finish(job, 0);
+    } else if (result->error != 0) {
+        finish(job, explain(r->bucket, job, result));
+    } else if (job->verb == TARGET_LIST) {
+        take_page(r, result->body);
+    } else if (job->verb == TARGET_GET) {
+        take_file(r, result->body);
+    } else {
+        warn_of_versions(r->bucket);
+        finish(job, 0);
     }
-    bytes_close(&r.answer);
-    return rc;
 }
 
-static int bucket_get(struct target *t, const char *name, uint64_t position, uint64_t size,
-                      struct bytes *out, struct error *err)
+static void ask_upload(struct request *r)
 {
-    if (size > 0) {
-        return get_range(t, name, position, size, out, err);
+    struct http_body *body = http_body_copy(r->job->contents, r->job->size);
+    if (body == NULL) {
+        fail(r->bucket, r->job, WEIR_ENOMEM, "out of memory");
+        return;
     }
-    uint64_t asked = FIRST_PIECE;
-    int rc = get_range(t, name, 0, asked, out, err);
-    while (rc == 0 && out->len == asked) {
-        rc = get_range(t, name, asked, LATER_PIECE, out, err);
-        asked += LATER_PIECE;
+    ask(r, &(struct s3_call){.verb = S3_PUT, .name = r->job->name, .body = body});
+    http_body_unref(body);
+}
+
+static void bucket_start(struct target *t, struct target_job *job)
+{
+    struct request *r = calloc(1, sizeof(*r));
+    job->impl = r;
+    if (r == NULL) {
+        fail(bucket_of(t), job, WEIR_ENOMEM, "out of memory");
+        return;
     }
-    return rc;
-}
-
-static int bucket_put(struct target *t, const char *name, const void *data, size_t len,
-                      struct error *err)
-{
-    struct request r = {.method = "PUT", .name = name, .body = data, .len = len};
-    int rc = ask(bucket_of(t), &r, err);
-    bytes_close(&r.answer);
-    return rc;
-}
-
-static int bucket_remove(struct target *t, const char *name, struct error *err)
-{
-    struct request r = {.method = "DELETE", .name = name};
-    int rc = ask(bucket_of(t), &r, err);
-    bytes_close(&r.answer);
-    return rc;
-}
-
-struct listing {
-    const char *folder;
-    char after[TARGET_NAME_MAX];
-    bool advanced;
-    target_list_cb cb;
-    void *data;
-    int result; /* of cb */
-};
-
-static int list_one(void *data, const char *key, uint64_t size)
-{
-    struct listing *l = data;
-    const char *slash = strrchr(key, '/');
-    char name[TARGET_NAME_MAX];
-    (void)size;
-    if (slash == NULL || !str_format(name, sizeof(name), "%s%s", l->folder, slash) ||
-        strcmp(name, l->after) <= 0) {
-        return 0;
+    r->bucket = bucket_of(t);
+    r->job = job;
+    switch (job->verb) {
+    case TARGET_GET:
+        ask(r, &(struct s3_call){.verb = S3_GET,
+                                 .name = job->name,
+                                 .position = job->position,
+                                 .size = job->size,
+                                 .size_max = job->out->max});
+        break;
+    case TARGET_PUT:
+        ask_upload(r);
+        break;
+    case TARGET_DELETE:
+        ask(r, &(struct s3_call){.verb = S3_DELETE, .name = job->name});
+        break;
+    case TARGET_LIST:
+        ask_page(r);
+        break;
     }
-    memcpy(l->after, name, sizeof(name));
-    l->advanced = true;
-    l->result = l->cb(l->data, name);
-    return l->result;
 }
 
-/* 1: there is another page. */
-static int list_page(struct bucket_target *b, const char *prefix, struct listing *l,
-                     struct error *err)
+static void bucket_cancel(struct target_job *job)
 {
-    char after[ENCODED_MAX], query[2 * ENCODED_MAX + 64];
-    struct request r = {.method = "GET", .name = l->folder, .listing = true, .query = query};
-    encode_key(b, l->after, false, after);
-    (void)snprintf(query, sizeof(query),
-                   "list-type=2&max-keys=" LISTING_PAGE "&prefix=%s&start-after=%s", prefix, after);
-    l->advanced = false;
-    int rc = ask(b, &r, err);
-    if (rc == 0) {
-        rc = s3_listing(r.answer.data, r.answer.len, list_one, l);
-        if (l->result == 0 && (rc < 0 || (rc == 1 && !l->advanced))) {
-            rc = error_set(err, WEIR_EPROTO, "%s: the answer is no listing of a bucket",
-                           target_path(&b->base, l->folder));
-        }
-    }
-    bytes_close(&r.answer);
-    return rc;
+    struct request *r = job->impl;
+    transfer_cancel(r->transfer);
+    fail(r->bucket, job, WEIR_ECLOSED, "interrupted");
 }
 
-static int bucket_list(struct target *t, const char *folder, target_list_cb cb, void *data,
-                       struct error *err)
+static void on_tick(struct env_timer *tick)
 {
-    struct listing l = {.folder = folder, .cb = cb, .data = data};
-    char prefix[ENCODED_MAX];
-    int rc = 1;
-    (void)snprintf(l.after, sizeof(l.after), "%s/", folder);
-    encode_key(bucket_of(t), l.after, false, prefix);
-    while (rc == 1 && l.result == 0) {
-        rc = list_page(bucket_of(t), prefix, &l, err);
+    struct bucket_target *b = tick->data;
+    if (b->base.interrupted && ++b->ticks_interrupted >= GRACE_TICKS) {
+        target_cancel(&b->base, b->awaited);
+    } else {
+        env_timer_start(tick, TICK_US, on_tick);
     }
-    return rc;
+}
+
+static void bucket_wait(struct target *t, struct target_job *job)
+{
+    struct bucket_target *b = bucket_of(t);
+    b->awaited = job;
+    env_timer_start(&b->tick, b->ticks_interrupted < GRACE_TICKS ? TICK_US : 0, on_tick);
+    env_loop_run_until(b->loop, &job->done);
+    env_timer_stop(&b->tick);
 }
 
 /* --- The target --- */
 
+/* While the bucket refuses the lock's upload, each attempt starts by reading the lock again. */
 static int bucket_lock(struct target *t, struct error *err)
 {
-    return lease_hold(&bucket_of(t)->lease, t, err);
+    struct bucket_target *b = bucket_of(t);
+    const uint64_t end_ns = env_now_ns(t->env) + RETRY_MS * 1000000ULL;
+    bool has_waited = false;
+    int rc = 0;
+    b->is_locking = true;
+    do {
+        uint64_t start_ns = env_now_ns(t->env);
+        b->upload_failed = false;
+        rc = lease_hold(&b->lease, t, err);
+        has_waited = env_now_ns(t->env) - start_ns >= LOCK_RETRY_MS * 1000000ULL;
+    } while (rc != 0 && b->upload_failed && has_waited && env_now_ns(t->env) < end_ns);
+    b->is_locking = false;
+    return rc;
 }
 
 static void on_freed(void *data)
@@ -343,16 +323,36 @@ static void bucket_close(struct target *t)
         transfers_free(b->transfers, on_freed, &freed);
         env_loop_run_until(b->loop, &freed);
     }
-    sodium_memzero(&b->address, sizeof(b->address));
+    env_timer_close(&b->tick);
+    sodium_memzero(&b->client.address, sizeof(b->client.address));
     free(b);
 }
 
-static const struct target_ops bucket_ops = {.get = bucket_get,
-                                             .put = bucket_put,
-                                             .remove = bucket_remove,
-                                             .list = bucket_list,
+static const struct target_ops bucket_ops = {.start = bucket_start,
+                                             .wait = bucket_wait,
+                                             .cancel = bucket_cancel,
                                              .lock = bucket_lock,
                                              .close = bucket_close};
+
+static int open_client(struct bucket_target *b, const struct target_options *options,
+                       struct error *err)
+{
+    int rc = bucket_address_parse(options, &b->client.address, err);
+    if (rc == 0) {
+        rc = transfers_new(options->env, &b->transfers, err);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    b->client.env = options->env;
+    b->client.is_bulk = true;
+    b->client.lane = transfer_lane_new(b->transfers, CONNECTIONS_MAX, UINT32_MAX);
+    if (b->client.lane == NULL || env_timer_init(options->env, &b->tick) != 0) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    b->tick.data = b;
+    return 0;
+}
 
 int target_bucket_open(const struct target_options *options, struct target **ret_target,
                        struct error *err)
@@ -361,23 +361,18 @@ int target_bucket_open(const struct target_options *options, struct target **ret
     if (b == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    b->base = (struct target){.ops = &bucket_ops, .env = options->env, .remote = true};
+    target_init(&b->base, &bucket_ops, options->env);
+    b->base.remote = true;
     b->loop = options->loop;
-    int rc = bucket_address_parse(options, &b->address, err);
-    if (rc == 0) {
-        rc = transfers_new(options->env, &b->transfers, err);
-    }
-    if (rc == 0) {
-        b->lane = transfer_lane_new(b->transfers, 1, 1);
-        rc = b->lane != NULL ? 0 : error_set(err, WEIR_ENOMEM, "out of memory");
-    }
+    int rc = open_client(b, options, err);
     if (rc != 0) {
         bucket_close(&b->base);
         return rc;
     }
     /* Only messages use it. */
-    size_t len = str_shorten(b->base.root, sizeof(b->base.root), "%s/%s/%s", b->address.origin,
-                             b->address.bucket, b->address.folder);
+    const struct s3_address *a = &b->client.address;
+    size_t len = str_shorten(b->base.root, sizeof(b->base.root), "%s/%s/%s", a->origin, a->bucket,
+                             a->folder);
     b->base.root[len - 1] = '\0';
     *ret_target = &b->base;
     return 0;

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "clients/backup/folder_place.h"
+#include "clients/backup/manifest.h"
 #include "clients/backup/target.h"
 
 #define LOCK_NAME     "lock"
@@ -13,6 +15,9 @@
 struct folder {
     struct target base;
     struct env_file *lock;
+    bool was_locked;
+    char node_data[CONFIG_PATH_MAX];
+    struct folder_user user; /* of a writer */
 };
 
 struct path {
@@ -41,6 +46,10 @@ static int failed(struct target *t, const char *name, int rc, struct error *err)
         return error_set(err, WEIR_ENOSPC,
                          "%s: the target is full; free space, or lower backup.keep_days",
                          target_path(t, name));
+    }
+    if (rc == -EACCES) {
+        return error_set(err, rc, "%s: %s; give the folder to the backup's user with chown -R",
+                         target_path(t, name), error_name(rc));
     }
     return error_set(err, rc, "%s: %s", target_path(t, name), error_name(rc));
 }
@@ -118,35 +127,52 @@ static int folder_remove(struct target *t, const char *name, struct error *err)
     if (rc == 0) {
         rc = env_dir_sync(t->env, parent_of(path).text, NULL);
     }
-    return rc == 0 ? 0 : failed(t, name, rc, err);
+    return rc == 0 || rc == WEIR_ENOTFOUND ? 0 : failed(t, name, rc, err);
+}
+
+static int size_of(struct target *t, const char *name, uint64_t *ret_size)
+{
+    struct env_file *file = NULL;
+    int rc = env_file_open(t->env, target_path(t, name), ENV_OPEN_READ, &file, NULL);
+    if (rc == 0) {
+        rc = env_file_size(file, ret_size, NULL);
+        env_file_close(file);
+    }
+    return rc;
 }
 
 struct listing {
-    const char *folder;
-    target_list_cb cb;
-    void *data;
-    int result; /* of cb */
+    struct target *target;
+    struct target_job *job;
+    int result;
 };
 
 static int list_one(void *data, const char *file)
 {
     struct listing *l = data;
+    struct target_job *job = l->job;
     char name[TARGET_NAME_MAX];
-    if (str_format(name, sizeof(name), "%s/%s", l->folder, file)) {
-        l->result = l->cb(l->data, name);
+    uint64_t size = 0;
+    if (!str_format(name, sizeof(name), "%s/%s", job->name, file) ||
+        strcmp(name, job->after) <= 0) {
+        return 0;
     }
+    /* A file that can't be opened has no usable bytes. */
+    if (job->needs_sizes && size_of(l->target, name, &size) == WEIR_ENOMEM) {
+        return WEIR_ENOMEM;
+    }
+    l->result = job->listed(job->data, name, size);
     return l->result;
 }
 
-static int folder_list(struct target *t, const char *folder, target_list_cb cb, void *data,
-                       struct error *err)
+static int folder_list(struct target *t, struct target_job *job)
 {
-    struct listing l = {folder, cb, data, 0};
-    int rc = env_dir_list(t->env, path_of(t, folder).text, list_one, &l, NULL);
+    struct listing l = {t, job, 0};
+    int rc = env_dir_list(t->env, path_of(t, job->name).text, list_one, &l, NULL);
     if (l.result != 0 || rc == 0 || rc == WEIR_ENOTFOUND) {
         return l.result;
     }
-    return failed(t, folder, rc, err);
+    return failed(t, job->name, rc, &job->error);
 }
 
 /* Some network file systems report neither size nor free space. */
@@ -162,7 +188,10 @@ static int folder_require_room(struct target *t, uint64_t bytes, struct error *e
 
 static void folder_prune(struct target *t, const char *folder)
 {
+    const struct folder *f = container_of(t, struct folder, base);
+    folder_user_enter(&f->user);
     (void)rmdir(target_path(t, folder));
+    folder_user_leave(&f->user);
 }
 
 /* The folder may have been deleted, or a disk mounted or unmounted there. The path then leads to no
@@ -186,11 +215,25 @@ static int check_lock(struct folder *f, struct error *err)
                      target_path(t, LOCK_NAME));
 }
 
-static int folder_lock(struct target *t, struct error *err)
+static int refuse_gone(const struct target *t, struct error *err)
 {
-    struct folder *f = container_of(t, struct folder, base);
-    if (f->lock != NULL) {
-        return check_lock(f, err);
+    return error_set(err, WEIR_EIO,
+                     "%.120s no longer has the backup; mount its disk again, or restart "
+                     "`weir backup run` to begin a new one there",
+                     t->root);
+}
+
+static bool lacks(struct target *t, const char *name)
+{
+    uint64_t size = 0;
+    return size_of(t, name, &size) == WEIR_ENOTFOUND;
+}
+
+static int take_lock(struct folder *f, struct error *err)
+{
+    struct target *t = &f->base;
+    if (f->was_locked && lacks(t, LOCK_NAME) && lacks(t, MANIFEST_NAME)) {
+        return refuse_gone(t, err);
     }
     int rc = env_dir_make(t->env, t->root, err);
     if (rc != 0) {
@@ -201,7 +244,58 @@ static int folder_lock(struct target *t, struct error *err)
     if (rc == WEIR_EBUSY) {
         return error_set(err, rc, "%s is in use by another `weir backup run`", t->root);
     }
+    f->was_locked |= rc == 0;
     return rc == 0 ? 0 : failed(t, LOCK_NAME, rc, err);
+}
+
+static int folder_lock(struct target *t, struct error *err)
+{
+    struct folder *f = container_of(t, struct folder, base);
+    if (f->lock == NULL) {
+        int rc = folder_place_check_mounted(t->root, &folder_system_mounts, err);
+        if (rc != 0) {
+            return rc;
+        }
+        f->user = folder_user_choose(t->root, path_of(t, LOCK_NAME).text, f->node_data);
+    }
+    folder_user_enter(&f->user);
+    int rc = f->lock != NULL ? check_lock(f, err) : take_lock(f, err);
+    folder_user_leave(&f->user);
+    return rc;
+}
+
+static int run_job(struct folder *f, struct target_job *job)
+{
+    struct target *t = &f->base;
+    /* Not even one file may reach a bare mount point, and its emptiness is no damage. */
+    if (f->lock != NULL && job->verb != TARGET_GET) {
+        int rc = check_lock(f, &job->error);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    if (f->was_locked && f->lock == NULL) {
+        return refuse_gone(t, &job->error);
+    }
+    switch (job->verb) {
+    case TARGET_GET:
+        return folder_get(t, job->name, job->position, job->size, job->out, &job->error);
+    case TARGET_PUT:
+        return folder_put(t, job->name, job->contents, job->size, &job->error);
+    case TARGET_DELETE:
+        return folder_remove(t, job->name, &job->error);
+    default:
+        return folder_list(t, job);
+    }
+}
+
+static void folder_start(struct target *t, struct target_job *job)
+{
+    struct folder *f = container_of(t, struct folder, base);
+    folder_user_enter(&f->user);
+    job->status = run_job(f, job);
+    job->done = true;
+    folder_user_leave(&f->user);
 }
 
 static void folder_close(struct target *t)
@@ -211,10 +305,7 @@ static void folder_close(struct target *t)
     free(f);
 }
 
-static const struct target_ops folder_ops = {.get = folder_get,
-                                             .put = folder_put,
-                                             .remove = folder_remove,
-                                             .list = folder_list,
+static const struct target_ops folder_ops = {.start = folder_start,
                                              .require_room = folder_require_room,
                                              .prune = folder_prune,
                                              .lock = folder_lock,
@@ -237,8 +328,10 @@ int target_folder_open(const struct target_options *options, struct target **ret
     if (f == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    f->base.ops = &folder_ops;
-    f->base.env = options->env;
+    target_init(&f->base, &folder_ops, options->env);
+    if (options->config != NULL) {
+        memcpy(f->node_data, options->config->data_dir, sizeof(f->node_data));
+    }
     memcpy(f->base.root, options->location, len);
     *ret_target = &f->base;
     return 0;

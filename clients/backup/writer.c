@@ -95,7 +95,7 @@ static int check_streams(struct writer *w, struct error *err)
         rc = copy_check_history(w, s, err);
         s->checked |= s->failure == 0;
     }
-    return rc == 0 && !w->checked ? mend_all(w, err) : rc;
+    return rc == 0 ? audit_records(w, err) : rc;
 }
 
 /* --- The configuration --- */

@@ -15,7 +15,8 @@ struct writer_progress {
     uint64_t record_bytes;                /* written by this process, as are the next two */
     uint64_t media_bytes, media_files;
     size_t recordings_left;
-    int64_t newest_ms; /* of the last complete pass; 0: none */
+    uint64_t missing_media_files; /* the site names them, and their copy is lost or has failed */
+    int64_t newest_ms;            /* of the last complete pass; 0: none */
 };
 
 /* Everything is borrowed. */

@@ -32,6 +32,8 @@ struct writer {
     uint64_t pack_file;
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */
+    struct audit *audit;
+    bool has_mended; /* since the last commit */
 };
 
 /* --- writer.c --- */
@@ -85,8 +87,17 @@ int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int6
 /* VIEW_TOPICS: the stream's topic has no view. */
 unsigned stream_view(const struct stream *s);
 
+/* --- audit.c --- */
+/* In each pass, before it copies. Runs mend_all after loading, and after each listing. */
+int audit_records(struct writer *w, struct error *err);
+bool audit_suspects(const struct writer *w, uint64_t file);
+/* After a pass: marks recordings as suspect. With `all`, it checks each one now. */
+int audit_media(struct writer *w, bool all, struct error *err);
+void audit_close(struct writer *w);
+
 /* --- mend.c --- */
-/* After loading: replaces or drops the files that are missing, or with `repair` damaged. */
+/* Replaces or drops the files that are missing or damaged. It reads those that are suspect, or with
+ * `repair` all. */
 int mend_all(struct writer *w, struct error *err);
 
 /* --- merge.c --- */
@@ -109,10 +120,6 @@ void writer_report(struct writer *w);
 void media_note_channel(struct writer *w, const uint8_t *channel, size_t len);
 int media_run(struct writer *w, int64_t until_ms, struct error *err);
 void media_close(struct writer *w);
-/* Passes each row of a paged list of the API to cb. */
-typedef int (*media_row_cb)(void *data, const json_t *row);
-int media_each_row(struct writer *w, const char *path, media_row_cb cb, void *data,
-                   struct error *err);
 
 /* --- visit.c: brings the files of one recording up to date --- */
 struct visit;
@@ -122,10 +129,17 @@ int visit_begin(struct writer *w, struct manifest_recording *r, struct visit **r
 int visit_step(struct visit *v, int64_t until_ms, struct error *err);
 /* After the last step. NULL: all files were copied; else why one was not. */
 const char *visit_failure(const struct visit *v);
+/* Files that the target has lost; after the last step, those that were not copied. */
+uint32_t visit_missing(const struct visit *v);
+/* For a live recording: the earliest time of its next visit. */
+int64_t visit_next_ms(const struct visit *v);
 /* True if files have expired, or were left out without --media. */
 bool visit_has_expired(const struct visit *v);
 bool visit_has_skipped(const struct visit *v);
 void visit_free(struct visit *v); /* NULL is allowed */
+/* A visit leaves its list in memory for the next one. NULL: there is none. */
+const struct media_list *visit_list_in_memory(const struct manifest_recording *r);
+void visit_forget(struct manifest_recording *r);
 /* Deletes files of a recording that its committed list does not name, at least one, until that
  * time. 1: more may be left. */
 int visit_clean(struct writer *w, const struct manifest_recording *r, int64_t until_ms,

@@ -20,7 +20,8 @@ struct move {
     int status; /* the first failure */
     unsigned n_running;
     bool listing, listed, walked;
-    char after[STORE_OBJECT_NAME_MAX + 1];
+    char folder[STORE_OBJECT_NAME_MAX + 1], after[STORE_OBJECT_NAME_MAX + 1];
+    struct s3_place page;
     struct recording *recording; /* while a listing is read */
     struct list doomed;
     void *present; /* tree of the objects that stay */
@@ -107,17 +108,15 @@ static void on_listed(void *data, int status, struct http_body *body)
 {
     struct move *m = data;
     struct recording r = {0};
-    char before[sizeof(m->after)];
-    memcpy(before, m->after, sizeof(before));
     m->recording = &r;
     int rc =
         status == 0 ? recording_open(m->node->views, m->task->channel, m->task->id, &r) : status;
-    rc = rc == 0 ? s3_listing(body->data, body->len, take_key, m) : rc;
+    rc = rc == 0 ? s3_listing(body->data, body->len, &m->page, take_key, m) : rc;
     recording_close(&r);
     m->recording = NULL;
     m->listing = false;
     m->listed = rc == 0;
-    request_done(m, rc != 1 ? rc : strcmp(before, m->after) != 0 ? 0 : WEIR_EPROTO);
+    request_done(m, rc == 1 ? 0 : rc);
 }
 
 /* --- Uploading --- */
@@ -172,7 +171,8 @@ static int upload_stored(void *data, const struct lifecycle_stored *stored)
 /* False: nothing can start now. */
 static bool step(struct move *m)
 {
-    const struct bucket_request list = {.verb = BUCKET_LIST, .object = m->after};
+    const struct bucket_request list = {
+        .verb = BUCKET_LIST, .object = m->folder, .place = &m->page};
     if (m->n_running >= AT_ONCE || m->listing) {
         return false;
     }
@@ -215,7 +215,7 @@ static void move_start(struct task *t)
     m->node = t->node;
     m->work.data = m;
     list_init(&m->doomed);
-    (void)snprintf(m->after, sizeof(m->after), "%016" PRIx64 "/", t->id);
+    (void)snprintf(m->folder, sizeof(m->folder), "%016" PRIx64 "/", t->id);
     if (work_init(t->node->env, &m->work) != 0) {
         task_end(t, WEIR_ENOMEM);
     } else {

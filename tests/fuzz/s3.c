@@ -1,4 +1,4 @@
-/* Listings of an S3 server. */
+/* Listings and errors of an S3 server. */
 #include "store/s3.h"
 
 #include <string.h>
@@ -13,6 +13,9 @@ static int take(void *data, const char *key, uint64_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    (void)s3_listing(data, size, take, NULL);
+    struct s3_place place = {0};
+    struct s3_error error;
+    (void)s3_listing(data, size, &place, take, NULL);
+    s3_error_parse(data, size, &error);
     return 0;
 }

@@ -173,11 +173,15 @@ int cli_backup_list(int argc, char **argv)
 /* --- verify --- */
 
 static volatile sig_atomic_t interrupted;
+static struct target *volatile folded_target;
 
 static void on_signal(int signum)
 {
     (void)signum;
     interrupted = 1;
+    if (folded_target != NULL) {
+        folded_target->interrupted = 1;
+    }
 }
 
 static bool progress_is_due(struct inspection *in)
@@ -251,6 +255,7 @@ static int fold(struct inspection *in, struct verify_result *ret_result, struct 
     char dir[PATH_MAX];
     (void)snprintf(dir, sizeof(dir), "%s/weir-verify-XXXXXX",
                    temporary != NULL && temporary[0] != '\0' ? temporary : "/tmp");
+    folded_target = backup_target(in->backup);
     (void)signal(SIGINT, on_signal);
     (void)signal(SIGTERM, on_signal);
     if (mkdtemp(dir) == NULL) {
@@ -258,6 +263,7 @@ static int fold(struct inspection *in, struct verify_result *ret_result, struct 
     }
     int rc = verify_views(in->backup, dir, on_records, check_keys, in, ret_result, err);
     (void)nftw(dir, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    folded_target = NULL;
     return rc == WEIR_ECLOSED && interrupted ? error_set(err, WEIR_EIO, "interrupted") : rc;
 }
 

@@ -286,6 +286,7 @@ static void on_signal(void *data, int signum)
     (void)signum;
     r->interrupted = true;
     source_interrupt(r->source);
+    target_interrupt(r->target);
 }
 
 static enum cli_exit run_on_loop(struct run *r)

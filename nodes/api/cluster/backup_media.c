@@ -49,12 +49,16 @@ static bool place_parse(struct api_request *req, struct lifecycle_place *ret_pla
 }
 
 /* `rc` is the result of the walk. */
+static json_t *page_json(int rc, json_t *rows, const struct lifecycle_place *place)
+{
+    json_t *next = rc == 1 ? place_json(place) : json_null();
+    return json_pack("{s:o, s:o}", "rows", rows, "next", next);
+}
+
 static void reply_page(struct api_request *req, int rc, json_t *rows,
                        const struct lifecycle_place *place)
 {
-    json_t *next = rc == 1 ? place_json(place) : json_null();
-    api_reply_query(req, rc == 1 ? 0 : rc, "recordings",
-                    json_pack("{s:o, s:o}", "rows", rows, "next", next));
+    api_reply_query(req, rc == 1 ? 0 : rc, "recordings", page_json(rc, rows, place));
 }
 
 /* --- Recordings --- */
@@ -165,6 +169,7 @@ static void get_recordings(struct api_request *req)
 struct file_rows {
     json_t *rows;
     const char *channel; /* NULL: the cluster is not divided */
+    bool has_unfinished;
 };
 
 /* A row is a range of a file. The ranges of one file follow each other. */
@@ -196,13 +201,15 @@ static int add_range(const struct file_rows *files, const struct lifecycle_objec
     return rc;
 }
 
-static int add_stored(void *files, const struct lifecycle_stored *stored)
+static int add_stored(void *data, const struct lifecycle_stored *stored)
 {
+    struct file_rows *files = data;
     const struct lifecycle_segment *s = stored->segment;
     if (s == NULL) {
         return add_range(files, stored->object, stored->optional);
     }
     int rc = 0;
+    files->has_unfinished |= !s->complete;
     for (unsigned i = 0; rc == 0 && s->complete && i < s->n_parts;) {
         struct lifecycle_object range;
         i = reading_range(s, i, &range);
@@ -211,16 +218,32 @@ static int add_stored(void *files, const struct lifecycle_stored *stored)
     return rc;
 }
 
+/* The keys of a rendition's segments differ only in their number, as do those of pictures. A
+ * broadcast adds none between two of them. */
+static bool is_one_series(const struct lifecycle_place *a, const struct lifecycle_place *b)
+{
+    const size_t number_size = sizeof(uint64_t);
+    return a->key_len == b->key_len && a->key_len > number_size &&
+           memcmp(a->key, b->key, a->key_len - number_size) == 0;
+}
+
+/* `settled` tells a backup that it need not read this page in each pass. */
 static void list_files(struct api_request *req)
 {
-    struct lifecycle_place place;
-    if (place_parse(req, &place)) {
-        json_t *rows = json_array();
-        struct file_rows files = {rows, homes_are_divided(req->node->homes) ? req->name : NULL};
-        int rc = lifecycle_walk_whole(req->views, req->name, node_id_parse(req->id), &place,
-                                      FILES_PAGE, add_stored, &files);
-        reply_page(req, rc, rows, &place);
+    struct lifecycle_place from;
+    if (!place_parse(req, &from)) {
+        return;
     }
+    struct lifecycle_place place = from;
+    struct file_rows files = {.rows = json_array(),
+                              .channel = homes_are_divided(req->node->homes) ? req->name : NULL};
+    int rc = lifecycle_walk_whole(req->views, req->name, node_id_parse(req->id), &place, FILES_PAGE,
+                                  add_stored, &files);
+    json_t *page = page_json(rc, files.rows, &place);
+    if (rc == 1 && !files.has_unfinished && is_one_series(&from, &place)) {
+        (void)json_object_set_new(page, "settled", json_true());
+    }
+    api_reply_query(req, rc == 1 ? 0 : rc, "recordings", page);
 }
 
 static void get_files(struct api_request *req)

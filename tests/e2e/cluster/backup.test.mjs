@@ -154,11 +154,15 @@ test('a bucket gets a backup in spite of errors, timeouts and a killed writer', 
   assert.match((await remote.attempt('run', '--once')).err, /the target is full/);
   const faults = [503, 'reset', 500, 500, 500, 'silence'];
   const isData = ({ method, url }) => method === 'PUT' && url.includes('/data/');
-  bucket.fault = (request) => (isData(request) ? faults.shift() : undefined);
+  let first; // uploads run in parallel
+  bucket.fault = (request) => {
+    if (isData(request)) first ??= request.url;
+    return request.url === first ? faults.shift() : undefined;
+  };
   const running = remote.start('run', '--media');
   await remote.current();
   assert.deepEqual(faults, []);
-  assert.match(running.err, /status 500 .*; trying again/);
+  assert.match(running.err, /s3_waiting .*status=500/);
   assert.match((await remote.attempt('run', '--once')).err, /is in use by another/);
   running.kill('SIGKILL');
   await running.ended;

@@ -8,7 +8,7 @@ import { freePorts, until } from './cluster.mjs';
 
 const TRUSTED = '/etc/ssl/certs/ca-certificates.crt';
 
-function makeCertificate(certificate, key) {
+export function makeCertificate(certificate, key) {
   const options =
     'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=authority ' +
     '-addext subjectAltName=IP:127.0.0.1';

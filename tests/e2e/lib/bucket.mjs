@@ -11,6 +11,7 @@ const PAGE = 7; // keys of a listing, so that every one has several pages
 
 function isSigned({ method, url, headers }, body) {
   const own = { Host: headers.host, 'X-Amz-Date': headers['x-amz-date'], 'X-Amz-Content-Sha256': createHash('sha256').update(body).digest('hex') };
+  if (method === 'PUT') own['Content-MD5'] = createHash('md5').update(body).digest('base64');
   return aws4.sign({ method, path: url, service: 's3', region: 'eu-west-1', headers: own }, KEYS).headers.Authorization === headers.authorization;
 }
 

@@ -6,6 +6,6 @@ weir_test(store_nomem SOURCES test_store_nomem.c
 weir_test(store_place SOURCES test_store_place.c DEPS store media net config base)
 weir_test(store_erase SOURCES test_store_erase.c DEPS store media net config base PKGS libuv)
 weir_test(store_suspect SOURCES test_store_suspect.c DEPS store media net config base PKGS libuv)
-weir_test(s3 SOURCES test_s3.c DEPS store base)
-weir_fuzz(s3 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/s3.c DEPS store base)
 weir_test(video_health SOURCES test_video_health.c DEPS store base)
+weir_test(s3 SOURCES test_s3.c DEPS store net base)
+weir_fuzz(s3 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/s3.c DEPS store net base)

@@ -131,7 +131,7 @@ static void golden_backup__is_read_and_encoded_alike(void **state)
     assert_true(files_extent_matches(&m.index, encoded.data, encoded.len));
 
     manifest_close(&m);
-    stored.data[8] = 3; /* the version */
+    stored.data[8] = 4; /* the version */
     stored.len -= MANIFEST_HASH_SIZE;
     manifest_hash(stored.data, stored.len, stored.data + stored.len);
     assert_int_equal(manifest_decode(&m, stored.data, stored.len + MANIFEST_HASH_SIZE),
@@ -162,6 +162,26 @@ static void golden_manifest__with_a_created_topic__is_encoded_alike(void **state
     assert_int_equal(load_le32(stored + 8), 2);
     assert_int_equal(manifest_decode(&m, stored, n), 0);
     assert_non_null(manifest_stream(&m, "orders@1", 1));
+    bytes_init(&encoded, sizeof(stored));
+    manifest_encode(&m, &encoded);
+    assert_int_equal(encoded.len, n);
+    assert_memory_equal(encoded.data, stored, n);
+    bytes_close(&encoded);
+    manifest_close(&m);
+}
+
+static void golden_manifest__with_additions__is_encoded_alike(void **state)
+{
+    uint8_t stored[4096];
+    struct manifest m = {0};
+    struct bytes encoded;
+    (void)state;
+    size_t n = read_golden(GOLDEN "manifest_v3.bin", stored, sizeof(stored));
+    assert_int_equal(load_le32(stored + 8), 3);
+    assert_int_equal(manifest_decode(&m, stored, n), 0);
+    assert_int_equal(manifest_recording(&m, 1)->list.size, 2000);
+    assert_int_equal(manifest_recording(&m, 1)->additions.size, 72);
+    assert_int_equal(manifest_recording(&m, 2)->additions.file, 0);
     bytes_init(&encoded, sizeof(stored));
     manifest_encode(&m, &encoded);
     assert_int_equal(encoded.len, n);
@@ -251,7 +271,7 @@ static void bucket_address__takes_both_forms_and_names_mistakes(void **state)
     };
     static struct config config = {
         .s3_url = "http://s3.test:9000/video", .s3_key = "k", .s3_secret = "s", .s3_region = "r"};
-    struct bucket_address a;
+    struct s3_address a;
     (void)state;
     assert_int_equal(clearenv(), 0);
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
@@ -318,6 +338,7 @@ int main(void)
                                         model_teardown),
         cmocka_unit_test_setup_teardown(golden_manifest__with_a_created_topic__is_encoded_alike,
                                         model_setup, model_teardown),
+        cmocka_unit_test(golden_manifest__with_additions__is_encoded_alike),
         cmocka_unit_test_setup_teardown(golden_block__with_client_times__is_opened_and_sealed_alike,
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,

@@ -1,6 +1,7 @@
 /* Media in backups. */
 #include <string.h>
 
+#include "clients/backup/files.h"
 #include "model.h"
 
 static void files__are_copied_once(void **state)
@@ -101,9 +102,43 @@ static void much_media__does_not_delay_the_records(void **state)
     assert_int_equal(model.fetches, 2 * MODEL_FILES);
 }
 
+static uint32_t stored_additions(void)
+{
+    struct manifest m = {0};
+    assert_int_equal(files_load_manifest(model.target, &m, NULL), 0);
+    uint32_t size = manifest_recording(&m, 1)->additions.size;
+    manifest_close(&m);
+    return size;
+}
+
+static void live_recording__stores_only_additions_until_it_ends(void **state)
+{
+    unsigned n_whole = 0;
+    (void)state;
+    model.media = true;
+    for (unsigned n = 40; n < 56; n++) {
+        if (n == 53) {
+            model_stop();
+        }
+        model_record(1, (1ULL << n) - 1, 0);
+        model_pass(10000);
+        n_whole += stored_additions() == 0;
+        assert_int_equal(model_media(1), (1ULL << n) - 1);
+    }
+    assert_int_equal(n_whole, 2);
+    assert_in_range(stored_additions(), 1, 400);
+    model_record(1, model.recordings[0].files, 5);
+    model_pass(10000);
+    assert_int_equal(stored_additions(), 0);
+    assert_int_equal(model.fetches, 2 * 55);
+    model_check_all();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(live_recording__stores_only_additions_until_it_ends,
+                                        model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(files__are_copied_once, model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(
             removed_files__stay_for_a_while_and_leave_within_the_retention, model_setup,

@@ -1,0 +1,319 @@
+#include "store/s3_client.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/backoff.h"
+#include "base/logging.h"
+#include "base/text/strbuf.h"
+
+#define QUICK_TRIES    3
+#define PAUSE_FIRST_MS 100
+#define PAUSE_MAX_MS   10000
+#define BYTES_PER_MS   250
+#define ERROR_MAX      65536 /* bytes of an answer that is no object */
+#define LISTING_MAX    (4U << 20)
+/* A page may take minutes while the bucket skips delete markers. */
+#define BULK_LISTING_MS 180000
+#define WARN_NS         30000000000ULL
+#define PLAIN           "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
+
+static const char *const methods[] = {
+    [S3_GET] = "GET", [S3_PUT] = "PUT", [S3_DELETE] = "DELETE", [S3_LIST] = "GET"};
+
+/* The context of a transfer. */
+struct request {
+    struct s3_client *client;
+    char path[S3_KEY_MAX + CONFIG_URL_MAX], query[TRANSFER_URL_MAX];
+    uint64_t position, size;
+    uint32_t retry_ms;
+    uint64_t failed_ns; /* the end of the first try */
+    s3_cb cb;
+    /* Of this try. The client's region may change while the transfers' thread signs. */
+    char region[S3_REGION_SIZE];
+    int64_t now_ms;
+};
+
+const char *s3_authorities(const char *option)
+{
+    const char *const files[] = {option, getenv("AWS_CA_BUNDLE"), getenv("SSL_CERT_FILE")};
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        if (files[i] != NULL && files[i][0] != '\0') {
+            return files[i];
+        }
+    }
+    return "";
+}
+
+/* --- Addresses --- */
+
+static void put_encoded(struct strbuf *out, const char *text, const char *plain)
+{
+    for (const char *at = text; *at != '\0'; at++) {
+        if (strchr(plain, *at) != NULL) {
+            strbuf_put_n(out, at, 1);
+        } else {
+            strbuf_printf(out, "%%%02X", (unsigned char)*at);
+        }
+    }
+}
+
+static void put_parameter(struct strbuf *query, const char *name, const char *folder,
+                          const char *value)
+{
+    strbuf_printf(query, "%s%s=", query->len > 0 ? "&" : "", name);
+    put_encoded(query, folder, PLAIN);
+    put_encoded(query, value, PLAIN);
+}
+
+static void put_listing(struct strbuf *query, const char *folder, const struct s3_call *call)
+{
+    const struct s3_place *place = call->place;
+    bool has_token = place != NULL && place->token[0] != '\0';
+    if (has_token) {
+        put_parameter(query, "continuation-token", "", place->token);
+    }
+    put_parameter(query, "list-type", "", "2");
+    strbuf_printf(query, "&max-keys=%u", call->page_keys);
+    put_parameter(query, "prefix", folder, call->name);
+    if (has_token) {
+        return;
+    }
+    if (place != NULL && place->key[0] != '\0') {
+        put_parameter(query, "start-after", "", place->key);
+    } else if (call->after != NULL) {
+        put_parameter(query, "start-after", folder, call->after);
+    }
+}
+
+/* False: it is too long. */
+static bool set_url(struct transfer *t, const struct s3_call *call)
+{
+    struct request *r = t->context;
+    const struct s3_address *a = &r->client->address;
+    struct strbuf path = strbuf_over(r->path, sizeof(r->path));
+    struct strbuf query = strbuf_over(r->query, sizeof(r->query));
+    strbuf_printf(&path, "/%s", a->bucket);
+    if (call->verb == S3_LIST) {
+        put_listing(&query, a->folder, call);
+    } else {
+        strbuf_put(&path, a->bucket[0] != '\0' ? "/" : "");
+        put_encoded(&path, a->folder, PLAIN "/");
+        put_encoded(&path, call->name, PLAIN "/");
+    }
+    return strbuf_fits(&path) && strbuf_fits(&query) &&
+           str_format(t->url, sizeof(t->url), "%s%s%s%s", a->origin, r->path,
+                      query.len > 0 ? "?" : "", r->query);
+}
+
+/* --- A try --- */
+
+static void add_header(void *transfer, const char *name, const char *value)
+{
+    transfer_header(transfer, "%s: %s", name, value);
+}
+
+/* On the transfers' thread, because it hashes the body. */
+static bool sign(struct transfer *t)
+{
+    const struct request *r = t->context;
+    const struct s3_address *a = &r->client->address;
+    const struct s3_request request = {.method = t->method,
+                                       .host = strrchr(a->origin, '/') + 1,
+                                       .path = r->path,
+                                       .query = r->query,
+                                       .region = r->region,
+                                       .key = a->key,
+                                       .secret = a->secret,
+                                       .session_token = a->session_token,
+                                       .now_ms = r->now_ms,
+                                       .body = t->shared_body != NULL ? t->shared_body->data : NULL,
+                                       .len = t->shared_body != NULL ? t->shared_body->len : 0};
+    transfer_header(t, "Expect:"); /* removes them */
+    transfer_header(t, "Content-Type:");
+    if (r->size > 0) {
+        transfer_header(t, "Range: bytes=%" PRIu64 "-%" PRIu64, r->position,
+                        r->position + r->size - 1);
+    }
+    return s3_sign(&request, add_header, t);
+}
+
+static void stamp(struct request *r, uint32_t pause_ms)
+{
+    memcpy(r->region, r->client->address.region, sizeof(r->region));
+    r->now_ms = env_wall_ms(r->client->env) + pause_ms;
+}
+
+static struct s3_result result_of(struct transfer *t)
+{
+    struct s3_result result = {.error = t->error,
+                               .reason = t->reason,
+                               .method = t->method,
+                               .retries = t->failures,
+                               .body = &t->answer};
+    if (bytes_error(&t->answer) == WEIR_ETOOBIG && t->status / 100 == 2) {
+        result.error = WEIR_ETOOBIG;
+    }
+    if (result.error != 0) {
+        return result;
+    }
+    result.status = t->status;
+    if (t->status / 100 != 2) {
+        s3_error_parse(t->answer.data, t->answer.len, &result.refusal);
+        bool is_absent = t->status == 404 && strcmp(result.refusal.code, "NoSuchKey") == 0;
+        result.error = is_absent ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE;
+    }
+    return result;
+}
+
+/* --- Retries --- */
+
+bool s3_is_full(const struct s3_result *result)
+{
+    const char *code = result->refusal.code;
+    return result->status == 507 || strstr(code, "Quota") != NULL ||
+           strstr(code, "StorageFull") != NULL;
+}
+
+static bool may_pass(const struct s3_client *client, const struct s3_result *result)
+{
+    const char *code = result->refusal.code;
+    if (result->error == WEIR_ETIMEOUT) {
+        return client->is_bulk && client->has_answered;
+    }
+    if (result->error != WEIR_EUNAVAILABLE || result->status == 501 || s3_is_full(result)) {
+        return false;
+    }
+    if (strcmp(code, "RequestTimeTooSkewed") == 0) {
+        return result->retries == 0; /* its signature may have aged in the queue */
+    }
+    return result->status == 0 || result->status == 408 || result->status == 429 ||
+           result->status >= 500 || strcmp(code, "RequestTimeout") == 0 ||
+           strcmp(code, "OperationAborted") == 0;
+}
+
+/* True if the request was signed for another region than the bucket names. */
+static bool adopt_region(const struct request *r, const struct s3_result *result)
+{
+    const char *region = result->refusal.region;
+    if (result->status != 400 || region[0] == '\0' || strcmp(region, r->region) == 0) {
+        return false;
+    }
+    memcpy(r->client->address.region, region, S3_REGION_SIZE);
+    return true;
+}
+
+static void warn_of_waiting(struct s3_client *client, const struct s3_result *result)
+{
+    uint64_t now_ns = env_now_ns(client->env);
+    if (client->warned_ns != 0 && now_ns - client->warned_ns < WARN_NS) {
+        return;
+    }
+    client->warned_ns = now_ns;
+    log_warn("s3_waiting", "server=%s method=%s status=%ld reason=" LOG_Q, client->address.origin,
+             result->method, result->status,
+             result->status != 0 ? result->refusal.code : result->reason);
+}
+
+/* False: the time is over. Chance keeps parallel requests from returning together. */
+static bool plan_long_pause(const struct transfer *t, uint32_t *pause_ms)
+{
+    const struct request *r = t->context;
+    struct env *env = r->client->env;
+    uint64_t waited_ms = (env_now_ns(env) - r->failed_ns) / 1000000;
+    if (waited_ms >= r->retry_ms) {
+        return false;
+    }
+    uint64_t wanted_ms = MAX(*pause_ms, t->retry_after_s * 1000);
+    wanted_ms += env_random_u64(env) % (*pause_ms / 2);
+    *pause_ms = (uint32_t)MIN(wanted_ms, r->retry_ms - waited_ms);
+    return true;
+}
+
+static bool retries(struct transfer *t, uint32_t *ret_pause_ms)
+{
+    struct request *r = t->context;
+    struct s3_client *client = r->client;
+    const struct s3_result result = result_of(t);
+    uint32_t pause_ms = (uint32_t)backoff(PAUSE_FIRST_MS, t->failures, PAUSE_MAX_MS);
+    bool has_quick_try = t->failures + 1 < QUICK_TRIES;
+    client->has_answered |= result.status != 0;
+    if (t->failures == 0) {
+        r->failed_ns = env_now_ns(client->env);
+    }
+    if (!adopt_region(r, &result) && !may_pass(client, &result)) {
+        return false;
+    }
+    bool waits = client->has_answered && plan_long_pause(t, &pause_ms);
+    if (!waits && !has_quick_try) {
+        return false;
+    }
+    if (!has_quick_try) {
+        warn_of_waiting(client, &result);
+    }
+    stamp(r, pause_ms);
+    *ret_pause_ms = pause_ms;
+    return true;
+}
+
+/* --- A request --- */
+
+static void on_done(struct transfer *t)
+{
+    const struct request *r = t->context;
+    const struct s3_result result = result_of(t);
+    /* "null" is the version where versioning is suspended. */
+    r->client->keeps_versions |= t->header[0] != '\0' && strcmp(t->header, "null") != 0;
+    r->cb(t->data, &result);
+}
+
+static void set_limits(struct transfer *t, const struct s3_client *client,
+                       const struct s3_call *call)
+{
+    uint64_t bytes = call->body != NULL ? call->body->len : call->size;
+    t->timeout_ms = (uint32_t)(client->address.timeout_ms + bytes / BYTES_PER_MS);
+    t->times_stalls = client->is_bulk;
+    t->queue_ms = client->is_bulk ? 0 : client->address.timeout_ms;
+    if (call->verb == S3_LIST) {
+        t->timeout_ms += client->is_bulk ? BULK_LISTING_MS : 0;
+        t->answer.max = LISTING_MAX;
+        return;
+    }
+    uint64_t answer_max = call->size > 0 ? call->size : call->size_max;
+    t->answer.max = MAX(answer_max, ERROR_MAX);
+    if (call->size > 0) {
+        bytes_expect(&t->answer, call->size);
+    }
+}
+
+int s3_ask(struct s3_client *client, const struct s3_call *call, s3_cb cb, void *data,
+           struct transfer **ret_transfer)
+{
+    struct transfer *t = transfer_new(client->lane, sizeof(struct request));
+    if (t == NULL) {
+        return WEIR_ENOMEM;
+    }
+    struct request *r = t->context;
+    r->client = client;
+    r->position = call->position;
+    r->size = call->size;
+    r->retry_ms = call->retry_ms;
+    r->cb = cb;
+    stamp(r, 0);
+    t->data = data;
+    t->method = methods[call->verb];
+    t->incomplete = !set_url(t, call);
+    t->ca = client->address.ca;
+    t->shared_body = call->body != NULL ? http_body_ref(call->body) : NULL;
+    t->wanted_header = "x-amz-version-id";
+    t->prepare = sign;
+    t->retries = retries;
+    set_limits(t, client, call);
+    int rc = transfer_start(t, on_done);
+    if (rc == 0 && ret_transfer != NULL) {
+        *ret_transfer = t;
+    }
+    return rc;
+}
