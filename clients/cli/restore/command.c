@@ -21,6 +21,7 @@ enum {
     KEY_EXEMPT,
     KEY_IGNORE_GAP,
     KEY_BUCKET_LOST,
+    KEY_SKIP_UNREADABLE,
     KEY_PARTITIONS,
     KEY_CONFIG_ONLY,
     KEY_FINISH,
@@ -51,6 +52,8 @@ static const struct argp_option options[] = {
      "Allow a time before a gap in the backup; what was erased during the gap comes back", 0},
     {"bucket-lost", KEY_BUCKET_LOST, 0, 0,
      "Also take the recordings that were in the site's bucket from the backup", 0},
+    {"skip-unreadable-media", KEY_SKIP_UNREADABLE, 0, 0,
+     "Count a media file as lost if its disk or bucket refuses it, like a damaged one", 0},
     {"partitions", KEY_PARTITIONS, "N", 0,
      "Give the topics chat and lifecycle N partitions: a multiple of their present number, and of "
      "that of ledger",
@@ -147,6 +150,9 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_BUCKET_LOST:
         c->restore.bucket_is_lost = true;
+        return 0;
+    case KEY_SKIP_UNREADABLE:
+        c->restore.skips_unreadable_media = true;
         return 0;
     case KEY_PARTITIONS:
         take_partitions(state, c, arg);
@@ -253,15 +259,15 @@ static json_t *names_json(const struct names *names)
 static json_t *summary_json(const struct restore *r)
 {
     const struct restore_totals *t = &r->totals;
-    return json_pack("{s:b, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "restored", 1,
-                     "data", r->config->data_dir, "time_ms", (json_int_t)restore_time_ms(r),
-                     "backup_end_ms", (json_int_t)r->info->newest_ms, "kept_records",
-                     (json_int_t)t->kept, "undone_records", (json_int_t)t->undone,
-                     "ended_broadcasts", (json_int_t)t->ended, "dropped_mails",
-                     (json_int_t)t->mails_dropped, "media_files", (json_int_t)t->media_files,
-                     "missing_media_files", (json_int_t)t->media_missing, "reserved_users",
-                     names_json(&r->facts.later_users), "reserved_channels",
-                     names_json(&r->facts.later_channels));
+    return json_pack(
+        "{s:b, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o}", "restored", 1, "data",
+        r->config->data_dir, "time_ms", (json_int_t)restore_time_ms(r), "backup_end_ms",
+        (json_int_t)r->info->newest_ms, "kept_records", (json_int_t)t->kept, "undone_records",
+        (json_int_t)t->undone, "ended_broadcasts", (json_int_t)t->ended, "dropped_mails",
+        (json_int_t)t->mails_dropped, "media_files", (json_int_t)t->media_files,
+        "missing_media_files", (json_int_t)t->media_missing, "reserved_users",
+        names_json(&r->facts.later_users), "reserved_channels",
+        names_json(&r->facts.later_channels), "lost_media", names_json(&r->lost_media));
 }
 
 static void print_totals(const struct restore *r)
@@ -282,6 +288,10 @@ static void print_totals(const struct restore *r)
     }
     printf("%" PRIu64 " media files were restored, and %" PRIu64 " live broadcasts ended.\n",
            t->media_files, t->ended);
+    if (r->lost_media.map.n > 0) {
+        printf("%zu media files are lost; the lines that start with `lost` name them.\n",
+               (size_t)r->lost_media.map.n);
+    }
     if (t->media_missing > 0) {
         printf("The backup lacks %" PRIu64 " media files: %s.\n", t->media_missing,
                r->info->has_media ? "it had not copied them yet"
@@ -438,6 +448,7 @@ static int cli_restore(int argc, char **argv)
     }
     enum cli_exit rv = argp_parse(&argp, argc, argv, 0, NULL, c) == 0 ? run(c) : CLI_USAGE;
     restore_facts_close(&c->restore.facts);
+    names_close(&c->restore.lost_media);
     free(c);
     return (int)rv;
 }

@@ -30,7 +30,9 @@ struct restore {
     uint32_t partitions;        /* of `chat` and `lifecycle`; 0: as in the backup */
     struct restore_facts facts; /* its time is BACKUP_NEWEST without --time */
     struct restore_totals totals;
-    uint64_t cluster_id; /* the new one */
+    bool skips_unreadable_media;
+    struct names lost_media; /* objects that the backup had, but can't give */
+    uint64_t cluster_id;     /* the new one */
 
     /* Internals */
     struct founding *founding;

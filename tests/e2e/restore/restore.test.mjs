@@ -242,18 +242,18 @@ test('wrong times and names are refused with their cause', async () => {
   await refused(/--exempt vera: no user/, config, '--time', time.toISOString(), '--exempt', 'vera');
 });
 
-test('a damaged file is named, and the restore continues once it is repaired', async () => {
+test('an unreadable file is named, and the restore continues once it is repaired', async () => {
   const config = await newConfig('damaged');
   const file = filesIn(backup.target).find(
     (f) => f.includes(video.live.broadcast) && /m4s/.test(f),
   );
   const whole = readFileSync(file);
-  for (const wrong of [whole.subarray(1), whole.subarray(0, -1), Buffer.from(whole).reverse()]) {
-    writeFileSync(file, wrong);
-    await refused(new RegExp(`${basename(file)} is (damaged|truncated)`), config);
-  }
+  rmSync(file);
+  mkdirSync(file);
+  await refused(new RegExp(`${basename(file)} can't be read.*--skip-unreadable-media`), config);
   assert.match((await backup.run('node', '--config', config)).err, /restore .*was interrupted/);
 
+  rmSync(file, { recursive: true });
   writeFileSync(file, whole);
   const { code, err } = await backup.run(...backup.restoreArgs(config));
   assert.match(err, /continuing the interrupted restore\n(.*\n)*restoring \w+-0: \d+ MiB read/);
