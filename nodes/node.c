@@ -21,6 +21,7 @@
 #include "clients/cli/cli.h"
 #include "clients/cli/instance.h"
 #include "config/changes.h"
+#include "net/http/relayed.h"
 #include "net/tls.h"
 #include "nodes/acme.h"
 #include "nodes/broker/broker_thread.h"
@@ -192,6 +193,7 @@ static int http_start(struct process *p, struct error *err)
     if (rv == 0) {
         http_server_limit(p->node.http, &limits);
         http_server_set_budget(p->node.http, p->config.limits_request_ms_per_address);
+        http_server_set_site(p->node.http, p->config.site_url);
         rv = http_server_trust(p->node.http, p->config.http_proxies, err);
     }
     rv = rv == 0 ? https_start(&p->node, &p->https, err) : rv;

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/text/strbuf.h"
+#include "net/http/caching.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
 #include "net/http/relayed.h"
@@ -122,6 +123,18 @@ const char *http_peer(const struct http_exchange *ex)
                               : "gone";
 }
 
+/* CloudFront ends TLS, but sends no X-Forwarded-Proto. */
+static bool is_for_https_site(const struct http_exchange *ex)
+{
+    const char *site = ex->conn->server->https_site;
+    const char *host = http_header(ex, "host");
+    if (site == NULL || host == NULL || strcasecmp(host, site + strlen("https://")) != 0) {
+        return false;
+    }
+    const char *origin = http_header(ex, "origin");
+    return ex->conn->proxy || (origin != NULL && strcasecmp(origin, site) == 0);
+}
+
 bool http_is_secure(const struct http_exchange *ex)
 {
     bool believed = ex->relayed || (ex->conn != NULL && ex->conn->proxy);
@@ -129,7 +142,10 @@ bool http_is_secure(const struct http_exchange *ex)
     if (proto == NULL && believed) {
         proto = http_head_field(&ex->head, "x-forwarded-proto");
     }
-    return proto != NULL ? strcasecmp(proto, "https") == 0 : ex->conn != NULL && ex->conn->secure;
+    if (proto != NULL) {
+        return strcasecmp(proto, "https") == 0;
+    }
+    return ex->conn != NULL && (ex->conn->secure || is_for_https_site(ex));
 }
 
 bool http_is_proxied(const struct http_exchange *ex)
@@ -476,53 +492,15 @@ static void send_answer(struct http_exchange *ex, const struct http_answer *a)
     }
 }
 
-void http_keep_private(struct http_exchange *ex)
-{
-    ex->is_private = true;
-}
-
-/* An answer from a cache of such answers has the field already. */
-static void put_relay_caching(const char *headers, struct bytes *out)
-{
-    static const char field[] = "Cache-Control: ";
-    if (strncmp(headers, HTTP_RELAY_CACHING, strlen(HTTP_RELAY_CACHING)) == 0) {
-        return;
-    }
-    const char *line = strcasestr(headers, field);
-    const char *value = line != NULL ? line + strlen(field) : "no-store";
-    bytes_printf(out, HTTP_RELAY_CACHING ": %.*s\r\n", (int)strcspn(value, "\r\n"), value);
-}
-
-static void send_private(struct http_exchange *ex, const struct http_answer *a)
-{
-    static const char field[] = "Cache-Control:";
-    struct http_answer own = *a;
-    struct bytes lines;
-    bytes_init(&lines, HTTP_HEAD_MAX);
-    if (ex->is_for_relay) {
-        put_relay_caching(a->headers, &lines);
-    }
-    for (const char *line = a->headers; *line != '\0';) {
-        size_t n = strcspn(line, "\n");
-        n += line[n] == '\n';
-        if (strncasecmp(line, field, strlen(field)) != 0) {
-            bytes_put(&lines, line, n);
-        }
-        line += n;
-    }
-    bytes_put(&lines, PRIVATE_HEADER, sizeof(PRIVATE_HEADER));
-    own.headers = bytes_error(&lines) == 0 ? (const char *)lines.data : PRIVATE_HEADER;
-    send_answer(ex, &own);
-    bytes_close(&lines);
-}
-
 void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
 {
-    if (ex->is_private) {
-        send_private(ex, a);
-    } else {
-        send_answer(ex, a);
-    }
+    struct http_answer completed = *a;
+    struct bytes room;
+    bytes_init(&room, strlen(a->headers) + HTTP_HEAD_MAX);
+    const char *headers = caching_complete(ex, a->status, a->headers, &room);
+    completed.headers = headers != NULL ? headers : PRIVATE_HEADER;
+    send_answer(ex, &completed);
+    bytes_close(&room);
 }
 
 void http_respond(struct http_exchange *ex, int status, const char *content_type,
@@ -565,7 +543,7 @@ void conn_refuse(struct http_conn *conn, int status, const char *text)
     body = http_body_copy(line, len);
     const struct http_answer a = {.status = status,
                                   .content_type = "text/plain; charset=utf-8",
-                                  .headers = "",
+                                  .headers = PRIVATE_HEADER,
                                   .more = "",
                                   .len = body != NULL ? body->len : 0};
     struct http_reply *reply = body == NULL ? NULL : reply_new(conn, &a, true);

@@ -81,6 +81,7 @@ struct http_server {
     struct http_port ports[HTTP_PORTS_MAX];
     unsigned n_ports;
     struct http_networks proxies;
+    const char *https_site; /* http_server_set_site; NULL: none */
     struct http_files files;
     bool (*filter)(void *data, struct http_exchange *ex);
     void *filter_data;
@@ -139,6 +140,7 @@ struct http_exchange {
     char *destination; /* net/http/relayed.h */
     bool unread;       /* refused before its body was read: the answer ends the connection */
     bool is_private;   /* http_keep_private */
+    bool is_protected; /* http_mark_protected */
     bool is_for_relay; /* http_keep_for_relay */
     bool relayed;      /* net/http/relayed.h */
     struct http_head head;

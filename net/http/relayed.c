@@ -16,6 +16,11 @@ void http_server_set_gate(struct http_server *server, const struct http_gate *ga
     server->gate = gate != NULL ? *gate : (struct http_gate){0};
 }
 
+void http_server_set_site(struct http_server *server, const char *url)
+{
+    server->https_site = strncmp(url, "https://", strlen("https://")) == 0 ? url : NULL;
+}
+
 unsigned http_server_connections(const struct http_server *server)
 {
     return server->n_conns;

@@ -29,6 +29,10 @@ void http_server_set_gate(struct http_server *server, const struct http_gate *ga
 /* Passes a request that the gate has held to its handler. */
 void http_continue(struct http_exchange *ex);
 
+/* With an https URL, a request for its host needs no X-Forwarded-Proto to be secure. It must come
+ * from a trusted proxy, or from a page of that URL. The text must stay valid. */
+void http_server_set_site(struct http_server *server, const char *url);
+
 /* Without those that were handed over. */
 unsigned http_server_connections(const struct http_server *server);
 

@@ -65,9 +65,17 @@ static bool parse_arguments(const char *path, struct endpoint_call *call)
     return valid;
 }
 
+/* Only such a row may let caches share an answer, by stating how (net/http/caching.h). All answers
+ * of other rows are private, whatever their handlers say. */
+static bool is_public(const struct endpoint *e)
+{
+    return e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
+}
+
 static bool admit(void *data, struct http_exchange *ex)
 {
     const struct route *route = data;
+    http_keep_private(ex);
     return route->runner->admit(route->role, route->endpoint, ex);
 }
 
@@ -99,8 +107,7 @@ static bool needs_watcher(const struct endpoint *e)
     static const char *const open[] = {"/api/site",     "/api/nodes",       "/api/oidc/",
                                        "/api/openapi.", "/api/unsubscribe", "/api/payments/"};
     static const char checks_itself[] = "/api/channels/NAME/personal.ics";
-    if (e->right != API_ANYONE || strcmp(e->method, "GET") != 0 ||
-        strcmp(e->path, checks_itself) == 0) {
+    if (!is_public(e) || strcmp(e->path, checks_itself) == 0) {
         return false;
     }
     for (size_t i = 0; i < sizeof(open) / sizeof(open[0]); i++) {
@@ -187,6 +194,9 @@ static void handle(void *data, struct http_exchange *ex)
     const struct route *route = data;
     struct endpoint_call call = {.role = route->role, .endpoint = route->endpoint, .ex = ex};
     size_t body_len = 0;
+    if (!is_public(route->endpoint)) {
+        http_keep_private(ex);
+    }
     (void)http_request_body(ex, &body_len);
     bool is_admitted = body_len > 0 && admits_before_body(route->endpoint);
     if (route->endpoint->right != API_ANYONE && !is_admitted && !admit(data, ex)) {
@@ -249,7 +259,6 @@ static size_t body_max(const struct endpoint *e)
 static int add_route(const struct node *node, struct route *route, struct error *err)
 {
     const struct endpoint *e = route->endpoint;
-    bool is_public = e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
     char pattern[PATTERN_MAX];
     make_pattern(e->path, pattern);
     const struct http_route http = {
@@ -260,8 +269,8 @@ static int add_route(const struct node *node, struct route *route, struct error 
         .data = route,
         .admit = admits_before_body(e) ? admit : NULL,
         /* A page whose node fails asks another one. Browsers add no cookie to such requests. */
-        .open = is_public || is_below_api(e),
-        .metered = is_public,
+        .open = is_public(e) || is_below_api(e),
+        .metered = is_public(e),
     };
     return node_routes(node, &http, 1, err);
 }

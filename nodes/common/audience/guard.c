@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/http/caching.h"
 #include "nodes/common/pass.h"
 
 #define REFUSAL_MAX 256
@@ -85,7 +86,7 @@ void watch_user_of(const struct node *node, const struct http_exchange *ex,
 static bool admit(const struct node *node, struct http_exchange *ex, const char *channel,
                   const uint64_t *broadcast, const char *ticket)
 {
-    http_keep_private(ex);
+    http_mark_protected(ex);
     if (http_header(ex, "x-weir-secret") != NULL) {
         return node_authorised(node, ex);
     }

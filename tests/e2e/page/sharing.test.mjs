@@ -141,7 +141,7 @@ test('other sites may frame the player only', async () => {
   await new Promise((closed) => other.close(closed));
   const worker = await ask(nodes[0], '/sw.js');
   assert.match(worker.headers['content-type'], /^text\/javascript/);
-  assert.equal(worker.headers['cache-control'], 'no-cache');
+  assert.equal(worker.headers['cache-control'], 'no-cache, max-age=0');
   assert.match((await ask(nodes[0], '/')).headers['content-security-policy'], /manifest-src 'self'/);
 });
 

@@ -90,7 +90,7 @@ async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<
     liveRefusal.value = undefined;
   }
   // The cookie was enough, but other nodes don't get it.
-  const isProtected = answer.headers.get('cache-control')?.includes('private') ?? false;
+  const isProtected = answer.headers.has('x-weir-protected');
   if (isProtected && channel !== '' && ticketOf(channel) === undefined) {
     await obtainTicket(channel, subject, ask);
   }

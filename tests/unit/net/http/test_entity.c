@@ -101,7 +101,8 @@ static void range__of_one_is_a_part_of_the_bytes(void **state)
            "ETag: ", "0123456789");
     expect("/small", "Range: bytes=10-\r\n", "HTTP/1.1 416", "Content-Range: bytes */10\r\n",
            "416 Range Not Satisfiable: the range begins behind the end\n");
-    expect("/small", "Range: bytes=10-\r\n", "HTTP/1.1 416", "Cache-Control: no-store\r\n",
+    expect("/small", "Range: bytes=10-\r\n", "HTTP/1.1 416",
+           "Cache-Control: no-store, max-age=0\r\n",
            "416 Range Not Satisfiable: the range begins behind the end\n");
 }
 
@@ -154,7 +155,8 @@ static void conditional_requests__are_answered_without_a_body(void **state)
     }
     expect("/small", "If-None-Match: \"x\"\r\n", "HTTP/1.1 200", "", "0123456789");
     expect("/small", "If-Match: \"0000000000000abc\"\r\n", "HTTP/1.1 200", "", "0123456789");
-    expect("/small", "If-Match: \"x\"\r\n", "HTTP/1.1 412", "Cache-Control: no-store\r\n",
+    expect("/small", "If-Match: \"x\"\r\n", "HTTP/1.1 412",
+           "Cache-Control: no-store, max-age=0\r\n",
            "412 Precondition Failed: the resource has another state\n");
 }
 
@@ -206,7 +208,8 @@ static void gzip__of_small_bodies_is_sent_only_when_required(void **state)
     (void)ask(&r, "GET", "/small", "Accept-Encoding: gzip, identity;q=0\r\n");
     inflate_and_compare(&r, "0123456789", 10);
     raw_close(&r);
-    expect("/small", "Accept-Encoding: *;q=0\r\n", "HTTP/1.1 406", "Cache-Control: no-store\r\n",
+    expect("/small", "Accept-Encoding: *;q=0\r\n", "HTTP/1.1 406",
+           "Cache-Control: no-store, max-age=0\r\n",
            "406 Not Acceptable: Accept-Encoding refuses every form there is\n");
 }
 

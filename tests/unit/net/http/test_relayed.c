@@ -79,6 +79,36 @@ static void proxy__does_not_replace_the_viewer_by_the_relay(void **state)
     assert_answer(ASK("/who", BEHIND_PROXY), "http://node from 127.0.0.1:");
 }
 
+static void https_site__needs_no_forwarded_scheme(void **state)
+{
+    (void)state;
+    http_server_set_site(server, "https://node");
+    assert_answer(ASK("/who", ""), "http://node from");
+    assert_answer(ASK("/who", "Origin: https://other\r\n"), "http://node from");
+    assert_answer(ASK("/who", "Origin: https://node\r\n"), "https://node from");
+    assert_int_equal(http_server_trust(server, "127.0.0.1", NULL), 0);
+    assert_answer(ASK("/who", ""), "https://node from");
+    assert_answer(ASK("/who", "X-Forwarded-Proto: http\r\n"), "http://node from");
+    http_server_set_site(server, "https://other");
+    assert_answer(ASK("/who", ""), "http://node from");
+    http_server_set_site(server, "http://node");
+    assert_answer(ASK("/who", ""), "http://node from");
+}
+
+static void last_of_many_proxies__is_trusted(void **state)
+{
+    struct bytes list;
+    (void)state;
+    bytes_init(&list, 16384);
+    for (unsigned i = 0; i < 511; i++) {
+        bytes_printf(&list, "2001:db8:%x::/48 ", i);
+    }
+    bytes_put(&list, "127.0.0.1", sizeof("127.0.0.1"));
+    assert_int_equal(http_server_trust(server, (const char *)list.data, NULL), 0);
+    bytes_close(&list);
+    assert_answer(ASK("/who", SITE), "https://node from");
+}
+
 static void budget__is_the_viewers_and_the_relay_has_none(void **state)
 {
     (void)state;
@@ -92,6 +122,8 @@ static void budget__is_the_viewers_and_the_relay_has_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(https_site__needs_no_forwarded_scheme, start, teardown),
+        cmocka_unit_test_setup_teardown(last_of_many_proxies__is_trusted, start, teardown),
         cmocka_unit_test_setup_teardown(forwarded_fields__count_only_with_a_valid_token, start,
                                         teardown),
         cmocka_unit_test_setup_teardown(proxy__does_not_replace_the_viewer_by_the_relay, start,

@@ -55,7 +55,7 @@ static void lifetime__is_limited_by_the_kind_of_object(void **state)
         clock_ms++;
         (void)fill(rows[i].target, 400, "", "");
     }
-    assert_true(has_line(fill(SEGMENT, 410, "", ""), "Cache-Control: no-cache"));
+    assert_true(has_line(fill(SEGMENT, 410, "", ""), "Cache-Control: no-store, max-age=0"));
     assert_true(has_line(fill(SEGMENT, 200, "Cache-Control: " FOREVER, "video"),
                          "Cache-Control: public, max-age=31536000, immutable"));
 }

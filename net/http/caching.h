@@ -1,0 +1,25 @@
+/* The Cache-Control of every answer. Some CDNs know only `private` and lifetimes, and keep all
+ * other answers for an hour. So the server completes what a handler has said:
+ *
+ *   the handler                    the answer
+ *   http_keep_private              private, no-store
+ *   nothing, or no-store           private, no-store
+ *   the same, an anonymous error   no-store, max-age=0
+ *   no-cache                       no-cache, max-age=0
+ *   private, or a lifetime         unchanged
+ *
+ * Loop thread. */
+#ifndef NET_HTTP_CACHING_H
+#define NET_HTTP_CACHING_H
+
+#include "net/http.h"
+
+/* As http_keep_private. The field X-Weir-Protected tells the page that the answer needed a right,
+ * although its route is for anyone. */
+void http_mark_protected(struct http_exchange *ex);
+
+/* For the server. Returns `headers`, or the completed lines in `room`. NULL: out of memory. */
+const char *caching_complete(const struct http_exchange *ex, int status, const char *headers,
+                             struct bytes *room);
+
+#endif
