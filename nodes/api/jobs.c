@@ -6,7 +6,7 @@
 #define AT_ONCE 2 /* of each kind */
 
 static const struct api_job *const all[] = {&job_delete_user, &job_refund_trial, &job_erase_channel,
-                                            &job_stop_plans_of_user};
+                                            &job_stop_plans_of_user, &job_fetch_payments};
 #define N_JOBS (sizeof(all) / sizeof(all[0]))
 
 static const struct endpoint no_route = {
@@ -115,6 +115,7 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
         q->job = all[i];
         q->work = (struct task_work){.kind = all[i]->kind,
                                      .running_max = AT_ONCE,
+                                     .writes_outside = all[i]->writes_outside,
                                      .state_size = sizeof(struct run),
                                      .load = load,
                                      .wanted = is_wanted,

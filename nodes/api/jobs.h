@@ -10,12 +10,13 @@
 struct api_job {
     enum task_kind kind;
     api_step run;
+    bool writes_outside; /* as in struct task_work */
     /* For a job that follows from other state; both are NULL for one that is requested. */
     int (*offer)(struct api *api, struct task_queue *queue);
     bool (*is_needed)(struct api *api, const struct task *task);
 };
 extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel,
-    job_stop_plans_of_user;
+    job_stop_plans_of_user, job_fetch_payments;
 
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
 void api_jobs_free(struct api_jobs *jobs); /* may be NULL */

@@ -5,7 +5,6 @@
 #include "nodes/doctor/request.h"
 
 #define WEBHOOK_PATH "/api/payments/stripe"
-#define FORMER_EVENT "charge.refund.updated" /* refund.updated replaces it */
 
 static bool is_site(const char *url, const char *origin)
 {
@@ -16,7 +15,8 @@ static bool is_site(const char *url, const char *origin)
 /* Sites may share an account. Without site.url, the site may have any name. */
 static bool leads_here(const struct config *config, const json_t *endpoint)
 {
-    const char *url = stripe_text(endpoint, "url");
+    const json_t *of_destination = json_object_get(endpoint, "webhook_endpoint");
+    const char *url = stripe_text(of_destination != NULL ? of_destination : endpoint, "url");
     if (strcmp(stripe_text(endpoint, "status"), "enabled") != 0 ||
         strstr(url, WEBHOOK_PATH) == NULL) {
         return false;
@@ -35,7 +35,8 @@ static bool is_selected(const json_t *endpoint, const char *type)
     const json_t *events = json_object_get(endpoint, "enabled_events");
     for (size_t i = 0; i < json_array_size(events); i++) {
         const char *event = json_string_value(json_array_get(events, i));
-        if (event != NULL && (strcmp(event, "*") == 0 || strcmp(event, type) == 0)) {
+        if (event != NULL &&
+            (strcmp(event, "*") == 0 || strcmp(stripe_snapshot_type(event), type) == 0)) {
             return true;
         }
     }
@@ -70,7 +71,7 @@ static void check_webhooks(const struct doctor *d, const json_t *list)
     }
     for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
         const char *type = stripe_event_type(i);
-        if (strcmp(type, FORMER_EVENT) != 0 && !is_reported(d->config, endpoints, type)) {
+        if (stripe_event_is_required(i) && !is_reported(d->config, endpoints, type)) {
             doctor_list_add(&missing, type);
         }
     }
@@ -80,6 +81,16 @@ static void check_webhooks(const struct doctor *d, const json_t *list)
     } else {
         doctor_good(d, "Stripe has a webhook endpoint for this site, with all events");
     }
+}
+
+/* Only this list has the endpoints for thin events. */
+static void add_destinations(struct doctor *d, const struct payments *payments, json_t *endpoints)
+{
+    struct transfer *t = doctor_new_transfer(d);
+    stripe_list_destinations(payments, t);
+    json_t *list = json_loads(doctor_transfer(d, t).body, 0, NULL);
+    (void)json_array_extend(endpoints, json_object_get(list, "data"));
+    json_decref(list);
 }
 
 /* Stripe's messages are not quoted: they show a part of the key. */
@@ -106,6 +117,7 @@ static void check_account(struct doctor *d, const struct payments *payments)
                       "Stripe answers with status %ld, and without a list", answer.status);
     } else {
         doctor_good(d, "Stripe accepts the key");
+        add_destinations(d, payments, json_object_get(list, "data"));
         check_webhooks(d, list);
     }
 }

@@ -69,7 +69,7 @@ static bool plan_valid(const Weir__SubscriptionPlan *p)
 {
     return name_valid(p->user) && account_valid(p->id) && p->tier >= 1 &&
            p->tier <= LEDGER_TIER_MAX && time_valid(p->until_ms) && time_valid(p->ended_ms) &&
-           time_valid(p->month_from_ms);
+           time_valid(p->month_from_ms) && time_valid(p->paused_ms);
 }
 
 static bool tip_valid(const Weir__Tip *t)
@@ -328,6 +328,10 @@ static int fold_row(void *fold, const void *body)
     }
     if (fold_rules(f->txn) < VIEW_RULES_9 && m->body_case == WEIR__LEDGER_RECORD__BODY_PLAN) {
         m->plan->month_from_ms = 0;
+    }
+    if (fold_rules(f->txn) < VIEW_RULES_10 && m->body_case == WEIR__LEDGER_RECORD__BODY_PLAN) {
+        m->plan->has_status = false;
+        m->plan->paused_ms = 0;
     }
     if (fold_rules(f->txn) < VIEW_RULES_4) {
         m->currency = message_text("");

@@ -132,6 +132,7 @@ int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *re
     if (rc != 0) {
         return rc;
     }
+    *ret_plan = (struct ledger_plan){0};
     text_copy(ret_plan->id, sizeof(ret_plan->id), id);
     cursor_init(&c, value, len);
     ret_plan->version = cursor_be64(&c);
@@ -142,6 +143,11 @@ int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *re
     ret_plan->paid_tier = cursor_be32(&c);
     ret_plan->paid_minor = (int64_t)cursor_be64(&c);
     text_take(&c, ret_plan->currency, sizeof(ret_plan->currency));
+    if (cursor_left(&c) > 0) {
+        ret_plan->status_version = cursor_be64(&c);
+        ret_plan->paused_ms = (int64_t)cursor_be64(&c);
+        ret_plan->resume_until_ms = (int64_t)cursor_be64(&c);
+    }
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
@@ -215,6 +221,11 @@ int ledger_plan_put(struct fold_txn *txn, const char *channel, const char *user,
     bytes_put_be32(&b, plan->paid_tier);
     bytes_put_be64(&b, (uint64_t)plan->paid_minor);
     text_put(&b, plan->currency);
+    if (plan->status_version != 0 || plan->paused_ms != 0) {
+        bytes_put_be64(&b, plan->status_version);
+        bytes_put_be64(&b, (uint64_t)plan->paused_ms);
+        bytes_put_be64(&b, (uint64_t)plan->resume_until_ms);
+    }
     int rc = value_put_bytes(txn, &k, &b);
     if (rc == 0) {
         rc = ledger_plan_get_of(txn, channel, user, &newest);

@@ -10,7 +10,8 @@
  *   't' channel user        its periods: see periods.h
  *   'x' user channel        (empty) index of a user's subscriptions
  *   'p' plan                u64 version, u32 tier, u8 renews, u64 until ms, u64 ended ms,
- *                           u32 paid tier, u64 paid amount, currency
+ *                           u32 paid tier, u64 paid amount, currency; from rules level 10 on:
+ *                           [u64 status version, u64 paused ms, u64 resume until ms]
  *   'q' channel user        the plan that the user manages: see ledger_plan_of
  *   'n' channel u8 u64      u64 subscriptions that expire in a span of time: see count.c
  *   'm' channel u32 month currency u8 line u8 tier

@@ -136,6 +136,24 @@ static int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
+/* A change applies to the plan's whole time, between these two calls. So a pause and a payment
+ * have the same result in either order. */
+static void lift_pause_limit(struct ledger_plan *plan)
+{
+    if (plan->resume_until_ms != 0) {
+        plan->until_ms = plan->resume_until_ms;
+        plan->resume_until_ms = 0;
+    }
+}
+
+static void apply_pause_limit(struct ledger_plan *plan)
+{
+    if (plan->paused_ms != 0 && plan->until_ms > plan->paused_ms) {
+        plan->resume_until_ms = plan->until_ms;
+        plan->until_ms = plan->paused_ms;
+    }
+}
+
 /* Time that others gave comes after the paid time. */
 static int64_t given_time(const struct ledger_sub *sub, const struct ledger_plan *plan, int64_t now)
 {
@@ -212,9 +230,11 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     }
     int64_t now = record->append_ms, given = given_time(ret_sub, &plan, now);
     const struct ledger_plan before = plan;
+    lift_pause_limit(&plan);
     int64_t until = plan.ended_ms == 0 ? p->until_ms : earlier(p->until_ms, plan.ended_ms);
     bool is_later = until >= plan.until_ms;
     plan.until_ms = is_later ? until : plan.until_ms;
+    apply_pause_limit(&plan);
     if (p->months > 0 && (is_later || plan.paid_tier == 0)) {
         plan.paid_tier = p->tier;
         plan.paid_minor = ledger_record_minor(m);
@@ -299,6 +319,19 @@ static int update_waiting(struct fold_txn *txn, const Weir__SubscriptionPlan *p,
     return p->month_from_ms != 0 ? begin_waiting(txn, p->month_from_ms, plan) : 0;
 }
 
+/* The status has its own version: payments and the user's changes say nothing about it. */
+static void update_status(const Weir__SubscriptionPlan *p, struct ledger_plan *plan)
+{
+    if (p->has_status && p->version >= plan->status_version) {
+        if (plan->paused_ms != 0) {
+            plan->renews = p->renews && plan->ended_ms == 0;
+        }
+        plan->status_version = p->version;
+        plan->paused_ms = p->paused_ms;
+    }
+    plan->renews = plan->renews && plan->paused_ms == 0;
+}
+
 /* Before the first payment there is only the plan. */
 int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
                     struct ledger_sub *ret_sub)
@@ -318,6 +351,8 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
         plan.ended_ms = p->ended_ms;
     }
     plan.renews = plan.ended_ms == 0 && (newest ? p->renews : plan.renews);
+    update_status(p, &plan);
+    lift_pause_limit(&plan);
     if (plan.ended_ms != 0) {
         plan.until_ms = earlier(plan.until_ms, plan.ended_ms);
     } else if ((newest || has_periods(txn)) && p->until_ms > plan.until_ms) {
@@ -326,6 +361,7 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
     if (has_periods(txn)) {
         ret_sub->last_offset = record->offset;
         rc = update_waiting(txn, p, &plan);
+        apply_pause_limit(&plan);
         return rc == 0
                    ? put_plan_period(txn, &before, &plan, (struct month_change){0}, now, ret_sub)
                    : rc;
@@ -404,13 +440,15 @@ static int plan_refund(struct fold_txn *txn, const Weir__LedgerRecord *booked, i
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
     }
-    if (plan.until_ms > p->until_ms) {
+    if (plan.until_ms > p->until_ms || plan.resume_until_ms > p->until_ms) {
         return change.refunded != 0 ? refund_earlier_month(txn, &plan, change.refunded, now, sub)
                                     : 0;
     }
     const struct ledger_plan before = plan;
+    lift_pause_limit(&plan);
     int64_t unused = plan.until_ms > now ? plan.until_ms - now : 0;
     plan.until_ms -= unused;
+    apply_pause_limit(&plan);
     if (has_periods(txn)) {
         return put_plan_period(txn, &before, &plan, change, now, sub);
     }
@@ -440,6 +478,7 @@ static int upgrade_refund(struct fold_txn *txn, const Weir__SubscriptionPayment 
     struct ledger_plan plan = before;
     text_copy(rest.by, sizeof(rest.by), sub->user);
     plan.until_ms = now;
+    plan.resume_until_ms = 0;
     rc = add_period(txn, &rest, now, sub);
     return rc == 0 ? put_plan_period(txn, &before, &plan, (struct month_change){0}, now, sub) : rc;
 }

@@ -4,7 +4,6 @@
  * lists them newest first, and a refund can't be booked before its payment. So the command collects
  * the pages, and hands the events back in order. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/logging.h"
@@ -13,16 +12,9 @@
 #include "nodes/api/payments/stripe_events.h"
 #include "views/accounts/restored.h"
 
-#define PAGE_EVENTS 25
 /* Stripe delivers an event up to three days after it has made it. */
 #define DELIVERY_S (3 * 86400 + 3600)
-#define ID_MAX     100
-#define ID_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-
-static bool has_stripe(const struct api_request *req)
-{
-    return req->api->payments != NULL && req->api->payments->provider == &payments_stripe;
-}
+#define ID_MAX     255
 
 static bool read_state(struct api_request *req, Weir__RestoreState *ret_state)
 {
@@ -46,7 +38,7 @@ static void get_state(struct api_request *req)
                         (json_int_t)(api_now_ms(req) - s.backup_end_ms), "time_ms",
                         (json_int_t)(s.time_ms != 0 ? s.time_ms : s.backup_end_ms), "original",
                         json_sprintf("%016" PRIx64, s.original), "fetches_payments",
-                        has_stripe(req)));
+                        stripe_is_provider(req->api)));
 }
 
 static bool require_secret(struct api_request *req)
@@ -82,7 +74,7 @@ static bool require_fetching(struct api_request *req, Weir__RestoreState *ret_st
     if (!require_secret(req) || !read_state(req, ret_state) || !payments_require_no_hold(req)) {
         return false;
     }
-    if (!has_stripe(req)) {
+    if (!stripe_is_provider(req->api)) {
         api_error(req, 409, "provider", "payments.provider is not stripe on this node");
     } else if (ret_state->stage == RESTORE_NONE) {
         api_error(req, 409, "not_restored", "this cluster was not restored from a backup");
@@ -93,10 +85,6 @@ static bool require_fetching(struct api_request *req, Weir__RestoreState *ret_st
 static void reply_events(struct api_request *req)
 {
     json_t *events = json_object_get(req->remote, "data");
-    if (!json_is_array(events)) {
-        api_error(req, 503, "provider", "the payment provider has answered without a list");
-        return;
-    }
     api_reply(req, 200,
               json_pack("{s:O, s:b}", "events", events, "more",
                         json_is_true(json_object_get(req->remote, "has_more"))));
@@ -104,23 +92,16 @@ static void reply_events(struct api_request *req)
 
 static void get_events(struct api_request *req)
 {
-    char types[768] = "";
     Weir__RestoreState s;
     const char *given = api_query(req, "after"), *after = given != NULL ? given : "";
-    if (strlen(after) > ID_MAX || after[strspn(after, ID_LETTERS)] != '\0') {
+    if (strlen(after) > ID_MAX || after[strspn(after, STRIPE_ID_LETTERS)] != '\0') {
         api_error(req, 400, "invalid", "after: the id of an event was expected");
     }
     if (!require_fetching(req, &s)) {
         return;
     }
-    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
-        size_t n = strlen(types);
-        (void)snprintf(types + n, sizeof(types) - n, "&types%%5B%%5D=%s", stripe_event_type(i));
-    }
     API_STEPS(req, reply_events);
-    stripe_get(req, "events?limit=%d&created%%5Bgte%%5D=%" PRId64 "%s%s%s", PAGE_EVENTS,
-               s.backup_end_ms / 1000 - DELIVERY_S, types,
-               after[0] != '\0' ? "&starting_after=" : "", after);
+    stripe_list_events(req, s.backup_end_ms / 1000 - DELIVERY_S, after);
 }
 
 static void delete_payer(struct api_request *req)

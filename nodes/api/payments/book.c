@@ -102,6 +102,7 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
                      const ProtobufCMessage *body, struct postings *postings, uint64_t accepted)
 {
     Weir__LedgerRecord r = WEIR__LEDGER_RECORD__INIT;
+    struct ledger_entry known;
     record_set_body(&r.base, body);
     r.idempotency_key = message_text(key);
     if (postings != NULL) {
@@ -112,6 +113,12 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
     }
     (void)api_require_rules(req, VIEW_LEDGER, channel, level_of(body));
     index_subscription(req, channel, &r);
+    /* Fetched events are mostly known, and the ledger would keep each repetition. */
+    if ((accepted & REPEATED) == REPEATED &&
+        ledger_entry_by_key(req->views, channel, key, &known) == 0) {
+        req->verdict = VERDICT_DUPLICATE;
+        return;
+    }
     api_submit_counted(req, "payment", VIEW_LEDGER, channel, &r.base, accepted, counter_of(body));
 }
 

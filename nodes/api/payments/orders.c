@@ -248,11 +248,12 @@ static int add_sub(void *data, const struct ledger_sub *stored)
     bool is_plan = rc == 0 && plan.ended_ms == 0 && !is_left_from_trial(own->payments, &plan);
     return json_array_append_new(
         own->list,
-        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:i, s:b, s:b, s:o*, s:o*, s:o}",
+        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:i, s:b, s:b, s:b, s:o*, s:o*, s:o}",
                   "channel", s.channel, "tier", (int)s.tier, "by", s.by, "months_total",
                   (int)s.months_total, "started_ms", (json_int_t)s.started_ms, "expires_ms",
                   (json_int_t)s.expires_ms, "paid_until_ms", (json_int_t)plan.until_ms, "plan",
-                  is_plan, "plan_tier", (int)plan.tier, "renews", is_plan && plan.renews, "card",
+                  is_plan, "plan_tier", (int)plan.tier, "renews", is_plan && plan.renews, "paused",
+                  is_plan && plan.paused_ms != 0, "card",
                   own->payments != NULL && own->payments->provider->manage != NULL, "price",
                   price_json(own, s.channel, &plan), "change_prices",
                   change_prices_json(own, s.channel, &plan), "tiers", tiers_json(own, stored)));
@@ -371,6 +372,12 @@ static void put_sub(struct api_request *req)
     bool stops = tier == 0 && !renews;
     struct ledger_plan *plan = find_plan(req, stops);
     if (plan == NULL || (!stops && !api_gate(req, GATE_PURCHASE, ""))) {
+        return;
+    }
+    if (!stops && plan->paused_ms != 0) {
+        api_error(req, 409, "subscription_paused",
+                  "This subscription is paused. Continue it under Card and invoices, or subscribe "
+                  "again.");
         return;
     }
     const struct payment_provider *provider = req->api->payments->provider;

@@ -28,6 +28,7 @@ struct payments {
     char key[PAYMENTS_SECRET_MAX], signing[PAYMENTS_SECRET_MAX];
     enum payments_mode mode;
     char site[SEAL_HASH_SIZE]; /* marks purchases, because sites can share a provider's account */
+    int64_t started_ms;        /* when this node was first ready to fetch missed events */
 };
 /* *ret_payments is NULL without payments.provider. WEIR_ECONFIG. */
 int payments_new(const struct config *config, struct payments **ret_payments, struct error *err);

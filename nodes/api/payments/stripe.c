@@ -13,7 +13,7 @@
 #include "nodes/api/site.h"
 
 #define TRIES          3
-#define PATH_MAX_BYTES 1024
+#define PATH_MAX_BYTES 1536
 #define ANSWER_MAX     (8u << 20) /* a page of events */
 #define PRODUCT_MAX    128
 
@@ -54,6 +54,19 @@ int64_t stripe_sum_refunds(const json_t *refunds)
 
 /* --- Requests --- */
 
+bool stripe_is_provider(const struct api *api)
+{
+    return api->payments != NULL && api->payments->provider == &payments_stripe;
+}
+
+static void prepare(const struct payments *p, struct transfer *t)
+{
+    t->tries = TRIES;
+    t->answer.max = ANSWER_MAX;
+    transfer_header(t, "Authorization: Bearer %s", p->key);
+    transfer_header(t, "Stripe-Version: " STRIPE_VERSION);
+}
+
 /* `id` may be "". */
 static void address(const struct payments *p, struct transfer *t, const char *path, const char *id)
 {
@@ -61,10 +74,15 @@ static void address(const struct payments *p, struct transfer *t, const char *pa
                     id[0] != '\0' ? "/" : "", id)) {
         t->incomplete = true;
     }
-    t->tries = TRIES;
-    t->answer.max = ANSWER_MAX;
-    transfer_header(t, "Authorization: Bearer %s", p->key);
-    transfer_header(t, "Stripe-Version: " STRIPE_VERSION);
+    prepare(p, t);
+}
+
+void stripe_list_destinations(const struct payments *p, struct transfer *t)
+{
+    (void)snprintf(t->url, sizeof(t->url),
+                   "%s/v2/core/event_destinations?include%%5B0%%5D=webhook_endpoint.url",
+                   p->config->payments_url);
+    prepare(p, t);
 }
 
 void stripe_list_webhooks(const struct payments *p, struct transfer *t)

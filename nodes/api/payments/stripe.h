@@ -7,6 +7,10 @@
 /* Of our requests. Events have the version of their endpoint, which may be 2024-06-20 or later. */
 #define STRIPE_VERSION "2026-12-16.endive"
 
+#define STRIPE_ID_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+
+bool stripe_is_provider(const struct api *api);
+
 /* A transfer to /v1/PATH/ID for api_fetch; `id` may be "". NULL: it was answered. */
 struct transfer *stripe_transfer(struct api_request *req, const char *path, const char *id);
 /* A step behind it, which answers a refusal. */
@@ -17,6 +21,8 @@ void stripe_get(struct api_request *req, const char *fmt, ...)
 
 /* Makes the transfer a request for the account's webhook endpoints. */
 void stripe_list_webhooks(const struct payments *payments, struct transfer *transfer);
+/* The same for its event destinations, which include those for thin events. */
+void stripe_list_destinations(const struct payments *payments, struct transfer *transfer);
 
 /* A text member; "" when it is absent. */
 const char *stripe_text(const json_t *object, const char *name);

@@ -4,7 +4,8 @@
  * is an error, and Stripe repeats the report for three days. */
 #include "nodes/api/payments/stripe_events.h"
 
-#include <stdio.h>
+#include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -25,7 +26,7 @@ METRIC_STATIC_ARRAY(counter, webhooks, "weir_payments_webhooks_total",
 #define SIGNED_S    300
 #define TIME_TO_PAY (7 * 86400000LL) /* after the invoice; Stripe tries again meanwhile */
 #define INVOICE_MS  (86400000LL) /* a renewal is charged an hour or more after the period's end */
-#define ID_MAX      100
+#define PAGE_EVENTS 25
 
 /* --- Signatures --- */
 
@@ -70,15 +71,6 @@ bool stripe_is_signed(const char *header, const void *body, size_t n, const char
 }
 
 /* --- Reading events --- */
-
-/* Only its key keeps a payment from being booked twice, so all versions must cut a long id alike. */
-void stripe_key(char ret_key[LEDGER_KEY_MAX + 1], const char *kind, const char *id)
-{
-    (void)snprintf(ret_key, LEDGER_KEY_MAX + 1, STRIPE_PREFIX "%s%.*s", kind, ID_MAX - 8, id);
-    if (strlen(id) > ID_MAX - 8) {
-        log_warn("payment_id_cut", "provider=stripe key=%s id=%s", ret_key, id);
-    }
-}
 
 /* What the purchase was for: see put_metadata in stripe.c. */
 static bool parse_metadata(const json_t *metadata, struct payment_order *o)
@@ -153,7 +145,7 @@ bool stripe_parse_invoice(struct stripe_event *e, const json_t *invoice)
     if (!parse_plan(e, json_object_get(details, "metadata"), plan)) {
         return false;
     }
-    stripe_key(e->order.key, "", stripe_text(invoice, "id"));
+    stripe_key(e->req, &e->order, "", invoice, "id", e->order.key);
     return true;
 }
 
@@ -169,7 +161,7 @@ bool stripe_parse_one_time(struct stripe_event *e, const json_t *object)
         hand_on(e, o.channel)) {
         return false;
     }
-    stripe_key(o.key, "", stripe_text(object, "payment_intent"));
+    stripe_key(e->req, &o, "", object, "payment_intent", o.key);
     order_entry_key(&o, o.key, 0, first);
     return accept_order(e, metadata, &o,
                         ledger_entry_by_key(e->req->views, o.channel, first, &entry) == 0);
@@ -319,7 +311,7 @@ static void on_session(struct stripe_event *e)
 
 static void book_plan(struct stripe_event *e, Weir__SubscriptionPlan *m)
 {
-    stripe_key(e->key, "", e->id);
+    stripe_key(e->req, &e->order, "", e->req->body, "id", e->key);
     m->id = e->plan;
     m->user = e->order.user;
     m->tier = e->order.tier;
@@ -348,33 +340,82 @@ static void on_invoice_failed(struct stripe_event *e)
     book_plan(e, &m);
 }
 
-/* While a bank debit is under way, the subscription is active in its new month, and its invoice is
- * neither paid nor failed. From version 2025-03-31 on, the items have the period. 0: no payment is
- * expected. */
-static int64_t month_from_ms(const struct stripe_event *e)
+static bool has_status(const struct stripe_event *e, const char *status)
+{
+    return strcmp(stripe_text(e->object, "status"), status) == 0;
+}
+
+static bool is_collected(const struct stripe_event *e)
+{
+    return !json_is_object(json_object_get(e->object, "pause_collection"));
+}
+
+/* From version 2025-03-31 on, the items have the period. */
+static json_int_t period_bound_s(const struct stripe_event *e, const char *name)
 {
     const json_t *item = json_array_get(stripe_list(e->object, "items"), 0);
-    json_int_t from_s = MAX(stripe_number(e->object, "current_period_start"),
-                            stripe_number(item, "current_period_start"));
-    bool is_charged = strcmp(stripe_text(e->object, "status"), "active") == 0 &&
-                      !json_is_object(json_object_get(e->object, "pause_collection"));
+    return MAX(stripe_number(e->object, name), stripe_number(item, name));
+}
+
+/* While a bank debit is under way, the subscription is active in its new month, and its invoice is
+ * neither paid nor failed. 0: no payment is expected. */
+static int64_t month_from_ms(const struct stripe_event *e)
+{
+    json_int_t from_s = period_bound_s(e, "current_period_start");
     bool has_begun = from_s > 0 && (uint64_t)from_s <= e->created_s + SIGNED_S;
-    return is_charged && has_begun ? from_s * 1000 : 0;
+    return has_status(e, "active") && is_collected(e) && has_begun ? from_s * 1000 : 0;
+}
+
+/* When a status began. Stripe's clock may be ahead. `stated_s` 0: with the event. */
+static int64_t status_since_ms(const struct stripe_event *e, json_int_t stated_s)
+{
+    int64_t since_s = stated_s > 0 ? stated_s : (int64_t)e->created_s;
+    return MIN(since_s, api_now_ms(e->req) / 1000) * 1000;
+}
+
+/* Stripe asks to end the service for "paused" and "unpaid". With a paused collection or an unknown
+ * status, the paid time stays. */
+static int64_t paused_ms(const struct stripe_event *e)
+{
+    const json_t *pause = json_object_get(json_object_get(e->object, "status_details"), "paused");
+    if (has_status(e, "paused") || has_status(e, "unpaid")) {
+        return status_since_ms(e, stripe_number(pause, "transitioned_at"));
+    }
+    if (is_collected(e) &&
+        (has_status(e, "active") || has_status(e, "trialing") || has_status(e, "past_due"))) {
+        return 0;
+    }
+    json_int_t end_s = period_bound_s(e, "current_period_end");
+    return end_s > 0 ? end_s * 1000 + INVOICE_MS : api_now_ms(e->req) + LEDGER_MONTH_MS;
 }
 
 /* A subscription is "incomplete" or "incomplete_expired" without its first payment. */
 static void on_subscription(struct stripe_event *e)
 {
+    struct views *views = e->req->views;
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
-    if (strncmp(stripe_text(e->object, "status"), "incomplete", strlen("incomplete")) == 0 ||
+    if (has_status(e, "incomplete") || has_status(e, "incomplete_expired") ||
         !parse_plan(e, json_object_get(e->object, "metadata"), stripe_text(e->object, "id"))) {
         return;
     }
-    m.renews = stripe_renews(e->object);
-    m.ended_ms = stripe_number(e->object, "ended_at") * 1000;
     m.version = e->created_s;
-    if (views_support(e->req->views, VIEW_LEDGER, e->order.channel, VIEW_RULES_9)) {
+    m.ended_ms = stripe_number(e->object, "ended_at") * 1000;
+    if (m.ended_ms == 0 && has_status(e, "canceled")) {
+        m.ended_ms = status_since_ms(e, 0);
+    }
+    bool is_open = m.ended_ms == 0 && !has_status(e, "");
+    int64_t pause_ms = is_open ? paused_ms(e) : 0;
+    m.renews = stripe_renews(e->object) && pause_ms == 0;
+    json_int_t trial_end_s = stripe_number(e->object, "trial_end");
+    if (has_status(e, "trialing") && trial_end_s > 0) {
+        m.until_ms = trial_end_s * 1000 + INVOICE_MS;
+    }
+    if (views_support(views, VIEW_LEDGER, e->order.channel, VIEW_RULES_9)) {
         m.month_from_ms = month_from_ms(e);
+    }
+    if (views_support(views, VIEW_LEDGER, e->order.channel, VIEW_RULES_10)) {
+        m.has_status = is_open;
+        m.paused_ms = pause_ms;
     }
     book_plan(e, &m);
 }
@@ -383,21 +424,24 @@ static void on_subscription(struct stripe_event *e)
 
 static const struct {
     const char *type;
-    void (*run)(struct stripe_event *e);
+    void (*book)(struct stripe_event *e);
+    enum { REQUIRED, OPTIONAL } need;
 } events[] = {
-    {"invoice.paid", on_invoice_paid},
-    {"invoice.payment_failed", on_invoice_failed},
-    {"customer.subscription.updated", on_subscription},
-    {"customer.subscription.deleted", on_subscription},
-    {"checkout.session.completed", on_session},
-    {"checkout.session.async_payment_succeeded", on_session},
-    {"charge.refunded", stripe_on_refund},
-    {"refund.failed", stripe_on_refund_changed},
-    {"refund.updated", stripe_on_refund_changed},
-    {"charge.refund.updated", stripe_on_refund_changed},
-    {"charge.dispute.created", stripe_on_dispute},
-    {"charge.dispute.funds_withdrawn", stripe_on_dispute},
-    {"charge.dispute.funds_reinstated", stripe_on_dispute_won},
+    {"invoice.paid", on_invoice_paid, REQUIRED},
+    {"invoice.payment_failed", on_invoice_failed, REQUIRED},
+    {"customer.subscription.updated", on_subscription, REQUIRED},
+    {"customer.subscription.deleted", on_subscription, REQUIRED},
+    {"customer.subscription.paused", on_subscription, OPTIONAL},
+    {"customer.subscription.resumed", on_subscription, OPTIONAL},
+    {"checkout.session.completed", on_session, REQUIRED},
+    {"checkout.session.async_payment_succeeded", on_session, REQUIRED},
+    {"charge.refunded", stripe_on_refund, REQUIRED},
+    {"refund.failed", stripe_on_refund_changed, REQUIRED},
+    {"refund.updated", stripe_on_refund_changed, REQUIRED},
+    {"charge.refund.updated", stripe_on_refund_changed, OPTIONAL},
+    {"charge.dispute.created", stripe_on_dispute, REQUIRED},
+    {"charge.dispute.funds_withdrawn", stripe_on_withdrawal, REQUIRED},
+    {"charge.dispute.funds_reinstated", stripe_on_dispute_won, REQUIRED},
 };
 
 static void log_rejection(void *event)
@@ -415,39 +459,79 @@ const char *stripe_event_type(size_t i)
     return i < sizeof(events) / sizeof(events[0]) ? events[i].type : NULL;
 }
 
+bool stripe_event_is_required(size_t i)
+{
+    return events[i].need == REQUIRED;
+}
+
+static void require_list(struct api_request *req)
+{
+    if (!json_is_array(json_object_get(req->remote, "data"))) {
+        api_error(req, 503, "provider", "the payment provider has answered without a list");
+    }
+}
+
+void stripe_list_events(struct api_request *req, int64_t from_s, const char *after)
+{
+    char text[768];
+    struct strbuf types = strbuf_over(text, sizeof(text));
+    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
+        strbuf_printf(&types, "&types%%5B%%5D=%s", stripe_event_type(i));
+    }
+    assert(strbuf_fits(&types));
+    API_STEPS(req, require_list);
+    stripe_get(req, "events?limit=%d&created%%5Bgte%%5D=%" PRId64 "%s%s%s", PAGE_EVENTS, from_s,
+               text, after[0] != '\0' ? "&starting_after=" : "", after);
+}
+
+static void book_snapshot(struct api_request *req)
+{
+    struct stripe_event *e = req->state;
+    e->id = stripe_text(req->body, "id");
+    e->created_s = (uint64_t)stripe_number(req->body, "created");
+    e->object = json_object_get(json_object_get(req->body, "data"), "object");
+    if (!json_is_object(e->object)) {
+        api_error(req, 400, "malformed", "the event has no object");
+        return;
+    }
+    e->book(e);
+}
+
 void stripe_book_event(struct api_request *req, const struct api_home_step *at_home)
 {
-    if (req->home_step == NULL) {
+    if (req->home_step == NULL && req->ex != NULL) {
         size_t n = 0;
         const uint8_t *body = http_request_body(req->ex, &n);
         req->body = api_own_json(req, json_loadb((const char *)body, n, 0, NULL));
     }
-    const json_t *json = req->body;
     struct stripe_event *e = api_state(req, sizeof(*e));
     if (req->answered) {
         return;
     }
     *e = (struct stripe_event){.req = req,
                                .at_home = at_home,
-                               .id = stripe_text(json, "id"),
-                               .created_s = (uint64_t)stripe_number(json, "created"),
-                               .is_test = json_is_false(json_object_get(json, "livemode")),
-                               .object = json_object_get(json_object_get(json, "data"), "object")};
+                               .is_test = json_is_false(json_object_get(req->body, "livemode"))};
     (void)api_own(req, e, log_rejection);
     api_prepare(req, 200, json_pack("{s:b}", "received", 1));
-    if (e->is_test && req->api->payments->mode == PAYMENTS_LIVE) {
+    const char *given = stripe_text(req->body, "type");
+    const char *type = stripe_snapshot_type(given);
+    for (size_t i = 0; stripe_event_type(i) != NULL; i++) {
+        if (strcmp(events[i].type, type) == 0) {
+            e->book = events[i].book;
+        }
+    }
+    if (e->book == NULL || (e->is_test && req->api->payments->mode == PAYMENTS_LIVE)) {
         return;
     }
-    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
-        if (strcmp(events[i].type, stripe_text(json, "type")) == 0) {
-            events[i].run(e);
-        }
+    API_STEPS(req, book_snapshot);
+    if (type != given) {
+        stripe_expand_thin_event(req);
     }
 }
 
 static void book_trusted_event(struct api_request *req)
 {
-    if (req->api->payments == NULL || req->api->payments->provider != &payments_stripe) {
+    if (!stripe_is_provider(req->api)) {
         api_error(req, 503, "provider", "payments.provider is not stripe on a home of the channel");
         return;
     }
@@ -469,7 +553,7 @@ static void post_event(struct api_request *req)
     size_t n = 0;
     const uint8_t *body = http_request_body(req->ex, &n);
     const char *signature = api_header(req, "stripe-signature");
-    if (p == NULL || p->provider != &payments_stripe) {
+    if (!stripe_is_provider(req->api)) {
         api_error(req, 404, "not_found", "payments.provider is not stripe");
         return;
     }

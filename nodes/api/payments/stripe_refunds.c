@@ -147,16 +147,47 @@ static void book_chargeback(struct api_request *req)
 {
     struct stripe_event *e = req->state;
     const struct refund chargeback = {.by = "", .reason = "chargeback"};
-    stripe_key(e->key, "", stripe_text(e->object, "id"));
+    stripe_key(req, &e->order, "", e->object, "id", e->key);
     payments_refund_order(req, &e->order, e->key, &chargeback);
 }
 
-/* An inquiry of the bank moves no money. If it becomes a chargeback, the withdrawal is reported. */
+/* A transaction with only a fee has the amount 0. */
+static bool lists_withdrawal(const json_t *transactions)
+{
+    for (size_t i = 0; i < json_array_size(transactions); i++) {
+        if (stripe_number(json_array_get(transactions, i), "amount") < 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_chargeback(const json_t *dispute)
+{
+    const char *status = stripe_text(dispute, "status");
+    return strncmp(status, "warning_", strlen("warning_")) != 0 && strcmp(status, "prevented") != 0;
+}
+
+static void begin_chargeback(struct stripe_event *e)
+{
+    API_STEPS(e->req, book_chargeback);
+    get_charge(e, stripe_text(e->object, "charge"));
+}
+
+/* An inquiry or a blocked dispute moves no money. A later withdrawal has its own event. */
 void stripe_on_dispute(struct stripe_event *e)
 {
-    if (strncmp(stripe_text(e->object, "status"), "warning_", strlen("warning_")) != 0) {
-        API_STEPS(e->req, book_chargeback);
-        get_charge(e, stripe_text(e->object, "charge"));
+    const json_t *transactions = json_object_get(e->object, "balance_transactions");
+    if (transactions != NULL ? lists_withdrawal(transactions) : is_chargeback(e->object)) {
+        begin_chargeback(e);
+    }
+}
+
+void stripe_on_withdrawal(struct stripe_event *e)
+{
+    const json_t *transactions = json_object_get(e->object, "balance_transactions");
+    if (json_array_size(transactions) == 0 || lists_withdrawal(transactions)) {
+        begin_chargeback(e);
     }
 }
 
@@ -165,8 +196,8 @@ static void reverse_chargeback(struct api_request *req)
     struct stripe_event *e = req->state;
     const struct refund reversal = {.by = "", .reason = "", .reverses = true};
     struct payment_order chargeback = e->order;
-    stripe_key(e->key, "won-", stripe_text(e->object, "id"));
-    stripe_key(chargeback.key, "", stripe_text(e->object, "id"));
+    stripe_key(req, &e->order, "won-", e->object, "id", e->key);
+    stripe_key(req, &e->order, "", e->object, "id", chargeback.key);
     payments_refund_order(req, &chargeback, e->key, &reversal);
 }
 

@@ -369,6 +369,110 @@ test('a suspension stops the renewals of a user and of a channel', async () => {
   assert.equal(own.ended_at, null);
 });
 
+test('thin events are booked, and only once beside their snapshots', async (t) => {
+  const theo = await Member.join(cluster, 'theo');
+  const moved = await watch('provider:stripe');
+  const sub = stripe.pay(await begin(theo, 'mara'));
+  stripe.refund(stripe.pay(await begin(theo, 'mara', { minor: 1000 })), 100);
+  const snapshots = stripe.events;
+  stripe.events = snapshots.map((event) => stripe.thin(event));
+  t.after(() => (stripe.intercept = () => undefined));
+  stripe.intercept = () => [500, {}];
+  assert.equal(await stripe.send(stripe.events[0], cluster.nodes[0]), 503);
+  stripe.intercept = () => undefined;
+  assert.deepEqual(await moved(), [1399]);
+
+  stripe.settle(stripe.nextMonth(sub));
+  snapshots.push(...stripe.events);
+  stripe.events = stripe.events.map((event) => ({ ...stripe.thin(event), snapshot_event: null }));
+  const stray = { ...stripe.events[0], related_object: { url: '/v1/../pay' } };
+  assert.equal(await stripe.send(stray, cluster.nodes[0]), 400);
+  assert.deepEqual(await moved(), [1898]);
+  stripe.events = snapshots;
+  assert.deepEqual(await moved(), [1898]);
+});
+
+test('a subscription follows each status', async () => {
+  const pippa = await Member.join(cluster, 'pippa');
+  const sub = await subscribe(pippa, 'mara');
+  const active = { runs: true, renews: true, paused: false };
+  const halted = { runs: false, renews: false, paused: true };
+  for (const [type, state, expected] of [
+    ['paused', { status: 'paused' }, halted],
+    ['resumed', { status: 'active' }, active],
+    ['updated', { pause_collection: { behavior: 'void' } }, { ...halted, runs: true }],
+    ['updated', { status: 'past_due', pause_collection: null }, active],
+    ['updated', { status: 'unpaid' }, halted],
+    ['updated', { status: 'trialing' }, active],
+    ['updated', { status: 'paused' }, halted],
+  ]) {
+    stripe.report(`customer.subscription.${type}`, Object.assign(sub, state));
+    await deliver();
+    const { subscriptions } = await pippa.askOf(cluster.nodes[0], 'GET', '/api/me/subscriptions');
+    const [{ renews, paused, expires_ms: end }] = subscriptions;
+    assert.deepEqual({ runs: end > Date.now(), renews, paused }, expected, JSON.stringify(state));
+  }
+  assert.equal((await change(pippa, { renews: true })).error, 'subscription_paused');
+  await cluster.settled();
+  await subscribe(pippa, 'mara', { tier: 2 });
+  assert.equal((await ownSub(pippa)).renews, true);
+});
+
+test('a dispute counts only if money was withdrawn', async () => {
+  const detlef = await Member.join(cluster, 'detlef');
+  const charge = stripe.chargeOf(await subscribe(detlef, 'mara'));
+  const moved = await watch('provider:stripe');
+  for (const status of ['prevented', 'won', 'under_review']) stripe.dispute(charge, status);
+  assert.deepEqual(await moved(), [0]);
+  assert.ok(await ownSub(detlef));
+  stripe.dispute(charge, 'prevented', true);
+  assert.deepEqual(await moved(), [-499]);
+});
+
+test('payments whose long ids begin alike are distinct, and a cut key stays valid', async () => {
+  const [lars, lena] = [await Member.join(cluster, 'lars'), await Member.join(cluster, 'lena')];
+  const moved = await watch('provider:stripe');
+  const tip = async (member, id) => {
+    const charge = stripe.pay(await begin(member, 'mara', { minor: 100 }));
+    stripe.events.at(-1).data.object.payment_intent = id;
+    return Object.assign(charge, { payment_intent: id });
+  };
+  for (const size of [92, 107, 108, 254]) {
+    await tip(lars, `${'pi_'.padEnd(size, '0')}a`);
+    stripe.refund(await tip(lars, `${'pi_'.padEnd(size, '0')}b`), 10);
+  }
+  assert.deepEqual(await moved(), [760]);
+
+  const cut = 'pi_'.padEnd(92, '1'); // as an older node has booked it
+  await tip(lars, cut);
+  assert.deepEqual(await moved(), [860]);
+  stripe.refund(await tip(lars, `${cut}a`), 10);
+  await tip(lena, `${cut}b`);
+  assert.deepEqual(await moved(), [950]);
+});
+
+test('missed events are fetched after an outage, and no earlier one counts again', async (t) => {
+  const mia = await Member.join(cluster, 'mia');
+  const moved = await watch('provider:stripe');
+  const unknown = stripe.pay(await begin(mia, 'mara', { minor: 300 }));
+  stripe.history.pop(); // too old to be listed, so its refund can never be booked
+  stripe.refund(unknown);
+  const sub = stripe.pay(await begin(mia, 'mara'));
+  stripe.refund(stripe.pay(await begin(mia, 'mara', { minor: 1000 })), 100);
+  stripe.history.push(...stripe.history.splice(-2).reverse());
+  for (let i = 0; i < 30; i++) stripe.report('invoice.paid', { id: stripe.id('in') });
+  stripe.cancelInPortal(sub);
+  stripe.events = [];
+
+  let failures = 4;
+  t.after(() => (stripe.intercept = () => undefined));
+  stripe.intercept = ({ url }) =>
+    url.includes('starting_after') && failures-- > 0 ? [500, {}] : undefined;
+  await restartAll(cluster, {});
+  await until('the last event', async () => (await ownSub(mia))?.renews === false, 120_000);
+  await until('the early refund', async () => (await moved())[0] === 1399);
+});
+
 test('test money is owed to nobody, and does not hinder a real subscription', async () => {
   other = await Cluster.start(trial.config, undefined, 1);
   await Member.streamer(other, 'mara');

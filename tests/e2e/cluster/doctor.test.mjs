@@ -403,7 +403,13 @@ payments.signing = ${write('stripe.signing', signing)}`;
     await check(/^problem payments: the webhook endpoint lacks invoice.payment_failed, /);
     stripe.webhooks = [endpoint];
     assert.doesNotMatch(await check(/^good payments: .* with all events/), /^(?!good)/m);
-    assert.ok(stripe.traffic.every(({ route }) => route === 'GET webhook_endpoints'));
+    stripe.webhooks = [];
+    stripe.destinations = [
+      { status: 'enabled', enabled_events: ['v1.invoice.paid'], webhook_endpoint: { url } },
+    ];
+    await check(/^problem payments: the webhook endpoint lacks invoice.payment_failed, /);
+    const lists = ['GET webhook_endpoints', 'GET core/event_destinations'];
+    assert.ok(stripe.traffic.every(({ route }) => lists.includes(route)));
     stripe.intercept = () => [403, { error: { message: `${STRIPE_KEY} lacks a permission.` } }];
     await check(/^unknown payments: the key may not list/);
 

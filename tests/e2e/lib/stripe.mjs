@@ -57,6 +57,8 @@ export class FakeStripe {
   products = {};
   /** The endpoints that were made in the dashboard. */
   webhooks = [];
+  /** Those for thin events. */
+  destinations = [];
   events = [];
   /** All events, also the delivered ones. */
   history = [];
@@ -137,9 +139,10 @@ export class FakeStripe {
     const { pathname, search } = new URL(req.url, this.url);
     const version = req.headers['stripe-version'];
     const form = parse(text || search);
-    const [, kind, id] = /^\/v1\/(subscriptions|invoices|charges)\/(\w+)$/.exec(pathname) ?? [];
+    const [, kind, id] =
+      /^\/v1\/(subscriptions|invoices|charges|events)\/(\w+)$/.exec(pathname) ?? [];
     const route = `${req.method} ${kind ? `${kind}/ID` : pathname.slice('/v1/'.length)}`;
-    const found = kind && this[kind][id];
+    const found = kind === 'events' ? this.history.find((e) => e.id === id) : this[kind]?.[id];
     if (kind && !found) return refuse(404, `No such object: ${id}`, 'resource_missing');
     const [status, stored] = this.run(route, found, form, version);
     const body = render(stored, version);
@@ -160,6 +163,8 @@ export class FakeStripe {
         return [200, this.listEvents(form)];
       case 'GET webhook_endpoints':
         return [200, list(this.webhooks)];
+      case 'GET core/event_destinations':
+        return [200, { data: this.destinations, next_page_url: null }];
       case 'GET invoice_payments':
         return [200, this.invoicePayments(form)];
       case 'POST refunds':
@@ -175,6 +180,7 @@ export class FakeStripe {
         if (!Object.values(form.expand ?? {}).includes('refunds')) return [200, found];
         return [200, { ...found, refunds: list(found.own.refunds) }];
       case 'GET subscriptions/ID':
+      case 'GET events/ID':
       case 'GET invoices/ID':
         return [200, found];
       default:
@@ -420,11 +426,13 @@ export class FakeStripe {
     this.report('refund.failed', refund, CURRENT);
   }
 
-  dispute({ id: charge, amount }, status = 'needs_response') {
+  dispute({ id: charge, amount }, status = 'needs_response', withdraws = status === 'needs_response') {
     const dispute = { id: this.id('dp'), object: 'dispute', charge, amount, status };
-    this.charges[charge].own.isChargedBack = status === 'needs_response';
-    this.report('charge.dispute.created', dispute);
-    if (status === 'needs_response') this.report('charge.dispute.funds_withdrawn', dispute);
+    dispute.balance_transactions = withdraws ? [{ amount: -amount }] : [];
+    this.charges[charge].own.isChargedBack = withdraws;
+    const version = status === 'prevented' ? CURRENT : undefined;
+    this.report('charge.dispute.created', dispute, version);
+    if (withdraws) this.report('charge.dispute.funds_withdrawn', dispute, version);
     return dispute;
   }
 
@@ -460,6 +468,20 @@ export class FakeStripe {
     this.events.push(event);
     this.history.push(event);
     this.traffic.push({ version, event: structuredClone(event) });
+  }
+
+  /** What an endpoint for thin events gets instead. */
+  thin({ id, created, type, livemode, data: { object } }) {
+    const url = `/v1/${object.object.replace('.', '/')}s/${object.id}`;
+    return {
+      id: this.id('evt'),
+      object: 'v2.core.event',
+      created: new Date(created * 1000).toISOString(),
+      type: `v1.${type}`,
+      livemode,
+      related_object: { id: object.id, type: object.object, url },
+      snapshot_event: id,
+    };
   }
 
   async send(event, node) {

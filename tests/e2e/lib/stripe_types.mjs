@@ -15,6 +15,9 @@ const ROUTES = {
   'POST refunds': ['RefundCreateParams', 'Refund'],
   'GET refunds': ['RefundListParams', 'ApiList<Stripe.Refund>'],
   'GET webhook_endpoints': ['WebhookEndpointListParams', 'ApiList<Stripe.WebhookEndpoint>'],
+  // Each event is checked when it is made, against its own version.
+  'GET events': ['EventListParams'],
+  'GET events/ID': ['EventRetrieveParams'],
   'GET subscriptions/ID': ['SubscriptionRetrieveParams', 'Subscription'],
   'POST subscriptions/ID': ['SubscriptionUpdateParams', 'Subscription'],
   'DELETE subscriptions/ID': ['SubscriptionCancelParams', 'Subscription'],
@@ -102,7 +105,9 @@ function samplesOf({ version, route, form, answer, event }) {
   }
   const [asked, answered] = ROUTES[route].map((name) => `Stripe.${name}`);
   const samples = [{ version, path: route, type: asked, value: form, isForm: true }];
-  if (answer) samples.push({ version, path: route, type: answered, value: answer, isForm: false });
+  if (answer && answered) {
+    samples.push({ version, path: route, type: answered, value: answer, isForm: false });
+  }
   return samples;
 }
 

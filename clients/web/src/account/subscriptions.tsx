@@ -8,7 +8,7 @@ import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 
-export interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; card: boolean;
+export interface Subscription { channel: string; tier: number; by: string; months_total: number; expires_ms: number; paid_until_ms: number; plan: boolean; renews: boolean; paused?: boolean; card: boolean;
   price?: { minor: number; currency: string; digits: number }; change_prices?: number[] }
 
 /** `incomplete`: the nodes of some channels are down. */
@@ -17,13 +17,19 @@ interface Listed { subscriptions: Subscription[]; incomplete?: boolean }
 export async function subscriptions(channel?: string): Promise<Listed> {
   const answer = await ask<Listed>('GET', `/api/me/subscriptions${channel === undefined ? '' : `?channel=${channel}`}`);
   if (!answer.ok) throw new Error(answer.message);
-  return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.expires_ms > Date.now()) };
+  return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.paused === true || s.expires_ms > Date.now()) };
 }
 
 /** Another tier has the channel's present price. */
 function offer(s: Subscription, tier: number): string {
   const minor = s.change_prices?.[tier - 1];
   return tier !== s.tier && minor && s.price ? `${t.tierOf(tier)}: ${money(minor, s.price)}` : t.tierOf(tier);
+}
+
+function status(s: Subscription): string {
+  if (s.paused) return t.subscriptionPaused;
+  if (s.expires_ms <= Date.now()) return t.unpaidRenews;
+  return s.renews ? t.renewsAt(day(s.paid_until_ms)) : t.endsAt(day(s.expires_ms));
 }
 
 export function Subscriptions({ user }: { user: string }) {
@@ -55,7 +61,7 @@ export function Subscriptions({ user }: { user: string }) {
             <Pebble user={s.channel} text={s.channel} size="s" />
             <div class="grow">
               <strong><a href={`/${s.channel}`}>{s.channel}</a></strong>
-              <p class="muted small">{t.tierOf(s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {s.expires_ms <= Date.now() ? t.unpaidRenews : s.renews ? t.renewsAt(day(s.paid_until_ms)) : t.endsAt(day(s.expires_ms))}</p>
+              <p class="muted small">{t.tierOf(s.tier)}, {t.monthsLong(s.months_total)}{s.by !== user && ` · ${s.by === '' ? t.giftBySomebody : t.giftFrom(s.by)}`} · {status(s)}</p>
               {s.renews && s.price && <p class="small">{t.perMonth(money(s.price.minor, s.price))}</p>}
             </div>
             {s.renews && (
@@ -64,7 +70,7 @@ export function Subscriptions({ user }: { user: string }) {
               </select>
             )}
             {s.plan && s.card && <button type="button" class="btn" onClick={() => void manage(s)}>{t.card}</button>}
-            {s.plan && <button type="button" class={s.renews ? 'btn danger' : 'btn'} onClick={() => void renew(s)}>{s.renews ? t.stopPaying : t.keepPaying}</button>}
+            {s.plan && !s.paused && <button type="button" class={s.renews ? 'btn danger' : 'btn'} onClick={() => void renew(s)}>{s.renews ? t.stopPaying : t.keepPaying}</button>}
           </li>
         ))}
       </ul>

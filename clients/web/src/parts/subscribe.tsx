@@ -145,7 +145,7 @@ function Purchase({ close, what: first, own, ...props }: FormProps & { own?: Sub
         {(['me', 'gift', 'tip'] as const).map((x) => <button key={x} type="button" class="chip" aria-pressed={x === what} onClick={() => choose(x)}>{titles[x]}</button>)}
       </div>
       {what === 'me' && own && <Standing channel={props.channel} own={own} />}
-      {!(what === 'me' && own?.plan) && <Order key={what} what={what} {...props} />}
+      {!(what === 'me' && own?.plan && !own.paused) && <Order key={what} what={what} {...props} />}
     </Dialog>
   );
 }
@@ -161,7 +161,7 @@ function useOwn(channel: string, isOpen: boolean): Subscription | undefined {
     return () => clearTimeout(timer);
   }, []);
   const user = isSelling ? me.value?.user : undefined;
-  const load = async () => (user === undefined ? [] : (await subscriptions(channel)).subscriptions);
+  const load = async () => (user === undefined ? [] : (await subscriptions(channel)).subscriptions.filter((s) => s.renews || s.expires_ms > Date.now()));
   const all = useLoaded(load, `${user} ${channel} ${isOpen} ${isAwaited}`, isAwaited ? AWAITED_STEP_MS : 0, undefined, true).value;
   return all?.find((s) => s.channel === channel && s.expires_ms > Date.now());
 }

@@ -343,6 +343,53 @@ static void pending_debit__is_covered_until_it_fails_or_is_refunded(void **state
     feed_close(&b.f);
 }
 
+/* `paused_day` 0: it is active. */
+static void report_status(struct books *b, uint64_t version, int64_t paused_day)
+{
+    Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
+    m.tier = 1;
+    m.version = version;
+    m.has_status = true;
+    m.renews = paused_day == 0;
+    m.paused_ms = paused_day != 0 ? b->begin_ms + paused_day * DAY : 0;
+    book_plan(b, "stripe:a", m);
+}
+
+static void pause__withholds_the_time_of_its_plan_in_any_order(void **state)
+{
+    struct books b;
+    (void)state;
+    open_books(&b, VIEW_RULES_10);
+    go_to_day(&b, 10);
+    report_status(&b, 100, 10);
+    pay(&b, "stripe:a", 1, 31);
+    report_status(&b, 99, 0);
+    assert_string_equal(shown(&b), "none");
+    report_status(&b, 102, 0);
+    report_status(&b, 101, 10);
+    assert_string_equal(shown(&b), "1 by alice; 1:31");
+    give(&b, "gina", 1);
+    b.version = 200;
+    change(&b, "stripe:a", 1, true);
+    report_status(&b, 103, 10);
+    assert_string_equal(shown(&b), "1 by gina; 1:40");
+    refund(&b, "k2");
+    report_status(&b, 104, 0);
+    assert_string_equal(shown(&b), "1 by gina; 1:40");
+    feed_close(&b.f);
+}
+
+static void pause__leaves_the_time_below_level_10(void **state)
+{
+    struct books b;
+    (void)state;
+    open_books(&b, VIEW_RULES_9);
+    pay(&b, "stripe:a", 1, 31);
+    report_status(&b, 100, 10);
+    assert_string_equal(shown(&b), "1 by alice; 1:31");
+    feed_close(&b.f);
+}
+
 static void reset__starts_empty_and_ignores_earlier_refunds(void **state)
 {
     struct books b;
@@ -485,6 +532,8 @@ int main(void)
         cmocka_unit_test(refunded_month__also_loses_the_time_that_has_waited),
         cmocka_unit_test(refunded_month__of_older_rules_and_after_a_refunded_upgrade),
         cmocka_unit_test(pending_debit__is_covered_until_it_fails_or_is_refunded),
+        cmocka_unit_test(pause__withholds_the_time_of_its_plan_in_any_order),
+        cmocka_unit_test(pause__leaves_the_time_below_level_10),
         cmocka_unit_test(reset__starts_empty_and_ignores_earlier_refunds),
         cmocka_unit_test(handover__is_refused_while_the_channel_is_owed_money),
         cmocka_unit_test(failed_part__lowers_what_was_returned),

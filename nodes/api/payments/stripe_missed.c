@@ -1,0 +1,282 @@
+/* Fetches the events that no webhook has brought. Stripe repeats an event for three days, and lists
+ * it for 30.
+ *
+ * The id of a task is the time from which it fetches. A task that has booked everything requests
+ * the next one. A node that starts offers the task ALL_EVENTS.
+ *
+ * Stripe lists the newest events first, but a refund can't be booked before its payment. So the
+ * task walks to the last page, and books the pages on its way back. Each page and each event is a
+ * request of its own, which frees its memory and can fail alone. */
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "nodes/api/homes.h"
+#include "nodes/api/jobs.h"
+#include "nodes/api/payments/stripe_events.h"
+#include "views/accounts/restored.h"
+
+#define TASK_CHANNEL "payments"
+#define ALL_EVENTS   1
+#define INTERVAL_MS  3600000
+#define OVERLAP_MS   600000 /* clocks differ, and an event may be listed late */
+#define PAGES_MAX    200000
+#define REFUSED_MAX  100
+
+struct fetch {
+    struct api_request *req;
+    int64_t began_ms, from_s;
+    json_t *cursors;    /* the id of the last event of each page before `events` */
+    json_t *first_page; /* it is kept, because new events would shift it */
+    json_t *events;     /* left to book, newest first */
+    bool has_more;
+    json_t *refused; /* for a second try; NULL during that */
+    bool has_failed;
+
+    struct api_request *child;
+    int child_status;
+};
+
+static json_t *last_of(const json_t *array)
+{
+    return json_array_get(array, json_array_size(array) - 1);
+}
+
+static void remove_last(json_t *array)
+{
+    (void)json_array_remove(array, json_array_size(array) - 1);
+}
+
+/* Takes the reference. */
+static void set_events(struct fetch *f, json_t *events)
+{
+    json_decref(f->events);
+    f->events = events;
+}
+
+static void release_fetch(void *data)
+{
+    struct fetch *f = data;
+    json_decref(f->cursors);
+    json_decref(f->first_page);
+    json_decref(f->events);
+    json_decref(f->refused);
+}
+
+/* --- Child requests --- */
+
+static void on_child_freed(void *data)
+{
+    struct fetch *f = data;
+    f->child_status = f->child->status;
+    f->child = NULL;
+    api_resume(f->req);
+}
+
+/* The task waits for it. `body` may be NULL. */
+static void run_child(struct fetch *f, api_step step, json_t *body)
+{
+    static const struct endpoint route = {
+        .method = "", .path = "missed events", .right = API_OPERATOR, .takes = ""};
+    if (!api_wait(f->req)) {
+        return;
+    }
+    struct api_request *child = api_request_new(f->req->api, &route);
+    if (child == NULL) {
+        (void)api_check(f->req, WEIR_ENOMEM, "events");
+        api_resume(f->req);
+        return;
+    }
+    f->child = child;
+    child->state = f;
+    child->who = f->req->who;
+    (void)api_own(child, f, on_child_freed);
+    child->body = api_own_json(child, json_incref(body));
+    api_request_start(child, step);
+}
+
+/* --- Pages --- */
+
+static void keep_page(struct api_request *child)
+{
+    struct fetch *f = child->state;
+    set_events(f, json_incref(json_object_get(child->remote, "data")));
+    f->has_more = json_is_true(json_object_get(child->remote, "has_more"));
+    api_reply(child, 200, json_object());
+}
+
+static void request_page(struct api_request *child)
+{
+    const struct fetch *f = child->state;
+    const char *after = json_string_value(last_of(f->cursors));
+    API_STEPS(child, keep_page);
+    stripe_list_events(child, f->from_s, after != NULL ? after : "");
+}
+
+static void require_page(struct api_request *req)
+{
+    const struct fetch *f = req->state;
+    (void)api_check(req, f->child_status == 200 ? 0 : WEIR_EUNAVAILABLE, "events");
+}
+
+static void load_page(struct api_request *req)
+{
+    API_STEPS(req, require_page);
+    run_child(req->state, request_page, NULL);
+}
+
+static void seek_last_page(struct api_request *req)
+{
+    struct fetch *f = req->state;
+    if (f->first_page == NULL) {
+        f->first_page = json_incref(f->events);
+    }
+    if (!f->has_more) {
+        return;
+    }
+    if (json_array_size(f->cursors) == PAGES_MAX ||
+        json_array_append(f->cursors, json_object_get(last_of(f->events), "id")) != 0) {
+        (void)api_check(req, WEIR_EPROTO, "events");
+        return;
+    }
+    API_STEPS(req, load_page, seek_last_page);
+}
+
+/* --- Booking --- */
+
+/* A refusal would be repeated for ever, so only other errors fail the task. */
+static void note_result(struct api_request *req)
+{
+    struct fetch *f = req->state;
+    json_t *event = last_of(f->events);
+    int status = f->child_status;
+    bool is_refused = status == 400 || status == 404;
+    bool is_deferred = is_refused && f->refused != NULL &&
+                       json_array_size(f->refused) < REFUSED_MAX &&
+                       json_array_insert(f->refused, 0, event) == 0;
+    if (status != 200 && !is_deferred) {
+        log_warn("payment_event_not_booked", "provider=stripe event=%s type=%s status=%d",
+                 stripe_text(event, "id"), stripe_text(event, "type"), status);
+        f->has_failed = f->has_failed || !is_refused;
+    }
+    remove_last(f->events);
+    api_sleep(req, 0);
+}
+
+static void book_events(struct api_request *req)
+{
+    struct fetch *f = req->state;
+    if (json_array_size(f->events) > 0) {
+        API_STEPS(req, note_result, book_events);
+        run_child(f, home_stripe_event.run, last_of(f->events));
+    }
+}
+
+static void book_newer_pages(struct api_request *req)
+{
+    struct fetch *f = req->state;
+    if (json_array_size(f->cursors) > 1) {
+        remove_last(f->cursors);
+        API_STEPS(req, load_page, book_events, book_newer_pages);
+        return;
+    }
+    set_events(f, json_incref(f->first_page));
+    book_events(req);
+}
+
+/* Events of one second are listed in any order. */
+static void retry_refused(struct api_request *req)
+{
+    struct fetch *f = req->state;
+    set_events(f, f->refused);
+    f->refused = NULL;
+    book_events(req);
+}
+
+/* --- The task --- */
+
+static int note_newest(void *data, const Weir__Task *task)
+{
+    int64_t *newest_ms = data;
+    *newest_ms = MAX(*newest_ms, (int64_t)task->broadcast_id);
+    return 0;
+}
+
+/* All events before this time were fetched. */
+static int64_t fetched_until_ms(struct views *views)
+{
+    int64_t newest_ms = 0;
+    (void)tasks_each(views, TASK_FETCH_PAYMENTS, note_newest, &newest_ms);
+    return newest_ms;
+}
+
+static void request_next(struct api_request *req)
+{
+    const struct fetch *f = req->state;
+    if (api_check(req, f->has_failed ? WEIR_EUNAVAILABLE : 0, "events")) {
+        uint64_t id = MAX((uint64_t)f->began_ms, req->task->id + 1);
+        api_job_request(req, &job_fetch_payments, TASK_CHANNEL, id, INTERVAL_MS);
+    }
+}
+
+/* The events before a restore belong to `weir restore --finish`, which may skip them. */
+static void begin_fetch(struct api_request *req, const Weir__RestoreState *restore)
+{
+    struct fetch *f = api_own(req, api_state(req, sizeof(*f)), release_fetch);
+    if (f == NULL) {
+        return;
+    }
+    int64_t now_ms = api_now_ms(req);
+    int64_t from_ms = MIN((int64_t)req->task->id, now_ms - INTERVAL_MS) - OVERLAP_MS;
+    int64_t earliest_ms = restore->stage != RESTORE_NONE ? restore->restored_ms : 0;
+    f->req = req;
+    f->began_ms = MAX(now_ms, req->api->payments->started_ms);
+    f->from_s = MAX(from_ms, earliest_ms) / 1000;
+    f->cursors = json_array();
+    f->refused = json_array();
+    API_STEPS(req, load_page, seek_last_page, book_events, book_newer_pages, retry_refused,
+              request_next);
+}
+
+static void run(struct api_request *req)
+{
+    Weir__RestoreState restore;
+    int64_t id = (int64_t)req->task->id;
+    if (id != ALL_EVENTS && id < fetched_until_ms(req->views)) {
+        return; /* a newer task replaces it */
+    }
+    if (!api_require_rules(req, VIEW_LIFECYCLE, TASK_CHANNEL, task_level(TASK_FETCH_PAYMENTS)) ||
+        !api_check(req, accounts_restore_state(req->views, &restore), "restore")) {
+        return;
+    }
+    if (restore.stage != RESTORE_NONE && restore.stage != RESTORE_FINISHED) {
+        (void)api_check(req, WEIR_EUNAVAILABLE, "restore");
+        return;
+    }
+    begin_fetch(req, &restore);
+}
+
+static int offer(struct api *api, struct task_queue *queue)
+{
+    if (!stripe_is_provider(api)) {
+        return 0;
+    }
+    if (api->payments->started_ms == 0) {
+        api->payments->started_ms = env_wall_ms(api->node->env);
+    }
+    return task_offer(queue, TASK_CHANNEL, ALL_EVENTS);
+}
+
+static bool is_needed(struct api *api, const struct task *t)
+{
+    if (!stripe_is_provider(api)) {
+        return false;
+    }
+    return t->stored.exists ||
+           (t->id == ALL_EVENTS && fetched_until_ms(api->node->views) < api->payments->started_ms);
+}
+
+const struct api_job job_fetch_payments = {.kind = TASK_FETCH_PAYMENTS,
+                                           .run = run,
+                                           .writes_outside = true,
+                                           .offer = offer,
+                                           .is_needed = is_needed};
