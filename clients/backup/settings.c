@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "config/environment.h"
 #include "config/table.h"
@@ -67,6 +68,15 @@ static int add_file(struct collection *c, const char *option, const char *path)
     return rc;
 }
 
+void settings_put(struct bytes *out, const struct backup_file *file)
+{
+    bytes_put(out, file->option, strlen(file->option) + 1);
+    bytes_put(out, file->path, strlen(file->path) + 1);
+    bytes_put_le32(out, (uint32_t)file->len);
+    bytes_put(out, file->data, file->len);
+    bytes_put_u8(out, 0);
+}
+
 static uint8_t process_salt[crypto_generichash_BYTES];
 
 static void make_process_salt(void)
@@ -92,10 +102,9 @@ static int add_configuration(struct collection *c, const char *path)
     (void)crypto_generichash_update(&c->stamp, process_salt, sizeof(process_salt));
     (void)crypto_generichash_update(&c->stamp, (const uint8_t *)text, len);
     if (c->out != NULL) {
-        bytes_put_u8(c->out, 0);
-        bytes_put(c->out, path, strlen(path) + 1);
-        bytes_put_le32(c->out, (uint32_t)len);
-        bytes_put(c->out, text, len + 1);
+        const struct backup_file file = {
+            .option = "", .path = path, .data = (const uint8_t *)text, .len = len};
+        settings_put(c->out, &file);
         rc = bytes_error(c->out);
     }
     sodium_memzero(text, len);
@@ -107,6 +116,28 @@ static bool names_a_file(const struct option_spec *spec)
 {
     return spec->type == OPTION_PATH && spec->at != offsetof(struct config, data_dir) &&
            spec->at != offsetof(struct config, web_dir);
+}
+
+/* Both files or neither. Without them, a restore orders a new certificate. */
+static int add_site_certificate(struct collection *c, const struct config *config)
+{
+    char cert[CONFIG_PATH_MAX + sizeof("/https/cert.pem")];
+    char key[sizeof(cert)];
+    (void)snprintf(cert, sizeof(cert), "%s/https/cert.pem", config->data_dir);
+    (void)snprintf(key, sizeof(key), "%s/https/cert.key", config->data_dir);
+    if (access(cert, R_OK) != 0 || access(key, R_OK) != 0) {
+        return 0;
+    }
+    size_t before = c->out != NULL ? c->out->len : 0;
+    int cert_rc = add_file(c, SETTINGS_SITE_CERT, cert);
+    int key_rc = add_file(c, SETTINGS_SITE_KEY, key);
+    if (c->out == NULL) {
+        return 0;
+    }
+    if (cert_rc != 0 || key_rc != 0) {
+        c->out->len = before;
+    }
+    return bytes_error(c->out);
 }
 
 static int add_named_files(struct collection *c, const struct config *config, settings_warn_cb warn,
@@ -126,7 +157,7 @@ static int add_named_files(struct collection *c, const struct config *config, se
             warn(data, why.text);
         }
     }
-    return 0;
+    return add_site_certificate(c, config);
 }
 
 int settings_collect(const char *config_path, struct bytes *out, settings_warn_cb warn, void *data,

@@ -4,14 +4,19 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "clients/cli/backup/backup.h"
 #include "clients/cli/json.h"
 #include "clients/cli/restore/hold.h"
 #include "clients/cli/restore/original.h"
 #include "clients/cli/restore/restore.h"
 #include "clients/cli/restore/setup.h"
+#include "clients/cli/restore/start.h"
+#include "clients/cli/restore/user.h"
 #include "clients/cli/restore/when.h"
+#include "clients/cli/setup/service.h"
 
 #define CLOCK_SLACK_MS 60000
 
@@ -24,14 +29,17 @@ enum {
     KEY_SKIP_UNREADABLE,
     KEY_PARTITIONS,
     KEY_CONFIG_ONLY,
+    KEY_URL,
+    KEY_ACME,
     KEY_FINISH,
     KEY_SKIP_PAYMENTS,
 };
 
 struct command {
     struct cli_cluster cluster;
-    const char *target, *key_path, *time;
+    const char *target, *key_path, *time, *acme;
     bool config_only, finish, skips_payments;
+    bool is_started; /* the node */
     struct cli_loop loop;
     struct config credentials;
     struct setup setup;
@@ -59,6 +67,11 @@ static const struct argp_option options[] = {
      "that of ledger",
      0},
     {"config-only", KEY_CONFIG_ONLY, 0, 0, "Write only the configuration and its key files", 0},
+    {"url", KEY_URL, "ADDRESS", 0, "Another address for the site, as for `weir init`", 0},
+    {"acme", KEY_ACME, "URL", 0,
+     "Directory of the certificate authority (default: that of the backup's certificate, else "
+     "Let's Encrypt)",
+     0},
     {"finish", KEY_FINISH, 0, 0,
      "Confirm that the original is gone for good: end the hold of the running restored cluster, "
      "and fetch the payments since the backup",
@@ -103,20 +116,28 @@ static void take_partitions(struct argp_state *state, struct command *c, const c
     c->restore.partitions = c->setup.partitions = (uint32_t)n;
 }
 
+static void take_url(struct argp_state *state, struct command *c, const char *text)
+{
+    struct error err = {0};
+    if (site_address_parse(text, &c->setup.url, &err) != 0) {
+        argp_error(state, "--url: %s", err.text);
+    }
+}
+
 static void check_arguments(struct argp_state *state, struct command *c)
 {
     const struct restore *r = &c->restore;
     bool needs_time = r->facts.exempt.map.n > 0 || r->ignores_gap;
     if (c->finish) {
         if (c->time != NULL || needs_time || r->bucket_is_lost || r->partitions != 0 ||
-            c->config_only) {
+            c->config_only || c->acme != NULL || setup_has_node_options(&c->setup)) {
             argp_error(state,
                        "--finish is a step of its own: restore, start the nodes, then run it");
         }
         return;
     }
     c->key_path = c->key_path != NULL ? c->key_path : getenv("WEIR_BACKUP_KEY");
-    if (c->target == NULL) {
+    if (c->target == NULL && c->key_path == NULL) {
         argp_error(state, "TARGET is missing: the folder or bucket of the backup");
     } else if (c->key_path == NULL || c->key_path[0] == '\0') {
         argp_error(state, "--key is missing: the file with the backup's private key");
@@ -135,6 +156,7 @@ static error_t parse(int key, char *arg, struct argp_state *state)
     switch (key) {
     case ARGP_KEY_INIT:
         state->child_inputs[0] = &c->cluster;
+        state->child_inputs[1] = &c->setup.machine;
         return 0;
     case KEY_KEY:
         c->key_path = arg;
@@ -159,6 +181,12 @@ static error_t parse(int key, char *arg, struct argp_state *state)
         return 0;
     case KEY_CONFIG_ONLY:
         c->config_only = true;
+        return 0;
+    case KEY_URL:
+        take_url(state, c, arg);
+        return 0;
+    case KEY_ACME:
+        c->acme = arg;
         return 0;
     case KEY_FINISH:
         c->finish = true;
@@ -299,27 +327,42 @@ static void print_totals(const struct restore *r)
     }
 }
 
+static void print_next_steps(const struct command *c)
+{
+    const char *path = c->setup.path;
+    const char *quote = strchr(path, ' ') != NULL ? "'" : "";
+    printf("\nThe site is on hold: it writes to no outside service, bucket or backup. Next:\n");
+    if (c->setup.config.n_nodes > 1) {
+        printf("- Run this command with the configuration of each other node.\n");
+    }
+    printf(c->is_started ? "- Check the site.\n" : "- Start the nodes.\n");
+    printf("- When the original is gone for good, run: weir restore --finish");
+    if (strcmp(path, CONFIG_PATH_DEFAULT) != 0) {
+        printf(" --config %s%s%s", quote, path, quote);
+    }
+    printf("\n- Add further machines with `weir cluster invite`.\n");
+}
+
 static enum cli_exit print_summary(const struct command *c)
 {
     const struct restore *r = &c->restore;
     char time[WHEN_TEXT_SIZE];
+    char url[CONFIG_URL_MAX];
+    start_site_url(r->config, url);
     if (c->cluster.json) {
-        return cli_print_json(summary_json(r));
+        json_t *summary = summary_json(r);
+        (void)json_object_set_new(summary, "url", json_string(url));
+        (void)json_object_set_new(summary, "started", json_boolean(c->is_started));
+        return cli_print_json(summary);
     }
     printf("%s has the site as of %s.\n", r->config->data_dir, when_text(restore_time_ms(r), time));
     if (r->cluster_id != 0) { /* else an earlier run has done the work */
         print_totals(r);
     }
-    const char *quote = strchr(c->setup.path, ' ') != NULL ? "'" : "";
-    printf("\nNext:\n");
-    if (r->config->n_nodes > 1) {
-        printf("- Run this command with the configuration of each other node. It only completes "
-               "that file.\n");
+    print_next_steps(c);
+    if (c->is_started) {
+        printf("\nThe site's address:\n\n%s\n", url);
     }
-    printf("- Start the nodes. The cluster is on hold: it writes to no outside service, bucket or "
-           "backup.\n"
-           "- When the original is gone for good, run: weir restore --finish --config %s%s%s\n",
-           quote, c->setup.path, quote);
     return CLI_OK;
 }
 
@@ -327,7 +370,8 @@ static enum cli_exit print_configured(const struct command *c, const char *found
 {
     const char *node = c->setup.config.node_name;
     if (c->cluster.json) {
-        return cli_print_json(json_pack("{s:b, s:s}", "restored", 0, "first_node", founder));
+        return cli_print_json(json_pack("{s:b, s:s, s:b}", "restored", 0, "first_node", founder,
+                                        "started", c->is_started));
     }
     printf("%s is complete. ", c->setup.path);
     if (strcmp(node, founder) == 0) {
@@ -342,7 +386,7 @@ static enum cli_exit print_configured(const struct command *c, const char *found
 
 /* --- The steps --- */
 
-/* A complete configuration may have the bucket's credentials. */
+/* A complete configuration may have the bucket's credentials. Continues as the node's user. */
 static int open_backup(struct command *c, const char *path, struct error *err)
 {
     struct backup_key key;
@@ -352,6 +396,11 @@ static int open_backup(struct command *c, const char *path, struct error *err)
         target.config = &c->credentials;
     }
     int rc = backup_key_load(c->key_path, BACKUP_KEY_PRIVATE, &key, err);
+    if (rc == -EACCES) {
+        return error_set(err, rc, "%.150s: %s; run the command as root", c->key_path,
+                         error_name(rc));
+    }
+    rc = rc == 0 ? user_act_as_node(&c->setup.machine, err) : rc;
     rc = rc == 0 ? backup_open(&target, &key, &c->restore.backup, err) : rc;
     if (rc == 0) {
         backup_key_text(&key, BACKUP_KEY_PUBLIC, c->setup.public_key);
@@ -371,42 +420,113 @@ static enum cli_exit failed(const struct error *err)
     return cli_fail(is_outage ? CLI_UNAVAILABLE : CLI_FAILED, "%s", err->text);
 }
 
-/* Nothing is written before all checks have passed. */
-static enum cli_exit restore_node(struct command *c)
+static bool gets_data(const struct command *c)
+{
+    return merge_founder(&c->setup.config) == config_self(&c->setup.config) && !c->config_only;
+}
+
+static bool starts_node(const struct command *c)
+{
+    return c->setup.manages_node && !c->setup.machine.no_start && !c->config_only;
+}
+
+/* Writes no file. */
+static enum cli_exit plan(struct command *c)
 {
     struct restore *r = &c->restore;
-    const struct config *config = &c->setup.config;
+    struct setup *s = &c->setup;
     const char *path = config_path(c->cluster.config_path);
-    char time[WHEN_TEXT_SIZE];
     struct error err = {0};
     int64_t undeleted_ms = r->facts.exempt.map.n > 0 ? r->facts.time_ms : 0;
+    enum cli_exit rv = backup_env_use(path, &c->target);
+    if (rv != CLI_OK) {
+        return rv;
+    }
     r->env = c->loop.env;
-    r->config = config;
-    if (open_backup(c, path, &err) != 0 || check_time(r, &err) != 0 ||
-        partitions_check(r, &err) != 0 ||
-        setup_plan(&c->setup, r->backup, path, undeleted_ms, &err) != 0 ||
-        partitions_check_config(r, path, &err) != 0) {
+    r->config = &s->config;
+    if (setup_open(s, path, &err) != 0 || open_backup(c, path, &err) != 0 ||
+        check_time(r, &err) != 0 || partitions_check(r, &err) != 0 ||
+        setup_plan(s, r->backup, undeleted_ms, &err) != 0 ||
+        partitions_check_config(r, path, &err) != 0 || user_act_as_root(&s->machine, &err) != 0 ||
+        restore_check_folder(&s->config, &err) != 0) {
         return failed(&err);
     }
-    const struct config_node *founder = merge_founder(config);
-    if (founder == NULL) {
+    if (merge_founder(&s->config) == NULL) {
         return cli_fail(CLI_USAGE, "%s: no cluster.node line has the log", path);
     }
-    bool gets_data = founder == config_self(config) && !c->config_only;
-    int rc = restore_check_folder(config, &err);
-    if (rc == 0 && gets_data) {
-        rc = restore_check_origin(r, &err);
-        rc = rc == 0 ? original_check_absent(&c->loop, config, &c->setup.was, &err) : rc;
-    }
-    if (rc != 0 || setup_write(&c->setup, &err) != 0) {
+    if (gets_data(c) && (restore_check_origin(r, &err) != 0 ||
+                         original_check_absent(&c->loop, &s->config, &s->was, &err) != 0)) {
         return failed(&err);
     }
-    if (!gets_data) {
-        return print_configured(c, founder->name);
+    if (starts_node(c) && service_check_ports(&s->config) != CLI_OK) {
+        return s->exists ? cli_fail(CLI_FAILED, "correct the addresses in %s, or remove it", path)
+                         : CLI_FAILED;
     }
+    return CLI_OK;
+}
+
+static enum cli_exit write_data(struct command *c)
+{
+    struct restore *r = &c->restore;
+    const struct machine *m = &c->setup.machine;
+    char time[WHEN_TEXT_SIZE];
+    struct error err = {0};
     (void)fprintf(stderr, "restoring the state of %s into %s\n",
-                  when_text(restore_time_ms(r), time), config->data_dir);
-    return restore_run(r, &err) == 0 ? print_summary(c) : failed(&err);
+                  when_text(restore_time_ms(r), time), r->config->data_dir);
+    if (user_act_as_node(m, &err) != 0 || restore_run(r, &err) != 0 ||
+        user_act_as_root(m, &err) != 0 || setup_write_site_certificate(&c->setup, &err) != 0) {
+        return failed(&err);
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit start_node(struct command *c)
+{
+    const struct config *config = &c->setup.config;
+    const struct config_node *founder = merge_founder(config);
+    if (founder != config_self(config) && config_has_tls(config) &&
+        access(config->tls_key, F_OK) != 0) {
+        (void)fprintf(stderr, "copy %s, %s and %s from node %s%s\n", config->tls_ca,
+                      config->tls_cert, config->tls_key, founder->name,
+                      c->setup.manages_node ? ", and run this command again" : "");
+        return CLI_OK;
+    }
+    if (starts_node(c)) {
+        c->is_started = true;
+        return start_restored_node(&c->setup, c->acme);
+    }
+    if (!c->config_only) {
+        start_tell_commands(&c->setup, c->acme);
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit restore_node(struct command *c)
+{
+    struct error err = {0};
+    enum cli_exit rv = plan(c);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    /* A unit that restarts its failing node would found a new site as soon as the file is there.
+     * No working node is stopped: its ports were free. */
+    if (starts_node(c) && c->setup.machine.has_systemd &&
+        service_stop(&c->setup.machine) != CLI_OK) {
+        return CLI_FAILED;
+    }
+    if (setup_write(&c->setup, &err) != 0) {
+        return failed(&err);
+    }
+    rv = gets_data(c) ? write_data(c) : CLI_OK;
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    rv = start_node(c);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    return gets_data(c) ? print_summary(c)
+                        : print_configured(c, merge_founder(&c->setup.config)->name);
 }
 
 static enum cli_exit run(struct command *c)
@@ -429,19 +549,26 @@ static enum cli_exit run(struct command *c)
 
 static int cli_restore(int argc, char **argv)
 {
+    static const struct argp_child children[] = {
+        {&cli_cluster_argp, 0, NULL, 0}, {&machine_node_argp, 0, NULL, 0}, {0}};
     const struct argp argp = {
         .options = options,
         .parser = parse,
         .args_doc = "TARGET --key FILE\n--finish",
-        .doc = "Create a new cluster from the backup at TARGET, a folder or a bucket.\v"
-               "--config names the configuration of a NEW node. It needs only node.name, node.data "
-               "and the cluster.node lines; the backup adds the other options and their key files. "
-               "If the file is absent, the old addresses are used. Run the command for each node. "
-               "The first one in the list gets the data, and the others fetch it from there. An "
-               "interrupted restore continues when it is run again.\n\n"
-               "The new cluster writes to no outside service, bucket or backup before --finish."
-               "\n\n" CLI_EXIT_HELP,
-        .children = cli_cluster_children};
+        .doc =
+            "Create a new cluster from the backup at TARGET, a folder or a bucket.\v"
+            "As root on a new machine, it sets up one node with the original's ports, starts it, "
+            "and prints the site's address. Further machines come with `weir join`. TARGET and a "
+            "bucket's credentials may be in backup.env, beside the configuration. An "
+            "interrupted restore continues when it is run again.\n\n"
+            "--config names the file of a NEW node instead, which you then start. It needs only "
+            "node.name, node.data and the cluster.node lines; the backup adds the rest. Run the "
+            "command for each node; the first one in the list gets the data. An absent file "
+            "gets the old addresses. With options such as --host, it is written and its node "
+            "is started as by `weir init`.\n\n"
+            "The new cluster writes to no outside service, bucket or backup before --finish."
+            "\n\n" CLI_EXIT_HELP,
+        .children = children};
     struct command *c = calloc(1, sizeof(*c));
     if (c == NULL) {
         return cli_fail(CLI_FAILED, "out of memory");

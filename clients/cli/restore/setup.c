@@ -9,8 +9,11 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "clients/backup/settings.h"
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/cluster/cluster.h"
+#include "clients/cli/setup/draft.h"
+#include "clients/cli/setup/files.h"
 #include "config/environment.h"
 #include "config/table.h"
 #include "config/text.h"
@@ -68,6 +71,7 @@ static int note_file(void *data, const struct backup_file *file)
 {
     const struct visit *v = data;
     struct setup *s = v->setup;
+    settings_put(&s->stored, file);
     if (file->option[0] == '\0') {
         return config_text_decode(file->path, (const char *)file->data, file->len, &s->old, v->err);
     }
@@ -75,12 +79,13 @@ static int note_file(void *data, const struct backup_file *file)
     return rc == 0 ? 0 : error_set(v->err, rc, "out of memory");
 }
 
+/* Whatever the umask is, the node's user can enter them. */
 static int make_folders(const char *path, struct error *err)
 {
     char part[PATH_SIZE];
     for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
         (void)snprintf(part, sizeof(part), "%.*s", (int)(slash - path), path);
-        if (access(part, F_OK) != 0 && mkdir(part, 0755) != 0) {
+        if (access(part, F_OK) != 0 && (mkdir(part, 0755) != 0 || chmod(part, 0755) != 0)) {
             return error_errno(err, "make the folder %s", part);
         }
     }
@@ -103,24 +108,148 @@ static int find_folder(struct setup *s, struct error *err)
     return 0;
 }
 
+bool setup_has_node_options(const struct setup *s)
+{
+    const struct machine *m = &s->machine;
+    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+        if (node_address(&m->ports, i)->port != 0) {
+            return true;
+        }
+    }
+    return m->data_given != NULL || m->name != NULL || m->host.host[0] != '\0' ||
+           m->public_host.host[0] != '\0' || m->n_sets > 0 || s->url.url[0] != '\0';
+}
+
+/* A container has its options in variables, and its runtime starts the node. */
+static bool is_for_system(const char *path)
+{
+    bool is_container = config_environment_is_used() && access("/run/systemd/system", F_OK) != 0;
+    return geteuid() == 0 && strcmp(path, CONFIG_PATH_DEFAULT) == 0 && !is_container;
+}
+
+int setup_open(struct setup *s, const char *path, struct error *err)
+{
+    s->path = s->machine.config_given = path;
+    bytes_init(&s->stored, SETTINGS_BYTES_MAX);
+    if (is_for_system(path) || setup_has_node_options(s)) {
+        int rc = machine_open(&s->machine, err);
+        if (rc != 0) {
+            return rc;
+        }
+        s->is_machine_open = true;
+    }
+    int rc = read_own(s, err);
+    return rc == 0 ? find_folder(s, err) : rc;
+}
+
+/* --- Planning --- */
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* After an interruption, the file begins with the lines that the same options give. */
+static int draft_own(struct setup *s, struct error *err)
+{
+    char *text = NULL;
+    bool is_empty = s->own[strspn(s->own, " \t\n")] == '\0';
+    bool needs_lines = s->is_machine_open && is_empty && !config_environment_has("cluster.node");
+    if (!needs_lines && !setup_has_node_options(s)) {
+        return 0;
+    }
+    int rc = place_node(&s->machine, &s->was, &s->url, &text, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (is_empty) {
+        free(s->own);
+        s->own = text;
+        return 0;
+    }
+    if (!begins_with(s->own, text)) {
+        rc = error_set(err, WEIR_ECONFIG,
+                       "%.120s describes another node than these options; remove the file, or "
+                       "leave the options out",
+                       s->path);
+    }
+    free(text);
+    return rc;
+}
+
+/* `weir init` makes secrets that can't read the backup's personal data. */
+static bool has_secrets_of_init(const struct setup *s)
+{
+    struct config *own = calloc(1, sizeof(*own));
+    bool has = own != NULL && begins_with(s->own, DRAFT_HEADING) &&
+               config_parse(s->path, s->own, own, NULL) == 0 && own->accounts_key[0] != '\0' &&
+               own->accounts_old_key[0] == '\0' && strcmp(own->secret, s->was.secret) != 0 &&
+               strcmp(own->accounts_key, s->was.accounts_key) != 0 &&
+               strcmp(own->accounts_key, s->was.secret) != 0;
+    free(own);
+    return has;
+}
+
+/* They stay as comments, because the data that was moved away needs them. */
+static int disable_own_secrets(struct setup *s, struct error *err)
+{
+    struct bytes text;
+    bytes_init(&text, 2 * TEXT_MAX);
+    for (const char *line = s->own; *line != '\0';) {
+        int len = (int)strcspn(line, "\n");
+        bool is_secret =
+            begins_with(line, "cluster.secret =") || begins_with(line, "accounts.key =");
+        bytes_printf(&text, "%s%.*s\n", is_secret ? "# Before the restore: " : "", len, line);
+        line += len + (line[len] == '\n');
+    }
+    free(s->own);
+    s->own = bytes_error(&text) == 0 ? strndup((const char *)text.data, text.len) : NULL;
+    bytes_close(&text);
+    return s->own != NULL ? 0 : error_set(err, WEIR_ENOMEM, "%s: out of memory", s->path);
+}
+
+static int prepare_own(struct setup *s, struct error *err)
+{
+    int rc = draft_own(s, err);
+    if (rc != 0) {
+        return rc;
+    }
+    s->manages_node =
+        s->machine.is_packaged || (s->is_machine_open && begins_with(s->own, DRAFT_HEADING));
+    if (has_secrets_of_init(s)) {
+        rc = disable_own_secrets(s, err);
+    }
+    return rc == 0 && config_environment_is_used() ? add_environment(s, err) : rc;
+}
+
 /* The newest files, because the newest keys open everything that is restored. */
-int setup_plan(struct setup *s, struct backup *backup, const char *path, int64_t undeleted_ms,
-               struct error *err)
+static int read_backup(struct setup *s, struct backup *backup, struct error *err)
 {
     struct visit v = {.setup = s, .err = err};
-    s->backup = backup;
-    s->path = path;
-    int rc = read_own(s, err);
-    rc = rc == 0 && config_environment_is_used() ? add_environment(s, err) : rc;
-    rc = rc == 0 ? find_folder(s, err) : rc;
-    rc = rc == 0 ? backup_files(backup, BACKUP_NEWEST, note_file, &v, err) : rc;
+    int rc = backup_files(backup, BACKUP_NEWEST, note_file, &v, err);
     if (rc != 0) {
         return rc;
     }
     if (s->old == NULL) {
         return error_set(err, WEIR_ECORRUPT, "the backup has no configuration");
     }
-    s->merge = (struct merge){.name = path,
+    if (bytes_error(&s->stored) != 0) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the backup's files");
+    }
+    return config_parse("the backup's configuration", s->old, &s->was, err);
+}
+
+int setup_plan(struct setup *s, struct backup *backup, int64_t undeleted_ms, struct error *err)
+{
+    int rc = read_backup(s, backup, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = prepare_own(s, err);
+    if (rc != 0) {
+        return rc;
+    }
+    s->merge = (struct merge){.name = s->path,
                               .own = s->own,
                               .old = s->old,
                               .was = &s->was,
@@ -129,12 +258,15 @@ int setup_plan(struct setup *s, struct backup *backup, const char *path, int64_t
                               .folder = s->folder};
     bytes_init(&s->merge.text, 2 * TEXT_MAX);
     bytes_init(&s->merge.left_out, TEXT_MAX);
-    rc = config_parse("the backup's configuration", s->old, &s->was, err);
-    if (rc == 0 && undeleted_ms != 0) {
+    if (undeleted_ms != 0) {
         rc = backup_config(backup, undeleted_ms, &s->earlier, err);
         s->merge.earlier = &s->earlier;
     }
-    return rc == 0 ? merge_config(&s->merge, &s->config, err) : rc;
+    if (rc == 0) {
+        rc = merge_config(&s->merge, &s->config, err);
+    }
+    memcpy(s->machine.data, s->config.data_dir, sizeof(s->machine.data));
+    return rc == 0 && setup_has_node_options(s) ? draft_check_ports(&s->config, err) : rc;
 }
 
 /* --- Writing --- */
@@ -218,26 +350,56 @@ static int write_file(void *data, const struct backup_file *file)
     return write_secret(path, file->data, file->len, v);
 }
 
-static int make_certificates(const struct visit *v)
+static bool is_founder(const struct config *config)
+{
+    return merge_founder(config) == config_self(config);
+}
+
+/* The founder makes those of all nodes. The others get the folder for their copies. */
+static int make_all_certificates(const struct visit *v)
 {
     const struct config *c = &v->setup->config;
-    const char *founder = merge_founder(c) != NULL ? merge_founder(c)->name : "";
-    char dir[PATH_SIZE];
-    (void)snprintf(dir, sizeof(dir), "%s/tls", v->setup->folder);
-    if (strcmp(founder, c->node_name) != 0) {
-        if (access(c->tls_key, F_OK) != 0) {
-            (void)fprintf(stderr, "copy ca.pem, %s.pem and %s.key from node %s into %s\n",
-                          c->node_name, c->node_name, founder, dir);
-        }
+    const struct machine_path dir = machine_path(v->setup->folder, FILES_TLS);
+    char path[PATH_SIZE];
+    int rc = make_folders(c->tls_key, v->err);
+    if (rc != 0) {
+        return rc;
+    }
+    hand_over(dir.text, 0750, &v->like);
+    if (!is_founder(c)) {
         return 0;
     }
-    int rc = make_folders(dir, v->err);
-    if (rc == 0 && cluster_make_certs(dir, c, stderr) != CLI_OK) {
-        return error_set(v->err, WEIR_EIO, "%.150s: the certificates are not complete", dir);
+    if (cluster_make_certs(dir.text, c, stderr) != CLI_OK) {
+        return error_set(v->err, WEIR_EIO, "%.150s: the certificates are not complete", dir.text);
     }
-    hand_over(dir, 0750, &v->like);
-    hand_over(c->tls_key, 0640, &v->like);
-    return rc;
+    for (uint32_t i = 0; i < c->n_nodes; i++) {
+        (void)snprintf(path, sizeof(path), "%s/%s.key", dir.text, c->nodes[i].name);
+        hand_over(path, 0640, &v->like);
+    }
+    return 0;
+}
+
+/* The file names certificates as `weir init` does, and they are missing or can be signed again. */
+static bool needs_own_certificate(const struct setup *s)
+{
+    const struct machine_path dir = machine_path(s->machine.folder, FILES_TLS);
+    char key[PATH_SIZE];
+    (void)snprintf(key, sizeof(key), "%s/%s.key", dir.text, s->config.node_name);
+    return s->manages_node && is_founder(&s->config) && strcmp(s->config.tls_key, key) == 0 &&
+           (access(s->config.tls_ca, F_OK) != 0 ||
+            access(machine_path(dir.text, "ca.key").text, F_OK) == 0);
+}
+
+static int make_certificates(const struct visit *v)
+{
+    const struct setup *s = v->setup;
+    if (s->merge.needs_certificates) {
+        return make_all_certificates(v);
+    }
+    if (needs_own_certificate(s)) {
+        return files_make_certificate(&s->machine, config_self(&s->config), v->err);
+    }
+    return 0;
 }
 
 /* The new cluster's backups use the same pair. */
@@ -252,23 +414,16 @@ static int write_public_key(const struct visit *v)
     return write_secret(path, s->public_key, strlen(s->public_key), v);
 }
 
-int setup_write(struct setup *s, struct error *err)
+static int write_configuration(const struct visit *v)
 {
+    const struct setup *s = v->setup;
     const struct merge *m = &s->merge;
-    struct visit v = {.setup = s, .err = err};
     char real[PATH_MAX];
-    if (stat(s->path, &v.like) != 0) {
-        v.like.st_uid = geteuid();
-        v.like.st_gid = getegid();
-    }
-    int rc = backup_files(s->backup, BACKUP_NEWEST, write_file, &v, err);
-    rc = rc == 0 && m->needs_certificates ? make_certificates(&v) : rc;
-    rc = rc == 0 ? write_public_key(&v) : rc;
-    if (rc != 0 || m->n_added == 0) {
-        return rc;
+    if (m->n_added == 0) {
+        return 0;
     }
     const char *path = realpath(s->path, real) != NULL ? real : s->path; /* a link stays one */
-    rc = write_secret(path, m->text.data, m->text.len - 1, &v);
+    int rc = write_secret(path, m->text.data, m->text.len - 1, v);
     if (rc == 0) {
         (void)fprintf(stderr, "%s %s with %u lines from the backup\n",
                       s->exists ? "completed" : "wrote", s->path, m->n_added);
@@ -280,10 +435,97 @@ int setup_write(struct setup *s, struct error *err)
     return rc;
 }
 
+/* Files that root has copied beside the configuration may be readable only by root. */
+static void share_with_node(const struct visit *v)
+{
+    const struct setup *s = v->setup;
+    const struct machine_path folder = machine_path(s->machine.folder, "");
+    struct stat st;
+    hand_over(s->path, 0640, &v->like);
+    for (size_t i = 0; i < option_table_len; i++) {
+        const char *path = (const char *)&s->config + option_table[i].at;
+        if (option_table[i].type == OPTION_PATH && begins_with(path, folder.text) &&
+            lstat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == 0) {
+            hand_over(path, 0640, &v->like);
+        }
+    }
+}
+
+/* A disk that was just mounted belongs to root. */
+static int make_data_folder(const struct machine *m, struct error *err)
+{
+    int rc = files_make_folder(m, m->data, FILE_OF_NODE, err);
+    if (rc == 0 && m->is_packaged && lchown(m->data, m->uid, m->gid) != 0) {
+        return error_errno(err, "give %s to the user " MACHINE_USER, m->data);
+    }
+    return rc;
+}
+
+static void warn_of_missing_ports(const struct setup *s)
+{
+    for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
+        uint16_t port = node_address(&s->was.listen, i)->port;
+        if (node_addresses[i].use == ADDRESS_OPTIONAL && port != 0 &&
+            node_address(&s->config.listen, i)->port == 0) {
+            (void)fprintf(stderr,
+                          "warning: the original served %s, and this node will not; add %s=HOST:%u "
+                          "to its cluster.node line\n",
+                          node_addresses[i].name, node_addresses[i].name, port);
+        }
+    }
+}
+
+int setup_write(struct setup *s, struct error *err)
+{
+    struct visit v = {.setup = s, .err = err};
+    if (s->machine.is_packaged) {
+        v.like.st_gid = s->machine.gid;
+    } else if (stat(s->path, &v.like) != 0) {
+        v.like.st_uid = geteuid();
+        v.like.st_gid = getegid();
+    }
+    if (settings_each(s->stored.data, s->stored.len, write_file, &v) != 0 ||
+        make_certificates(&v) != 0 || write_public_key(&v) != 0 || write_configuration(&v) != 0) {
+        return err->code;
+    }
+    warn_of_missing_ports(s);
+    if (s->machine.is_packaged) {
+        share_with_node(&v);
+    }
+    return s->manages_node ? make_data_folder(&s->machine, err) : 0;
+}
+
+static int write_site_file(void *data, const struct backup_file *file)
+{
+    const struct visit *v = data;
+    const struct machine *m = &v->setup->machine;
+    const struct machine_path dir = machine_path(m->data, "https");
+    bool is_key = strcmp(file->option, SETTINGS_SITE_KEY) == 0;
+    if (!is_key && strcmp(file->option, SETTINGS_SITE_CERT) != 0) {
+        return 0;
+    }
+    int rc = files_make_folder(m, dir.text, FILE_OF_NODE, v->err);
+    if (rc != 0) {
+        return rc;
+    }
+    return files_write(m, machine_path(dir.text, is_key ? "cert.key" : "cert.pem").text, file->data,
+                       file->len, FILE_OF_NODE, v->err);
+}
+
+int setup_write_site_certificate(struct setup *s, struct error *err)
+{
+    struct visit v = {.setup = s, .err = err};
+    return settings_each(s->stored.data, s->stored.len, write_site_file, &v);
+}
+
 void setup_close(struct setup *s)
 {
     free(s->own);
     free(s->old);
+    if (s->is_machine_open) {
+        machine_close(&s->machine);
+    }
+    bytes_close(&s->stored);
     names_close(&s->files);
     bytes_close(&s->merge.text);
     bytes_close(&s->merge.left_out);

@@ -31,8 +31,8 @@ enum {
 /* The first one is not in machine_node_argp. */
 static const struct argp_option options[] = {
     {"config", KEY_CONFIG, "FILE", 0,
-     "The configuration to write (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 100},
-    {0, 0, 0, 0, "The node:", 100},
+     "The configuration to write (default: $WEIR_CONFIG, then " CONFIG_PATH_DEFAULT ")", 101},
+    {0, 0, 0, 0, "The node:", 101},
     {"host", KEY_HOST, "HOST", 0, "Its address for other nodes (default: one of this machine)", 0},
     {"public", KEY_PUBLIC, "HOST", 0,
      "Its address for viewers, encoders and Kafka's clients, if that differs", 0},

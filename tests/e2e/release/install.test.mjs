@@ -179,6 +179,18 @@ test('the first node can be killed, and joins again after the loss of its disk',
   assert.match(await on(1, 'weir user list'), /^ada /);
 });
 
+test('root restores the site with one command, from a backup in its home', LONG, async () => {
+  await on(3, 'weir backup keygen key; runuser -u weir -- weir backup run /var/backups/weir --once');
+  await Promise.all([kill(1), kill(3)]);
+  execFileSync('cp', ['-r', 'm3/root/key', 'm3/var/backups/weir', 'm2/root'], { cwd: dir });
+  const timer = `/etc/systemd/system/timers.target.wants/weir-https@${NAME}.timer`;
+  await on(2, `chmod 700 /root; rm -r /etc/weir /var/lib/weir ${timer}`);
+  const printed = await on(2, 'umask 077; weir restore /root/weir --key key');
+  assert.ok(printed.endsWith(`\nhttps://${NAME}\n`), printed);
+  await json(2, '/api/login', { name: 'ada', password: 'correct horse' });
+  assert.equal(await on(2, `test -e ${timer}; find /var/lib/weir -ignore_readdir_race -user root`), '');
+});
+
 test('the smallest configuration of the guide starts a node with its page', { timeout: 60_000 }, async () => {
   const lines = commands('By hand');
   assert.equal(lines.length, 4);

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "clients/cli/restore/merge.h"
+#include "clients/cli/restore/place.h"
 #include "clients/cli/restore/rules.h"
 #include "clients/cli/restore/when.h"
 #include "views/accounts/private.h"
@@ -355,6 +356,91 @@ static void long_lines_and_names__are_refused(void **state)
     assert_non_null(strstr(why.text, "a node's name has at most"));
 }
 
+/* --- A new machine --- */
+
+static const struct machine new_machine = {.host = {"10.1.0.9"}, .folder = "/new", .data = "/data"};
+
+/* The old configuration has these lines too. */
+static const struct config_node *place(const struct machine *machine, const char *lines,
+                                       const char *url)
+{
+    char text[2048];
+    char *own = NULL;
+    struct site_address given = {0};
+    struct names files = {0};
+    (void)snprintf(text, sizeof(text), "%s%s", old, lines);
+    assert_int_equal(config_parse("old.conf", text, &was, &why), 0);
+    assert_true(url == NULL || site_address_parse(url, &given, &why) == 0);
+    assert_int_equal(place_node(machine, &was, &given, &own, &why), 0);
+    struct merge m = {.name = "new.conf",
+                      .own = own,
+                      .old = text,
+                      .was = &was,
+                      .files = &files,
+                      .folder = "/new"};
+    bytes_init(&m.text, SIZE_MAX);
+    bytes_init(&m.left_out, SIZE_MAX);
+    assert_int_equal(merge_config(&m, &merged, &why), 0);
+    bytes_close(&m.text);
+    bytes_close(&m.left_out);
+    free(own);
+    assert_int_equal(merged.n_nodes, 1);
+    assert_int_equal(merged.cluster_join, 0);
+    return config_self(&merged);
+}
+
+#define HTTPS_SITE                                                                                 \
+    "site.url = https://live.example.org\nlisten.https = *:443\nhttps.redirect = yes\n"
+
+static void new_machine__has_the_ports_of_the_original(void **state)
+{
+    (void)state;
+    const struct config_node *node =
+        place(&new_machine,
+              HTTPS_SITE "listen.rtmps = :1936\nlisten.srt = 0.0.0.0:9000\nlog.shards = 2\n"
+                         "listen.irc = 127.0.0.1:6667\nlisten.ircs = *:6697\nnode.home = no\n",
+              NULL);
+    assert_string_equal(node->peer.host, "10.1.0.9");
+    assert_string_equal(node->rtmps.host, "live.example.org");
+    assert_int_equal(node->http.port, 80);
+    assert_int_equal(node->https.port, 443);
+    assert_int_equal(node->rtmps.port, 1936);
+    assert_int_equal(node->srt.port, 9000);
+    assert_int_equal(merged.listen_ircs.port, 6697);
+    assert_string_equal(merged.listen.https.host, "");
+    assert_string_equal(merged.listen.http.host, "10.1.0.9");
+    assert_string_equal(merged.listen_irc.host, "127.0.0.1");
+    assert_string_equal(merged.tls_key, "/new/tls/n1.key");
+    assert_int_equal(merged.log_shards, 2);
+    assert_int_equal(merged.node_home, 1);
+}
+
+static void site_address__leads_to_the_new_machine(void **state)
+{
+    static const struct {
+        const char *lines, *given;
+        uint16_t http_option;
+        const char *url;
+        uint16_t http;
+    } rows[] = {
+        {"", NULL, 0, "", 80},
+        {HTTPS_SITE, NULL, 81, "https://live.example.org", 81},
+        {HTTPS_SITE, "box.lan", 0, "http://box.lan:8080", 8080},
+        {"site.url = http://10.0.0.1\n", NULL, 0, "http://10.1.0.9", 80},
+        {"site.url = http://10.0.0.2\n", NULL, 81, "http://10.1.0.9:81", 81},
+        {"site.url = http://192.0.2.7\n", NULL, 0, "http://192.0.2.7", 80},
+        {"site.url = https://proxy.example.org\n", NULL, 81, "https://proxy.example.org", 81},
+    };
+    (void)state;
+    for (size_t i = 0; i < LENGTH(rows); i++) {
+        struct machine machine = new_machine;
+        machine.ports.http.port = rows[i].http_option;
+        place(&machine, rows[i].lines, rows[i].given);
+        assert_string_equal(merged.site_url, rows[i].url);
+        assert_int_equal(merged.listen.http.port, rows[i].http);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -369,6 +455,8 @@ int main(void)
         cmocka_unit_test(own_lines__win_and_the_key_of_personal_data_survives),
         cmocka_unit_test(more_partitions__are_named_with_or_without_an_old_line),
         cmocka_unit_test(long_lines_and_names__are_refused),
+        cmocka_unit_test(new_machine__has_the_ports_of_the_original),
+        cmocka_unit_test(site_address__leads_to_the_new_machine),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,14 @@
+/* Root reads the backup and writes the data as the packaged node's user. So even an interrupted
+ * restore leaves no file of root, and a share that refuses root can be read. The calling thread,
+ * and threads that it creates, keep root's right to read local files.
+ *
+ * Both calls do nothing unless the node is packaged. */
+#ifndef CLIENTS_CLI_RESTORE_USER_H
+#define CLIENTS_CLI_RESTORE_USER_H
+
+#include "clients/cli/setup/machine.h"
+
+int user_act_as_node(const struct machine *m, struct error *err);
+int user_act_as_root(const struct machine *m, struct error *err);
+
+#endif
