@@ -13,11 +13,7 @@ for name in "$@"; do
         die "deployments: expected compose or kubernetes"
 done
 [ "$(id -u)" -eq 0 ] || die "deployments: needs root"
-if [ ! -x "$tools/bin/docker-compose" ]; then
-    command -v micromamba >/dev/null || die "deployments: needs micromamba, for conda-forge"
-    micromamba create --yes --quiet --prefix "$tools" --channel conda-forge \
-        docker-compose kubernetes-client kubernetes-server etcd
-fi
+conda_need "$tools" docker-compose docker-compose kubernetes-client kubernetes-server etcd
 packages_need build e2e container
 [ -n "${WEIR_IMAGE:-}" ] || ./dev image --format docker
 

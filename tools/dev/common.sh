@@ -37,6 +37,7 @@ declare -A PACKAGES=(
     [e2e]="firefox-esr pebble caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
         python3-confluent-kafka python3-kafka"
     [trial]="curl ffmpeg jq iproute2 git"
+    [drill]="debootstrap systemd-container pebble nginx-light openssl"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime libnetfilter-queue-dev
         librdkafka-dev"
@@ -86,6 +87,14 @@ packages_need() {
         fi
     fi
     rm -f "$log"
+}
+
+# conda_need FOLDER PROGRAM PACKAGE...: for trials, programs that Debian lacks. Installs the packages
+# from conda-forge, unless FOLDER/bin has the program.
+conda_need() {
+    [ ! -x "$1/bin/$2" ] || return 0
+    command -v micromamba >/dev/null || die "needs micromamba, to install $2 from conda-forge"
+    micromamba create --yes --quiet --prefix "$1" --channel conda-forge "${@:3}"
 }
 
 # reported WHAT LOG COMMAND...: runs it with its output in LOG, and says every ten seconds how far that is. The command stays
