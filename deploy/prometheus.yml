@@ -11,5 +11,6 @@ scrape_configs:
   - job_name: weir
     static_configs:
       # The `http` address of every node, also of instances and of nodes without the log. A proxy
-      # or load balancer would mix their figures.
-      - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"]
+      # or load balancer would mix their figures. `weir init` uses port 80 for a site with HTTPS, and
+      # otherwise 8080, as containers do.
+      - targets: ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"]

@@ -6,6 +6,8 @@ resources:
   - statefulset.yaml
   - services.yaml
   - disruption-budget.yaml
+  # For a backup, enable this line and the last four of this file.
+  # - backup.yaml
 
 # Weir has no published image. Push yours to a registry, and add its name as newName.
 images:
@@ -29,3 +31,7 @@ secretGenerator:
       - private/secrets/weir-1.key
       - private/secrets/weir-2.pem
       - private/secrets/weir-2.key
+  # - name: weir-backup
+  #   envs: [private/backup.env]
+  # - name: weir-backup-key
+  #   files: [private/backup.pub]

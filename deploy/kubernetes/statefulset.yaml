@@ -8,7 +8,8 @@ spec:
   replicas: 3
   # No node is ready before all have met, so they must not wait for each other.
   podManagementPolicy: Parallel
-  # A restarted node catches up before the next one stops.
+  # A restarted node catches up before the next one stops. With Parallel, Kubernetes before 1.37
+  # can ignore this: see "Upgrade" in docs/operating/containers.md.
   minReadySeconds: 30
   selector:
     matchLabels:

@@ -41,6 +41,7 @@ static const struct doctor_check checks[] = {
     {"payments", doctor_check_payments, .if_late = LATE_NETWORK},
     {"bucket", doctor_check_bucket, .if_late = LATE_NETWORK},
     {"backup", doctor_check_backup, .if_late = LATE_NETWORK},
+    {"backup", doctor_check_backup_unit, .if_late = LATE_SYSTEMD, .keeps_root = true},
 };
 #define N_CHECKS (sizeof(checks) / sizeof(checks[0]))
 

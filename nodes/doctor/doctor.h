@@ -85,5 +85,6 @@ void doctor_check_mail(struct doctor *d);
 void doctor_check_payments(struct doctor *d);
 void doctor_check_bucket(struct doctor *d);
 void doctor_check_backup(struct doctor *d);
+void doctor_check_backup_unit(struct doctor *d);
 
 #endif

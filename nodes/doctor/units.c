@@ -42,6 +42,15 @@ void doctor_check_renewal(struct doctor *d)
     }
 }
 
+void doctor_check_backup_unit(struct doctor *d)
+{
+    struct unit unit;
+    if (unit_read_of_node(d->config_path, 0, &unit) && unit_read("weir-backup", &unit) &&
+        unit_is_used(&unit) && unit_has_failed(&unit)) {
+        report_failure(d, FINDING_PROBLEM, &unit);
+    }
+}
+
 bool doctor_machine_has_relay(void)
 {
     return access(RELAY_SETTINGS, F_OK) == 0 || access(CONFIG_RELAY_PATH_DEFAULT, F_OK) == 0 ||

@@ -31,6 +31,8 @@ x-cluster: &cluster
 x-settings: &settings
   <<: *cluster
   WEIR_SITE_URL: http://${SITE_HOST:-localhost}:8081
+  # The address from which a proxy connects, if .env names one.
+  WEIR_HTTP_TRUSTED_PROXIES:
   WEIR_CLUSTER_SECRET_FILE: /etc/weir/secrets/cluster-secret
   WEIR_ACCOUNTS_KEY_FILE: /etc/weir/secrets/accounts-key
   WEIR_TLS_CA: /etc/weir/secrets/ca.pem
@@ -54,6 +56,13 @@ services:
       WEIR_NODE_NAME: n1
       WEIR_TLS_CERT: /etc/weir/secrets/n1.pem
       WEIR_TLS_KEY: /etc/weir/secrets/n1.key
+      # A backup into a bucket, if .env names one.
+      BACKUP_TARGET:
+      AWS_ACCESS_KEY_ID:
+      AWS_SECRET_ACCESS_KEY:
+      AWS_SESSION_TOKEN:
+      AWS_REGION:
+      AWS_ENDPOINT_URL:
     ports: ["8081:8080", "1935:1935"]
     volumes:
       - n1:/var/lib/weir

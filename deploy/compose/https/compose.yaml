@@ -23,6 +23,13 @@ services:
       WEIR_SITE_RTMP: ":1935"
       WEIR_SITE_RTMPS: ":1936"
       WEIR_SITE_SRT: ":1935"
+      # A backup into a bucket, if .env names one.
+      BACKUP_TARGET:
+      AWS_ACCESS_KEY_ID:
+      AWS_SECRET_ACCESS_KEY:
+      AWS_SESSION_TOKEN:
+      AWS_REGION:
+      AWS_ENDPOINT_URL:
     ports:
       - "80:8080"
       - "443:8443"

@@ -1,11 +1,12 @@
-// A node as a service: commands of root, a reload, and the address from `weir init`. Needs root.
+// A node as a service: commands of root, a reload, the address from `weir init`, and the entry
+// point of the container. Needs root.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, chownSync, rmSync } from 'node:fs';
+import { appendFileSync, chownSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Child } from '../lib/child.mjs';
-import { until, weir } from '../lib/cluster.mjs';
+import { top, until, weir } from '../lib/cluster.mjs';
 import { Machine } from '../lib/setup.mjs';
 
 async function createSite(t, ...options) {
@@ -67,4 +68,31 @@ test("the site's address follows --port, unless it names a port or a proxy serve
     const machine = await createSite(t, '--url', ...words.split(' '));
     assert.equal(/^site.url = (.*)/m.exec(machine.read('weir.conf'))[1], url);
   }
+});
+
+/** The commands of the entry point up to its ninth pause, if `https` and `backup` always fail. */
+async function traceEntryPoint(t, variables) {
+  const machine = await Machine.create(t);
+  const programs = {
+    weir: 'case $1 in https | backup) echo "$*" >>trace; exit 1 ;; esac',
+    sleep: 'echo "sleep $1" >>trace; [ "$(grep -c sleep trace)" -lt 9 ]',
+  };
+  for (const [name, text] of Object.entries(programs)) {
+    writeFileSync(join(machine.dir, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  }
+  const env = { PATH: `${machine.dir}:${process.env.PATH}`, ...variables };
+  const script = join(top, 'deploy/container/weir-entrypoint');
+  execFileSync('sh', [script, 'node'], { cwd: machine.dir, env, stdio: 'pipe' });
+  return machine.read('trace');
+}
+
+test("the container's pauses between failed orders grow up to a day", async (t) => {
+  const trace = await traceEntryPoint(t, { WEIR_ACME_NAMES: 'a.test' });
+  const minutes = trace.match(/(?<=sleep )\d+/g).map((seconds) => seconds / 60);
+  assert.deepEqual(minutes, [15, 30, 60, 120, 240, 480, 960, 1440, 1440]);
+});
+
+test('the container starts a failed backup again', async (t) => {
+  const trace = await traceEntryPoint(t, { BACKUP_TARGET: 's3://a/b' });
+  assert.equal(trace, 'backup run --media -- s3://a/b\nsleep 10\n'.repeat(9));
 });

@@ -85,6 +85,12 @@ test('the package has manual pages and completion', () => {
   assert.match(read('bash-completion/completions/weir'), /^complete -F _weir weir$/m);
 });
 
+test('both packages name their licences', () => {
+  const read = (name) => readFileSync(join(folder, 'root/usr/share/doc', name, 'copyright'), 'utf8');
+  assert.match(read('weir'), /GNU General Public License[^]*Apache License/);
+  assert.match(read('libweir-dev'), /Apache License/);
+});
+
 test('another program uses the client of libweir-dev', async () => {
   const source = join(folder, 'installed');
   cpSync(join(folder, 'root/usr/share/doc/weir/example'), source, { recursive: true });
