@@ -1,5 +1,7 @@
 /* The parts of `weir https` on every node: answers to a certificate authority (http-01, RFC 8555
- * section 8.3), the certificate that it issued, and a lease that lets one machine order at a time. A restart forgets the lease, which can cost a second certificate. Loop thread. */
+ * section 8.3), the certificate that it issued, and a lease that lets one machine
+ * order at a time. A restart forgets the lease, which can cost a second certificate.
+ * Loop thread. */
 #ifndef NODES_ACME_H
 #define NODES_ACME_H
 

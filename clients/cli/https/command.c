@@ -344,7 +344,7 @@ static enum cli_exit prepare_for_nodes(struct https_command *c)
     if (become_owner(c, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
-    /* A restored site needs its renewals. Those of a copy fail, because the name leads elsewhere. */
+    /* A restored site needs its renewals. Those of a copy fail: the name leads elsewhere. */
     if (!c->is_renewal) {
         rv = restore_refuse_if_held(&c->cluster, "order certificates");
     }

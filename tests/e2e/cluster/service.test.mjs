@@ -56,7 +56,7 @@ test('a reload names the changed options, and a file that would not start', asyn
   assert.deepEqual(changed.sort(), ['accounts.signup', 'listen.irc', 'site.url']);
 });
 
-test("the site's address follows --port, unless it names a port or a proxy serves it", async (t) => {
+test("the site's address follows --port, unless it names a port or has a proxy", async (t) => {
   const cases = [
     ['127.0.0.1 --port http=81', 'http://127.0.0.1:81'],
     ['http://[::1] --port http=81', 'http://[::1]:81'],

@@ -25,7 +25,7 @@ async function https(node, ...words) {
 const atOnce = (...words) => Promise.all(cluster.nodes.map((node) => https(node, ...words)));
 const shownBy = (node) => certificateAt(node.ports.https, 'any.test');
 
-test('machines that run at once order one certificate, despite a challenge without a token', async () => {
+test('three machines order one certificate, despite a challenge without a token', async () => {
   const ca = await Authority.start(n2, 'first');
   await atOnce('first.test', '--keep-names', ...ca.options);
   assert.equal(ca.issued, 1);
