@@ -43,6 +43,21 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The backup has stopped. Raise the limit if it runs only daily."}
+      - alert: WeirBackupVideoOld
+        expr: weir_backup_media_age_seconds - weir_backup_age_seconds > 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The backup's video is over an hour older than its records."}
+      - alert: WeirBackupFilesMissing
+        expr: weir_backup_missing_files > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "The backup's target has lost files that were not copied again."}
+      - alert: WeirBackupFails
+        expr: weir_backup_failing > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The passes of a backup fail. `weir doctor backup` names it."}
       - alert: WeirNoBackup
         expr: max by (job) (weir_backup_age_seconds) == -1
         for: 1h

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "clients/log/binding.h"
 #include "views/backup.h"
 #include "views/snapshot/snapshots.h"
 
@@ -30,7 +31,8 @@ static bool is_alone(void *data)
 static int64_t held_from(void *data, const char *topic, uint32_t partition)
 {
     const struct node_snapshots *n = data;
-    return backup_held_from(n->node->views, topic, partition, env_wall_ms(n->node->env));
+    return backup_held_from(n->node->views, client_binding(n->node->client)->id, topic, partition,
+                            env_wall_ms(n->node->env));
 }
 
 /* A log is trimmed up to the older of two snapshots, so two intervals must fit into the

@@ -3,6 +3,37 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "views/accounts/restored.h"
+
+struct filter {
+    uint64_t cluster_id;
+    int64_t restored_ms;
+    private_cb cb;
+    void *data;
+};
+
+/* Older versions know no id of their cluster. */
+static int pass_own(void *data, const Weir__PrivateRecord *record)
+{
+    const struct filter *f = data;
+    const Weir__PrivateBackup *backup = record->backup;
+    bool is_own = backup->reported_ms > f->restored_ms;
+    if (backup->cluster_id != 0 && f->cluster_id != 0) {
+        is_own = backup->cluster_id == f->cluster_id;
+    }
+    return is_own ? f->cb(f->data, record) : 0;
+}
+
+int backup_each(struct views *views, uint64_t cluster_id, private_cb cb, void *data)
+{
+    struct filter f = {.cluster_id = cluster_id, .cb = cb, .data = data};
+    Weir__RestoreState state = WEIR__RESTORE_STATE__INIT;
+    if (accounts_restore_state(views, &state) == 0) {
+        f.restored_ms = state.restored_ms;
+    }
+    return private_each(views, PRIVATE_BODY(BACKUP), pass_own, &f);
+}
+
 struct hold {
     const char *topic;
     uint32_t partition;
@@ -31,26 +62,65 @@ static int add_hold(void *data, const Weir__PrivateRecord *record)
     return 0;
 }
 
-int64_t backup_held_from(struct views *views, const char *topic, uint32_t partition, int64_t now_ms)
+int64_t backup_held_from(struct views *views, uint64_t cluster_id, const char *topic,
+                         uint32_t partition, int64_t now_ms)
 {
     struct hold hold = {topic, partition, now_ms, INT64_MAX};
-    int rc = private_each(views, PRIVATE_BODY(BACKUP), add_hold, &hold);
+    int rc = backup_each(views, cluster_id, add_hold, &hold);
     return rc == 0 ? hold.from : 0;
 }
 
+bool backup_is_in_use(const Weir__PrivateBackup *backup, const struct backup_summary *summary,
+                      int64_t now_ms)
+{
+    if (backup->complete_ms != 0 && backup->complete_ms == summary->newest_ms) {
+        return true;
+    }
+    return backup->interval_ms != 0 &&
+           backup->reported_ms > MAX(summary->started_ms, now_ms - BACKUP_HOLD_MS);
+}
+
+struct summing {
+    struct backup_summary summary;
+    int64_t now_ms;
+};
+
 static int keep_newest(void *data, const Weir__PrivateRecord *record)
 {
-    int64_t *newest_ms = data;
-    *newest_ms = MAX(*newest_ms, record->backup->complete_ms);
+    struct backup_summary *summary = data;
+    if (record->backup->complete_ms != 0) {
+        summary->newest_ms = MAX(summary->newest_ms, record->backup->complete_ms);
+        summary->started_ms = MAX(summary->started_ms, record->backup->started_ms);
+    }
     return 0;
 }
 
-int backup_newest_ms(struct views *views, int64_t *ret_ms)
+static int add_if_in_use(void *data, const Weir__PrivateRecord *record)
 {
-    int64_t newest_ms = 0;
-    int rc = private_each(views, PRIVATE_BODY(BACKUP), keep_newest, &newest_ms);
+    struct summing *s = data;
+    const Weir__PrivateBackup *backup = record->backup;
+    if (!backup_is_in_use(backup, &s->summary, s->now_ms)) {
+        return 0;
+    }
+    s->summary.missing_files += backup->missing_files;
+    s->summary.n_failing += backup->failing != 0;
+    if (backup->media) {
+        int64_t media_ms = backup->media_ms != 0 ? backup->media_ms : backup->started_ms;
+        s->summary.media_ms = MAX(s->summary.media_ms, media_ms);
+    }
+    return 0;
+}
+
+int backup_summarize(struct views *views, uint64_t cluster_id, int64_t now_ms,
+                     struct backup_summary *ret_summary)
+{
+    struct summing s = {.now_ms = now_ms};
+    int rc = backup_each(views, cluster_id, keep_newest, &s.summary);
     if (rc == 0) {
-        *ret_ms = newest_ms;
+        rc = backup_each(views, cluster_id, add_if_in_use, &s);
+    }
+    if (rc == 0) {
+        *ret_summary = s.summary;
     }
     return rc;
 }

@@ -327,5 +327,6 @@ void writer_unload(struct writer *w)
     free(w->files.at);
     w->files = (struct file_ids){0};
     w->n_committed = 0;
+    w->idle = (struct writer_idle){0};
     w->loaded = w->checked = false;
 }

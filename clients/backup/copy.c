@@ -194,13 +194,20 @@ static int store_new(struct sealer *z, struct extent *e)
     return writer_commit(w, z->err);
 }
 
+/* 1: the pass ends before this batch. */
+static int add_new(void *data, const uint8_t *batch, const struct entry_info *info)
+{
+    const struct sealer *z = data;
+    return ends_exclude(z->s, info) ? 1 : add_batch(data, batch, info);
+}
+
 int copy_new(struct writer *w, struct stream *s, struct error *err)
 {
     struct sealer z = sealer_begin(w, s, s->copied, err);
     z.store = store_new;
     z.has_channels = stream_view(s) == VIEW_LIFECYCLE;
-    int rc = copy_each_batch(w, s, s->copied, s->log_end, add_batch, &z, err);
-    if (rc == 0) {
+    int rc = copy_each_batch(w, s, s->copied, s->log_end, add_new, &z, err);
+    if (rc >= 0) {
         rc = end_block(&z, true);
     }
     sealer_close(&z);
@@ -288,7 +295,7 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
     struct sealer z = sealer_begin(w, s, s->log_start, err);
     z.store = store_fresh;
     z.out = out;
-    int rc = read_remaining(&z, note_keys);
+    int rc = s->keeps_versions ? 0 : read_remaining(&z, note_keys);
     if (rc == 0) {
         rc = read_remaining(&z, add_thinned);
     }

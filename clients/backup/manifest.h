@@ -75,7 +75,9 @@ struct stream {
     bool deleted; /* its topic */
     bool checked; /* it has been compared with the log since it was loaded */
     int failure;  /* why its leader has not answered; only for a created topic */
+    bool keeps_versions;
     int64_t log_start, log_end;
+    int64_t required_end, until_ms; /* ends.c; until_ms 0: the pass ends at log_end */
 };
 
 #define STAMP_LIVE 0

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "clients/backup/writer_priv.h"
 #include "views/snapshot/format.h"
@@ -25,15 +26,42 @@ static int add_offset(json_t *copied, const struct stream *s)
     return json_array_append_new(json_object_get(copied, s->p.topic), json_integer(s->copied));
 }
 
+static bool is_on_node_disk(const struct writer *w)
+{
+    struct stat target;
+    struct stat data;
+    return !w->o.target->remote && w->o.data_dir != NULL && stat(w->o.target->root, &target) == 0 &&
+           stat(w->o.data_dir, &data) == 0 && target.st_dev == data.st_dev;
+}
+
+static json_t *target_json(const struct writer *w)
+{
+    json_t *target = json_string(w->o.target->root); /* NULL unless it is UTF-8 */
+    return target != NULL ? target : json_string("");
+}
+
+static int count_lost(void *data, const struct extent *e)
+{
+    *(json_int_t *)data += e->lost;
+    return 0;
+}
+
+static json_int_t missing_files(const struct writer *w)
+{
+    json_int_t n = (json_int_t)w->progress.missing_media_files;
+    (void)manifest_each_extent(&w->m, count_lost, &n);
+    return n;
+}
+
 /* NULL: out of memory. */
 static char *report_text(struct writer *w)
 {
     const struct manifest *m = &w->m;
     int64_t now_ms = writer_now_ms(w);
-    json_t *target = json_string(w->o.target->root); /* NULL unless it is UTF-8 */
     json_t *report =
-        json_pack("{s:o, s:b, s:{}}", "target", target != NULL ? target : json_string(""), "media",
-                  w->o.media, "copied");
+        json_pack("{s:o, s:b, s:I, s:I, s:b, s:{}}", "target", target_json(w), "media", w->o.media,
+                  "interval_ms", (json_int_t)w->o.interval_ms, "missing_files", missing_files(w),
+                  "on_node_disk", is_on_node_disk(w), "copied");
     int rc = set_age(report, "started_age_ms", MAX(m->started_ms, w->overtaken_ms), now_ms);
     rc |= set_age(report, "complete_age_ms", m->newest_ms, now_ms);
     rc |= set_age(report, "media_age_ms", m->media_ms, now_ms);
@@ -66,6 +94,24 @@ void writer_report(struct writer *w)
                     why.text);
     }
     w->report_failed = rc != 0;
+    bytes_close(&answer);
+    free(text);
+}
+
+/* It names the target, because the manifest with the backup's id may be out of reach. */
+void writer_report_failure(struct writer *w)
+{
+    struct bytes answer;
+    struct error why;
+    json_t *report = json_pack("{s:o}", "target", target_json(w));
+    char *text = json_dumps(report, JSON_COMPACT);
+    json_decref(report);
+    if (text == NULL) {
+        return;
+    }
+    bytes_init(&answer, ANSWER_MAX);
+    (void)w->o.source->ops->ask(w->o.source, "PUT", "/internal/backups/failing", text, &answer,
+                                &why);
     bytes_close(&answer);
     free(text);
 }

@@ -2,6 +2,7 @@
  * until they are answered. */
 #include "clients/backup/source.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +11,11 @@
 #include "base/address.h"
 #include "base/grow.h"
 #include "base/text/strbuf.h"
+#include "clients/log/binding.h"
 #include "clients/log/copying.h"
 #include "net/http.h"
 #include "store/store.h"
+#include "views/backup.h"
 
 #define CONNECT_POLL_MS 20
 #define BOUNDS_AT_ONCE  128
@@ -29,6 +32,7 @@ struct cluster_source {
     unsigned n_nodes, good_node;
     struct env_timer timer;
     bool interrupted;
+    char headers[96]; /* of requests to the API */
     /* The running call */
     bool done;
     int status;
@@ -102,6 +106,8 @@ static int64_t now_ms(struct source *s)
 static int wait_for_link(struct cluster_source *c, struct broker_link **ret_link, struct error *err)
 {
     uint64_t end_ns = env_now_ns(c->env) + (uint64_t)c->options.timeout_ms * 1000000u;
+    const struct cluster_binding *binding = client_binding(c->client);
+    const uint64_t earlier_refusals = binding->n_refusals;
     for (;;) {
         const char *text = "no answer in time";
         /* This also lets the client notice the links that broke while the loop stood still. */
@@ -114,6 +120,12 @@ static int wait_for_link(struct cluster_source *c, struct broker_link **ret_link
         }
         if (env_now_ns(c->env) < end_ns) {
             continue; /* a node that dies in a handshake looks like one that refuses it */
+        }
+        if (binding->n_refusals > earlier_refusals) {
+            return error_set(err, WEIR_ECONFIG,
+                             "the nodes are now of another cluster than %016" PRIx64
+                             "; a restored or recovered one needs an empty target",
+                             binding->id);
         }
         if (weir_client_trouble(c->client, &text) == WEIR_EAUTH) {
             return error_set(err, WEIR_EAUTH, "%s; compare cluster.secret with that of the nodes",
@@ -189,14 +201,14 @@ static int ask_broker(struct cluster_source *c, enum message_type type,
     return rc == 0 ? 0 : error_set(err, rc, "the cluster's topics: %s", error_name(rc));
 }
 
-static bool has_compaction(const Weir__TopicDescription *m)
+static const char *setting_of(const Weir__TopicDescription *m, const char *name)
 {
     for (size_t i = 0; i < m->n_settings; i++) {
-        if (strcmp(m->settings[i]->name, "cleanup.policy") == 0) {
-            return strstr(m->settings[i]->value, "compact") != NULL;
+        if (strcmp(m->settings[i]->name, name) == 0) {
+            return m->settings[i]->value;
         }
     }
-    return false;
+    return "";
 }
 
 static int add_created(struct cluster_source *c, struct source_cluster *cluster,
@@ -210,7 +222,8 @@ static int add_created(struct cluster_source *c, struct source_cluster *cluster,
     struct source_topic *topic = &all[cluster->n_created++];
     (void)backup_topic_join(m->name, m->number, topic->name);
     topic->partitions = (uint32_t)m->n_partitions;
-    topic->compacted = has_compaction(m);
+    topic->compacted = strstr(setting_of(m, "cleanup.policy"), "compact") != NULL;
+    topic->keeps_versions = strtoll(setting_of(m, "min.compaction.lag.ms"), NULL, 10) > 0;
     return 0;
 }
 
@@ -237,6 +250,22 @@ static int list_created(struct cluster_source *c, struct source_cluster *cluster
     return rc;
 }
 
+/* From the first description on, neither brokers nor the API of another cluster are used. */
+static int bind_to(struct cluster_source *c, uint64_t id, struct error *err)
+{
+    struct cluster_binding *binding = client_binding(c->client);
+    if (binding->id != 0 && binding->id != id) {
+        return error_set(err, WEIR_ECONFIG,
+                         "a node is of another cluster (%016" PRIx64 ", not %016" PRIx64 ")", id,
+                         binding->id);
+    }
+    binding->id = id;
+    (void)snprintf(
+        c->headers, sizeof(c->headers),
+        "Content-Type: application/json\r\n" BACKUP_CLUSTER_HEADER ": %016" PRIx64 "\r\n", id);
+    return 0;
+}
+
 static int describe(struct source *s, struct source_cluster *ret_cluster, struct error *err)
 {
     struct cluster_source *c = cluster_of(s);
@@ -259,7 +288,7 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
     if (rc == 0 && (ret_cluster->id == 0 || ret_cluster->n_topics == 0)) {
         return error_set(err, WEIR_EUNAVAILABLE, "the cluster has no id yet; it is still starting");
     }
-    return rc;
+    return rc == 0 ? bind_to(c, ret_cluster->id, err) : rc;
 }
 
 /* --- The log --- */
@@ -444,12 +473,12 @@ static int ask(struct source *s, const char *method, const char *path, const cha
     struct cluster_source *c = cluster_of(s);
     struct http_call_options options = {.method = method,
                                         .path = path,
+                                        .headers = c->headers,
                                         .secret = c->options.secret,
                                         .timeout_ms = c->options.timeout_ms,
                                         .response_max = STORE_OBJECT_MAX};
     if (json != NULL) {
         options.timeout_ms = REPORT_MS;
-        options.headers = "Content-Type: application/json\r\n";
         options.body = http_body_copy(json, strlen(json));
         if (options.body == NULL) {
             return error_set(err, WEIR_ENOMEM, "out of memory");

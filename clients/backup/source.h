@@ -13,6 +13,7 @@ struct source_topic {
     char name[BACKUP_TOPIC_SIZE]; /* topic_name.h */
     uint32_t partitions;
     bool compacted;
+    bool keeps_versions; /* min.compaction.lag.ms: only the log may drop a replaced record */
 };
 struct source_cluster {
     uint64_t id;

@@ -1,7 +1,10 @@
 /* Makes the manifest's streams follow the cluster's topics, and their offsets. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "clients/backup/writer_priv.h"
+#include "proto/event_topics.h"
+#include "views/views.h"
 
 /* Moves the last stream to `at`. */
 static void move_last(struct manifest *m, size_t at)
@@ -12,11 +15,13 @@ static void move_last(struct manifest *m, size_t at)
 }
 
 /* A topic's streams follow each other, also those that are added later. */
-static int follow_topic(struct manifest *m, const struct source_topic *topic, struct error *err)
+static int follow_topic(struct manifest *m, const struct source_topic *topic, bool only_new,
+                        struct error *err)
 {
     const struct stream *known = manifest_stream(m, topic->name, 0);
     size_t first = known != NULL ? (size_t)(known - m->streams) : m->n_streams;
     uint32_t n = known != NULL ? known->p.n_partitions : 0;
+    const uint32_t n_unchanged = only_new ? n : 0;
     for (; n < topic->partitions; n++) {
         struct stream *s = manifest_add_stream(m);
         if (s == NULL) {
@@ -28,9 +33,12 @@ static int follow_topic(struct manifest *m, const struct source_topic *topic, st
     }
     for (struct stream *s = &m->streams[first]; s < &m->streams[first + n]; s++) {
         s->p.n_partitions = n;
-        s->p.compacted = topic->compacted;
-        s->served = true;
-        s->deleted = false;
+        if (s->p.partition >= n_unchanged) {
+            s->p.compacted = topic->compacted;
+            s->keeps_versions = topic->keeps_versions;
+            s->served = true;
+            s->deleted = false;
+        }
     }
     return 0;
 }
@@ -75,10 +83,10 @@ int streams_follow(struct manifest *m, const struct source_cluster *cluster, str
         s->deleted = number != 0 && number <= cluster->last_number;
     }
     for (unsigned i = 0; rc == 0 && i < cluster->n_topics; i++) {
-        rc = follow_topic(m, &cluster->topics[i], err);
+        rc = follow_topic(m, &cluster->topics[i], false, err);
     }
     for (size_t i = 0; rc == 0 && i < cluster->n_created; i++) {
-        rc = follow_topic(m, &cluster->created[i], err);
+        rc = follow_topic(m, &cluster->created[i], false, err);
     }
     if (rc == 0) {
         drop_expired(m);
@@ -86,7 +94,29 @@ int streams_follow(struct manifest *m, const struct source_cluster *cluster, str
     return rc;
 }
 
+int streams_add_created(struct manifest *m, const struct source_cluster *cluster, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < cluster->n_created; i++) {
+        rc = follow_topic(m, &cluster->created[i], true, err);
+    }
+    return rc;
+}
+
 /* --- Offsets --- */
+
+bool stream_is_outside(const struct stream *s)
+{
+    const char *topic = s->p.topic;
+    return stream_view(s) == VIEW_TOPICS && event_topic_source(topic) == NULL &&
+           strcmp(topic, CONFIG_TOPIC_META) != 0 && strcmp(topic, CONFIG_TOPIC_GROUPS) != 0 &&
+           strcmp(topic, CONFIG_TOPIC_SNAPSHOTS) != 0;
+}
+
+int64_t stream_deleted_below(const struct stream *s)
+{
+    return s->served && stream_is_outside(s) ? MIN(s->log_start, s->p.end) : 0;
+}
 
 bool stream_is_created(const struct stream *s)
 {
@@ -99,8 +129,7 @@ int stream_failure(const struct stream *s, struct error *err)
                      s->p.partition, error_name(s->failure));
 }
 
-/* A partition of a created topic may stay at its earlier end. Only `groups` refers to it, and a
- * restore lowers those offsets. */
+/* A partition of a created topic may stay at its earlier end; see ends_hold_positions. */
 int stream_take_bounds(struct stream *s, const struct source_range *range, struct error *err)
 {
     s->served = range->status == 0;

@@ -9,7 +9,7 @@
 #include "base/text/strbuf.h"
 #include "clients/backup/settings.h"
 #include "clients/backup/writer_priv.h"
-#include "views/snapshot/format.h"
+#include "views/views.h"
 
 #define PASS_TRIES         10 /* when the log is trimmed during a pass */
 #define CLOCK_AHEAD_MAX_MS (60 * 60 * 1000)
@@ -37,52 +37,6 @@ void writer_show_progress(struct writer *w)
 int writer_no_memory(struct error *err)
 {
     return error_set(err, WEIR_ENOMEM, "out of memory");
-}
-
-/* --- The log's partitions --- */
-
-/* Records refer to earlier ones in other partitions. The ends are taken in this order, so that the
- * backup has the chunks and the mark of each snapshot, and the user of each message. */
-enum turn { TURN_CATALOG, TURN_OTHERS, TURN_ACCOUNTS, TURNS };
-
-static enum turn turn_of(const struct stream *s)
-{
-    if (s->p.partition == SNAPSHOT_CATALOG && strcmp(s->p.topic, SNAPSHOT_TOPIC) == 0) {
-        return TURN_CATALOG;
-    }
-    return stream_view(s) == VIEW_ACCOUNTS || s->p.compacted ? TURN_ACCOUNTS : TURN_OTHERS;
-}
-
-static int find_bounds(struct writer *w, struct error *err)
-{
-    struct manifest *m = &w->m;
-    struct source_range *ranges = calloc(m->n_streams + 1, sizeof(*ranges));
-    int rc = ranges != NULL ? 0 : writer_no_memory(err);
-    for (size_t i = 0; i < m->n_streams; i++) {
-        struct stream *s = &m->streams[i];
-        s->log_start = s->log_end = s->copied;
-        s->failure = 0;
-    }
-    for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
-        size_t n = 0;
-        for (size_t i = 0; i < m->n_streams; i++) {
-            const struct stream *s = &m->streams[i];
-            if (s->served && turn_of(s) == turn) {
-                ranges[n++] =
-                    (struct source_range){.topic = s->p.topic, .partition = s->p.partition};
-            }
-        }
-        rc = w->o.source->ops->bounds(w->o.source, ranges, n, err);
-        n = 0;
-        for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
-            struct stream *s = &m->streams[i];
-            if (s->served && turn_of(s) == turn) {
-                rc = stream_take_bounds(s, &ranges[n++], err);
-            }
-        }
-    }
-    free(ranges);
-    return rc;
 }
 
 /* --- Checks after a start --- */
@@ -163,7 +117,7 @@ static void skip_gap(struct writer *w, struct stream *s)
 
 static int copy_stream(struct writer *w, struct stream *s, struct error *err)
 {
-    int64_t end = INT64_MAX;
+    int64_t end = stream_may_have_positions(s) ? s->log_end : INT64_MAX;
     skip_gap(w, s);
     int rc = copy_new(w, s, err);
     while (rc == WEIR_ERANGE) {
@@ -183,8 +137,12 @@ static int copy_stream(struct writer *w, struct stream *s, struct error *err)
 static bool complete_stream(struct stream *s, bool first_pass)
 {
     bool gap = s->gap_to > s->p.whole_from;
+    if (!s->served && stream_may_have_positions(s)) {
+        return false;
+    }
     s->p.end = s->copied;
     s->p.whole_from = MAX(s->p.whole_from, s->gap_to);
+    s->p.whole_from = MAX(s->p.whole_from, stream_deleted_below(s));
     if (first_pass) {
         s->p.start = s->p.whole_from;
     }
@@ -194,6 +152,7 @@ static bool complete_stream(struct stream *s, bool first_pass)
 static void complete(struct manifest *m, int64_t time_ms)
 {
     bool first_pass = m->newest_ms == 0, gap = false;
+    ends_hold_positions(m);
     for (size_t i = 0; i < m->n_streams; i++) {
         gap |= complete_stream(&m->streams[i], first_pass);
     }
@@ -205,14 +164,26 @@ static void complete(struct manifest *m, int64_t time_ms)
     }
 }
 
-static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
+static int copy_streams(struct writer *w, bool positions, struct error *err)
 {
-    int rc = copy_settings(w, time_ms, err);
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
+        if (stream_may_have_positions(&w->m.streams[i]) == positions) {
+            rc = copy_stream(w, &w->m.streams[i], err);
+            w->progress.partitions_done++;
+        }
+    }
+    return rc;
+}
+
+static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
+{
     w->progress.partitions = (unsigned)w->m.n_streams;
     w->progress.partitions_done = 0;
-    for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
-        rc = copy_stream(w, &w->m.streams[i], err);
-        w->progress.partitions_done++;
+    w->committed_ms = writer_now_ms(w);  /* only a long pass commits before its end */
+    int rc = copy_streams(w, true, err); /* first, before compaction replaces them */
+    if (rc == 0) {
+        rc = copy_streams(w, false, err);
     }
     if (rc != 0) {
         return rc;
@@ -220,11 +191,27 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
     complete(&w->m, time_ms);
     rc = writer_commit(w, err);
     if (rc == 0) {
-        w->progress.newest_ms = time_ms;
-        w->overtaken_ms = 0;
-        writer_report(w);
+        idle_note_stored(w);
     }
     return rc;
+}
+
+static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
+{
+    int rc = copy_settings(w, time_ms, err);
+    if (rc == 0) {
+        rc = idle_skip_pass(w, err);
+    }
+    if (rc == 0) {
+        rc = store_pass(w, time_ms, err);
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    w->m.newest_ms = w->progress.newest_ms = time_ms;
+    w->overtaken_ms = 0;
+    writer_report(w);
+    return 0;
 }
 
 static int prepare(struct writer *w, const struct source_cluster *cluster, struct error *err)
@@ -234,7 +221,7 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
         writer_report(w); /* trimming waits for the first pass, and for one that it has overtaken */
     }
     if (rc == 0) {
-        rc = find_bounds(w, err);
+        rc = ends_find(w, cluster, err);
     }
     if (rc == 0) {
         rc = check_streams(w, err);
@@ -323,9 +310,12 @@ int writer_media(struct writer *w, int64_t until_ms, struct error *err)
         manifest_stream(&w->m, view_topic_names[VIEW_LIFECYCLE], 0) == NULL) {
         return 0;
     }
+    const bool was_incomplete = w->m.media_ms == 0;
     int rc = media_run(w, until_ms, err);
     if (rc != 0) {
         writer_unload(w);
+    } else if (was_incomplete && w->m.media_ms != 0) {
+        writer_report(w);
     }
     return rc;
 }

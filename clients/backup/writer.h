@@ -26,7 +26,9 @@ struct writer_options {
     struct source *source;
     const uint8_t *public_key;
     const char *config_path;
+    const char *data_dir; /* of a node on this machine; may be NULL */
     int64_t keep_ms;
+    uint32_t interval_ms; /* between passes; 0: there is only one */
     bool media;
     bool repair; /* reads all files once, and replaces the damaged ones */
     void *data;
@@ -43,10 +45,12 @@ const struct writer_progress *writer_progress(const struct writer *w);
  * WEIR_ECONFIG: the target belongs to another cluster or key. WEIR_EBUSY: to another process. */
 int writer_pass(struct writer *w, struct error *err);
 /* After a pass. WEIR_EUNAVAILABLE: partitions of created topics had no leader, so they keep their
- * earlier ends. All others are stored. */
+ * earlier ends, and so do consumers' positions. All others are stored. */
 int writer_check_complete(const struct writer *w, struct error *err);
 /* After a pass: copies media and notes its removal, until that time or until nothing is left. One
  * that fails is tried again later, with a warning. With INT64_MAX, that is an error. */
 int writer_media(struct writer *w, int64_t until_ms, struct error *err);
+/* Tells the cluster, if it answers, that the backup to this target fails. */
+void writer_report_failure(struct writer *w);
 
 #endif

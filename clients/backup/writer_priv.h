@@ -16,6 +16,12 @@ struct file_ids {
     size_t n, cap;
 };
 
+struct writer_idle {
+    unsigned passes_left; /* that may skip their commit */
+    int64_t stored_ms, locked_ms;
+    bool has_stored_media;
+};
+
 struct writer {
     struct writer_options o;
     struct writer_progress progress;
@@ -30,6 +36,7 @@ struct writer {
     int64_t overtaken_ms;
     struct bytes pack; /* small extents of this pass, which share a file */
     uint64_t pack_file;
+    struct writer_idle idle;
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */
     struct audit *audit;
@@ -45,6 +52,13 @@ int writer_no_memory(struct error *err);
 /* --- streams.c --- */
 /* Adds the streams of new partitions, and marks those that are served or deleted. */
 int streams_follow(struct manifest *m, const struct source_cluster *cluster, struct error *err);
+/* Later in a pass: only adds the streams of new partitions of created topics. */
+int streams_add_created(struct manifest *m, const struct source_cluster *cluster,
+                        struct error *err);
+/* Its topic belongs to outside programs. */
+bool stream_is_outside(const struct stream *s);
+/* The log has deleted the records below this offset, and a restore must not bring them back. */
+int64_t stream_deleted_below(const struct stream *s);
 bool stream_is_created(const struct stream *s); /* its topic, at run time */
 /* WEIR_EUNAVAILABLE, with the text for s->failure. */
 int stream_failure(const struct stream *s, struct error *err);
@@ -54,6 +68,23 @@ int stream_take_bounds(struct stream *s, const struct source_range *range, struc
  * retention and the deletion of created topics don't. So these must not fail a pass. 0: the stream
  * starts behind `offset` now, or is no longer served. WEIR_ERANGE: the read's error stands. */
 int stream_catch_up(struct writer *w, struct stream *s, int64_t offset, struct error *err);
+
+/* --- ends.c --- */
+/* Sets the offsets of this pass in all streams. It may add streams. */
+int ends_find(struct writer *w, const struct source_cluster *cluster, struct error *err);
+/* True: this batch, and all later ones, are left to the next pass. */
+bool ends_exclude(const struct stream *s, const struct entry_info *info);
+/* Consumers keep their positions in `groups`, or in compacted topics of their own. */
+bool stream_may_have_positions(const struct stream *s);
+/* A partition that was not copied may have results. So the positions in all other topics cease to
+ * be served, and keep their earlier ends. */
+void ends_hold_positions(struct manifest *m);
+
+/* --- idle.c --- */
+/* 1: the pass has nothing to store, and the lock is kept. */
+int idle_skip_pass(struct writer *w, struct error *err);
+/* After the commit of a complete pass. */
+void idle_note_stored(struct writer *w);
 
 /* --- commit.c --- */
 /* Locks the target, and loads its manifest or starts one. */

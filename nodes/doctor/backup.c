@@ -1,10 +1,13 @@
-/* The key of backups, and their age as `weir backup run` has reported it to the cluster. */
+/* The key of backups, and their state as `weir backup run` has reported it to the cluster. */
+#include <sys/param.h>
+
 #include "clients/cli/backup/backup.h"
 #include "nodes/doctor/request.h"
 #include "views/backup.h"
 
 #define MINUTE_MS 60000
 #define OLD_MS    (60 * MINUTE_MS) /* as for the alert WeirBackupOld */
+#define LATE_MS   (2 * MINUTE_MS)  /* beyond the interval of a continuous backup */
 
 #define SEE_SERVICE "On the machine that makes it, see `systemctl status weir-backup`."
 
@@ -28,28 +31,99 @@ static bool check_key(const struct doctor *d)
     return true;
 }
 
-static bool any_has_media(const json_t *backups)
+static json_int_t number_of(const json_t *backup, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(backups); i++) {
-        if (json_is_true(json_object_get(json_array_get(backups, i), "media"))) {
-            return true;
-        }
-    }
-    return false;
+    return json_integer_value(json_object_get(backup, name));
 }
 
-static void report_age(const struct doctor *d, json_int_t age_ms, const json_t *backups)
+static bool has_flag(const json_t *backup, const char *name)
 {
-    const struct doctor_text text =
-        doctor_text("the newest backup is %lld minutes old, and has %s", age_ms / MINUTE_MS,
-                    any_has_media(backups) ? "recordings" : "no recordings (--media)");
+    return json_is_true(json_object_get(backup, name));
+}
+
+static enum finding_status status_of_age(json_int_t age_ms, json_int_t late_ms)
+{
     if (age_ms > BACKUP_HOLD_MS) {
-        doctor_report(d, FINDING_PROBLEM, SEE_SERVICE " After a day, a backup can get a gap.", "%s",
-                      text.text);
-    } else if (age_ms > OLD_MS) {
-        doctor_report(d, FINDING_WARNING, SEE_SERVICE, "%s", text.text);
+        return FINDING_PROBLEM;
+    }
+    return age_ms > late_ms ? FINDING_WARNING : FINDING_GOOD;
+}
+
+static void report_media(const struct doctor *d, const json_t *backup, json_int_t age_ms,
+                         const char *text)
+{
+    json_int_t lag_ms = number_of(backup, "complete_ms") - number_of(backup, "media_ms");
+    if (!has_flag(backup, "media")) {
+        doctor_good(d, "%s, and has no recordings (--media)", text);
+    } else if (number_of(backup, "media_ms") == 0) {
+        doctor_report(d, FINDING_WARNING, SEE_SERVICE, "%s, but does not have all recordings yet",
+                      text);
+    } else if (lag_ms > OLD_MS + number_of(backup, "interval_ms")) {
+        doctor_report(d, status_of_age(lag_ms, OLD_MS), SEE_SERVICE,
+                      "%s, but its video is %lld minutes old", text, (age_ms + lag_ms) / MINUTE_MS);
     } else {
-        doctor_good(d, "%s", text.text);
+        doctor_good(d, "%s, and has recordings; its video is %lld minutes old", text,
+                    (age_ms + lag_ms) / MINUTE_MS);
+    }
+}
+
+static void report_state(const struct doctor *d, const json_t *backup, const char *target,
+                         json_int_t age_ms)
+{
+    const json_int_t interval_ms = number_of(backup, "interval_ms");
+    const json_int_t missing = number_of(backup, "missing_files");
+    const enum finding_status by_age =
+        status_of_age(age_ms, interval_ms != 0 ? interval_ms + LATE_MS : OLD_MS);
+    const struct doctor_text text =
+        doctor_text("the backup in %.400s is %lld minutes old", target, age_ms / MINUTE_MS);
+    if (missing > 0) {
+        doctor_report(d, FINDING_PROBLEM,
+                      "Find what deletes them, such as a lifecycle rule. If the backup can't copy "
+                      "them again, start one to an empty target.",
+                      "%s, and has lost %lld of its files", text.text, missing);
+    } else if (has_flag(backup, "failing")) {
+        doctor_report(d, FINDING_PROBLEM, SEE_SERVICE, "%s, and its last pass has failed",
+                      text.text);
+    } else if (by_age != FINDING_GOOD) {
+        doctor_report(d, by_age, SEE_SERVICE " After a day, a backup can get a gap.", "%s",
+                      text.text);
+    } else {
+        report_media(d, backup, age_ms, text.text);
+    }
+}
+
+static void report_backup(const struct doctor *d, const json_t *backup, json_int_t now_ms)
+{
+    const char *target = json_string_value(json_object_get(backup, "target"));
+    const json_int_t complete_ms = number_of(backup, "complete_ms");
+    if (target == NULL) {
+        return;
+    }
+    if (complete_ms != 0) {
+        report_state(d, backup, target, now_ms - complete_ms);
+    } else {
+        doctor_report(d, FINDING_WARNING, SEE_SERVICE,
+                      "the backup in %.400s has no complete pass yet", target);
+    }
+    if (has_flag(backup, "on_node_disk")) {
+        doctor_report(d, FINDING_WARNING,
+                      "Set TARGET in backup.env to a bucket, or to another machine's disk.",
+                      "%.400s is on the node's own disk, and would be lost with it", target);
+    }
+}
+
+/* Older nodes don't say which backups are in use. */
+static void report_all(const struct doctor *d, json_int_t newest_age_ms, const json_t *backups)
+{
+    json_int_t newest_ms = 0;
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        newest_ms = MAX(newest_ms, number_of(json_array_get(backups, i), "complete_ms"));
+    }
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        const json_t *backup = json_array_get(backups, i);
+        if (has_flag(backup, "in_use") || number_of(backup, "complete_ms") == newest_ms) {
+            report_backup(d, backup, newest_ms + newest_age_ms);
+        }
     }
 }
 
@@ -64,12 +138,13 @@ void doctor_check_backup(struct doctor *d)
                       "Start the nodes. `weir backup list TARGET` works without them.",
                       "no node says how old the backup is");
     } else if (json_is_integer(age)) {
-        report_age(d, json_integer_value(age), backups);
+        report_all(d, json_integer_value(age), backups);
     } else if (has_key || json_array_size(backups) > 0) {
-        doctor_report(d, FINDING_WARNING,
-                      "Run `systemctl enable --now weir-backup`, or `weir backup run TARGET`, and "
-                      "wait for its first pass.",
-                      "no backup is complete yet");
+        doctor_report(
+            d, FINDING_WARNING,
+            "Run `systemctl enable --now weir-backup`, or `weir backup run TARGET`, and "
+            "wait for its first pass. A restored or recovered cluster needs an empty target.",
+            "no backup is complete yet");
     } else {
         doctor_report(d, FINDING_UNUSED,
                       "Run `weir backup keygen FILE`, then `systemctl enable --now weir-backup`.",

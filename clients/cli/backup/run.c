@@ -132,6 +132,7 @@ static void complain(struct run *r, const struct error *err)
         memcpy(r->complaint, err->text, sizeof(r->complaint));
         r->complained_ms = now_ms;
         (void)cli_fail(CLI_OK, "%s; trying again", err->text);
+        writer_report_failure(r->writer);
     }
 }
 
@@ -184,8 +185,11 @@ static int pass(struct run *r, int64_t until_ms, struct error *err)
     return rc;
 }
 
-static enum cli_exit failure(int code, const struct error *err)
+static enum cli_exit failure(const struct run *r, int code, const struct error *err)
 {
+    if (code != WEIR_EBUSY) { /* else another process makes this backup */
+        writer_report_failure(r->writer);
+    }
     return cli_fail(code == WEIR_EBUSY ? CLI_FAILED : cli_exit_of(code), "%s", err->text);
 }
 
@@ -196,7 +200,7 @@ static enum cli_exit run_once(struct run *r)
     if (rc != 0 && r->interrupted) {
         return cli_fail(CLI_FAILED, "interrupted; the same command continues the backup");
     }
-    return rc == 0 ? CLI_OK : failure(rc, &err);
+    return rc == 0 ? CLI_OK : failure(r, rc, &err);
 }
 
 static enum cli_exit run_always(struct run *r)
@@ -209,7 +213,7 @@ static enum cli_exit run_always(struct run *r)
         int rc = pass(r, next_ms, &err);
         int64_t pause_ms = MIN(next_ms - env_wall_ms(r->loop.env), interval_ms);
         if (needs_operator(r, rc)) {
-            return failure(rc, &err);
+            return failure(r, rc, &err);
         }
         if (rc != 0 && !r->interrupted) {
             complain(r, &err);
@@ -272,6 +276,9 @@ static int open_parts(struct run *r, struct error *err)
                                           .public_key = r->key.public_key,
                                           .config_path = config_path(c->config_path),
                                           .keep_ms = r->config->backup_keep_days * DAY_MS,
+                                          .data_dir = r->config->data_dir,
+                                          .interval_ms =
+                                              r->once ? 0 : r->config->backup_interval_ms,
                                           .media = r->media,
                                           .repair = r->repair,
                                           .data = r,

@@ -13,6 +13,7 @@
 #include "clients/cli/confirm.h"
 #include "nodes/founding/folder.h"
 #include "nodes/founding/start.h"
+#include "nodes/homes/table.h"
 
 enum { KEY_FROM = 0x3000, KEY_YES, KEY_JOIN };
 
@@ -161,6 +162,24 @@ static int prepare(struct survivors *s, struct founding *f, struct error *err)
     return rc;
 }
 
+/* As after `weir cluster remove --dead`: the controller gives their partitions other homes. */
+static int remove_former_homes(struct survivors *s, struct error *err)
+{
+    for (unsigned i = 0; i < s->n_members; i++) {
+        const struct home_front *front = home_table_front(s->homes, s->members[i].id);
+        if (front == NULL || config_node_by_id(s->config, s->members[i].id) != NULL) {
+            continue;
+        }
+        struct home_front removed = *front;
+        removed.state = FRONT_REMOVED;
+        removed.version = home_table_version(s->homes) + 1;
+        if (home_table_set_front(s->homes, &removed) != 0) {
+            return error_set(err, WEIR_ENOMEM, "no memory for the homes");
+        }
+    }
+    return 0;
+}
+
 static enum cli_exit recover(const struct arguments *a, struct survivors *s, struct founding *f)
 {
     struct error err = {0};
@@ -169,7 +188,7 @@ static enum cli_exit recover(const struct arguments *a, struct survivors *s, str
     if (founding_is_replaced(s->config->data_dir)) {
         return cli_fail(CLI_FAILED, FOUNDING_REPLACED_TEXT);
     }
-    if (prepare(s, f, &err) != 0) {
+    if (prepare(s, f, &err) != 0 || remove_former_homes(s, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
     recover_report(s);
@@ -183,7 +202,8 @@ static enum cli_exit recover(const struct arguments *a, struct survivors *s, str
         return cli_fail(CLI_FAILED, "%s; remove the cause, and run the command again", err.text);
     }
     printf("Recovered as cluster %016" PRIx64 ". Start node %s, then the others.\n"
-           "A node with its old data folder needs `weir cluster recover --join` first.\n",
+           "A node with its old data folder needs `weir cluster recover --join` first.\n"
+           "Keep the old backup, and start a new one with an empty target.\n",
            id, s->config->node_name);
     return CLI_OK;
 }

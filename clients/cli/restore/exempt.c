@@ -1,7 +1,9 @@
 /* Finds what --exempt names. The deletion of an account or a channel is many records in several
  * topics, and the one that names it comes last. So these are searched first. */
+#include <ctype.h>
 #include <stdio.h>
 
+#include "base/text/strbuf.h"
 #include "clients/cli/restore/restore.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
@@ -66,6 +68,30 @@ static int note_records(void *data, const struct batch_record *records, unsigned
     return rc;
 }
 
+bool exempt_topic_word(const char *topic, char ret_word[NAMES_TEXT_MAX + 1])
+{
+    bool fits = str_format(ret_word, NAMES_TEXT_MAX + 1, "topic:%s", topic);
+    for (char *at = ret_word; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    return fits;
+}
+
+static void note_topics(struct restore *r)
+{
+    for (unsigned i = 0; i < r->info->n_partitions; i++) {
+        const struct backup_partition *p = &r->info->partitions[i];
+        char name[WEIR_TOPIC_NAME_SIZE];
+        char word[NAMES_TEXT_MAX + 1];
+        (void)backup_topic_split(p->topic, name);
+        struct named *exempt =
+            exempt_topic_word(name, word) ? names_get(&r->facts.exempt, word) : NULL;
+        if (exempt != NULL && p->whole_from > p->start) {
+            exempt->number = 1;
+        }
+    }
+}
+
 int exempt_find_deletions(struct restore *r, struct error *err)
 {
     struct search s = {.facts = &r->facts, .err = err};
@@ -77,6 +103,7 @@ int exempt_find_deletions(struct restore *r, struct error *err)
         rc = backup_records(r->backup, p, p->start, note_records, &s, err);
     }
     names_close(&s.keys);
+    note_topics(r);
     return rc;
 }
 

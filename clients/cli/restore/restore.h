@@ -123,6 +123,9 @@ int events_split(struct restore *r, enum view_topic source, int64_t mark, struct
 int exempt_find_deletions(struct restore *r, struct error *err);
 /* Decides on the deleted channels of an accounts partition, once it is folded up to T. */
 int exempt_choose_channels(struct restore *r, uint32_t partition, struct error *err);
+/* How --exempt names a topic: "topic:NAME", in lower case. A user of the same name must not bring
+ * its records back. False: it is too long. */
+bool exempt_topic_word(const char *topic, char ret_word[NAMES_TEXT_MAX + 1]);
 /* Fails for a name that has matched nothing. */
 int exempt_check(const struct restore *r, struct error *err);
 

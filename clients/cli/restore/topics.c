@@ -78,7 +78,7 @@ static bool lacks_topic(const struct copy *c, const Weir__GroupsRecord *m)
            topic_source(c->restore, m->offset->topic, m->offset->partition) == NULL;
 }
 
-/* Partitions are copied one after the other, so a group may have committed an offset that the
+/* In a backup of an older version, a group may have committed an offset that the
  * backup lacks. It would then skip new records, or fail. False: it is unchanged. */
 static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
 {
@@ -135,6 +135,17 @@ static int copy_group_records(void *data, const struct batch_record *records, un
     return rc;
 }
 
+/* Records that the log has deleted stay deleted, unless --exempt names their topic. */
+static int64_t start_of(const struct restore *r, const char *name,
+                        const struct backup_partition *source)
+{
+    char word[NAMES_TEXT_MAX + 1];
+    if (exempt_topic_word(name, word) && names_have(&r->facts.exempt, word)) {
+        return source->start;
+    }
+    return MIN(MAX(source->start, source->whole_from), source->end);
+}
+
 int topic_restore(struct restore *r, const struct backup_partition *source, struct error *err)
 {
     struct copy c = {.restore = r, .source = source, .err = err};
@@ -143,15 +154,16 @@ int topic_restore(struct restore *r, const struct backup_partition *source, stru
     if (event_topic_source(name) != NULL) {
         return events_restore(r, name, source, err);
     }
-    int rc = founding_partition(r->founding, name, source->partition, LOG_OFFSET(source->start),
-                                &c.writer, err);
+    const int64_t start = start_of(r, name, source);
+    int rc =
+        founding_partition(r->founding, name, source->partition, LOG_OFFSET(start), &c.writer, err);
     if (rc != 0) {
         return rc;
     }
     if (strcmp(source->topic, CONFIG_TOPIC_GROUPS) == 0) {
-        rc = backup_records(r->backup, source, source->start, copy_group_records, &c, err);
+        rc = backup_records(r->backup, source, start, copy_group_records, &c, err);
     } else {
-        rc = backup_batches(r->backup, source, source->start, copy_batch, &c, err);
+        rc = backup_batches(r->backup, source, start, copy_batch, &c, err);
     }
     rc = rc == 0 ? log_writer_skip_to(c.writer, LOG_OFFSET(source->end), err) : rc;
     return topic_end(c.writer, rc, err);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/api/cluster/backups.h"
 #include "nodes/api/homes.h"
 #include "nodes/common/homes/call.h"
 #include "nodes/common/reading.h"
@@ -157,6 +158,9 @@ static void list_at_home(struct api_request *req)
 
 static void get_recordings(struct api_request *req)
 {
+    if (!backup_require_own(req)) {
+        return;
+    }
     if (channel_of(req) == NULL && api_is_divided(req)) {
         list_at_home(req);
     } else {
@@ -248,6 +252,9 @@ static void list_files(struct api_request *req)
 
 static void get_files(struct api_request *req)
 {
+    if (!backup_require_own(req)) {
+        return;
+    }
     catch_up_then(req, list_files);
 }
 

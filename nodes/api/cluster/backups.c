@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/metrics.h"
+#include "clients/log/binding.h"
 #include "nodes/api/request.h"
 #include "views/backup.h"
 
@@ -15,7 +16,30 @@
 #define TARGET_MAX  600
 #define REPORTS_MAX 64
 
+/* 0: unknown. */
+static uint64_t cluster_of(const struct node *node)
+{
+    return client_binding(node->client)->id;
+}
+
+bool backup_require_own(struct api_request *req)
+{
+    const char *id = api_header(req, BACKUP_CLUSTER_HEADER);
+    uint64_t own = cluster_of(req->node);
+    if (id != NULL && own != 0 && strtoull(id, NULL, 16) != own) {
+        api_error(req, 403, "forbidden", "this node is of another cluster than the backup");
+        return false;
+    }
+    return true;
+}
+
 /* --- Reports --- */
+
+static uint32_t count_of(const json_t *report, const char *name)
+{
+    json_int_t n = json_integer_value(json_object_get(report, name));
+    return (uint32_t)MIN(MAX(n, 0), UINT32_MAX);
+}
 
 /* 0: the member is absent. */
 static int64_t time_of(const json_t *report, const char *age_name, int64_t now_ms)
@@ -86,6 +110,12 @@ static void store_report(struct api_request *req)
     m.complete_ms = time_of(req->body, "complete_age_ms", m.reported_ms);
     m.media_ms = time_of(req->body, "media_age_ms", m.reported_ms);
     m.copied = copied;
+    if (views_support(req->views, VIEW_PRIVATE, req->id, VIEW_RULES_10)) {
+        m.cluster_id = cluster_of(req->node);
+        m.interval_ms = count_of(req->body, "interval_ms");
+        m.missing_files = count_of(req->body, "missing_files");
+        m.on_node_disk = api_flag(req, "on_node_disk", false);
+    }
     if (node_id_parse(req->id) == 0 || strlen(m.target) > TARGET_MAX || !json_is_object(topics) ||
         json_object_size(topics) > CONFIG_TOPICS_MAX) {
         api_error(req, 400, "malformed", "this is no report of `weir backup run`");
@@ -102,10 +132,49 @@ static void store_report(struct api_request *req)
     }
 }
 
+struct search {
+    const char *target;
+    int64_t reported_ms;
+    char name[PRIVATE_NAME_MAX + 1];
+};
+
+static int find_by_target(void *data, const Weir__PrivateRecord *record)
+{
+    struct search *s = data;
+    if (strcmp(record->backup->target, s->target) == 0 &&
+        record->backup->reported_ms > s->reported_ms) {
+        s->reported_ms = record->backup->reported_ms;
+        (void)snprintf(s->name, sizeof(s->name), "%s", record->name);
+    }
+    return 0;
+}
+
+/* Marks the last report of that target. The next one replaces the mark. */
+static void store_failure(struct api_request *req)
+{
+    struct search s = {.target = api_text(req, "target", NULL)};
+    (void)backup_each(req->views, cluster_of(req->node), find_by_target, &s);
+    Weir__PrivateRecord *record =
+        s.reported_ms != 0 ? api_private(req, PRIVATE_BODY(BACKUP), s.name) : NULL;
+    api_prepare(req, 200, json_object());
+    if (record != NULL && api_require_rules(req, VIEW_PRIVATE, record->name, VIEW_RULES_10)) {
+        record->backup->failing = true;
+        record->backup->reported_ms = api_now_ms(req);
+        api_submit(req, "backup", VIEW_PRIVATE, record->name, &record->backup->base, 0);
+    }
+}
+
 /* With many partitions, a report is longer than other bodies may be. */
 static void put_report(struct api_request *req)
 {
-    API_STEPS(req, api_parse_body, store_report);
+    if (!backup_require_own(req)) {
+        return;
+    }
+    if (strcmp(req->id, "failing") == 0) {
+        API_STEPS(req, api_parse_body, store_failure);
+    } else {
+        API_STEPS(req, api_parse_body, store_report);
+    }
 }
 
 /* --- The list --- */
@@ -115,29 +184,42 @@ static json_t *time_json(int64_t ms)
     return ms != 0 ? json_integer(ms) : json_null();
 }
 
-static int add_row(void *rows, const Weir__PrivateRecord *record)
+static json_t *age_json(int64_t ms, int64_t now_ms)
 {
+    return ms != 0 ? json_integer(MAX(now_ms - ms, 0)) : json_null();
+}
+
+struct listing {
+    json_t *rows;
+    struct backup_summary summary;
+    int64_t now_ms;
+};
+
+static int add_row(void *data, const Weir__PrivateRecord *record)
+{
+    const struct listing *l = data;
     const Weir__PrivateBackup *b = record->backup;
     json_t *row =
         json_pack("{s:s, s:s, s:I, s:o, s:b, s:o}", "id", record->name, "target", b->target,
                   "reported_ms", (json_int_t)b->reported_ms, "complete_ms",
                   time_json(b->complete_ms), "media", b->media, "media_ms", time_json(b->media_ms));
-    return json_array_append_new(rows, row) == 0 ? 0 : WEIR_ENOMEM;
+    json_t *health = json_pack(
+        "{s:b, s:I, s:I, s:b, s:b}", "in_use", backup_is_in_use(b, &l->summary, l->now_ms),
+        "interval_ms", (json_int_t)b->interval_ms, "missing_files", (json_int_t)b->missing_files,
+        "on_node_disk", b->on_node_disk, "failing", b->failing);
+    int rc = json_object_update_new(row, health);
+    return json_array_append_new(l->rows, row) == 0 && rc == 0 ? 0 : WEIR_ENOMEM;
 }
 
 static void get_backups(struct api_request *req)
 {
-    json_t *rows = json_array();
-    int64_t newest_ms = 0;
-    int rc = private_each(req->views, PRIVATE_BODY(BACKUP), add_row, rows);
+    struct listing l = {.rows = json_array(), .now_ms = api_now_ms(req)};
+    int rc = backup_summarize(req->views, cluster_of(req->node), l.now_ms, &l.summary);
     if (rc == 0) {
-        rc = backup_newest_ms(req->views, &newest_ms);
+        rc = backup_each(req->views, cluster_of(req->node), add_row, &l);
     }
-    json_t *age = json_null();
-    if (newest_ms != 0) {
-        age = json_integer(MAX(api_now_ms(req) - newest_ms, 0));
-    }
-    api_reply_query(req, rc, "backups", json_pack("{s:o, s:o}", "age_ms", age, "backups", rows));
+    json_t *age = age_json(l.summary.newest_ms, l.now_ms);
+    api_reply_query(req, rc, "backups", json_pack("{s:o, s:o}", "age_ms", age, "backups", l.rows));
 }
 
 const struct endpoint api_backups[] = {
@@ -148,21 +230,29 @@ const struct endpoint api_backups[] = {
     {0},
 };
 
-/* --- The metric --- */
+/* --- Metrics --- */
 
 struct backup_gauge {
     const struct node *node;
     struct env_timer timer;
-    struct metric *age;
+    struct metric *age, *media_age, *missing, *failing;
 };
+
+static int64_t age_seconds(int64_t ms, int64_t now_ms)
+{
+    return ms != 0 ? MAX(now_ms - ms, 0) / 1000 : -1;
+}
 
 static void on_gauge_timer(struct env_timer *timer)
 {
     const struct backup_gauge *g = timer->data;
-    int64_t newest_ms = 0;
-    if (backup_newest_ms(g->node->views, &newest_ms) == 0) {
-        int64_t age_ms = MAX(env_wall_ms(g->node->env) - newest_ms, 0);
-        metric_set(g->age, newest_ms != 0 ? age_ms / 1000 : -1);
+    const int64_t now_ms = env_wall_ms(g->node->env);
+    struct backup_summary summary;
+    if (backup_summarize(g->node->views, cluster_of(g->node), now_ms, &summary) == 0) {
+        metric_set(g->age, age_seconds(summary.newest_ms, now_ms));
+        metric_set(g->media_age, age_seconds(summary.media_ms, now_ms));
+        metric_set(g->missing, (int64_t)summary.missing_files);
+        metric_set(g->failing, summary.n_failing);
     }
     env_timer_start_aligned(timer, GAUGE_US, on_gauge_timer);
 }
@@ -178,7 +268,13 @@ int backup_gauge_new(const struct node *node, struct backup_gauge **ret_gauge, s
     g->timer.data = g;
     g->age = metric_gauge("weir_backup_age_seconds", "",
                           "Age of the newest complete backup; -1: there is none.");
+    g->media_age = metric_gauge("weir_backup_media_age_seconds", "",
+                                "Age of the video in the backup; -1: no backup copies video.");
+    g->missing = metric_gauge("weir_backup_missing_files", "",
+                              "Files that backups have lost, and have not copied again.");
+    g->failing = metric_gauge("weir_backup_failing", "", "Backups whose last pass has failed.");
     metric_set(g->age, -1);
+    metric_set(g->media_age, -1);
     env_timer_start_aligned(&g->timer, GAUGE_US, on_gauge_timer);
     *ret_gauge = g;
     return 0;

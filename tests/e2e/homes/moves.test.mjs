@@ -139,3 +139,18 @@ test('a recovered cluster keeps its homes', async () => {
   assert.deepEqual(all.nodes.map(({ name }) => name).sort(), ['f2', 'n1', 'n2', 'n3']);
   assert.equal(partitionsOf(all, node).length, 8);
 });
+
+test('a node that a recovery leaves out is no home', async () => {
+  const [node] = cluster.nodes;
+  await node.kill('SIGTERM');
+  const lines = readFileSync(node.config, 'utf8');
+  writeFileSync(node.config, lines.replace(/^cluster\.node = n[23] .*\n/gm, ''));
+  assert.match(await cluster.cli('cluster', 'recover', '--yes'), /n2 has no line/);
+  node.start();
+  const all = await until('other homes', async () => {
+    const now = await homes.homes(cluster);
+    return now.divided && now.partitions.every((p) => p.serving.join() === 'n1') && now;
+  });
+  assert.deepEqual(all.nodes.map(({ name }) => name).sort(), ['f2', 'n1']);
+  await cluster.cli('cluster', 'balance', '--wait');
+});

@@ -79,6 +79,32 @@ tests:
         exp_samples: [{labels: '{alertname="WeirNoBackup",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_backup_media_age_seconds{job="bad"}', values: 3700+0x130}
+      - {series: 'weir_backup_media_age_seconds{job="good"}', values: 3500+0x130}
+      - {series: 'weir_backup_age_seconds{job="bad"}', values: 5+0x130}
+      - {series: 'weir_backup_age_seconds{job="good"}', values: 5+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirBackupVideoOld",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_backup_missing_files{job="bad"}', values: 1+0x130}
+      - {series: 'weir_backup_missing_files{job="good"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirBackupFilesMissing",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_backup_failing{job="bad"}', values: 1+0x130}
+      - {series: 'weir_backup_failing{job="good"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirBackupFails",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_relays_up{job="bad",relay="r1",instance="n1"}', values: 0+0x130}
       - {series: 'weir_relays_up{job="good",relay="r1",instance="n1"}', values: 0+0x130}
       - {series: 'weir_relays_up{job="good",relay="r1",instance="n2"}', values: 1+0x130}

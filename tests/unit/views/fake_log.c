@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "clients/log/binding.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/views.h"
@@ -42,6 +43,13 @@ static struct weir_offsets_req *ends[WAITING_MAX];
 static unsigned n_ends;
 static struct env_timer timer;
 static struct env_defer defer;
+
+struct cluster_binding *client_binding(struct weir_client *client)
+{
+    static struct cluster_binding binding;
+    (void)client;
+    return &binding;
+}
 
 struct weir_client *fake_log_client(void)
 {

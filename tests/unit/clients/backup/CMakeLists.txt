@@ -1,5 +1,6 @@
 set(backup_deps clients/backup views store clients/log log net proto config base)
 weir_test(backup SOURCES test_backup.c model.c LIBS log_harness DEPS ${backup_deps})
+weir_test(backup_passes SOURCES test_passes.c model.c LIBS log_harness DEPS ${backup_deps})
 weir_test(backup_media SOURCES test_media.c model.c LIBS log_harness DEPS ${backup_deps})
 weir_test(backup_audit SOURCES test_audit.c model.c LIBS log_harness DEPS ${backup_deps})
 weir_test(backup_places SOURCES test_places.c DEPS ${backup_deps})
