@@ -156,6 +156,12 @@ bool transport_peer_is_current(struct transport *t, uint32_t peer_id)
     return peer != NULL && peer->link != NULL && is_current(peer->link);
 }
 
+bool transport_peer_knows_packs(struct transport *t, uint32_t peer_id)
+{
+    const struct peer *peer = transport_peer(t, peer_id);
+    return peer != NULL && peer->link != NULL && (peer->link->features & LINK_FEATURES_PACKS) != 0;
+}
+
 bool transport_peer_is_held_back(struct transport *t, uint32_t peer_id)
 {
     const struct peer *peer = transport_peer(t, peer_id);

@@ -81,6 +81,8 @@ bool transport_connected(const struct transport *t, uint32_t peer_id);
 void transport_hold_back_older(struct transport *t);
 /* The peer is linked, and has announced its features. */
 bool transport_peer_is_current(struct transport *t, uint32_t peer_id);
+/* The peer is linked, and knows packs (log/records/pack.h). */
+bool transport_peer_knows_packs(struct transport *t, uint32_t peer_id);
 /* The peer is linked, but held back as an older version. */
 bool transport_peer_is_held_back(struct transport *t, uint32_t peer_id);
 /* A peer is linked to another process with this node's id. This one has no links from then on. */

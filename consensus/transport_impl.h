@@ -37,6 +37,8 @@
 #define LINK_HASH_SIZE 32
 /* Sleeping groups, and level 1 of `meta` (proto/topics.proto). */
 #define LINK_FEATURES_1 1u
+/* Packs (log/records/pack.h). */
+#define LINK_FEATURES_PACKS 2u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {

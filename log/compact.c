@@ -13,12 +13,16 @@
  * A compressed batch that loses records is written uncompressed: versions of a compressor differ in
  * their output, and replicas must not.
  *
+ * Entries that have lost all records are packed (log/records/pack.h), and a round ends by merging
+ * small segments. Each replica decides both alone.
+ *
  * Everything is done in steps from a timer. Writes, syncs and the records of costly batches are
  * off the loop. A log with gaps waits until they are repaired. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/env_call.h"
 #include "base/logging.h"
@@ -29,6 +33,7 @@
 #define CALL_KEY      1 /* the same for all partitions, so that they occupy one I/O thread */
 #define WRITE_BYTES   (512u << 10) /* written and synced at once */
 #define STEP_US       1000
+#define BUSY_US       50000   /* for a commit */
 #define WAIT_US       1000000 /* for a segment to close, damage to be repaired, or after an error */
 #define BUFFER_MAX    (64u << 20)
 
@@ -118,6 +123,8 @@ static void drop_round(struct partition *p)
     }
     drop_file(p);
     keymap_close(&c->map);
+    packing_free(c->packing);
+    c->packing = NULL;
     c->phase = COMPACT_IDLE;
 }
 
@@ -137,7 +144,8 @@ int compact_init(struct partition *p)
 
 void compact_start(struct partition *p)
 {
-    p->compact.stored = (struct segment_clean){p->begin.compacted.v, p->begin.tombstones_ms};
+    p->compact.stored = (struct segment_clean){.upto = p->begin.compacted.v,
+                                               .tombstones_ms = p->begin.tombstones_ms};
     if (p->begin.compacted.v > 0) {
         later(p, STEP_US);
     }
@@ -165,11 +173,19 @@ static void plan(struct partition *p)
     struct compaction *c = &p->compact;
     uint32_t n;
     struct segment_clean wanted = {.upto = compact_reach(p, &n),
+                                   .packed = c->may_pack,
                                    .tombstones_ms = p->begin.tombstones_ms};
     if (n == 0 || compact_all_clean(p, n, &wanted)) {
         if (wanted.upto < p->begin.compacted.v) {
             later(p, WAIT_US);
         }
+        return;
+    }
+    c->packing_index = last_index_of(p);
+    c->packing_is_stale = false;
+    c->packing = c->may_pack ? packing_new(partition_producers(p), c->packing_index) : NULL;
+    if (c->may_pack && c->packing == NULL) {
+        later(p, WAIT_US);
         return;
     }
     c->clean = wanted;
@@ -197,12 +213,15 @@ static void plan(struct partition *p)
 
 /* --- Reading entries --- */
 
-/* Lends the map and the new file's buffer to a step, or takes them back. */
+/* Lends the map, the packing and the new file's buffer to a step, or takes them back. */
 static void swap_memory(struct compaction *c, struct compact_step *s)
 {
     struct keymap map = c->map;
     c->map = s->map;
     s->map = map;
+    struct packing *packing = c->packing;
+    c->packing = s->packing;
+    s->packing = packing;
     if (c->phase == COMPACT_COPYING) {
         struct bytes buf = c->op->buf;
         c->op->buf = s->out;
@@ -216,6 +235,7 @@ static void step_open(struct compaction *c, struct compact_step *s, compact_entr
     s->clean = c->clean;
     s->dirty_from = c->dirty_from;
     s->next = c->next;
+    s->last = c->last;
     s->salt = c->fresh.salt;
     swap_memory(c, s);
 }
@@ -364,11 +384,20 @@ void compact_unmark(struct partition *p, struct segment *seg)
     if (seg->clean.upto > 0) {
         set_mark(p, seg, &(struct segment_clean){0});
     }
-    if (p->compact.job != NULL) {
+    if (p->compact.job != NULL || p->compact.phase >= COMPACT_COPYING) {
         drop_round(p); /* its copies of entries may be out of date */
     }
     if (p->begin.compacted.v > 0 && p->compact.phase == COMPACT_IDLE) {
         later(p, WAIT_US);
+    }
+}
+
+static void start_reading(struct compaction *c, const struct segment *seg)
+{
+    c->segment = c->next = seg->first_index.v;
+    c->salt = seg->salt;
+    if (c->packing != NULL) {
+        pack_clear(&c->packing->pack);
     }
 }
 
@@ -381,15 +410,14 @@ static bool next_segment(struct partition *p)
     for (uint32_t i = 0; i < n; i++) {
         const struct segment *seg = p->segments[i];
         if (!compact_is_clean(seg, &c->clean)) {
-            c->segment = c->next = seg->first_index.v;
-            c->salt = seg->salt;
+            start_reading(c, seg);
             return true;
         }
     }
     return false;
 }
 
-static int begin_copy(struct partition *p, struct segment *seg)
+static int begin_copy(struct partition *p, struct segment *seg, uint32_t n_merged)
 {
     struct compaction *c = &p->compact;
     struct compact_op *op = calloc(1, sizeof(*op));
@@ -400,11 +428,16 @@ static int begin_copy(struct partition *p, struct segment *seg)
     memcpy(op->dir, p->dir, sizeof(op->dir));
     bytes_init(&op->buf, BUFFER_MAX);
     c->op = op;
+    uint32_t i = partition_segment_at(p, seg->first_index.v);
+    start_reading(c, seg);
+    c->phase = COMPACT_COPYING;
+    c->n_merged = n_merged;
+    c->last = p->segments[i + n_merged]->s.last_index.v;
     c->fresh = (struct segment){
         .first_index = seg->first_index,
         .first_offset = seg->first_offset,
         .salt = env_random_u64(p->env),
-        .s = segment_state_at_first(p, partition_segment_at(p, seg->first_index.v)),
+        .s = segment_state_at_first(p, i),
         .clean = c->clean,
     };
     index_init(&c->fresh.index, p->options.index_bytes);
@@ -417,18 +450,29 @@ static void end_check_step(struct partition *p, int rc)
 {
     struct compaction *c = &p->compact;
     struct segment *seg = rc >= 0 ? current(p) : NULL;
-    if (seg == NULL || (rc == 1 && begin_copy(p, seg) != 0)) {
+    if (seg == NULL || (rc == 1 && begin_copy(p, seg, 0) != 0)) {
         restart(p, WAIT_US);
         return;
     }
-    if (rc == 1) {
-        c->next = seg->first_index.v;
-        c->phase = COMPACT_COPYING;
-    } else if (c->next > seg->s.last_index.v) {
+    if (rc == 0 && c->next > seg->s.last_index.v) {
         set_mark(p, seg, &c->clean);
         c->segment = 0;
     }
     later(p, STEP_US);
+}
+
+/* Starts to copy small neighbours into one file. False: none, or that failed. */
+static bool begin_merge(struct partition *p)
+{
+    uint32_t n;
+    (void)compact_reach(p, &n);
+    for (uint32_t i = 0; p->compact.clean.packed && i < n; i++) {
+        uint32_t n_merged = compact_mergeable(p, i);
+        if (n_merged > 0) {
+            return begin_copy(p, p->segments[i], n_merged) == 0;
+        }
+    }
+    return false;
 }
 
 /* Reads on until it finds a record to remove. */
@@ -437,7 +481,7 @@ static void step_check(struct partition *p)
     struct compaction *c = &p->compact;
     struct segment *seg = c->segment != 0 ? current(p) : NULL;
     if (seg == NULL) {
-        if (next_segment(p)) {
+        if (next_segment(p) || begin_merge(p)) {
             later(p, STEP_US);
         } else {
             restart(p, STEP_US); /* the round is over */
@@ -501,7 +545,7 @@ static void end_copy_step(struct partition *p, int rc)
     const struct segment *seg = rc == 0 ? current(p) : NULL;
     if (seg == NULL) {
         restart(p, WAIT_US);
-    } else if (c->op->buf.len >= WRITE_BYTES || c->next > seg->s.last_index.v) {
+    } else if (c->op->buf.len >= WRITE_BYTES || c->next > c->last) {
         write_buffer(c->op, c->fresh.s.end - c->op->buf.len);
     } else {
         later(p, STEP_US);
@@ -517,13 +561,14 @@ static void step_copy(struct partition *p)
         restart(p, STEP_US);
         return;
     }
-    if (c->next > seg->s.last_index.v) {
+    if (c->next > c->last) {
         c->phase = COMPACT_SWITCH;
         if (write_header(p) != 0) {
             restart(p, WAIT_US);
         }
         return;
     }
+    seg = p->segments[partition_segment_at(p, c->next)]; /* a step opens at most one file */
     run_step(p, seg->s.last_index.v, compact_copy_entry, end_copy_step);
 }
 
@@ -540,6 +585,7 @@ static void on_dir_synced(struct env_io *io, int status)
         if (status != 0) { /* either file may have the name now */
             partition_fail(p, status, "compaction");
         }
+        retention_later(p);
         later(p, STEP_US);
     }
     op_free(op);
@@ -548,11 +594,15 @@ static void on_dir_synced(struct env_io *io, int status)
 static void take_place(struct partition *p, struct segment *seg)
 {
     struct compaction *c = &p->compact;
-    assert(c->fresh.s.last_index.v == seg->s.last_index.v &&
-           c->fresh.s.next_offset.v == seg->s.next_offset.v);
+    uint32_t i = partition_segment_at(p, c->segment);
+    const struct segment_close *end = &p->segments[i + c->n_merged]->s;
+    assert(c->fresh.s.last_index.v == end->last_index.v &&
+           c->fresh.s.next_offset.v == end->next_offset.v);
     log_info("log_segment_compacted",
-             "dir=" LOG_Q " segment=%" PRIu64 " upto=%" PRId64 " bytes=%" PRIu64 " before=%" PRIu64,
-             p->dir, seg->first_index.v, c->clean.upto, c->fresh.s.end, seg->s.end);
+             "dir=" LOG_Q " segment=%" PRIu64 " upto=%" PRId64 " bytes=%" PRIu64 " before=%" PRIu64
+             " merged=%u",
+             p->dir, seg->first_index.v, c->clean.upto, c->fresh.s.end, seg->s.end, c->n_merged);
+    begin_drop_merged(p, i, c->n_merged);
     env_file_close(seg->file);
     index_close(&seg->index);
     seg->file = c->op->file;
@@ -571,6 +621,21 @@ static void take_place(struct partition *p, struct segment *seg)
     segment_finish(p, seg);
 }
 
+/* 0: the new file can replace its segments; WEIR_EBUSY: later; another error: never. */
+static int prepare_switch(struct partition *p)
+{
+    const struct compaction *c = &p->compact;
+    uint32_t i = partition_segment_at(p, c->segment);
+    if ((c->clean.packed && c->packing_is_stale) || compact_mergeable(p, i) < c->n_merged) {
+        return WEIR_EINVAL;
+    }
+    bool waits = c->clean.packed && c->packing_index > MIN(p->commit, p->durable);
+    for (uint32_t k = i; k <= i + c->n_merged; k++) {
+        waits |= p->segments[k]->pins > 0;
+    }
+    return waits ? WEIR_EBUSY : begin_reserve_leftovers(p, c->n_merged, NULL);
+}
+
 static void step_switch(struct partition *p)
 {
     struct compaction *c = &p->compact;
@@ -580,12 +645,13 @@ static void step_switch(struct partition *p)
         restart(p, STEP_US);
         return;
     }
-    if (seg->pins > 0) {
-        later(p, STEP_US);
+    int rc = prepare_switch(p);
+    if (rc == WEIR_EBUSY) {
+        later(p, BUSY_US);
         return;
     }
     memcpy(from, partition_path(p, COMPACT_NAME), sizeof(from));
-    if (env_rename(p->env, from, partition_segment_path(p, c->segment), NULL) != 0) {
+    if (rc != 0 || env_rename(p->env, from, partition_segment_path(p, c->segment), NULL) != 0) {
         restart(p, WAIT_US);
         return;
     }
@@ -649,6 +715,14 @@ void partition_compact(struct partition *p, struct log_offset upto, int64_t tomb
     }
 }
 
+void partition_allow_packs(struct partition *p)
+{
+    if (!p->compact.may_pack && p->begin.compacted.v > 0 && p->compact.phase == COMPACT_IDLE) {
+        later(p, STEP_US); /* for segments that were compacted without packs */
+    }
+    p->compact.may_pack = true;
+}
+
 void compact_appended(struct partition *p, const struct partition_append *req)
 {
     for (unsigned i = 0; i < req->n; i++) {
@@ -674,6 +748,7 @@ void compact_committed(struct partition *p)
 
 void compact_truncated(struct partition *p, uint64_t from)
 {
+    p->compact.packing_is_stale |= p->compact.packing_index >= from;
     if (p->compact.pending_index >= from) {
         p->compact.pending_index = 0;
     }

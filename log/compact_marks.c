@@ -3,6 +3,12 @@
 #include "log/partition_priv.h"
 
 #define BUFFER_MAX (64u << 20)
+/* An open segment of more bytes counts for the next round, so that a topic with few keys stays small. */
+#define OPEN_BYTES_MAX (1U << 20)
+/* The limits of a merged segment. A lost one is repaired entry by entry. */
+#define MERGE_BYTES_MAX   (1U << 20)
+#define MERGE_ENTRIES_MAX (4U << 20)
+#define MERGE_FILES_MAX   64
 
 /* --- Segments that take part --- */
 
@@ -38,7 +44,8 @@ int64_t compact_reach(const struct partition *p, uint32_t *ret_n)
 bool compact_is_clean(const struct segment *seg, const struct segment_clean *wanted)
 {
     return seg->first_offset.v >= wanted->upto ||
-           (seg->clean.upto >= wanted->upto && seg->clean.tombstones_ms >= wanted->tombstones_ms);
+           (seg->clean.upto >= wanted->upto && seg->clean.tombstones_ms >= wanted->tombstones_ms &&
+            (seg->clean.packed || !wanted->packed));
 }
 
 bool compact_all_clean(const struct partition *p, uint32_t n, const struct segment_clean *wanted)
@@ -49,6 +56,30 @@ bool compact_all_clean(const struct partition *p, uint32_t n, const struct segme
         }
     }
     return true;
+}
+
+uint32_t compact_mergeable(const struct partition *p, uint32_t i)
+{
+    const struct segment *first = p->segments[i];
+    int64_t start = p->begin.start_offset.v;
+    uint64_t bytes = first->s.end;
+    uint32_t n = 0;
+    /* Newer records must not keep deleted ones on disk. And the file `begin` may already name a
+     * segment that starts at the start offset. */
+    if (first->first_offset.v < start || first->s.next_offset.v <= start) {
+        return 0;
+    }
+    while (n < MERGE_FILES_MAX && i + n + 2 < p->n_segments) {
+        const struct segment *seg = p->segments[i + n + 1];
+        bytes += seg->s.end - SEGMENT_HEADER_SIZE;
+        if (!compact_takes_part(p, seg) || bytes > MERGE_BYTES_MAX ||
+            bytes > p->options.segment_bytes ||
+            seg->s.last_index.v - first->first_index.v >= MERGE_ENTRIES_MAX) {
+            break;
+        }
+        n++;
+    }
+    return n;
 }
 
 /* --- Accessors --- */
@@ -71,7 +102,8 @@ static int64_t clean_upto(const struct partition *p)
 void partition_compaction(const struct partition *p, struct partition_compaction *ret)
 {
     uint32_t n;
-    struct segment_clean wanted = {p->begin.compacted.v, p->begin.tombstones_ms};
+    struct segment_clean wanted = {.upto = p->begin.compacted.v,
+                                   .tombstones_ms = p->begin.tombstones_ms};
     int64_t upto = compact_reach(p, &n);
     *ret = (struct partition_compaction){
         .upto = p->begin.compacted,
@@ -100,7 +132,8 @@ int64_t partition_time_at(struct partition *p, struct log_offset offset)
 bool partition_range_compacted(const struct partition *p, struct log_index first,
                                struct log_index last)
 {
-    struct segment_clean wanted = {p->begin.compacted.v, p->begin.tombstones_ms};
+    struct segment_clean wanted = {.upto = p->begin.compacted.v,
+                                   .tombstones_ms = p->begin.tombstones_ms};
     if (p->gaps.n > 0) {
         return false;
     }
@@ -127,6 +160,13 @@ bool partition_compactable(const struct partition *p, struct log_offset limit,
         all += seg->s.end;
         dirty += seg->s.next_offset.v > p->begin.compacted.v ? seg->s.end : 0;
         upto = seg->s.next_offset.v;
+    }
+    const struct segment *open = partition_active(p);
+    if (open->s.end > OPEN_BYTES_MAX && open->first_offset.v < p->high_watermark &&
+        p->high_watermark <= limit.v) {
+        all += open->s.end;
+        dirty += open->s.end;
+        upto = p->high_watermark;
     }
     if (upto <= p->begin.compacted.v || dirty * 2 < all) {
         return false;

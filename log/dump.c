@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "log/batch.h"
 #include "log/begin.h"
 #include "log/segment.h"
 
@@ -116,9 +117,10 @@ static void report(struct dump *d, const struct frame *f, const uint8_t *payload
         damage(d, at, why.text);
     }
     d->next_offset = f->base_offset.v + offsets;
-    d->next = f->index.v + 1;
-    if (f->index.v >= d->first) {
+    d->next = frame_last(f) + 1;
+    if (frame_last(f) >= d->first) {
         struct dump_entry entry = {d->file, at, *f, payload};
+        entry.frame.len = f->more > 0 ? BATCH_HEADER_SIZE : f->len;
         d->events->entry(d->events->data, &entry);
     }
 }
@@ -174,6 +176,30 @@ static int dump_frames(struct dump *d, struct env_file *file, uint64_t salt, uin
         d->next_offset = -1;
     }
     return rc < 0 ? rc : 0;
+}
+
+/* Drops the files that compaction has merged into segment i (log/segment.h). */
+static void drop_merged(struct dump *d, uint32_t i)
+{
+    uint8_t head[SEGMENT_HEADER_SIZE];
+    char name[SEGMENT_NAME_SIZE];
+    struct segment_header header;
+    struct segment_close close;
+    size_t n;
+    segment_name(d->segments[i], name);
+    if (read_small(d, name, head, sizeof(head), &n, NULL) != 0 ||
+        !segment_header_decode(head, &header, NULL) ||
+        !segment_close_decode(head + SEGMENT_CLOSE_AT, header.salt, &close)) {
+        return;
+    }
+    uint32_t k = i + 1;
+    while (k < d->n_segments && d->segments[k] <= close.last_index.v) {
+        k++;
+    }
+    if (k > i + 1 && k < d->n_segments && d->segments[k] == close.last_index.v + 1) {
+        memmove(d->segments + i + 1, d->segments + k, (d->n_segments - k) * sizeof(*d->segments));
+        d->n_segments -= k - i - 1;
+    }
 }
 
 static int dump_segment(struct dump *d, uint32_t i, struct error *err)
@@ -242,6 +268,7 @@ int log_dump(struct env *env, const char *dir, uint64_t first, const struct dump
         i++; /* left over by retention */
     }
     for (; rc == 0 && i < d.n_segments; i++) {
+        drop_merged(&d, i);
         rc = dump_segment(&d, i, err);
     }
     env_file_close(lock);

@@ -6,6 +6,7 @@
 #include "base/env.h"
 #include "log/frame.h"
 
+/* A pack (frame.more > 0) is reported as one batch without records. */
 struct dump_entry {
     const char *file; /* name in the folder */
     uint64_t at;      /* byte position */

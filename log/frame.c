@@ -9,7 +9,7 @@
 #include "log/control.h"
 #include "log/records/entry.h"
 
-#define FRAME_VERSION 1
+enum { VERSION_ENTRY = 1, VERSION_PACK = 2 };
 
 enum {
     AT_CRC = 0,
@@ -17,7 +17,7 @@ enum {
     AT_LENGTH = 8,
     AT_TYPE = 12,
     AT_VERSION = 13,
-    AT_ZERO = 14,
+    AT_MORE = 14,
     AT_TERM = 16,
     AT_INDEX = 24,
     AT_BASE_OFFSET = 32,
@@ -48,7 +48,8 @@ void frame_write(uint8_t *at, const struct frame *f, const void *payload)
     store_le32(at + AT_PAYLOAD_CRC, crc32c(0, at + FRAME_HEADER_SIZE, body));
     store_le32(at + AT_LENGTH, f->len);
     at[AT_TYPE] = (uint8_t)f->type;
-    at[AT_VERSION] = FRAME_VERSION;
+    at[AT_VERSION] = f->more > 0 ? VERSION_PACK : VERSION_ENTRY;
+    store_le16(at + AT_MORE, f->more);
     store_le64(at + AT_TERM, f->term.v);
     store_le64(at + AT_INDEX, f->index.v);
     store_le64(at + AT_BASE_OFFSET, (uint64_t)f->base_offset.v);
@@ -70,15 +71,16 @@ struct frame frame_peek(const uint8_t *at)
         .base_offset = LOG_OFFSET(load_le64(at + AT_BASE_OFFSET)),
         .synced = LOG_INDEX(load_le64(at + AT_SYNCED)),
         .payload_crc = load_le32(at + AT_PAYLOAD_CRC),
+        .more = load_le16(at + AT_MORE),
     };
 }
 
 bool frame_header_ok(const uint8_t *at, uint32_t seed, struct frame *ret_frame)
 {
     /* The cheap tests come first: recovery tries this at every eighth byte of a damaged tail. */
-    if (at[AT_VERSION] != FRAME_VERSION || at[AT_TYPE] < LOG_ENTRY_BATCH ||
-        at[AT_TYPE] > LOG_ENTRY_CONTROL || load_le16(at + AT_ZERO) != 0 ||
-        load_le32(at + AT_LENGTH) > FRAME_PAYLOAD_MAX ||
+    uint8_t version = load_le16(at + AT_MORE) > 0 ? VERSION_PACK : VERSION_ENTRY;
+    if (at[AT_VERSION] != version || at[AT_TYPE] < LOG_ENTRY_BATCH ||
+        at[AT_TYPE] > LOG_ENTRY_CONTROL || load_le32(at + AT_LENGTH) > FRAME_PAYLOAD_MAX ||
         header_crc(at, seed) != load_le32(at + AT_CRC)) {
         return false;
     }
@@ -110,7 +112,7 @@ int frame_meaning(const struct frame *f, const uint8_t *payload, uint32_t *ret_o
         return error_set(err, WEIR_EPROTO, "entry %llu: %s", (unsigned long long)f->index.v,
                          why.text);
     }
-    if (info.size != f->len || info.batch.base_offset.v != f->base_offset.v) {
+    if ((info.size != f->len && f->more == 0) || info.batch.base_offset.v != f->base_offset.v) {
         return error_set(err, WEIR_EPROTO,
                          "entry %llu: batch of %u bytes at offset %lld, expected %u bytes at %lld",
                          (unsigned long long)f->index.v, info.size,

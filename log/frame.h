@@ -6,8 +6,8 @@
  *    4  4  crc32c of the payload and its padding
  *    8  4  payload length, bytes
  *   12  1  type: 1 batch, 2 barrier, 3 configuration, 4 control (log/types.h)
- *   13  1  version: 1
- *   14  2  zero
+ *   13  1  version: 1, or 2 for a pack of several entries (log/records/pack.h)
+ *   14  2  entries of a pack behind its first one; zero in version 1
  *   16  8  raft term
  *   24  8  raft index
  *   32  8  base offset: the partition's next offset before this entry
@@ -44,7 +44,14 @@ struct frame {
     struct log_offset base_offset;
     struct log_index synced;
     uint32_t payload_crc;
+    uint16_t more; /* not 0: a pack */
 };
+
+/* Index of its last entry. */
+static inline uint64_t frame_last(const struct frame *f)
+{
+    return f->index.v + f->more;
+}
 
 /* Bytes on disk of a frame with `len` bytes of payload. */
 static inline uint64_t frame_size(uint32_t len)

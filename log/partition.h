@@ -132,6 +132,9 @@ int partition_retained_from(struct partition *p, int64_t oldest_ms, uint64_t byt
  * closed. The limits never move back, but are stored later: a crash may restore earlier ones. The
  * result depends only on the log and these two numbers, not on segments or memory. */
 void partition_compact(struct partition *p, struct log_offset upto, int64_t tombstones_ms);
+/* From now on, compaction also packs entries without records (log/records/pack.h) and merges small
+ * segments. Older versions can't read the result. Kept in memory only. */
+void partition_allow_packs(struct partition *p);
 struct partition_compaction {
     struct log_offset upto; /* of partition_compact */
     int64_t tombstones_ms;
@@ -143,11 +146,11 @@ struct partition_compaction {
 };
 void partition_compaction(const struct partition *p, struct partition_compaction *ret);
 /* True when the segments with first..last are compacted up to the current limits. Two replicas with
- * equal limits then have equal bytes there. */
+ * equal limits then have equal hashes there. */
 bool partition_range_compacted(const struct partition *p, struct log_index first,
                                struct log_index last);
 /* Where the next compaction should end. False until at least half the bytes in closed, committed
- * segments below `limit` were never compacted. */
+ * segments below `limit` were never compacted. An open segment above 1 MiB counts too. */
 bool partition_compactable(const struct partition *p, struct log_offset limit,
                            struct log_offset *ret_upto);
 /* Append time of the first batch that ends behind `offset`; 0: none, or unreadable. */

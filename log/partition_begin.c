@@ -74,8 +74,7 @@ int begin_store(struct partition *p, const struct begin *begin, struct error *er
 
 /* --- Files before the log's start --- */
 
-/* Reserves memory for n more. */
-static int reserve_leftovers(struct partition *p, uint32_t n, struct error *err)
+int begin_reserve_leftovers(struct partition *p, uint32_t n, struct error *err)
 {
     if (n == 0) {
         return 0;
@@ -117,11 +116,19 @@ static void drop_segments(struct partition *p, uint32_t n)
 int begin_drop_segments(struct partition *p, struct error *err)
 {
     uint32_t n = count_before(p, p->begin.first_index.v);
-    int rc = reserve_leftovers(p, n, err);
+    int rc = begin_reserve_leftovers(p, n, err);
     if (rc == 0) {
         drop_segments(p, n);
     }
     return rc;
+}
+
+void begin_drop_merged(struct partition *p, uint32_t i, uint32_t n)
+{
+    for (uint32_t k = 1; k <= n; k++) {
+        p->leftovers[p->n_leftovers++] = p->segments[i + k]->first_index.v;
+    }
+    segments_remove(p, i + 1, n);
 }
 
 static int remove_files(struct partition *p, uint64_t first, struct error *err)
@@ -208,7 +215,7 @@ int begin_finish_reset(struct partition *p, struct error *err)
 
 int begin_start_reset(struct partition *p, struct error *err)
 {
-    int rc = reserve_leftovers(p, p->n_segments, err);
+    int rc = begin_reserve_leftovers(p, p->n_segments, err);
     if (rc == 0) {
         note_leftovers(p, p->n_segments);
         while (p->n_segments > 1) {
@@ -388,7 +395,7 @@ int partition_adopt_begin(struct partition *p, const struct partition_begin *to,
 {
     uint32_t n = count_before(p, to->first_index.v);
     int rc = may_adopt(p, to, n, err);
-    rc = rc == 0 ? reserve_leftovers(p, n + 1, err) : rc;
+    rc = rc == 0 ? begin_reserve_leftovers(p, n + 1, err) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -410,7 +417,8 @@ int partition_adopt_begin(struct partition *p, const struct partition_begin *to,
              p->begin.first_index.v, begin.first_index.v, begin.start_offset.v);
     p->begin = begin;
     p->start_stored = begin.start_offset;
-    p->compact.stored = (struct segment_clean){begin.compacted.v, begin.tombstones_ms};
+    p->compact.stored =
+        (struct segment_clean){.upto = begin.compacted.v, .tombstones_ms = begin.tombstones_ms};
     drop_segments(p, n);
     move_lost(p);
     carry_on(p);

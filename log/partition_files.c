@@ -60,15 +60,20 @@ void segment_pop(struct partition *p)
     free(seg);
 }
 
-void segments_shift(struct partition *p, uint32_t n)
+void segments_remove(struct partition *p, uint32_t at, uint32_t n)
 {
-    for (uint32_t i = 0; i < n; i++) {
+    for (uint32_t i = at; i < at + n; i++) {
         env_file_close(p->segments[i]->file);
         index_close(&p->segments[i]->index);
         free(p->segments[i]);
     }
     p->n_segments -= n;
-    memmove(p->segments, p->segments + n, p->n_segments * sizeof(p->segments[0]));
+    memmove(p->segments + at, p->segments + at + n, (p->n_segments - at) * sizeof(p->segments[0]));
+}
+
+void segments_shift(struct partition *p, uint32_t n)
+{
+    segments_remove(p, 0, n);
     repairing_drop(p);
     gaps_drop(&p->gaps, p->n_segments > 0 ? p->segments[0]->first_index.v : UINT64_MAX);
 }
@@ -172,7 +177,7 @@ int segment_note(struct segment *seg, const struct frame *f, const uint8_t *payl
     }
     index_add(&seg->index, f, seg->s.end, seg->s.last_time_ms);
     index_note_records(&seg->index, f, payload);
-    seg->s.last_index = f->index;
+    seg->s.last_index = LOG_INDEX(frame_last(f));
     seg->s.next_offset.v += offsets;
     seg->s.end += frame_size(f->len);
     if (f->type == LOG_ENTRY_CONFIG) {
@@ -409,7 +414,7 @@ static int walk_to(struct partition *p, const struct index_position *start, uint
         rc = rc == 1 ? frame_meaning(&f, payload, &offsets, &time_ms, err) : rc;
         if (rc == 0) {
             s->end += frame_size(f.len);
-            s->last_index = f.index;
+            s->last_index = LOG_INDEX(frame_last(&f));
             s->next_offset.v = f.base_offset.v + offsets;
             s->last_time_ms = time_ms > s->last_time_ms ? time_ms : s->last_time_ms;
         }

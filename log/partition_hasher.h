@@ -11,6 +11,9 @@ struct partition_hasher {
     crypto_generichash_state state;
     struct log_index done, last; /* hashed so far; wanted */
     uint64_t bytes_left;
+    /* Set before the first step: hashes all bytes of batches without records, as versions without
+     * packs do. Otherwise only their offsets count, which packing keeps. */
+    bool is_exact;
 };
 
 /* WEIR_EUNAVAILABLE: libsodium failed to start. */

@@ -23,6 +23,7 @@
 #include "log/meta.h"
 #include "log/partition.h"
 #include "log/records/entry.h"
+#include "log/records/pack.h"
 #include "log/segment.h"
 #include "log/state.h"
 #include "log/tail.h"
@@ -93,12 +94,18 @@ struct compaction {
     int64_t dirty_from;
     struct keymap map;
     size_t map_bytes_max;
-    uint64_t next, last;         /* entries: the next to read, the last of this round */
-    uint64_t segment, salt;      /* the segment being read */
-    struct segment fresh;        /* contents of its new file so far */
-    struct compact_job *job;     /* a step off the loop, which has the map and op's buffer */
-    struct compact_op *op;       /* NULL: no new file */
-    bool unsynced;               /* a new file was renamed, the folder is not synced yet */
+    bool may_pack;
+    struct packing *packing; /* NULL: this round packs nothing */
+    /* Its producers are those up to this entry, which must be committed before a file changes. */
+    uint64_t packing_index;
+    bool packing_is_stale;   /* that entry was removed */
+    uint64_t next, last;     /* entries: the next to read, the last of the map or the new file */
+    uint64_t segment, salt;  /* the segment being read */
+    uint32_t n_merged;       /* segments behind it that go into the same new file */
+    struct segment fresh;    /* contents of its new file so far */
+    struct compact_job *job; /* a step off the loop, which has the map and op's buffer */
+    struct compact_op *op;   /* NULL: no new file */
+    bool unsynced;           /* a new file was renamed, the folder is not synced yet */
     struct segment_clean stored; /* the limits in the file `begin` */
 };
 
@@ -216,6 +223,8 @@ int segment_plan(struct partition *p, const struct segment *before, struct segme
 struct segment *segment_push(struct partition *p);
 /* Removes the last descriptor, closing its file. */
 void segment_pop(struct partition *p);
+/* Removes n descriptors from number `at` on, closing their files. */
+void segments_remove(struct partition *p, uint32_t at, uint32_t n);
 /* Removes the first n descriptors, closing their files. */
 void segments_shift(struct partition *p, uint32_t n);
 /* Turns the only descriptor into a planned segment of an empty log that starts at p->begin. */
@@ -306,6 +315,10 @@ int begin_load(struct partition *p, bool *ret_damaged, struct error *err);
 int begin_store(struct partition *p, const struct begin *begin, struct error *err);
 /* Drops the descriptors of segments that lie before p->begin; their files become leftovers. */
 int begin_drop_segments(struct partition *p, struct error *err);
+/* Reserves memory for n more leftovers. */
+int begin_reserve_leftovers(struct partition *p, uint32_t n, struct error *err);
+/* Segment i has the entries of the n behind it. Those become leftovers; memory is reserved. */
+void begin_drop_merged(struct partition *p, uint32_t i, uint32_t n);
 int begin_remove_leftovers(struct partition *p, struct error *err);
 /* Removes one; at least one must exist. */
 int begin_remove_leftover(struct partition *p, struct error *err);
@@ -350,6 +363,8 @@ bool compact_takes_part(const struct partition *p, const struct segment *seg);
 int64_t compact_reach(const struct partition *p, uint32_t *ret_n);
 bool compact_is_clean(const struct segment *seg, const struct segment_clean *wanted);
 bool compact_all_clean(const struct partition *p, uint32_t n, const struct segment_clean *wanted);
+/* How many of the segments behind segment i fit into one small file with it. */
+uint32_t compact_mergeable(const struct partition *p, uint32_t i);
 
 /* --- partition_meta.c --- */
 
@@ -381,13 +396,16 @@ int segment_cut_file(struct partition *p, struct segment *seg, uint64_t end, str
 
 /* --- partition_read.c --- */
 
-/* Iterates over entries in order, from the tail if they are there, else from disk. */
+/* Iterates over frames in order, from the tail if they are there, else from disk. A pack looks like
+ * one batch without records. It may begin before the entry that was asked for. */
 struct walk {
     struct partition *p;
     uint64_t next;
     uint32_t segment;
     bool reading; /* r is open on `segment` */
     bool disk_only;
+    bool unpacks; /* gives the entries of a pack one by one instead */
+    struct pack_reader pack;
     struct segment_reader r;
 };
 void walk_init(struct walk *w, struct partition *p, uint64_t first);

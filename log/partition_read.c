@@ -34,6 +34,13 @@ static int from_tail(struct walk *w, struct frame *ret_frame, const uint8_t **re
     return 1;
 }
 
+static int from_pack(struct walk *w, struct frame *ret_frame, const uint8_t **ret_payload)
+{
+    *ret_payload = pack_reader_next(&w->pack, ret_frame);
+    w->next++;
+    return 1;
+}
+
 /* Moves the reader to entry w->next. */
 static int walk_seek(struct walk *w, struct error *err)
 {
@@ -77,8 +84,12 @@ static int from_disk(struct walk *w, struct frame *ret_frame, const uint8_t **re
     if (rc == 1) {
         rc = segment_reader_next(&w->r, ret_frame, ret_payload, &why);
     }
+    if (rc == 1 && w->unpacks && ret_frame->more > 0) {
+        pack_reader_init(&w->pack, ret_frame, *ret_payload, w->next);
+        return from_pack(w, ret_frame, ret_payload);
+    }
     if (rc == 1) {
-        w->next++;
+        w->next = w->r.next;
         return 1;
     }
     if (rc == 0) {
@@ -100,6 +111,9 @@ int walk_next(struct walk *w, struct frame *ret_frame, const uint8_t **ret_paylo
     if (w->next > last_index_of(w->p)) {
         return 0;
     }
+    if (w->pack.left > 0) {
+        return from_pack(w, ret_frame, ret_payload);
+    }
     if (!w->disk_only && w->next >= tail->first && w->next < tail->next) {
         return from_tail(w, ret_frame, ret_payload);
     }
@@ -119,6 +133,7 @@ int partition_read(struct partition *p, struct log_index first, uint64_t bytes_m
     uint64_t bytes = 0;
     int rc;
     walk_init(&w, p, first.v);
+    w.unpacks = true;
     do {
         struct frame f;
         const uint8_t *payload;
@@ -152,6 +167,7 @@ void partition_set_commit(struct partition *p, struct log_index index)
         mark = gap->first_offset;
     } else if (commit < last) {
         walk_init(&w, p, commit + 1);
+        w.unpacks = true;
         int rc = walk_next(&w, &f, &payload, NULL);
         walk_close(&w);
         if (rc != 1) {
@@ -213,8 +229,7 @@ static int put_batch(struct fetching *fetch, const struct frame *f, const uint8_
     if (fetch->form == FETCH_BASIC) {
         return batch_make_basic(payload, f->len, fetch->out, err);
     }
-    if (fetch->form == FETCH_FROM_RECORDS && fetch->used > 0 &&
-        entry_record_ms(payload) == ENTRY_NO_RECORDS) {
+    if (fetch->form == FETCH_FROM_RECORDS && fetch->used > 0 && entry_is_empty(payload)) {
         return (int)len; /* it still counts, which limits the work */
     }
     bytes_put(fetch->out, payload, len);
@@ -252,6 +267,21 @@ static int fetch_entry(struct fetching *fetch, const struct frame *f, const uint
     return fetch->used < fetch->bytes_max;
 }
 
+/* Gives the part of a pack that is wanted and known to be committed as one batch. */
+static int fetch_pack(struct fetching *fetch, const struct frame *f, const uint8_t *payload,
+                      int64_t high_watermark, struct error *err)
+{
+    uint8_t blank[BATCH_HEADER_SIZE];
+    if (f->base_offset.v + batch_producer_of(payload).records <= fetch->next) {
+        return 1;
+    }
+    blank_clip(payload, fetch->next, high_watermark, blank);
+    const struct frame part = {.len = sizeof(blank), .base_offset = batch_base_offset(blank)};
+    int rc = fetch_entry(fetch, &part, blank, err);
+    fetch->used += f->len - sizeof(blank); /* limits the work */
+    return rc == 1 ? fetch->used < fetch->bytes_max : rc;
+}
+
 /* Appends batches from entry `index` on. */
 static int fetch_from(struct partition *p, uint64_t index, struct fetching *fetch,
                       struct error *err)
@@ -267,7 +297,11 @@ static int fetch_from(struct partition *p, uint64_t index, struct fetching *fetc
         if (rc != 1 || f.base_offset.v >= p->high_watermark) {
             break;
         }
-        rc = f.type == LOG_ENTRY_BATCH ? fetch_entry(fetch, &f, payload, err) : 1;
+        if (f.more > 0) {
+            rc = fetch_pack(fetch, &f, payload, p->high_watermark, err);
+        } else if (f.type == LOG_ENTRY_BATCH) {
+            rc = fetch_entry(fetch, &f, payload, err);
+        }
     } while (rc == 1);
     walk_close(&w);
     if (rc == WEIR_ETOOBIG && bytes_error(out) != 0) { /* the buffer is full: return its contents */
@@ -390,16 +424,22 @@ int partition_offset_for_time(struct partition *p, int64_t ms, struct log_offset
 
 /* --- Verification --- */
 
-static void hash_entry(crypto_generichash_state *hash, const struct frame *f,
-                       const uint8_t *payload)
+static void hash_entry(struct partition_hasher *h, const struct frame *f, const uint8_t *payload)
 {
-    uint8_t head[24];
+    uint8_t head[24], blank[BATCH_HEADER_SIZE];
+    uint32_t len = f->len;
+    if (!h->is_exact && f->type == LOG_ENTRY_BATCH && entry_is_empty(payload)) {
+        batch_empty(blank, batch_producer_of(payload).records);
+        batch_stamp(blank, f->base_offset, f->term, 0);
+        payload = blank;
+        len = sizeof(blank);
+    }
     store_le64(head, f->index.v);
     store_le64(head + 8, f->term.v);
     store_le32(head + 16, (uint32_t)f->type);
-    store_le32(head + 20, f->len);
-    crypto_generichash_update(hash, head, sizeof(head));
-    crypto_generichash_update(hash, payload, f->len);
+    store_le32(head + 20, len);
+    crypto_generichash_update(&h->state, head, sizeof(head));
+    crypto_generichash_update(&h->state, payload, len);
 }
 
 /* Reads entries from disk and checks every checksum, from `first` up to `last` or bytes_max. `hash`
@@ -413,6 +453,7 @@ static int check_range(struct partition *p, uint64_t first, uint64_t last, uint6
     *ret_done = first - 1;
     walk_init(&w, p, first);
     w.disk_only = true;
+    w.unpacks = hash != NULL;
     while (rc == 0 && *ret_done < last && (bytes < bytes_max || bytes == 0)) {
         struct frame f;
         const uint8_t *payload;
@@ -425,11 +466,11 @@ static int check_range(struct partition *p, uint64_t first, uint64_t last, uint6
         rc = f.type == LOG_ENTRY_BATCH ? entry_check(payload, f.len, &info, err) : 0;
         if (rc == 0) {
             if (hash != NULL) {
-                hash_entry(&hash->state, &f, payload);
+                hash_entry(hash, &f, payload);
                 hash->bytes_left -= MIN(hash->bytes_left, (uint64_t)f.len + 1);
             }
             bytes += f.len + 1;
-            *ret_done = f.index.v;
+            *ret_done = frame_last(&f);
         }
     }
     walk_close(&w);

@@ -178,6 +178,26 @@ static int insert_lost(struct partition *p, uint32_t i, uint64_t first, struct e
     return 0;
 }
 
+/* Drops the segments that compaction has merged into the one before them (log/segment.h). */
+static int drop_merged(struct partition *p, struct error *err)
+{
+    for (uint32_t i = 0; i + 2 < p->n_segments; i++) {
+        const struct segment *seg = p->segments[i];
+        uint64_t next = seg->close.last_index.v + 1;
+        uint32_t successor = partition_segment_at(p, next);
+        if (!seg->has_close || successor <= i + 1 ||
+            p->segments[successor]->first_index.v != next) {
+            continue;
+        }
+        int rc = begin_reserve_leftovers(p, successor - i - 1, err);
+        if (rc != 0) {
+            return rc;
+        }
+        begin_drop_merged(p, i, successor - i - 1);
+    }
+    return 0;
+}
+
 static int find_missing(struct partition *p, struct error *err)
 {
     int rc = 0;
@@ -191,6 +211,9 @@ static int find_missing(struct partition *p, struct error *err)
         rc = insert_lost(p, at, p->begin.first_index.v, err);
     }
     rc = rc == 0 ? begin_drop_segments(p, err) : rc;
+    if (rc == 0) {
+        rc = drop_merged(p, err);
+    }
     for (uint32_t i = 0; rc == 0 && i + 1 < p->n_segments; i++) {
         const struct segment *seg = p->segments[i];
         uint64_t next = p->segments[i + 1]->first_index.v;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "log/partition_priv.h"
@@ -215,7 +216,7 @@ static int fold_some(struct partition *p, struct log_state *s, uint64_t last, st
         }
         rc = log_state_reserve(s, f.type, payload, &need);
         if (rc == 0) {
-            log_state_fold(s, f.index, f.term, f.type, payload, f.len);
+            log_state_fold(s, LOG_INDEX(MIN(frame_last(&f), last)), f.term, f.type, payload, f.len);
         } else {
             (void)error_set(err, rc, "%s: out of memory", p->dir);
         }

@@ -131,6 +131,9 @@ int truncate_to(struct partition *p, uint64_t from, struct error *err)
     if (rc == 0 && seg->s.last_index.v >= from) {
         rc = segment_state_before(p, p->n_segments - 1, from, &state, err);
     }
+    if (rc == 0 && state.last_index.v >= from) {
+        rc = error_set(err, WEIR_EINVAL, "the entry is packed, so it was committed");
+    }
     if (rc == 0) {
         rc = segment_cut_file(p, seg, state.end, err);
     }

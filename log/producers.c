@@ -251,6 +251,23 @@ bool producers_may_resume(const struct producers *t, const struct batch_producer
                t->forgotten_ms;
 }
 
+bool producers_need(const struct producers *t, const struct batch_producer *b,
+                    struct log_offset base, int64_t append_ms)
+{
+    if (!is_numbered(b)) {
+        return false;
+    }
+    const struct producer *p = find(t, b->id);
+    if (p != NULL && p->n_batches > 0 && base.v >= p->batches[0].base) {
+        return true;
+    }
+    bool is_displaced = p != NULL ? p->n_batches == PRODUCER_BATCHES || p->epoch != b->epoch
+                                  : t->n == PRODUCERS_MAX;
+    bool has_expired = t->n > 0 && append_ms < t->all[t->newest].append_ms - PRODUCER_EXPIRY_MS;
+    /* Otherwise only this replica has forgotten it, for example after a read error. */
+    return !is_displaced && !has_expired;
+}
+
 /* Finds or adds the producer, and makes it the most recent writer. */
 static struct producer *touch(struct producers *t, int64_t id, int64_t append_ms)
 {

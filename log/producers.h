@@ -80,6 +80,10 @@ static inline int64_t producer_id_make(int64_t issued_ms, uint32_t unique)
  * producer may have been forgotten. A younger one has never written here, and must start at 0. */
 bool producers_may_resume(const struct producers *t, const struct batch_producer *b);
 
+/* True when a replica needs this folded batch to build the table from its log. */
+bool producers_need(const struct producers *t, const struct batch_producer *b,
+                    struct log_offset base, int64_t append_ms);
+
 /* Reserves memory for n more producers, so that producers_add can't fail. WEIR_ENOMEM. */
 int producers_reserve(struct producers *t, uint32_t n);
 /* True when the batch is numbered and its producer unknown. */

@@ -27,7 +27,8 @@ static void remove_next(struct env_timer *timer)
 {
     struct partition *p = timer->data;
     struct error err = {0};
-    if (p->failed || p->n_leftovers == 0) {
+    /* Merged segments are needed until the name of their new file is durable. */
+    if (p->failed || p->n_leftovers == 0 || p->compact.unsynced) {
         return;
     }
     if (begin_remove_leftover(p, &err) != 0) {
@@ -99,7 +100,8 @@ static void on_begin_durable(struct env_io *io, int status)
         p->begin.start_offset = now.start_offset;
         p->begin.compacted = now.compacted;
         p->begin.tombstones_ms = now.tombstones_ms;
-        p->compact.stored = (struct segment_clean){op->begin.compacted.v, op->begin.tombstones_ms};
+        p->compact.stored = (struct segment_clean){.upto = op->begin.compacted.v,
+                                                   .tombstones_ms = op->begin.tombstones_ms};
         if (begin_drop_segments(p, &err) != 0) {
             log_warn("log_segments_not_removed", "dir=" LOG_Q " error=" LOG_Q, p->dir, err.text);
         } else if (p->n_segments < had) {

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "log/records/pack.h"
 
 #define HEADER_MAGIC   "WEIRSEG1"
 #define CLOSE_MAGIC    "WEIRCLOS"
@@ -127,6 +128,7 @@ void segment_clean_encode(const struct segment_clean *c, uint64_t salt,
 {
     memset(out, 0, SEGMENT_CLEAN_SIZE);
     memcpy(out, CLEAN_MAGIC, 8);
+    store_le32(out + 12, c->packed);
     store_le64(out + 16, (uint64_t)c->upto);
     store_le64(out + 24, (uint64_t)c->tombstones_ms);
     store_le32(out + 8, crc32c(frame_seed(salt), out + 12, SEGMENT_CLEAN_SIZE - 12));
@@ -139,6 +141,7 @@ bool segment_clean_decode(const uint8_t in[SEGMENT_CLEAN_SIZE], uint64_t salt,
         load_le32(in + 8) != crc32c(frame_seed(salt), in + 12, SEGMENT_CLEAN_SIZE - 12)) {
         return false;
     }
+    ret_clean->packed = load_le32(in + 12) == 1;
     ret_clean->upto = (int64_t)load_le64(in + 16);
     ret_clean->tombstones_ms = (int64_t)load_le64(in + 24);
     return true;
@@ -233,8 +236,11 @@ int segment_reader_next(struct segment_reader *r, struct frame *ret_frame,
     if (!frame_payload_ok(&f, p + FRAME_HEADER_SIZE)) {
         return bad_frame(r, "wrong checksum of its payload", err);
     }
+    if (f.more > 0 && !pack_is_valid(&f, p + FRAME_HEADER_SIZE)) {
+        return bad_frame(r, "malformed pack", err);
+    }
     r->at += frame_size(f.len);
-    r->next++;
+    r->next = frame_last(&f) + 1;
     *ret_frame = f;
     *ret_payload = p + FRAME_HEADER_SIZE;
     return 1;
@@ -245,11 +251,11 @@ int segment_reader_skip_to(struct segment_reader *r, uint64_t index, struct erro
     while (r->next < index) {
         struct frame f;
         int rc = reader_header(r, &f, err);
-        if (rc != 1) {
+        if (rc != 1 || frame_last(&f) >= index) {
             return rc;
         }
         r->at += frame_size(f.len);
-        r->next++;
+        r->next = frame_last(&f) + 1;
     }
     return 1;
 }

@@ -20,7 +20,7 @@
  *              timestamps are append times
  *   1024   8   magic "WEIRCMPT": how far it is compacted (log/compact.c); zeros: not at all
  *   1032   4   crc32c of bytes 1036..1055, continuing that of the salt
- *   1036   4   zero
+ *   1036   4   1: its empty entries are packed (log/records/pack.h); else 0
  *   1040   8   no record here has a newer one of its key below this offset
  *   1048   8   tombstones appended before this time are gone, ms
  *   2048  40   copy of the first 40 bytes, in a sector of its own; zeros in older files
@@ -29,7 +29,11 @@
  * A segment gets its name only when its header and first frames are durable. A frame goes to the
  * next segment only when all frames before it are durable. So all but the last segment are
  * complete. The close record saves reading them at start; if it is absent or does not fit the
- * successor, they are read. Loop thread only. */
+ * successor, they are read.
+ *
+ * Compaction merges small segments into a file with the name of the first one. A crash can leave
+ * the others: files between a segment and the successor that its close record names are ignored.
+ * Loop thread only. */
 #ifndef LOG_SEGMENT_H
 #define LOG_SEGMENT_H
 
@@ -64,6 +68,7 @@ struct segment_close {
 struct segment_clean {
     int64_t upto;
     int64_t tombstones_ms;
+    bool packed;
 };
 
 void segment_name(uint64_t first_index, char out[SEGMENT_NAME_SIZE]);
@@ -104,7 +109,7 @@ void segment_reader_close(struct segment_reader *r);
  * read errors, WEIR_ENOMEM. */
 int segment_reader_next(struct segment_reader *r, struct frame *ret_frame,
                         const uint8_t **ret_payload, struct error *err);
-/* Moves to entry `index`, reading only headers. Same results; 1: r->at is its position. */
+/* Moves to the frame with entry `index`, reading only headers. Same results; 1: r->at is its position. */
 int segment_reader_skip_to(struct segment_reader *r, uint64_t index, struct error *err);
 
 /* Result of a search behind a bad frame. */

@@ -4,6 +4,7 @@
 
 #include "base/crc32c.h"
 #include "log/records/entry.h"
+#include "log/records/pack.h"
 
 #define MAGIC   "WEIRSTAT"
 #define VERSION 1
@@ -56,6 +57,8 @@ void log_state_fold(struct log_state *s, struct log_index index, struct log_term
         if (b.id >= 0) {
             producers_add(&s->producers, &b, batch_base_offset(payload),
                           entry_append_ms(payload, len));
+        } else if (blank_forgotten_ms(payload) > s->producers.forgotten_ms) {
+            s->producers.forgotten_ms = blank_forgotten_ms(payload);
         }
     }
 }

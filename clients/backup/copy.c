@@ -4,6 +4,7 @@
 
 #include "clients/backup/writer_priv.h"
 #include "log/keymap.h"
+#include "log/records/pack.h"
 #include "views/views.h"
 
 /* Retention deletes whole blocks. So a block spans a short time, and a new one begins with a
@@ -22,6 +23,16 @@ unsigned stream_view(const struct stream *s)
     return topic;
 }
 
+/* Compaction joins batches without records, also across the end of a range. */
+static void clip_to_range(const struct source_range *range, uint8_t *batch, struct entry_info *info)
+{
+    int64_t base = info->batch.base_offset.v;
+    if (info->size == BATCH_HEADER_SIZE && base < range->end && entry_end(info) > range->end) {
+        blank_clip(batch, base, range->end, batch);
+        info->batch.last_offset_delta = (int32_t)(range->end - base - 1);
+    }
+}
+
 /* Moves the start of the range behind each batch. */
 static int read_range(struct writer *w, struct source_range *range, backup_batch_cb cb, void *data,
                       struct error *err)
@@ -38,6 +49,7 @@ static int read_range(struct writer *w, struct source_range *range, backup_batch
                                range->topic, range->partition, range->start);
                 break;
             }
+            clip_to_range(range, batches.data + at, &info);
             rc = cb(data, batches.data + at, &info);
             at += info.size;
             range->start = entry_end(&info);
@@ -345,6 +357,9 @@ static int is_another_batch(void *data, const uint8_t *batch, const struct entry
 {
     const struct stream *s = data;
     (void)batch;
+    if (info->batch.record_count == 0 && info->append_ms > s->last_ms) {
+        return 0; /* joined batches have the time of the last one */
+    }
     return entry_end(info) != s->copied || info->append_ms != s->last_ms;
 }
 

@@ -1,5 +1,6 @@
 #include "log/records/compact_step.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/metrics.h"
@@ -77,7 +78,7 @@ static bool stays(void *data, const struct batch_record *r)
     return r->value != NULL || choice->time_ms >= s->clean.tombstones_ms;
 }
 
-int compact_check_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+static int loses_records(struct compact_step *s, const struct frame *f, const uint8_t *payload)
 {
     if (f->type != LOG_ENTRY_BATCH || f->base_offset.v >= s->clean.upto) {
         return 0;
@@ -97,10 +98,111 @@ int compact_check_entry(struct compact_step *s, const struct frame *f, const uin
     return 0;
 }
 
+/* --- Packs --- */
+
+struct packing *packing_new(const struct producers *producers, uint64_t index)
+{
+    struct packing *packing = malloc(sizeof(*packing));
+    if (packing == NULL) {
+        return NULL;
+    }
+    packing->index = index;
+    producers_init(&packing->producers);
+    pack_init(&packing->pack);
+    if (producers_copy(&packing->producers, producers) != 0) {
+        packing_free(packing);
+        return NULL;
+    }
+    return packing;
+}
+
+void packing_free(struct packing *packing)
+{
+    if (packing != NULL) {
+        producers_close(&packing->producers);
+        pack_close(&packing->pack);
+        free(packing);
+    }
+}
+
+static bool is_packable(const struct packing *packing, const struct frame *f,
+                        const uint8_t *payload)
+{
+    if (f->type != LOG_ENTRY_BATCH || !entry_is_empty(payload) || frame_last(f) > packing->index) {
+        return false;
+    }
+    struct batch_producer producer = batch_producer_of(payload);
+    return !producers_need(&packing->producers, &producer, f->base_offset,
+                           entry_append_ms(payload, f->len));
+}
+
+/* --- Checking and copying --- */
+
+int compact_check_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    if (s->packing == NULL) {
+        return loses_records(s, f, payload);
+    }
+    struct pack *pack = &s->packing->pack;
+    if (!is_packable(s->packing, f, payload)) {
+        pack_clear(pack);
+        return loses_records(s, f, payload);
+    }
+    if (pack->entries > 0 && pack_has_room(pack, f, payload)) {
+        return 1;
+    }
+    pack_clear(pack);
+    pack_add(pack, f, payload);
+    return 0;
+}
+
+static int put_frame(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    uint64_t size = frame_size(f->len);
+    uint8_t *at = bytes_reserve(&s->out, size);
+    if (at == NULL) {
+        return WEIR_ENOMEM;
+    }
+    frame_write(at, f, payload);
+    frame_seal(at, frame_seed(s->salt), LOG_INDEX(f->index.v - 1));
+    s->out.len += size;
+    s->bytes += size;
+    return 0;
+}
+
+static int end_pack(struct compact_step *s)
+{
+    struct pack *pack = &s->packing->pack;
+    if (pack->entries == 0) {
+        return 0;
+    }
+    int rc = pack_finish(pack, s->packing->producers.forgotten_ms);
+    if (rc == 0) {
+        rc = put_frame(s, &pack->frame, pack->payload.data);
+    }
+    pack_clear(pack);
+    return rc;
+}
+
+static int put_or_pack(struct compact_step *s, const struct frame *f, const uint8_t *payload)
+{
+    struct pack *pack = &s->packing->pack;
+    bool packable = is_packable(s->packing, f, payload);
+    int rc = packable && pack_has_room(pack, f, payload) ? 0 : end_pack(s);
+    if (rc != 0) {
+        return rc;
+    }
+    if (!packable) {
+        return put_frame(s, f, payload);
+    }
+    pack_add(pack, f, payload);
+    return frame_last(f) == s->last ? end_pack(s) : 0;
+}
+
 int compact_copy_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
 {
     struct frame copy = *f;
-    int loses = compact_check_entry(s, f, payload);
+    int loses = loses_records(s, f, payload);
     if (loses < 0) {
         return loses;
     }
@@ -117,16 +219,7 @@ int compact_copy_entry(struct compact_step *s, const struct frame *f, const uint
         copy.len = (uint32_t)s->thinned.len;
         metric_add(compacted_total, removed);
     }
-    uint64_t size = frame_size(copy.len);
-    uint8_t *at = bytes_reserve(&s->out, size);
-    if (at == NULL) {
-        return WEIR_ENOMEM;
-    }
-    frame_write(at, &copy, payload);
-    frame_seal(at, frame_seed(s->salt), LOG_INDEX(copy.index.v - 1));
-    s->out.len += size;
-    s->bytes += size;
-    return 0;
+    return s->packing != NULL ? put_or_pack(s, &copy, payload) : put_frame(s, &copy, payload);
 }
 
 /* --- Steps --- */
@@ -150,12 +243,13 @@ void compact_step_close(struct compact_step *s)
 {
     free_scratch(s);
     keymap_close(&s->map);
+    packing_free(s->packing);
     bytes_close(&s->out);
 }
 
 static int visit_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload)
 {
-    s->next = f->index.v + 1;
+    s->next = frame_last(f) + 1;
     return s->visit(s, f, payload);
 }
 

@@ -6,11 +6,23 @@
 #include "base/bytes.h"
 #include "log/frame.h"
 #include "log/keymap.h"
+#include "log/producers.h"
+#include "log/records/pack.h"
 #include "log/segment.h"
 
 /* The limits of a step on the loop. */
 #define COMPACT_STEP_BYTES   (128U << 10)
 #define COMPACT_STEP_RECORDS 4096U
+
+/* What a round needs to pack entries. */
+struct packing {
+    struct producers producers; /* the batches that they need are not packed */
+    uint64_t index;             /* nor are entries behind this one, which they do not cover */
+    struct pack pack;           /* the last entries that were visited */
+};
+/* Copies the producers. NULL: out of memory. */
+struct packing *packing_new(const struct producers *producers, uint64_t index);
+void packing_free(struct packing *packing); /* NULL is allowed */
 
 struct compact_step;
 /* 0: continue; 1: the phase needs no more entries; negative: out of memory. */
@@ -23,7 +35,8 @@ struct compact_step {
     struct segment_clean clean;
     int64_t dirty_from;
     struct keymap map;
-    uint64_t next;
+    struct packing *packing;
+    uint64_t next, last;
     /* Frames for the new file, and its salt. */
     struct bytes out;
     uint64_t salt;
@@ -35,9 +48,9 @@ struct compact_step {
 
 /* Puts the entry's keys into the map. 1: it is full or complete. */
 int compact_map_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload);
-/* 1: the entry loses records. */
+/* 1: the entry loses records, or can share a pack with the one before. */
 int compact_check_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload);
-/* Appends a frame with the records that stay to `out`. */
+/* Appends a frame with the records that stay to `out`. A pack follows when it is complete, at the latest with entry `last`. */
 int compact_copy_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload);
 
 void compact_step_init(struct compact_step *s, compact_entry_fn visit);

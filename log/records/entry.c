@@ -70,7 +70,7 @@ int entry_check(const void *data, size_t n, struct entry_info *ret_info, struct 
 
 bool entry_has_client_times(const void *data, size_t len)
 {
-    return len == batch_size_of(data) + ENTRY_TRAILER_SIZE;
+    return len == batch_size_of(data) + ENTRY_TRAILER_SIZE && !entry_asks_append_time(data);
 }
 
 int64_t entry_append_ms(const void *data, size_t len)
@@ -79,6 +79,11 @@ int64_t entry_append_ms(const void *data, size_t len)
         return batch_append_ms(data);
     }
     return (int64_t)load_le64((const uint8_t *)data + len - ENTRY_TRAILER_SIZE + TRAILER_AT_TIME);
+}
+
+bool entry_is_empty(const void *data)
+{
+    return load_be32((const uint8_t *)data + AT_RECORD_COUNT) == 0;
 }
 
 int64_t entry_record_ms(const void *data)

@@ -43,6 +43,7 @@ int entry_check(const void *data, size_t n, struct entry_info *ret_info, struct 
 /* Of a single entry of `len` bytes, at least BATCH_HEADER_SIZE. */
 bool entry_has_client_times(const void *data, size_t len);
 int64_t entry_append_ms(const void *data, size_t len);
+bool entry_is_empty(const void *data); /* it has no records */
 /* No record of the entry has a later timestamp. */
 int64_t entry_record_ms(const void *data);
 

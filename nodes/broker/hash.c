@@ -6,6 +6,7 @@
 
 #include "log/partition_hasher.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/packs.h"
 
 #define STEP_BYTES (256U << 10U)
 
@@ -119,6 +120,7 @@ int broker_handle_hash(struct conn *c, const struct frame *frame, const Protobuf
         return rv;
     }
     partition_compaction(group_partition(r->group), &job->compaction);
+    job->hasher.is_exact = packs_support(c->broker) == PACKS_MISSING;
     c->is_hashing = true;
     turn_init(&job->turn);
     turn_run(c->share, &job->turn, proceed);

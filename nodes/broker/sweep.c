@@ -2,12 +2,13 @@
 #include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/kafka/server.h"
 
 #define METRICS_SWEEPS 10          /* sweeps between two updates of the gauges */
 #define LEADERLESS_NS  3000000000u /* longer than an election */
 
-static void update_replica(struct replica *r)
+static void update_replica(struct replica *r, bool may_pack)
 {
     struct broker *b = r->broker;
     char text[ERROR_TEXT_MAX];
@@ -17,7 +18,10 @@ static void update_replica(struct replica *r)
     if (r->group == NULL) {
         return;
     }
-    const struct partition *p = group_partition(r->group);
+    struct partition *p = group_partition(r->group);
+    if (may_pack) {
+        partition_allow_packs(p);
+    }
     uint64_t last = partition_last_index(p).v;
     const struct cluster_ids *ids = &r->placement->replicas;
     for (uint32_t k = 0; k < ids->n && group_is_leader(r->group); k++) {
@@ -36,8 +40,9 @@ static void update_replicas(struct broker *b)
 {
     struct replica_census *census = &b->census;
     uint32_t end = census->next + MAX(ACTIVITY_SLICE_REPLICAS, b->n_replicas / METRICS_SWEEPS + 1);
+    bool may_pack = packs_support(b) == PACKS_EVERYWHERE;
     while (census->next < MIN(end, b->n_replicas)) {
-        update_replica(b->replicas[census->next++]);
+        update_replica(b->replicas[census->next++], may_pack);
     }
     if (census->next < b->n_replicas) {
         return;

@@ -3,11 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "log/begin.h"
 #include "log/control.h"
 #include "log/dump.h"
 #include "log/records/entry.h"
+#include "log/records/pack.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/founding/folder.h"
 #include "nodes/homes/table.h"
@@ -191,7 +193,7 @@ static void summarise_entry(void *data, const struct dump_entry *e)
     int64_t base = e->frame.base_offset.v;
     bool is_good = is_good_batch(e, &info);
     r->term = e->frame.term.v;
-    r->index = e->frame.index.v;
+    r->index = frame_last(&e->frame);
     r->has_damaged_end = e->frame.type == LOG_ENTRY_BATCH && !is_good;
     if (base > r->end) {
         r->missing += base - r->end;
@@ -361,9 +363,18 @@ static void fill_entry(void *data, const struct dump_entry *e)
 {
     struct reading *r = data;
     struct entry_info info;
-    if (r->status == 0 && e->frame.term.v <= r->term.v && e->frame.base_offset.v >= r->next &&
-        is_good_batch(e, &info) && entry_end(&info) <= r->upto) {
+    if (r->status != 0 || e->frame.term.v > r->term.v || !is_good_batch(e, &info)) {
+        return;
+    }
+    int64_t base = e->frame.base_offset.v;
+    int64_t end = MIN(entry_end(&info), r->upto);
+    if (base >= r->next && entry_end(&info) <= r->upto) {
         deliver(r, e, &info);
+    } else if (e->frame.more > 0 && MAX(base, r->next) < end) { /* replicas pack differently */
+        uint8_t blank[BATCH_HEADER_SIZE];
+        blank_clip(e->payload, r->next, end, blank);
+        r->status = r->cb(r->data, blank, sizeof(blank), r->err);
+        r->next = end;
     }
 }
 

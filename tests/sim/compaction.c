@@ -188,6 +188,35 @@ static bool stays(void *data, const struct batch_record *r)
     return stays;
 }
 
+/* Its producer can no longer repeat the batch. */
+static bool is_superseded(const struct kept *k, uint64_t index)
+{
+    struct batch_producer own = batch_producer_of(k->entries[index].payload);
+    unsigned n_later = 0;
+    for (uint64_t i = index + 1; own.id >= 0 && i < k->n_entries; i++) {
+        if (k->entries[i].payload == NULL) {
+            continue;
+        }
+        struct batch_producer later = batch_producer_of(k->entries[i].payload);
+        if (later.id == own.id && (later.epoch != own.epoch || ++n_later == PRODUCER_BATCHES)) {
+            return true;
+        }
+    }
+    return own.id < 0;
+}
+
+/* The entry is what a pack may leave of this batch (log/records/pack.h). */
+static bool is_blank_of(const struct kept *k, const struct partition_entry *e,
+                        const struct bytes *batch)
+{
+    struct batch_info was, now;
+    return batch_parse(batch->data, batch->len, &was, NULL) == 0 && was.record_count == 0 &&
+           batch_check(e->payload, e->len, &now, NULL) == 0 && now.record_count == 0 &&
+           now.producer_id == -1 && now.base_offset.v == was.base_offset.v &&
+           now.last_offset_delta == was.last_offset_delta &&
+           now.max_timestamp_ms >= was.max_timestamp_ms && is_superseded(k, e->index.v);
+}
+
 /* The entry equals the original without the records that the choice deletes. */
 static bool equals_thinned(const struct kept *k, const struct partition_entry *e,
                            struct choice *choice)
@@ -200,7 +229,8 @@ static bool equals_thinned(const struct kept *k, const struct partition_entry *e
     }
     bytes_init(&out, was->len + 1u);
     bool equal = batch_thin(was->payload, was->len, stays, choice, &out, &removed, NULL) == 0 &&
-                 out.len == e->len && memcmp(out.data, e->payload, e->len) == 0 &&
+                 ((out.len == e->len && memcmp(out.data, e->payload, e->len) == 0) ||
+                  is_blank_of(k, e, &out)) &&
                  choice->wrong < 0;
     bytes_close(&out);
     return equal;

@@ -103,6 +103,9 @@ static void describe_batch_json(json_t *o, const struct dump_entry *e,
     enum batch_codec codec = batch_codec_of(&info->batch);
     json_object_set_new(o, "records", json_integer(info->batch.record_count));
     json_object_set_new(o, "time_ms", json_integer(info->append_ms));
+    if (e->frame.more > 0) {
+        json_object_set_new(o, "packed_entries", json_integer(e->frame.more + 1));
+    }
     if (entry_has_client_times(e->payload, e->frame.len)) {
         json_object_set_new(o, "producer_time_ms", json_integer(info->batch.max_timestamp_ms));
     }
@@ -115,6 +118,9 @@ static void describe_batch(const struct dump_entry *e, const struct entry_info *
 {
     enum batch_codec codec = batch_codec_of(&info->batch);
     printf(" records=%u time_ms=%" PRId64, info->batch.record_count, info->append_ms);
+    if (e->frame.more > 0) {
+        printf(" packed_entries=%d", e->frame.more + 1);
+    }
     if (entry_has_client_times(e->payload, e->frame.len)) {
         printf(" producer_time_ms=%" PRId64, info->batch.max_timestamp_ms);
     }
@@ -130,7 +136,7 @@ static void on_entry(void *data, const struct dump_entry *e)
     struct control control = {0};
     struct error err = {0};
     const struct frame *f = &e->frame;
-    s->entries++;
+    s->entries += f->more + 1U;
     bool batch = f->type == LOG_ENTRY_BATCH && entry_check(e->payload, f->len, &info, &err) == 0;
     bool bad = f->type == LOG_ENTRY_BATCH && !batch;
     if (f->type == LOG_ENTRY_CONTROL) {

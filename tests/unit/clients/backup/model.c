@@ -129,6 +129,14 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     }
     assert_true(range->start >= log->start && range->start < range->end && range->end <= log->end);
     bytes_reset(out);
+    if (range->start < log->packed_end) {
+        uint8_t blank[BATCH_HEADER_SIZE];
+        batch_empty(blank, (uint32_t)(log->packed_end - range->start));
+        batch_stamp(blank, LOG_OFFSET(range->start), LOG_TERM(1),
+                    log->records[log->packed_end - 1].ms);
+        bytes_put(out, blank, sizeof(blank));
+        return bytes_error(out);
+    }
     for (int64_t i = range->start; i < range->end && out->len < SOURCE_READ_BYTES; i++) {
         const struct model_record *r = &log->records[i];
         struct batch_builder builder;

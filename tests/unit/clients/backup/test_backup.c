@@ -430,6 +430,19 @@ static void cluster_from_old_folders__is_refused(void **state)
     expect_refusal(WEIR_ECONFIG, "records of ledger-0 that the cluster has lost");
 }
 
+static void last_copied_batch__may_have_been_joined_with_later_ones(void **state)
+{
+    (void)state;
+    append_everywhere();
+    model_pass(0);
+    model_stop();
+    model.now_ms += 1000;
+    append_everywhere();
+    model.logs[PRIVATE].packed_end = model.logs[PRIVATE].end;
+    append_everywhere();
+    model_pass(1000);
+}
+
 static struct file_name path_of_extent(enum model_topic topic, size_t i)
 {
     struct manifest m = stored_manifest();
@@ -557,6 +570,8 @@ int main(void)
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(cluster_from_old_folders__is_refused, model_setup,
                                         model_teardown),
+        cmocka_unit_test_setup_teardown(last_copied_batch__may_have_been_joined_with_later_ones,
+                                        model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(damaged_and_missing_files__are_copied_again, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(full_target__still_deletes_what_has_expired, model_setup,
