@@ -47,6 +47,7 @@ case $* in
     cp /usr/local/lib/systemd/system/weir-https@.timer "/etc/systemd/system/timers.target.wants/$3"
     ;;
 "stop weir")
+    [ -e /var/lib/weir/lock ] || exit 0
     flock -n /var/lib/weir/lock true || kill "$(cat /var/lib/weir/lock)"
     ;;
 daemon-reload | "disable weir" | "try-restart "*) ;;
