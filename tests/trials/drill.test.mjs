@@ -332,6 +332,9 @@ step('a restore replaces a site that was set up by mistake', async () => {
 step('a trial under another name gets its certificate during the hold', async () => {
   const [machine] = machines;
   await machine.must('systemctl stop weir; rm -r /etc/weir/weir.conf /var/lib/weir');
-  await machine.must(`weir restore --key ${KEY_FILE} --url ${TRIAL_NAME}`);
+  writeFileSync(machine.path('/root/s3.pem'), readFileSync('s3/public.crt'), { mode: 0o600 });
+  await machine.must(
+    `AWS_CA_BUNDLE=/root/s3.pem weir restore --key ${KEY_FILE} --url ${TRIAL_NAME}`,
+  );
   await output(`curl -sSf --cacert root.pem https://${TRIAL_NAME}/api/channels/ada`);
 });

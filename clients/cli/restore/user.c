@@ -15,12 +15,19 @@ static void keep_right_to_read(void)
     }
 }
 
+/* Sets the effective id. seteuid would change all threads, and so take the right to read from that
+ * of a bucket's transfers, which opens AWS_CA_BUNDLE for new connections. */
+static bool set_for_thread(long call, long id)
+{
+    return syscall(call, -1L, id, -1L) == 0;
+}
+
 int user_act_as_node(const struct machine *m, struct error *err)
 {
     if (!m->is_packaged) {
         return 0;
     }
-    if (setegid(m->gid) != 0 || seteuid(m->uid) != 0) {
+    if (!set_for_thread(SYS_setresgid, m->gid) || !set_for_thread(SYS_setresuid, m->uid)) {
         return error_errno(err, "change to the user " MACHINE_USER);
     }
     keep_right_to_read();
@@ -29,7 +36,8 @@ int user_act_as_node(const struct machine *m, struct error *err)
 
 int user_act_as_root(const struct machine *m, struct error *err)
 {
-    if (m->is_packaged && (seteuid(0) != 0 || setegid(getgid()) != 0)) {
+    if (m->is_packaged &&
+        (!set_for_thread(SYS_setresuid, 0) || !set_for_thread(SYS_setresgid, getgid()))) {
         return error_errno(err, "change back to root");
     }
     return 0;

@@ -1,8 +1,9 @@
 /* Root reads the backup and writes the data as the packaged node's user. So even an interrupted
- * restore leaves no file of root, and a share that refuses root can be read. The calling thread,
- * and threads that it creates, keep root's right to read local files.
+ * restore leaves no file of root, and a share that refuses root can be read. Root's right to read
+ * local files is kept.
  *
- * Both calls do nothing unless the node is packaged. */
+ * Both calls change the calling thread, and threads that it creates later. They do nothing unless
+ * the node is packaged. */
 #ifndef CLIENTS_CLI_RESTORE_USER_H
 #define CLIENTS_CLI_RESTORE_USER_H
 
