@@ -144,7 +144,7 @@ static int judge_data(struct writer *w, struct error *err)
     struct audit *a = w->audit;
     int rc = target_wait(w->o.target, &a->job, err);
     a->lists_data = false;
-    if (!w->o.target->remote) {
+    if (!w->o.target->remote && w->checked) { /* else each failing pass would read them */
         suspect_some(a);
     }
     if (rc == 0) {

@@ -315,11 +315,13 @@ void writer_unload(struct writer *w)
 {
     int rc = 0;
     audit_close(w);
+    target_set_waiting(w->o.target, false); /* the next load deletes what is left */
     target_reset(w->o.target);
     for (size_t i = w->n_committed; rc == 0 && i < w->files.n; i++) {
         rc = target_delete_start(w->o.target, files_data_name(w->files.at[i]).text, NULL);
     }
     target_reset(w->o.target);
+    target_set_waiting(w->o.target, true);
     media_close(w);
     manifest_close(&w->m);
     bytes_close(&w->pack);

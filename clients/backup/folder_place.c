@@ -89,7 +89,8 @@ static const char *resolve_existing(const char *path, char ret_start[PATH_MAX])
             return path + len;
         }
     }
-    return realpath(path[0] == '/' ? "/" : ".", ret_start) != NULL ? path : NULL;
+    const char *origin = path[0] == '/' ? "/" : ".";
+    return realpath(origin, ret_start) != NULL ? path : NULL;
 }
 
 /* An absolute path without links and without a last slash. The root folder is "". */

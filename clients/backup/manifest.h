@@ -24,8 +24,8 @@
  *   extent     le64 file, le32 position, size, le64 from, to, u8 flags (1 shared, 2 lost), 16 hash
  *
  * The version is 2 while a stream is of a created topic (topic_name.h), else 1. Both have the same
- * layout. The version is 3 while an open recording has additions. Each open recording then ends with
- * their extent.
+ * layout. The version is 3 while an open recording has additions. Each open recording then ends
+ * with their extent.
  *
  * Hashes are BLAKE2b. Any thread; no state. */
 #ifndef CLIENTS_BACKUP_MANIFEST_H

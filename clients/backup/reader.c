@@ -184,7 +184,7 @@ static void prefetch_from(struct backup *b, const struct extents *list, size_t i
     }
 }
 
-/* The first extent that ends behind w->next; file 0: there is none. Prefetches it and later ones. */
+/* The first extent that ends behind w->next; file 0: there is none. Prefetches from there. */
 static struct extent next_extent(const struct walk *w, int64_t copy_ms)
 {
     const struct stream *s = manifest_stream(&w->b->m, w->p->topic, w->p->partition);

@@ -11,16 +11,18 @@
 #include "base/address.h"
 #include "base/grow.h"
 #include "base/text/strbuf.h"
+#include "clients/backup/source_ahead.h"
 #include "clients/log/binding.h"
 #include "clients/log/copying.h"
 #include "net/http.h"
 #include "store/store.h"
 #include "views/backup.h"
 
-#define CONNECT_POLL_MS 20
-#define BOUNDS_AT_ONCE  128
-#define HTTP_MAX        (2 * CONFIG_NODES_MAX)
-#define REPORT_MS       2000 /* the timeout of a PUT: a node that hangs must not delay a pass */
+#define CONNECT_POLL_MS   20
+#define PREFETCH_PAUSE_NS 60000000000ULL
+#define BOUNDS_AT_ONCE    128
+#define HTTP_MAX          (2 * CONFIG_NODES_MAX)
+#define REPORT_MS         2000 /* the timeout of a PUT: a node that hangs must not delay a pass */
 
 struct cluster_source {
     struct source base;
@@ -28,6 +30,8 @@ struct cluster_source {
     struct env *env;
     struct weir_client *client;
     struct http_client *http;
+    struct source_ahead ahead;
+    uint64_t prefetch_ns;                  /* none starts before it */
     struct config_address nodes[HTTP_MAX]; /* those of the options, then the cluster's */
     unsigned n_nodes, good_node;
     struct env_timer timer;
@@ -467,16 +471,64 @@ static int ask_node(struct cluster_source *c, const struct http_call_options *op
     return rc;
 }
 
+static struct http_call_options call_options(const struct cluster_source *c, const char *method,
+                                             const char *path)
+{
+    return (struct http_call_options){.method = method,
+                                      .path = path,
+                                      .headers = c->headers,
+                                      .secret = c->options.secret,
+                                      .timeout_ms = c->options.timeout_ms,
+                                      .response_max = STORE_OBJECT_MAX};
+}
+
+static void prefetch(struct source *s, const char *path)
+{
+    struct cluster_source *c = cluster_of(s);
+    struct http_call_options options = call_options(c, "GET", path);
+    if (c->good_node < c->n_nodes && env_now_ns(c->env) >= c->prefetch_ns) {
+        options.host = c->nodes[c->good_node].host;
+        options.port = c->nodes[c->good_node].port;
+        source_ahead_start(&c->ahead, c->http, &options);
+    }
+}
+
+static void on_prefetched(void *data)
+{
+    finish(data, 0, NULL);
+}
+
+/* False: there is no good answer. A line that is too slow for parallel requests then gets none. */
+static bool take_prefetched(struct cluster_source *c, const char *path, struct bytes *out)
+{
+    struct early_call *early = source_ahead_find(&c->ahead, path);
+    if (early == NULL) {
+        return false;
+    }
+    if (early->call != NULL) {
+        early->ended = on_prefetched;
+        early->data = c;
+        (void)wait_ms(c, 0);
+    }
+    if (early->body == NULL || c->interrupted) {
+        source_ahead_close(&c->ahead);
+        c->prefetch_ns = env_now_ns(c->env) + PREFETCH_PAUSE_NS;
+        return false;
+    }
+    bytes_reset(out);
+    bytes_put(out, early->body->data, early->body->len);
+    source_ahead_drop(early);
+    return bytes_error(out) == 0;
+}
+
 static int ask(struct source *s, const char *method, const char *path, const char *json,
                struct bytes *out, struct error *err)
 {
     struct cluster_source *c = cluster_of(s);
-    struct http_call_options options = {.method = method,
-                                        .path = path,
-                                        .headers = c->headers,
-                                        .secret = c->options.secret,
-                                        .timeout_ms = c->options.timeout_ms,
-                                        .response_max = STORE_OBJECT_MAX};
+    struct http_call_options options = call_options(c, method, path);
+    if (take_prefetched(c, path, out)) {
+        return 0;
+    }
     if (json != NULL) {
         options.timeout_ms = REPORT_MS;
         options.body = http_body_copy(json, strlen(json));
@@ -534,8 +586,12 @@ static void on_nodes(void *data, const struct weir_node *nodes, unsigned n)
 
 /* --- Start and end --- */
 
-static const struct source_ops cluster_ops = {
-    .now_ms = now_ms, .describe = describe, .bounds = bounds, .read = read_batches, .ask = ask};
+static const struct source_ops cluster_ops = {.now_ms = now_ms,
+                                              .describe = describe,
+                                              .bounds = bounds,
+                                              .read = read_batches,
+                                              .ask = ask,
+                                              .prefetch = prefetch};
 
 static int connect_clients(struct cluster_source *c, struct error *err)
 {
@@ -595,6 +651,7 @@ void source_close(struct source *s)
     struct cluster_source *c = cluster_of(s);
     bool freed = false;
     if (c->http != NULL) {
+        source_ahead_close(&c->ahead);
         http_client_free(c->http);
     }
     if (c->client != NULL) {

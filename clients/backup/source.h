@@ -8,6 +8,7 @@
 #include "config/config.h"
 
 #define SOURCE_READ_BYTES (4u << 20) /* a read ends with the batch that reaches this */
+#define SOURCE_AHEAD      16         /* prefetched answers that are kept */
 
 struct source_topic {
     char name[BACKUP_TOPIC_SIZE]; /* topic_name.h */
@@ -48,6 +49,8 @@ struct source_ops {
     /* A request to the API of any node. `json` may be NULL. `out` gets the answer's body. */
     int (*ask)(struct source *s, const char *method, const char *path, const char *json,
                struct bytes *out, struct error *err);
+    /* A hint that `ask` will GET this path, whose answer never changes. May be NULL. */
+    void (*prefetch)(struct source *s, const char *path);
 };
 struct source {
     const struct source_ops *ops;

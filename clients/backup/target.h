@@ -16,7 +16,7 @@
 #define TARGET_NAME_MAX 128 /* of a file, with its folders */
 #define TARGET_TEXT_MAX 768
 /* What one caller keeps in the background. A larger file is alone there. */
-#define TARGET_WINDOW_FILES 64
+#define TARGET_WINDOW_FILES 128
 #define TARGET_WINDOW_BYTES (64U << 20)
 
 struct target_options {

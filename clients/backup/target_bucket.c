@@ -8,7 +8,7 @@
 #include "clients/backup/bucket_address.h"
 #include "clients/backup/lease.h"
 
-#define CONNECTIONS_MAX (2 * TARGET_WINDOW_FILES)
+#define CONNECTIONS_MAX (TARGET_WINDOW_FILES + 32) /* the rest is for listings */
 #define LISTING_PAGE    1000
 #define RETRY_MS        600000
 /* A later upload of the lock could replace that of another writer. */

@@ -17,7 +17,8 @@
 #define UNLISTED_MAX     1000 /* files that one listing finds to delete */
 #define LISTING_SHARE    20   /* listing a live recording gets at most this share of the time */
 #define SHORT_LIST_ROWS  4096
-#define SMALL_LIST_BYTES 1024 /* is always stored whole */
+#define AHEAD_BYTES_MAX  (4u << 20) /* of one range */
+#define SMALL_LIST_BYTES 1024       /* is always stored whole */
 
 /* Bytes of a file on the nodes, or in the site's bucket. */
 struct range {
@@ -41,6 +42,7 @@ struct visit {
     size_t n_sorted;         /* of the list */
     struct range *ranges;
     size_t n_ranges, ranges_cap, next;
+    size_t ahead; /* the first range that is not requested yet */
     bool is_live, has_expired, has_skipped;
     bool list_changed, list_grown; /* the former: not only by additions */
     uint32_t n_lost, n_failed;
@@ -122,7 +124,8 @@ static int load_list(struct visit *v, struct error *err)
         r->work.memory = calloc(1, sizeof(*r->work.memory));
     }
     if (r->work.memory == NULL) {
-        return writer_no_memory(err);
+        (void)writer_no_memory(err);
+        return WEIR_ENOMEM;
     }
     v->list = &r->work.memory->list;
     int rc = is_loaded ? 0 : files_load_list(v->w->o.target, v->r, v->list, &why);
@@ -278,6 +281,26 @@ static int store_list(struct visit *v, struct error *err)
 
 /* --- Files --- */
 
+static bool path_of(const struct range *range, char ret_path[PATH_TEXT_MAX])
+{
+    return str_format(ret_path, PATH_TEXT_MAX, "/internal/recorded?%s", range->query);
+}
+
+/* A node needs a request of its own for each file that is in the site's bucket. */
+static void request_ahead(struct visit *v, size_t from)
+{
+    struct source *source = v->w->o.source;
+    size_t end = source->ops->prefetch != NULL ? MIN(from + SOURCE_AHEAD, v->n_ranges) : 0;
+    for (v->ahead = MAX(v->ahead, from); v->ahead < end; v->ahead++) {
+        const struct range *range = &v->ranges[v->ahead];
+        char path[PATH_TEXT_MAX];
+        if (range->size <= AHEAD_BYTES_MAX &&
+            media_list_find(v->list, v->n_sorted, range->object) == NULL && path_of(range, path)) {
+            source->ops->prefetch(source, path);
+        }
+    }
+}
+
 static int fetch(struct visit *v, const struct range *ranges, size_t n, uint8_t *contents,
                  struct error *err)
 {
@@ -287,8 +310,9 @@ static int fetch(struct visit *v, const struct range *ranges, size_t n, uint8_t 
     bytes_init(&answer, STORE_OBJECT_MAX);
     for (size_t i = 0; rc == 0 && i < n; i++) {
         char path[PATH_TEXT_MAX];
-        (void)snprintf(path, sizeof(path), "/internal/recorded?%s", ranges[i].query);
-        rc = source->ops->ask(source, "GET", path, NULL, &answer, err);
+        rc = path_of(&ranges[i], path)
+                 ? source->ops->ask(source, "GET", path, NULL, &answer, err)
+                 : error_set(err, WEIR_EUNAVAILABLE, "a node sent a query that is too long");
         if (rc == 0 && answer.len != ranges[i].size) {
             rc = error_set(err, WEIR_EUNAVAILABLE, "a node sent a wrong number of bytes");
         }
@@ -375,6 +399,7 @@ static int next_file(struct visit *v, struct error *err)
         v->has_skipped = true;
         return 0;
     }
+    request_ahead(v, v->next - n);
     int rc = copy_file(v, &file, ranges, n, err);
     return rc == 0 ? 1 : rc;
 }

@@ -37,18 +37,25 @@ async function attempt(args, more) {
   return { ...(await child.ended), out: child.out, err: child.err };
 }
 
-const runAlways = () => run(['backup', 'run', backup.target, '--media', '--config', cluster.nodes[0].config]);
+const runAlways = () =>
+  run(['backup', 'run', backup.target, '--media', '--config', cluster.nodes[0].config]);
 const isMedia = (request) => request.verb !== 'LIST' && request.key.startsWith('site/media/');
-const videoKeys = () => bucket.keys(`site/media/${recorded.broadcast}/`).filter((name) => name.endsWith('.m4s'))
-  .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+const videoKeys = () =>
+  bucket
+    .keys(`site/media/${recorded.broadcast}/`)
+    .filter((name) => name.endsWith('.m4s'))
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 
-/** A fault that answers no request for media until so many are open. */
-function holdUntilParallel(n) {
+/** A fault that answers no request of that kind until so many are open. */
+function holdUntilParallel(n, isHeld = isMedia) {
+  let open = 0;
   let release;
-  const released = new Promise((resolve) => { release = resolve; });
+  const released = new Promise((resolve) => {
+    release = resolve;
+  });
   return (request) => {
-    if (!isMedia(request)) return undefined;
-    if (request.atOnce >= n) release();
+    if (!isHeld(request)) return undefined;
+    if (++open >= n) release();
     return released;
   };
 }
@@ -61,8 +68,15 @@ before(async () => {
     if (request.headers.authorization.includes(`/${REGION}/`)) return fault?.(request);
     return refusal(400, 'AuthorizationHeaderMalformed', { Region: REGION });
   };
-  const lines = ['media.ladder = none', 'backup.interval_ms = 100', `s3.url = ${bucket.url}`, 's3.key = node',
-    's3.secret = secret', `s3.ca = ${cert}`, 's3.after_ms = 1s'];
+  const lines = [
+    'media.ladder = none',
+    'backup.interval_ms = 100',
+    `s3.url = ${bucket.url}`,
+    's3.key = node',
+    's3.secret = secret',
+    `s3.ca = ${cert}`,
+    's3.after_ms = 1s',
+  ];
   cluster = await Cluster.start(SMALL + lines.join('\n'), undefined, 1);
   backup = new Backup(cluster, `${bucket.url}/site`, env);
   await backup.keygen();
@@ -89,19 +103,34 @@ test('a recording moves to the bucket, past empty pages', async () => {
   assert.ok(bucket.keys('weir/').length >= 12);
 });
 
-test('a backup is written and verified in parallel, with a signed session token', { timeout: 120_000 }, async () => {
-  fault = holdUntilParallel(10);
-  await backup.once('--media');
-  fault = holdUntilParallel(10);
-  assert.ok((await backup.verify()).media_files >= 12);
-  const { url, headers } = bucket.requests.findLast(isMedia);
-  const signed = aws4.sign(
-    { path: url, service: 's3', region: REGION, headers: { Host: headers.host, 'X-Amz-Date': headers['x-amz-date'] } },
-    { accessKeyId: env.AWS_ACCESS_KEY_ID, secretAccessKey: env.AWS_SECRET_ACCESS_KEY, sessionToken: TOKEN },
-  );
-  assert.equal(headers.authorization, signed.headers.Authorization);
-  assert.equal(headers['x-amz-security-token'], TOKEN);
-});
+test(
+  'a backup is written and verified in parallel, with a signed session token',
+  { timeout: 120_000 },
+  async () => {
+    const holdUploads = holdUntilParallel(10);
+    const holdReads = holdUntilParallel(10, (request) => request.key.startsWith('weir/'));
+    fault = (request) => holdUploads(request) ?? holdReads(request);
+    await backup.once('--media');
+    fault = holdUntilParallel(10);
+    assert.ok((await backup.verify()).media_files >= 12);
+    const { url, headers } = bucket.requests.findLast(isMedia);
+    const signed = aws4.sign(
+      {
+        path: url,
+        service: 's3',
+        region: REGION,
+        headers: { Host: headers.host, 'X-Amz-Date': headers['x-amz-date'] },
+      },
+      {
+        accessKeyId: env.AWS_ACCESS_KEY_ID,
+        secretAccessKey: env.AWS_SECRET_ACCESS_KEY,
+        sessionToken: TOKEN,
+      },
+    );
+    assert.equal(headers.authorization, signed.headers.Authorization);
+    assert.equal(headers['x-amz-security-token'], TOKEN);
+  },
+);
 
 test('each refusal names its remedy', async () => {
   const list = (more) => attempt(['backup', 'list', backup.target], more);
@@ -120,7 +149,12 @@ test('each refusal names its remedy', async () => {
 });
 
 test('a command waits while the bucket fails, and a signal ends the wait', async () => {
-  const answers = [refusal(503, 'SlowDown'), refusal(400, 'RequestTimeout'), refusal(500, 'InternalError'), { status: 429 }];
+  const answers = [
+    refusal(503, 'SlowDown'),
+    refusal(400, 'RequestTimeout'),
+    refusal(500, 'InternalError'),
+    { status: 429 },
+  ];
   fault = () => answers.shift();
   await backup.must('list');
   assert.deepEqual(answers, []);
@@ -135,15 +169,20 @@ test('a command waits while the bucket fails, and a signal ends the wait', async
 
 test('no manifest names a file whose upload has failed', async () => {
   await cluster.user('teo');
-  fault = ({ verb, key: name }) => (verb === 'PUT' && name.includes('/data/') ? refusal(403, 'AccessDenied') : undefined);
+  fault = ({ verb, key: name }) =>
+    verb === 'PUT' && name.includes('/data/') ? refusal(403, 'AccessDenied') : undefined;
   assert.match((await backup.attempt('run', '--once')).err, /data\/\w+: refused/);
   await backup.verify();
 });
 
-test('a running backup replaces vanished files, and its manifest needs no long listing', async () => {
+test('a writer replaces vanished files, and its manifest needs no long listing', async () => {
   const writer = runAlways();
   let n = 0;
-  await until('the hint', async () => (await cluster.user(`user${n++}`)) && bucket.objects.has('site/hint'), 120_000);
+  await until(
+    'the hint',
+    async () => (await cluster.user(`user${n++}`)) && bucket.objects.has('site/hint'),
+    120_000,
+  );
   const all = videoKeys();
   [...all, ...bucket.keys('site/data/')].forEach((name) => bucket.remove(name));
   const isWhole = async () => (await backup.attempt('verify', '--key', backup.key)).code === 0;
@@ -170,12 +209,27 @@ test('a restore lists lost video, and the rest plays', async () => {
   fault = (request) => (request.key === lost[2] ? refusal(403, 'InvalidObjectState') : undefined);
   await cluster.nodes[0].kill();
 
-  const restore = ['restore', backup.target, '--key', backup.key, '--config', config, '--bucket-lost', '--json'];
+  const restore = [
+    'restore',
+    backup.target,
+    '--key',
+    backup.key,
+    '--config',
+    config,
+    '--bucket-lost',
+    '--json',
+  ];
   assert.match((await attempt(restore)).err, /archive class\n.*--skip-unreadable-media/);
   const { code, out, err } = await attempt([...restore, '--skip-unreadable-media']);
   assert.equal(code, 0, err);
-  assert.deepEqual(new Set(JSON.parse(out).lost_media.map((name) => `site/media/${name}`)), new Set(lost));
-  assert.deepEqual(err.match(/of mara, seconds .*/g), ['of mara, seconds 4 to 8', 'of mara, seconds 14 to 16']);
+  assert.deepEqual(
+    new Set(JSON.parse(out).lost_media.map((name) => `site/media/${name}`)),
+    new Set(lost),
+  );
+  assert.deepEqual(err.match(/of mara, seconds .*/g), [
+    'of mara, seconds 4 to 8',
+    'of mara, seconds 14 to 16',
+  ]);
 
   const restored = run(['node', '--config', config]);
   const node = { http: `http://${http}`, get: (path) => fetch(`http://${http}${path}`) };

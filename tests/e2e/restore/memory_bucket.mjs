@@ -9,7 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 export const CREDENTIALS = { AWS_ACCESS_KEY_ID: 'weir', AWS_SECRET_ACCESS_KEY: 'a/secret+key' };
 const MARKER = null;
 
-const xml = (members) => Object.entries(members).map(([name, text]) => `<${name}>${text}</${name}>`).join('');
+const xml = (members) =>
+  Object.entries(members)
+    .map(([name, text]) => `<${name}>${text}</${name}>`)
+    .join('');
 
 export function refusal(status, Code, more = {}) {
   return { status, body: xml({ Error: xml({ Code, ...more }) }) };
@@ -17,7 +20,7 @@ export function refusal(status, Code, more = {}) {
 
 export class MemoryBucket {
   objects = new Map();
-  /** Each has { verb, key, headers, url, atOnce }. The key of a LIST is its prefix. */
+  /** Each has { verb, key, headers, url }. The key of a LIST is its prefix. */
   requests = [];
   delayMs = 0;
   hasObjectLock = false;
@@ -25,7 +28,6 @@ export class MemoryBucket {
   pageKeys = 1000;
   /** Gets each request, and may return another answer. */
   fault = () => undefined;
-  #open = 0;
   #server;
 
   /** `tls` is { key, cert }, or undefined. */
@@ -60,11 +62,10 @@ export class MemoryBucket {
     const { pathname, searchParams: query } = new URL(req.url, this.url);
     const verb = query.has('list-type') ? 'LIST' : req.method;
     const key = query.get('prefix') ?? decodeURIComponent(pathname).replace('/bucket/', '');
-    const request = { verb, key, headers: req.headers, url: req.url, atOnce: ++this.#open };
+    const request = { verb, key, headers: req.headers, url: req.url };
     this.requests.push(request);
     await sleep(this.delayMs);
     const answer = (await this.fault(request)) ?? this.#answer(request, query, body);
-    this.#open--;
     res.writeHead(answer.status, answer.headers).end(answer.body);
   }
 
@@ -77,7 +78,8 @@ export class MemoryBucket {
     }
     const md5 = headers['content-md5'];
     if (md5 === undefined && this.hasObjectLock) return refusal(400, 'InvalidRequest');
-    if (md5 && md5 !== createHash('md5').update(body).digest('base64')) return refusal(400, 'BadDigest');
+    if (md5 && md5 !== createHash('md5').update(body).digest('base64'))
+      return refusal(400, 'BadDigest');
     this.objects.set(key, body);
     return { status: 200 };
   }

@@ -232,7 +232,7 @@ static int ask(struct source *s, const char *method, const char *path, const cha
 
 /* --- The writer --- */
 
-static const struct source_ops ops = {now_ms, describe, bounds, read_batches, ask};
+static const struct source_ops ops = {now_ms, describe, bounds, read_batches, ask, NULL};
 
 int model_setup(void **state)
 {
