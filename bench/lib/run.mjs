@@ -24,9 +24,9 @@ export function start(command, args, options = {}) {
   return child;
 }
 
-/** Runs `measure(cluster)` on three nodes, then ends all that was started. */
-export async function withCluster(config, measure) {
-  const cluster = await Cluster.startPlain(config);
+/** Runs `measure(cluster)` on that many nodes, then ends all that was started. */
+export async function withCluster(config, measure, nodes = 3) {
+  const cluster = await Cluster.startPlain(config, undefined, nodes);
   try {
     await measure(cluster);
   } finally {
