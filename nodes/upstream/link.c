@@ -3,18 +3,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/upstream/viewer_pieces.h"
 #include "proto/frame.h"
 
-#define WRITE_BYTES 512 /* about the memory of a queued write, without its frame */
+#define WRITE_BYTES 512  /* about the memory of a queued write, without its frame */
+#define PIECE_US    1000 /* a timer of 0 may fire again in the same turn */
 
 struct link {
     struct env *env;
     struct env_stream *stream;
     struct link_events events;
     struct frame_parser parser;
-    struct env_defer defer; /* the start, then the report of a failure */
-    int failure;            /* 0: none */
-    size_t n_writes;        /* the link stays until they have ended */
+    struct env_defer defer;      /* the start, then the report of a failure */
+    int failure;                 /* 0: none */
+    size_t n_writes;             /* the link stays until they have ended */
+    struct viewer_pieces pieces; /* the stream is not read while some are left */
+    struct env_timer piece_timer;
     bool delivering, freed;
 };
 
@@ -32,6 +36,8 @@ void link_free(struct link *link)
     if (!link->freed) {
         link->freed = true;
         env_defer_cancel(&link->defer);
+        env_timer_close(&link->piece_timer);
+        viewer_pieces_close(&link->pieces);
         env_stream_close(link->stream, NULL, NULL);
     }
     if (!link->delivering && link->n_writes == 0) {
@@ -59,13 +65,11 @@ static void fail(struct link *link, int status)
 
 /* --- Receiving --- */
 
-static void deliver(struct link *link, const struct frame *frame)
+static void on_piece_due(struct env_timer *timer);
+
+/* Takes the message's head. */
+static void deliver(struct link *link, struct link_message message)
 {
-    const struct link_message message = {
-        .type = (enum link_type)frame->type,
-        .head = json_loadb((const char *)frame->head, frame->head_len, 0, NULL),
-        .attachment = frame->attachment,
-        .n = frame->attachment_len};
     if (json_is_object(message.head)) {
         link->events.message(link->events.data, &message);
     } else {
@@ -74,20 +78,47 @@ static void deliver(struct link *link, const struct frame *frame)
     json_decref(message.head);
 }
 
-static void deliver_all(struct link *link)
+/* 1: a frame was taken. 0: none is complete. */
+static int take_frame(struct link *link)
 {
     struct frame frame;
-    int rc = 0;
+    int rc = frame_parser_next(&link->parser, &frame, NULL);
+    if (rc != 1) {
+        return rc;
+    }
+    if (!link->events.is_from_relay || frame.head_len <= LINK_HEAD_UP_MAX) {
+        json_t *head = json_loadb((const char *)frame.head, frame.head_len, 0, NULL);
+        deliver(link, (struct link_message){(enum link_type)frame.type, head, frame.attachment,
+                                            frame.attachment_len});
+        return 1;
+    }
+    if (frame.type != LINK_VIEWERS) {
+        return WEIR_ETOOBIG;
+    }
+    rc = viewer_pieces_open(&link->pieces, frame.head, frame.head_len);
+    rc = rc == 0 ? frame_parser_keep(&link->parser) : rc;
+    return rc == 0 ? 1 : rc;
+}
+
+static void deliver_all(struct link *link)
+{
+    int rc = 1;
     link->delivering = true;
-    while (!link->freed && link->failure == 0 &&
-           (rc = frame_parser_next(&link->parser, &frame, NULL)) == 1) {
-        deliver(link, &frame);
+    if (viewer_pieces_left(&link->pieces)) {
+        deliver(link, (struct link_message){.type = LINK_VIEWERS,
+                                            .head = viewer_pieces_next(&link->pieces)});
+    }
+    while (rc == 1 && !link->freed && link->failure == 0 && !viewer_pieces_left(&link->pieces)) {
+        rc = take_frame(link);
     }
     link->delivering = false;
     if (link->freed) {
         link_free(link);
     } else if (rc < 0) {
         fail(link, rc);
+    } else if (viewer_pieces_left(&link->pieces)) {
+        env_stream_read_stop(link->stream);
+        env_timer_start(&link->piece_timer, PIECE_US, on_piece_due);
     }
 }
 
@@ -109,11 +140,20 @@ static void start_reading(struct env_defer *defer)
     deliver_all(link);
 }
 
+static void on_piece_due(struct env_timer *timer)
+{
+    struct link *link = timer->data;
+    if (link->failure == 0) {
+        start_reading(&link->defer);
+    }
+}
+
 struct link *link_open(struct env *env, struct env_stream *stream, const uint8_t *early,
                        size_t n_early, const struct link_events *events)
 {
     struct link *link = calloc(1, sizeof(*link));
-    if (link == NULL) {
+    if (link == NULL || env_timer_init(env, &link->piece_timer) != 0) {
+        free(link);
         env_stream_close(stream, NULL, NULL);
         return NULL;
     }
@@ -121,6 +161,7 @@ struct link *link_open(struct env *env, struct env_stream *stream, const uint8_t
     link->stream = stream;
     link->events = *events;
     link->defer.data = link;
+    link->piece_timer.data = link;
     frame_parser_init(&link->parser, LINK_FRAME_MAX);
     env_stream_set_data(stream, link);
     if (n_early > 0 && (frame_parser_feed(&link->parser, early, n_early) != 0 ||
@@ -179,7 +220,7 @@ static size_t unsent_bytes(const struct link *link)
 
 size_t link_held_bytes(const struct link *link)
 {
-    return link->parser.kept.cap + unsent_bytes(link);
+    return link->parser.kept.cap + link->pieces.channels.cap + unsent_bytes(link);
 }
 
 void link_send_frame(struct link *link, struct http_body *frame)

@@ -16,6 +16,8 @@
 
 #define LINK_FRAME_MAX  (2u << 20)
 #define LINK_UNSENT_MAX (4u << 20) /* more closes the link */
+/* Of a relay's message. A longer LINK_VIEWERS is delivered as several messages. */
+#define LINK_HEAD_UP_MAX (32U << 10)
 
 /* The numbers are permanent. Both ends skip types and members that they do not know. */
 enum link_type {
@@ -46,6 +48,7 @@ struct link_events {
     void (*message)(void *data, const struct link_message *message);
     /* The link is broken. The owner then calls link_free. */
     void (*closed)(void *data, int status);
+    bool is_from_relay;
 };
 /* Takes ownership of the stream, also on failure. `early` are its first bytes. Events follow later.
  * NULL: out of memory. */

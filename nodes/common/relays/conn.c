@@ -267,7 +267,8 @@ static void on_upgraded(void *data, struct env_stream *stream, const uint8_t *ea
         env_stream_close(stream, NULL, NULL);
         return;
     }
-    const struct link_events events = {.data = conn, .message = on_message, .closed = on_closed};
+    const struct link_events events = {
+        .data = conn, .message = on_message, .closed = on_closed, .is_from_relay = true};
     *conn = *model;
     conn->link = link_open(conn->relays->node->env, stream, early, n_early, &events);
     if (conn->link == NULL) {

@@ -6,3 +6,4 @@ weir_test(relay_audience SOURCES test_audience.c DEPS nodes/upstream net config 
   PKGS jansson libuv LIBS -Wl,--wrap=control_listen)
 weir_fuzz(relay_list SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/relay_list.c
   DEPS nodes/upstream config base)
+weir_test(relay_link SOURCES test_link.c DEPS nodes/upstream net config base PKGS jansson libuv)
