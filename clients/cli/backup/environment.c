@@ -127,6 +127,10 @@ static enum cli_exit use_all(struct file *f, const char *config_file, const char
                         "in %s",
                         f->path);
     }
+    if (target == NULL && f->text != NULL && f->variables.n == 0) {
+        return cli_fail(CLI_USAGE, "%s sets nothing; set TARGET, or remove the file to use %s",
+                        f->path, fallback);
+    }
     if (target == NULL) {
         (void)cli_fail(CLI_OK, "warning: %s sets no TARGET, so the backup goes to %s", f->path,
                        fallback);

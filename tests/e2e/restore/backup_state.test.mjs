@@ -30,6 +30,8 @@ after(() => cluster?.stop());
 test('run, list and verify read backup.env, and a wrong one never means the default', async () => {
   const file = join(node.dir, 'backup.env');
   const service = ['backup', 'run', '--once', '--default-target', join(cluster.dir, 'default')];
+  writeFileSync(file, '');
+  assert.match((await run(...service)).err, /sets nothing/);
   writeFileSync(file, 'export AWS_SECRET_ACCESS_KEY=hush\n');
   const { code, err } = await run(...service);
   assert.equal(code, 2);
