@@ -152,5 +152,6 @@ test('a node that a recovery leaves out is no home', async () => {
     return now.divided && now.partitions.every((p) => p.serving.join() === 'n1') && now;
   });
   assert.deepEqual(all.nodes.map(({ name }) => name).sort(), ['f2', 'n1']);
+  await until('the removal', () => cluster.cli('cluster', 'remove', 'f2', '--dead'));
   await cluster.cli('cluster', 'balance', '--wait');
 });
