@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "clients/backup/block.h"
+#include "clients/backup/environment/variables.h"
 #include "clients/backup/manifest.h"
 #include "clients/backup/media_list.h"
 #include "clients/backup/settings.h"
-#include "clients/backup/variables.h"
 
 #define BYTES_MAX (16u << 20)
 

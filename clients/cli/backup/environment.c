@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/text/strbuf.h"
-#include "clients/backup/variables.h"
+#include "clients/backup/environment/variables.h"
 #include "clients/cli/backup/backup.h"
 #include "config/text.h"
 

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "clients/backup/environment/variables.h"
 #include "clients/backup/settings.h"
-#include "clients/backup/variables.h"
 #include "clients/backup/writer.h"
 #include "clients/cli/backup/backup.h"
 #include "clients/cli/config_file.h"

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/text/strbuf.h"
-#include "clients/backup/variables.h"
+#include "clients/backup/environment/variables.h"
 
 static struct variables variables;
 static struct error err;

@@ -1,4 +1,4 @@
-#include "clients/backup/variables.h"
+#include "clients/backup/environment/variables.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
