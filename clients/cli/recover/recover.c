@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/system/owner.h"
 #include "clients/cli/cluster/cluster.h"
@@ -87,6 +88,12 @@ static enum cli_exit take_folders(const struct arguments *a, struct survivors *s
         bool has_log = folder_has(folder, "log");
         if (is_listed(s, folder) || (!has_log && strcmp(folder, s->config->node_name) == 0)) {
             continue;
+        }
+        if (access(folder, R_OK | X_OK) != 0 && errno == EACCES) {
+            return cli_fail(CLI_USAGE,
+                            "--from %s: the node's user can't read it; give it to that user with "
+                            "`chown -R`, in a place that this user can reach",
+                            folder);
         }
         if (!has_log) {
             return cli_fail(CLI_USAGE,
