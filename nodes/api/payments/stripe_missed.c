@@ -143,7 +143,7 @@ static void seek_last_page(struct api_request *req)
 
 /* --- Booking --- */
 
-/* A refusal would be repeated for ever, so only other errors fail the task. */
+/* A refusal comes again each time, so only other errors fail the task. */
 static void note_result(struct api_request *req)
 {
     struct fetch *f = req->state;
