@@ -132,7 +132,12 @@ static bool is_for_https_site(const struct http_exchange *ex)
         return false;
     }
     const char *origin = http_header(ex, "origin");
-    return ex->conn->proxy || (origin != NULL && strcasecmp(origin, site) == 0);
+    if (origin == NULL) {
+        return ex->conn->proxy;
+    }
+    bool is_from_plain_page = strncasecmp(origin, "http://", strlen("http://")) == 0 &&
+                              strcasecmp(origin + strlen("http://"), host) == 0;
+    return strcasecmp(origin, site) == 0 || (ex->conn->proxy && !is_from_plain_page);
 }
 
 bool http_is_secure(const struct http_exchange *ex)

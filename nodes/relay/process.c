@@ -138,6 +138,7 @@ static int http_start(struct process *p, struct error *err)
                                        .bytes_max = (uint64_t)config->limits_http_mib << 20,
                                        .patience_s = HTTP_PATIENCE_S};
     http_server_limit(p->node.http, &limits);
+    http_server_set_site(p->node.http, config->site_url);
     rc = http_server_trust(p->node.http, config->http_proxies, err);
     rc = rc == 0 ? https_start(&p->node, &p->https, err) : rc;
     if (rc == 0 && p->https != NULL) {

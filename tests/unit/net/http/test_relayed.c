@@ -89,6 +89,7 @@ static void https_site__needs_no_forwarded_scheme(void **state)
     assert_int_equal(http_server_trust(server, "127.0.0.1", NULL), 0);
     assert_answer(ASK("/who", ""), "https://node from");
     assert_answer(ASK("/who", "X-Forwarded-Proto: http\r\n"), "http://node from");
+    assert_answer(ASK("/who", "Origin: http://node\r\n"), "http://node from");
     http_server_set_site(server, "https://other");
     assert_answer(ASK("/who", ""), "http://node from");
     http_server_set_site(server, "http://node");
