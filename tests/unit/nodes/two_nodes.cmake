@@ -6,5 +6,5 @@ function(weir_two_nodes_test name source)
     DEPS nodes/api nodes/common nodes/homes views net store media clients/log proto log config base
     PKGS jansson libuv openssl
     LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
-      -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause ${ARGN})
+      -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=client_binding ${ARGN})
 endfunction()

@@ -44,7 +44,8 @@ static unsigned n_ends;
 static struct env_timer timer;
 static struct env_defer defer;
 
-struct cluster_binding *client_binding(struct weir_client *client)
+struct cluster_binding *__wrap_client_binding(struct weir_client *client);
+struct cluster_binding *__wrap_client_binding(struct weir_client *client)
 {
     static struct cluster_binding binding;
     (void)client;
