@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
-#include "clients/backup/folder_place.h"
+#include "clients/backup/environment/folder_place.h"
 
 #define PREFETCHED_FILES_MAX 1024
 #define PREFETCHED_BYTES_MAX (2ULL * TARGET_WINDOW_BYTES)

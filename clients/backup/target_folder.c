@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
-#include "clients/backup/folder_place.h"
+#include "clients/backup/environment/folder_place.h"
 #include "clients/backup/manifest.h"
 #include "clients/backup/target.h"
 

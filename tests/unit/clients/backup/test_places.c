@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "clients/backup/folder_place.h"
+#include "clients/backup/environment/folder_place.h"
 #include "clients/backup/target.h"
 
 #define NOBODY 65534

@@ -1,4 +1,4 @@
-#include "clients/backup/folder_place.h"
+#include "clients/backup/environment/folder_place.h"
 
 #include <ctype.h>
 #include <fcntl.h>
