@@ -50,7 +50,8 @@ struct compact_step {
 int compact_map_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload);
 /* 1: the entry loses records, or can share a pack with the one before. */
 int compact_check_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload);
-/* Appends a frame with the records that stay to `out`. A pack follows when it is complete, at the latest with entry `last`. */
+/* Appends a frame with the records that stay to `out`. A pack follows when it is complete, at the
+ * latest with entry `last`. */
 int compact_copy_entry(struct compact_step *s, const struct frame *f, const uint8_t *payload);
 
 void compact_step_init(struct compact_step *s, compact_entry_fn visit);

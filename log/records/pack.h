@@ -1,6 +1,6 @@
 /* A pack: one frame (log/frame.h, version 2) for consecutive batch entries of one term that have no
  * records. Each entry keeps its index, term and offsets. So a pack only concerns the file that has
- * it: Raft reads its entries one by one, and other replicas may pack them differently or not at all.
+ * it: Raft reads its entries one by one, and other replicas may pack them differently, or not.
  *
  * An entry of a pack is read as a blank: a batch without records and producer (log/batch.h).
  *

@@ -119,6 +119,7 @@ find_stray_files() {
         tests/e2e/*.test.mjs | clients/web/test/*.test.mjs | tools/test/*.test.mjs) ;;
         # These need programs that Debian lacks: ./dev deployments
         tests/trials/compose.test.mjs | tests/trials/kubernetes.test.mjs) ;;
+        tests/trials/drill.test.mjs) ;; # likewise: ./dev drill
         tests/*.c) grep -qF "/$file" build-asan/build.ninja || echo "no test compiles $file" ;;
         *.c) ;;
         *) echo "no kind of test runs $file" ;;
