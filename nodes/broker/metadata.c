@@ -99,6 +99,13 @@ static bool fill_created(Weir__BrokerTopic *m, const struct topic *t)
     return true;
 }
 
+/* Clients take an omitted topic as missing. For one without partitions they ask another broker. */
+static void fill_uncertain(Weir__BrokerTopic *m, const char *name)
+{
+    weir__broker_topic__init(m);
+    m->name = message_text(name);
+}
+
 /* --- Replies and pushes --- */
 
 /* `leaders` and `list` have room for the replicas of all configured topics. */
@@ -204,18 +211,13 @@ static void answer_lookup(const struct lookup *lookup)
     Weir__BrokerTopic created[NAMED_MAX];
     struct metadata_request request = {
         .to = c, .correlation = lookup->correlation, .created = created};
-    for (unsigned i = 0; lookup->may_lack_topics && i < lookup->n_names; i++) {
-        if (broker_topic(c->broker, lookup->names[i]) == NULL) {
-            broker_conn_reply_error(c, lookup->correlation, WEIR_EUNAVAILABLE,
-                                    "the controller did not answer whether the topic exists", NULL);
-            return; /* the client asks another broker */
-        }
-    }
     bool is_whole = true;
     for (unsigned i = 0; is_whole && i < lookup->n_names; i++) {
         const struct topic *t = broker_topic(c->broker, lookup->names[i]);
         if (t != NULL && t->line == NULL) {
             is_whole = fill_created(&created[request.n_created++], t);
+        } else if (t == NULL && lookup->may_lack_topics) {
+            fill_uncertain(&created[request.n_created++], lookup->names[i]);
         }
     }
     if (!is_whole || metadata(c->broker, request) != 0) {

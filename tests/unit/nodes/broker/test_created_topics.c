@@ -628,6 +628,28 @@ static void topic_created_again__is_empty_also_on_a_node_that_was_down(void **st
     assert_int_equal(offset_of("again", 0, true), 2);
 }
 
+static void lookup_without_controller__answers_known_names_and_denies_none(void **state)
+{
+    struct waiting missed = {0};
+    struct weir_topic_req req = {.data = &missed};
+    (void)state;
+    create("known", 1);
+    until_folders("known", HARNESS_NODES);
+    harness_free_client(&h, client);
+    unsigned controller = harness_controller(&h), second = (controller + 1) % HARNESS_NODES;
+    harness_stop_broker(&h, second);
+    harness_stop_broker(&h, controller);
+    client = harness_client(&h, &(struct weir_client_options){.timeout_ms = 600000});
+    weir_topic(client, "missed", &req, on_topic);
+    assert_int_equal(partitions_of("known"), 1);
+    assert_false(missed.done);
+
+    harness_start_broker(&h, second);
+    harness_start_broker(&h, controller);
+    harness_run_until(&h, &missed.done);
+    assert_int_equal(missed.status, WEIR_ENOTFOUND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -643,6 +665,7 @@ int main(void)
         cmocka_unit_test(min_compaction_lag__is_never_above_the_max),
         cmocka_unit_test(deletion__ends_consumers_and_removes_files),
         cmocka_unit_test(topic_created_again__is_empty_also_on_a_node_that_was_down),
+        cmocka_unit_test(lookup_without_controller__answers_known_names_and_denies_none),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
