@@ -71,6 +71,10 @@ uint32_t compact_mergeable(const struct partition *p, uint32_t i)
     }
     while (n < MERGE_FILES_MAX && i + n + 2 < p->n_segments) {
         const struct segment *seg = p->segments[i + n + 1];
+        const struct segment *successor = p->segments[i + n + 2];
+        if (successor->first_index.v > p->commit || successor->first_index.v > p->durable) {
+            break; /* it may be truncated, but recovery needs it to recognize the old files */
+        }
         bytes += seg->s.end - SEGMENT_HEADER_SIZE;
         if (!compact_takes_part(p, seg) || bytes > MERGE_BYTES_MAX ||
             bytes > p->options.segment_bytes ||

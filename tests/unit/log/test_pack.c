@@ -307,6 +307,19 @@ static void uncommitted_batches__displace_none_of_their_producer(void **state)
     assert_new_follower_is_expected();
 }
 
+static void segment_before_an_uncommitted_one__is_not_merged(void **state)
+{
+    (void)state;
+    pack(&h);
+    append("often", 1, 2);
+    decide();
+    partition_set_commit(h.p, LOG_INDEX(h.last - 1));
+    assert_true(compact_takes_part(h.p, h.p->segments[1]));
+    assert_int_equal(compact_mergeable(h.p, 0), 0);
+    partition_set_commit(h.p, LOG_INDEX(h.last));
+    assert_int_equal(compact_mergeable(h.p, 0), 1);
+}
+
 static void replica_that_lost_its_producers__keeps_their_batches(void **state)
 {
     (void)state;
@@ -568,6 +581,21 @@ static void open_segment__is_compactable_once_it_is_large(void **state)
     harness_close(&h);
 }
 
+static void segment_that_a_round_closes__returns_its_reserve(void **state)
+{
+    (void)state;
+    size_t size;
+    harness_init(&h, 7, 0);
+    h.options.segment_bytes = 1 << 20;
+    assert_int_equal(harness_open(&h, &err), 0);
+    append("only", 1, NOBODY);
+    decide();
+    pack(&h);
+    assert_non_null(fault_env_data(h.env, HARNESS_DIR "/00000000000000000001.log", &size));
+    assert_int_equal(size, 2 * SEGMENT_HEADER_SIZE);
+    harness_close(&h);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -576,6 +604,7 @@ int main(void)
         TEST(follower__can_change_leaders_inside_a_pack),
         TEST(producers__are_rebuilt_without_state_files),
         TEST(uncommitted_batches__displace_none_of_their_producer),
+        TEST(segment_before_an_uncommitted_one__is_not_merged),
         TEST(replica_that_lost_its_producers__keeps_their_batches),
         TEST(fetch__gives_each_committed_offset_once),
         TEST(crash_or_disk_error__at_every_step_loses_nothing),
@@ -585,6 +614,7 @@ int main(void)
         cmocka_unit_test(pack__ends_at_its_limits_of_entries_offsets_and_bytes),
         cmocka_unit_test(pack__has_the_bytes_of_the_golden_file),
         cmocka_unit_test(open_segment__is_compactable_once_it_is_large),
+        cmocka_unit_test(segment_that_a_round_closes__returns_its_reserve),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);
