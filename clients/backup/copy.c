@@ -353,28 +353,44 @@ int copy_again(struct writer *w, struct stream *s, struct extent *e, struct erro
     return rc;
 }
 
-static int is_another_batch(void *data, const uint8_t *batch, const struct entry_info *info)
+enum { HISTORY_SAME, HISTORY_OTHER, HISTORY_PACKED };
+
+static int compare_last_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     const struct stream *s = data;
     (void)batch;
     if (info->batch.record_count == 0 && info->append_ms > s->last_ms) {
-        return 0; /* joined batches have the time of the last one */
+        return HISTORY_PACKED; /* joined batches have the time of the last one */
     }
-    return entry_end(info) != s->copied || info->append_ms != s->last_ms;
+    bool is_same = entry_end(info) == s->copied && info->append_ms == s->last_ms;
+    return is_same ? HISTORY_SAME : HISTORY_OTHER;
+}
+
+/* Append times never decrease within a partition. */
+static int compare_earlier_batch(void *data, const uint8_t *batch, const struct entry_info *info)
+{
+    const struct stream *s = data;
+    (void)batch;
+    bool is_newer = info->batch.record_count > 0 && info->append_ms > s->last_ms;
+    return is_newer ? HISTORY_OTHER : HISTORY_SAME;
 }
 
 /* A cluster that was started from old copies of its folders uses offsets again. */
 int copy_check_history(struct writer *w, const struct stream *s, struct error *err)
 {
     struct stream last = *s;
-    int rc = s->log_end < s->copied;
+    int rc = s->log_end < s->copied ? HISTORY_OTHER : HISTORY_SAME;
     if (rc == 0 && !s->checked && s->last_ms != 0 && s->copied > s->log_start) {
-        rc = copy_each_batch(w, s, s->copied - 1, s->copied, is_another_batch, &last, err);
+        rc = copy_each_batch(w, s, s->copied - 1, s->copied, compare_last_batch, &last, err);
+    }
+    if (rc == HISTORY_PACKED) {
+        retain_request_checkpoint(w); /* compaction may have removed every sign of a difference */
+        rc = copy_each_batch(w, s, s->log_start, s->copied, compare_earlier_batch, &last, err);
     }
     if (rc == WEIR_ERANGE && stream_is_created(s)) {
         return 0; /* the log has just deleted that batch */
     }
-    if (rc != 1) {
+    if (rc != HISTORY_OTHER) {
         return rc;
     }
     return error_set(err, WEIR_ECONFIG,

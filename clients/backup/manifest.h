@@ -111,7 +111,7 @@ struct manifest {
     uint8_t public_key[BACKUP_KEY_BYTES];
     int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
     int64_t media_ms;                                 /* the same for media */
-    int64_t checkpoint_ms;                            /* time of the newest points */
+    int64_t checkpoint_ms;                            /* of the newest points; 1: more are due */
     struct extent index;
     struct stream *streams;
     size_t n_streams, streams_cap;

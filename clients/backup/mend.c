@@ -44,7 +44,7 @@ static int mend_point(struct writer *w, struct stream *s, size_t i, struct error
             extents_close(&point->copy);
         } else if (rc == 1) {
             warn_of(w, &point->copy.at[k], "only the newest state stays restorable");
-            w->spoiled_ms = w->m.checkpoint_ms;
+            w->spoiled_ms = retain_newest_point_ms(&w->m);
         } else if (rc < 0) {
             return rc;
         }

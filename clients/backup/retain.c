@@ -102,12 +102,23 @@ static int add_point(const struct checkpoint *c, struct stream *s)
     return s->p.compacted ? copy_fresh(w, s, &point->copy, c->err) : 0;
 }
 
+void retain_request_checkpoint(struct writer *w)
+{
+    w->m.checkpoint_ms = MIN(w->m.checkpoint_ms, 1);
+}
+
+int64_t retain_newest_point_ms(const struct manifest *m)
+{
+    const struct stream *s = m->streams;
+    return m->n_streams > 0 && s->n_points > 0 ? s->points[s->n_points - 1].time_ms : 0;
+}
+
 int retain_checkpoint(struct writer *w, bool forced, struct error *err)
 {
     struct manifest *m = &w->m;
     struct checkpoint c = {.w = w, .err = err};
     int rc = 0;
-    if (m->newest_ms <= m->checkpoint_ms ||
+    if (m->newest_ms <= retain_newest_point_ms(m) ||
         (!forced && m->checkpoint_ms != 0 &&
          m->newest_ms - m->checkpoint_ms < w->o.keep_ms / CHECKPOINTS)) {
         return 0;

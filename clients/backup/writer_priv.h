@@ -139,6 +139,9 @@ int merge_all(struct writer *w, struct error *err);
 /* --- retain.c --- */
 /* After a complete pass: adds a point to each stream if that is due, or `forced`. Commits. */
 int retain_checkpoint(struct writer *w, bool forced, struct error *err);
+/* Makes the next checkpoint due. The next commit stores that, so it outlasts a crash. */
+void retain_request_checkpoint(struct writer *w);
+int64_t retain_newest_point_ms(const struct manifest *m); /* 0: there is none */
 /* Deletes what only times before backup.keep_days need. Commits. */
 int retain_expire(struct writer *w, struct error *err);
 

@@ -129,7 +129,7 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     }
     assert_true(range->start >= log->start && range->start < range->end && range->end <= log->end);
     bytes_reset(out);
-    if (range->start < log->packed_end) {
+    if (range->start >= log->packed_start && range->start < log->packed_end) {
         uint8_t blank[BATCH_HEADER_SIZE];
         batch_empty(blank, (uint32_t)(log->packed_end - range->start));
         batch_stamp(blank, LOG_OFFSET(range->start), LOG_TERM(1),

@@ -441,6 +441,27 @@ static void last_copied_batch__may_have_been_joined_with_later_ones(void **state
     model.logs[PRIVATE].packed_end = model.logs[PRIVATE].end;
     append_everywhere();
     model_pass(1000);
+    struct backup *b = model_open();
+    assert_int_equal(model_check(b, PRIVATE), 1); /* none that the cluster may have lost */
+    backup_close(b);
+}
+
+static void cluster_from_old_folders__is_refused_also_after_compaction(void **state)
+{
+    struct model_log *log = &model.logs[PRIVATE];
+    (void)state;
+    append_everywhere();
+    append_everywhere();
+    model_pass(0);
+    model_stop();
+    model.now_ms += 1000;
+    log->end = 0;
+    model_append(PRIVATE, "rare", 1);
+    model_append(PRIVATE, "often", 1);
+    model_append(PRIVATE, "often", 1);
+    log->packed_start = 1;
+    log->packed_end = 2;
+    expect_refusal(WEIR_ECONFIG, "records of private-0 that the cluster has lost");
 }
 
 static struct file_name path_of_extent(enum model_topic topic, size_t i)
@@ -570,6 +591,8 @@ int main(void)
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(cluster_from_old_folders__is_refused, model_setup,
                                         model_teardown),
+        cmocka_unit_test_setup_teardown(cluster_from_old_folders__is_refused_also_after_compaction,
+                                        model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(last_copied_batch__may_have_been_joined_with_later_ones,
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(damaged_and_missing_files__are_copied_again, model_setup,
