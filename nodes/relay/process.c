@@ -10,6 +10,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/system/systemd.h"
+#include "net/http/relayed.h"
 #include "nodes/edge/instant/instant.h"
 #include "nodes/https.h"
 #include "nodes/relay/control.h"
