@@ -178,7 +178,8 @@ int audit_records(struct writer *w, struct error *err)
     if (rc != 0) {
         return rc;
     }
-    if (a->lists_data && a->job.done) {
+    bool is_only_pass = w->o.interval_ms == 0;
+    if (a->lists_data && (a->job.done || is_only_pass)) {
         return judge_data(w, err);
     }
     return w->checked ? 0 : mend_all(w, err);

@@ -1,7 +1,53 @@
 /* Damage that the writer can find without the private key. */
+#include <errno.h>
 #include <string.h>
 
 #include "clients/backup/writer_priv.h"
+
+#define READ_TRIES 2
+
+/* WEIR_ENOTFOUND: it is absent or empty. */
+static int probe_manifest(struct writer *w, struct error *err)
+{
+    const struct file_name name = files_manifest_name(w->m.numbered, w->m.sequence);
+    struct bytes bytes;
+    bytes_init(&bytes, FILE_BYTES_MAX);
+    int rc = target_get(w->o.target, name.text, 0, 1, &bytes, err);
+    bool is_empty = bytes.len == 0;
+    bytes_close(&bytes);
+    return rc == 0 && is_empty ? WEIR_ENOTFOUND : rc;
+}
+
+/* Damage can cost history. So the outage of a whole disk or share must not count as damage. */
+static bool is_fault_of_file(struct writer *w, int code)
+{
+    return !w->o.target->remote && (code == WEIR_EIO || code == -EBADMSG || code == -EUCLEAN) &&
+           probe_manifest(w, NULL) == 0;
+}
+
+int mend_load_extent(struct writer *w, const struct extent *e, struct bytes *out, struct error *err)
+{
+    for (unsigned i = 0; i < READ_TRIES; i++) {
+        int rc = files_load_extent(w->o.target, e, out, err);
+        if (!is_fault_of_file(w, rc)) {
+            return rc;
+        }
+    }
+    return WEIR_ECORRUPT;
+}
+
+int mend_load_list(struct writer *w, const struct manifest_recording *r, struct media_list *list,
+                   struct error *err)
+{
+    for (unsigned i = 0; i < READ_TRIES; i++) {
+        int rc = files_load_list(w->o.target, r, list, err);
+        if (!is_fault_of_file(w, rc)) {
+            return rc;
+        }
+        media_list_close(list);
+    }
+    return WEIR_ECORRUPT;
+}
 
 /* 1: it is damaged or missing. */
 static int examine(struct writer *w, const struct extent *e, struct error *err)
@@ -14,7 +60,7 @@ static int examine(struct writer *w, const struct extent *e, struct error *err)
         return 0;
     }
     bytes_init(&bytes, FILE_BYTES_MAX);
-    int rc = files_load_extent(w->o.target, e, &bytes, err);
+    int rc = mend_load_extent(w, e, &bytes, err);
     bytes_close(&bytes);
     writer_show_progress(w);
     return rc == WEIR_ECORRUPT || rc == WEIR_ENOTFOUND ? 1 : rc;
@@ -107,7 +153,6 @@ static int mend_lists(struct writer *w, struct error *err)
 /* A commit writes the manifest and its index from memory. */
 static int mend_contents(struct writer *w, struct error *err)
 {
-    struct bytes bytes;
     int rc = is_damaged(w, &w->m.index, err);
     if (rc == 1) {
         warn_of(w, &w->m.index, "it is written again");
@@ -117,11 +162,8 @@ static int mend_contents(struct writer *w, struct error *err)
     if (rc != 0 || !w->checked) {
         return rc;
     }
-    bytes_init(&bytes, FILE_BYTES_MAX);
-    rc = target_get(w->o.target, files_manifest_name(w->m.numbered, w->m.sequence).text, 0, 1,
-                    &bytes, err);
-    w->has_mended |= bytes.len == 0;
-    bytes_close(&bytes);
+    rc = probe_manifest(w, err);
+    w->has_mended |= rc != 0;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 

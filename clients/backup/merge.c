@@ -66,7 +66,7 @@ static int append(struct merge *g, const struct extent *e)
         bytes_put(&g->joined, file->data + e->position, e->size);
         return 0;
     }
-    int rc = files_load_extent(g->w->o.target, e, &g->piece, g->err);
+    int rc = mend_load_extent(g->w, e, &g->piece, g->err);
     if (rc == 0) {
         bytes_put(&g->joined, g->piece.data, g->piece.len);
     }

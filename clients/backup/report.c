@@ -53,6 +53,28 @@ static json_int_t missing_files(const struct writer *w)
     return n;
 }
 
+int writer_check_losses(const struct writer *w, struct error *err)
+{
+    json_int_t n = 0;
+    (void)manifest_each_extent(&w->m, count_lost, &n);
+    if (n == 0) {
+        return 0;
+    }
+    return error_set(
+        err, WEIR_ECORRUPT,
+        "%s has lost records that the log no longer has; start a backup to an empty target",
+        target_path(w->o.target, ""));
+}
+
+/* With null, the cluster keeps what it knows. */
+static json_t *failing_json(const struct writer *w)
+{
+    if (w->last_pass == PASS_UNKNOWN) {
+        return json_null();
+    }
+    return json_boolean(w->last_pass == PASS_FAILED);
+}
+
 /* NULL: out of memory. */
 static char *report_text(struct writer *w)
 {
@@ -65,6 +87,7 @@ static char *report_text(struct writer *w)
     int rc = set_age(report, "started_age_ms", MAX(m->started_ms, w->overtaken_ms), now_ms);
     rc |= set_age(report, "complete_age_ms", m->newest_ms, now_ms);
     rc |= set_age(report, "media_age_ms", m->media_ms, now_ms);
+    rc |= json_object_set_new(report, "failing", failing_json(w));
     for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
         rc = add_offset(json_object_get(report, "copied"), &m->streams[i]);
     }
@@ -98,11 +121,20 @@ void writer_report(struct writer *w)
     free(text);
 }
 
+void writer_report_success(struct writer *w)
+{
+    if (w->last_pass != PASS_SUCCEEDED) {
+        w->last_pass = PASS_SUCCEEDED;
+        writer_report(w);
+    }
+}
+
 /* It names the target, because the manifest with the backup's id may be out of reach. */
 void writer_report_failure(struct writer *w)
 {
     struct bytes answer;
     struct error why;
+    w->last_pass = PASS_FAILED;
     json_t *report = json_pack("{s:o}", "target", target_json(w));
     char *text = json_dumps(report, JSON_COMPACT);
     json_decref(report);

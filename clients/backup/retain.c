@@ -216,7 +216,7 @@ static int cut_extent(struct writer *w, struct extent *e, int64_t from, struct e
     struct block block = {0};
     struct cursor c;
     bytes_init(&bytes, FILE_BYTES_MAX);
-    int rc = files_load_extent(w->o.target, e, &bytes, err);
+    int rc = mend_load_extent(w, e, &bytes, err);
     cursor_init(&c, bytes.data, bytes.len);
     while (rc == 0 && block.to <= from) {
         if (block_next(&c, &block) != 0) {

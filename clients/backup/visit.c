@@ -128,7 +128,7 @@ static int load_list(struct visit *v, struct error *err)
         return WEIR_ENOMEM;
     }
     v->list = &r->work.memory->list;
-    int rc = is_loaded ? 0 : files_load_list(v->w->o.target, v->r, v->list, &why);
+    int rc = is_loaded ? 0 : mend_load_list(v->w, v->r, v->list, &why);
     if (rc == WEIR_ECORRUPT || rc == WEIR_ENOTFOUND) {
         writer_warn(v->w, "%s; its recording is copied again", why.text);
         media_list_close(v->list);

@@ -52,5 +52,9 @@ int writer_check_complete(const struct writer *w, struct error *err);
 int writer_media(struct writer *w, int64_t until_ms, struct error *err);
 /* Tells the cluster, if it answers, that the backup to this target fails. */
 void writer_report_failure(struct writer *w);
+/* After a whole pass, with its media. Only this ends a failure, also one of an earlier process. */
+void writer_report_success(struct writer *w);
+/* After a pass. WEIR_ECORRUPT: the target has lost records that the log no longer has. */
+int writer_check_losses(const struct writer *w, struct error *err);
 
 #endif

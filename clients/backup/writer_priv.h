@@ -22,6 +22,8 @@ struct writer_idle {
     bool has_stored_media;
 };
 
+enum pass_result { PASS_UNKNOWN, PASS_FAILED, PASS_SUCCEEDED };
+
 struct writer {
     struct writer_options o;
     struct writer_progress progress;
@@ -37,6 +39,7 @@ struct writer {
     struct bytes pack; /* small extents of this pass, which share a file */
     uint64_t pack_file;
     struct writer_idle idle;
+    enum pass_result last_pass;
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */
     struct audit *audit;
@@ -130,6 +133,11 @@ void audit_close(struct writer *w);
 /* Replaces or drops the files that are missing or damaged. It reads those that are suspect, or with
  * `repair` all. */
 int mend_all(struct writer *w, struct error *err);
+/* As in files.h, but a file that the disk can't read gives WEIR_ECORRUPT. */
+int mend_load_extent(struct writer *w, const struct extent *e, struct bytes *out,
+                     struct error *err);
+int mend_load_list(struct writer *w, const struct manifest_recording *r, struct media_list *list,
+                   struct error *err);
 
 /* --- merge.c --- */
 bool merge_is_due(const struct writer *w);

@@ -8,6 +8,7 @@
 
 #include "base/text/strbuf.h"
 #include "clients/backup/environment/variables.h"
+#include "clients/backup/manifest.h"
 #include "clients/cli/backup/backup.h"
 #include "config/text.h"
 
@@ -104,6 +105,13 @@ static enum cli_exit use_credentials(struct file *f, const char *config_file, co
 
 /* --- Without one --- */
 
+static bool has_backup(const char *folder)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    return str_format(path, sizeof(path), "%s/" MANIFEST_NAME, folder) && stat(path, &st) == 0;
+}
+
 static enum cli_exit use_all(struct file *f, const char *config_file, const char *fallback,
                              const char **ret_location)
 {
@@ -127,7 +135,7 @@ static enum cli_exit use_all(struct file *f, const char *config_file, const char
                         "in %s",
                         f->path);
     }
-    if (target == NULL && f->text != NULL && f->variables.n == 0) {
+    if (target == NULL && f->text != NULL && f->variables.n == 0 && !has_backup(fallback)) {
         return cli_fail(CLI_USAGE, "%s sets nothing; set TARGET, or remove the file to use %s",
                         f->path, fallback);
     }

@@ -179,6 +179,7 @@ static int pass(struct run *r, int64_t until_ms, struct error *err)
         rc = writer_check_complete(r->writer, err);
     }
     if (rc == 0) {
+        writer_report_success(r->writer);
         print_pass(r);
         r->complaint[0] = '\0';
     }
@@ -200,7 +201,11 @@ static enum cli_exit run_once(struct run *r)
     if (rc != 0 && r->interrupted) {
         return cli_fail(CLI_FAILED, "interrupted; the same command continues the backup");
     }
-    return rc == 0 ? CLI_OK : failure(r, rc, &err);
+    if (rc != 0) {
+        return failure(r, rc, &err);
+    }
+    rc = writer_check_losses(r->writer, &err);
+    return rc == 0 ? CLI_OK : cli_fail(CLI_FAILED, "%s", err.text);
 }
 
 static enum cli_exit run_always(struct run *r)

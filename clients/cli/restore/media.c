@@ -38,6 +38,7 @@ struct copying {
     struct media_list listed;  /* by the backup, for the broadcast `listed_id` */
     uint64_t listed_id;
     bool list_is_lost;
+    struct names unlisted;                /* objects that the backup neither has nor names */
     char folder[PATH_SIZE];               /* that is being filled; "": none */
     char last[STORE_OBJECT_NAME_MAX + 1]; /* object */
     struct error *err;
@@ -178,10 +179,13 @@ static int note_incomplete(struct copying *c, const char *object)
     return names_put(ids, id, 0) == 0 ? 0 : no_memory(c);
 }
 
-/* The backup never had it. */
+/* The backup never had it, or has noticed its loss. */
 static int note_missing(struct copying *c, const char *object)
 {
     c->restore->totals.media_missing += !is_export(object);
+    if (c->restore->info->has_media && names_put(&c->unlisted, object, 0) != 0) {
+        return no_memory(c);
+    }
     return note_incomplete(c, object);
 }
 
@@ -336,13 +340,30 @@ struct losses {
     struct loss *at;
     size_t n, cap;
     int64_t rendition_us; /* lost in the one that is being read */
+    int64_t tail_us;      /* later segments were not copied yet; INT64_MAX: none */
 };
+
+static int lose_if_unlisted(const struct copying *c, const char *object)
+{
+    struct restore *r = c->restore;
+    if (!names_have(&c->unlisted, object) || names_have(&r->lost_media, object)) {
+        return 0;
+    }
+    (void)fprintf(stderr, "lost file: %s is not in the backup\n", object);
+    r->totals.media_missing--;
+    return names_put(&r->lost_media, object, 0);
+}
 
 static int note_lost_segment(void *data, const struct lifecycle_segment *s)
 {
     struct losses *l = data;
     bool is_lost = false;
+    bool was_due = s->start_us + SAME_US < l->tail_us;
     for (unsigned i = 0; i < s->n_extents; i++) {
+        int rc = was_due ? lose_if_unlisted(l->c, s->extents[i].object) : 0;
+        if (rc != 0) {
+            return rc;
+        }
         is_lost |= names_have(&l->c->restore->lost_media, s->extents[i].object);
     }
     if (!is_lost || s->removed) {
@@ -409,9 +430,9 @@ static int by_start(const void *a, const void *b)
 }
 
 /* A segment without a file would stall players, exports and the next backup. */
-static int cut_losses(struct copying *c, const struct named *n)
+static int cut_losses(struct copying *c, const struct named *n, int64_t tail_us)
 {
-    struct losses l = {.c = c, .recording = n};
+    struct losses l = {.c = c, .recording = n, .tail_us = tail_us};
     int rc = lifecycle_renditions(c->restore->views, channel_of(n), (uint64_t)n->number,
                                   find_losses, &l);
     if (l.n > 1) {
@@ -465,28 +486,54 @@ static int note_rendition(void *data, const struct lifecycle_rendition *renditio
     return MIN(rc, 0);
 }
 
+static int find_tail(const struct copying *c, const struct named *n, int64_t *ret_from_us)
+{
+    struct tail t = {.c = c, .recording = n, .from_us = INT64_MAX};
+    int rc = lifecycle_renditions(c->restore->views, channel_of(n), (uint64_t)n->number,
+                                  note_rendition, &t);
+    *ret_from_us = t.from_us;
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
 /* A player would stall at a segment without a file. */
 static int cut_tail(struct copying *c, const struct named *n)
 {
-    struct tail t = {.c = c, .recording = n, .from_us = INT64_MAX};
+    int64_t from_us = INT64_MAX;
     Weir__BroadcastCut m = WEIR__BROADCAST_CUT__INIT;
     struct recording recording;
     struct recording_row row;
     m.broadcast_id = (uint64_t)n->number;
     m.by = message_text("operator");
-    int rc =
-        lifecycle_renditions(c->restore->views, channel_of(n), m.broadcast_id, note_rendition, &t);
-    if (rc != 0 || t.from_us == INT64_MAX) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    int rc = find_tail(c, n, &from_us);
+    if (rc != 0 || from_us == INT64_MAX) {
+        return rc;
     }
     rc = recording_open_listed(c->restore->views, channel_of(n), m.broadcast_id, &recording);
-    rc = rc == 0 ? recording_seek(&recording, RECORDING_US, t.from_us + SAME_US, &row) : rc;
+    rc = rc == 0 ? recording_seek(&recording, RECORDING_US, from_us + SAME_US, &row) : rc;
     recording_close(&recording);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
     m.from_ms = row.span.from.position_us / 1000;
     return append(c, n, &m.base);
+}
+
+static bool was_copied_whole(const struct copying *c, const struct named *n)
+{
+    struct lifecycle_broadcast b;
+    return lifecycle_broadcast(c->restore->views, channel_of(n), (uint64_t)n->number, &b) == 0 &&
+           b.ended_ms != 0 && b.ended_ms < c->restore->info->media_ms;
+}
+
+/* Losses may take a part of the tail, so cut_tail looks for it again. */
+static int cut_absent(struct copying *c, const struct named *n)
+{
+    int64_t tail_us = INT64_MAX;
+    int rc = was_copied_whole(c, n) ? 0 : find_tail(c, n, &tail_us);
+    if (rc == 0) {
+        rc = cut_losses(c, n, tail_us);
+    }
+    return rc == 0 ? cut_tail(c, n) : rc;
 }
 
 static int restore_all(struct copying *c)
@@ -498,10 +545,7 @@ static int restore_all(struct copying *c)
     rc = rc == 0 ? copy_files(c) : rc;
     for (const struct named *n = NULL; rc == 0 && (n = names_next(&c->recordings, n));) {
         if (has_id(&c->incomplete, n->text)) {
-            rc = cut_losses(c, n);
-            if (rc == 0) {
-                rc = cut_tail(c, n);
-            }
+            rc = cut_absent(c, n);
         }
         if (rc == 0 && has_id(&c->lost_exports, n->text)) {
             rc = export_again(c, n);
@@ -523,5 +567,6 @@ int media_restore(struct history *h, struct error *err)
     names_close(&c.recordings);
     names_close(&c.incomplete);
     names_close(&c.lost_exports);
+    names_close(&c.unlisted);
     return rc;
 }

@@ -97,6 +97,17 @@ static void forget_oldest(struct api_request *req)
     }
 }
 
+/* A writer sends null until its first pass has ended. */
+static bool is_failing(struct api_request *req)
+{
+    const json_t *failing = json_object_get(req->body, "failing");
+    if (!json_is_null(failing)) {
+        return json_is_true(failing);
+    }
+    const Weir__PrivateRecord *last = api_private(req, PRIVATE_BODY(BACKUP), req->id);
+    return last != NULL && last->backup->failing;
+}
+
 static void store_report(struct api_request *req)
 {
     Weir__PrivateBackup m = WEIR__PRIVATE_BACKUP__INIT;
@@ -115,6 +126,7 @@ static void store_report(struct api_request *req)
         m.interval_ms = count_of(req->body, "interval_ms");
         m.missing_files = count_of(req->body, "missing_files");
         m.on_node_disk = api_flag(req, "on_node_disk", false);
+        m.failing = is_failing(req);
     }
     if (node_id_parse(req->id) == 0 || strlen(m.target) > TARGET_MAX || !json_is_object(topics) ||
         json_object_size(topics) > CONFIG_TOPICS_MAX) {
@@ -149,7 +161,7 @@ static int find_by_target(void *data, const Weir__PrivateRecord *record)
     return 0;
 }
 
-/* Marks the last report of that target. The next one replaces the mark. */
+/* Marks the last report of that target. */
 static void store_failure(struct api_request *req)
 {
     struct search s = {.target = api_text(req, "target", NULL)};

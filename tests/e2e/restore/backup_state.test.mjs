@@ -1,6 +1,6 @@
 // Where a backup writes, whose records it takes, and what the doctor and the metrics say of it.
 import assert from 'node:assert/strict';
-import { renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
@@ -45,6 +45,16 @@ test('run, list and verify read backup.env, and a wrong one never means the defa
   await doctorSays(/^good .*\/backup is .* has recordings.*\nwarning .* the node's own disk/);
 });
 
+test('a backup.env with only comments continues the backup in the default folder', async (t) => {
+  const file = join(node.dir, 'backup.env');
+  const earlier = readFileSync(file);
+  t.after(() => writeFileSync(file, earlier));
+  writeFileSync(file, '# TARGET=/mnt/backup\n');
+  const { code, err } = await run('backup', 'run', '--once', '--default-target', backup.target);
+  assert.equal(code, 0, err);
+  assert.match(err, /sets no TARGET/);
+});
+
 test('a backup that fails at its start is a problem until its next pass', async () => {
   const manifest = join(backup.target, 'manifest');
   renameSync(manifest, `${backup.target}.manifest`);
@@ -67,6 +77,9 @@ test('a late pass, old video and lost files are not good', async () => {
   await report({ media: true, media_age_ms: 25 * HOUR_MS });
   await doctorSays(/^problem .* its video is 15\d\d minutes old/);
   await reaches('weir_backup_media_age_seconds', 25 * 3600);
+  await report({ failing: true });
+  await report({ failing: null, complete_age_ms: HOUR_MS });
+  await doctorSays(/^problem .* 6\d minutes old, and its last pass has failed/);
   await report({ missing_files: 3 });
   await doctorSays(/^problem .* has lost 3 of its files/);
   await reaches('weir_backup_missing_files', 3);

@@ -175,6 +175,18 @@ test('no manifest names a file whose upload has failed', async () => {
   await backup.verify();
 });
 
+test('a single pass replaces a truncated file', async () => {
+  const earlier = bucket.keys('site/data/');
+  await cluster.user('ines');
+  await backup.once('--media');
+  const name = bucket.keys('site/data/').find((one) => !earlier.includes(one));
+  bucket.objects.set(name, bucket.objects.get(name).subarray(0, 10));
+  const { code, err } = await backup.attempt('run', '--once', '--media');
+  assert.equal(code, 0, err);
+  assert.match(err, /copied again/);
+  await backup.verify();
+});
+
 test('a writer replaces vanished files, and its manifest needs no long listing', async () => {
   const writer = runAlways();
   let n = 0;
@@ -203,8 +215,10 @@ test('a restore lists lost video, and the rest plays', async () => {
   const config = join(folder, 'weir.conf');
   const line = `a id=7 peer=${peer} broker=${broker} http=${http} rtmp=${rtmp}`;
   writeFileSync(config, `node.data = ${join(folder, 'data')}\ncluster.node = ${line}\n`);
-  const lost = [2, 3, 7].map((i) => videoKeys()[i]);
+  const lost = [2, 3, 7, 8].map((i) => videoKeys()[i]);
   bucket.remove(lost[0]);
+  assert.match((await backup.attempt('run', '--once')).err, /only --media copies them again/);
+  bucket.remove(lost[3]);
   bucket.objects.get(lost[1]).reverse();
   fault = (request) => (request.key === lost[2] ? refusal(403, 'InvalidObjectState') : undefined);
   await cluster.nodes[0].kill();
@@ -228,7 +242,7 @@ test('a restore lists lost video, and the rest plays', async () => {
   );
   assert.deepEqual(err.match(/of mara, seconds .*/g), [
     'of mara, seconds 4 to 8',
-    'of mara, seconds 14 to 16',
+    'of mara, seconds 14 to 18',
   ]);
 
   const restored = run(['node', '--config', config]);

@@ -132,6 +132,72 @@ static void unmounted_share__gets_no_file_and_is_awaited(void **state)
     expect_whole();
 }
 
+static struct {
+    const struct target_ops *real;
+    struct target_ops ops;
+    struct model_files files;
+    unsigned errors_left;
+} bad_disk;
+
+static void start_on_bad_disk(struct target *t, struct target_job *job)
+{
+    bad_disk.real->start(t, job);
+    for (unsigned i = 0; job->verb == TARGET_GET && i < bad_disk.files.n; i++) {
+        if (bad_disk.errors_left > 0 &&
+            strcmp(bad_disk.files.paths[i], target_path(t, job->name)) == 0) {
+            bad_disk.errors_left--;
+            job->status = error_set(&job->error, WEIR_EIO, "I/O error");
+        }
+    }
+}
+
+/* So many reads fail, of the files that the folder has now. */
+static void fail_reads(const char *folder, unsigned n)
+{
+    if (model.target->ops != &bad_disk.ops) {
+        bad_disk.real = model.target->ops;
+        bad_disk.ops = *bad_disk.real;
+        bad_disk.ops.start = start_on_bad_disk;
+        model.target->ops = &bad_disk.ops;
+    }
+    bad_disk.files = *model_files(folder);
+    bad_disk.errors_left = n;
+}
+
+static void unreadable_files__are_written_again(void **state)
+{
+    (void)state;
+    fill();
+    fail_reads("/data", UINT32_MAX);
+    harm_all("/data", change_file); /* for the reader, which has a target of its own */
+    run_passes(1, HOUR_MS);
+    expect_whole();
+}
+
+static void single_read_error_or_outage__is_no_damage(void **state)
+{
+    (void)state;
+    fill();
+    fail_reads("/data", 1);
+    run_passes(1, HOUR_MS);
+    fail_reads("", UINT32_MAX);
+    model.now_ms += HOUR_MS;
+    assert_int_equal(model_try_pass(), WEIR_EIO);
+    assert_string_equal(model.warning, "");
+}
+
+static void failure__is_reported_until_a_whole_pass_succeeds(void **state)
+{
+    (void)state;
+    fill();
+    assert_non_null(strstr(model.report, "\"failing\":null"));
+    writer_report_failure(model.writer);
+    assert_int_equal(writer_pass(model.writer, &model.err), 0);
+    assert_non_null(strstr(model.report, "\"failing\":true"));
+    writer_report_success(model.writer);
+    assert_non_null(strstr(model.report, "\"failing\":false"));
+}
+
 #define MODEL_TEST(test) cmocka_unit_test_setup_teardown(test, model_setup, model_teardown)
 
 int main(void)
@@ -142,6 +208,9 @@ int main(void)
         MODEL_TEST(single_pass__checks_all_media),
         MODEL_TEST(file_that_nobody_has__is_counted_also_after_a_restart),
         MODEL_TEST(unmounted_share__gets_no_file_and_is_awaited),
+        MODEL_TEST(unreadable_files__are_written_again),
+        MODEL_TEST(single_read_error_or_outage__is_no_damage),
+        MODEL_TEST(failure__is_reported_until_a_whole_pass_succeeds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

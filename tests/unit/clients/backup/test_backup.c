@@ -492,6 +492,7 @@ static void damaged_and_missing_files__are_copied_again(void **state)
     assert_non_null(strstr(model.warning, "were copied again"));
     model_check_all();
 
+    assert_int_equal(writer_check_losses(model.writer, &model.err), 0);
     const struct file_name lost = path_of_extent(CHAT, 0);
     fault_env_remove(model.env, lost.text);
     model.logs[CHAT].start = 5;
@@ -499,6 +500,7 @@ static void damaged_and_missing_files__are_copied_again(void **state)
     model_pass(10000);
     assert_non_null(strstr(model.warning, lost.text));
     assert_non_null(strstr(model.warning, "no longer has its records"));
+    assert_int_equal(writer_check_losses(model.writer, &model.err), WEIR_ECORRUPT);
 }
 
 static void full_target__still_deletes_what_has_expired(void **state)
