@@ -19,7 +19,7 @@
 /* 0: unknown. */
 static uint64_t cluster_of(const struct node *node)
 {
-    return client_binding(node->client)->id;
+    return node->client != NULL ? client_binding(node->client)->id : 0;
 }
 
 bool backup_require_own(struct api_request *req)
