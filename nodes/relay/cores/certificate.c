@@ -24,7 +24,8 @@
 #define LOOKUPS_MAX  64
 #define MINUTE_US    60000000ULL
 #define RENEWAL_US   (MINUTE_US * 12 * 60)
-/* Let's Encrypt allows five failed validations of a name per hour, and pauses a name that keeps failing. */
+/* Let's Encrypt allows five failed validations of a name per hour, and pauses a name that keeps
+ * failing. */
 #define RETRY_FIRST_US (2 * MINUTE_US)
 #define RETRY_MAX_US   (MINUTE_US * 24 * 60)
 
