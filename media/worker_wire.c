@@ -334,7 +334,7 @@ int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret)
     ret->caption.data = cursor_take(&c, ret->caption.len);
     ret->fragment.len = cursor_left(&c);
     ret->fragment.data = cursor_take(&c, ret->fragment.len);
-    return ret->rendition >= WIRE_RENDITIONS ? WEIR_EPROTO : get_result(&c);
+    return ret->rendition > WIRE_SOUND_CHUNKS ? WEIR_EPROTO : get_result(&c);
 }
 
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)

@@ -46,7 +46,7 @@
  *   CHUNK         0 1 rendition    1 1 key frame    2 2 length of codecs    4 2 of the init segment
  *                 6 2 of the caption    8 8 dts, ticks    16 4 composition, ticks
  *                20 8 wall clock at time 0, in ms    28   codecs and init segment (of key frames
- *                     only), the caption in UTF-8, a fragment of one frame
+ *                     only), the caption in UTF-8, a fragment of at most one picture
  *
  * Tracks, codecs beside H.264 and AAC, and START's bytes from 61 on need fold rules of level 5:
  * then every node knows them. The transcode role sends WATCH to ingest, which returns it among the
@@ -69,6 +69,8 @@
 #define WIRE_RENDITIONS  16
 #define WIRE_TRACKS      8
 #define WIRE_NAME_SIZE   16 /* with its NUL */
+/* In WATCH and CHUNK, the number of sound alone (worker/blank.h). It needs no place in the plan. */
+#define WIRE_SOUND_CHUNKS WIRE_RENDITIONS
 /* Between beats: 48 bytes a second, and several fit into what a player's buffer hides. */
 #define WIRE_BEAT_MS 250
 

@@ -40,7 +40,7 @@ static int video_input(struct extra *e, const struct wire_frame *f)
         outlet_set_caption(e->sink->outlet, captions_text(e->captions));
         return 0;
     }
-    chunker_video(&e->sink->chunker, &frame, &e->video);
+    chunker_video(&e->sink->chunker, &frame, &e->video, CHUNKER_UNKNOWN);
     if (frame.key) {
         e->video.orientation = sei_orientation(e->video.id, frame.data, frame.len);
     }

@@ -33,7 +33,9 @@ void rung_set_thin(struct rung *r, bool thin)
 static int on_frame(void *data, const struct wire_video *frame, const struct codec_video *config)
 {
     struct rung *r = data;
-    chunker_video(&r->sink->chunker, frame, config);
+    /* x264 returns a picture when it gets the next one. */
+    int64_t next = frame->dts == r->before ? r->encoded : CHUNKER_UNKNOWN;
+    chunker_video(&r->sink->chunker, frame, config, next);
     return follower_video(&r->follower, frame, config);
 }
 
@@ -50,10 +52,11 @@ static int encode(struct rung *r, const AVFrame *picture, int64_t pts, struct er
         encoder_new(r->source, r->what.lines, r->what.fps, &events, &r->encoder) < 0) {
         return error_set(err, WEIR_ENOMEM, "encoder: out of memory");
     }
+    r->before = r->encoded;
+    r->encoded = pts;
     int rc = encoder_push(r->encoder, picture, pts, r->key_due, &r->captions, err);
     r->captions.len = 0;
     r->key_due = false;
-    r->encoded = pts;
     return rc;
 }
 

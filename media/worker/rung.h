@@ -18,7 +18,7 @@ struct rung {
     struct encoder *encoder; /* NULL: not open */
     struct follower follower;
     struct sei_captions captions; /* of pictures that were left out */
-    int64_t encoded;              /* time of the last encoded picture */
+    int64_t encoded, before;      /* times of the last two pictures that the encoder got */
     bool thin, key_due, skipping;
 };
 

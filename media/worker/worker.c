@@ -14,6 +14,7 @@
 #include "media/codec/aac.h"
 #include "media/codec/nal.h"
 #include "media/sandbox.h"
+#include "media/worker/blank.h"
 #include "media/worker/extras.h"
 #include "media/worker/ladder.h"
 #include "media/worker/sound.h"
@@ -34,8 +35,10 @@ struct worker {
     struct ladder *ladder;
     struct extras *extras;
     struct sink sinks[WIRE_RENDITIONS];
-    struct chunker *chunkers[WIRE_RENDITIONS]; /* of the renditions with video */
+    struct blank blank;
+    struct chunker *chunkers[WIRE_RENDITIONS + 1]; /* of the renditions with video, and `blank` */
     unsigned n_chunkers;
+    int32_t key_composition;
     struct follower_part part; /* what the other renditions get with the next one */
     struct sound converted;    /* their sound, if the source's is Opus */
     /* The last configuration sent to the ladder, or one waiting for its key frame. */
@@ -123,6 +126,7 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
             w->chunkers[w->n_chunkers++] = &w->sinks[i].chunker;
         }
     }
+    w->chunkers[w->n_chunkers++] = &w->blank.chunker;
     struct packager_options options = {start->part_ticks, start->segment_ticks,
                                        start->first_msn[0]};
     struct packager_events events = {w, source_config, source_part};
@@ -210,6 +214,18 @@ static void inspect_key_frame(struct worker *w, const struct wire_video *frame)
     }
 }
 
+static void send_chunks(struct worker *w, const struct wire_video *frame)
+{
+    w->key_composition = frame->key ? frame->composition : w->key_composition;
+    int64_t moment = frame->dts + w->key_composition;
+    chunker_moment(w->chunkers[0], moment);
+    chunker_video(w->chunkers[0], frame, &w->video_config, CHUNKER_UNKNOWN);
+    for (unsigned i = 1; i < w->n_chunkers; i++) {
+        chunker_moment(w->chunkers[i], moment);
+    }
+    blank_follow(&w->blank, frame, moment);
+}
+
 static int on_video(struct worker *w, const struct wire_frame *f, struct error *err)
 {
     struct wire_video frame;
@@ -220,7 +236,7 @@ static int on_video(struct worker *w, const struct wire_frame *f, struct error *
         inspect_key_frame(w, &frame);
     }
     if (w->has_video) {
-        chunker_video(w->chunkers[0], &frame, &w->video_config);
+        send_chunks(w, &frame);
     }
     int rc = packager_video(w->packager, &frame, err);
     if (rc < 0 || !w->has_video) {
@@ -366,6 +382,7 @@ static void worker_close(struct worker *w)
     for (size_t i = 0; w->started && i < WIRE_RENDITIONS; i++) {
         sink_close(&w->sinks[i]);
     }
+    blank_close(&w->blank);
     bytes_close(&w->in);
     outlet_close(&w->outlet);
 }
@@ -384,6 +401,7 @@ int media_worker_main(int fd, const char *hardware)
     struct sandbox_options sandbox = {.keep_fd = fd, .memory_bytes = WORKER_MEMORY_BYTES};
     struct error err = {0};
     outlet_init(&w.outlet, fd);
+    blank_init(&w.blank, &w.outlet);
     bytes_init(&w.in, IN_MAX);
     sound_init(&w.converted);
     signal(SIGPIPE, SIG_IGN);

@@ -195,7 +195,7 @@ static void on_chunks(void *data, struct http_exchange *ex)
     }
     const char *channel = http_query(ex, "channel");
     bool valid = channel != NULL && number(ex, "epoch", 10, INT64_MAX, &epoch) &&
-                 number(ex, "rendition", 10, WIRE_RENDITIONS - 1, &r.rendition);
+                 number(ex, "rendition", 10, WIRE_SOUND_CHUNKS, &r.rendition);
     for (unsigned i = 0; valid && i < t->n_streams; i++) {
         const struct stream_options *o = stream_options(t->streams[i]);
         if (o->worker_epoch == (int64_t)epoch && strcmp(o->channel, channel) == 0) {

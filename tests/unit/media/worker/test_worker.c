@@ -13,6 +13,8 @@
 
 #include "../media_golden.h"
 #include "media/package/cmaf.h"
+#include "media/package/unpack.h"
+#include "media/worker/decoder.h"
 #include "media/worker/encoder.h"
 #include "media/worker/worker.h"
 #include "media/worker_wire.h"
@@ -549,6 +551,109 @@ static void chunks__are_sent_from_the_last_key_frame_while_they_are_watched(void
     bytes_close(&in.all);
 }
 
+/* What a viewer of one rendition gets. */
+struct watched {
+    struct decoder *decoder;
+    unsigned n_sent, n_decoded, n_keys;
+    int64_t sound_end, dts_max;
+    int64_t key_pts[16], key_sound[16]; /* the end of the sound before each key chunk */
+};
+
+static int count_picture(void *data, const struct AVFrame *picture, struct error *err)
+{
+    struct watched *w = data;
+    (void)picture;
+    (void)err;
+    w->n_decoded++;
+    return 0;
+}
+
+static int watch_sample(void *data, const struct unpack_sample *s)
+{
+    struct watched *w = data;
+    if (!s->video) {
+        assert_true(w->sound_end == 0 || s->dts == w->sound_end);
+        w->sound_end = s->dts + s->facts.duration;
+        return 0;
+    }
+    assert_true(w->n_sent++ == 0 || s->dts <= w->dts_max);
+    w->dts_max = s->dts + 2 * s->facts.duration;
+    const struct wire_video frame = {s->dts, s->facts.composition, s->facts.sync, s->data,
+                                     s->facts.size};
+    return decoder_push(w->decoder, &frame, NULL);
+}
+
+static struct watched watch(const struct output *out, uint8_t rendition)
+{
+    struct watched w = {0};
+    struct wire_frame f;
+    struct wire_chunk c;
+    for (size_t at = 0; wire_next(out->all.data + at, out->all.len - at, &f, NULL) > 0;
+         at += f.size) {
+        if (f.type != WIRE_CHUNK || wire_get_chunk(&f, &c) < 0 || c.rendition != rendition) {
+            continue;
+        }
+        if (w.decoder == NULL) {
+            struct codec_video video;
+            struct codec_audio audio;
+            assert_int_equal(unpack_init(c.init.data, c.init.len, &video, &audio), 0);
+            assert_int_equal(decoder_new(&video, count_picture, &w, &w.decoder, NULL), 0);
+        }
+        if (c.key) {
+            w.key_pts[w.n_keys] = c.dts + c.composition;
+            w.key_sound[w.n_keys++] = w.sound_end;
+        }
+        assert_int_equal(unpack_segment(c.fragment.data, c.fragment.len, watch_sample, &w), 0);
+    }
+    assert_non_null(w.decoder);
+    assert_int_equal(decoder_settle(w.decoder, NULL), 0);
+    decoder_free(w.decoder);
+    assert_int_equal(w.n_decoded, w.n_sent);
+    return w;
+}
+
+/* Adds a second track, which lacks the end of each group of pictures. */
+static void on_input_twice(void *data, uint8_t type, const struct bytes *frame)
+{
+    struct input *in = data;
+    struct wire_frame f;
+    on_input(in, type, frame);
+    assert_int_equal(wire_next(frame->data, frame->len, &f, NULL), 1);
+    struct wire_track t = {.track = 1, .type = type, .config = f.payload, .config_len = f.len};
+    bool early = type == WIRE_VIDEO && wire_get_video(&f, &t.video) == 0 &&
+                 t.video.dts < in->key_dts[in->n_keys - 1] + CMAF_VIDEO_HZ / 2;
+    if (early || type == WIRE_VIDEO_CONFIG) {
+        wire_put_track(&in->all, &t);
+    }
+}
+
+static void chunks__have_the_same_sound_before_a_key_frame_in_all_renditions(void **state)
+{
+    (void)state;
+    static const uint8_t others[] = {1, 2, WIRE_SOUND_CHUNKS};
+    struct input in = {0};
+    struct wire_start start = start_message(0);
+    start.planned = true;
+    memcpy(start.names[1], "60p", sizeof("60p"));
+    memcpy(start.names[2], "track1", sizeof("track1"));
+    bytes_init(&in.all, 16u << 20);
+    wire_put_start(&in.all, &start);
+    wire_put_watch(&in.all, &(struct wire_watch){UINT32_MAX, 0});
+    golden_frames("rtmp_ffmpeg.bin", on_input_twice, &in);
+    wire_put_empty(&in.all, WIRE_FINISH);
+    struct output out = run_worker(&in.all);
+    const struct watched source = watch(&out, 0);
+    assert_int_equal(source.n_keys, 5);
+    assert_true(source.key_sound[1] > 0);
+    for (size_t i = 0; i < sizeof(others); i++) {
+        const struct watched other = watch(&out, others[i]);
+        assert_memory_equal(other.key_pts, source.key_pts, sizeof(source.key_pts));
+        assert_memory_equal(other.key_sound, source.key_sound, sizeof(source.key_sound));
+    }
+    bytes_close(&out.all);
+    bytes_close(&in.all);
+}
+
 static void extras__follow_the_source_also_when_their_track_is_silent(void **state)
 {
     static const char names[][WIRE_NAME_SIZE] = {"track0", "audio", "audio3"};
@@ -584,6 +689,7 @@ int main(void)
         cmocka_unit_test(low_rendition__repeats_its_picture_while_nothing_can_be_decoded),
         cmocka_unit_test(low_rendition__continues_with_a_small_source_while_viewers_use_it),
         cmocka_unit_test(chunks__are_sent_from_the_last_key_frame_while_they_are_watched),
+        cmocka_unit_test(chunks__have_the_same_sound_before_a_key_frame_in_all_renditions),
         cmocka_unit_test(extras__follow_the_source_also_when_their_track_is_silent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
