@@ -228,6 +228,24 @@ void ws_want_write(struct ws_conn *c)
     }
 }
 
+int ws_socket(const struct ws_conn *c)
+{
+    return pipe_of(c) != NULL ? ws_pipe_socket(pipe_of(c)) : lws_get_socket_fd(c->wsi);
+}
+
+bool ws_await_socket(struct ws_conn *c)
+{
+    if (pipe_of(c) == NULL) {
+        ws_want_write(c);
+        return true;
+    }
+    if (!ws_pipe_await_socket(pipe_of(c))) {
+        return false;
+    }
+    c->want_write = true;
+    return true;
+}
+
 void ws_close(struct ws_conn *c, uint16_t code, const char *reason)
 {
     if (c->closing) {

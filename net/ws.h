@@ -85,6 +85,10 @@ void ws_pause(struct ws_conn *c, bool paused);
 /* The client's address in the form of env_stream_peer; the port is 0. */
 const char *ws_peer(const struct ws_conn *c);
 void ws_want_write(struct ws_conn *c);
+/* The socket to the client, also below TLS; only for its options. Negative: it is closed. */
+int ws_socket(const struct ws_conn *c);
+/* As ws_want_write, but also below TLS it waits until that socket is writable. False: it cannot. */
+bool ws_await_socket(struct ws_conn *c);
 void ws_close(struct ws_conn *c, uint16_t code, const char *reason);
 /* Header of a server text frame with n payload bytes; returns its size (2, 4 or 10). */
 size_t ws_frame_header(uint8_t out[10], uint64_t n, bool text);

@@ -1,6 +1,7 @@
 #include "net/ws_pipe.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -21,7 +22,14 @@ struct ws_pipe {
     uint8_t *rest;      /* for libwebsockets, which does not read */
     size_t n_rest;
     struct ws_pipe_events events;
+    struct socket_wait *wait; /* NULL: none */
     bool polling_ended, left;
+};
+
+/* Polls a duplicate of the stream's socket, because libuv allows one handle for a descriptor. */
+struct socket_wait {
+    uv_poll_t poll;
+    int fd;
 };
 
 /* Bytes that the stream did not accept at once. */
@@ -69,8 +77,24 @@ static void on_poll_closed(uv_handle_t *handle)
     free_if_done(p);
 }
 
+static void on_wait_closed(uv_handle_t *handle)
+{
+    struct socket_wait *wait = container_of(handle, struct socket_wait, poll);
+    (void)close(wait->fd);
+    free(wait);
+}
+
+static void end_wait(struct ws_pipe *p)
+{
+    if (p->wait != NULL) {
+        uv_close((uv_handle_t *)&p->wait->poll, on_wait_closed);
+        p->wait = NULL;
+    }
+}
+
 static void end(struct ws_pipe *p)
 {
+    end_wait(p);
     if (!p->polling_ended) {
         p->polling_ended = true;
         uv_close((uv_handle_t *)&p->poll, on_poll_closed);
@@ -79,6 +103,13 @@ static void end(struct ws_pipe *p)
 }
 
 /* --- To the client --- */
+
+static void report_drained(struct ws_pipe *p)
+{
+    if (p->n_sending == 0 && !p->left && p->events.drained != NULL) {
+        p->events.drained(p->events.data);
+    }
+}
 
 static void on_sent(struct env_send *send, int status)
 {
@@ -94,9 +125,7 @@ static void on_sent(struct env_send *send, int status)
         return;
     }
     watch(p);
-    if (p->n_sending == 0 && !p->left && p->events.drained != NULL) {
-        p->events.drained(p->events.data);
-    }
+    report_drained(p);
 }
 
 static bool send_bytes(struct ws_pipe *p, const uint8_t *data, size_t n)
@@ -153,6 +182,45 @@ bool ws_pipe_send(struct ws_pipe *p, const void *data, size_t n)
 bool ws_pipe_is_full(const struct ws_pipe *p)
 {
     return p->n_sending > 0;
+}
+
+int ws_pipe_socket(const struct ws_pipe *p)
+{
+    return p->polling_ended ? -1 : (int)env_stream_descriptor(p->stream);
+}
+
+static void on_socket_writable(uv_poll_t *poll, int status, int events)
+{
+    struct ws_pipe *p = poll->data;
+    (void)events;
+    if (status < 0) {
+        end(p);
+        return;
+    }
+    end_wait(p);
+    report_drained(p);
+}
+
+bool ws_pipe_await_socket(struct ws_pipe *p)
+{
+    if (p->wait != NULL) {
+        return true;
+    }
+    int fd = fcntl(ws_pipe_socket(p), F_DUPFD_CLOEXEC, 0);
+    if (fd < 0) {
+        return false;
+    }
+    struct socket_wait *wait = malloc(sizeof(*wait));
+    if (wait == NULL || uv_poll_init(p->poll.loop, &wait->poll, fd) != 0) {
+        free(wait);
+        (void)close(fd);
+        return false;
+    }
+    wait->fd = fd;
+    wait->poll.data = p;
+    p->wait = wait;
+    (void)uv_poll_start(&wait->poll, UV_WRITABLE, on_socket_writable);
+    return true;
 }
 
 /* --- From the client --- */

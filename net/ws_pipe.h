@@ -22,5 +22,9 @@ void ws_pipe_listen(struct ws_pipe *pipe, const struct ws_pipe_events *events);
 bool ws_pipe_send(struct ws_pipe *pipe, const void *data, size_t n);
 /* True while something of an earlier ws_pipe_send is waiting. */
 bool ws_pipe_is_full(const struct ws_pipe *pipe);
+/* The socket below the stream. Negative: the pipe has ended. */
+int ws_pipe_socket(const struct ws_pipe *pipe);
+/* Calls `drained` when that socket is writable. False: no memory or descriptor. */
+bool ws_pipe_await_socket(struct ws_pipe *pipe);
 
 #endif
