@@ -2,14 +2,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/metrics.h"
 #include "nodes/common/audience/watcher.h"
 #include "nodes/common/viewers/viewers.h"
+#include "nodes/edge/instant/audience_priv.h"
 #include "nodes/edge/instant/protocol.h"
-
-METRIC_STATIC(counter, skips_total, "weir_edge_instant_skips_total",
-              "Times that a late viewer was moved to the newest key frame.");
 
 METRIC_STATIC(gauge, viewers_gauge, "weir_edge_instant_viewers", "Viewers in instant mode.");
 
@@ -22,25 +21,9 @@ METRIC_STATIC(gauge, relays_gauge, "weir_edge_instant_relays",
 #define UNDECIDED_MS  3000 /* without a result, a viewer is sent elsewhere */
 #define WRITES_PER_MS 8    /* of a process, until the pause reaches its limit */
 #define PAUSE_MS_MAX  125
-#define WRITE_BYTES   (128u << 10)
 /* Of a source and its successor. A former home keeps its view for longer. */
 #define OVERLAP_MS  4000
 #define UNKNOWN_MAX 256 /* each costs a connection upstream, and anybody can invent names */
-
-struct audience {
-    struct map_link link;
-    struct audiences *all;
-    struct instant_source *source;
-    struct instant_source *successor; /* NULL: the source stays */
-    int64_t successor_ms;             /* when it was opened */
-    struct list viewers, relays, waiting;
-    struct env_timer poll, write;
-    int64_t written_ms, counted_ms, checked_ms, relays_checked_ms, used_ms, notified_ms;
-    enum instant_state notified; /* the state that relays know */
-    bool is_unknown;
-    bool is_protected;
-    bool is_protected_by_views; /* at checked_ms */
-};
 
 struct waiting {
     struct list link;
@@ -54,72 +37,19 @@ static enum instant_state state_of(const struct audience *a)
 
 /* --- Writing --- */
 
-/* The ring of an unreachable source is old. A child would pass it on as new pictures. */
-static bool may_begin(const struct instant_source *s)
-{
-    return s->ops->state(s) == INSTANT_LIVE && !s->ops->is_cut(s);
-}
-
-/* False: the socket is full. */
-static bool send_notice(struct ws_conn *conn, const char *text)
-{
-    uint8_t frame[10 + INSTANT_NOTICE_MAX];
-    size_t n = strlen(text), n_header = ws_frame_header(frame, n, true);
-    memcpy(frame + n_header, text, n + 1);
-    return !ws_blocked(conn) && ws_send_raw(conn, frame, n_header + n);
-}
-
-/* Before any other message, a relay learns whether the stream is protected. */
-static bool make_ready(struct audience_member *m)
-{
-    bool is_protected = m->audience->is_protected;
-    if (is_protected && !m->is_admitted) {
-        return false;
-    }
-    if (!m->is_relay || m->knows_protection == is_protected) {
-        return true;
-    }
-    if (!send_notice(m->conn, is_protected ? INSTANT_NOTICE_PROTECTED : INSTANT_NOTICE_PUBLIC)) {
-        ws_want_write(m->conn);
-        return false;
-    }
-    m->knows_protection = is_protected;
-    return true;
-}
-
-static void member_write(struct audience_member *m, int64_t now_ms)
-{
-    const struct instant_source *s = m->audience->source;
-    if (!make_ready(m) || s->is_withdrawn || (m->cursor == INSTANT_NO_KEY && !may_begin(s))) {
-        return;
-    }
-    uint64_t next = instant_source_next(s, m->cursor, now_ms);
-    if (next != m->cursor && m->cursor != INSTANT_NO_KEY) {
-        metric_add(skips_total, 1);
-    }
-    m->cursor = next;
-    while (m->cursor < s->ring.head && !ws_blocked(m->conn)) {
-        size_t n = 0;
-        const uint8_t *frames = ring_span(&s->ring, m->cursor, WRITE_BYTES, &n, &m->cursor);
-        (void)ws_send_raw(m->conn, frames, n);
-    }
-    if (m->cursor < s->ring.head) {
-        ws_want_write(m->conn);
-    }
-}
-
-void audience_write(struct audience_member *m)
-{
-    if (m->audience != NULL) {
-        member_write(m, instant_source_now_ms(m->audience->source));
-    }
-}
-
 static void write_all(struct list *members, int64_t now_ms)
 {
-    LIST_FOREACH(it, members)
+    LIST_FOREACH_SAFE(it, next, members)
     {
         member_write(list_entry(it, struct audience_member, link), now_ms);
+    }
+}
+
+static void write_arriving(struct audience *a, int64_t now_ms)
+{
+    LIST_FOREACH_SAFE(it, next, &a->arriving)
+    {
+        member_write(list_entry(it, struct audience_member, target_link), now_ms);
     }
 }
 
@@ -128,6 +58,7 @@ static void on_write(struct env_timer *timer)
     struct audience *a = timer->data;
     a->written_ms = instant_source_now_ms(a->source);
     write_all(&a->viewers, a->written_ms);
+    write_arriving(a, a->written_ms);
 }
 
 static void write_paced(struct audience *a, int64_t now_ms)
@@ -251,13 +182,21 @@ static void check_rights(struct audience *a, int64_t now_ms)
 
 /* --- The source's state, for relays and for waiting requests --- */
 
+static void notify_dropped(struct audience_member *m)
+{
+    if (m->is_relay && m->audience->source->is_dropped) {
+        (void)member_notify(m, INSTANT_NOTICE_DROPPED);
+    }
+}
+
 static void notify(struct audience_member *m, enum instant_state state)
 {
     if (state == INSTANT_UNREACHABLE) {
         ws_close(m->conn, INSTANT_CLOSE_ELSEWHERE, "this relay does not receive the video");
-    } else if (make_ready(m)) {
-        (void)send_notice(m->conn,
-                          state == INSTANT_LIVE ? INSTANT_NOTICE_LIVE : INSTANT_NOTICE_OPENING);
+    } else if (member_make_ready(m)) {
+        (void)member_notify(m,
+                            state == INSTANT_LIVE ? INSTANT_NOTICE_LIVE : INSTANT_NOTICE_OPENING);
+        notify_dropped(m);
     }
 }
 
@@ -336,6 +275,8 @@ void audience_join(struct audience *a, struct audience_member *m)
 {
     m->audience = a;
     m->cursor = INSTANT_NO_KEY;
+    m->patience_ms = INSTANT_PATIENCE_MS;
+    list_init(&m->target_link);
     list_push_back(m->is_relay ? &a->relays : &a->viewers, &m->link);
     metric_add(m->is_relay ? relays_gauge : viewers_gauge, 1);
     a->all->n_viewers += !m->is_relay;
@@ -345,8 +286,23 @@ void audience_join(struct audience *a, struct audience_member *m)
     ws_want_write(m->conn);
 }
 
+void audience_move(struct audience *a, struct audience_member *m, int64_t now_ms)
+{
+    bool was_protected = m->audience->is_protected;
+    list_remove(&m->link);
+    list_push_back(&a->viewers, &m->link);
+    m->audience = a;
+    a->patience_ms = MAX(a->patience_ms, m->patience_ms);
+    /* The viewer could miss the counts of both audiences. */
+    viewers_see_person(a->all->node, a->source->channel, m->person);
+    if (a->is_protected && !was_protected) {
+        begin_checks(m, now_ms);
+    }
+}
+
 void audience_leave(struct audiences *all, struct audience_member *m)
 {
+    member_cancel_switch(m);
     list_remove(&m->link);
     metric_add(m->is_relay ? relays_gauge : viewers_gauge, -1);
     all->n_viewers -= !m->is_relay;
@@ -359,7 +315,9 @@ static void close_members(struct list *members, enum instant_state state)
         struct audience_member *m = list_entry(it, struct audience_member, link);
         struct ws_conn *conn = m->conn;
         if (state == INSTANT_ENDED) {
-            (void)make_ready(m); /* a relay must know whom it may tell about the end */
+            if (member_make_ready(m)) { /* a relay must know whom it may tell about the end */
+                notify_dropped(m);
+            }
             ws_close(conn, INSTANT_CLOSE_ENDED, "the broadcast has ended");
         } else if (state == INSTANT_OFF) {
             ws_close(conn, INSTANT_CLOSE_OFF, "this video has no instant mode; use the playlist");
@@ -369,10 +327,25 @@ static void close_members(struct list *members, enum instant_state state)
     }
 }
 
+/* Viewers who send no commands stay, because the rendition may return. */
+static void dismiss_from_dropped(struct audience *a, enum instant_state state)
+{
+    LIST_FOREACH(it, &a->viewers)
+    {
+        struct audience_member *m = list_entry(it, struct audience_member, link);
+        if (m->has_commanded && (m->target == NULL || state >= INSTANT_ENDED)) {
+            ws_close(m->conn, INSTANT_CLOSE_ELSEWHERE,
+                     "this quality has ended; choose another one");
+        }
+    }
+}
+
 static void release_members(struct list *members)
 {
     while (!list_empty(members)) {
-        list_entry(list_pop(members), struct audience_member, link)->audience = NULL;
+        struct audience_member *m = list_entry(list_pop(members), struct audience_member, link);
+        member_cancel_switch(m);
+        m->audience = NULL;
     }
 }
 
@@ -380,6 +353,9 @@ static void release_members(struct list *members)
 
 static void audience_free(struct audience *a)
 {
+    while (!list_empty(&a->arriving)) {
+        member_refuse_switch(list_entry(a->arriving.next, struct audience_member, target_link));
+    }
     release_members(&a->viewers);
     release_members(&a->relays);
     map_remove(&a->all->by_channel, &a->link);
@@ -407,11 +383,27 @@ static void count_viewers(struct audience *a, int64_t now_ms)
         return;
     }
     a->counted_ms = now_ms;
+    a->patience_ms = 0;
     LIST_FOREACH(it, &a->viewers)
     {
-        viewers_see_person(a->all->node, a->source->channel,
-                           list_entry(it, struct audience_member, link)->person);
+        const struct audience_member *m = list_entry(it, struct audience_member, link);
+        viewers_see_person(a->all->node, a->source->channel, m->person);
+        a->patience_ms = MAX(a->patience_ms, m->patience_ms);
     }
+}
+
+/* Of all renditions, because their late viewers may switch to this one. */
+static int64_t highest_patience_ms(const struct audience *a)
+{
+    int64_t highest_ms = 0;
+    MAP_FIND(it, &a->all->by_channel, map_hash_text(a->source->channel))
+    {
+        const struct audience *other = container_of(it, struct audience, link);
+        if (strcmp(other->source->channel, a->source->channel) == 0) {
+            highest_ms = MAX(highest_ms, other->patience_ms);
+        }
+    }
+    return highest_ms;
 }
 
 static void on_successor_changed(struct instant_source *s)
@@ -458,7 +450,8 @@ static void on_poll(struct env_timer *timer)
 {
     struct audience *a = timer->data;
     int64_t now_ms = instant_source_now_ms(a->source);
-    if (!list_empty(&a->viewers) || !list_empty(&a->relays) || !list_empty(&a->waiting)) {
+    if (!list_empty(&a->viewers) || !list_empty(&a->relays) || !list_empty(&a->waiting) ||
+        !list_empty(&a->arriving)) {
         a->used_ms = now_ms;
     }
     if (a->successor == NULL) {
@@ -469,6 +462,9 @@ static void on_poll(struct env_timer *timer)
     }
     a->source->ops->poll(a->source);
     enum instant_state state = state_of(a);
+    if (a->source->is_dropped) {
+        dismiss_from_dropped(a, state);
+    }
     if (state >= INSTANT_ENDED || now_ms - a->used_ms > LINGER_MS) {
         audience_end(a, state);
         return;
@@ -476,6 +472,10 @@ static void on_poll(struct env_timer *timer)
     check_rights(a, now_ms);
     notify_relays(a, state, now_ms);
     count_viewers(a, now_ms);
+    a->source->keep_ms = highest_patience_ms(a);
+    if (now_ms - a->written_ms > PAUSE_MS_MAX) {
+        write_arriving(a, now_ms); /* their time limits also pass without pictures */
+    }
     env_timer_start(timer, (uint64_t)INSTANT_POLL_MS * 1000, on_poll);
 }
 
@@ -510,6 +510,7 @@ static int audience_new(struct audiences *all, struct instant_source *source,
     list_init(&a->viewers);
     list_init(&a->relays);
     list_init(&a->waiting);
+    list_init(&a->arriving);
     map_add(&all->by_channel, &a->link, map_hash_text(source->channel));
     struct env *env = all->node->env;
     if (env_timer_init(env, &a->poll) < 0 || env_timer_init(env, &a->write) < 0) {

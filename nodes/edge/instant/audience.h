@@ -1,5 +1,5 @@
 /* The connections that receive one rendition. They share the source's ring of prepared frames, and
- * each has a cursor in it.
+ * each has a cursor in it. A viewer who changes quality moves to another audience of the channel.
  *
  * A write costs the same for one picture or three, so a process with many viewers writes to them
  * less often. Relays below it get each picture at once, and are not counted.
@@ -9,8 +9,10 @@
 #define NODES_EDGE_INSTANT_AUDIENCE_H
 
 #include "base/map.h"
-#include "net/ws.h"
-#include "nodes/edge/instant/source.h"
+#include "net/ws_pace.h"
+#include "nodes/edge/instant/command.h"
+#include "nodes/edge/instant/replies.h"
+#include "nodes/edge/instant/splice.h"
 
 struct audience;
 
@@ -37,10 +39,20 @@ struct audience_member {
     struct list link;
     struct audience *audience; /* NULL: it has ended */
     uint64_t cursor;
+    uint64_t overlap_end; /* frames below it repeat times that the viewer has, and are not late */
+    int64_t patience_ms;
+    struct ws_pace pace;
     /* While the stream is protected. */
     bool is_admitted;
     bool knows_protection; /* a relay has got that notice */
     int64_t decided_ms;    /* of the last check with a result */
+    /* Of a viewer who sends commands. */
+    bool has_commanded;
+    struct audience *target; /* NULL: no switch waits */
+    struct list target_link;
+    struct splice splice;
+    struct instant_budget budget;
+    struct replies replies;
 };
 
 /* Finds or opens it. It ends by itself. WEIR_ENOTFOUND: no such live video. WEIR_EBUSY: too many
@@ -53,6 +65,8 @@ void audience_join(struct audience *a, struct audience_member *m);
 void audience_leave(struct audiences *all, struct audience_member *m);
 /* The member's socket accepts bytes again. */
 void audience_write(struct audience_member *m);
+/* A text from a viewer. */
+void audience_command(struct audience_member *m, const uint8_t *text, size_t n);
 /* Answers waiting requests. The connections stay open. */
 void audiences_close(struct audiences *all);
 

@@ -118,6 +118,8 @@ static void on_message(void *data, struct ws_client *c, const char *text, size_t
         u->source.changed(&u->source);
     } else if (strcmp(text, INSTANT_NOTICE_PUBLIC) == 0) {
         u->is_link_protected = false;
+    } else if (strcmp(text, INSTANT_NOTICE_DROPPED) == 0) {
+        u->source.is_dropped = true;
     }
 }
 
@@ -130,6 +132,9 @@ static void on_closed(void *data, struct ws_client *c, int status)
         u->source.is_protected = true;
         enter(u, INSTANT_ENDED);
     } else if (status == 404 || code == INSTANT_CLOSE_ENDED) {
+        if (status == 404 && instant_is_sound(u->source.rendition)) {
+            u->source.is_dropped = true; /* an older home answers so during a broadcast, too */
+        }
         enter(u, INSTANT_ENDED);
     } else if (status == INSTANT_STATUS_OFF || code == INSTANT_CLOSE_OFF ||
                status == WEIR_ETOOBIG) {

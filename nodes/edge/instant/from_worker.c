@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "media/package/rendition.h"
+#include "nodes/edge/edge.h"
 #include "nodes/edge/instant/source.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -17,6 +18,7 @@ struct from_worker {
     uint32_t rendition;
     int64_t epoch; /* of the worker that is dialled or linked */
     int64_t heard_ms;
+    int64_t cut_us; /* the channel's, when the ring was last trimmed for a cut */
     struct http_call *dial;
     struct env_stream *link;
     struct bytes in;
@@ -95,6 +97,24 @@ static const struct lifecycle_channel *channel_of(const struct from_worker *w)
     return c != NULL && c->broadcast.id == w->broadcast ? c : NULL;
 }
 
+/* A switch or a patient viewer could reach cut pictures before the newest key frame. */
+static void trim_after_cut(struct from_worker *w, const struct lifecycle_channel *c)
+{
+    struct instant_source *s = &w->source;
+    if (w->cut_us != c->cut_us && !s->ops->is_cut(s)) {
+        w->cut_us = c->cut_us;
+        ring_trim(&s->ring, s->key);
+    }
+}
+
+/* The pictures of a rendition that returns arrive before the view shows it. */
+static bool is_dropped(const struct from_worker *w, const struct lifecycle_channel *c)
+{
+    const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, w->rendition);
+    return r != NULL && edge_rendition_stale(c, r) &&
+           instant_source_is_silent(&w->source, SILENT_MS, instant_source_now_ms(&w->source));
+}
+
 static void poll_link(struct instant_source *s)
 {
     struct from_worker *w = container_of(s, struct from_worker, source);
@@ -102,6 +122,8 @@ static void poll_link(struct instant_source *s)
     if (c == NULL) {
         return;
     }
+    trim_after_cut(w, c);
+    s->is_dropped = is_dropped(w, c);
     if (w->epoch != c->worker_epoch || instant_source_now_ms(s) - w->heard_ms > SILENT_MS) {
         hang_up(w);
     }
@@ -140,7 +162,8 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
 {
     static const struct instant_source_ops ops = {poll_link, state, is_cut, destroy};
     const struct lifecycle_channel *c = lifecycle_live(node->views, path->channel);
-    if (c == NULL || !rendition_has_video(path->rendition)) {
+    if (c == NULL ||
+        (!rendition_has_video(path->rendition) && !instant_is_sound(path->rendition))) {
         return NULL;
     }
     const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);

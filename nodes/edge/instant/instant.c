@@ -12,7 +12,6 @@
 #include "nodes/edge/instant/protocol.h"
 #include "nodes/upstream/ticket.h"
 
-#define UNSENT_BYTES     (64 << 10)
 #define UNREAD_MAX       (256u << 20)
 #define PATIENCE_S       5
 #define PING_INTERVAL_MS 10000
@@ -85,11 +84,12 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
 
 static void on_message(void *data, struct ws_conn *c, const uint8_t *text, size_t n, bool binary)
 {
-    (void)data;
-    (void)text;
-    (void)n;
-    (void)binary;
-    ws_close(c, 1003, "viewers send no messages");
+    const struct server *server = data;
+    if (binary || server->is_for_relays) {
+        ws_close(c, INSTANT_CLOSE_UNSUPPORTED, "only viewers send messages, and only texts");
+        return;
+    }
+    audience_command(ws_user(c), text, n);
 }
 
 static void on_writable(void *data, struct ws_conn *c)
@@ -110,11 +110,11 @@ static int server_open(struct server *server)
     const struct node *node = server->instant->audiences.node;
     struct ws_options options = {.protocols = protocols,
                                  .n_protocols = 1,
-                                 .message_max = 1,
+                                 .message_max = INSTANT_COMMAND_MAX,
                                  .ping_interval_ms = PING_INTERVAL_MS,
                                  .unread_max = UNREAD_MAX,
                                  .patience_s = PATIENCE_S,
-                                 .unsent_max = UNSENT_BYTES,
+                                 .unsent_max = WS_PACE_UNSENT_MAX,
                                  .port = INSTANT_PORT};
     if (!server->is_for_relays) {
         options.connections_max = node->config->media_instant_max;

@@ -5,11 +5,19 @@
 
 #define INSTANT_PROTOCOL "weir.instant.v1"
 
+/* The first words of texts for viewers who send commands. */
+#define INSTANT_REPLY_RENDITION "rendition"
+#define INSTANT_REPLY_REFUSED   "refused"
+#define INSTANT_REPLY_PROBE     "probe"
+#define INSTANT_REPLY_FILL      "fill"
+#define INSTANT_REPLY_PROBED    "probed"
+
 /* Text messages for relays only. They also show that the sender is alive. */
 #define INSTANT_NOTICE_OPENING   "opening"
 #define INSTANT_NOTICE_LIVE      "live"
 #define INSTANT_NOTICE_PROTECTED "protected" /* viewers of the following pictures need a right */
 #define INSTANT_NOTICE_PUBLIC    "public"    /* no longer */
+#define INSTANT_NOTICE_DROPPED   "dropped"   /* the broadcast goes on without this rendition */
 #define INSTANT_NOTICE_MS        150
 #define INSTANT_NOTICE_MAX       32 /* bytes; every picture's message is longer */
 
@@ -22,6 +30,8 @@
 
 enum instant_close_code {
     INSTANT_CLOSE_ENDED = 1000,
+    INSTANT_CLOSE_UNSUPPORTED = 1003,
+    INSTANT_CLOSE_UNREAD = 1008,
     INSTANT_CLOSE_ELSEWHERE = 1013, /* "try again later" in the registry of RFC 6455 */
     INSTANT_CLOSE_OFF = 4000,       /* other hops would refuse it, too */
     INSTANT_CLOSE_NO_RIGHT = 4003

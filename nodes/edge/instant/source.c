@@ -1,11 +1,13 @@
 #include "nodes/edge/instant/source.h"
 
+#include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "net/ws.h"
 
 #define RING_FRAMES 4096
-#define LATE_MS     1000
+#define TICKS_MAX   (INT64_MAX / 4) /* so that a false time overflows no sum */
 /* Lengths in a frame's second byte that announce a longer field (RFC 6455, section 5.2). */
 #define WS_LENGTH_16 126
 #define WS_LENGTH_64 127
@@ -22,6 +24,11 @@ void instant_source_init(struct instant_source *s, const struct edge_path *path)
 void instant_source_close(struct instant_source *s)
 {
     ring_close(&s->ring);
+}
+
+bool instant_is_sound(const char *rendition)
+{
+    return strcmp(rendition, "audio") == 0;
 }
 
 bool instant_is_home(const struct node *node, const char *channel)
@@ -51,7 +58,7 @@ static bool is_stored_at(const struct instant_source *s, uint64_t number, const 
     uint8_t header[10];
     size_t n = 0, n_header = ws_frame_header(header, size, false);
     uint64_t next = 0;
-    if (number < s->ring.tail || number >= s->ring.head) {
+    if (!instant_source_has(s, number)) {
         return false;
     }
     const uint8_t *stored = ring_span(&s->ring, number, 0, &n, &next);
@@ -66,6 +73,18 @@ static uint64_t find(const struct instant_source *s, const uint8_t *bytes, size_
         number++;
     }
     return number;
+}
+
+/* Before a new key frame is stored. */
+static void drop_old_pictures(struct instant_source *s, int64_t now_ms)
+{
+    uint64_t key = instant_source_has(s, s->key) ? s->key : INSTANT_NO_KEY;
+    while (key != INSTANT_NO_KEY && now_ms - ring_offset(&s->ring, key) < s->keep_ms) {
+        key = instant_source_key_before(s, key);
+    }
+    if (key != INSTANT_NO_KEY) {
+        ring_trim(&s->ring, key);
+    }
 }
 
 int instant_source_take(struct instant_source *s, const struct wire_frame *frame,
@@ -92,8 +111,9 @@ int instant_source_take(struct instant_source *s, const struct wire_frame *frame
     if (s->expected++ < s->ring.head) {
         return 0;
     }
+    s->is_dropped = false;
     if (chunk.key) {
-        ring_trim(&s->ring, s->key);
+        drop_old_pictures(s, now_ms);
         s->key = s->ring.head;
     }
     return ring_append(&s->ring, now_ms, header, ws_frame_header(header, frame->size, false), bytes,
@@ -113,6 +133,39 @@ static const uint8_t *message_at(const struct ring *ring, uint64_t number, size_
     }
     *ret_size = n - n_header;
     return frame + n_header;
+}
+
+struct instant_picture instant_source_picture(const struct instant_source *s, uint64_t number)
+{
+    assert(instant_source_has(s, number));
+    struct wire_frame frame = {.type = WIRE_CHUNK};
+    struct wire_chunk chunk;
+    frame.payload = message_at(&s->ring, number, &frame.size) + WIRE_HEADER_SIZE;
+    frame.len = frame.size - WIRE_HEADER_SIZE;
+    (void)wire_get_chunk(&frame, &chunk); /* it was checked when it arrived */
+    int64_t dts = MIN(chunk.dts, TICKS_MAX);
+    dts = MAX(dts, -TICKS_MAX);
+    return (struct instant_picture){
+        .dts = dts, .pts = dts + chunk.composition, .is_key = chunk.key};
+}
+
+uint64_t instant_source_key_before(const struct instant_source *s, uint64_t end)
+{
+    if (s->key < end) {
+        return instant_source_has(s, s->key) ? s->key : INSTANT_NO_KEY;
+    }
+    for (uint64_t number = end; number > s->ring.tail; number--) {
+        if (instant_source_picture(s, number - 1).is_key) {
+            return number - 1;
+        }
+    }
+    return INSTANT_NO_KEY;
+}
+
+bool instant_source_is_silent(const struct instant_source *s, int64_t span_ms, int64_t now_ms)
+{
+    return s->ring.tail == s->ring.head ||
+           now_ms - ring_offset(&s->ring, s->ring.head - 1) > span_ms;
 }
 
 static bool has_picture_of(const struct instant_source *s, const struct ring *other,
@@ -151,6 +204,7 @@ void instant_source_succeed(struct instant_source *s, struct instant_source *old
     s->ring = old->ring;
     old->ring = before.ring;
     s->key = old->key;
+    s->keep_ms = old->keep_ms;
     s->is_withdrawn = before.is_withdrawn || old->is_withdrawn || old->ops->is_cut(old);
     s->is_protected = before.is_protected || (old->is_protected && !s->is_from_worker);
     s->changed = old->changed;
@@ -165,13 +219,14 @@ void instant_source_succeed(struct instant_source *s, struct instant_source *old
     }
 }
 
-uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t now_ms)
+uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t patience_ms,
+                             int64_t now_ms)
 {
     uint64_t key = s->key < s->ring.tail ? INSTANT_NO_KEY : s->key;
     if (cursor == INSTANT_NO_KEY || cursor < s->ring.tail) {
         return key;
     }
-    bool late =
-        key != INSTANT_NO_KEY && cursor < key && now_ms - ring_offset(&s->ring, cursor) > LATE_MS;
+    bool late = key != INSTANT_NO_KEY && cursor < key &&
+                now_ms - ring_offset(&s->ring, cursor) > patience_ms;
     return late ? key : cursor;
 }

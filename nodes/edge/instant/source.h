@@ -9,9 +9,10 @@
 #include "nodes/common/role.h"
 #include "nodes/edge/hls/path.h"
 
-#define INSTANT_NO_KEY     UINT64_MAX
-#define INSTANT_RING_BYTES (32u << 20)
-#define INSTANT_POLL_MS    50
+#define INSTANT_NO_KEY      UINT64_MAX
+#define INSTANT_RING_BYTES  (32u << 20)
+#define INSTANT_POLL_MS     50
+#define INSTANT_TICKS_PER_S 90000
 
 enum instant_state {
     INSTANT_OPENING, /* the next hop has not said yet whether there is such a video */
@@ -39,19 +40,29 @@ struct instant_source {
     struct node *node;
     char channel[NAME_LEN_MAX + 1];
     char rendition[EDGE_RENDITION_MAX + 1];
-    /* WebSocket frames from the last key frame but one; their offset is the time of arrival, ms. */
+    /* WebSocket frames; their offset is the time of arrival, ms. They begin at a key frame that is
+     * not the newest, and is older than `keep_ms`. */
     struct ring ring;
+    int64_t keep_ms;   /* the owner sets it */
     uint64_t key;      /* number of the newest key frame */
     uint64_t expected; /* number of the link's next picture; INSTANT_NO_KEY: it owes a key frame */
     bool is_from_worker;
     bool is_withdrawn; /* nobody may get what the ring holds */
     bool is_protected; /* its hop has said so */
+    bool is_dropped;   /* the broadcast goes on without this rendition */
     bool has_moved;    /* its link works, but a new source would dial another home */
     /* The owner's. Pictures have arrived, or the state has changed. It must not destroy the source. */
     void (*changed)(struct instant_source *s);
     void *data;
 };
 
+struct instant_picture {
+    int64_t dts, pts; /* decoding and presentation time, ticks */
+    bool is_key;
+};
+
+/* True for the rendition that has sound with a blank picture. */
+bool instant_is_sound(const char *rendition);
 /* True where the channel's pictures come from its worker. */
 bool instant_is_home(const struct node *node, const char *channel);
 /* NULL: no such live video, or no memory. */
@@ -68,7 +79,19 @@ void instant_source_succeed(struct instant_source *s, struct instant_source *old
 int64_t instant_source_now_ms(const struct instant_source *s);
 /* The frame for a viewer who has those before `cursor`: the newest key frame if that viewer is new
  * (INSTANT_NO_KEY) or late. INSTANT_NO_KEY: none yet. Pure. */
-uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t now_ms);
+uint64_t instant_source_next(const struct instant_source *s, uint64_t cursor, int64_t patience_ms,
+                             int64_t now_ms);
+/* True when the ring has that frame. */
+static inline bool instant_source_has(const struct instant_source *s, uint64_t number)
+{
+    return number >= s->ring.tail && number < s->ring.head;
+}
+/* The ring must have that frame. */
+struct instant_picture instant_source_picture(const struct instant_source *s, uint64_t number);
+/* The last key frame below `end`, which is at most the ring's head. INSTANT_NO_KEY: none. */
+uint64_t instant_source_key_before(const struct instant_source *s, uint64_t end);
+/* True when no picture has arrived in the last `span_ms`. */
+bool instant_source_is_silent(const struct instant_source *s, int64_t span_ms, int64_t now_ms);
 
 /* --- For the two kinds of sources --- */
 

@@ -51,7 +51,7 @@ test('every node sends each picture once, from a key frame on, also over TLS; vi
 
 test('what is not live video is refused', async () => {
   const [node] = cluster.nodes;
-  for (const [channel, rendition] of [['nobody', 'source'], ['river', '720p'], ['river', 'audio']]) {
+  for (const [channel, rendition] of [['nobody', 'source'], ['river', '720p'], ['river', 'captions']]) {
     const viewer = watchInstant(instantUrl(node, channel, rendition));
     await viewer.closed;
     assert.match(viewer.error, /404/);

@@ -16,19 +16,19 @@ static void viewer__that_is_new_or_late_continues_at_the_newest_key_frame(void *
     struct instant_source s = {0};
     (void)state;
     instant_source_init(&s, &(struct edge_path){0});
-    assert_int_equal(instant_source_next(&s, INSTANT_NO_KEY, 0), INSTANT_NO_KEY);
+    assert_int_equal(instant_source_next(&s, INSTANT_NO_KEY, 1000, 0), INSTANT_NO_KEY);
     for (int64_t i = 0; i < 30; i++) {
         assert_int_equal(ring_append(&s.ring, i * 100, "h", 1, "p", 1), 0);
     }
     s.key = 25;
     ring_trim(&s.ring, 5);
-    assert_int_equal(instant_source_next(&s, INSTANT_NO_KEY, 3000), 25);
-    assert_int_equal(instant_source_next(&s, 4, 3000), 25);
-    assert_int_equal(instant_source_next(&s, 19, 3000), 25);
-    assert_int_equal(instant_source_next(&s, 21, 3000), 21);
-    assert_int_equal(instant_source_next(&s, 26, 9000), 26); /* there is no later key frame */
+    assert_int_equal(instant_source_next(&s, INSTANT_NO_KEY, 1000, 3000), 25);
+    assert_int_equal(instant_source_next(&s, 4, 1000, 3000), 25);
+    assert_int_equal(instant_source_next(&s, 19, 1000, 3000), 25);
+    assert_int_equal(instant_source_next(&s, 21, 1000, 3000), 21);
+    assert_int_equal(instant_source_next(&s, 26, 1000, 9000), 26); /* there is no later key frame */
     ring_trim(&s.ring, 27);
-    assert_int_equal(instant_source_next(&s, 26, 3000), INSTANT_NO_KEY);
+    assert_int_equal(instant_source_next(&s, 26, 1000, 3000), INSTANT_NO_KEY);
     instant_source_close(&s);
 }
 
@@ -52,7 +52,7 @@ static void receive(struct instant_source *s, char worker, int first, int last)
 /* A viewer at `cursor` gets exactly these pictures. */
 static void assert_gets(const struct instant_source *s, uint64_t cursor, int first, int last)
 {
-    cursor = instant_source_next(s, cursor, 0);
+    cursor = instant_source_next(s, cursor, 1000, 0);
     for (int i = first; i <= last; i++) {
         struct wire_frame frame;
         struct wire_chunk chunk;
