@@ -105,7 +105,8 @@ static bool needs_home(const struct endpoint *e)
 static bool needs_watcher(const struct endpoint *e)
 {
     static const char *const open[] = {"/api/site",     "/api/nodes",       "/api/oidc/",
-                                       "/api/openapi.", "/api/unsubscribe", "/api/payments/"};
+                                       "/api/openapi.", "/api/unsubscribe", "/api/payments/",
+                                       "/api/time"};
     static const char checks_itself[] = "/api/channels/NAME/personal.ics";
     if (!is_public(e) || strcmp(e->path, checks_itself) == 0) {
         return false;

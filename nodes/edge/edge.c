@@ -22,6 +22,7 @@
 #include "base/admission.h"
 #include "nodes/common/audience/guard.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/common/site/clock.h"
 #include "nodes/edge/playback/playback.h"
 #include "views/accounts/standing.h"
 
@@ -272,6 +273,12 @@ static void on_tick(struct env_timer *timer)
     env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
 }
 
+static void serve_time(const struct endpoint_call *call)
+{
+    const struct edge *e = call->role;
+    site_clock_respond(call->ex, env_wall_ms(e->node->env));
+}
+
 static const struct endpoint endpoints[] = {
     PUBLIC_GET("/api/streams", edge_api_streams,
                "order?, channel?, category?, language?, limit?, after?",
@@ -290,6 +297,7 @@ static const struct endpoint endpoints[] = {
         "/api/oembed", edge_api_oembed, "url, maxwidth?, maxheight?, format?",
         "how to embed the channel, broadcast or clip at that address; format `json` or `xml`"),
     PUBLIC_GET("/NAME/feed.atom", edge_feed, "", "broadcasts of a channel as an Atom feed"),
+    PUBLIC_GET(SITE_CLOCK_PATH, serve_time, "", "the nodes' clock, as `now_ms`"),
     {.method = "POST",
      .path = "/api/playback",
      .right = API_ANYONE,

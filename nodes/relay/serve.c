@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "nodes/common/endpoint.h"
+#include "nodes/common/site/clock.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/https.h"
 #include "nodes/relay/cache/cache.h"
 #include "nodes/relay/cores/child.h"
+#include "nodes/upstream/control.h"
 #include "nodes/upstream/siblings.h"
 
 struct serve {
@@ -90,13 +92,27 @@ static void on_steer(void *data, struct http_exchange *ex)
                  "Cache-Control: no-store\r\n" HTTP_OPEN, body);
 }
 
+/* This machine's own clock may be wrong. */
+static void on_time(void *data, struct http_exchange *ex)
+{
+    const struct serve *s = data;
+    int64_t now_ms = 0;
+    if (control_site_time(upstream_control(s->node->upstream), &now_ms)) {
+        site_clock_respond(ex, now_ms);
+    } else {
+        forward(s->forwarder, ex);
+    }
+}
+
 static int add_routes(struct serve *s, enum forward_scope scope, struct error *err)
 {
     static const char *const methods[] = {"GET", "POST", "PUT", "DELETE", "PATCH", "OPTIONS"};
     size_t body_max = scope == FORWARD_ALL ? STORE_PUT_MAX : ENDPOINT_FILE_MAX;
-    const struct http_route steer = {
-        .method = "GET", .path = "/api/relay/steer", .handler = on_steer, .data = s};
-    int rc = node_routes(s->node, &steer, 1, err);
+    const struct http_route own[] = {
+        {.method = "GET", .path = "/api/relay/steer", .handler = on_steer, .data = s},
+        {.method = "GET", .path = SITE_CLOCK_PATH, .handler = on_time, .data = s},
+    };
+    int rc = node_routes(s->node, own, sizeof(own) / sizeof(own[0]), err);
     for (size_t i = 0; rc == 0 && i < sizeof(methods) / sizeof(methods[0]); i++) {
         bool is_get = strcmp(methods[i], "GET") == 0;
         const struct http_route route = {.method = methods[i],

@@ -30,6 +30,9 @@ void control_stop(struct control *control);
 /* Why there is no lease, for people. */
 const char *control_trouble(const struct control *control);
 
+/* The nodes' wall clock. False: no node has sent it. */
+bool control_site_time(const struct control *control, int64_t *ret_ms);
+
 /* Changes of these two are `rerouted` events of upstream_listen. */
 const struct relay_list *control_relays(const struct control *control);
 /* NULL before the first link, and for the processes in front of a node. */

@@ -19,6 +19,7 @@ import { message, toast } from './app/toast';
 import { Guard } from './audience/guard';
 import { followBrand } from './brand/brand';
 import { Footer } from './brand/parts';
+import { followClock } from './net/clock';
 import * as nodes from './net/nodes';
 import { forgetRefusals } from './net/tickets';
 import { loadTexts, t } from './text';
@@ -82,6 +83,7 @@ function start(): void {
   followLinks();
   address.subscribe((href) => void show(href).catch(() => reload(href)));
   nodes.watch();
+  void followClock(nodes.askTime);
   render(<App />, document.getElementById('app')!);
   followNews();
   effect(() => {

@@ -189,8 +189,11 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
 static void send_lease(struct relay_conn *conn)
 {
     int64_t age_us = MAX(conn->renewal_asked_us - conn->relays->confirmation.at_us, 0);
+    int64_t held_us = relays_now_us(conn->relays) - conn->renewal_asked_us;
     link_send(conn->link, LINK_LEASE,
-              json_pack("{s:I}", "age_ms", (json_int_t)((age_us + 999) / 1000)));
+              json_pack("{s:I, s:I, s:I}", "age_ms", (json_int_t)((age_us + 999) / 1000), "now_ms",
+                        (json_int_t)env_wall_ms(conn->relays->node->env), "held_ms",
+                        (json_int_t)(held_us / 1000)));
 }
 
 static void on_confirmed(struct confirmation_waiter *waiter, bool confirmed)

@@ -169,6 +169,7 @@ static int on_lease(struct control *c, const json_t *lease)
     c->failures = 0;
     c->token_refused = false;
     c->renewal_took_us = confirmation_now_us(&c->confirmation) - c->renewal_sent_us;
+    control_measure_clock(c, lease);
     enter(c, CONTROL_LINKED, RENEW_US);
     lease_extend(c, c->renewal_sent_us - age_ms * 1000);
     return 0;

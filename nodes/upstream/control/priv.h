@@ -45,6 +45,11 @@ struct control {
     bool has_lease; /* as the listeners were told */
     int64_t all_purged_us, purged_us[CONTROL_STAMP_SLOTS];
 
+    /* clock.c */
+    bool has_clock;
+    int64_t clock_offset_us; /* the nodes' wall clock less the own monotonic one */
+    int64_t clock_error_us, clock_measured_us;
+
     /* control.c */
     struct relay_list relays;
     bool awaits_list;        /* see control_awaits_list */
@@ -65,6 +70,10 @@ struct control {
 /* WEIR_EPROTO. */
 int control_welcome(struct control *c, const json_t *welcome);
 int control_receive(struct control *c, const struct link_message *message);
+
+/* --- clock.c */
+/* For the answer to the last renewal, when it arrives. */
+void control_measure_clock(struct control *c, const json_t *lease);
 
 /* --- dial.c */
 void control_dial(struct control *c);

@@ -154,7 +154,11 @@ test('an owner moderates with the keyboard, without a connection, and from the l
 test('a message is displayed, copied and dated correctly', async () => {
   const dina = await Chat.open(node.ws, { room: ROOM, token: (await cluster.user('dina')).token });
   const { offset } = await dina.send('מה שלומכם היום?');
-  const page = await open(owner.token, (p) => p.clock.setFixedTime(Date.now() + 2 * 86_400_000));
+  const later = Date.now() + 2 * 86_400_000;
+  const page = await open(owner.token, async (p) => {
+    await p.clock.setFixedTime(later);
+    await p.route('**/api/time', (route) => route.fulfill({ json: { now_ms: later } }));
+  });
   const line = page.locator(`[data-offset="${offset}"]`);
   await line.waitFor();
   const seen = await line.evaluate((el) => {

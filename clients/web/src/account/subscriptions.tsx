@@ -3,6 +3,7 @@ import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask } from '../net/api';
+import { siteTime } from '../net/clock';
 import { CardsLoading } from '../parts/cards';
 import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
@@ -17,7 +18,7 @@ interface Listed { subscriptions: Subscription[]; incomplete?: boolean }
 export async function subscriptions(channel?: string): Promise<Listed> {
   const answer = await ask<Listed>('GET', `/api/me/subscriptions${channel === undefined ? '' : `?channel=${channel}`}`);
   if (!answer.ok) throw new Error(answer.message);
-  return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.paused === true || s.expires_ms > Date.now()) };
+  return { ...answer.value, subscriptions: answer.value.subscriptions.filter((s) => s.renews || s.paused === true || s.expires_ms > siteTime()) };
 }
 
 /** Another tier has the channel's present price. */
@@ -28,7 +29,7 @@ function offer(s: Subscription, tier: number): string {
 
 function status(s: Subscription): string {
   if (s.paused) return t.subscriptionPaused;
-  if (s.expires_ms <= Date.now()) return t.unpaidRenews;
+  if (s.expires_ms <= siteTime()) return t.unpaidRenews;
   return s.renews ? t.renewsAt(day(s.paid_until_ms)) : t.endsAt(day(s.expires_ms));
 }
 

@@ -1,6 +1,7 @@
 // The subscriptions of all channels, also ended ones.
 import { useState } from 'preact/hooks';
 import { day } from '../app/format';
+import { siteTime } from '../net/clock';
 import { PagedList } from '../parts/paged';
 import { t } from '../text';
 import { FindChannel } from './find_channel';
@@ -15,7 +16,7 @@ interface Listed {
 }
 
 function Item({ sub: s }: { sub: Listed }) {
-  const end = s.expires_ms > Date.now() ? t.until : t.endedOn;
+  const end = s.expires_ms > siteTime() ? t.until : t.endedOn;
   const facts = [t.tierOf(s.tier), t.monthsLong(s.months_total), end(day(s.expires_ms))];
   return (
     <li>

@@ -1,4 +1,5 @@
 // Numbers and times as people read them, in the language of the page.
+import { siteTime } from '../net/clock';
 import { t } from '../text';
 import { number as inLanguage } from '../text/forms';
 
@@ -54,7 +55,7 @@ export function day(ms: number): string {
 
 /** "Fri, Mar 1, 7:00 – 8:30 PM", with the year unless it is this one. */
 export function period(fromMs: number, untilMs: number): string {
-  const year = new Date(fromMs).getFullYear() === new Date().getFullYear() ? undefined : 'numeric';
+  const year = new Date(fromMs).getFullYear() === new Date(siteTime()).getFullYear() ? undefined : 'numeric';
   const date = { weekday: 'short', day: 'numeric', month: 'short', year } as const;
   return format({ ...date, hour: 'numeric', minute: '2-digit' }).formatRange(fromMs, untilMs);
 }
@@ -86,7 +87,7 @@ export function shortMonth(month: string): string {
 }
 
 /** "3 hours ago", "yesterday". */
-export function ago(ms: number, now = Date.now()): string {
+export function ago(ms: number, now = siteTime()): string {
   const minutes = Math.round((ms - now) / 60_000);
   if (minutes === 0) return t.momentAgo;
   const relative = relatives({ numeric: 'auto' });
@@ -103,7 +104,7 @@ export function span(seconds: number): string {
 }
 
 /** "12 min", "3 h 5 min", "12 d": how long something has been going on. */
-export function since(ms: number, now = Date.now()): string {
+export function since(ms: number, now = siteTime()): string {
   const minutes = Math.max(1, Math.floor((now - ms) / 60_000));
   if (minutes < 60) return `${number(minutes)} ${t.minutes}`;
   const hours = Math.floor(minutes / 60);

@@ -1,6 +1,7 @@
 // Followed channels that are live. When one goes live, every open page says so once.
 import { computed, effect, signal } from '@preact/signals';
 import { ask } from '../net/api';
+import { siteTime } from '../net/clock';
 import { t } from '../text';
 import { loggedOut, me, userName } from './session';
 import { recall, remember } from './store';
@@ -17,7 +18,7 @@ export const isKnown = signal(false);
 export const seenMs = signal(Number(recall('news_seen') ?? 0));
 
 export function seeNews(): void {
-  seenMs.value = Date.now();
+  seenMs.value = siteTime();
   remember('news_seen', String(seenMs.value));
 }
 
@@ -31,7 +32,7 @@ async function look(): Promise<void> {
     return;
   }
   news.value = answer.value.news;
-  const fresh = answer.value.news.filter((n) => !before.has(n.broadcast) && n.started_ms > Date.now() - 4 * POLL_MS);
+  const fresh = answer.value.news.filter((n) => !before.has(n.broadcast) && n.started_ms > siteTime() - 4 * POLL_MS);
   if (!isFirst) fresh.slice(0, 1).forEach((n) => toast(t.isLive(n.display_name || n.channel)));
 }
 

@@ -1,4 +1,5 @@
 // Where one writes: the login, the message box with its slow mode, and what waits to be sent or was refused.
+import { siteTime } from '../net/clock';
 import { Completion } from './complete';
 import type { Message } from './events';
 import { parse, type Parsed } from './slash/parse';
@@ -113,12 +114,12 @@ export class Compose {
 
   /** The room took a message of the user at this time. */
   said(time: number): void {
-    this.saidAt = Math.min(Date.now(), time);
+    this.saidAt = Math.min(siteTime(), time);
   }
 
   private waitS(): number {
     if (this.slowS === 0 || this.isExempt) return 0;
-    return Math.max(0, Math.ceil((this.saidAt - Date.now()) / 1000) + this.slowS);
+    return Math.max(0, Math.ceil((this.saidAt - siteTime()) / 1000) + this.slowS);
   }
 
   /** The user may not write until then; 0: may write. */
@@ -131,7 +132,7 @@ export class Compose {
   }
 
   private drawSlow(): void {
-    const banS = Math.ceil((this.bannedUntil - Date.now()) / 1000);
+    const banS = Math.ceil((this.bannedUntil - siteTime()) / 1000);
     if (banS > 0) {
       this.input.placeholder = Number.isFinite(banS) ? t.writeAgainIn(clock(banS)) : t.youAreBanned;
       this.slowText.textContent = '';
@@ -159,7 +160,7 @@ export class Compose {
 
   /** The text goes back into the box, or above it when something else has been typed there. */
   refuse(text: string, why: Refusal): void {
-    if (why.code === 'slow_mode') this.saidAt = Date.now() + (why.retry_ms ?? 0) - this.slowS * 1000;
+    if (why.code === 'slow_mode') this.saidAt = siteTime() + (why.retry_ms ?? 0) - this.slowS * 1000;
     if (this.input.value === '') {
       this.input.value = text;
       this.resize();

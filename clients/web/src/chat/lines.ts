@@ -1,5 +1,6 @@
 // The list of a room's events. It follows the newest one, except while somebody reads above, and stands still while a user has the
 // pointer or the keyboard on it: a click must meet the line it was meant for.
+import { siteTime } from '../net/clock';
 import type { RoomEvent } from './events';
 import { messageLine, textNodes, tipLine, type LineActions } from './line';
 import { changedSetting, changedText } from './settings';
@@ -47,8 +48,8 @@ export class Lines {
   private top = 0;
   private frame = 0; // the next picture shows the newest line
   private unseen = 0;
-  private time = Date.now(); // of the newest event
-  private day = dayName(Date.now());
+  private time = siteTime(); // of the newest event
+  private day = dayName(siteTime());
   private user: string | undefined;
   private hasTools = false; // lines can be chosen: somebody may moderate or report
   private isMouse = false; // what last pointed at the list; after a finger :hover stays

@@ -1,5 +1,6 @@
 // What the owner of a room does: each action is confirmed with a way to take it back, or said to wait for the connection, or to have
 // failed.
+import { siteTime } from '../net/clock';
 import { BanList, type BanListActions } from './bans';
 import type { RoomEvent } from './events';
 import { SettingMenus } from './settings';
@@ -121,7 +122,7 @@ export class Moderation {
   }
 
   private banUntil(user: string, until: number | undefined): void {
-    const seconds = until === 0 ? 0 : Math.ceil(((until ?? 0) - Date.now()) / 1000);
+    const seconds = until === 0 ? 0 : Math.ceil(((until ?? 0) - siteTime()) / 1000);
     if (until === 0 || seconds > 0) this.act({ type: 'ban', user, seconds });
   }
 

@@ -90,6 +90,12 @@ export async function answers(at: string): Promise<boolean> {
   return fetch(`${at}/api/nodes`, options).then((answer) => answer.status < 500, () => false);
 }
 
+/** For clock.ts. A relay answers this itself. */
+export async function askTime(): Promise<number> {
+  const answer = await fetch(`${origin()}/api/time`, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
+  return ((await answer.json()) as { now_ms: number }).now_ms;
+}
+
 let untrusted: string[] = [];
 let needsTrust = false;
 let leaving: Promise<unknown> | undefined;

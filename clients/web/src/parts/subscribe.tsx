@@ -8,6 +8,7 @@ import { logInPath, me } from '../app/session';
 import { toast } from '../app/toast';
 import { useRoom } from '../chat/hooks';
 import { ask, type Payments } from '../net/api';
+import { siteTime } from '../net/clock';
 import { t } from '../text';
 import { amountOf } from '../text/forms';
 import { Dialog } from './dialog';
@@ -161,9 +162,9 @@ function useOwn(channel: string, isOpen: boolean): Subscription | undefined {
     return () => clearTimeout(timer);
   }, []);
   const user = isSelling ? me.value?.user : undefined;
-  const load = async () => (user === undefined ? [] : (await subscriptions(channel)).subscriptions.filter((s) => s.renews || s.expires_ms > Date.now()));
+  const load = async () => (user === undefined ? [] : (await subscriptions(channel)).subscriptions.filter((s) => s.renews || s.expires_ms > siteTime()));
   const all = useLoaded(load, `${user} ${channel} ${isOpen} ${isAwaited}`, isAwaited ? AWAITED_STEP_MS : 0, undefined, true).value;
-  return all?.find((s) => s.channel === channel && s.expires_ms > Date.now());
+  return all?.find((s) => s.channel === channel && s.expires_ms > siteTime());
 }
 
 /** The channel's prices at the moment when the dialog opens. */

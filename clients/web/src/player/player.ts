@@ -53,7 +53,7 @@ export class Player {
   private hideTimer: number | undefined;
   private clickTimer: number | undefined;
   private noticeTimer: number | undefined;
-  private hadPicture = Date.now();
+  private hadPicture = performance.now();
   private hasToggled = false; // the first click of what may become a double click has acted
   private isTouch = false; // the last press was a finger's or a pen's
   private isSpent = false; // the press under way has shown the controls or closed the menu, and does nothing else
@@ -313,8 +313,8 @@ export class Player {
     this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
     this.unmute.hidden = !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;
     this.noCodec.hidden = !this.engine.lacksCodec || v.videoWidth > 0;
-    if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec || this.cast.isConnected) this.hadPicture = Date.now();
-    this.stalled.hidden = Date.now() - this.hadPicture < STALLED_MS;
+    if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec || this.cast.isConnected) this.hadPicture = performance.now();
+    this.stalled.hidden = performance.now() - this.hadPicture < STALLED_MS;
     const captions = this.engine.captions();
     this.cc.hidden = captions.length === 0;
     this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));

@@ -44,7 +44,7 @@ export class Timeline {
   async load(): Promise<void> {
     const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${this.broadcast}/timeline`).catch(() => undefined);
     if (!found) return;
-    this.loadedAt = Date.now();
+    this.loadedAt = performance.now();
     this.overview.value = found;
   }
 
@@ -54,7 +54,7 @@ export class Timeline {
 
   get duration(): number {
     const o = this.overview.peek();
-    return o ? (o.duration_ms + (o.live ? Math.min(Date.now() - this.loadedAt, LOAD_MS) : 0)) / 1000 : 0;
+    return o ? (o.duration_ms + (o.live ? Math.min(performance.now() - this.loadedAt, LOAD_MS) : 0)) / 1000 : 0;
   }
 
   /** `at`, or the end of the cut that is there. */

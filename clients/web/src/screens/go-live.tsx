@@ -15,6 +15,7 @@ import { Key } from '../golive/key';
 import { Restream } from '../golive/restream';
 import { tabsOf } from '../golive/tabs';
 import { ask, channel, listFor, site, stream } from '../net/api';
+import { siteTime } from '../net/clock';
 import { CardsLoading } from '../parts/cards';
 import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
@@ -84,7 +85,7 @@ function Studio({ name }: { name: string }) {
           <div class="box row wrap figures">
             <span class="live flow">{t.youAreLive}</span>
             <div><span class="big">{number(live.viewers ?? 0)}</span> <span class="muted">{t.watchingNow}</span></div>
-            <div><span class="big">{clock((Date.now() - live.started_ms) / 1000)}</span></div>
+            <div><span class="big">{clock((siteTime() - live.started_ms) / 1000)}</span></div>
             <span class="grow" />
             <CutButton channel={name} broadcast={live.broadcast} />
             <button type="button" class="btn line danger" onClick={() => void end()}>{t.endBroadcast}</button>

@@ -98,6 +98,33 @@ static void lease__counts_from_the_confirmation(void **state)
     assert_events("ends all begins ");
 }
 
+/* The error of the site's time after a renewal with these delays. */
+static int64_t clock_error_ms(int64_t ahead_ms, int64_t up_ms, int64_t held_ms, int64_t down_ms)
+{
+    int64_t site_ms = 0;
+    control->renewal_sent_us = now_us;
+    now_us += (up_ms + held_ms) * 1000;
+    json_t *lease = json_pack("{s:I, s:I}", "now_ms", (json_int_t)(now_us / 1000 + ahead_ms),
+                              "held_ms", (json_int_t)held_ms);
+    now_us += down_ms * 1000;
+    control_measure_clock(control, lease);
+    json_decref(lease);
+    assert_true(control_site_time(control, &site_ms));
+    return site_ms - now_us / 1000 - ahead_ms;
+}
+
+static void site_time__follows_the_fastest_recent_renewal(void **state)
+{
+    int64_t site_ms = 0;
+    (void)state;
+    control_measure_clock(control, NULL);
+    assert_false(control_site_time(control, &site_ms));
+    assert_int_equal(clock_error_ms(7000, 80, 200, 80), 0);
+    assert_int_equal(clock_error_ms(7000, 80, 0, 900), 0);
+    now_us += 20 * SECOND_US;
+    assert_int_equal(clock_error_ms(9000, 90, 0, 90), 0);
+}
+
 static void welcome(const char *text)
 {
     json_t *json = json_loads(text, 0, NULL);
@@ -414,6 +441,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(lease__counts_from_the_confirmation),
+        TEST(site_time__follows_the_fastest_recent_renewal),
         TEST(new_link__applies_the_missed_purges_or_purges_all),
         TEST(welcome__sets_only_the_sites_options),
         TEST(learned_nodes__are_used_when_the_given_ones_fail),
