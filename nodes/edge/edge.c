@@ -302,7 +302,8 @@ static const struct endpoint endpoints[] = {
      .path = "/api/playback",
      .right = API_ANYONE,
      .serve = playback_receive,
-     .takes = "channel, mode, viewing_ms?, stalled_ms?, stalls?, errors?, start_ms?",
+     .takes = "channel, mode, viewing_ms?, stalled_ms?, stalls?, errors?, start_ms?, qualities?, "
+              "weight?",
      .about = "an anonymous report of a player"},
     /* serve_hls */
     PUBLIC_GET("/hls/NAME/master.m3u8", NULL, "", "the live broadcast"),

@@ -74,6 +74,7 @@ static const struct event_type types[] = {
     {BODY(RECORDING_RESTORE), .gives = EVENT_NONE},
     /* For the channel's owner only. */
     {BODY(CHANNEL_LIMITS), .gives = EVENT_NONE},
+    {BODY(BROADCAST_PLAYBACK), .gives = EVENT_NONE},
     {BODY(STATISTICS_ERASE), .gives = EVENT_NONE},
 };
 

@@ -30,5 +30,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     require_within(f->errors, PLAYBACK_EVENTS_MAX);
     require_within(f->starts, 1);
     require_within(f->start_ms, f->starts * PLAYBACK_TIME_MAX_MS);
+    require_within(report.n_qualities, PLAYBACK_QUALITIES_MAX);
+    playback_report_weigh(&report, UINT64_MAX);
+    int64_t left_ms = f->viewing_ms;
+    for (unsigned i = 0; i < report.n_qualities; i++) {
+        require_within(report.qualities[i].played_ms, left_ms);
+        left_ms -= report.qualities[i].played_ms;
+    }
     return 0;
 }

@@ -489,6 +489,7 @@ RECORD_ROW(fold_thumbnail)
 RECORD_ROW(lifecycle_fold_delete)
 RECORD_ROW(fold_info)
 RECORD_ROW(statistics_fold_erase)
+RECORD_ROW(statistics_fold_playback)
 RECORD_ROW(recording_fold_cut)
 RECORD_ROW(recording_fold_clip)
 RECORD_ROW(recording_fold_clip_delete)
@@ -507,6 +508,7 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, lifecycle_fold_delete_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
     {WEIR__LIFECYCLE_RECORD__BODY_STATISTICS_ERASE, VIEW_RULES_10, statistics_fold_erase_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_PLAYBACK, VIEW_RULES_10, statistics_fold_playback_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT, VIEW_RULES_7, recording_fold_cut_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE, VIEW_RULES_7, recording_fold_clip_row},
     {WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE, VIEW_RULES_7, recording_fold_clip_delete_row},

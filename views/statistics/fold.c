@@ -188,6 +188,49 @@ int statistics_on_delete(struct lifecycle_fold *f, const struct lifecycle_broadc
     return is_counting(f) ? adopt_early(f, b) : 0;
 }
 
+/* --- Reports of players --- */
+
+static bool take_playback(const Weir__BroadcastPlayback *m, struct statistics_playback *ret)
+{
+    if (m->stalled_ms > m->viewing_ms || m->n_starts > STATISTICS_START_CLASSES ||
+        m->n_quality_lines != m->n_quality_ms || m->n_quality_ms > STATISTICS_QUALITIES_MAX) {
+        return false;
+    }
+    *ret = (struct statistics_playback){.viewing_ms = m->viewing_ms, .stalled_ms = m->stalled_ms};
+    for (size_t i = 0; i < m->n_starts; i++) {
+        ret->starts[i] = m->starts[i];
+    }
+    for (size_t i = 0; i < m->n_quality_ms; i++) {
+        statistics_playback_add_quality(ret, m->quality_lines[i], m->quality_ms[i]);
+    }
+    return true;
+}
+
+/* The last records arrive after the end, and count for its month. */
+int statistics_fold_playback(struct lifecycle_fold *f, const Weir__BroadcastPlayback *m)
+{
+    struct statistics_month more = {0};
+    struct lifecycle_broadcast b;
+    struct statistics_broadcast s;
+    if (!take_playback(m, &more.sums.playback)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = lifecycle_read_broadcast(f->txn, f->name, m->broadcast_id, &b);
+    if (rc == 0) {
+        rc = load(f, &b, &s);
+    }
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? VERDICT_NOT_FOUND : rc;
+    }
+    const int64_t at_ms = s.ended_ms != 0 ? s.counted_ms : f->record->append_ms;
+    rc = statistics_month_add(f->txn, f->name, statistics_month_of(at_ms), &more);
+    if (rc != 0) {
+        return rc;
+    }
+    statistics_playback_add(&s.sums.playback, &more.sums.playback);
+    return statistics_broadcast_put(f->txn, f->name, &s);
+}
+
 /* --- Erasing --- */
 
 struct sweep {

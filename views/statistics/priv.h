@@ -1,10 +1,12 @@
 /* Shared by the files of statistics, and the lifecycle fold that calls them.
  *
- *   'S' channel start-offset8   a broadcast: u8 1, be64 id, be64 started ms, be64 ended ms,
+ *   'S' channel start-offset8   a broadcast: u8 version, be64 id, be64 started ms, be64 ended ms,
  *                               be64 counted ms, be32 viewers, be64 views, sums
- *   'M' channel month4          a month: u8 1, be32 broadcasts, sums
+ *   'M' channel month4          a month: u8 version, be32 broadcasts, sums
  *
- * Sums are be64 live ms, be64 watch ms, be32 most viewers. */
+ * Sums are be64 live ms, be64 watch ms, be32 most viewers. That is version 1. Sums with reports of
+ * players have version 2, and continue: be64 viewing ms, be64 stalled ms, be64 starts for each
+ * class, u8 qualities, and for each of these be32 lines, be64 ms. */
 #ifndef VIEWS_STATISTICS_PRIV_H
 #define VIEWS_STATISTICS_PRIV_H
 
@@ -22,6 +24,7 @@ int statistics_on_begin(struct lifecycle_fold *f);
 int statistics_on_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m);
 int statistics_on_end(struct lifecycle_fold *f);
 int statistics_on_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast *b);
+int statistics_fold_playback(struct lifecycle_fold *f, const Weir__BroadcastPlayback *m);
 int statistics_fold_erase(struct lifecycle_fold *f, const Weir__StatisticsErase *m);
 extern const struct view_migration statistics_migration;
 

@@ -3,9 +3,10 @@
 
 #include "views/statistics/priv.h"
 
-#define VALUE_VERSION 1
-#define VALUE_MAX     128
-#define LAST_MS       253402300799999 /* of the year 9999 */
+#define VERSION_PLAIN    1
+#define VERSION_PLAYBACK 2
+#define VALUE_MAX        512
+#define LAST_MS          253402300799999 /* of the year 9999 */
 
 uint32_t statistics_month_of(int64_t ms)
 {
@@ -46,18 +47,61 @@ int64_t statistics_active_ms(const struct lifecycle_channel *c)
     return ms;
 }
 
+static uint8_t version_of(const struct statistics_sums *sums)
+{
+    const struct statistics_playback *p = &sums->playback;
+    return p->viewing_ms > 0 || statistics_playback_starts(p) > 0 ? VERSION_PLAYBACK
+                                                                  : VERSION_PLAIN;
+}
+
+static void put_playback(struct bytes *b, const struct statistics_playback *p)
+{
+    bytes_put_be64(b, p->viewing_ms);
+    bytes_put_be64(b, p->stalled_ms);
+    for (unsigned i = 0; i < STATISTICS_START_CLASSES; i++) {
+        bytes_put_be64(b, p->starts[i]);
+    }
+    bytes_put_u8(b, (uint8_t)p->n_qualities);
+    for (unsigned i = 0; i < p->n_qualities; i++) {
+        bytes_put_be32(b, p->quality_lines[i]);
+        bytes_put_be64(b, p->quality_ms[i]);
+    }
+}
+
+static void take_playback(struct cursor *c, struct statistics_playback *p)
+{
+    p->viewing_ms = cursor_be64(c);
+    p->stalled_ms = cursor_be64(c);
+    for (unsigned i = 0; i < STATISTICS_START_CLASSES; i++) {
+        p->starts[i] = cursor_be64(c);
+    }
+    for (unsigned n = cursor_u8(c); n > 0; n--) {
+        const uint32_t lines = cursor_be32(c);
+        statistics_playback_add_quality(p, lines, cursor_be64(c));
+    }
+}
+
 static void put_sums(struct bytes *b, const struct statistics_sums *sums)
 {
     bytes_put_be64(b, sums->live_ms);
     bytes_put_be64(b, sums->watch_ms);
     bytes_put_be32(b, sums->peak_viewers);
+    if (version_of(sums) == VERSION_PLAYBACK) {
+        put_playback(b, &sums->playback);
+    }
 }
 
-static void take_sums(struct cursor *c, struct statistics_sums *ret)
+/* They end a value. WEIR_ECORRUPT. */
+static int take_sums(struct cursor *c, uint8_t version, struct statistics_sums *ret)
 {
     ret->live_ms = cursor_be64(c);
     ret->watch_ms = cursor_be64(c);
     ret->peak_viewers = cursor_be32(c);
+    ret->playback = (struct statistics_playback){0};
+    if (version == VERSION_PLAYBACK) {
+        take_playback(c, &ret->playback);
+    }
+    return cursor_ok(c) && version == version_of(ret) ? 0 : WEIR_ECORRUPT;
 }
 
 /* --- Broadcasts --- */
@@ -75,8 +119,7 @@ int statistics_broadcast_decode(int64_t start_offset, const uint8_t *value, size
     ret->counted_ms = (int64_t)cursor_be64(&c);
     ret->viewers = cursor_be32(&c);
     ret->views = cursor_be64(&c);
-    take_sums(&c, &ret->sums);
-    return cursor_ok(&c) && version == VALUE_VERSION ? 0 : WEIR_ECORRUPT;
+    return take_sums(&c, version, &ret->sums);
 }
 
 int statistics_broadcast_get(struct fold_txn *txn, const char *channel, int64_t start_offset,
@@ -97,7 +140,7 @@ int statistics_broadcast_put(struct fold_txn *txn, const char *channel,
         lifecycle_key_broadcast(STATISTICS_BROADCAST, channel, (uint64_t)s->start_offset);
     struct bytes b;
     bytes_init(&b, VALUE_MAX);
-    bytes_put_u8(&b, VALUE_VERSION);
+    bytes_put_u8(&b, version_of(&s->sums));
     bytes_put_be64(&b, s->id);
     bytes_put_be64(&b, (uint64_t)s->started_ms);
     bytes_put_be64(&b, (uint64_t)s->ended_ms);
@@ -133,8 +176,7 @@ int statistics_month_get(struct fold_txn *txn, const char *channel, uint32_t mon
     cursor_init(&c, value, len);
     const uint8_t version = cursor_u8(&c);
     ret->broadcasts = cursor_be32(&c);
-    take_sums(&c, &ret->sums);
-    return cursor_ok(&c) && version == VALUE_VERSION ? 0 : WEIR_ECORRUPT;
+    return take_sums(&c, version, &ret->sums);
 }
 
 int statistics_month_add(struct fold_txn *txn, const char *channel, uint32_t month,
@@ -149,11 +191,12 @@ int statistics_month_add(struct fold_txn *txn, const char *channel, uint32_t mon
     }
     m.sums.live_ms += more->sums.live_ms;
     m.sums.watch_ms += more->sums.watch_ms;
+    statistics_playback_add(&m.sums.playback, &more->sums.playback);
     if (more->sums.peak_viewers > m.sums.peak_viewers) {
         m.sums.peak_viewers = more->sums.peak_viewers;
     }
     bytes_init(&b, VALUE_MAX);
-    bytes_put_u8(&b, VALUE_VERSION);
+    bytes_put_u8(&b, version_of(&m.sums));
     bytes_put_be32(&b, m.broadcasts + more->broadcasts);
     put_sums(&b, &m.sums);
     return value_put_bytes(txn, &k, &b);

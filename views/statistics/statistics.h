@@ -9,12 +9,14 @@
 #ifndef VIEWS_STATISTICS_STATISTICS_H
 #define VIEWS_STATISTICS_STATISTICS_H
 
+#include "views/statistics/playback.h"
 #include "views/views.h"
 
 struct statistics_sums {
     uint64_t live_ms;
     uint64_t watch_ms; /* of all viewers together */
     uint32_t peak_viewers;
+    struct statistics_playback playback;
 };
 
 struct statistics_broadcast {

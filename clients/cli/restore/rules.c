@@ -515,6 +515,7 @@ static const struct {
     {VIEW_LIFECYCLE, "broadcast_delete", broadcast_delete},
     {VIEW_LIFECYCLE, "broadcast_trash", broadcast_trash},
     {VIEW_LIFECYCLE, "broadcast_info", undo},
+    {VIEW_LIFECYCLE, "broadcast_playback", undo},
     {VIEW_LIFECYCLE, "statistics_erase", statistics_erase},
     {VIEW_LIFECYCLE, "broadcast_cut", keep},
     {VIEW_LIFECYCLE, "clip_create", undo},

@@ -5,14 +5,45 @@
 #include "nodes/api/statistics/page.h"
 #include "views/lifecycle/lifecycle.h"
 
+static json_t *qualities_json(const struct statistics_playback *p)
+{
+    json_t *list = json_array();
+    for (unsigned i = 0; i < p->n_qualities; i++) {
+        json_t *item = json_pack("{s:I, s:I}", "lines", (json_int_t)p->quality_lines[i],
+                                 "played_ms", (json_int_t)p->quality_ms[i]);
+        if (json_array_append_new(list, item) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
+static json_t *start_json(const struct statistics_playback *p, unsigned percent)
+{
+    if (statistics_playback_starts(p) == 0) {
+        return json_null();
+    }
+    return json_integer(statistics_playback_start_ms(p, percent));
+}
+
+static json_t *playback_json(const struct statistics_playback *p)
+{
+    return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o}", "viewing_ms", (json_int_t)p->viewing_ms,
+                     "stalled_ms", (json_int_t)p->stalled_ms, "starts",
+                     (json_int_t)statistics_playback_starts(p), "median_start_ms",
+                     start_json(p, 50), "p90_start_ms", start_json(p, 90), "qualities",
+                     qualities_json(p));
+}
+
 static json_t *with_sums(json_t *item, const struct statistics_sums *s)
 {
     /* Hundredths, so that a small channel does not show 0. */
     const double hundredths = s->live_ms > 0 ? 100.0 * (double)s->watch_ms / (double)s->live_ms : 0;
-    json_t *sums = json_pack("{s:I, s:I, s:f, s:I}", "live_ms", (json_int_t)s->live_ms, "watch_ms",
-                             (json_int_t)s->watch_ms, "average_viewers",
+    json_t *sums = json_pack("{s:I, s:I, s:f, s:I, s:o}", "live_ms", (json_int_t)s->live_ms,
+                             "watch_ms", (json_int_t)s->watch_ms, "average_viewers",
                              (double)(int64_t)(hundredths + 0.5) / 100, "peak_viewers",
-                             (json_int_t)s->peak_viewers);
+                             (json_int_t)s->peak_viewers, "playback", playback_json(&s->playback));
     if (json_object_update_new(item, sums) != 0) {
         json_decref(item);
         return NULL;
@@ -55,7 +86,7 @@ static int add_period(struct statistics_page *page, int64_t position, int64_t fr
     if (p->item == NULL || p->income == NULL) {
         return WEIR_ENOMEM;
     }
-    return api_list_spend(page->list, 2) || is_full(page) ? 1 : 0;
+    return api_list_spend(page->list, 4) || is_full(page) ? 1 : 0;
 }
 
 static int add_broadcast(void *data, const struct statistics_broadcast *b)

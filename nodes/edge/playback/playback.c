@@ -8,7 +8,9 @@
 #include "base/admission.h"
 #include "base/metrics.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/playback/batches.h"
 #include "nodes/edge/playback/quota.h"
 #include "nodes/edge/playback/tally.h"
 #include "views/accounts/accounts.h"
@@ -39,6 +41,7 @@ struct playback {
     struct node *node;
     struct playback_quota quota;
     struct playback_tally tally;
+    struct playback_batches batches;
 };
 
 static uint64_t now_ms(const struct playback *p)
@@ -82,9 +85,23 @@ static void count(struct playback *p, const struct playback_report *report)
     metric_add(stalls[report->mode], f->stalls);
     metric_add(errors[report->mode], f->errors);
     if (f->starts > 0) {
-        metric_observe_us(start_time[report->mode], (uint64_t)f->start_ms * 1000);
+        metric_observe_us(start_time[report->mode], (uint64_t)(f->start_ms / f->starts) * 1000);
     }
     playback_tally_add(&p->tally, report, now_ms(p));
+}
+
+static void count_for_broadcast(struct playback *p, struct playback_report report,
+                                uint32_t address_hash)
+{
+    const struct lifecycle_channel *live = lifecycle_live(p->node->views, report.channel);
+    if (live == NULL || report.mode == PLAYBACK_RECORDING) {
+        return;
+    }
+    if (report.figures.starts > 0 &&
+        !playback_quota_charge_start(&p->quota, address_hash, live->broadcast.id, now_ms(p))) {
+        report.figures.starts = 0;
+    }
+    playback_batches_add(&p->batches, live, &report);
 }
 
 static enum result receive(struct edge *e, struct http_exchange *ex)
@@ -104,9 +121,9 @@ static enum result receive(struct edge *e, struct http_exchange *ex)
     }
     bool loopback;
     uint64_t address = address_key(http_peer(ex), &loopback);
-    uint32_t pause_s =
-        playback_quota_charge(&e->playback->quota, map_hash(&address, sizeof(address)),
-                              &report.figures, now_ms(e->playback));
+    uint32_t address_hash = map_hash(&address, sizeof(address));
+    uint32_t pause_s = playback_quota_charge(&e->playback->quota, address_hash, &report.figures,
+                                             now_ms(e->playback));
     if (pause_s > 0) {
         char headers[sizeof(HEADERS) + 32];
         (void)snprintf(headers, sizeof(headers), HEADERS "Retry-After: %u\r\n", pause_s);
@@ -118,7 +135,9 @@ static enum result receive(struct edge *e, struct http_exchange *ex)
     if (!is_playable(e, &report)) {
         return RESULT_IGNORED;
     }
+    playback_report_weigh(&report, viewers_count(e->viewers, report.channel));
     count(e->playback, &report);
+    count_for_broadcast(e->playback, report, address_hash);
     return RESULT_COUNTED;
 }
 
@@ -155,6 +174,9 @@ int playback_new(struct node *node, struct playback **ret_playback, struct error
     p->node = node;
     playback_tally_init(&p->tally);
     *ret_playback = p;
+    if (playback_batches_init(&p->batches, node) != 0) {
+        return error_set(err, WEIR_ENOMEM, "playback reports: out of memory");
+    }
     const struct http_route route = {
         .method = "GET", .path = "/internal/playback", .handler = serve_sums, .data = p};
     return node_routes(node, &route, 1, err);
@@ -163,6 +185,7 @@ int playback_new(struct node *node, struct playback **ret_playback, struct error
 void playback_free(struct playback *p)
 {
     if (p != NULL) {
+        playback_batches_close(&p->batches);
         playback_tally_close(&p->tally);
         free(p);
     }

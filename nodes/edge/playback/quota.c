@@ -29,3 +29,14 @@ uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_ha
     *paid_ms = MAX(*paid_ms, now_ms) + cost_ms(figures);
     return 0;
 }
+
+bool playback_quota_charge_start(struct playback_quota *quota, uint32_t address_hash,
+                                 uint64_t broadcast, uint64_t now_ms)
+{
+    uint64_t *paid_ms = &quota->starts_paid_ms[(address_hash ^ broadcast) % QUOTA_SLOTS];
+    if (*paid_ms > now_ms + (QUOTA_VIEWERS - 1) * QUOTA_START_COST_MS) {
+        return false;
+    }
+    *paid_ms = MAX(*paid_ms, now_ms) + QUOTA_START_COST_MS;
+    return true;
+}

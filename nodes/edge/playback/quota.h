@@ -8,6 +8,8 @@
 #ifndef NODES_EDGE_PLAYBACK_QUOTA_H
 #define NODES_EDGE_PLAYBACK_QUOTA_H
 
+#include <stdbool.h>
+
 #include "nodes/edge/playback/report.h"
 
 #define QUOTA_SLOTS         65536
@@ -17,11 +19,13 @@
 #define QUOTA_DEBT_MAX_MS   300000
 #define QUOTA_REPORTS_PER_S 500
 /* For players beyond the node's limit. Those that go on reporting are a sample of all. */
-#define QUOTA_NODE_PAUSE_S 600
+#define QUOTA_NODE_PAUSE_S  600
+#define QUOTA_START_COST_MS 600000ULL
 
 /* Zeroed: nothing is used. */
 struct playback_quota {
     uint64_t paid_ms[QUOTA_SLOTS]; /* when the debt ends */
+    uint64_t starts_paid_ms[QUOTA_SLOTS];
     uint64_t second;
     uint32_t n_reports; /* accepted in that second */
 };
@@ -29,5 +33,9 @@ struct playback_quota {
 /* 0: the report is accepted and charged. Otherwise the player's pause, in seconds. */
 uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_hash,
                                const struct playback_figures *figures, uint64_t now_ms);
+/* True: the start counts for the broadcast's statistics. An address has QUOTA_VIEWERS at once, and
+ * then one in QUOTA_START_COST_MS. */
+bool playback_quota_charge_start(struct playback_quota *quota, uint32_t address_hash,
+                                 uint64_t broadcast, uint64_t now_ms);
 
 #endif

@@ -3,6 +3,9 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+
+#include "base/text/strbuf.h"
 
 static const char *text_of(const json_t *object, const char *name)
 {
@@ -52,6 +55,33 @@ static int parse_figures(const json_t *object, struct playback_figures *f, struc
     return 0;
 }
 
+static int parse_qualities(json_t *qualities, struct playback_report *report, struct error *err)
+{
+    int64_t left_ms = report->figures.viewing_ms;
+    const char *name = NULL;
+    json_t *value = NULL;
+    if (qualities == NULL) {
+        return 0;
+    }
+    if (!json_is_object(qualities) || json_object_size(qualities) > PLAYBACK_QUALITIES_MAX) {
+        return error_set(err, WEIR_EINVAL, "qualities: an object of up to %d times was expected",
+                         PLAYBACK_QUALITIES_MAX);
+    }
+    json_object_foreach(qualities, name, value)
+    {
+        struct playback_quality *q = &report->qualities[report->n_qualities++];
+        if (!str_copy_n(q->rendition, sizeof(q->rendition), name, strlen(name))) {
+            return error_set(err, WEIR_EINVAL, "qualities: names of renditions were expected");
+        }
+        q->played_ms = json_integer_value(value);
+        if (!json_is_integer(value) || q->played_ms < 0 || q->played_ms > left_ms) {
+            return error_set(err, WEIR_EINVAL, "qualities: parts of viewing_ms were expected");
+        }
+        left_ms -= q->played_ms;
+    }
+    return 0;
+}
+
 static int parse_object(const json_t *object, struct playback_report *report, struct error *err)
 {
     if (!json_is_object(object)) {
@@ -62,8 +92,17 @@ static int parse_object(const json_t *object, struct playback_report *report, st
         return error_set(err, WEIR_EINVAL, "channel: a name was expected");
     }
     (void)snprintf(report->channel, sizeof(report->channel), "%s", channel);
+    const json_t *weight = json_object_get(object, "weight");
+    report->weight = weight != NULL ? json_integer_value(weight) : 1;
+    if (report->weight < 1) {
+        return error_set(err, WEIR_EINVAL, "weight: a whole number above 0 was expected");
+    }
     int rc = parse_mode(object, &report->mode, err);
-    return rc != 0 ? rc : parse_figures(object, &report->figures, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = parse_figures(object, &report->figures, err);
+    return rc != 0 ? rc : parse_qualities(json_object_get(object, "qualities"), report, err);
 }
 
 int playback_report_parse(const void *json, size_t len, struct playback_report *ret_report,
@@ -81,6 +120,23 @@ int playback_report_parse(const void *json, size_t len, struct playback_report *
         *ret_report = report;
     }
     return rc;
+}
+
+void playback_report_weigh(struct playback_report *report, uint64_t viewers)
+{
+    const uint64_t counted = MIN(viewers, UINT32_MAX);
+    const int64_t weight = MIN(report->weight, (int64_t)(counted / PLAYBACK_SAMPLE) + 1);
+    struct playback_figures *f = &report->figures;
+    report->weight = weight;
+    f->viewing_ms *= weight;
+    f->stalled_ms *= weight;
+    f->stalls *= weight;
+    f->errors *= weight;
+    f->starts *= weight;
+    f->start_ms *= weight;
+    for (unsigned i = 0; i < report->n_qualities; i++) {
+        report->qualities[i].played_ms *= weight;
+    }
 }
 
 void playback_figures_add(struct playback_figures *sum, const struct playback_figures *more)

@@ -8,10 +8,14 @@
 #include "base/error.h"
 #include "views/name.h"
 
-/* clients/web/src/player/quality/meter.ts keeps to the same limits. */
-#define PLAYBACK_REPORT_BYTES_MAX 512
-#define PLAYBACK_TIME_MAX_MS      120000
-#define PLAYBACK_EVENTS_MAX       20
+/* clients/web/src/player/quality/ keeps to the same limits. */
+#define PLAYBACK_REPORT_BYTES_MAX  512
+#define PLAYBACK_TIME_MAX_MS       120000
+#define PLAYBACK_EVENTS_MAX        20
+#define PLAYBACK_QUALITIES_MAX     8
+#define PLAYBACK_RENDITION_LEN_MAX 16
+/* About so many players of a channel report. */
+#define PLAYBACK_SAMPLE 1000
 
 enum playback_mode { PLAYBACK_INSTANT, PLAYBACK_HLS, PLAYBACK_RECORDING };
 
@@ -21,15 +25,26 @@ struct playback_figures {
     int64_t starts, start_ms; /* the time of all starts together */
 };
 
+struct playback_quality {
+    char rendition[PLAYBACK_RENDITION_LEN_MAX + 1];
+    int64_t played_ms;
+};
+
 struct playback_report {
     char channel[NAME_LEN_MAX + 1];
     enum playback_mode mode;
     struct playback_figures figures;
+    int64_t weight; /* the number of players that it stands for */
+    unsigned n_qualities;
+    struct playback_quality qualities[PLAYBACK_QUALITIES_MAX];
 };
 
 /* Reads JSON, and ignores unknown members. WEIR_ETOOBIG, WEIR_EINVAL. */
 int playback_report_parse(const void *json, size_t len, struct playback_report *ret_report,
                           struct error *err);
+
+/* Limits the weight to that of a sample of `viewers`, and multiplies all figures by it. */
+void playback_report_weigh(struct playback_report *report, uint64_t viewers);
 
 void playback_figures_add(struct playback_figures *sum, const struct playback_figures *more);
 

@@ -9,7 +9,7 @@
 #include "lifecycle_feed.h"
 #include "proto/messages.h"
 #include "views/migrate.h"
-#include "views/statistics/statistics.h"
+#include "views/statistics/priv.h"
 
 #define MINUTE_MS 60000ll
 #define JANUARY   (2026 * 12)
@@ -208,6 +208,91 @@ static void deletion__during_the_migration_keeps_the_sums(void **state)
     assert_int_equal(b.id, last);
 }
 
+/* One start of about 125 ms, and a second in that quality. */
+static enum verdict report_playback(uint32_t lines, uint64_t stalled_ms)
+{
+    Weir__BroadcastPlayback m = WEIR__BROADCAST_PLAYBACK__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    uint64_t starts[] = {0, 1};
+    m.broadcast_id = FEED_BROADCAST;
+    m.viewing_ms = 1000;
+    m.stalled_ms = stalled_ms;
+    m.n_starts = 2;
+    m.starts = starts;
+    m.n_quality_lines = m.n_quality_ms = 1;
+    m.quality_lines = &lines;
+    m.quality_ms = &m.viewing_ms;
+    r.channel = message_text(FEED_CHANNEL);
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_PLAYBACK;
+    r.broadcast_playback = &m;
+    return feed_record(&feed, &r);
+}
+
+static void expect_three_reports(const struct statistics_playback *p)
+{
+    assert_int_equal(p->viewing_ms, 3000);
+    assert_int_equal(p->stalled_ms, 60);
+    assert_int_equal(statistics_playback_starts(p), 3);
+    assert_int_equal(statistics_playback_start_ms(p, 50), 125);
+    assert_int_equal(p->n_qualities, 2);
+    assert_int_equal(p->quality_lines[0], 720);
+    assert_int_equal(p->quality_ms[0], 2000);
+}
+
+static void playback__is_added_to_the_broadcast_and_its_month(void **state)
+{
+    struct statistics_broadcast b = {0};
+    struct statistics_month m = {0};
+    (void)state;
+    begin();
+    assert_int_equal(report_playback(720, 0), VERDICT_MALFORMED);
+    feed_rules(&feed, VIEW_RULES_10);
+    assert_int_equal(report_playback(720, 1001), VERDICT_MALFORMED);
+    assert_int_equal(report_playback(720, 10), VERDICT_OK);
+    assert_int_equal(report_playback(0, 20), VERDICT_OK);
+    send_video(5);
+    end_at(5);
+    feed_reopen(&feed);
+    feed.now_ms = statistics_month_start_ms(JANUARY + 1);
+    assert_int_equal(report_playback(720, 30), VERDICT_OK);
+    assert_int_equal(statistics_broadcasts(feed.views, FEED_CHANNEL, INT64_MAX, take_first, &b), 1);
+    expect_three_reports(&b.sums.playback);
+    assert_int_equal(statistics_month(feed.views, FEED_CHANNEL, JANUARY, &m), 0);
+    expect_three_reports(&m.sums.playback);
+    assert_int_equal(erase(), VERDICT_OK);
+    assert_int_equal(report_playback(720, 0), VERDICT_NOT_FOUND);
+}
+
+static void playback__bears_extreme_values(void **state)
+{
+    struct statistics_playback p = {0};
+    (void)state;
+    statistics_playback_add_starts(&p, 350, 40);
+    statistics_playback_add_starts(&p, UINT32_MAX, 4);
+    assert_in_range(statistics_playback_start_ms(&p, 90), 300, 400);
+    for (uint32_t i = 0; i < STATISTICS_QUALITIES_MAX; i++) {
+        statistics_playback_add_quality(&p, 100 * i, 1);
+    }
+    statistics_playback_add_quality(&p, 290, UINT64_MAX);
+    assert_int_equal(p.n_qualities, STATISTICS_QUALITIES_MAX);
+    assert_int_equal(p.quality_ms[3], UINT64_C(1) << 53);
+}
+
+static void stored_playback__keeps_its_layout(void **state)
+{
+    static const uint8_t value[286] = {
+        [0] = 2, [72] = 9, [80] = 4, [96] = 3, [273] = 1, [277] = 160, [285] = 5};
+    struct statistics_broadcast b;
+    const struct statistics_playback *p = &b.sums.playback;
+    (void)state;
+    for (size_t len = 0; len < sizeof(value); len++) {
+        assert_int_equal(statistics_broadcast_decode(0, value, len, &b), WEIR_ECORRUPT);
+    }
+    assert_int_equal(statistics_broadcast_decode(0, value, sizeof(value), &b), 0);
+    assert_true(p->viewing_ms == 9 && p->stalled_ms == 4 && p->starts[1] == 3);
+    assert_true(p->quality_lines[0] == 160 && p->quality_ms[0] == 5);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -218,6 +303,9 @@ int main(void)
         T(earlier_broadcast__is_estimated_from_its_minutes),
         T(running_broadcast__continues_over_the_upgrade),
         T(deletion__during_the_migration_keeps_the_sums),
+        T(playback__is_added_to_the_broadcast_and_its_month),
+        cmocka_unit_test(playback__bears_extreme_values),
+        cmocka_unit_test(stored_playback__keeps_its_layout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -53,6 +53,15 @@ static void report__names_what_is_wrong(void **state)
         {HEAD ",\"stalls\":21}", "stalls"},
         {HEAD ",\"errors\":\"1\"}", "errors"},
         {HEAD ",\"start_ms\":null}", "start_ms"},
+        {HEAD ",\"weight\":0}", "weight"},
+        {HEAD ",\"weight\":1.5}", "weight"},
+        {HEAD ",\"qualities\":[]}", "qualities"},
+        {HEAD ",\"qualities\":{\"a\":-1}}", "qualities"},
+        {HEAD ",\"qualities\":{\"seventeenletters1\":0}}", "qualities"},
+        {HEAD ",\"viewing_ms\":3,\"qualities\":{\"a\":2,\"b\":2}}", "qualities"},
+        {HEAD ",\"qualities\":{\"a\":0,\"b\":0,\"c\":0,\"d\":0,\"e\":0,\"f\":0,\"g\":0,\"h\":0,"
+              "\"i\":0}}",
+         "qualities"},
     };
     struct playback_report r;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -62,6 +71,34 @@ static void report__names_what_is_wrong(void **state)
     }
     const char large[PLAYBACK_REPORT_BYTES_MAX + 1] = HEAD "}";
     assert_int_equal(playback_report_parse(large, sizeof(large), &r, NULL), WEIR_ETOOBIG);
+}
+
+static void weight__is_limited_by_the_audience(void **state)
+{
+    (void)state;
+    static const uint64_t cases[][2] = {{0, 1}, {999, 1}, {2500, 3}, {1000000, 50}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct playback_report r;
+        assert_int_equal(
+            parse(HEAD ",\"viewing_ms\":9,\"weight\":50,\"qualities\":{\"source\":7}}", &r, NULL),
+            0);
+        playback_report_weigh(&r, cases[i][0]);
+        assert_int_equal(r.figures.viewing_ms, 9 * cases[i][1]);
+        assert_int_equal(r.qualities[0].played_ms, 7 * cases[i][1]);
+    }
+}
+
+static void quota__limits_the_starts_of_an_address_in_a_broadcast(void **state)
+{
+    (void)state;
+    static struct playback_quota quota;
+    unsigned n = 0;
+    for (uint64_t now_ms = 0; now_ms <= HOUR_MS; now_ms += 1000) {
+        n += playback_quota_charge_start(&quota, 1, 70, now_ms);
+    }
+    assert_int_equal(n, 10);
+    assert_true(playback_quota_charge_start(&quota, 2, 70, HOUR_MS));
+    assert_true(playback_quota_charge_start(&quota, 1, 80, HOUR_MS));
 }
 
 /* What one address gets accepted in an hour, if it sends `figures` every `step_ms`. */
@@ -163,6 +200,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(report__has_optional_figures),
         cmocka_unit_test(report__names_what_is_wrong),
+        cmocka_unit_test(weight__is_limited_by_the_audience),
+        cmocka_unit_test(quota__limits_the_starts_of_an_address_in_a_broadcast),
         cmocka_unit_test(quota__limits_what_an_address_adds),
         cmocka_unit_test(quota__limits_the_reports_of_a_second),
         cmocka_unit_test(tally__sums_the_last_hour),
