@@ -139,12 +139,18 @@ static void suspect_some(struct audit *a)
     }
 }
 
+static bool is_only_pass(const struct writer *w)
+{
+    return w->o.interval_ms == 0;
+}
+
 static int judge_data(struct writer *w, struct error *err)
 {
     struct audit *a = w->audit;
     int rc = target_wait(w->o.target, &a->job, err);
     a->lists_data = false;
-    if (!w->o.target->remote && w->checked) { /* else each failing pass would read them */
+    /* Not in each of many failing passes. */
+    if (!w->o.target->remote && (w->checked || is_only_pass(w))) {
         suspect_some(a);
     }
     if (rc == 0) {
@@ -178,8 +184,7 @@ int audit_records(struct writer *w, struct error *err)
     if (rc != 0) {
         return rc;
     }
-    bool is_only_pass = w->o.interval_ms == 0;
-    if (a->lists_data && (a->job.done || is_only_pass)) {
+    if (a->lists_data && (a->job.done || is_only_pass(w))) {
         return judge_data(w, err);
     }
     return w->checked ? 0 : mend_all(w, err);

@@ -212,7 +212,8 @@ static int explain_absence(struct target *t, struct error *err)
     const char *name = t->remote ? FILES_NUMBERED "/*" : MANIFEST_NAME;
     int rc = target_list(t, FILES_DATA, is_data_file, NULL, err);
     if (rc == 1) {
-        return error_set(err, WEIR_ECORRUPT, "%s is missing", target_path(t, name));
+        return error_set(err, WEIR_ECORRUPT, "%s is missing: put it back, or use another target",
+                         target_path(t, name));
     }
     if (rc == 0) {
         return error_set(err, WEIR_ENOTFOUND, "there is no backup: %s does not exist",

@@ -36,8 +36,8 @@ void doctor_check_config(struct doctor *d)
     }
     if (rv != 0) {
         doctor_report(d, FINDING_PROBLEM,
-                      doctor_text("The node can't start as the user %s. Correct the option, or the "
-                                  "file that it names; see `man weir.conf`.",
+                      doctor_text("The node can't start as the user %s. Correct the option, file "
+                                  "or folder that is named above; see `man weir.conf`.",
                                   user.text)
                           .text,
                       "%s", err.text);

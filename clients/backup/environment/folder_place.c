@@ -45,7 +45,7 @@ static bool looks_remote(const char *first)
     /* The output of date(1) has colons, too. */
     static const char *const local[] = {"./", "../", "/", "/[!/]*",
                                         "*20[0-9][0-9]*[T_ -][0-2][0-9]:[0-5][0-9]*"};
-    static const char *const remote[] = {"*[:@\\]*", "[~$%\"'<= \t]*"};
+    static const char *const remote[] = {"*[:@\\]*", "[~$%\"'<= \t]*", "*TARGET=*"};
     static const char *const hosts[] = {"//?*",         "[!.]*.*/",  "[!.]*.*.[a-z]*",
                                         "[0-9]*.*.*.*", "https/",    "http/",
                                         "s3/",          "localhost/"};

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "clients/backup/files.h"
+#include "clients/backup/writer_priv.h"
 #include "model.h"
 
 #define MEDIA_FILE "/backup/media/0000000000000001/1.m4s"
@@ -94,6 +95,22 @@ static void single_pass__checks_all_media(void **state)
     fill();
     model_stop();
     harm_all("/media", remove_file);
+    model_pass(1000);
+    expect_whole();
+}
+
+static void single_pass__finds_changed_bytes(void **state)
+{
+    (void)state;
+    fill();
+    const struct file_name index = files_data_name(model.writer->m.index.file);
+    model_stop();
+    const struct model_files *files = model_files("/data");
+    for (unsigned i = 0; i < files->n; i++) {
+        if (strstr(files->paths[i], index.text) == NULL) { /* a start needs the index */
+            change_file(files->paths[i]);
+        }
+    }
     model_pass(1000);
     expect_whole();
 }
@@ -206,6 +223,7 @@ int main(void)
         MODEL_TEST(lost_media__is_copied_again_within_a_round),
         MODEL_TEST(lost_records_and_lists__are_written_again),
         MODEL_TEST(single_pass__checks_all_media),
+        MODEL_TEST(single_pass__finds_changed_bytes),
         MODEL_TEST(file_that_nobody_has__is_counted_also_after_a_restart),
         MODEL_TEST(unmounted_share__gets_no_file_and_is_awaited),
         MODEL_TEST(unreadable_files__are_written_again),

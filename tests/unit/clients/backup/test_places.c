@@ -57,8 +57,8 @@ static void name_of_a_remote_place__is_no_folder(void **state)
         "b.s3.example.test",  "10.0.0.5/b",    "10.0.0.5",
         "localhost/b",        "//nas/share",   "\\\\nas\\share",
         "user@host",          "~/backup",      "$TARGET",
-        "\"/mnt/a\"",         " /mnt/a",       "arn:aws:s3:::b",
-        "D:\\backup"};
+        "TARGET=/mnt/b",      "\"/mnt/a\"",    " /mnt/a",
+        "arn:aws:s3:::b",     "D:\\backup"};
     static const char *const folders[] = {
         "backup",         "a/b:c",   "./host:backup", "../a.b/c",
         "/mnt/a@b:c",     "//tmp/a", "weir.backup",   "old.d/weir",
