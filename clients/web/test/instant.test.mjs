@@ -3,41 +3,29 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { load } from './load.mjs';
 
-const { Margin, rateFor } = await load('player/instant/margin.ts');
+const { Commands } = await load('player/instant/commands.ts');
 const { parseChunk } = await load('player/instant/chunk.ts');
-const { parseMaster, label } = await load('player/variants.ts');
+const { parseMaster, label, ladderOf } = await load('player/variants.ts');
 
-/** `late(time)`: how long that picture is on its way. */
-function after(seconds, late, rate = 30) {
-  const margin = new Margin();
-  for (let time = 0; time < seconds; time += 1 / rate) margin.arrived({ time, reorder: 0, epoch: 1 }, 500 + time + late(time));
-  return margin;
-}
-
-test('margin: follows the line, and forgets after half a minute', () => {
-  const shaky = (time) => (time < 10 && time % 2 > 1.9 ? 0.2 : 0);
-  assert.equal(after(10, () => 0.4).target, 0.15);
-  assert.equal(after(15, shaky).target.toFixed(2), '0.32');
-  assert.equal(after(45, shaky).target, 0.15);
-  assert.equal(after(9, (time) => (time < 3 && time % 1 > 0.5 ? 0.2 : 0)).target, 0.15, 'a busy start is forgotten sooner');
+test('commands: each wish is sent once, and again after a refusal', () => {
+  const [sent, refused, probed] = [[], [], []];
+  const commands = new Commands('source', (text) => sent.push(text), { refused: (name) => refused.push(name), probed: ({ bytes }) => probed.push(bytes) });
+  commands.switchTo('source', true);
+  for (const isUrgent of [false, false, true, true]) commands.switchTo('360p', isUrgent);
+  commands.take('refused 360p');
+  commands.switchTo('360p', false);
+  for (const text of ['rendition 360p', 'probe', 'probed', 'probe', 'fill 12345', 'probed']) commands.take(text);
+  assert.deepEqual(sent, ['switch 360p', 'switch 360p now', 'switch 360p']);
+  assert.deepEqual([commands.rendition, refused, probed], ['360p', ['360p'], [10]]);
 });
 
-test('margin: the backlog at the start, one outage and a drifting clock are no bad line', () => {
-  assert.ok(after(4, (time) => Math.max(0, 2 - time)).isCalm);
-  assert.ok(!after(20, (time) => (time > 5 ? Math.max(0, 8 - time) : 0)).isHopeless);
-  assert.equal(after(2000, (time) => time / 2000).target, 0.15);
-});
-
-test('margin: a slow line, a slide show and many stalls need LL-HLS', () => {
-  assert.ok(after(6, (time) => time / 4).isHopeless);
-  assert.ok(after(3, () => 0, 1).isHopeless);
-  const margin = after(1, () => 0);
-  for (let i = 0; i < 7; i++) margin.stalled(505 + i);
-  assert.ok(margin.isHopeless);
-});
-
-test('rate: normal near the target, and hardly audible once settled', () => {
-  assert.deepEqual([rateFor(0.02, true), rateFor(0.9, true), rateFor(-0.3, true), rateFor(0.9, false)], [1, 1.05, 0.95, 1.5]);
+test('ladder: each step saves bits, and sound alone is the last', () => {
+  const names = (codecs, without) => {
+    const videos = Object.entries({ source: 1e6, '720p': 2e6, '360p': 6e5 }).map(([name, bitRate]) => ({ name, bitRate, codecs }));
+    return ladderOf({ videos, sounds: [] }, (name) => name !== without).map(({ name }) => name);
+  };
+  assert.deepEqual(names('avc1,mp4a'), ['source', '360p', 'audio']);
+  assert.deepEqual(names('avc1', 'source'), ['720p', '360p']);
 });
 
 test('chunk: reads what the worker writes', () => {

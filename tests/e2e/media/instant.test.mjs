@@ -70,24 +70,12 @@ async function shows(page, mode) {
   }, 200_000);
 }
 
-/**
- * The page returns to instant mode from the best quality only, and doubles its pause after each
- * unsteady attempt. On a busy machine, the choice by speed and four attempts can both fail.
- */
-function returnSoon() {
-  localStorage.setItem('weir.quality', 'source');
-  const real = window.setTimeout;
-  window.setTimeout = (callback, ms, ...rest) =>
-    real(callback, String(callback).includes('tryInstant') ? 1000 : ms, ...rest);
-}
-
 test('the page uses LL-HLS without WebSockets and after a pause, returns, and outlives its node', async () => {
   const page = await browser.newPage({ viewport: { width: 700, height: 500 } });
   await page.addInitScript(() => {
     window.isBlocked = true;
     window.WebSocket = new Proxy(WebSocket, { construct: (Real, [url, ...rest]) => new Real(window.isBlocked ? url.replace('.ws', '.none') : url, ...rest) });
   });
-  await page.addInitScript(returnSoon);
   // Without the proxy, the page changes to the own address of another node. cluster/faults tests public names.
   await page.goto(`${cluster.nodes[2].inner}/river`);
   await shows(page, 'hls');

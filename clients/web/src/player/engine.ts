@@ -1,30 +1,41 @@
-// Chooses how a stream is played. Live video uses instant mode. LL-HLS takes over on a bad line, after a pause, when the viewer goes
-// back, and for sound that is not in the picture's file. Instant mode returns when a second connection has been calm for a while.
+// Plays a stream in the mode that the controller chooses. LL-HLS also takes over after a pause, when the viewer goes back, and for
+// sound that is not in the picture's file.
 import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
+import { siteNow } from '../net/clock';
 import * as delivery from '../net/delivery';
 import { t } from '../text';
+import { Attention } from './attention';
 import { clearCaptions } from './captions';
+import { BEGINNING, control, modeAtStart, qualityOf } from './control/controller';
+import { SOUND, type Conditions, type Mode, type Preference } from './control/types';
 import { HlsEngine, type EngineEvents } from './hls_engine';
 import { InstantEngine } from './instant/engine';
 import { Line } from './instant/line';
 import type { Choice } from './menu';
-import { mimeType, Source, type Playback } from './playback';
+import { KEEPS_SPEED, mimeType, play, Source, type Playback } from './playback';
 import { qualityFor, Recovery, skipFor } from './recovery';
-import { label, parseMaster, type Offer, type Variant } from './variants';
+import { nowSeconds } from './sightings';
+import { label, ladderOf, parseMaster, type Offer, type Variant } from './variants';
 
 const AUTO = '';
-const SOUND = 'audio';
 const RATE_MIN = 8; // fewer pictures a second are too far apart for instant mode
-const REST_MS = 10_000;
-const REST_MAX_MS = 320_000;
-const PROBE_MS = 4000;
+const STEER_MS = 50;
+const HLS_MIN_S = 10; // a viewer who has paused for a moment does not jump ahead at once
+const REFUSED_S = 15;
+const RELEARN_MIN_S = 5;
+const RELEARN_MAX_S = 120;
 const REVIEW_MS = 3000;
 const NEAR_S = 1;
 
 function soundName(sounds: Variant[], i: number): string {
   const { language } = sounds[i]!;
   return language && language !== 'und' && sounds.findIndex((v) => v.language === language) === i ? languageName(language) : t.soundTrack(i + 1);
+}
+
+function storedPreference(): Preference {
+  if (recall('instant') !== 'false') return 'lowest';
+  return recall('smooth') === 'true' ? 'smoothest' : 'normal';
 }
 
 export class Engine {
@@ -35,11 +46,18 @@ export class Engine {
   private chosen = recall('quality') ?? AUTO;
   private track = 0;
   private heldAt: number | undefined; // date of the picture at which instant mode was paused
-  private timer: number | undefined;
+  private preference = storedPreference();
+  private state = BEGINNING;
+  private readonly steering = window.setInterval(() => this.steer(), STEER_MS);
   private readonly reviews = window.setInterval(() => void this.review(), REVIEW_MS);
-  private probe: Line | undefined;
-  private rest = REST_MS;
-  private isResting = false;
+  private relearn = { at: nowSeconds() + RELEARN_MIN_S, pause: RELEARN_MIN_S };
+  private readonly refusedAt = new Map<string, number>();
+  private decodable: string | undefined; // a quality to keep after errors of the decoder
+  private hlsSince = 0;
+  private trial: Line | undefined;
+  private hasInstantFailed = false;
+  private whenBack: (() => void) | undefined;
+  private readonly attention: Attention;
   private isPlain = false;
   private readonly liveUrl: string;
   private readonly listeners = new AbortController();
@@ -50,15 +68,17 @@ export class Engine {
     const { signal } = this.listeners;
     signal.addEventListener('abort', delivery.follow(delivery.channelOf(url)));
     this.recovery = new Recovery(video, signal);
+    this.attention = new Attention(video, signal, () => (this.attention.isAway ? this.onAway() : this.onBack()));
     video.addEventListener('error', () => this.onError(), { signal });
     video.addEventListener('pause', () => this.onPause(), { signal });
     video.addEventListener('play', () => { if (this.heldAt !== undefined) this.startHls(this.heldAt); }, { signal });
     if (!this.wantsInstant) this.startHls(undefined, start);
-    void this.learn().then(() => { if (!this.now && !signal.aborted) this.start(); });
+    void this.learn().then(() => this.startIfIdle());
   }
 
   close(): void {
     clearInterval(this.reviews);
+    clearInterval(this.steering);
     this.listeners.abort();
     this.stop();
   }
@@ -69,10 +89,11 @@ export class Engine {
     return this.now?.behind ?? false;
   }
 
-  /** Seconds from the encoder's wall clock to what is on screen. */
+  /** Seconds from the encoder to the screen, by the nodes' clocks. */
   latency(): number | undefined {
     const at = this.now?.date();
-    return at && (Date.now() - at) / 1000;
+    const now = siteNow();
+    return at && now && (now - at) / 1000;
   }
 
   window(): ReturnType<Playback['window']> {
@@ -99,8 +120,8 @@ export class Engine {
       this.url = this.liveUrl;
       this.live = true;
       this.stop();
-      void this.learn().then(() => { if (!this.now && !this.listeners.signal.aborted) this.start(); });
-    } else if (this.now instanceof HlsEngine && (this.isResting || !this.instantVariant())) this.now.goLive();
+      void this.learn().then(() => this.startIfIdle());
+    } else if (this.now instanceof HlsEngine && this.firstMode === 'hls') this.now.goLive();
     else if (this.now instanceof HlsEngine || this.video.paused) this.start();
   }
 
@@ -122,12 +143,14 @@ export class Engine {
     const shown = videos.find((v) => v.name === this.now?.playing);
     const chosen = this.chosen === SOUND || videos.some((v) => v.name === this.chosen) ? this.chosen : AUTO; // this stream may lack it
     const quality = (id: string, name: string): Choice => ({ id: `quality ${id}`, name, isChosen: id === chosen, choose: () => this.prefer(id) });
+    const delay = (id: Preference, name: string): Choice => ({ id, name, isChosen: id === this.preference, isSwitch: true, choose: () => this.toggle(id) });
+    const shownName = this.now?.playing === SOUND && videos.length > 0 ? t.soundOnly : shown && label(shown);
     return [
-      quality(AUTO, chosen === AUTO && shown ? t.autoNow(label(shown)) : t.auto),
+      quality(AUTO, chosen === AUTO && shownName ? t.autoNow(shownName) : t.auto),
       ...videos.filter((v) => Source && videos.find((other) => label(other) === label(v)) === v).map((v) => quality(v.name, label(v))),
       ...(sounds.length > 0 && videos.length > 0 ? [quality(SOUND, t.soundOnly)] : []),
       ...(Source && sounds.length > 1 ? sounds : []).map((_, i) => ({ id: `track ${i}`, name: soundName(sounds, i), isChosen: i === this.track, choose: () => this.choose(this.chosen, i) })),
-      ...(this.live && Source ? [{ id: 'instant', name: t.lowDelay, isChosen: this.wantsInstant, isSwitch: true, choose: () => this.toggleInstant() }] : []),
+      ...(this.live && Source ? [delay('lowest', t.lowDelay), delay('smoothest', t.smoothest)] : []),
     ];
   }
 
@@ -145,13 +168,17 @@ export class Engine {
   // --- Changing ---
 
   private get wantsInstant(): boolean {
-    return this.live && !this.isPlain && Source !== undefined && recall('instant') !== 'false';
+    return this.live && !this.isPlain && Source !== undefined && this.preference === 'lowest';
   }
 
-  private instantVariant(): Variant | undefined {
-    if (!this.wantsInstant || this.chosen === SOUND || this.track > 0) return undefined;
-    const variant = this.offer.videos.find((v) => v.name === this.chosen) ?? this.offer.videos[0];
-    return variant && variant.rate >= RATE_MIN ? variant : undefined;
+  private get firstMode(): Mode {
+    return modeAtStart(this.state.rest, this.conditions('instant'), nowSeconds());
+  }
+
+  /** Each mode starts with a picture. */
+  private get firstVariant(): Variant | undefined {
+    const name = qualityOf(this.state.selection, this.conditions('hls'));
+    return this.offer.videos.find((v) => v.name === name) ?? this.offer.videos[0];
   }
 
   /** Later streams begin with this quality, but never without a picture. */
@@ -165,7 +192,9 @@ export class Engine {
     const hasSamePlaylist = name !== SOUND && this.chosen !== SOUND;
     this.chosen = name;
     this.track = track;
-    if (!(now instanceof HlsEngine)) this.start();
+    this.refusedAt.delete(name);
+    if (now instanceof InstantEngine && this.heldAt === undefined) this.steer();
+    else if (!(now instanceof HlsEngine)) this.start();
     else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(!this.live || now.follows ? undefined : now.date(), this.video.currentTime);
     this.events.qualities();
   }
@@ -175,23 +204,35 @@ export class Engine {
     const { now, chosen } = this;
     const playing = now?.playing;
     if (!this.live || this.video.paused || chosen === SOUND || playing === undefined) return;
-    const isBlind = playing.startsWith(SOUND);
-    if (!isBlind && (chosen === AUTO || chosen === playing)) return;
+    const isBlind = now instanceof HlsEngine && playing.startsWith(SOUND);
+    if (!isBlind && chosen === AUTO) return this.refreshLadder();
+    if (!isBlind && chosen === playing) return;
     await this.learn();
     if (now !== this.now || chosen !== this.chosen) return;
     if (isBlind && this.offer.videos.length > 0) this.start();
     else if (this.offer.videos.some((v) => v.name === chosen)) this.choose(chosen, this.track);
   }
 
-  private toggleInstant(): void {
-    remember('instant', String(!this.wantsInstant));
+  /** Most qualities appear in a broadcast's first seconds. Their bit rates keep changing. */
+  private async refreshLadder(): Promise<void> {
+    if (nowSeconds() < this.relearn.at) return;
+    const pause = Math.min(RELEARN_MAX_S, 2 * this.relearn.pause);
+    this.relearn = { at: nowSeconds() + pause, pause };
+    await this.learn();
+  }
+
+  private toggle(preference: Preference): void {
+    this.preference = preference === this.preference ? 'normal' : preference;
+    remember('instant', String(this.preference === 'lowest'));
+    remember('smooth', String(this.preference === 'smoothest'));
+    this.state = { ...BEGINNING, selection: this.state.selection };
     this.start();
   }
 
   /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
   private onPause(): void {
-    if (!(this.now instanceof InstantEngine) || document.hidden || !this.video.paused) return;
-    this.heldAt = this.now.date() ?? Date.now();
+    if (!(this.now instanceof InstantEngine) || document.hidden || !this.video.paused || this.video.ended) return;
+    this.heldAt = this.now.date() ?? siteNow() ?? Date.now();
     this.now.hold();
   }
 
@@ -205,6 +246,7 @@ export class Engine {
     const goesOn = this.recovery.failed((failures) => {
       const skip = skipFor(failures, nextKey);
       const other = this.chosen === AUTO ? qualityFor(failures, this.offer.videos) : undefined;
+      this.decodable = other?.name;
       this.startHls(date && date + skip * 1000, at + skip, other?.name);
     });
     if (!goesOn) this.events.lost(video.error?.message ?? 'decoding failed');
@@ -212,64 +254,121 @@ export class Engine {
 
   private stop(): void {
     this.recovery.cancel();
-    clearTimeout(this.timer);
-    this.probe?.close();
+    this.trial?.close();
     this.now?.close();
-    this.now = this.probe = this.heldAt = undefined;
+    this.now = this.trial = this.heldAt = this.whenBack = undefined;
     clearCaptions(this.video);
   }
 
+  private startIfIdle(): void {
+    if (!this.now && !this.whenBack && !this.listeners.signal.aborted) this.start();
+  }
+
   private start(): void {
-    const variant = this.instantVariant();
-    if (!variant) return this.startHls();
+    const variant = this.firstVariant;
+    if (!variant || this.firstMode === 'hls') return this.startHls();
     this.stop();
-    this.isResting = false;
-    this.now = new InstantEngine(this.video, variant, () => {
-      this.isResting = true;
-      this.startHls();
-    });
-    this.timer = window.setTimeout(() => { this.rest = REST_MS; }, REST_MAX_MS);
+    if (this.postpones(() => this.start())) return;
+    this.now = new InstantEngine(this.video, variant, { ...this.modeEvents, failed: () => this.onInstantFailed() });
     this.video.dataset.mode = 'instant';
-    this.events.qualities();
+    this.onQualities();
   }
 
   private startHls(date?: number, start = 0, rendition = this.chosen): void {
     const sound = this.chosen === SOUND ? this.offer.sounds[this.track] : undefined;
     this.stop();
+    if (this.postpones(() => this.startHls(date, start, rendition))) return;
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
-    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, { rendition, track: this.track, date, start, isPlain: this.isPlain }, this.events);
+    const first = this.live && rendition === AUTO ? this.firstVariant?.name : undefined;
+    const beginning = { rendition: first ?? rendition, track: this.track, date, start, isPlain: this.isPlain };
+    const events = { ...this.modeEvents, lost: this.events.lost, described: () => this.steer() };
+    this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, beginning, events);
     this.video.dataset.mode = 'hls';
-    if (this.wantsInstant) this.tryLater();
+    this.hlsSince = nowSeconds();
   }
 
-  // --- Returning to instant mode ---
-
-  private tryLater(): void {
-    clearTimeout(this.timer);
-    this.probe?.close();
-    this.timer = window.setTimeout(() => void this.tryInstant(), this.rest);
+  private get modeEvents() {
+    return { qualities: () => this.onQualities(), refused: (name: string) => void this.refusedAt.set(name, nowSeconds()) };
   }
 
-  /** A line on which LL-HLS has chosen a lower quality has no room for a second connection. */
-  private mayReturn(): boolean {
-    const { now } = this;
-    const wanted = this.instantVariant();
-    const shown = this.offer.videos.find((v) => v.name === now?.playing);
-    return now instanceof HlsEngine && now.follows && !this.video.paused && wanted !== undefined && (shown?.lines ?? 0) >= wanted.lines;
+  private onQualities(): void {
+    this.video.dataset.quality = this.now?.playing ?? '';
+    this.events.qualities();
   }
 
-  private async tryInstant(): Promise<void> {
-    const { now } = this;
-    await this.learn();
-    if (now !== this.now) return;
-    if (!this.mayReturn()) return this.tryLater();
-    let chunks = 0;
-    const probe = new Line(this.instantVariant()!.url, { chunk: () => { chunks++; }, closed: () => this.tryLater() });
-    this.probe = probe;
-    this.rest = Math.min(REST_MAX_MS, 2 * this.rest);
-    this.timer = window.setTimeout(() => {
-      if (chunks >= RATE_MIN * PROBE_MS / 1000 && probe.margin.isCalm && this.mayReturn()) this.start();
-      else this.tryLater();
-    }, PROBE_MS);
+  // --- Hidden, muted tabs ---
+
+  private postpones(start: () => void): boolean {
+    if (this.attention.isAway && !this.isPlain) this.whenBack = start;
+    return this.whenBack !== undefined;
+  }
+
+  private onAway(): void {
+    const { now, video } = this;
+    if (!now || this.isPlain || this.heldAt !== undefined || video.ended) return;
+    const plays = this.attention.wasPlaying;
+    now.hold();
+    video.pause();
+    this.whenBack = () => {
+      if (now instanceof InstantEngine || (this.live && now.follows)) return this.start();
+      now.resume();
+      if (plays) play(video);
+    };
+  }
+
+  private onBack(): void {
+    const { whenBack } = this;
+    this.whenBack = undefined;
+    whenBack?.();
+  }
+
+  // --- The controller ---
+
+  private conditions(mode: Mode): Conditions {
+    const { videos } = this.offer;
+    const isServed = (name: string) => nowSeconds() - (this.refusedAt.get(name) ?? -Infinity) > REFUSED_S;
+    const wanted = this.chosen === AUTO ? this.decodable : this.chosen;
+    const chosen = videos.find((v) => v.name === wanted && isServed(v.name));
+    const rate = (chosen ?? videos[0])?.rate ?? 0;
+    return {
+      ladder: ladderOf(this.offer, (name) => isServed(name) && (mode === 'instant' || name !== SOUND)),
+      chosen: chosen?.name,
+      preference: this.preference,
+      hasInstant: this.wantsInstant && this.chosen !== SOUND && this.track === 0 && rate >= RATE_MIN,
+      keepsSpeed: KEEPS_SPEED,
+    };
+  }
+
+  private steer(): void {
+    const { now, hasInstantFailed } = this;
+    const seen = now?.observe();
+    if (!now || !seen) return;
+    this.hasInstantFailed = false;
+    this.state = control(this.state, { ...seen, ...this.conditions(seen.mode), now: nowSeconds(), hasInstantFailed });
+    const { decision } = this.state;
+    if (seen.mode === 'instant' && decision.mode === 'hls') return this.startHls();
+    now.apply(decision);
+    if (decision.mode === 'instant' && this.followsInHls && nowSeconds() - this.hlsSince > HLS_MIN_S) this.trial ??= this.tryInstant();
+  }
+
+  private get followsInHls(): boolean {
+    return this.now instanceof HlsEngine && this.now.follows && !this.video.paused && this.video.played.length > 0;
+  }
+
+  private onInstantFailed(): void {
+    this.hasInstantFailed = true;
+    this.steer();
+  }
+
+  /** LL-HLS plays on until a connection has worked. */
+  private tryInstant(): Line {
+    const end = (works: boolean) => {
+      this.trial?.close();
+      this.trial = undefined;
+      if (!works) this.onInstantFailed();
+      else if (this.followsInHls) this.start();
+    };
+    const ignore = () => undefined;
+    return new Line(this.firstVariant!.url, { chunk: () => end(true), closed: () => end(false), refused: ignore, probed: ignore });
   }
 }

@@ -1,11 +1,12 @@
 // A playlist in a <video>: hls.js with its settings, recovery, and what the controls want to know. hls.js goes first: Chromium
 // says "maybe" to native HLS and then does not play it.
-import Hls, { ErrorTypes, Events, type ErrorData, type FragLoadedData } from 'hls.js';
+import Hls, { ErrorTypes, Events, type ErrorData } from 'hls.js';
 import * as delivery from '../net/delivery';
 import { ClusterLoader } from '../net/loader';
 import { showCaptions, timelineController } from './captions';
-import { HoldBack, playbackRate } from './hold_back';
-import { empty, play, type Playback } from './playback';
+import type { Decision, Observation } from './control/types';
+import { HlsLoads } from './hls_loads';
+import { empty, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
 import { renditionOf } from './variants';
 
 export interface Beginning {
@@ -29,25 +30,27 @@ export interface EngineEvents {
 
 const STALL_MS = 3000;
 const WATCH_MS = 500;
-const LATE_S = 2;
-const JUMP_PAUSE_MS = 5000;
 const MEDIA_RECOVERIES = 3;
 const INTO_SEGMENT_S = 0.2; // with B-frames, a segment's key frame is shown this much after its start
 const NEAR_END_S = 1;
 const BEHIND_S = 4;
-// hls.js keeps this much more distance for each stall, for good. Its own choice, a whole second, would make one hiccup cost
-// more than the rest of the way from the camera.
-const STALL_PENALTY_S = 0.2;
+
+/** With those for the controller of live video. */
+export interface HlsEvents extends EngineEvents {
+  refused?(rendition: string): void;
+  /** The first playlist has come, and the start needs a decision. */
+  described?(): void;
+}
 
 export class HlsEngine implements Playback {
   private hls: Hls | undefined;
   private timer: number | undefined;
-  private holdBack: HoldBack | undefined; // of a playlist with parts
+  private loads: HlsLoads | undefined; // of live video
   private recoveries = 0;
   private newestBuffered: number | string | undefined; // a segment's number
   private lastTime = -1;
   private stalledSince = 0;
-  private jumped = 0;
+  private isHeld = false;
   follows = true; // until the viewer pauses: then being behind is what they want
 
   constructor(
@@ -55,10 +58,11 @@ export class HlsEngine implements Playback {
     private readonly url: string,
     private readonly live: boolean,
     private readonly beginning: Beginning,
-    private readonly events: EngineEvents,
+    private readonly events: HlsEvents,
   ) {
     video.addEventListener('pause', this.onPause);
     video.addEventListener('play', this.onPlay);
+    video.addEventListener('waiting', this.onWaiting);
     video.addEventListener('playing', this.onBegun, { once: true });
     if (beginning.isPlain) this.startNative();
     else if (Hls.isSupported()) this.startHls();
@@ -69,6 +73,7 @@ export class HlsEngine implements Playback {
   /** A browser pauses videos out of sight, too: then nobody has chosen to be behind. */
   private readonly onPause = () => { if (!document.hidden && !this.video.error) this.follows = false; };
   private readonly onPlay = () => { if (this.follows && this.behind) this.goLive(); };
+  private readonly onWaiting = () => { if (!this.video.seeking && this.video.played.length > 0) this.loads?.sightings.stopped(); };
   private readonly onBegun = () => {
     const { date } = this.beginning;
     const fragments = this.hls?.latestLevelDetails?.fragments ?? [];
@@ -80,6 +85,7 @@ export class HlsEngine implements Playback {
     clearInterval(this.timer);
     this.video.removeEventListener('pause', this.onPause);
     this.video.removeEventListener('play', this.onPlay);
+    this.video.removeEventListener('waiting', this.onWaiting);
     this.video.removeEventListener('error', this.onNative);
     this.video.removeEventListener('playing', this.onBegun);
     this.hls?.destroy();
@@ -105,6 +111,33 @@ export class HlsEngine implements Playback {
     this.hls?.stopLoad();
   }
 
+  hold(): void {
+    this.isHeld = true;
+    this.hls?.stopLoad();
+  }
+
+  resume(): void {
+    if (this.isHeld) this.hls?.startLoad(this.place().at);
+    this.isHeld = false;
+  }
+
+  observe(): Observation | undefined {
+    const { hls, loads } = this;
+    if (!hls?.latestLevelDetails || !loads || this.isHeld) return undefined;
+    const seen = loads.observe(this.isAtRelay);
+    // A viewer who is behind loads video when the buffer has room, however fast the line is.
+    return { ...seen, mode: 'hls', arrivals: this.follows ? seen.arrivals : [], buffer: secondsAhead(this.video) + loads.appending };
+  }
+
+  apply(decision: Decision): void {
+    const { video, hls, loads } = this;
+    if (!hls || !loads) return;
+    loads.apply(decision);
+    const keepsDistance = this.follows && hls.latestLevelDetails?.live === true && video.played.length > 0;
+    setSpeed(video, keepsDistance ? decision.speed : 1);
+    if (keepsDistance && decision.skip > 0 && !video.seeking && !video.paused) video.currentTime = timeAfter(video, decision.skip);
+  }
+
   get playing(): string | undefined {
     const level = this.hls?.levels[this.hls.currentLevel];
     return level && renditionOf(level.uri);
@@ -114,7 +147,7 @@ export class HlsEngine implements Playback {
   choose(rendition: string, track: number): boolean {
     const { hls } = this;
     const level = this.levelOf(rendition);
-    if (hls && level !== hls.manualLevel) hls.nextLevel = level;
+    if (hls && level !== hls.manualLevel && (level >= 0 || !this.live)) hls.nextLevel = level;
     if (hls && track < hls.audioTracks.length) hls.audioTrack = track;
     else if (track !== this.beginning.track) return false;
     return level >= 0 || rendition === '';
@@ -135,6 +168,7 @@ export class HlsEngine implements Playback {
 
   goLive(): void {
     this.follows = true;
+    this.loads?.sightings.restart();
     const edge = this.hls?.liveSyncPosition;
     if (edge != null) this.video.currentTime = edge;
     void this.video.play().catch(() => undefined);
@@ -162,6 +196,7 @@ export class HlsEngine implements Playback {
 
   seek(to: number): void {
     const { start, end } = this.window();
+    this.loads?.sightings.restart();
     this.follows = !this.live || end - to < BEHIND_S;
     this.video.currentTime = Math.max(start, Math.min(to, end));
   }
@@ -170,7 +205,7 @@ export class HlsEngine implements Playback {
     const hls = new Hls({
       loader: ClusterLoader,
       lowLatencyMode: this.live,
-      liveSyncOnStallIncrease: STALL_PENALTY_S,
+      liveSyncOnStallIncrease: 0, // the controller sets the distance
       backBufferLength: 30,
       maxBufferLength: this.live ? 20 : 40,
       abrEwmaDefaultEstimate: 5_000_000,
@@ -187,14 +222,10 @@ export class HlsEngine implements Playback {
       const level = this.levelOf(this.beginning.rendition);
       if (level >= 0) hls.startLevel = hls.loadLevel = level;
       this.events.qualities();
-      play(this.video);
+      if (!this.isHeld) play(this.video);
     });
-    hls.once(Events.LEVEL_UPDATED, (_e, { details }) => {
-      if (!details.partTarget) return;
-      this.holdBack = new HoldBack(details, this.isAtRelay);
-      hls.targetLatency = this.holdBack.target;
-    });
-    hls.on(Events.FRAG_LOADED, (_e, loaded) => this.onLoaded(hls, loaded));
+    if (this.live) this.loads = new HlsLoads(hls, (name) => this.events.refused?.(name));
+    hls.once(Events.LEVEL_UPDATED, () => this.events.described?.());
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));
     showCaptions(hls, this.video);
@@ -204,18 +235,12 @@ export class HlsEngine implements Playback {
     hls.attachMedia(this.video);
     hls.loadSource(this.url);
     this.hls = hls;
-    if (this.live) this.timer = window.setInterval(() => { this.catchUp(hls); this.watch(); }, WATCH_MS);
+    if (this.live) this.timer = window.setInterval(() => this.watch(), WATCH_MS);
     else this.timer = window.setInterval(() => this.markEnd(hls), WATCH_MS);
   }
 
   private get isAtRelay(): boolean {
     return delivery.isAtRelay(delivery.onCurrent(this.url));
-  }
-
-  private onLoaded(hls: Hls, { frag, part }: FragLoadedData): void {
-    if (!this.holdBack || !this.follows || String(frag.type) !== 'main' || frag.sn === 'initSegment') return;
-    this.holdBack.arrived((part ?? frag).duration, performance.now() / 1000, this.isAtRelay);
-    hls.config.liveSyncDuration = this.holdBack.target; // setting targetLatency would forget the stalls
   }
 
   /** hls.js never ends a recording whose buffer has a small hole, as a discontinuity can leave. */
@@ -230,15 +255,6 @@ export class HlsEngine implements Playback {
     if (isLoaded || isBuffered(this.video, last.start + last.duration / 2)) hls.trigger(Events.BUFFER_EOS, { type: null });
   }
 
-  /** hls.js would only play faster with a whole second in the buffer, which is more than the target. */
-  private catchUp(hls: Hls): void {
-    const { video } = this;
-    const target = hls.targetLatency ?? Infinity;
-    const spare = target - (hls.latestLevelDetails?.partTarget ?? 0);
-    const rate = this.follows ? playbackRate(hls.latency - target, this.holdBack?.isRaised ?? false) : 1;
-    video.playbackRate = rate < 1 || isBuffered(video, video.currentTime + spare) ? rate : 1;
-  }
-
   private onError(data: ErrorData): void {
     if (!data.fatal || !this.hls) return;
     if (data.type === ErrorTypes.MEDIA_ERROR && this.recoveries++ < MEDIA_RECOVERIES) {
@@ -248,21 +264,17 @@ export class HlsEngine implements Playback {
     this.events.lost(data.details);
   }
 
-  /** What playing a little faster does not cure: standing still before a hole, and being seconds late. */
+  /** Standing still before a hole. A jump would abort a slow load, and the next one would be no faster. */
   private watch(): void {
     const v = this.video;
-    const now = Date.now();
+    const now = performance.now();
     const edge = this.hls?.liveSyncPosition ?? v.currentTime;
     if (v.paused || v.currentTime !== this.lastTime) this.stalledSince = now;
     this.lastTime = v.currentTime;
-    const stalled = now - this.stalledSince > STALL_MS && edge > v.currentTime + 0.5;
-    const late = this.follows && edge - v.currentTime > LATE_S && now - this.jumped > JUMP_PAUSE_MS &&
-      isBuffered(v, edge);
-    if (!v.paused && (stalled || late)) {
-      this.stalledSince = now;
-      this.jumped = now;
-      v.currentTime = edge;
-    }
+    if (now - this.stalledSince < STALL_MS || edge < v.currentTime + 0.5) return;
+    if (this.loads?.isReceiving && !isBuffered(v, edge)) return;
+    this.stalledSince = now;
+    v.currentTime = edge;
   }
 }
 

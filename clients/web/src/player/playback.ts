@@ -1,4 +1,5 @@
 // What the two ways to play a stream share.
+import type { Decision, Observation } from './control/types';
 
 export interface Playback {
   /** The name of the rendition on screen. */
@@ -9,6 +10,11 @@ export interface Playback {
   date(): number | undefined;
   /** What can be played now, in the video's time. */
   window(): { start: number; end: number };
+  /** For the controller; undefined: there is nothing to control. */
+  observe(): Observation | undefined;
+  apply(decision: Decision): void;
+  /** Loads nothing more; the picture stays. */
+  hold(): void;
   close(): void;
 }
 
@@ -31,4 +37,36 @@ export function play(video: HTMLVideoElement): void {
 export function empty(video: HTMLVideoElement): void {
   video.removeAttribute('src');
   video.load();
+}
+
+/** In WebKit, which all browsers on iPhones use, each change of speed interrupts playback. */
+export const KEEPS_SPEED = globalThis.navigator?.vendor === 'Apple Computer, Inc.';
+
+/** What is loaded and not yet played, in order. */
+export function rangesAhead({ buffered, currentTime }: HTMLVideoElement): { start: number; end: number }[] {
+  const all = Array.from({ length: buffered.length }, (_, i) => ({ start: Math.max(currentTime, buffered.start(i)), end: buffered.end(i) }));
+  return all.filter(({ start, end }) => end > start);
+}
+
+export function bufferEnd({ buffered }: HTMLMediaElement): number {
+  return buffered.length > 0 ? buffered.end(buffered.length - 1) : 0;
+}
+
+export function secondsAhead(video: HTMLVideoElement): number {
+  return rangesAhead(video).reduce((sum, { start, end }) => sum + end - start, 0);
+}
+
+/** The video's time after that many seconds of the buffer. */
+export function timeAfter(video: HTMLVideoElement, seconds: number): number {
+  let left = seconds;
+  for (const { start, end } of rangesAhead(video)) {
+    if (start + left < end) return start + left;
+    left -= end - start;
+  }
+  return video.currentTime;
+}
+
+/** Browsers keep the pitch. */
+export function setSpeed(video: HTMLVideoElement, speed: number): void {
+  if (video.playbackRate !== speed) video.playbackRate = speed;
 }

@@ -6,6 +6,7 @@ import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import { beginsWith } from './calm';
 import { Cast } from './cast';
+import { SOUND } from './control/types';
 import { Engine } from './engine';
 import { Menu } from './menu';
 import { Rewind } from './rewind';
@@ -308,7 +309,7 @@ export class Player {
     const v = this.video;
     setIcon(this.play, v.paused ? 'play' : 'pause');
     setIcon(this.mute, v.muted || v.volume === 0 ? 'muted' : 'vol');
-    this.options.picture.hidden = v.readyState < HTMLMediaElement.HAVE_CURRENT_DATA || v.videoWidth > 0;
+    this.options.picture.hidden = v.readyState < HTMLMediaElement.HAVE_CURRENT_DATA || (v.videoWidth > 0 && v.dataset.quality !== SOUND);
     this.volume.value = String(v.muted ? 0 : v.volume);
     this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
     this.unmute.hidden = !(v.muted && !v.paused && recall('muted') !== 'true') || this.options.isMuted === true;

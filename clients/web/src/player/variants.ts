@@ -1,4 +1,8 @@
 // The renditions that a master playlist offers.
+import { SOUND, type Quality } from './control/types';
+
+const SOUND_BIT_RATE = 130_000; // if the playlist does not say it
+const STEP = 0.9; // a lower quality must save this much
 
 export interface Variant {
   /** Of the rendition: "source", "720p60", "audio". */
@@ -8,6 +12,8 @@ export interface Variant {
   /** Of the shorter side; 0: sound alone. */
   lines: number;
   rate: number;
+  /** The average, in bit/s; 0: unknown. */
+  bitRate: number;
   language?: string;
 }
 
@@ -29,6 +35,7 @@ export function parseMaster(text: string, base: string): Offer {
     const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : value('TYPE') === 'AUDIO' ? value('URI') : undefined;
     if (!uri) return [];
     return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '', language: value('LANGUAGE'),
+      bitRate: Number(value('AVERAGE-BANDWIDTH') ?? value('BANDWIDTH') ?? 0),
       lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)), rate: Number(value('FRAME-RATE') ?? 0) }];
   });
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
@@ -37,4 +44,17 @@ export function parseMaster(text: string, base: string): Offer {
 /** "720p60" */
 export function label({ lines, rate }: Variant): string {
   return `${lines}p${rate > 40 ? Math.round(rate) : ''}`;
+}
+
+/** The steps from the best quality down to sound alone. */
+export function ladderOf({ videos, sounds }: Offer, isUsable: (name: string) => boolean): Quality[] {
+  const ladder: Quality[] = [];
+  for (const video of videos) {
+    const above = ladder[ladder.length - 1]?.bitRate ?? Infinity;
+    if (isUsable(video.name) && video.bitRate < STEP * above) ladder.push(video);
+  }
+  const lowest = ladder[ladder.length - 1];
+  const hasSound = videos[0]?.codecs.includes(',') ?? false;
+  if (!lowest || !hasSound || !isUsable(SOUND)) return ladder;
+  return [...ladder, { name: SOUND, bitRate: Math.min(sounds[0]?.bitRate || SOUND_BIT_RATE, STEP * lowest.bitRate) }];
 }

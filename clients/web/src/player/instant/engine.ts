@@ -1,18 +1,20 @@
-// Instant mode: appends each chunk to the video at once, and keeps the picture close to the newest one.
+// Instant mode: appends each chunk to the video at once, and plays where the controller says.
 import { showCaption } from '../captions';
-import { empty, mimeType, play, Source, type Playback } from '../playback';
+import type { Decision, Observation } from '../control/types';
+import { bufferEnd, empty, mimeType, play, rangesAhead, secondsAhead, setSpeed, Source, timeAfter, type Playback } from '../playback';
+import { nowSeconds, Sightings } from '../sightings';
 import type { Variant } from '../variants';
 import type { Chunk } from './chunk';
 import { Line } from './line';
-import { rateFor } from './margin';
 
-const STEER_MS = 50;
-const MEAN_OF = 20; // samples of the buffer
-const JUMP_S = 1;
 const START_S = 0.2; // Chromium needs this much after a seek, and twice as much after each stall without one
-const SEEK_STEERS = 60;
+const ROUNDING_S = 0.001;
+const DECODED_S = 0.5; // decoders work about this far ahead of the picture
+const SEEK_MAX_S = 3;
+const RESTART_MS = 1000; // a smaller change of the epoch corrects the encoder's clock
+const REPEAT_MAX_S = 20;
 const KEPT_S = 10;
-const QUEUED_MAX = 300;
+const QUEUED_MAX = 700;
 
 function join(pieces: Uint8Array[]): Uint8Array<ArrayBuffer> {
   const all = new Uint8Array(pieces.reduce((n, p) => n + p.length, 0));
@@ -20,37 +22,51 @@ function join(pieces: Uint8Array[]): Uint8Array<ArrayBuffer> {
   return all;
 }
 
+export interface InstantEvents {
+  /** Another quality is on screen. */
+  qualities(): void;
+  refused(rendition: string): void;
+  failed(): void;
+}
+
 export class InstantEngine implements Playback {
   readonly behind = false;
-  readonly playing: string;
+  playing: string;
+  private loading: string;
+  private changes: { time: number; rendition: string }[] = []; // not yet on screen
   private readonly source = new Source!();
   private readonly line: Line;
   private readonly listeners = new AbortController();
-  private readonly timer = window.setInterval(() => this.steer(), STEER_MS);
+  private readonly sightings = new Sightings();
   private buffer: SourceBuffer | undefined;
   private queue: Chunk[] = [];
+  private repeated: Chunk[] = [];
   private key: Chunk | undefined; // the newest that was appended
   private newest: Chunk | undefined;
-  private ahead: number[] = [];
-  private isSettled = false;
-  private mustJump = true;
-  private seekSteers = 0;
+  private reorder = 0;
+  /** `starting` and `stopped` end with a seek, once the buffer allows it. */
+  private phase: 'starting' | 'playing' | 'stopped' = 'starting';
+  private hasEnded = false;
+  private soughtAt = 0;
 
-  constructor(private readonly video: HTMLVideoElement, variant: Variant, private readonly failed: () => void) {
+  constructor(private readonly video: HTMLVideoElement, variant: Variant, private readonly events: InstantEvents) {
     const { signal } = this.listeners;
-    this.playing = variant.name;
-    this.line = new Line(variant.url, { chunk: (chunk) => this.take(chunk), closed: (why) => (why === 'ended' ? this.finish() : failed()) });
+    this.playing = this.loading = variant.name;
+    this.line = new Line(variant.url, {
+      chunk: (chunk, rendition) => this.take(chunk, rendition),
+      refused: events.refused,
+      probed: (transfer) => this.sightings.transferred(transfer),
+      closed: (why) => (why === 'ended' ? this.finish() : events.failed()),
+    });
     this.source.addEventListener('sourceopen', () => this.append(), { signal });
     video.addEventListener('waiting', () => this.onWaiting(), { signal });
-    video.addEventListener('error', failed, { signal });
+    video.addEventListener('error', events.failed, { signal });
     video.disableRemotePlayback = true; // else iPhones never open the source
     video.src = URL.createObjectURL(this.source);
     play(video);
   }
 
-  /** Loads nothing more; the picture stays. */
   hold(): void {
-    clearInterval(this.timer);
     this.listeners.abort();
     this.line.close();
   }
@@ -58,7 +74,6 @@ export class InstantEngine implements Playback {
   close(): void {
     this.hold();
     URL.revokeObjectURL(this.video.src);
-    this.video.preservesPitch = true;
     this.video.disableRemotePlayback = false;
     empty(this.video);
   }
@@ -72,36 +87,59 @@ export class InstantEngine implements Playback {
   }
 
   private finish(): void {
-    this.hold();
-    if (this.source.readyState === 'open' && this.buffer?.updating === false) this.source.endOfStream();
+    this.hasEnded = true;
+    this.append();
   }
 
   // --- Appending ---
 
-  /** Another node or worker begins with a key frame that was played already. Only encoded renditions have other bytes then. */
-  private take(chunk: Chunk): void {
+  private take(chunk: Chunk, rendition: string): void {
     const last = this.newest;
-    if (last && chunk.time <= last.time) {
-      if (chunk.epoch === last.epoch && /^(source|track)/.test(this.playing)) return;
-      this.mustJump = true;
-    }
+    const isRestart = last !== undefined && (Math.abs(chunk.epoch - last.epoch) > RESTART_MS || chunk.time < last.time - REPEAT_MAX_S);
+    const isChange = rendition !== this.loading;
+    if (isRestart) this.sightings.restart();
+    if (isChange) this.changes.push({ time: chunk.time, rendition });
+    this.loading = rendition;
+    this.sightings.arrived(chunk.time, chunk.fragment.length);
+    if (last && chunk.time <= last.time && !isRestart) return this.takeRepeated(chunk, isChange);
+
+    const chunks = [...(chunk.isKey ? [] : this.repeated), chunk];
+    const { time, reorder } = chunks[0]!;
+    const replacesDecoded = last !== undefined && time + reorder <= last.time && time < this.video.currentTime + DECODED_S;
+    if (replacesDecoded && this.phase === 'playing') this.phase = 'stopped';
     if (chunk.caption !== (last?.caption ?? '')) showCaption(this.video, chunk.caption, chunk.time);
     if (chunk.isKey && this.queue.length > QUEUED_MAX) this.queue = []; // the page has slept
+    this.repeated = [];
+    this.reorder = Math.max(this.reorder, chunk.reorder);
     this.newest = chunk;
-    this.queue.push(chunk);
+    this.queue.push(...chunks);
     this.append();
+  }
+
+  /**
+   * Another node, worker or quality begins with a key frame that the buffer has. The buffer plays on until new pictures follow.
+   * The encoder's own pictures are always the same, and are not needed again.
+   */
+  private takeRepeated(chunk: Chunk, isChange: boolean): void {
+    if (!isChange && this.repeated.length === 0 && /^(source|track)/.test(this.loading)) return;
+    if (chunk.isKey) this.repeated = [];
+    this.repeated.push(chunk);
   }
 
   private append(): void {
     const [first] = this.queue;
-    if (!first || this.source.readyState !== 'open' || this.buffer?.updating) return;
+    if (this.source.readyState !== 'open' || this.buffer?.updating) return;
+    if (!first) {
+      if (this.hasEnded && this.buffer) this.source.endOfStream();
+      return;
+    }
     try {
       if (this.trim()) return;
       const head = first.isKey ? this.describe(first) : [];
       const nextKey = this.queue.findIndex((chunk, i) => i > 0 && chunk.isKey);
       this.buffer!.appendBuffer(join([...head, ...this.queue.splice(0, nextKey < 0 ? Infinity : nextKey).map((chunk) => chunk.fragment)]));
     } catch {
-      this.failed(); // a codec that this browser lacks, or a full buffer
+      this.events.failed(); // a codec that this browser lacks, or a full buffer
     }
   }
 
@@ -128,34 +166,48 @@ export class InstantEngine implements Playback {
 
   // --- Steering ---
 
-  private onWaiting(): void {
-    if (this.video.seeking || this.mustJump || this.ahead.length === 0) return;
-    this.line.margin.stalled(performance.now() / 1000);
-    this.mustJump = true;
+  observe(): Observation | undefined {
+    if (this.listeners.signal.aborted) return undefined;
+    const { video, newest } = this;
+    const isAppending = newest && this.buffer?.updating && this.phase === 'playing';
+    const appending = isAppending ? Math.max(0, newest.time - bufferEnd(video)) : 0;
+    const buffer = Math.max(0, secondsAhead(video) + appending - this.reorder);
+    return { mode: 'instant', loading: this.loading, buffer, ...this.sightings.take() };
   }
 
-  private steer(): void {
+  apply(decision: Decision): void {
     const { video } = this;
-    const last = video.buffered.length - 1;
-    this.seekSteers = video.seeking ? this.seekSteers + 1 : 0;
-    if (last < 0 || video.paused || this.seekSteers % SEEK_STEERS !== 0) return;
-    const { target } = this.line.margin;
-    const start = video.buffered.start(last);
-    const end = video.buffered.end(last);
-    const to = end - Math.max(START_S, target);
-    if (this.mustJump || video.seeking || video.currentTime < start - START_S || to - video.currentTime > JUMP_S) {
-      if (to < Math.max(start, video.currentTime)) return;
-      if (!this.mustJump && !document.hidden) this.line.margin.stalled(performance.now() / 1000);
-      video.currentTime = to;
-      this.mustJump = this.isSettled = false;
-      this.ahead = [];
-      return;
-    }
-    this.ahead = [...this.ahead.slice(this.isSettled ? 1 - MEAN_OF : -1), end - video.currentTime];
-    const off = this.ahead.reduce((a, b) => a + b) / this.ahead.length - target;
-    this.isSettled ||= off < 0.05;
-    // Correcting the pitch pops when it begins and ends; a few percent are less audible without.
-    if (video.preservesPitch === this.isSettled) video.preservesPitch = !this.isSettled;
-    video.playbackRate = rateFor(off, this.isSettled);
+    this.line.apply(decision);
+    this.noteChange();
+    if (video.paused || (video.seeking && nowSeconds() - this.soughtAt < SEEK_MAX_S)) return;
+    const ahead = secondsAhead(video) - this.reorder;
+    if (this.phase === 'starting' || video.seeking) this.skip(ahead - Math.max(START_S, decision.distance));
+    else if (this.phase === 'stopped' || decision.skip > 0) this.skip(decision.skip);
+    else setSpeed(video, this.hasEnded ? 1 : decision.speed);
+  }
+
+  private noteChange(): void {
+    const [next] = this.changes;
+    if (!next || next.time > this.video.currentTime) return;
+    this.changes.shift();
+    this.playing = next.rendition;
+    this.events.qualities();
+  }
+
+  private onWaiting(): void {
+    if (this.video.seeking || this.phase !== 'playing') return;
+    this.sightings.stopped();
+    this.phase = 'stopped';
+  }
+
+  /** Seeks over that much of the buffer, and over holes, if enough video follows. */
+  private skip(seconds: number): void {
+    const { video } = this;
+    const from = timeAfter(video, Math.max(0, seconds));
+    const range = rangesAhead(video).find(({ start, end }) => end - Math.max(start, from) >= START_S - ROUNDING_S + this.reorder);
+    if (!range || this.repeated.length > 0) return;
+    video.currentTime = Math.max(range.start, from);
+    this.soughtAt = nowSeconds();
+    this.phase = 'playing';
   }
 }

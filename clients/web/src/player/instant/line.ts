@@ -1,32 +1,40 @@
-// The chunks of one rendition, from whichever node or relay answers.
+// The chunks of a stream, from whichever node or relay answers.
 import * as delivery from '../../net/delivery';
+import type { Decision } from '../control/types';
+import { renditionOf } from '../variants';
 import { parseChunk, type Chunk } from './chunk';
-import { Margin } from './margin';
+import { Commands, type CommandEvents } from './commands';
 
 const PROTOCOL = 'weir.instant.v1';
 const ENDED = 1000;
+const NO_COMMANDS = [1003, 1009];
 const WATCH_MS = 500;
-const FIRST_WATCHES = 5;
-const SILENT_WATCHES = 16;
+const OPENING_WATCHES = 7;
+const SILENT_WATCHES = 20;
 const TRIES = 2;
+const PATIENCE_S = 3; // beyond the distance: video that comes after a stop becomes the buffer
 
-export interface LineEvents {
-  chunk(chunk: Chunk): void;
+export interface LineEvents extends CommandEvents {
+  chunk(chunk: Chunk, rendition: string): void;
   /** The last event. */
   closed(why: 'ended' | 'failed'): void;
 }
 
 export class Line {
-  readonly margin = new Margin();
   private socket: WebSocket | undefined;
+  private commands!: Commands;
   private readonly timer = window.setInterval(() => this.watch(), WATCH_MS);
   private from = '';
+  private olderSender = ''; // an origin that takes no commands
+  private wanted: string;
+  private distance = 0;
   private silent = 0; // counts timer calls, so that a page that slept is not mistaken for a silent node
-  private patience = FIRST_WATCHES;
+  private silentMax = OPENING_WATCHES;
   private tries = 0;
   private readonly unfollow: () => void;
 
   constructor(private readonly playlist: string, private readonly events: LineEvents) {
+    this.wanted = renditionOf(playlist);
     this.unfollow = delivery.follow(delivery.channelOf(playlist), () => this.move());
     this.open();
   }
@@ -35,6 +43,24 @@ export class Line {
     clearInterval(this.timer);
     this.unfollow();
     this.hangUp();
+  }
+
+  apply({ quality = this.wanted, isUrgent, distance, probeBytes }: Decision): void {
+    const { commands } = this;
+    this.wanted = quality;
+    this.distance = distance;
+    if (this.socket?.readyState !== WebSocket.OPEN) return;
+    if (this.isAtOlderSender) {
+      if (quality !== commands.rendition) this.open();
+      return;
+    }
+    commands.setPatience(1000 * (Math.ceil(distance) + PATIENCE_S));
+    commands.switchTo(quality, isUrgent);
+    if (probeBytes > 0) commands.probe(probeBytes);
+  }
+
+  private get isAtOlderSender(): boolean {
+    return this.olderSender !== '' && this.from.startsWith(`${this.olderSender}/`);
   }
 
   private hangUp(): void {
@@ -50,7 +76,7 @@ export class Line {
   }
 
   private address(): string {
-    return delivery.onCurrent(this.playlist.replace(/\.m3u8$/, '.ws'));
+    return delivery.onCurrent(this.playlist.replace(/[^/]*\.m3u8$/, `${this.wanted}.ws`));
   }
 
   private move(): void {
@@ -62,26 +88,39 @@ export class Line {
     this.from = this.address();
     const socket = new WebSocket(this.from.replace(/^http/, 'ws'), PROTOCOL);
     socket.binaryType = 'arraybuffer';
-    socket.onmessage = (e: MessageEvent<ArrayBuffer>) => this.take(parseChunk(e.data));
-    socket.onclose = ({ code }) => {
-      if (code === ENDED || this.tries-- === 0) return this.end(code === ENDED ? 'ended' : 'failed');
-      void delivery.failed(this.from).then(() => { if (this.socket === socket) this.open(); });
-    };
+    socket.onmessage = (e: MessageEvent<ArrayBuffer | string>) => this.take(e.data);
+    socket.onclose = ({ code }) => this.onClosed(code);
     this.socket = socket;
+    this.commands = new Commands(this.wanted, (text) => socket.send(text), this.events);
   }
 
-  private take(chunk: Chunk | undefined): void {
+  private onClosed(code: number): void {
+    const { socket } = this;
+    if (code === ENDED) return this.end('ended');
+    if (NO_COMMANDS.includes(code) && !this.commands.isUnderstood && !this.isAtOlderSender) {
+      this.olderSender = new URL(this.from).origin;
+      return this.open();
+    }
+    if (this.tries-- === 0) return this.end('failed');
+    void delivery.failed(this.from).then(() => { if (this.socket === socket) this.open(); });
+  }
+
+  private take(message: ArrayBuffer | string): void {
+    if (typeof message === 'string') return this.commands.take(message);
+    const chunk = parseChunk(message);
     if (!chunk) return this.end('failed');
     this.silent = 0;
-    this.patience = SILENT_WATCHES;
+    this.silentMax = SILENT_WATCHES;
     this.tries = TRIES;
-    this.margin.arrived(chunk, performance.now() / 1000);
-    this.events.chunk(chunk);
+    this.commands.count(message.byteLength);
+    this.events.chunk(chunk, this.commands.rendition);
   }
 
+  /** Another node would begin at its newest key frame, so a pause that the buffer hides is waited out. */
   private watch(): void {
     const { socket } = this;
-    if (++this.silent > this.patience || this.margin.isHopeless) this.end('failed');
-    else if (this.silent % 2 === 0) void delivery.suspect(this.from).then((moved) => { if (moved && this.socket === socket) this.open(); });
+    if (++this.silent > this.silentMax) return this.end('failed');
+    if (this.silent % 2 !== 0 || (this.silent + 1) * WATCH_MS < 1000 * this.distance) return;
+    void delivery.suspect(this.from).then((moved) => { if (moved && this.socket === socket && this.silent > 1) this.open(); });
   }
 }

@@ -1,0 +1,49 @@
+// How the player reaches its distance: by its speed, or by a jump. Each change of speed can be
+// heard faintly, so a correction begins late and lasts until the distance is reached.
+import { FLOOR_S } from './distance';
+import type { Input } from './types';
+
+const TOLERANCE_S = 0.03;
+const TOLERANCE_OF_DISTANCE = 0.08;
+const NEAR_S = 0.15;
+const FAR_S = 0.8;
+const JUMP_S = 3;
+const JUMP_SOON_S = 0.8;
+const SPEEDS = { slowest: 0.9, slow: 0.95, near: 1.05, fast: 1.1, fastest: 1.25 };
+
+export interface Pace {
+  speed: number;
+  skip: number;
+}
+
+export interface Place {
+  /** The distance that is wanted. */
+  distance: number;
+  /** Video that the line has yet to deliver. */
+  backlog: number;
+  /** The viewer has only just begun, and misses nothing by a jump. */
+  isOpening: boolean;
+}
+
+function fasterBy(surplus: number, isOpening: boolean): number {
+  if (surplus < NEAR_S) return SPEEDS.near;
+  return surplus > FAR_S || isOpening ? SPEEDS.fastest : SPEEDS.fast;
+}
+
+export function paceFor(speed: number, place: Place, { buffer, keepsSpeed }: Input): Pace {
+  const { distance, backlog, isOpening } = place;
+  const jumpAt = keepsSpeed || isOpening ? JUMP_SOON_S : JUMP_S;
+  if (buffer - distance > jumpAt) return { speed: 1, skip: buffer - distance };
+  if (keepsSpeed) return { speed: 1, skip: 0 };
+
+  const surplus = buffer + backlog - distance;
+  const tolerance = TOLERANCE_S + TOLERANCE_OF_DISTANCE * distance;
+  const hasReserve = backlog < distance && buffer > FLOOR_S;
+  if (hasReserve && surplus > (speed > 1 ? 0 : tolerance)) {
+    return { speed: fasterBy(surplus, isOpening), skip: 0 };
+  }
+  if (-surplus > (speed < 1 ? 0 : tolerance)) {
+    return { speed: -surplus > NEAR_S ? SPEEDS.slowest : SPEEDS.slow, skip: 0 };
+  }
+  return { speed: 1, skip: 0 };
+}

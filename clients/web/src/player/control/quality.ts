@@ -1,0 +1,186 @@
+// Which quality the line carries. Video that falls behind lowers it, and fast transfers raise it.
+import { backlog, congestedRate, type Timing } from './timing';
+import { SOUND, type Input, type Quality, type Transfer } from './types';
+
+// Shares of the line's rate that a quality may take.
+const SHARE = 0.8;
+const SHARE_WHEN_EMPTY = 0.5; // the rest refills the buffer
+const EMPTY_S = 0.5;
+const BEHIND_S = 0.5;
+const COLLAPSE = 0.15; // of the quality's bit rate
+const LOSS_MIN_S = 0.12;
+const LOSS_OF_BUFFER = 0.2;
+const KEY_INTERVAL_S = 2;
+
+const HOLD_MIN_S = 2; // after a step down; it doubles when a step up was wrong
+const HOLD_MAX_S = 12;
+const WRONG_S = 8;
+const UNMEASURED_S = 30; // older nodes send no probes: then it tries the next quality
+
+const PROBE_S = 0.3; // of the line's time
+const PROBE_BYTES_MIN = 12_000;
+const PROBE_BYTES_MAX = 500_000;
+const PROBE_BUFFER_S = 0.6;
+const PROBE_STUCK_S = 2; // it waits in the line's queue
+const PROBE_EFFECT_S = 1; // pictures may wait behind a probe
+const PROBE_PAUSE_MIN_S = 1.5;
+const PROBE_PAUSE_MAX_S = 6;
+const PROBE_PAUSE_GROWTH = 0.1; // for each second without a change
+const PROBE_TIMED_S = 0.07; // a line may pass a shorter burst faster than its rate
+const RESPONSES_KEPT = 4;
+const SLOW_RESPONSE_S = 0.5;
+const BUSY_MIN = 0.4;
+
+export interface Selection {
+  /** The best quality that the line carries; none: it carries all. */
+  limit?: Quality;
+  isUrgent: boolean;
+  /** The line's rate, as last seen. */
+  rate: number;
+  responses: Transfer[];
+  hold: number;
+  probeBytes: number;
+  // When each of these last happened.
+  measured: number;
+  probed: number;
+  lowered: number;
+  raised: number;
+}
+
+export const UNLIMITED: Selection = {
+  isUrgent: false,
+  rate: Infinity,
+  responses: [],
+  hold: HOLD_MIN_S,
+  probeBytes: 0,
+  measured: -Infinity,
+  probed: -Infinity,
+  lowered: -Infinity,
+  raised: -Infinity,
+};
+
+function fitting(ladder: Quality[], rate: number): Quality | undefined {
+  return ladder.find(({ bitRate }) => bitRate <= rate) ?? ladder[ladder.length - 1];
+}
+
+/** Qualities come and go during a broadcast. */
+export function selected({ limit }: Selection, ladder: Quality[]): Quality | undefined {
+  if (!limit) return ladder[0];
+  const pictures = ladder.filter(({ name }) => name !== SOUND);
+  return ladder.find(({ name }) => name === limit.name) ?? fitting(pictures, limit.bitRate);
+}
+
+/** Of LL-HLS; 0 while it is unknown. */
+export function roundTrip({ responses }: Selection): number {
+  return responses.length < 2 ? 0 : Math.min(...responses.map(({ wait = 0 }) => wait));
+}
+
+function lowered(before: Selection, from: Quality, ladder: Quality[], input: Input): Selection {
+  const { now, buffer } = input;
+  const share = buffer < EMPTY_S ? SHARE_WHEN_EMPTY : SHARE;
+  const lower = ladder.filter(({ bitRate }) => bitRate < from.bitRate);
+  const limit = fitting(lower, share * before.rate);
+  if (!limit) return before;
+  const wasWrong = now - before.raised < WRONG_S;
+  const lossUntilKey = KEY_INTERVAL_S * (from.bitRate / before.rate - 1);
+  return {
+    ...before,
+    limit,
+    isUrgent: lossUntilKey > buffer / 2,
+    hold: wasWrong ? Math.min(HOLD_MAX_S, 2 * before.hold) : HOLD_MIN_S,
+    lowered: now,
+  };
+}
+
+function raised(before: Selection, to: Quality, { now, ladder }: Input): Selection {
+  return { ...before, limit: to === ladder[0] ? undefined : to, isUrgent: false, raised: now };
+}
+
+/** The line carries no video during a request's round trip. */
+function responseRate(selection: Selection, timing: Timing): number {
+  const newest = selection.responses.slice(-1);
+  const counted = newest[0]!.seconds > SLOW_RESPONSE_S ? newest : selection.responses;
+  const bytes = counted.reduce((sum, response) => sum + response.bytes, 0);
+  const seconds = counted.reduce((sum, response) => sum + response.seconds, 0);
+  const busy = 1 - roundTrip(selection) / Math.max(SLOW_RESPONSE_S, ...timing.steps);
+  return (Math.max(BUSY_MIN, busy) * 8 * bytes) / seconds;
+}
+
+function measured(before: Selection, timing: Timing, { now, mode, transfers }: Input): Selection {
+  const last = transfers[transfers.length - 1];
+  if (!last) return before;
+  if (mode === 'instant') {
+    const rate = (8 * last.bytes) / Math.max(PROBE_TIMED_S, last.seconds);
+    return { ...before, rate, measured: now };
+  }
+  const responses = [...before.responses, ...transfers].slice(-RESPONSES_KEPT);
+  const selection = { ...before, responses, measured: now };
+  return { ...selection, rate: responseRate(selection, timing) };
+}
+
+function probing(before: Selection, { now, ladder }: Input): Selection {
+  const steady = now - Math.max(before.lowered, before.raised);
+  const pause = Math.min(PROBE_PAUSE_MAX_S, PROBE_PAUSE_MIN_S + PROBE_PAUSE_GROWTH * steady);
+  if (now - before.probed < pause) return before;
+  const bytes = (PROBE_S * Math.min(before.rate, ladder[0]!.bitRate)) / 8;
+  const probeBytes = Math.round(Math.min(PROBE_BYTES_MAX, Math.max(PROBE_BYTES_MIN, bytes)));
+  return { ...before, probeBytes, probed: now };
+}
+
+function afterTransfer(
+  selection: Selection,
+  current: Quality,
+  timing: Timing,
+  input: Input,
+): Selection {
+  const { now, ladder } = input;
+  const isBehind = input.mode === 'hls' || backlog(timing, now) > BEHIND_S;
+  if (isBehind && selection.rate < current.bitRate)
+    return lowered(selection, current, ladder, input);
+  const best = fitting(ladder, SHARE * selection.rate)!;
+  const mayRise = now - selection.lowered >= selection.hold;
+  return mayRise && best.bitRate > current.bitRate ? raised(selection, best, input) : selection;
+}
+
+/** A slow encoder looks like a slow line. So only a probe or a collapse takes the picture away. */
+function afterCongestion(selection: Selection, current: Quality, input: Input): Selection {
+  const lower = input.ladder.filter(({ bitRate }) => bitRate < current.bitRate);
+  const pictures = lower.filter(({ name }) => name !== SOUND);
+  const hasCollapsed =
+    selection.rate < COLLAPSE * current.bitRate &&
+    pictures.every((q) => q.bitRate > selection.rate);
+  if (pictures.length > 0)
+    return lowered(selection, current, hasCollapsed ? lower : pictures, input);
+  if (lower.length === 0) return selection;
+  const isUnanswered = selection.probed > Math.max(selection.measured, selection.lowered);
+  if (!isUnanswered) return probing(selection, input);
+  const isStuck = input.now - selection.probed > PROBE_STUCK_S;
+  return isStuck ? lowered(selection, current, lower, input) : selection;
+}
+
+function whileCalm(selection: Selection, current: Quality, input: Input): Selection {
+  const { now, ladder } = input;
+  const better = ladder[ladder.indexOf(current) - 1];
+  if (!better || now - selection.lowered < selection.hold) return selection;
+  const known = Math.max(selection.measured, selection.lowered, selection.raised);
+  if (now - known > UNMEASURED_S) return raised(selection, better, input);
+  // Without a change of speed, only a stop makes the buffer grow.
+  const hasRoom = input.buffer >= PROBE_BUFFER_S || input.keepsSpeed;
+  return hasRoom ? probing(selection, input) : selection;
+}
+
+export function nextSelection(before: Selection, timing: Timing, input: Input): Selection {
+  const selection = measured({ ...before, probeBytes: 0 }, timing, input);
+  const wanted = selected(selection, input.ladder);
+  const current = input.ladder.find(({ name }) => name === input.loading);
+  if (input.chosen !== undefined || !wanted || !current) return selection;
+  if (wanted.bitRate < current.bitRate && selection.isUrgent) return selection;
+  if (input.transfers.length > 0) return afterTransfer(selection, current, timing, input);
+  if (input.mode === 'hls' || input.arrivals.length === 0) return selection;
+  const rate = congestedRate(timing, Math.max(LOSS_MIN_S, LOSS_OF_BUFFER * input.buffer));
+  const isProbing = input.now - selection.probed < PROBE_EFFECT_S;
+  if (rate !== undefined && !isProbing) {
+    return afterCongestion({ ...selection, rate }, current, input);
+  }
+  return wanted === current ? whileCalm(selection, current, input) : selection;
+}
