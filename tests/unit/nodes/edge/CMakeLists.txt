@@ -19,3 +19,5 @@ weir_fuzz(edge_path SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/edge_path.c
   DEPS nodes/edge config base views proto)
 weir_test(edge_instant SOURCES instant/test_instant.c
   DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
+weir_test(edge_switch SOURCES instant/test_switch.c
+  DEPS nodes/edge nodes/common store media views net clients/log log proto config base)
