@@ -15,8 +15,8 @@
 struct from_worker {
     struct instant_source source;
     uint64_t broadcast;
-    uint32_t rendition;
-    int64_t epoch; /* of the worker that is dialled or linked */
+    uint32_t rendition; /* in the view; that of the source for its sound alone */
+    int64_t epoch;      /* of the worker that is dialled or linked */
     int64_t heard_ms;
     int64_t cut_us; /* the channel's, when the ring was last trimmed for a cut */
     struct http_call *dial;
@@ -78,10 +78,11 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
 static void dial(struct from_worker *w, const struct config_node *worker)
 {
     const struct node *node = w->source.node;
+    uint32_t chunks = instant_is_sound(w->source.rendition) ? WIRE_SOUND_CHUNKS : w->rendition;
     char path[160];
     (void)snprintf(path, sizeof(path),
                    "/internal/transcode/chunks?channel=%s&epoch=%" PRId64 "&rendition=%u",
-                   w->source.channel, w->epoch, w->rendition);
+                   w->source.channel, w->epoch, chunks);
     const struct http_call_options options =
         node_request(node, worker, path, DIAL_TIMEOUT_MS, 1024);
     w->heard_ms = instant_source_now_ms(&w->source);
@@ -162,11 +163,12 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
 {
     static const struct instant_source_ops ops = {poll_link, state, is_cut, destroy};
     const struct lifecycle_channel *c = lifecycle_live(node->views, path->channel);
-    if (c == NULL ||
-        (!rendition_has_video(path->rendition) && !instant_is_sound(path->rendition))) {
+    bool is_sound = instant_is_sound(path->rendition);
+    if (c == NULL || !(is_sound || rendition_has_video(path->rendition))) {
         return NULL;
     }
-    const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
+    const struct lifecycle_rendition *r =
+        is_sound ? lifecycle_rendition_by_id(c, 0) : lifecycle_rendition_find(c, path->rendition);
     struct from_worker *w = r != NULL ? malloc(sizeof(*w)) : NULL;
     if (w == NULL) {
         return NULL;

@@ -140,15 +140,27 @@ static enum splice_step advance_urgent(struct splice *sp, const struct splice_in
     return SPLICE_ENTER;
 }
 
-/* Between the old key frames, decoding times decide: reordered pictures must leave no gap. */
+/* No picture from `cursor` on is shown before this time. */
+static int64_t earliest_unsent(const struct instant_source *s, uint64_t cursor)
+{
+    struct instant_picture next = instant_source_picture(s, cursor);
+    if (next.is_key) {
+        return next.pts;
+    }
+    if (!instant_source_has(s, s->key) || next.pts < unsent_from(s, cursor)) {
+        return next.dts; /* B-frames of a picture that is sent */
+    }
+    struct instant_picture key = instant_source_picture(s, s->key);
+    return MIN(next.pts, next.dts + (key.pts - key.dts));
+}
+
 static enum splice_step approach_key(struct splice *sp, const struct splice_input *in)
 {
     if (in->cursor == in->old->ring.head) {
         bool is_stalled = instant_source_is_silent(in->old, STALLED_MS, in->now_ms);
         return is_stalled ? enter(sp, sp->key) : SPLICE_WAIT;
     }
-    struct instant_picture next = instant_source_picture(in->old, in->cursor);
-    int64_t time = next.is_key ? next.pts : next.dts;
+    int64_t time = earliest_unsent(in->old, in->cursor);
     return time >= pts_at(in->target, sp->key) ? enter(sp, sp->key) : SPLICE_CONTINUE;
 }
 

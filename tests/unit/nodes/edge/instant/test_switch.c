@@ -199,7 +199,8 @@ static void switch__between_other_key_frames_leaves_no_gap(void **state)
         struct scene s = scene_number(n / 2);
         s.target.phase = 3 + n % 2;
         assert_enters_without_gap(&s);
-        assert_true(s.old.is_reordered || !s.was_sent[s.entered]);
+        bool divides_pair = s.old.is_reordered && s.target.phase % 2 == 0;
+        assert_true(divides_pair || !s.was_sent[s.entered]);
     }
 }
 
