@@ -7,7 +7,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/common/disk_space.h"
-#include "nodes/common/refusal.h"
+#include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/session_priv.h"
 #include "proto/lifecycle.pb-c.h"

@@ -12,7 +12,7 @@
 #include "nodes/api/statistics/owned.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/common/channel_settings.h"
-#include "nodes/common/refusal.h"
+#include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"

@@ -8,7 +8,7 @@
 #include "nodes/api/channels/activity_request.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/request.h"
-#include "nodes/common/refusal.h"
+#include "nodes/common/encoders/refusal.h"
 #include "views/lifecycle/lifecycle.h"
 
 void channel_ask_ingest(struct api_request *req)

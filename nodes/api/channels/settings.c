@@ -4,7 +4,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/common/channel_settings.h"
-#include "nodes/common/refusal.h"
+#include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 
 /* --- Reading --- */

@@ -11,7 +11,7 @@
 #include "media/intake/still.h"
 #include "media/rtmp/rtmp.h"
 #include "nodes/common/disk_space.h"
-#include "nodes/common/refusal.h"
+#include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed.h"
 #include "nodes/ingest/rtmp_publisher.h"

@@ -3,8 +3,8 @@
  *
  * It is stored like a setting of the channel (channel_settings.h), as "MS REASON". Every node can
  * therefore answer. Nothing is stored below level 8 of the fold rules. Loop thread. */
-#ifndef NODES_COMMON_REFUSAL_H
-#define NODES_COMMON_REFUSAL_H
+#ifndef NODES_COMMON_ENCODERS_REFUSAL_H
+#define NODES_COMMON_ENCODERS_REFUSAL_H
 
 #include "nodes/common/channel_settings.h"
 

@@ -1,4 +1,4 @@
-#include "nodes/common/refusal.h"
+#include "nodes/common/encoders/refusal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
