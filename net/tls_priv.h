@@ -18,6 +18,7 @@ struct tls_net {
     SSL_CTX *ctx;
     char *ca, *cert, *key; /* paths; ca NULL: viewers connect here */
     struct log_throttle complaints;
+    bool is_trusted; /* tls_trust.h */
     uint32_t key_records;
     struct metric *key_updates;
     /* Scratch memory. `wire` is what OpenSSL has written since the last flush. */

@@ -15,6 +15,7 @@
 #include "net/join_wire.h"
 #include "net/tls.h"
 #include "net/tls_certs.h"
+#include "net/tls_trust.h"
 
 #define PATH_SIZE        (CONFIG_PATH_MAX + 32)
 #define SELF_DAYS        3650
@@ -29,6 +30,8 @@ struct look {
     struct https *https; /* NULL: it is freed */
     const struct config *config;
     uint64_t version;
+    uint64_t unverified; /* the version whose chain is to be verified; 0: none */
+    bool is_trusted;
 };
 
 struct https {
@@ -39,6 +42,7 @@ struct https {
     struct https_pair in_use;
     uint64_t version;  /* of the files in use */
     uint64_t rejected; /* of files that could not be read, so that this is said once */
+    uint64_t verified; /* of the files that tls_net_is_trusted is about */
     char hsts[80];
     void (*changed)(void *data); /* may be NULL */
     void *changed_data;
@@ -112,6 +116,8 @@ int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct err
     return tls_certs_self(dir, &subject, SELF_DAYS, err);
 }
 
+static void on_timer(struct env_timer *timer);
+
 static void use_newest(struct https *h)
 {
     struct https_pair pair;
@@ -127,6 +133,7 @@ static void use_newest(struct https *h)
     if (tls_net_use(h->net, &files, &err) == 0) {
         h->version = version;
         h->in_use = pair;
+        env_timer_start(&h->timer, 0, on_timer); /* verifies its chain */
         log_info("https_certificate", "file=%s", pair.cert);
         if (h->changed != NULL) {
             h->changed(h->changed_data);
@@ -143,6 +150,9 @@ static int look_run(struct env_call *call)
     struct look *l = call->data;
     struct https_pair pair;
     l->version = find_pair(l->config, &pair) ? version_of(&pair) : 0;
+    if (l->version != 0 && l->version == l->unverified) {
+        l->is_trusted = tls_file_is_trusted(pair.cert);
+    }
     return 0;
 }
 
@@ -153,6 +163,10 @@ static void on_looked(struct env_call *call, int status)
     (void)status;
     if (h != NULL) {
         h->look = NULL;
+        if (l->version == l->unverified && l->version == h->version) {
+            h->verified = l->version;
+            tls_net_set_trusted(h->net, l->is_trusted);
+        }
         if (l->version == 0 || (l->version != h->version && l->version != h->rejected)) {
             use_newest(h);
         }
@@ -166,6 +180,7 @@ static void on_timer(struct env_timer *timer)
     env_timer_start(timer, HTTPS_CHECK_US, on_timer);
     if (h->look == NULL && (h->look = malloc(sizeof(*h->look))) != NULL) {
         *h->look = (struct look){.call.data = h->look, .https = h, .config = h->node->config};
+        h->look->unverified = h->version != h->verified ? h->version : 0;
         env_call_start(h->node->env, 0, &h->look->call, look_run, on_looked);
     }
 }
@@ -306,7 +321,8 @@ int https_start(struct node *node, struct https **ret_https, struct error *err)
     if (rv != 0) {
         return rv;
     }
-    h->version = version_of(&h->in_use);
+    h->version = h->verified = version_of(&h->in_use);
+    tls_net_set_trusted(h->net, tls_file_is_trusted(h->in_use.cert));
     node->public_sockets = tls_net_env(h->net);
     if (config->https_hsts_days > 0) {
         (void)snprintf(h->hsts, sizeof(h->hsts), "Strict-Transport-Security: max-age=%u\r\n",

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
+#include "net/tls_trust.h"
 #include "nodes/homes/homes.h"
 
 /* The addresses of one protocol. */
@@ -47,25 +49,59 @@ static bool find_site(const struct api_request *req, char ret_origin[CONFIG_URL_
     return true;
 }
 
-static json_t *url_of(const struct api_request *req, const struct input *input, const char *path)
+/* Without the brackets of IPv6. False: there is none, or it does not fit. */
+static bool find_site_host(const struct api_request *req, struct config_address *ret_address)
 {
-    const struct config_address *at = input->site;
-    bool uses_site_host = at->host[0] == '\0';
-    if (at->port == 0) {
-        at = input->line;
-        uses_site_host = has_no_own_name(input);
-    }
-    if (!uses_site_host) {
-        return json_sprintf("%s://%s%s", input->scheme, ADDRESS_TEXT(at->host, at->port), path);
-    }
     char origin[CONFIG_URL_MAX];
     if (!find_site(req, origin)) {
-        return json_sprintf("%s://%s%s", input->scheme,
-                            ADDRESS_TEXT(req->node->self->rtmp.host, at->port), path);
+        return false;
     }
-    const char *host = origin + strcspn(origin, ":") + strlen("://");
-    size_t length = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
-    return json_sprintf("%s://%.*s:%u%s", input->scheme, (int)length, host, at->port, path);
+    char *host = origin + strcspn(origin, ":") + strlen("://");
+    bool has_brackets = host[0] == '[';
+    host[strcspn(host, has_brackets ? "]" : ":")] = '\0';
+    return str_copy(ret_address->host, sizeof(ret_address->host), host + has_brackets);
+}
+
+static struct config_address address_of(const struct api_request *req, const struct input *input)
+{
+    struct config_address at = *input->site;
+    bool uses_site_host = at.host[0] == '\0';
+    if (at.port == 0) {
+        at = *input->line;
+        uses_site_host = has_no_own_name(input);
+    }
+    if (uses_site_host && !find_site_host(req, &at)) {
+        memcpy(at.host, req->node->self->rtmp.host, sizeof(at.host));
+    }
+    return at;
+}
+
+static json_t *url_of(const struct api_request *req, const struct input *input, const char *path)
+{
+    const struct config_address at = address_of(req, input);
+    return json_sprintf("%s://%s%s", input->scheme, ADDRESS_TEXT(at.host, at.port), path);
+}
+
+/* OBS refuses a certificate that it can't verify, and offers no exception. */
+static bool is_rtmps_usable(const struct api_request *req, const struct config_node *at)
+{
+    const struct node *node = req->node;
+    const struct input input = rtmps_input(node->config, at);
+    if (!is_offered(&input)) {
+        return false;
+    }
+    if (input.listener->port == 0 || node->public_sockets == NULL) {
+        return input.site->port != 0; /* a proxy ends TLS */
+    }
+    const struct tls_net *net = tls_net_of(node->public_sockets);
+    if (!tls_net_is_trusted(net) || tls_net_ends_s(net) <= api_now_ms(req) / 1000) {
+        return false;
+    }
+    if (at != node->self && input.site->port == 0 && node->config->https_cert[0] != '\0') {
+        return true; /* that node may have a certificate of its own */
+    }
+    const struct config_address shown = address_of(req, &input);
+    return tls_net_names(net, shown.host);
 }
 
 json_t *encoder_urls(const struct api_request *req)
@@ -74,10 +110,11 @@ json_t *encoder_urls(const struct api_request *req)
     const struct input secure = rtmps_input(node->config, node->self);
     const struct input plain = rtmp_input(node->config, node->self);
     json_t *list = json_array();
-    if (is_offered(&secure)) {
-        json_array_append_new(list, url_of(req, &secure, "/live"));
-    }
     json_array_append_new(list, url_of(req, &plain, "/live"));
+    if (is_offered(&secure)) {
+        size_t place = is_rtmps_usable(req, node->self) ? 0 : 1;
+        json_array_insert_new(list, place, url_of(req, &secure, "/live"));
+    }
     return list;
 }
 
@@ -96,7 +133,7 @@ json_t *encoder_backup_url(const struct api_request *req)
         }
     }
     struct input input = rtmps_input(config, at);
-    if (!is_offered(&input)) {
+    if (!is_rtmps_usable(req, at)) {
         input = rtmp_input(config, at);
     }
     return url_of(req, &input, "/backup");

@@ -9,7 +9,7 @@
 
 #include "nodes/api/request.h"
 
-/* A list, the encrypted one first. */
+/* A list. The encrypted one is first if encoders accept its certificate. */
 json_t *encoder_urls(const struct api_request *req);
 /* For a backup encoder: of another node if there is one, so that it survives this node. */
 json_t *encoder_backup_url(const struct api_request *req);

@@ -116,6 +116,7 @@ test('one node gets a certificate, and takes RTMPS and SRT', async () => {
   const root = join(podman.dir, 'root.pem');
   const getRoot = () => curl('--cacert', trusted, `https://${AUTHORITY}:15000/roots/0`);
   writeFileSync(root, await eventually('the authority', getRoot));
+  writeFileSync(trusted, await getRoot(), { flag: 'a' }); // RTMPS is first only if it is trusted
 
   await compose('up', '--detach');
   const isIssued = async () => /Pebble/.test((await certificateAt(443, DOMAIN)).issuer.CN);

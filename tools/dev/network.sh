@@ -52,4 +52,5 @@ EOT
     PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 pebble -config pebble.json >pebble.log 2>&1 &
     nginx -p "$PWD" -e stderr -c nginx.conf
     until curl -fs -o root.pem "https://$name:15000/roots/0"; do sleep 0.1; done
+    cat root.pem >>acme.pem
 }
