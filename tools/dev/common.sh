@@ -35,7 +35,7 @@ declare -A PACKAGES=(
     [site]="openssl nginx-light curl ffmpeg fonts-dejavu-core procps iproute2 chromium-headless-shell
         faketime xz-utils zstd kcat"
     [e2e]="firefox-esr pebble caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
-        python3-confluent-kafka python3-kafka"
+        python3-confluent-kafka python3-kafka haproxy"
     [trial]="curl ffmpeg jq iproute2 git"
     [drill]="debootstrap systemd-container pebble nginx-light openssl"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"
