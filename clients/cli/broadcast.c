@@ -60,8 +60,8 @@ static int broadcast_end(int argc, char **argv)
     enum cli_exit rv =
         admin_parse(&a, "CHANNEL",
                     "End the channel's running broadcast and disconnect its encoder. "
-                    "The channel can go live again after a minute. To keep the "
-                    "encoder out, replace its key too: weir channel key CHANNEL.",
+                    "The encoder is refused for a minute, and then while it keeps trying. The "
+                    "owner can admit it on the page Go live, or replace the stream key.",
                     argc, argv);
     if (rv != CLI_OK) {
         return rv;

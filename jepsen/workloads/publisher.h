@@ -5,7 +5,7 @@
  *     not ended and was seen a short time ago, so it must be resumed; :any: both are right
  *   :unpublish {:channel 0, :publisher 7, :session 12, :how :ended}
  *     -> :ended: it stopped properly; :dropped: its connection broke; :cut-off: the node closed it,
- *     because another publisher has the channel, or died
+ *     because another publisher took the channel while it was silent, or died
  *   :zombie {:channel 0, :publisher 7, :session 12}
  *     its process was stopped for a while, and continues as if nothing had happened */
 #ifndef JEPSEN_WORKLOADS_PUBLISHER_H

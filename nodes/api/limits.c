@@ -76,6 +76,7 @@ static const struct {
     {"POST", "/api/channels/NAME/key", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/audience", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/audience/ID", LIMIT_CHANNEL_CHANGES},
+    {"DELETE", "/api/channels/NAME/hold", LIMIT_CHANNEL_CHANGES},
     {"DELETE", "/api/channels/NAME/addresses", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/goal", LIMIT_CHANNEL_CHANGES},
     {"PUT", "/api/channels/NAME/settings", LIMIT_CHANNEL_CHANGES},

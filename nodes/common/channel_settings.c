@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/ladder.h"
@@ -174,6 +175,15 @@ static Weir__PrivateRecord__BodyCase record_name(const struct channel_setting *s
     return PRIVATE_BODY(SETTING);
 }
 
+bool channel_setting_is_caught_up(const struct node *node, const struct channel_setting *s,
+                                  const char *channel)
+{
+    char name[PRIVATE_NAME_MAX + 1], key[PRIVATE_KEY_MAX];
+    Weir__PrivateRecord__BodyCase kind = record_name(s, channel, name);
+    private_key(kind, name, key);
+    return channel_setting_ready(node, s) && views_caught_up(node->views, VIEW_PRIVATE, key);
+}
+
 /* In every record of a setting, field 1 is the value, and field 2, if there is one,
  * `by_operator`. */
 static void *field_of(ProtobufCMessage *body, unsigned id)
@@ -240,5 +250,27 @@ void channel_setting_record(const struct channel_setting *s, const char *channel
     }
     if (by_operator != NULL) {
         *by_operator = value->by_operator;
+    }
+}
+
+static void on_stored(struct view_submit *submit, int status, enum verdict verdict)
+{
+    (void)status;
+    (void)verdict;
+    free(submit);
+}
+
+void channel_setting_store(const struct node *node, const struct channel_setting *s,
+                           const char *channel, const struct setting_value *value)
+{
+    struct setting_record record;
+    if (!channel_setting_ready(node, s)) {
+        return;
+    }
+    channel_setting_record(s, channel, value, &record);
+    struct view_submit *submit = calloc(1, sizeof(*submit));
+    if (submit != NULL && views_submit_message(node->views, VIEW_PRIVATE, record.name,
+                                               &record.body.base, submit, on_stored) != 0) {
+        free(submit);
     }
 }

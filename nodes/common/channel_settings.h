@@ -45,6 +45,9 @@ extern const struct channel_setting channel_settings[];
 const struct channel_setting *channel_setting_find(const char *name);
 /* False until all nodes know it: none may be written, and none counts. */
 bool channel_setting_ready(const struct node *node, const struct channel_setting *setting);
+/* Ready, and the value is not older than this node's start. */
+bool channel_setting_is_caught_up(const struct node *node, const struct channel_setting *setting,
+                                  const char *channel);
 /* The default where nothing is stored or readable. */
 void channel_setting_get(const struct node *node, const struct channel_setting *setting,
                          const char *channel, struct setting_value *ret_value);
@@ -64,5 +67,8 @@ struct setting_record {
 };
 void channel_setting_record(const struct channel_setting *setting, const char *channel,
                             const struct setting_value *value, struct setting_record *ret_record);
+/* For values that a node writes by itself. It does not wait, and reports no failure. */
+void channel_setting_store(const struct node *node, const struct channel_setting *setting,
+                           const char *channel, const struct setting_value *value);
 
 #endif

@@ -20,6 +20,16 @@ const char *rank_name(enum rank rank)
     return ranks[rank].name;
 }
 
+enum rank rank_named(const char *name)
+{
+    for (enum rank rank = RANK_PLACEHOLDER; name != NULL && rank <= RANK_PRIMARY; rank++) {
+        if (strcmp(name, ranks[rank].name) == 0) {
+            return rank;
+        }
+    }
+    return RANK_BACKUP;
+}
+
 static bool has_backup(const char *text)
 {
     static const char *const words[] = {"backup", "backup=1", "backup=true", "backup=yes"};

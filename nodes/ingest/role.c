@@ -60,6 +60,7 @@ struct ingest {
     struct reach reach;
     struct reach majority; /* also counts dead processes; only for the metric */
     struct metric *cut_off;
+    int64_t available_since_ms; /* wall time of the start, or of the majority's return */
     struct silence *silence;
     struct machine *machine;
     struct answers answers;
@@ -129,7 +130,8 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
         env_stream_close(stream, NULL, NULL);
         return;
     }
-    struct session_owner owner = {seat, on_session_closed, on_authenticated};
+    struct session_owner owner = {seat, on_session_closed, on_authenticated,
+                                  in->available_since_ms};
     int rc = rtmp_session_new(in->node, &owner, stream, &seat->session);
     if (rc < 0) {
         log_error("ingest_failed", "error=\"%s\"", error_name(rc));
@@ -160,7 +162,7 @@ static int on_srt_caller(void *data, struct publisher *publisher)
         publisher->ops->free(publisher);
         return WEIR_EBUSY;
     }
-    const struct session_owner owner = {seat, on_session_closed, NULL};
+    const struct session_owner owner = {seat, on_session_closed, NULL, in->available_since_ms};
     int rc = session_new(in->node, &owner, publisher, &seat->session);
     if (rc < 0) {
         seat_free(seat);
@@ -240,11 +242,11 @@ static void on_standby(void *data, struct http_exchange *ex)
     if (!node_authorised(in->node, ex)) {
         return;
     }
-    const char *rank = http_query(ex, "rank");
-    bool placeholder = rank != NULL && strcmp(rank, rank_name(RANK_PLACEHOLDER)) == 0, held = false;
+    enum rank rank = rank_named(http_query(ex, "rank"));
+    bool is_probe = http_query(ex, "probe") != NULL, held = false;
     const char *channel = http_query(ex, "channel");
     for (unsigned i = 0; channel != NULL && i < in->n_seats; i++) {
-        held = session_on_standby(in->seats[i]->session, channel, placeholder) || held;
+        held = session_on_standby(in->seats[i]->session, channel, rank, is_probe) || held;
     }
     http_respond_text(ex, held ? 200 : STANDBY_GONE, "%s\n", held ? "held" : "gone");
 }
@@ -353,7 +355,7 @@ static void offer_placeholder(struct ingest *in, const struct lifecycle_channel 
     }
     stream_settings_get(in->node, c->name, &settings);
     struct seat *seat = settings.placeholder ? seat_add(in) : NULL;
-    const struct session_owner owner = {seat, on_session_closed, NULL};
+    const struct session_owner owner = {seat, on_session_closed, NULL, in->available_since_ms};
     if (seat != NULL &&
         placeholder_session_new(in->node, &owner, c, config->media_grace_ms - silent_ms,
                                 &seat->session) < 0) {
@@ -416,6 +418,9 @@ static void on_reach_check(struct env_timer *timer)
     uint64_t early_ns = 2 * (uint64_t)REACH_CHECK_MS * 1000000;
     (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client) + early_ns);
     metric_set(in->cut_off, in->majority.cut_off);
+    if (in->majority.cut_off) {
+        in->available_since_ms = env_wall_ms(in->node->env);
+    }
     for (unsigned i = in->n_seats; i-- > 0 && in->reach.cut_off;) {
         session_on_cut_off(in->seats[i]->session);
     }
@@ -481,6 +486,7 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         .descriptors_max = descriptors_share(DESCRIPTORS_RTMP),
     };
     in->node = node;
+    in->available_since_ms = env_wall_ms(node->env);
     admission_init(&in->admission, node->env, &rules);
     rc = open_ports(in, err);
     if (rc < 0) {

@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/common/disk_space.h"
+#include "nodes/common/encoders/hold.h"
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/session_priv.h"
@@ -30,7 +31,6 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
 #define FULL_TICKS      (25 * TICKS_PER_S) /* the same when the disk is full */
 #define DISK_MARGIN     (16u << 20)        /* a part that did not fit may have been this large */
 #define START_MS        1000 /* of a new broadcast's timeline: times may step back a little */
-#define HOLD_OFF_MS     60000
 #define LIVE_AGE_MS     1000 /* of the state that a live session reads from a home */
 #define NAME_BYTES      128
 #define WRONG_KEY                                                                                  \
@@ -85,7 +85,7 @@ void session_end(struct session *s)
     release(s);
 }
 
-static void enter(struct session *s, enum session_state state)
+void session_enter(struct session *s, enum session_state state)
 {
     s->state = state;
     s->ticks = 0;
@@ -95,7 +95,7 @@ static void enter(struct session *s, enum session_state state)
 
 /* Only for a key that is still valid: strangers must not write to a channel, and nothing may be
  * stored for one that is being deleted. */
-static void tell_owner(const struct session *s, const char *text)
+void session_tell_owner(const struct session *s, const char *text)
 {
     struct account_channel channel;
     if (s->key[0] != '\0' && accounts_by_stream_key(s->node->views, s->key, &channel) == 0) {
@@ -105,7 +105,7 @@ static void tell_owner(const struct session *s, const char *text)
 
 void session_dismiss(struct session *s, const char *text)
 {
-    tell_owner(s, text);
+    session_tell_owner(s, text);
     session_send_off(s, text);
 }
 
@@ -121,7 +121,7 @@ void session_send_off(struct session *s, const char *text)
         s->publisher->ops->refuse(s->publisher, text);
     }
     stop_delivery(s);
-    enter(s, SESSION_LINGERING);
+    session_enter(s, SESSION_LINGERING);
 }
 
 static int accept_once(struct session *s, struct error *err)
@@ -140,7 +140,7 @@ void session_stand_by(struct session *s)
     log_event(s->rank == RANK_PLACEHOLDER ? LOG_DEBUG : LOG_INFO, "publish_standby",
               "channel=%s rank=%s", s->channel, rank_name(s->rank));
     stop_delivery(s);
-    enter(s, SESSION_STANDBY);
+    session_enter(s, SESSION_STANDBY);
     if (accept_once(s, &err) < 0) {
         session_dismiss(s, err.text);
     }
@@ -174,15 +174,18 @@ static void claim(struct session *s)
     m.node = node;
     m.broadcast_id = s->broadcast_id;
     m.encoder = encoder;
-    m.follows = s->accepted ? s->follows : lifecycle_claim_follows(tracker_live(&s->tracker));
+    m.follows = s->follows;
     (void)submit_record(s, &m.base); /* the next tick tries again */
 }
 
-static void start_claim(struct session *s)
+void session_claim(struct session *s)
 {
+    standby_reset(&s->standby);
+    session_mark_state(s);
+    s->follows = lifecycle_claim_follows(tracker_live(&s->tracker));
     s->broadcast_id = env_random_u64(s->node->env) | 1; /* never 0 */
     s->claimed = LIFECYCLE_NO_EPOCH;
-    enter(s, SESSION_CLAIMING);
+    session_enter(s, SESSION_CLAIMING);
     claim(s);
 }
 
@@ -193,7 +196,7 @@ static void end_broadcast(struct session *s)
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
     m.session_epoch = s->epoch;
     m.reason = s->rank == RANK_PLACEHOLDER ? timeout : unpublished;
-    if (s->successor_ticks == 0) {
+    if (s->backup_ticks == 0 && s->second_ticks == 0) {
         (void)submit_record(s, &m.base);
     }
 }
@@ -209,7 +212,7 @@ static void on_feed_failed(void *data, int status, const char *text)
         session_dismiss(s, text);
     } else {
         if (status == WEIR_EPROTO) {
-            tell_owner(s, text);
+            session_tell_owner(s, text);
         }
         session_end(s);
     }
@@ -223,7 +226,7 @@ static void on_feed_finished(void *data)
     if (s->state == SESSION_LIVE) {
         session_stand_by(s); /* it has yielded */
     } else if (s->proper_end) {
-        enter(s, SESSION_ENDING);
+        session_enter(s, SESSION_ENDING);
         end_broadcast(s);
     } else {
         session_end(s);
@@ -241,7 +244,7 @@ static void finish(struct session *s, const char *why)
 {
     log_info("publish_ended", "channel=%s epoch=%" PRId64 " reason=\"%s\"", s->channel, s->epoch,
              why);
-    enter(s, SESSION_FINISHING);
+    session_enter(s, SESSION_FINISHING);
     feed_finish(s->feed);
 }
 
@@ -334,7 +337,7 @@ static void go_live(struct session *s, int64_t epoch)
         if (s->accepted) {
             session_stand_by(s);
         } else {
-            session_dismiss(s, TAKEN_OVER);
+            session_start_probe(s);
         }
         return;
     }
@@ -344,10 +347,10 @@ static void go_live(struct session *s, int64_t epoch)
     }
     s->epoch = epoch;
     session_mark_state(s);
-    s->unstored_ticks = s->successor_ticks = 0;
+    s->unstored_ticks = s->backup_ticks = s->second_ticks = 0;
     health_init(&s->health, now_ms(s));
     s->health.declared_bps = declared_bps;
-    enter(s, SESSION_LIVE);
+    session_enter(s, SESSION_LIVE);
     log_info("publish_started", "channel=%s epoch=%" PRId64 " encoder=\"%s\" peer=%s rank=%s",
              s->channel, epoch, p->ops->encoder(p), p->ops->peer(p), rank_name(s->rank));
     recent_replay(&s->recent, take_in, s);
@@ -365,7 +368,8 @@ static void on_claimed(struct session *s, int status, enum verdict verdict)
     } else if (status == 0 && verdict == VERDICT_FENCED && s->accepted) {
         session_stand_by(s);
     } else if (status == 0 && verdict == VERDICT_FENCED) {
-        log_info("claim_overtaken", "channel=%s", s->channel); /* the next tick retries */
+        log_info("claim_overtaken", "channel=%s", s->channel);
+        session_start_probe(s);
     } else if (status == 0) {
         session_dismiss(s, verdict_name(verdict));
     } else {
@@ -391,19 +395,6 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
 
 /* --- From the encoder --- */
 
-/* Encoders reconnect by themselves. After an operator ended the broadcast, they are refused long
- * enough to give up. */
-static bool is_held_off(const struct session *s)
-{
-    struct channel_end end;
-    tracker_end(&s->tracker, &end);
-    if (strcmp(end.reason, LIFECYCLE_REASON_OPERATOR) != 0) {
-        return false;
-    }
-    int64_t ago_ms = env_wall_ms(s->node->env) - end.at_ms;
-    return ago_ms < HOLD_OFF_MS && ago_ms > -HOLD_OFF_MS;
-}
-
 /* Refuses at once, or after a delay when the address fails often. */
 static void refuse_key(struct session *s)
 {
@@ -421,7 +412,7 @@ static void refuse_key(struct session *s)
 static void track(struct session *s)
 {
     if (s->channel[0] != '\0' && s->state != SESSION_LINGERING) {
-        tracker_tick(&s->tracker, s->state == SESSION_STANDBY ? STANDBY_TICK_MS : LIVE_AGE_MS);
+        tracker_tick(&s->tracker, s->state <= SESSION_STANDBY ? STANDBY_TICK_MS : LIVE_AGE_MS);
     }
 }
 
@@ -429,26 +420,13 @@ static void on_good_key(struct session *s, const char *channel)
 {
     (void)snprintf(s->channel, sizeof(s->channel), "%s", channel);
     track(s);
-    if (!tracker_is_current(&s->tracker)) {
+    if (!tracker_is_current(&s->tracker) || !hold_is_known(s->node, channel)) {
         if (s->ticks > VIEW_TICKS) {
             session_dismiss(s, "The servers that keep this channel do not answer, try again.");
         }
         return;
     }
-    if (is_held_off(s)) {
-        session_dismiss(
-            s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");
-        return;
-    }
-    if (s->owner.authenticated != NULL) {
-        s->owner.authenticated(s->owner.data);
-    }
-    session_mark_state(s);
-    if (s->rank == RANK_PRIMARY) {
-        start_claim(s);
-    } else {
-        session_stand_by(s);
-    }
+    session_admit(s);
 }
 
 static void check_key(struct session *s)
@@ -506,7 +484,7 @@ void session_publish(struct session *s, const char *key, bool named, enum rank r
     s->rank = rank;
     (void)snprintf(s->key, sizeof(s->key), "%s", key);
     s->named = named;
-    enter(s, SESSION_CHECKING);
+    session_enter(s, SESSION_CHECKING);
     /* The next tick looks the key up, or mostly session_handled: not from inside the parser. */
 }
 
@@ -618,25 +596,6 @@ static void check_stored(struct session *s)
     }
 }
 
-/* Only an encoder that sends, and that can start with a key frame, takes a channel. */
-static void check_turn(struct session *s)
-{
-    if (!tracker_is_current(&s->tracker)) {
-        return;
-    }
-    const struct lifecycle_channel *c = tracker_live(&s->tracker);
-    /* An encoder that yields adds its open part. With more, it has returned. */
-    int64_t tail_us = INT64_C(2000) * s->node->config->media_part_ms;
-    if (s->rank == RANK_PLACEHOLDER && (c == NULL || llabs(c->end_us - s->stored_us) > tail_us)) {
-        session_end(s);
-    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable) {
-        standby_reset(&s->standby);
-    } else if (standby_tick(&s->standby, s->node, c, s->rank) && recent_span_ms(&s->recent) >= 0) {
-        s->follows = lifecycle_claim_follows(c);
-        start_claim(s);
-    }
-}
-
 static void on_state_timeout(struct session *s)
 {
     switch (s->state) {
@@ -647,6 +606,9 @@ static void on_state_timeout(struct session *s)
         break;
     case SESSION_CHECKING:
         check_key(s);
+        break;
+    case SESSION_PROBING:
+        session_check_probe(s);
         break;
     case SESSION_CLAIMING:
         if (s->ticks > CLAIM_TICKS) {
@@ -660,11 +622,11 @@ static void on_state_timeout(struct session *s)
     case SESSION_STANDBY:
     case SESSION_LIVE:
         if (s->idle_ticks > IDLE_TICKS) {
-            tell_owner(s, NOTHING_CAME);
+            session_tell_owner(s, NOTHING_CAME);
             s->publisher->ops->abort(s->publisher, NOTHING_CAME);
             session_line_down(s, "silent");
         } else if (s->state == SESSION_STANDBY) {
-            check_turn(s);
+            session_check_turn(s);
         } else if (s->yield_ticks > 0 && ++s->yield_ticks > YIELD_TICKS) {
             session_stand_by(s);
         } else {
@@ -693,7 +655,8 @@ static void on_tick(struct env_timer *timer)
     struct session *s = timer->data;
     s->ticks++;
     s->idle_ticks++;
-    s->successor_ticks -= s->successor_ticks > 0;
+    s->backup_ticks -= s->backup_ticks > 0;
+    s->second_ticks -= s->second_ticks > 0;
     env_timer_start(timer, TICK_US, on_tick);
     track(s);
     if (!session_compare_state(s)) {

@@ -1,7 +1,8 @@
 /* One encoder's connection, and the remaining work after it ends.
  *
  * The key is checked against the accounts view, then a SessionClaim is committed and folded. Only
- * then the encoder may start. A session ends when a newer primary (rank.h) takes the channel, when
+ * then the encoder may start. If another encoder has the channel and sends, it waits (standby.h).
+ * A session ends when another primary (rank.h) takes the channel, when
  * its node is cut off (reach.h), or when nothing of the stream was stored for a minute. The backlog
  * has then lost frames. The encoder gets the reason and is disconnected, so that it dials another
  * node. States: see the table in session_priv.h. Loop thread. */
@@ -20,6 +21,8 @@ struct session_owner {
     void (*closed)(void *data, struct session *s);
     /* The stream key is valid. May be NULL. */
     void (*authenticated)(void *data);
+    /* Wall time since which this node can check encoders. */
+    int64_t available_since_ms;
 };
 
 /* Ends it at once; `closed` does not run. */
@@ -34,7 +37,7 @@ void session_on_record(struct session *s, const char *channel);
 /* A restream target has changed; `name` is that of its record. */
 void session_on_target(struct session *s, const char *name);
 /* A waiting session asks (standby.h). True: this one holds the channel, and the other must wait. */
-bool session_on_standby(struct session *s, const char *channel, bool placeholder);
+bool session_on_standby(struct session *s, const char *channel, enum rank rank, bool is_probe);
 bool session_is_placeholder(const struct session *s, const char *channel);
 /* The channel's stream key was replaced: disconnects an encoder with the old one. */
 /* NULL: that of any channel may have ended. */

@@ -6,6 +6,7 @@
 #include "nodes/ingest/session_priv.h"
 
 #define SUCCESSOR_TICKS (3 * TICKS_PER_S / 2) /* after its last question */
+#define TAKEN_OVER      "Another encoder took over the channel. Stop one of the two."
 
 static bool is_of(const struct session *s, const char *channel)
 {
@@ -32,13 +33,24 @@ bool session_is_placeholder(const struct session *s, const char *channel)
     return s->rank == RANK_PLACEHOLDER && is_of(s, channel);
 }
 
+/* A silent connection was mostly replaced by its own encoder, which is no problem to report. */
+static void on_replaced(struct session *s)
+{
+    if (s->idle_ticks > DEAD_TICKS) {
+        session_send_off(s, TAKEN_OVER);
+    } else {
+        session_dismiss(s, TAKEN_OVER);
+    }
+}
+
 static void on_other_claim(struct session *s, enum rank rank)
 {
     bool live = s->state == SESSION_LIVE;
+    bool had_channel = live || (is_waiting(s) && s->epoch != LIFECYCLE_NO_EPOCH);
     if (is_over(s) || s->rank == RANK_PLACEHOLDER) {
         session_end(s);
-    } else if ((live || is_waiting(s)) && rank == RANK_PRIMARY && s->rank == RANK_PRIMARY) {
-        session_dismiss(s, TAKEN_OVER);
+    } else if (had_channel && rank == RANK_PRIMARY && s->rank == RANK_PRIMARY) {
+        on_replaced(s);
     } else if (live) {
         session_stand_by(s);
     }
@@ -67,7 +79,7 @@ const char *session_suspension_text(const struct account_channel *channel)
 void session_on_key(struct session *s, const char *channel)
 {
     struct account_channel ch = {0};
-    bool connected = s->state >= SESSION_STANDBY && s->state <= SESSION_LIVE;
+    bool connected = s->state >= SESSION_PROBING && s->state <= SESSION_LIVE;
     if (connected && (channel == NULL || is_of(s, channel)) && s->rank != RANK_PLACEHOLDER &&
         accounts_by_stream_key(s->node->views, s->key, &ch) == WEIR_EAUTH) {
         session_dismiss(
@@ -174,13 +186,25 @@ void session_on_target(struct session *s, const char *name)
     }
 }
 
-bool session_on_standby(struct session *s, const char *channel, bool placeholder)
+static unsigned idle_ticks_max(const struct session *s, enum rank successor, bool is_probe)
 {
+    if (successor != RANK_PRIMARY) {
+        return STALL_TICKS;
+    }
+    /* Two encoders that are slow to start must not replace each other again and again. */
+    return is_probe && s->recent.usable ? DEAD_TICKS : SECOND_TICKS;
+}
+
+bool session_on_standby(struct session *s, const char *channel, enum rank rank, bool is_probe)
+{
+    bool placeholder = rank == RANK_PLACEHOLDER;
     if (!is_of(s, channel)) {
         return false;
     }
-    if (!placeholder && s->state >= SESSION_LIVE) {
-        s->successor_ticks = SUCCESSOR_TICKS;
+    if (s->state >= SESSION_LIVE && rank == RANK_BACKUP) {
+        s->backup_ticks = SUCCESSOR_TICKS;
+    } else if (s->state >= SESSION_LIVE && rank == RANK_PRIMARY && !is_probe) {
+        s->second_ticks = SUCCESSOR_TICKS;
     }
     if (is_over(s)) {
         return placeholder && s->proper_end;
@@ -193,13 +217,14 @@ bool session_on_standby(struct session *s, const char *channel, bool placeholder
         return true;
     }
     return s->state == SESSION_CLAIMING ||
-           (s->state == SESSION_LIVE && s->idle_ticks <= STALL_TICKS);
+           (s->state == SESSION_LIVE && s->idle_ticks <= idle_ticks_max(s, rank, is_probe));
 }
 
 void session_report(const struct session *s, struct http_exchange *ex)
 {
-    json_t *more = json_pack("{s:s, s:s, s:b, s:o}", "source", rank_name(s->rank), "protocol",
-                             s->publisher->ops->protocol, "backup_ready", s->successor_ticks > 0,
-                             "restream", outputs_json(s->outputs));
+    json_t *more =
+        json_pack("{s:s, s:s, s:b, s:b, s:o}", "source", rank_name(s->rank), "protocol",
+                  s->publisher->ops->protocol, "backup_ready", s->backup_ticks > 0,
+                  "second_encoder", s->second_ticks > 0, "restream", outputs_json(s->outputs));
     health_respond(ex, &s->health, (int64_t)(env_now_ns(s->node->env) / 1000000), more);
 }

@@ -1,5 +1,5 @@
-/* Shared by session.c, which follows the encoder, and session_events.c, which follows the
- * cluster. */
+/* Shared by session.c, which follows the encoder, session_events.c, which follows the cluster, and
+ * session_turn.c, which decides when to take the channel. */
 #ifndef NODES_INGEST_SESSION_PRIV_H
 #define NODES_INGEST_SESSION_PRIV_H
 
@@ -11,18 +11,25 @@
 
 #define TICK_US     (STANDBY_TICK_MS * UINT64_C(1000))
 #define TICKS_PER_S (1000 / STANDBY_TICK_MS)
-#define STALL_TICKS (5 * TICKS_PER_S / 2) /* without a byte: a waiting session may take over */
 #define SKIPPED_MAX 16
-#define TAKEN_OVER  "Another encoder took over the channel. Stop one of the two."
+
+/* A session without a byte for so long loses the channel to: */
+#define DEAD_TICKS   TICKS_PER_S           /* a primary that connects: mostly its own encoder */
+#define STALL_TICKS  (5 * TICKS_PER_S / 2) /* a backup, or the placeholder */
+#define SECOND_TICKS (5 * TICKS_PER_S)     /* a primary that waits, and would not give it back */
 
 /* States:
  *   GREETING   `publish` comes                        -> CHECKING
  *   CHECKING   the key is good                        -> CLAIMING, it is not: LINGERING
+ *              it is good, and the channel is live    -> PROBING
  *              it is good, and of a backup encoder    -> STANDBY
+ *   PROBING    the channel's encoder is gone          -> CLAIMING, it sends: STANDBY
  *   STANDBY    it may take the channel (standby.h)    -> CLAIMING
  *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
+ *              another claim was faster               -> PROBING or STANDBY, as before
  *   LIVE       the encoder ends, or its line does     -> FINISHING
- *              another primary, or nothing is stored  -> LINGERING
+ *              another primary claims                 -> LINGERING
+ *              nothing is stored                      -> LINGERING
  *              it stalls, and a placeholder waits     -> STANDBY, once its frames are committed
  *              any other claim                        -> STANDBY
  *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
@@ -31,6 +38,7 @@
 enum session_state {
     SESSION_GREETING,
     SESSION_CHECKING,
+    SESSION_PROBING,
     SESSION_STANDBY,
     SESSION_CLAIMING,
     SESSION_LIVE,
@@ -72,11 +80,18 @@ struct session {
     enum rank rank;
     bool accepted; /* the encoder was told to start */
     struct standby standby;
-    uint64_t follows;         /* the session that a claim from STANDBY replaces */
-    unsigned yield_ticks;     /* above 0: it stalled, and its last frames are being committed */
-    unsigned successor_ticks; /* above 0: another encoder waits for the channel */
+    uint64_t follows;      /* the session that its claim replaces */
+    unsigned yield_ticks;  /* above 0: it stalled, and its last frames are being committed */
+    unsigned backup_ticks; /* above 0: a backup waits for the channel */
+    unsigned second_ticks; /* above 0: a second primary does */
+    bool reported;         /* the owner was told that this one waits */
 };
 
+void session_enter(struct session *s, enum session_state state);
+/* Claims the channel from the session that the tracker shows. */
+void session_claim(struct session *s);
+/* Stores the text for the channel's health. */
+void session_tell_owner(const struct session *s, const char *text);
 /* Frees the session. */
 void session_end(struct session *s);
 struct account_channel;
@@ -90,6 +105,13 @@ void session_send_off(struct session *s, const char *text);
 void session_stand_by(struct session *s);
 /* Continues what has waited for the tracker. The session may be freed. */
 void session_proceed(struct session *s);
+
+/* Leaves CHECKING, with a valid key and a current tracker. */
+void session_admit(struct session *s);
+void session_start_probe(struct session *s);
+/* The ticks of PROBING and of STANDBY. The latter may free the session. */
+void session_check_probe(struct session *s);
+void session_check_turn(struct session *s);
 
 /* Takes the channel's present state as known. */
 void session_mark_state(struct session *s);

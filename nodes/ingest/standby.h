@@ -4,8 +4,11 @@
  * its encoder. The first alone may be a worker that is being replaced, the second alone a broken link
  * between two nodes. A wrong decision costs a discontinuity; the log still orders the claims.
  *
- * GET /internal/standby?channel=&rank= is answered with 200 while the encoder sends, else with
- * STANDBY_GONE. It also tells that node that an encoder waits. Loop thread. */
+ * A primary that has just connected sends probes. It is mostly the present session's own encoder,
+ * so a certain answer is enough: the encoder is gone, or its node does not run.
+ *
+ * GET /internal/standby?channel=&rank=[&probe=1] is answered with 200 while the encoder sends, else
+ * with STANDBY_GONE. It also tells that node that an encoder waits. Loop thread. */
 #ifndef NODES_INGEST_STANDBY_H
 #define NODES_INGEST_STANDBY_H
 
@@ -17,17 +20,27 @@
 #define STANDBY_GONE    410
 #define STANDBY_TICK_MS 250
 
-/* Starts zeroed. */
+struct standby_probe {
+    void *data;
+    void (*answered)(void *data); /* NULL: the requests are no probes */
+};
+
+/* Starts zeroed. The owner may then set `probe`. */
 struct standby {
     int64_t epoch, end_us; /* of the channel at the last tick */
     unsigned quiet_ms; /* since they changed; counted in ticks, so a stall of this node is short */
     int answer;        /* the last status; 0: none yet */
+    bool has_seen_parts; /* the timeline grew while the encoder was confirmed */
     struct http_call *call;
+    struct standby_probe probe;
 };
 
 /* Call it every STANDBY_TICK_MS. True: claim the channel now. `c` NULL: it is not live. */
 bool standby_tick(struct standby *w, const struct node *node, const struct lifecycle_channel *c,
                   enum rank rank);
+/* The same result between two ticks. */
+bool standby_is_due(const struct standby *w, const struct node *node,
+                    const struct lifecycle_channel *c, enum rank rank);
 /* Cancels its request and zeroes it. */
 void standby_reset(struct standby *w);
 

@@ -29,6 +29,7 @@ static const struct {
     {"POST", "/api/channels"},
     {"POST", "/api/channels/NAME"},
     {"POST", "/api/channels/NAME/end"},
+    {"DELETE", "/api/channels/NAME/hold"},
     {"PUT", "/api/channels/NAME/bans/ID"},
     {"DELETE", "/api/channels/NAME/bans/ID"},
     {"PUT", "/api/channels/NAME/settings"},

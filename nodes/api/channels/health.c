@@ -7,6 +7,7 @@
 
 #include "nodes/api/channels/activity_request.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/request.h"
 #include "nodes/common/encoders/refusal.h"
 #include "views/lifecycle/lifecycle.h"
@@ -38,6 +39,10 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
         (void)json_object_set_new(
             answer, "refusal",
             json_pack("{s:s, s:I}", "reason", refusal.reason, "at_ms", (json_int_t)refusal.at_ms));
+    }
+    json_t *hold = encoder_hold_json(req);
+    if (hold != NULL) {
+        (void)json_object_set_new(answer, "hold", hold);
     }
     api_reply(req, 200, answer);
 }

@@ -4,6 +4,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/common/channel_settings.h"
+#include "nodes/common/encoders/hold.h"
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 
@@ -148,24 +149,27 @@ static void put_one(struct api_request *req)
     }
 }
 
-void channel_erase_settings(struct api_request *req)
+static void erase(struct api_request *req, const struct channel_setting *s)
 {
     struct setting_value value;
-    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
-        channel_setting_get(req->node, s, req->name, &value);
-        if (value.text[0] != '\0') {
-            store(req, s, &(const struct setting_value){0});
-        }
+    channel_setting_get(req->node, s, req->name, &value);
+    if (value.text[0] != '\0') {
+        store(req, s, &(const struct setting_value){0});
     }
+}
+
+void channel_erase_settings(struct api_request *req)
+{
+    for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
+        erase(req, s);
+    }
+    erase(req, &hold_setting);
+    erase(req, &hold_attempts_setting);
 }
 
 void channel_erase_refusal(struct api_request *req)
 {
-    struct setting_value value;
-    channel_setting_get(req->node, &refusal_setting, req->name, &value);
-    if (value.text[0] != '\0') {
-        store(req, &refusal_setting, &(const struct setting_value){0});
-    }
+    erase(req, &refusal_setting);
 }
 
 const struct endpoint api_settings[] = {

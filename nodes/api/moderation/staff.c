@@ -29,7 +29,7 @@ static char *reason_of(struct api_request *req)
     return reason;
 }
 
-static bool acts_as_staff(const struct api_request *req)
+bool staff_is_acting(const struct api_request *req)
 {
     return req->who.role >= ACCOUNT_STAFF && req->who.channel_role < ACCOUNT_EDITOR &&
            req->endpoint->right != API_USER;
@@ -39,7 +39,7 @@ void staff_check_reason(struct api_request *req)
 {
     /* A suspension checks the rank first, and then the reason. */
     bool checks_it_itself = strstr(req->endpoint->path, "/suspension") != NULL;
-    if (!checks_it_itself && acts_as_staff(req) && api_has(req, "reason")) {
+    if (!checks_it_itself && staff_is_acting(req) && api_has(req, "reason")) {
         (void)reason_of(req);
     }
 }
@@ -48,7 +48,7 @@ void staff_record(struct api_request *req, const char *action, const char *user,
                   const char *channel, const char *target)
 {
     Weir__StaffAction m = WEIR__STAFF_ACTION__INIT;
-    if (!acts_as_staff(req)) {
+    if (!staff_is_acting(req)) {
         return;
     }
     m.action = message_text(action);

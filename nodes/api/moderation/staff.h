@@ -4,6 +4,8 @@
 
 #include "nodes/api/request.h"
 
+/* False if the user acts with a role in the channel. */
+bool staff_is_acting(const struct api_request *req);
 /* Records the request's action with its author and the member `reason`, unless the user acts with a
  * role in the channel. Call it once the request is known to be valid. Unused texts are "". */
 void staff_record(struct api_request *req, const char *action, const char *user,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
 #include "nodes/common/recording_json.h"
@@ -41,7 +42,7 @@ static void post_end(struct api_request *req)
     api_prepare(req, 200,
                 json_pack("{s:s, s:o}", "channel", req->name, "broadcast",
                           json_sprintf("%016" PRIx64, live->broadcast.id)));
-    API_STEPS(req, check_ended);
+    API_STEPS(req, check_ended, encoder_hold_set);
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, live->broadcast.id);
     staff_record(req, "end_broadcast", "", req->name, req->id);
     submit_end(req, live);
@@ -109,10 +110,12 @@ void channel_erase_broadcasts(struct api_request *req)
 const struct endpoint api_broadcasts[] = {
     API_ROW("POST", "/api/channels/NAME/end", API_EDITOR, post_end, "",
             "ends the running broadcast"),
+    API_ROW("DELETE", "/api/channels/NAME/hold", API_EDITOR, encoder_hold_lift, "",
+            "admits encoders again after that"),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID", API_EDITOR, delete_broadcast, "",
             "deletes a recording on every node, without the trash"),
     API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, post_end, "reason?",
-            "ends the running broadcast; encoders stay refused for a minute"),
+            "ends the running broadcast; encoders stay refused while they keep trying"),
     API_ROW("DELETE", "/api/admin/channels/NAME/broadcasts/ID", API_STAFF, delete_broadcast,
             "reason?", "deletes a recording on every node, without the trash"),
     {0},

@@ -28,27 +28,6 @@ bool refusal_get(const struct node *node, const char *channel, struct refusal *r
            ret_refusal->at_ms >= env_wall_ms(node->env) - REFUSAL_SHOWN_MS;
 }
 
-static void on_stored(struct view_submit *submit, int status, enum verdict verdict)
-{
-    (void)status;
-    (void)verdict;
-    free(submit);
-}
-
-static void store(const struct node *node, const char *channel, const struct setting_value *value)
-{
-    struct setting_record record;
-    if (!channel_setting_ready(node, &refusal_setting)) {
-        return;
-    }
-    channel_setting_record(&refusal_setting, channel, value, &record);
-    struct view_submit *submit = calloc(1, sizeof(*submit));
-    if (submit != NULL && views_submit_message(node->views, VIEW_PRIVATE, record.name,
-                                               &record.body.base, submit, on_stored) != 0) {
-        free(submit);
-    }
-}
-
 void refusal_store(const struct node *node, const char *channel, const char *reason)
 {
     struct setting_value value = {0};
@@ -64,13 +43,13 @@ void refusal_store(const struct node *node, const char *channel, const char *rea
             *c = ' ';
         }
     }
-    store(node, channel, &value);
+    channel_setting_store(node, &refusal_setting, channel, &value);
 }
 
 void refusal_clear(const struct node *node, const char *channel, int64_t before_ms)
 {
     struct refusal last;
     if (refusal_stored(node, channel, &last) && last.at_ms < before_ms) {
-        store(node, channel, &(const struct setting_value){0});
+        channel_setting_store(node, &refusal_setting, channel, &(const struct setting_value){0});
     }
 }

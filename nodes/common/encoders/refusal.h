@@ -1,4 +1,4 @@
-/* Why a channel's encoder was last disconnected by a node. SRT can't tell the encoder, and few
+/* Why a channel's encoder was last refused or kept waiting. SRT can't tell the encoder, and few
  * encoders show RTMP's messages, so the channel's health has the reason.
  *
  * It is stored like a setting of the channel (channel_settings.h), as "MS REASON". Every node can

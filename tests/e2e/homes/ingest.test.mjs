@@ -48,8 +48,9 @@ test('an encoder at a node that is no home learns of a successor and of the end'
   const away = await homes.nonHomeOf(cluster, channel.name);
   const first = publish(away, channel, 90);
   await channel.live(1);
+  first.kill('SIGSTOP');
   const second = publish(away, channel, 90);
-  await first.done;
+  await until('the change', () => logged('publish_cut_off', channel).length > 0);
   assert.match(logged('publish_cut_off', channel)[0], /Another encoder took over/);
   await goesOn(channel);
   await cluster.cli('broadcast', 'end', channel.name);

@@ -36,7 +36,7 @@ export function stream(node, key, seconds, { rate = 8, burst = seconds, size = '
     if (at >= flv.length) stdin.end();
   }, 30);
   const done = child.ended.then(() => clearInterval(timer));
-  return { done, hurry: (to) => { burst = to; }, stop: () => { at = flv.length; return done; }, kill: () => child.kill('SIGKILL') };
+  return { done, hurry: (to) => { burst = to; }, stop: () => { at = flv.length; return done; }, kill: (signal) => child.kill(signal) };
 }
 
 /** A channel whose owner can use the API, once the newest rules apply. */

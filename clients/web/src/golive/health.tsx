@@ -3,6 +3,7 @@ import { useLoaded } from '../app/hooks';
 import { ask } from '../net/api';
 import { Icon } from '../parts/icon';
 import { t } from '../text';
+import { type Hold, HoldNote } from './hold';
 
 const REFRESH_MS = 5000;
 
@@ -12,6 +13,8 @@ interface Measured {
   encoder?: string;
   source?: 'primary' | 'backup' | 'placeholder';
   backup_ready?: boolean;
+  second_encoder?: boolean;
+  hold?: Hold;
   video?: { codec: string; width: number; height: number; frame_rate: number } | null;
   bitrate?: number;
   advice?: Advice[];
@@ -25,10 +28,18 @@ function Refusal({ reason, at_ms }: NonNullable<Measured['refusal']>) {
 }
 
 export function Health({ channel }: { channel: string }) {
-  const { value } = useLoaded(() => ask<Measured>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
+  const health = useLoaded(() => ask<Measured>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
+  const { value } = health;
   if (!value?.ok) return null;
-  const { live, refusal } = value.value;
-  return <>{refusal && <Refusal {...refusal} />}{live && <Figures measured={value.value} />}</>;
+  const { live, refusal, hold, second_encoder: hasSecond } = value.value;
+  if (hold && !live) return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
+  return (
+    <>
+      {hasSecond && <p class="note warn" role="status"><Icon name="warn" /><span>{t.secondEncoder}</span></p>}
+      {refusal && !hasSecond && <Refusal {...refusal} />}
+      {live && <Figures measured={value.value} />}
+    </>
+  );
 }
 
 function Figures({ measured }: { measured: Measured }) {

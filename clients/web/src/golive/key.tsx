@@ -18,8 +18,23 @@ export async function createKey(channel: string): Promise<void> {
   else toast(explain(answer));
 }
 
+/** The node lists the encrypted server second if encoders would refuse its certificate. */
+function OtherServer({ url }: { url: string }) {
+  const isEncrypted = url.startsWith('rtmps:');
+  const title = isEncrypted ? t.encryptedServer : t.plainServer;
+  return (
+    <details>
+      <summary>{title}</summary>
+      <div class="stack">
+        <p class="muted small">{isEncrypted ? t.encryptedServerText : t.plainServerText}</p>
+        <CopyField label={title} value={url} />
+      </div>
+    </details>
+  );
+}
+
 export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
-  const server = useLoaded(site, 'site').value?.servers?.[0];
+  const [server, otherServer] = useLoaded(site, 'site').value?.servers ?? [];
   const key = keys.value[channel];
   const settings = useSettings(channel);
   const srt = settings?.ok ? settings.value.srt : null;
@@ -38,6 +53,7 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
       <p><button type="button" class={isLive ? 'btn' : 'btn main'} onClick={() => void renew()}><Icon name="key" />{t.newKey}</button></p>
       <details>
         <summary>{t.goodSettings}</summary>
+        <p class="muted small">{t.goodSettingsPlace}</p>
         <ul class="list">
           <li><span class="grow">{t.keyframeInterval}</span><strong>2 s</strong></li>
           <li><span class="grow">{t.bitrate}</span><strong>6000 kbit/s</strong></li>
@@ -50,6 +66,7 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
           {Object.values(t.delays).map(({ setting, why }) => <li key={setting}><div class="grow"><strong>{setting}</strong><p class="muted small">{why}</p></div></li>)}
         </ul>
       </details>
+      {otherServer && <OtherServer url={otherServer} />}
       {srt && (
         <details>
           <summary>{t.srtInstead}</summary>

@@ -20,11 +20,16 @@ foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_
         rtmp_publish_abort feed_new feed_free feed_config feed_video feed_audio feed_finish feed_is_watched
         views_submit views_ready lifecycle_live
         accounts_by_stream_key lifecycle_broadcasts disk_space_get
-        stream_settings_get outputs_tick standby_tick refusal_store refusal_clear)
+        stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})
 endforeach()
 weir_test(ingest_session SOURCES test_session.c LIBS virtual_env ${session_wraps}
   DEPS nodes/ingest nodes/common views store media net clients/log log proto config base PKGS libprotobuf-c)
+weir_test(ingest_hold SOURCES test_hold.c
+  LIBS virtual_env -Wl,--wrap=channel_setting_get,--wrap=channel_setting_store
+  DEPS nodes/common views store media net clients/log log proto config base PKGS jansson)
+weir_fuzz(encoder_hold SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/encoder_hold.c
+  DEPS nodes/common nodes/homes views store net clients/log log proto config base)
 weir_test(ingest_standby SOURCES test_standby.c LIBS -Wl,--wrap=http_call
   DEPS nodes/ingest nodes/common views store media net clients/log log config base)
 set(tracker_wraps)

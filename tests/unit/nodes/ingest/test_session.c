@@ -11,6 +11,7 @@
 #include "media/intake/still.h"
 #include "media/rtmp/rtmp.h"
 #include "nodes/common/disk_space.h"
+#include "nodes/common/encoders/hold.h"
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed.h"
@@ -45,6 +46,7 @@ static struct world {
     struct feed_events feed;
     unsigned finishes;
     bool turn;         /* a waiting session may claim */
+    bool is_taken;     /* another encoder sends */
     char text[256];    /* the reason sent to the encoder */
     char refusal[256]; /* the one stored for the owner */
 } w;
@@ -264,11 +266,20 @@ __typeof__(standby_tick) __wrap_standby_tick;
 bool __wrap_standby_tick(struct standby *standby, const struct node *node,
                          const struct lifecycle_channel *c, enum rank rank)
 {
-    (void)standby;
     (void)node;
     (void)c;
     (void)rank;
-    return w.turn;
+    standby->has_seen_parts = w.is_taken;
+    return standby->probe.answered != NULL ? !w.is_taken : w.turn;
+}
+
+__typeof__(hold_get) __wrap_hold_get;
+bool __wrap_hold_get(const struct node *node, const char *channel, struct hold *ret_hold)
+{
+    (void)node;
+    (void)channel;
+    (void)ret_hold;
+    return false;
 }
 
 __typeof__(refusal_store) __wrap_refusal_store;
@@ -315,7 +326,7 @@ static int setup(void **state)
     w.free_bytes = 200u << 20;
     w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq";
     w.stream = virtual_stream_new(&w.env);
-    struct session_owner owner = {NULL, on_closed, on_authenticated};
+    struct session_owner owner = {NULL, on_closed, on_authenticated, 0};
     assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &w.session), 0);
     return 0;
 }
@@ -383,14 +394,14 @@ static void stalled_encoder__commits_its_frames_before_the_placeholder_starts(vo
     (void)state;
     goes_live();
     runs(2, true);
-    assert_true(session_on_standby(w.session, "alice", true));
+    assert_true(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
     assert_int_equal(w.finishes, 0);
     virtual_env_run(&w.env, 2 * SECOND_US);
-    assert_true(session_on_standby(w.session, "alice", true));
-    assert_true(session_on_standby(w.session, "alice", true));
+    assert_true(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
+    assert_true(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
     assert_int_equal(w.finishes, 1);
     w.feed.finished(w.feed.data);
-    assert_false(session_on_standby(w.session, "alice", true));
+    assert_false(session_on_standby(w.session, "alice", RANK_PLACEHOLDER, false));
     assert_false(w.stream->closed);
 }
 
@@ -655,6 +666,58 @@ static void backup__is_disconnected_when_its_key_is_replaced(void **state)
     expect_close();
 }
 
+static void second_encoder__waits_and_is_reported(void **state)
+{
+    (void)state;
+    w.is_taken = true;
+    encoder_sends("publish");
+    runs(30, true);
+    assert_true(w.accepted == 1 && w.claims == 0 && w.aborted == 0);
+    assert_non_null(strstr(w.refusal, "same stream key"));
+    w.turn = true;
+    runs(1, false);
+    assert_int_equal(w.claims, 1);
+}
+
+static void second_encoder__waits_when_both_claim_at_once(void **state)
+{
+    (void)state;
+    encoder_sends("publish");
+    w.is_taken = true;
+    complete_claim(VERDICT_FENCED);
+    runs(5, true);
+    assert_true(w.accepted == 1 && w.claims == 1);
+}
+
+static void second_encoder__keeps_waiting_when_the_first_reconnects(void **state)
+{
+    (void)state;
+    w.is_taken = true;
+    encoder_sends("publish");
+    runs(5, true);
+    session_on_claim(w.session, "alice", EPOCH + 1, 2, RANK_PRIMARY);
+    runs(5, true);
+    assert_true(w.aborted == 0 && w.claims == 0);
+}
+
+static void silent_encoder__yields_to_a_new_connection_before_a_waiting_one(void **state)
+{
+    (void)state;
+    goes_live();
+    virtual_env_run(&w.env, 3 * SECOND_US); /* it is slow to start */
+    assert_true(session_on_standby(w.session, "alice", RANK_PRIMARY, true));
+    runs(1, true);
+    virtual_env_run(&w.env, SECOND_US / 2);
+    assert_false(session_on_standby(w.session, "alice", RANK_PRIMARY, true));
+    virtual_env_run(&w.env, 3 * SECOND_US);
+    assert_true(session_on_standby(w.session, "alice", RANK_PRIMARY, false));
+    virtual_env_run(&w.env, SECOND_US);
+    assert_false(session_on_standby(w.session, "alice", RANK_PRIMARY, false));
+    session_on_claim(w.session, "alice", EPOCH + 1, 2, RANK_PRIMARY);
+    expect_close();
+    assert_string_equal(w.refusal, "");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -679,6 +742,10 @@ int main(void)
         TEST(backup__waits_again_when_its_claim_is_overtaken),
         TEST(backup__is_disconnected_when_an_operator_ends_the_broadcast),
         TEST(backup__is_disconnected_when_its_key_is_replaced),
+        TEST(second_encoder__waits_and_is_reported),
+        TEST(second_encoder__waits_when_both_claim_at_once),
+        TEST(second_encoder__keeps_waiting_when_the_first_reconnects),
+        TEST(silent_encoder__yields_to_a_new_connection_before_a_waiting_one),
         TEST(silent_encoder__is_notified),
         TEST(session__is_aborted_after_a_minute_without_stored_media),
         TEST(session__is_aborted_earlier_when_the_disk_is_full),

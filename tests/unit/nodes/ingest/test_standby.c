@@ -60,6 +60,32 @@ static void backup__displaces_only_the_placeholder(void **state)
     assert_int_equal(ticks_until_turn(RANK_BACKUP, 200, true), -1);
 }
 
+static void on_probe_answered(void *data)
+{
+    *(bool *)data = true;
+}
+
+static bool is_due_after_probe(int status)
+{
+    const struct node node = {.config = &config};
+    const struct lifecycle_channel c = {.name = "alice", .session_node = "n1", .session_epoch = 5};
+    bool is_answered = false;
+    struct standby w = {.probe = {&is_answered, on_probe_answered}};
+    assert_false(standby_tick(&w, &node, &c, RANK_PRIMARY));
+    answer(&w, status, NULL);
+    assert_true(is_answered);
+    return standby_is_due(&w, &node, &c, RANK_PRIMARY);
+}
+
+static void probe__needs_one_certain_answer(void **state)
+{
+    (void)state;
+    assert_true(is_due_after_probe(STANDBY_GONE));
+    assert_true(is_due_after_probe(-ECONNREFUSED));
+    assert_false(is_due_after_probe(WEIR_ETIMEOUT));
+    assert_false(is_due_after_probe(200));
+}
+
 static void rank__comes_from_a_whole_word_and_not_from_the_name_of_the_encoder(void **state)
 {
     (void)state;
@@ -76,6 +102,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(backup__needs_both_signs_of_failure),
         cmocka_unit_test(backup__displaces_only_the_placeholder),
+        cmocka_unit_test(probe__needs_one_certain_answer),
         cmocka_unit_test(rank__comes_from_a_whole_word_and_not_from_the_name_of_the_encoder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

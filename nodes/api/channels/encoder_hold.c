@@ -1,0 +1,67 @@
+#include "nodes/api/channels/encoder_hold.h"
+
+#include "nodes/api/channels/channels.h"
+#include "nodes/api/moderation/staff.h"
+#include "nodes/common/encoders/hold.h"
+
+static void store(struct api_request *req, const struct hold *hold)
+{
+    struct setting_value value;
+    struct setting_record record;
+    hold_encode(hold, &value);
+    channel_setting_record(&hold_setting, req->name, &value, &record);
+    api_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
+}
+
+void encoder_hold_set(struct api_request *req)
+{
+    struct account_channel channel;
+    if (!channel_setting_ready(req->node, &hold_setting) || !api_find_channel(req, &channel)) {
+        return;
+    }
+    const struct hold hold = {.broadcast = node_id_parse(req->id),
+                              .key_id = hold_key_id(&channel),
+                              .ended_ms = api_now_ms(req),
+                              .by_staff = staff_is_acting(req)};
+    store(req, &hold);
+}
+
+static void lift(struct api_request *req)
+{
+    struct hold hold;
+    if (!hold_get(req->node, req->name, &hold) || hold.is_lifted) {
+        return;
+    }
+    if (hold_is_locked(&hold, api_now_ms(req)) && !staff_is_acting(req)) {
+        api_error(req, 403, "forbidden", "the staff has ended this broadcast; wait a minute");
+        return;
+    }
+    hold.is_lifted = true;
+    store(req, &hold);
+    channel_erase_refusal(req);
+}
+
+void encoder_hold_lift(struct api_request *req)
+{
+    if (!api_find_channel(req, NULL) ||
+        !api_require_rules(req, VIEW_PRIVATE, req->name, hold_setting.rules)) {
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s}", "channel", req->name));
+    API_STEPS(req, lift);
+    api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have ended the broadcast */
+}
+
+json_t *encoder_hold_json(const struct api_request *req)
+{
+    struct account_channel channel;
+    struct hold hold;
+    int64_t now_ms = api_now_ms(req);
+    if (!hold_get(req->node, req->name, &hold) ||
+        accounts_channel(req->views, req->name, &channel) != 0 ||
+        !hold_applies(&hold, &channel, now_ms)) {
+        return NULL;
+    }
+    return json_pack("{s:I, s:b, s:b}", "ended_ms", (json_int_t)hold.ended_ms, "by_staff",
+                     hold.by_staff, "locked", hold_is_locked(&hold, now_ms));
+}

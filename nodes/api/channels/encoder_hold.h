@@ -1,0 +1,14 @@
+/* Sets, shows and lifts the hold on a channel's encoders (nodes/common/encoders/hold.h). */
+#ifndef NODES_API_CHANNELS_ENCODER_HOLD_H
+#define NODES_API_CHANNELS_ENCODER_HOLD_H
+
+#include "nodes/api/request.h"
+
+/* A step after the end of the broadcast req->id. */
+void encoder_hold_set(struct api_request *req);
+/* DELETE /api/channels/NAME/hold */
+void encoder_hold_lift(struct api_request *req);
+/* NULL: no hold applies. */
+json_t *encoder_hold_json(const struct api_request *req);
+
+#endif

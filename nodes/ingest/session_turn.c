@@ -1,0 +1,132 @@
+/* Whether and when a session with a valid key takes its channel. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/encoders/hold.h"
+#include "nodes/ingest/session_priv.h"
+
+#define PROBE_TICKS (2 * TICKS_PER_S) /* more than DEAD_TICKS, and than a failed request takes */
+#define HELD                                                                                       \
+    "An operator has ended this broadcast, or the channel's team has. To stream again, allow it "  \
+    "on the page Go live."
+#define SECOND_ENCODER                                                                             \
+    "Another encoder connected with the same stream key, and had to wait. Stop one of the two, "   \
+    "or replace the key."
+
+/* The log has the end before the hold. Suspensions and clusters below level 10 store no hold. */
+static bool has_just_ended(const struct session *s, const struct channel_end *end)
+{
+    return strcmp(end->reason, LIFECYCLE_REASON_OPERATOR) == 0 &&
+           llabs(env_wall_ms(s->node->env) - end->at_ms) < HOLD_MS_MIN;
+}
+
+/* Records the attempt too. True: the encoder was dismissed. */
+static bool dismiss_if_held(struct session *s)
+{
+    struct account_channel channel;
+    struct channel_end end;
+    struct hold hold = {0};
+    bool has_hold = hold_get(s->node, s->channel, &hold);
+    if (has_hold && accounts_by_stream_key(s->node->views, s->key, &channel) == 0 &&
+        hold_attempt(s->node, &hold, &channel, s->owner.available_since_ms)) {
+        session_dismiss(s, HELD);
+        return true;
+    }
+    /* After a deletion, the newest broadcast may be older than the hold's. */
+    tracker_end(&s->tracker, &end);
+    bool is_covered = has_hold && (end.broadcast == hold.broadcast || end.at_ms <= hold.ended_ms);
+    if (!is_covered && has_just_ended(s, &end)) {
+        session_dismiss(
+            s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");
+        return true;
+    }
+    return false;
+}
+
+/* The broadcast may have been ended while the session waited. */
+static void take_channel(struct session *s)
+{
+    if (tracker_live(&s->tracker) == NULL && dismiss_if_held(s)) {
+        return;
+    }
+    session_claim(s);
+}
+
+/* --- Before the encoder is accepted --- */
+
+static void on_probe_answered(void *data)
+{
+    struct session *s = data;
+    if (s->state == SESSION_PROBING && tracker_is_current(&s->tracker) &&
+        standby_is_due(&s->standby, s->node, tracker_live(&s->tracker), s->rank)) {
+        take_channel(s);
+    }
+}
+
+void session_start_probe(struct session *s)
+{
+    standby_reset(&s->standby);
+    s->standby.probe = (struct standby_probe){.data = s, .answered = on_probe_answered};
+    session_enter(s, SESSION_PROBING);
+}
+
+void session_check_probe(struct session *s)
+{
+    if (tracker_is_current(&s->tracker) &&
+        standby_tick(&s->standby, s->node, tracker_live(&s->tracker), s->rank)) {
+        take_channel(s);
+    } else if (s->ticks >= PROBE_TICKS) {
+        session_mark_state(s);
+        session_stand_by(s);
+    }
+}
+
+void session_admit(struct session *s)
+{
+    if (dismiss_if_held(s)) {
+        return;
+    }
+    if (s->owner.authenticated != NULL) {
+        s->owner.authenticated(s->owner.data);
+    }
+    session_mark_state(s);
+    if (s->rank != RANK_PRIMARY) {
+        session_stand_by(s);
+    } else if (tracker_live(&s->tracker) == NULL) {
+        session_claim(s);
+    } else {
+        session_start_probe(s);
+        session_check_probe(s);
+    }
+}
+
+/* --- While it waits --- */
+
+/* A dead connection is confirmed for a while too, but it adds no parts. */
+static void report_second_encoder(struct session *s)
+{
+    if (s->rank == RANK_PRIMARY && s->standby.has_seen_parts && !s->reported) {
+        s->reported = true;
+        session_tell_owner(s, SECOND_ENCODER);
+    }
+}
+
+/* Only an encoder that sends, and that can start with a key frame, takes a channel. */
+void session_check_turn(struct session *s)
+{
+    if (!tracker_is_current(&s->tracker)) {
+        return;
+    }
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    /* An encoder that yields adds its open part. With more, it has returned. */
+    int64_t tail_us = INT64_C(2000) * s->node->config->media_part_ms;
+    if (s->rank == RANK_PLACEHOLDER && (c == NULL || llabs(c->end_us - s->stored_us) > tail_us)) {
+        session_end(s);
+    } else if (s->idle_ticks > STALL_TICKS || !s->recent.usable) {
+        standby_reset(&s->standby);
+    } else if (!standby_tick(&s->standby, s->node, c, s->rank)) {
+        report_second_encoder(s);
+    } else if (recent_span_ms(&s->recent) >= 0) {
+        take_channel(s);
+    }
+}

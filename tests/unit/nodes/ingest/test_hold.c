@@ -1,0 +1,183 @@
+/* How long an ended broadcast keeps its encoder out. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include <cmocka.h>
+
+#include "nodes/common/encoders/hold.h"
+#include "virtual_env.h"
+
+#define MINUTE_MS INT64_C(60000)
+
+static struct {
+    struct virtual_env env;
+    struct node node;
+    struct account_channel channel;
+    struct hold hold;
+    struct setting_value stored, attempts;
+    int64_t available_since_ms;
+    unsigned records;
+} w;
+
+__typeof__(channel_setting_get) __wrap_channel_setting_get;
+void __wrap_channel_setting_get(const struct node *node, const struct channel_setting *setting,
+                                const char *channel, struct setting_value *ret_value)
+{
+    (void)node;
+    (void)channel;
+    *ret_value = setting == &hold_setting ? w.stored : w.attempts;
+}
+
+__typeof__(channel_setting_store) __wrap_channel_setting_store;
+void __wrap_channel_setting_store(const struct node *node, const struct channel_setting *setting,
+                                  const char *channel, const struct setting_value *value)
+{
+    (void)node;
+    (void)channel;
+    assert_ptr_equal(setting, &hold_attempts_setting);
+    w.attempts = *value;
+    w.records++;
+}
+
+static void end_broadcast(bool by_staff)
+{
+    w.hold = (struct hold){.broadcast = w.hold.broadcast + 1,
+                           .key_id = hold_key_id(&w.channel),
+                           .ended_ms = env_wall_ms(w.node.env),
+                           .by_staff = by_staff};
+    hold_encode(&w.hold, &w.stored);
+}
+
+static bool is_refused_after(int64_t pause_ms)
+{
+    struct hold hold;
+    virtual_env_run(&w.env, (uint64_t)pause_ms * 1000);
+    assert_true(hold_get(&w.node, "alice", &hold));
+    return hold_attempt(&w.node, &hold, &w.channel, w.available_since_ms);
+}
+
+static void restart_after(int64_t pause_ms)
+{
+    virtual_env_run(&w.env, (uint64_t)pause_ms * 1000);
+    w.available_since_ms = env_wall_ms(w.node.env);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&w, 0, sizeof(w));
+    virtual_env_init(&w.env);
+    w.node.env = &w.env.base;
+    end_broadcast(false);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    virtual_env_close(&w.env);
+    return 0;
+}
+
+static void hold__outlasts_growing_pauses(void **state)
+{
+    (void)state;
+    for (int64_t first_ms = 1000; first_ms <= 30000; first_ms += 1000) {
+        for (int64_t percent = 150; percent <= 200; percent += 25) {
+            int64_t pause_ms = first_ms;
+            end_broadcast(false);
+            for (int i = 0; i < 25; i++) {
+                assert_true(is_refused_after(pause_ms));
+                pause_ms = MIN(pause_ms * percent / 100, 15 * MINUTE_MS);
+            }
+            assert_true(is_refused_after(2 * pause_ms)); /* one attempt is lost */
+            assert_false(is_refused_after(35 * MINUTE_MS));
+        }
+    }
+}
+
+static void hold__ends_a_minute_after_frequent_attempts(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 1000; i++) {
+        assert_true(is_refused_after(500));
+    }
+    assert_int_equal(w.records, 100);
+    assert_false(is_refused_after(MINUTE_MS));
+}
+
+static void hold__outlasts_an_outage(void **state)
+{
+    (void)state;
+    restart_after(10 * MINUTE_MS);
+    assert_true(is_refused_after(5 * MINUTE_MS));
+    restart_after(60 * MINUTE_MS);
+    assert_false(is_refused_after(1000));
+}
+
+static void hold__does_not_return_during_the_next_broadcast(void **state)
+{
+    (void)state;
+    assert_false(is_refused_after(MINUTE_MS));
+    restart_after(MINUTE_MS);
+    assert_false(is_refused_after(1000));
+}
+
+static void hold__ends_when_it_is_lifted(void **state)
+{
+    (void)state;
+    assert_true(is_refused_after(6000));
+    w.hold.is_lifted = true;
+    hold_encode(&w.hold, &w.stored);
+    assert_false(is_refused_after(0));
+}
+
+static void new_key__ends_a_hold_but_not_the_minute_of_the_staff(void **state)
+{
+    (void)state;
+    w.channel.key_hash[0]++;
+    assert_false(is_refused_after(0));
+    end_broadcast(true);
+    w.channel.key_hash[0]++;
+    assert_true(is_refused_after(59000));
+    assert_false(is_refused_after(1000));
+}
+
+static void version_1__is_read_and_written_and_nothing_shorter(void **state)
+{
+    (void)state;
+    struct hold hold;
+    struct setting_value written;
+    w.stored = (struct setting_value){.text = "1 f000000000000001 1000 abc 1 0 "};
+    w.attempts = (struct setting_value){.text = "1 f000000000000001 3000 2000 1 "};
+    assert_true(hold_get(&w.node, "alice", &hold));
+    assert_true(hold.ended_ms == 0x1000 && hold.key_id == 0xabc && hold.by_staff);
+    assert_true(hold.tried_ms == 0x3000 && hold.longest_pause_ms == 0x2000 && hold.is_expired);
+    hold_encode(&hold, &written);
+    assert_string_equal(written.text, w.stored.text);
+    for (size_t n = strlen(written.text); n-- > 0;) {
+        w.stored.text[n] = '\0';
+        assert_false(hold_get(&w.node, "alice", &hold));
+    }
+    w.stored = (struct setting_value){.text = "2 1 1000 abc 1 0 "};
+    assert_false(hold_get(&w.node, "alice", &hold));
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(hold__outlasts_growing_pauses),
+        TEST(hold__ends_a_minute_after_frequent_attempts),
+        TEST(hold__outlasts_an_outage),
+        TEST(hold__does_not_return_during_the_next_broadcast),
+        TEST(hold__ends_when_it_is_lifted),
+        TEST(new_key__ends_a_hold_but_not_the_minute_of_the_staff),
+        TEST(version_1__is_read_and_written_and_nothing_shorter),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
