@@ -158,6 +158,7 @@ struct wire_track {
     size_t config_len;
     struct wire_video video;
     struct wire_audio audio;
+    bool fills; /* the picture is not from the encoder; this is not sent */
 };
 
 struct wire_rendition {

@@ -44,11 +44,11 @@ static bool profile_has_chroma(uint32_t profile)
 }
 
 /* Returns chroma_format_idc. */
-static uint32_t read_chroma(struct bits *b)
+static uint32_t read_chroma(struct bits *b, struct codec_h264_sps *facts)
 {
     uint32_t chroma = bits_ue(b);
     if (chroma == 3) {
-        bits_read(b, 1);
+        facts->separate_planes = bits_read(b, 1) != 0;
     }
     bits_ue(b);
     bits_ue(b);
@@ -63,11 +63,12 @@ static uint32_t read_chroma(struct bits *b)
     return chroma;
 }
 
-static void skip_picture_order(struct bits *b)
+static void read_picture_order(struct bits *b, struct codec_h264_sps *facts)
 {
     uint32_t type = bits_ue(b);
+    facts->order_type = type;
     if (type == 0) {
-        bits_ue(b);
+        facts->order_bits = bits_ue(b) + 4;
     } else if (type == 1) {
         bits_read(b, 1);
         bits_se(b);
@@ -120,7 +121,8 @@ static void read_aspect(struct bits *b, bool has_usability, struct codec_video *
 
 /* Reads picture size and shape from a sequence parameter set; false when malformed or out of
  * bounds. */
-static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
+static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc,
+                     struct codec_h264_sps *facts)
 {
     uint8_t raw[SPS_MAX];
     size_t n = bits_unescape(sps, len, raw, sizeof(raw));
@@ -128,19 +130,19 @@ static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
     bits_read(&b, 8);
     uint32_t profile = bits_read(&b, 8);
     bits_read(&b, 16);
-    bits_ue(&b);
-    uint32_t chroma = profile_has_chroma(profile) ? read_chroma(&b) : 1;
-    bits_ue(&b);
-    skip_picture_order(&b);
-    bits_ue(&b);
+    facts->id = bits_ue(&b);
+    uint32_t chroma = profile_has_chroma(profile) ? read_chroma(&b, facts) : 1;
+    facts->has_chroma = chroma != 0;
+    facts->num_bits = bits_ue(&b) + 4;
+    read_picture_order(&b, facts);
+    facts->references = bits_ue(&b);
     bits_read(&b, 1);
     uint64_t width = ((uint64_t)bits_ue(&b) + 1) * 16;
     uint64_t map_units = (uint64_t)bits_ue(&b) + 1;
     uint32_t frame_only = bits_read(&b, 1);
     uint64_t height = map_units * 16 * (2 - frame_only);
-    if (frame_only == 0) {
-        bits_read(&b, 1);
-    }
+    facts->has_fields = frame_only == 0;
+    facts->has_pairs = facts->has_fields && bits_read(&b, 1) != 0;
     bits_read(&b, 1);
     uint64_t crop_x = 0, crop_y = 0;
     if (bits_read(&b, 1) != 0) {
@@ -154,6 +156,7 @@ static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
         crop_x >= width || crop_y >= height) {
         return false;
     }
+    facts->macroblocks = (uint32_t)(width / 16 * (height / 16));
     avc->width = (uint32_t)(width - crop_x);
     avc->height = (uint32_t)(height - crop_y);
     avc->interlaced = frame_only == 0;
@@ -161,6 +164,13 @@ static bool sps_size(const uint8_t *sps, size_t len, struct codec_video *avc)
     read_aspect(&b, has_usability, avc);
     avc->transfer = has_usability ? read_transfer(&b) : 0;
     return true;
+}
+
+struct codec_h264_sps codec_h264_sps(const uint8_t *unit, size_t len)
+{
+    struct codec_video video;
+    struct codec_h264_sps facts = {0};
+    return sps_size(unit, len, &video, &facts) ? facts : (struct codec_h264_sps){0};
 }
 
 static int parse_h264(const uint8_t *data, size_t len, struct codec_video *ret_avc,
@@ -183,7 +193,7 @@ static int parse_h264(const uint8_t *data, size_t len, struct codec_video *ret_a
     if (nal_length == 3) {
         return error_set(err, WEIR_EPROTO, "H.264 with NAL unit lengths of 3 bytes");
     }
-    if (!sps_size(sps, sps_len, &avc)) {
+    if (!sps_size(sps, sps_len, &avc, &(struct codec_h264_sps){0})) {
         return error_set(err, WEIR_EPROTO, "malformed H.264 sequence parameters");
     }
     memcpy(avc.config, data, len);

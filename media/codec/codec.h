@@ -51,6 +51,17 @@ struct codec_video {
     struct codec_orientation orientation; /* from key frames (sei.h); parsing leaves it upright */
 };
 
+/* What slices of H.264 need of their sequence parameter set. */
+struct codec_h264_sps {
+    uint32_t id, macroblocks, references;
+    uint32_t num_bits;               /* of frame_num */
+    uint32_t order_type, order_bits; /* of the picture order count */
+    bool has_chroma, separate_planes;
+    bool has_fields, has_pairs; /* pictures may be fields; frames have pairs of macroblocks */
+};
+/* Zeroed if the NAL unit is malformed. */
+struct codec_h264_sps codec_h264_sps(const uint8_t *unit, size_t len);
+
 struct codec_audio {
     enum codec_audio_id id;
     uint8_t config[CODEC_AUDIO_CONFIG_MAX];

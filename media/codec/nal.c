@@ -7,31 +7,26 @@
 #define HVCC_HEAD        22
 
 enum { H264_SLICE = 1, H264_IDR = 5, H264_SPS = 7, H264_PPS = 8 };
-enum { HEVC_VPS = 32, HEVC_SPS, HEVC_PPS, HEVC_DELIMITER };
+enum { HEVC_BLA = 16, HEVC_CRA = 21, HEVC_VPS = 32, HEVC_SPS, HEVC_PPS, HEVC_DELIMITER };
 
-struct unit {
-    const uint8_t *data;
-    size_t len;
-    unsigned type;
-};
-
-static bool next_unit(struct cursor *c, enum codec_video_id codec, struct unit *ret_unit)
+bool nal_next(struct cursor *c, enum codec_video_id codec, struct nal_unit *ret_unit)
 {
     size_t len = cursor_be32(c);
     const uint8_t *data = cursor_take(c, len);
     if (!cursor_ok(c) || len == 0) {
         return false;
     }
-    *ret_unit = (struct unit){data, len, codec == CODEC_H264 ? data[0] & 31u : data[0] >> 1 & 63u};
+    *ret_unit =
+        (struct nal_unit){data, len, codec == CODEC_H264 ? data[0] & 31u : data[0] >> 1 & 63u};
     return true;
 }
 
 bool nal_is_open_key(enum codec_video_id codec, const uint8_t *frame, size_t len)
 {
     struct cursor c;
-    struct unit unit;
+    struct nal_unit unit;
     cursor_init(&c, frame, len);
-    while (codec == CODEC_H264 && next_unit(&c, codec, &unit)) {
+    while (codec == CODEC_H264 && nal_next(&c, codec, &unit)) {
         if (unit.type == H264_SLICE) {
             return true;
         }
@@ -40,6 +35,18 @@ bool nal_is_open_key(enum codec_video_id codec, const uint8_t *frame, size_t len
         }
     }
     return false;
+}
+
+void nal_break_link(enum codec_video_id codec, uint8_t *frame, size_t len)
+{
+    struct cursor c;
+    struct nal_unit unit;
+    cursor_init(&c, frame, len);
+    while (codec == CODEC_HEVC && nal_next(&c, codec, &unit)) {
+        if (unit.type == HEVC_CRA) {
+            frame[unit.data - frame] ^= (HEVC_CRA ^ HEVC_BLA) << 1;
+        }
+    }
 }
 
 static bool is_parameter_set(enum codec_video_id codec, unsigned type)
@@ -55,7 +62,7 @@ enum nal_parameters nal_parameters(const struct codec_video *video, const uint8_
 {
     enum nal_parameters found = NAL_PARAMETERS_NONE;
     struct cursor c;
-    struct unit unit;
+    struct nal_unit unit;
     size_t record_len = 0;
     const uint8_t *record = codec_video_record(video, &record_len);
     if (video->id == CODEC_AV1 ||
@@ -63,7 +70,7 @@ enum nal_parameters nal_parameters(const struct codec_video *video, const uint8_
         return NAL_PARAMETERS_OTHER;
     }
     cursor_init(&c, frame, len);
-    while (next_unit(&c, video->id, &unit)) {
+    while (nal_next(&c, video->id, &unit)) {
         if (is_parameter_set(video->id, unit.type) &&
             memmem(record, record_len, unit.data, unit.len) == NULL) {
             return NAL_PARAMETERS_OTHER;
@@ -88,7 +95,7 @@ static void copy_units(struct bytes *out, struct cursor *record, unsigned n, boo
     }
 }
 
-static void put_parameters(struct bytes *out, const struct codec_video *video)
+void nal_put_parameters(struct bytes *out, const struct codec_video *video)
 {
     struct cursor c;
     size_t len = 0;
@@ -111,14 +118,14 @@ void nal_put_with_parameters(struct bytes *out, const struct codec_video *video,
                              const uint8_t *frame, size_t len)
 {
     struct cursor c;
-    struct unit first;
+    struct nal_unit first;
     size_t at = 0;
     cursor_init(&c, frame, len);
-    if (video->id == CODEC_HEVC && next_unit(&c, video->id, &first) &&
+    if (video->id == CODEC_HEVC && nal_next(&c, video->id, &first) &&
         first.type == HEVC_DELIMITER) {
         at = len - cursor_left(&c); /* a delimiter stays the first unit */
     }
     bytes_put(out, frame, at);
-    put_parameters(out, video);
+    nal_put_parameters(out, video);
     bytes_put(out, frame + at, len - at);
 }

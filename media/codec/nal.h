@@ -6,6 +6,17 @@
 #include "base/bytes.h"
 #include "media/codec/codec.h"
 
+struct nal_unit {
+    const uint8_t *data;
+    size_t len;
+    unsigned type;
+};
+/* False at the end of the frame, and at an empty or truncated unit. */
+bool nal_next(struct cursor *c, enum codec_video_id codec, struct nal_unit *ret_unit);
+
+/* Makes an open key frame of HEVC begin a new sequence. Else decoders refuse it a second time. */
+void nal_break_link(enum codec_video_id codec, uint8_t *frame, size_t len);
+
 /* True for a key frame of H.264 that is no IDR picture, as with open GOPs and intra refresh. Later
  * pictures refer to earlier ones, so browsers fail when they start there. */
 bool nal_is_open_key(enum codec_video_id codec, const uint8_t *frame, size_t len);
@@ -17,6 +28,8 @@ enum nal_parameters {
 };
 enum nal_parameters nal_parameters(const struct codec_video *video, const uint8_t *frame,
                                    size_t len);
+/* Appends the configuration's parameter sets. */
+void nal_put_parameters(struct bytes *out, const struct codec_video *video);
 /* Appends the frame with the configuration's parameter sets. Errors: see bytes_error(out). */
 void nal_put_with_parameters(struct bytes *out, const struct codec_video *video,
                              const uint8_t *frame, size_t len);

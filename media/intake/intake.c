@@ -2,21 +2,24 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "media/codec/aac.h"
 #include "media/codec/codec.h"
 #include "media/codec/h264.h"
 #include "media/codec/nal.h"
+#include "media/intake/freeze.h"
 #include "media/intake/still.h"
 #include "media/intake/timeline.h"
 #include "media/intake/tracks.h"
 
-#define UNIT_MAX  (RTMP_MESSAGE_MAX + (64u << 10))
-#define HELD_MAX  (64u << 10) /* units waiting for their picture */
-#define LAG_MAX   5000        /* ms: limit for the usual delay between the tracks */
-#define LAG_DECAY 64          /* packets until a smaller lag applies */
-#define MARGIN_MS 100         /* filling ends this much before real packets are expected */
-#define NONE      INT64_MIN
+#define UNIT_MAX     (RTMP_MESSAGE_MAX + (64u << 10))
+#define HELD_MAX     (64u << 10) /* units waiting for their picture */
+#define LAG_MAX      5000        /* ms: limit for the usual delay between the tracks */
+#define LAG_DECAY    64          /* packets until a smaller lag applies */
+#define MARGIN_MS    100         /* filling ends this much before real packets are expected */
+#define TICKS_PER_MS (TIMELINE_HZ / 1000)
+#define NONE         INT64_MIN
 
 /* AAC-LC, 48 kHz, stereo: used by most encoders. */
 static const uint8_t usual_sound[] = {0x11, 0x90};
@@ -24,8 +27,7 @@ static const uint8_t usual_sound[] = {0x11, 0x90};
 /* Source of the pictures. */
 enum source {
     SOURCE_NONE,   /* no picture yet */
-    SOURCE_CAMERA, /* the encoder */
-    SOURCE_REPEAT, /* the last key frame, until the next one */
+    SOURCE_CAMERA, /* the encoder; `freeze` fills its gaps */
     SOURCE_STILL,  /* the still picture, until the first key frame */
 };
 
@@ -34,19 +36,18 @@ struct video {
     bool known; /* there is a configuration */
     bool due;   /* send it before the encoder's next key frame: repeated ones use the old one */
     struct codec_video avc;
-    struct bytes unit;       /* NAL units since the last picture */
-    struct bytes key;        /* the last key frame */
-    int32_t key_composition; /* ticks */
-    unsigned length_size;    /* of NAL units in packets */
-    bool held_key;           /* one of the packets in `unit` was marked as a key frame */
-    bool own_parameters;     /* frames have had others than the configuration */
-    bool key_is_last;        /* no picture has followed `key` */
-    bool marked;             /* the encoder marks key frames */
-    unsigned n_unmarked;     /* key frames without a mark */
-    unsigned n_useless;      /* packets in a row without a usable picture */
-    int64_t waits_ms;        /* start of the pictures without a key frame; NONE */
-    int64_t last_ms;         /* time of the last picture sent */
-    int64_t step_ms, lag_ms; /* between pictures; behind sound */
+    struct bytes unit; /* NAL units since the last picture */
+    struct bytes key;  /* a key frame with its parameter sets */
+    struct freeze freeze;
+    unsigned length_size; /* of NAL units in packets */
+    bool held_key;        /* one of the packets in `unit` was marked as a key frame */
+    bool own_parameters;  /* frames have had others than the configuration */
+    bool marked;          /* the encoder marks key frames */
+    unsigned n_unmarked;  /* key frames without a mark */
+    unsigned n_useless;   /* packets in a row without a usable picture */
+    int64_t waits_ms;     /* start of the pictures without a key frame; NONE */
+    int64_t last_ms;      /* time of the last picture sent */
+    int64_t lag_ms;       /* behind sound */
 };
 
 struct audio {
@@ -81,6 +82,7 @@ int intake_new(int64_t start_ms, const struct intake_events *events, struct inta
     timeline_init(&in->timeline, start_ms);
     bytes_init(&in->video.unit, UNIT_MAX);
     bytes_init(&in->video.key, UNIT_MAX);
+    freeze_init(&in->video.freeze);
     bytes_init(&in->audio.last, RTMP_MESSAGE_MAX);
     bytes_init(&in->config, 256u << 10);
     in->video.waits_ms = NONE;
@@ -98,6 +100,7 @@ void intake_free(struct intake *in)
     }
     bytes_close(&in->video.unit);
     bytes_close(&in->video.key);
+    freeze_close(&in->video.freeze);
     bytes_close(&in->audio.last);
     bytes_close(&in->config);
     tracks_free(in->tracks);
@@ -159,59 +162,66 @@ static void fill_sound(struct intake *in)
     emit_silence(in, samples, n);
 }
 
-static void emit_filling(struct intake *in, int64_t at_ms, const uint8_t *data, size_t len,
-                         int32_t composition)
+static void emit_filling(struct intake *in, const struct wire_video *frame)
 {
-    struct wire_video frame = {.dts = timeline_fill_video(&in->timeline, at_ms),
-                               .composition = composition,
-                               .key = true,
-                               .data = data,
-                               .len = len};
-    in->video.last_ms = at_ms;
-    in->events.video(in->events.data, &frame);
+    const struct wire_track out = {.type = WIRE_VIDEO, .video = *frame, .fills = true};
+    in->video.last_ms = frame->dts / TICKS_PER_MS;
+    in->timeline.video_ticks = MAX(in->timeline.video_ticks, frame->dts);
+    in->events.track(in->events.data, &out);
+    if (in->tracks != NULL) {
+        tracks_release(in->tracks, frame->dts + frame->composition);
+    }
 }
 
-/* True when pictures are late enough to be filled in. */
-static bool is_paused(const struct intake *in, int64_t now)
+static void fill_stills(struct intake *in, int64_t now)
 {
-    const struct video *v = &in->video;
-    if (v->source == SOURCE_CAMERA && v->key.len == 0) {
-        return false; /* there was no memory to keep the key frame */
-    }
+    struct video *v = &in->video;
     if (v->source == SOURCE_NONE) {
-        return v->waits_ms == NONE &&
-               now - in->audio.first_ms > (v->known ? INTAKE_WARM_UP_MS : INTAKE_NO_PICTURE_MS);
+        int64_t patience = v->known ? INTAKE_WARM_UP_MS : INTAKE_NO_PICTURE_MS;
+        if (v->waits_ms != NONE || now - in->audio.first_ms <= patience) {
+            return;
+        }
+        in->events.config(in->events.data, WIRE_VIDEO_CONFIG, still_config, still_config_len);
+        v->source = SOURCE_STILL;
+        v->due = true;
+        v->last_ms = now - INTAKE_FILL_MS;
     }
-    int64_t patience = v->step_ms * 3 > INTAKE_PAUSE_MS ? v->step_ms * 3 : INTAKE_PAUSE_MS;
-    return now - v->last_ms > v->lag_ms + patience;
+    while (v->last_ms + INTAKE_FILL_MS <= now - v->lag_ms) {
+        v->last_ms += INTAKE_FILL_MS;
+        const struct wire_video frame = {timeline_fill_video(&in->timeline, v->last_ms), 0, true,
+                                         still_frame, still_frame_len};
+        in->events.video(in->events.data, &frame);
+    }
 }
 
 /* Runs after each sound packet. */
 static void fill_pictures(struct intake *in)
 {
     struct video *v = &in->video;
+    struct wire_video frame;
     int64_t now = in->timeline.audio.out_ms;
-    if (v->source <= SOURCE_CAMERA) {
-        if (!is_paused(in, now)) {
-            return;
-        }
-        if (v->source == SOURCE_NONE) {
-            in->events.config(in->events.data, WIRE_VIDEO_CONFIG, still_config, still_config_len);
-            v->source = SOURCE_STILL;
-            v->due = true;
-            v->last_ms = now - INTAKE_FILL_MS;
-        } else {
-            v->source = SOURCE_REPEAT;
-            v->waits_ms = NONE; /* the pause does not count */
-        }
+    if (v->source != SOURCE_CAMERA) {
+        fill_stills(in, now);
+        return;
     }
-    while (v->last_ms + INTAKE_FILL_MS <= now - v->lag_ms) {
-        if (v->source == SOURCE_STILL) {
-            emit_filling(in, v->last_ms + INTAKE_FILL_MS, still_frame, still_frame_len, 0);
-        } else {
-            emit_filling(in, v->last_ms + INTAKE_FILL_MS, v->key.data, v->key.len,
-                         v->key_composition);
-        }
+    while (freeze_next(&v->freeze, now * TICKS_PER_MS, &frame)) {
+        emit_filling(in, &frame);
+    }
+    if (v->freeze.repeats && !v->freeze.waits) {
+        v->waits_ms = NONE; /* the pause does not count */
+    }
+    if (in->tracks != NULL) {
+        tracks_fill(in->tracks);
+    }
+}
+
+/* Runs before each picture. */
+static void close_gap(struct intake *in, int64_t dts)
+{
+    struct wire_video frame;
+    while (freeze_rest(&in->video.freeze, dts, &frame)) {
+        emit_filling(in, &frame);
+        fill_sound(in);
     }
 }
 
@@ -365,65 +375,44 @@ static int miss_key_frame(struct intake *in, int64_t now, struct error *err)
 
 /* Key frames get their parameter sets. Tools that read only the first init segment of a playlist, or
  * the first description in an MP4 file, then follow a change of size or profile. */
-static void keep_key_frame(struct video *v, const struct wire_video *frame,
-                           enum nal_parameters parameters)
+static void add_parameters(struct video *v, struct wire_video *frame)
 {
     bytes_reset(&v->key);
-    if (parameters == NAL_PARAMETERS_NONE && !v->own_parameters) {
-        nal_put_with_parameters(&v->key, &v->avc, frame->data, frame->len);
-    } else {
-        bytes_put(&v->key, frame->data, frame->len);
-    }
-    v->key_composition = frame->composition;
-    if (bytes_error(&v->key) != 0) {
-        bytes_reset(&v->key);
+    nal_put_with_parameters(&v->key, &v->avc, frame->data, frame->len);
+    if (bytes_error(&v->key) == 0) {
+        frame->data = v->key.data;
+        frame->len = v->key.len;
     }
 }
 
-static void emit_picture(struct intake *in, const struct wire_video *frame, int64_t now)
+/* False: it cannot be decoded without a key frame. */
+static bool emit_picture(struct intake *in, const struct wire_video *frame, int64_t now)
 {
     struct video *v = &in->video;
+    if (!frame->key && v->source != SOURCE_CAMERA) {
+        return false;
+    }
     if (frame->key && v->due) {
         in->events.config(in->events.data, WIRE_VIDEO_CONFIG, v->avc.config, v->avc.config_len);
+        freeze_config(&v->freeze, &v->avc);
         v->due = false;
-    }
-    if (v->source == SOURCE_CAMERA && now > v->last_ms) {
-        v->step_ms = now - v->last_ms;
     }
     struct wire_video out = *frame;
     enum nal_parameters parameters = nal_parameters(&v->avc, frame->data, frame->len);
     v->own_parameters = v->own_parameters || parameters == NAL_PARAMETERS_OTHER;
-    if (frame->key) {
-        keep_key_frame(v, frame, parameters);
+    if (frame->key && parameters == NAL_PARAMETERS_NONE && !v->own_parameters) {
+        add_parameters(v, &out);
     }
-    v->key_is_last = frame->key && v->key.len > 0;
-    if (v->key_is_last) {
-        out.data = v->key.data;
-        out.len = v->key.len;
+    if (!freeze_see(&v->freeze, &out)) {
+        return false;
     }
     v->source = SOURCE_CAMERA;
     v->last_ms = now;
     in->events.video(in->events.data, &out);
     if (in->tracks != NULL) {
-        tracks_release(in->tracks, frame->dts + frame->composition);
+        tracks_release(in->tracks, out.dts + out.composition);
     }
-}
-
-/* A slide show without sound: its last picture is repeated up to the next one, as decoders hold
- * pictures back until more arrive. Only a key frame can be repeated. */
-static void fill_slides(struct intake *in, int64_t now)
-{
-    struct video *v = &in->video;
-    if (v->source != SOURCE_CAMERA || !v->key_is_last || now - v->last_ms <= TIMELINE_AHEAD_MS) {
-        return;
-    }
-    int64_t ticks = in->timeline.video_ticks;
-    in->timeline.video_ticks = v->last_ms * (TIMELINE_HZ / 1000);
-    while (v->last_ms + INTAKE_FILL_MS + MARGIN_MS <= now) {
-        emit_filling(in, v->last_ms + INTAKE_FILL_MS, v->key.data, v->key.len, v->key_composition);
-        fill_sound(in);
-    }
-    in->timeline.video_ticks = ticks;
+    return true;
 }
 
 static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
@@ -452,12 +441,11 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
     }
     if (in->audio.first_ms != NONE) {
         v->lag_ms = usual_lag(v->lag_ms, in->timeline.audio.out_ms - now);
+        freeze_lag(&v->freeze, (in->timeline.audio.out_ms - now) * TICKS_PER_MS);
     }
-    if (frame.key || v->source == SOURCE_CAMERA) {
-        fill_slides(in, now);
-        emit_picture(in, &frame, now);
-    } else {
-        in->timeline.video_ticks = ticks; /* it cannot be decoded without a key frame */
+    close_gap(in, frame.dts);
+    if (!emit_picture(in, &frame, now)) {
+        in->timeline.video_ticks = MAX(ticks, v->freeze.last_dts);
     }
     v->held_key = false;
     bytes_reset(&v->unit);
@@ -619,7 +607,7 @@ int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
     if (rc < 0) {
         return rc;
     }
-    unsigned further = in->events.track != NULL ? p.tracks & ~1u : 0;
+    unsigned further = p.tracks & ~1u;
     if (p.skipped != NULL && further == 0) {
         skip(in, p.skipped);
     }

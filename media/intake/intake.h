@@ -6,7 +6,7 @@
  * one:
  * - no sound, or not yet: silence. Players would also stop at the start of a track that starts
  *   later than the pictures;
- * - the camera is paused while sound continues: its last key frame, repeated;
+ * - pictures are dropped or paused while sound continues: the last one stays (freeze.h);
  * - no picture at all: a still one (still.h), so that every player can play the sound.
  *
  * Input that can't be repaired is an error with a text for the streamer, within seconds. Pure:
@@ -20,10 +20,9 @@
 
 /* All in ms of the stream. */
 #define INTAKE_MISSING_MS     1000  /* sound this late counts as missing */
-#define INTAKE_PAUSE_MS       2000  /* pictures this late count as paused */
 #define INTAKE_NO_PICTURE_MS  3000  /* after so long with sound alone there is no camera */
 #define INTAKE_WARM_UP_MS     8000  /* the same if the encoder announced a camera */
-#define INTAKE_FILL_MS        1000  /* between repeated pictures */
+#define INTAKE_FILL_MS        1000  /* between still pictures */
 #define INTAKE_UNMARKED_MS    4000  /* without marked key frames */
 #define INTAKE_FIRST_KEY_MS   12000 /* without a first key frame */
 #define INTAKE_KEY_MS         20000 /* between key frames */
@@ -39,7 +38,7 @@ struct intake_events {
     void (*audio)(void *data, const struct wire_audio *frame);
     /* A packet was skipped; `what` names its kind, a constant. */
     void (*skipped)(void *data, const char *what);
-    /* Further tracks of Enhanced RTMP. NULL: they are skipped. */
+    /* Further tracks of Enhanced RTMP, and the pictures that fill gaps of any track. */
     void (*track)(void *data, const struct wire_track *input);
 };
 

@@ -46,6 +46,9 @@ static void see_video_config(struct plan_input *in, const struct wire_track *t)
 void plan_see(struct plan_input *in, const struct wire_track *t)
 {
     struct codec_audio audio;
+    if (t->fills) {
+        return;
+    }
     if (t->type == WIRE_VIDEO && t->track == 0) {
         see_video(in, &t->video);
     } else if (t->type == WIRE_VIDEO_CONFIG) {

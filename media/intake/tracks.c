@@ -2,12 +2,15 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/list.h"
+#include "media/intake/freeze.h"
 
-#define TICKS_PER_MS (TIMELINE_HZ / 1000)
-#define ROUNDING_MS  3
-#define APART_MS_MAX 10000 /* from track 0; more: one of them has jumped */
+#define TICKS_PER_MS    (TIMELINE_HZ / 1000)
+#define ROUNDING_MS     3
+#define APART_MS_MAX    10000 /* from track 0; more: one of them has jumped */
+#define APART_TICKS_MAX ((int64_t)APART_MS_MAX * TICKS_PER_MS)
 
 struct held {
     struct list link;
@@ -18,9 +21,9 @@ struct held {
 
 struct pictures {
     bool known;
-    int64_t dts; /* of the last one sent */
     struct list held;
     size_t held_bytes;
+    struct freeze freeze;
 };
 
 struct sounds {
@@ -48,6 +51,7 @@ int tracks_new(const struct timeline *first, const struct intake_events *events,
     t->shown = -1;
     for (unsigned i = 0; i < FLV_TRACKS; i++) {
         list_init(&t->pictures[i].held);
+        freeze_init(&t->pictures[i].freeze);
     }
     *ret_tracks = t;
     return 0;
@@ -56,6 +60,7 @@ int tracks_new(const struct timeline *first, const struct intake_events *events,
 void tracks_free(struct tracks *t)
 {
     for (unsigned i = 0; t != NULL && i < FLV_TRACKS; i++) {
+        freeze_close(&t->pictures[i].freeze);
         while (!list_empty(&t->pictures[i].held)) {
             free(list_entry(list_pop(&t->pictures[i].held), struct held, link));
         }
@@ -80,6 +85,28 @@ static void emit_config(const struct tracks *t, uint8_t track, enum wire_type ty
 
 /* --- Pictures --- */
 
+static void emit_picture(struct tracks *t, uint8_t track, const struct held *h, int64_t ms)
+{
+    struct freeze *freeze = &t->pictures[track].freeze;
+    const struct flv_packet *p = &h->packet;
+    struct wire_track out = {.track = track, .type = WIRE_VIDEO, .fills = true};
+    int64_t wanted = ms * TICKS_PER_MS, dts = MAX(wanted, freeze->last_dts + 1);
+    while (dts - freeze->last_dts < APART_TICKS_MAX && freeze_rest(freeze, dts, &out.video)) {
+        t->events->track(t->events->data, &out);
+    }
+    /* A picture whose time is filled keeps its order of presentation. */
+    int64_t pts =
+        (wanted <= freeze->filled_pts ? wanted : dts) + (int64_t)p->composition_ms * TICKS_PER_MS;
+    out.fills = false;
+    out.video = (struct wire_video){dts, (int32_t)(pts - dts), p->key, h->data, p->len};
+    if (t->first->audio.started) {
+        freeze_lag(freeze, t->first->audio.out_ms * TICKS_PER_MS - wanted);
+    }
+    if (freeze_see(freeze, &out.video)) {
+        t->events->track(t->events->data, &out);
+    }
+}
+
 static void release(struct tracks *t, uint8_t track, bool all)
 {
     struct pictures *v = &t->pictures[track];
@@ -94,12 +121,7 @@ static void release(struct tracks *t, uint8_t track, bool all)
             return;
         }
         if (ms >= 0) {
-            v->dts = ms * TICKS_PER_MS > v->dts ? ms * TICKS_PER_MS : v->dts + 1;
-            const struct wire_track out = {
-                .track = track,
-                .type = WIRE_VIDEO,
-                .video = {v->dts, p->composition_ms * TICKS_PER_MS, p->key, h->data, p->len}};
-            t->events->track(t->events->data, &out);
+            emit_picture(t, track, h, ms);
         }
         v->held_bytes -= sizeof(*h) + p->len;
         list_remove(it);
@@ -115,6 +137,20 @@ void tracks_release(struct tracks *t, int64_t pts)
     }
 }
 
+void tracks_fill(struct tracks *t)
+{
+    int64_t now = t->first->audio.out_ms * TICKS_PER_MS;
+    for (uint8_t i = 1; i < FLV_TRACKS; i++) {
+        struct pictures *v = &t->pictures[i];
+        struct wire_track out = {.track = i, .type = WIRE_VIDEO, .fills = true};
+        bool has_ended =
+            t->first->video.out_ms * TICKS_PER_MS - v->freeze.real_dts > APART_TICKS_MAX;
+        while (!has_ended && list_empty(&v->held) && freeze_next(&v->freeze, now, &out.video)) {
+            t->events->track(t->events->data, &out);
+        }
+    }
+}
+
 static bool on_video(struct tracks *t, uint8_t track, uint32_t timestamp_ms,
                      const struct flv_packet *p)
 {
@@ -124,6 +160,7 @@ static bool on_video(struct tracks *t, uint8_t track, uint32_t timestamp_ms,
         release(t, track, true);
         v->known = flv_video_config(p, &config) == 0;
         if (v->known) {
+            freeze_config(&v->freeze, &config);
             emit_config(t, track, WIRE_VIDEO_CONFIG, config.config, config.config_len);
         }
         return v->known;

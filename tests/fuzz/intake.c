@@ -51,6 +51,10 @@ static void on_audio(void *data, const struct wire_audio *frame)
 static void on_track(void *data, const struct wire_track *t)
 {
     struct seen *s = data;
+    if (t->fills && t->track == 0) {
+        on_video(s, &t->video);
+        return;
+    }
     require(t->track > 0 && t->track < WIRE_TRACKS && t->audio.samples >= 0);
     if (t->type == WIRE_VIDEO) {
         require(t->video.dts > s->track_dts[t->track]);

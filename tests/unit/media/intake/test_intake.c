@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "media/codec/codec.h"
+#include "media/intake/freeze.h"
 #include "media/intake/intake.h"
 #include "media/intake/still.h"
 #include "media/intake/timeline.h"
@@ -71,6 +72,11 @@ static void on_video(void *data, const struct wire_video *frame)
     memcpy(r->last, frame->data, frame->len < sizeof(r->last) ? frame->len : sizeof(r->last));
 }
 
+static void on_filling(void *data, const struct wire_track *input)
+{
+    on_video(data, &input->video);
+}
+
 static void on_audio(void *data, const struct wire_audio *frame)
 {
     struct run *r = data;
@@ -95,7 +101,7 @@ static void on_skipped(void *data, const char *what)
 static void begin(struct run *r)
 {
     *r = (struct run){.last_dts = -1, .last_samples = -1, .sound = 0x21};
-    struct intake_events events = {r, on_config, on_video, on_audio, on_skipped, NULL};
+    struct intake_events events = {r, on_config, on_video, on_audio, on_skipped, on_filling};
     assert_int_equal(intake_new(START_MS, &events, &r->in), 0);
 }
 
@@ -313,7 +319,7 @@ static void paused_camera__repeats_its_last_key_frame(void **state)
     stream(&r, 0, 5000, true, true);
     stream(&r, 5000, 29000, false, true);
     assert_int_equal(r.rc, 0);
-    assert_true(r.widest_ms <= INTAKE_PAUSE_MS + 1000);
+    assert_true(r.widest_ms <= FREEZE_PAUSE_MS + 1000);
     assert_true(video_ms(&r) >= START_MS + 29000 - 1100);
     assert_memory_equal(r.last + PARAMETERS_LEN, "\0\0\0\2\x65\x88", 6);
     unsigned before = r.pictures;
@@ -325,7 +331,7 @@ static void paused_camera__repeats_its_last_key_frame(void **state)
     picture(&r, 29000, false); /* can't be decoded after the repeated one */
     assert_int_equal(r.pictures, before);
     stream(&r, 30000, 40000, true, true);
-    assert_in_range(r.pictures, before + 10 * FPS, before + 10 * FPS + 2);
+    assert_in_range(r.pictures, before + 10 * FPS, before + 10 * FPS + 5);
     assert_true(llabs(r.sound_at - video_ms(&r)) <= 50);
     assert_int_equal(r.configs, 3);
     end(&r);
@@ -407,7 +413,7 @@ static void slide_show_with_audio__continues_between_its_pictures(void **state)
         }
     }
     assert_int_equal(r.rc, 0);
-    assert_true(r.widest_ms <= INTAKE_PAUSE_MS + 1000);
+    assert_true(r.widest_ms <= FREEZE_PAUSE_MS + 1000);
     end(&r);
 }
 
