@@ -6,6 +6,7 @@
 
 /* Limits times, so that products with a time scale can't overflow int64. */
 #define TICKS_MAX   (INT64_MAX >> 20)
+#define WALL_MS_MAX (INT64_MAX >> 8)
 #define SAMPLES_MAX (INT64_MAX >> 20)
 
 enum part_flags { PART_INDEPENDENT = 1, PART_LAST = 2 };
@@ -133,6 +134,14 @@ void wire_put_watch(struct bytes *out, const struct wire_watch *m)
     size_t at = frame_begin(out, WIRE_WATCH);
     bytes_put_le32(out, m->wanted);
     bytes_put_le32(out, m->repeated);
+    frame_end(out, at);
+}
+
+void wire_put_date(struct bytes *out, const struct wire_date *m)
+{
+    size_t at = frame_begin(out, WIRE_DATE);
+    bytes_put_le64(out, (uint64_t)m->from);
+    bytes_put_le64(out, (uint64_t)m->wall_ms);
     frame_end(out, at);
 }
 
@@ -315,6 +324,15 @@ int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret)
     ret->wanted = cursor_le32(&c);
     ret->repeated = cursor_le32(&c);
     return get_result(&c);
+}
+
+int wire_get_date(const struct wire_frame *f, struct wire_date *ret)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    ret->from = (int64_t)cursor_le64(&c);
+    ret->wall_ms = (int64_t)cursor_le64(&c);
+    return ret->wall_ms < 0 || ret->wall_ms > WALL_MS_MAX ? WEIR_EPROTO : get_result(&c);
 }
 
 int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret)

@@ -43,6 +43,7 @@
  *   ERROR         0 4 zero    4   text: the stream cannot go on
  *   WATCH         0 4 bits of the renditions whose chunks are wanted
  *                 4 4 those to repeat from their last key frame
+ *   DATE          0 8 time from which it applies, ticks    8 8 wall clock at time 0, in ms
  *   CHUNK         0 1 rendition    1 1 key frame    2 2 length of codecs    4 2 of the init segment
  *                 6 2 of the caption    8 8 dts, ticks    16 4 composition, ticks
  *                20 8 wall clock at time 0, in ms    28   codecs and init segment (of key frames
@@ -50,7 +51,8 @@
  *
  * Tracks, codecs beside H.264 and AAC, and START's bytes from 61 on need fold rules of level 5:
  * then every node knows them. The transcode role sends WATCH to ingest, which returns it among the
- * frames.
+ * frames. DATE needs level 10. It comes before its key frame, and the worker returns it to the
+ * transcode role.
  *
  * Ticks count TIMELINE_HZ (90000). A PART follows the RENDITION that describes it. BEAT comes from
  * the transcode role's loop, not from the worker. When a node halts or is cut off, the link stays
@@ -82,6 +84,7 @@ enum wire_type {
     WIRE_AUDIO = 5,
     WIRE_FINISH = 6, /* no more input: send the rest, then END */
     WIRE_WATCH = 7,
+    WIRE_DATE = 8, /* corrects the wall clock of START */
     WIRE_RENDITION = 16,
     WIRE_PART = 17,
     WIRE_THUMBNAIL = 18,
@@ -123,6 +126,10 @@ struct wire_start {
 
 struct wire_watch {
     uint32_t wanted, repeated;
+};
+
+struct wire_date {
+    int64_t from, wall_ms;
 };
 
 struct wire_chunk {
@@ -220,6 +227,7 @@ void wire_put_video(struct bytes *out, const struct wire_video *m);
 void wire_put_audio(struct bytes *out, const struct wire_audio *m);
 void wire_put_track(struct bytes *out, const struct wire_track *m);
 void wire_put_watch(struct bytes *out, const struct wire_watch *m);
+void wire_put_date(struct bytes *out, const struct wire_date *m);
 void wire_put_chunk(struct bytes *out, const struct wire_chunk *m);
 void wire_put_empty(struct bytes *out, enum wire_type type); /* FINISH, END, BEAT */
 void wire_put_rendition(struct bytes *out, const struct wire_rendition *m);
@@ -234,6 +242,7 @@ int wire_get_start(const struct wire_frame *f, struct wire_start *ret);
 int wire_get_video(const struct wire_frame *f, struct wire_video *ret);
 int wire_get_audio(const struct wire_frame *f, struct wire_audio *ret);
 int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret);
+int wire_get_date(const struct wire_frame *f, struct wire_date *ret);
 int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret);
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret);
 int wire_get_part(const struct wire_frame *f, struct wire_part *ret);

@@ -11,7 +11,8 @@
 #define NOTE_FOR_YT_DLP "# Not encrypted. yt-dlp, use FFmpeg: #EXT-X-KEY:METHOD=\n"
 #define VERSION         9
 /* Last millisecond of the year 9999: later ones exceed ISO 8601's four digits. */
-#define WALL_MS_MAX 253402300799999
+#define WALL_MS_MAX      253402300799999
+#define DATE_ROUNDING_MS 10
 
 /* A quoted-string or URI must not hold quotes, spaces or line ends (section 4.2). */
 static bool text_ok(const char *text)
@@ -209,6 +210,13 @@ static bool has_new_init(const struct playlist_media *p, const struct playlist_s
     return s->init != s[-1].init || prefix_of(p, s) != prefix_of(p, &s[-1]);
 }
 
+/* For a segment that is not the first: the durations no longer lead to its date. */
+static bool has_new_date(const struct playlist_segment *s)
+{
+    int64_t off_ms = s->wall_ms - s[-1].wall_ms - (int64_t)(s[-1].duration_us / 1000);
+    return off_ms < -DATE_ROUNDING_MS || off_ms > DATE_ROUNDING_MS;
+}
+
 static bool has_several_inits(const struct playlist_media *p)
 {
     for (unsigned i = 1; i < p->n_segments; i++) {
@@ -277,7 +285,7 @@ static void put_segment(const struct playlist_media *p, const struct playlist_se
     if (!p->text && (first || has_new_init(p, s))) {
         bytes_printf(out, "#EXT-X-MAP:URI=\"%sinit-%" PRIu32 ".mp4\"\n", prefix_of(p, s), s->init);
     }
-    if (first || s->discontinuity) {
+    if (first || s->discontinuity || has_new_date(s)) {
         put_date_time(out, s->wall_ms);
     }
     if (with_parts) {

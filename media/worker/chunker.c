@@ -112,7 +112,7 @@ static void send_chunk(struct chunker *c, const struct wire_chunk *head,
     if (bytes_error(&c->scratch) == 0) {
         struct wire_chunk chunk = *head;
         chunk.rendition = c->rendition;
-        chunk.wall_ms = c->outlet->start.wall_ms;
+        chunk.wall_ms = c->epoch_ms;
         chunk.init = (struct wire_span){c->scratch.data, init};
         chunk.caption = (struct wire_span){caption, outlet_caption(c->outlet, caption)};
         chunk.fragment = (struct wire_span){c->scratch.data + init, c->scratch.len - init};
@@ -177,6 +177,7 @@ void chunker_video(struct chunker *c, const struct wire_video *frame,
         end_group(c, frame);
         c->audio_is_new = false;
         c->key_composition = frame->composition;
+        c->epoch_ms = outlet_epoch_ms(c->outlet, frame->dts + frame->composition + ROUNDING_TICKS);
         cmaf_codecs(config, audio, codecs);
         head.codecs = (struct wire_span){codecs, strlen(codecs)};
         cmaf_put_init(&c->scratch, config, audio);

@@ -29,6 +29,7 @@ struct chunker {
     struct pending sound;
     struct bytes moments; /* 8 bytes for each frame of `sound` that the source has sent */
     int32_t key_composition;
+    int64_t epoch_ms; /* of the last key frame */
     int64_t last_dts;
     int64_t declared_dts_max; /* for the next picture */
     uint32_t sequence;

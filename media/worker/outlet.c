@@ -79,3 +79,22 @@ size_t outlet_caption(struct outlet *o, char ret_text[CAPTIONS_TEXT_MAX])
     pthread_mutex_unlock(&o->lock);
     return len;
 }
+
+int outlet_set_date(struct outlet *o, const struct wire_date *correction)
+{
+    struct bytes b;
+    pthread_mutex_lock(&o->lock);
+    dates_add(&o->dates, correction);
+    pthread_mutex_unlock(&o->lock);
+    bytes_init(&b, WIRE_PAYLOAD_MAX);
+    wire_put_date(&b, correction);
+    return outlet_send(o, &b);
+}
+
+int64_t outlet_epoch_ms(struct outlet *o, int64_t ticks)
+{
+    pthread_mutex_lock(&o->lock);
+    int64_t epoch_ms = dates_epoch_ms(&o->dates, ticks);
+    pthread_mutex_unlock(&o->lock);
+    return epoch_ms;
+}

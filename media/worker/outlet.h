@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 
+#include "media/intake/dates.h"
 #include "media/worker/captions.h"
 #include "media/worker_wire.h"
 
@@ -12,6 +13,7 @@ struct outlet {
     struct wire_start start; /* constant once there are threads */
     pthread_mutex_t lock;
     char caption[CAPTIONS_TEXT_MAX];
+    struct dates dates;
 };
 
 void outlet_init(struct outlet *o, int fd);
@@ -25,5 +27,8 @@ void outlet_warn(struct outlet *o, enum wire_warning code, const char *fmt, ...)
 /* The caption that chunks carry. */
 void outlet_set_caption(struct outlet *o, const char *text);
 size_t outlet_caption(struct outlet *o, char ret_text[CAPTIONS_TEXT_MAX]);
+/* The epoch that chunks carry. A correction is also sent, for the parts. */
+int outlet_set_date(struct outlet *o, const struct wire_date *correction);
+int64_t outlet_epoch_ms(struct outlet *o, int64_t ticks);
 
 #endif

@@ -117,6 +117,7 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
         return error_set(err, WEIR_EPROTO, "malformed start");
     }
     w->started = true;
+    dates_init(&w->outlet.dates, start->wall_ms);
     if (!start->planned && start->low_rendition_height > 0) {
         (void)snprintf(start->names[1], WIRE_NAME_SIZE, "%up", start->low_rendition_height);
     }
@@ -151,6 +152,15 @@ static int on_watch(struct worker *w, const struct wire_frame *f, struct error *
         chunker_watch(w->chunkers[i], &watch);
     }
     return 0;
+}
+
+static int on_date(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct wire_date date;
+    if (wire_get_date(f, &date) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed date");
+    }
+    return outlet_set_date(&w->outlet, &date);
 }
 
 static int on_video_config(struct worker *w, const struct wire_frame *f, struct error *err)
@@ -313,6 +323,7 @@ static int handle(struct worker *w, const struct wire_frame *f, struct error *er
         [WIRE_AUDIO] = on_audio,
         [WIRE_FINISH] = on_finish,
         [WIRE_WATCH] = on_watch,
+        [WIRE_DATE] = on_date,
     };
     size_t n = sizeof(handlers) / sizeof(handlers[0]);
     if (f->type >= n || handlers[f->type] == NULL) {

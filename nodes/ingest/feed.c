@@ -10,7 +10,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
-#include "media/intake/timeline.h"
+#include "media/intake/dates.h"
 #include "media/package/rendition.h"
 #include "nodes/homes/homes.h"
 #include "nodes/ingest/homes/candidates.h"
@@ -32,9 +32,6 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 #define QUEUED_BYTES_MAX (24u << 20)
 #define FROM_WORKER_MAX  (1u << 20)
 #define LOAD_UNKNOWN     UINT32_MAX
-#define TICKS_PER_MS     (TIMELINE_HZ / 1000)
-/* Declared part targets exceed the real ones by this much: frame times are rounded to ms. */
-#define PART_SLACK_TICKS (2 * TICKS_PER_MS)
 #define PATH_SIZE        1024
 #define PLAN_FRAMES      8   /* between two checks of the plan */
 #define UPGRADE_FRAMES   300 /* that a new codec waits for all nodes to know it */
@@ -77,6 +74,9 @@ struct feed {
     enum feed_state state;
     struct backlog backlog;
     bool finishing, freed, watched;
+    bool all_know_dates;
+    struct dates dates;
+    struct dates_meter meter;
     struct plan_input input;
     struct plan wanted, tried; /* now; by any worker of this feed */
     bool replaces_source;      /* the wanted ones do */
@@ -139,6 +139,7 @@ int feed_new(struct node *node, const struct feed_options *options,
         (void)snprintf(ladder, CONFIG_LADDER_MAX, "%up", node->config->media_low_rendition_height);
     }
     f->timer.data = f->flush.data = f;
+    dates_init(&f->dates, options->wall_ms);
     backlog_init(&f->backlog);
     bytes_init(&f->in, FROM_WORKER_MAX);
     *ret_feed = f;
@@ -257,30 +258,12 @@ static bool encodes(const struct plan *wanted)
 static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
 {
     const struct config *config = f->node->config;
-    struct position *p = &f->position;
-    struct plan numbered = {0};
-    bool planned = all_know_plans(f, c);
-    uint32_t height = planned ? 0 : config->media_low_rendition_height;
     (void)plan(f, c);
-    position_find(c, &f->backlog, planned ? position_number(c, &f->wanted, &numbered) : 1u << 1, p);
-    height = p->renditions != 0 ? height : 0;
-    f->start = (struct wire_start){
-        .part_ticks = config->media_part_ms * TICKS_PER_MS - PART_SLACK_TICKS,
-        .segment_ticks = config->media_segment_ms * TICKS_PER_MS,
-        .low_rendition_height = height,
-        .low_rendition_bps = rendition_bps(height, 30),
-        .target_duration_ms = p->target_duration_ms,
-        .low_rendition_started = height > 0 && lifecycle_rendition_by_id(c, 1) != NULL,
-        .planned = planned,
-        .wall_ms = f->options.wall_ms,
-        .first_target_ms = f->replaces_source ? (config->media_segment_ms + 500) / 1000 * 1000 : 0,
-    };
-    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
-        f->start.first_msn[i] = p->first_msn[i];
-        f->start.next[i] = p->next[i];
-        if ((p->renditions >> i & 1) != 0) {
-            memcpy(f->start.names[i], numbered.names[i], WIRE_NAME_SIZE);
-        }
+    position_start(config, c, &f->backlog, all_know_plans(f, c) ? &f->wanted : NULL, &f->position,
+                   &f->start);
+    f->start.wall_ms = f->options.wall_ms;
+    if (f->replaces_source) {
+        f->start.first_target_ms = (config->media_segment_ms + 500) / 1000 * 1000;
     }
 }
 
@@ -326,15 +309,17 @@ static bool send_frame(struct feed *f, struct backlog_frame *frame)
     return true;
 }
 
-/* START, FINISH, or WATCH with `watch`. */
-static bool send_own(struct feed *f, enum wire_type type, const struct wire_watch *watch)
+/* START, FINISH, or WATCH or DATE with its `message`. */
+static bool send_own(struct feed *f, enum wire_type type, const void *message)
 {
     struct bytes b;
     bytes_init(&b, 4096);
     if (type == WIRE_START) {
         wire_put_start(&b, &f->start);
     } else if (type == WIRE_WATCH) {
-        wire_put_watch(&b, watch);
+        wire_put_watch(&b, message);
+    } else if (type == WIRE_DATE) {
+        wire_put_date(&b, message);
     } else {
         wire_put_empty(&b, type);
     }
@@ -351,6 +336,9 @@ static bool replay(struct feed *f)
     struct backlog *b = &f->backlog;
     const struct backlog_frame *first = backlog_find(b, f->position.from_us);
     bool ok = first != NULL && send_own(f, WIRE_START, NULL);
+    for (unsigned i = 1; ok && i < f->dates.n; i++) {
+        ok = send_own(f, WIRE_DATE, &f->dates.all[i]);
+    }
     for (unsigned i = 0; ok && i < BACKLOG_CONFIGS; i++) {
         ok = b->configs[i] == NULL || send_frame(f, b->configs[i]);
     }
@@ -758,6 +746,14 @@ void feed_track(struct feed *f, const struct wire_track *input)
     /* While dialling, the start is fixed and the check has to wait. */
     if (f->state != FEED_DIALLING) {
         (void)follow_plan(f, c);
+    }
+    if (c != NULL && views_rules(f->node->views, VIEW_LIFECYCLE, c->partition) >= VIEW_RULES_10) {
+        f->all_know_dates = true;
+    }
+    if (picture && f->all_know_dates &&
+        dates_measure(&f->dates, &f->meter, &input->video, env_wall_ms(f->node->env)) &&
+        f->state == FEED_RUNNING && !send_own(f, WIRE_DATE, &f->dates.all[f->dates.n - 1])) {
+        retry(f);
     }
     push(f, backlog_add(&f->backlog, input));
 }

@@ -1,8 +1,14 @@
 #include "nodes/ingest/position.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#include "media/intake/timeline.h"
 #include "media/package/rendition.h"
+
+#define TICKS_PER_MS (TIMELINE_HZ / 1000)
+/* Declared part targets exceed the real ones by this much: frame times are rounded to ms. */
+#define PART_SLACK_TICKS (2 * TICKS_PER_MS)
 
 /* A rendition this far behind the source has ended: the others do not wait for its replay. */
 #define ENDED_US 25000000
@@ -185,4 +191,31 @@ void position_find(const struct lifecycle_channel *channel, const struct backlog
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(channel, 0);
     p.target_duration_ms = source != NULL ? source->target_duration_ms : 0;
     *ret_position = p;
+}
+
+void position_start(const struct config *config, const struct lifecycle_channel *c,
+                    const struct backlog *backlog, const struct plan *wanted,
+                    struct position *ret_position, struct wire_start *ret_start)
+{
+    struct position *p = ret_position;
+    struct plan numbered = {0};
+    bool planned = wanted != NULL;
+    position_find(c, backlog, planned ? position_number(c, wanted, &numbered) : 1u << 1, p);
+    uint32_t height = planned || p->renditions == 0 ? 0 : config->media_low_rendition_height;
+    *ret_start = (struct wire_start){
+        .part_ticks = config->media_part_ms * TICKS_PER_MS - PART_SLACK_TICKS,
+        .segment_ticks = config->media_segment_ms * TICKS_PER_MS,
+        .low_rendition_height = height,
+        .low_rendition_bps = rendition_bps(height, 30),
+        .target_duration_ms = p->target_duration_ms,
+        .low_rendition_started = height > 0 && lifecycle_rendition_by_id(c, 1) != NULL,
+        .planned = planned,
+    };
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        ret_start->first_msn[i] = p->first_msn[i];
+        ret_start->next[i] = p->next[i];
+        if ((p->renditions >> i & 1) != 0) {
+            memcpy(ret_start->names[i], numbered.names[i], WIRE_NAME_SIZE);
+        }
+    }
 }

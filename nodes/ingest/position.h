@@ -3,6 +3,7 @@
 #ifndef NODES_INGEST_POSITION_H
 #define NODES_INGEST_POSITION_H
 
+#include "config/config.h"
 #include "media/intake/plan.h"
 #include "nodes/ingest/backlog.h"
 #include "views/lifecycle/lifecycle.h"
@@ -25,5 +26,10 @@ uint32_t position_number(const struct lifecycle_channel *channel, const struct p
 int64_t position_needed_us(const struct lifecycle_channel *channel, uint32_t renditions);
 void position_find(const struct lifecycle_channel *channel, const struct backlog *backlog,
                    uint32_t renditions, struct position *ret_position);
+/* The same with the worker's START, less its clock and its first target. `wanted` is NULL while a
+ * node knows no plans. */
+void position_start(const struct config *config, const struct lifecycle_channel *channel,
+                    const struct backlog *backlog, const struct plan *wanted,
+                    struct position *ret_position, struct wire_start *ret_start);
 
 #endif

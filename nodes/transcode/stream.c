@@ -9,6 +9,7 @@
 #include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/process.h"
+#include "media/intake/dates.h"
 #include "media/intake/timeline.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/relay.h"
@@ -41,6 +42,7 @@ struct stream {
     struct process *process;
     struct commits *commits;
     struct relay relay;
+    struct dates dates;
     struct bytes in; /* from the worker */
     struct rendition renditions[WIRE_RENDITIONS];
     bool link_paused, worker_paused, ended;
@@ -240,7 +242,7 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     part.last = m.last;
     part.object = object;
     part.position = r->position;
-    part.wall_ms = s->options.wall_ms + part.start_us / 1000;
+    part.wall_ms = dates_epoch_ms(&s->dates, m.start) + part.start_us / 1000;
     r->position += m.len;
     return commits_add(s->commits, m.rendition, object, part.position, m.data, m.len, &part.base,
                        err);
@@ -265,6 +267,16 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     thumbnail.msn = m.msn;
     return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, m.data, m.len, &thumbnail.base,
                        err);
+}
+
+static int on_date(struct stream *s, const struct wire_frame *f, struct error *err)
+{
+    struct wire_date m;
+    if (wire_get_date(f, &m) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed date");
+    }
+    dates_add(&s->dates, &m);
+    return 0;
 }
 
 static void on_text(const struct stream *s, const struct wire_frame *f)
@@ -294,6 +306,8 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
         on_text(s, f);
         (void)relay_send(s->link, data, f->size);
         return 0;
+    case WIRE_DATE:
+        return on_date(s, f, err);
     case WIRE_CHUNK:
         return relay_chunk(&s->relay, f, data);
     case WIRE_END:
@@ -414,6 +428,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     s->data = data;
     s->link = link;
     s->beat.data = s;
+    dates_init(&s->dates, options->wall_ms);
     relay_init(&s->relay, on_watch, s);
     bytes_init(&s->in, FROM_WORKER_MAX);
     struct commits_events commits = {s, on_commit_failed, on_commit_done};

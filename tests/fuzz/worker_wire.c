@@ -20,6 +20,8 @@ static void read_all(const struct wire_frame *f)
     struct wire_text text;
     struct wire_chunk chunk;
     struct wire_watch watch;
+    struct wire_date date;
+    (void)wire_get_date(f, &date);
     (void)wire_get_chunk(f, &chunk);
     (void)wire_get_watch(f, &watch);
     (void)wire_get_start(f, &start);

@@ -203,6 +203,24 @@ static void frames_of_plans__match_their_golden_file(void **state)
     bytes_close(&now);
 }
 
+static void date__matches_its_golden_file(void **state)
+{
+    const struct wire_date date = {90000, 1700000000000};
+    struct wire_date read;
+    struct wire_frame f;
+    struct bytes now, golden = golden_read("worker_wire_date.bin");
+    (void)state;
+    bytes_init(&now, 4096);
+    wire_put_date(&now, &date);
+    assert_int_equal(golden.len, now.len);
+    assert_memory_equal(golden.data, now.data, now.len);
+    assert_int_equal(wire_next(golden.data, golden.len, &f, NULL), 1);
+    assert_int_equal(wire_get_date(&f, &read), 0);
+    assert_memory_equal(&read, &date, sizeof(date));
+    bytes_close(&golden);
+    bytes_close(&now);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +230,7 @@ int main(void)
         cmocka_unit_test(frames__wait_for_their_last_byte),
         cmocka_unit_test(frames__fail_on_every_flipped_bit),
         cmocka_unit_test(golden_file__still_opens_and_matches_new_output),
+        cmocka_unit_test(date__matches_its_golden_file),
         cmocka_unit_test(frames_of_plans__match_their_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -202,6 +202,21 @@ static void live__marks_a_discontinuity_with_map_and_time(void **state)
     assert_media_golden("live_discontinuity", &live);
 }
 
+static void live__repeats_the_time_where_it_was_corrected(void **state)
+{
+    (void)state;
+    for (unsigned i = 2; i < N_SEGMENTS; i++) {
+        segments[i].wall_ms += i < 4 ? 200 : -200;
+    }
+    char *text = render(&live);
+    unsigned n = 0;
+    for (const char *at = text; (at = strstr(at + 1, "DATE-TIME")) != NULL;) {
+        n++;
+    }
+    assert_int_equal(n, 3);
+    free(text);
+}
+
 static void live__ended_has_an_end_and_no_hint(void **state)
 {
     (void)state;
@@ -258,6 +273,9 @@ static void vod__declares_its_longest_segment(void **state)
     live.n_segments = N_SEGMENTS - 1;
     segments[3].duration_us = 4400000;
     segments[4].duration_us = 4500000;
+    for (unsigned i = 1; i < N_SEGMENTS; i++) {
+        segments[i].wall_ms = segments[i - 1].wall_ms + (int64_t)segments[i - 1].duration_us / 1000;
+    }
     assert_true(has(&live, "#EXT-X-TARGETDURATION:5\n"));
     assert_media_golden("vod", &live);
 }
@@ -314,6 +332,7 @@ int main(void)
         TEST(live__delta_update_skips_segments_older_than_six_targets),
         TEST(live__delta_update_of_a_short_playlist_is_the_full_one),
         TEST(live__marks_a_discontinuity_with_map_and_time),
+        TEST(live__repeats_the_time_where_it_was_corrected),
         TEST(live__ended_has_an_end_and_no_hint),
         TEST(event__grows_without_parts),
         TEST(event__has_delta_updates_until_it_has_ended),

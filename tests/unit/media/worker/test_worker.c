@@ -603,6 +603,7 @@ static struct watched watch(const struct output *out, uint8_t rendition)
             w.key_pts[w.n_keys] = c.dts + c.composition;
             w.key_sound[w.n_keys++] = w.sound_end;
         }
+        assert_int_equal(c.wall_ms, w.n_keys > 2 ? 777 : 0);
         assert_int_equal(unpack_segment(c.fragment.data, c.fragment.len, watch_sample, &w), 0);
     }
     assert_non_null(w.decoder);
@@ -639,6 +640,7 @@ static void chunks__have_the_same_sound_before_a_key_frame_in_all_renditions(voi
     bytes_init(&in.all, 16u << 20);
     wire_put_start(&in.all, &start);
     wire_put_watch(&in.all, &(struct wire_watch){UINT32_MAX, 0});
+    wire_put_date(&in.all, &(struct wire_date){5 * CMAF_VIDEO_HZ / 2, 777});
     golden_frames("rtmp_ffmpeg.bin", on_input_twice, &in);
     wire_put_empty(&in.all, WIRE_FINISH);
     struct output out = run_worker(&in.all);

@@ -326,6 +326,33 @@ static void feed__follows_an_input_that_changes_while_it_dials(void **state)
     assert_string_equal(start.names[2], "audio1");
 }
 
+static unsigned count_dates(const struct virtual_stream *s)
+{
+    struct wire_frame f;
+    unsigned n = 0;
+    virtual_env_run(&w.env, 1);
+    for (size_t at = 0; wire_next(s->sent.data + at, s->sent.len - at, &f, NULL) == 1;
+         at += f.size) {
+        n += f.type == WIRE_DATE;
+    }
+    return n;
+}
+
+static void feed__corrects_dates_once_all_nodes_know_that_and_tells_the_next_worker(void **state)
+{
+    static const uint8_t frame[8] = {0};
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    for (int64_t second = 2; second < 8; second++) {
+        w.rules = second < 5 ? VIEW_RULES_9 : VIEW_RULES_10;
+        feed_video(w.feed, &(struct wire_video){second * 90000, 0, true, frame, sizeof(frame)});
+    }
+    assert_int_equal(count_dates(s), 2);
+    virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);
+    nodes_answer();
+    assert_int_equal(count_dates(link_opens()), 2);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -337,6 +364,7 @@ int main(void)
         TEST(feed__leaves_a_node_that_does_not_answer_the_dial),
         TEST(feed__keeps_a_stream_without_encoding_on_its_own_node),
         TEST(feed__sends_further_tracks_once_all_nodes_know_them),
+        TEST(feed__corrects_dates_once_all_nodes_know_that_and_tells_the_next_worker),
         TEST(feed__follows_an_input_that_changes_while_it_dials),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
