@@ -24,6 +24,7 @@ METRIC_STATIC(counter, bytes_total, "weir_restream_sent_bytes_total", "Sent to r
 #define STUCK_MS     15000 /* to start publishing, or to take a byte */
 #define STEADY_MS    10000 /* a connection this old resets the pause */
 #define SLOW_MS      10000 /* shown for this long after a loss */
+#define OLD_MS       3600000
 
 struct output {
     struct stream_target target;
@@ -32,6 +33,7 @@ struct output {
     struct sender_status status;
     bool started, flowing; /* the connection has had a key frame; nothing was lost since the last */
     uint32_t zero_ms;      /* the encoder's time stamp at the start */
+    bool is_old;           /* a time stamp before zero_ms has wrapped */
     int64_t dialled_ms, progress_ms, retry_ms, slow_until_ms;
     unsigned retries;    /* since the last steady connection */
     const char *problem; /* of the last connection, until one works */
@@ -201,7 +203,9 @@ static void forward(struct output *t, const struct rtmp_message *m)
 {
     struct rtmp_message shifted = *m;
     shifted.timestamp_ms -= t->zero_ms;
-    bool early = m->type == RTMP_AUDIO && shifted.timestamp_ms > UINT32_MAX - SENDER_QUEUE_MS;
+    t->is_old = t->is_old || (t->flowing && (int32_t)shifted.timestamp_ms > OLD_MS);
+    bool early =
+        !t->is_old && m->type == RTMP_AUDIO && shifted.timestamp_ms > UINT32_MAX - SENDER_QUEUE_MS;
     t->flowing = t->flowing && (early || sender_put(t->sender, &shifted));
 }
 
@@ -254,7 +258,7 @@ static void forward_silence(void *data, const struct rtmp_message *m)
     for (unsigned i = 0; i < o->n; i++) {
         struct rtmp_message own = *m;
         /* A configuration from before the connection's start would be dropped. */
-        if (recent_kind(o->recent, m) == PACKET_CONFIG &&
+        if (recent_kind(o->recent, m) == PACKET_CONFIG && !o->all[i].is_old &&
             (int32_t)(m->timestamp_ms - o->all[i].zero_ms) < 0) {
             own.timestamp_ms = o->all[i].zero_ms;
         }
@@ -272,6 +276,7 @@ void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_ki
         if (t->status.publishing && !t->flowing && kind == PACKET_START) {
             if (!t->started) {
                 t->zero_ms = m->timestamp_ms;
+                t->is_old = false;
                 send_metadata(o, t);
             }
             t->started = t->flowing = true;

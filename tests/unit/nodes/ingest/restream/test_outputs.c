@@ -185,6 +185,21 @@ static void put_sound(const char *body, uint32_t at_ms)
     outputs_put(w.outputs, &m, recent_put(&w.recent, &m, false));
 }
 
+static void sound__is_sent_up_to_the_wrap_of_its_time_stamps(void **state)
+{
+    (void)state;
+    start((struct sender_status){.publishing = true});
+    put(0x1700, 0);
+    put_sound("\xaf\0\x11\x90", 0);
+    run(1);
+    put(0x1701, 0);
+    for (uint32_t third = 1; third <= 3; third++) {
+        put_sound("\xaf\1\2\3", UINT32_MAX / 3 * third);
+    }
+    assert_int_equal(w.sound_ms, UINT32_MAX);
+    stop();
+}
+
 static void missing_sound__is_silence_until_the_encoder_has_some(void **state)
 {
     (void)state;
@@ -259,6 +274,7 @@ int main(void)
         cmocka_unit_test(failing_target__is_tried_less_and_less_often),
         cmocka_unit_test(private_test__is_never_sent_and_ends_a_running_restream),
         cmocka_unit_test(late_sound__gets_no_silence),
+        cmocka_unit_test(sound__is_sent_up_to_the_wrap_of_its_time_stamps),
         cmocka_unit_test(missing_sound__is_silence_until_the_encoder_has_some),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
