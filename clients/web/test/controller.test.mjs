@@ -54,6 +54,7 @@ function player({ step, ...settings }) {
   };
 }
 
+const response = (rate) => ({ transfers: [{ bytes: rate / 80, seconds: 0.1 }] });
 const once = (delay) => (time) => (time === 0 ? delay : 0);
 
 test('the distance follows jitter, and forgets it after half a minute', () => {
@@ -105,6 +106,18 @@ test('a sender without probes is tried with the next quality', () => {
   const play = player({ ...INSTANT, ladder: LADDER.slice(0, 2) });
   assert.equal(play(1, (time) => time).quality, '480p');
   assert.equal(play(35).quality, 'source');
+});
+
+test('LL-HLS leaves a quality that needs more than its playlist says', () => {
+  const ladder = LADDER.slice(0, 2).map(({ name, bitRate }) => ({ name, bitRate: bitRate / 4 }));
+  assert.equal(player({ ...HLS, ladder })(3, regular, response(2e6)).quality, '480p');
+});
+
+test('a time in LL-HLS ends the limit to sound', () => {
+  const play = player({ ...INSTANT, ladder: [LADDER[0], LADDER.at(-1)] });
+  assert.equal(play(10, (time) => time / 2).quality, 'audio');
+  play(5, regular, { ...HLS, ...response(50e6), ladder: [LADDER[0]] });
+  assert.equal(play(0.04).quality, 'source');
 });
 
 test('instant mode rests twice as long after each failure', () => {

@@ -23,6 +23,7 @@ const RATE_MIN = 8; // fewer pictures a second are too far apart for instant mod
 const STEER_MS = 50;
 const HLS_MIN_S = 10; // a viewer who has paused for a moment does not jump ahead at once
 const REFUSED_S = 15;
+const UNDECODABLE_S = 120;
 const RELEARN_MIN_S = 5;
 const RELEARN_MAX_S = 120;
 const REVIEW_MS = 3000;
@@ -51,8 +52,7 @@ export class Engine {
   private readonly steering = window.setInterval(() => this.steer(), STEER_MS);
   private readonly reviews = window.setInterval(() => void this.review(), REVIEW_MS);
   private relearn = { at: nowSeconds() + RELEARN_MIN_S, pause: RELEARN_MIN_S };
-  private readonly refusedAt = new Map<string, number>();
-  private decodable: string | undefined; // a quality to keep after errors of the decoder
+  private readonly refusedUntil = new Map<string, number>();
   private hlsSince = 0;
   private trial: Line | undefined;
   private hasInstantFailed = false;
@@ -190,9 +190,10 @@ export class Engine {
   private choose(name: string, track: number): void {
     const { now } = this;
     const hasSamePlaylist = name !== SOUND && this.chosen !== SOUND;
+    const isOther = name !== this.chosen;
     this.chosen = name;
     this.track = track;
-    this.refusedAt.delete(name);
+    if (isOther) this.refusedUntil.clear();
     if (now instanceof InstantEngine && this.heldAt === undefined) this.steer();
     else if (!(now instanceof HlsEngine)) this.start();
     else if (!hasSamePlaylist || !now.choose(name, track)) this.startHls(!this.live || now.follows ? undefined : now.date(), this.video.currentTime);
@@ -246,10 +247,15 @@ export class Engine {
     const goesOn = this.recovery.failed((failures) => {
       const skip = skipFor(failures, nextKey);
       const other = this.chosen === AUTO ? qualityFor(failures, this.offer.videos) : undefined;
-      this.decodable = other?.name;
+      if (other) this.allowOnly(other.name);
       this.startHls(date && date + skip * 1000, at + skip, other?.name);
     });
     if (!goesOn) this.events.lost(video.error?.message ?? 'decoding failed');
+  }
+
+  private allowOnly(rendition: string): void {
+    for (const { name } of this.offer.videos) this.refusedUntil.set(name, nowSeconds() + UNDECODABLE_S);
+    this.refusedUntil.delete(rendition);
   }
 
   private stop(): void {
@@ -269,7 +275,8 @@ export class Engine {
     if (!variant || this.firstMode === 'hls') return this.startHls();
     this.stop();
     if (this.postpones(() => this.start())) return;
-    this.now = new InstantEngine(this.video, variant, { ...this.modeEvents, failed: () => this.onInstantFailed() });
+    const reconsider = () => this.learn().then(() => this.steer());
+    this.now = new InstantEngine(this.video, variant, { ...this.modeEvents, reconsider, failed: () => this.onInstantFailed() });
     this.video.dataset.mode = 'instant';
     this.onQualities();
   }
@@ -288,7 +295,12 @@ export class Engine {
   }
 
   private get modeEvents() {
-    return { qualities: () => this.onQualities(), refused: (name: string) => void this.refusedAt.set(name, nowSeconds()) };
+    return { qualities: () => this.onQualities(), refused: (name: string) => this.onRefused(name) };
+  }
+
+  private onRefused(rendition: string): void {
+    this.refusedUntil.set(rendition, nowSeconds() + REFUSED_S);
+    this.relearn.at = 0;
   }
 
   private onQualities(): void {
@@ -326,12 +338,11 @@ export class Engine {
 
   private conditions(mode: Mode): Conditions {
     const { videos } = this.offer;
-    const isServed = (name: string) => nowSeconds() - (this.refusedAt.get(name) ?? -Infinity) > REFUSED_S;
-    const wanted = this.chosen === AUTO ? this.decodable : this.chosen;
-    const chosen = videos.find((v) => v.name === wanted && isServed(v.name));
+    const isServed = (name: string) => nowSeconds() >= (this.refusedUntil.get(name) ?? 0);
+    const chosen = videos.find((v) => v.name === this.chosen && isServed(v.name));
     const rate = (chosen ?? videos[0])?.rate ?? 0;
     return {
-      ladder: ladderOf(this.offer, (name) => isServed(name) && (mode === 'instant' || name !== SOUND)),
+      ladder: this.chosen === SOUND ? [] : ladderOf(this.offer, (name) => isServed(name) && (mode === 'instant' || name !== SOUND)),
       chosen: chosen?.name,
       preference: this.preference,
       hasInstant: this.wantsInstant && this.chosen !== SOUND && this.track === 0 && rate >= RATE_MIN,
@@ -340,12 +351,13 @@ export class Engine {
   }
 
   private steer(): void {
-    const { now, hasInstantFailed } = this;
+    const { now, hasInstantFailed, state: before } = this;
     const seen = now?.observe();
     if (!now || !seen) return;
     this.hasInstantFailed = false;
-    this.state = control(this.state, { ...seen, ...this.conditions(seen.mode), now: nowSeconds(), hasInstantFailed });
-    const { decision } = this.state;
+    this.state = control(before, { ...seen, ...this.conditions(seen.mode), now: nowSeconds(), hasInstantFailed });
+    const { decision, selection } = this.state;
+    if (selection.lowered > before.selection.lowered) this.relearn.at = 0;
     if (seen.mode === 'instant' && decision.mode === 'hls') return this.startHls();
     now.apply(decision);
     if (decision.mode === 'instant' && this.followsInHls && nowSeconds() - this.hlsSince > HLS_MIN_S) this.trial ??= this.tryInstant();

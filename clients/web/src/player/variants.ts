@@ -2,7 +2,8 @@
 import { SOUND, type Quality } from './control/types';
 
 const SOUND_BIT_RATE = 130_000; // if the playlist does not say it
-const STEP = 0.9; // a lower quality must save this much
+const PEAK = 1.6; // the average covers the whole broadcast, and only the peak shows its last seconds
+const STEP = 0.9; // a still picture gives all qualities one bit rate
 
 export interface Variant {
   /** Of the rendition: "source", "720p60", "audio". */
@@ -35,7 +36,7 @@ export function parseMaster(text: string, base: string): Offer {
     const uri = row.startsWith('#EXT-X-STREAM-INF') ? rows[i + 1] : value('TYPE') === 'AUDIO' ? value('URI') : undefined;
     if (!uri) return [];
     return [{ name: renditionOf(uri), url: new URL(uri, base).href, codecs: value('CODECS') ?? '', language: value('LANGUAGE'),
-      bitRate: Number(value('AVERAGE-BANDWIDTH') ?? value('BANDWIDTH') ?? 0),
+      bitRate: Math.max(Number(value('AVERAGE-BANDWIDTH') ?? 0), Number(value('BANDWIDTH') ?? 0) / PEAK),
       lines: Math.min(...(value('RESOLUTION') ?? '0').split('x').map(Number)), rate: Number(value('FRAME-RATE') ?? 0) }];
   });
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
@@ -49,9 +50,11 @@ export function label({ lines, rate }: Variant): string {
 /** The steps from the best quality down to sound alone. */
 export function ladderOf({ videos, sounds }: Offer, isUsable: (name: string) => boolean): Quality[] {
   const ladder: Quality[] = [];
-  for (const video of videos) {
-    const above = ladder[ladder.length - 1]?.bitRate ?? Infinity;
-    if (isUsable(video.name) && video.bitRate < STEP * above) ladder.push(video);
+  let declared = Infinity;
+  for (const { name, bitRate } of videos) {
+    if (!isUsable(name) || STEP * bitRate > declared) continue;
+    declared = bitRate;
+    ladder.push({ name, bitRate: Math.min(bitRate, STEP * (ladder[ladder.length - 1]?.bitRate ?? Infinity)) });
   }
   const lowest = ladder[ladder.length - 1];
   const hasSound = videos[0]?.codecs.includes(',') ?? false;

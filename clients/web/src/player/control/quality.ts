@@ -1,5 +1,5 @@
 // Which quality the line carries. Video that falls behind lowers it, and fast transfers raise it.
-import { backlog, congestedRate, type Timing } from './timing';
+import { arrivingBitRate, backlog, congestedRate, type Timing } from './timing';
 import { SOUND, type Input, type Quality, type Transfer } from './types';
 
 // Shares of the line's rate that a quality may take.
@@ -135,11 +135,14 @@ function afterTransfer(
 ): Selection {
   const { now, ladder } = input;
   const isBehind = input.mode === 'hls' || backlog(timing, now) > BEHIND_S;
-  if (isBehind && selection.rate < current.bitRate)
-    return lowered(selection, current, ladder, input);
+  const needed = Math.max(current.bitRate, arrivingBitRate(timing));
+  if (isBehind && selection.rate < needed) return lowered(selection, current, ladder, input);
   const best = fitting(ladder, SHARE * selection.rate)!;
   const mayRise = now - selection.lowered >= selection.hold;
-  return mayRise && best.bitRate > current.bitRate ? raised(selection, best, input) : selection;
+  const { limit } = selection;
+  const hasLostLimit = limit !== undefined && !ladder.some(({ name }) => name === limit.name);
+  const isBetter = best.bitRate > current.bitRate || (best === current && hasLostLimit);
+  return mayRise && isBetter ? raised(selection, best, input) : selection;
 }
 
 /** A slow encoder looks like a slow line. So only a probe or a collapse takes the picture away. */
@@ -152,7 +155,9 @@ function afterCongestion(selection: Selection, current: Quality, input: Input): 
   if (pictures.length > 0)
     return lowered(selection, current, hasCollapsed ? lower : pictures, input);
   if (lower.length === 0) return selection;
-  const isUnanswered = selection.probed > Math.max(selection.measured, selection.lowered);
+  const forgotten = input.now - PROBE_PAUSE_MAX_S;
+  const isUnanswered =
+    selection.probed > Math.max(selection.measured, selection.lowered, forgotten);
   if (!isUnanswered) return probing(selection, input);
   const isStuck = input.now - selection.probed > PROBE_STUCK_S;
   return isStuck ? lowered(selection, current, lower, input) : selection;

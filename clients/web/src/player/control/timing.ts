@@ -4,6 +4,7 @@ import type { Arrival, Input } from './types';
 const KEPT_S = 60;
 const BASE_S = 30; // a delay that lasts longer belongs to the line
 const RECENT_S = 4;
+const MEASURED_MIN_S = 1.4;
 const RECENT_MIN = 4; // arrivals
 
 export interface Second {
@@ -106,4 +107,12 @@ export function congestedRate({ recent }: Timing, loss: number): number | undefi
     if (sum.video - sum.wait >= loss) return undefined; // it is catching up
   }
   return undefined;
+}
+
+/** Of the video that has just arrived; 0 while there is too little of it. */
+export function arrivingBitRate({ recent }: Timing): number {
+  const [first, ...later] = recent;
+  const seconds = first ? recent[recent.length - 1]!.end - first.end : 0;
+  if (seconds < MEASURED_MIN_S) return 0;
+  return (8 * later.reduce((sum, { bytes }) => sum + bytes, 0)) / seconds;
 }

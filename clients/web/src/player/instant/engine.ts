@@ -26,6 +26,7 @@ export interface InstantEvents {
   /** Another quality is on screen. */
   qualities(): void;
   refused(rendition: string): void;
+  reconsider(): Promise<void>;
   failed(): void;
 }
 
@@ -43,7 +44,7 @@ export class InstantEngine implements Playback {
   private repeated: Chunk[] = [];
   private key: Chunk | undefined; // the newest that was appended
   private newest: Chunk | undefined;
-  private reorder = 0;
+  private reorders: [number, number] = [0, 0]; // the longest of this group of pictures, and of the one before
   /** `starting` and `stopped` end with a seek, once the buffer allows it. */
   private phase: 'starting' | 'playing' | 'stopped' = 'starting';
   private hasEnded = false;
@@ -55,6 +56,7 @@ export class InstantEngine implements Playback {
     this.line = new Line(variant.url, {
       chunk: (chunk, rendition) => this.take(chunk, rendition),
       refused: events.refused,
+      reconsider: events.reconsider,
       probed: (transfer) => this.sightings.transferred(transfer),
       closed: (why) => (why === 'ended' ? this.finish() : events.failed()),
     });
@@ -110,7 +112,8 @@ export class InstantEngine implements Playback {
     if (chunk.caption !== (last?.caption ?? '')) showCaption(this.video, chunk.caption, chunk.time);
     if (chunk.isKey && this.queue.length > QUEUED_MAX) this.queue = []; // the page has slept
     this.repeated = [];
-    this.reorder = Math.max(this.reorder, chunk.reorder);
+    if (chunk.isKey) this.reorders = [0, this.reorders[0]];
+    this.reorders[0] = Math.max(this.reorders[0], chunk.reorder);
     this.newest = chunk;
     this.queue.push(...chunks);
     this.append();
@@ -165,6 +168,11 @@ export class InstantEngine implements Playback {
   }
 
   // --- Steering ---
+
+  /** With B-frames, so much of the buffer's end can't be shown yet. */
+  private get reorder(): number {
+    return Math.max(...this.reorders);
+  }
 
   observe(): Observation | undefined {
     if (this.listeners.signal.aborted) return undefined;

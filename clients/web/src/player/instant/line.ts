@@ -1,12 +1,13 @@
 // The chunks of a stream, from whichever node or relay answers.
 import * as delivery from '../../net/delivery';
-import type { Decision } from '../control/types';
+import { SOUND, type Decision } from '../control/types';
 import { renditionOf } from '../variants';
 import { parseChunk, type Chunk } from './chunk';
 import { Commands, type CommandEvents } from './commands';
 
 const PROTOCOL = 'weir.instant.v1';
 const ENDED = 1000;
+const TRY_AGAIN = 1013;
 const NO_COMMANDS = [1003, 1009];
 const WATCH_MS = 500;
 const OPENING_WATCHES = 7;
@@ -16,6 +17,8 @@ const PATIENCE_S = 3; // beyond the distance: video that comes after a stop beco
 
 export interface LineEvents extends CommandEvents {
   chunk(chunk: Chunk, rendition: string): void;
+  /** The rendition may have ended. Resolves after the next decision. */
+  reconsider?(): Promise<void>;
   /** The last event. */
   closed(why: 'ended' | 'failed'): void;
 }
@@ -31,6 +34,7 @@ export class Line {
   private silent = 0; // counts timer calls, so that a page that slept is not mistaken for a silent node
   private silentMax = OPENING_WATCHES;
   private tries = 0;
+  private newest = -Infinity;
   private readonly unfollow: () => void;
 
   constructor(private readonly playlist: string, private readonly events: LineEvents) {
@@ -47,6 +51,7 @@ export class Line {
 
   apply({ quality = this.wanted, isUrgent, distance, probeBytes }: Decision): void {
     const { commands } = this;
+    if (quality === SOUND && this.isAtOlderSender) return this.events.refused(SOUND);
     this.wanted = quality;
     this.distance = distance;
     if (this.socket?.readyState !== WebSocket.OPEN) return;
@@ -102,7 +107,13 @@ export class Line {
       return this.open();
     }
     if (this.tries-- === 0) return this.end('failed');
-    void delivery.failed(this.from).then(() => { if (this.socket === socket) this.open(); });
+    void this.findCause(code).then(() => { if (this.socket === socket) this.open(); });
+  }
+
+  private async findCause(code: number): Promise<void> {
+    const { from, wanted } = this;
+    if (code === TRY_AGAIN) await this.events.reconsider?.();
+    if (this.wanted === wanted) await delivery.failed(from);
   }
 
   private take(message: ArrayBuffer | string): void {
@@ -111,7 +122,8 @@ export class Line {
     if (!chunk) return this.end('failed');
     this.silent = 0;
     this.silentMax = SILENT_WATCHES;
-    this.tries = TRIES;
+    if (chunk.time > this.newest) this.tries = TRIES;
+    this.newest = Math.max(this.newest, chunk.time);
     this.commands.count(message.byteLength);
     this.events.chunk(chunk, this.commands.rendition);
   }
