@@ -25,8 +25,8 @@ export function start(command, args, options = {}) {
 }
 
 /** Runs `measure(cluster)` on that many nodes, then ends all that was started. */
-export async function withCluster(config, measure, nodes = 3) {
-  const cluster = await Cluster.startPlain(config, undefined, nodes);
+export async function withCluster(config, measure, nodes = 3, options = {}) {
+  const cluster = await Cluster.startPlain(config, undefined, nodes, options);
   try {
     await measure(cluster);
   } finally {

@@ -1,7 +1,7 @@
-/* weir-jepsen-delay MS SPREAD: delays every packet of netfilter's queue 0 by MS milliseconds, plus
+/* weir-jepsen-delay MS [SPREAD]: delays each packet of netfilter's queue 0 by MS milliseconds, plus
  * or minus half of SPREAD, so that packets are late and reordered. Runs in a host's namespace until
  * it is killed (then packets pass: --queue-bypass). Needs only nfnetlink_queue; netem is missing in
- * some kernels. */
+ * some kernels. Without SPREAD, packets keep their order. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <libnetfilter_queue/libnetfilter_queue.h>
@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <time.h>
 
 #define WAITING_MAX 65536u
@@ -124,10 +125,10 @@ static uint64_t take_ms(const char *text)
 
 int main(int argc, char **argv)
 {
-    delay_ns = argc == 3 ? take_ms(argv[1]) : 0;
+    delay_ns = argc == 2 || argc == 3 ? take_ms(argv[1]) : 0;
     spread_ns = argc == 3 ? take_ms(argv[2]) : 0;
-    if (delay_ns == 0 || spread_ns == 0 || spread_ns > 2 * delay_ns) {
-        (void)fprintf(stderr, "usage: weir-jepsen-delay MILLISECONDS SPREAD\n");
+    if (delay_ns == 0 || (argc == 3 && spread_ns == 0) || spread_ns > 2 * delay_ns) {
+        (void)fprintf(stderr, "usage: weir-jepsen-delay MILLISECONDS [SPREAD]\n");
         return 2;
     }
     struct nfq_handle *h = nfq_open();
@@ -137,5 +138,8 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "weir-jepsen-delay: no queue: nfnetlink_queue? root?\n");
         return 1;
     }
+    /* The kernel drops the packets of a burst that this socket has no room for. */
+    int room = 16 << 20;
+    (void)setsockopt(nfq_fd(h), SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room));
     return run(h, q);
 }
