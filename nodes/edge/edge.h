@@ -57,6 +57,7 @@ struct edge_waiter {
     struct edge *edge;
     struct http_exchange *ex;
     uint64_t deadline_ns, msn;
+    uint64_t broadcast; /* in the address of a part */
     uint32_t part;
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
@@ -69,6 +70,7 @@ struct edge_channel {
     struct map_link link;
     struct edge *edge;
     char name[NAME_LEN_MAX + 1];
+    uint64_t first_broadcast; /* of the stream that the slots and waiters belong to */
     /* The state that the bodies were rendered from. */
     uint64_t broadcast, version;
     struct http_body *master;
@@ -201,6 +203,8 @@ int edge_vod_rendition(struct edge *e, const struct edge_path *path,
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *segment);
+/* The broadcast that this one continues, if the live audience may watch it. Else 0. */
+uint64_t edge_vod_before_division(struct edge *e, const char *channel, uint64_t broadcast);
 /* Answers a live URL after the end, with the last window of the newest broadcast. False: there is
  * none. */
 bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
@@ -238,6 +242,9 @@ void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edg
 void edge_media_preview(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_media_send_part(struct edge *e, struct http_exchange *ex,
                           const struct lifecycle_segment *segment, unsigned part);
+/* For an address that a cut of its broadcast would not purge from caches. */
+void edge_media_send_part_briefly(struct edge *e, struct http_exchange *ex,
+                                  const struct lifecycle_segment *segment, unsigned part);
 
 /* The recording of a clip's or an export's path, and the span that it shows. */
 int edge_clip_open(struct edge *e, const struct edge_path *path, struct recording *ret_recording,

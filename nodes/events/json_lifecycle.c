@@ -25,6 +25,12 @@ static void put_broadcast(struct bytes *out, const struct event_input *in, const
     put_id(out, "broadcast", outcome_of(in)->broadcast);
 }
 
+static void put_division(struct bytes *out, const struct event_input *in, const void *record)
+{
+    put_broadcast(out, in, record);
+    put_id(out, "previous", outcome_of(in)->divided);
+}
+
 static const char *name_of_claim(const struct event_input *in, const void *record)
 {
     (void)record;
@@ -61,6 +67,7 @@ static const struct event_type types[] = {
     {BODY(BROADCAST_INFO), EVENT_OWN, "broadcast_info", "title category viewers peak_viewers views",
      .more = put_broadcast},
     {BODY(BROADCAST_END), EVENT_OWN, "stream_end", "reason", .more = put_broadcast},
+    {BODY(BROADCAST_DIVIDE), EVENT_OWN, "broadcast_divided", .more = put_division},
     {BODY(BROADCAST_CUT), EVENT_OWN, "broadcast_cut", "from_ms to_ms", .more = put_broadcast},
     {BODY(BROADCAST_TRASH), EVENT_OWN, .more = put_broadcast, .name_of = name_of_trash},
     {BODY(BROADCAST_DELETE), EVENT_OWN, "broadcast_deleted", .more = put_broadcast},

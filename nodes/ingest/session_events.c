@@ -126,6 +126,7 @@ void session_mark_state(struct session *s)
 {
     const struct lifecycle_channel *c = tracker_live(&s->tracker);
     s->seen_broadcast = c != NULL ? c->broadcast.id : 0;
+    s->seen_first = c != NULL ? c->first_broadcast : 0;
     s->seen_epoch = c != NULL ? c->session_epoch : LIFECYCLE_NO_EPOCH;
 }
 
@@ -149,6 +150,9 @@ bool session_compare_state(struct session *s)
         return false;
     }
     const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    if (s->seen_broadcast != 0 && c != NULL && c->first_broadcast == s->seen_first) {
+        s->seen_broadcast = c->broadcast.id; /* a long stream continues in new broadcasts */
+    }
     if (s->seen_broadcast != 0 && (c == NULL || c->broadcast.id != s->seen_broadcast)) {
         on_seen_ended(s);
         return true;

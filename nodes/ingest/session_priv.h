@@ -63,6 +63,7 @@ struct session {
     int64_t claimed; /* offset of its accepted claim, until the tracker has it; else NO_EPOCH */
     struct tracker tracker;  /* from a good key on */
     uint64_t seen_broadcast; /* in the last state that it has acted on; 0: not live */
+    uint64_t seen_first;     /* first broadcast of that stream */
     int64_t seen_epoch;
     struct view_submit submit;
     bool submitting, freed, proper_end;

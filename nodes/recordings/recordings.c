@@ -25,9 +25,10 @@ static void on_event(void *data, const struct view_event *event)
         return;
     }
     if (o->discards) {
-        erase_broadcast(r, o->channel, o->broadcast);
+        erase_broadcast(r, o->channel, o->divided != 0 ? o->divided : o->broadcast);
     }
     retention_event(r, event);
+    running_event(r, event);
     if (o->removed) { /* the fold has requested tasks, or changed them */
         (void)task_offer(r->exports, o->channel, o->broadcast);
         (void)task_offer(r->moves, o->channel, o->broadcast);

@@ -42,7 +42,10 @@ void recordings_log_task(const struct task *t, const char *event);
 
 /* --- retention.c: deletes what is too old or too much --- */
 
-/* An ended broadcast. */
+/* As `ended_ms`: live viewers still need the broadcast. It counts for sizes, but is never chosen. */
+#define RETENTION_IN_USE INT64_MAX
+
+/* A broadcast that limits apply to. */
 struct old {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast, bytes;
@@ -53,6 +56,10 @@ struct old {
 /* How many of the oldest have to go; sorts the list, oldest first. Pure. */
 size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms,
                         uint64_t bytes_max);
+
+/* Size limits; 0: none. A channel has the lower one of its owner's limit and its quota. */
+uint64_t retention_site_bytes(const Weir__SiteLimits *site);
+uint64_t retention_channel_bytes(const Weir__SiteLimits *site, const Weir__ChannelLimits *l);
 
 struct retention {
     struct recordings *recordings;
@@ -74,6 +81,13 @@ void retention_event(struct recordings *r, const struct view_event *event);
 /* The next round is due in `us` at the latest. */
 void retention_plan(struct retention *r, uint64_t us);
 void retention_close(struct recordings *r);
+
+/* --- running.c: divides long streams --- */
+
+/* True when a running broadcast must be divided. `bytes_max` 0: no limit. Pure. */
+bool running_is_due(struct lifecycle_size size, uint64_t bytes_max);
+/* For every accepted record of `lifecycle`. */
+void running_event(struct recordings *r, const struct view_event *event);
 
 /* --- survey.c: chooses the recordings --- */
 

@@ -110,7 +110,8 @@ void retention_event(struct recordings *recordings, const struct view_event *eve
         retention_plan(r, (uint64_t)record->broadcast_trash->keep_ms * 1000);
     }
     r->left = r->left || o->more;
-    if (o->more || o->ended || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
+    if (o->more || o->ended || o->divided != 0 ||
+        record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CHANNEL_LIMITS) {
         retention_plan(r, 0);
     }
 }

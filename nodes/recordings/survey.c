@@ -1,4 +1,4 @@
-/* Lists ended recordings, and chooses those that retention deletes or moves. */
+/* Lists recordings, and chooses those that retention deletes or moves. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -9,6 +9,7 @@
 #include "nodes/recordings/recordings_priv.h"
 
 #define PAGE        16
+#define IN_USE_US   5000000 /* until the next check of a recording that live viewers need */
 #define DAY_MS      86400000
 #define UNWANTED_MS 3600000 /* after its end, a broadcast stays in spite of `no_recording` */
 
@@ -29,21 +30,21 @@ size_t retention_choose(struct old *list, size_t n, int64_t now_ms, int64_t keep
     for (size_t i = 0; i < n; i++) {
         bytes += list[i].deletes ? 0 : list[i].bytes;
     }
-    while (chosen < n && ((keep_ms != 0 && now_ms - list[chosen].ended_ms >= keep_ms) ||
-                          (bytes_max != 0 && bytes > bytes_max))) {
+    while (chosen < n && list[chosen].ended_ms != RETENTION_IN_USE &&
+           ((keep_ms != 0 && now_ms - list[chosen].ended_ms >= keep_ms) ||
+            (bytes_max != 0 && bytes > bytes_max))) {
         bytes -= list[chosen].deletes ? 0 : list[chosen].bytes;
         chosen++;
     }
     return chosen;
 }
 
-static uint64_t cluster_bytes_max(const Weir__SiteLimits *site)
+uint64_t retention_site_bytes(const Weir__SiteLimits *site)
 {
     return (uint64_t)site->retain_gib << 30;
 }
 
-/* The lower one of the owner's limit and the quota; 0: none. */
-static uint64_t channel_bytes_max(const Weir__SiteLimits *site, const Weir__ChannelLimits *l)
+uint64_t retention_channel_bytes(const Weir__SiteLimits *site, const Weir__ChannelLimits *l)
 {
     uint64_t mib = l->quota_mib != 0 ? l->quota_mib : site->quota_mib;
     return (l->retain_mib != 0 && (mib == 0 || l->retain_mib < mib) ? l->retain_mib : mib) << 20;
@@ -55,7 +56,8 @@ static int recording_size(const struct node *node, const Weir__SiteLimits *site,
     Weir__ChannelLimits limits;
     int64_t bytes = 0;
     int rc = recording_limits(node->views, r->channel, &limits);
-    if (rc == 0 && (cluster_bytes_max(site) != 0 || channel_bytes_max(site, &limits) != 0)) {
+    if (rc == 0 &&
+        (retention_site_bytes(site) != 0 || retention_channel_bytes(site, &limits) != 0)) {
         rc = recording_bytes(r, &bytes);
     }
     *ret_bytes = (uint64_t)bytes;
@@ -80,7 +82,7 @@ static bool is_unwanted(const struct node *node, const char *channel,
                         const struct lifecycle_broadcast *b)
 {
     struct setting_value since;
-    if (env_wall_ms(node->env) - b->ended_ms > UNWANTED_MS ||
+    if ((b->ended_ms != 0 && env_wall_ms(node->env) - b->ended_ms > UNWANTED_MS) ||
         !views_caught_up(node->views, VIEW_PRIVATE, channel)) {
         return false;
     }
@@ -88,12 +90,40 @@ static bool is_unwanted(const struct node *node, const char *channel,
     return since.text[0] != '\0' && b->started_ms >= strtoll(since.text, NULL, 10);
 }
 
+/* Players may load a segment for one more window after it has left the live playlist. */
+static bool is_in_live_window(const struct node *node, const char *channel, uint64_t broadcast)
+{
+    const struct lifecycle_channel *c = lifecycle_live(node->views, channel);
+    const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
+    if (source == NULL) {
+        return false;
+    }
+    unsigned n = MIN(source->n_segments, 2 * node->config->media_window_segments + 1);
+    for (unsigned i = source->n_segments - n; i < source->n_segments; i++) {
+        if (source->segments[i]->earlier_broadcast == broadcast) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void keep_in_use(const struct survey *s, const struct lifecycle_broadcast *b, struct old *o)
+{
+    o->ended_ms = RETENTION_IN_USE;
+    if (b->trash.offset != 0 || is_unwanted(s->node, o->channel, b)) {
+        o->bytes = 0; /* no other recording must go for one that will go first */
+    }
+    if (b->ended_ms != 0) {
+        retention_plan(s->retention, IN_USE_US);
+    }
+}
+
 static int list_one(void *data, const char *channel, const struct lifecycle_broadcast *b)
 {
     struct survey *s = data;
     const struct node *node = s->node;
     struct recording r;
-    if (b->ended_ms == 0 ||
+    if ((b->ended_ms == 0 && !views_support(node->views, VIEW_LIFECYCLE, channel, VIEW_RULES_10)) ||
         (s->partition != SURVEY_ALL && homes_partition(node->homes, channel) != s->partition)) {
         return 0;
     }
@@ -106,7 +136,9 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     int rc = recording_open(node->views, channel, b->id, &r);
     rc = rc == 0 ? recording_size(node, &s->site, &r, &o->bytes) : rc;
     recording_close(&r);
-    if (is_unwanted(node, channel, b)) {
+    if (b->ended_ms == 0 || is_in_live_window(node, channel, b->id)) {
+        keep_in_use(s, b, o);
+    } else if (is_unwanted(node, channel, b)) {
         o->deletes = true;
     } else if (b->trash.offset != 0) {
         check_expiry(s, &b->trash, o);
@@ -171,16 +203,16 @@ void survey_choose(struct survey *s)
         }
         if (recording_limits(s->node->views, list[from].channel, &l) == 0) {
             mark(list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS,
-                 channel_bytes_max(&s->site, &l), l.version + 1);
+                 retention_channel_bytes(&s->site, &l), l.version + 1);
         }
     }
-    uint64_t bytes_max = s->partition == SURVEY_ALL ? cluster_bytes_max(&s->site) : 0;
+    uint64_t bytes_max = s->partition == SURVEY_ALL ? retention_site_bytes(&s->site) : 0;
     mark(list, s->n, now_ms, (int64_t)s->site.retain_days * DAY_MS, bytes_max, 0);
 }
 
 void survey_choose_by_size(struct survey *s)
 {
-    mark(s->list, s->n, env_wall_ms(s->node->env), 0, cluster_bytes_max(&s->site), 0);
+    mark(s->list, s->n, env_wall_ms(s->node->env), 0, retention_site_bytes(&s->site), 0);
 }
 
 void survey_init(struct survey *s, struct retention *r, uint32_t partition)

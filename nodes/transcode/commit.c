@@ -1,5 +1,6 @@
 #include "nodes/transcode/commit.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,6 +155,12 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     if (c->freed) {
         commit_free(m);
         commits_release(c);
+        return;
+    }
+    if (m->record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE && status == 0) {
+        commit_free(m);
+        /* A duplicate is the second copy of this record. A fenced worker fails at its next part. */
+        c->events.divided(c->events.data, verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE);
         return;
     }
     bool done = (status == 0 && verdict == VERDICT_OK) || folded_before(m);
@@ -363,6 +370,28 @@ int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t p
     c->n++;
     c->bytes += len;
     list_push_back(&c->lanes[lane], &m->link);
+    return 0;
+}
+
+int commits_divide(struct commits *c, uint64_t new_broadcast)
+{
+    Weir__BroadcastDivide divide = WEIR__BROADCAST_DIVIDE__INIT;
+    assert(commits_idle(c));
+    struct commit *m = calloc(1, sizeof(*m));
+    if (m == NULL) {
+        return WEIR_ENOMEM;
+    }
+    divide.worker_epoch = c->worker_epoch;
+    divide.broadcast_id = new_broadcast;
+    list_init(&m->link);
+    m->commits = c;
+    m->record = record_copy(c, &divide.base);
+    int rc = m->record != NULL ? submit(c, m) : WEIR_ENOMEM;
+    if (rc != 0) {
+        commit_free(m);
+        return rc;
+    }
+    c->n++;
     return 0;
 }
 

@@ -24,6 +24,8 @@ struct commits_events {
     void (*failed)(void *data, int status, const char *text);
     /* One more commit is complete. */
     void (*done)(void *data);
+    /* The log has accepted the record of commits_divide, or wants the broadcast to go on. */
+    void (*divided)(void *data, bool is_accepted);
 };
 
 int commits_new(struct node *node, const char *channel, int64_t worker_epoch,
@@ -39,6 +41,8 @@ bool commits_idle(const struct commits *c);
 int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t position,
                 const uint8_t *bytes, size_t len, const ProtobufCMessage *message,
                 struct error *err);
+/* Sends a BroadcastDivide. Only while idle; add nothing before its callback. */
+int commits_divide(struct commits *c, uint64_t new_broadcast);
 /* Creates it with the first call. */
 struct metric *commit_parts_metric(void);
 

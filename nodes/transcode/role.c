@@ -5,6 +5,7 @@
  *   GET /internal/transcode/stream/<channel>    Upgrade: weir-flv; then frames of
  *                                               media/worker_wire.h both ways
  *   GET /internal/transcode/chunks              Upgrade: weir-chunks; then CHUNK frames
+ *   POST /internal/transcode/divide             divides the stream with that channel and broadcast
  *
  * Query of the second: epoch, broadcast (hex), wall_ms, discontinuity, and `names` of the renditions
  * from 1 on, between commas (struct stream_options). Of the third: channel, epoch, rendition. */
@@ -207,6 +208,27 @@ static void on_chunks(void *data, struct http_exchange *ex)
     http_respond_text(ex, 404, "no such worker here");
 }
 
+static void on_divide(void *data, struct http_exchange *ex)
+{
+    const struct transcode *t = data;
+    uint64_t broadcast = 0;
+    if (!node_authorised(t->node, ex)) {
+        return;
+    }
+    const char *channel = http_query(ex, "channel");
+    if (channel == NULL || !number(ex, "broadcast", 16, UINT64_MAX, &broadcast)) {
+        http_respond_text(ex, 400, "missing or malformed parameter");
+        return;
+    }
+    for (unsigned i = 0; i < t->n_streams; i++) {
+        const struct stream_options *o = stream_options(t->streams[i]);
+        if (o->broadcast == broadcast && strcmp(o->channel, channel) == 0) {
+            stream_divide(t->streams[i]);
+        }
+    }
+    http_respond_json(ex, 200, "{}");
+}
+
 static int transcode_start(struct node *node, void **ret_state, struct error *err)
 {
     struct transcode *t = calloc(1, sizeof(*t));
@@ -223,6 +245,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     const struct http_route routes[] = {
         {.method = "GET", .path = "/internal/transcode/load", .handler = on_load, .data = t},
         {.method = "GET", .path = "/internal/transcode/chunks", .handler = on_chunks, .data = t},
+        {.method = "POST", .path = "/internal/transcode/divide", .handler = on_divide, .data = t},
         {.method = "GET", .path = STREAM_PREFIX, .prefix = true, .handler = on_stream, .data = t},
     };
     int rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);

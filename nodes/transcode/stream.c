@@ -12,6 +12,7 @@
 #include "media/intake/dates.h"
 #include "media/intake/timeline.h"
 #include "nodes/transcode/commit.h"
+#include "nodes/transcode/division.h"
 #include "nodes/transcode/relay.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -43,7 +44,9 @@ struct stream {
     struct commits *commits;
     struct relay relay;
     struct dates dates;
-    struct bytes in; /* from the worker */
+    struct division division;
+    uint64_t next_broadcast; /* of the last division sent to the log */
+    struct bytes in;         /* from the worker */
     struct rendition renditions[WIRE_RENDITIONS];
     bool link_paused, worker_paused, ended;
     uint64_t written;    /* to the worker */
@@ -62,6 +65,7 @@ static void release(struct stream *s)
 {
     env_timer_close(&s->beat);
     relay_close(&s->relay);
+    division_close(&s->division);
     process_free(s->process);
     s->process = NULL;
     commits_free(s->commits);
@@ -132,6 +136,20 @@ static bool worker_hangs(struct stream *s)
     return ++s->idle_beats >= HANG_BEATS;
 }
 
+/* The record must follow all parts of the old broadcast. False: the stream has ended. */
+static bool divide_if_ready(struct stream *s)
+{
+    if (s->division.state != DIVISION_READY || !commits_idle(s->commits)) {
+        return true;
+    }
+    s->next_broadcast = env_random_u64(s->node->env) | 1; /* never 0 */
+    int rc = commits_divide(s->commits, s->next_broadcast);
+    if (rc != 0) {
+        stream_close(s, LOG_WARN, error_name(rc));
+    }
+    return rc == 0;
+}
+
 /* Runs on this loop, so that beats stop when the loop does. */
 static void on_beat(struct env_timer *timer)
 {
@@ -145,12 +163,14 @@ static void on_beat(struct env_timer *timer)
         reply_empty(s, WIRE_BEAT);
     }
     env_timer_start_aligned(timer, WIRE_BEAT_MS * 1000, on_beat);
+    division_beat(&s->division);
+    (void)divide_if_ready(s);
 }
 
 /* The worker has sent everything, and it is committed. Ingest reads this and closes the link. */
 static void finish_if_done(struct stream *s)
 {
-    if (s->ended && commits_idle(s->commits)) {
+    if (s->ended && commits_idle(s->commits) && s->division.state != DIVISION_READY) {
         reply_empty(s, WIRE_END);
     }
 }
@@ -279,6 +299,28 @@ static int on_date(struct stream *s, const struct wire_frame *f, struct error *e
     return 0;
 }
 
+static int commit_frame(void *data, const struct wire_frame *f, struct error *err)
+{
+    switch (f->type) {
+    case WIRE_RENDITION:
+        return on_rendition(data, f, err);
+    case WIRE_PART:
+        return on_part(data, f, err);
+    default:
+        return on_thumbnail(data, f, err);
+    }
+}
+
+static int on_end(struct stream *s, struct error *err)
+{
+    s->ended = true;
+    int rc = s->division.state != DIVISION_READY ? division_end(&s->division, false, err) : 0;
+    if (rc == 0) {
+        finish_if_done(s);
+    }
+    return rc;
+}
+
 static void on_text(const struct stream *s, const struct wire_frame *f)
 {
     struct wire_text m;
@@ -296,11 +338,9 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
 {
     switch (f->type) {
     case WIRE_RENDITION:
-        return on_rendition(s, f, err);
     case WIRE_PART:
-        return on_part(s, f, err);
     case WIRE_THUMBNAIL:
-        return on_thumbnail(s, f, err);
+        return division_take(&s->division, data, f, err);
     case WIRE_WARNING:
     case WIRE_ERROR:
         on_text(s, f);
@@ -311,9 +351,7 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
     case WIRE_CHUNK:
         return relay_chunk(&s->relay, f, data);
     case WIRE_END:
-        s->ended = true;
-        finish_if_done(s);
-        return 0;
+        return on_end(s, err);
     default:
         return error_set(err, WEIR_EPROTO, "frame of type %u from the worker", f->type);
     }
@@ -347,6 +385,7 @@ static void on_worker_read(void *data, const uint8_t *bytes, size_t n)
         s->worker_paused = true;
         process_read_stop(s->process);
     }
+    (void)divide_if_ready(s);
 }
 
 static void on_link_read(struct env_stream *link, const uint8_t *bytes, size_t n, int status);
@@ -386,6 +425,25 @@ static void on_commit_done(void *data)
     if (s->worker_paused && commits_bytes(s->commits) <= UNCOMMITTED_MAX / 2) {
         s->worker_paused = false;
         process_read_start(s->process);
+    }
+    if (divide_if_ready(s)) {
+        finish_if_done(s);
+    }
+}
+
+static void on_divided(void *data, bool is_accepted)
+{
+    struct stream *s = data;
+    struct error err = {0};
+    if (is_accepted) {
+        log_info("broadcast_divided", "channel=%s previous=%016" PRIx64 " broadcast=%016" PRIx64,
+                 s->options.channel, s->options.broadcast, s->next_broadcast);
+        s->options.broadcast = s->next_broadcast;
+    }
+    int rc = division_end(&s->division, is_accepted, &err);
+    if (rc != 0) {
+        stream_close(s, LOG_WARN, err.code != 0 ? err.text : error_name(rc));
+        return;
     }
     finish_if_done(s);
 }
@@ -430,8 +488,9 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     s->beat.data = s;
     dates_init(&s->dates, options->wall_ms);
     relay_init(&s->relay, on_watch, s);
+    division_init(&s->division, commit_frame, s);
     bytes_init(&s->in, FROM_WORKER_MAX);
-    struct commits_events commits = {s, on_commit_failed, on_commit_done};
+    struct commits_events commits = {s, on_commit_failed, on_commit_done, on_divided};
     struct process_events process = {s, on_worker_read, on_worker_drained, on_worker_exited};
     int rc = commits_new(node, options->channel, options->worker_epoch, &commits, &s->commits);
     if (rc == 0) {
@@ -465,6 +524,11 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
 const struct stream_options *stream_options(const struct stream *s)
 {
     return &s->options;
+}
+
+void stream_divide(struct stream *s)
+{
+    division_request(&s->division);
 }
 
 void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition)

@@ -33,6 +33,8 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
 const struct stream_options *stream_options(const struct stream *s);
 /* Sends chunks of that rendition to an edge. Takes ownership of `link`. */
 void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition);
+/* Continues as a new broadcast from the next key frame on; the options then name that one. */
+void stream_divide(struct stream *s);
 /* Ends it now; `closed` does not run. */
 void stream_kill(struct stream *s);
 

@@ -137,6 +137,17 @@ static void feed_end(int64_t session)
     feed_message(&m);
 }
 
+static void feed_divide(int64_t worker)
+{
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__BroadcastDivide b = WEIR__BROADCAST_DIVIDE__INIT;
+    b.worker_epoch = worker;
+    b.broadcast_id = (uint64_t)views_offset(views, VIEW_LIFECYCLE, 0) + 1;
+    m.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE;
+    m.broadcast_divide = &b;
+    feed_message(&m);
+}
+
 static void feed_start(int64_t worker, uint32_t id, uint64_t msn, unsigned bits)
 {
     char *nodes[] = {text_n1, text_n2};
@@ -221,6 +232,10 @@ static void feed_step(unsigned op, unsigned bits)
     newest = c != NULL ? c->broadcast.id : newest;
     if (op >= 160) {
         feed_edit(newest, op, bits);
+        return;
+    }
+    if (op >= 152) {
+        feed_divide(worker);
         return;
     }
     switch (op % 8) {

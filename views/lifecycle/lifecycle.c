@@ -156,27 +156,42 @@ static int close_all(struct lifecycle_fold *f)
     return rc;
 }
 
-static int begin_broadcast(struct lifecycle_fold *f, uint64_t id)
+static int check_unused(const struct lifecycle_fold *f, uint64_t id)
 {
     struct recording known;
     int rc = recording_load(f->txn, f->name, id, &known);
-    if (rc != WEIR_ENOTFOUND) {
-        return rc == 0 ? VERDICT_DUPLICATE : rc;
+    if (rc == WEIR_ENOTFOUND) {
+        return VERDICT_OK;
     }
-    f->channel = lifecycle_channel_new(f->state, f->name, f->record->partition);
-    if (f->channel == NULL) {
-        return WEIR_ENOMEM;
-    }
+    return rc == 0 ? VERDICT_DUPLICATE : rc;
+}
+
+static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, int64_t started_ms)
+{
     struct lifecycle_broadcast *b = &f->channel->broadcast;
-    b->id = id;
-    b->started_ms = f->record->append_ms;
-    b->start_offset = f->record->offset;
-    rc = lifecycle_put_broadcast(f->txn, f->name, b);
+    *b = (struct lifecycle_broadcast){
+        .id = id, .started_ms = started_ms, .start_offset = f->record->offset};
+    int rc = lifecycle_put_broadcast(f->txn, f->name, b);
     rc = rc == 0 ? statistics_on_begin(f) : rc;
     uint8_t number[8];
     store_be64(number, id);
     struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)f->record->offset);
     return rc == 0 ? fold_put(f->txn, k.data, k.len, number, sizeof(number)) : rc;
+}
+
+static int begin_stream(struct lifecycle_fold *f, uint64_t id)
+{
+    int rc = check_unused(f, id);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    f->channel = lifecycle_channel_new(f->state, f->name, f->record->partition);
+    if (f->channel == NULL) {
+        return WEIR_ENOMEM;
+    }
+    f->channel->first_broadcast = id;
+    f->channel->since_ms = f->record->append_ms;
+    return begin_broadcast(f, id, f->record->append_ms);
 }
 
 /* True when the session that the claim names is still the current one. */
@@ -194,7 +209,7 @@ static int fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m)
     if (!claim_is_current(f, m)) {
         return VERDICT_FENCED;
     }
-    int rc = f->channel == NULL ? begin_broadcast(f, m->broadcast_id) : close_all(f);
+    int rc = f->channel == NULL ? begin_stream(f, m->broadcast_id) : close_all(f);
     rc = rc == 0 ? recording_on_claim(f) : rc;
     if (rc != 0) {
         return rc;
@@ -258,14 +273,14 @@ static int check_begin(const struct lifecycle_channel *c, uint32_t rules,
     return c->n_renditions < max ? VERDICT_OK : VERDICT_ORDER;
 }
 
-static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r, bool begins,
+static int start_init(struct lifecycle_fold *f, struct lifecycle_rendition *r,
                       const Weir__RenditionStart *m)
 {
     struct lifecycle_object init;
-    if (!begins && strcmp(r->init_object, m->init_object) == 0) {
+    if (strcmp(r->init_object, m->init_object) == 0) {
         return 0;
     }
-    r->init += begins ? 0 : 1;
+    r->init += r->init_object[0] == '\0' ? 0 : 1;
     text_copy(r->init_object, sizeof(r->init_object), m->init_object);
     lifecycle_object_set(&init, m->init_object, m->init_size, m->init_crc32c, m->n_init_nodes,
                          m->init_nodes);
@@ -324,7 +339,7 @@ static int fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m)
     start_position(c, r, m);
     r->worker_epoch = c->worker_epoch;
     r->session_epoch = c->session_epoch;
-    rc = rc == 0 ? start_init(f, r, begins, m) : rc;
+    rc = rc == 0 ? start_init(f, r, m) : rc;
     f->outcome->has_rendition = true;
     f->outcome->rendition = r->id;
     return rc == 0 ? lifecycle_put_rendition(f->txn, c, r) : rc;
@@ -345,7 +360,7 @@ static struct lifecycle_segment *open_segment(struct lifecycle_rendition *r,
     s->discontinuity = r->start_discontinuity && r->start_msn == m->msn;
     s->discontinuities =
         (before != NULL ? before->discontinuities : 0) + (s->discontinuity ? 1 : 0);
-    if (before != NULL) {
+    if (before != NULL && before->earlier_broadcast == 0) {
         s->us_before = before->us_before + (int64_t)before->duration_us;
         s->bytes_before = before->bytes_before + (int64_t)before->size;
     }
@@ -363,7 +378,8 @@ static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
         return VERDICT_FENCED;
     }
     struct lifecycle_rendition *r = by_id(c, m->rendition);
-    if (r == NULL || !epoch_is_current(r->worker_epoch, c->worker_epoch)) {
+    if (r == NULL || r->init_object[0] == '\0' ||
+        !epoch_is_current(r->worker_epoch, c->worker_epoch)) {
         return VERDICT_NOT_FOUND;
     }
     if (m->msn != r->next_msn || m->part != r->next_part || m->part >= LIFECYCLE_PARTS_MAX) {
@@ -426,6 +442,18 @@ static int broadcast_duration(struct lifecycle_fold *f, int64_t *ret_us)
     return 0;
 }
 
+static int end_broadcast(struct lifecycle_fold *f, const char *reason)
+{
+    struct lifecycle_broadcast *b = &f->channel->broadcast;
+    int rc = close_all(f);
+    b->ended_ms = f->record->append_ms > b->started_ms ? f->record->append_ms : b->started_ms + 1;
+    text_copy(b->reason, sizeof(b->reason), reason);
+    rc = rc == 0 ? broadcast_duration(f, &b->duration_us) : rc;
+    rc = rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, b) : rc;
+    rc = rc == 0 ? statistics_on_end(f) : rc;
+    return rc == 0 ? lifecycle_tail_drop(f->txn, f->channel) : rc;
+}
+
 static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
 {
     struct lifecycle_channel *c = f->channel;
@@ -437,17 +465,13 @@ static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
     if (!epoch_is_current(m->session_epoch, c->session_epoch) || was_active) {
         return VERDICT_FENCED;
     }
-    int rc = close_all(f);
-    struct lifecycle_broadcast *b = &c->broadcast;
-    b->ended_ms = f->record->append_ms > b->started_ms ? f->record->append_ms : b->started_ms + 1;
-    text_copy(b->reason, sizeof(b->reason), m->reason);
+    int rc = end_broadcast(f, m->reason);
+    if (rc != 0) {
+        return rc;
+    }
     struct view_key k = lifecycle_key_channel(c->name);
-    rc = rc == 0 ? broadcast_duration(f, &b->duration_us) : rc;
-    rc = rc == 0 ? lifecycle_put_broadcast(f->txn, c->name, b) : rc;
-    rc = rc == 0 ? statistics_on_end(f) : rc;
-    rc = rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
     f->outcome->ended = true;
-    return rc;
+    return fold_delete(f->txn, k.data, k.len);
 }
 
 static int fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m)
@@ -480,12 +504,67 @@ static int fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
     return rc == VERDICT_OK ? statistics_on_info(f, m) : rc;
 }
 
+/* The new broadcast starts with the title and the viewers of the previous one. */
+static int carry_info(struct lifecycle_fold *f, uint64_t previous)
+{
+    Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
+    struct lifecycle_info info;
+    struct lifecycle_viewers viewers;
+    int rc = lifecycle_read_info(f->txn, f->name, previous, &info, &viewers);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    m.broadcast_id = f->channel->broadcast.id;
+    m.title = info.title;
+    m.category = info.category;
+    m.views = m.peak_viewers = m.viewers = viewers.now;
+    return fold_info(f, &m);
+}
+
+static int continue_stream(struct lifecycle_fold *f, uint64_t id)
+{
+    struct lifecycle_channel *c = f->channel;
+    const uint64_t previous = c->broadcast.id;
+    f->outcome->divided = previous;
+    f->outcome->discards = c->cut_us != 0;
+    c->cut_us = 0;
+    int rc = begin_broadcast(f, id, c->broadcast.ended_ms);
+    for (unsigned i = 0; rc == 0 && i < c->n_renditions; i++) {
+        rc = lifecycle_carry_rendition(f->txn, c, c->renditions[i], previous);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = carry_info(f, previous);
+    return rc == 0 ? lifecycle_put_channel(f->txn, c) : rc;
+}
+
+static int fold_divide(struct lifecycle_fold *f, const Weir__BroadcastDivide *m)
+{
+    if (m->broadcast_id == 0) {
+        return VERDICT_MALFORMED;
+    }
+    if (!epoch_is_current(m->worker_epoch, f->channel->worker_epoch)) {
+        return VERDICT_FENCED;
+    }
+    int rc = check_unused(f, m->broadcast_id);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    if (!lifecycle_can_divide(f->channel)) {
+        return VERDICT_ORDER;
+    }
+    rc = end_broadcast(f, LIFECYCLE_REASON_DIVIDED);
+    return rc == 0 ? continue_stream(f, m->broadcast_id) : rc;
+}
+
 RECORD_ROW(fold_claim)
 RECORD_ROW(fold_assign)
 RECORD_ROW(fold_start)
 RECORD_ROW(fold_part)
 RECORD_ROW(fold_end)
 RECORD_ROW(fold_thumbnail)
+RECORD_ROW(fold_divide)
 RECORD_ROW(lifecycle_fold_delete)
 RECORD_ROW(fold_info)
 RECORD_ROW(statistics_fold_erase)
@@ -505,6 +584,7 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED, VIEW_RULES_1, fold_part_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END, VIEW_RULES_1, fold_end_row},
     {WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL, VIEW_RULES_1, fold_thumbnail_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE, VIEW_RULES_10, fold_divide_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE, VIEW_RULES_2, lifecycle_fold_delete_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO, VIEW_RULES_3, fold_info_row},
     {WEIR__LIFECYCLE_RECORD__BODY_STATISTICS_ERASE, VIEW_RULES_10, statistics_fold_erase_row},
@@ -528,6 +608,17 @@ static int tell_room(struct lifecycle_fold *f, const char *kind)
     return outbox_post(f->txn, f->name, kind, &event);
 }
 
+/* The record may be about a past broadcast, whose end the live playlists may still list. */
+static int fold_for_any_broadcast(struct lifecycle_fold *f)
+{
+    int rc = f->record->type->fold(f, f->record->body);
+    if (rc != VERDICT_OK || f->channel == NULL || !f->outcome->removed) {
+        return rc;
+    }
+    f->channel->version++;
+    return lifecycle_tail_mark_removed(f->txn, f->channel);
+}
+
 static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m)
 {
     const struct record_type *type = f->record->type;
@@ -536,8 +627,8 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     }
     f->name = f->outcome->channel = m->channel;
     f->channel = lifecycle_find(f->state, f->record->partition, m->channel);
-    if (type->body >= WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE) { /* a past broadcast, too */
-        return type->fold(f, f->record->body);
+    if (type->body >= WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE) {
+        return fold_for_any_broadcast(f);
     }
     if (f->channel == NULL && type->body != WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {
         return VERDICT_NOT_FOUND;

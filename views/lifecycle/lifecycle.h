@@ -14,6 +14,8 @@
  *   part on; numbers never go back.
  * - BroadcastEnd of the current session closes open segments and makes the broadcast a VOD. One for
  *   a timeout counts only without activity since its sender's view.
+ * - BroadcastDivide of the current worker does the same, but the channel stays live with a new
+ *   broadcast. A stream is such a series of broadcasts; most have only one.
  *
  * Live channels are kept in memory with a ring of their newest segments, so that rendering a
  * playlist reads nothing; everything else is read from the store. Pointers to live state are valid
@@ -41,6 +43,8 @@
 /* Reason of a broadcast ended by an operator. Its encoder is refused for a minute, because encoders
  * reconnect by themselves. */
 #define LIFECYCLE_REASON_OPERATOR "operator"
+/* Reason of a broadcast whose stream continues in the next one. */
+#define LIFECYCLE_REASON_DIVIDED "divided"
 
 /* Bytes [position, position + size) of an object, and the nodes that hold them. Without nodes, it
  * is in the bucket. */
@@ -77,6 +81,7 @@ struct lifecycle_segment {
     bool removed;                    /* by a cut or a deletion: its bytes must not be used */
     int64_t us_before, bytes_before; /* sums of the rendition's earlier segments */
     int64_t append_ms;               /* of its last part */
+    uint64_t earlier_broadcast;      /* in a ring: the one that has it; 0: the running one */
     unsigned n_parts, n_extents;
     struct lifecycle_part *parts;
     struct lifecycle_extent *extents;
@@ -92,9 +97,9 @@ struct lifecycle_rendition {
     bool dependent;          /* a segment started without a key frame */
     uint8_t traits;          /* of any of its segments: enum rendition_trait */
     uint32_t init;           /* number of the newest init segment */
-    char init_object[LIFECYCLE_OBJECT_MAX + 1];
-    int64_t worker_epoch, session_epoch; /* the worker and session that last started it */
-    uint64_t start_msn;                  /* first segment of that start */
+    char init_object[LIFECYCLE_OBJECT_MAX + 1]; /* "": not started in this broadcast */
+    int64_t worker_epoch, session_epoch;        /* the worker and session that last started it */
+    uint64_t start_msn;                         /* first segment of that start */
     bool start_discontinuity;
     /* The next part is (next_msn, next_part); next_part > 0: segment next_msn is open. */
     uint64_t next_msn;
@@ -134,6 +139,8 @@ struct lifecycle_channel {
     char name[NAME_LEN_MAX + 1];
     uint32_t partition;
     struct lifecycle_broadcast broadcast;
+    uint64_t first_broadcast;          /* identifies the stream across divisions */
+    int64_t since_ms;                  /* start of that broadcast */
     int64_t session_epoch, session_ms; /* offset and append time of the newest claim */
     char session_node[LIFECYCLE_NODE_MAX + 1];
     char encoder[LIFECYCLE_ENCODER_MAX + 1];
@@ -153,6 +160,7 @@ struct lifecycle_channel {
 struct lifecycle_outcome {
     const char *channel;
     uint64_t broadcast;
+    uint64_t divided;   /* the broadcast that a division has ended; else 0 */
     bool began;         /* the broadcast began with this record */
     bool ended;         /* the broadcast ended with this record */
     bool deleted;       /* this record deleted it, perhaps not all keys ... */
@@ -191,6 +199,19 @@ const struct lifecycle_channel *lifecycle_live(struct views *views, const char *
 /* All live channels, in no order; a non-zero result of cb ends the walk and is returned. */
 typedef int (*lifecycle_live_cb)(void *data, const struct lifecycle_channel *channel);
 int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data);
+size_t lifecycle_live_count(struct views *views);
+/* The running broadcast so far, with its cuts. */
+struct lifecycle_size {
+    int64_t us;     /* of the source */
+    uint64_t bytes; /* of all renditions */
+};
+struct lifecycle_size lifecycle_live_size(const struct lifecycle_channel *channel);
+/* False while the broadcast has no video, or a cut may still grow. */
+bool lifecycle_can_divide(const struct lifecycle_channel *channel);
+/* The broadcast on the other side of a division. 0: none, or it is deleted or in the trash. */
+enum lifecycle_side { LIFECYCLE_BEFORE, LIFECYCLE_AFTER };
+uint64_t lifecycle_neighbour(struct views *views, const char *channel, uint64_t broadcast,
+                             enum lifecycle_side side);
 /* Value for SessionClaim.follows, to follow the current session; NULL: not live. */
 uint64_t lifecycle_claim_follows(const struct lifecycle_channel *channel);
 /* Append time of the newest claim or part. */

@@ -10,6 +10,7 @@
  *   'd' channel broadcast8 rendition1 init4   one of its init segments
  *   's' channel broadcast8 rendition1 msn8    a segment with its parts
  *   'i' channel broadcast8                    title and viewers of a broadcast (info.c)
+ *   't' channel rendition1 msn8               a segment from before the last division (divide.c)
  *
  * More keys are in views/recording/priv.h and views/statistics/priv.h.
  *
@@ -76,6 +77,17 @@ int lifecycle_fold_info(struct fold_txn *txn, const char *channel,
 int lifecycle_read_info(struct fold_txn *txn, const char *channel, uint64_t id,
                         struct lifecycle_info *ret, struct lifecycle_viewers *ret_viewers);
 
+/* --- divide.c: 0, or an error --- */
+/* Takes the rendition into the channel's new broadcast. Its segments so far become the tail. */
+int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
+                              struct lifecycle_rendition *r, uint64_t from_broadcast);
+int lifecycle_tail_drop(struct fold_txn *txn, const struct lifecycle_channel *c);
+/* Fills the rest of the ring, newest first. */
+int lifecycle_tail_load(struct fold_txn *txn, const struct lifecycle_channel *c,
+                        struct lifecycle_rendition *r);
+/* Applies cuts and deletions of earlier broadcasts to the rings. */
+int lifecycle_tail_mark_removed(struct fold_txn *txn, struct lifecycle_channel *c);
+
 /* --- viewers.c: pure. Times count from the broadcast's start --- */
 void lifecycle_viewers_init(struct lifecycle_viewers *v);
 /* Repeats the newest figure up to that time. */
@@ -119,6 +131,7 @@ int lifecycle_put_init(struct fold_txn *txn, const struct lifecycle_channel *c, 
                        uint32_t init, const struct lifecycle_object *object);
 int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
                           uint32_t rendition, const struct lifecycle_segment *s);
+void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s);
 void lifecycle_encode_object(struct bytes *b, const struct lifecycle_object *object);
 /* WEIR_ECORRUPT when the encoders can't have written the bytes. */
 int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_channel *ret);

@@ -31,6 +31,28 @@ int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data)
     return 0;
 }
 
+size_t lifecycle_live_count(struct views *views)
+{
+    const struct lifecycle_state *state = views_state(views, VIEW_LIFECYCLE);
+    return state != NULL ? state->live.n : 0;
+}
+
+struct lifecycle_size lifecycle_live_size(const struct lifecycle_channel *channel)
+{
+    struct lifecycle_size size = {0};
+    for (unsigned i = 0; i < channel->n_renditions; i++) {
+        const struct lifecycle_segment *s = lifecycle_newest(channel->renditions[i]);
+        if (s == NULL || s->earlier_broadcast != 0) {
+            continue;
+        }
+        size.bytes += (uint64_t)s->bytes_before + s->size;
+        if (channel->renditions[i]->id == 0) {
+            size.us = s->us_before + (int64_t)s->duration_us;
+        }
+    }
+    return size;
+}
+
 uint64_t lifecycle_claim_follows(const struct lifecycle_channel *channel)
 {
     return channel == NULL ? 1 : (uint64_t)channel->session_epoch + 2;
@@ -305,7 +327,8 @@ static const struct lifecycle_segment *ring_find(struct views *views, const char
         msn - r->segments[0]->msn >= r->n_segments) {
         return NULL;
     }
-    return r->segments[msn - r->segments[0]->msn]; /* numbers have no gaps */
+    const struct lifecycle_segment *s = r->segments[msn - r->segments[0]->msn]; /* no gaps */
+    return s->earlier_broadcast == 0 ? s : NULL;
 }
 
 static int read_served(struct views *views, const char *channel, uint64_t broadcast,

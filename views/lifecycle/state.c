@@ -203,7 +203,7 @@ static int value_close(const struct cursor *c)
 }
 
 /* Live channel: be64 broadcast, be64 session epoch, be64 session ms, session node, encoder, be64
- * worker epoch, be64 worker ms, worker node. */
+ * worker epoch, be64 worker ms, worker node. After a division: be64 first broadcast, be64 its start. */
 int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c)
 {
     struct view_key k = lifecycle_key_channel(c->name);
@@ -217,6 +217,10 @@ int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *
     bytes_put_be64(&b, (uint64_t)c->worker_epoch);
     bytes_put_be64(&b, (uint64_t)c->worker_ms);
     text_put(&b, c->worker_node);
+    if (c->first_broadcast != c->broadcast.id) {
+        bytes_put_be64(&b, c->first_broadcast);
+        bytes_put_be64(&b, (uint64_t)c->since_ms);
+    }
     return value_put_bytes(txn, &k, &b);
 }
 
@@ -232,6 +236,11 @@ int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_
     ret->worker_epoch = (int64_t)cursor_be64(&c);
     ret->worker_ms = (int64_t)cursor_be64(&c);
     text_take(&c, ret->worker_node, sizeof(ret->worker_node));
+    ret->first_broadcast = ret->broadcast.id;
+    if (cursor_left(&c) > 0) {
+        ret->first_broadcast = cursor_be64(&c);
+        ret->since_ms = (int64_t)cursor_be64(&c);
+    }
     return value_close(&c);
 }
 
@@ -423,6 +432,35 @@ int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_o
  * the key. */
 enum { SEGMENT_DISCONTINUITY = 1, SEGMENT_COMPLETE = 2 };
 
+void lifecycle_encode_segment(struct bytes *b, const struct lifecycle_segment *s)
+{
+    bytes_put_u8(b, VERSION);
+    bytes_put_be64(b, (uint64_t)s->start_us);
+    bytes_put_be64(b, (uint64_t)s->wall_ms);
+    bytes_put_be64(b, (uint64_t)s->append_ms);
+    bytes_put_be64(b, (uint64_t)s->us_before);
+    bytes_put_be64(b, (uint64_t)s->bytes_before);
+    bytes_put_be32(b, s->init);
+    bytes_put_be32(b, s->discontinuities);
+    bytes_put_u8(b, (uint8_t)((s->discontinuity ? SEGMENT_DISCONTINUITY : 0) |
+                              (s->complete ? SEGMENT_COMPLETE : 0)));
+    bytes_put_be16(b, (uint16_t)s->n_extents);
+    for (unsigned i = 0; i < s->n_extents; i++) {
+        text_put(b, s->extents[i].object);
+        put_nodes(b, s->extents[i].n_nodes, s->extents[i].nodes);
+    }
+    bytes_put_be16(b, (uint16_t)s->n_parts);
+    for (unsigned i = 0; i < s->n_parts; i++) {
+        const struct lifecycle_part *p = &s->parts[i];
+        bytes_put_be32(b, p->duration_us);
+        bytes_put_be32(b, p->size);
+        bytes_put_be32(b, p->crc32c);
+        bytes_put_be64(b, p->position);
+        bytes_put_be16(b, (uint16_t)p->extent);
+        bytes_put_u8(b, p->independent);
+    }
+}
+
 int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *c,
                           uint32_t rendition, const struct lifecycle_segment *s)
 {
@@ -430,31 +468,8 @@ int lifecycle_put_segment(struct fold_txn *txn, const struct lifecycle_channel *
     struct bytes b;
     view_key_u8(&k, rendition);
     view_key_number(&k, (int64_t)s->msn);
-    value_begin(&b);
-    bytes_put_be64(&b, (uint64_t)s->start_us);
-    bytes_put_be64(&b, (uint64_t)s->wall_ms);
-    bytes_put_be64(&b, (uint64_t)s->append_ms);
-    bytes_put_be64(&b, (uint64_t)s->us_before);
-    bytes_put_be64(&b, (uint64_t)s->bytes_before);
-    bytes_put_be32(&b, s->init);
-    bytes_put_be32(&b, s->discontinuities);
-    bytes_put_u8(&b, (uint8_t)((s->discontinuity ? SEGMENT_DISCONTINUITY : 0) |
-                               (s->complete ? SEGMENT_COMPLETE : 0)));
-    bytes_put_be16(&b, (uint16_t)s->n_extents);
-    for (unsigned i = 0; i < s->n_extents; i++) {
-        text_put(&b, s->extents[i].object);
-        put_nodes(&b, s->extents[i].n_nodes, s->extents[i].nodes);
-    }
-    bytes_put_be16(&b, (uint16_t)s->n_parts);
-    for (unsigned i = 0; i < s->n_parts; i++) {
-        const struct lifecycle_part *p = &s->parts[i];
-        bytes_put_be32(&b, p->duration_us);
-        bytes_put_be32(&b, p->size);
-        bytes_put_be32(&b, p->crc32c);
-        bytes_put_be64(&b, p->position);
-        bytes_put_be16(&b, (uint16_t)p->extent);
-        bytes_put_u8(&b, p->independent);
-    }
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    lifecycle_encode_segment(&b, s);
     return value_put_bytes(txn, &k, &b);
 }
 
@@ -627,6 +642,9 @@ static int load_rendition(void *data, const uint8_t *key, size_t key_len, const 
     struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
     view_key_u8(&k, l->rendition->id);
     rc = fold_scan(l->txn, k.data, k.len, true, load_segment, l);
+    if (rc == 0) {
+        rc = lifecycle_tail_load(l->txn, c, l->rendition);
+    }
     load_position(c, l->rendition);
     return rc > 0 ? 0 : rc;
 }
@@ -645,9 +663,16 @@ static int load_broadcast(struct load *l)
     if (rc != 0) {
         return rc;
     }
+    if (c->first_broadcast == c->broadcast.id) {
+        c->since_ms = c->broadcast.started_ms;
+    }
     k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
     rc = fold_scan(l->txn, k.data, k.len, false, load_rendition, l);
     lifecycle_timeline_update(c);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = lifecycle_tail_mark_removed(l->txn, c);
     return rc == 0 ? recording_apply_live(l->txn, c) : rc;
 }
 

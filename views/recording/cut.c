@@ -37,7 +37,8 @@ int recording_apply_live(struct fold_txn *txn, struct lifecycle_channel *c)
     c->version++;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         for (unsigned k = 0; rc == 0 && k < c->renditions[i]->n_segments; k++) {
-            rc = recording_apply(&r, c->renditions[i]->id, c->renditions[i]->segments[k]);
+            struct lifecycle_segment *s = c->renditions[i]->segments[k];
+            rc = s->earlier_broadcast == 0 ? recording_apply(&r, c->renditions[i]->id, s) : 0;
         }
     }
     return rc;

@@ -512,6 +512,7 @@ static const struct {
     {VIEW_LIFECYCLE, "part_committed", undo},
     {VIEW_LIFECYCLE, "broadcast_end", session},
     {VIEW_LIFECYCLE, "thumbnail", undo},
+    {VIEW_LIFECYCLE, "broadcast_divide", undo},
     {VIEW_LIFECYCLE, "broadcast_delete", broadcast_delete},
     {VIEW_LIFECYCLE, "broadcast_trash", broadcast_trash},
     {VIEW_LIFECYCLE, "broadcast_info", undo},

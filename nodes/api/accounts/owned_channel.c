@@ -189,6 +189,7 @@ const struct owned_kind owned_by_channel[] = {
     {"broadcasts",
      "lifecycle/session_claim lifecycle/transcode_assign lifecycle/rendition_start "
      "lifecycle/part_committed lifecycle/broadcast_end lifecycle/thumbnail "
+     "lifecycle/broadcast_divide "
      "lifecycle/broadcast_delete lifecycle/broadcast_info lifecycle/broadcast_cut "
      "lifecycle/channel_limits",
      .export_slice = export_broadcasts, .exported_max = LISTED_MAX,

@@ -147,7 +147,7 @@ static bool find_live(const struct node *node, const char *channel, struct news_
     }
     const struct lifecycle_channel *live = notifier_live(node->views, channel);
     if (live != NULL) {
-        *ret_item = (struct news_item){live->name, live->broadcast.id, live->broadcast.started_ms};
+        *ret_item = (struct news_item){live->name, live->broadcast.id, live->since_ms};
     }
     return live != NULL;
 }

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#define SEEMS_LIVE_MS 15000
+
 void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted)
 {
@@ -82,37 +84,113 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 
 /* --- Cut --- */
 
-static void reply_cuts(struct api_request *req)
+/* The last seconds of a live stream may lie in several broadcasts. Each one gets a record. */
+struct cutting {
+    uint64_t newest, oldest; /* of those so far */
+    int64_t left_ms;         /* to cut before the oldest */
+};
+
+static json_t *purge_json(const struct api_request *req, const struct cutting *c)
 {
-    const struct api_range *range = req->state;
-    struct recording r;
+    json_t *all = json_array();
+    for (uint64_t id = c->newest; id != 0;) {
+        json_t *paths = recording_purge_json(req->name, id);
+        (void)json_array_extend(all, paths);
+        json_decref(paths);
+        id = id != c->oldest ? lifecycle_neighbour(req->views, req->name, id, LIFECYCLE_BEFORE) : 0;
+    }
+    return all;
+}
+
+static void check_limit(struct api_request *req)
+{
     if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit", "a broadcast has at most %d separate cuts; extend one of them",
                   RECORDING_CUTS_MAX);
-        return;
     }
-    (void)recording_open(req->views, req->name, range->broadcast, &r);
+}
+
+static void reply_cuts(struct api_request *req)
+{
+    const struct cutting *c = req->state;
+    struct recording r;
+    (void)recording_open(req->views, req->name, c->newest, &r);
     json_t *cuts = recording_cuts_json(&r);
     recording_close(&r);
     api_reply(req, 200,
               json_pack("{s:s, s:o, s:o, s:o}", "channel", req->name, "broadcast",
-                        json_sprintf("%016" PRIx64, range->broadcast), "cuts", cuts, "purge",
-                        recording_purge_json(req->name, range->broadcast)));
+                        json_sprintf("%016" PRIx64, c->newest), "cuts", cuts, "purge",
+                        purge_json(req, c)));
+}
+
+static void submit_cut(struct api_request *req, uint64_t broadcast, int64_t from_ms, int64_t to_ms)
+{
+    Weir__BroadcastCut m = WEIR__BROADCAST_CUT__INIT;
+    m.broadcast_id = broadcast;
+    m.from_ms = from_ms;
+    m.to_ms = to_ms;
+    m.by = req->who.user;
+    API_STEPS(req, check_limit);
+    editing_submit(req, "cut", &m.base, ACCEPT(LIMIT));
+}
+
+/* A division may have overtaken the request. */
+static void cut_later(struct api_request *req)
+{
+    struct cutting *c = req->state;
+    uint64_t id = lifecycle_neighbour(req->views, req->name, c->newest, LIFECYCLE_AFTER);
+    if (id != 0) {
+        c->newest = id;
+        submit_cut(req, id, 0, 0);
+    }
+}
+
+static void cut_earlier(struct api_request *req)
+{
+    struct cutting *c = req->state;
+    struct recording r;
+    struct recording_span whole = {0};
+    uint64_t id = lifecycle_neighbour(req->views, req->name, c->oldest, LIFECYCLE_BEFORE);
+    if (c->left_ms <= 0 || id == 0) {
+        return;
+    }
+    int rc = recording_open(req->views, req->name, id, &r);
+    if (rc == 0) {
+        rc = recording_whole(&r, &whole);
+    }
+    recording_close(&r);
+    if (!api_check(req, rc, "broadcast")) {
+        return;
+    }
+    int64_t length_ms = whole.to.position_us / 1000;
+    int64_t from_ms = MAX(length_ms - c->left_ms, 0);
+    c->oldest = id;
+    c->left_ms -= length_ms;
+    API_STEPS(req, cut_earlier);
+    submit_cut(req, id, from_ms, 0);
+}
+
+/* A client learns of a division or an end a few seconds later. */
+static bool seems_live(const struct api_request *req, uint64_t id)
+{
+    struct lifecycle_broadcast b;
+    return lifecycle_broadcast(req->views, req->name, id, &b) == 0 &&
+           (b.ended_ms == 0 || env_wall_ms(req->node->env) - b.ended_ms < SEEMS_LIVE_MS);
 }
 
 static void post_cut(struct api_request *req)
 {
-    Weir__BroadcastCut m = WEIR__BROADCAST_CUT__INIT;
-    struct api_range *range = api_state(req, sizeof(*range));
-    if (range == NULL || !editing_range(req, 0, range)) {
+    struct cutting *c = api_state(req, sizeof(*c));
+    struct api_range range;
+    if (c == NULL || !editing_range(req, 0, &range)) {
         return;
     }
-    m.broadcast_id = range->broadcast;
-    m.from_ms = range->from_ms;
-    m.to_ms = range->last ? 0 : range->to_ms;
-    m.by = req->who.user;
+    *c = (struct cutting){range.broadcast, range.broadcast, range.asked_ms - range.to_ms};
     API_STEPS(req, reply_cuts);
-    editing_submit(req, "cut", &m.base, ACCEPT(LIMIT));
+    if (range.last && seems_live(req, range.broadcast)) {
+        API_STEPS(req, cut_later, cut_earlier);
+    }
+    submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms);
 }
 
 /* --- Export --- */

@@ -292,6 +292,9 @@ int findable_note_event(struct findable *f, const struct view_event *event)
     case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO:
         job.id = r->broadcast_info->broadcast_id;
         break;
+    case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE:
+        job.id = outcome->divided;
+        break;
     default:
         if (!outcome->ended && !outcome->deleted && !outcome->removed) {
             return 0;

@@ -42,7 +42,7 @@ struct region {
 struct channel {
     struct map_link link;
     char name[NAME_LEN_MAX + 1];
-    uint64_t broadcast;
+    uint64_t broadcast, first_broadcast;
     struct persons recent;
     struct sketch ever; /* during the broadcast, on all nodes */
     struct region *regions;
@@ -83,6 +83,31 @@ static struct channel *find(const struct viewers *v, const char *name)
     return MAP_GET(&v->channels, name, struct channel, name);
 }
 
+static void write_info(const struct viewers *v, struct channel *ch);
+
+static void begin_figures(struct channel *ch, uint64_t broadcast)
+{
+    sketch_close(&ch->ever);
+    ch->broadcast = broadcast;
+    ch->peak = ch->now;
+    ch->written_peak = ch->written_views = 0;
+}
+
+/* The viewers stay, but each broadcast has its own figures. */
+static void follow_division(struct viewers *v, struct channel *ch,
+                            const struct lifecycle_channel *live)
+{
+    if (ch->broadcast == live->broadcast.id) {
+        return;
+    }
+    const uint64_t carried = ch->written_now; /* the fold has started the new one with it */
+    if (viewer_peers_is_first(&v->peers, ch->name)) {
+        write_info(v, ch);
+    }
+    begin_figures(ch, live->broadcast.id);
+    ch->written_now = carried;
+}
+
 static void channel_reset(struct channel *ch, uint64_t broadcast)
 {
     while (ch->regions != NULL) {
@@ -92,11 +117,9 @@ static void channel_reset(struct channel *ch, uint64_t broadcast)
         free(region);
     }
     persons_close(&ch->recent);
-    sketch_close(&ch->ever);
     memset(ch->most, 0, sizeof(ch->most));
-    ch->broadcast = broadcast;
-    ch->now = ch->peak = 0;
-    ch->written_now = ch->written_peak = ch->written_views = 0;
+    ch->now = ch->written_now = 0;
+    begin_figures(ch, broadcast);
 }
 
 static void channel_free(struct viewers *v, struct channel *ch)
@@ -122,9 +145,11 @@ static struct channel *channel_get(struct viewers *v, const char *name)
         (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
         map_add(&v->channels, &ch->link, map_hash_text(ch->name));
     }
-    if (ch->broadcast != live->broadcast.id) {
+    if (ch->first_broadcast != live->first_broadcast) {
         channel_reset(ch, live->broadcast.id);
+        ch->first_broadcast = live->first_broadcast;
     }
+    follow_division(v, ch, live);
     return ch;
 }
 
@@ -520,9 +545,11 @@ static void on_timer(struct env_timer *timer)
     {
         struct channel *ch = container_of(it, struct channel, link);
         const struct lifecycle_channel *live = lifecycle_live(v->node->views, ch->name);
-        bool over = live == NULL || live->broadcast.id != ch->broadcast;
+        bool over = live == NULL || live->first_broadcast != ch->first_broadcast;
         if (over) {
             count(ch); /* since the last poll */
+        } else {
+            follow_division(v, ch, live);
         }
         if ((over || v->turn % WRITE_TURN == 0) && viewer_peers_is_first(&v->peers, ch->name)) {
             write_info(v, ch);

@@ -38,11 +38,12 @@ static void channel_drop_bodies(struct edge_channel *ch)
 
 static void channel_release_all(struct edge_channel *ch);
 
-/* Drops bodies of an older state; after a change of broadcast, waiters too. */
+/* Drops bodies of an older state; after a change of stream, waiters too. */
 static void channel_refresh(struct edge_channel *ch, const struct lifecycle_channel *c)
 {
-    if (ch->broadcast != c->broadcast.id) {
+    if (ch->first_broadcast != c->first_broadcast) {
         channel_release_all(ch);
+        ch->first_broadcast = c->first_broadcast;
         ch->n_slots = 0;
         ch->changed = 0;
     }
@@ -229,13 +230,30 @@ static unsigned reports_of(const struct lifecycle_channel *c, const struct lifec
     return n;
 }
 
+/* Segments from before a division keep their addresses. Neighbours of one broadcast share their
+ * prefix, because each new pointer repeats the init segment. */
+static void address_earlier(const struct lifecycle_rendition *r, struct playlist_segment *window,
+                            unsigned n, char prefixes[LIFECYCLE_RING_SEGMENTS][URI_BYTES])
+{
+    struct lifecycle_segment *const *ring = r->segments + (r->n_segments - n);
+    for (unsigned i = 0; i < n && ring[i]->earlier_broadcast != 0; i++) {
+        if (i > 0 && ring[i]->earlier_broadcast == ring[i - 1]->earlier_broadcast) {
+            window[i].prefix = window[i - 1].prefix;
+            continue;
+        }
+        (void)snprintf(prefixes[i], URI_BYTES, "%016" PRIx64 "/%s/", ring[i]->earlier_broadcast,
+                       r->name);
+        window[i].prefix = prefixes[i];
+    }
+}
+
 static int render_playlist(struct edge_channel *ch, const struct lifecycle_channel *c,
                            const struct lifecycle_rendition *r, bool skip, struct bytes *out)
 {
     struct edge *e = ch->edge;
     struct playlist_report reports[LIFECYCLE_RENDITIONS_MAX];
     char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
-    char prefix[URI_BYTES];
+    char prefix[URI_BYTES], earlier[LIFECYCLE_RING_SEGMENTS][URI_BYTES];
     (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/%s/", c->broadcast.id, r->name);
     struct playlist_media p = {.kind = PLAYLIST_LIVE,
                                .skip = skip,
@@ -246,6 +264,7 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
                                .reports = reports,
                                .n_reports = reports_of(c, r, reports, uris)};
     window_of(e, c, r, &p);
+    address_earlier(r, e->segments, p.n_segments, earlier);
 #ifdef WEIR_FAULTS
     if (fault_on("playlist_local")) {
         number_locally(ch, r, &p);
@@ -363,6 +382,34 @@ static void waiter_aborted(void *data, struct http_exchange *ex)
     waiter_free(data);
 }
 
+/* NULL: the ring does not have it. */
+static const struct lifecycle_segment *segment_of(const struct lifecycle_rendition *r, uint64_t msn)
+{
+    for (unsigned i = r->n_segments; i-- > 0;) {
+        if (r->segments[i]->msn == msn) {
+            return r->segments[i];
+        }
+    }
+    return NULL;
+}
+
+static void send_part(struct edge *e, const struct lifecycle_channel *c,
+                      const struct lifecycle_rendition *r, const struct edge_waiter *w)
+{
+    const struct lifecycle_segment *s = segment_of(r, w->msn);
+    if (s == NULL || w->part >= s->n_parts) {
+        edge_error(w->ex, 404, "segment %" PRIu64 " ended before part %" PRIu32 "\n", w->msn,
+                   w->part);
+        return;
+    }
+    uint64_t broadcast = s->earlier_broadcast != 0 ? s->earlier_broadcast : c->broadcast.id;
+    if (broadcast == w->broadcast) {
+        edge_media_send_part(e, w->ex, s, w->part);
+    } else {
+        edge_media_send_part_briefly(e, w->ex, s, w->part);
+    }
+}
+
 /* Answers with the current state. */
 static void waiter_answer(struct edge_waiter *w, struct edge_channel *ch,
                           const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
@@ -374,15 +421,7 @@ static void waiter_answer(struct edge_waiter *w, struct edge_channel *ch,
         send_playlist(ch, copy.ex, c, r, copy.skip, true);
         return;
     }
-    for (unsigned i = r->n_segments; i-- > 0;) {
-        const struct lifecycle_segment *s = r->segments[i];
-        if (s->msn == copy.msn && copy.part < s->n_parts) {
-            edge_media_send_part(ch->edge, copy.ex, s, copy.part);
-            return;
-        }
-    }
-    edge_error(copy.ex, 404, "segment %" PRIu64 " ended before part %" PRIu32 "\n", copy.msn,
-               copy.part);
+    send_part(ch->edge, c, r, &copy);
 }
 
 static void wait_for(struct edge_channel *ch, struct http_exchange *ex,
@@ -496,13 +535,35 @@ static bool hinted(const struct lifecycle_rendition *r, const struct edge_path *
     return path->msn == r->next_msn && path->part == r->next_part;
 }
 
+/* The last hint before a division names the new broadcast's first part with the old id. */
+static bool hinted_before_division(struct edge *e, const struct lifecycle_channel *c,
+                                   const struct lifecycle_rendition *r,
+                                   const struct edge_path *path)
+{
+    const struct lifecycle_segment *last = segment_of(r, path->msn - 1);
+    return path->part == 0 && last != NULL && last->earlier_broadcast != 0 &&
+           last->earlier_broadcast == path->broadcast &&
+           edge_vod_before_division(e, c->name, c->broadcast.id) == path->broadcast;
+}
+
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    int place =
-        c != NULL && c->broadcast.id == path->broadcast ? rendition_index(c, path->rendition) : -1;
-    if (place < 0 || !hinted(c->renditions[place], path)) {
+    const struct lifecycle_rendition *r =
+        c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
+    bool is_next = r != NULL && c->broadcast.id == path->broadcast && hinted(r, path);
+    if (r == NULL || (!is_next && !hinted_before_division(e, c, r, path))) {
         edge_error(ex, 404, "no such part\n");
+        return;
+    }
+    const struct edge_waiter w = {.ex = ex,
+                                  .broadcast = path->broadcast,
+                                  .msn = path->msn,
+                                  .part = path->part,
+                                  .has_part = true,
+                                  .media = true};
+    if (!hinted(r, path)) {
+        send_part(e, c, r, &w);
         return;
     }
     struct edge_channel *ch = channel_get(e, c);
@@ -510,9 +571,7 @@ void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_
         edge_fail(ex, WEIR_ENOMEM, "part");
         return;
     }
-    const struct edge_waiter w = {
-        .msn = path->msn, .part = path->part, .has_part = true, .media = true};
-    wait_for(ch, ex, c->renditions[place], &w);
+    wait_for(ch, ex, r, &w);
 }
 
 bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
@@ -625,9 +684,9 @@ void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome)
     if (ch == NULL) {
         return;
     }
-    if (!outcome->has_rendition) {
+    if (!outcome->has_rendition || outcome->broadcast != ch->broadcast) {
         ch->changed = UINT32_MAX; /* a claim closes the open segments of all */
-    } else if (outcome->broadcast == ch->broadcast) {
+    } else {
         ch->changed |= 1u << slot_of(ch, outcome->rendition);
     }
     /* Once per loop iteration, however many records arrive. */

@@ -117,6 +117,16 @@ void edge_media_send_part(struct edge *e, struct http_exchange *ex,
     send_object(e, ex, &object, MP4, EDGE_IMMUTABLE EDGE_CORS);
 }
 
+void edge_media_send_part_briefly(struct edge *e, struct http_exchange *ex,
+                                  const struct lifecycle_segment *segment, unsigned part)
+{
+    struct lifecycle_object object;
+    if (!refuse_removed(ex, segment)) {
+        lifecycle_part_object(segment, part, &object);
+        send_object(e, ex, &object, MP4, "Cache-Control: public, max-age=1\r\n" EDGE_CORS);
+    }
+}
+
 /* --- Choosing the rendition --- */
 
 struct wanted {
@@ -261,6 +271,10 @@ void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edg
             return;
         }
         b = c->broadcast;
+        if (b.thumbnail.object.size == 0) {
+            uint64_t earlier = edge_vod_before_division(e, c->name, b.id);
+            (void)lifecycle_broadcast(e->node->views, c->name, earlier, &b);
+        }
     } else {
         int rc = lifecycle_broadcast(e->node->views, path->channel, path->broadcast, &b);
         if (rc != 0) {

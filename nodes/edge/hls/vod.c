@@ -124,6 +124,7 @@ struct collected {
     unsigned n, max;          /* newest first */
     uint64_t us, us_min;      /* listed; at least */
     uint32_t discontinuities; /* of the segment collected last */
+    const char *prefix;       /* of the next ones; NULL: the playlist's */
     int rc;
 };
 
@@ -156,7 +157,8 @@ static int collect(void *data, const struct lifecycle_segment *s)
         }
         c->segments = grown;
     }
-    c->segments[c->n++] = edge_playlist_segment(s);
+    c->segments[c->n] = edge_playlist_segment(s);
+    c->segments[c->n++].prefix = c->prefix;
     c->discontinuities = s->discontinuities;
     c->us += s->duration_us;
     return 0;
@@ -388,6 +390,12 @@ static bool is_for_live_audience(struct views *views, const char *channel, uint6
                                              strcmp(own.scope, live.scope) == 0));
 }
 
+uint64_t edge_vod_before_division(struct edge *e, const char *channel, uint64_t broadcast)
+{
+    uint64_t id = lifecycle_neighbour(e->node->views, channel, broadcast, LIFECYCLE_BEFORE);
+    return id != 0 && is_for_live_audience(e->node->views, channel, id) ? id : 0;
+}
+
 bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct newest newest = {.found = false};
@@ -413,6 +421,15 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
                           .us_min = edge_window_us(&named.rendition)};
     rc = lifecycle_segments(e->node->views, path->channel, id, named.rendition.id, true, collect,
                             &c);
+    char earlier_prefix[URI_BYTES];
+    uint64_t earlier = rc == 0 ? edge_vod_before_division(e, path->channel, id) : 0;
+    if (earlier != 0) { /* the window is not full yet */
+        (void)snprintf(earlier_prefix, sizeof(earlier_prefix), "%016" PRIx64 "/%s/", earlier,
+                       path->rendition);
+        c.prefix = earlier_prefix;
+        rc = lifecycle_segments(e->node->views, path->channel, earlier, named.rendition.id, true,
+                                collect, &c);
+    }
     rc = rc < 0 ? rc : c.rc;
     if (rc != 0 || c.n == 0) {
         free(c.segments);

@@ -95,7 +95,7 @@ static void dial(struct from_worker *w, const struct config_node *worker)
 static const struct lifecycle_channel *channel_of(const struct from_worker *w)
 {
     const struct lifecycle_channel *c = lifecycle_live(w->source.node->views, w->source.channel);
-    return c != NULL && c->broadcast.id == w->broadcast ? c : NULL;
+    return c != NULL && c->first_broadcast == w->broadcast ? c : NULL;
 }
 
 /* A switch or a patient viewer could reach cut pictures before the newest key frame. */
@@ -174,7 +174,7 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
         return NULL;
     }
     *w = (struct from_worker){.source = {.ops = &ops, .node = node, .is_from_worker = true},
-                              .broadcast = c->broadcast.id,
+                              .broadcast = c->first_broadcast,
                               .rendition = r->id};
     instant_source_init(&w->source, path);
     bytes_init(&w->in, INSTANT_RING_BYTES);

@@ -120,7 +120,7 @@ void edge_stream_put(const struct edge *e, const struct lifecycle_channel *c, st
     bytes_printf(out,
                  "{\"channel\":\"%s\",\"broadcast\":\"%016" PRIx64 "\",\"started_ms\":%" PRId64
                  ",\"ready\":%s,\"playlist\":\"/hls/%s/master.m3u8\",\"renditions\":[",
-                 c->name, b->id, b->started_ms, edge_live_ready(c) ? "true" : "false", c->name);
+                 c->name, b->id, c->since_ms, edge_live_ready(c) ? "true" : "false", c->name);
     put_renditions(e, c, out);
     bytes_printf(out, "],\"thumbnail\":");
     if (b->thumbnail.object.size > 0) {
@@ -133,6 +133,13 @@ void edge_stream_put(const struct edge *e, const struct lifecycle_channel *c, st
     if (profile != NULL) {
         bytes_put(out, profile->json + 1, strlen(profile->json) - 1); /* goes on after its "{" */
     }
+}
+
+static json_int_t duration_ms_of(struct views *views, const char *channel,
+                                 const struct lifecycle_broadcast *b)
+{
+    const struct lifecycle_channel *c = b->ended_ms == 0 ? lifecycle_live(views, channel) : NULL;
+    return (c != NULL ? lifecycle_live_size(c).us : b->duration_us) / 1000;
 }
 
 json_t *edge_broadcast_json(struct views *views, const char *channel,
@@ -152,7 +159,7 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
     return json_pack("{s:o, s:b, s:I, s:o, s:I, s:s, s:o, s:s, s:s, s:I, s:I, s:s*}", "broadcast",
                      hex_json(b->id), "live", live, "started_ms", (json_int_t)b->started_ms,
                      "ended_ms", live ? json_null() : json_integer((json_int_t)b->ended_ms),
-                     "duration_ms", (json_int_t)(b->duration_us / 1000), "playlist", playlist,
+                     "duration_ms", duration_ms_of(views, channel, b), "playlist", playlist,
                      "thumbnail", thumb_json(channel, b), "title", info.title, "category",
                      info.category, "peak_viewers", (json_int_t)info.peak_viewers, "views",
                      (json_int_t)info.views, "audience", level);

@@ -1,7 +1,9 @@
 /* What a seek bar shows of a broadcast: its length, chapters, cuts and chat activity. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "nodes/common/audience/right.h"
 #include "nodes/common/recording_json.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
@@ -88,6 +90,19 @@ static int add_chapter(void *list, int64_t position_ms, const char *title, const
     return json_array_insert_new(list, 0, chapter) != 0 || json_array_size(list) == CHAPTERS_MAX;
 }
 
+/* An id is enough to watch an unlisted broadcast, so only the same audience gets it. */
+static json_t *next_json(struct views *views, const struct recording *r)
+{
+    struct account_audience own, other;
+    uint64_t next = lifecycle_neighbour(views, r->channel, r->id, LIFECYCLE_AFTER);
+    if (next == 0 || watch_broadcast_audience(views, r->channel, r->id, &own) != 0 ||
+        watch_broadcast_audience(views, r->channel, next, &other) != 0 ||
+        (other.level != AUDIENCE_PUBLIC && strcmp(own.scope, other.scope) != 0)) {
+        return json_null();
+    }
+    return json_sprintf("%016" PRIx64, next);
+}
+
 static json_t *timeline_json(struct views *views, struct recording *r)
 {
     struct recording_span whole;
@@ -96,9 +111,10 @@ static json_t *timeline_json(struct views *views, struct recording *r)
     (void)recording_chapters(r, add_chapter, chapters);
     Weir__ChannelLimits limits;
     bool clips = recording_limits(views, r->channel, &limits) == 0 && !limits.no_clips;
-    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0, "clips",
-                     clips, "duration_ms", ms, "chapters", chapters, "cuts", recording_cuts_json(r),
-                     "chat", chat_json(views, r, ms));
+    return json_pack("{s:b, s:b, s:I, s:o, s:o, s:o, s:o}", "live", r->broadcast.ended_ms == 0,
+                     "clips", clips, "duration_ms", ms, "chapters", chapters, "cuts",
+                     recording_cuts_json(r), "chat", chat_json(views, r, ms), "next",
+                     next_json(views, r));
 }
 
 void edge_api_timeline(const struct endpoint_call *call)

@@ -51,7 +51,7 @@ static int publish(void *data, const struct lifecycle_channel *c)
     }
     entry.channel = message_text(c->name);
     entry.broadcast = c->broadcast.id;
-    entry.started_ms = c->broadcast.started_ms;
+    entry.started_ms = c->since_ms;
     entry.has_thumbnail = c->broadcast.thumbnail.object.size > 0;
     entry.category = message_text(profile->category);
     entry.category_key = profile->category_key;

@@ -109,7 +109,7 @@ static int add_stream(void *data, const struct lifecycle_channel *c)
     *stream = (struct edge_stream){.broadcast = c->broadcast.id,
                                    .viewers = viewers_count(s->edge->viewers, c->name),
                                    .category_key = profile->category_key,
-                                   .started_ms = c->broadcast.started_ms,
+                                   .started_ms = c->since_ms,
                                    .has_thumbnail = c->broadcast.thumbnail.object.size > 0,
                                    .at = s->text.len};
     memcpy(stream->channel, c->name, sizeof(stream->channel));

@@ -62,7 +62,8 @@ static void on_lifecycle(void *data, const struct view_event *event)
 {
     struct edge_pages *p = data;
     const struct lifecycle_outcome *o = event->outcome;
-    p->changes += event->verdict == VERDICT_OK && (o->ended || o->deleted || o->removed);
+    p->changes +=
+        event->verdict == VERDICT_OK && (o->ended || o->divided != 0 || o->deleted || o->removed);
 }
 
 static void on_private(void *data, const struct view_event *event)

@@ -12,6 +12,7 @@
 
 #define COPY_FORMAT      "{s:i, s:I, s:I, s:I, s:s, s:o}"
 #define LIVE_FORMAT      "{s:s, s:I, s:I, s:I, s:s, s:s, s:I, s:I, s:I, s:o}"
+#define FIRST            "first_broadcast" /* one more member of it, after a division */
 #define RENDITION_FORMAT "{s:i, s:s, s:i, s:I, s:I, s:i, s:I, s:o}"
 #define SEGMENT_FORMAT   "[I, I, b]" /* number, start, whether it begins with a key frame */
 
@@ -81,11 +82,17 @@ static json_t *live_json(const struct lifecycle_channel *c)
     for (unsigned i = 0; i < c->n_renditions; i++) {
         renditions = append(renditions, rendition_json(c->renditions[i]));
     }
-    return json_pack(LIVE_FORMAT, "name", c->name, "broadcast", (json_int_t)c->broadcast.id,
-                     "session", (json_int_t)c->session_epoch, "session_ms",
-                     (json_int_t)c->session_ms, "node", c->session_node, "encoder", c->encoder,
-                     "worker", (json_int_t)c->worker_epoch, "part_ms", (json_int_t)c->part_ms,
-                     "end_us", (json_int_t)c->end_us, "renditions", renditions);
+    json_t *o = json_pack(LIVE_FORMAT, "name", c->name, "broadcast", (json_int_t)c->broadcast.id,
+                          "session", (json_int_t)c->session_epoch, "session_ms",
+                          (json_int_t)c->session_ms, "node", c->session_node, "encoder", c->encoder,
+                          "worker", (json_int_t)c->worker_epoch, "part_ms", (json_int_t)c->part_ms,
+                          "end_us", (json_int_t)c->end_us, "renditions", renditions);
+    if (c->first_broadcast != c->broadcast.id &&
+        json_object_set_new(o, FIRST, json_integer((json_int_t)c->first_broadcast)) != 0) {
+        json_decref(o);
+        return NULL;
+    }
+    return o;
 }
 
 static json_t *copy_json(const struct channel_copy *copy)
@@ -167,7 +174,9 @@ static bool parse_channel(json_t *o, struct channel_memory *m)
                     &renditions) != 0) {
         return false;
     }
+    const json_t *first = json_object_get(o, FIRST);
     c->broadcast.id = (uint64_t)broadcast;
+    c->first_broadcast = (uint64_t)(first != NULL ? json_integer_value(first) : broadcast);
     c->session_epoch = session;
     c->session_ms = session_ms;
     c->worker_epoch = worker;

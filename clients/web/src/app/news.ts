@@ -23,7 +23,8 @@ export function seeNews(): void {
 }
 
 async function look(): Promise<void> {
-  const before = new Set(news.peek().map((n) => n.broadcast));
+  const streamOf = (n: News) => `${n.channel} ${n.started_ms}`; // a long one changes its broadcast
+  const before = new Set(news.peek().map(streamOf));
   const isFirst = !isKnown.peek();
   const answer = await ask<{ news: News[] }>('GET', '/api/me/news');
   isKnown.value = true;
@@ -32,7 +33,7 @@ async function look(): Promise<void> {
     return;
   }
   news.value = answer.value.news;
-  const fresh = answer.value.news.filter((n) => !before.has(n.broadcast) && n.started_ms > siteTime() - 4 * POLL_MS);
+  const fresh = answer.value.news.filter((n) => !before.has(streamOf(n)) && n.started_ms > siteTime() - 4 * POLL_MS);
   if (!isFirst) fresh.slice(0, 1).forEach((n) => toast(t.isLive(n.display_name || n.channel)));
 }
 

@@ -347,6 +347,12 @@ static void lifecycle__has_broadcasts_and_their_removal(void **state)
         "broadcast_trash|broadcast_id=0xab|keep_ms=60000|by=secret",
         "broadcast_trash|broadcast_id=0xab|restore=1|by=secret",
         "broadcast_delete|broadcast_id=0xab|by=secret",
+        "session_claim|node=secret|broadcast_id=0xac",
+        "transcode_assign|session_epoch=17|node=secret",
+        "rendition_start|worker_epoch=18|name=source|init_object=00000000000000ac/secret"
+        "|init_size=9|init_nodes=secret|part_target_ms=500|target_duration_ms=10000",
+        PART "worker_epoch=18",
+        "broadcast_divide|worker_epoch=18|broadcast_id=0xad",
         NULL,
     };
     (void)state;

@@ -55,6 +55,7 @@ static void has(struct world *w, unsigned id, int64_t epoch, uint64_t first, uns
     r->next_part = parts;
     r->end_us = 1000000 + 2000000ll * n + 500000ll * parts;
     w->channel.renditions[w->channel.n_renditions++] = r;
+    w->channel.first_broadcast = 7; /* as after a division */
     w->channel.end_us = r->end_us > w->channel.end_us ? r->end_us : w->channel.end_us;
 }
 
@@ -70,6 +71,7 @@ static void find(const struct world *w, uint32_t renditions, struct position *re
     assert_int_equal(channel_copy_parse(sent.data, sent.len, &copy), 0);
     position_find(&w->channel, &w->backlog, renditions, ret);
     position_find(copy.live, &w->backlog, renditions, &away);
+    assert_int_equal(copy.live->first_broadcast, w->channel.first_broadcast);
     assert_int_equal(away.from_us, ret->from_us);
     assert_int_equal(away.renditions, ret->renditions);
     assert_int_equal(away.discontinuity, ret->discontinuity);

@@ -72,6 +72,33 @@ static void disk_space__is_low_before_video_is_refused(void **state)
     assert_int_equal(space_judge(99, 100), SPACE_FULL);
 }
 
+static void retention__counts_a_running_broadcast_and_keeps_it(void **state)
+{
+    struct old list[N];
+    (void)state;
+    fill(list);
+    list[1].ended_ms = RETENTION_IN_USE;
+    assert_int_equal(retention_choose(list, N, NOW, 0, 99), 1);
+    assert_int_equal(retention_choose(list, N, NOW, 1, 1), N - 1);
+    assert_int_equal(list[N - 1].ended_ms, RETENTION_IN_USE);
+}
+
+static bool is_due(int64_t seconds, uint64_t bytes, uint64_t bytes_max)
+{
+    return running_is_due((struct lifecycle_size){seconds * 1000000, bytes}, bytes_max);
+}
+
+static void running__is_divided_after_a_day_or_a_quarter_of_its_limit(void **state)
+{
+    (void)state;
+    assert_false(is_due(86399, UINT64_MAX, 0));
+    assert_true(is_due(86400, 1, 0));
+    assert_true(is_due(86400, 1, 100));
+    assert_false(is_due(20, 24, 100));
+    assert_true(is_due(20, 25, 100));
+    assert_false(is_due(19, 1000, 100));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -79,6 +106,8 @@ int main(void)
         cmocka_unit_test(retention__by_age_includes_the_limit),
         cmocka_unit_test(retention__by_size_deletes_the_oldest_until_the_rest_fits),
         cmocka_unit_test(retention__with_both_limits_obeys_both),
+        cmocka_unit_test(retention__counts_a_running_broadcast_and_keeps_it),
+        cmocka_unit_test(running__is_divided_after_a_day_or_a_quarter_of_its_limit),
         cmocka_unit_test(disk_space__is_low_before_video_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

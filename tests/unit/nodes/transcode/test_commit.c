@@ -86,7 +86,7 @@ static int setup(void **state)
     memset(&put, 0, sizeof(put));
     done = failed = 0;
     submitted = NULL;
-    const struct commits_events events = {NULL, on_failed, on_done};
+    const struct commits_events events = {NULL, on_failed, on_done, NULL};
     return commits_new(&node, "alice", 1, &events, &commits);
 }
 

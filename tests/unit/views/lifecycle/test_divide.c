@@ -1,0 +1,197 @@
+/* A stream that continues as a new broadcast. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "lifecycle_feed.h"
+#include "proto/messages.h"
+
+#define SECOND 0xdefull
+#define THIRD  0x123ull
+
+static struct lifecycle_feed feed;
+
+static void begin(uint32_t level)
+{
+    feed_open(&feed);
+    feed_rules(&feed, level);
+    feed_live(&feed);
+    feed_segments(&feed, 0, 0, 3);
+    feed.now_ms += 6000;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    begin(VIEW_RULES_10);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    feed_close(&feed);
+    return 0;
+}
+
+static enum verdict divide(int64_t worker, uint64_t id)
+{
+    Weir__BroadcastDivide m = WEIR__BROADCAST_DIVIDE__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    m.worker_epoch = worker;
+    m.broadcast_id = id;
+    r.channel = message_text(FEED_CHANNEL);
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE;
+    r.broadcast_divide = &m;
+    return feed_record(&feed, &r);
+}
+
+static const struct lifecycle_channel *live(void)
+{
+    return lifecycle_live(feed.views, FEED_CHANNEL);
+}
+
+static const struct lifecycle_segment *ring(unsigned i)
+{
+    assert_true(i < live()->renditions[0]->n_segments);
+    return live()->renditions[0]->segments[i];
+}
+
+static void continue_as(uint64_t id, uint64_t msn, unsigned n_segments)
+{
+    assert_int_equal(divide(feed.worker, id), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, msn, false), VERDICT_OK);
+    feed_segments(&feed, 0, msn, n_segments);
+}
+
+static int ignore(void *data, const struct lifecycle_segment *s)
+{
+    (void)data;
+    (void)s;
+    return 0;
+}
+
+static uint64_t neighbour(uint64_t id, enum lifecycle_side side)
+{
+    return lifecycle_neighbour(feed.views, FEED_CHANNEL, id, side);
+}
+
+static void division__ends_the_broadcast_and_keeps_the_stream(void **state)
+{
+    struct lifecycle_broadcast first;
+    struct lifecycle_object init;
+    (void)state;
+    continue_as(SECOND, 3, 2);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(live()->broadcast.id, SECOND);
+        assert_int_equal(live()->first_broadcast, FEED_BROADCAST);
+        assert_int_equal(live()->since_ms, FEED_START_MS);
+        assert_int_equal(lifecycle_live_size(live()).us, 4000000);
+        assert_int_equal(ring(2)->earlier_broadcast, FEED_BROADCAST);
+        assert_int_equal(ring(3)->earlier_broadcast, 0);
+        assert_false(ring(3)->discontinuity);
+        feed_reopen(&feed);
+    }
+    assert_int_equal(lifecycle_broadcast(feed.views, FEED_CHANNEL, FEED_BROADCAST, &first), 0);
+    assert_int_equal(first.duration_us, 6000000);
+    assert_int_equal(lifecycle_init(feed.views, FEED_CHANNEL, SECOND, 0, 0, &init), 0);
+    assert_int_equal(lifecycle_segment(feed.views, FEED_CHANNEL, SECOND, 0, 2, ignore, NULL),
+                     WEIR_ENOTFOUND);
+}
+
+static void division__needs_the_worker_video_and_a_new_id(void **state)
+{
+    (void)state;
+    assert_int_equal(divide(feed.worker, 0), VERDICT_MALFORMED);
+    assert_int_equal(divide(feed.worker - 1, SECOND), VERDICT_FENCED);
+    assert_int_equal(divide(feed.worker, SECOND), VERDICT_OK);
+    assert_int_equal(feed.outcome.divided, FEED_BROADCAST);
+    assert_false(feed.outcome.began || feed.outcome.ended);
+    assert_int_equal(divide(feed.worker, SECOND), VERDICT_DUPLICATE);
+    assert_int_equal(divide(feed.worker, THIRD), VERDICT_ORDER);
+    assert_int_equal(feed_part(&feed, 0, 3, 0, false), VERDICT_NOT_FOUND);
+}
+
+static void division__waits_for_all_nodes(void **state)
+{
+    (void)state;
+    feed_close(&feed);
+    begin(VIEW_RULES_9);
+    assert_int_not_equal(divide(feed.worker, SECOND), VERDICT_OK);
+}
+
+static void division__waits_for_a_cut_that_still_grows(void **state)
+{
+    (void)state;
+    assert_int_equal(feed_cut(&feed, 4000, 0), VERDICT_OK);
+    assert_int_equal(divide(feed.worker, SECOND), VERDICT_ORDER);
+    feed_segments(&feed, 0, 3, 12);
+    continue_as(SECOND, 15, 1);
+    assert_true(ring(2)->removed);
+    assert_false(ring(15)->removed);
+}
+
+static void removals__reach_the_live_window(void **state)
+{
+    (void)state;
+    continue_as(SECOND, 3, 1);
+    assert_int_equal(feed_cut(&feed, 4000, 0), VERDICT_OK);
+    assert_true(!ring(1)->removed && ring(2)->removed && !ring(3)->removed);
+    assert_int_equal(feed_delete(&feed, FEED_BROADCAST, 0), VERDICT_OK);
+    assert_true(ring(1)->removed && !ring(3)->removed);
+    feed_reopen(&feed);
+    assert_true(ring(1)->removed && !ring(3)->removed);
+}
+
+static void next_session__continues_after_a_death_at_the_division(void **state)
+{
+    (void)state;
+    assert_int_equal(divide(feed.worker, SECOND), VERDICT_OK);
+    assert_int_equal(feed_delete(&feed, FEED_BROADCAST, 0), VERDICT_OK);
+    feed_reopen(&feed);
+    assert_int_equal(live()->end_us, 6000000);
+    assert_int_equal(feed_claim(&feed, "n2", THIRD), VERDICT_OK);
+    assert_int_equal(feed_assign(&feed, feed.session, "n2"), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, 3, false), VERDICT_OK);
+    feed_segments(&feed, 0, 3, 1);
+    assert_int_equal(live()->broadcast.id, SECOND);
+    assert_true(ring(3)->discontinuity);
+}
+
+static void neighbours__belong_to_one_stream(void **state)
+{
+    (void)state;
+    continue_as(SECOND, 3, 1);
+    continue_as(THIRD, 4, 1);
+    assert_int_equal(feed_end(&feed, feed.session), VERDICT_OK);
+    assert_int_equal(feed_claim(&feed, "n1", 7), VERDICT_OK);
+    assert_int_equal(neighbour(SECOND, LIFECYCLE_BEFORE), FEED_BROADCAST);
+    assert_int_equal(neighbour(SECOND, LIFECYCLE_AFTER), THIRD);
+    assert_int_equal(neighbour(THIRD, LIFECYCLE_AFTER), 0);
+    feed.now_ms += 1000;
+    assert_int_equal(feed_delete(&feed, SECOND, 0), VERDICT_OK);
+    assert_int_equal(neighbour(FEED_BROADCAST, LIFECYCLE_AFTER), 0);
+
+    assert_int_equal(feed_assign(&feed, feed.session, "n1"), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, 0, false), VERDICT_OK);
+    feed_reopen(&feed);
+    assert_int_equal(live()->renditions[0]->n_segments, 0);
+}
+
+int main(void)
+{
+#define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        T(division__ends_the_broadcast_and_keeps_the_stream),
+        T(division__needs_the_worker_video_and_a_new_id),
+        T(division__waits_for_all_nodes),
+        T(division__waits_for_a_cut_that_still_grows),
+        T(removals__reach_the_live_window),
+        T(next_session__continues_after_a_death_at_the_division),
+        T(neighbours__belong_to_one_stream),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,186 @@
+/* What a live channel takes along when its stream continues as a new broadcast.
+ *
+ * Live playlists and the next worker need the newest segments of each rendition, also after their
+ * broadcast is deleted. So a division copies the rings:
+ *
+ *   't' channel rendition1 msn8    be64 broadcast, a segment */
+#include <string.h>
+
+#include "views/recording/priv.h"
+
+#define TAIL 't'
+/* After a cut, other renditions may still commit video of its range for so long. */
+#define AFTER_CUT_US 10000000
+
+bool lifecycle_can_divide(const struct lifecycle_channel *c)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    const struct lifecycle_segment *newest = source != NULL ? lifecycle_newest(source) : NULL;
+    if (newest == NULL || newest->earlier_broadcast != 0) {
+        return false;
+    }
+    return c->cut_us == 0 || source->end_us > c->cut_us + AFTER_CUT_US;
+}
+
+/* --- The copies --- */
+
+static struct view_key tail_key(const struct lifecycle_channel *c, uint32_t rendition)
+{
+    struct view_key k;
+    view_key_begin(&k, TAIL, c->name);
+    view_key_u8(&k, rendition);
+    return k;
+}
+
+static int drop_key(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+{
+    (void)value;
+    (void)len;
+    return fold_delete(txn, key, key_len);
+}
+
+int lifecycle_tail_drop(struct fold_txn *txn, const struct lifecycle_channel *c)
+{
+    struct view_key k;
+    view_key_begin(&k, TAIL, c->name);
+    return fold_scan(txn, k.data, k.len, false, drop_key, txn);
+}
+
+static int put_segment(struct fold_txn *txn, struct view_key k, const struct lifecycle_segment *s)
+{
+    struct bytes b;
+    view_key_number(&k, (int64_t)s->msn);
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    bytes_put_be64(&b, s->earlier_broadcast);
+    lifecycle_encode_segment(&b, s);
+    return value_put_bytes(txn, &k, &b);
+}
+
+int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
+                              struct lifecycle_rendition *r, uint64_t from_broadcast)
+{
+    for (unsigned i = 0; i < r->n_segments; i++) {
+        struct lifecycle_segment *s = r->segments[i];
+        if (s->earlier_broadcast == 0) {
+            s->earlier_broadcast = from_broadcast;
+        }
+        int rc = put_segment(txn, tail_key(c, r->id), s);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    r->peak_bandwidth = 0;
+    r->init = 0;
+    memset(r->init_object, 0, sizeof(r->init_object));
+    return lifecycle_put_rendition(txn, c, r);
+}
+
+static int load_segment(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
+                        size_t len)
+{
+    struct lifecycle_rendition *r = data;
+    struct lifecycle_segment *s = NULL;
+    if (r->n_segments == LIFECYCLE_RING_SEGMENTS) {
+        return 1;
+    }
+    if (key_len < 8 || len < 8) {
+        return WEIR_ECORRUPT;
+    }
+    int rc = lifecycle_decode_segment(load_be64(key + key_len - 8), value + 8, len - 8, &s);
+    if (rc != 0) {
+        return rc;
+    }
+    s->earlier_broadcast = load_be64(value);
+    r->segments[r->n_segments++] = s;
+    return 0;
+}
+
+int lifecycle_tail_load(struct fold_txn *txn, const struct lifecycle_channel *c,
+                        struct lifecycle_rendition *r)
+{
+    const struct view_key k = tail_key(c, r->id);
+    int rc = fold_scan(txn, k.data, k.len, true, load_segment, r);
+    return rc < 0 ? rc : 0;
+}
+
+static int mark_removed(struct fold_txn *txn, const char *channel,
+                        const struct lifecycle_rendition *r)
+{
+    struct recording earlier = {0};
+    for (unsigned i = 0; i < r->n_segments && r->segments[i]->earlier_broadcast != 0; i++) {
+        struct lifecycle_segment *s = r->segments[i];
+        int rc = 0;
+        if (earlier.id != s->earlier_broadcast) {
+            rc = recording_load(txn, channel, s->earlier_broadcast, &earlier);
+        }
+        if (rc != 0 && rc != WEIR_ENOTFOUND) {
+            return rc;
+        }
+        earlier.moved = false; /* the nodes are stored again, so they must stay as they are */
+        rc = recording_apply_served(&earlier, r->id, s);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+int lifecycle_tail_mark_removed(struct fold_txn *txn, struct lifecycle_channel *c)
+{
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < c->n_renditions; i++) {
+        rc = mark_removed(txn, c->name, c->renditions[i]);
+    }
+    return rc;
+}
+
+/* --- Queries --- */
+
+static int take_id(void *ret_id, const uint8_t *key, size_t key_len, const uint8_t *value,
+                   size_t len)
+{
+    (void)key;
+    (void)key_len;
+    if (len != 8) {
+        return WEIR_ECORRUPT;
+    }
+    *(uint64_t *)ret_id = load_be64(value);
+    return 1;
+}
+
+static bool is_continued_by(const struct lifecycle_broadcast *a,
+                            const struct lifecycle_broadcast *b)
+{
+    return strcmp(a->reason, LIFECYCLE_REASON_DIVIDED) == 0 && a->ended_ms == b->started_ms;
+}
+
+static uint64_t find_neighbour(struct fold_txn *txn, const char *channel, uint64_t id,
+                               enum lifecycle_side side)
+{
+    const bool before = side == LIFECYCLE_BEFORE;
+    struct lifecycle_broadcast own, other;
+    uint64_t other_id = 0;
+    if (lifecycle_read_broadcast(txn, channel, id, &own) != 0) {
+        return 0;
+    }
+    const struct view_key k =
+        lifecycle_key_broadcast('n', channel, (uint64_t)(own.start_offset + (before ? -1 : 1)));
+    if (fold_scan_from(txn, k.data, k.len - 8, k.data, k.len, before, take_id, &other_id) != 1 ||
+        lifecycle_read_broadcast(txn, channel, other_id, &other) != 0 || other.trash.offset != 0) {
+        return 0;
+    }
+    bool touches = before ? is_continued_by(&other, &own) : is_continued_by(&own, &other);
+    return touches ? other_id : 0;
+}
+
+uint64_t lifecycle_neighbour(struct views *views, const char *channel, uint64_t broadcast,
+                             enum lifecycle_side side)
+{
+    struct fold_txn *txn = NULL;
+    if (lifecycle_read_begin(views, channel, &txn) != 0) {
+        return 0;
+    }
+    uint64_t id = find_neighbour(txn, channel, broadcast, side);
+    views_read_end(txn);
+    return id;
+}
