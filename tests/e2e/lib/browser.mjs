@@ -43,6 +43,11 @@ export function withoutInstantMode(page) {
   return page.addInitScript(() => localStorage.setItem('weir.instant', 'false'));
 }
 
+/** On a busy machine, Auto may take a lower one. Call it before the page is loaded. */
+export function withSourceQuality(page) {
+  return page.addInitScript(() => localStorage.setItem('weir.quality', 'source'));
+}
+
 /** Playwright's `focus` and `press` also act on what is hidden, disabled or behind a dialog. */
 export function focusOn(locator) {
   const tryFocus = (element) => {
@@ -96,6 +101,7 @@ export async function plays(browser, node, path) {
   const errors = [];
   page.on('pageerror', (e) => errors.push(e.message));
   try {
+    await withSourceQuality(page);
     await page.goto(node.http + path);
     const start = await until(`${path} starts on ${node.name}`, async () => {
       const s = await playerState(page);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { launch } from '../lib/browser.mjs';
+import { launch, withSourceQuality } from '../lib/browser.mjs';
 import { Child } from '../lib/child.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { liveReady, masterPlaylist } from '../lib/hls.mjs';
@@ -29,6 +29,7 @@ test('audio without video, in a channel layout that browsers refuse, plays with 
   try {
     await until('radio is live', () => liveReady(n, 'radio'));
     const page = await browser.newPage();
+    await withSourceQuality(page);
     await page.goto(`${n.http}/radio`);
     const state = () => page.evaluate(() => {
       const v = document.querySelector('video');
