@@ -29,24 +29,22 @@ function player({ step, ...settings }) {
     ladder: LADDER,
     preference: 'lowest',
     hasInstant: true,
+    transfers: [],
 
     ...settings,
   };
   let [state, end, now] = [BEGINNING, 0, 0];
-  return (seconds, lateAt = regular, { timeline = 1, probeRate, ...more } = {}) => {
+  return (seconds, lateAt = regular, { timeline = 1, ...more } = {}) => {
     for (let i = 0; i < seconds / step; i++) {
       end += step;
       now = Math.max(now, 500 + end + lateAt(i * step));
       const { name, bitRate } = LADDER.find((q) => q.name === state.decision.quality) ?? LADDER[0];
       const arrivals = [{ at: now, end, bytes: (step * bitRate) / 8, timeline }];
-      const isProbed = probeRate && state.decision.probeBytes > 0;
-      const transfers = isProbed ? [{ bytes: probeRate / 80, seconds: 0.1 }] : [];
       state = control(frozen(state), {
         ...fixed,
         now,
         loading: name,
         arrivals,
-        transfers,
         ...more,
       });
     }
@@ -90,12 +88,9 @@ test('the distance stays between rare pauses once they have repeated', () => {
   assert.ok(play(25).distance < 1);
 });
 
-test('a slow encoder does not take the picture away, and a slow or stuck probe does', () => {
-  const ladder = [LADDER[0], LADDER.at(-1)];
-  const after = (probeRate) =>
-    player({ ...INSTANT, ladder })(10, (time) => time / 2, { probeRate });
-  const qualities = [50e6, 2e6, undefined].map((probeRate) => after(probeRate).quality);
-  assert.deepEqual(qualities, ['source', 'audio', 'audio']);
+test('late video lowers the quality only if the line has a queue', () => {
+  const after = (queue) => player({ ...INSTANT, queue })(10, (time) => time / 2).quality;
+  assert.deepEqual([0, 0.2, 1].map(after), ['source', '160p', 'audio']);
 });
 
 test("the viewer's quality stays on a slow line", () => {
@@ -115,7 +110,7 @@ test('LL-HLS leaves a quality that needs more than its playlist says', () => {
 
 test('a time in LL-HLS ends the limit to sound', () => {
   const play = player({ ...INSTANT, ladder: [LADDER[0], LADDER.at(-1)] });
-  assert.equal(play(10, (time) => time / 2).quality, 'audio');
+  assert.equal(play(10, (time) => time / 2, { queue: 1 }).quality, 'audio');
   play(5, regular, { ...HLS, ...response(50e6), ladder: [LADDER[0]] });
   assert.equal(play(0.04).quality, 'source');
 });

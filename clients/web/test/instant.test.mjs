@@ -7,16 +7,33 @@ const { Commands } = await load('player/instant/commands.ts');
 const { parseChunk } = await load('player/instant/chunk.ts');
 const { parseMaster, label, ladderOf } = await load('player/variants.ts');
 
+function connection() {
+  const c = { now: 0, sent: [], refused: [], probed: [] };
+  c.commands = new Commands('source', { send: (text) => c.sent.push(text), now: () => c.now },
+    { refused: (name) => c.refused.push(name), probed: (transfer) => c.probed.push(transfer) });
+  c.apply = (decision) => c.commands.apply({ distance: 0.2, ...decision });
+  return c;
+}
+
 test('commands: each wish is sent once, and again after a refusal', () => {
-  const [sent, refused, probed] = [[], [], []];
-  const commands = new Commands('source', (text) => sent.push(text), { refused: (name) => refused.push(name), probed: ({ bytes }) => probed.push(bytes) });
-  commands.switchTo('source', true);
-  for (const isUrgent of [false, false, true, true]) commands.switchTo('360p', isUrgent);
+  const { commands, apply, sent, refused } = connection();
+  apply({ quality: 'source', isUrgent: true });
+  for (const isUrgent of [false, false, true, true]) apply({ quality: '360p', isUrgent });
   commands.take('refused 360p');
-  commands.switchTo('360p', false);
-  for (const text of ['rendition 360p', 'probe', 'probed', 'probe', 'fill 12345', 'probed']) commands.take(text);
-  assert.deepEqual(sent, ['switch 360p', 'switch 360p now', 'switch 360p']);
-  assert.deepEqual([commands.rendition, refused, probed], ['360p', ['360p'], [10]]);
+  apply({ quality: '360p' });
+  commands.take('rendition 360p');
+  assert.deepEqual(sent, ['patience 4000', 'switch 360p', 'switch 360p now', 'switch 360p']);
+  assert.deepEqual([commands.rendition, refused], ['360p', ['360p']]);
+});
+
+test('commands: a probe that arrives in one piece is timed from its request', () => {
+  const c = connection();
+  c.commands.connected(0.5);
+  c.apply({ probeBytes: 10 });
+  c.now = 0.75;
+  assert.equal(c.commands.queue, 0.5);
+  for (const text of ['probe', 'fill 12345', 'probed']) c.commands.take(text);
+  assert.deepEqual(c.probed, [{ bytes: 10, seconds: 0.5 }]);
 });
 
 test('ladder: each step saves bits, and sound alone is the last', () => {

@@ -1,12 +1,15 @@
 // Models of both modes: what reaches a player over a line, and what its decisions change.
+import { load } from '../load.mjs';
 import { LADDER } from './lines.mjs';
+
+const { Commands } = await load('player/instant/commands.ts');
 
 export const TICK = 0.05;
 const PICTURES = 20; // in a second
 const GROUP = 2 * PICTURES;
 const KEY_WEIGHT = 6;
 const PART = GROUP / 4;
-const FILL_BYTES = 4096;
+const FILL = 'fill '.padEnd(4096, '.');
 
 function bytesOf(quality, picture) {
   const perGroup = (LADDER.find(({ name }) => name === quality).bitRate / 8) * (GROUP / PICTURES);
@@ -20,40 +23,51 @@ export class InstantSender {
   queue = [];
   queued = 0;
   travelling = [];
-  commands = [];
-  fills = 0;
+  requests = [];
+  transfers = [];
+  probe = []; // the texts that are still to be sent
+  patience = 1;
   quality = LADDER[0].name;
-  decision = { quality: this.quality, distance: 0 };
+  wanted = this.quality;
 
   constructor(line) {
     this.line = line;
     this.next = this.position = keyBefore(newestPicture(line, 0));
+    const send = (text) => this.requests.push({ text, at: this.now + line.roundTrip / 2 });
+    const probed = (transfer) => this.transfers.push(transfer);
+    this.commands = new Commands(this.quality, { send, now: () => this.now }, { probed });
+    this.commands.connected(3 * line.roundTrip);
   }
 
-  apply(decision, now) {
-    this.commands.push({ decision, at: now + this.line.roundTrip / 2 });
+  apply(decision) {
+    this.commands.apply(decision);
   }
 
-  obey(decision) {
-    if (decision.quality !== this.decision.quality) this.fills = 0;
-    this.decision = decision;
-    if (decision.isUrgent && decision.quality !== this.quality) this.next = keyBefore(this.next);
-    if (decision.probeBytes === 0 || this.fills > 0) return;
-    this.queue.push({ opensProbe: true, bytes: 0, left: 0 });
-    this.fills = Math.ceil(decision.probeBytes / FILL_BYTES);
+  obey(text) {
+    const [word, value, isUrgent] = text.split(' ');
+    if (word === 'patience') this.patience = value / 1000;
+    if (word === 'probe') {
+      this.probe = ['probe', ...Array(Math.ceil(value / FILL.length)).fill(FILL), 'probed'];
+    }
+    if (word !== 'switch') return;
+    this.probe = this.probe.filter((left) => left !== FILL);
+    this.wanted = value;
+    if (isUrgent && value !== this.quality) this.next = keyBefore(this.next);
   }
 
   nextMessage(newest) {
-    const patience = Math.ceil(this.decision.distance) + 3;
-    if (newest - this.position > patience * PICTURES) this.next = keyBefore(newest);
+    if (newest - this.position > this.patience * PICTURES) this.next = keyBefore(newest);
     if (this.next > newest) {
-      return this.fills > 0 && { bytes: FILL_BYTES, endsProbe: --this.fills === 0 };
+      const text = this.probe.shift();
+      return text && { text, bytes: text.length };
     }
-    if (this.next % GROUP === 0) this.quality = this.decision.quality;
+    if (this.next % GROUP === 0 && this.wanted !== this.quality) {
+      this.quality = this.wanted;
+      return { text: `rendition ${this.quality}`, bytes: 0 };
+    }
     const picture = this.next++;
     this.position = Math.max(this.position, this.next);
-    const { quality } = this;
-    return { quality, start: picture / PICTURES, bytes: bytesOf(quality, picture) };
+    return { start: picture / PICTURES, bytes: bytesOf(this.quality, picture) };
   }
 
   send(now) {
@@ -79,24 +93,24 @@ export class InstantSender {
   }
 
   observe(now) {
-    while (this.commands[0]?.at <= now) this.obey(this.commands.shift().decision);
+    const { commands } = this;
+    while (this.requests[0]?.at <= now) this.obey(this.requests.shift().text);
     this.send(now);
-    const seen = { mode: 'instant', arrivals: [], transfers: [] };
+    const arrivals = [];
     while (this.travelling[0]?.at <= now) {
-      const { at, start, bytes, quality, opensProbe, endsProbe } = this.travelling.shift();
-      if (opensProbe) this.probe = { at, bytes: 0 };
-      if (this.probe) this.probe.bytes += bytes;
-      if (this.probe && (endsProbe || at - this.probe.at > 1)) {
-        seen.transfers.push({ bytes: this.probe.bytes, seconds: at - this.probe.at });
-        this.probe = undefined;
-        this.fills = 0;
+      const { at, start, bytes, text } = this.travelling.shift();
+      this.now = at;
+      if (text) {
+        commands.take(text);
+        continue;
       }
-      if (!quality) continue;
-      this.loading = quality;
-      seen.arrivals.push({ at, start, end: start + 1 / PICTURES, bytes, quality, timeline: 1 });
+      commands.count(bytes);
+      this.loading = commands.rendition;
+      arrivals.push({ at, start, end: start + 1 / PICTURES, bytes, timeline: 1 });
     }
-    seen.loading = this.loading;
-    return seen;
+    this.now = now;
+    const transfers = this.transfers.splice(0);
+    return { mode: 'instant', arrivals, transfers, loading: this.loading, queue: commands.queue };
   }
 }
 
@@ -149,7 +163,7 @@ export class HlsSender {
     }
     if (!isComplete) return seen;
     const [start, end] = [this.next / PICTURES, request.end / PICTURES];
-    seen.arrivals.push({ at: now, start, end, bytes: request.bytes, quality, timeline: 1 });
+    seen.arrivals.push({ at: now, start, end, bytes: request.bytes, timeline: 1 });
     this.next = request.end;
     this.request = undefined;
     return seen;

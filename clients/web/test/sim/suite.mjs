@@ -13,7 +13,8 @@ const INSTANT = {
   jitter: { stalled: 1, switches: 0, recovery: 0 },
   fall: ADAPTS,
   slow_start: { ...ADAPTS, stalled: 4 },
-  pauses: { stalled: 4, lateStops: 0, switches: 0, recovery: 30 },
+  // The first pause looks like a fall.
+  pauses: { stalled: 4, lateStops: 0, switches: 4, recovery: 30 },
   mobile: { stalled: 8, unused: 0.5, switches: 16, recovery: 30 },
   trickle: { lateStops: 0, recovery: 30 },
 };

@@ -18,7 +18,7 @@ export function watch(line, { preference = 'lowest', keepsSpeed = false, chosen 
   let [state, buffer, end, plays] = [BEGINNING, 0, 0, false];
   for (let tick = 0; tick < SECONDS / TICK; tick++) {
     const now = tick * TICK;
-    const { mode, arrivals, transfers, loading, parts } = sender.observe(now);
+    const { mode, arrivals, transfers, loading, parts, queue } = sender.observe(now);
     for (const arrival of arrivals) {
       buffer += Math.max(0, arrival.end - Math.max(end, arrival.start));
       end = Math.max(end, arrival.end);
@@ -32,6 +32,7 @@ export function watch(line, { preference = 'lowest', keepsSpeed = false, chosen 
       transfers,
       loading,
       parts,
+      queue,
       buffer,
       hasStopped,
       ladder,
@@ -41,7 +42,7 @@ export function watch(line, { preference = 'lowest', keepsSpeed = false, chosen 
       hasInstant: true,
     });
     const { decision } = state;
-    sender.apply(decision, now);
+    sender.apply(decision);
     if (plays) buffer = Math.max(0, buffer - decision.skip - decision.speed * TICK);
     if (!plays && samples.length === 0) continue;
     const delay = line.joinsAt + now + TICK - (end - buffer);

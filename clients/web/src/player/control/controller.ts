@@ -47,6 +47,7 @@ export const BEGINNING: State = {
     speed: 1,
     skip: 0,
     probeBytes: 0,
+    pings: false,
     loadsSegments: false,
   },
 };
@@ -100,6 +101,7 @@ export function control(before: State, input: Input): State {
     speed,
     skip,
     probeBytes: selection.probeBytes,
+    pings: selection.pings,
     loadsSegments: inSegments,
   };
   return { timing, troubles, selection, rest, decision };

@@ -7,7 +7,10 @@ const SHARE = 0.8;
 const SHARE_WHEN_EMPTY = 0.5; // the rest refills the buffer
 const EMPTY_S = 0.5;
 const BEHIND_S = 0.5;
-const COLLAPSE = 0.15; // of the quality's bit rate
+const QUEUE_S = 0.1;
+const SILENCE_S = 0.2;
+const BLOCKED_S = 1.2; // a longer buffer waits for the end of a pause
+const BLOCKED_SHARE = 0.25; // of the quality's bit rate: a guess, while nothing arrives
 const LOSS_MIN_S = 0.12;
 const LOSS_OF_BUFFER = 0.2;
 const KEY_INTERVAL_S = 2;
@@ -21,7 +24,6 @@ const PROBE_S = 0.3; // of the line's time
 const PROBE_BYTES_MIN = 12_000;
 const PROBE_BYTES_MAX = 500_000;
 const PROBE_BUFFER_S = 0.6;
-const PROBE_STUCK_S = 2; // it waits in the line's queue
 const PROBE_EFFECT_S = 1; // pictures may wait behind a probe
 const PROBE_PAUSE_MIN_S = 1.5;
 const PROBE_PAUSE_MAX_S = 6;
@@ -40,6 +42,7 @@ export interface Selection {
   responses: Transfer[];
   hold: number;
   probeBytes: number;
+  pings: boolean;
   // When each of these last happened.
   measured: number;
   probed: number;
@@ -53,11 +56,14 @@ export const UNLIMITED: Selection = {
   responses: [],
   hold: HOLD_MIN_S,
   probeBytes: 0,
+  pings: false,
   measured: -Infinity,
   probed: -Infinity,
   lowered: -Infinity,
   raised: -Infinity,
 };
+
+const picturesOf = (ladder: Quality[]) => ladder.filter(({ name }) => name !== SOUND);
 
 function fitting(ladder: Quality[], rate: number): Quality | undefined {
   return ladder.find(({ bitRate }) => bitRate <= rate) ?? ladder[ladder.length - 1];
@@ -66,8 +72,9 @@ function fitting(ladder: Quality[], rate: number): Quality | undefined {
 /** Qualities come and go during a broadcast. */
 export function selected({ limit }: Selection, ladder: Quality[]): Quality | undefined {
   if (!limit) return ladder[0];
-  const pictures = ladder.filter(({ name }) => name !== SOUND);
-  return ladder.find(({ name }) => name === limit.name) ?? fitting(pictures, limit.bitRate);
+  return (
+    ladder.find(({ name }) => name === limit.name) ?? fitting(picturesOf(ladder), limit.bitRate)
+  );
 }
 
 /** Of LL-HLS; 0 while it is unknown. */
@@ -145,22 +152,11 @@ function afterTransfer(
   return mayRise && isBetter ? raised(selection, best, input) : selection;
 }
 
-/** A slow encoder looks like a slow line. So only a probe or a collapse takes the picture away. */
 function afterCongestion(selection: Selection, current: Quality, input: Input): Selection {
-  const lower = input.ladder.filter(({ bitRate }) => bitRate < current.bitRate);
-  const pictures = lower.filter(({ name }) => name !== SOUND);
-  const hasCollapsed =
-    selection.rate < COLLAPSE * current.bitRate &&
-    pictures.every((q) => q.bitRate > selection.rate);
-  if (pictures.length > 0)
-    return lowered(selection, current, hasCollapsed ? lower : pictures, input);
-  if (lower.length === 0) return selection;
-  const forgotten = input.now - PROBE_PAUSE_MAX_S;
-  const isUnanswered =
-    selection.probed > Math.max(selection.measured, selection.lowered, forgotten);
-  if (!isUnanswered) return probing(selection, input);
-  const isStuck = input.now - selection.probed > PROBE_STUCK_S;
-  return isStuck ? lowered(selection, current, lower, input) : selection;
+  const { ladder, queue = 0 } = input;
+  const pictures = picturesOf(ladder);
+  const carriesNoPicture = queue > BEHIND_S && pictures.every((q) => q.bitRate > selection.rate);
+  return lowered(selection, current, carriesNoPicture ? ladder : pictures, input);
 }
 
 function whileCalm(selection: Selection, current: Quality, input: Input): Selection {
@@ -174,18 +170,35 @@ function whileCalm(selection: Selection, current: Quality, input: Input): Select
   return hasRoom ? probing(selection, input) : selection;
 }
 
+/** A slow encoder makes video late, too. Only a slow line has a queue. */
+function betweenProbes(
+  before: Selection,
+  current: Quality,
+  timing: Timing,
+  input: Input,
+): Selection {
+  const { now, buffer, queue, ladder } = input;
+  const loss = Math.max(LOSS_MIN_S, LOSS_OF_BUFFER * buffer);
+  const silence = now - (timing.recent[timing.recent.length - 1]?.at ?? now);
+  if (silence < SILENCE_S && congestedRate(timing, loss / 2) === undefined) {
+    return selected(before, ladder) === current ? whileCalm(before, current, input) : before;
+  }
+  const selection = { ...before, pings: true };
+  if ((queue ?? Infinity) < QUEUE_S || now - before.probed < PROBE_EFFECT_S) return selection;
+  const rate = congestedRate(timing, loss);
+  if (rate !== undefined) return afterCongestion({ ...selection, rate }, current, input);
+  // A line that has just fallen drops packets, and delivers nothing until they are repeated.
+  if ((queue ?? 0) < BEHIND_S || silence + buffer > BLOCKED_S) return selection;
+  const guess = { ...selection, rate: BLOCKED_SHARE * current.bitRate };
+  return lowered(guess, current, picturesOf(ladder), input);
+}
+
 export function nextSelection(before: Selection, timing: Timing, input: Input): Selection {
-  const selection = measured({ ...before, probeBytes: 0 }, timing, input);
+  const selection = measured({ ...before, probeBytes: 0, pings: false }, timing, input);
   const wanted = selected(selection, input.ladder);
   const current = input.ladder.find(({ name }) => name === input.loading);
   if (input.chosen !== undefined || !wanted || !current) return selection;
   if (wanted.bitRate < current.bitRate && selection.isUrgent) return selection;
   if (input.transfers.length > 0) return afterTransfer(selection, current, timing, input);
-  if (input.mode === 'hls' || input.arrivals.length === 0) return selection;
-  const rate = congestedRate(timing, Math.max(LOSS_MIN_S, LOSS_OF_BUFFER * input.buffer));
-  const isProbing = input.now - selection.probed < PROBE_EFFECT_S;
-  if (rate !== undefined && !isProbing) {
-    return afterCongestion({ ...selection, rate }, current, input);
-  }
-  return wanted === current ? whileCalm(selection, current, input) : selection;
+  return input.mode === 'hls' ? selection : betweenProbes(selection, current, timing, input);
 }

@@ -89,8 +89,8 @@ export function backlog({ newest, base }: Timing, now: number): number {
 }
 
 /**
- * The line's rate, if the last arrivals have fallen behind by `loss`. The longest wait does not
- * count: a key frame or a pause says nothing about the rate.
+ * The line's rate, if the last arrivals have fallen behind by `loss`. The longest wait is no
+ * evidence, because a key frame or a pause may cause it. It can only halve the result.
  */
 export function congestedRate({ recent }: Timing, loss: number): number | undefined {
   const sum = { wait: 0, video: 0, bytes: 0 };
@@ -103,7 +103,11 @@ export function congestedRate({ recent }: Timing, loss: number): number | undefi
     sum.wait += step.wait;
     sum.video += step.video;
     sum.bytes += step.bytes;
-    if (sum.wait - sum.video >= loss) return (8 * sum.bytes) / sum.wait;
+    if (sum.wait - sum.video >= loss) {
+      const without = sum.bytes / sum.wait;
+      const overall = (sum.bytes + longest.bytes) / (sum.wait + longest.wait);
+      return 8 * Math.max(without / 2, Math.min(without, overall));
+    }
     if (sum.video - sum.wait >= loss) return undefined; // it is catching up
   }
   return undefined;

@@ -49,6 +49,8 @@ export interface Observation {
   buffer: number;
   /** The buffer has run empty since the last decision. */
   hasStopped: boolean;
+  /** How long an answer has just waited in the line's queue. None: the sender answers nothing. */
+  queue?: number;
   /** Only of LL-HLS. */
   parts?: PartTimes;
 }
@@ -83,6 +85,8 @@ export interface Decision {
   skip: number;
   /** The size of a probe to ask for now, or 0. */
   probeBytes: number;
+  /** Video is late, and `queue` must show whether the line is the cause. */
+  pings: boolean;
   /** The round trip is too long for a request for each part. */
   loadsSegments: boolean;
 }

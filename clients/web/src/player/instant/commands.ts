@@ -1,13 +1,29 @@
 // The texts of one connection in instant mode: docs/reference/instant.md.
-import type { Transfer } from '../control/types';
-import { nowSeconds } from '../sightings';
+import type { Decision, Transfer } from '../control/types';
 
+const PATIENCE_S = 3; // beyond the distance: video that comes after a stop becomes the buffer
 const PROBE_MAX_S = 1;
+const PING_PAUSE_S = 0.5;
+const ROUND_TRIP_MAX_S = 0.7;
 
 export interface CommandEvents {
   /** The sender does not have this rendition now. */
   refused(rendition: string): void;
   probed(transfer: Transfer): void;
+}
+
+export interface Channel {
+  send(text: string): void;
+  /** In seconds. */
+  now(): number;
+}
+
+/** A ping is a probe without a size. */
+interface Probe {
+  sent: number;
+  bytes: number;
+  isMeasured: boolean;
+  isAnswered: boolean;
 }
 
 export class Commands {
@@ -16,60 +32,114 @@ export class Commands {
   private asked: string;
   private wasUrgent = false;
   private patienceMs = 0;
-  private probing: { since: number; bytes: number } | undefined;
+  private probing: Probe | undefined;
+  private answer = { at: -Infinity, queue: 0 };
+  private changed = -Infinity;
+  private roundTrip = ROUND_TRIP_MAX_S;
 
   /** `rendition` is that of the pictures which arrive. */
   constructor(
     public rendition: string,
-    private readonly send: (text: string) => void,
+    private readonly channel: Channel,
     private readonly events: CommandEvents,
   ) {
     this.asked = rendition;
   }
 
-  setPatience(ms: number): void {
-    if (ms !== this.patienceMs) this.send(`patience ${ms}`);
+  apply({ quality = this.asked, isUrgent, distance, probeBytes, pings }: Decision): void {
+    this.setPatience(1000 * (Math.ceil(distance) + PATIENCE_S));
+    this.switchTo(quality, isUrgent);
+    if (probeBytes > 0) this.probe(probeBytes);
+    else if (pings && this.channel.now() - this.answer.at > PING_PAUSE_S) this.probe(0);
+  }
+
+  private setPatience(ms: number): void {
+    if (ms !== this.patienceMs) this.channel.send(`patience ${ms}`);
     this.patienceMs = ms;
   }
 
-  switchTo(rendition: string, isUrgent: boolean): void {
+  private switchTo(rendition: string, isUrgent: boolean): void {
     const isNow = isUrgent && rendition !== this.rendition;
     if (rendition === this.asked && (this.wasUrgent || !isNow)) return;
     this.asked = rendition;
     this.wasUrgent = isNow;
-    this.probing = undefined;
-    this.send(isNow ? `switch ${rendition} now` : `switch ${rendition}`);
+    if (this.probing) this.probing.isMeasured = false;
+    this.channel.send(isNow ? `switch ${rendition} now` : `switch ${rendition}`);
   }
 
-  probe(bytes: number): void {
-    if (!this.probing) this.send(`probe ${bytes}`);
+  /** Connecting takes two round trips or more. */
+  connected(seconds: number): void {
+    this.roundTrip = Math.min(this.roundTrip, seconds / 2);
+  }
+
+  private probe(bytes: number): void {
+    if (this.probing) return;
+    this.probing = { sent: this.channel.now(), bytes: 0, isMeasured: bytes > 0, isAnswered: false };
+    this.channel.send(`probe ${bytes}`);
+  }
+
+  /** How much longer than a round trip the newest answer takes. */
+  get queue(): number {
+    const { probing, answer } = this;
+    const last = this.channel.now() - answer.at < 2 * PING_PAUSE_S ? answer.queue : 0;
+    return probing && !probing.isAnswered ? Math.max(last, this.overdue(probing)) : last;
   }
 
   /** Call it for each message. */
   count(bytes: number): void {
-    if (!this.probing) return;
-    this.probing.bytes += bytes;
-    if (nowSeconds() - this.probing.since < PROBE_MAX_S) return;
-    this.endProbe();
-    this.send(`switch ${this.asked}`); // the sender drops the rest
+    const { probing } = this;
+    if (!probing?.isMeasured || this.overdue(probing) < 0) return;
+    probing.bytes += bytes;
+    if (this.overdue(probing) < PROBE_MAX_S) return;
+    this.report(probing);
+    this.channel.send(`switch ${this.asked}`); // the sender drops the rest
   }
 
   take(text: string): void {
     const [word, name = ''] = text.split(' ', 2);
     this.isUnderstood = true;
-    if (word === 'rendition') this.rendition = name;
-    else if (word === 'probe') this.probing = { since: nowSeconds(), bytes: 0 };
-    else if (word === 'probed') this.endProbe();
-    else if (word === 'refused') {
-      if (name === this.asked) this.asked = this.rendition;
-      this.events.refused(name);
-    } else this.count(text.length);
+    switch (word) {
+      case 'rendition':
+        return this.onRendition(name);
+      case 'refused':
+        if (name === this.asked) this.asked = this.rendition;
+        return this.events.refused(name);
+      case 'probe':
+        return this.onAnswer();
+      case 'probed':
+        if (this.probing) this.report(this.probing);
+        this.probing = undefined;
+        return;
+      default:
+        this.count(text.length);
+    }
   }
 
-  private endProbe(): void {
+  /** The old rendition's queue says nothing about the new one. */
+  private onRendition(name: string): void {
+    if (name === this.rendition) return;
+    this.rendition = name;
+    this.answer.queue = 0;
+    this.changed = this.channel.now();
+  }
+
+  /** Counts from the request, because TLS and a busy page deliver the first messages late. */
+  private overdue({ sent }: Probe): number {
+    return this.channel.now() - Math.max(sent + this.roundTrip, this.changed);
+  }
+
+  private onAnswer(): void {
     const { probing } = this;
-    this.probing = undefined;
-    if (!probing || probing.bytes === 0) return;
-    this.events.probed({ bytes: probing.bytes, seconds: nowSeconds() - probing.since });
+    if (!probing) return;
+    const at = this.channel.now();
+    probing.isAnswered = true;
+    this.roundTrip = Math.min(this.roundTrip, at - probing.sent);
+    this.answer = { at, queue: this.overdue(probing) };
+  }
+
+  private report(probe: Probe): void {
+    const { isMeasured, bytes } = probe;
+    probe.isMeasured = false;
+    if (isMeasured && bytes > 0) this.events.probed({ bytes, seconds: this.overdue(probe) });
   }
 }

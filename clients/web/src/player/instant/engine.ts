@@ -9,7 +9,7 @@ import { Line } from './line';
 
 const START_S = 0.2; // Chromium needs this much after a seek, and twice as much after each stall without one
 const ROUNDING_S = 0.001;
-const DECODED_S = 0.5; // decoders work about this far ahead of the picture
+const DECODED_S = 1.2; // decoders work up to this far ahead of the picture
 const SEEK_MAX_S = 3;
 const RESTART_MS = 1000; // a smaller change of the epoch corrects the encoder's clock
 const REPEAT_MAX_S = 20;
@@ -42,6 +42,7 @@ export class InstantEngine implements Playback {
   private buffer: SourceBuffer | undefined;
   private queue: Chunk[] = [];
   private repeated: Chunk[] = [];
+  private replacing: Chunk | undefined; // once it is appended, the decoder needs a seek
   private key: Chunk | undefined; // the newest that was appended
   private newest: Chunk | undefined;
   private reorders: [number, number] = [0, 0]; // the longest of this group of pictures, and of the one before
@@ -108,7 +109,7 @@ export class InstantEngine implements Playback {
     const chunks = [...(chunk.isKey ? [] : this.repeated), chunk];
     const { time, reorder } = chunks[0]!;
     const replacesDecoded = last !== undefined && time + reorder <= last.time && time < this.video.currentTime + DECODED_S;
-    if (replacesDecoded && this.phase === 'playing') this.phase = 'stopped';
+    if (replacesDecoded) this.replacing = chunks[0];
     if (chunk.caption !== (last?.caption ?? '')) showCaption(this.video, chunk.caption, chunk.time);
     if (chunk.isKey && this.queue.length > QUEUED_MAX) this.queue = []; // the page has slept
     this.repeated = [];
@@ -132,6 +133,10 @@ export class InstantEngine implements Playback {
   private append(): void {
     const [first] = this.queue;
     if (this.source.readyState !== 'open' || this.buffer?.updating) return;
+    if (this.replacing && !this.queue.includes(this.replacing)) {
+      this.replacing = undefined;
+      if (this.phase === 'playing') this.phase = 'stopped';
+    }
     if (!first) {
       if (this.hasEnded && this.buffer) this.source.endOfStream();
       return;
@@ -180,7 +185,7 @@ export class InstantEngine implements Playback {
     const isAppending = newest && this.buffer?.updating && this.phase === 'playing';
     const appending = isAppending ? Math.max(0, newest.time - bufferEnd(video)) : 0;
     const buffer = Math.max(0, secondsAhead(video) + appending - this.reorder);
-    return { mode: 'instant', loading: this.loading, buffer, ...this.sightings.take() };
+    return { mode: 'instant', loading: this.loading, queue: this.line.queue, buffer, ...this.sightings.take() };
   }
 
   apply(decision: Decision): void {
@@ -213,7 +218,7 @@ export class InstantEngine implements Playback {
     const { video } = this;
     const from = timeAfter(video, Math.max(0, seconds));
     const range = rangesAhead(video).find(({ start, end }) => end - Math.max(start, from) >= START_S - ROUNDING_S + this.reorder);
-    if (!range || this.repeated.length > 0) return;
+    if (!range || this.repeated.length > 0 || this.replacing) return;
     video.currentTime = Math.max(range.start, from);
     this.soughtAt = nowSeconds();
     this.phase = 'playing';

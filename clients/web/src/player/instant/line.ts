@@ -1,6 +1,7 @@
 // The chunks of a stream, from whichever node or relay answers.
 import * as delivery from '../../net/delivery';
 import { SOUND, type Decision } from '../control/types';
+import { nowSeconds } from '../sightings';
 import { renditionOf } from '../variants';
 import { parseChunk, type Chunk } from './chunk';
 import { Commands, type CommandEvents } from './commands';
@@ -13,7 +14,6 @@ const WATCH_MS = 500;
 const OPENING_WATCHES = 7;
 const SILENT_WATCHES = 20;
 const TRIES = 2;
-const PATIENCE_S = 3; // beyond the distance: video that comes after a stop becomes the buffer
 
 export interface LineEvents extends CommandEvents {
   chunk(chunk: Chunk, rendition: string): void;
@@ -49,19 +49,18 @@ export class Line {
     this.hangUp();
   }
 
-  apply({ quality = this.wanted, isUrgent, distance, probeBytes }: Decision): void {
-    const { commands } = this;
+  get queue(): number | undefined {
+    return this.isAtOlderSender ? undefined : this.commands.queue;
+  }
+
+  apply(decision: Decision): void {
+    const { quality = this.wanted, distance } = decision;
     if (quality === SOUND && this.isAtOlderSender) return this.events.refused(SOUND);
     this.wanted = quality;
     this.distance = distance;
     if (this.socket?.readyState !== WebSocket.OPEN) return;
-    if (this.isAtOlderSender) {
-      if (quality !== commands.rendition) this.open();
-      return;
-    }
-    commands.setPatience(1000 * (Math.ceil(distance) + PATIENCE_S));
-    commands.switchTo(quality, isUrgent);
-    if (probeBytes > 0) commands.probe(probeBytes);
+    if (!this.isAtOlderSender) this.commands.apply(decision);
+    else if (quality !== this.commands.rendition) this.open();
   }
 
   private get isAtOlderSender(): boolean {
@@ -92,11 +91,13 @@ export class Line {
     this.hangUp();
     this.from = this.address();
     const socket = new WebSocket(this.from.replace(/^http/, 'ws'), PROTOCOL);
+    const begun = nowSeconds();
     socket.binaryType = 'arraybuffer';
+    socket.onopen = () => this.commands.connected(nowSeconds() - begun);
     socket.onmessage = (e: MessageEvent<ArrayBuffer | string>) => this.take(e.data);
     socket.onclose = ({ code }) => this.onClosed(code);
     this.socket = socket;
-    this.commands = new Commands(this.wanted, (text) => socket.send(text), this.events);
+    this.commands = new Commands(this.wanted, { send: (text) => socket.send(text), now: nowSeconds }, this.events);
   }
 
   private onClosed(code: number): void {
