@@ -1,7 +1,7 @@
 /* Keeps few unsent bytes in a connection's socket, so that its owner decides late what to send.
  *
  * TCP_NOTSENT_LOWAT alone is not enough: the kernel fills its last buffer up to 64 KiB regardless,
- * and libwebsockets or TLS keep the rest of a write. So this reads the length of the kernel's queue:
+ * and libwebsockets or TLS keep the rest of a write. So this measures the kernel's queue:
  * seldom while the client keeps up, and before each write while it lags. Loop thread. */
 #ifndef NET_WS_PACE_H
 #define NET_WS_PACE_H

@@ -25,10 +25,11 @@ METRIC_STATIC(counter, throttled_total, "weir_edge_instant_throttled_total",
 /* A viewer who keeps up has no unsent pictures over a longer time than this. */
 #define BACKLOG_TICKS (INSTANT_TICKS_PER_S / 4)
 
-/* The ring of an unreachable source is old. A child would pass it on as new pictures. */
+/* The ring of an unreachable or dropped source is old. A child would pass it on as new. */
 static bool may_begin(const struct instant_source *s)
 {
-    return s->ops->state(s) == INSTANT_LIVE && !s->ops->is_cut(s) && !s->is_withdrawn;
+    return s->ops->state(s) == INSTANT_LIVE && !s->ops->is_cut(s) && !s->is_withdrawn &&
+           !s->is_dropped;
 }
 
 bool member_notify(struct audience_member *m, const char *text)

@@ -8,7 +8,7 @@
  *               seamless                   urgent
  *
  * An encoded rendition arrives later than its source. A viewer of the source would pass each of its
- * key frames before it exists, so the old rendition is held there until the target has caught up. */
+ * key frames before it exists, so the old rendition is held there until the target catches up. */
 #ifndef NODES_EDGE_INSTANT_SPLICE_H
 #define NODES_EDGE_INSTANT_SPLICE_H
 

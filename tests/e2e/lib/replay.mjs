@@ -50,6 +50,11 @@ export function replay(name, node, key) {
     socket.end(joined(all.slice(all.findLastIndex((m) => m.isMedia) + 1)));
   })();
   return {
+    /** Ends without a goodbye, so the broadcast waits for the encoder's return. */
+    disconnect() {
+      socket.destroy();
+      return this.stop();
+    },
     stop() {
       stopped = true;
       return done;

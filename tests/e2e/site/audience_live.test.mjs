@@ -32,12 +32,17 @@ const trust = (method, relay) => cluster.admin(method, `/api/admin/relays/${rela
 const wsOf = (server) => server.inner.replace('http', 'ws');
 
 /** Resolves at the first picture, or at the end. `code` is a close code or an HTTP status. */
-async function watch(t, server, { ticket, headers, rendition = 'source' } = {}) {
+async function watch(t, server, { ticket, headers, rendition = 'source', next } = {}) {
   const url = `${wsOf(server)}/hls/${ticket ? `~${ticket}/` : ''}lesson/${rendition}.ws`;
   const socket = new WebSocket(url, 'weir.instant.v1', { headers });
   const viewer = { at: server.name, pictures: 0 };
   t.after(() => socket.terminate());
-  socket.on('message', () => viewer.pictures++);
+  socket.on('open', () => next && socket.send(`switch ${next}`));
+  socket.on('message', (message, isBinary) => {
+    if (isBinary) viewer.pictures++;
+    else if (String(message) === `refused ${next}`) socket.send(`switch ${next}`);
+    else viewer.hasSwitched = String(message) === `rendition ${next}`;
+  });
   socket.on('error', (e) => (viewer.code = Number(/\d+$/.exec(e.message)?.[0])));
   socket.on('close', (code) => (viewer.code ??= code));
   await until(`an answer of ${server.name}`, () => viewer.pictures > 0 || viewer.code);
@@ -105,7 +110,7 @@ before(async () => {
   const configOf = (name) =>
     `listen.irc = 127.0.0.1:${ircPorts[name]}\n${name === 'n1' ? 'node.home = no' : ''}`;
   const options = { fronts: 4, configOf, direct: 'it chooses the nodes' };
-  cluster = await Cluster.start('chat.rate_ms = 0\nmedia.ladder = none', undefined, 1, options);
+  cluster = await Cluster.start('chat.rate_ms = 0\nmedia.ladder = 90p', undefined, 1, options);
   owner = await account(cluster, 'ms_whitlock');
   pupil = await account(cluster, 'pupil');
   stranger = await account(cluster, 'stranger');
@@ -188,6 +193,9 @@ test('a refund ends instant mode, the chat and IRC everywhere', async (t) => {
   const viewers = await each(trusted, (server) => watching(t, server, { ticket }));
   const chats = await each(trusted, (server) => reading(t, server, { ticket }));
   const ircs = await each(trusted, (server) => joinIrc(t, server, stranger, /JOIN #lesson/));
+  const switched = await each(trusted, (server) => watching(t, server, { ticket, next: '90p' }));
+  await until('another quality', () => switched.every((viewer) => viewer.hasSwitched));
+  viewers.push(...switched);
   await goOn(viewers);
   await allRead(chats, 'for subscribers');
   await each(ircs, (irc) => irc.sees(/PRIVMSG #lesson :for subscribers/));

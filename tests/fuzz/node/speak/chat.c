@@ -184,7 +184,7 @@ const struct protocol protocol_irc = {
     .weight = 1,
 };
 
-/* --- Instant mode. Only a parent has something to send. --- */
+/* --- Instant mode --- */
 
 static void open_instant(struct client *c, json_t *step)
 {
@@ -194,7 +194,12 @@ static void open_instant(struct client *c, json_t *step)
 /* The body is what follows the checksum and the length. */
 static void put_instant(struct client *c, json_t *step)
 {
-    json_t *body = json_object_get(step, "body");
+    json_t *body = json_object_get(step, "body"), *text = json_object_get(step, "text");
+    if (text != NULL) {
+        struct bytes line = value_buffer();
+        value_put_text(&line, text);
+        put_frame(c, step, FINAL_TEXT, &line);
+    }
     if (body == NULL) {
         return;
     }
