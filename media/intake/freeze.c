@@ -40,16 +40,6 @@ void freeze_config(struct freeze *f, const struct codec_video *video)
 
 /* --- The encoder's pictures --- */
 
-void freeze_lag(struct freeze *f, int64_t lag)
-{
-    if (++f->n_lags % LAG_PICTURES == 0) {
-        f->lags[1] = f->lags[0];
-        f->lags[0] = 0;
-    }
-    lag = MIN(lag, LAG_MAX);
-    f->lags[0] = MAX(f->lags[0], lag);
-}
-
 static bool is_filling(const struct freeze *f)
 {
     return f->last_dts > f->real_dts;
@@ -70,6 +60,26 @@ static int64_t usual_step(const struct freeze *f)
         }
     }
     return median;
+}
+
+/* A lag counts two pictures later. In MPEG-TS only the next picture ends one, so those before a gap
+ * arrive at its end. That must not delay the filling of the next gap. */
+void freeze_arrival(struct freeze *f, int64_t dts, bool key, int64_t now)
+{
+    if (f->n_lags > 0 && dts - f->arrived_dts > FREEZE_DROP_MS * MS) {
+        f->resumes = !key;
+    }
+    if (dts - f->arrived_dts > 2 * usual_step(f)) {
+        f->new_lags[0] = f->new_lags[1] = 0;
+    }
+    if (++f->n_lags % LAG_PICTURES == 0) {
+        f->lags[1] = f->lags[0];
+        f->lags[0] = 0;
+    }
+    f->lags[0] = MAX(f->lags[0], f->new_lags[1]);
+    f->new_lags[1] = f->new_lags[0];
+    f->new_lags[0] = MIN(now - dts, LAG_MAX);
+    f->arrived_dts = dts;
 }
 
 /* Decoders get this picture, which changes what a copy looks like. */
@@ -98,9 +108,6 @@ static void keep_key(struct freeze *f, const struct wire_video *frame)
 bool freeze_see(struct freeze *f, struct wire_video *frame)
 {
     int64_t step = frame->dts - f->real_dts, pts = frame->dts + frame->composition;
-    if (f->key.len > 0 && step > FREEZE_DROP_MS * MS && !f->waits) {
-        f->resumes = !frame->key;
-    }
     f->waits = f->repeats && !frame->key;
     if (f->waits) {
         return false;

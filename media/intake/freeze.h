@@ -1,4 +1,4 @@
-/* Fills the gaps of one video track while its sound goes on: players stop when pictures are missing.
+/* Fills the gaps of one video track while its sound goes on: players stop without pictures.
  *
  * H.264 gets copies of its last picture (codec/h264_skip.h) at its frame rate, as soon as a picture
  * is clearly late. They cost nothing, and the encoder can continue with any picture.
@@ -32,6 +32,7 @@ struct freeze {
     int32_t compositions[2];             /* of the last two key frames */
     int64_t steps[FREEZE_STEPS];         /* between the encoder's last pictures */
     int64_t lags[2]; /* the most that they were behind the sound, lately and before */
+    int64_t new_lags[2], arrived_dts;
     uint64_t n_steps, n_lags;
 };
 
@@ -39,8 +40,8 @@ void freeze_init(struct freeze *f);
 void freeze_close(struct freeze *f);
 /* Call it before the first key frame that uses it. */
 void freeze_config(struct freeze *f, const struct codec_video *video);
-/* A picture has arrived so much behind the sound. */
-void freeze_lag(struct freeze *f, int64_t lag);
+/* A picture with the encoder's time `dts` arrives, and the sound has reached `now`. */
+void freeze_arrival(struct freeze *f, int64_t dts, bool key, int64_t now);
 /* Takes the encoder's picture. If its time is filled already, it is shown just behind. False: it
  * can't be decoded any more. */
 bool freeze_see(struct freeze *f, struct wire_video *frame);

@@ -441,7 +441,8 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
     }
     if (in->audio.first_ms != NONE) {
         v->lag_ms = usual_lag(v->lag_ms, in->timeline.audio.out_ms - now);
-        freeze_lag(&v->freeze, (in->timeline.audio.out_ms - now) * TICKS_PER_MS);
+        freeze_arrival(&v->freeze, now * TICKS_PER_MS, frame.key,
+                       in->timeline.audio.out_ms * TICKS_PER_MS);
     }
     close_gap(in, frame.dts);
     if (!emit_picture(in, &frame, now)) {

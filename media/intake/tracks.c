@@ -100,7 +100,7 @@ static void emit_picture(struct tracks *t, uint8_t track, const struct held *h, 
     out.fills = false;
     out.video = (struct wire_video){dts, (int32_t)(pts - dts), p->key, h->data, p->len};
     if (t->first->audio.started) {
-        freeze_lag(freeze, t->first->audio.out_ms * TICKS_PER_MS - wanted);
+        freeze_arrival(freeze, wanted, p->key, t->first->audio.out_ms * TICKS_PER_MS);
     }
     if (freeze_see(freeze, &out.video)) {
         t->events->track(t->events->data, &out);

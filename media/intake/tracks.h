@@ -21,7 +21,7 @@ bool tracks_packet(struct tracks *t, uint8_t track, bool video, uint32_t timesta
                    const struct flv_packet *packet);
 /* Track 0 has sent the picture of this time. */
 void tracks_release(struct tracks *t, int64_t pts);
-/* Fills gaps up to the sound of track 0. A track that stays away while track 0 goes on has ended. */
+/* Fills gaps up to the sound of track 0. One that stays away while track 0 goes on has ended. */
 void tracks_fill(struct tracks *t);
 
 #endif

@@ -8,7 +8,8 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { instantUrl, watchInstant } from '../lib/instant.mjs';
 import { offers, probe } from '../lib/media.mjs';
 
-const ENCODER = `-v error -nostdin -readrate 1.5 -f lavfi -i testsrc2=s=320x180:r=15[out0];sine[out1]
+const ENCODER =
+  `-v error -nostdin -readrate 1.5 -f lavfi -i testsrc2=s=320x180:r=15[out0];sine[out1]
   -c:v libx264 -preset superfast -tune zerolatency -g 30 -sc_threshold 0 -c:a aac
   -bsf:v noise=drop=gt(mod(n\\,60)\\,36) -f flv`.split(/\s+/);
 const VIDEOS = ['source', '90p'];

@@ -251,13 +251,15 @@ static void gaps_of_h264__show_the_last_picture_and_harm_no_other(void **state)
     }
 }
 
-/* Returns the time from the last of 20 pictures to the first repeat. */
+/* Returns the time from the last of 20 pictures to the first repeat. The last two come late,
+ * as in MPEG-TS. */
 static int64_t patience_ms(struct freeze *f, int64_t from_ms)
 {
     static const uint8_t open_key[] = {0, 0, 0, 2, 21 << 1, 1};
     struct wire_video frame;
     for (int64_t i = 0; i < 20; i++) {
         frame = (struct wire_video){(from_ms + i * STEP_MS) * 90, 0, i == 0, open_key, 6};
+        freeze_arrival(f, frame.dts, frame.key, frame.dts + (i < 18 ? 0 : 90000));
         assert_true(freeze_see(f, &frame));
     }
     int64_t last = frame.dts, ms = 0;
@@ -275,7 +277,8 @@ static void gaps_of_other_codecs__get_key_frames_soon_unless_that_costs_pictures
     freeze_init(&f);
     freeze_config(&f, &(struct codec_video){.id = CODEC_HEVC});
     assert_int_equal(patience_ms(&f, 1000), FREEZE_DROP_MS);
-    assert_false(freeze_see(&f, &(struct wire_video){.dts = 225000}));
+    freeze_arrival(&f, 260000, false, 260000);
+    assert_false(freeze_see(&f, &(struct wire_video){.dts = 260000}));
     assert_int_equal(patience_ms(&f, 3000), FREEZE_PAUSE_MS);
     assert_int_equal(patience_ms(&f, 7000), FREEZE_DROP_MS);
     freeze_close(&f);
