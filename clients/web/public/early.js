@@ -10,6 +10,15 @@
   };
   const theme = recall('theme');
   if (theme === 'dark' || theme === 'light') root.dataset.theme = theme;
+  else if (!CSS.supports('color', 'light-dark(red, red)')) { // style/fallbacks.css needs the attribute
+    root.dataset.theme = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+  }
+  // Safari before 16 lacks it.
+  AbortSignal.timeout = AbortSignal.timeout ?? ((ms) => {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(new DOMException('The time is up.', 'TimeoutError')), ms);
+    return controller.signal;
+  });
   // The build lists each language with the address of its texts (tools/texts/plugin.mjs).
   const texts = new Map(document.currentScript.dataset.texts.split(' ').map((pair) => pair.split('=')));
   const wanted = [recall('language'), ...navigator.languages.map((l) => l.split('-')[0])];

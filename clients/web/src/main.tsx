@@ -11,6 +11,7 @@ import './style/community.css';
 import './style/screens.css';
 import './style/look.css';
 import './style/brand.css';
+import './style/fallbacks.css';
 import { Header } from './app/header';
 import { followNews } from './app/news';
 import { address, followLinks, placeOf, prepare, prepareAll, screenOf, type Place, type Screen } from './app/router';
