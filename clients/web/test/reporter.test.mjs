@@ -98,3 +98,43 @@ test('a report that no node received is sent again, and 429 pauses the reports',
   assert.equal(sent.length, 2);
   assert.ok(sent[1].viewing_ms <= 2000);
 });
+
+test('qualities are parts of the viewing time, also in a report that was kept', async () => {
+  const { video, reporter, run, report } = playing();
+  video.dataset.quality = 'source';
+  run(90_000, true);
+  answer = () => Promise.reject(new Error('offline'));
+  await report();
+  video.dataset.quality = 'audio';
+  run(40_000, true);
+  reporter.close();
+  const { qualities, viewing_ms: viewing } = sent.at(-1);
+  assert.ok(qualities.source > 2 * qualities.audio && qualities.audio > 35_000);
+  assert.ok(qualities.source + qualities.audio <= viewing);
+});
+
+test('a large audience reports as a weighted sample', (t) => {
+  const weights = [];
+  let lot;
+  t.mock.method(Math, 'random', () => lot);
+  for (lot = 0.005; lot < 1; lot += 0.01) {
+    const { reporter } = playing();
+    reporter.viewers = 49_500;
+    reporter.close();
+    weights.push(...sent.map((report) => report.weight));
+  }
+  assert.deepEqual(weights, [50, 50]);
+});
+
+test('a tab that was paused while hidden starts again without a stall', () => {
+  const { video, reporter, run, hide } = playing();
+  hide(true);
+  fire(video, 'pause');
+  run(60_000, false);
+  hide(false);
+  fire(video, 'emptied', 'play', 'waiting');
+  run(2000, false);
+  run(1000, true);
+  reporter.close();
+  assert.equal(sum('stalled_ms'), 0);
+});

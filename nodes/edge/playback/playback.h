@@ -1,4 +1,6 @@
-/* Receives the players' reports, and adds them to the metrics, the broadcasts' statistics and the sums of the last hour. GET /internal/playback gives the sums to nodes/api/channels/playback.c. Loop thread. */
+/* Receives the players' reports, and adds them to the metrics, the broadcasts' statistics and the
+ * sums of the last hour. GET /internal/playback gives those to nodes/api/channels/playback.c.
+ * Loop thread. */
 #ifndef NODES_EDGE_PLAYBACK_PLAYBACK_H
 #define NODES_EDGE_PLAYBACK_PLAYBACK_H
 

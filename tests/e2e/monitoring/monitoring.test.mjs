@@ -204,7 +204,7 @@ for (const [mode, node] of [
     assert.ok(share !== null && share < 0.9999);
 
     await until('a complete request', () => requests.length > 0);
-    const members = /^(channel|mode|viewing_ms|stalled_ms|stalls|errors|start_ms)$/;
+    const members = /^(channel|mode|viewing_ms|stalled_ms|stalls|errors|start_ms|qualities)$/;
     for (const request of requests) {
       const { cookie, authorization, referer } = await request.allHeaders();
       assert.deepEqual([cookie, authorization, referer].filter(Boolean), []);

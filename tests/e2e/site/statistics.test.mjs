@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { liveReady } from '../lib/hls.mjs';
 import { homesOf, kill } from '../lib/homes.mjs';
 import { Member, OPEN_SITE } from '../lib/members.mjs';
 import { Relay } from '../lib/relay.mjs';
@@ -11,7 +12,7 @@ import { publish } from '../lib/stream.mjs';
 
 const TITLE = '=1+1;@SUM(A1) <b>bold</b>';
 const BASE = '/api/channels/mara';
-let cluster, browser, stream, key, mara, vera, otto;
+let cluster, browser, stream, key, relay, mara, vera, otto;
 
 before(async () => {
   const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
@@ -20,6 +21,7 @@ before(async () => {
   mara = await Member.streamer(cluster, 'mara');
   [vera, otto] = [await Member.join(cluster, 'vera'), await Member.join(cluster, 'otto')];
   ({ stream_key: key } = await cluster.admin('POST', '/api/admin/channels/mara/key', {}));
+  relay = await Relay.start(cluster);
   browser = await launch();
 });
 after(async () => {
@@ -113,9 +115,49 @@ test('a broadcast has its watch time, viewers, follows and income', async () => 
   );
 });
 
-test('only the owner and operators get the lists, in pages', async () => {
+test("nodes and relays give the nodes' time, which no cache may keep", async () => {
+  for (const server of [cluster.nodes[0], relay]) {
+    const answer = await server.fetch('/api/time');
+    assert.equal(answer.headers.get('cache-control'), 'private, no-store');
+    assert.ok(Math.abs((await answer.json()).now_ms - Date.now()) < 3_600_000);
+  }
+});
+
+test("players' reports at all nodes and relays add up, without false claims", async () => {
   await goLive();
+  const [home, second] = await homesOf(cluster, 'mara');
+  for (const node of cluster.nodes) await until('the stream', () => liveReady(node, 'mara'));
+  const post = async (server, report) => {
+    const body = JSON.stringify({ channel: 'mara', mode: 'instant', ...report });
+    assert.equal((await server.fetch('/api/playback', { method: 'POST', body })).status, 200);
+  };
+  const qualities = { source: 3000, audio: 900, invented: 50 };
+  await post(home, { viewing_ms: 7, mode: 'recording' });
+  for (const server of [cluster.nodes[0], home, second, relay]) {
+    await post(server, { viewing_ms: 4000, stalled_ms: 50, start_ms: 350, qualities, weight: 900 });
+  }
+  await post(home, { viewing_ms: 120_000, stalled_ms: 120_000 });
   await end();
+  const newest = async () => (await list('broadcasts'))[0].playback;
+  await until('the sums', async () => (await newest()).starts === 4, 120_000, 1000);
+  assert.deepEqual(await newest(), {
+    viewing_ms: 16_000,
+    stalled_ms: 200,
+    starts: 4,
+    median_start_ms: 350,
+    p90_start_ms: 390,
+    qualities: [
+      { lines: 90, played_ms: 12_000 },
+      { lines: 0, played_ms: 3600 },
+    ],
+  });
+  assert.equal(
+    sum(await list('months'), (month) => month.playback.stalled_ms),
+    200,
+  );
+});
+
+test('only the owner and operators get the lists, in pages', async () => {
   const path = `${BASE}/statistics/broadcasts`;
   const first = await mara.must('GET', `${path}?limit=1`);
   const second = await cluster.admin('GET', `${path}?limit=1&after=${first.next}`);
@@ -131,7 +173,6 @@ test('only the owner and operators get the lists, in pages', async () => {
     }
     assert.deepEqual((await mara.must('GET', `${url}?after=0`))[kind], []);
   }
-  const relay = await Relay.start(cluster);
   const answer = await relay.fetch(path, { headers: { authorization: `Bearer ${mara.token}` } });
   assert.equal((await answer.json()).broadcasts.length, 2);
   assert.equal((await relay.fetch(path)).status, 401);
@@ -150,6 +191,8 @@ test('the page has charts, a table and a file without formulas', async (t) => {
   await page.getByRole('link', { name: TITLE }).last().waitFor();
   await page.getByRole('img', { name: 'Income (EUR)' }).locator('canvas').waitFor();
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+  const playback = page.getByRole('group', { name: 'Playback for your viewers' });
+  assert.match(await playback.innerText(), /0\.4 s\s+1\.25%\s+90p\s+77%\s+Sound only\s+23%/);
   await inspect(page, 'statistics');
   const download = async () => {
     const [file] = await Promise.all([page.waitForEvent('download'), page.use('Download CSV')]);
@@ -170,7 +213,13 @@ test('a deleted recording and a dead node change no sum', async () => {
   const figures = async () =>
     (await list('months'))
       .filter((month) => month.live_ms > 0)
-      .map((month) => [month.broadcasts, month.watch_ms, month.follows, month.income]);
+      .map((month) => [
+        month.broadcasts,
+        month.watch_ms,
+        month.follows,
+        month.income,
+        month.playback,
+      ]);
   const earlier = await figures();
   const [, first] = await list('broadcasts');
   await mara.must('DELETE', `${BASE}/broadcasts/${first.broadcast}`);

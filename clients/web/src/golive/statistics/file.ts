@@ -2,7 +2,7 @@
 import { toast } from '../../app/toast';
 import { explain } from '../../parts/problem';
 import { saveCsv } from '../csv';
-import { currenciesOf, HOUR_MS, incomeOf, periodsOf } from './periods';
+import { currenciesOf, HOUR_MS, incomeOf, periodsOf, qualityShares, stalledShare } from './periods';
 import type { Currency, Kind, Period } from './periods';
 
 const PAGE = 1000;
@@ -11,6 +11,19 @@ const OWN_COLUMNS = {
   months: ['month', 'broadcasts'],
 };
 const COLUMNS = ['live_hours', 'watch_hours', 'average_viewers', 'peak_viewers', 'follows'];
+const PLAYBACK_COLUMNS = ['median_start_ms', 'p90_start_ms', 'stalled_share', 'qualities'];
+
+function playbackCells({ playback }: Period) {
+  const qualities = qualityShares(playback).map(
+    ({ lines, share }) => `${lines > 0 ? `${lines}p` : 'audio'}:${share.toFixed(4)}`,
+  );
+  return [
+    playback.median_start_ms ?? '',
+    playback.p90_start_ms ?? '',
+    stalledShare(playback)?.toFixed(6) ?? '',
+    qualities.join(' '),
+  ];
+}
 
 function ownCells(period: Period) {
   if ('month' in period) return [period.month, period.broadcasts];
@@ -25,6 +38,7 @@ function cells(period: Period, currencies: Currency[]) {
     period.average_viewers,
     period.peak_viewers,
     period.follows,
+    ...playbackCells(period),
     ...currencies.map((c) => (incomeOf(period, c) / 10 ** c.digits).toFixed(c.digits)),
   ];
 }
@@ -41,6 +55,11 @@ export async function download(channel: string, kind: Kind): Promise<void> {
     after = page.next;
   }
   const currencies = currenciesOf(periods);
-  const head = [...OWN_COLUMNS[kind], ...COLUMNS, ...currencies.map((c) => `income_${c.currency}`)];
+  const head = [
+    ...OWN_COLUMNS[kind],
+    ...COLUMNS,
+    ...PLAYBACK_COLUMNS,
+    ...currencies.map((c) => `income_${c.currency}`),
+  ];
   saveCsv(`${channel}-${kind}.csv`, [head, ...periods.map((period) => cells(period, currencies))]);
 }

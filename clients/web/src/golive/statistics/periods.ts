@@ -3,7 +3,17 @@ import { ask } from '../../net/api';
 
 export type Kind = 'broadcasts' | 'months';
 
+export interface Playback {
+  viewing_ms: number;
+  stalled_ms: number;
+  median_start_ms: number | null;
+  p90_start_ms: number | null;
+  /** No lines: sound only. */
+  qualities: { lines: number; played_ms: number }[];
+}
+
 interface Figures {
+  playback: Playback;
   live_ms: number;
   watch_ms: number;
   average_viewers: number;
@@ -53,4 +63,17 @@ export function currenciesOf(periods: Period[]): Currency[] {
 
 export function incomeOf(period: Period, { currency }: Currency): number {
   return period.income[currency]?.minor ?? 0;
+}
+
+/** undefined: no player has reported. */
+export function stalledShare(playback: Playback): number | undefined {
+  return playback.viewing_ms > 0 ? playback.stalled_ms / playback.viewing_ms : undefined;
+}
+
+/** The best first. */
+export function qualityShares({ qualities }: Playback): { lines: number; share: number }[] {
+  const all = qualities.reduce((ms, quality) => ms + quality.played_ms, 0);
+  return qualities
+    .map((q) => ({ lines: q.lines, share: q.played_ms / all }))
+    .sort((a, b) => b.lines - a.lines);
 }

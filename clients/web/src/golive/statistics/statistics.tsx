@@ -11,6 +11,7 @@ import { t } from '../../text';
 import { figuresOf } from './figures';
 import { download } from './file';
 import { periodsOf, type Kind, type Period } from './periods';
+import { playbackColumns, type Column } from './playback';
 
 const PAGE = 24;
 const KINDS: Kind[] = ['broadcasts', 'months'];
@@ -47,16 +48,22 @@ function PeriodName({ channel, period }: { channel: string; period: Period }) {
   );
 }
 
-function Table({ channel, kind, periods }: { channel: string; kind: Kind; periods: Period[] }) {
-  const figures = figuresOf(periods);
+interface TableProps {
+  channel: string;
+  kind: Kind;
+  periods: Period[];
+  label: string;
+  columns: Column[];
+}
+
+function Table({ channel, kind, periods, label, columns }: TableProps) {
   return (
-    <div class="table periods" role="group" tabIndex={0} aria-label={t.statistics}>
+    <div class="table periods" role="group" tabIndex={0} aria-label={label}>
       <table>
         <thead>
           <tr>
             <th>{kind === 'months' ? t.month : t.title}</th>
-            <th class="r">{t.duration}</th>
-            {figures.map(({ name }) => (
+            {columns.map(({ name }) => (
               <th key={name} class="r">
                 {name}
               </th>
@@ -69,8 +76,7 @@ function Table({ channel, kind, periods }: { channel: string; kind: Kind; period
               <th scope="row">
                 <PeriodName channel={channel} period={period} />
               </th>
-              <td class="r">{clock(period.live_ms / 1000)}</td>
-              {figures.map(({ name, text }) => (
+              {columns.map(({ name, text }) => (
                 <td key={name} class="r">
                   {text(period)}
                 </td>
@@ -96,11 +102,32 @@ function Pages({ channel, kind }: { channel: string; kind: Kind }) {
         <p>{t.noStatisticsText}</p>
       </Empty>
     );
+  const duration = { name: t.duration, text: (period: Period) => clock(period.live_ms / 1000) };
+  const reported = periods.filter((period) => period.playback.viewing_ms > 0);
   return (
     <>
       <Charts periods={periods} />
+      {reported.length > 0 && (
+        <div class="box stack">
+          <h2>{t.audiencePlayback}</h2>
+          <Table
+            channel={channel}
+            kind={kind}
+            periods={reported}
+            label={t.audiencePlayback}
+            columns={playbackColumns()}
+          />
+          <p class="muted small">{t.audiencePlaybackHint}</p>
+        </div>
+      )}
       <div class="box stack">
-        <Table channel={channel} kind={kind} periods={periods} />
+        <Table
+          channel={channel}
+          kind={kind}
+          periods={periods}
+          label={t.statistics}
+          columns={[duration, ...figuresOf(periods)]}
+        />
         <p class="muted small">{t.statisticsHints[kind]}</p>
         <p class="muted small">{t.newFollowersHint}</p>
         <div class="row wrap">

@@ -11,6 +11,8 @@ export interface Report {
   stalls: number;
   errors: number;
   start_ms?: number;
+  /** The time played, by rendition. */
+  qualities?: Record<string, number>;
 }
 
 /** `unwatched`: paused by the viewer, or out of sight. */
@@ -19,6 +21,7 @@ export type Motion = 'moving' | 'still' | 'unwatched' | 'ended';
 // The limits of nodes/edge/playback/report.h.
 const TIME_MAX_MS = 120_000;
 const EVENTS_MAX = 20;
+const QUALITIES_MAX = 8;
 
 const STALL_MIN_MS = 250;
 /** A stall is booked at its end, and a longer one in pieces. The default media.grace_ms is less. */
@@ -29,6 +32,15 @@ const EXCUSED_MAX_MS = 10_000;
 const GAP_MS = 5000;
 
 type State = 'starting' | 'playing' | 'standing' | 'stalled' | 'excused';
+
+function addQuality(report: Report, name: string, ms: number): void {
+  const all = (report.qualities ??= {});
+  if (name in all || Object.keys(all).length < QUALITIES_MAX) all[name] = (all[name] ?? 0) + ms;
+}
+
+function changeQualities({ qualities = {} }: Report, change: (ms: number) => number): void {
+  for (const [name, ms] of Object.entries(qualities)) qualities[name] = change(ms);
+}
 
 export class Meter {
   private state: State = 'starting';
@@ -50,11 +62,12 @@ export class Meter {
     return this.state !== 'starting';
   }
 
-  sample(now: number, motion: Motion, mode: Mode): void {
+  sample(now: number, motion: Motion, mode: Mode, quality?: string): void {
     const elapsed = now - this.last;
     if (elapsed > GAP_MS && this.hasStarted) this.excuse();
     this.last = now;
     if (this.state !== 'standing' && this.state !== 'stalled') this.mode = mode;
+    if (this.isPlaying && quality) addQuality(this.report(this.mode), quality, elapsed);
     if (this.isPlaying) this.addTime(elapsed, 0);
     if (motion === 'moving') this.onMoving();
     else if (motion === 'still') this.onStill(elapsed);
@@ -81,6 +94,7 @@ export class Meter {
     const all = [...this.reports.values()];
     this.reports.clear();
     this.hasFailed = false;
+    for (const report of all) changeQualities(report, Math.floor);
     return all.map((r) => ({
       ...r,
       viewing_ms: Math.round(r.viewing_ms),
@@ -91,6 +105,7 @@ export class Meter {
   /** Adds a report that was not delivered to the next one. */
   giveBack(old: Report): void {
     const report = this.report(old.mode);
+    for (const [name, ms] of Object.entries(old.qualities ?? {})) addQuality(report, name, ms);
     this.addTime(old.viewing_ms, old.stalled_ms, report);
     report.stalls = Math.min(EVENTS_MAX, report.stalls + old.stalls);
     report.errors = Math.min(EVENTS_MAX, report.errors + old.errors);
@@ -144,6 +159,7 @@ export class Meter {
     const scale = viewing > TIME_MAX_MS ? TIME_MAX_MS / viewing : 1;
     report.viewing_ms = viewing * scale;
     report.stalled_ms = (report.stalled_ms + stalledMs) * scale;
+    changeQualities(report, (ms) => ms * scale);
   }
 
   private report(mode: Mode): Report {

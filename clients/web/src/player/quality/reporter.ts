@@ -6,12 +6,16 @@ import { Meter, type Mode, type Motion, type Report } from './meter';
 const SAMPLE_MS = 100;
 const FIRST_REPORT_MS = 5000;
 const REPORT_MS = 30_000;
+/** At most about so many players of a channel report (nodes/edge/playback/report.h). */
+const REPORTERS_MAX = 1000;
 const TIMEOUT_MS = 10_000;
 /** A seek or a new source this soon after a click or a key is the viewer's wish. */
 const INPUT_MS = 1000;
 const TEXT_FIELDS = 'textarea, [contenteditable], input:not([type="range"])';
 
 export class Reporter {
+  viewers = 0;
+  private readonly lot = Math.random();
   private readonly meter = new Meter(performance.now());
   private readonly listeners = new AbortController();
   private readonly samples = window.setInterval(() => this.sample(), SAMPLE_MS);
@@ -86,7 +90,12 @@ export class Reporter {
   private sample(): void {
     const { video } = this;
     if (!video) return;
-    this.meter.sample(performance.now(), this.motionOf(video), this.modeOf(video));
+    this.meter.sample(
+      performance.now(),
+      this.motionOf(video),
+      this.modeOf(video),
+      video.dataset.quality,
+    );
     this.position = video.currentTime;
   }
 
@@ -125,15 +134,16 @@ export class Reporter {
 
   private send(): void {
     const reports = this.meter.take();
-    if (performance.now() < this.silentUntil) return;
-    for (const report of reports) void this.post(report);
+    const weight = Math.floor(this.viewers / REPORTERS_MAX) + 1;
+    if (performance.now() < this.silentUntil || this.lot * weight >= 1) return;
+    for (const report of reports) void this.post(report, weight);
   }
 
   /** Stalls are most likely when nodes can't be reached, so such a report is kept. */
-  private async post(report: Report): Promise<void> {
+  private async post(report: Report, weight: number): Promise<void> {
     const answer = await fetch(`${nodes.origin()}/api/playback`, {
       method: 'POST',
-      body: JSON.stringify({ channel: this.channel, ...report }),
+      body: JSON.stringify({ channel: this.channel, ...report, ...(weight > 1 && { weight }) }),
       credentials: 'omit',
       referrerPolicy: 'no-referrer',
       keepalive: true,
