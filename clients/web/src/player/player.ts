@@ -319,7 +319,7 @@ export class Player {
     const captions = this.engine.captions();
     this.cc.hidden = captions.length === 0;
     this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));
-    if (this.whole) this.rewind!.tick();
+    this.rewind?.tick();
     this.speed.apply(this.engine.live, this.rewind?.rate);
     this.gear.hidden = this.cast.isPlain; // the device chooses the quality
     this.castButton.setAttribute('aria-pressed', String(this.cast.isConnected));
@@ -339,6 +339,7 @@ export class Player {
     const behind = !this.engine.live || this.engine.behind || (this.video.paused && this.video.currentTime > 0);
     const seconds = this.engine.live ? this.engine.latency() : this.rewind?.behind;
     this.element.classList.toggle('behind', behind);
+    this.liveButton.hidden = this.latency.hidden = this.options.timeline?.status === 'ended';
     const text = behind ? t.toLive : t.live;
     if (this.liveText.textContent !== text) this.liveText.textContent = text;
     this.latency.textContent = seconds === undefined || seconds < 0 ? '' : behind ? t.behind(clock(seconds)) : `${seconds.toFixed(1)} s`;

@@ -1,34 +1,52 @@
-// Moves a player through a whole broadcast: between live video and the recording, and over cuts.
+// Moves a player through a whole stream: between live video and the recording, over cuts, and to its end.
 import type { Engine } from './engine';
 import type { Timeline } from './timeline';
 
 const NEAR_LIVE_S = 6; // the recording lacks the newest segments
 const LIVE_WINDOW_S = 8; // after a longer pause, the live playlist has moved on
+const NEAR_END_S = 0.5;
+const DELAY_MAX_S = 10; // of a player that is not behind
+const POSITION_ERROR_S = 4; // of live video; it comes from the recording's length
+const STILL_MS = 3000;
+/** Live video that plays this long after the end is that of the next stream. */
+const PLAY_OUT_MS = 60_000;
 
 export class Rewind {
   private cut: number | undefined;
+  private isPaused = false; // by the viewer
+  private videoTime = 0;
+  private movedAt = performance.now();
+  private liveAt = performance.now(); // when the stream was last known to be live
   /** While the viewer catches up. It replaces the chosen speed. */
   rate: number | undefined;
 
   constructor(private readonly video: HTMLVideoElement, private readonly engine: Engine, private readonly timeline: Timeline, private readonly live: boolean) {
     timeline.jump = (to, rate) => this.seek(to, rate);
     if (timeline.isRewound.peek()) engine.playFrom(timeline.playlist, timeline.position.peek());
-    let wasPaused = false;
-    video.addEventListener('pause', () => { wasPaused = !document.hidden; });
-    video.addEventListener('play', () => {
-      if (wasPaused && engine.live && this.behind > LIVE_WINDOW_S) this.seek(timeline.position.peek());
-      wasPaused = false;
-    });
+    else if (this.hasEnded) this.playRest(POSITION_ERROR_S);
+    video.addEventListener('pause', () => { this.isPaused = !document.hidden && !video.error && !video.ended; });
+    video.addEventListener('play', () => this.onPlay());
   }
 
   get behind(): number {
     return this.timeline.duration - this.timeline.position.peek();
   }
 
+  private get hasEnded(): boolean {
+    return this.timeline.status !== 'live';
+  }
+
+  /** The end of this broadcast is live video. */
+  private get isGrowing(): boolean {
+    const { timeline } = this;
+    return this.live && !this.hasEnded && timeline.broadcast === timeline.newest && timeline.overview.peek()?.live !== false;
+  }
+
   seek(wanted: number, rate?: number): void {
     const { timeline, engine } = this;
     const to = Math.min(timeline.playable(Math.max(0, wanted)), timeline.duration);
-    if (this.live && timeline.duration - to < NEAR_LIVE_S) return this.goLive();
+    if (this.isGrowing && timeline.duration - to < NEAR_LIVE_S) return this.goLive();
+    if (this.live && timeline.duration - to < NEAR_END_S) return this.playNext();
     this.rate = rate;
     timeline.position.value = to;
     timeline.isRewound.value = this.live;
@@ -36,23 +54,84 @@ export class Rewind {
     else engine.seek(to);
   }
 
+  /** After the stream's end, the screen shows what the channel has now. */
   goLive(): void {
-    this.timeline.isRewound.value = false;
-    this.timeline.position.value = this.timeline.duration;
+    const { timeline } = this;
+    timeline.isRewound.value = this.isPaused = false;
+    if (this.hasEnded) {
+      timeline.isWatched.value = false;
+      return;
+    }
+    timeline.moveTo(timeline.newest);
+    timeline.position.value = timeline.duration;
     this.engine.goLive();
   }
 
-  /** Call it often, once the timeline is loaded. */
+  /** Call it often. */
   tick(): void {
     const { timeline, engine, video } = this;
+    const isLoaded = timeline.overview.peek() !== undefined;
     const hasNewCut = timeline.cut !== (this.cut ?? timeline.cut);
-    this.cut = timeline.cut;
-    if (engine.live) {
-      const late = engine.behind ? engine.window().end - video.currentTime : 0;
-      if (!video.paused || timeline.position.peek() === 0) timeline.position.value = Math.max(0, timeline.duration - late);
-      return;
+    this.cut = isLoaded ? timeline.cut : undefined;
+    if (engine.live) this.tickLive();
+    else if (this.live && !this.isGrowing && (video.ended || timeline.isGone)) this.playNext();
+    else if (isLoaded) this.tickRecording(hasNewCut);
+  }
+
+  private onPlay(): void {
+    const resumes = this.isPaused && this.engine.live;
+    this.isPaused = false;
+    if (!resumes) return;
+    if (!this.isGrowing) this.playRest(NEAR_END_S);
+    else if (this.behind > LIVE_WINDOW_S) this.seek(this.timeline.position.peek());
+  }
+
+  private tickLive(): void {
+    const { timeline, engine, video } = this;
+    if (!this.isPaused) timeline.moveTo(timeline.newest);
+    const late = engine.behind ? engine.window().end - video.currentTime : 0;
+    if (!video.paused || timeline.position.peek() === 0) timeline.position.value = Math.max(0, timeline.duration - late);
+    if (!this.isPaused && video.currentTime > this.videoTime) {
+      const delay = late || Math.min(DELAY_MAX_S, Math.max(0, engine.latency() ?? 0));
+      this.movedAt = performance.now();
+      if (timeline.overview.peek()) timeline.seenUpTo = timeline.duration - delay;
     }
-    if (video.readyState >= HTMLMediaElement.HAVE_CURRENT_DATA) timeline.position.value = video.currentTime;
+    this.videoTime = video.currentTime;
+    if (this.isPaused && timeline.overview.peek()) timeline.seenUpTo ??= timeline.position.peek();
+    else if (video.paused && document.hidden) timeline.seenUpTo = undefined; // nobody has chosen to be behind
+    if (this.hasEnded) this.playOut();
+    else this.liveAt = performance.now();
+  }
+
+  /** Live video after the stream's end. */
+  private playOut(): void {
+    const now = performance.now();
+    if (this.isPaused && !this.timeline.isGone) return;
+    if (this.video.ended || now - this.liveAt > PLAY_OUT_MS) this.goLive();
+    else if (now - Math.max(this.movedAt, this.liveAt) > STILL_MS) this.playRest(POSITION_ERROR_S);
+  }
+
+  /** Continues in the recording, if more than `minS` of it is unseen. */
+  private playRest(minS: number): void {
+    const { seenUpTo, duration, isGone } = this.timeline;
+    if (seenUpTo === undefined || isGone || duration - seenUpTo <= minS) this.playNext();
+    else this.seek(seenUpTo);
+  }
+
+  /** At the end of a broadcast that no longer grows. */
+  private playNext(): void {
+    const { timeline } = this;
+    const next = timeline.overview.peek()?.next;
+    if (!next) return this.goLive();
+    timeline.moveTo(next);
+    timeline.isRewound.value = true;
+    this.cut = undefined;
+    this.engine.playFrom(timeline.playlist, 0);
+  }
+
+  private tickRecording(hasNewCut: boolean): void {
+    const { timeline, engine, video } = this;
+    if (video.readyState >= HTMLMediaElement.HAVE_CURRENT_DATA) timeline.position.value = timeline.seenUpTo = video.currentTime;
     const at = timeline.position.peek();
     const next = timeline.playable(at);
     const isOver = !this.live && next >= timeline.duration;
@@ -60,6 +139,6 @@ export class Rewind {
       timeline.position.value = isOver ? timeline.playable(0) : next;
       engine.playFrom(timeline.playlist, timeline.position.peek());
     } else if (next !== at && isOver) video.pause();
-    else if (next !== at || (this.live && this.behind < NEAR_LIVE_S - 1)) this.seek(next, this.rate);
+    else if (next !== at || (this.isGrowing && this.behind < NEAR_LIVE_S - 1)) this.seek(next, this.rate);
   }
 }

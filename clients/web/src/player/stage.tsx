@@ -1,5 +1,6 @@
 // The player's place in a screen. When playing fails it says so, and begins again where it was.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Stream } from '../net/api';
 import { t } from '../text';
 import { picture } from './picture';
 import { Player } from './player';
@@ -17,9 +18,11 @@ interface Props {
   timeline?: Timeline;
   hasTheatre?: boolean;
   isMuted?: boolean;
+  /** Of a live stream. Only a sample of a large audience reports. */
+  viewers?: number;
 }
 
-export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false }: Props) {
+export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasTheatre = false, isMuted = false, viewers = 0 }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const at = useRef(start);
   const [isLost, lose] = useState(false);
@@ -29,6 +32,12 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
     const own = reporter.current = new Reporter(channel, live);
     return () => own.close();
   }, [url]);
+  useLayoutEffect(() => { reporter.current!.viewers = viewers; }, [url, viewers]);
+  useLayoutEffect(() => {
+    if (!live || !timeline) return undefined;
+    timeline.isWatched.value = true;
+    return () => { timeline.isWatched.value = false; };
+  }, [timeline]);
   useLayoutEffect(() => {
     let timer: number | undefined;
     const player = new Player({
@@ -57,6 +66,11 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
       {isLost && <div class="over" role="status"><strong>{t.stopped}</strong><span>{t.stoppedText}</span></div>}
     </div>
   );
+}
+
+/** The player of a live stream. It plays on when the stream is divided into another broadcast. */
+export function LiveStage({ stream, ...more }: { stream: Stream } & Pick<Props, 'timeline' | 'hasTheatre' | 'isMuted'>) {
+  return <Stage key={stream.started_ms} url={stream.playlist} live channel={stream.channel} thumbnail={stream.thumbnail} viewers={stream.viewers} {...more} />;
 }
 
 /** What stands in the player's place while nothing plays. */

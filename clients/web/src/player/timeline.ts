@@ -1,5 +1,5 @@
 // A whole broadcast, and where its viewer is. The player and the parts around it share it. Times are seconds.
-import { signal } from '@preact/signals';
+import { signal, type Signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { recall, remember } from '../app/store';
 import { json } from '../net/api';
@@ -9,6 +9,8 @@ export interface Chapter { at_ms: number; title: string; category: string }
 
 export interface Overview {
   live: boolean;
+  /** The recording that continues this one, in a stream that was divided. */
+  next?: string | null;
   clips: boolean;
   duration_ms: number;
   chapters: Chapter[];
@@ -27,22 +29,54 @@ export class Timeline {
   /** The viewer of a live stream has gone back. */
   readonly isRewound = signal(false);
   /** Where this browser stopped watching the last time; 0: it never did. */
-  readonly left: number;
-  readonly playlist: string;
+  left: number;
+  /** A live player shows it, and has not reached the end. */
+  readonly isWatched = signal(false);
+  /** Of the stream that a live player shows. `replaced`: it has ended, and another one is live. */
+  status: 'live' | 'ended' | 'replaced' = 'live';
+  /** That stream's newest broadcast: a long stream is divided. */
+  newest: string;
+  /** Where the video last moved. `position` ignores a live player's usual delay. */
+  seenUpTo: number | undefined;
+  /** The recording is deleted, or this viewer may not see it. */
+  isGone = false;
   /** Set by the player. */
   jump: (to: number, rate?: number) => void = () => undefined;
   /** Set by the player: turns its sound off. The result restores it. */
   hush: () => () => void = () => () => undefined;
   private loadedAt = 0;
+  private readonly id: Signal<string>;
 
-  constructor(readonly channel: string, readonly broadcast: string) {
+  constructor(readonly channel: string, broadcast: string) {
     const [seen, at] = (recall(`seen.${channel}`) ?? '').split(' ');
     this.left = seen === broadcast ? Number(at) || 0 : 0;
-    this.playlist = `/hls/${channel}/vod/${broadcast}.m3u8`;
+    this.id = signal(broadcast);
+    this.newest = broadcast;
+  }
+
+  get broadcast(): string {
+    return this.id.value;
+  }
+
+  get playlist(): string {
+    return `/hls/${this.channel}/vod/${this.broadcast}.m3u8`;
+  }
+
+  /** Changes to another broadcast of the same stream. */
+  moveTo(broadcast: string): void {
+    if (broadcast === this.broadcast) return;
+    this.id.value = broadcast;
+    this.overview.value = this.seenUpTo = undefined;
+    this.position.value = this.left = 0;
+    this.isGone = false;
+    void this.load();
   }
 
   async load(): Promise<void> {
-    const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${this.broadcast}/timeline`).catch(() => undefined);
+    const { broadcast } = this;
+    const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${broadcast}/timeline`).catch(() => null);
+    if (found === null || broadcast !== this.broadcast) return;
+    this.isGone = found === undefined;
     if (!found) return;
     this.loadedAt = performance.now();
     this.overview.value = found;
@@ -80,6 +114,11 @@ export class Timeline {
 
 export function useTimeline(channel: string, broadcast: string | undefined): Timeline | undefined {
   const timeline = useMemo(() => (broadcast ? new Timeline(channel, broadcast) : undefined), [channel, broadcast]);
+  useRefreshed(timeline);
+  return timeline;
+}
+
+export function useRefreshed(timeline: Timeline | undefined): void {
   const isCalm = useCalm();
   useEffect(() => {
     if (!timeline || !isCalm) return undefined;
@@ -93,5 +132,4 @@ export function useTimeline(channel: string, broadcast: string | undefined): Tim
       clearInterval(timer);
     };
   }, [timeline, isCalm]);
-  return timeline;
 }

@@ -27,8 +27,9 @@ import { useThanks } from '../parts/thanks';
 import { Tabs } from '../parts/tabs';
 import { useCalm } from '../player/calm';
 import { Replay } from '../player/replay';
-import { Stage, StageMessage } from '../player/stage';
-import { useTimeline, type Timeline } from '../player/timeline';
+import { LiveStage, StageMessage } from '../player/stage';
+import type { Timeline } from '../player/timeline';
+import { useWatched } from '../player/watched';
 import { Missed } from '../recording/chapters';
 import { ClipButton, Clips } from '../recording/clips';
 import { CutButton } from '../recording/cut';
@@ -53,6 +54,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
   const isEditor = useEditor(name, channel?.owner);
   const who = channel?.owner_display_name ?? stream?.display_name ?? name;
   const category = stream?.category || channel?.category;
+  const viewers = Math.max(1, stream?.viewers ?? 0); // the count includes this viewer only after some seconds
   return (
     <div class="info">
       <Pebble user={channel?.owner ?? name} text={who} size="l" />
@@ -60,7 +62,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
         <h1 class="two" dir="auto"><bdi>{stream?.title || channel?.title || name}</bdi></h1>
         <p class="one"><strong><Name account={who} shown={channel ? channel.owner_shown_name : stream?.shown_name} /></strong>{category && <> · <a href={categoryPath(category)}><bdi>{category}</bdi></a></>}</p>
         <p class="muted small num one">
-          {stream ? <><span class="live flow">{t.watching(stream.viewers ?? 0)}</span> {t.forTime(since(stream.started_ms))}</>
+          {stream ? <><span class="live flow">{t.watching(viewers)}</span> {t.forTime(since(stream.started_ms))}</>
             : channel?.followers !== undefined && t.followers(channel.followers)}
         </p>
       </div>
@@ -113,14 +115,13 @@ export function useTab(first: string): [string, (tab: string) => void] {
   return [wanted === 'chat' && !isPhone ? first : wanted, choose];
 }
 
-/** A viewer who has gone back continues in the recording when the broadcast ends. */
-function useEnding(timeline: Timeline | undefined): void {
-  const last = useRef(timeline);
+/** A viewer who has gone back continues on the recording's page when the broadcast ends. */
+function useEnding(ended: Timeline | undefined): void {
+  const isRewound = ended?.isRewound.value;
   useEffect(() => {
-    const ended = last.current;
-    last.current = timeline;
-    if (ended !== timeline && ended?.isRewound.peek()) go(`/${ended.channel}/vod/${ended.broadcast}?t=${Math.floor(ended.position.peek())}`);
-  }, [timeline]);
+    if (!isRewound || ended.broadcast !== ended.newest) return;
+    go(`/${ended.channel}/vod/${ended.broadcast}?t=${Math.floor(ended.position.peek())}`);
+  }, [isRewound, ended?.broadcast]);
 }
 
 export default function Channel({ name, query }: Place) {
@@ -134,11 +135,13 @@ export default function Channel({ name, query }: Place) {
   const [wantedTab, choose] = useTab('about');
   const tab = refused && wantedTab === 'chat' ? 'about' : wantedTab;
   const stream = refused ? undefined : (live.value ?? undefined);
-  const timeline = useTimeline(name, stream?.broadcast);
+  const watched = useWatched(stream);
+  const timeline = watched?.timeline;
+  const isLive = watched?.status === 'live';
   const isRewound = timeline?.isRewound.value === true;
   const [hasLiveChat, showLiveChat] = useState(false);
   useEffect(() => showLiveChat(false), [isRewound]);
-  useEnding(timeline);
+  useEnding(isLive ? undefined : timeline);
   const wasLive = useRef(false); // the picture's place keeps its size when the stream ends
   if (stream) wasLive.current = true;
   const known = channel.value ?? undefined;
@@ -169,7 +172,7 @@ export default function Channel({ name, query }: Place) {
   ];
   const stage = () => {
     if (refused) return <LiveRefused why={refused} />;
-    if (stream?.ready) return <Stage key={stream.broadcast} url={stream.playlist} live channel={name} thumbnail={stream.thumbnail} timeline={timeline} hasTheatre />;
+    if (watched?.stream.ready) return <LiveStage stream={watched.stream} timeline={timeline} hasTheatre />;
     if (stream) return <StageMessage title={t.starting} isBusy />;
     if (live.failed) return <StageMessage title={t.noAnswerTrying} isBusy />;
     if (live.value === null) return <Offline who={known?.owner_shown_name ?? who} name={name} picture={known?.artwork?.offline} isTall={wasLive.current} />;
@@ -179,11 +182,11 @@ export default function Channel({ name, query }: Place) {
     <div class={refused ? 'watch alone' : 'watch'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
         {stage()}
-        <Info name={name} channel={known} stream={stream} timeline={timeline} />
+        <Info name={name} channel={known} stream={stream} timeline={isLive ? timeline : undefined} />
         {timeline?.overview.value && <Missed key={timeline.broadcast} timeline={timeline} />}
         <Tabs label={t.channel} tabs={refused ? tabs.slice(1) : tabs} chosen={tab} choose={choose} />
       </main>
-      {isRewound && !hasLiveChat && <Replay timeline={timeline} toLive={() => showLiveChat(true)} />}
+      {isRewound && !hasLiveChat && <Replay key={timeline.broadcast} timeline={timeline} toLive={() => showLiveChat(true)} />}
       {!refused && <Room channel={name} owner={known?.owner ?? ''} options={{ links: true }} />}
     </div>
   );

@@ -7,8 +7,9 @@ import * as api from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
-import { Stage, StageMessage } from '../player/stage';
+import { LiveStage, Stage, StageMessage } from '../player/stage';
 import { useTimeline } from '../player/timeline';
+import { useWatched } from '../player/watched';
 import { t } from '../text';
 import { startOf } from '../text/forms';
 
@@ -60,17 +61,23 @@ export default function Embed({ name, id, query }: Place) {
     return (await api.channel(name)) ? null : false; // false: there is no such channel
   }, `${name}/${id}`, isPast ? 0 : LIVE_MS);
   useTitle(name);
-  const timeline = useTimeline(name, (!clip && value && value.broadcast) || undefined);
-  const isReady = value && (isPast || (value as api.Stream).ready);
+  const timeline = useTimeline(name, (isPast && !clip && value && value.broadcast) || undefined);
+  const watched = useWatched(!isPast && value ? (value as api.Stream) : undefined);
+  const video = isPast ? value : value !== false && watched?.stream.ready && watched.stream;
+  const isMuted = flag(query, 'muted', flag(query, 'mute', false));
+  const stage = () => {
+    if (!video) return <StageMessage title={failed ? t.noAnswerTrying : whyNotReady(name, id, value)} isBusy={value === undefined} />;
+    if (!isStarted) return <Poster url={video.thumbnail} play={() => start(true)} />;
+    if (watched) return <LiveStage stream={watched.stream} timeline={watched.timeline} isMuted={isMuted} />;
+    return (
+      <Stage key={video.broadcast} url={video.playlist} live={false} channel={name} thumbnail={video.thumbnail} timeline={timeline}
+        isMuted={isMuted} start={startOf(query.get('t') ?? '') || 0} />
+    );
+  };
   return (
     <main id="main" class="embed">
       <h1 class="sr">{t.onWeir(name, siteName())}</h1>
-      {isReady && !isStarted && <Poster url={value.thumbnail} play={() => start(true)} />}
-      {isReady && isStarted && (
-        <Stage key={value.broadcast} url={value.playlist} live={!isPast} channel={name} thumbnail={value.thumbnail} timeline={timeline}
-          isMuted={flag(query, 'muted', flag(query, 'mute', false))} start={startOf(query.get('t') ?? '') || 0} />
-      )}
-      {!isReady && <StageMessage title={failed ? t.noAnswerTrying : whyNotReady(name, id, value)} isBusy={value === undefined} />}
+      {stage()}
       <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener"><Pebble user={name} size="s" /><span class="one">{t.onWeir(name, siteName())}</span></a>
     </main>
   );

@@ -24,7 +24,7 @@ import { PlaybackFigures } from '../parts/playback';
 import { explain } from '../parts/problem';
 import { Room } from '../parts/room';
 import { Tabs } from '../parts/tabs';
-import { Stage, StageMessage } from '../player/stage';
+import { LiveStage, StageMessage } from '../player/stage';
 import { CutButton } from '../recording/cut';
 import { t } from '../text';
 
@@ -93,7 +93,7 @@ function Studio({ name }: { name: string }) {
         )}
         <div class="with-chat">
           <div class="frame">
-            {live?.ready ? <Stage key={live.broadcast} url={live.playlist} live channel={name} thumbnail={live.thumbnail} isMuted />
+            {live?.ready ? <LiveStage stream={live} isMuted />
               : <NoPicture stream={now} />}
           </div>
           <Room channel={name} owner={known?.owner ?? ''} />
