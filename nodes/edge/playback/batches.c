@@ -99,7 +99,7 @@ void playback_batches_add(struct playback_batches *all, const struct lifecycle_c
                           const struct playback_report *report)
 {
     const struct playback_figures *f = &report->figures;
-    const int64_t age_ms = env_wall_ms(all->node->env) - live->broadcast.started_ms;
+    const int64_t age_ms = env_wall_ms(all->node->env) - live->since_ms;
     if (f->viewing_ms / report->weight > age_ms + CLOCK_SKEW_MS) {
         return;
     }
@@ -119,6 +119,8 @@ void playback_batches_add(struct playback_batches *all, const struct lifecycle_c
         if (r != NULL) {
             statistics_playback_add_quality(&b->sums, MIN(r->width, r->height),
                                             (uint64_t)q->played_ms);
+        } else if (strcmp(q->rendition, "audio") == 0) { /* instant mode has it without a ladder */
+            statistics_playback_add_quality(&b->sums, 0, (uint64_t)q->played_ms);
         }
     }
 }

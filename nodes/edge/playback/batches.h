@@ -22,7 +22,7 @@ struct playback_batches {
 int playback_batches_init(struct playback_batches *batches, const struct node *node);
 /* Drops what is not written yet. */
 void playback_batches_close(struct playback_batches *batches);
-/* For a weighed report. Ignores one that is longer than the broadcast, and unknown renditions. */
+/* For a weighed report. Ignores one that is longer than the stream, and unknown renditions. */
 void playback_batches_add(struct playback_batches *batches, const struct lifecycle_channel *live,
                           const struct playback_report *report);
 
