@@ -205,7 +205,7 @@ test('the page has charts, a table and a file without formulas', async (t) => {
   assert.equal(rows.length, 2);
   assert.ok(rows[1].includes(`,"'=1+1;'@SUM(A1) <b>bold</b>",`), rows[1]);
   await page.use('Per month');
-  await page.getByRole('columnheader', { name: 'Month' }).waitFor();
+  await page.getByRole('columnheader', { name: 'Month' }).last().waitFor();
   assert.match((await download())[1], /^"\d{4}-\d\d",/);
 });
 
