@@ -59,6 +59,15 @@ int recording_last_picture(const struct recording *r, int64_t msn, struct lifecy
     return rc < 0 ? rc : 0;
 }
 
+static int first_picture(const struct recording *r, struct lifecycle_thumbnail *ret)
+{
+    struct view_key k;
+    recording_key(&k, PICTURE, r);
+    int rc = fold_scan(r->txn, k.data, k.len, false, take_picture, ret);
+    ret->object.n_nodes = r->moved ? 0 : ret->object.n_nodes;
+    return rc < 0 ? rc : 0;
+}
+
 int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle_object *ret_object)
 {
     struct recording_row row;
@@ -66,6 +75,9 @@ int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle
     int rc = recording_seek(r, RECORDING_POSITION, position_ms * 1000, &row);
     if (rc == 0 && !recording_is_cut(r, position_ms)) {
         rc = recording_last_picture(r, row.span.from.msn, &t);
+        if (rc == 0 && t.object.size == 0 && r->bounds[0].span.from.msn > 0) {
+            rc = first_picture(r, &t); /* after a division, it starts between two pictures */
+        }
     }
     *ret_object = t.object;
     return rc == 0 && t.object.size == 0 ? WEIR_ENOTFOUND : rc;

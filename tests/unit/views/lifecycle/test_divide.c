@@ -161,6 +161,31 @@ static void next_session__continues_after_a_death_at_the_division(void **state)
     assert_true(ring(3)->discontinuity);
 }
 
+static void preview__of_the_first_seconds_is_the_first_picture(void **state)
+{
+    char *nodes[] = {message_text("n1")};
+    Weir__Thumbnail m = WEIR__THUMBNAIL__INIT;
+    Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
+    struct recording r;
+    struct lifecycle_object picture;
+    (void)state;
+    continue_as(SECOND, 3, 3);
+    m.worker_epoch = feed.worker;
+    m.object = message_text("0000000000000def/thumb-2-5.jpg");
+    m.size = 1;
+    m.msn = 5;
+    m.n_nodes = 1;
+    m.nodes = nodes;
+    record.channel = message_text(FEED_CHANNEL);
+    record.body_case = WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL;
+    record.thumbnail = &m;
+    assert_int_equal(feed_record(&feed, &record), VERDICT_OK);
+    assert_int_equal(recording_open(feed.views, FEED_CHANNEL, SECOND, &r), 0);
+    assert_int_equal(recording_picture(&r, 0, &picture), 0);
+    recording_close(&r);
+    assert_string_equal(picture.name, m.object);
+}
+
 static void neighbours__belong_to_one_stream(void **state)
 {
     (void)state;
@@ -191,6 +216,7 @@ int main(void)
         T(division__waits_for_a_cut_that_still_grows),
         T(removals__reach_the_live_window),
         T(next_session__continues_after_a_death_at_the_division),
+        T(preview__of_the_first_seconds_is_the_first_picture),
         T(neighbours__belong_to_one_stream),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
