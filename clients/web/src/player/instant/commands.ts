@@ -23,7 +23,8 @@ interface Probe {
   sent: number;
   bytes: number;
   isMeasured: boolean;
-  isAnswered: boolean;
+  /** The first message may have been on its way before the request, and does not count. */
+  hasBegun: boolean;
 }
 
 export class Commands {
@@ -74,7 +75,7 @@ export class Commands {
 
   private probe(bytes: number): void {
     if (this.probing) return;
-    this.probing = { sent: this.channel.now(), bytes: 0, isMeasured: bytes > 0, isAnswered: false };
+    this.probing = { sent: this.channel.now(), bytes: 0, isMeasured: bytes > 0, hasBegun: false };
     this.channel.send(`probe ${bytes}`);
   }
 
@@ -82,14 +83,15 @@ export class Commands {
   get queue(): number {
     const { probing, answer } = this;
     const last = this.channel.now() - answer.at < 2 * PING_PAUSE_S ? answer.queue : 0;
-    return probing && !probing.isAnswered ? Math.max(last, this.overdue(probing)) : last;
+    return probing ? Math.max(last, this.overdue(probing)) : last;
   }
 
   /** Call it for each message. */
   count(bytes: number): void {
     const { probing } = this;
     if (!probing?.isMeasured || this.overdue(probing) < 0) return;
-    probing.bytes += bytes;
+    if (probing.hasBegun) probing.bytes += bytes;
+    probing.hasBegun = true;
     if (this.overdue(probing) < PROBE_MAX_S) return;
     this.report(probing);
     this.channel.send(`switch ${this.asked}`); // the sender drops the rest
@@ -132,7 +134,7 @@ export class Commands {
     const { probing } = this;
     if (!probing) return;
     const at = this.channel.now();
-    probing.isAnswered = true;
+    probing.hasBegun = true;
     this.roundTrip = Math.min(this.roundTrip, at - probing.sent);
     this.answer = { at, queue: this.overdue(probing) };
   }
