@@ -107,6 +107,7 @@ async function startProxy() {
       .replace(`10.0.0.${id}:80`, `127.0.0.1:${ports.http}`);
   }
   assert.doesNotMatch(text, /10\.0\.0\./);
+  assert.equal(text.match(/^ +server .* tcp-ut /gm)?.length, 6, 'it works only in these lines');
   const file = join(cluster.dir, 'haproxy.cfg');
   writeFileSync(file, text);
   const child = new Child('/usr/sbin/haproxy', ['-db', '-n', '100', '-f', file]);
