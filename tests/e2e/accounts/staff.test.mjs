@@ -29,7 +29,7 @@ async function everywhere(path, status) {
 async function goLive(t, owner) {
   const { stream_key: key } = await owner.must('POST', `/api/channels/${owner.name}/key`);
   const encoder = stream(cluster.nodes[1], key, 90, { burst: 12, rate: 1 });
-  t.after(encoder.kill);
+  t.after(() => encoder.kill());
   const clip = await until('a clip', () =>
     owner.must('POST', `/api/channels/${owner.name}/clips`, { title: 'Mine', seconds: 6 }),
   );

@@ -26,7 +26,7 @@ test('100 clips of live video are made at once; each has a page, a preview and a
   const clip = (more, person = teo) => mara.ask('POST', '/clips', { title, ...more }, person);
   assert.match((await clip()).message, /no channel mara is live/);
   const encoder = stream(n1, mara.key, 130, { burst: 70, rate: 30 });
-  t.after(encoder.kill);
+  t.after(() => encoder.kill());
   const { broadcast } = await mara.live(70);
   const made = await Promise.all(Array.from({ length: 100 }, (_, i) => clip({ seconds: 5 + i % 56 })));
   // The live end may lie inside a segment. Both ends are then rounded outwards.

@@ -75,7 +75,7 @@ test('a cut, a deletion and the deletion of the last clip erase their bytes, and
 test('a live cut takes the growing segment and files of a dead worker, and the broadcast goes on', async (t) => {
   const yuki = await studio(cluster, 'yuki');
   const encoder = stream(n1, yuki.key, 90, { burst: 16 });
-  t.after(encoder.kill);
+  t.after(() => encoder.kill());
   const one = await yuki.live(21);
   const all = await samples(n2, one);
   const thumbnail = await sampleOf(n3, '/hls/yuki/thumb.jpg');

@@ -47,7 +47,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
   await mara.must('POST', '', { title: 'Out of the harbour' });
   const encoder = stream(node, mara.key, 400, { burst: 0, rate: 20, size: '160x90' });
   const reach = (seconds) => { encoder.hurry(seconds); return mara.live(seconds + 1); };
-  t.after(encoder.kill);
+  t.after(() => encoder.kill());
   const { broadcast } = await reach(15);
   await teo.send('early');
   await owner.must('delete', { offset: (await teo.send('deleted')).offset });
