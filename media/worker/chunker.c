@@ -130,7 +130,7 @@ static void send_chunk(struct chunker *c, const struct wire_chunk *head,
 static void end_group(struct chunker *c, const struct wire_video *key)
 {
     uint32_t owed = sound_before(c, key->dts + key->composition - ROUNDING_TICKS);
-    const struct wire_chunk head = {.dts = c->last_dts + 1, .composition = c->key_composition};
+    const struct wire_chunk head = {.dts = c->last_dts + 1, .composition = c->clock.delay};
     if (c->kept.len == 0) {
         drop_sound(c, owed);
     } else if (owed > 0 && !c->audio_is_new && head.dts < key->dts) {
@@ -147,7 +147,7 @@ static void end_group(struct chunker *c, const struct wire_video *key)
 static void send_picture(struct chunker *c, const struct wire_chunk *head,
                          const struct wire_video *frame, int64_t next)
 {
-    int64_t moment = frame->dts + c->key_composition, step = frame->dts - c->last_dts;
+    int64_t moment = moment_next(&c->clock, frame), step = frame->dts - c->last_dts;
     bool follows = c->sequence > 0 && step > 0 && step <= CMAF_VIDEO_HZ;
     int64_t dts = follows ? MIN(frame->dts, c->declared_dts_max) : frame->dts;
     int64_t duration = follows ? MAX(step, STEP_TICKS_MIN) : CMAF_VIDEO_HZ / 30;
@@ -176,7 +176,6 @@ void chunker_video(struct chunker *c, const struct wire_video *frame,
         const struct codec_audio *audio = c->audio.sample_rate > 0 ? &c->audio : NULL;
         end_group(c, frame);
         c->audio_is_new = false;
-        c->key_composition = frame->composition;
         c->epoch_ms = outlet_epoch_ms(c->outlet, frame->dts + frame->composition + ROUNDING_TICKS);
         cmaf_codecs(config, audio, codecs);
         head.codecs = (struct wire_span){codecs, strlen(codecs)};

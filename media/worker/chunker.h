@@ -2,9 +2,8 @@
  *
  * A viewer can change renditions at a key frame, because the chunks before it have the same sound
  * in all of them. The source decides: its picture takes the sound that has come since the last one.
- * Other renditions send that sound with their picture of the same moment. A picture's moment is its
- * decoding time plus the composition time of the last key frame. Sound that a rendition still owes
- * at a key frame is sent before it, in a chunk without a picture.
+ * Other renditions send that sound with their picture of the same moment (moment.h). Sound that a
+ * rendition still owes at a key frame is sent before it, in a chunk without a picture.
  *
  * Chunks are sent only while somebody watches. Those since the last key frame are kept for the next
  * viewer. Nothing depends on them, so a failure only costs the chunks up to the next key frame. Any
@@ -13,6 +12,7 @@
 #define MEDIA_WORKER_CHUNKER_H
 
 #include "media/package/pending.h"
+#include "media/worker/moment.h"
 #include "media/worker/outlet.h"
 
 #define CHUNKER_KEPT_MAX (16u << 20)
@@ -28,7 +28,7 @@ struct chunker {
     bool audio_is_new;        /* no key frame has announced it */
     struct pending sound;
     struct bytes moments; /* 8 bytes for each frame of `sound` that the source has sent */
-    int32_t key_composition;
+    struct moment_clock clock;
     int64_t epoch_ms; /* of the last key frame */
     int64_t last_dts;
     int64_t declared_dts_max; /* for the next picture */

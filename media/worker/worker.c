@@ -38,7 +38,7 @@ struct worker {
     struct blank blank;
     struct chunker *chunkers[WIRE_RENDITIONS + 1]; /* of the renditions with video, and `blank` */
     unsigned n_chunkers;
-    int32_t key_composition;
+    struct moment_clock clock;
     struct follower_part part; /* what the other renditions get with the next one */
     struct sound converted;    /* their sound, if the source's is Opus */
     /* The last configuration sent to the ladder, or one waiting for its key frame. */
@@ -226,8 +226,7 @@ static void inspect_key_frame(struct worker *w, const struct wire_video *frame)
 
 static void send_chunks(struct worker *w, const struct wire_video *frame)
 {
-    w->key_composition = frame->key ? frame->composition : w->key_composition;
-    int64_t moment = frame->dts + w->key_composition;
+    int64_t moment = moment_next(&w->clock, frame);
     chunker_moment(w->chunkers[0], moment);
     chunker_video(w->chunkers[0], frame, &w->video_config, CHUNKER_UNKNOWN);
     for (unsigned i = 1; i < w->n_chunkers; i++) {

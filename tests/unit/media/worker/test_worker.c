@@ -16,6 +16,7 @@
 #include "media/package/unpack.h"
 #include "media/worker/decoder.h"
 #include "media/worker/encoder.h"
+#include "media/worker/moment.h"
 #include "media/worker/worker.h"
 #include "media/worker_wire.h"
 
@@ -656,6 +657,27 @@ static void chunks__have_the_same_sound_before_a_key_frame_in_all_renditions(voi
     bytes_close(&in.all);
 }
 
+static void moments__do_not_stay_ahead_behind_a_pause_or_an_open_key_frame(void **state)
+{
+    static const struct {
+        bool key;
+        int32_t dts, pts, moment;
+    } pictures[] = {
+        {true, 0, 1, 1},    {false, 1, 4, 2},    {false, 2, 2, 3},    {false, 3, 3, 4},
+        {true, 4, 50, 50},  {false, 50, 53, 53}, {false, 51, 51, 53}, {false, 52, 52, 53},
+        {true, 53, 90, 90}, {false, 90, 91, 91}, {false, 91, 93, 92}, {false, 92, 92, 93},
+        {true, 93, 96, 96}, {false, 94, 94, 96}, {false, 95, 95, 96}, {false, 96, 99, 97},
+    };
+    struct moment_clock clock = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof(pictures) / sizeof(pictures[0]); i++) {
+        const struct wire_video frame = {.dts = pictures[i].dts,
+                                         .composition = pictures[i].pts - pictures[i].dts,
+                                         .key = pictures[i].key};
+        assert_int_equal(moment_next(&clock, &frame), pictures[i].moment);
+    }
+}
+
 static void extras__follow_the_source_also_when_their_track_is_silent(void **state)
 {
     static const char names[][WIRE_NAME_SIZE] = {"track0", "audio", "audio3"};
@@ -692,6 +714,7 @@ int main(void)
         cmocka_unit_test(low_rendition__continues_with_a_small_source_while_viewers_use_it),
         cmocka_unit_test(chunks__are_sent_from_the_last_key_frame_while_they_are_watched),
         cmocka_unit_test(chunks__have_the_same_sound_before_a_key_frame_in_all_renditions),
+        cmocka_unit_test(moments__do_not_stay_ahead_behind_a_pause_or_an_open_key_frame),
         cmocka_unit_test(extras__follow_the_source_also_when_their_track_is_silent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
