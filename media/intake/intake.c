@@ -68,6 +68,7 @@ struct intake {
     struct timeline timeline;
     struct video video;
     struct audio audio;
+    struct fill_budget budget;
     struct bytes config;   /* scratch */
     struct tracks *tracks; /* NULL: the encoder has sent no others */
 };
@@ -105,6 +106,11 @@ void intake_free(struct intake *in)
     bytes_close(&in->config);
     tracks_free(in->tracks);
     free(in);
+}
+
+void intake_set_clock(struct intake *in, int64_t now_ms)
+{
+    fill_budget_renew(&in->budget, now_ms);
 }
 
 static void skip(struct intake *in, const char *what)
@@ -165,6 +171,7 @@ static void fill_sound(struct intake *in)
 static void emit_filling(struct intake *in, const struct wire_video *frame)
 {
     const struct wire_track out = {.type = WIRE_VIDEO, .video = *frame, .fills = true};
+    fill_budget_spend(&in->budget, frame->len);
     in->video.last_ms = frame->dts / TICKS_PER_MS;
     in->timeline.video_ticks = MAX(in->timeline.video_ticks, frame->dts);
     in->events.track(in->events.data, &out);
@@ -186,7 +193,8 @@ static void fill_stills(struct intake *in, int64_t now)
         v->due = true;
         v->last_ms = now - INTAKE_FILL_MS;
     }
-    while (v->last_ms + INTAKE_FILL_MS <= now - v->lag_ms) {
+    while (fill_budget_left(&in->budget) && v->last_ms + INTAKE_FILL_MS <= now - v->lag_ms) {
+        fill_budget_spend(&in->budget, still_frame_len);
         v->last_ms += INTAKE_FILL_MS;
         const struct wire_video frame = {timeline_fill_video(&in->timeline, v->last_ms), 0, true,
                                          still_frame, still_frame_len};
@@ -204,7 +212,7 @@ static void fill_pictures(struct intake *in)
         fill_stills(in, now);
         return;
     }
-    while (freeze_next(&v->freeze, now * TICKS_PER_MS, &frame)) {
+    while (fill_budget_left(&in->budget) && freeze_next(&v->freeze, now * TICKS_PER_MS, &frame)) {
         emit_filling(in, &frame);
     }
     if (v->freeze.repeats && !v->freeze.waits) {
@@ -219,7 +227,7 @@ static void fill_pictures(struct intake *in)
 static void close_gap(struct intake *in, int64_t dts)
 {
     struct wire_video frame;
-    while (freeze_rest(&in->video.freeze, dts, &frame)) {
+    while (fill_budget_left(&in->budget) && freeze_rest(&in->video.freeze, dts, &frame)) {
         emit_filling(in, &frame);
         fill_sound(in);
     }
@@ -613,7 +621,7 @@ int intake_media(struct intake *in, enum rtmp_media type, uint32_t timestamp_ms,
         skip(in, p.skipped);
     }
     if (further != 0 && in->tracks == NULL &&
-        tracks_new(&in->timeline, &in->events, &in->tracks) < 0) {
+        tracks_new(&in->timeline, &in->events, &in->budget, &in->tracks) < 0) {
         return error_set(err, WEIR_ENOMEM, "further tracks: out of memory");
     }
     rc = on_packet(in, video, timestamp_ms, &p, err);

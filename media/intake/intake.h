@@ -10,7 +10,7 @@
  * - no picture at all: a still one (still.h), so that every player can play the sound.
  *
  * Input that can't be repaired is an error with a text for the streamer, within seconds. Pure:
- * depends on the packets and their order, not on their arrival times. One thread at a time. */
+ * depends on the packets and their order, and on intake_set_clock. One thread at a time. */
 #ifndef MEDIA_INTAKE_INTAKE_H
 #define MEDIA_INTAKE_INTAKE_H
 
@@ -45,6 +45,9 @@ struct intake_events {
 /* `start_ms`: see timeline_init. WEIR_ENOMEM. */
 int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake);
 void intake_free(struct intake *in); /* may be NULL */
+
+/* The node's monotonic time, which limits filling (fill_budget.h). Call it before each message. */
+void intake_set_clock(struct intake *in, int64_t now_ms);
 
 /* One RTMP audio or video message. WEIR_EVERSION, WEIR_EPROTO: the stream can't be played; the text
  * names the setting to change. WEIR_ENOMEM, WEIR_ETOOBIG. */

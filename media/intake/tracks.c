@@ -34,13 +34,14 @@ struct sounds {
 struct tracks {
     const struct timeline *first;
     const struct intake_events *events;
+    struct fill_budget *budget;
     int64_t shown; /* highest time of track 0; -1: none */
     struct pictures pictures[FLV_TRACKS];
     struct sounds sounds[FLV_TRACKS];
 };
 
 int tracks_new(const struct timeline *first, const struct intake_events *events,
-               struct tracks **ret_tracks)
+               struct fill_budget *budget, struct tracks **ret_tracks)
 {
     struct tracks *t = calloc(1, sizeof(*t));
     if (t == NULL) {
@@ -48,6 +49,7 @@ int tracks_new(const struct timeline *first, const struct intake_events *events,
     }
     t->first = first;
     t->events = events;
+    t->budget = budget;
     t->shown = -1;
     for (unsigned i = 0; i < FLV_TRACKS; i++) {
         list_init(&t->pictures[i].held);
@@ -91,7 +93,9 @@ static void emit_picture(struct tracks *t, uint8_t track, const struct held *h, 
     const struct flv_packet *p = &h->packet;
     struct wire_track out = {.track = track, .type = WIRE_VIDEO, .fills = true};
     int64_t wanted = ms * TICKS_PER_MS, dts = MAX(wanted, freeze->last_dts + 1);
-    while (dts - freeze->last_dts < APART_TICKS_MAX && freeze_rest(freeze, dts, &out.video)) {
+    while (dts - freeze->last_dts < APART_TICKS_MAX && fill_budget_left(t->budget) &&
+           freeze_rest(freeze, dts, &out.video)) {
+        fill_budget_spend(t->budget, out.video.len);
         t->events->track(t->events->data, &out);
     }
     /* A picture whose time is filled keeps its order of presentation. */
@@ -145,7 +149,9 @@ void tracks_fill(struct tracks *t)
         struct wire_track out = {.track = i, .type = WIRE_VIDEO, .fills = true};
         bool has_ended =
             t->first->video.out_ms * TICKS_PER_MS - v->freeze.real_dts > APART_TICKS_MAX;
-        while (!has_ended && list_empty(&v->held) && freeze_next(&v->freeze, now, &out.video)) {
+        while (!has_ended && list_empty(&v->held) && fill_budget_left(t->budget) &&
+               freeze_next(&v->freeze, now, &out.video)) {
+            fill_budget_spend(t->budget, out.video.len);
             t->events->track(t->events->data, &out);
         }
     }

@@ -5,6 +5,7 @@
 #ifndef MEDIA_INTAKE_TRACKS_H
 #define MEDIA_INTAKE_TRACKS_H
 
+#include "media/intake/fill_budget.h"
 #include "media/intake/intake.h"
 #include "media/intake/timeline.h"
 
@@ -12,9 +13,9 @@
 
 struct tracks;
 
-/* Both arguments are borrowed. Only events->track is called. WEIR_ENOMEM. */
+/* The arguments are borrowed. Only events->track is called. WEIR_ENOMEM. */
 int tracks_new(const struct timeline *first, const struct intake_events *events,
-               struct tracks **ret_tracks);
+               struct fill_budget *budget, struct tracks **ret_tracks);
 void tracks_free(struct tracks *t); /* may be NULL */
 /* False: the packet is useless, or memory is short. */
 bool tracks_packet(struct tracks *t, uint8_t track, bool video, uint32_t timestamp_ms,

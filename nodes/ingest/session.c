@@ -300,9 +300,12 @@ static void take_in(void *data, const struct rtmp_message *m)
     struct session *s = data;
     struct error err = {0};
     health_packet(&s->health, m->type == RTMP_AUDIO);
-    if (s->state == SESSION_LIVE && s->yield_ticks == 0 &&
-        intake_media(s->intake, (enum rtmp_media)m->type, m->timestamp_ms, m->body, m->len, &err) <
-            0) {
+    if (s->state != SESSION_LIVE || s->yield_ticks != 0) {
+        return;
+    }
+    enum rtmp_media type = (enum rtmp_media)m->type;
+    intake_set_clock(s->intake, now_ms(s));
+    if (intake_media(s->intake, type, m->timestamp_ms, m->body, m->len, &err) < 0) {
         session_dismiss(s, err.text);
     }
 }

@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "media/av.h"
 #include "media/codec/h264.h"
+#include "media/intake/fill_budget.h"
 #include "media/intake/freeze.h"
 #include "media/intake/intake.h"
 
@@ -284,11 +285,79 @@ static void gaps_of_other_codecs__get_key_frames_soon_unless_that_costs_pictures
     freeze_close(&f);
 }
 
+/* --- The budget: `data` sums the costs of the pictures --- */
+
+static void charge_video(void *data, const struct wire_video *frame)
+{
+    *(size_t *)data += frame->len + FILL_BUDGET_PICTURE;
+}
+
+static void charge_track(void *data, const struct wire_track *t)
+{
+    if (t->fills) {
+        charge_video(data, &t->video);
+    }
+}
+
+static void ignore_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
+{
+    (void)data;
+    (void)type;
+    (void)config;
+    (void)len;
+}
+
+static void ignore_audio(void *data, const struct wire_audio *frame)
+{
+    (void)data;
+    (void)frame;
+}
+
+/* Hours of sound arrive at once, behind so many pictures of two tracks. */
+static void check_budget(const struct clip *clip, int n_pictures)
+{
+    static const uint8_t stereo[] = {0xaf, 0, 0x11, 0x90}, sound[] = {0xaf, 1, 0x21, 2, 3};
+    const size_t allowed[] = {FILL_BUDGET_BURST, (size_t)100 * FILL_BUDGET_PER_MS};
+    const size_t one_picture = 16u << 10;
+    size_t cost = 0;
+    const struct intake_events events = {&cost,        ignore_config, charge_video,
+                                         ignore_audio, on_skipped,    charge_track};
+    struct intake *in = NULL;
+    assert_int_equal(intake_new(START_MS, &events, &in), 0);
+    assert_int_equal(intake_media(in, RTMP_AUDIO, 0, stereo, sizeof(stereo), NULL), 0);
+    put_video(in, 0, clip->packets[0], true);
+    for (int i = 0; i < n_pictures; i++) {
+        put_video(in, i * STEP_MS, clip->packets[i], false);
+    }
+    uint32_t ms = 0;
+    for (int64_t round = 0; round < 2; round++) {
+        cost = 0;
+        intake_set_clock(in, 60000 + round * 100);
+        for (int i = 0; i < 2000; i++, ms += 4000) {
+            assert_int_equal(intake_media(in, RTMP_AUDIO, ms, sound, sizeof(sound), NULL), 0);
+        }
+        assert_in_range(cost, allowed[round] - one_picture, allowed[round] + one_picture);
+    }
+    intake_free(in);
+}
+
+static void filling__is_limited_by_the_clock_of_the_node(void **state)
+{
+    struct clip clip = {0};
+    (void)state;
+    encode(&clip, "cabac=0");
+    check_budget(&clip, 0);  /* still pictures */
+    check_budget(&clip, 1);  /* key frames */
+    check_budget(&clip, 20); /* copies */
+    clip_close(&clip);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(gaps_of_h264__show_the_last_picture_and_harm_no_other),
         cmocka_unit_test(gaps_of_other_codecs__get_key_frames_soon_unless_that_costs_pictures),
+        cmocka_unit_test(filling__is_limited_by_the_clock_of_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
