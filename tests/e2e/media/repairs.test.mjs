@@ -19,6 +19,7 @@ import {
   VIDEO_PID,
 } from './flawed.mjs';
 import { masterPlaylist } from '../lib/hls.mjs';
+import { pictures } from '../lib/inputs.mjs';
 import { pitch, probe, recording } from '../lib/media.mjs';
 
 let cluster, n1, browser;
@@ -136,11 +137,9 @@ describe('repairs', { concurrency: 3 }, () => {
       lose(lose(lose(whole, AUDIO_PID, 0.2), AUDIO_PID, 0.7), VIDEO_PID, 0.3),
       4,
     );
-    const { video, audio } = await probe(one.url('source'));
-    assert.ok(
-      video.times.length >= 3.5 * FPS && video.times.length < 5 * FPS,
-      `${video.times.length} pictures`,
-    );
+    const { audio } = await probe(one.url('source'));
+    const { size } = new Set(await pictures(one.url('source'))); // copies fill the gap
+    assert.ok(size >= 3.5 * FPS && size < 5 * FPS, `${size} different pictures`);
     assert.ok(audio.times.at(-1) - audio.times[0] > 4.5);
   });
 
