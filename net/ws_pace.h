@@ -6,6 +6,7 @@
 #ifndef NET_WS_PACE_H
 #define NET_WS_PACE_H
 
+#include "net/flight.h"
 #include "net/ws.h"
 
 #define WS_PACE_WRITE_MAX  (128u << 10)
@@ -16,6 +17,9 @@ struct ws_pace {
     size_t unmeasured; /* bytes written since the queue was read */
     int64_t congested_ms;
     bool is_lagging;
+    bool limits_flight; /* the owner sets it: unacknowledged bytes are limited, too */
+    bool is_held;       /* by that limit. No event follows, so the owner must ask again soon */
+    struct flight flight;
 };
 
 /* Returns the size for the next write. 0: write nothing; `writable` follows. `is_bulk`: the owner

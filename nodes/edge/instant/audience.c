@@ -57,6 +57,7 @@ static void on_write(struct env_timer *timer)
 {
     struct audience *a = timer->data;
     a->written_ms = instant_source_now_ms(a->source);
+    a->has_held = false;
     write_all(&a->viewers, a->written_ms);
     write_arriving(a, a->written_ms);
 }
@@ -473,6 +474,9 @@ static void on_poll(struct env_timer *timer)
     notify_relays(a, state, now_ms);
     count_viewers(a, now_ms);
     a->source->keep_ms = highest_patience_ms(a);
+    if (a->has_held) {
+        write_paced(a, now_ms);
+    }
     if (now_ms - a->written_ms > PAUSE_MS_MAX) {
         write_arriving(a, now_ms); /* their time limits also pass without pictures */
     }

@@ -16,6 +16,7 @@ struct audience {
     struct env_timer poll, write;
     int64_t written_ms, counted_ms, checked_ms, relays_checked_ms, used_ms, notified_ms;
     enum instant_state notified; /* the state that relays know */
+    bool has_held;               /* a viewer waits for acknowledgements */
     bool is_unknown;
     bool is_protected;
     bool is_protected_by_views; /* at checked_ms */

@@ -96,7 +96,7 @@ static bool has_backlog(const struct audience_member *m)
     return newest - instant_source_picture(s, m->cursor).dts > BACKLOG_TICKS;
 }
 
-/* Bytes for the next write. 0: none, and the socket calls when it has room. */
+/* Bytes for the next write. 0: none; the socket or the next poll calls again. */
 static size_t measure_room(struct audience_member *m, int64_t now_ms)
 {
     if (!replies_flush(&m->replies, m->conn)) {
@@ -106,7 +106,11 @@ static size_t measure_room(struct audience_member *m, int64_t now_ms)
         return WS_PACE_WRITE_MAX;
     }
     bool is_bulk = m->replies.probe != PROBE_NONE || has_backlog(m);
-    return ws_pace_measure(&m->pace, m->conn, is_bulk, now_ms);
+    size_t room = ws_pace_measure(&m->pace, m->conn, is_bulk, now_ms);
+    if (m->pace.is_held) {
+        m->audience->has_held = true;
+    }
+    return room;
 }
 
 /* --- Switches --- */
@@ -248,6 +252,7 @@ static void execute(struct audience_member *m, const struct instant_command *c, 
     }
     if (!m->has_commanded || stays) {
         m->has_commanded = true;
+        m->pace.limits_flight = true;
         say_rendition(m);
     }
     if (c->verb == INSTANT_PATIENCE) {

@@ -29,3 +29,4 @@ weir_fuzz(ws_client SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/ws_client.c DEPS net 
 weir_test(transfer SOURCES test_transfer.c DEPS net base PKGS libuv)
 weir_test(join_wire SOURCES test_join_wire.c DEPS net base)
 weir_fuzz(join_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/join_wire.c DEPS net base)
+weir_test(flight SOURCES test_flight.c DEPS net base)
