@@ -48,7 +48,7 @@ export class InstantEngine implements Playback {
   private reorders: [number, number] = [0, 0]; // the longest of this group of pictures, and of the one before
   /** `starting` and `stopped` end with a seek, once the buffer allows it. */
   private phase: 'starting' | 'playing' | 'stopped' = 'starting';
-  private hasEnded = false;
+  private closed: 'ended' | 'failed' | undefined;
   private soughtAt = 0;
 
   constructor(private readonly video: HTMLVideoElement, variant: Variant, private readonly events: InstantEvents) {
@@ -59,7 +59,7 @@ export class InstantEngine implements Playback {
       refused: events.refused,
       reconsider: events.reconsider,
       probed: (transfer) => this.sightings.transferred(transfer),
-      closed: (why) => (why === 'ended' ? this.finish() : events.failed()),
+      closed: (why) => this.onClosed(why),
     });
     this.source.addEventListener('sourceopen', () => this.append(), { signal });
     video.addEventListener('waiting', () => this.onWaiting(), { signal });
@@ -89,8 +89,9 @@ export class InstantEngine implements Playback {
     return { start: Math.max(0, this.video.currentTime - KEPT_S), end: this.video.currentTime };
   }
 
-  private finish(): void {
-    this.hasEnded = true;
+  /** The buffer plays on, also after a failure. */
+  private onClosed(why: 'ended' | 'failed'): void {
+    this.closed = why;
     this.append();
   }
 
@@ -138,7 +139,7 @@ export class InstantEngine implements Playback {
       if (this.phase === 'playing') this.phase = 'stopped';
     }
     if (!first) {
-      if (this.hasEnded && this.buffer) this.source.endOfStream();
+      if (this.closed === 'ended' && this.buffer) this.source.endOfStream();
       return;
     }
     try {
@@ -190,13 +191,14 @@ export class InstantEngine implements Playback {
 
   apply(decision: Decision): void {
     const { video } = this;
+    if (this.closed === 'failed' && (video.paused || secondsAhead(video) - this.reorder < 2 * START_S)) return this.events.failed();
     this.line.apply(decision);
     this.noteChange();
     if (video.paused || (video.seeking && nowSeconds() - this.soughtAt < SEEK_MAX_S)) return;
     const ahead = secondsAhead(video) - this.reorder;
     if (this.phase === 'starting' || video.seeking) this.skip(ahead - Math.max(START_S, decision.distance));
     else if (this.phase === 'stopped' || decision.skip > 0) this.skip(decision.skip);
-    else setSpeed(video, this.hasEnded ? 1 : decision.speed);
+    else setSpeed(video, this.closed ? 1 : decision.speed);
   }
 
   private noteChange(): void {
