@@ -46,6 +46,7 @@ export async function startBrowser() {
     args: words(`--no-sandbox --disable-gpu --no-proxy-server --ignore-certificate-errors
       --autoplay-policy=no-user-gesture-required`),
   });
+  browser.process().stderr.resume(); // Chromium stops when nobody reads its log
   stops.push(() => browser.close());
   return browser;
 }
