@@ -1,6 +1,7 @@
 // Both players watch one stream at the same time, each behind its own copy of a line.
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
+import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { print, sum, withCluster } from '../lib/run.mjs';
 import { figuresOf, mean, traceOf } from './figures.mjs';
 import { LINE_NAMES, makeLine } from './lines.mjs';
@@ -8,6 +9,8 @@ import { exposePort, Router } from './router.mjs';
 import { LADDER, Stream } from './stream.mjs';
 import { PLAYERS, startBrowser, watch } from './viewer.mjs';
 
+// Pages that load at once fill the CPU, and their players would take that for a slow line.
+const START_GAP_MS = 2000;
 const OPTIONS = {
   quick: { type: 'boolean' },
   trace: { type: 'boolean' },
@@ -91,8 +94,9 @@ async function measure(cluster, options) {
   const stream = await Stream.start(cluster);
   const browser = await startBrowser();
   const before = machineTimes();
-  const play = async (viewer) => {
+  const play = async (viewer, place) => {
     const { line, player } = viewer;
+    await sleep(place * START_GAP_MS);
     viewer.notes = await watch(browser, stream, viewer);
     if (!options.trace) return;
     for (const row of traceOf(line, viewer.notes)) console.log(`# ${line.name}.${player} ${row}`);
