@@ -36,6 +36,8 @@ declare -A PACKAGES=(
         faketime xz-utils zstd kcat"
     [e2e]="firefox-esr pebble caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
         python3-confluent-kafka python3-kafka haproxy"
+    [webkit]="webkit2gtk-driver xvfb xauth gstreamer1.0-libav gstreamer1.0-plugins-good
+        gstreamer1.0-plugins-bad"
     [trial]="curl ffmpeg jq iproute2 git"
     [drill]="debootstrap systemd-container pebble nginx-light openssl"
     [arm64]="gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user qemu-system-arm e2fsprogs xz-utils"

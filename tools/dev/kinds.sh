@@ -160,6 +160,7 @@ prepare_e2e_surroundings() {
     else
         packages_need e2e
     fi
+    ! any_has_flag webkit "${names[@]}" || packages_need webkit
     npm_ready tests/e2e
     build_page
     ! any_has_flag released "${names[@]}" || build_commit "$RELEASED" build/released

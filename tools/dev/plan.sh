@@ -2,7 +2,7 @@
 # Reads tests/plan.txt, which puts each test into the gate or into a share of the long tests.
 
 PLAN=tests/plan.txt
-KNOWN_FLAGS='alone|released|format2|package|image|tidy'
+KNOWN_FLAGS='alone|released|format2|package|image|tidy|webkit'
 
 SHARES=() # without the gate
 ROWS=()
