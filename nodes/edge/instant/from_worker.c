@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/source.h"
@@ -37,6 +38,16 @@ static void hang_up(struct from_worker *w)
     bytes_reset(&w->in);
 }
 
+/* Older relays and nodes take the sound's own number for a failure of their hop. */
+static void renumber_sound(const struct wire_frame *frame, uint8_t *bytes)
+{
+    const size_t n_crc = sizeof(uint32_t);
+    if (frame->len > 0 && bytes[WIRE_HEADER_SIZE] == WIRE_SOUND_CHUNKS) {
+        bytes[WIRE_HEADER_SIZE] = 0;
+        store_le32(bytes, crc32c(0, bytes + n_crc, frame->size - n_crc));
+    }
+}
+
 static void on_read(struct env_stream *link, const uint8_t *data, size_t n, int status)
 {
     struct from_worker *w = env_stream_data(link);
@@ -47,6 +58,7 @@ static void on_read(struct env_stream *link, const uint8_t *data, size_t n, int 
     int rc = status < 0 ? status : bytes_error(&w->in);
     while (rc == 0 && at < w->in.len &&
            (rc = wire_next(w->in.data + at, w->in.len - at, &frame, NULL)) > 0) {
+        renumber_sound(&frame, w->in.data + at);
         rc = instant_source_take(&w->source, &frame, w->in.data + at, w->heard_ms);
         at += frame.size;
     }
@@ -166,6 +178,9 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
     bool is_sound = instant_is_sound(path->rendition);
     if (c == NULL || !(is_sound || rendition_has_video(path->rendition))) {
         return NULL;
+    }
+    if (is_sound && views_rules(node->views, VIEW_LIFECYCLE, c->partition) < VIEW_RULES_10) {
+        return NULL; /* the worker may be too old to make it */
     }
     const struct lifecycle_rendition *r =
         is_sound ? lifecycle_rendition_by_id(c, 0) : lifecycle_rendition_find(c, path->rendition);

@@ -122,6 +122,7 @@ test('the last step is sound alone', (t) =>
   everywhere(async (hop) => {
     const runs = await tour(t, hop, ['90p', 'audio', '90p']);
     assert.ok(runs[1].video.height < 90);
+    assert.equal((await watch(t, hop, 'audio')).chunks[0].rendition, 0); // for older relays
     assertWholeSound(runs);
   }));
 
