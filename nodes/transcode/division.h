@@ -48,7 +48,8 @@ void division_init(struct division *d, division_pass_cb pass, void *data);
 void division_close(struct division *d);
 /* No effect while one is under way. */
 void division_request(struct division *d);
-/* A RENDITION, PART or THUMBNAIL; `bytes` is the whole frame. After an error, the stream must end. */
+/* A RENDITION, PART or THUMBNAIL; `bytes` is the whole frame. After an error, the stream must
+ * end. */
 int division_take(struct division *d, const uint8_t *bytes, const struct wire_frame *frame,
                   struct error *err);
 /* Call it every WIRE_BEAT_MS. */

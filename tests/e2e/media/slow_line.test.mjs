@@ -1,4 +1,4 @@
-// The player in Chromium on a slow line, and in a hidden tab. A simulation tests how fast it reacts.
+// The player in Chromium on a slow line, and in a hidden tab. A simulation tests its timing.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
@@ -93,7 +93,7 @@ test('instant mode goes down to the sound and back without a new start', async (
   assert.deepEqual(await page.evaluate(() => window.seen), { starts: 1, changesPitch: false });
 });
 
-test('the smoothest playback keeps a long buffer, follows the line, and is remembered', async (t) => {
+test('the smoothest playback is remembered, has a long buffer and follows the line', async (t) => {
   const [line, page] = [await slowLine(t), await newPage(t, 'instant')];
   await page.goto(`${line.url}/embed/river`);
   await plays(page, 'instant');
