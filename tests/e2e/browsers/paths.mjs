@@ -54,7 +54,8 @@ async function changeQuality(mode) {
   for (const height of [90, 180]) {
     await tab.press('.player [aria-label="Quality"]');
     await tab.press('[role=menuitemradio]', `${height}p`);
-    await tab.plays({ mode, height });
+    await tab.plays({ height });
+    assert.equal(await tab.mode(), mode);
   }
 }
 

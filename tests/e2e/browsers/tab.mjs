@@ -69,6 +69,10 @@ export class Tab {
     return [...this.errors.splice(0), ...recent];
   }
 
+  async mode() {
+    return (await this.driver.evaluate(videoState)).mode;
+  }
+
   /** Each speed that the video has had on this page. */
   async speeds() {
     const { speed } = await this.driver.evaluate(videoState);

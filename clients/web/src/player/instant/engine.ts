@@ -22,6 +22,11 @@ function join(pieces: Uint8Array[]): Uint8Array<ArrayBuffer> {
   return all;
 }
 
+/** Another profile or level of H.264 needs no changeType(), which WebKitGTK lacks. */
+function withoutProfiles(codecs: string): string {
+  return codecs.replace(/avc\d\.\w+/, 'avc');
+}
+
 export interface InstantEvents {
   /** Another quality is on screen. */
   qualities(): void;
@@ -160,7 +165,7 @@ export class InstantEngine implements Playback {
       this.source.duration = Infinity; // else Safari ends the stream at the end of the buffer
       this.buffer = this.source.addSourceBuffer(mimeType(key.codecs));
       this.buffer.addEventListener('updateend', () => this.append(), { signal: this.listeners.signal });
-    } else if (key.codecs !== last?.codecs) {
+    } else if (withoutProfiles(key.codecs) !== withoutProfiles(last!.codecs)) {
       this.buffer.changeType(mimeType(key.codecs));
     }
     return last?.init.length === key.init.length && last.init.every((byte, i) => byte === key.init[i]) ? [] : [key.init];
