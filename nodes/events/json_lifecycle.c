@@ -31,6 +31,17 @@ static void put_division(struct bytes *out, const struct event_input *in, const 
     put_id(out, "previous", outcome_of(in)->divided);
 }
 
+/* Consumers pair the end with the start by `broadcast`. */
+static void put_end(struct bytes *out, const struct event_input *in, const void *record)
+{
+    const struct lifecycle_outcome *outcome = outcome_of(in);
+    (void)record;
+    put_id(out, "broadcast", outcome->first);
+    if (outcome->broadcast != outcome->first) {
+        put_id(out, "last_broadcast", outcome->broadcast);
+    }
+}
+
 static const char *name_of_claim(const struct event_input *in, const void *record)
 {
     (void)record;
@@ -66,7 +77,7 @@ static const struct event_type types[] = {
      "name codecs width height frame_rate_milli bandwidth", .more = put_broadcast},
     {BODY(BROADCAST_INFO), EVENT_OWN, "broadcast_info", "title category viewers peak_viewers views",
      .more = put_broadcast},
-    {BODY(BROADCAST_END), EVENT_OWN, "stream_end", "reason", .more = put_broadcast},
+    {BODY(BROADCAST_END), EVENT_OWN, "stream_end", "reason", .more = put_end},
     {BODY(BROADCAST_DIVIDE), EVENT_OWN, "broadcast_divided", .more = put_division},
     {BODY(BROADCAST_CUT), EVENT_OWN, "broadcast_cut", "from_ms to_ms", .more = put_broadcast},
     {BODY(BROADCAST_TRASH), EVENT_OWN, .more = put_broadcast, .name_of = name_of_trash},

@@ -87,7 +87,7 @@ static bool is_unwanted(const struct node *node, const char *channel,
         return false;
     }
     channel_setting_get(node, channel_setting_find("no_recording"), channel, &since);
-    return since.text[0] != '\0' && b->started_ms >= strtoll(since.text, NULL, 10);
+    return since.text[0] != '\0' && b->since_ms >= strtoll(since.text, NULL, 10);
 }
 
 /* Players may load a segment for one more window after it has left the live playlist. */
@@ -191,6 +191,18 @@ static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, ui
     }
 }
 
+/* The channel's own limit will soon delete the excess, so no other channel must make room for it. */
+static void cap_in_use(struct old *list, size_t n, uint64_t bytes_max)
+{
+    uint64_t left = bytes_max != 0 ? bytes_max : UINT64_MAX;
+    for (size_t i = 0; i < n; i++) {
+        if (list[i].ended_ms == RETENTION_IN_USE) {
+            list[i].bytes = MIN(list[i].bytes, left);
+            left -= list[i].bytes;
+        }
+    }
+}
+
 /* The recordings of a channel are neighbours in the list. */
 void survey_choose(struct survey *s)
 {
@@ -202,8 +214,10 @@ void survey_choose(struct survey *s)
             to++;
         }
         if (recording_limits(s->node->views, list[from].channel, &l) == 0) {
-            mark(list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS,
-                 retention_channel_bytes(&s->site, &l), l.version + 1);
+            uint64_t own_max = retention_channel_bytes(&s->site, &l);
+            mark(list + from, to - from, now_ms, (int64_t)l.retain_days * DAY_MS, own_max,
+                 l.version + 1);
+            cap_in_use(list + from, to - from, own_max);
         }
     }
     uint64_t bytes_max = s->partition == SURVEY_ALL ? retention_site_bytes(&s->site) : 0;

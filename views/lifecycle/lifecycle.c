@@ -169,8 +169,10 @@ static int check_unused(const struct lifecycle_fold *f, uint64_t id)
 static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, int64_t started_ms)
 {
     struct lifecycle_broadcast *b = &f->channel->broadcast;
-    *b = (struct lifecycle_broadcast){
-        .id = id, .started_ms = started_ms, .start_offset = f->record->offset};
+    *b = (struct lifecycle_broadcast){.id = id,
+                                      .started_ms = started_ms,
+                                      .since_ms = f->channel->since_ms,
+                                      .start_offset = f->record->offset};
     int rc = lifecycle_put_broadcast(f->txn, f->name, b);
     rc = rc == 0 ? statistics_on_begin(f) : rc;
     uint8_t number[8];
@@ -471,6 +473,7 @@ static int fold_end(struct lifecycle_fold *f, const Weir__BroadcastEnd *m)
     }
     struct view_key k = lifecycle_key_channel(c->name);
     f->outcome->ended = true;
+    f->outcome->first = c->first_broadcast;
     return fold_delete(f->txn, k.data, k.len);
 }
 
@@ -598,11 +601,11 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH, VIEW_RULES_9, recording_fold_trash_row},
 };
 
-static int tell_room(struct lifecycle_fold *f, const char *kind)
+static int tell_room(struct lifecycle_fold *f, const char *kind, uint64_t broadcast)
 {
     Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
     char id[17];
-    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)f->outcome->broadcast);
+    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)broadcast);
     event.broadcast = id;
     event.posted_ms = f->record->append_ms;
     return outbox_post(f->txn, f->name, kind, &event);
@@ -646,9 +649,9 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     }
     if (rc == VERDICT_OK && f->outcome->ended) {
         lifecycle_channel_free(f->state, f->channel);
-        return tell_room(f, "stream_end");
+        return tell_room(f, "stream_end", f->outcome->first);
     }
-    return rc == VERDICT_OK && begins ? tell_room(f, "stream_start") : rc;
+    return rc == VERDICT_OK && begins ? tell_room(f, "stream_start", f->outcome->broadcast) : rc;
 }
 
 static int lifecycle_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

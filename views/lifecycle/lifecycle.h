@@ -127,6 +127,7 @@ struct lifecycle_trash {
 struct lifecycle_broadcast {
     uint64_t id;
     int64_t started_ms, ended_ms; /* ended_ms 0: still running */
+    int64_t since_ms;             /* start of its stream: earlier after a division */
     int64_t start_offset;         /* of its first claim */
     int64_t duration_us;          /* set when it has ended */
     char reason[LIFECYCLE_REASON_MAX + 1];
@@ -160,6 +161,7 @@ struct lifecycle_channel {
 struct lifecycle_outcome {
     const char *channel;
     uint64_t broadcast;
+    uint64_t first;     /* with `ended`: the first broadcast of the stream */
     uint64_t divided;   /* the broadcast that a division has ended; else 0 */
     bool began;         /* the broadcast began with this record */
     bool ended;         /* the broadcast ended with this record */

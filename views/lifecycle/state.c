@@ -285,7 +285,8 @@ static void take_object(struct cursor *c, struct lifecycle_object *o)
 }
 
 /* Broadcast: be64 id, be64 started ms, be64 ended ms, be64 start offset, be64 duration us, reason,
- * then its thumbnail: be32 width, be32 height, be64 msn, object. */
+ * then its thumbnail: be32 width, be32 height, be64 msn, object. One that continues a stream
+ * always has the fields of the trash, and then be64 start of the stream. */
 int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
                             const struct lifecycle_broadcast *v)
 {
@@ -302,12 +303,16 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     bytes_put_be32(&b, v->thumbnail.height);
     bytes_put_be64(&b, v->thumbnail.msn);
     put_object(&b, &v->thumbnail.object);
-    if (v->trash.offset != 0) { /* be64 offset, since ms, until ms, u8 by staff, by */
+    bool continues = v->since_ms != v->started_ms;
+    if (v->trash.offset != 0 || continues) { /* be64 offset, since ms, until ms, u8 by staff, by */
         bytes_put_be64(&b, (uint64_t)v->trash.offset);
         bytes_put_be64(&b, (uint64_t)v->trash.since_ms);
         bytes_put_be64(&b, (uint64_t)v->trash.until_ms);
         bytes_put_u8(&b, v->trash.by_staff);
         text_put(&b, v->trash.by);
+    }
+    if (continues) {
+        bytes_put_be64(&b, (uint64_t)v->since_ms);
     }
     return value_put_bytes(txn, &k, &b);
 }
@@ -334,6 +339,7 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
         ret->trash.by_staff = cursor_u8(&c) != 0;
         text_take(&c, ret->trash.by, sizeof(ret->trash.by));
     }
+    ret->since_ms = cursor_left(&c) > 0 ? (int64_t)cursor_be64(&c) : ret->started_ms;
     return value_close(&c);
 }
 

@@ -1,5 +1,7 @@
 /* Cuts. A cut invalidates the effects of its range: pictures and clips. Segments are too many to
  * change in one record, so each is compared with the stored ranges when it is read. */
+#include <sys/param.h>
+
 #include "base/fault.h"
 #include "views/recording/priv.h"
 
@@ -115,29 +117,54 @@ static int merge(struct recording *r, struct recording_span *cut)
     return rc == 0 && n > RECORDING_CUTS_MAX ? VERDICT_LIMIT : rc;
 }
 
+static int64_t in_flight_us(const struct lifecycle_fold *f, int64_t last_part_ms)
+{
+    int64_t late_ms = MAX(f->record->append_ms - last_part_ms, 0);
+    return IN_FLIGHT_US + (1000 * MIN(late_ms, BACKLOG_MS));
+}
+
+/* A cut up to now includes the video on its way. Right after a division, there is no other. */
+static int round_out_to_now(const struct lifecycle_fold *f, struct recording *r,
+                            const Weir__BroadcastCut *m, struct recording_span *ret)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(f->channel, 0);
+    const struct lifecycle_segment *newest = source != NULL ? lifecycle_newest(source) : NULL;
+    if (m->from_ms == 0 && newest != NULL && newest->earlier_broadcast != 0) {
+        const struct recording_point end = recording_row_of(newest).span.to;
+        ret->from = ret->to = (struct recording_point){.msn = end.msn, .us = end.us};
+        ret->to.us += in_flight_us(f, newest->append_ms);
+        return 0;
+    }
+    int rc = round_out(r, m, ret);
+    if (rc == 0) {
+        ret->to.us += in_flight_us(f, r->bounds[1].append_ms);
+    }
+    return rc;
+}
+
 int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
 {
     struct recording r;
-    struct recording_span cut;
+    struct recording_span cut = {0};
     if (m->from_ms < 0 || m->from_ms > RECORDING_MS_MAX || m->to_ms > RECORDING_MS_MAX ||
         (m->to_ms != 0 && m->to_ms <= m->from_ms)) {
         return VERDICT_MALFORMED;
     }
     int rc = recording_of_record(f, m->broadcast_id, &r);
-    if (rc == 0) {
-        rc = r.deleted || recording_in_trash(&r) ? VERDICT_NOT_FOUND : round_out(&r, m, &cut);
+    if (rc != 0) {
+        return rc;
     }
+    if (r.deleted || recording_in_trash(&r)) {
+        return VERDICT_NOT_FOUND;
+    }
+    bool live = f->channel != NULL && f->channel->broadcast.id == r.id;
+    bool to_now = live && m->to_ms == 0;
+    rc = to_now ? round_out_to_now(f, &r, m, &cut) : round_out(&r, m, &cut);
     if (rc != 0 || fault_on("removal_ignored_here")) {
         return rc;
     }
-    bool live = f->channel != NULL && f->channel->broadcast.id == r.id;
-    if (live && m->to_ms == 0) {
-        int64_t late_ms = f->record->append_ms - r.bounds[1].append_ms;
-        cut.to.us += IN_FLIGHT_US + 1000 * (late_ms < 0            ? 0
-                                            : late_ms < BACKLOG_MS ? late_ms
-                                                                   : BACKLOG_MS);
-    }
-    bool to_end = cut.to.msn == r.bounds[1].span.to.msn; /* a picture may precede its segment */
+    /* A picture may precede its segment. */
+    bool to_end = to_now || cut.to.msn == r.bounds[1].span.to.msn;
     rc = merge(&r, &cut);
     rc = rc == 0 ? invalidate(&r, &cut, to_end ? INT64_MAX : cut.to.msn - 1) : rc;
     rc = rc == 0 ? recording_drop_export(&r, f->record->offset) : rc;

@@ -276,13 +276,13 @@ static int take_creation(void *ret_ms, const struct clip *clip)
 }
 
 /* A time of the topic `lifecycle`, so that no other clock decides what the period covers. It begins
- * with the running broadcast, or after all that can be watched. Clips outlast their broadcasts. */
+ * with the running stream, or after all that can be watched. Clips outlast their broadcasts. */
 static int64_t find_period_start(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     int64_t ended_ms = 0, clipped_ms = 0;
     if (live != NULL) {
-        return live->broadcast.started_ms;
+        return live->since_ms;
     }
     int rc = lifecycle_broadcasts_with_trash(req->views, req->name, take_end, &ended_ms);
     if (rc >= 0) {

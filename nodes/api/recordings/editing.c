@@ -51,7 +51,8 @@ static void check_members(struct api_request *req)
     }
 }
 
-bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *ret)
+/* Returns the length of the broadcast. */
+static int64_t read_range(struct api_request *req, uint32_t seconds, struct api_range *ret)
 {
     const json_t *from = json_object_get(req->body, "from_ms"),
                  *to = json_object_get(req->body, "to_ms");
@@ -64,7 +65,7 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
     if (ret->last ? seconds == 0 : seconds != 0 || !has_bounds) {
         api_error(req, 400, "malformed",
                   "expected a start and a later end (from_ms and to_ms), or else seconds");
-        return false;
+        return 0;
     }
     int64_t length_ms = find_broadcast(req, ret);
     if (ret->last) {
@@ -75,11 +76,22 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
         ret->asked_ms = ret->to_ms - ret->from_ms;
         ret->to_ms = MIN(ret->to_ms, RECORDING_MS_MAX);
     }
-    if (ret->from_ms >= length_ms) {
+    return length_ms;
+}
+
+static bool check_start(struct api_request *req, const struct api_range *range, int64_t length_ms)
+{
+    if (!req->answered && range->from_ms >= length_ms) {
         api_error(req, 409, "range", "the broadcast ends at %" PRId64 ":%02d", length_ms / 60000,
                   (int)(length_ms / 1000 % 60));
     }
     return !req->answered;
+}
+
+bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *ret)
+{
+    int64_t length_ms = read_range(req, seconds, ret);
+    return check_start(req, ret, length_ms);
 }
 
 /* --- Cut --- */
@@ -131,7 +143,8 @@ static void submit_cut(struct api_request *req, uint64_t broadcast, int64_t from
     m.to_ms = to_ms;
     m.by = req->who.user;
     API_STEPS(req, check_limit);
-    editing_submit(req, "cut", &m.base, ACCEPT(LIMIT));
+    bool is_whole = from_ms == 0 && to_ms == 0; /* then ORDER says that it has no video */
+    editing_submit(req, "cut", &m.base, ACCEPT(LIMIT) | (is_whole ? ACCEPT(ORDER) : 0));
 }
 
 /* A division may have overtaken the request. */
@@ -178,16 +191,28 @@ static bool seems_live(const struct api_request *req, uint64_t id)
            (b.ended_ms == 0 || env_wall_ms(req->node->env) - b.ended_ms < SEEMS_LIVE_MS);
 }
 
+static bool continues_stream(const struct api_request *req, uint64_t id)
+{
+    struct lifecycle_broadcast b;
+    return lifecycle_broadcast(req->views, req->name, id, &b) == 0 && b.since_ms != b.started_ms;
+}
+
 static void post_cut(struct api_request *req)
 {
     struct cutting *c = api_state(req, sizeof(*c));
     struct api_range range;
-    if (c == NULL || !editing_range(req, 0, &range)) {
+    int64_t length_ms = read_range(req, 0, &range);
+    if (c == NULL || req->answered) {
+        return;
+    }
+    bool is_of_stream = range.last && seems_live(req, range.broadcast);
+    bool may_be_empty = is_of_stream && continues_stream(req, range.broadcast);
+    if (!may_be_empty && !check_start(req, &range, length_ms)) {
         return;
     }
     *c = (struct cutting){range.broadcast, range.broadcast, range.asked_ms - range.to_ms};
     API_STEPS(req, reply_cuts);
-    if (range.last && seems_live(req, range.broadcast)) {
+    if (is_of_stream) {
         API_STEPS(req, cut_later, cut_earlier);
     }
     submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms);

@@ -77,6 +77,15 @@ test('a backup has each recording', async (t) => {
   for (const one of ended) await assertWhole(restored.nodes[0], one);
 });
 
+test('a change of the live audience covers the whole stream', async () => {
+  const [, earlier] = await listed();
+  await mara.must('PUT', '/audience/live', { audience: 'users' });
+  assert.equal(await statusOf(node, earlier.playlist), 403);
+  const [, { broadcast }] = await division();
+  await mara.must('PUT', '/audience/live', { audience: 'public', running: true });
+  assert.equal(await statusOf(node, earlier.playlist.replace(earlier.broadcast, broadcast)), 200);
+});
+
 test('a protected stream stays so, and its signed address keeps working', async () => {
   await mara.must('PUT', '/audience/live', { audience: 'users', running: true });
   const { ticket } = await mara.must('POST', '/addresses', { seconds: 3600 });
@@ -89,10 +98,14 @@ test('a protected stream stays so, and its signed address keeps working', async 
   }
 });
 
-test('without recordings, each part goes after its division', async () => {
+test('without recordings, each part of the next stream goes after its division', async () => {
   await cluster.cli('channel', 'set', 'mara', 'no_recording', 'on');
-  const [unwanted, kept] = await division();
-  await division();
+  const [kept] = await division();
+  await encoder.stop();
+  await until('the end', async () => (await listed())[0].ended_ms);
+  encoder = stream(node, mara.key, 280, { burst: 4 });
+  await until('the next stream', async () => !(await listed())[0].ended_ms);
+  const [, unwanted] = await division();
   await division();
   await until('the erasure', () => !hasFiles(cluster.dir, unwanted));
   assert.ok((await listed()).some((b) => b.broadcast === kept.broadcast));

@@ -353,6 +353,7 @@ static void lifecycle__has_broadcasts_and_their_removal(void **state)
         "|init_size=9|init_nodes=secret|part_target_ms=500|target_duration_ms=10000",
         PART "worker_epoch=18",
         "broadcast_divide|worker_epoch=18|broadcast_id=0xad",
+        "broadcast_end|session_epoch=17|reason=unpublished",
         NULL,
     };
     (void)state;

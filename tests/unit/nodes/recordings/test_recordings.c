@@ -165,6 +165,29 @@ static void retention__ignores_a_limit_that_only_this_node_is_known_to_have(void
     assert_null(submitted);
 }
 
+static bool deletes_other_channel(uint32_t quota_mib)
+{
+    struct old list[] = {
+        {.channel = "other", .bytes = 300 << 20, .ended_ms = 1},
+        {.channel = "large", .bytes = 900 << 20, .ended_ms = RETENTION_IN_USE},
+        {.channel = "large", .bytes = 900 << 20, .ended_ms = RETENTION_IN_USE},
+    };
+    struct survey s = {.node = &node, .partition = SURVEY_ALL, .list = list, .n = 3};
+    s.site.retain_gib = 1;
+    s.site.quota_mib = quota_mib;
+    survey_choose(&s);
+    return list[0].deletes;
+}
+
+static void site_limit__counts_a_stream_only_up_to_its_quota(void **state)
+{
+    (void)state;
+    start();
+    assert_false(deletes_other_channel(500));
+    assert_true(deletes_other_channel(800));
+    assert_true(deletes_other_channel(0));
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -174,6 +197,7 @@ int main(void)
         T(retention__deletes_recordings_old_by_both_clocks),
         T(retention__does_not_rely_on_its_own_clock_alone),
         T(retention__ignores_a_limit_that_only_this_node_is_known_to_have),
+        T(site_limit__counts_a_stream_only_up_to_its_quota),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

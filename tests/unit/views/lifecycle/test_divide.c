@@ -3,14 +3,18 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
 #include "lifecycle_feed.h"
 #include "proto/messages.h"
+#include "views/lifecycle/priv.h"
+#include "views/outbox.h"
 
 #define SECOND 0xdefull
 #define THIRD  0x123ull
+#define GOLDEN "tests/golden/views/divided.txt"
 
 static struct lifecycle_feed feed;
 
@@ -206,6 +210,103 @@ static void neighbours__belong_to_one_stream(void **state)
     assert_int_equal(live()->renditions[0]->n_segments, 0);
 }
 
+static enum verdict cut_all(uint64_t id)
+{
+    Weir__BroadcastCut m = WEIR__BROADCAST_CUT__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    m.broadcast_id = id;
+    r.channel = message_text(FEED_CHANNEL);
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_CUT;
+    r.broadcast_cut = &m;
+    return feed_record(&feed, &r);
+}
+
+/* The last part is 6 s old, so the cut takes 7 s. */
+static void cut__before_the_first_part_takes_the_held_video(void **state)
+{
+    (void)state;
+    assert_int_equal(divide(feed.worker, SECOND), VERDICT_OK);
+    assert_int_equal(cut_all(SECOND), VERDICT_OK);
+    assert_int_equal(cut_all(SECOND), VERDICT_OK);
+    feed_reopen(&feed);
+    assert_int_equal(feed_assign(&feed, feed.session, "n2"), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, 3, false), VERDICT_OK);
+    feed_segments(&feed, 0, 3, 6);
+    assert_true(!ring(2)->removed && ring(3)->removed && ring(6)->removed && !ring(8)->removed);
+}
+
+static void cut__before_the_first_part_spares_the_next_session(void **state)
+{
+    (void)state;
+    assert_int_equal(divide(feed.worker, SECOND), VERDICT_OK);
+    assert_int_equal(cut_all(SECOND), VERDICT_OK);
+    assert_int_equal(feed_claim(&feed, "n2", THIRD), VERDICT_OK);
+    assert_int_equal(feed_assign(&feed, feed.session, "n2"), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, 3, false), VERDICT_OK);
+    feed_segments(&feed, 0, 3, 1);
+    assert_false(ring(3)->removed);
+}
+
+static void stream__keeps_its_id_and_start_without_its_first_broadcast(void **state)
+{
+    struct lifecycle_broadcast last;
+    Weir__ChatRecord *start = NULL, *end = NULL;
+    (void)state;
+    continue_as(SECOND, 3, 1);
+    assert_int_equal(feed_delete(&feed, FEED_BROADCAST, 0), VERDICT_OK);
+    feed_reopen(&feed);
+    continue_as(THIRD, 4, 1);
+    assert_int_equal(feed_end(&feed, feed.session), VERDICT_OK);
+    assert_int_equal(lifecycle_broadcast(feed.views, FEED_CHANNEL, THIRD, &last), 0);
+    assert_int_equal(last.since_ms, FEED_START_MS);
+
+    assert_int_equal(outbox_from(feed.views, VIEW_LIFECYCLE, 0, 0, &start), 0);
+    assert_int_equal(outbox_from(feed.views, VIEW_LIFECYCLE, 0, start->copy->number + 1, &end), 0);
+    assert_string_equal(end->copy->kind, "stream_end");
+    assert_string_equal(end->copy->broadcast, start->copy->broadcast);
+    weir__chat_record__free_unpacked(start, NULL);
+    weir__chat_record__free_unpacked(end, NULL);
+}
+
+/* Compares a value with the next line of the file, and ends the scan. */
+static int compare_value(void *golden, const uint8_t *key, size_t key_len, const uint8_t *value,
+                         size_t len)
+{
+    char expected[1024] = "";
+    struct bytes line;
+    (void)key_len;
+    bytes_init(&line, sizeof(expected));
+    bytes_printf(&line, "%c ", key[0]);
+    for (size_t i = 0; i < len; i++) {
+        bytes_printf(&line, "%02x", value[i]);
+    }
+    bytes_put_u8(&line, '\n');
+    bytes_put_u8(&line, 0);
+    assert_non_null(fgets(expected, sizeof(expected), golden));
+    assert_string_equal((const char *)line.data, expected);
+    bytes_close(&line);
+    return 1;
+}
+
+static void stored_values__equal_the_golden_file(void **state)
+{
+    struct view_key keys[3] = {lifecycle_key_channel(FEED_CHANNEL),
+                               lifecycle_key_broadcast('b', FEED_CHANNEL, SECOND)};
+    struct fold_txn *txn = NULL;
+    FILE *golden = fopen(GOLDEN, "re");
+    (void)state;
+    assert_non_null(golden);
+    view_key_begin(&keys[2], 't', FEED_CHANNEL);
+    continue_as(SECOND, 3, 1);
+    assert_int_equal(lifecycle_read_begin(feed.views, FEED_CHANNEL, &txn), 0);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(fold_scan(txn, keys[i].data, keys[i].len, false, compare_value, golden),
+                         1);
+    }
+    views_read_end(txn);
+    assert_int_equal(fclose(golden), 0);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -218,6 +319,10 @@ int main(void)
         T(next_session__continues_after_a_death_at_the_division),
         T(preview__of_the_first_seconds_is_the_first_picture),
         T(neighbours__belong_to_one_stream),
+        T(cut__before_the_first_part_takes_the_held_video),
+        T(cut__before_the_first_part_spares_the_next_session),
+        T(stream__keeps_its_id_and_start_without_its_first_broadcast),
+        T(stored_values__equal_the_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
