@@ -84,10 +84,15 @@ const struct channel_setting *channel_setting_find(const char *name)
     return NULL;
 }
 
-bool channel_setting_ready(const struct node *node, const struct channel_setting *s)
+static uint32_t level_of(const struct channel_setting *s)
 {
     uint32_t of_record = s->own_record != 0 ? VIEW_RULES_5 : VIEW_RULES_8;
-    return private_at_level(node->views, s->rules != 0 ? s->rules : of_record);
+    return s->rules != 0 ? s->rules : of_record;
+}
+
+bool channel_setting_ready(const struct node *node, const struct channel_setting *s)
+{
+    return private_at_level(node->views, level_of(s));
 }
 
 /* --- Values --- */
@@ -181,7 +186,12 @@ bool channel_setting_is_caught_up(const struct node *node, const struct channel_
     char name[PRIVATE_NAME_MAX + 1], key[PRIVATE_KEY_MAX];
     Weir__PrivateRecord__BodyCase kind = record_name(s, channel, name);
     private_key(kind, name, key);
-    return channel_setting_ready(node, s) && views_caught_up(node->views, VIEW_PRIVATE, key);
+    if (!views_caught_up(node->views, VIEW_PRIVATE, key)) {
+        return false;
+    }
+    /* A partition below the setting's level has no value to wait for. */
+    return channel_setting_ready(node, s) ||
+           !views_support(node->views, VIEW_PRIVATE, key, level_of(s));
 }
 
 /* In every record of a setting, field 1 is the value, and field 2, if there is one,

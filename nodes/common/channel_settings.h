@@ -45,7 +45,7 @@ extern const struct channel_setting channel_settings[];
 const struct channel_setting *channel_setting_find(const char *name);
 /* False until all nodes know it: none may be written, and none counts. */
 bool channel_setting_ready(const struct node *node, const struct channel_setting *setting);
-/* Ready, and the value is not older than this node's start. */
+/* The value, or its absence, is not older than this node's start. */
 bool channel_setting_is_caught_up(const struct node *node, const struct channel_setting *setting,
                                   const char *channel);
 /* The default where nothing is stored or readable. */

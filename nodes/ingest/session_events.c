@@ -108,7 +108,9 @@ void session_on_skipped(struct session *s, enum view_topic topic, uint32_t parti
 
 void session_on_end(struct session *s, const char *channel, const char *reason)
 {
-    bool may_restart = s->rank == RANK_BACKUP && strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0;
+    bool is_second = s->rank == RANK_PRIMARY && s->epoch == LIFECYCLE_NO_EPOCH;
+    bool may_restart =
+        (s->rank == RANK_BACKUP || is_second) && strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0;
     if (!is_of(s, channel)) {
         return;
     }

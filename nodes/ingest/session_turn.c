@@ -20,6 +20,18 @@ static bool has_just_ended(const struct session *s, const struct channel_end *en
            llabs(env_wall_ms(s->node->env) - end->at_ms) < HOLD_MS_MIN;
 }
 
+/* Then the hold is over, even if the record of its expiry was lost. */
+static bool has_streamed_since(const struct session *s, const struct hold *hold,
+                               const struct channel_end *end)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    if (c != NULL && !hold_covers(hold, c->broadcast.id, c->session_ms)) {
+        return true;
+    }
+    return end->broadcast != 0 && strcmp(end->reason, LIFECYCLE_REASON_OPERATOR) != 0 &&
+           !hold_covers(hold, end->broadcast, end->at_ms);
+}
+
 /* Records the attempt too. True: the encoder was dismissed. */
 static bool dismiss_if_held(struct session *s)
 {
@@ -27,14 +39,14 @@ static bool dismiss_if_held(struct session *s)
     struct channel_end end;
     struct hold hold = {0};
     bool has_hold = hold_get(s->node, s->channel, &hold);
-    if (has_hold && accounts_by_stream_key(s->node->views, s->key, &channel) == 0 &&
+    tracker_end(&s->tracker, &end);
+    if (has_hold && !has_streamed_since(s, &hold, &end) &&
+        accounts_by_stream_key(s->node->views, s->key, &channel) == 0 &&
         hold_attempt(s->node, &hold, &channel, s->owner.available_since_ms)) {
         session_dismiss(s, HELD);
         return true;
     }
-    /* After a deletion, the newest broadcast may be older than the hold's. */
-    tracker_end(&s->tracker, &end);
-    bool is_covered = has_hold && (end.broadcast == hold.broadcast || end.at_ms <= hold.ended_ms);
+    bool is_covered = has_hold && hold_covers(&hold, end.broadcast, end.at_ms);
     if (!is_covered && has_just_ended(s, &end)) {
         session_dismiss(
             s, "An operator has ended this broadcast. Wait a minute, then start streaming again.");

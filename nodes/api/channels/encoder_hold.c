@@ -1,8 +1,11 @@
 #include "nodes/api/channels/encoder_hold.h"
 
+#include <string.h>
+
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/common/encoders/hold.h"
+#include "views/lifecycle/lifecycle.h"
 
 static void store(struct api_request *req, const struct hold *hold)
 {
@@ -13,17 +16,54 @@ static void store(struct api_request *req, const struct hold *hold)
     api_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
-void encoder_hold_set(struct api_request *req)
+static void set(struct api_request *req, uint64_t broadcast)
 {
     struct account_channel channel;
     if (!channel_setting_ready(req->node, &hold_setting) || !api_find_channel(req, &channel)) {
         return;
     }
-    const struct hold hold = {.broadcast = node_id_parse(req->id),
+    const struct hold hold = {.broadcast = broadcast,
                               .key_id = hold_key_id(&channel),
                               .ended_ms = api_now_ms(req),
                               .by_staff = staff_is_acting(req)};
     store(req, &hold);
+}
+
+void encoder_hold_set(struct api_request *req)
+{
+    set(req, node_id_parse(req->id));
+}
+
+static int take_newest(void *data, const struct lifecycle_broadcast *b)
+{
+    *(struct lifecycle_broadcast *)data = *b;
+    return 1;
+}
+
+/* 0: the newest broadcast needs no hold, or has one. */
+static uint64_t broadcast_without_hold(const struct api_request *req)
+{
+    struct lifecycle_broadcast b = {0};
+    (void)lifecycle_broadcasts_with_trash(req->views, req->name, take_newest, &b);
+    bool is_missing = strcmp(b.reason, LIFECYCLE_REASON_OPERATOR) == 0 &&
+                      hold_is_missing(req->node, req->name, b.id, b.ended_ms);
+    return is_missing ? b.id : 0;
+}
+
+static void set_if_missing(struct api_request *req)
+{
+    uint64_t broadcast = broadcast_without_hold(req);
+    if (broadcast != 0) {
+        set(req, broadcast);
+    }
+}
+
+void encoder_hold_repair(struct api_request *req)
+{
+    if (channel_setting_ready(req->node, &hold_setting) && broadcast_without_hold(req) != 0) {
+        API_STEPS(req, set_if_missing);
+        api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may have set and lifted it */
+    }
 }
 
 static void lift(struct api_request *req)

@@ -6,6 +6,8 @@
 
 /* A step after the end of the broadcast req->id. */
 void encoder_hold_set(struct api_request *req);
+/* A step for a channel that is not live: sets the hold that a failed request has left out. */
+void encoder_hold_repair(struct api_request *req);
 /* DELETE /api/channels/NAME/hold */
 void encoder_hold_lift(struct api_request *req);
 /* NULL: no hold applies. */

@@ -22,13 +22,18 @@ static void submit_end(struct api_request *req, const struct lifecycle_channel *
                ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
+static void answer_not_live(struct api_request *req)
+{
+    api_error(req, 404, "not_found", "%s is not live", req->name);
+}
+
 static void check_ended(struct api_request *req)
 {
     if (req->verdict == VERDICT_FENCED) {
         api_error(req, 409, "fenced", "%s has been taken over by another encoder; try again",
                   req->name);
     } else if (req->verdict == VERDICT_NOT_FOUND) {
-        api_error(req, 404, "not_found", "%s is not live", req->name);
+        API_STEPS(req, encoder_hold_repair, answer_not_live);
     }
 }
 
@@ -36,7 +41,7 @@ static void post_end(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     if (live == NULL) {
-        api_error(req, 404, "not_found", "%s is not live", req->name);
+        API_STEPS(req, encoder_hold_repair, answer_not_live);
         return;
     }
     api_prepare(req, 200,

@@ -11,6 +11,7 @@
 
 /* Each pause of OBS is about 1.5 times the last one, up to 15 minutes. One attempt may get lost. */
 #define PAUSE_FACTOR   4
+#define PAUSE_MS_MAX   (INT64_C(16) * 60000)
 #define HOLD_MS_MAX    (INT64_C(35) * 60000)
 #define RECORD_EACH_MS 5000
 
@@ -104,6 +105,27 @@ bool hold_get(const struct node *node, const char *channel, struct hold *ret_hol
 
 /* --- Rules --- */
 
+/* After a deletion, the newest broadcast may be older than the hold's. */
+bool hold_covers(const struct hold *hold, uint64_t broadcast, int64_t ended_ms)
+{
+    return broadcast == hold->broadcast || ended_ms <= hold->ended_ms;
+}
+
+bool hold_is_missing(const struct node *node, const char *channel, uint64_t broadcast,
+                     int64_t ended_ms)
+{
+    struct hold hold;
+    if (env_wall_ms(node->env) - ended_ms >= HOLD_MS_MAX) {
+        return false;
+    }
+    return !hold_get(node, channel, &hold) || !hold_covers(&hold, broadcast, ended_ms);
+}
+
+static int64_t pause_limit_ms(const struct hold *hold)
+{
+    return MAX(PAUSE_FACTOR * hold->longest_pause_ms, HOLD_MS_MIN);
+}
+
 bool hold_is_locked(const struct hold *hold, int64_t now_ms)
 {
     return hold->by_staff && !hold->is_lifted && llabs(now_ms - hold->ended_ms) < HOLD_MS_MIN;
@@ -117,9 +139,8 @@ bool hold_applies(const struct hold *hold, const struct account_channel *channel
     if (hold->is_lifted || hold->is_expired || hold->key_id != hold_key_id(channel)) {
         return false;
     }
-    int64_t limit_ms = MAX(PAUSE_FACTOR * hold->longest_pause_ms, HOLD_MS_MIN);
     int64_t pause_ms = now_ms - hold->tried_ms; /* negative if another node's clock is ahead */
-    return pause_ms < limit_ms && llabs(pause_ms) < HOLD_MS_MAX;
+    return pause_ms < pause_limit_ms(hold) && llabs(pause_ms) < HOLD_MS_MAX;
 }
 
 static void add_attempt(struct hold *hold, int64_t at_ms)
@@ -128,13 +149,24 @@ static void add_attempt(struct hold *hold, int64_t at_ms)
     hold->tried_ms = at_ms;
 }
 
+/* An encoder that tried throughout an outage is back within one pause. Its pauses have grown by no
+ * more than the outage's length. */
+static bool may_have_kept_trying(const struct hold *hold, int64_t available_since_ms,
+                                 int64_t now_ms)
+{
+    int64_t missed_ms = available_since_ms - hold->tried_ms;
+    if (missed_ms <= 0 || missed_ms >= HOLD_MS_MAX) {
+        return false;
+    }
+    return now_ms - available_since_ms < MIN(pause_limit_ms(hold) + missed_ms, PAUSE_MS_MAX);
+}
+
 bool hold_attempt(const struct node *node, const struct hold *hold,
                   const struct account_channel *channel, int64_t available_since_ms)
 {
     int64_t now_ms = env_wall_ms(node->env);
-    int64_t missed_ms = available_since_ms - hold->tried_ms;
     struct hold next = *hold;
-    if (missed_ms > 0 && missed_ms < HOLD_MS_MAX) {
+    if (may_have_kept_trying(hold, available_since_ms, now_ms)) {
         add_attempt(&next, available_since_ms);
     }
     if (!hold_applies(&next, channel, now_ms)) {

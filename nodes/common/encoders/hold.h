@@ -41,6 +41,11 @@ bool hold_decode(const char *text, const char *attempts, struct hold *ret_hold);
 bool hold_is_known(const struct node *node, const char *channel);
 /* False: none is stored. */
 bool hold_get(const struct node *node, const char *channel, struct hold *ret_hold);
+/* True if it was stored for this end of a broadcast, or for a later one. */
+bool hold_covers(const struct hold *hold, uint64_t broadcast, int64_t ended_ms);
+/* True if this end has no hold, though its encoder may still be trying. */
+bool hold_is_missing(const struct node *node, const char *channel, uint64_t broadcast,
+                     int64_t ended_ms);
 /* True while only the staff can end it. */
 bool hold_is_locked(const struct hold *hold, int64_t now_ms);
 bool hold_applies(const struct hold *hold, const struct account_channel *channel, int64_t now_ms);

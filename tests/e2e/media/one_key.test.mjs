@@ -92,6 +92,23 @@ test('a hold outlasts its recording and a restart, until the owner lifts it', as
   last.kill('SIGTERM');
 });
 
+test('a repeated end stores a missing hold, but not a lifted one', async () => {
+  const channel = await studio(cluster, 'repeated');
+  const encoder = rtmp(n1, channel.key);
+  await channel.live(1);
+  // A suspension leaves the same as an interrupted request: an end without a hold.
+  await cluster.admin('PUT', '/api/admin/channels/repeated/suspension', {});
+  await encoder.ended;
+  await cluster.admin('DELETE', '/api/admin/channels/repeated/suspension');
+  assert.equal((await health(channel)).hold, undefined);
+  assert.equal((await channel.ask('POST', '/end')).status, 404);
+  await shows(channel, 'hold');
+  await isRefused(n1, channel.key);
+  await channel.must('DELETE', '/hold');
+  assert.equal((await channel.ask('POST', '/end')).status, 404);
+  assert.equal((await health(channel)).hold, undefined);
+});
+
 /** Runs deploy/haproxy.cfg with this cluster's ports. */
 async function startProxy() {
   const [plain, secure, http] = await freePorts(3);

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "nodes/common/encoders/hold.h"
+#include "views/accounts/private.h"
 #include "virtual_env.h"
 
 #define MINUTE_MS INT64_C(60000)
@@ -21,6 +22,8 @@ static struct {
     struct setting_value stored, attempts;
     int64_t available_since_ms;
     unsigned records;
+    bool is_caught_up; /* the partitions of the hold; others never are */
+    uint32_t own_level, lowest_level;
 } w;
 
 __typeof__(channel_setting_get) __wrap_channel_setting_get;
@@ -41,6 +44,39 @@ void __wrap_channel_setting_store(const struct node *node, const struct channel_
     assert_ptr_equal(setting, &hold_attempts_setting);
     w.attempts = *value;
     w.records++;
+}
+
+__typeof__(views_ready) __wrap_views_ready;
+bool __wrap_views_ready(const struct views *views)
+{
+    (void)views;
+    return false;
+}
+
+__typeof__(views_caught_up) __wrap_views_caught_up;
+bool __wrap_views_caught_up(const struct views *views, enum view_topic topic, const char *key)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    return w.is_caught_up;
+}
+
+__typeof__(views_support) __wrap_views_support;
+bool __wrap_views_support(const struct views *views, enum view_topic topic, const char *key,
+                          uint32_t level)
+{
+    (void)views;
+    (void)topic;
+    (void)key;
+    return w.own_level >= level;
+}
+
+__typeof__(private_at_level) __wrap_private_at_level;
+bool __wrap_private_at_level(const struct views *views, uint32_t level)
+{
+    (void)views;
+    return w.lowest_level >= level;
 }
 
 static void end_broadcast(bool by_staff)
@@ -167,6 +203,44 @@ static void version_1__is_read_and_written_and_nothing_shorter(void **state)
     assert_false(hold_get(&w.node, "alice", &hold));
 }
 
+static void starting_node__waits_only_for_a_hold_that_can_exist(void **state)
+{
+    (void)state;
+    w.own_level = w.lowest_level = VIEW_RULES_9;
+    assert_false(hold_is_known(&w.node, "alice"));
+    w.is_caught_up = true;
+    assert_true(hold_is_known(&w.node, "alice"));
+    w.own_level = VIEW_RULES_10;
+    assert_false(hold_is_known(&w.node, "alice"));
+    w.lowest_level = VIEW_RULES_10;
+    assert_true(hold_is_known(&w.node, "alice"));
+}
+
+static void restart__holds_for_only_one_pause(void **state)
+{
+    (void)state;
+    restart_after(30 * MINUTE_MS);
+    assert_false(is_refused_after(30 * MINUTE_MS));
+    end_broadcast(false);
+    restart_after(3 * MINUTE_MS);
+    assert_false(is_refused_after(4 * MINUTE_MS));
+    end_broadcast(false);
+    restart_after(30 * MINUTE_MS);
+    assert_true(is_refused_after(15 * MINUTE_MS));
+}
+
+static void hold__is_missing_only_for_a_recent_later_end(void **state)
+{
+    (void)state;
+    int64_t at_ms = w.hold.ended_ms;
+    assert_false(hold_is_missing(&w.node, "alice", w.hold.broadcast, at_ms + 1));
+    assert_false(hold_is_missing(&w.node, "alice", 7, at_ms - 1));
+    assert_true(hold_is_missing(&w.node, "alice", 7, at_ms + 1));
+    w.stored.text[0] = '\0';
+    assert_true(hold_is_missing(&w.node, "alice", 7, at_ms));
+    assert_false(hold_is_missing(&w.node, "alice", 7, at_ms - 35 * MINUTE_MS));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -178,6 +252,9 @@ int main(void)
         TEST(hold__ends_when_it_is_lifted),
         TEST(new_key__ends_a_hold_but_not_the_minute_of_the_staff),
         TEST(version_1__is_read_and_written_and_nothing_shorter),
+        TEST(starting_node__waits_only_for_a_hold_that_can_exist),
+        TEST(restart__holds_for_only_one_pause),
+        TEST(hold__is_missing_only_for_a_recent_later_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

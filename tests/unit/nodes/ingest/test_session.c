@@ -38,6 +38,7 @@ static struct world {
     uint64_t follows; /* as in the session's start */
     unsigned claims;
     struct lifecycle_broadcast last; /* of the channel; id 0: none */
+    struct hold hold;                /* broadcast 0: none */
     const char *key;
     int key_status; /* result of the lookup of the stream key */
     unsigned accepted, rejected, aborted, frames, closed, authenticated;
@@ -61,19 +62,16 @@ const char *__wrap_rtmp_encoder(const struct rtmp *rtmp);
 int __wrap_rtmp_publish_accept(struct rtmp *rtmp, struct error *err);
 void __wrap_rtmp_publish_reject(struct rtmp *rtmp, const char *description);
 void __wrap_rtmp_publish_abort(struct rtmp *rtmp, const char *description);
-int __wrap_feed_new(struct node *node, const struct feed_options *options,
-                    const struct feed_events *events, struct feed **ret_feed);
+__typeof__(feed_new) __wrap_feed_new;
 void __wrap_feed_free(struct feed *f);
 void __wrap_feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len);
 void __wrap_feed_video(struct feed *f, const struct wire_video *frame);
 void __wrap_feed_audio(struct feed *f, const struct wire_audio *frame);
 void __wrap_feed_finish(struct feed *f);
-int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
-                        const void *value, size_t len, struct view_submit *req, view_submit_cb cb);
+__typeof__(views_submit) __wrap_views_submit;
 bool __wrap_views_ready(const struct views *views);
 const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel);
-int __wrap_accounts_by_stream_key(struct views *views, const char *key,
-                                  struct account_channel *ret_channel);
+__typeof__(accounts_by_stream_key) __wrap_accounts_by_stream_key;
 
 int __wrap_rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp)
 {
@@ -226,7 +224,7 @@ int __wrap_accounts_by_stream_key(struct views *views, const char *key,
 {
     (void)views;
     (void)key;
-    (void)snprintf(ret_channel->name, sizeof(ret_channel->name), "alice");
+    *ret_channel = (struct account_channel){.name = "alice"};
     return w.key_status;
 }
 
@@ -237,8 +235,7 @@ bool __wrap_disk_space_get(struct disk_space *ret_space)
     return true;
 }
 
-int __wrap_lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
-                                void *data);
+__typeof__(lifecycle_broadcasts) __wrap_lifecycle_broadcasts;
 int __wrap_lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_broadcast_cb cb,
                                 void *data)
 {
@@ -278,8 +275,8 @@ bool __wrap_hold_get(const struct node *node, const char *channel, struct hold *
 {
     (void)node;
     (void)channel;
-    (void)ret_hold;
-    return false;
+    *ret_hold = w.hold;
+    return w.hold.broadcast != 0;
 }
 
 __typeof__(refusal_store) __wrap_refusal_store;
@@ -718,6 +715,51 @@ static void silent_encoder__yields_to_a_new_connection_before_a_waiting_one(void
     assert_string_equal(w.refusal, "");
 }
 
+static void second_encoder__outlasts_any_end_but_that_of_an_operator(void **state)
+{
+    (void)state;
+    w.is_taken = true;
+    encoder_sends("publish");
+    runs(3, true);
+    session_on_end(w.session, "alice", "unpublished");
+    assert_true(w.accepted == 1 && w.aborted == 0);
+    session_on_end(w.session, "alice", LIFECYCLE_REASON_OPERATOR);
+    expect_close();
+}
+
+static void set_hold(void)
+{
+    int64_t now_ms = env_wall_ms(w.node.env);
+    w.hold = (struct hold){.broadcast = 1, .ended_ms = now_ms - 600000, .tried_ms = now_ms};
+    w.channel.broadcast.id = 2; /* a later stream, or the same after a division */
+}
+
+static void hold__applies_while_the_view_still_shows_its_stream(void **state)
+{
+    (void)state;
+    set_hold();
+    w.channel.session_ms = w.hold.ended_ms - 120000;
+    encoder_sends("publish");
+    assert_int_equal(w.rejected, 1);
+}
+
+static void hold__is_ignored_during_a_later_broadcast(void **state)
+{
+    (void)state;
+    set_hold();
+    w.channel.session_ms = w.hold.ended_ms + 120000;
+    goes_live();
+}
+
+static void hold__is_ignored_after_a_later_broadcast(void **state)
+{
+    (void)state;
+    set_hold();
+    w.last = (struct lifecycle_broadcast){
+        .id = 2, .reason = "timeout", .ended_ms = w.hold.ended_ms + 120000};
+    goes_live();
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -749,6 +791,10 @@ int main(void)
         TEST(silent_encoder__is_notified),
         TEST(session__is_aborted_after_a_minute_without_stored_media),
         TEST(session__is_aborted_earlier_when_the_disk_is_full),
+        TEST(second_encoder__outlasts_any_end_but_that_of_an_operator),
+        TEST(hold__applies_while_the_view_still_shows_its_stream),
+        TEST(hold__is_ignored_during_a_later_broadcast),
+        TEST(hold__is_ignored_after_a_later_broadcast),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
