@@ -59,17 +59,17 @@ test('the distance follows jitter, and forgets it after half a minute', () => {
   const play = player(INSTANT);
   const shaky = (time) => (time % 2 > 1.9 ? 0.2 : 0);
   play(3, shaky);
-  assert.equal(play(6).distance, 0.17, 'a busy start is forgotten sooner');
+  assert.equal(play(6).distance, 0.15, 'a busy start is forgotten sooner');
   assert.equal(play(10, shaky).distance, 0.34);
-  assert.equal(play(32).distance, 0.17);
+  assert.equal(play(32).distance, 0.15);
 });
 
 test('the backlog at the start, a drifting clock and a restart are no bad line', () => {
   const play = player(INSTANT);
-  assert.equal(play(3, (time) => Math.max(0, 2 - time)).distance, 0.17);
-  assert.equal(play(200, (time) => time / 2000).distance, 0.17);
+  assert.equal(play(3, (time) => Math.max(0, 2 - time)).distance, 0.15);
+  assert.equal(play(200, (time) => time / 2000).distance, 0.15);
   const { distance, quality } = play(3, () => 20, { timeline: 2 });
-  assert.deepEqual([distance, quality], [0.17, 'source']);
+  assert.deepEqual([distance, quality], [0.15, 'source']);
 });
 
 test('repeated stops raise the distance, also when the video was in time', () => {
@@ -77,7 +77,7 @@ test('repeated stops raise the distance, also when the video was in time', () =>
   play(10);
   assert.ok(play(0.04, regular, { hasStopped: true }).distance < 0.3);
   assert.ok(play(0.24, regular, { hasStopped: true }).distance > 2);
-  assert.equal(play(31).distance, 0.17);
+  assert.equal(play(31).distance, 0.15);
 });
 
 test('the distance stays between rare pauses once they have repeated', () => {

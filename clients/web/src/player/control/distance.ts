@@ -2,8 +2,8 @@
 import type { Timing } from './timing';
 import type { Input, PartTimes } from './types';
 
-export const FLOOR_S = 0.1; // browsers need this much sound in advance
-const LEAST_S = 0.17;
+const FLOOR_S = 0.1; // browsers need this much sound in advance
+const LEAST_S = 0.15;
 const LEAST_PARTS = 1.7;
 const MOST_S = 7;
 const SMOOTHEST_S = 5;

@@ -1,9 +1,10 @@
 // How the player reaches its distance: by its speed, or by a jump. Each change of speed can be
 // heard faintly, so a correction begins late and lasts until the distance is reached.
-import { FLOOR_S } from './distance';
 import type { Input } from './types';
 
-const TOLERANCE_S = 0.03;
+const RESERVE_S = 0.07;
+const SOUND_STEP_S = 0.01; // the buffer grows by whole frames of sound
+const TOLERANCE_S = 0.018;
 const TOLERANCE_OF_DISTANCE = 0.08;
 const NEAR_S = 0.15;
 const FAR_S = 0.8;
@@ -38,8 +39,8 @@ export function paceFor(speed: number, place: Place, { buffer, keepsSpeed }: Inp
 
   const surplus = buffer + backlog - distance;
   const tolerance = TOLERANCE_S + TOLERANCE_OF_DISTANCE * distance;
-  const hasReserve = backlog < distance && buffer > FLOOR_S;
-  if (hasReserve && surplus > (speed > 1 ? 0 : tolerance)) {
+  const hasReserve = backlog < distance && buffer > RESERVE_S;
+  if (hasReserve && surplus > (speed > 1 ? -SOUND_STEP_S : tolerance)) {
     return { speed: fasterBy(surplus, isOpening), skip: 0 };
   }
   if (-surplus > (speed < 1 ? 0 : tolerance)) {
