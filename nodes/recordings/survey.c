@@ -191,7 +191,8 @@ static void mark(struct old *list, size_t n, int64_t now_ms, int64_t keep_ms, ui
     }
 }
 
-/* The channel's own limit will soon delete the excess, so no other channel must make room for it. */
+/* The channel's own limit will soon delete the excess, so no other channel must make room for
+ * it. */
 static void cap_in_use(struct old *list, size_t n, uint64_t bytes_max)
 {
     uint64_t left = bytes_max != 0 ? bytes_max : UINT64_MAX;
