@@ -104,8 +104,8 @@ static int64_t clock_error_ms(int64_t ahead_ms, int64_t up_ms, int64_t held_ms, 
     int64_t site_ms = 0;
     control->renewal_sent_us = now_us;
     now_us += (up_ms + held_ms) * 1000;
-    json_t *lease = json_pack("{s:I, s:I}", "now_ms", (json_int_t)(now_us / 1000 + ahead_ms),
-                              "held_ms", (json_int_t)held_ms);
+    json_int_t site_now_ms = now_us / 1000 + ahead_ms;
+    json_t *lease = json_pack("{s:I, s:I}", "now_ms", site_now_ms, "held_ms", (json_int_t)held_ms);
     now_us += down_ms * 1000;
     control_measure_clock(control, lease);
     json_decref(lease);
