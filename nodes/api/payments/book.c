@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/fault.h"
 #include "base/metrics.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/homes/homes.h"
@@ -114,7 +115,7 @@ void payments_submit(struct api_request *req, const char *channel, const char *k
     (void)api_require_rules(req, VIEW_LEDGER, channel, level_of(body));
     index_subscription(req, channel, &r);
     /* Fetched events are mostly known, and the ledger would keep each repetition. */
-    if ((accepted & REPEATED) == REPEATED &&
+    if ((accepted & REPEATED) == REPEATED && !fault_on("report_repeats") &&
         ledger_entry_by_key(req->views, channel, key, &known) == 0) {
         req->verdict = VERDICT_DUPLICATE;
         return;
