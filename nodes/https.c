@@ -30,7 +30,7 @@ struct look {
     struct https *https; /* NULL: it is freed */
     const struct config *config;
     uint64_t version;
-    uint64_t unverified; /* the version whose chain is to be verified; 0: none */
+    uint64_t unverified; /* the version whose chain needs verification; 0: none */
     bool is_trusted;
 };
 

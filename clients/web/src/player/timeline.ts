@@ -88,7 +88,9 @@ export class Timeline {
 
   get duration(): number {
     const o = this.overview.peek();
-    return o ? (o.duration_ms + (o.live ? Math.min(performance.now() - this.loadedAt, LOAD_MS) : 0)) / 1000 : 0;
+    if (!o) return 0;
+    const sinceLoad = o.live ? Math.min(performance.now() - this.loadedAt, LOAD_MS) : 0;
+    return (o.duration_ms + sinceLoad) / 1000;
   }
 
   /** `at`, or the end of the cut that is there. */

@@ -201,8 +201,8 @@ export class InstantEngine implements Playback {
     this.noteChange();
     if (video.paused || (video.seeking && nowSeconds() - this.soughtAt < SEEK_MAX_S)) return;
     const ahead = secondsAhead(video) - this.reorder;
-    if (this.phase === 'starting' || video.seeking) this.skip(ahead - Math.max(START_S, decision.distance));
-    else if (this.phase === 'stopped' || decision.skip > 0) this.skip(decision.skip);
+    if (this.phase === 'starting' || video.seeking) this.seekAhead(ahead - Math.max(START_S, decision.distance));
+    else if (this.phase === 'stopped' || decision.skip > 0) this.seekAhead(decision.skip);
     else setSpeed(video, this.closed ? 1 : decision.speed);
   }
 
@@ -221,7 +221,7 @@ export class InstantEngine implements Playback {
   }
 
   /** Seeks over that much of the buffer, and over holes, if enough video follows. */
-  private skip(seconds: number): void {
+  private seekAhead(seconds: number): void {
     const { video } = this;
     const from = timeAfter(video, Math.max(0, seconds));
     const range = rangesAhead(video).find(({ start, end }) => end - Math.max(start, from) >= START_S - ROUNDING_S + this.reorder);
