@@ -52,24 +52,19 @@ int effects_of(struct fold_txn *txn, const struct effect *e, fold_iter_cb cb, vo
 struct walk {
     struct fold_txn *txn;
     const struct effect_range *range;
-    size_t prefix_len;
     effect_cb cb;
     void *data;
     bool reads, enough;
     int result;
 };
 
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                 size_t value_len)
+static int visit(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
     char target[EFFECT_TARGET_SIZE];
     struct effect e = {.scope = w->range->scope, .actor = w->range->actor, .target = target};
     struct view_key k;
-    struct cursor c;
-    (void)value;
-    (void)value_len;
-    cursor_init(&c, key + w->prefix_len, key_len - w->prefix_len);
+    struct cursor c = stored_key_rest(kv);
     e.ms = (int64_t)cursor_be64(&c);
     e.offset = (int64_t)cursor_be64(&c);
     text_take(&c, target, sizeof(target));
@@ -86,7 +81,7 @@ static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *
     }
     target_key(&k, &e);
     view_key_number(&k, e.offset);
-    int rc = fold_delete(w->txn, key, key_len);
+    int rc = fold_delete(w->txn, kv->key, kv->key_len);
     rc = rc == 0 ? fold_delete(w->txn, k.data, k.len) : rc;
     rc = rc == 0 ? w->cb(w->data, &e) : rc;
     w->enough = rc > 0;
@@ -97,10 +92,10 @@ static int walk(struct walk w)
 {
     struct view_key k;
     actor_key(&k, w.range->scope, w.range->actor);
-    w.prefix_len = k.len;
+    size_t prefix_len = k.len;
     view_key_number(&k, w.range->to_ms);
     view_key_number(&k, w.range->offset == 0 ? INT64_MAX : w.range->offset + 1);
-    int rc = fold_scan_from(w.txn, k.data, w.prefix_len, k.data, k.len, true, visit, &w);
+    int rc = fold_scan_from(w.txn, k.data, prefix_len, k.data, k.len, true, visit, &w);
     return rc < 0 ? rc : w.result;
 }
 

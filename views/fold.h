@@ -20,14 +20,21 @@ int fold_delete(struct fold_txn *txn, const void *key, size_t key_len);
 uint64_t fold_writes(const struct fold_txn *txn);
 /* The level of rules for this record (views/rules.h); in a read, the newest. */
 uint32_t fold_rules(const struct fold_txn *txn);
+/* A key that a scan has found. It is valid during the callback. */
+struct stored_key {
+    struct fold_txn *txn;
+    const uint8_t *key, *value;
+    size_t key_len, value_len;
+    size_t prefix_len; /* of the scan */
+    int64_t now_ms;    /* only in a migration: append time of the step's record */
+};
 /* Keys that start with prefix, in order; a non-zero result of cb ends the walk and is returned.
  * `reverse` walks from the end. The callback may put and delete; keys added meanwhile may or may
  * not appear. A view key has 1..FOLD_KEY_MAX bytes, a value at most FOLD_VALUE_MAX. Keys that start
  * with FF are the engine's. */
 #define FOLD_KEY_MAX   500
 #define FOLD_VALUE_MAX (4u << 20)
-typedef int (*fold_iter_cb)(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                            size_t value_len);
+typedef int (*fold_iter_cb)(void *data, const struct stored_key *kv);
 int fold_scan(struct fold_txn *txn, const void *prefix, size_t prefix_len, bool reverse,
               fold_iter_cb cb, void *data);
 
@@ -96,8 +103,6 @@ struct view_ops {
                 struct view_event *ret_event, struct error *err);
     /* Changes of the layout (views/migrate.h), ending with NULL. May be NULL. */
     const struct view_migration *const *migrations;
-    /* After the write batch and the listeners: frees the event's data from `fold`. May be NULL. */
-    void (*committed)(void *state, struct view_event *event);
 };
 extern const struct view_ops accounts_view, lifecycle_view, chat_view, ledger_view, private_view;
 

@@ -34,7 +34,7 @@ static size_t count_migrations(const struct view_ops *ops)
 
 /* --- The fold --- */
 
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int visit(void *data, const struct stored_key *kv)
 {
     struct step *s = data;
     uint64_t writes = s->txn->n_writes;
@@ -42,10 +42,11 @@ static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *
     if (s->n_read == MIGRATE_KEYS_MAX ||
         writes - s->writes_before + MIGRATE_WRITES_PER_KEY >= MIGRATE_KEYS_MAX) {
         s->next.len = 0;
-        view_key_bytes(&s->next, key, key_len);
+        view_key_bytes(&s->next, kv->key, kv->key_len);
         return 1;
     }
-    const struct stored_key stored = {s->txn, s->now_ms, key, value, key_len, len};
+    struct stored_key stored = *kv;
+    stored.now_ms = s->now_ms;
     s->n_read++;
     int rc = s->migration->rewrite(s->migration, &stored);
     assert(rc <= 0 && s->txn->n_writes - writes <= MIGRATE_WRITES_PER_KEY);
@@ -120,9 +121,7 @@ int migrations_begin(const struct view_ops *ops, struct fold_txn *txn, uint32_t 
 int migration_pending(struct fold_txn *txn, const struct view_migration *migration)
 {
     const struct view_key k = progress_key(migration);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    return fold_read(txn, k.data, k.len, &value, &len);
+    return value_find(txn, &k);
 }
 
 /* Results as migration_pending. */

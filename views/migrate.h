@@ -34,13 +34,6 @@ enum migration_id {
     MIGRATION_STATISTICS,
 };
 
-struct stored_key {
-    struct fold_txn *txn;
-    int64_t now_ms; /* append time of the step's record */
-    const uint8_t *key, *value;
-    size_t key_len, value_len;
-};
-
 struct view_migration {
     enum migration_id id;
     uint32_t level;

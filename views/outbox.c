@@ -25,15 +25,12 @@ static int64_t era_of(const struct fold_txn *txn)
     return fold_rules(txn) >= VIEW_RULES_9 ? txn->offset - txn->offset % ERA : 0;
 }
 
-static int drop_earlier_era(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                            size_t len)
+static int drop_earlier_era(void *txn, const struct stored_key *kv)
 {
-    (void)value;
-    (void)len;
-    if ((int64_t)load_be64(key + key_len - 8) >= era_of(txn)) {
+    if (stored_key_number(kv) >= era_of(txn)) {
         return 1;
     }
-    return fold_delete(txn, key, key_len);
+    return fold_delete(txn, kv->key, kv->key_len);
 }
 
 /* The events before a gap go when the last of them is no longer among the newest. */
@@ -73,12 +70,9 @@ int outbox_post(struct fold_txn *txn, const char *room, const char *kind, Weir__
     return rc == 0 ? drop_oldest(txn, event->number) : rc;
 }
 
-static int take_number(void *number, const uint8_t *key, size_t key_len, const uint8_t *value,
-                       size_t len)
+static int take_number(void *number, const struct stored_key *kv)
 {
-    (void)value;
-    (void)len;
-    *(int64_t *)number = (int64_t)load_be64(key + key_len - 8);
+    *(int64_t *)number = stored_key_number(kv);
     return 1;
 }
 

@@ -209,6 +209,17 @@ static int scan_order(const struct scan *s)
     return s->reverse ? -c : c;
 }
 
+static struct stored_key found_key(const struct scan *s, const uint8_t *key, size_t key_len,
+                                   const uint8_t *value, size_t value_len)
+{
+    return (struct stored_key){.txn = s->txn,
+                               .key = key + VIEW_PREFIX_SIZE,
+                               .key_len = key_len - VIEW_PREFIX_SIZE,
+                               .value = value,
+                               .value_len = value_len,
+                               .prefix_len = s->prefix.len - VIEW_PREFIX_SIZE};
+}
+
 static int scan_run(struct scan *s, fold_iter_cb cb, void *data)
 {
     int rc = 0;
@@ -223,12 +234,13 @@ static int scan_run(struct scan *s, fold_iter_cb cb, void *data)
             const uint8_t *key = view_cursor_key(s->stored, &key_len);
             const uint8_t *value = view_cursor_value(s->stored, &value_len);
             if (key_len > VIEW_PREFIX_SIZE) { /* not the offset */
-                rc = cb(data, key + VIEW_PREFIX_SIZE, key_len - VIEW_PREFIX_SIZE, value, value_len);
+                const struct stored_key kv = found_key(s, key, key_len, value, value_len);
+                rc = cb(data, &kv);
             }
         } else if (!s->changed->deleted) {
-            rc = cb(data, overlay_key(s->changed) + VIEW_PREFIX_SIZE,
-                    (size_t)s->changed->key_len - VIEW_PREFIX_SIZE, s->changed->value,
-                    s->changed->value_len);
+            const struct stored_key kv = found_key(s, overlay_key(s->changed), s->changed->key_len,
+                                                   s->changed->value, s->changed->value_len);
+            rc = cb(data, &kv);
         }
         if (order <= 0) {
             view_cursor_step(s->stored, s->reverse);

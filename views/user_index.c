@@ -11,7 +11,6 @@ struct walk {
     struct fold_txn *txn;
     const struct user_index *index;
     const char *user;
-    size_t prefix_len;
     user_index_cb cb;
     void *data;
     struct user_index_place *place; /* of a slice; else NULL */
@@ -47,14 +46,11 @@ int user_index_add(const struct view_migration *migration, const struct stored_k
                    : rc;
 }
 
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int visit(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
     char channel[NAME_LEN_MAX + 1];
-    struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + w->prefix_len, key_len - w->prefix_len);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, channel, sizeof(channel));
     int64_t number = (int64_t)cursor_be64(&c);
     if (!cursor_ok(&c)) {
@@ -74,17 +70,15 @@ int user_index_scan(struct fold_txn *txn, enum user_index_kind kind, const char 
 {
     struct view_key k;
     user_key(&k, kind, user);
-    struct walk w = {.prefix_len = k.len, .cb = cb, .data = data};
+    struct walk w = {.cb = cb, .data = data};
     return fold_scan(txn, k.data, k.len, false, visit, &w);
 }
 
-static int visit_source(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int visit_source(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
-    const struct stored_key stored = {w->txn, 0, key, value, key_len, len};
     struct user_index_entry e = {0};
-    int rc = w->index->describe(&stored, &e);
+    int rc = w->index->describe(kv, &e);
     return rc == 0 && strcmp(e.user, w->user) == 0 ? w->cb(w->data, e.channel, e.number) : rc;
 }
 
@@ -97,13 +91,13 @@ static int walk_partition(struct walk *w)
     }
     struct view_key from;
     user_key(&from, w->index->kind, w->user);
-    w->prefix_len = from.len;
+    size_t prefix_len = from.len;
     if (w->place != NULL && w->place->channel[0] != '\0') {
         view_key_text(&from, w->place->channel);
         view_key_number(&from, w->place->number);
         view_key_u8(&from, 0); /* the lowest key above it */
     }
-    return fold_scan_from(w->txn, from.data, w->prefix_len, from.data, from.len, false, visit, w);
+    return fold_scan_from(w->txn, from.data, prefix_len, from.data, from.len, false, visit, w);
 }
 
 static int walk_if_held(struct views *views, enum view_topic topic, uint32_t partition,

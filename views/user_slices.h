@@ -19,7 +19,7 @@ struct user_slice {
     unsigned max;
 };
 
-/* As ledger_entries_paid_by, clips_of_user and chat_ban_rooms. */
+/* As ledger_entries_paid_by and clips_of_user; and the rooms in which the user may be banned. */
 int user_slice_payments(struct views *views, struct user_slice slice, ledger_entry_cb cb,
                         void *data);
 int user_slice_clips(struct views *views, struct user_slice slice,

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
+
 void view_key_bytes(struct view_key *k, const void *data, size_t n)
 {
     assert(k->len + n <= sizeof(k->data));
@@ -53,6 +55,45 @@ struct view_key view_key_of(char kind, const void *data, size_t n)
     view_key_init(&k, kind);
     view_key_bytes(&k, data, n);
     return k;
+}
+
+struct cursor stored_key_rest(const struct stored_key *kv)
+{
+    return (struct cursor){.data = kv->key, .len = kv->key_len, .pos = kv->prefix_len};
+}
+
+bool stored_key_name(const struct stored_key *kv, char ret_name[NAME_LEN_MAX + 1])
+{
+    return str_copy_n(ret_name, NAME_LEN_MAX + 1, (const char *)kv->key + kv->prefix_len,
+                      kv->key_len - kv->prefix_len);
+}
+
+int64_t stored_key_number(const struct stored_key *kv)
+{
+    return (int64_t)load_be64(kv->key + kv->key_len - 8);
+}
+
+int value_read(struct fold_txn *txn, const struct view_key *k, struct cursor *ret_value)
+{
+    *ret_value = (struct cursor){0};
+    return fold_read(txn, k->data, k->len, &ret_value->data, &ret_value->len);
+}
+
+int value_find(struct fold_txn *txn, const struct view_key *k)
+{
+    struct cursor unused;
+    return value_read(txn, k, &unused);
+}
+
+static int delete_one(void *unused, const struct stored_key *kv)
+{
+    (void)unused;
+    return fold_delete(kv->txn, kv->key, kv->key_len);
+}
+
+int value_delete_all(struct fold_txn *txn, const struct view_key *prefix)
+{
+    return fold_scan(txn, prefix->data, prefix->len, false, delete_one, NULL);
 }
 
 int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,
@@ -116,4 +157,29 @@ int value_put_number(struct fold_txn *txn, const struct view_key *k, int64_t num
     uint8_t b[8];
     store_be64(b, (uint64_t)number);
     return fold_put(txn, k->data, k->len, b, sizeof(b));
+}
+
+int views_read_key(struct views *views, enum view_topic topic, const char *key,
+                   struct fold_txn **ret_txn)
+{
+    return views_read_begin(views, topic, views_partition(views, topic, key), ret_txn);
+}
+
+int views_read_name(struct views *views, enum view_topic topic, const char *name,
+                    struct fold_txn **ret_txn)
+{
+    return name_valid(name) ? views_read_key(views, topic, name, ret_txn) : WEIR_ENOTFOUND;
+}
+
+int views_scan(struct views *views, enum view_topic topic, uint32_t partition,
+               const struct view_key *from, size_t prefix_len, bool reverse, fold_iter_cb cb,
+               void *data)
+{
+    struct fold_txn *txn = NULL;
+    int rc = views_read_begin(views, topic, partition, &txn);
+    if (rc == 0) {
+        rc = fold_scan_from(txn, from->data, prefix_len, from->data, from->len, reverse, cb, data);
+        views_read_end(txn);
+    }
+    return rc;
 }

@@ -41,16 +41,6 @@ static void batch_reset(struct views *views)
     arena_reset(&views->arena);
 }
 
-static void batch_committed(struct view_partition *p)
-{
-    struct views *views = p->views;
-    const struct view *v = &views->view[p->topic];
-    for (unsigned i = 0; v->ops->committed != NULL && i < views->n_events; i++) {
-        v->ops->committed(v->state, &views->events[i]);
-    }
-    batch_reset(views);
-}
-
 static void event_notify(struct view *v, const struct view_event *event)
 {
     LIST_FOREACH_SAFE(it, next, &v->listeners)
@@ -83,7 +73,7 @@ static void batch_notify(struct view_partition *p)
             }
         }
     }
-    batch_committed(p);
+    batch_reset(p->views);
     submit_folded(p);
     catch_up_folded(views);
 }
@@ -199,7 +189,7 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
         rc = batch_write(p, err);
     }
     if (rc != 0) {
-        batch_committed(p); /* it failed: nothing is stored; frees the memory */
+        batch_reset(p->views); /* it failed: nothing is stored; frees the memory */
     }
     views->folding = false;
     return rc;

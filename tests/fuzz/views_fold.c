@@ -126,7 +126,7 @@ static void read_back(void)
     char user[] = "alice";
     struct error err;
     if (FUZZ_TOPIC == VIEW_ACCOUNTS) {
-        must(accounts_users(one, see_user, NULL));
+        must(accounts_users_after(one, "", see_user, NULL));
         must(accounts_channels(one, see_channel, NULL));
     } else if (FUZZ_TOPIC == VIEW_CHAT) {
         must(chat_before(one, "demo", INT64_MAX, 50, see_item, NULL));

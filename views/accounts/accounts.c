@@ -126,23 +126,19 @@ int account_user_put(struct fold_txn *txn, const struct account_user *u)
 
 int account_was_deleted(struct fold_txn *txn, const char *name)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct view_key k = account_key('d', name);
-    return fold_read(txn, k.data, k.len, &value, &len);
+    return value_find(txn, &k);
 }
 
 static int fold_user_create(struct account_fold *f, const Weir__UserCreate *m)
 {
     struct account_user u;
     if (!name_valid(m->name) || strcasecmp(m->name, m->display_name) != 0) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     if (fold_rules(f->txn) >= VIEW_RULES_3 &&
         !text_is_word(m->credential, 0, ACCOUNT_CREDENTIAL_MAX)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_user_get(f->txn, m->name, &u);
     bool reuses = m->reuse && fold_rules(f->txn) >= VIEW_RULES_8;
@@ -166,8 +162,7 @@ static int fold_user_create(struct account_fold *f, const Weir__UserCreate *m)
 int account_user_require(struct account_fold *f, const char *name, struct account_user *ret)
 {
     if (!name_valid(name)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_user_get(f->txn, name, ret);
     f->verdict = rc == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
@@ -293,14 +288,28 @@ const struct view_ops accounts_view = {
 
 /* --- Queries --- */
 
+int accounts_find(struct views *views, const char *key, const struct view_key *k)
+{
+    struct fold_txn *txn = NULL;
+    int rc = views_read_key(views, VIEW_ACCOUNTS, key, &txn);
+    if (rc == 0) {
+        rc = value_find(txn, k);
+        views_read_end(txn);
+    }
+    return rc;
+}
+
+int accounts_scan(struct views *views, const char *key, const struct view_key *prefix,
+                  fold_iter_cb cb, void *data)
+{
+    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, key);
+    return views_scan(views, VIEW_ACCOUNTS, partition, prefix, prefix->len, false, cb, data);
+}
+
 int accounts_user(struct views *views, const char *name, struct account_user *ret_user)
 {
     struct fold_txn *txn = NULL;
-    if (!name_valid(name)) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
+    int rc = views_read_name(views, VIEW_ACCOUNTS, name, &txn);
     if (rc == 0) {
         rc = account_user_get(txn, name, ret_user);
         views_read_end(txn);
@@ -311,11 +320,7 @@ int accounts_user(struct views *views, const char *name, struct account_user *re
 int accounts_channel(struct views *views, const char *name, struct account_channel *ret_channel)
 {
     struct fold_txn *txn = NULL;
-    if (!name_valid(name)) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
+    int rc = views_read_name(views, VIEW_ACCOUNTS, name, &txn);
     if (rc == 0) {
         rc = account_channel_get(txn, name, ret_channel);
         views_read_end(txn);
@@ -382,27 +387,25 @@ struct account_walk {
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct account_walk *w = data;
     char name[NAME_LEN_MAX + 1];
-    if (key_len - 1 >= sizeof(name)) {
+    if (!stored_key_name(kv, name)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(name, key + 1, key_len - 1);
-    name[key_len - 1] = '\0';
     if (w->user_cb != NULL) {
         struct account_user u;
-        int rc = user_decode(name, value, value_len, &u);
+        int rc = user_decode(name, kv->value, kv->value_len, &u);
         return rc == 0 ? w->user_cb(w->data, &u) : rc;
     }
     struct account_channel ch;
-    int rc = account_channel_decode(name, value, value_len, &ch);
+    int rc = account_channel_decode(name, kv->value, kv->value_len, &ch);
     return rc == 0 ? w->channel_cb(w->data, &ch) : rc;
 }
 
-static int walk_after(struct views *views, char kind, const char *after, struct account_walk *w)
+int accounts_scan_after(struct views *views, char kind, const char *after, fold_iter_cb cb,
+                        void *data)
 {
     uint32_t n = views_partitions(views, VIEW_ACCOUNTS), i = 0;
     struct view_key from = view_key_of(kind, "", 0);
@@ -415,13 +418,8 @@ static int walk_after(struct views *views, char kind, const char *after, struct 
         from = view_key_of(kind, after, strlen(after) + 1); /* with its NUL: behind that key */
     }
     for (; i < n && rc == 0; i++) {
-        struct fold_txn *txn = NULL;
-        rc = views_read_begin(views, VIEW_ACCOUNTS, i, &txn);
-        if (rc == 0) {
-            rc = fold_scan_from(txn, &kind, 1, from.data, from.len, false, walk_one, w);
-            views_read_end(txn);
-            from.len = 1;
-        }
+        rc = views_scan(views, VIEW_ACCOUNTS, i, &from, 1, false, cb, data);
+        from.len = 1;
     }
     return rc;
 }
@@ -429,19 +427,14 @@ static int walk_after(struct views *views, char kind, const char *after, struct 
 int accounts_users_after(struct views *views, const char *after, accounts_user_cb cb, void *data)
 {
     struct account_walk w = {.user_cb = cb, .data = data};
-    return walk_after(views, 'u', after, &w);
-}
-
-int accounts_users(struct views *views, accounts_user_cb cb, void *data)
-{
-    return accounts_users_after(views, "", cb, data);
+    return accounts_scan_after(views, 'u', after, walk_one, &w);
 }
 
 int accounts_channels_after(struct views *views, const char *after, accounts_channel_cb cb,
                             void *data)
 {
     struct account_walk w = {.channel_cb = cb, .data = data};
-    return walk_after(views, 'c', after, &w);
+    return accounts_scan_after(views, 'c', after, walk_one, &w);
 }
 
 int accounts_channels(struct views *views, accounts_channel_cb cb, void *data)

@@ -122,7 +122,6 @@ int accounts_by_stream_key(struct views *views, const char *key,
 /* All of them, by partition and then by name; a non-zero result of cb ends the walk and is
  * returned. */
 typedef int (*accounts_user_cb)(void *data, const struct account_user *user);
-int accounts_users(struct views *views, accounts_user_cb cb, void *data);
 typedef int (*accounts_channel_cb)(void *data, const struct account_channel *channel);
 int accounts_channels(struct views *views, accounts_channel_cb cb, void *data);
 /* The same, starting after that name, which need not exist; "": from the start. WEIR_EINVAL: it is

@@ -50,11 +50,7 @@ int account_fold_address_claim(struct account_fold *f, const Weir__AddressClaim 
 int accounts_address(struct views *views, const char *address, char ret_channel[NAME_LEN_MAX + 1])
 {
     struct fold_txn *txn = NULL;
-    if (!name_valid(address)) {
-        return WEIR_ENOTFOUND;
-    }
-    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, address);
-    int rc = views_read_begin(views, VIEW_ACCOUNTS, partition, &txn);
+    int rc = views_read_name(views, VIEW_ACCOUNTS, address, &txn);
     if (rc == 0) {
         rc = account_address_get(txn, address, ret_channel);
         views_read_end(txn);

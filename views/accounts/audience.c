@@ -110,28 +110,18 @@ static int audience_put(struct fold_txn *txn, const struct account_audience *a)
 
 /* --- The fold --- */
 
-static int remove_key(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
-{
-    (void)value;
-    (void)len;
-    return fold_delete(txn, key, key_len);
-}
-
 static int remove_guests(struct fold_txn *txn, const char *scope)
 {
     const struct view_key all = guest_key(scope, "");
-    return fold_scan(txn, all.data, all.len, false, remove_key, txn);
+    return value_delete_all(txn, &all);
 }
 
 static int replace_guests(struct account_fold *f, const Weir__AudienceSet *m, const char *scope)
 {
-    uint8_t invited_ms[sizeof(uint64_t)];
-    store_be64(invited_ms, (uint64_t)f->record->append_ms);
     int rc = remove_guests(f->txn, scope);
     for (size_t i = 0; rc == 0 && i < m->n_guests; i++) {
         const struct view_key k = guest_key(scope, m->guests[i]);
-        rc = fold_put(f->txn, k.data, k.len, invited_ms, sizeof(invited_ms));
+        rc = value_put_number(f->txn, &k, f->record->append_ms);
     }
     return rc;
 }
@@ -141,7 +131,7 @@ static int remove_below(struct fold_txn *txn, char kind, const char *channel)
 {
     struct view_key all = account_key(kind, channel);
     view_key_u8(&all, '/');
-    return fold_scan(txn, all.data, all.len, false, remove_key, txn);
+    return value_delete_all(txn, &all);
 }
 
 int account_audience_remove(struct fold_txn *txn, const char *channel)
@@ -302,8 +292,7 @@ static int read_begin(struct views *views, const char *scope, struct fold_txn **
     char channel[AUDIENCE_SCOPE_SIZE];
     (void)snprintf(channel, sizeof(channel), "%.*s", (int)strcspn(scope, "/"), scope);
     const char *key = channel[0] != '\0' ? channel : AUDIENCE_SITE_KEY;
-    return views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, key),
-                            ret_txn);
+    return views_read_key(views, VIEW_ACCOUNTS, key, ret_txn);
 }
 
 int accounts_audience(struct views *views, const char *channel, struct account_audience *ret)
@@ -341,13 +330,12 @@ int accounts_live_audience(struct views *views, const char *channel, struct acco
     return rc;
 }
 
-static int take_period(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                       size_t len)
+static int take_period(void *data, const struct stored_key *kv)
 {
     struct account_audience *period = data;
-    (void)snprintf(period->scope, sizeof(period->scope), "%.*s", (int)key_len - 1,
-                   (const char *)key + 1);
-    int rc = audience_decode(value, len, period);
+    (void)snprintf(period->scope, sizeof(period->scope), "%.*s", (int)kv->key_len - 1,
+                   (const char *)kv->key + 1);
+    int rc = audience_decode(kv->value, kv->value_len, period);
     return rc == 0 ? 1 : rc;
 }
 
@@ -439,22 +427,19 @@ int accounts_guest(struct views *views, const struct account_audience *audience,
 
 struct guest_walk {
     struct views *views;
-    size_t prefix_len;
     accounts_name_cb cb;
     void *data;
 };
 
-static int visit_guest(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                       size_t len)
+static int visit_guest(void *data, const struct stored_key *kv)
 {
     const struct guest_walk *w = data;
     char user[NAME_LEN_MAX + 1];
-    if (len != sizeof(uint64_t)) {
+    if (kv->value_len != sizeof(uint64_t) || !stored_key_name(kv, user)) {
         return WEIR_ECORRUPT;
     }
-    (void)snprintf(user, sizeof(user), "%.*s", (int)(key_len - w->prefix_len),
-                   (const char *)key + w->prefix_len);
-    return is_later_namesake(w->views, user, (int64_t)load_be64(value)) ? 0 : w->cb(w->data, user);
+    return is_later_namesake(w->views, user, (int64_t)load_be64(kv->value)) ? 0
+                                                                            : w->cb(w->data, user);
 }
 
 int accounts_guests(struct views *views, const struct account_audience *audience,
@@ -462,7 +447,7 @@ int accounts_guests(struct views *views, const struct account_audience *audience
 {
     struct fold_txn *txn = NULL;
     const struct view_key all = guest_key(audience->scope, "");
-    struct guest_walk w = {views, all.len, cb, data};
+    struct guest_walk w = {views, cb, data};
     int rc = read_begin(views, audience->scope, &txn);
     if (rc == 0) {
         rc = fold_scan(txn, all.data, all.len, false, visit_guest, &w);

@@ -118,8 +118,7 @@ int account_fold_channel_create(struct account_fold *f, const Weir__ChannelCreat
 {
     struct account_channel ch;
     if (!name_valid(m->name) || !name_valid(m->owner) || !title_valid(m->title)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_channel_get(f->txn, m->name, &ch);
     if (rc == WEIR_ENOTFOUND) { /* there are addresses only from rules level 10 on */
@@ -142,8 +141,7 @@ int account_fold_channel_create(struct account_fold *f, const Weir__ChannelCreat
 int account_channel_require(struct account_fold *f, const char *name, struct account_channel *ret)
 {
     if (!name_valid(name)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_channel_get(f->txn, name, ret);
     f->verdict = rc == 0 ? VERDICT_OK : VERDICT_NOT_FOUND;
@@ -154,15 +152,12 @@ int account_channel_require(struct account_fold *f, const char *name, struct acc
 /* Lines of text. */
 static bool description_valid(const char *text)
 {
-    char line[ACCOUNT_DESCRIPTION_MAX + 1];
     if (strlen(text) > ACCOUNT_DESCRIPTION_MAX) {
         return false;
     }
     for (;; text++) {
         size_t n = strcspn(text, "\n");
-        memcpy(line, text, n);
-        line[n] = '\0';
-        if (!text_valid_within(line, n)) {
+        if (!text_valid(text, n, NULL)) {
             return false;
         }
         text += n;
@@ -196,8 +191,7 @@ int account_fold_channel_update(struct account_fold *f, const Weir__ChannelUpdat
     struct account_channel ch;
     bool described = fold_rules(f->txn) >= VIEW_RULES_3;
     if (!update_valid(m) || (described && !description_valid(m->description))) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_channel_require(f, m->name, &ch);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -231,8 +225,7 @@ int account_fold_stream_key(struct account_fold *f, const Weir__StreamKeySet *m)
 {
     struct account_channel ch;
     if (m->key_hash.len != ACCOUNT_HASH_SIZE) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_channel_require(f, m->channel, &ch);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -293,10 +286,9 @@ int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTra
 static int describe_channel(const struct stored_key *s, struct user_index_entry *e)
 {
     struct account_channel ch;
-    if (s->key_len > sizeof(e->channel)) {
+    if (!stored_key_name(s, e->channel)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(e->channel, s->key + 1, s->key_len - 1);
     int rc = account_channel_decode(e->channel, s->value, s->value_len, &ch);
     memcpy(e->user, ch.owner, sizeof(e->user));
     return rc;

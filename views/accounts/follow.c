@@ -37,9 +37,8 @@ static int index_follower(struct fold_txn *txn, const char *user, const char *ch
 static int index_old_follow(const struct view_migration *migration, const struct stored_key *s)
 {
     char user[NAME_LEN_MAX + 1], channel[NAME_LEN_MAX + 1] = "";
-    struct cursor c;
     (void)migration;
-    cursor_init(&c, s->key + 1, s->key_len - 1);
+    struct cursor c = stored_key_rest(s);
     text_take(&c, user, sizeof(user));
     size_t n = cursor_left(&c);
     if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
@@ -54,34 +53,30 @@ const struct view_migration account_followers_migration = {MIGRATION_FOLLOWERS, 
 
 static int count_read(struct fold_txn *txn, char kind, const char *name, uint64_t *ret_n)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    struct view_key k = account_key(kind, name);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    *ret_n = rc == 0 && len == 8 ? load_be64(value) : 0;
-    return rc == WEIR_ENOTFOUND ? 0 : rc == 0 && len != 8 ? WEIR_ECORRUPT : rc;
+    const struct view_key k = account_key(kind, name);
+    int64_t n = -1;
+    int rc = value_get_number(txn, &k, &n);
+    *ret_n = n < 0 ? 0 : (uint64_t)n;
+    return rc;
 }
 
 static int count_add(struct fold_txn *txn, char kind, const char *name, bool more)
 {
     uint64_t n = 0;
-    uint8_t value[8];
     struct view_key k = account_key(kind, name);
     int rc = count_read(txn, kind, name, &n);
+    if (rc != 0) {
+        return rc;
+    }
     n = more ? n + 1 : n - (n > 0);
-    store_be64(value, n);
-    return rc != 0  ? rc
-           : n == 0 ? fold_delete(txn, k.data, k.len)
-                    : fold_put(txn, k.data, k.len, value, sizeof(value));
+    return n == 0 ? fold_delete(txn, k.data, k.len) : value_put_number(txn, &k, (int64_t)n);
 }
 
 /* 'F': followers of a channel; 'n': channels that a user follows. */
 static int set_follow(struct account_fold *f, const char *user, const char *channel, bool follow)
 {
-    uint8_t since[8];
     struct view_key k = follow_key(user, channel);
-    store_be64(since, (uint64_t)f->record->append_ms);
-    int rc = follow ? fold_put(f->txn, k.data, k.len, since, sizeof(since))
+    int rc = follow ? value_put_number(f->txn, &k, f->record->append_ms)
                     : fold_delete(f->txn, k.data, k.len);
     rc = rc == 0 ? index_follower(f->txn, user, channel, follow) : rc;
     rc = rc == 0 ? count_add(f->txn, 'F', channel, follow) : rc;
@@ -91,12 +86,9 @@ static int set_follow(struct account_fold *f, const char *user, const char *chan
 int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
 {
     struct account_user u;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     uint64_t n = 0;
     if (!name_valid(m->channel)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_user_require(f, m->user, &u);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -106,13 +98,12 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
         return account_refuse(f, VERDICT_SUSPENDED);
     }
     struct view_key k = follow_key(m->user, m->channel);
-    rc = fold_read(f->txn, k.data, k.len, &value, &len);
+    rc = value_find(f->txn, &k);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
     if ((rc == 0) == (m->follow != 0)) {
-        f->verdict = VERDICT_DUPLICATE;
-        return 0;
+        return account_refuse(f, VERDICT_DUPLICATE);
     }
     rc = rc == WEIR_ENOTFOUND ? count_read(f->txn, 'n', m->user, &n) : rc;
     if (m->follow && n >= ACCOUNT_FOLLOWS_MAX) {
@@ -129,27 +120,22 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
 struct unfollow {
     struct account_fold *fold;
     const char *user;
-    size_t skip;
 };
 
-static int unfollow_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int unfollow_one(void *data, const struct stored_key *kv)
 {
     const struct unfollow *u = data;
     char channel[NAME_LEN_MAX + 1] = "";
-    (void)value;
-    (void)len;
-    if (key_len - u->skip > NAME_LEN_MAX) {
+    if (!stored_key_name(kv, channel)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(channel, key + u->skip, key_len - u->skip);
     return set_follow(u->fold, u->user, channel, false);
 }
 
 int account_unfollow_all(struct account_fold *f, const char *user)
 {
     struct view_key prefix = follow_key(user, "");
-    struct unfollow u = {f, user, prefix.len};
+    struct unfollow u = {f, user};
     return fold_scan(f->txn, prefix.data, prefix.len, false, unfollow_one, &u);
 }
 
@@ -179,24 +165,19 @@ bool accounts_followers_indexed(struct views *views)
 
 struct follower_slice {
     struct user_place *place;
-    size_t skip;
     unsigned left;
     accounts_name_cb cb;
     void *data;
 };
 
-static int slice_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int slice_one(void *data, const struct stored_key *kv)
 {
     struct follower_slice *s = data;
     char user[NAME_LEN_MAX + 1];
-    struct cursor c;
-    (void)value;
-    (void)len;
     if (s->left == 0) {
         return 1;
     }
-    cursor_init(&c, key + s->skip, key_len - s->skip);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, user, sizeof(user));
     int rc = cursor_ok(&c) ? s->cb(s->data, user) : WEIR_ECORRUPT;
     if (rc == 0) {
@@ -213,16 +194,12 @@ int accounts_followers_slice(struct views *views, const char *channel, struct us
         return WEIR_EUNAVAILABLE;
     }
     const struct view_key all = follower_key(channel, "");
-    struct follower_slice s = {place, all.len, max, cb, data};
+    struct follower_slice s = {place, max, cb, data};
     while (place->partition < views_partitions(views, VIEW_ACCOUNTS)) {
-        struct fold_txn *txn = NULL;
         struct view_key from = follower_key(channel, place->user);
         view_key_u8(&from, 0); /* the lowest key above it */
-        int rc = views_read_begin(views, VIEW_ACCOUNTS, place->partition, &txn);
-        if (rc == 0) {
-            rc = fold_scan_from(txn, all.data, all.len, from.data, from.len, false, slice_one, &s);
-            views_read_end(txn);
-        }
+        int rc = views_scan(views, VIEW_ACCOUNTS, place->partition, &from, all.len, false,
+                            slice_one, &s);
         if (rc != 0) {
             return rc;
         }
@@ -232,38 +209,28 @@ int accounts_followers_slice(struct views *views, const char *channel, struct us
 }
 
 struct follow_walk {
-    size_t skip;
     accounts_follow_cb cb;
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct follow_walk *w = data;
     char channel[NAME_LEN_MAX + 1] = "";
-    if (len != 8 || key_len - w->skip > NAME_LEN_MAX) {
+    if (kv->value_len != 8 || !stored_key_name(kv, channel)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(channel, key + w->skip, key_len - w->skip);
-    return w->cb(w->data, channel, (int64_t)load_be64(value));
+    return w->cb(w->data, channel, (int64_t)load_be64(kv->value));
 }
 
 int accounts_follows(struct views *views, const char *user, accounts_follow_cb cb, void *data)
 {
-    struct fold_txn *txn = NULL;
     if (!name_valid(user)) {
         return WEIR_ENOTFOUND;
     }
     struct view_key prefix = follow_key(user, "");
-    struct follow_walk w = {prefix.len, cb, data};
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, user), &txn);
-    if (rc == 0) {
-        rc = fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
-        views_read_end(txn);
-    }
-    return rc;
+    struct follow_walk w = {cb, data};
+    return accounts_scan(views, user, &prefix, walk_one, &w);
 }
 
 int accounts_follow(struct views *views, const char *user, const char *channel,
@@ -276,8 +243,7 @@ int accounts_follow(struct views *views, const char *user, const char *channel,
         return WEIR_ENOTFOUND;
     }
     struct view_key k = follow_key(user, channel);
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, user), &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, user, &txn);
     if (rc == 0) {
         rc = fold_read(txn, k.data, k.len, &value, &len);
         rc = rc == 0 && len != 8 ? WEIR_ECORRUPT : rc;

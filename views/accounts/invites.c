@@ -14,15 +14,12 @@ struct invite {
 static int invite_read(struct fold_txn *txn, const uint8_t hash[ACCOUNT_HASH_SIZE],
                        struct invite *ret)
 {
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct cursor c;
     struct view_key k = view_key_of('v', hash, ACCOUNT_HASH_SIZE);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc;
     }
-    cursor_init(&c, value, len);
     ret->expires_ms = (int64_t)cursor_be64(&c);
     text_take(&c, ret->by, sizeof(ret->by));
     text_take(&c, ret->user, sizeof(ret->user));
@@ -45,8 +42,7 @@ int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate 
 {
     struct invite invite = {.expires_ms = m->expires_ms};
     if (m->hash.len != ACCOUNT_HASH_SIZE || strlen(m->by) > NAME_LEN_MAX || m->expires_ms <= 0) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = invite_read(f->txn, m->hash.data, &invite);
     if (rc != WEIR_ENOTFOUND) {
@@ -62,13 +58,11 @@ int account_fold_invite_use(struct account_fold *f, const Weir__InviteUse *m)
 {
     struct invite invite;
     if (m->hash.len != ACCOUNT_HASH_SIZE || !name_valid(m->user)) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = invite_read(f->txn, m->hash.data, &invite);
     if (rc == WEIR_ENOTFOUND || (rc == 0 && invite.expires_ms <= f->record->append_ms)) {
-        f->verdict = VERDICT_NOT_FOUND;
-        return 0;
+        return account_refuse(f, VERDICT_NOT_FOUND);
     }
     if (rc == 0 && invite.user[0] != '\0') {
         /* The same person may try again. */

@@ -88,18 +88,16 @@ struct expiry {
     unsigned left;
 };
 
-static int drop_expired(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int drop_expired(void *data, const struct stored_key *kv)
 {
     struct expiry *e = data;
-    (void)value;
-    (void)len;
-    if (e->left-- == 0 || (int64_t)load_be64(key + 1) > e->fold->record->append_ms) {
+    if (e->left-- == 0 || (int64_t)load_be64(kv->key + 1) > e->fold->record->append_ms) {
         return 1;
     }
-    struct view_key places = view_key_of('l', key + END_KEY_PREFIX, key_len - END_KEY_PREFIX);
+    struct view_key places =
+        view_key_of('l', kv->key + END_KEY_PREFIX, kv->key_len - END_KEY_PREFIX);
     int rc = fold_delete(e->fold->txn, places.data, places.len);
-    return rc == 0 ? fold_delete(e->fold->txn, key, key_len) : rc;
+    return rc == 0 ? fold_delete(e->fold->txn, kv->key, kv->key_len) : rc;
 }
 
 /* Keeps the places that are still taken, and sets the record's own one. */
@@ -157,8 +155,7 @@ int64_t accounts_reservation_wait_ms(struct views *views, const Weir__Reservatio
 {
     struct fold_txn *txn = NULL;
     Weir__Reservations *places = NULL;
-    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, m->subject);
-    if (!is_valid(m) || views_read_begin(views, VIEW_ACCOUNTS, partition, &txn) != 0) {
+    if (!is_valid(m) || views_read_key(views, VIEW_ACCOUNTS, m->subject, &txn) != 0) {
         return 0;
     }
     int64_t wait_ms = places_get(txn, m, &places) == 0 ? wait_ms_of(m, places, now_ms) : 0;

@@ -12,6 +12,14 @@
 /* The name has no NUL. */
 struct view_key account_key(char kind, const char *name);
 
+/* For queries. value_find and fold_scan in the partition of a record's key. */
+int accounts_find(struct views *views, const char *key, const struct view_key *k);
+int accounts_scan(struct views *views, const char *key, const struct view_key *prefix,
+                  fold_iter_cb cb, void *data);
+/* The account_keys of a kind in all partitions, after that name. */
+int accounts_scan_after(struct views *views, char kind, const char *after, fold_iter_cb cb,
+                        void *data);
+
 int account_user_get(struct fold_txn *txn, const char *name, struct account_user *ret);
 int account_user_put(struct fold_txn *txn, const struct account_user *u);
 

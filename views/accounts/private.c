@@ -244,7 +244,7 @@ int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const c
         return WEIR_EUNAVAILABLE;
     }
     private_key(kind, name, key);
-    int rc = views_read_begin(views, VIEW_PRIVATE, views_partition(views, VIEW_PRIVATE, key), &txn);
+    int rc = views_read_key(views, VIEW_PRIVATE, key, &txn);
     if (rc != 0) {
         return rc;
     }
@@ -263,15 +263,13 @@ struct private_walk {
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct private_walk *w = data;
-    (void)key;
-    if (key_len - 2 > PRIVATE_NAME_MAX) {
+    if (kv->key_len - 2 > PRIVATE_NAME_MAX) {
         return 0;
     }
-    Weir__PrivateRecord *r = weir__private_record__unpack(NULL, value_len, value);
+    Weir__PrivateRecord *r = weir__private_record__unpack(NULL, kv->value_len, kv->value);
     int rc = r != NULL ? w->cb(w->data, r) : WEIR_ENOMEM;
     weir__private_record__free_unpacked(r, NULL);
     return rc;
@@ -288,12 +286,7 @@ int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, con
     }
     struct view_key k = state_key(kind, prefix);
     for (uint32_t i = 0; i < views_partitions(views, VIEW_PRIVATE) && rc == 0; i++) {
-        struct fold_txn *txn = NULL;
-        rc = views_read_begin(views, VIEW_PRIVATE, i, &txn);
-        if (rc == 0) {
-            rc = fold_scan(txn, k.data, k.len, false, walk_one, &w);
-            views_read_end(txn);
-        }
+        rc = views_scan(views, VIEW_PRIVATE, i, &k, k.len, false, walk_one, &w);
     }
     return rc;
 }
@@ -309,21 +302,21 @@ struct private_slice {
     unsigned left;
 };
 
-static int slice_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t value_len)
+static int slice_one(void *data, const struct stored_key *kv)
 {
     struct private_slice *s = data;
     if (s->left == 0) {
         return 1;
     }
-    if (key_len - 2 > PRIVATE_NAME_MAX) {
+    if (kv->key_len - 2 > PRIVATE_NAME_MAX) {
         return 0;
     }
-    int rc = walk_one(&s->walk, key, key_len, value, value_len);
+    int rc = walk_one(&s->walk, kv);
     if (rc == 0) {
         s->left--;
-        memcpy(s->place->name, key + 2, key_len - 2); /* a name that the fold has accepted */
-        s->place->name[key_len - 2] = '\0';
+        memcpy(s->place->name, kv->key + 2,
+               kv->key_len - 2); /* a name that the fold has accepted */
+        s->place->name[kv->key_len - 2] = '\0';
     }
     return rc;
 }
@@ -334,17 +327,12 @@ int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
     struct private_slice s = {.walk = {cb, data}, .place = place, .left = max};
     struct view_key all = state_key(kind, "");
     while (place->partition < views_partitions(views, VIEW_PRIVATE)) {
-        struct fold_txn *txn = NULL;
         struct view_key from = state_key(kind, place->name);
-        int rc = views_read_begin(views, VIEW_PRIVATE, place->partition, &txn);
-        if (rc != 0) {
-            return rc;
-        }
         if (place->name[0] != '\0') {
             view_key_u8(&from, 0); /* the lowest key above the name */
         }
-        rc = fold_scan_from(txn, all.data, all.len, from.data, from.len, false, slice_one, &s);
-        views_read_end(txn);
+        int rc =
+            views_scan(views, VIEW_PRIVATE, place->partition, &from, all.len, false, slice_one, &s);
         if (rc != 0) {
             return rc;
         }

@@ -166,26 +166,16 @@ int account_fold_cache_purge(struct account_fold *f, const Weir__CachePurge *m)
 
 /* --- Queries --- */
 
-static int read_begin(struct views *views, struct fold_txn **ret_txn)
-{
-    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
-    return views_read_begin(views, VIEW_ACCOUNTS, partition, ret_txn);
-}
-
 struct relay_walk {
-    struct fold_txn *txn;
     accounts_relay_cb cb;
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct relay_walk *w = data;
     Weir__RelayAdd *relay = NULL;
-    (void)key;
-    (void)key_len;
-    int rc = value_unpack(w->txn, value, len, &weir__relay_add__descriptor, &relay);
+    int rc = value_unpack(kv->txn, kv->value, kv->value_len, &weir__relay_add__descriptor, &relay);
     if (rc != 0) {
         return rc;
     }
@@ -194,13 +184,9 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 
 int accounts_relays(struct views *views, accounts_relay_cb cb, void *data)
 {
-    struct relay_walk w = {.cb = cb, .data = data};
-    int rc = read_begin(views, &w.txn);
-    if (rc == 0) {
-        rc = fold_scan(w.txn, "R", 1, false, walk_one, &w);
-        views_read_end(w.txn);
-    }
-    return rc;
+    const struct view_key all = account_key('R', "");
+    struct relay_walk w = {cb, data};
+    return accounts_scan(views, ACCOUNT_RELAYS_KEY, &all, walk_one, &w);
 }
 
 bool accounts_relay_is_trusted(struct views *views, const char *name)
@@ -208,7 +194,7 @@ bool accounts_relay_is_trusted(struct views *views, const char *name)
     struct fold_txn *txn = NULL;
     struct view_key k;
     int64_t mark = 0;
-    if (read_begin(views, &txn) != 0) {
+    if (views_read_key(views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &txn) != 0) {
         return false;
     }
     view_key_begin(&k, 'Q', name);
@@ -219,16 +205,8 @@ bool accounts_relay_is_trusted(struct views *views, const char *name)
 
 bool accounts_relay_was_revoked(struct views *views, const char *token)
 {
-    struct fold_txn *txn = NULL;
     uint8_t hash[ACCOUNT_HASH_SIZE];
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    if (read_begin(views, &txn) != 0) {
-        return false;
-    }
     account_secret_hash(token, hash);
     const struct view_key k = view_key_of('X', hash, sizeof(hash));
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    views_read_end(txn);
-    return rc == 0;
+    return accounts_find(views, ACCOUNT_RELAYS_KEY, &k) == 0;
 }

@@ -50,8 +50,7 @@ int accounts_restore_state(struct views *views, Weir__RestoreState *ret_state)
     if (!views_caught_up(views, VIEW_ACCOUNTS, RESTORE_STATE_KEY)) {
         return WEIR_EUNAVAILABLE;
     }
-    int rc = views_read_begin(views, VIEW_ACCOUNTS,
-                              views_partition(views, VIEW_ACCOUNTS, RESTORE_STATE_KEY), &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, RESTORE_STATE_KEY, &txn);
     if (rc != 0) {
         return rc;
     }

@@ -8,7 +8,7 @@
 /* The key under which roles in the cluster are produced. No channel has this name. */
 #define CLUSTER_KEY "*"
 
-static const uint8_t founded_key = 'S';
+static const struct view_key founded_key = {1, {'S'}};
 
 static const char *const names[] = {
     [ACCOUNT_NONE] = "",
@@ -62,12 +62,9 @@ static int role_decode(const uint8_t *value, size_t len, struct account_role_ent
     return cursor_ok(&c) && role <= ACCOUNT_OPERATOR ? 0 : WEIR_ECORRUPT;
 }
 
-static int count_role(void *n, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int count_role(void *n, const struct stored_key *kv)
 {
-    (void)key;
-    (void)key_len;
-    (void)value;
-    (void)len;
+    (void)kv;
     ++*(unsigned *)n;
     return 0;
 }
@@ -76,10 +73,8 @@ static int count_role(void *n, const uint8_t *key, size_t key_len, const uint8_t
 static int check_room(struct account_fold *f, const Weir__RoleSet *m)
 {
     struct view_key all = role_key(m->channel, ""), own = role_key(m->channel, m->user);
-    const uint8_t *value = NULL;
-    size_t len = 0;
     unsigned n = 0;
-    int rc = fold_read(f->txn, own.data, own.len, &value, &len);
+    int rc = value_find(f->txn, &own);
     if (rc == WEIR_ENOTFOUND) {
         rc = fold_scan(f->txn, all.data, all.len, false, count_role, &n);
     }
@@ -93,18 +88,15 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
     bool cluster = m->channel[0] == '\0', setup = cluster && strcmp(m->by, "setup") == 0;
     if ((!cluster && !name_valid(m->channel)) || !name_valid(m->user) ||
         !account_role_parse(m->role, cluster, &role) || strlen(m->by) > NAME_LEN_MAX) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     struct view_key k = role_key(m->channel, m->user);
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = setup ? fold_read(f->txn, &founded_key, 1, &value, &len) : WEIR_ENOTFOUND;
+    int rc = setup ? value_find(f->txn, &founded_key) : WEIR_ENOTFOUND;
     if (rc == WEIR_ENOTFOUND) {
-        rc = role == ACCOUNT_OPERATOR ? fold_put(f->txn, &founded_key, 1, NULL, 0) : 0;
+        rc = role == ACCOUNT_OPERATOR ? fold_put(f->txn, founded_key.data, founded_key.len, NULL, 0)
+                                      : 0;
     } else if (rc == 0) {
-        f->verdict = VERDICT_EXISTS;
-        return 0;
+        return account_refuse(f, VERDICT_EXISTS);
     }
     if (rc == 0 && !cluster && role != ACCOUNT_NONE && fold_rules(f->txn) >= VIEW_RULES_8) {
         rc = check_room(f, m);
@@ -145,21 +137,19 @@ static int describe_role(const struct stored_key *s, struct user_index_entry *e)
 
 const struct user_index account_roles_index = USER_INDEX(ROLES, "r", describe_role);
 
-static int remove_one(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int remove_one(void *txn, const struct stored_key *kv)
 {
-    const struct stored_key stored = {txn, 0, key, value, key_len, len};
     struct user_index_entry e = {0};
-    int rc = describe_role(&stored, &e);
+    int rc = describe_role(kv, &e);
     rc = rc == 0 ? user_index_set(txn, INDEX_ROLES, e.user, e.channel, 0, false) : rc;
-    return rc == 0 ? fold_delete(txn, key, key_len) : rc;
+    return rc == 0 ? fold_delete(txn, kv->key, kv->key_len) : rc;
 }
 
 int account_roles_remove(struct fold_txn *txn, const char *channel, const char *user)
 {
     struct view_key k = role_key(channel, user);
     if (user[0] != '\0') {
-        return remove_one(txn, k.data, k.len, NULL, 0);
+        return remove_one(txn, &(struct stored_key){.key = k.data, .key_len = k.len});
     }
     return fold_scan(txn, k.data, k.len, false, remove_one, txn);
 }
@@ -173,9 +163,7 @@ static int read_role(struct views *views, const char *channel, const char *user,
     const uint8_t *value = NULL;
     size_t len = 0;
     struct account_role_entry entry = {.role = ACCOUNT_NONE};
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS,
-                         views_partition(views, VIEW_ACCOUNTS, account_role_key(channel)), &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, account_role_key(channel), &txn);
     if (rc != 0) {
         return rc;
     }
@@ -247,16 +235,7 @@ int accounts_roles_of(struct views *views, const char *user, accounts_name_cb cb
 
 int accounts_founded(struct views *views)
 {
-    struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = views_read_begin(views, VIEW_ACCOUNTS,
-                              views_partition(views, VIEW_ACCOUNTS, CLUSTER_KEY), &txn);
-    if (rc == 0) {
-        rc = fold_read(txn, &founded_key, 1, &value, &len);
-        views_read_end(txn);
-    }
-    return rc;
+    return accounts_find(views, CLUSTER_KEY, &founded_key);
 }
 
 struct operators {
@@ -280,36 +259,24 @@ bool accounts_is_last_operator(struct views *views, const char *user)
 }
 
 struct role_walk {
-    size_t skip;
     accounts_role_cb cb;
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct role_walk *w = data;
     struct account_role_entry entry = {.role = ACCOUNT_NONE};
-    size_t n = key_len - w->skip;
-    if (n > NAME_LEN_MAX) {
+    if (!stored_key_name(kv, entry.user)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(entry.user, key + w->skip, n);
-    int rc = role_decode(value, len, &entry);
+    int rc = role_decode(kv->value, kv->value_len, &entry);
     return rc == 0 ? w->cb(w->data, &entry) : rc;
 }
 
 int accounts_roles(struct views *views, const char *channel, accounts_role_cb cb, void *data)
 {
-    struct fold_txn *txn = NULL;
     struct view_key prefix = role_key(channel, "");
-    struct role_walk w = {prefix.len, cb, data};
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS,
-                         views_partition(views, VIEW_ACCOUNTS, account_role_key(channel)), &txn);
-    if (rc == 0) {
-        rc = fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
-        views_read_end(txn);
-    }
-    return rc;
+    struct role_walk w = {cb, data};
+    return accounts_scan(views, account_role_key(channel), &prefix, walk_one, &w);
 }

@@ -15,8 +15,7 @@ int accounts_site_limits(struct views *views, Weir__SiteLimits *ret_limits)
     Weir__SiteLimits *stored = NULL;
     struct view_key k;
     weir__site_limits__init(ret_limits);
-    int rc = views_read_begin(views, VIEW_ACCOUNTS,
-                              views_partition(views, VIEW_ACCOUNTS, SITE_LIMITS_KEY), &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, SITE_LIMITS_KEY, &txn);
     if (rc != 0) {
         return rc;
     }

@@ -67,17 +67,11 @@ int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m
 
 /* --- States --- */
 
-static int read_begin(struct views *views, const char *key, struct fold_txn **ret_txn)
-{
-    return views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, key),
-                            ret_txn);
-}
-
 static enum account_state read_state(struct views *views, const char *name, struct account_user *u)
 {
     struct fold_txn *txn = NULL;
     enum account_state state = ACCOUNT_ACTIVE;
-    if (!name_valid(name) || read_begin(views, name, &txn) != 0) {
+    if (views_read_name(views, VIEW_ACCOUNTS, name, &txn) != 0) {
         return ACCOUNT_ACTIVE;
     }
     int rc = account_user_get(txn, name, u);
@@ -133,7 +127,7 @@ static bool deletion_hides(struct views *views, const char *user)
     struct fold_txn *txn = NULL;
     const uint8_t *value = NULL;
     size_t len = 0;
-    if (read_begin(views, user, &txn) != 0) {
+    if (views_read_key(views, VIEW_ACCOUNTS, user, &txn) != 0) {
         return true;
     }
     struct view_key k = account_key('d', user);
@@ -152,26 +146,19 @@ bool accounts_hides_author(struct views *views, const char *user, int64_t writte
     return state == ACCOUNT_SUSPENDED || (u.reused && written_ms < u.created_ms);
 }
 
-static int take_name(void *user, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int take_name(void *user, const struct stored_key *kv)
 {
-    (void)value;
-    (void)len;
-    (void)snprintf(user, NAME_LEN_MAX + 1, "%.*s", (int)key_len - 1, (const char *)key + 1);
+    (void)snprintf(user, NAME_LEN_MAX + 1, "%.*s", (int)kv->key_len - 1, (const char *)kv->key + 1);
     return 1;
 }
 
 int accounts_next_deleted(struct views *views, struct user_place *place)
 {
     while (place->partition < views_partitions(views, VIEW_ACCOUNTS)) {
-        struct fold_txn *txn = NULL;
         struct view_key from = account_key('d', place->user);
         view_key_u8(&from, 0); /* the lowest key above it */
-        int rc = views_read_begin(views, VIEW_ACCOUNTS, place->partition, &txn);
-        if (rc == 0) {
-            rc = fold_scan_from(txn, "d", 1, from.data, from.len, false, take_name, place->user);
-            views_read_end(txn);
-        }
+        int rc = views_scan(views, VIEW_ACCOUNTS, place->partition, &from, 1, false, take_name,
+                            place->user);
         if (rc != 0) {
             return rc < 0 ? rc : 0;
         }
@@ -187,7 +174,7 @@ void accounts_suspension_reason(struct views *views, const char *name, bool of_c
     const uint8_t *value = NULL;
     size_t len = 0;
     ret_reason[0] = '\0';
-    if (!name_valid(name) || read_begin(views, name, &txn) != 0) {
+    if (views_read_name(views, VIEW_ACCOUNTS, name, &txn) != 0) {
         return;
     }
     struct view_key k = reason_key(name, of_channel);
@@ -200,18 +187,17 @@ void accounts_suspension_reason(struct views *views, const char *name, bool of_c
 /* --- Actions --- */
 
 struct action_walk {
-    struct fold_txn *txn;
     staff_action_cb cb;
     void *data;
 };
 
-static int visit_action(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int visit_action(void *data, const struct stored_key *kv)
 {
     const struct action_walk *w = data;
     Weir__StaffAction *action = NULL;
-    int rc = value_unpack(w->txn, value, len, &weir__staff_action__descriptor, &action);
-    return rc == 0 ? w->cb(w->data, (int64_t)load_be64(key + key_len - 8), action) : rc;
+    int rc =
+        value_unpack(kv->txn, kv->value, kv->value_len, &weir__staff_action__descriptor, &action);
+    return rc == 0 ? w->cb(w->data, stored_key_number(kv), action) : rc;
 }
 
 int accounts_staff_actions(struct views *views, int64_t before, staff_action_cb cb, void *data)
@@ -220,10 +206,6 @@ int accounts_staff_actions(struct views *views, int64_t before, staff_action_cb 
     struct view_key from;
     view_key_init(&from, 'a');
     view_key_number(&from, before > 0 ? before - 1 : 0);
-    int rc = read_begin(views, STAFF_ACTION_KEY, &w.txn);
-    if (rc == 0) {
-        rc = fold_scan_from(w.txn, from.data, 1, from.data, from.len, true, visit_action, &w);
-        views_read_end(w.txn);
-    }
-    return rc;
+    uint32_t partition = views_partition(views, VIEW_ACCOUNTS, STAFF_ACTION_KEY);
+    return views_scan(views, VIEW_ACCOUNTS, partition, &from, 1, true, visit_action, &w);
 }

@@ -72,27 +72,16 @@ int account_forget_indexed_partitions(struct fold_txn *txn)
 
 /* --- Queries --- */
 
-static int begin_read(struct views *views, const char *key, struct fold_txn **ret_txn)
-{
-    return views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, key),
-                            ret_txn);
-}
-
 struct channel_walk {
-    size_t skip;
     accounts_name_cb cb;
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct channel_walk *w = data;
     char channel[NAME_LEN_MAX + 1];
-    struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + w->skip, key_len - w->skip);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, channel, sizeof(channel));
     return cursor_ok(&c) ? w->cb(w->data, channel) : WEIR_ECORRUPT;
 }
@@ -100,36 +89,22 @@ static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_
 int accounts_subscribed_channels(struct views *views, const char *user, accounts_name_cb cb,
                                  void *data)
 {
-    struct fold_txn *txn = NULL;
+    struct channel_walk w = {cb, data};
     struct view_key prefix;
     if (!name_valid(user)) {
         return 0;
     }
     view_key_begin(&prefix, 'b', user);
-    int rc = begin_read(views, user, &txn);
-    if (rc == 0) {
-        struct channel_walk w = {prefix.len, cb, data};
-        rc = fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
-        views_read_end(txn);
-    }
-    return rc;
+    return accounts_scan(views, user, &prefix, walk_one, &w);
 }
 
 int accounts_subscription_indexed(struct views *views, const char *user, const char *channel)
 {
-    struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     if (!name_valid(user) || !name_valid(channel)) {
         return WEIR_EINVAL;
     }
     const struct view_key k = subscription_key(user, channel);
-    int rc = begin_read(views, user, &txn);
-    if (rc == 0) {
-        rc = fold_read(txn, k.data, k.len, &value, &len);
-        views_read_end(txn);
-    }
-    return rc;
+    return accounts_find(views, user, &k);
 }
 
 int accounts_partitions_indexed(struct views *views, uint32_t first, uint32_t end)
@@ -139,7 +114,7 @@ int accounts_partitions_indexed(struct views *views, uint32_t first, uint32_t en
     if (end > PARTITIONS_MAX) {
         return WEIR_EINVAL;
     }
-    int rc = begin_read(views, INDEXED_PARTITIONS_KEY, &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, INDEXED_PARTITIONS_KEY, &txn);
     if (rc == 0) {
         rc = partitions_get(txn, bits);
         views_read_end(txn);

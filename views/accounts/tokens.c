@@ -90,28 +90,24 @@ static int token_delete(struct fold_txn *txn, const char *user,
 }
 
 struct token_walk {
-    struct fold_txn *txn;
     accounts_token_cb cb;
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct token_walk *w = data;
     char user[NAME_LEN_MAX + 1];
     struct account_token token;
-    (void)value;
-    (void)value_len;
-    int rc = key_len <= ACCOUNT_HASH_SIZE
+    int rc = kv->key_len <= ACCOUNT_HASH_SIZE
                  ? WEIR_ECORRUPT
-                 : token_get(w->txn, key + key_len - ACCOUNT_HASH_SIZE, user, &token);
+                 : token_get(kv->txn, kv->key + kv->key_len - ACCOUNT_HASH_SIZE, user, &token);
     return rc == 0 ? w->cb(w->data, &token) : rc;
 }
 
 static int tokens_each(struct fold_txn *txn, const char *user, accounts_token_cb cb, void *data)
 {
-    struct token_walk w = {txn, cb, data};
+    struct token_walk w = {cb, data};
     struct view_key prefix = index_key(user, NULL);
     return fold_scan(txn, prefix.data, prefix.len, false, walk_one, &w);
 }
@@ -220,8 +216,7 @@ int account_fold_token_issue(struct account_fold *f, const Weir__TokenIssue *m)
     char owner[NAME_LEN_MAX + 1];
     if (!token_valid(m) || (fold_rules(f->txn) >= VIEW_RULES_3 &&
                             !text_valid_within(m->name, ACCOUNT_TOKEN_NAME_MAX))) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_user_require(f, m->user, &u);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -250,8 +245,7 @@ int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m
     struct account_token token;
     char owner[NAME_LEN_MAX + 1];
     if (m->token_hash.len != ACCOUNT_HASH_SIZE) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_user_require(f, m->user, &u);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -259,8 +253,7 @@ int account_fold_token_revoke(struct account_fold *f, const Weir__TokenRevoke *m
     }
     rc = token_get(f->txn, m->token_hash.data, owner, &token);
     if (rc == WEIR_ENOTFOUND || (rc == 0 && strcmp(owner, m->user) != 0)) {
-        f->verdict = VERDICT_NOT_FOUND;
-        return 0;
+        return account_refuse(f, VERDICT_NOT_FOUND);
     }
     if (rc == 0) {
         rc = token_delete(f->txn, u.name, token.hash);
@@ -297,8 +290,7 @@ int account_fold_sessions_end(struct account_fold *f, const Weir__SessionsEnd *m
 {
     struct account_user u;
     if (m->except_hash.len != 0 && m->except_hash.len != ACCOUNT_HASH_SIZE) {
-        f->verdict = VERDICT_MALFORMED;
-        return 0;
+        return account_refuse(f, VERDICT_MALFORMED);
     }
     int rc = account_user_require(f, m->user, &u);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -342,8 +334,7 @@ int accounts_by_token(struct views *views, const char *token, struct account_ide
     if (!account_secret_name(token, ACCOUNT_TOKEN_PREFIX, user)) {
         return WEIR_EAUTH;
     }
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, user), &txn);
+    int rc = views_read_key(views, VIEW_ACCOUNTS, user, &txn);
     if (rc != 0) {
         return rc;
     }
@@ -373,11 +364,7 @@ bool account_has_scope(const struct account_identity *identity, const char *scop
 int accounts_tokens(struct views *views, const char *user, accounts_token_cb cb, void *data)
 {
     struct fold_txn *txn = NULL;
-    if (!name_valid(user)) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, user), &txn);
+    int rc = views_read_name(views, VIEW_ACCOUNTS, user, &txn);
     if (rc == 0) {
         rc = tokens_each(txn, user, cb, data);
         views_read_end(txn);

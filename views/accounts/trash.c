@@ -111,11 +111,7 @@ int account_fold_channel_trash(struct account_fold *f, const Weir__ChannelTrash 
 int accounts_trashed(struct views *views, const char *name, struct trashed_channel *ret_trashed)
 {
     struct fold_txn *txn = NULL;
-    if (!name_valid(name)) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc =
-        views_read_begin(views, VIEW_ACCOUNTS, views_partition(views, VIEW_ACCOUNTS, name), &txn);
+    int rc = views_read_name(views, VIEW_ACCOUNTS, name, &txn);
     if (rc == 0) {
         rc = trashed_get(txn, name, ret_trashed);
         views_read_end(txn);
@@ -124,49 +120,27 @@ int accounts_trashed(struct views *views, const char *name, struct trashed_chann
 }
 
 struct walk {
-    struct fold_txn *txn;
     trashed_channel_cb cb;
     void *data;
 };
 
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int visit(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     char name[NAME_LEN_MAX + 1] = "";
     struct trashed_channel t;
-    (void)value;
-    (void)len;
-    if (key_len > sizeof(name)) {
+    if (!stored_key_name(kv, name)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(name, key + 1, key_len - 1);
-    int rc = trashed_get(w->txn, name, &t);
+    int rc = trashed_get(kv->txn, name, &t);
     return rc == 0 ? w->cb(w->data, &t) : rc;
 }
 
 int accounts_trash_after(struct views *views, const char *after, trashed_channel_cb cb, void *data)
 {
-    struct walk w = {.cb = cb, .data = data};
-    uint32_t n = views_partitions(views, VIEW_ACCOUNTS), i = 0;
-    struct view_key from = account_key('T', "");
-    if (n == 0) {
+    struct walk w = {cb, data};
+    if (views_partitions(views, VIEW_ACCOUNTS) == 0) {
         return WEIR_EUNAVAILABLE;
     }
-    if (after[0] != '\0') {
-        if (!name_valid(after)) {
-            return WEIR_EINVAL;
-        }
-        i = views_partition(views, VIEW_ACCOUNTS, after);
-        from = view_key_of('T', after, strlen(after) + 1); /* with its NUL: behind that key */
-    }
-    int rc = 0;
-    for (; rc == 0 && i < n; i++) {
-        rc = views_read_begin(views, VIEW_ACCOUNTS, i, &w.txn);
-        if (rc == 0) {
-            rc = fold_scan_from(w.txn, from.data, 1, from.data, from.len, false, visit, &w);
-            views_read_end(w.txn);
-            from.len = 1;
-        }
-    }
-    return rc;
+    return accounts_scan_after(views, 'T', after, visit, &w);
 }

@@ -116,15 +116,11 @@ struct chat_ban {
 int chat_ban_of(struct views *views, const char *room, const char *user, int64_t now_ms,
                 struct chat_ban *ret_ban);
 typedef int (*chat_ban_cb)(void *data, const struct chat_ban *ban);
-/* All bans of the room that are in force at now_ms, by user name. */
-int chat_bans(struct views *views, const char *room, int64_t now_ms, chat_ban_cb cb, void *data);
-/* The same in pages: at most n bans of users after `after` ("": from the first). *ret_next is the
- * `after` of the next page, "" when there is none; a page may have fewer than n, or none. */
+/* At most n bans that are in force at now_ms, of users after `after` ("": from the first), by name.
+ * *ret_next is the `after` of the next page, "" when there is none; a page may have fewer than n,
+ * or none. */
 int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const char *after,
                     unsigned n, chat_ban_cb cb, void *data, char ret_next[NAME_LEN_MAX + 1]);
-/* The rooms in which the user may be banned; none below rules level 8. */
-int chat_ban_rooms(struct views *views, const char *user,
-                   int (*cb)(void *data, const char *room, int64_t unused), void *data);
 /* The badge at now_ms; tier 0 when there is none. */
 int chat_badge_of(struct views *views, const char *room, const char *user, int64_t now_ms,
                   struct chat_badge *ret_badge);

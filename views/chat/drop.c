@@ -41,35 +41,29 @@ static int drop_item(struct chat_fold *f, int64_t offset)
     return chat_author_index(f, &item, false);
 }
 
-static int drop_entry(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int drop_entry(void *data, const struct stored_key *kv)
 {
     const struct dropping *d = data;
-    (void)value;
-    (void)len;
-    if ((int64_t)load_be64(key + key_len - 16) / CHAT_STEP_MS != d->step) {
+    if ((int64_t)load_be64(kv->key + kv->key_len - 16) / CHAT_STEP_MS != d->step) {
         return 1;
     }
-    int rc = drop_item(d->f, (int64_t)load_be64(key + key_len - 8));
-    return rc == 0 ? fold_delete(d->f->txn, key, key_len) : rc;
+    int rc = drop_item(d->f, stored_key_number(kv));
+    return rc == 0 ? fold_delete(d->f->txn, kv->key, kv->key_len) : rc;
 }
 
-static int drop_step(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int drop_step(void *data, const struct stored_key *kv)
 {
     struct dropping *d = data;
     struct fold_txn *txn = d->f->txn;
     struct view_key k;
-    (void)value;
-    (void)len;
-    d->step = (int64_t)load_be64(key + key_len - 8);
+    d->step = stored_key_number(kv);
     if (d->step < 0 || d->step >= d->end_step ||
         fold_writes(txn) - d->writes_before + WRITES_PER_STEP > CHAT_WRITES_MAX) {
         return 1;
     }
     chat_key_numbered(&k, 't', d->f->room, d->step * CHAT_STEP_MS);
     int rc = fold_scan_from(txn, k.data, k.len - 8, k.data, k.len, false, drop_entry, d);
-    return rc >= 0 ? fold_delete(txn, key, key_len) : rc;
+    return rc >= 0 ? fold_delete(txn, kv->key, kv->key_len) : rc;
 }
 
 int chat_fold_drop_replay(struct chat_fold *f, const Weir__ChatDropReplay *m)
@@ -89,28 +83,18 @@ int chat_fold_drop_replay(struct chat_fold *f, const Weir__ChatDropReplay *m)
 
 /* --- Queries --- */
 
-static int take_room(void *room, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int take_room(void *room, const struct stored_key *kv)
 {
-    struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + 1, key_len - 1);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, room, NAME_LEN_MAX + 1);
     return cursor_ok(&c) ? 1 : WEIR_ECORRUPT;
 }
 
 int chat_replay_next_room(struct views *views, uint32_t partition, char room[NAME_LEN_MAX + 1])
 {
-    struct fold_txn *txn = NULL;
     struct view_key from = view_key_of('v', room, strlen(room));
     view_key_u8(&from, 1); /* above the NUL that ends this name */
-    int rc = views_read_begin(views, VIEW_CHAT, partition, &txn);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = fold_scan_from(txn, "v", 1, from.data, from.len, false, take_room, room);
-    views_read_end(txn);
+    int rc = views_scan(views, VIEW_CHAT, partition, &from, 1, false, take_room, room);
     return rc == 0 ? WEIR_ENOTFOUND : MIN(rc, 0);
 }
 

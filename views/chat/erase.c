@@ -11,28 +11,24 @@ static const char kinds[] = "rclqdytvambsuegpxw";
 
 struct erasure {
     struct chat_fold *f;
-    size_t prefix_len;
     unsigned left;
 };
 
-static int erase_key(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int erase_key(void *data, const struct stored_key *kv)
 {
     struct erasure *e = data;
     int rc = 0;
-    (void)value;
-    (void)len;
     if (e->left == 0) {
         return 1;
     }
     e->left--;
-    const char *user = (const char *)key + e->prefix_len;
-    if (key[0] == 'b') {
+    const char *user = (const char *)kv->key + kv->prefix_len;
+    if (kv->key[0] == 'b') {
         rc = user_index_set(e->f->txn, INDEX_BANS, user, e->f->room, 0, false);
-    } else if (key[0] == 'u' && chat_erases(e->f)) {
+    } else if (kv->key[0] == 'u' && chat_erases(e->f)) {
         rc = user_index_set(e->f->txn, INDEX_WRITERS, user, e->f->room, 0, false);
     }
-    return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
+    return rc == 0 ? fold_delete(e->f->txn, kv->key, kv->key_len) : rc;
 }
 
 /* For readers of the log, which still has the room's records. */
@@ -58,7 +54,6 @@ int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
     for (const char *kind = kinds; rc == 0 && *kind != '\0'; kind++) {
         struct view_key k;
         view_key_begin(&k, *kind, f->room);
-        e.prefix_len = k.len;
         rc = fold_scan(f->txn, k.data, k.len, false, erase_key, &e);
     }
     f->detail = rc > 0;

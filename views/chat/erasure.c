@@ -211,16 +211,13 @@ static int expire_text(struct chat_fold *f, enum queue queue, int64_t offset)
     return is_due && !chat_is_blank(f, &item) ? chat_blank(f, &item) : 0;
 }
 
-static int expire_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int expire_one(void *data, const struct stored_key *kv)
 {
     struct erasing *e = data;
     struct chat_fold in_room = *e->f;
     char room[NAME_LEN_MAX + 1];
     struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + 1, key_len - 1);
+    cursor_init(&c, kv->key + 1, kv->key_len - 1);
     enum queue queue = (enum queue)cursor_u8(&c);
     int64_t ms = (int64_t)cursor_be64(&c);
     text_take(&c, room, sizeof(room));
@@ -234,7 +231,7 @@ static int expire_one(void *data, const uint8_t *key, size_t key_len, const uint
     }
     in_room.room = room;
     int rc = expire_text(&in_room, queue, offset);
-    return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
+    return rc == 0 ? fold_delete(e->f->txn, kv->key, kv->key_len) : rc;
 }
 
 static int expire_queue(struct erasing *e, enum queue queue, int64_t age_ms)
@@ -292,17 +289,17 @@ int chat_expiry_due(struct views *views, uint32_t partition, int64_t age_ms, int
 
 /* --- The words of a deleted user --- */
 
-static int release_held(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int release_held(void *data, const struct stored_key *kv)
 {
     struct erasing *e = data;
     Weir__ChatAction *held = NULL;
     Weir__ChatMessage *released = NULL;
-    int rc = value_unpack(e->f->txn, value, len, &weir__chat_action__descriptor, &held);
+    int rc =
+        value_unpack(e->f->txn, kv->value, kv->value_len, &weir__chat_action__descriptor, &held);
     if (rc != 0 || strcmp(held->record->message->user, e->user) != 0) {
         return rc;
     }
-    rc = chat_release(e->f, (int64_t)load_be64(key + key_len - 8), &released);
+    rc = chat_release(e->f, stored_key_number(kv), &released);
     return MIN(rc, 0);
 }
 
@@ -324,16 +321,16 @@ static int erase_message(struct chat_fold *f, const char *user, int64_t offset)
 }
 
 /* For the keys of an index by author. Each one is deleted, so the next record continues here. */
-static int erase_indexed(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                         size_t len)
+static int erase_indexed(void *data, const struct stored_key *kv)
 {
     struct erasing *e = data;
-    if (len != 8 || is_full(e)) {
-        return len != 8 ? WEIR_ECORRUPT : 1;
+    if (kv->value_len != 8 || is_full(e)) {
+        return kv->value_len != 8 ? WEIR_ECORRUPT : 1;
     }
-    int64_t offset = (int64_t)load_be64(value);
-    int rc = key[0] == 'r' ? blank_rejection(e->f, offset) : erase_message(e->f, e->user, offset);
-    return rc == 0 ? fold_delete(e->f->txn, key, key_len) : rc;
+    int64_t offset = (int64_t)load_be64(kv->value);
+    int rc =
+        kv->key[0] == 'r' ? blank_rejection(e->f, offset) : erase_message(e->f, e->user, offset);
+    return rc == 0 ? fold_delete(e->f->txn, kv->key, kv->key_len) : rc;
 }
 
 static int forget_writer(struct chat_fold *f, const char *user)

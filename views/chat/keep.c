@@ -59,8 +59,7 @@ static int trim_notice(struct chat_fold *f, const Weir__ChatNotice *n)
     return chat_floor_put(f->txn, f->room, n->source_topic, n->source_partition, n->source_offset);
 }
 
-static int trim_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int trim_one(void *data, const struct stored_key *kv)
 {
     struct trim *t = data;
     struct chat_item item;
@@ -68,7 +67,7 @@ static int trim_one(void *data, const uint8_t *key, size_t key_len, const uint8_
         return 1;
     }
     t->left--;
-    int rc = chat_item_decode(t->f->txn, key, key_len, value, value_len, &item);
+    int rc = chat_item_decode(t->f->txn, kv->key, kv->key_len, kv->value, kv->value_len, &item);
     if (rc != 0) {
         return rc;
     }
@@ -86,9 +85,9 @@ static int trim_one(void *data, const uint8_t *key, size_t key_len, const uint8_
     if (rc == 0 && stays) {
         struct view_key k;
         chat_key_numbered(&k, 'a', t->f->room, item.offset);
-        rc = fold_put(t->f->txn, k.data, k.len, value, value_len);
+        rc = fold_put(t->f->txn, k.data, k.len, kv->value, kv->value_len);
     }
-    return rc == 0 ? fold_delete(t->f->txn, key, key_len) : rc;
+    return rc == 0 ? fold_delete(t->f->txn, kv->key, kv->key_len) : rc;
 }
 
 /* Drops many at once, starting at the oldest kept one: a scan from the room's start would step over

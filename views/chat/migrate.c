@@ -49,11 +49,6 @@ static int strip(struct fold_txn *txn, Weir__ChatRecord *r, bool *ret_changed)
 
 /* --- Kinds of keys --- */
 
-static int64_t offset_of(const struct stored_key *s)
-{
-    return (int64_t)load_be64(s->key + s->key_len - 8);
-}
-
 /* A pin could outlast its message. The message then becomes an item again. */
 static int rewrite_pin(struct chat_fold *f, const struct stored_key *s)
 {
@@ -80,7 +75,7 @@ static int rewrite_item(struct chat_fold *f, const struct stored_key *s)
 {
     struct chat_item item;
     bool changed = false;
-    int rc = chat_item_get(f->txn, f->room, offset_of(s), &item);
+    int rc = chat_item_get(f->txn, f->room, stored_key_number(s), &item);
     if (rc != 0 || item.record == NULL) {
         return rc;
     }
@@ -125,7 +120,7 @@ static int rewrite_action(struct chat_fold *f, const struct stored_key *s)
         return rc;
     }
     view_key_bytes(&k, s->key, s->key_len);
-    rc = index_action(f, a->record, offset_of(s));
+    rc = index_action(f, a->record, stored_key_number(s));
     rc = rc == 0 ? strip(f->txn, a->record, &changed) : rc;
     return rc == 0 && changed ? value_put(f->txn, &k, &a->base) : rc;
 }

@@ -82,8 +82,7 @@ struct purging {
 };
 
 /* For the keys of a user's nonces or replayed items, or of all items. */
-static int purge_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t value_len)
+static int purge_one(void *data, const struct stored_key *kv)
 {
     struct purging *p = data;
     struct chat_fold *f = p->f;
@@ -91,11 +90,11 @@ static int purge_one(void *data, const uint8_t *key, size_t key_len, const uint8
     struct chat_draft d;
     Weir__ChatMessage *held = NULL;
     bool all = p->m->user[0] == '\0';
-    if (value_len < 8 || p->n >= PURGED_MAX) {
-        return value_len < 8 ? WEIR_ECORRUPT : 1;
+    if (kv->value_len < 8 || p->n >= PURGED_MAX) {
+        return kv->value_len < 8 ? WEIR_ECORRUPT : 1;
     }
     chat_draft(&d, f->room, CHAT_BODY(DELETE));
-    d.delete_.offset = (int64_t)load_be64(all ? key + key_len - 8 : value);
+    d.delete_.offset = (int64_t)load_be64(all ? kv->key + kv->key_len - 8 : kv->value);
     d.delete_.by = p->m->by;
     int rc = chat_item_get(f->txn, f->room, d.delete_.offset, &item);
     if (rc == 0 && item.record == NULL) {
@@ -170,16 +169,13 @@ static bool ban_outlasts(const struct chat_member *member, int64_t now_ms, int64
 }
 
 /* For the keys of a user's nonces. */
-static int drop_held(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t value_len)
+static int drop_held(void *data, const struct stored_key *kv)
 {
     Weir__ChatMessage *held = NULL;
-    (void)key;
-    (void)key_len;
-    if (value_len < 8) {
+    if (kv->value_len < 8) {
         return WEIR_ECORRUPT;
     }
-    int rc = chat_release(data, (int64_t)load_be64(value), &held);
+    int rc = chat_release(data, (int64_t)load_be64(kv->value), &held);
     return rc < 0 ? rc : 0;
 }
 

@@ -17,22 +17,17 @@ uint32_t chat_partition(const struct views *views, const char *room)
 
 int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret_txn)
 {
-    if (!text_is_word(room, NAME_LEN_MIN, NAME_LEN_MAX)) {
-        return WEIR_ENOTFOUND;
-    }
-    return views_read_begin(views, VIEW_CHAT, chat_partition(views, room), ret_txn);
+    return views_read_name(views, VIEW_CHAT, room, ret_txn);
 }
 
 struct item_walk {
-    struct fold_txn *txn;
     chat_item_cb cb;
     void *data;
     unsigned left;
     int rc;
 };
 
-static int walk_item(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t value_len)
+static int walk_item(void *data, const struct stored_key *kv)
 {
     struct item_walk *w = data;
     struct chat_item item;
@@ -40,7 +35,7 @@ static int walk_item(void *data, const uint8_t *key, size_t key_len, const uint8
         return 1;
     }
     w->left--;
-    w->rc = chat_item_decode(w->txn, key, key_len, value, value_len, &item);
+    w->rc = chat_item_decode(kv->txn, kv->key, kv->key_len, kv->value, kv->value_len, &item);
     if (w->rc == 0) {
         w->rc = w->cb(w->data, &item);
     }
@@ -50,17 +45,14 @@ static int walk_item(void *data, const uint8_t *key, size_t key_len, const uint8
 static int walk_items(struct views *views, const char *room, int64_t at, bool reverse, unsigned n,
                       chat_item_cb cb, void *data)
 {
-    struct view_key prefix, from;
+    struct view_key from;
     struct item_walk w = {.cb = cb, .data = data, .left = n};
-    int rc = chat_read_begin(views, room, &w.txn);
-    if (rc != 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    if (!name_valid(room)) {
+        return 0;
     }
-    chat_key_items(&prefix, room);
     chat_key_item(&from, room, at);
-    rc =
-        fold_scan_from(w.txn, prefix.data, prefix.len, from.data, from.len, reverse, walk_item, &w);
-    views_read_end(w.txn);
+    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, room), &from, from.len - 8, reverse,
+                        walk_item, &w);
     return rc < 0 ? rc : w.rc;
 }
 
@@ -131,7 +123,7 @@ int chat_ban_of(struct views *views, const char *room, const char *user, int64_t
 {
     struct fold_txn *txn = NULL;
     struct chat_member m;
-    if (!text_is_word(user, NAME_LEN_MIN, NAME_LEN_MAX)) {
+    if (!name_valid(user)) {
         return WEIR_ENOTFOUND;
     }
     int rc = chat_read_begin(views, room, &txn);
@@ -160,9 +152,7 @@ int chat_settings(struct views *views, const char *room, uint32_t ret_settings[C
 }
 
 struct ban_walk {
-    struct fold_txn *txn;
     const char *room;
-    size_t skip; /* bytes of the key before the user */
     int64_t now_ms;
     const char *after;
     unsigned left, reads;
@@ -172,19 +162,15 @@ struct ban_walk {
     char user[NAME_LEN_MAX + 1]; /* the last one read */
 };
 
-static int walk_ban(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int walk_ban(void *data, const struct stored_key *kv)
 {
     struct ban_walk *w = data;
     struct chat_member m;
     struct chat_ban ban;
-    struct cursor c;
-    (void)value;
-    (void)value_len;
     if (w->left == 0 || w->reads == 0) {
         return 1;
     }
-    cursor_init(&c, key + w->skip, key_len - w->skip);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, w->user, sizeof(w->user));
     if (!cursor_ok(&c)) {
         return w->rc = WEIR_ECORRUPT;
@@ -193,7 +179,7 @@ static int walk_ban(void *data, const uint8_t *key, size_t key_len, const uint8_
         return 0;
     }
     w->reads--;
-    w->rc = chat_member_get(w->txn, w->room, w->user, &m);
+    w->rc = chat_member_get(kv->txn, w->room, w->user, &m);
     if (w->rc == 0 && chat_member_banned(&m, w->now_ms)) {
         w->left--;
         ban_copy(w->user, &m, &ban);
@@ -202,43 +188,10 @@ static int walk_ban(void *data, const uint8_t *key, size_t key_len, const uint8_
     return w->rc != 0;
 }
 
-static int walk_bans(struct views *views, struct ban_walk *w, bool *ret_more)
-{
-    struct view_key prefix, from;
-    int rc = chat_read_begin(views, w->room, &w->txn);
-    *ret_more = false;
-    if (rc != 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
-    }
-    chat_key_bans(&prefix, w->room);
-    from = prefix;
-    if (w->after[0] != '\0') {
-        chat_key_ban(&from, w->room, w->after);
-    }
-    w->skip = prefix.len;
-    rc = fold_scan_from(w->txn, prefix.data, prefix.len, from.data, from.len, false, walk_ban, w);
-    views_read_end(w->txn);
-    *ret_more = rc > 0 && w->rc == 0;
-    return rc < 0 ? rc : w->rc;
-}
-
-int chat_bans(struct views *views, const char *room, int64_t now_ms, chat_ban_cb cb, void *data)
-{
-    bool more;
-    struct ban_walk w = {.room = room,
-                         .now_ms = now_ms,
-                         .after = "",
-                         .left = UINT_MAX,
-                         .reads = UINT_MAX,
-                         .cb = cb,
-                         .data = data};
-    return walk_bans(views, &w, &more);
-}
-
 int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const char *after,
                     unsigned n, chat_ban_cb cb, void *data, char ret_next[NAME_LEN_MAX + 1])
 {
-    bool more;
+    struct view_key from;
     struct ban_walk w = {.room = room,
                          .now_ms = now_ms,
                          .after = after,
@@ -246,14 +199,23 @@ int chat_bans_after(struct views *views, const char *room, int64_t now_ms, const
                          .reads = BAN_READS_MAX,
                          .cb = cb,
                          .data = data};
-    if (after[0] != '\0' && !text_is_word(after, NAME_LEN_MIN, NAME_LEN_MAX)) {
+    if (after[0] != '\0' && !name_valid(after)) {
         return WEIR_EINVAL;
     }
-    int rc = walk_bans(views, &w, &more);
-    if (rc == 0) {
-        text_copy(ret_next, NAME_LEN_MAX + 1, more ? w.user : "");
+    if (!name_valid(room)) {
+        ret_next[0] = '\0';
+        return 0;
     }
-    return rc;
+    view_key_begin(&from, 'b', room);
+    size_t prefix_len = from.len;
+    view_key_text(&from, after);
+    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, room), &from, prefix_len, false,
+                        walk_ban, &w);
+    if (rc < 0 || w.rc != 0) {
+        return rc < 0 ? rc : w.rc;
+    }
+    text_copy(ret_next, NAME_LEN_MAX + 1, rc > 0 ? w.user : "");
+    return 0;
 }
 
 int user_slice_bans(struct views *views, struct user_slice slice, user_index_cb cb, void *data)
@@ -261,18 +223,12 @@ int user_slice_bans(struct views *views, struct user_slice slice, user_index_cb 
     return user_index_slice(views, VIEW_CHAT, &chat_bans_index, slice, cb, data);
 }
 
-int chat_ban_rooms(struct views *views, const char *user,
-                   int (*cb)(void *data, const char *room, int64_t unused), void *data)
-{
-    return user_index_each(views, VIEW_CHAT, &chat_bans_index, user, cb, data);
-}
-
 int chat_badge_of(struct views *views, const char *room, const char *user, int64_t now_ms,
                   struct chat_badge *ret_badge)
 {
     struct fold_txn *txn = NULL;
     struct chat_member m = {0};
-    if (!text_is_word(user, NAME_LEN_MIN, NAME_LEN_MAX)) {
+    if (!name_valid(user)) {
         *ret_badge = m.badge;
         return 0;
     }

@@ -31,7 +31,6 @@ int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *fla
 }
 
 struct walk {
-    struct fold_txn *txn;
     const char *room;
     int64_t from_ms, to_ms;
     chat_item_cb item;
@@ -40,40 +39,36 @@ struct walk {
     int rc;
 };
 
-static int visit_item(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int visit_item(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
     struct chat_item item;
-    int64_t ms = (int64_t)load_be64(key + key_len - 16);
-    (void)value;
-    (void)len;
+    int64_t ms = (int64_t)load_be64(kv->key + kv->key_len - 16);
     if (ms < w->from_ms || ms >= w->to_ms) {
         return 1;
     }
-    w->rc = chat_item_get(w->txn, w->room, (int64_t)load_be64(key + key_len - 8), &item);
+    w->rc = chat_item_get(kv->txn, w->room, stored_key_number(kv), &item);
     return w->rc = w->rc == 0 && item.record != NULL ? w->item(w->data, &item) : w->rc;
 }
 
-static int visit_step(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int visit_step(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
-    int64_t ms = (int64_t)load_be64(key + key_len - 8) * CHAT_STEP_MS;
-    return w->rc = len != 8 ? WEIR_ECORRUPT
-                            : w->step(w->data, ms, (uint32_t)(load_be64(value) >> KEPT_BITS));
+    int64_t ms = stored_key_number(kv) * CHAT_STEP_MS;
+    return w->rc = kv->value_len != 8
+                       ? WEIR_ECORRUPT
+                       : w->step(w->data, ms, (uint32_t)(load_be64(kv->value) >> KEPT_BITS));
 }
 
 static int walk(struct views *views, struct walk w, char kind, int64_t from, bool reverse)
 {
     struct view_key k;
-    int rc = chat_read_begin(views, w.room, &w.txn);
-    if (rc == 0) {
-        chat_key_numbered(&k, kind, w.room, from);
-        rc = fold_scan_from(w.txn, k.data, k.len - 8, k.data, k.len, reverse,
-                            w.item != NULL ? visit_item : visit_step, &w);
-        views_read_end(w.txn);
+    if (!name_valid(w.room)) {
+        return WEIR_ENOTFOUND;
     }
+    chat_key_numbered(&k, kind, w.room, from);
+    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, w.room), &k, k.len - 8, reverse,
+                        w.item != NULL ? visit_item : visit_step, &w);
     return rc < 0 ? rc : w.rc;
 }
 

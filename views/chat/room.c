@@ -65,32 +65,23 @@ int chat_copy_seen(struct views *views, const Weir__ChatRecord *copy, bool *ret_
 
 /* --- Lists --- */
 
-struct list_walk {
-    struct fold_txn *txn;
-    const struct chat_listing *listing;
-};
-
-static int list_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int list_one(void *data, const struct stored_key *kv)
 {
-    const struct list_walk *w = data;
+    const struct chat_listing *l = data;
     Weir__ChatAction *action = NULL;
-    int64_t offset = (int64_t)load_be64(key + key_len - 8);
-    int rc = value_len > 0
-                 ? value_unpack(w->txn, value, value_len, &weir__chat_action__descriptor, &action)
-                 : chat_action_get(w->txn, w->listing->room, CHAT_LOG, offset, &action);
-    return rc != 0                  ? rc
-           : action->record == NULL ? WEIR_ECORRUPT
-                                    : w->listing->cb(w->listing->data, offset, action);
+    int64_t offset = stored_key_number(kv);
+    int rc = kv->value_len > 0 ? value_unpack(kv->txn, kv->value, kv->value_len,
+                                              &weir__chat_action__descriptor, &action)
+                               : chat_action_get(kv->txn, l->room, CHAT_LOG, offset, &action);
+    return rc != 0 ? rc : action->record == NULL ? WEIR_ECORRUPT : l->cb(l->data, offset, action);
 }
 
 int chat_list(struct views *views, const struct chat_listing *l)
 {
-    struct list_walk w = {.listing = l};
+    struct chat_listing listing = *l;
     struct view_key k;
-    int rc = chat_read_begin(views, l->room, &w.txn);
-    if (rc != 0) {
-        return rc;
+    if (!name_valid(l->room)) {
+        return WEIR_ENOTFOUND;
     }
     if (l->user[0] != '\0') {
         chat_key_named(&k, 'c', l->room, l->user);
@@ -99,9 +90,8 @@ int chat_list(struct views *views, const struct chat_listing *l)
     }
     size_t prefix_len = k.len;
     view_key_number(&k, l->before > 0 ? l->before - 1 : 0);
-    rc = fold_scan_from(w.txn, k.data, prefix_len, k.data, k.len, true, list_one, &w);
-    views_read_end(w.txn);
-    return rc;
+    return views_scan(views, VIEW_CHAT, chat_partition(views, l->room), &k, prefix_len, true,
+                      list_one, &listing);
 }
 
 struct newest {
@@ -109,17 +99,14 @@ struct newest {
     int64_t offsets[CHAT_CARD_MESSAGES + 1]; /* descending */
 };
 
-static int keep_newest(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                       size_t value_len)
+static int keep_newest(void *data, const struct stored_key *kv)
 {
     struct newest *w = data;
     unsigned i = w->n;
-    (void)key;
-    (void)key_len;
-    if (value_len != 8) {
+    if (kv->value_len != 8) {
         return WEIR_ECORRUPT;
     }
-    int64_t offset = (int64_t)load_be64(value);
+    int64_t offset = (int64_t)load_be64(kv->value);
     for (; i > 0 && w->offsets[i - 1] < offset; i--) {
         w->offsets[i] = w->offsets[i - 1];
     }
@@ -155,20 +142,15 @@ struct likeness {
     struct fold_txn *txn;
     const char *room, *user;
     int64_t now_ms;
-    size_t prefix_len;
     unsigned reads;
     char *other;
 };
 
-static int check_likeness(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                          size_t value_len)
+static int check_likeness(void *data, const struct stored_key *kv)
 {
     struct likeness *w = data;
     struct chat_member member;
-    const char *other = (const char *)key + w->prefix_len;
-    (void)key_len;
-    (void)value;
-    (void)value_len;
+    const char *other = (const char *)kv->key + kv->prefix_len;
     int rc = chat_member_get(w->txn, w->room, other, &member);
     if (rc == 0 && strcmp(other, w->user) != 0 && chat_member_banned(&member, w->now_ms)) {
         text_copy(w->other, NAME_LEN_MAX + 1, other);
@@ -190,7 +172,6 @@ int chat_banned_look_alike(struct views *views, const char *room, const char *us
     for (unsigned i = 0; i < SKELETONS && rc == 0; i++) {
         struct view_key k;
         chat_key_named(&k, 's', room, s.of[i]);
-        w.prefix_len = k.len;
         rc = fold_scan(w.txn, k.data, k.len, false, check_likeness, &w);
     }
     views_read_end(w.txn);

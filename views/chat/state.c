@@ -18,25 +18,17 @@ void chat_key_items(struct view_key *k, const char *room)
 
 void chat_key_item(struct view_key *k, const char *room, int64_t offset)
 {
-    view_key_begin(k, 'm', room);
-    view_key_number(k, offset);
+    chat_key_numbered(k, 'm', room, offset);
 }
 
 void chat_key_member(struct view_key *k, const char *room, const char *user)
 {
-    view_key_begin(k, 'u', room);
-    view_key_text(k, user);
-}
-
-void chat_key_bans(struct view_key *k, const char *room)
-{
-    view_key_begin(k, 'b', room);
+    chat_key_named(k, 'u', room, user);
 }
 
 void chat_key_ban(struct view_key *k, const char *room, const char *user)
 {
-    view_key_begin(k, 'b', room);
-    view_key_text(k, user);
+    chat_key_named(k, 'b', room, user);
 }
 
 void chat_key_nonce(struct view_key *k, const char *room, const char *user, const char *nonce)
@@ -67,11 +59,8 @@ void chat_key_copied(struct view_key *k, const char *room, const Weir__ChatCopy 
 static void key_source(struct view_key *k, char kind, const char *room, const char *topic,
                        uint32_t partition)
 {
-    uint8_t b[4];
-    view_key_begin(k, kind, room);
-    view_key_text(k, topic);
-    store_be32(b, partition);
-    view_key_bytes(k, b, sizeof(b));
+    chat_key_named(k, kind, room, topic);
+    view_key_u32(k, partition);
 }
 
 void chat_key_notice(struct view_key *k, const char *room, const char *topic, uint32_t partition,
@@ -90,15 +79,12 @@ int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_
 {
     struct view_key k;
     struct cursor c;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     view_key_begin(&k, 'k', room);
     memset(ret_room, 0, sizeof(*ret_room));
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    cursor_init(&c, value, len);
     ret_room->kept = cursor_be32(&c);
     ret_room->kept_from = (int64_t)cursor_be64(&c);
     for (unsigned i = 0; i < CHAT_SETTINGS && cursor_left(&c) > 0; i++) {
@@ -132,15 +118,12 @@ int chat_member_get(struct fold_txn *txn, const char *room, const char *user,
 {
     struct view_key k;
     struct cursor c;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     chat_key_member(&k, room, user);
     memset(ret_member, 0, sizeof(*ret_member));
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    cursor_init(&c, value, len);
     ret_member->tat_ms = (int64_t)cursor_be64(&c);
     ret_member->message_ms = (int64_t)cursor_be64(&c);
     ret_member->badge.tier = cursor_be32(&c);
@@ -362,8 +345,6 @@ int chat_notice_find(struct fold_txn *txn, const char *room, const char *topic, 
                      int64_t offset, bool *ret_seen)
 {
     struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     int64_t floor = -1;
     int rc = chat_floor_get(txn, room, topic, partition, &floor);
     if (rc != 0 || offset <= floor) {
@@ -371,7 +352,7 @@ int chat_notice_find(struct fold_txn *txn, const char *room, const char *topic, 
         return rc;
     }
     chat_key_notice(&k, room, topic, partition, offset);
-    rc = fold_read(txn, k.data, k.len, &value, &len);
+    rc = value_find(txn, &k);
     *ret_seen = rc == 0;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }

@@ -35,8 +35,7 @@ int chat_ban_index(struct chat_fold *f, const char *user, bool banned)
 
 static int describe_ban(const struct stored_key *s, struct user_index_entry *e)
 {
-    struct cursor c;
-    cursor_init(&c, s->key + 1, s->key_len - 1);
+    struct cursor c = stored_key_rest(s);
     text_take(&c, e->channel, sizeof(e->channel));
     text_take(&c, e->user, sizeof(e->user));
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;

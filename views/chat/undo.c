@@ -63,14 +63,11 @@ static int64_t ban_end(const Weir__ChatAction *a)
 }
 
 /* The newest value decides. Of the bans since the last unban, the longest one does. */
-static int choose(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                  size_t value_len)
+static int choose(void *data, const struct stored_key *kv)
 {
     struct undoing *u = data;
     Weir__ChatAction *a = NULL;
-    (void)key;
-    (void)key_len;
-    int rc = value_unpack(u->f->txn, value, value_len, &weir__chat_action__descriptor, &a);
+    int rc = value_unpack(u->f->txn, kv->value, kv->value_len, &weir__chat_action__descriptor, &a);
     if (rc != 0) {
         return rc;
     }

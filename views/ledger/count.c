@@ -28,21 +28,17 @@ static int count_add(struct fold_txn *txn, const char *channel, unsigned level, 
                      int by)
 {
     struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    uint8_t n[8];
+    int64_t count = -1;
     count_key(&k, channel, level);
     view_key_number(&k, (int64_t)((uint64_t)expires_ms >> (level * LEVEL_BITS)));
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    if ((rc != 0 && rc != WEIR_ENOTFOUND) || (rc == 0 && len != sizeof(n))) {
-        return rc != 0 ? rc : WEIR_ECORRUPT;
+    int rc = value_get_number(txn, &k, &count);
+    if (rc != 0) {
+        return rc;
     }
-    uint64_t count = rc == 0 ? load_be64(value) : 0;
     if (by < 0 && count <= 1) {
         return count == 1 ? fold_delete(txn, k.data, k.len) : WEIR_ECORRUPT;
     }
-    store_be64(n, by < 0 ? count - 1 : count + 1);
-    return fold_put(txn, k.data, k.len, n, sizeof(n));
+    return value_put_number(txn, &k, count < 0 ? 1 : count + by);
 }
 
 int ledger_count_move(struct fold_txn *txn, const char *channel, int64_t old_ms, int64_t new_ms)
@@ -60,21 +56,18 @@ int ledger_count_move(struct fold_txn *txn, const char *channel, int64_t old_ms,
 struct count_walk {
     uint64_t last; /* span */
     uint64_t n;
-    int rc;
 };
 
-static int walk_count(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t value_len)
+static int walk_count(void *data, const struct stored_key *kv)
 {
     struct count_walk *w = data;
-    if (key_len < 8 || value_len != 8) {
-        w->rc = WEIR_ECORRUPT;
+    if (kv->key_len < 8 || kv->value_len != 8) {
+        return WEIR_ECORRUPT;
+    }
+    if (load_be64(kv->key + kv->key_len - 8) > w->last) {
         return 1;
     }
-    if (load_be64(key + key_len - 8) > w->last) {
-        return 1;
-    }
-    w->n += load_be64(value);
+    w->n += load_be64(kv->value);
     return 0;
 }
 
@@ -82,7 +75,7 @@ int ledger_count_after(struct fold_txn *txn, const char *channel, int64_t after_
 {
     struct count_walk w = {0};
     uint64_t after = after_ms < 0 ? 0 : (uint64_t)after_ms;
-    for (unsigned level = 0; level < LEVELS && w.rc == 0; level++) {
+    for (unsigned level = 0; level < LEVELS; level++) {
         struct view_key prefix, from;
         uint64_t span = after >> (level * LEVEL_BITS);
         w.last = level + 1 == LEVELS ? UINT64_MAX : span | ((1u << LEVEL_BITS) - 1);
@@ -91,8 +84,10 @@ int ledger_count_after(struct fold_txn *txn, const char *channel, int64_t after_
         view_key_number(&from, (int64_t)(span + 1));
         int rc = fold_scan_from(txn, prefix.data, prefix.len, from.data, from.len, false,
                                 walk_count, &w);
-        w.rc = rc < 0 ? rc : w.rc;
+        if (rc < 0) {
+            return rc;
+        }
     }
     *ret_n = w.n;
-    return w.rc;
+    return 0;
 }

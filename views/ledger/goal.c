@@ -9,15 +9,12 @@
 static int goal_get(struct fold_txn *txn, const char *channel, struct ledger_goal *g)
 {
     struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct cursor c;
     view_key_begin(&k, 'g', channel);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc;
     }
-    cursor_init(&c, value, len);
     text_take(&c, g->title, sizeof(g->title));
     text_take(&c, g->currency, sizeof(g->currency));
     g->minor = (int64_t)cursor_be64(&c);
@@ -72,11 +69,7 @@ int ledger_goal_add(struct fold_txn *txn, const Weir__LedgerRecord *m)
 int ledger_goal_of(struct views *views, const char *channel, struct ledger_goal *ret_goal)
 {
     struct fold_txn *txn = NULL;
-    if (!name_valid(channel)) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc =
-        views_read_begin(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel), &txn);
+    int rc = views_read_name(views, VIEW_LEDGER, channel, &txn);
     if (rc == 0) {
         rc = goal_get(txn, channel, ret_goal);
         views_read_end(txn);

@@ -40,30 +40,19 @@ const char *ledger_refunded_account(const Weir__LedgerRecord *booked, size_t i, 
 
 /* --- The fold --- */
 
-struct owed_walk {
-    struct fold_txn *txn;
-    size_t skip; /* of the keys */
-    char account[LEDGER_ACCOUNT_MAX + 1];
-};
-
 /* 1: something is owed in the currency of this line of the statement. */
-static int find_owed(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int find_owed(void *account, const struct stored_key *kv)
 {
-    const struct owed_walk *w = data;
     char currency[4], name[LEDGER_BALANCE_MAX + 1];
-    struct cursor c;
     int64_t minor = 0;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + w->skip, key_len - w->skip);
+    struct cursor c = stored_key_rest(kv);
     (void)cursor_be32(&c);
     text_take(&c, currency, sizeof(currency));
     if (!cursor_ok(&c)) {
         return WEIR_ECORRUPT;
     }
-    ledger_balance_name(currency, w->account, name);
-    int rc = ledger_balance_get(w->txn, name, &minor);
+    ledger_balance_name(currency, account, name);
+    int rc = ledger_balance_get(kv->txn, name, &minor);
     return rc != 0 ? rc : minor != 0;
 }
 
@@ -72,19 +61,12 @@ int ledger_handover_judge(struct fold_txn *txn, const Weir__LedgerRecord *m,
 {
     struct view_key lines;
     view_key_begin(&lines, 'm', m->channel);
-    struct owed_walk w = {.txn = txn, .skip = lines.len};
-    ledger_channel_account(m->channel, w.account);
-    int rc = m->n_postings == 0 ? fold_scan(txn, lines.data, lines.len, false, find_owed, &w) : 0;
+    char account[LEDGER_ACCOUNT_MAX + 1];
+    ledger_channel_account(m->channel, account);
+    int rc =
+        m->n_postings == 0 ? fold_scan(txn, lines.data, lines.len, false, find_owed, account) : 0;
     *ret_verdict = rc > 0 ? VERDICT_FENCED : VERDICT_OK;
     return rc < 0 ? rc : 0;
-}
-
-static int drop_line(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
-{
-    (void)value;
-    (void)len;
-    return fold_delete(txn, key, key_len);
 }
 
 int ledger_handover_book(struct fold_txn *txn, const struct fold_record *record)
@@ -97,7 +79,7 @@ int ledger_handover_book(struct fold_txn *txn, const struct fold_record *record)
     view_key_begin(&lines, 'm', m->channel);
     view_key_begin(&mark, 'h', m->channel);
     view_key_number(&mark, record->offset);
-    int rc = fold_scan(txn, lines.data, lines.len, false, drop_line, txn);
+    int rc = value_delete_all(txn, &lines);
     return rc == 0
                ? fold_put(txn, mark.data, mark.len, m->handover->owner, strlen(m->handover->owner))
                : rc;
@@ -110,15 +92,14 @@ struct mark {
     char owner[NAME_LEN_MAX + 1]; /* "": there is none */
 };
 
-static int take_mark(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int take_mark(void *data, const struct stored_key *kv)
 {
     struct mark *mark = data;
-    if (key_len < 8 || len > NAME_LEN_MAX) {
+    if (kv->key_len < 8 || kv->value_len > NAME_LEN_MAX) {
         return WEIR_ECORRUPT;
     }
-    mark->offset = (int64_t)load_be64(key + key_len - 8);
-    memcpy(mark->owner, value, len);
+    mark->offset = stored_key_number(kv);
+    memcpy(mark->owner, kv->value, kv->value_len);
     return 1;
 }
 
@@ -154,8 +135,7 @@ int ledger_earner(struct views *views, const char *channel, int64_t offset,
                   char ret_account[LEDGER_ACCOUNT_MAX + 1])
 {
     struct fold_txn *txn = NULL;
-    int rc =
-        views_read_begin(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel), &txn);
+    int rc = views_read_key(views, VIEW_LEDGER, channel, &txn);
     if (rc == 0) {
         rc = ledger_earner_get(txn, channel, offset, ret_account);
         views_read_end(txn);

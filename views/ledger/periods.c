@@ -293,8 +293,7 @@ static int read_periods(struct views *views, const struct ledger_sub *sub, int64
                         struct periods *ret_periods)
 {
     struct fold_txn *txn = NULL;
-    uint32_t partition = views_partition(views, VIEW_LEDGER, sub->channel);
-    int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
+    int rc = views_read_key(views, VIEW_LEDGER, sub->channel, &txn);
     ret_periods->n = 0;
     if (rc == 0) {
         rc = periods_get(txn, sub, now_ms, ret_periods);

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/grow.h"
 #include "proto/ledger.pb-c.h"
 #include "views/ledger/ledger.h"
 #include "views/ledger/newest.h"
@@ -9,11 +10,7 @@
 
 static int read_channel(struct views *views, const char *channel, struct fold_txn **ret_txn)
 {
-    if (!name_valid(channel)) {
-        return WEIR_ENOTFOUND;
-    }
-    return views_read_begin(views, VIEW_LEDGER, views_partition(views, VIEW_LEDGER, channel),
-                            ret_txn);
+    return views_read_name(views, VIEW_LEDGER, channel, ret_txn);
 }
 
 int ledger_sub_of(struct views *views, const char *channel, const char *user,
@@ -70,8 +67,9 @@ int ledger_returned(struct views *views, const char *channel, const char *key, i
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-int ledger_refund_entry(struct views *views, const char *channel, const char *key,
-                        struct ledger_entry *ret_entry)
+/* The entry whose offset is stored under this kind of key. */
+static int find_entry(struct views *views, const char *channel, char kind, const char *key,
+                      struct ledger_entry *ret_entry)
 {
     struct fold_txn *txn = NULL;
     int64_t offset = 0;
@@ -79,7 +77,7 @@ int ledger_refund_entry(struct views *views, const char *channel, const char *ke
     if (rc != 0) {
         return rc;
     }
-    rc = ledger_number_get(txn, 'r', key, &offset);
+    rc = ledger_number_get(txn, kind, key, &offset);
     if (rc == 0) {
         rc = ledger_entry_get(txn, views_partition(views, VIEW_LEDGER, channel), offset, ret_entry);
     }
@@ -88,39 +86,29 @@ int ledger_refund_entry(struct views *views, const char *channel, const char *ke
 }
 
 struct sub_walk {
-    struct fold_txn *txn;
     const char *first; /* the name that all results share */
     const char *after; /* the other name: results start after it */
     bool by_user;
     ledger_sub_cb cb;
     void *data;
-    int rc;
 };
 
-static int walk_sub(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int walk_sub(void *data, const struct stored_key *kv)
 {
-    struct sub_walk *w = data;
+    const struct sub_walk *w = data;
     struct ledger_sub sub;
-    struct cursor c;
     char second[NAME_LEN_MAX + 1];
-    size_t skip = 1 + strlen(w->first) + 1;
-    cursor_init(&c, key + skip, key_len - skip);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, second, sizeof(second));
     if (!cursor_ok(&c)) {
-        w->rc = WEIR_ECORRUPT;
-    } else if (w->by_user) {
-        w->rc = ledger_sub_get(w->txn, second, w->first, &sub);
-    } else {
-        w->rc = ledger_sub_decode(w->first, second, value, value_len, &sub);
+        return WEIR_ECORRUPT;
     }
-    if (w->rc == 0) {
-        w->rc = w->cb(w->data, &sub);
-    }
-    return w->rc != 0;
+    int rc = w->by_user ? ledger_sub_get(kv->txn, second, w->first, &sub)
+                        : ledger_sub_decode(w->first, second, kv->value, kv->value_len, &sub);
+    return rc == 0 ? w->cb(w->data, &sub) : rc;
 }
 
-static int walk_subs(struct sub_walk *w)
+static int walk_subs(struct views *views, uint32_t partition, struct sub_walk *w)
 {
     struct view_key prefix, from;
     view_key_begin(&prefix, w->by_user ? 'x' : 's', w->first);
@@ -129,9 +117,7 @@ static int walk_subs(struct sub_walk *w)
         view_key_text(&from, w->after);
         view_key_text(&from, ""); /* after that key, before any other */
     }
-    int rc =
-        fold_scan_from(w->txn, prefix.data, prefix.len, from.data, from.len, false, walk_sub, w);
-    return rc < 0 ? rc : w->rc;
+    return views_scan(views, VIEW_LEDGER, partition, &from, prefix.len, false, walk_sub, w);
 }
 
 int ledger_subs_by_channel_after(struct views *views, const char *channel, const char *after,
@@ -141,13 +127,10 @@ int ledger_subs_by_channel_after(struct views *views, const char *channel, const
     if (after[0] != '\0' && !name_valid(after)) {
         return WEIR_EINVAL;
     }
-    int rc = read_channel(views, channel, &w.txn);
-    if (rc != 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    if (!name_valid(channel)) {
+        return 0;
     }
-    rc = walk_subs(&w);
-    views_read_end(w.txn);
-    return rc;
+    return walk_subs(views, views_partition(views, VIEW_LEDGER, channel), &w);
 }
 
 int ledger_subs_by_channel(struct views *views, const char *channel, ledger_sub_cb cb, void *data)
@@ -169,16 +152,10 @@ int ledger_subs_by_user_after(struct views *views, const char *user, const char 
     int rc = n == 0 ? WEIR_EUNAVAILABLE : 0;
     uint32_t i = n == 0 || after[0] == '\0' ? 0 : views_partition(views, VIEW_LEDGER, after);
     for (; i < n && rc == 0; i++) {
-        if (!views_hold(views, VIEW_LEDGER, i)) {
-            w.after = "";
-            continue;
+        if (views_hold(views, VIEW_LEDGER, i)) {
+            rc = walk_subs(views, i, &w);
         }
-        rc = views_read_begin(views, VIEW_LEDGER, i, &w.txn);
-        if (rc == 0) {
-            rc = walk_subs(&w);
-            views_read_end(w.txn);
-            w.after = "";
-        }
+        w.after = "";
     }
     return rc;
 }
@@ -202,28 +179,13 @@ int ledger_subs_running(struct views *views, const char *channel, int64_t now_ms
 int ledger_entry_by_key(struct views *views, const char *channel, const char *key,
                         struct ledger_entry *ret_entry)
 {
-    struct fold_txn *txn = NULL;
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    if (strnlen(key, LEDGER_KEY_MAX + 1) > LEDGER_KEY_MAX) {
-        return WEIR_ENOTFOUND;
-    }
-    int rc = read_channel(views, channel, &txn);
-    if (rc != 0) {
-        return rc;
-    }
-    view_key_begin(&k, 'k', key);
-    rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == 0 && len != 8) {
-        rc = WEIR_ECORRUPT;
-    }
-    if (rc == 0) {
-        rc = ledger_entry_get(txn, views_partition(views, VIEW_LEDGER, channel),
-                              (int64_t)load_be64(value), ret_entry);
-    }
-    views_read_end(txn);
-    return rc;
+    return find_entry(views, channel, 'k', key, ret_entry);
+}
+
+int ledger_refund_entry(struct views *views, const char *channel, const char *key,
+                        struct ledger_entry *ret_entry)
+{
+    return find_entry(views, channel, 'r', key, ret_entry);
 }
 
 struct entry_walk {
@@ -232,44 +194,35 @@ struct entry_walk {
     int rc;
 };
 
-static int walk_first_entry(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                            size_t value_len)
+static int walk_first_entry(void *data, const struct stored_key *kv)
 {
     struct entry_walk *w = data;
-    w->rc = ledger_entry_decode(w->partition, key, key_len, value, value_len, w->entry, NULL, NULL);
+    w->rc = ledger_entry_decode(w->partition, kv->key, kv->key_len, kv->value, kv->value_len,
+                                w->entry, NULL, NULL);
     return 1;
+}
+
+static int nearest_entry(struct views *views, uint32_t partition, int64_t offset, bool reverse,
+                         struct ledger_entry *ret_entry)
+{
+    struct view_key k;
+    struct entry_walk w = {.partition = partition, .entry = ret_entry, .rc = WEIR_ENOTFOUND};
+    ledger_key_entry(&k, offset);
+    int rc = views_scan(views, VIEW_LEDGER, partition, &k, 1, reverse, walk_first_entry, &w);
+    return rc < 0 ? rc : w.rc;
 }
 
 int ledger_entry_from(struct views *views, uint32_t partition, int64_t from,
                       struct ledger_entry *ret_entry)
 {
-    struct fold_txn *txn = NULL;
-    struct view_key k;
-    struct entry_walk w = {.partition = partition, .entry = ret_entry, .rc = WEIR_ENOTFOUND};
-    int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
-    if (rc != 0) {
-        return rc;
-    }
-    ledger_key_entry(&k, from < 0 ? 0 : from);
-    rc = fold_scan_from(txn, "e", 1, k.data, k.len, false, walk_first_entry, &w);
-    views_read_end(txn);
-    return rc < 0 ? rc : w.rc;
+    return nearest_entry(views, partition, from < 0 ? 0 : from, false, ret_entry);
 }
 
 int ledger_entry_before(struct views *views, uint32_t partition, int64_t before,
                         struct ledger_entry *ret_entry)
 {
-    struct fold_txn *txn = NULL;
-    struct view_key k;
-    struct entry_walk w = {.partition = partition, .entry = ret_entry, .rc = WEIR_ENOTFOUND};
-    int rc = before > 0 ? views_read_begin(views, VIEW_LEDGER, partition, &txn) : WEIR_ENOTFOUND;
-    if (rc != 0) {
-        return rc;
-    }
-    ledger_key_entry(&k, before - 1);
-    rc = fold_scan_from(txn, "e", 1, k.data, k.len, true, walk_first_entry, &w);
-    views_read_end(txn);
-    return rc < 0 ? rc : w.rc;
+    return before > 0 ? nearest_entry(views, partition, before - 1, true, ret_entry)
+                      : WEIR_ENOTFOUND;
 }
 
 int ledger_entry_record(struct views *views, uint32_t partition, int64_t offset,
@@ -326,28 +279,23 @@ struct balance_walk {
     uint32_t partition;
     ledger_balance_cb cb;
     void *data;
-    int rc;
 };
 
-static int walk_balance(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t value_len)
+static int walk_balance(void *data, const struct stored_key *kv)
 {
     struct balance_walk *w = data;
     char account[LEDGER_BALANCE_MAX + 1];
-    struct cursor c;
-    cursor_init(&c, key + 1, key_len - 1);
+    struct cursor c = stored_key_rest(kv);
     text_take(&c, account, sizeof(account));
-    w->rc = cursor_ok(&c) && value_len == 8 ? 0 : WEIR_ECORRUPT;
-    if (w->rc == 0) {
-        w->rc = w->cb(w->data, w->partition, account, (int64_t)load_be64(value));
+    if (!cursor_ok(&c) || kv->value_len != 8) {
+        return WEIR_ECORRUPT;
     }
-    return w->rc != 0;
+    return w->cb(w->data, w->partition, account, (int64_t)load_be64(kv->value));
 }
 
 int ledger_balances_after(struct views *views, uint32_t partition, const char *after,
                           ledger_balance_cb cb, void *data)
 {
-    struct fold_txn *txn = NULL;
     struct balance_walk w = {.partition = partition, .cb = cb, .data = data};
     struct view_key from;
     if (strlen(after) > LEDGER_BALANCE_MAX) {
@@ -358,12 +306,7 @@ int ledger_balances_after(struct views *views, uint32_t partition, const char *a
         view_key_text(&from, after);
         view_key_text(&from, ""); /* after that key, before any other */
     }
-    int rc = views_read_begin(views, VIEW_LEDGER, partition, &txn);
-    if (rc == 0) {
-        rc = fold_scan_from(txn, "a", 1, from.data, from.len, false, walk_balance, &w);
-        views_read_end(txn);
-    }
-    return rc < 0 ? rc : w.rc;
+    return views_scan(views, VIEW_LEDGER, partition, &from, 1, false, walk_balance, &w);
 }
 
 int ledger_balances(struct views *views, ledger_balance_cb cb, void *data)
@@ -417,16 +360,12 @@ static int sum_add(struct ledger_audit *r, const char *account, int64_t minor)
 {
     bool found = false;
     size_t at = sum_find(r, account, &found);
-    if (!found && r->n == r->cap) {
-        size_t cap = r->cap == 0 ? 64 : r->cap * 2;
-        struct account_sum *sums = realloc(r->sums, cap * sizeof(*sums));
+    if (!found) {
+        struct account_sum *sums = grow(r->sums, r->n, &r->cap, sizeof(*sums));
         if (sums == NULL) {
             return WEIR_ENOMEM;
         }
         r->sums = sums;
-        r->cap = cap;
-    }
-    if (!found) {
         memmove(&r->sums[at + 1], &r->sums[at], (r->n - at) * sizeof(*r->sums));
         r->n++;
         r->sums[at].minor = 0;
@@ -436,8 +375,7 @@ static int sum_add(struct ledger_audit *r, const char *account, int64_t minor)
     return 0;
 }
 
-static int recompute_entry(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                           size_t value_len)
+static int recompute_entry(void *data, const struct stored_key *kv)
 {
     struct ledger_audit *r = data;
     struct ledger_entry e;
@@ -446,7 +384,8 @@ static int recompute_entry(void *data, const uint8_t *key, size_t key_len, const
     if (r->left == 0) {
         return 1;
     }
-    r->rc = ledger_entry_decode(r->partition, key, key_len, value, value_len, &e, &raw, &n);
+    r->rc = ledger_entry_decode(r->partition, kv->key, kv->key_len, kv->value, kv->value_len, &e,
+                                &raw, &n);
     Weir__LedgerRecord *m = r->rc == 0 ? weir__ledger_record__unpack(NULL, n, raw) : NULL;
     if (m == NULL) {
         r->rc = error_set(r->err, WEIR_ECORRUPT, "ledger: entry can't be read");

@@ -113,10 +113,8 @@ int ledger_number_get(struct fold_txn *txn, char kind, const char *key, int64_t 
 int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t number)
 {
     struct view_key k;
-    uint8_t value[8];
     view_key_begin(&k, kind, key);
-    store_be64(value, (uint64_t)number);
-    return fold_put(txn, k.data, k.len, value, sizeof(value));
+    return value_put_number(txn, &k, number);
 }
 
 /* --- Plans --- */
@@ -124,17 +122,14 @@ int ledger_number_put(struct fold_txn *txn, char kind, const char *key, int64_t 
 int ledger_plan_get(struct fold_txn *txn, const char *id, struct ledger_plan *ret_plan)
 {
     struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct cursor c;
     view_key_begin(&k, 'p', id);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc;
     }
     *ret_plan = (struct ledger_plan){0};
     text_copy(ret_plan->id, sizeof(ret_plan->id), id);
-    cursor_init(&c, value, len);
     ret_plan->version = cursor_be64(&c);
     ret_plan->tier = cursor_be32(&c);
     ret_plan->renews = cursor_u8(&c) != 0;
@@ -161,16 +156,13 @@ int ledger_plan_get_of(struct fold_txn *txn, const char *channel, const char *us
                        struct ledger_plan *ret_plan)
 {
     struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     struct cursor c;
     char id[LEDGER_PLAN_MAX + 1];
     plan_key_of(&k, channel, user);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc;
     }
-    cursor_init(&c, value, len);
     text_take(&c, id, sizeof(id));
     return cursor_ok(&c) ? ledger_plan_get(txn, id, ret_plan) : WEIR_ECORRUPT;
 }
@@ -330,29 +322,12 @@ void ledger_balance_name(const char *currency, const char *account,
 
 int ledger_balance_get(struct fold_txn *txn, const char *account, int64_t *ret_minor)
 {
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    view_key_begin(&k, 'a', account);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
-    if (rc == WEIR_ENOTFOUND) {
-        *ret_minor = 0;
-        return 0;
-    }
-    if (rc == 0 && len != 8) {
-        rc = WEIR_ECORRUPT;
-    }
-    if (rc == 0) {
-        *ret_minor = (int64_t)load_be64(value);
-    }
-    return rc;
+    *ret_minor = 0;
+    int rc = ledger_number_get(txn, 'a', account, ret_minor);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 int ledger_balance_put(struct fold_txn *txn, const char *account, int64_t minor)
 {
-    struct view_key k;
-    uint8_t b[8];
-    view_key_begin(&k, 'a', account);
-    store_be64(b, (uint64_t)minor);
-    return fold_put(txn, k.data, k.len, b, sizeof(b));
+    return ledger_number_put(txn, 'a', account, minor);
 }

@@ -93,7 +93,6 @@ int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
 struct walk {
     struct fold_txn *txn;
     uint32_t partition;
-    size_t skip; /* of the keys */
     int64_t until_ms;
     int64_t start; /* offset of the present owner's statement */
     bool reverse;
@@ -103,48 +102,40 @@ struct walk {
     int rc;
 };
 
-static int walk_sum(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t value_len)
+static int walk_sum(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
     struct ledger_earning e = {0};
-    struct cursor c;
-    cursor_init(&c, key + w->skip, key_len - w->skip);
+    struct cursor c = stored_key_rest(kv);
     e.month = cursor_be32(&c);
     text_take(&c, e.currency, sizeof(e.currency));
     e.line = (enum ledger_line)cursor_u8(&c);
     e.tier = cursor_u8(&c);
-    if (!cursor_ok(&c) || value_len != 16) {
-        w->rc = WEIR_ECORRUPT;
-        return 1;
+    if (!cursor_ok(&c) || kv->value_len != 16) {
+        return WEIR_ECORRUPT;
     }
-    e.count = load_be64(value);
-    e.minor = (int64_t)load_be64(value + 8);
+    e.count = load_be64(kv->value);
+    e.minor = (int64_t)load_be64(kv->value + 8);
     w->rc = w->earning(w->data, &e);
     return w->rc != 0;
 }
 
-static int walk_entry(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t value_len)
+static int walk_entry(void *data, const struct stored_key *kv)
 {
     struct walk *w = data;
     struct ledger_entry e;
     const uint8_t *raw = NULL;
     size_t n = 0;
-    (void)value;
-    (void)value_len;
-    if (key_len != w->skip + 16) {
-        w->rc = WEIR_ECORRUPT;
+    if (kv->key_len != kv->prefix_len + 16) {
+        return WEIR_ECORRUPT;
+    }
+    if ((int64_t)load_be64(kv->key + kv->prefix_len) >= w->until_ms) {
         return 1;
     }
-    if ((int64_t)load_be64(key + w->skip) >= w->until_ms) {
-        return 1;
-    }
-    if ((int64_t)load_be64(key + w->skip + 8) < w->start) {
+    if (stored_key_number(kv) < w->start) {
         return w->reverse;
     }
-    w->rc =
-        ledger_entry_raw(w->txn, w->partition, (int64_t)load_be64(key + w->skip + 8), &e, &raw, &n);
+    w->rc = ledger_entry_raw(w->txn, w->partition, stored_key_number(kv), &e, &raw, &n);
     Weir__LedgerRecord *m = w->rc == 0 ? weir__ledger_record__unpack(NULL, n, raw) : NULL;
     if (w->rc == 0) {
         w->rc = m == NULL ? WEIR_ECORRUPT : w->entry(w->data, &e, m);
@@ -168,7 +159,6 @@ static int walk_channel(struct views *views, const char *channel, char kind, con
     view_key_begin(&prefix, kind, channel);
     first = prefix;
     view_key_bytes(&first, from, from_len);
-    w->skip = prefix.len;
     rc = ledger_statement_start(w->txn, channel, &w->start);
     if (rc == 0) {
         rc = fold_scan_from(w->txn, prefix.data, prefix.len, first.data, first.len, w->reverse, cb,

@@ -1,6 +1,7 @@
 /* What a record does to a subscription: its tier, its time, and the plan that renews it. Below
  * rules level 8, all its time has one tier. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "views/ledger/periods.h"
 #include "views/text.h"
@@ -131,11 +132,6 @@ static int plan_open(struct fold_txn *txn, const char *id, uint32_t tier, uint64
     return rc;
 }
 
-static int64_t earlier(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* A change applies to the plan's whole time, between these two calls. So a pause and a payment
  * have the same result in either order. */
 static void lift_pause_limit(struct ledger_plan *plan)
@@ -231,7 +227,7 @@ int ledger_sub_pay(struct fold_txn *txn, const struct fold_record *record,
     int64_t now = record->append_ms, given = given_time(ret_sub, &plan, now);
     const struct ledger_plan before = plan;
     lift_pause_limit(&plan);
-    int64_t until = plan.ended_ms == 0 ? p->until_ms : earlier(p->until_ms, plan.ended_ms);
+    int64_t until = plan.ended_ms == 0 ? p->until_ms : MIN(p->until_ms, plan.ended_ms);
     bool is_later = until >= plan.until_ms;
     plan.until_ms = is_later ? until : plan.until_ms;
     apply_pause_limit(&plan);
@@ -354,7 +350,7 @@ int ledger_sub_plan(struct fold_txn *txn, const struct fold_record *record,
     update_status(p, &plan);
     lift_pause_limit(&plan);
     if (plan.ended_ms != 0) {
-        plan.until_ms = earlier(plan.until_ms, plan.ended_ms);
+        plan.until_ms = MIN(plan.until_ms, plan.ended_ms);
     } else if ((newest || has_periods(txn)) && p->until_ms > plan.until_ms) {
         plan.until_ms = p->until_ms;
     }

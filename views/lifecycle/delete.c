@@ -20,17 +20,14 @@ struct sweep {
     unsigned left;
 };
 
-static int sweep_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int sweep_one(void *data, const struct stored_key *kv)
 {
     struct sweep *s = data;
-    (void)value;
-    (void)len;
     if (s->left == 0) {
         return 1;
     }
     s->left--;
-    return fold_delete(s->txn, key, key_len);
+    return fold_delete(s->txn, kv->key, kv->key_len);
 }
 
 /* Deletes up to KEYS_MAX keys. 1: there are more. */
@@ -162,14 +159,14 @@ struct deleted_walk {
     void *data;
 };
 
-static int walk_deleted(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int walk_deleted(void *data, const struct stored_key *kv)
 {
     const struct deleted_walk *w = data;
     char channel[NAME_LEN_MAX + 1];
     bool more = false;
-    int rc = key_len == 9 ? deleted_decode(value, len, channel, &more) : WEIR_ECORRUPT;
-    return rc == 0 ? w->cb(w->data, channel, load_be64(key + 1), more) : rc;
+    int rc =
+        kv->key_len == 9 ? deleted_decode(kv->value, kv->value_len, channel, &more) : WEIR_ECORRUPT;
+    return rc == 0 ? w->cb(w->data, channel, load_be64(kv->key + 1), more) : rc;
 }
 
 int lifecycle_deleted(struct views *views, uint32_t partition, uint64_t after,
@@ -196,29 +193,28 @@ struct listed_page {
     void *data;
 };
 
-static int page_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int page_one(void *data, const struct stored_key *kv)
 {
     struct listed_page *p = data;
     struct lifecycle_place *place = p->place;
     struct lifecycle_broadcast b;
     char channel[NAME_LEN_MAX + 1] = "";
-    if (key_len == place->key_len && memcmp(key, place->key, key_len) == 0) {
+    if (kv->key_len == place->key_len && memcmp(kv->key, place->key, kv->key_len) == 0) {
         return 0; /* the last page ended here */
     }
     if (p->left == 0) {
         return 1;
     }
-    if (key_len < 1 + 1 + 8 || key_len - 10 > NAME_LEN_MAX) {
+    if (kv->key_len < 1 + 1 + 8 || kv->key_len - 10 > NAME_LEN_MAX) {
         return WEIR_ECORRUPT;
     }
-    memcpy(channel, key + 1, key_len - 10);
-    int rc = lifecycle_decode_broadcast(value, len, &b);
+    memcpy(channel, kv->key + 1, kv->key_len - 10);
+    int rc = lifecycle_decode_broadcast(kv->value, kv->value_len, &b);
     rc = rc == 0 ? p->cb(p->data, channel, &b) : rc;
     if (rc == 0) {
         p->left--;
-        place->key_len = (unsigned)key_len;
-        memcpy(place->key, key, key_len);
+        place->key_len = (unsigned)kv->key_len;
+        memcpy(place->key, kv->key, kv->key_len);
     }
     return rc;
 }

@@ -32,11 +32,9 @@ static struct view_key tail_key(const struct lifecycle_channel *c, uint32_t rend
     return k;
 }
 
-static int drop_key(void *txn, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int drop_key(void *txn, const struct stored_key *kv)
 {
-    (void)value;
-    (void)len;
-    return fold_delete(txn, key, key_len);
+    return fold_delete(txn, kv->key, kv->key_len);
 }
 
 int lifecycle_tail_drop(struct fold_txn *txn, const struct lifecycle_channel *c)
@@ -75,22 +73,22 @@ int lifecycle_carry_rendition(struct fold_txn *txn, const struct lifecycle_chann
     return lifecycle_put_rendition(txn, c, r);
 }
 
-static int load_segment(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int load_segment(void *data, const struct stored_key *kv)
 {
     struct lifecycle_rendition *r = data;
     struct lifecycle_segment *s = NULL;
     if (r->n_segments == LIFECYCLE_RING_SEGMENTS) {
         return 1;
     }
-    if (key_len < 8 || len < 8) {
+    if (kv->key_len < 8 || kv->value_len < 8) {
         return WEIR_ECORRUPT;
     }
-    int rc = lifecycle_decode_segment(load_be64(key + key_len - 8), value + 8, len - 8, &s);
+    int rc = lifecycle_decode_segment(load_be64(kv->key + kv->key_len - 8), kv->value + 8,
+                                      kv->value_len - 8, &s);
     if (rc != 0) {
         return rc;
     }
-    s->earlier_broadcast = load_be64(value);
+    s->earlier_broadcast = load_be64(kv->value);
     r->segments[r->n_segments++] = s;
     return 0;
 }
@@ -136,15 +134,12 @@ int lifecycle_tail_mark_removed(struct fold_txn *txn, struct lifecycle_channel *
 
 /* --- Queries --- */
 
-static int take_id(void *ret_id, const uint8_t *key, size_t key_len, const uint8_t *value,
-                   size_t len)
+static int take_id(void *ret_id, const struct stored_key *kv)
 {
-    (void)key;
-    (void)key_len;
-    if (len != 8) {
+    if (kv->value_len != 8) {
         return WEIR_ECORRUPT;
     }
-    *(uint64_t *)ret_id = load_be64(value);
+    *(uint64_t *)ret_id = load_be64(kv->value);
     return 1;
 }
 

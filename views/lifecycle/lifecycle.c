@@ -411,14 +411,11 @@ static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
 }
 
 /* Finds the start of a rendition's first segment on the timeline. */
-static int take_first_start(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                            size_t len)
+static int take_first_start(void *data, const struct stored_key *kv)
 {
     int64_t *start_us = data;
     struct lifecycle_segment *s = NULL;
-    (void)key;
-    (void)key_len;
-    int rc = lifecycle_decode_segment(0, value, len, &s);
+    int rc = lifecycle_decode_segment(0, kv->value, kv->value_len, &s);
     if (rc != 0) {
         return rc;
     }

@@ -193,17 +193,14 @@ struct walk {
     bool with_trash;
 };
 
-static int walk_broadcast(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                          size_t len)
+static int walk_broadcast(void *data, const struct stored_key *kv)
 {
-    (void)key;
-    (void)key_len;
     const struct walk *w = data;
     struct lifecycle_broadcast b;
-    if (len != 8) {
+    if (kv->value_len != 8) {
         return WEIR_ECORRUPT;
     }
-    int rc = lifecycle_read_broadcast(w->txn, w->channel, load_be64(value), &b);
+    int rc = lifecycle_read_broadcast(w->txn, w->channel, load_be64(kv->value), &b);
     return rc == 0 && (b.trash.offset == 0 || w->with_trash) ? w->broadcast(w->cb_data, &b) : rc;
 }
 
@@ -242,14 +239,11 @@ int lifecycle_broadcasts(struct views *views, const char *channel, lifecycle_bro
     return lifecycle_broadcasts_before(views, channel, INT64_MAX, cb, data);
 }
 
-static int walk_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                          size_t len)
+static int walk_rendition(void *data, const struct stored_key *kv)
 {
-    (void)key;
-    (void)key_len;
     const struct walk *w = data;
     struct lifecycle_rendition r = {0};
-    int rc = lifecycle_decode_rendition(value, len, &r);
+    int rc = lifecycle_decode_rendition(kv->value, kv->value_len, &r);
     return rc == 0 ? w->rendition(w->cb_data, &r) : rc;
 }
 
@@ -267,16 +261,16 @@ int lifecycle_renditions(struct views *views, const char *channel, uint64_t broa
     return rc;
 }
 
-static int walk_segment(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int walk_segment(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct lifecycle_segment *s = NULL;
-    int rc = lifecycle_decode_segment(load_be64(key + key_len - 8), value, len, &s);
+    int rc = lifecycle_decode_segment(load_be64(kv->key + kv->key_len - 8), kv->value,
+                                      kv->value_len, &s);
     if (rc != 0) {
         return rc;
     }
-    rc = recording_apply_served(w->recording, key[key_len - 9], s);
+    rc = recording_apply_served(w->recording, kv->key[kv->key_len - 9], s);
     rc = rc == 0 ? w->segment(w->cb_data, s) : rc;
     lifecycle_segment_free(s);
     return rc;

@@ -598,14 +598,14 @@ void lifecycle_timeline_update(struct lifecycle_channel *c)
 }
 
 /* Loads newest first; the caller reverses the order. */
-static int load_segment(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int load_segment(void *data, const struct stored_key *kv)
 {
     struct load *l = data;
     struct lifecycle_rendition *r = l->rendition;
-    int rc = key_len < 8 ? WEIR_ECORRUPT
-                         : lifecycle_decode_segment(load_be64(key + key_len - 8), value, len,
-                                                    &r->segments[r->n_segments]);
+    int rc = kv->key_len < 8
+                 ? WEIR_ECORRUPT
+                 : lifecycle_decode_segment(load_be64(kv->key + kv->key_len - 8), kv->value,
+                                            kv->value_len, &r->segments[r->n_segments]);
     if (rc != 0) {
         return rc;
     }
@@ -629,19 +629,18 @@ static void load_position(struct lifecycle_channel *c, struct lifecycle_renditio
     }
 }
 
-static int load_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                          size_t len)
+static int load_rendition(void *data, const struct stored_key *kv)
 {
     struct load *l = data;
     struct lifecycle_channel *c = l->channel;
     if (c->n_renditions == LIFECYCLE_RENDITIONS_MAX) {
         return WEIR_ECORRUPT;
     }
-    l->rendition = lifecycle_rendition_new(c, key[key_len - 1]);
+    l->rendition = lifecycle_rendition_new(c, kv->key[kv->key_len - 1]);
     if (l->rendition == NULL) {
         return WEIR_ENOMEM;
     }
-    int rc = lifecycle_decode_rendition(value, len, l->rendition);
+    int rc = lifecycle_decode_rendition(kv->value, kv->value_len, l->rendition);
     if (rc != 0) {
         return rc;
     }
@@ -682,20 +681,19 @@ static int load_broadcast(struct load *l)
     return rc == 0 ? recording_apply_live(l->txn, c) : rc;
 }
 
-static int load_channel(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int load_channel(void *data, const struct stored_key *kv)
 {
     struct load *l = data;
     char name[NAME_LEN_MAX + 1] = "";
-    if (key_len - 1 > NAME_LEN_MAX) {
+    if (kv->key_len - 1 > NAME_LEN_MAX) {
         return WEIR_ECORRUPT;
     }
-    memcpy(name, key + 1, key_len - 1);
+    memcpy(name, kv->key + 1, kv->key_len - 1);
     l->channel = lifecycle_channel_new(l->state, name, l->partition);
     if (l->channel == NULL) {
         return WEIR_ENOMEM;
     }
-    int rc = lifecycle_decode_channel(value, len, l->channel);
+    int rc = lifecycle_decode_channel(kv->value, kv->value_len, l->channel);
     return rc == 0 ? load_broadcast(l) : rc;
 }
 

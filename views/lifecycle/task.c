@@ -183,14 +183,11 @@ struct tasks {
     void *data;
 };
 
-static int visit_task(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int visit_task(void *data, const struct stored_key *kv)
 {
     const struct tasks *w = data;
     Weir__Task *t = NULL;
-    (void)key;
-    (void)key_len;
-    int rc = value_unpack(w->txn, value, len, &weir__task__descriptor, &t);
+    int rc = value_unpack(w->txn, kv->value, kv->value_len, &weir__task__descriptor, &t);
     return rc == 0 ? w->cb(w->data, t) : rc;
 }
 

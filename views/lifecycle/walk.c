@@ -77,28 +77,28 @@ static int counts(struct page *p, const uint8_t *key, size_t key_len)
 }
 
 /* 1: the page is full; 2: go on behind this broadcast. */
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int visit(void *data, const struct stored_key *kv)
 {
     struct page *p = data;
     struct lifecycle_place *place = p->place;
-    if (key_len == place->key_len && memcmp(key, place->key, key_len) == 0) {
+    if (kv->key_len == place->key_len && memcmp(kv->key, place->key, kv->key_len) == 0) {
         return 0; /* the last page ended here */
     }
     if (p->left == 0) {
         return 1;
     }
-    assert(key_len <= sizeof(place->key));
-    int counted = counts(p, key, key_len);
-    int rc = counted != 1    ? counted
-             : key[0] == 's' ? visit_segment(p, key, key_len, value, len)
-                             : visit_object(p, (char)key[0], value, len);
+    assert(kv->key_len <= sizeof(place->key));
+    int counted = counts(p, kv->key, kv->key_len);
+    int rc = counted != 1        ? counted
+             : kv->key[0] == 's' ? visit_segment(p, kv->key, kv->key_len, kv->value, kv->value_len)
+                                 : visit_object(p, (char)kv->key[0], kv->value, kv->value_len);
     if (rc != 0) {
         return rc;
     }
     p->left--;
     memset(place->key, 0xff, sizeof(place->key));
-    memcpy(place->key, key, counted ? key_len : strlen(p->channel) + 10);
-    place->key_len = (unsigned)(counted ? key_len : sizeof(place->key));
+    memcpy(place->key, kv->key, counted ? kv->key_len : strlen(p->channel) + 10);
+    place->key_len = (unsigned)(counted ? kv->key_len : sizeof(place->key));
     return counted ? 0 : 2;
 }
 

@@ -32,14 +32,11 @@ static int clip_read(struct fold_txn *txn, const char *channel, uint64_t id, str
 {
     struct view_key k;
     struct cursor c;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     key_of(&k, CLIP, channel, (int64_t)id);
-    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    int rc = value_read(txn, &k, &c);
     if (rc != 0) {
         return rc;
     }
-    cursor_init(&c, value, len);
     ret->id = id;
     ret->broadcast = cursor_be64(&c);
     ret->offset = (int64_t)cursor_be64(&c);
@@ -59,9 +56,8 @@ static int index_clip(struct fold_txn *txn, const char *channel, const struct cl
 
 static int describe_clip(const struct stored_key *s, struct user_index_entry *e)
 {
-    struct cursor c;
     struct clip clip = {0};
-    cursor_init(&c, s->key + 1, s->key_len - 1);
+    struct cursor c = stored_key_rest(s);
     text_take(&c, e->channel, sizeof(e->channel));
     e->number = (int64_t)cursor_be64(&c);
     int rc =
@@ -306,14 +302,12 @@ struct listing {
     void *data;
 };
 
-static int list_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int list_one(void *data, const struct stored_key *kv)
 {
     const struct listing *l = data;
     struct clip clip;
-    (void)key;
-    (void)key_len;
-    int rc = len == 8 ? clip_read(l->txn, l->channel, load_be64(value), &clip) : WEIR_ECORRUPT;
+    int rc = kv->value_len == 8 ? clip_read(l->txn, l->channel, load_be64(kv->value), &clip)
+                                : WEIR_ECORRUPT;
     return rc == 0 ? l->cb(l->data, &clip) : rc;
 }
 

@@ -35,13 +35,12 @@ static bool parse(const char *name, struct file *f)
     return f->epoch >= 0 && f->number >= 0;
 }
 
-static int find_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                          size_t len)
+static int find_rendition(void *data, const struct stored_key *kv)
 {
     struct file *f = data;
     struct lifecycle_rendition r;
-    int rc = lifecycle_decode_rendition(value, len, &r);
-    f->rendition = key[key_len - 1];
+    int rc = lifecycle_decode_rendition(kv->value, kv->value_len, &r);
+    f->rendition = kv->key[kv->key_len - 1];
     return rc != 0 ? rc
                    : strlen(r.name) == f->word_len && memcmp(r.name, f->name, f->word_len) == 0;
 }
@@ -105,14 +104,12 @@ struct edited {
     void *data;
 };
 
-static int visit_edited(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int visit_edited(void *data, const struct stored_key *kv)
 {
     const struct edited *w = data;
     struct recording r;
-    (void)value;
-    (void)len;
-    int rc = recording_open(w->views, (const char *)key + 1, load_be64(key + key_len - 8), &r);
+    int rc = recording_open(w->views, (const char *)kv->key + 1,
+                            load_be64(kv->key + kv->key_len - 8), &r);
     recording_close(&r);
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
@@ -123,11 +120,7 @@ static int visit_edited(void *data, const uint8_t *key, size_t key_len, const ui
 
 int recordings_edited(struct views *views, uint32_t partition, recording_name_cb cb, void *data)
 {
-    struct fold_txn *txn = NULL;
-    int rc = views_read_begin(views, VIEW_LIFECYCLE, partition, &txn);
-    if (rc == 0) {
-        rc = fold_scan(txn, "e", 1, false, visit_edited, &(struct edited){views, cb, data});
-        views_read_end(txn);
-    }
-    return rc;
+    const struct view_key all = view_key_of('e', "", 0);
+    struct edited w = {views, cb, data};
+    return views_scan(views, VIEW_LIFECYCLE, partition, &all, all.len, false, visit_edited, &w);
 }

@@ -58,14 +58,10 @@ struct removals {
     void *data;
 };
 
-static int visit_removal(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                         size_t len)
+static int visit_removal(void *data, const struct stored_key *kv)
 {
     const struct removals *w = data;
-    struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + 2, key_len - 2);
+    struct cursor c = stored_key_rest(kv);
     uint64_t ms = cursor_be64(&c), broadcast = cursor_be64(&c);
     const char *channel = text_borrow(&c);
     return cursor_ok(&c) ? w->cb(w->data, (int64_t)ms, channel, broadcast) : WEIR_ECORRUPT;
@@ -74,15 +70,9 @@ static int visit_removal(void *data, const uint8_t *key, size_t key_len, const u
 int recording_removals(struct views *views, uint32_t partition, int64_t from_ms,
                        recording_removal_cb cb, void *data)
 {
-    struct fold_txn *txn = NULL;
+    struct removals w = {cb, data};
     struct view_key k;
     view_key_begin(&k, 'g', "");
     view_key_number(&k, from_ms);
-    int rc = views_read_begin(views, VIEW_LIFECYCLE, partition, &txn);
-    if (rc == 0) {
-        rc = fold_scan_from(txn, k.data, 2, k.data, k.len, false, visit_removal,
-                            &(struct removals){cb, data});
-        views_read_end(txn);
-    }
-    return rc;
+    return views_scan(views, VIEW_LIFECYCLE, partition, &k, 2, false, visit_removal, &w);
 }

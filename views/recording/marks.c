@@ -38,13 +38,10 @@ int recording_decode_picture(const uint8_t *value, size_t len, struct lifecycle_
                          : WEIR_ECORRUPT;
 }
 
-static int take_picture(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                        size_t len)
+static int take_picture(void *data, const struct stored_key *kv)
 {
     bool optional;
-    (void)key;
-    (void)key_len;
-    int rc = recording_decode_picture(value, len, data, &optional);
+    int rc = recording_decode_picture(kv->value, kv->value_len, data, &optional);
     return rc == 0 ? 1 : rc;
 }
 
@@ -125,15 +122,13 @@ struct chapters {
     void *data;
 };
 
-static int visit_chapter(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                         size_t len)
+static int visit_chapter(void *data, const struct stored_key *kv)
 {
     const struct chapters *w = data;
     struct cursor c;
-    cursor_init(&c, value, len);
+    cursor_init(&c, kv->value, kv->value_len);
     const char *title = text_borrow(&c), *category = text_borrow(&c);
-    return cursor_ok(&c) ? w->cb(w->data, (int64_t)load_be64(key + key_len - 8), title, category)
-                         : WEIR_ECORRUPT;
+    return cursor_ok(&c) ? w->cb(w->data, stored_key_number(kv), title, category) : WEIR_ECORRUPT;
 }
 
 int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data)

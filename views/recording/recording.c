@@ -22,19 +22,11 @@ struct recording_actor recording_actor(uint64_t broadcast, char kind)
     return a;
 }
 
-static int drop_key(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
-{
-    (void)value;
-    (void)len;
-    return fold_delete(data, key, key_len);
-}
-
 int recording_drop_keys(const struct recording *r, char kind)
 {
     struct view_key k;
     recording_key(&k, kind, r);
-    return fold_scan(r->txn, k.data, k.len, false, drop_key, r->txn);
+    return value_delete_all(r->txn, &k);
 }
 
 void recording_span_put(struct bytes *b, const struct recording_span *span)

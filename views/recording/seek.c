@@ -38,12 +38,9 @@ int recording_row(const struct recording *r, uint32_t rendition, int64_t msn,
     return rc;
 }
 
-static int take_msn(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int take_msn(void *data, const struct stored_key *kv)
 {
-    (void)value;
-    (void)len;
-    *(int64_t *)data = (int64_t)load_be64(key + key_len - 8);
+    *(int64_t *)data = stored_key_number(kv);
     return 1;
 }
 
@@ -146,16 +143,13 @@ struct sum {
     int64_t us[2], bytes;
 };
 
-static int add_rendition(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                         size_t len)
+static int add_rendition(void *data, const struct stored_key *kv)
 {
     struct sum *s = data;
     struct recording_row bounds[2], row = {0};
-    (void)value;
-    (void)len;
-    int rc = read_bounds(s->r, key[key_len - 1], bounds);
+    int rc = read_bounds(s->r, kv->key[kv->key_len - 1], bounds);
     for (unsigned i = 0; i < 2 && rc == 0; i++) {
-        rc = search(s->r, key[key_len - 1], bounds, RECORDING_US, s->us[i], &row);
+        rc = search(s->r, kv->key[kv->key_len - 1], bounds, RECORDING_US, s->us[i], &row);
         int64_t byte = row.span.to.us > s->us[i] ? row.span.from.byte : row.span.to.byte;
         s->bytes += i == 0 ? -byte : byte;
     }

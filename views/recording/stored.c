@@ -15,26 +15,24 @@ struct stored_page {
     void *data;
 };
 
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int visit(void *data, const struct stored_key *kv)
 {
     struct stored_page *p = data;
     struct recording r;
     char channel[NAME_LEN_MAX + 1];
-    size_t n = strnlen((const char *)key + 1, key_len - 1);
-    (void)value;
-    (void)len;
+    size_t n = strnlen((const char *)kv->key + 1, kv->key_len - 1);
     if (p->left == 0) {
         return PAGE_FULL;
     }
-    if (n > NAME_LEN_MAX || n + 10 > key_len) {
+    if (n > NAME_LEN_MAX || n + 10 > kv->key_len) {
         return WEIR_ECORRUPT;
     }
-    memcpy(channel, key + 1, n + 1);
+    memcpy(channel, kv->key + 1, n + 1);
     p->left--;
     memset(p->place->key, 0xff, sizeof(p->place->key));
-    memcpy(p->place->key, key, n + 10);
+    memcpy(p->place->key, kv->key, n + 10);
     p->place->key_len = sizeof(p->place->key);
-    int rc = recording_load(p->txn, channel, load_be64(key + n + 2), &r);
+    int rc = recording_load(p->txn, channel, load_be64(kv->key + n + 2), &r);
     if (rc == 0) {
         rc = p->cb(p->data, &r);
     }
@@ -100,43 +98,29 @@ struct clip_page {
 };
 
 /* A full page leaves the place at the first clip of the next one. */
-static int visit_clip(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                      size_t len)
+static int visit_clip(void *data, const struct stored_key *kv)
 {
     struct clip_page *p = data;
-    size_t n = strnlen((const char *)key + 1, key_len - 1);
-    (void)value;
-    (void)len;
-    if (n > NAME_LEN_MAX || n + 10 != key_len) {
+    size_t n = strnlen((const char *)kv->key + 1, kv->key_len - 1);
+    if (n > NAME_LEN_MAX || n + 10 != kv->key_len) {
         return WEIR_ECORRUPT;
     }
     if (p->left == 0) {
-        memcpy(p->place->key, key, key_len);
-        p->place->key_len = (unsigned)key_len;
+        memcpy(p->place->key, kv->key, kv->key_len);
+        p->place->key_len = (unsigned)kv->key_len;
         return PAGE_FULL;
     }
     p->left--;
-    return p->cb(p->data, (const char *)key + 1, load_be64(key + n + 2));
+    return p->cb(p->data, (const char *)kv->key + 1, load_be64(kv->key + n + 2));
 }
 
 int clips_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
                     clip_stored_cb cb, void *data)
 {
     struct clip_page p = {.place = place, .left = max, .cb = cb, .data = data};
-    const struct lifecycle_place from = *place;
-    struct fold_txn *txn = NULL;
-    struct view_key prefix;
-    int rc = views_read_begin(views, VIEW_LIFECYCLE, place->partition, &txn);
-    if (rc != 0) {
-        return rc;
+    struct view_key from = view_key_of('k', "", 0);
+    if (place->key_len > 0) {
+        from = view_key_of((char)place->key[0], place->key + 1, place->key_len - 1);
     }
-    view_key_init(&prefix, 'k');
-    if (from.key_len == 0) {
-        rc = fold_scan(txn, prefix.data, prefix.len, false, visit_clip, &p);
-    } else {
-        rc = fold_scan_from(txn, prefix.data, prefix.len, from.key, from.key_len, false, visit_clip,
-                            &p);
-    }
-    views_read_end(txn);
-    return rc;
+    return views_scan(views, VIEW_LIFECYCLE, place->partition, &from, 1, false, visit_clip, &p);
 }

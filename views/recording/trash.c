@@ -90,22 +90,19 @@ int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m
 /* --- Query --- */
 
 struct walk {
-    struct fold_txn *txn;
     lifecycle_listed_cb cb;
     void *data;
 };
 
-static int visit(void *data, const uint8_t *key, size_t key_len, const uint8_t *value, size_t len)
+static int visit(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct lifecycle_broadcast b;
     struct cursor c;
-    (void)value;
-    (void)len;
-    cursor_init(&c, key + 1, key_len - 1);
+    cursor_init(&c, kv->key + 1, kv->key_len - 1);
     const char *channel = text_borrow(&c);
     uint64_t id = cursor_be64(&c);
-    int rc = cursor_ok(&c) ? lifecycle_read_broadcast(w->txn, channel, id, &b) : WEIR_ECORRUPT;
+    int rc = cursor_ok(&c) ? lifecycle_read_broadcast(kv->txn, channel, id, &b) : WEIR_ECORRUPT;
     return rc == 0 ? w->cb(w->data, channel, &b) : rc;
 }
 
@@ -134,17 +131,10 @@ int recordings_in_trash(struct views *views, const char *after_channel, uint64_t
     }
     int rc = 0;
     for (uint32_t i = first; rc == 0 && i < end; i++) {
-        if (!only && !views_hold(views, VIEW_LIFECYCLE, i)) {
-            from.len = prefix_len;
-            continue;
+        if (only || views_hold(views, VIEW_LIFECYCLE, i)) {
+            rc = views_scan(views, VIEW_LIFECYCLE, i, &from, prefix_len, false, visit, &w);
         }
-        rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
-        if (rc == 0) {
-            rc =
-                fold_scan_from(w.txn, from.data, prefix_len, from.data, from.len, false, visit, &w);
-            views_read_end(w.txn);
-            from.len = prefix_len;
-        }
+        from.len = prefix_len;
     }
     return rc;
 }

@@ -238,17 +238,14 @@ struct sweep {
     unsigned left;
 };
 
-static int sweep_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int sweep_one(void *data, const struct stored_key *kv)
 {
     struct sweep *s = data;
-    (void)value;
-    (void)len;
     if (s->left == 0) {
         return 1;
     }
     s->left--;
-    return fold_delete(s->txn, key, key_len);
+    return fold_delete(s->txn, kv->key, kv->key_len);
 }
 
 /* The months go first: the sender repeats the record while a broadcast is left. */

@@ -7,15 +7,14 @@ struct walk {
     void *data;
 };
 
-static int walk_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                    size_t len)
+static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct walk *w = data;
     struct statistics_broadcast s;
-    if (key_len < 8) {
+    if (kv->key_len < 8) {
         return WEIR_ECORRUPT;
     }
-    int rc = statistics_broadcast_decode((int64_t)load_be64(key + key_len - 8), value, len, &s);
+    int rc = statistics_broadcast_decode(stored_key_number(kv), kv->value, kv->value_len, &s);
     if (rc != 0) {
         return rc;
     }

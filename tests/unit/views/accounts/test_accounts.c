@@ -312,7 +312,7 @@ static void lists__are_in_order_and_survive_a_restart(void **state)
     user_create(&f, "alice", "Alice");
     channel_create(&f, "demo", "Demo");
     feed_reopen(&f);
-    assert_int_equal(accounts_users(f.views, join_user, users), 0);
+    assert_int_equal(accounts_users_after(f.views, "", join_user, users), 0);
     assert_string_equal(users, "alicebob");
     assert_int_equal(accounts_channels(f.views, join_channel, channels), 0);
     assert_string_equal(channels, "demo");

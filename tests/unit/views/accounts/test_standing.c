@@ -7,6 +7,7 @@
 #include "views/accounts/standing.h"
 #include "views/chat/chat.h"
 #include "views/record.h"
+#include "views/user_slices.h"
 
 static struct feed f;
 
@@ -71,7 +72,12 @@ static void assert_counts(int channels, int roles, int bans)
     int n[3] = {0};
     assert_int_equal(accounts_channels_of(f.views, "ann", count_channel, &n[0]), 0);
     assert_int_equal(accounts_roles_of(f.views, "bob", count_channel, &n[1]), 0);
-    assert_int_equal(chat_ban_rooms(f.views, "bob", count_room, &n[2]), 0);
+    const struct user_slice slice = {"bob", &(struct user_index_place){0}, 1};
+    int rc = 1;
+    while (rc > 0) {
+        rc = user_slice_bans(f.views, slice, count_room, &n[2]);
+    }
+    assert_int_equal(rc, 0);
     assert_memory_equal(n, ((int[]){channels, roles, bans}), sizeof(n));
 }
 

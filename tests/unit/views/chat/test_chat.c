@@ -236,10 +236,12 @@ static void bans__are_listed_while_they_hold(void **state)
     feed_open(&f);
     ban(&f, "alice", 10);
     ban(&f, "bob", 0);
-    assert_int_equal(chat_bans(f.views, "demo", f.now_ms, count_ban, &n), 0);
+    char next[NAME_LEN_MAX + 1];
+    assert_int_equal(chat_bans_after(f.views, "demo", f.now_ms, "", 10, count_ban, &n, next), 0);
     assert_int_equal(n, 2);
     n = 0;
-    assert_int_equal(chat_bans(f.views, "demo", f.now_ms + 10000, count_ban, &n), 0);
+    assert_int_equal(
+        chat_bans_after(f.views, "demo", f.now_ms + 10000, "", 10, count_ban, &n, next), 0);
     assert_int_equal(n, 1);
     feed_close(&f);
 }

@@ -249,12 +249,12 @@ struct search {
     unsigned n;
 };
 
-static int count_one(void *data, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t len)
+static int count_one(void *data, const struct stored_key *kv)
 {
     struct search *s = data;
-    s->n += memmem(key, key_len, s->text, strlen(s->text)) != NULL ||
-            (len > 0 && memmem(value, len, s->text, strlen(s->text)) != NULL);
+    s->n +=
+        memmem(kv->key, kv->key_len, s->text, strlen(s->text)) != NULL ||
+        (kv->value_len > 0 && memmem(kv->value, kv->value_len, s->text, strlen(s->text)) != NULL);
     return 0;
 }
 

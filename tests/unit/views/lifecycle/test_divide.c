@@ -269,16 +269,14 @@ static void stream__keeps_its_id_and_start_without_its_first_broadcast(void **st
 }
 
 /* Compares a value with the next line of the file, and ends the scan. */
-static int compare_value(void *golden, const uint8_t *key, size_t key_len, const uint8_t *value,
-                         size_t len)
+static int compare_value(void *golden, const struct stored_key *kv)
 {
     char expected[1024] = "";
     struct bytes line;
-    (void)key_len;
     bytes_init(&line, sizeof(expected));
-    bytes_printf(&line, "%c ", key[0]);
-    for (size_t i = 0; i < len; i++) {
-        bytes_printf(&line, "%02x", value[i]);
+    bytes_printf(&line, "%c ", kv->key[0]);
+    for (size_t i = 0; i < kv->value_len; i++) {
+        bytes_printf(&line, "%02x", kv->value[i]);
     }
     bytes_put_u8(&line, '\n');
     bytes_put_u8(&line, 0);
