@@ -1,6 +1,5 @@
 /* Proves equal state at equal offsets, with the hash of views/state_hash.h. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "views/priv.h"
 #include "views/state_hash.h"

@@ -1,7 +1,6 @@
 /* Read your own writes: produce, then wait until this node has folded it. */
 #include <string.h>
 
-#include "base/logging.h"
 #include "views/priv.h"
 
 static struct view_submit *submit_of(struct list *link)

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/logging.h"
 #include "views/priv.h"
 #include "views/rules.h"
 

@@ -50,6 +50,9 @@ struct api {
 /* The role stops only after each hold has been released. */
 void api_hold(struct api *api);
 void api_release(void *api);
+/* Frees the queue under a hold. Its owner must stay until the role has stopped. */
+struct task_queue;
+void api_stop_queue(struct api *api, struct task_queue *queue);
 
 /* One table per file. */
 extern const struct endpoint api_payee[], api_first_steps[], api_paid[];

@@ -121,8 +121,17 @@ static void check_channel_state(struct api_request *req)
 
 static void run_first_step(struct api_request *req)
 {
-    if (req->ex != NULL) {
-        req->endpoint->run(req);
+    static const enum view_topic topics[] = {[WITH_PRIVATE] = VIEW_PRIVATE,
+                                             [WITH_ACCOUNTS] = VIEW_ACCOUNTS,
+                                             [WITH_LIFECYCLE] = VIEW_LIFECYCLE,
+                                             [WITH_LEDGER] = VIEW_LEDGER};
+    const struct endpoint *e = req->endpoint;
+    if (req->ex == NULL) {
+        return;
+    }
+    API_STEPS(req, e->run);
+    if (e->catch_up != NO_CATCH_UP) {
+        api_catch_up(req, topics[e->catch_up], e->catch_up == WITH_PRIVATE ? NULL : req->name);
     }
 }
 

@@ -9,8 +9,7 @@ static const struct api_job *const all[] = {&job_delete_user, &job_refund_trial,
                                             &job_stop_plans_of_user, &job_fetch_payments};
 #define N_JOBS (sizeof(all) / sizeof(all[0]))
 
-static const struct endpoint no_route = {
-    .method = "", .path = "", .right = API_OPERATOR, .takes = ""};
+const struct endpoint api_no_route = {.method = "", .path = "", .right = API_OPERATOR, .takes = ""};
 
 struct job_queue {
     struct api_jobs *jobs;
@@ -22,7 +21,6 @@ struct job_queue {
 struct api_jobs {
     struct api *api;
     struct job_queue queues[N_JOBS];
-    unsigned n_closing;
 };
 
 struct run {
@@ -67,7 +65,7 @@ static void start(struct task *t)
 {
     const struct job_queue *q = t->owner;
     struct run *run = t->state;
-    struct api_request *req = api_request_new(q->jobs->api, &no_route);
+    struct api_request *req = api_request_new(q->jobs->api, &api_no_route);
     if (req == NULL) {
         task_end(t, WEIR_ENOMEM);
         return;
@@ -126,24 +124,9 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
     return rc;
 }
 
-static void on_queue_freed(void *data)
+void api_jobs_stop(struct api_jobs *jobs)
 {
-    struct api_jobs *jobs = data;
-    if (--jobs->n_closing == 0) {
-        api_release(jobs->api);
-        free(jobs);
+    for (size_t i = 0; jobs != NULL && i < N_JOBS; i++) {
+        api_stop_queue(jobs->api, jobs->queues[i].queue);
     }
-}
-
-void api_jobs_free(struct api_jobs *jobs)
-{
-    if (jobs == NULL) {
-        return;
-    }
-    api_hold(jobs->api);
-    jobs->n_closing = N_JOBS + 1;
-    for (size_t i = 0; i < N_JOBS; i++) {
-        task_queue_free(jobs->queues[i].queue, on_queue_freed, jobs);
-    }
-    on_queue_freed(jobs);
 }

@@ -19,7 +19,7 @@ extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel
     job_stop_plans_of_user, job_fetch_payments;
 
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
-void api_jobs_free(struct api_jobs *jobs); /* may be NULL */
+void api_jobs_stop(struct api_jobs *jobs); /* may be NULL; the role frees it later */
 
 /* Submits the record that makes a job run after `wait_ms`. */
 void api_job_request(struct api_request *req, const struct api_job *job, const char *name,

@@ -166,3 +166,14 @@ void api_one_line(const char *given, char *out)
     }
     *out = '\0';
 }
+
+char *api_line(struct api_request *req, const char *name, const char *otherwise)
+{
+    const char *given = api_text(req, name, otherwise);
+    char *line = api_alloc(req, strlen(given) + 1);
+    if (line == NULL) {
+        return message_text("");
+    }
+    api_one_line(given, line);
+    return line;
+}

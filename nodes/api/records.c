@@ -1,4 +1,6 @@
 /* What requests read from the views and write to the log. */
+#include <stdlib.h>
+
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/api/homes.h"
@@ -239,4 +241,21 @@ void api_erase_personal(struct api_request *req, Weir__PrivateRecord__BodyCase k
 {
     union record_body empty;
     api_put_personal(req, record_body_init(&empty, VIEW_PRIVATE, kind));
+}
+
+void api_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+{
+    if (api_personal(req, kind) != NULL) {
+        api_erase_personal(req, kind);
+    }
+}
+
+ProtobufCBinaryData api_seal(struct api_request *req, const void *text, size_t n)
+{
+    struct bytes sealed;
+    bytes_init(&sealed, RECORD_BYTES_MAX);
+    seal_put(&req->api->seal, text, n, &sealed);
+    uint8_t *data = api_own(req, sealed.data, free);
+    return (ProtobufCBinaryData){api_check(req, bytes_error(&sealed), "secret") ? sealed.len : 0,
+                                 data};
 }

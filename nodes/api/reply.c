@@ -100,6 +100,11 @@ void api_reply_query(struct api_request *req, int rc, const char *what, json_t *
     api_reply(req, 200, json);
 }
 
+int api_add_name(void *array, const char *name)
+{
+    return json_array_append_new(array, json_string(name)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
 void api_prepare(struct api_request *req, int status, json_t *json)
 {
     json_decref(req->prepared);

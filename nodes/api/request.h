@@ -106,6 +106,7 @@ void api_push_steps(struct api_request *req, const api_step *steps);
 void api_request_run(const struct endpoint_call *call, api_step first);
 /* The same in two parts, for a request without a client. NULL: out of memory. */
 struct api_request *api_request_new(struct api *api, const struct endpoint *endpoint);
+extern const struct endpoint api_no_route; /* for those */
 void api_request_start(struct api_request *req, api_step first);
 /* Ends all sleeps and all calls, for the end of the role. */
 void api_requests_wake(struct api *api);
@@ -141,6 +142,8 @@ void api_redirect(struct api_request *req, const char *location, const char *hea
 /* For other answers: the caller must answer the exchange. NULL: there is none any more. */
 struct http_exchange *api_take_exchange(struct api_request *req);
 
+/* Appends a name to an array: a callback for the views. 0 or WEIR_ENOMEM. */
+int api_add_name(void *array, const char *name);
 /* Counts the request in req->counters, once. Answers do so by their status, except redirects. */
 void api_count(struct api_request *req, enum api_outcome outcome);
 
@@ -187,6 +190,8 @@ const char *api_query(struct api_request *req, const char *name);
 const char *api_header(const struct api_request *req, const char *name);
 /* Copies a text with single blanks for line breaks and tabs, and none around it. */
 void api_one_line(const char *given, char *out);
+/* api_text in that form. */
+char *api_line(struct api_request *req, const char *name, const char *otherwise);
 /* A name as people type it: without blanks around it, and in lower case. "" if it can be none. */
 void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1]);
 
@@ -238,6 +243,10 @@ Weir__PrivateRecord *api_private(struct api_request *req, Weir__PrivateRecord__B
                                  const char *name);
 void api_erase_private(struct api_request *req, Weir__PrivateRecord__BodyCase kind,
                        const char *name);
+/* api_erase_personal, without a record if there is nothing to erase. */
+void api_clear_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind);
+/* Encrypts a field of a record, in the request's memory. Empty: it was answered. */
+ProtobufCBinaryData api_seal(struct api_request *req, const void *text, size_t n);
 
 /* --- Other servers (remote.c) --- */
 

@@ -24,6 +24,7 @@
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/search/search.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/common/task_queue.h"
 
 /* Transfers to one provider, running and also waiting. Each holds one of API_WAITING_MAX places. */
 #define PROVIDER_MAX 16
@@ -106,6 +107,10 @@ static void on_stopped(struct env_defer *defer)
     zones_free(api->zones);
     oidc_free(api->oidc);
     payments_free(api->payments);
+    free(api->mailer);
+    free(api->plan_stopper);
+    free(api->reminders);
+    free(api->jobs);
     free(api->routes);
     free(api);
     if (cb != NULL) {
@@ -127,6 +132,12 @@ void api_release(void *data)
     }
 }
 
+void api_stop_queue(struct api *api, struct task_queue *queue)
+{
+    api_hold(api);
+    task_queue_free(queue, api_release, api);
+}
+
 static void api_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct api *api = state;
@@ -138,12 +149,12 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     transfer_lane_abort(api->login_provider);
     transfer_lane_abort(api->payment_provider);
     rotation_free(api->rotation);
-    reminders_free(api->reminders);
+    reminders_stop(api->reminders);
     notifier_stop(api->notifier);
     search_free(api->search);
-    mailer_free(api->mailer);
-    plan_stopper_free(api->plan_stopper);
-    api_jobs_free(api->jobs);
+    mailer_stop(api->mailer);
+    plan_stopper_stop(api->plan_stopper);
+    api_jobs_stop(api->jobs);
     hasher_free(api->hasher);
     mailbox_filler_free(api->mailboxes);
     setup_announcer_free(api->setup_announcer);

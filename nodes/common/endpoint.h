@@ -70,6 +70,10 @@ struct endpoint_call {
 };
 
 struct api_request;
+/* Before the first step, the node waits for the changes that other nodes have acknowledged: in all
+ * of `private`, or under NAME in another topic. */
+enum endpoint_catch_up { NO_CATCH_UP, WITH_PRIVATE, WITH_ACCOUNTS, WITH_LIFECYCLE, WITH_LEDGER };
+
 struct endpoint {
     const char *method;
     const char *path; /* a word in capitals is a parameter */
@@ -92,6 +96,7 @@ struct endpoint {
     /* Optional columns. A row names them after `about`. */
     const char *cache_by; /* parameters, between blanks; a request with others is not cached */
     enum endpoint_guard guard;
+    enum endpoint_catch_up catch_up;
     unsigned reach; /* REACH_x, in the row for GET */
     unsigned limit; /* enum api_limit: a rate for each user */
     /* A limited pass may make this change. Never if it gives anybody access that outlasts the pass:

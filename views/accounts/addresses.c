@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "views/accounts/priv.h"
-#include "views/text.h"
 
 int account_address_get(struct fold_txn *txn, const char *address,
                         char ret_channel[NAME_LEN_MAX + 1])

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "proto/messages.h"
 #include "views/accounts/priv.h"
 #include "views/outbox.h"
 #include "views/text.h"

@@ -1,7 +1,5 @@
 #include "views/accounts/trash.h"
 
-#include <string.h>
-
 #include "views/accounts/priv.h"
 
 #define VALUE_BYTES 16

@@ -1,7 +1,6 @@
 /* Brings state from below rules level 9 into the form of erasure.h: removes the copies of texts and
  * what authors have deleted, and indexes the rest. What moderators have deleted gets its whole age
  * from now on. */
-#include <string.h>
 
 #include "views/chat/fold.h"
 

@@ -10,7 +10,6 @@
  * A change updates one count per level. The count after a moment is the sum of the later siblings
  * of the spans around it. These are at most 1023 counts a level, and few of the small spans
  * exist. */
-#include <string.h>
 
 #include "views/ledger/state.h"
 

@@ -155,11 +155,13 @@ bool ledger_is_anonymous(const struct ledger_entry *entry);
 /* The booked record; free it with weir__ledger_record__free_unpacked. */
 int ledger_entry_record(struct views *views, uint32_t partition, int64_t offset,
                         Weir__LedgerRecord **ret_record);
-/* Its postings, as booked; *ret_currency is "" for LEDGER_CURRENCY. A non-zero result ends the walk
- * and is returned. */
-typedef int (*ledger_posting_cb)(void *data, const char *account, int64_t amount_minor);
-int ledger_entry_postings(struct views *views, uint32_t partition, int64_t offset,
-                          ledger_posting_cb cb, void *data, char ret_currency[4]);
+/* The channel's part of its postings. */
+int64_t ledger_earned_minor(const Weir__LedgerRecord *record);
+/* How much of the entry was refunded, wholly or in parts. */
+int ledger_refunded_minor(struct views *views, const struct ledger_entry *entry,
+                          const Weir__LedgerRecord *record, int64_t *ret_minor);
+/* Records have "" for LEDGER_CURRENCY. */
+const char *ledger_currency_name(const char *stored);
 /* What a channel earned in a month. The amounts of all its lines add up to what it is owed: its
  * balance with the opposite sign. Stored: never renumber. */
 enum ledger_line {

@@ -242,20 +242,20 @@ int ledger_entry_record(struct views *views, uint32_t partition, int64_t offset,
     return rc == 0 && *ret_record == NULL ? WEIR_ECORRUPT : rc;
 }
 
-int ledger_entry_postings(struct views *views, uint32_t partition, int64_t offset,
-                          ledger_posting_cb cb, void *data, char ret_currency[4])
+int ledger_refunded_minor(struct views *views, const struct ledger_entry *e,
+                          const Weir__LedgerRecord *m, int64_t *ret_minor)
 {
-    Weir__LedgerRecord *m = NULL;
-    int rc = ledger_entry_record(views, partition, offset, &m);
-    if (rc != 0) {
-        return rc;
+    struct ledger_entry refund;
+    int rc = ledger_refund_entry(views, m->channel, e->key, &refund);
+    if (rc == 0) {
+        *ret_minor = ledger_record_minor(m);
     }
-    text_copy(ret_currency, 4, strlen(m->currency) < 4 ? m->currency : "");
-    for (size_t i = 0; rc == 0 && i < m->n_postings; i++) {
-        rc = cb(data, m->postings[i]->account, m->postings[i]->amount_minor);
-    }
-    weir__ledger_record__free_unpacked(m, NULL);
-    return rc;
+    return rc == WEIR_ENOTFOUND ? ledger_returned(views, m->channel, e->key, ret_minor) : rc;
+}
+
+const char *ledger_currency_name(const char *stored)
+{
+    return stored[0] == '\0' ? LEDGER_CURRENCY : stored;
 }
 
 int ledger_balance_of(struct views *views, uint32_t partition, const char *currency,

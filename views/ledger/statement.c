@@ -36,8 +36,7 @@ enum ledger_line ledger_line_of(const Weir__LedgerRecord *m)
     }
 }
 
-/* The channel's part of the postings. */
-static int64_t earned(const Weir__LedgerRecord *m)
+int64_t ledger_earned_minor(const Weir__LedgerRecord *m)
 {
     char account[LEDGER_ACCOUNT_MAX + 1];
     int64_t minor = 0;
@@ -77,7 +76,7 @@ int ledger_statement_add(struct fold_txn *txn, const struct fold_record *record,
     uint64_t n = rc == 0 ? load_be64(value) : 0;
     int64_t minor = rc == 0 ? (int64_t)load_be64(value + 8) : 0;
     store_be64(sum, n + 1);
-    store_be64(sum + 8, (uint64_t)(minor + earned(m)));
+    store_be64(sum + 8, (uint64_t)(minor + ledger_earned_minor(m)));
     rc = fold_put(txn, k.data, k.len, sum, sizeof(sum));
     if (rc != 0) {
         return rc;

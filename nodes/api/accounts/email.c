@@ -72,13 +72,12 @@ static const char *newest_of(const struct addresses *a)
     return a->pending[0] != '\0' ? a->pending : a->main;
 }
 
-bool email_get(struct api *api, const struct account_user *user, char ret_address[EMAIL_MAX + 1],
-               bool *ret_verified)
+bool email_verified(struct api *api, const struct account_user *user,
+                    char ret_address[EMAIL_MAX + 1])
 {
     const struct addresses a = addresses_of(api, user);
-    memcpy(ret_address, a.main, sizeof(a.main));
-    *ret_verified = a.verified;
-    return a.main[0] != '\0';
+    (void)snprintf(ret_address, EMAIL_MAX + 1, "%s", a.verified ? a.main : "");
+    return a.verified;
 }
 
 json_t *email_json(struct api_request *req)
@@ -89,24 +88,17 @@ json_t *email_json(struct api_request *req)
                      a.verified ? a.main : "");
 }
 
-static ProtobufCBinaryData seal_address(struct api_request *req, const char *address,
-                                        struct bytes *out)
+static ProtobufCBinaryData seal_address(struct api_request *req, const char *address)
 {
-    bytes_init(out, SEALED_MAX);
-    if (address[0] != '\0') {
-        seal_put(&req->api->seal, address, strlen(address), out);
-    }
-    (void)api_check(req, bytes_error(out), "e-mail");
-    return (ProtobufCBinaryData){out->len, out->data};
+    return address[0] != '\0' ? api_seal(req, address, strlen(address)) : (ProtobufCBinaryData){0};
 }
 
 static void store(struct api_request *req, const struct addresses *now)
 {
     const struct addresses old = addresses_of(req->api, &req->user);
-    struct bytes first, second;
     Weir__PrivateEmail m = WEIR__PRIVATE_EMAIL__INIT;
-    m.address = seal_address(req, now->main, &first);
-    m.pending = seal_address(req, now->pending, &second);
+    m.address = seal_address(req, now->main);
+    m.pending = seal_address(req, now->pending);
     m.verified = now->verified;
     api_put_personal(req, &m.base);
     if (old.verified && strcasecmp(old.main, now->main) != 0) {
@@ -115,8 +107,6 @@ static void store(struct api_request *req, const struct addresses *now)
     if (now->verified) {
         mailbox_set(req, now->main, true);
     }
-    bytes_close(&first);
-    bytes_close(&second);
 }
 
 void email_erase(struct api_request *req)

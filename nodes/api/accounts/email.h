@@ -19,9 +19,9 @@ void email_erase(struct api_request *req);
 void email_limit(struct api_request *req, enum api_limit limit, const char *address);
 /* The members email, verified and confirmed_email. */
 json_t *email_json(struct api_request *req);
-/* The address that gets the user's mails: a new one replaces a verified one only once it is
- * verified. False: none. */
-bool email_get(struct api *api, const struct account_user *user, char ret_address[EMAIL_MAX + 1],
-               bool *ret_verified);
+/* The address that gets the user's mails: a new one replaces it only once it is verified. False,
+ * and "": there is no verified one. */
+bool email_verified(struct api *api, const struct account_user *user,
+                    char ret_address[EMAIL_MAX + 1]);
 
 #endif

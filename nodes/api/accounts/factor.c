@@ -201,7 +201,6 @@ static void make_factor(struct api_request *req)
 {
     uint8_t secret[SECRET_BYTES];
     char text[BASE32_SIZE];
-    struct bytes sealed;
     Weir__PrivateFactor f = WEIR__PRIVATE_FACTOR__INIT;
     if (factor_is_on(req)) {
         api_error(req, 409, "exists", "remove the present second factor first");
@@ -209,13 +208,8 @@ static void make_factor(struct api_request *req)
     env_random(req->node->env, secret, sizeof(secret));
     base32(secret, text);
     api_prepare(req, 201, json_pack("{s:s, s:o}", "secret", text, "url", factor_url(req, text)));
-    bytes_init(&sealed, 256);
-    seal_put(&req->api->seal, secret, sizeof(secret), &sealed);
-    f.secret = (ProtobufCBinaryData){sealed.len, sealed.data};
-    if (api_check(req, bytes_error(&sealed), "second factor")) {
-        api_put_personal(req, &f.base);
-    }
-    bytes_close(&sealed);
+    f.secret = api_seal(req, secret, sizeof(secret));
+    api_put_personal(req, &f.base);
     sodium_memzero(secret, sizeof(secret));
 }
 

@@ -35,13 +35,6 @@ struct language language_of_request(const struct api_request *req)
     return stored.code[0] == '\0' && accepted != NULL ? language_parse(accepted) : stored;
 }
 
-void language_erase(struct api_request *req)
-{
-    if (api_personal(req, PRIVATE_BODY(LOCALE)) != NULL) {
-        api_erase_personal(req, PRIVATE_BODY(LOCALE));
-    }
-}
-
 static void put_language(struct api_request *req)
 {
     Weir__PrivateLocale m = WEIR__PRIVATE_LOCALE__INIT;

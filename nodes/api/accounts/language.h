@@ -11,8 +11,6 @@ struct language {
 struct language language_of_user(struct views *views, const struct account_user *user);
 /* That of req->user, or else the first one of the request's Accept-Language. */
 struct language language_of_request(const struct api_request *req);
-/* A step, for req->user. */
-void language_erase(struct api_request *req);
 
 extern const struct endpoint api_language[];
 

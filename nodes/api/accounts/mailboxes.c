@@ -47,12 +47,11 @@ static bool entry_of(struct api *api, const char *user, char ret_name[PRIVATE_NA
 {
     struct account_user u;
     char address[EMAIL_MAX + 1];
-    bool verified = false;
-    if (accounts_user(api->node->views, user, &u) != 0 || !email_get(api, &u, address, &verified)) {
+    if (accounts_user(api->node->views, user, &u) != 0 || !email_verified(api, &u, address)) {
         return false;
     }
     name_of(api, address, user, ret_name);
-    return verified;
+    return true;
 }
 
 void mailbox_set(struct api_request *req, const char *address, bool present)

@@ -65,9 +65,7 @@ static void get_export(struct api_request *req)
     req->state = api_own_json(req, profile_json(req));
     API_STEPS(req, reply_export);
     owned_export(req, req->state);
-    if (req->ex != NULL) {
-        http_charge(req->ex, env_now_ns(req->node->env) - began_ns);
-    }
+    api_charge(req, began_ns);
 }
 
 static void get_roles(struct api_request *req)

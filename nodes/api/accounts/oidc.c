@@ -288,13 +288,6 @@ static void get_login(struct api_request *req)
     }
 }
 
-/* Connecting an account is no GET: another site could send a user here while logged in to the
- * provider as another person. */
-static void begin_visit(struct api_request *req)
-{
-    API_STEPS(req, load_metadata, send_to_provider);
-}
-
 /* --- And back --- */
 
 static void add_basic_login(struct transfer *t, const struct config *config)
@@ -485,10 +478,11 @@ static void get_return(struct api_request *req)
     }
 }
 
-/* A connection is another way to log in. */
+/* A connection is another way to log in. It is no GET: another site could send a user here while
+ * logged in to the provider as another person. */
 static void post_connection(struct api_request *req)
 {
-    API_STEPS(req, begin_visit);
+    API_STEPS(req, load_metadata, send_to_provider);
     proof_require(req, PROOF_RECENT);
 }
 

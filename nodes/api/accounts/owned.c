@@ -209,6 +209,9 @@ static void run_row(struct api_request *req)
         api_ask_home(req, w->erases ? &home_erase_channel : &home_suspend_channel, req->name);
         return;
     }
+    if (w->erases && w->row->personal != 0) {
+        api_clear_personal(req, w->row->personal);
+    }
     api_step step = w->erases ? w->row->erase : w->row->suspend;
     w->row++;
     API_STEPS(req, run_row);

@@ -35,7 +35,8 @@ struct owned_kind {
     bool is_in_channels;   /* of a user: its export is an array with a part from each partition */
     /* In place of `export`: adds the next items. 1: call again; 0: complete; negative: failed. */
     int (*export_slice)(struct owned_list *list);
-    size_t exported_max; /* items, if the API has all of them in pages; 0: all */
+    size_t exported_max;                    /* items, if the API has all of them in pages; 0: all */
+    Weir__PrivateRecord__BodyCase personal; /* in place of `erase`: this one record is erased */
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];

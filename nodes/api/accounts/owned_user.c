@@ -1,11 +1,9 @@
 /* What a user owns, outside the user's channels. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/identity.h"
-#include "nodes/api/accounts/language.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
@@ -17,20 +15,8 @@
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/schedule/schedule.h"
 #include "views/chat/erasure.h"
-#include "views/chat/record.h"
 #include "views/ledger/ledger.h"
 #include "views/recording/recording.h"
-
-struct listing {
-    struct api_request *req;
-    json_t *list;
-};
-
-static json_t *checked(struct api_request *req, int rc, json_t *list)
-{
-    (void)api_check(req, rc, "export");
-    return list;
-}
 
 /* --- Exporting --- */
 
@@ -39,16 +25,9 @@ static json_t *picture_json(struct api_request *req)
     return json_sprintf("/api/users/%s/picture", req->user.name);
 }
 
-static int add_follow(void *data, const char *channel, int64_t since_ms)
-{
-    return json_array_append_new(
-        data, json_pack("{s:s, s:I}", "channel", channel, "since_ms", (json_int_t)since_ms));
-}
-
 static json_t *follows_json(struct api_request *req)
 {
-    json_t *list = json_array();
-    return checked(req, accounts_follows(req->views, req->user.name, add_follow, list), list);
+    return channels_followed(req, "export", req->user.name);
 }
 
 static int add_sub(void *data, const struct ledger_sub *s)
@@ -74,29 +53,30 @@ static int export_subscriptions(struct owned_list *list)
 
 static int add_role(void *data, const char *channel)
 {
-    const struct listing *l = data;
+    const struct owned_list *l = data;
     enum account_role role = ACCOUNT_NONE;
     (void)accounts_channel_role(l->req->views, channel, l->req->user.name, &role);
     return json_array_append_new(
-        l->list, json_pack("{s:s, s:s}", "channel", channel, "role", account_role_name(role)));
+        l->items, json_pack("{s:s, s:s}", "channel", channel, "role", account_role_name(role)));
 }
 
 json_t *owned_roles_json(struct api_request *req)
 {
-    struct listing l = {req, json_array()};
-    return checked(req, accounts_roles_of(req->views, req->user.name, add_role, &l), l.list);
+    struct owned_list l = {.req = req, .items = json_array()};
+    (void)api_check(req, accounts_roles_of(req->views, req->user.name, add_role, &l), "export");
+    return l.items;
 }
 
 static int add_ban(void *data, const char *room, int64_t unused)
 {
-    const struct listing *l = data;
+    const struct owned_list *l = data;
     struct chat_ban ban;
     (void)unused;
     if (!api_covers(l->req, room) ||
         chat_ban_of(l->req->views, room, l->req->user.name, api_now_ms(l->req), &ban) != 0) {
         return 0;
     }
-    return json_array_append_new(l->list,
+    return json_array_append_new(l->items,
                                  json_pack("{s:s, s:s, s:I, s:I}", "channel", room, "reason",
                                            ban.reason, "since_ms", (json_int_t)ban.at_ms,
                                            "until_ms", (json_int_t)ban.until_ms));
@@ -104,13 +84,12 @@ static int add_ban(void *data, const char *room, int64_t unused)
 
 static int export_bans(struct owned_list *list)
 {
-    struct listing l = {list->req, list->items};
-    return user_slice_bans(list->req->views, owned_list_slice(list), add_ban, &l);
+    return user_slice_bans(list->req->views, owned_list_slice(list), add_ban, list);
 }
 
 static int add_clip(void *data, const char *channel, int64_t id)
 {
-    const struct listing *l = data;
+    const struct owned_list *l = data;
     struct clip clip;
     if (!api_covers(l->req, channel)) {
         return 0;
@@ -119,7 +98,7 @@ static int add_clip(void *data, const char *channel, int64_t id)
     if (rc != 0) {
         return rc;
     }
-    return json_array_append_new(l->list,
+    return json_array_append_new(l->items,
                                  json_pack("{s:s, s:o, s:s, s:I}", "channel", channel, "clip",
                                            json_sprintf("%016" PRIx64, clip.id), "title",
                                            clip.title, "created_ms", (json_int_t)clip.created_ms));
@@ -127,8 +106,7 @@ static int add_clip(void *data, const char *channel, int64_t id)
 
 static int export_clips(struct owned_list *list)
 {
-    struct listing l = {list->req, list->items};
-    return user_slice_clips(list->req->views, owned_list_slice(list), add_clip, &l);
+    return user_slice_clips(list->req->views, owned_list_slice(list), add_clip, list);
 }
 
 static json_t *chatter_json(struct api_request *req)
@@ -165,37 +143,10 @@ static json_t *devices_json(struct api_request *req)
 
 /* --- Erasing --- */
 
-static void erase_if_present(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
-{
-    if (api_personal(req, kind) != NULL) {
-        api_erase_personal(req, kind);
-    }
-}
-
-static void erase_picture(struct api_request *req)
-{
-    erase_if_present(req, PRIVATE_BODY(PICTURE));
-}
-
-static void erase_shown_name(struct api_request *req)
-{
-    erase_if_present(req, PRIVATE_BODY(SHOWN_NAME));
-}
-
-static void erase_chatter(struct api_request *req)
-{
-    erase_if_present(req, PRIVATE_BODY(CHATTER));
-}
-
-static void erase_consent(struct api_request *req)
-{
-    erase_if_present(req, PRIVATE_BODY(CONSENT));
-}
-
 static void erase_secrets(struct api_request *req)
 {
-    erase_if_present(req, PRIVATE_BODY(FACTOR));
-    erase_if_present(req, PRIVATE_BODY(PASSWORD));
+    api_clear_personal(req, PRIVATE_BODY(FACTOR));
+    api_clear_personal(req, PRIVATE_BODY(PASSWORD));
 }
 
 static int end_role(void *data, const char *channel)
@@ -263,20 +214,21 @@ const struct owned_kind owned_by_user[] = {
     {"payments", "ledger/tip ledger/refund ledger/partial_refund ledger/reversal",
      .export_slice = payments_export, .exception = "the ledger is permanent",
      .is_in_channels = true},
-    {"payout", "private/payee", payee_json, .erase = payee_erase},
+    {"payout", "private/payee", payee_json, .personal = PRIVATE_BODY(PAYEE)},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", .export_slice = export_clips,
      .erase = user_erase_clips, .is_in_channels = true},
     {"reports", "private/report", .export_slice = reports_export, .erase = reports_forget},
     {"bans", "chat/ban chat/unban private/address", .export_slice = export_bans,
      .exception = "they belong to the room; addresses expire", .is_in_channels = true},
-    {"chat", "private/chatter", chatter_json, .erase = erase_chatter},
-    {"picture", "private/picture", picture_json, .erase = erase_picture},
-    {"consent", "private/consent", consent_json, .erase = erase_consent},
+    {"chat", "private/chatter", chatter_json, .personal = PRIVATE_BODY(CHATTER)},
+    {"picture", "private/picture", picture_json, .personal = PRIVATE_BODY(PICTURE)},
+    {"consent", "private/consent", consent_json, .personal = PRIVATE_BODY(CONSENT)},
     {"reminders", "private/reminder private/reminded", reminders_export, .erase = reminders_erase},
-    {"shown_name", "private/shown_name", .erase = erase_shown_name, .exception = IN_PROFILE},
+    {"shown_name", "private/shown_name", .personal = PRIVATE_BODY(SHOWN_NAME),
+     .exception = IN_PROFILE},
     {"notified_devices", "private/device", devices_json, .erase = notify_erase},
     {"notifications", "private/notify", notifications_json, .erase = notify_erase},
-    {"language", "private/locale", .erase = language_erase, .exception = IN_PROFILE},
+    {"language", "private/locale", .personal = PRIVATE_BODY(LOCALE), .exception = IN_PROFILE},
     {"mails", "private/mail",
      .exception = "they are erased when they are sent, or after three days"},
     /* The next rows erase what the user needs to log in, so nobody could repeat a deletion. */

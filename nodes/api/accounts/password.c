@@ -244,10 +244,8 @@ static void post_any(struct api_request *req)
 static void link_state(struct api_request *req, char ret_state[LINK_STATE_MAX])
 {
     char address[EMAIL_MAX + 1];
-    bool verified = false;
-    (void)email_get(req->api, &req->user, address, &verified);
-    (void)snprintf(ret_state, LINK_STATE_MAX, "%s%s", password_hash_of(req),
-                   verified ? address : "");
+    (void)email_verified(req->api, &req->user, address);
+    (void)snprintf(ret_state, LINK_STATE_MAX, "%s%s", password_hash_of(req), address);
 }
 
 static void make_link(struct api_request *req, char ret_link[LINK_URL_MAX])
@@ -312,15 +310,13 @@ static void mail_link(struct api_request *req)
 static void find_address(struct api_request *req)
 {
     char *address = api_state(req, EMAIL_MAX + 1);
-    bool verified = false;
     req->tolerant = true;
     api_prepare(req, 202,
                 json_pack("{s:s}", "message",
                           "if this account has a confirmed address, a mail is on its way"));
     api_sleep(req, RESET_ANSWER_US);
     if (address != NULL && accounts_user(req->views, req->name, &req->user) == 0 &&
-        email_get(req->api, &req->user, address, &verified) && verified &&
-        may_mail(req->api, req->name)) {
+        email_verified(req->api, &req->user, address) && may_mail(req->api, req->name)) {
         API_STEPS(req, mail_link);
         email_limit(req, LIMIT_RESETS_TO, address);
     }

@@ -106,7 +106,8 @@ static void record_erasure(struct api_request *req)
     staff_record(req, "erase_messages", req->name, "", "");
 }
 
-static void check_deleted(struct api_request *req)
+/* A deletion under older rules has left the messages, and they are still shown. */
+static void delete_messages(struct api_request *req)
 {
     if (accounts_user_state(req->views, req->name) != ACCOUNT_CLOSED) {
         api_error(req, 404, "not_found", "%s is not the name of a deleted user", req->name);
@@ -115,13 +116,6 @@ static void check_deleted(struct api_request *req)
     text_copy(req->user.name, sizeof(req->user.name), req->name);
     api_prepare(req, 200, json_pack("{s:s}", "erased", req->name));
     API_STEPS(req, owned_require_message_index, record_erasure, owned_erase_messages);
-}
-
-/* A deletion under older rules has left the messages, and they are still shown. */
-static void delete_messages(struct api_request *req)
-{
-    API_STEPS(req, check_deleted);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 const struct endpoint api_removal[] = {
@@ -133,6 +127,7 @@ const struct endpoint api_removal[] = {
             "deletes an account in the same way"),
     API_ROW("DELETE", "/api/admin/users/NAME/messages", API_OPERATOR, AT_ANY, NO_PURGE,
             delete_messages, "reason?", "{erased}",
-            "erases the chat messages of an account that an older version has deleted"),
+            "erases the chat messages of an account that an older version has deleted",
+            .catch_up = WITH_ACCOUNTS),
     {0},
 };

@@ -8,9 +8,7 @@
 
 static void erase_name(struct api_request *req)
 {
-    if (api_personal(req, PRIVATE_BODY(SHOWN_NAME)) != NULL) {
-        api_erase_personal(req, PRIVATE_BODY(SHOWN_NAME));
-    }
+    api_clear_personal(req, PRIVATE_BODY(SHOWN_NAME));
 }
 
 /* Another node may just have stored it. */

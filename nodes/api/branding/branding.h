@@ -6,7 +6,4 @@
 
 extern const struct endpoint api_site_settings[], api_site_logo[], api_site_pages[];
 
-/* Answers 503 until all nodes know the site's records. False: the request is answered. */
-bool branding_require_ready(struct api_request *req);
-
 #endif

@@ -27,7 +27,7 @@ static void put_logo(struct api_request *req)
         "this picture is too large or too narrow: up to 50 megapixels, and at most four times as "
         "long as wide",
         "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"};
-    if (branding_require_ready(req)) {
+    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
         API_STEPS(req, store_logo, reply_path);
         conversion_start(req, &kind);
     }
@@ -35,7 +35,7 @@ static void put_logo(struct api_request *req)
 
 static void delete_logo(struct api_request *req)
 {
-    if (branding_require_ready(req)) {
+    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
         API_STEPS(req, reply_path);
         api_erase_private(req, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD);
     }

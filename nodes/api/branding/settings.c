@@ -1,18 +1,9 @@
 /* The site's settings (nodes/common/site_settings.h), for operators. */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "nodes/api/branding/branding.h"
 #include "nodes/common/site_settings.h"
-
-bool branding_require_ready(struct api_request *req)
-{
-    if (!site_settings_ready(req->node)) {
-        api_error(req, 503, "unavailable", "this works once all nodes run this version");
-    }
-    return !req->answered;
-}
 
 /* --- Reading --- */
 
@@ -92,7 +83,7 @@ static void change_settings(struct api_request *req)
     struct site_value value;
     const char *name = NULL;
     json_t *member = NULL;
-    (void)branding_require_ready(req);
+    (void)api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
     json_object_foreach(req->body, name, member)
     {
         if (!parse_member(req, name, &value)) {

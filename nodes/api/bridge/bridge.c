@@ -141,20 +141,11 @@ static void check_soon(void *data, enum view_topic topic, uint32_t partition)
     }
 }
 
-static bool supports_index(const struct views *views)
-{
-    for (uint32_t i = 0; i < views_partitions(views, VIEW_ACCOUNTS); i++) {
-        if (views_rules(views, VIEW_ACCOUNTS, i) < VIEW_RULES_9) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void on_record(void *data, const struct view_event *event)
 {
     struct bridge *b = data;
-    if (b->n_sources > 0 && !b->has_index && supports_index(b->views)) {
+    if (b->n_sources > 0 && !b->has_index &&
+        views_support_all(b->views, VIEW_ACCOUNTS, VIEW_RULES_9)) {
         b->has_index = true;
         task_queue_reload(b->queue);
     }
@@ -211,7 +202,7 @@ static int load(void *owner)
     uint32_t source = 0;
     b->n_sources = 0;
     b->n_lanes = 0;
-    b->has_index = supports_index(b->views);
+    b->has_index = views_support_all(b->views, VIEW_ACCOUNTS, VIEW_RULES_9);
     for (enum view_topic topic = 0; topic < TOPICS; topic++) {
         b->first_source[topic] = source;
         for (uint32_t i = 0; i < views_partitions(b->views, topic); i++) {

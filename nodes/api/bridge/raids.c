@@ -34,9 +34,6 @@ struct raids {
     bool is_freed;
 };
 
-static const struct endpoint no_route = {
-    .method = "", .path = "", .right = API_OPERATOR, .takes = ""};
-
 /* --- At the room's home --- */
 
 static void release_record(void *record)
@@ -135,7 +132,8 @@ static void deliver(struct raids *r, const Weir__ChatRecord *event)
 {
     r->number = event->copy->number + 1;
     r->target = homes_partition(r->api->node->homes, event->room);
-    struct api_request *req = r->is_left_out[r->target] ? NULL : api_request_new(r->api, &no_route);
+    struct api_request *req =
+        r->is_left_out[r->target] ? NULL : api_request_new(r->api, &api_no_route);
     if (req == NULL) {
         end_event(r, false);
         return;

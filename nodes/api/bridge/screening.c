@@ -14,9 +14,6 @@ struct screening {
     void *data;
 };
 
-static const struct endpoint no_route = {
-    .method = "", .path = "", .right = API_OPERATOR, .takes = ""};
-
 bool screening_is_needed(const struct node *node, const struct bridge_event *event)
 {
     return event->actors[0][0] != '\0' && shared_bans_are_away(node, event->room);
@@ -62,7 +59,7 @@ int screening_start(struct api *api, const struct bridge_event *event,
                     struct screening **ret_screening)
 {
     struct screening *s = malloc(sizeof(*s));
-    struct api_request *req = s != NULL ? api_request_new(api, &no_route) : NULL;
+    struct api_request *req = s != NULL ? api_request_new(api, &api_no_route) : NULL;
     if (req == NULL) {
         free(s);
         return WEIR_ENOMEM;

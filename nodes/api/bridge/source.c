@@ -59,7 +59,7 @@ static void sub_text(const struct ledger_entry *e, const Weir__LedgerRecord *m, 
 /* "vera tipped 5.00 EUR: thank you" */
 static int tip_text(const struct node *node, const Weir__LedgerRecord *m, char *out, size_t size)
 {
-    const char *currency = m->currency[0] == '\0' ? LEDGER_CURRENCY : m->currency;
+    const char *currency = ledger_currency_name(m->currency);
     int digits = payments_digits(currency);
     double amount = (double)ledger_record_minor(m);
     for (int i = 0; i < digits; i++) {

@@ -1,6 +1,5 @@
 #include "nodes/api/channels/activity_request.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/api/payments/payments.h"

@@ -1,6 +1,5 @@
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "nodes/api/channels/activity_request.h"
 #include "proto/chat.pb-c.h"

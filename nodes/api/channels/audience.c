@@ -90,15 +90,10 @@ void channel_hide_title(json_t *channel)
 
 /* --- The owner's choice --- */
 
-static int add_guest(void *list, const char *user)
-{
-    return json_array_append_new(list, json_string(user)) == 0 ? 0 : WEIR_ENOMEM;
-}
-
 static json_t *audience_json(struct api_request *req, const struct account_audience *a)
 {
     json_t *guests = json_array();
-    (void)api_check(req, accounts_guests(req->views, a, add_guest, guests), "audience");
+    (void)api_check(req, accounts_guests(req->views, a, api_add_name, guests), "audience");
     return json_pack("{s:s, s:i, s:b, s:o}", "audience", audience_level_names[a->level], "tier",
                      (int)a->tier, "has_password", a->password_epoch != 0, "guests", guests);
 }
@@ -167,18 +162,12 @@ static bool find_audience(struct api_request *req, struct account_audience *ret)
     return api_check(req, rc, "broadcast");
 }
 
-static void reply_audience(struct api_request *req)
+static void get_audience(struct api_request *req)
 {
     struct account_audience a;
     if (find_audience(req, &a)) {
         api_reply(req, 200, audience_json(req, &a));
     }
-}
-
-static void get_audience(struct api_request *req)
-{
-    API_STEPS(req, reply_audience);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 static uint32_t read_level(struct api_request *req)
@@ -335,7 +324,7 @@ static void change_audience(struct api_request *req)
     read_scope(req, &c->record, &old);
     read_guests(req, c, &old);
     read_password(req, c, &old);
-    API_STEPS(req, reply_audience);
+    API_STEPS(req, get_audience);
     api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &c->record.base, 0);
 }
 
@@ -376,13 +365,14 @@ static void put_site_audience(struct api_request *req)
 
 const struct endpoint api_audience[] = {
     API_ROW("GET", "/api/channels/NAME/audience", API_OWNER, AT_HOME, UNCACHED, get_audience, "",
-            "AudienceSettings", "who may watch"),
+            "AudienceSettings", "who may watch", .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience", API_OWNER, AT_HOME, NO_PURGE, put_audience,
             "audience, tier?, password?, guests?", "AudienceSettings", "changes that",
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("GET", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, UNCACHED, get_audience, "",
             "AudienceSettings",
-            "who may watch that broadcast; with `live`, the running one and the next ones"),
+            "who may watch that broadcast; with `live`, the running one and the next ones",
+            .catch_up = WITH_ACCOUNTS),
     API_ROW("PUT", "/api/channels/NAME/audience/ID", API_OWNER, AT_HOME, NO_PURGE, put_audience,
             "audience, tier?, password?, guests?, running?", "AudienceSettings", "changes that",
             .limit = LIMIT_CHANNEL_CHANGES),

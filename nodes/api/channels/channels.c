@@ -268,14 +268,9 @@ static void post_key(struct api_request *req)
 
 /* --- Reading --- */
 
-static int add_name(void *list, const char *channel)
-{
-    return json_array_append_new(list, json_string(channel)) == 0 ? 0 : WEIR_ENOMEM;
-}
-
 void channels_owned(struct api_request *req, json_t *list)
 {
-    (void)api_check(req, accounts_channels_of(req->views, req->user.name, add_name, list),
+    (void)api_check(req, accounts_channels_of(req->views, req->user.name, api_add_name, list),
                     "channels");
 }
 

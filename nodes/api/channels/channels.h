@@ -11,6 +11,8 @@ void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MA
 void channels_owned(struct api_request *req, json_t *list);
 /* The same without those in the trash. */
 void channels_in_use(struct api_request *req, json_t *list);
+/* The channels that a user follows; `what` names them in an error. */
+json_t *channels_followed(struct api_request *req, const char *what, const char *user);
 /* Asks the node that receives its stream for the figures, if there is one: req->remote. */
 void channel_ask_ingest(struct api_request *req);
 

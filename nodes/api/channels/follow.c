@@ -2,6 +2,7 @@
 #include "nodes/api/request.h"
 #include <string.h>
 
+#include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/common/audience/right.h"
 #include "proto/accounts.pb-c.h"
@@ -12,11 +13,17 @@ static int list_follow(void *data, const char *channel, int64_t since_ms)
     return json_array_append_new(data, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void get_follows(struct api_request *req)
+json_t *channels_followed(struct api_request *req, const char *what, const char *user)
 {
     json_t *list = json_array();
-    int rc = accounts_follows(req->views, req->who.user, list_follow, list);
-    api_reply_query(req, rc, "user", json_pack("{s:o}", "follows", list));
+    (void)api_check(req, accounts_follows(req->views, user, list_follow, list), what);
+    return list;
+}
+
+static void get_follows(struct api_request *req)
+{
+    api_reply(req, 200,
+              json_pack("{s:o}", "follows", channels_followed(req, "user", req->who.user)));
 }
 
 static bool follows(const struct api_request *req)

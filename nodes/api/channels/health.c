@@ -1,9 +1,6 @@
 /* What the "Go live" page shows about a channel's stream. The node that receives it measures
  * (nodes/ingest/health.h); every node answers. */
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "nodes/api/channels/activity_request.h"
 #include "nodes/api/channels/channels.h"

@@ -1,6 +1,5 @@
 /* A channel's restream targets. Their status comes from the node that receives the stream
  * (nodes/ingest/restream/outputs.h). No answer contains a key. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"
@@ -81,22 +80,15 @@ static void put_record(struct api_request *req, const char *id, const Weir__Priv
     api_submit(req, "target", VIEW_PRIVATE, name, &m->base, 0);
 }
 
-static void store(struct api_request *req, const struct stream_target *t)
+static void store_added(struct api_request *req)
 {
+    const struct stream_target *t = req->state;
     Weir__PrivateTarget m = WEIR__PRIVATE_TARGET__INIT;
-    struct bytes sealed;
-    bytes_init(&sealed, 4 * RESTREAM_TEXT_MAX);
-    seal_put(&req->api->seal, t->to.server, strlen(t->to.server), &sealed);
-    size_t key_at = sealed.len;
-    seal_put(&req->api->seal, t->to.key, strlen(t->to.key), &sealed);
-    if (api_check(req, bytes_error(&sealed), "target")) {
-        m.server = (ProtobufCBinaryData){key_at, sealed.data};
-        m.key = (ProtobufCBinaryData){sealed.len - key_at, sealed.data + key_at};
-        m.created_ms = api_now_ms(req);
-        api_prepare(req, 200, target_json(t));
-        put_record(req, t->id, &m);
-    }
-    bytes_close(&sealed);
+    m.server = api_seal(req, t->to.server, strlen(t->to.server));
+    m.key = api_seal(req, t->to.key, strlen(t->to.key));
+    m.created_ms = api_now_ms(req);
+    api_prepare(req, 200, target_json(t));
+    put_record(req, t->id, &m);
 }
 
 /* The stream would displace its own encoder. */
@@ -107,11 +99,6 @@ static bool is_own_key(struct api_request *req, const char *text)
     return str_copy_n(key, sizeof(key), text, strcspn(text, "?/")) &&
            accounts_by_stream_key(req->views, key, &channel) == 0 &&
            strcmp(channel.name, req->name) == 0;
-}
-
-static void store_added(struct api_request *req)
-{
-    store(req, req->state);
 }
 
 static void post_target(struct api_request *req)

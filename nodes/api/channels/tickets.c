@@ -179,9 +179,12 @@ static void check_password(struct api_request *req)
     }
 }
 
-static void issue_ticket(struct api_request *req)
+static void post_ticket(struct api_request *req)
 {
     char user[NAME_LEN_MAX + 1];
+    if (!api_within_budget(req)) {
+        return;
+    }
     const struct subject subject = read_subject(req);
     if (req->ex == NULL || !api_find_channel(req, NULL)) {
         return;
@@ -196,13 +199,6 @@ static void issue_ticket(struct api_request *req)
         api_reply(req, 200, json_pack("{s:n}", "ticket"));
     } else if (!offer_login(req, subject, channel_password_at_hand(req))) {
         refuse(req, subject);
-    }
-}
-
-static void post_ticket(struct api_request *req)
-{
-    if (api_within_budget(req)) {
-        issue_ticket(req);
     }
 }
 

@@ -134,7 +134,7 @@ static void check_restored(struct api_request *req)
     }
 }
 
-static void restore(struct api_request *req)
+static void post_restore(struct api_request *req)
 {
     if (find_in_trash(req)) {
         api_prepare(req, 200, json_pack("{s:s}", "restored", req->name));
@@ -143,25 +143,12 @@ static void restore(struct api_request *req)
     }
 }
 
-static void erase_trashed(struct api_request *req)
+static void delete_trashed(struct api_request *req)
 {
     if (find_in_trash(req)) {
         API_STEPS(req, erase_now);
         staff_record(req, "erase_channel", "", req->name, "");
     }
-}
-
-/* Another node may have changed the trash a moment ago. */
-static void post_restore(struct api_request *req)
-{
-    API_STEPS(req, restore);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
-}
-
-static void delete_trashed(struct api_request *req)
-{
-    API_STEPS(req, erase_trashed);
-    api_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 /* --- The list --- */
@@ -188,9 +175,10 @@ const struct endpoint api_channel_trash[] = {
     API_ROW("GET", "/api/admin/trash/channels", API_STAFF, AT_ANY, UNCACHED, get_trash,
             "limit?, after?", "ChannelTrash", "the channels in the trash"),
     API_ROW("POST", "/api/admin/trash/channels/NAME/restore", API_OPERATOR, AT_HOME, PURGES,
-            post_restore, "reason?", "{restored}", "brings one back, with all its data"),
+            post_restore, "reason?", "{restored}", "brings one back, with all its data",
+            .catch_up = WITH_ACCOUNTS),
     API_ROW("DELETE", "/api/admin/trash/channels/NAME", API_OPERATOR, AT_HOME, PURGES,
             delete_trashed, "reason?", "{deleted}",
-            "empties and closes it now; its name stays reserved"),
+            "empties and closes it now; its name stays reserved", .catch_up = WITH_ACCOUNTS),
     {0},
 };

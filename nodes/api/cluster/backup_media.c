@@ -2,14 +2,12 @@
  * Lists come in pages; `next` is the parameter `after` of the following one. */
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/homes.h"
 #include "nodes/common/reading.h"
-#include "nodes/homes/homes.h"
 #include "views/recording/stored.h"
 
 #define RECORDINGS_PAGE 64
@@ -240,10 +238,9 @@ static void list_files(struct api_request *req)
 
 static void get_files(struct api_request *req)
 {
-    if (!backup_require_own(req)) {
-        return;
+    if (backup_require_own(req)) {
+        catch_up_then(req, list_files);
     }
-    catch_up_then(req, list_files);
 }
 
 /* --- Bytes --- */

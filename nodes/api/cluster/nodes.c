@@ -1,5 +1,4 @@
 /* The state of all nodes, each asked by the one that answers. */
-#include <stdlib.h>
 
 #include "nodes/api/cluster/quorum.h"
 #include "nodes/api/request.h"

@@ -76,22 +76,10 @@ static void set_trust(struct api_request *req)
 
 /* --- Adding --- */
 
-/* Without blanks around it. It belongs to the request. */
-static char *trimmed_text(struct api_request *req, const char *member, const char *otherwise)
-{
-    const char *given = api_text(req, member, otherwise);
-    char *text = api_alloc(req, strlen(given) + 1);
-    if (text == NULL) {
-        return message_text("");
-    }
-    api_one_line(given, text);
-    return text;
-}
-
 static void parse_name(struct api_request *req, const char *member, const char *otherwise,
                        char ret_name[ACCOUNT_RELAY_NAME_MAX + 1])
 {
-    char *name = trimmed_text(req, member, otherwise);
+    char *name = api_line(req, member, otherwise);
     for (char *c = name; *c != '\0'; c++) {
         *c = (char)tolower((unsigned char)*c);
     }
@@ -115,7 +103,7 @@ static bool is_ascii(const char *text)
 /* Stores the address as browsers write an origin. */
 static void parse_url(struct api_request *req, struct addition *a)
 {
-    const char *given = trimmed_text(req, "public", NULL);
+    const char *given = api_line(req, "public", NULL);
     struct error why = {0};
     if (!is_ascii(given)) {
         api_error(req, 400, "malformed", "public: write an international name as xn--...");

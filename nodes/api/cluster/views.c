@@ -2,8 +2,6 @@
  *
  * GET /internal/views: offsets of this node's views; with ?topic=&partition= also the hash of the
  * state at that offset. */
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>

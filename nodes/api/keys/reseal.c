@@ -1,6 +1,5 @@
 #include "nodes/api/keys/reseal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

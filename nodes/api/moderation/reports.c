@@ -286,7 +286,7 @@ static int reports_step(struct api_list *list)
     return rc;
 }
 
-static void list_reports(struct api_request *req)
+static void get_reports(struct api_request *req)
 {
     struct listing *l = api_alloc(req, sizeof(*l));
     struct api_list *list = api_list(req, "reports", '[', reports_step);
@@ -294,12 +294,6 @@ static void list_reports(struct api_request *req)
         *l = (struct listing){.api = req->api, .by_id = api_own_json(req, json_object())};
         list->state = l;
     }
-}
-
-static void get_reports(struct api_request *req)
-{
-    API_STEPS(req, list_reports);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
 }
 
 static void record_handled(struct api_request *req)
@@ -321,7 +315,7 @@ const struct endpoint api_reports[] = {
             "channel, reason, broadcast?, clip?", "201 {id}",
             "reports a channel, a broadcast or a clip without an account"),
     API_ROW("GET", "/api/admin/reports", API_STAFF, AT_ANY, UNCACHED, get_reports, "", "ReportList",
-            "what was reported, newest first"),
+            "what was reported, newest first", .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, AT_ANY, NO_PURGE, delete_report,
             "reason?", "{handled}", "removes a report that was handled", .pass = true),
     {0},

@@ -16,12 +16,7 @@
 /* On one line. It belongs to the request. */
 static char *reason_of(struct api_request *req)
 {
-    const char *given = api_text(req, "reason", "");
-    char *reason = api_alloc(req, strlen(given) + 1);
-    if (reason == NULL) {
-        return message_text("");
-    }
-    api_one_line(given, reason);
+    char *reason = api_line(req, "reason", "");
     if (!text_valid_within(reason, ACCOUNT_REASON_MAX)) {
         api_error(req, 400, "malformed", "reason: up to %d bytes of text were expected",
                   ACCOUNT_REASON_MAX);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
+
 #define KEY_SIZE       64
 #define LINK_LINES_MAX 64
 
@@ -42,19 +44,13 @@ static const struct mail_value *value_at(const char *at, const struct mail_value
 /* Braces inside a value stay text. */
 static bool fill(const char *message, const struct mail_value *values, char *out, size_t size)
 {
-    size_t len = 0;
+    struct strbuf b = strbuf_over(out, size);
     for (const char *at = message; *at != '\0';) {
         const struct mail_value *value = value_at(at, values);
-        size_t n = value != NULL ? strlen(value->text) : 1;
-        if (n >= size - len) {
-            return false;
-        }
-        memcpy(out + len, value != NULL ? value->text : at, n);
-        len += n;
+        strbuf_put(&b, value != NULL ? value->text : (const char[]){*at, '\0'});
         at += value != NULL ? strlen(value->name) + 2 : 1;
     }
-    out[len] = '\0';
-    return true;
+    return strbuf_fits(&b);
 }
 
 static size_t count_line_ends(const char *text)

@@ -291,19 +291,11 @@ int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err)
     return rc;
 }
 
-static void on_queue_freed(void *data)
-{
-    struct mailer *m = data;
-    api_release(m->api);
-    free(m);
-}
-
-void mailer_free(struct mailer *m)
+void mailer_stop(struct mailer *m)
 {
     if (m != NULL) {
         views_unlisten(&m->listener);
         homes_unlisten(&m->homes_listener);
-        api_hold(m->api);
-        task_queue_free(m->queue, on_queue_freed, m);
+        api_stop_queue(m->api, m->queue);
     }
 }

@@ -13,7 +13,7 @@ struct mailer;
 int mailer_check(const struct config *config, struct error *err);
 /* *ret_mailer is NULL without mail.server. */
 int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err);
-void mailer_free(struct mailer *mailer); /* may be NULL */
+void mailer_stop(struct mailer *mailer); /* may be NULL; the role frees it later */
 
 /* `req` waits until the mail is stored; it may be NULL. Without mail.server, nothing happens.
  * `language`, `key` and `values` are those of mail_words_make. */

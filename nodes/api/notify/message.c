@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
@@ -71,9 +70,8 @@ static int make_mail(struct notifier *n, const struct lifecycle_channel *live, c
     struct mail_words words;
     char to[EMAIL_MAX + 1], id[SEAL_CODE_SIZE], unsubscribe[LINK_URL_MAX],
         headers[LINK_URL_MAX + 96], text[2 * NAME_LEN_MAX + 32];
-    bool verified = false;
     if (node->config->mail_server[0] == '\0' || accounts_user(node->views, user, &u) != 0 ||
-        !email_get(n->api, &u, to, &verified) || !verified) {
+        !email_verified(n->api, &u, to)) {
         return WEIR_ENOTFOUND;
     }
     const struct language language = language_of_user(node->views, &u);

@@ -1,5 +1,4 @@
 /* How a user is notified that channels are live: settings, browsers, and the list for the page. */
-#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/common/directory/directory.h"
-#include "nodes/homes/homes.h"
 #include "views/accounts/audience.h"
 #include "views/chat/chat.h"
 

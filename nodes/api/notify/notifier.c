@@ -12,17 +12,11 @@
 #define MAILS_AT_ONCE  4
 #define NEW_MS         120000 /* a broadcast is offered with each of its first segments */
 
-const struct lifecycle_channel *notifier_live(struct views *views, const char *channel)
-{
-    const struct lifecycle_channel *live = lifecycle_live(views, channel);
-    return live != NULL && live->part_ms != 0 ? live : NULL;
-}
-
 const struct lifecycle_channel *notifier_broadcast(struct views *views, const char *channel,
                                                    uint64_t broadcast)
 {
-    const struct lifecycle_channel *live = notifier_live(views, channel);
-    return live != NULL && live->first_broadcast == broadcast ? live : NULL;
+    const struct lifecycle_channel *live = lifecycle_live(views, channel);
+    return live != NULL && live->part_ms != 0 && live->first_broadcast == broadcast ? live : NULL;
 }
 
 void notifier_channel(struct api *api, const char *name, struct notify_channel *ret_channel)
@@ -125,10 +119,8 @@ void notifier_stop(struct notifier *n)
     }
     views_unlisten(&n->lifecycle);
     views_unlisten(&n->private);
-    api_hold(n->api);
-    task_queue_free(n->walks, api_release, n->api);
-    api_hold(n->api);
-    task_queue_free(n->repeats, api_release, n->api);
+    api_stop_queue(n->api, n->walks);
+    api_stop_queue(n->api, n->repeats);
 }
 
 void notifier_free(struct notifier *n)

@@ -25,9 +25,7 @@ int notifier_new(struct api *api, struct notifier **ret_notifier, struct error *
 void notifier_stop(struct notifier *notifier);
 void notifier_free(struct notifier *notifier);
 
-/* A live channel with video: earlier, a link to it would show nothing. NULL: there is none. */
-const struct lifecycle_channel *notifier_live(struct views *views, const char *channel);
-/* The same, only while this broadcast runs. */
+/* NULL unless this broadcast runs and has video: earlier, a link to it would show nothing. */
 const struct lifecycle_channel *notifier_broadcast(struct views *views, const char *channel,
                                                    uint64_t broadcast);
 

@@ -29,7 +29,7 @@ struct sealing {
 };
 
 /* The key follows from the permanent key of hashes: browsers have subscribed with it. */
-static bool derive_key(const struct seal *seal, struct push_sender *s)
+bool push_sender_rekey(struct push_sender *s, const struct seal *seal)
 {
     char purpose[] = "web push 0";
     uint8_t point[PUSH_POINT_SIZE];
@@ -54,7 +54,7 @@ struct push_sender *push_sender_new(const struct api *api)
 {
     char url[CONFIG_URL_MAX];
     struct push_sender *s = calloc(1, sizeof(*s));
-    if (s == NULL || !derive_key(&api->seal, s)) {
+    if (s == NULL || !push_sender_rekey(s, &api->seal)) {
         free(s);
         return NULL;
     }
@@ -66,11 +66,6 @@ struct push_sender *push_sender_new(const struct api *api)
         (void)snprintf(s->contact, sizeof(s->contact), "%s", url);
     }
     return s;
-}
-
-bool push_sender_rekey(struct push_sender *s, const struct seal *seal)
-{
-    return derive_key(seal, s);
 }
 
 void push_sender_free(struct push_sender *s)

@@ -2,7 +2,6 @@
 #include "nodes/api/notify/user.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -44,8 +43,9 @@ static bool take_bytes(const char *text, uint8_t *out, size_t n)
            len == n;
 }
 
-bool notify_device_read(const struct api *api, const Weir__PrivateRecord *record,
-                        struct notify_device *ret_device)
+/* False: the record was encrypted with another key. */
+static bool notify_device_read(const struct api *api, const Weir__PrivateRecord *record,
+                               struct notify_device *ret_device)
 {
     const char *endpoint = NULL, *point = NULL, *auth = NULL, *name = NULL;
     json_t *json =

@@ -26,9 +26,6 @@ struct notify_device {
     int64_t created_ms;
 };
 void notify_device_id(const char *endpoint, char ret_id[NOTIFY_ID_SIZE]);
-/* False: the record was encrypted with another key. */
-bool notify_device_read(const struct api *api, const Weir__PrivateRecord *record,
-                        struct notify_device *ret_device);
 /* False: somebody else has used this browser since, and gets its notifications. */
 bool notify_device_belongs(struct api *api, const char *user, const char *id);
 /* WEIR_ENOTFOUND: the user has no such device. */

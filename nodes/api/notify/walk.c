@@ -6,7 +6,6 @@
  * programs show such a repetition once. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"

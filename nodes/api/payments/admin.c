@@ -15,35 +15,8 @@
 struct search {
     const struct api_request *req;
     const char *channel, *user; /* "": any */
-    json_t *found;              /* `channel`, `key` and `time_ms`; the newest first */
+    struct purchase_list found; /* `channel`, `key` and `time_ms`; the newest first */
 };
-
-static json_int_t time_of(const json_t *item)
-{
-    return json_integer_value(json_object_get(item, "time_ms"));
-}
-
-/* LISTED_MAX: this time is too old for the list. */
-static size_t place_of(const json_t *list, json_int_t time_ms)
-{
-    size_t place = json_array_size(list);
-    while (place > 0 && time_of(json_array_get(list, place - 1)) < time_ms) {
-        place--;
-    }
-    return place;
-}
-
-/* Takes ownership of the item. */
-static int insert(json_t *list, json_t *item)
-{
-    if (json_array_insert_new(list, place_of(list, time_of(item)), item) != 0) {
-        return WEIR_ENOMEM;
-    }
-    if (json_array_size(list) > LISTED_MAX) {
-        (void)json_array_remove(list, LISTED_MAX);
-    }
-    return 0;
-}
 
 static int note_entry(const struct search *s, const struct ledger_entry *e)
 {
@@ -51,8 +24,8 @@ static int note_entry(const struct search *s, const struct ledger_entry *e)
     if (!purchase_begins_at(e, key)) {
         return 0;
     }
-    return insert(s->found, json_pack("{s:s, s:s, s:I}", "channel", e->after.channel, "key", key,
-                                      "time_ms", (json_int_t)e->append_ms));
+    return purchase_list_add(&s->found, json_pack("{s:s, s:s, s:I}", "channel", e->after.channel,
+                                                  "key", key, "time_ms", (json_int_t)e->append_ms));
 }
 
 static int note_of_user(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
@@ -67,7 +40,7 @@ static int note_newest(void *data, const struct ledger_entry *e, const Weir__Led
 {
     const struct search *s = data;
     (void)m;
-    return place_of(s->found, e->append_ms) == LISTED_MAX ? 1 : note_entry(s, e);
+    return purchase_list_takes(&s->found, e->append_ms) ? note_entry(s, e) : 1;
 }
 
 static int search_partition(struct search *s, uint32_t partition)
@@ -110,14 +83,6 @@ static int describe(struct views *views, json_t *item)
     return json_object_update_new(item, purchase_json(&purchase)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void reply_list(struct api_request *req, json_t *list)
-{
-    api_reply_with(req, 200,
-                   json_pack("{s:o, s:o*}", "payments", list, "incomplete",
-                             req->is_incomplete ? json_true() : NULL),
-                   "");
-}
-
 static const char *query_text(struct api_request *req, const char *name)
 {
     const char *text = api_query(req, name);
@@ -126,13 +91,14 @@ static const char *query_text(struct api_request *req, const char *name)
 
 static void list_here(struct api_request *req)
 {
-    struct search s = {req, query_text(req, "channel"), query_text(req, "user"), json_array()};
+    const struct purchase_list empty = {.max = LISTED_MAX, .items = json_array()};
+    struct search s = {req, query_text(req, "channel"), query_text(req, "user"), empty};
     int rc = search(&s);
-    for (size_t i = 0; rc == 0 && i < json_array_size(s.found); i++) {
-        rc = describe(req->views, json_array_get(s.found, i));
+    for (size_t i = 0; rc == 0 && i < json_array_size(s.found.items); i++) {
+        rc = describe(req->views, json_array_get(s.found.items, i));
     }
     (void)api_check(req, rc, "payments");
-    reply_list(req, s.found);
+    purchase_list_reply(req, s.found.items);
 }
 
 const struct api_home_step home_purchases = {
@@ -140,19 +106,14 @@ const struct api_home_step home_purchases = {
 
 static void join_partitions(struct api_request *req)
 {
-    const json_t *all = api_own_json(req, api_joined(req, "payments"));
-    json_t *list = json_array();
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        (void)api_check(req, insert(list, json_incref(json_array_get(all, i))), "payments");
-    }
-    reply_list(req, list);
+    purchase_list_join(req, LISTED_MAX);
 }
 
 static void get_payments(struct api_request *req)
 {
     const char *channel = query_text(req, "channel");
     if (channel[0] != '\0' && !name_valid(channel)) {
-        reply_list(req, json_array());
+        purchase_list_reply(req, json_array());
     } else if (channel[0] == '\0' && api_ask_reachable(req, &home_purchases)) {
         API_STEPS(req, join_partitions);
     } else if (!api_hand_to_home(req, &home_purchases, channel)) {
@@ -187,7 +148,7 @@ static void refund_in_books(struct api_request *req)
 
 /* The record of the action comes first, so that no money moves without one. The staff reads it, and
  * so it names no anonymous payer. */
-static void begin_refund(struct api_request *req)
+static void post_refund(struct api_request *req)
 {
     struct purchase *p = api_state(req, sizeof(*p));
     if (p == NULL || !read_purchase(req, p)) {
@@ -208,18 +169,13 @@ static void begin_refund(struct api_request *req)
     }
 }
 
-static void post_refund(struct api_request *req)
-{
-    API_STEPS(req, begin_refund);
-    api_catch_up(req, VIEW_LEDGER, req->name);
-}
-
 const struct endpoint api_payments_admin[] = {
     API_ROW("GET", "/api/admin/payments", API_OPERATOR, AT_CHOSEN, UNCACHED, get_payments,
             "user?, channel?", "PurchaseList",
             "the newest 100 payments and grants, with what was refunded; `user` is the payer"),
     API_ROW("POST", "/api/admin/channels/NAME/refunds", API_OPERATOR, AT_HOME, NO_PURGE,
             post_refund, "of, reason?", "Purchase",
-            "returns what is left of the payment with the key `of`, also at the provider"),
+            "returns what is left of the payment with the key `of`, also at the provider",
+            .catch_up = WITH_LEDGER),
     {0},
 };

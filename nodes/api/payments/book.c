@@ -6,7 +6,6 @@
 #include "base/fault.h"
 #include "base/metrics.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/homes/homes.h"
 #include "views/accounts/subscriptions.h"
 #include "views/record.h"
 

@@ -16,11 +16,6 @@ static const char *const lines[LEDGER_LINES] = {
     [LEDGER_LINE_REFUNDS] = "refunds",    [LEDGER_LINE_PAYOUTS] = "payouts",
     [LEDGER_LINE_TIPS] = "tips",          [LEDGER_LINE_REVERSALS] = "reversals"};
 
-static const char *shown(const char *currency)
-{
-    return currency[0] == '\0' ? LEDGER_CURRENCY : currency;
-}
-
 /* --- The statement --- */
 
 struct statement {
@@ -30,7 +25,7 @@ struct statement {
 static int add_line(void *data, const struct ledger_earning *e)
 {
     const struct statement *s = data;
-    const char *currency = shown(e->currency);
+    const char *currency = ledger_currency_name(e->currency);
     char month[16];
     (void)snprintf(month, sizeof(month), "%04u-%02u", e->month / 100, e->month % 100);
     json_t *owed = json_object_get(s->owed, currency);
@@ -68,7 +63,8 @@ static bool is_wanted(const struct wanted *w, const struct ledger_entry *e,
                       const Weir__LedgerRecord *m)
 {
     return (w->line[0] == '\0' || strcmp(lines[ledger_line_of(m)], w->line) == 0) &&
-           (w->currency[0] == '\0' || strcmp(shown(m->currency), w->currency) == 0) &&
+           (w->currency[0] == '\0' ||
+            strcmp(ledger_currency_name(m->currency), w->currency) == 0) &&
            (w->tier == UINT32_MAX || w->tier == e->tier);
 }
 
@@ -76,12 +72,8 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
 {
     struct api_list *l = data;
     char cursor[API_CURSOR_MAX];
-    int64_t minor = 0, paid = 0;
-    char account[LEDGER_ACCOUNT_MAX + 1];
-    (void)snprintf(account, sizeof(account), "channel:%s", l->channel);
+    int64_t minor = ledger_earned_minor(m), paid = 0;
     for (size_t i = 0; i < m->n_postings; i++) {
-        bool is_own = strcmp(m->postings[i]->account, account) == 0;
-        minor -= is_own ? m->postings[i]->amount_minor : 0;
         paid += strncmp(m->postings[i]->account, "provider:", 9) == 0 ? m->postings[i]->amount_minor
                                                                       : 0;
     }
@@ -97,9 +89,9 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
                         json_pack("{s:I, s:s, s:s, s:s, s:i, s:s, s:I, s:I, s:i, s:I}", "time_ms",
                                   (json_int_t)e->append_ms, "kind", ledger_kind_name(e->kind),
                                   "key", e->key, "user", is_hidden ? "" : e->after.user, "tier",
-                                  (int)e->tier, "currency", shown(m->currency), "minor",
-                                  (json_int_t)minor, "paid_minor", (json_int_t)paid, "partition",
-                                  (int)e->partition, "offset", (json_int_t)e->offset),
+                                  (int)e->tier, "currency", ledger_currency_name(m->currency),
+                                  "minor", (json_int_t)minor, "paid_minor", (json_int_t)paid,
+                                  "partition", (int)e->partition, "offset", (json_int_t)e->offset),
                         cursor);
 }
 

@@ -8,7 +8,7 @@
 
 static json_t *goal_json(const struct ledger_goal *g)
 {
-    const char *currency = g->currency[0] == '\0' ? LEDGER_CURRENCY : g->currency;
+    const char *currency = ledger_currency_name(g->currency);
     return json_pack("{s:s, s:s, s:i, s:I, s:I}", "title", g->title, "currency", currency, "digits",
                      payments_digits(currency), "minor", (json_int_t)g->minor, "paid_minor",
                      (json_int_t)g->paid_minor);

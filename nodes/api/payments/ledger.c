@@ -477,21 +477,22 @@ const struct api_home_step home_check = {.name = "check",
                                          .is_of_ledger = true,
                                          .is_slow = true};
 
-static int list_posting(void *data, const char *account, int64_t amount_minor)
-{
-    json_t *posting =
-        json_pack("{s:s, s:I}", "account", account, "amount_minor", (json_int_t)amount_minor);
-    return json_array_append_new(data, posting) == 0 ? 0 : WEIR_ENOMEM;
-}
-
 static int add_entry(struct api_list *l, const struct ledger_entry *e)
 {
-    char currency[4] = "";
+    Weir__LedgerRecord *m = NULL;
+    int rc = ledger_entry_record(l->views, e->partition, e->offset, &m);
+    if (rc != 0) {
+        return rc;
+    }
     json_t *entry = entry_json(e, false), *postings = json_array();
-    int rc =
-        ledger_entry_postings(l->views, e->partition, e->offset, list_posting, postings, currency);
-    json_object_set_new(entry, "currency",
-                        json_string(currency[0] == '\0' ? LEDGER_CURRENCY : currency));
+    for (size_t i = 0; rc == 0 && i < m->n_postings; i++) {
+        json_t *posting = json_pack("{s:s, s:I}", "account", m->postings[i]->account,
+                                    "amount_minor", (json_int_t)m->postings[i]->amount_minor);
+        rc = json_array_append_new(postings, posting) == 0 ? 0 : WEIR_ENOMEM;
+    }
+    const char *currency = ledger_currency_name(strlen(m->currency) < 4 ? m->currency : "");
+    json_object_set_new(entry, "currency", json_string(currency));
+    weir__ledger_record__free_unpacked(m, NULL);
     json_object_set_new(entry, "time_ms", json_integer(e->append_ms));
     json_object_set_new(entry, "postings", postings);
     (void)json_object_del(entry, "duplicate");

@@ -1,7 +1,6 @@
 /* What is paid once: months for others, and tips. Gifts to the room are one entry for each person;
  * a repeated webhook event books those that are missing. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/api/moderation/shared_bans.h"

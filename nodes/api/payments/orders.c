@@ -8,6 +8,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/payments/purchase.h"
 #include "nodes/homes/homes.h"
 #include "views/accounts/subscriptions.h"
 
@@ -182,11 +183,6 @@ struct own_subs {
     int64_t now_ms;
 };
 
-static const char *currency_of(const struct ledger_plan *plan)
-{
-    return plan->currency[0] == '\0' ? LEDGER_CURRENCY : plan->currency;
-}
-
 /* What a change to this tier costs a month; 0: it is unknown. */
 static uint32_t present_price(const struct own_subs *own, const char *channel,
                               const struct ledger_plan *plan, uint32_t tier)
@@ -194,7 +190,7 @@ static uint32_t present_price(const struct own_subs *own, const char *channel,
     if (own->payments == NULL || plan->paid_tier == 0) {
         return 0;
     }
-    return payments_price(own->req->node, channel, tier, currency_of(plan));
+    return payments_price(own->req->node, channel, tier, ledger_currency_name(plan->currency));
 }
 
 /* A plan keeps its price until its tier is changed. NULL: it is unknown. */
@@ -205,7 +201,7 @@ static json_t *price_json(const struct own_subs *own, const char *channel,
     if (plan->tier != plan->paid_tier) {
         minor = present_price(own, channel, plan, plan->tier);
     }
-    return minor != 0 ? payments_amount_json(minor, currency_of(plan)) : NULL;
+    return minor != 0 ? payments_amount_json(minor, ledger_currency_name(plan->currency)) : NULL;
 }
 
 /* NULL: the tier can't be changed. */
@@ -282,15 +278,10 @@ static int add_subs(struct own_subs *own, const char *channel)
     return add_sub(own, &sub);
 }
 
-static int add_name(void *list, const char *name)
-{
-    return json_array_append_new(list, json_string(name)) == 0 ? 0 : WEIR_ENOMEM;
-}
-
 static void ask_subscribed_homes(struct api_request *req)
 {
     json_t *channels = api_own_json(req, json_array());
-    int rc = accounts_subscribed_channels(req->views, req->who.user, add_name, channels);
+    int rc = accounts_subscribed_channels(req->views, req->who.user, api_add_name, channels);
     if (api_check(req, rc, "subscriptions")) {
         api_ask_homes_of(req, &home_own_subs, channels);
     }
@@ -391,7 +382,7 @@ static void put_sub(struct api_request *req)
     }
     if (tier != 0 && provider->change != NULL) {
         provider->change(req);
-    } else if (tier == 0 && name != NULL) {
+    } else if (tier == 0 && name != NULL && provider->renew != NULL) {
         provider->renew(req, name, renews);
     }
 }
@@ -458,16 +449,10 @@ const struct api_home_step home_reset_user = {.name = "reset_user",
 
 /* --- The export --- */
 
-struct paid {
-    const struct api_request *req;
-    json_t *list;
-    int64_t since_ms; /* earlier entries are those of a deleted user with this name */
-};
-
 static int add_payment(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
 {
-    const struct paid *paid = data;
-    if (e->append_ms < paid->since_ms || !api_covers(paid->req, m->channel)) {
+    const struct owned_list *paid = data;
+    if (!purchase_is_own(paid->req, e)) {
         return 0;
     }
     json_t *json = payments_amount_json(ledger_record_minor(m), m->currency);
@@ -483,14 +468,12 @@ static int add_payment(void *data, const struct ledger_entry *e, const Weir__Led
                                                (int)e->tier, "months", (int)e->months, "anonymous",
                                                e->kind == LEDGER_PAYMENT && m->payment->anonymous));
     }
-    return json_array_append_new(paid->list, json) == 0 ? 0 : WEIR_ENOMEM;
+    return json_array_append_new(paid->items, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 int payments_export(struct owned_list *list)
 {
-    const struct api_request *req = list->req;
-    struct paid paid = {req, list->items, req->user.reused ? req->user.created_ms : 0};
-    return user_slice_payments(req->views, owned_list_slice(list), add_payment, &paid);
+    return user_slice_payments(list->req->views, owned_list_slice(list), add_payment, list);
 }
 
 const struct endpoint api_payments[] = {

@@ -2,8 +2,6 @@
  * they never pass to its next owner. */
 #include "nodes/api/payments/payee.h"
 
-#include <string.h>
-
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/limits.h"
 #include "nodes/common/channel_settings.h"
@@ -27,13 +25,6 @@ json_t *payee_json(struct api_request *req)
                              (json_int_t)(r != NULL && details != NULL ? r->payee->changed_ms : 0));
     json_decref(opened);
     return json;
-}
-
-void payee_erase(struct api_request *req)
-{
-    if (api_personal(req, PRIVATE_BODY(PAYEE)) != NULL) {
-        api_erase_personal(req, PRIVATE_BODY(PAYEE));
-    }
 }
 
 static void reply_payee(struct api_request *req)
@@ -95,9 +86,8 @@ static void put_own(struct api_request *req)
     if (channel_setting_parse(req->node, &details_format, api_text(req, "details", NULL), value,
                               &err) != 0) {
         api_error(req, 400, "malformed", "details: %s", err.text);
-    } else if (!private_at_level(req->views, VIEW_RULES_10)) {
-        api_error(req, 503, "unavailable", "this works once all nodes run this version");
     }
+    (void)api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
     API_STEPS(req, store, reply_payee);
     proof_require(req, PROOF_PASSWORD);
 }

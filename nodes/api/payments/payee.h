@@ -6,7 +6,5 @@
 
 /* {user, details, changed_ms}; without details, "" and 0. */
 json_t *payee_json(struct api_request *req);
-/* A step. */
-void payee_erase(struct api_request *req);
 
 #endif

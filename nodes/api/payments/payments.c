@@ -178,7 +178,7 @@ void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_M
 
 json_t *payments_amount_json(int64_t minor, const char *currency)
 {
-    currency = currency[0] == '\0' ? LEDGER_CURRENCY : currency;
+    currency = ledger_currency_name(currency);
     return json_pack("{s:I, s:s, s:i}", "minor", (json_int_t)minor, "currency", currency, "digits",
                      payments_digits(currency));
 }

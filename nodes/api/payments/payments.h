@@ -91,7 +91,7 @@ struct payment_provider {
     bool has_secrets; /* payments.key and payments.signing are needed */
     /* Answers with the `location` where the browser goes. */
     void (*buy)(struct api_request *req, const struct payment_order *order);
-    /* Lets a plan end with its paid time, or go on. */
+    /* Lets a plan end with its paid time, or go on. NULL: it needs no request. */
     void (*renew)(struct api_request *req, const char *plan, bool renews);
     /* Makes the transfer end a plan, at once or with its paid time. NULL: it needs none. */
     void (*stop)(const struct payments *payments, struct transfer *transfer, const char *plan,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/homes.h"
 #include "nodes/api/payments/stripe_events.h"
 
 bool purchase_begins_at(const struct ledger_entry *e, char ret_key[LEDGER_KEY_MAX + 1])
@@ -47,17 +48,6 @@ static void describe(struct purchase *p, const struct ledger_entry *e, const Wei
     }
 }
 
-static int read_refunded(struct views *views, const struct ledger_entry *e, int64_t whole_minor,
-                         int64_t *ret_minor)
-{
-    struct ledger_entry refund;
-    int rc = ledger_refund_entry(views, e->after.channel, e->key, &refund);
-    if (rc == 0) {
-        *ret_minor = whole_minor;
-    }
-    return rc == WEIR_ENOTFOUND ? ledger_returned(views, e->after.channel, e->key, ret_minor) : rc;
-}
-
 static int add_entry(struct views *views, const char *key, struct purchase *p)
 {
     struct ledger_entry e;
@@ -82,7 +72,7 @@ static int add_entry(struct views *views, const char *key, struct purchase *p)
     if (is_first) {
         describe(p, &e, m);
     }
-    rc = read_refunded(views, &e, ledger_record_minor(m), &refunded_minor);
+    rc = ledger_refunded_minor(views, &e, m, &refunded_minor);
     p->paid_minor += ledger_record_minor(m);
     p->refunded_minor += refunded_minor;
     p->order.count++;
@@ -139,4 +129,60 @@ json_t *purchase_json(const struct purchase *p)
         return NULL;
     }
     return json;
+}
+
+bool purchase_is_own(const struct api_request *req, const struct ledger_entry *e)
+{
+    bool is_of_namesake = req->user.reused && e->append_ms < req->user.created_ms;
+    return !is_of_namesake && api_covers(req, e->after.channel);
+}
+
+/* --- Lists --- */
+
+static json_int_t time_of(const json_t *item)
+{
+    return json_integer_value(json_object_get(item, "time_ms"));
+}
+
+static size_t place_of(const struct purchase_list *list, int64_t time_ms)
+{
+    int64_t older_ms = list->later_first ? time_ms : time_ms - 1;
+    size_t place = json_array_size(list->items);
+    while (place > 0 && time_of(json_array_get(list->items, place - 1)) <= older_ms) {
+        place--;
+    }
+    return place;
+}
+
+bool purchase_list_takes(const struct purchase_list *list, int64_t time_ms)
+{
+    return place_of(list, time_ms) < list->max;
+}
+
+int purchase_list_add(const struct purchase_list *list, json_t *item)
+{
+    if (json_array_insert_new(list->items, place_of(list, time_of(item)), item) != 0) {
+        return WEIR_ENOMEM;
+    }
+    (void)json_array_remove(list->items, list->max); /* if there is one too many */
+    return 0;
+}
+
+void purchase_list_reply(struct api_request *req, json_t *items)
+{
+    api_reply_with(req, 200,
+                   json_pack("{s:o, s:o*}", "payments", items, "incomplete",
+                             req->is_incomplete ? json_true() : NULL),
+                   "");
+}
+
+void purchase_list_join(struct api_request *req, size_t max)
+{
+    const json_t *all = api_own_json(req, api_joined(req, "payments"));
+    const struct purchase_list list = {.max = max, .items = json_array()};
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        (void)api_check(req, purchase_list_add(&list, json_incref(json_array_get(all, i))),
+                        "payments");
+    }
+    purchase_list_reply(req, list.items);
 }

@@ -20,6 +20,24 @@ int purchase_read(struct views *views, const char *channel, const char *key,
 /* NULL: out of memory. */
 json_t *purchase_json(const struct purchase *purchase);
 
+/* For an entry that the name of req->user has paid. False: the request does not cover its channel,
+ * or the payer was a deleted user with this name. */
+bool purchase_is_own(const struct api_request *req, const struct ledger_entry *entry);
+
+/* An array of the newest `max` items by their `time_ms`, the newest first. */
+struct purchase_list {
+    size_t max;
+    bool later_first; /* of items with one time, the one that is added later */
+    json_t *items;
+};
+bool purchase_list_takes(const struct purchase_list *list, int64_t time_ms);
+/* Takes ownership of the item. */
+int purchase_list_add(const struct purchase_list *list, json_t *item);
+/* Takes ownership of the items. */
+void purchase_list_reply(struct api_request *req, json_t *items);
+/* Answers with the newest items of those that the homes have sent. */
+void purchase_list_join(struct api_request *req, size_t max);
+
 /* admin.c */
 extern const struct endpoint api_payments_admin[];
 extern const struct api_home_step home_purchases;

@@ -376,17 +376,9 @@ int plan_stopper_new(struct api *api, struct plan_stopper **ret_stopper, struct 
     return task_queue_new(api->node, &stop_work, s, &s->queue, err);
 }
 
-static void on_queue_freed(void *data)
-{
-    struct plan_stopper *s = data;
-    api_release(s->api);
-    free(s);
-}
-
-void plan_stopper_free(struct plan_stopper *s)
+void plan_stopper_stop(struct plan_stopper *s)
 {
     if (s != NULL) {
-        api_hold(s->api);
-        task_queue_free(s->queue, on_queue_freed, s);
+        api_stop_queue(s->api, s->queue);
     }
 }

@@ -9,7 +9,7 @@
 struct plan_stopper;
 /* *ret_stopper is NULL without payments.provider. */
 int plan_stopper_new(struct api *api, struct plan_stopper **ret_stopper, struct error *err);
-void plan_stopper_free(struct plan_stopper *stopper); /* may be NULL */
+void plan_stopper_stop(struct plan_stopper *stopper); /* may be NULL; the role frees it later */
 
 /* Steps, for req->user or for the channel req->name. An end is at once. A stop lets the paid time
  * run out. */

@@ -10,7 +10,6 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/api/payments/stripe_events.h"
-#include "views/text.h"
 
 static void require_everything(struct api_request *req)
 {

@@ -1,6 +1,5 @@
 /* A provider that takes no money, to try purchases: its page pays at once and leads back. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/api/homes.h"
@@ -22,14 +21,7 @@ static void buy(struct api_request *req, const struct payment_order *o)
     api_reply(req, 200, json_pack("{s:s++}", "location", site, "/api/payments/test?order=", text));
 }
 
-static void renew(struct api_request *req, const char *plan, bool renews)
-{
-    (void)req;
-    (void)plan;
-    (void)renews;
-}
-
-const struct payment_provider payments_test = {.name = "test", .buy = buy, .renew = renew};
+const struct payment_provider payments_test = {.name = "test", .buy = buy};
 
 /* A month that renews itself, until it is not paid any more. */
 static void book_month(struct api_request *req, const struct payment_order *o)

@@ -71,7 +71,6 @@ static void take_back_payout(struct api_request *req)
 static int read_payment(struct views *views, const struct ledger_entry *e, struct walk *w,
                         bool *ret_is_test)
 {
-    char own[LEDGER_ACCOUNT_MAX + 1];
     Weir__LedgerRecord *m = NULL;
     int rc = ledger_entry_record(views, e->partition, e->offset, &m);
     if (rc != 0) {
@@ -79,15 +78,9 @@ static int read_payment(struct views *views, const struct ledger_entry *e, struc
     }
     *ret_is_test = m->n_postings > 0 && strcmp(m->postings[0]->account, TEST_ACCOUNT) == 0;
     w->offset = e->offset;
-    w->earned_minor = 0;
+    w->earned_minor = ledger_earned_minor(m);
     memcpy(w->channel, e->after.channel, sizeof(w->channel));
     (void)snprintf(w->currency, sizeof(w->currency), "%.3s", m->currency);
-    ledger_channel_account(w->channel, own);
-    for (size_t i = 0; i < m->n_postings; i++) {
-        if (strcmp(m->postings[i]->account, own) == 0) {
-            w->earned_minor -= m->postings[i]->amount_minor;
-        }
-    }
     weir__ledger_record__free_unpacked(m, NULL);
     return 0;
 }

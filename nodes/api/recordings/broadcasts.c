@@ -2,8 +2,6 @@
  * nodes/upkeep/recordings removes the media of a deleted one on every node. Both follow the log. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"

@@ -8,7 +8,6 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/common/site_limits.h"
-#include "views/chat/chat.h"
 
 #define DEFAULT_S 30
 

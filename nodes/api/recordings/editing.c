@@ -2,7 +2,6 @@
 #include "nodes/api/recordings/editing.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <sys/param.h>
 
 #define SEEMS_LIVE_MS 15000

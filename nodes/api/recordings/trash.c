@@ -137,7 +137,7 @@ static void check_erased(struct api_request *req)
     }
 }
 
-static void erase(struct api_request *req)
+static void delete_trashed(struct api_request *req)
 {
     struct lifecycle_broadcast b;
     Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
@@ -155,12 +155,6 @@ static void erase(struct api_request *req)
     API_STEPS(req, check_erased);
     api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
                ACCEPT(NOT_FOUND) | ACCEPT(FENCED));
-}
-
-static void delete_trashed(struct api_request *req)
-{
-    API_STEPS(req, erase);
-    api_catch_up(req, VIEW_LIFECYCLE, req->name);
 }
 
 /* --- Lists; the cursor is CHANNEL/ID --- */
@@ -234,7 +228,8 @@ const struct endpoint api_recording_trash[] = {
             post_restore, "", "{channel, restored}",
             "brings it back, unless the staff has put it there", .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("DELETE", "/api/channels/NAME/trash/ID", API_EDITOR, AT_HOME, PURGES, delete_trashed,
-            "", "{channel, deleted}", "erases it now, on every node", .pass = true),
+            "", "{channel, deleted}", "erases it now, on every node", .pass = true,
+            .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/admin/trash/broadcasts", API_STAFF, AT_ANY, UNCACHED, get_trash,
             "limit?, after?", "BroadcastTrash", "all recordings in the trash"),
     API_ROW("GET", "/api/admin/channels/NAME/trash", API_STAFF, AT_HOME, UNCACHED, get_trash,
@@ -245,6 +240,7 @@ const struct endpoint api_recording_trash[] = {
     API_ROW("POST", "/api/admin/channels/NAME/trash/ID/restore", API_STAFF, AT_HOME, PURGES,
             post_restore, "reason?", "{channel, restored}", "brings it back"),
     API_ROW("DELETE", "/api/admin/channels/NAME/trash/ID", API_STAFF, AT_HOME, PURGES,
-            delete_trashed, "reason?", "{channel, deleted}", "erases it now, on every node"),
+            delete_trashed, "reason?", "{channel, deleted}", "erases it now, on every node",
+            .catch_up = WITH_LIFECYCLE),
     {0},
 };

@@ -1,12 +1,10 @@
 /* Reading and editing the events of a channel's schedule. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/api/limits.h"
 #include "nodes/api/schedule/schedule.h"
-#include "proto/messages.h"
 #include "views/text.h"
 
 #define DEFAULT_MINUTES 60
@@ -139,12 +137,7 @@ static bool check_text(struct api_request *req, const char *member, const char *
 
 static void read_title(struct api_request *req, struct schedule_event *e)
 {
-    const char *given = api_text(req, "title", NULL);
-    char *title = api_alloc(req, strlen(given) + 1);
-    if (title == NULL) {
-        return;
-    }
-    api_one_line(given, title);
+    const char *title = api_line(req, "title", NULL);
     if (title[0] == '\0') {
         api_error(req, 400, "malformed", "title: an event needs one");
     } else if (check_text(req, "title", title, EVENT_TITLE_MAX)) {
@@ -258,7 +251,7 @@ static int list_or_erase(void *data, const struct schedule_event *e)
     return json_array_append_new(l->list, id_json(e->id)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void add_event(struct api_request *req)
+static void post_event(struct api_request *req)
 {
     struct schedule_event *e = api_state(req, sizeof(*e));
     struct listing ids = {req, api_own_json(req, json_array())};
@@ -281,7 +274,7 @@ static int64_t next_start_ms(struct api_request *req, const struct schedule_even
 }
 
 /* Each move can send all reminders again, so moves have a low limit. */
-static void replace_event(struct api_request *req)
+static void put_event(struct api_request *req)
 {
     struct schedule_event *e = api_state(req, sizeof(*e));
     char name[PRIVATE_NAME_MAX + 1];
@@ -300,7 +293,7 @@ static void replace_event(struct api_request *req)
     }
 }
 
-static void remove_event(struct api_request *req)
+static void delete_event(struct api_request *req)
 {
     struct schedule_event e;
     if (schedule_find_event(req, &e)) {
@@ -310,44 +303,24 @@ static void remove_event(struct api_request *req)
     }
 }
 
-/* An outdated view would bring back an event that was deleted at another node. */
-static void when_current(struct api_request *req, api_step step)
-{
-    API_STEPS(req, step);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
-}
-
-static void post_event(struct api_request *req)
-{
-    when_current(req, add_event);
-}
-
-static void put_event(struct api_request *req)
-{
-    when_current(req, replace_event);
-}
-
-static void delete_event(struct api_request *req)
-{
-    when_current(req, remove_event);
-}
-
 void schedule_erase(struct api_request *req)
 {
     (void)api_check(req, events_each(req->views, req->name, erase_event, req), "schedule");
 }
 
+/* Changes catch up: an outdated view would bring back an event that another node has deleted. */
 const struct endpoint api_schedule[] = {
     API_ROW("GET", "/api/channels/NAME/schedule", API_ANYONE, AT_HOME, UNCACHED, get_schedule, "",
             "EventList", "the channel's events, by their present or next start"),
     API_ROW("POST", "/api/channels/NAME/schedule", API_EDITOR, AT_HOME, NO_PURGE, post_event,
             MEMBERS, "ScheduledEvent",
             "adds an event; `start` is a local time in the IANA zone `zone`", .pass = true,
-            .limit = LIMIT_CHANNEL_CHANGES),
+            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_PRIVATE),
     API_ROW("PUT", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, put_event,
             MEMBERS, "ScheduledEvent", "replaces an event; its address and its reminders stay",
-            .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_event,
-            "", "Deleted", "deletes an event, and ends its reminders", .pass = true),
+            "", "Deleted", "deletes an event, and ends its reminders", .pass = true,
+            .catch_up = WITH_PRIVATE),
     {0},
 };

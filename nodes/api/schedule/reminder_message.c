@@ -15,10 +15,9 @@
 bool reminder_address(struct api *api, const char *user, char ret_address[EMAIL_MAX + 1])
 {
     struct account_user account;
-    bool verified = false;
     return api->node->config->mail_server[0] != '\0' &&
            accounts_user(api->node->views, user, &account) == 0 &&
-           email_get(api, &account, ret_address, &verified) && verified;
+           email_verified(api, &account, ret_address);
 }
 
 /* The same for a repetition, so that push services and mail programs keep one message. */

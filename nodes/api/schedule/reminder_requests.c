@@ -1,6 +1,5 @@
 /* Asking for reminders, and cancelling them. reminders.h sends them. */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "nodes/api/limits.h"
 #include "nodes/api/notify/user.h"

@@ -134,19 +134,11 @@ int reminders_new(struct api *api, struct reminders **ret_reminders, struct erro
     return task_queue_new(api->node, &reminder_work, r, &r->queue, err);
 }
 
-static void on_queue_freed(void *data)
-{
-    struct reminders *r = data;
-    api_release(r->api);
-    free(r);
-}
-
-void reminders_free(struct reminders *r)
+void reminders_stop(struct reminders *r)
 {
     if (r != NULL) {
         views_unlisten(&r->listener);
         work_close(&r->sweep);
-        api_hold(r->api);
-        task_queue_free(r->queue, on_queue_freed, r);
+        api_stop_queue(r->api, r->queue);
     }
 }

@@ -25,7 +25,7 @@ struct reminders {
 
 /* Free *ret_reminders after a failure, too. */
 int reminders_new(struct api *api, struct reminders **ret_reminders, struct error *err);
-void reminders_free(struct reminders *reminders); /* may be NULL */
+void reminders_stop(struct reminders *reminders); /* may be NULL; the role frees it later */
 /* A sweep begins at this time or earlier, unless the last one needs a longer rest. */
 void reminders_sweep_at(struct reminders *reminders, int64_t due_ms);
 

@@ -9,7 +9,7 @@
 
 static int add_income(struct period *period, const char *currency, int64_t minor)
 {
-    currency = currency[0] == '\0' ? LEDGER_CURRENCY : currency;
+    currency = ledger_currency_name(currency);
     const json_t *before = json_object_get(period->income, currency);
     minor += json_integer_value(json_object_get(before, "minor"));
     json_t *sum =
@@ -36,24 +36,13 @@ int statistics_month_income(struct statistics_page *page)
 
 /* --- Of a broadcast: the payments during it, less their refunds at any time --- */
 
-static int find_returned(const struct api_list *l, const struct ledger_entry *e,
-                         const Weir__LedgerRecord *m, int64_t *ret_minor)
-{
-    struct ledger_entry refund;
-    int rc = ledger_refund_entry(l->views, l->channel, e->key, &refund);
-    if (rc == 0) {
-        *ret_minor = ledger_record_minor(m);
-    }
-    return rc == WEIR_ENOTFOUND ? ledger_returned(l->views, l->channel, e->key, ret_minor) : rc;
-}
-
 static int add_payment(struct statistics_page *page, const struct ledger_entry *e,
                        const Weir__LedgerRecord *m)
 {
     char account[LEDGER_ACCOUNT_MAX + 1];
     int64_t refunded[LEDGER_POSTINGS_MAX] = {0};
     int64_t returned = 0, minor = 0;
-    int rc = find_returned(page->list, e, m, &returned);
+    int rc = ledger_refunded_minor(page->list->views, e, m, &returned);
     if (rc != 0) {
         return rc;
     }

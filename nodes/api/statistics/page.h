@@ -35,7 +35,6 @@ int statistics_find_broadcasts(struct statistics_page *page);
 int statistics_find_months(struct statistics_page *page);
 /* The members that need neither follows nor income. NULL: out of memory. */
 json_t *statistics_broadcast_json(const struct statistics_broadcast *broadcast);
-json_t *statistics_month_json(uint32_t month, const struct statistics_month *figures);
 
 /* --- Stages that fill them --- */
 int statistics_count_follows(struct statistics_page *page);    /* follows.c */

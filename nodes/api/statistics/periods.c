@@ -61,7 +61,7 @@ json_t *statistics_broadcast_json(const struct statistics_broadcast *b)
                      &b->sums);
 }
 
-json_t *statistics_month_json(uint32_t month, const struct statistics_month *m)
+static json_t *statistics_month_json(uint32_t month, const struct statistics_month *m)
 {
     return with_sums(json_pack("{s:o, s:I}", "month",
                                json_sprintf("%04u-%02u", month / 12, month % 12 + 1), "broadcasts",

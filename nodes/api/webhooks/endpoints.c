@@ -50,13 +50,6 @@ static bool find_one(struct api_request *req, struct webhook *ret_hook)
     return api_check(req, rc > 0 ? WEIR_ENOTFOUND : rc, "webhook");
 }
 
-/* Another node may just have added or removed a webhook. */
-static void when_current(struct api_request *req, api_step step)
-{
-    API_STEPS(req, step);
-    api_catch_up(req, VIEW_PRIVATE, NULL);
-}
-
 /* --- Lists --- */
 
 static json_t *types_json(uint32_t types)
@@ -97,7 +90,7 @@ json_t *webhooks_export(struct api_request *req)
     return find_all(req, &list) ? hooks_json(req, &list) : NULL;
 }
 
-static void list_hooks(struct api_request *req)
+static void get_hooks(struct api_request *req)
 {
     struct webhook_list list;
     if (find_all(req, &list)) {
@@ -105,11 +98,6 @@ static void list_hooks(struct api_request *req)
                   json_pack("{s:o, s:i, s:o}", "webhooks", hooks_json(req, &list), "webhooks_max",
                             WEBHOOKS_MAX, "events", types_json(allowed_types(req))));
     }
-}
-
-static void get_hooks(struct api_request *req)
-{
-    when_current(req, list_hooks);
 }
 
 static json_t *delivery_json(struct api_request *req, const struct webhook_delivery *d)
@@ -209,26 +197,18 @@ static void store_hook(struct api_request *req)
     Weir__PrivateWebhook m = WEIR__PRIVATE_WEBHOOK__INIT;
     char name[PRIVATE_NAME_MAX + 1];
     char secret[sodium_base64_ENCODED_LEN(WEBHOOK_SECRET_SIZE, sodium_base64_VARIANT_ORIGINAL)];
-    struct bytes sealed;
-    bytes_init(&sealed, 2 * sizeof(a->secrets));
-    seal_put(&req->api->seal, a->secrets.url, strlen(a->secrets.url), &sealed);
-    size_t key_at = sealed.len;
-    seal_put(&req->api->seal, a->secrets.key, sizeof(a->secrets.key), &sealed);
-    if (api_check(req, bytes_error(&sealed), "webhook")) {
-        json_t *answer = hook_json(&a->hook, a->secrets.url);
-        (void)sodium_bin2base64(secret, sizeof(secret), a->secrets.key, sizeof(a->secrets.key),
-                                sodium_base64_VARIANT_ORIGINAL);
-        (void)json_object_set_new(answer, "secret", json_sprintf("whsec_%s", secret));
-        api_prepare(req, 201, answer);
-        m.url = (ProtobufCBinaryData){key_at, sealed.data};
-        m.secret = (ProtobufCBinaryData){sealed.len - key_at, sealed.data + key_at};
-        m.format = a->hook.format;
-        m.types = a->hook.types | (a->hook.gets_unlisted ? WEBHOOK_UNLISTED_BIT : 0);
-        m.created_ms = a->hook.created_ms;
-        webhook_record_name(scope_of(req), a->hook.id, name);
-        api_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
-    }
-    bytes_close(&sealed);
+    json_t *answer = hook_json(&a->hook, a->secrets.url);
+    (void)sodium_bin2base64(secret, sizeof(secret), a->secrets.key, sizeof(a->secrets.key),
+                            sodium_base64_VARIANT_ORIGINAL);
+    (void)json_object_set_new(answer, "secret", json_sprintf("whsec_%s", secret));
+    api_prepare(req, 201, answer);
+    m.url = api_seal(req, a->secrets.url, strlen(a->secrets.url));
+    m.secret = api_seal(req, a->secrets.key, sizeof(a->secrets.key));
+    m.format = a->hook.format;
+    m.types = a->hook.types | (a->hook.gets_unlisted ? WEBHOOK_UNLISTED_BIT : 0);
+    m.created_ms = a->hook.created_ms;
+    webhook_record_name(scope_of(req), a->hook.id, name);
+    api_submit(req, "webhook", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void limit_hooks(struct api_request *req)
@@ -283,18 +263,13 @@ static void erase_hook(struct api_request *req, const struct webhook *hook)
     api_erase_private(req, PRIVATE_BODY(WEBHOOK), name);
 }
 
-static void remove_hook(struct api_request *req)
+static void delete_hook(struct api_request *req)
 {
     struct webhook hook;
     if (find_one(req, &hook)) {
         api_prepare(req, 200, json_pack("{s:s, s:b}", "id", hook.id, "deleted", true));
         erase_hook(req, &hook);
     }
-}
-
-static void delete_hook(struct api_request *req)
-{
-    when_current(req, remove_hook);
 }
 
 static void erase_all(struct api_request *req)
@@ -309,7 +284,8 @@ static void erase_all(struct api_request *req)
 
 void webhooks_erase(struct api_request *req)
 {
-    when_current(req, erase_all);
+    API_STEPS(req, erase_all);
+    api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have added one */
 }
 
 /* --- Tests and repeats: one attempt, whose result is the answer --- */
@@ -378,7 +354,7 @@ static void limit_and_attempt(struct api_request *req)
     api_limit_rate(req, LIMIT_WEBHOOK_REQUESTS, req->who.user, NULL);
 }
 
-static void send_test(struct api_request *req)
+static void post_test(struct api_request *req)
 {
     struct manual *m = begin_manual(req);
     struct webhook_event event;
@@ -394,7 +370,7 @@ static void send_test(struct api_request *req)
     }
 }
 
-static void send_again(struct api_request *req)
+static void post_repeat(struct api_request *req)
 {
     const char *id = api_text(req, "delivery", NULL);
     struct manual *m = begin_manual(req);
@@ -416,41 +392,36 @@ static void send_again(struct api_request *req)
     }
 }
 
-static void post_test(struct api_request *req)
-{
-    when_current(req, send_test);
-}
-
-static void post_repeat(struct api_request *req)
-{
-    when_current(req, send_again);
-}
-
 const struct endpoint api_webhooks[] = {
     API_ROW("GET", "/api/channels/NAME/webhooks", API_OWNER, AT_HOME, UNCACHED, get_hooks, "",
-            "WebhookList", "the channel's webhooks, and the types of events"),
+            "WebhookList", "the channel's webhooks, and the types of events",
+            .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/channels/NAME/webhooks", API_OWNER, AT_HOME, NO_PURGE, post_hook, MEMBERS,
             "201 NewWebhook", "adds a webhook; its secret is never shown again"),
     API_ROW("DELETE", "/api/channels/NAME/webhooks/ID", API_OWNER, AT_HOME, NO_PURGE, delete_hook,
-            "", "Deleted", "removes a webhook and its deliveries", .pass = true),
+            "", "Deleted", "removes a webhook and its deliveries", .pass = true,
+            .catch_up = WITH_PRIVATE),
     API_ROW("GET", "/api/channels/NAME/webhooks/ID/deliveries", API_OWNER, AT_HOME, UNCACHED,
             get_deliveries, "", "DeliveryList", "the next and the last deliveries of a webhook"),
     API_ROW("POST", "/api/channels/NAME/webhooks/ID/test", API_OWNER, AT_HOME, NO_PURGE, post_test,
-            "", "Delivery", "sends a test event"),
+            "", "Delivery", "sends a test event", .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/channels/NAME/webhooks/ID/repeat", API_OWNER, AT_HOME, NO_PURGE,
-            post_repeat, "delivery", "Delivery", "sends a finished delivery again"),
+            post_repeat, "delivery", "Delivery", "sends a finished delivery again",
+            .catch_up = WITH_PRIVATE),
     API_ROW("GET", "/api/admin/webhooks", API_OPERATOR, AT_ANY, UNCACHED, get_hooks, "",
-            "WebhookList", "the site's webhooks, and the types of events"),
+            "WebhookList", "the site's webhooks, and the types of events",
+            .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/admin/webhooks", API_OPERATOR, AT_ANY, NO_PURGE, post_hook, MEMBERS,
             "201 NewWebhook", "adds a webhook for all channels; its secret is never shown again"),
     API_ROW("DELETE", "/api/admin/webhooks/ID", API_OPERATOR, AT_ANY, NO_PURGE, delete_hook, "",
-            "Deleted", "removes a webhook of the site"),
+            "Deleted", "removes a webhook of the site", .catch_up = WITH_PRIVATE),
     API_ROW("GET", "/api/admin/webhooks/ID/deliveries", API_OPERATOR, AT_ANY, UNCACHED,
             get_deliveries, "", "DeliveryList",
             "the next and the last deliveries of a webhook of the site"),
     API_ROW("POST", "/api/admin/webhooks/ID/test", API_OPERATOR, AT_ANY, NO_PURGE, post_test, "",
-            "Delivery", "sends a test event to a webhook of the site"),
+            "Delivery", "sends a test event to a webhook of the site", .catch_up = WITH_PRIVATE),
     API_ROW("POST", "/api/admin/webhooks/ID/repeat", API_OPERATOR, AT_ANY, NO_PURGE, post_repeat,
-            "delivery", "Delivery", "sends a finished delivery of the site again"),
+            "delivery", "Delivery", "sends a finished delivery of the site again",
+            .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -60,7 +60,8 @@ static void every_row__is_exported_and_erased_or_says_why_not(void **state)
     for (size_t i = 0; i < N_TABLES; i++) {
         for (const struct owned_kind *row = tables[i]; row->name != NULL; row++) {
             bool is_exported = row->export != NULL || row->export_slice != NULL;
-            if ((!is_exported || row->erase == NULL) && row->exception == NULL) {
+            bool is_erased = row->erase != NULL || row->personal != 0;
+            if ((!is_exported || !is_erased) && row->exception == NULL) {
                 fail_msg("%s", row->name);
             }
         }
