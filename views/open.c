@@ -1,5 +1,6 @@
 /* Opens, loads, reopens and closes the views. */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -303,14 +304,8 @@ static void view_init(struct views *views, enum view_topic topic)
 {
     struct view *v = &views->view[topic];
     char labels[64];
-    struct bytes b;
     list_init(&v->listeners);
-    bytes_init(&b, sizeof(labels));
-    bytes_printf(&b, "topic=\"%s\"", view_topic_names[topic]);
-    size_t n = b.len < sizeof(labels) - 1 ? b.len : sizeof(labels) - 1;
-    memcpy(labels, b.data == NULL ? (const void *)"" : b.data, n);
-    labels[n] = '\0';
-    bytes_close(&b);
+    (void)snprintf(labels, sizeof(labels), "topic=\"%s\"", view_topic_names[topic]);
     v->records = metric_counter("weir_views_records_total", labels, "Records folded.");
     v->voids = metric_counter("weir_views_void_total", labels, "Records rejected by the fold.");
     v->lag = metric_gauge("weir_views_lag_records", labels,

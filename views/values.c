@@ -85,15 +85,24 @@ int value_find(struct fold_txn *txn, const struct view_key *k)
     return value_read(txn, k, &unused);
 }
 
-static int delete_one(void *unused, const struct stored_key *kv)
+static int delete_one(void *data, const struct stored_key *kv)
 {
-    (void)unused;
+    unsigned *left = data;
+    if (*left == 0) {
+        return 1;
+    }
+    (*left)--;
     return fold_delete(kv->txn, kv->key, kv->key_len);
+}
+
+int value_delete_some(struct fold_txn *txn, const struct view_key *prefix, unsigned *left)
+{
+    return fold_scan(txn, prefix->data, prefix->len, false, delete_one, left);
 }
 
 int value_delete_all(struct fold_txn *txn, const struct view_key *prefix)
 {
-    return fold_scan(txn, prefix->data, prefix->len, false, delete_one, NULL);
+    return value_delete_some(txn, prefix, &(unsigned){UINT32_MAX});
 }
 
 int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,

@@ -33,6 +33,8 @@ int64_t stored_key_number(const struct stored_key *kv);
 int value_read(struct fold_txn *txn, const struct view_key *k, struct cursor *ret_value);
 int value_find(struct fold_txn *txn, const struct view_key *k);
 int value_delete_all(struct fold_txn *txn, const struct view_key *prefix);
+/* The same, and counts `left` down. 1: it is 0, and there are more keys. */
+int value_delete_some(struct fold_txn *txn, const struct view_key *prefix, unsigned *left);
 
 /* Results are in the txn's memory. `ret_message` is the address of a pointer of the type. */
 int value_pack(struct fold_txn *txn, const ProtobufCMessage *message,

@@ -15,30 +15,15 @@
 #define KEYS_MAX      8192
 #define VALUE_VERSION 1
 
-struct sweep {
-    struct fold_txn *txn;
-    unsigned left;
-};
-
-static int sweep_one(void *data, const struct stored_key *kv)
-{
-    struct sweep *s = data;
-    if (s->left == 0) {
-        return 1;
-    }
-    s->left--;
-    return fold_delete(s->txn, kv->key, kv->key_len);
-}
-
 /* Deletes up to KEYS_MAX keys. 1: there are more. */
 static int sweep(struct fold_txn *txn, const char *channel, uint64_t id)
 {
     static const char kinds[] = {'i', 'r', 'd', 's'};
-    struct sweep s = {txn, KEYS_MAX};
+    unsigned left = KEYS_MAX;
     int rc = 0;
     for (unsigned i = 0; i < sizeof(kinds) && rc == 0; i++) {
         struct view_key k = lifecycle_key_broadcast(kinds[i], channel, id);
-        rc = fold_scan(txn, k.data, k.len, false, sweep_one, &s);
+        rc = value_delete_some(txn, &k, &left);
     }
     return rc;
 }
@@ -173,17 +158,11 @@ int lifecycle_deleted(struct views *views, uint32_t partition, uint64_t after,
                       lifecycle_deleted_cb cb, void *data)
 {
     struct deleted_walk w = {cb, data};
-    struct fold_txn *txn = NULL;
     if (after == UINT64_MAX) {
         return 0;
     }
     struct view_key from = deleted_key(after + 1);
-    int rc = views_read_begin(views, VIEW_LIFECYCLE, partition, &txn);
-    if (rc == 0) {
-        rc = fold_scan_from(txn, "x", 1, from.data, from.len, false, walk_deleted, &w);
-        views_read_end(txn);
-    }
-    return rc;
+    return views_scan(views, VIEW_LIFECYCLE, partition, &from, 1, false, walk_deleted, &w);
 }
 
 struct listed_page {

@@ -32,16 +32,11 @@ static struct view_key tail_key(const struct lifecycle_channel *c, uint32_t rend
     return k;
 }
 
-static int drop_key(void *txn, const struct stored_key *kv)
-{
-    return fold_delete(txn, kv->key, kv->key_len);
-}
-
 int lifecycle_tail_drop(struct fold_txn *txn, const struct lifecycle_channel *c)
 {
     struct view_key k;
     view_key_begin(&k, TAIL, c->name);
-    return fold_scan(txn, k.data, k.len, false, drop_key, txn);
+    return value_delete_all(txn, &k);
 }
 
 static int put_segment(struct fold_txn *txn, struct view_key k, const struct lifecycle_segment *s)

@@ -145,11 +145,7 @@ void lifecycle_part_object(const struct lifecycle_segment *segment, unsigned par
 
 int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn)
 {
-    if (!name_valid(channel)) {
-        return WEIR_ENOTFOUND;
-    }
-    return views_read_begin(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel),
-                            ret_txn);
+    return views_read_name(views, VIEW_LIFECYCLE, channel, ret_txn);
 }
 
 int lifecycle_read_broadcast(struct fold_txn *txn, const char *channel, uint64_t id,

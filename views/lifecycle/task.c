@@ -164,8 +164,7 @@ int task_find(struct views *views, enum task_kind kind, const char *channel, uin
 {
     struct fold_txn *txn = NULL;
     Weir__Task *t = NULL;
-    int rc = views_read_begin(views, VIEW_LIFECYCLE,
-                              views_partition(views, VIEW_LIFECYCLE, channel), &txn);
+    int rc = views_read_key(views, VIEW_LIFECYCLE, channel, &txn);
     if (rc != 0) {
         return rc;
     }
@@ -178,7 +177,6 @@ int task_find(struct views *views, enum task_kind kind, const char *channel, uin
 }
 
 struct tasks {
-    struct fold_txn *txn;
     task_cb cb;
     void *data;
 };
@@ -187,7 +185,7 @@ static int visit_task(void *data, const struct stored_key *kv)
 {
     const struct tasks *w = data;
     Weir__Task *t = NULL;
-    int rc = value_unpack(w->txn, kv->value, kv->value_len, &weir__task__descriptor, &t);
+    int rc = value_unpack(kv->txn, kv->value, kv->value_len, &weir__task__descriptor, &t);
     return rc == 0 ? w->cb(w->data, t) : rc;
 }
 
@@ -198,13 +196,8 @@ int tasks_each(struct views *views, enum task_kind kind, task_cb cb, void *data)
     int rc = 0;
     kind_key(&k, kind);
     for (uint32_t i = 0; rc == 0 && i < views_partitions(views, VIEW_LIFECYCLE); i++) {
-        if (!views_hold(views, VIEW_LIFECYCLE, i)) {
-            continue;
-        }
-        rc = views_read_begin(views, VIEW_LIFECYCLE, i, &w.txn);
-        if (rc == 0) {
-            rc = fold_scan(w.txn, k.data, k.len, false, visit_task, &w);
-            views_read_end(w.txn);
+        if (views_hold(views, VIEW_LIFECYCLE, i)) {
+            rc = views_scan(views, VIEW_LIFECYCLE, i, &k, k.len, false, visit_task, &w);
         }
     }
     return rc;

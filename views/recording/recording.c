@@ -170,7 +170,5 @@ void recording_close(struct recording *r)
 
 bool recording_supported(const struct views *views, const char *channel)
 {
-    return views_partitions(views, VIEW_LIFECYCLE) > 0 &&
-           views_rules(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel)) >=
-               VIEW_RULES_7;
+    return views_support(views, VIEW_LIFECYCLE, channel, VIEW_RULES_7);
 }

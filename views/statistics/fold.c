@@ -233,32 +233,17 @@ int statistics_fold_playback(struct lifecycle_fold *f, const Weir__BroadcastPlay
 
 /* --- Erasing --- */
 
-struct sweep {
-    struct fold_txn *txn;
-    unsigned left;
-};
-
-static int sweep_one(void *data, const struct stored_key *kv)
-{
-    struct sweep *s = data;
-    if (s->left == 0) {
-        return 1;
-    }
-    s->left--;
-    return fold_delete(s->txn, kv->key, kv->key_len);
-}
-
 /* The months go first: the sender repeats the record while a broadcast is left. */
 int statistics_fold_erase(struct lifecycle_fold *f, const Weir__StatisticsErase *m)
 {
     static const char kinds[] = {STATISTICS_MONTH, STATISTICS_BROADCAST};
-    struct sweep s = {f->txn, ERASED_MAX};
+    unsigned left = ERASED_MAX;
     int rc = 0;
     (void)m;
     for (unsigned i = 0; rc == 0 && i < sizeof(kinds); i++) {
         struct view_key k;
         view_key_begin(&k, kinds[i], f->name);
-        rc = fold_scan(f->txn, k.data, k.len, false, sweep_one, &s);
+        rc = value_delete_some(f->txn, &k, &left);
     }
     return rc < 0 ? rc : VERDICT_OK;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/api/channels/channels.h"
 #include "nodes/api/limits.h"
 #include "nodes/common/audience/guard.h"
 #include "views/accounts/standing.h"
@@ -251,12 +252,6 @@ static void read_password(struct api_request *req, struct change *c,
     c->record.password = (ProtobufCBinaryData){sizeof(c->password), c->password};
 }
 
-static int take_end(void *ret_ms, const struct lifecycle_broadcast *b)
-{
-    *(int64_t *)ret_ms = b->ended_ms;
-    return 1;
-}
-
 static int take_creation(void *ret_ms, const struct clip *clip)
 {
     *(int64_t *)ret_ms = clip->created_ms;
@@ -268,16 +263,17 @@ static int take_creation(void *ret_ms, const struct clip *clip)
 static int64_t find_period_start(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    int64_t ended_ms = 0, clipped_ms = 0;
+    struct lifecycle_broadcast last;
+    int64_t clipped_ms = 0;
     if (live != NULL) {
         return live->since_ms;
     }
-    int rc = lifecycle_broadcasts_with_trash(req->views, req->name, take_end, &ended_ms);
+    int rc = channel_newest_broadcast(req, &last);
     if (rc >= 0) {
         rc = clips_before(req->views, req->name, INT64_MAX, take_creation, &clipped_ms);
     }
     (void)api_check(req, rc, "broadcasts");
-    return MAX(ended_ms, clipped_ms) + 1;
+    return MAX(last.ended_ms, clipped_ms) + 1;
 }
 
 /* An encoder that has just stopped may still count as running, so a protected broadcast never gets

@@ -13,6 +13,9 @@ void channels_owned(struct api_request *req, json_t *list);
 void channels_in_use(struct api_request *req, json_t *list);
 /* The channels that a user follows; `what` names them in an error. */
 json_t *channels_followed(struct api_request *req, const char *what, const char *user);
+/* Also one in the trash; all zeros if there is none. Negative: an error of the view. */
+struct lifecycle_broadcast;
+int channel_newest_broadcast(const struct api_request *req, struct lifecycle_broadcast *ret);
 /* Asks the node that receives its stream for the figures, if there is one: req->remote. */
 void channel_ask_ingest(struct api_request *req);
 

@@ -34,17 +34,11 @@ void encoder_hold_set(struct api_request *req)
     set(req, node_id_parse(req->id));
 }
 
-static int take_newest(void *data, const struct lifecycle_broadcast *b)
-{
-    *(struct lifecycle_broadcast *)data = *b;
-    return 1;
-}
-
 /* 0: the newest broadcast needs no hold, or has one. */
 static uint64_t broadcast_without_hold(const struct api_request *req)
 {
-    struct lifecycle_broadcast b = {0};
-    (void)lifecycle_broadcasts_with_trash(req->views, req->name, take_newest, &b);
+    struct lifecycle_broadcast b;
+    (void)channel_newest_broadcast(req, &b);
     bool is_missing = strcmp(b.reason, LIFECYCLE_REASON_OPERATOR) == 0 &&
                       hold_is_missing(req->node, req->name, b.id, b.ended_ms);
     return is_missing ? b.id : 0;

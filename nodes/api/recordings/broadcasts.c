@@ -91,23 +91,26 @@ static void delete_broadcast(struct api_request *req)
 
 static int take_first(void *data, const struct lifecycle_broadcast *b)
 {
-    *(uint64_t *)data = b->id;
+    *(struct lifecycle_broadcast *)data = *b;
     return 1;
+}
+
+int channel_newest_broadcast(const struct api_request *req, struct lifecycle_broadcast *ret)
+{
+    *ret = (struct lifecycle_broadcast){0};
+    return lifecycle_broadcasts_with_trash(req->views, req->name, take_first, ret);
 }
 
 void channel_erase_broadcasts(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    uint64_t id = 0;
+    struct lifecycle_broadcast b;
     if (live != NULL) {
         API_STEPS(req, channel_erase_broadcasts);
         submit_end(req, live);
-    } else if (api_check(req,
-                         lifecycle_broadcasts_with_trash(req->views, req->name, take_first, &id),
-                         "broadcasts") &&
-               id != 0) {
+    } else if (api_check(req, channel_newest_broadcast(req, &b), "broadcasts") && b.id != 0) {
         API_STEPS(req, channel_erase_broadcasts);
-        submit_deletion(req, id);
+        submit_deletion(req, b.id);
     }
 }
 
