@@ -21,10 +21,10 @@ static json_t *target_json(const struct stream_target *t)
 /* Of a target that the ingest node says nothing about. */
 static const char *assumed_state(const struct api_request *req)
 {
-    if (lifecycle_live(req->views, req->name) == NULL || req->remote_status == 404) {
+    if (lifecycle_live(req->views, req->name) == NULL || req->remote_status == CALL_NOT_SERVED) {
         return "offline";
     }
-    return req->remote_status == 200 ? "connecting" : "unknown";
+    return req->remote_status == 0 ? "connecting" : "unknown";
 }
 
 static json_t *status_json(struct api_request *req, const struct stream_target *t,

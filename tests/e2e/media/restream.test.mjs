@@ -137,6 +137,15 @@ test('RTMPS continues from another node, and ends with the broadcast', async () 
   await until('the end of the mirror', () => /publish_ended.*channel=mirror.*unpublished/.test(readFileSync(cluster.nodes[0].log, 'utf8')));
 });
 
+test('a target is offline, not unknown, while the broadcast waits for its encoder', async () => {
+  const target = (await targets()).find((t) => t.server.startsWith('rtmps:'));
+  const encoder = send(clip, `${cluster.nodes[1].rtmp}/${key}`);
+  await becomes(target, 'live');
+  encoder.kill('SIGKILL');
+  const { state } = await until('the end of the restream', async () => (await targets()).find((t) => t.id === target.id && ['offline', 'unknown'].includes(t.state)));
+  assert.equal(state, 'offline');
+});
+
 test('keys are in no answer and in no file, and are erased with the account', async () => {
   const answers = JSON.stringify(await targets()) + await cluster.cli('channel', 'targets', 'alice');
   assert.ok(!answers.includes(SECRET) && !answers.includes(mirror.key));
