@@ -388,7 +388,7 @@ static void broker_free(struct broker *b)
     turns_close(&b->own_turns);
     turns_close(&b->upkeep_turns);
     turns_close(&b->user_turns);
-    kafka_server_free(b->kafka);
+    free(b->kafka);
     coordinator_free(b->coordinator);
     controller_close(&b->controller);
     topics_close(b);
@@ -488,9 +488,9 @@ static bool admits_guests(void *broker)
 
 static void metrics_init(struct broker *b)
 {
-    char shard[32] = "";
+    const char *shard = b->metric_labels;
     if (b->n_shards > 1) {
-        (void)snprintf(shard, sizeof(shard), "shard=\"%u\"", b->shard);
+        (void)snprintf(b->metric_labels, sizeof(b->metric_labels), "shard=\"%u\"", b->shard);
     }
     b->metrics.records = metric_counter("weir_broker_produce_records_total", shard,
                                         "Records acknowledged by this node.");

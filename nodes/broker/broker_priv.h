@@ -194,6 +194,7 @@ struct broker {
             *duplicate, *replaced, *displaced, *no_controller;
         struct metric_histogram *produce_us;
     } metrics;
+    char metric_labels[32]; /* names the shard, if there are several */
 };
 
 enum conn_state { CONN_HELLO, CONN_OPEN, CONN_CLOSED };

@@ -4,7 +4,7 @@
 
 #include "nodes/broker/broker_priv.h"
 
-static const struct access_table *table_of(const struct broker *b)
+const struct access_table *access_table_of(const struct broker *b)
 {
     return b->cluster_view.cluster.access;
 }
@@ -12,7 +12,7 @@ static const struct access_table *table_of(const struct broker *b)
 bool access_allows(const struct broker *b, const struct access_session *s,
                    enum access_operation operation, enum access_resource resource, const char *name)
 {
-    return access_session_allows(table_of(b), s, operation, resource, name);
+    return access_session_allows(access_table_of(b), s, operation, resource, name);
 }
 
 uint32_t access_operations(const struct broker *b, const struct access_session *s,
@@ -29,12 +29,12 @@ uint32_t access_operations(const struct broker *b, const struct access_session *
 
 uint64_t access_version(const struct broker *b)
 {
-    return table_of(b) != NULL ? table_of(b)->version : 0;
+    return access_table_of(b) != NULL ? access_table_of(b)->version : 0;
 }
 
 bool access_has_users(const struct broker *b)
 {
-    const struct access_table *t = table_of(b);
+    const struct access_table *t = access_table_of(b);
     for (uint32_t slot = 0; t != NULL && slot < t->n_user_slots; slot++) {
         if (access_user_has_keys(&t->users[slot])) {
             return true;
@@ -45,18 +45,18 @@ bool access_has_users(const struct broker *b)
 
 bool access_is_current(const struct broker *b, const struct access_session *s)
 {
-    return s->kind != ACCESS_USER || access_session_user(table_of(b), s) != NULL;
+    return s->kind != ACCESS_USER || access_session_user(access_table_of(b), s) != NULL;
 }
 
 uint32_t access_charge(struct broker *b, const struct access_session *s, enum access_quota quota,
                        uint64_t bytes)
 {
-    const struct access_user *user = access_session_user(table_of(b), s);
+    const struct access_user *user = access_session_user(access_table_of(b), s);
     if (user == NULL) {
         return 0;
     }
     uint64_t own = user->bytes_per_s[quota];
-    double per_s = (double)(own != 0 ? own : table_of(b)->default_bytes_per_s[quota]);
+    double per_s = (double)(own != 0 ? own : access_table_of(b)->default_bytes_per_s[quota]);
     struct access_meter *meter = &b->access.meters[s->slot][quota];
     if (per_s == 0) {
         meter->bytes = 0;

@@ -25,6 +25,8 @@ struct access {
     uint8_t fingerprints[ACCESS_USERS_MAX][ACCESS_FINGERPRINT_SIZE]; /* password.h */
 };
 
+/* NULL: there are no users or rights yet. */
+const struct access_table *access_table_of(const struct broker *b);
 /* access_session_allows, with the broker's table. */
 bool access_allows(const struct broker *b, const struct access_session *s,
                    enum access_operation operation, enum access_resource resource,

@@ -265,17 +265,16 @@ static enum kafka_error missing_topic_error(const struct kafka_request *r, const
     return KAFKA_LEADER_NOT_AVAILABLE; /* clients ask again */
 }
 
-static bool plan_creation(struct kafka_request *r, size_t i, size_t part)
+static void plan_creation(struct kafka_request *r, size_t i)
 {
     const struct kafka_metadata_request *request = r->body;
     const char *name = request->topics[i].name;
     struct listing *l = r->data;
     struct creations *c = l->creations;
-    (void)part;
     if ((c != NULL && c->n == CREATIONS_MAX) || is_asked_by_id(&request->topics[i]) ||
         broker_topic(r->broker, name) != NULL || creation_refusal(r, name) != KAFKA_NONE ||
         !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, name) || creation_index(c, name) >= 0) {
-        return true;
+        return;
     }
     if (c == NULL) {
         c = l->creations = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
@@ -287,7 +286,6 @@ static bool plan_creation(struct kafka_request *r, size_t i, size_t part)
             .partitions = (int32_t)r->broker->config->kafka_auto_partitions,
         };
     }
-    return true;
 }
 
 /* --- Metadata --- */
@@ -306,31 +304,27 @@ static void describe_named_topic(struct kafka_request *r, const struct live_node
     }
 }
 
-static bool describe_asked_topic(struct kafka_request *r, size_t i, size_t part)
+static void describe_asked_topic(struct kafka_request *r, size_t i)
 {
     const struct kafka_metadata_request *request = r->body;
     const struct kafka_metadata_request_topic *asked = &request->topics[i];
     struct kafka_metadata_response *response = r->response;
     const struct listing *l = r->data;
-    (void)part;
     if (is_asked_by_id(asked)) {
         describe_topic_with_id(r, &l->live, &asked->topic_id, &response->topics[i]);
     } else {
         describe_named_topic(r, &l->live, asked->name, &response->topics[i]);
     }
-    return true;
 }
 
-static bool describe_if_visible(struct kafka_request *r, size_t i, size_t part)
+static void describe_if_visible(struct kafka_request *r, size_t i)
 {
     struct kafka_metadata_response *response = r->response;
     const struct listing *l = r->data;
     const struct topic *topic = broker_topic(r->broker, l->all_names[i]);
-    (void)part;
     if (topic != NULL && kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
         describe_topic(r, &l->live, topic, &response->topics[response->n_topics++]);
     }
-    return true;
 }
 
 static void answer(struct kafka_request *r)

@@ -38,6 +38,7 @@ struct kafka_session {
 
 struct kafka_request;
 typedef void (*kafka_handler)(struct kafka_request *request);
+typedef void (*kafka_visit)(struct kafka_request *request, size_t entry);
 /* Handles a part of an entry. Parts count from 0. True: that was its last one. */
 typedef bool (*kafka_step)(struct kafka_request *request, size_t entry, size_t part);
 
@@ -49,6 +50,7 @@ struct kafka_slices {
     kafka_handler resume;
     kafka_handler compute; /* not NULL: another thread may be using the request's memory */
     kafka_step step;
+    kafka_visit visit;
     size_t entry, part, n_entries;
     kafka_handler after_steps;
 };

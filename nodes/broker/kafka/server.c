@@ -204,10 +204,7 @@ void kafka_server_sweep(struct kafka_server *s, uint64_t now_ns)
 
 static void metrics_init(struct kafka_server *s)
 {
-    char shard[32] = "";
-    if (s->broker->n_shards > 1) {
-        (void)snprintf(shard, sizeof(shard), "shard=\"%u\"", s->broker->shard);
-    }
+    const char *shard = s->broker->metric_labels;
     s->metrics.connections =
         metric_gauge("weir_kafka_connections", shard, "Connections of Kafka clients.");
     s->metrics.requests =
@@ -277,9 +274,4 @@ void kafka_server_stop(struct kafka_server *s)
     {
         kafka_conn_close(list_entry(it, struct kafka_conn, link), NULL);
     }
-}
-
-void kafka_server_free(struct kafka_server *s)
-{
-    free(s);
 }

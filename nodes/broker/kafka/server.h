@@ -21,8 +21,7 @@ int kafka_server_open(struct broker *b, struct env *tls, struct kafka_server **r
                       struct error *err);
 /* The following ones accept NULL. Ten times a second. */
 void kafka_server_sweep(struct kafka_server *s, uint64_t now_ns);
-/* Each connection is one more part for the closing broker to wait for. */
+/* Each connection is one more part for the closing broker to wait for. It then frees `s`. */
 void kafka_server_stop(struct kafka_server *s);
-void kafka_server_free(struct kafka_server *s);
 
 #endif

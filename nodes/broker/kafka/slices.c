@@ -76,7 +76,8 @@ static void walk(struct kafka_request *r)
     s->after_steps(r);
 }
 
-void kafka_each(struct kafka_request *request, size_t n, kafka_step step, kafka_handler then)
+void kafka_each_in_parts(struct kafka_request *request, size_t n, kafka_step step,
+                         kafka_handler then)
 {
     struct kafka_slices *s = &request->slices;
     s->entry = 0;
@@ -85,6 +86,19 @@ void kafka_each(struct kafka_request *request, size_t n, kafka_step step, kafka_
     s->step = step;
     s->after_steps = then;
     kafka_continue(request, walk);
+}
+
+static bool visit_whole(struct kafka_request *r, size_t entry, size_t part)
+{
+    (void)part;
+    r->slices.visit(r, entry);
+    return true;
+}
+
+void kafka_each(struct kafka_request *request, size_t n, kafka_visit visit, kafka_handler then)
+{
+    request->slices.visit = visit;
+    kafka_each_in_parts(request, n, visit_whole, then);
 }
 
 /* --- Off the loop --- */

@@ -12,8 +12,11 @@
 
 #include "nodes/broker/kafka/request.h"
 
-/* Calls `step` for the entries 0 to n - 1. All of it may happen before this returns. */
-void kafka_each(struct kafka_request *request, size_t n, kafka_step step, kafka_handler then);
+/* Calls `visit` for the entries 0 to n - 1. All of it may happen before this returns. */
+void kafka_each(struct kafka_request *request, size_t n, kafka_visit visit, kafka_handler then);
+/* The same for entries that may take too long for one piece. */
+void kafka_each_in_parts(struct kafka_request *request, size_t n, kafka_step step,
+                         kafka_handler then);
 /* Calls `then` at once if it is the user's turn. For callbacks, which are outside of turns. */
 void kafka_continue(struct kafka_request *request, kafka_handler then);
 /* The same, but never before this returns. */

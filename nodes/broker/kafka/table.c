@@ -1,6 +1,7 @@
 /* The requests that the port serves. ApiVersions lists them. */
 #include <string.h>
 
+#include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/priv.h"
 #include "nodes/broker/kafka/slices.h"
@@ -16,8 +17,9 @@ static const struct kafka_limits nested_limits = {
 struct row {
     kafka_handler handle; /* NULL: not served */
     bool before_login;
-    bool is_sliced; /* it follows slices.h, and gets the long limits */
-    bool is_nested; /* it gets the nested limits instead: no step walks more than one list */
+    bool catches_up; /* it runs after kafka_catch_up */
+    bool is_sliced;  /* it follows slices.h, and gets the long limits */
+    bool is_nested;  /* it gets the nested limits instead: no step walks more than one list */
 };
 
 static void handle_api_versions(struct kafka_request *r);
@@ -51,10 +53,11 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
 
     /* admin/ */
     [KAFKA_API_CREATE_TOPICS] = {kafka_handle_create_topics, .is_sliced = true},
-    [KAFKA_API_DELETE_TOPICS] = {kafka_handle_delete_topics, .is_sliced = true},
+    /* The right for an id depends on its topic's name, which this broker must know. */
+    [KAFKA_API_DELETE_TOPICS] = {kafka_handle_delete_topics, .is_sliced = true, .catches_up = true},
     [KAFKA_API_CREATE_PARTITIONS] = {kafka_handle_create_partitions, .is_sliced = true},
     [KAFKA_API_DESCRIBE_CONFIGS] = {kafka_handle_describe_configs, .is_sliced = true,
-                                    .is_nested = true},
+                                    .is_nested = true, .catches_up = true},
     [KAFKA_API_ALTER_CONFIGS] = {kafka_handle_alter_configs, .is_sliced = true},
     [KAFKA_API_INCREMENTAL_ALTER_CONFIGS] = {kafka_handle_incremental_alter_configs,
                                              .is_sliced = true},
@@ -65,14 +68,15 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     /* access/ */
     [KAFKA_API_SASL_HANDSHAKE] = {kafka_handle_sasl_handshake, .before_login = true},
     [KAFKA_API_SASL_AUTHENTICATE] = {kafka_handle_sasl_authenticate, .before_login = true},
-    [KAFKA_API_DESCRIBE_ACLS] = {kafka_handle_describe_acls, .is_sliced = true},
+    [KAFKA_API_DESCRIBE_ACLS] = {kafka_handle_describe_acls, .is_sliced = true, .catches_up = true},
     [KAFKA_API_CREATE_ACLS] = {kafka_handle_create_acls, .is_sliced = true},
     [KAFKA_API_DELETE_ACLS] = {kafka_handle_delete_acls, .is_sliced = true},
-    [KAFKA_API_DESCRIBE_CLIENT_QUOTAS] = {kafka_handle_describe_client_quotas},
+    [KAFKA_API_DESCRIBE_CLIENT_QUOTAS] = {kafka_handle_describe_client_quotas, .catches_up = true},
     [KAFKA_API_ALTER_CLIENT_QUOTAS] = {kafka_handle_alter_client_quotas, .is_sliced = true},
-    [KAFKA_API_DESCRIBE_USER_SCRAM_CREDENTIALS] = {kafka_handle_describe_user_scram_credentials},
+    [KAFKA_API_DESCRIBE_USER_SCRAM_CREDENTIALS] = {kafka_handle_describe_user_scram_credentials,
+                                                   .catches_up = true},
     [KAFKA_API_ALTER_USER_SCRAM_CREDENTIALS] = {kafka_handle_alter_user_scram_credentials,
-                                                .is_sliced = true},
+                                                .is_sliced = true, .catches_up = true},
 };
 
 static void handle_api_versions(struct kafka_request *r)
@@ -217,6 +221,8 @@ static void handle(struct kafka_request *r)
         refuse_as_too_long(r);
     } else if (r->error.code != 0) {
         kafka_fail(r, r->error.text);
+    } else if (rows[r->header.api_key].catches_up) {
+        kafka_catch_up(r, rows[r->header.api_key].handle);
     } else {
         rows[r->header.api_key].handle(r);
     }

@@ -131,7 +131,7 @@ static void put_selected(struct kafka_request *r, const struct access_table *t,
     put_resources(r, list, n);
 }
 
-static void describe_acls(struct kafka_request *r)
+void kafka_handle_describe_acls(struct kafka_request *r)
 {
     const struct kafka_describe_acls_request *body = r->body;
     struct kafka_describe_acls_response *response = r->response;
@@ -156,11 +156,6 @@ static void describe_acls(struct kafka_request *r)
     response->error_code = outcome.code;
     response->error_message = outcome.text;
     kafka_reply(r);
-}
-
-void kafka_handle_describe_acls(struct kafka_request *r)
-{
-    kafka_catch_up(r, describe_acls);
 }
 
 /* --- CreateAcls --- */

@@ -9,11 +9,6 @@
 
 #define NO_CREDENTIAL "the user has no such credential"
 
-static const struct access_table *table_of(const struct kafka_request *r)
-{
-    return r->broker->cluster_view.cluster.access;
-}
-
 /* --- DescribeUserScramCredentials --- */
 
 /* `user` NULL: there is none of that name. */
@@ -41,11 +36,11 @@ static void put_user(struct kafka_request *r, const char *name, const struct acc
     }
 }
 
-static void describe_user_scram_credentials(struct kafka_request *r)
+void kafka_handle_describe_user_scram_credentials(struct kafka_request *r)
 {
     const struct kafka_describe_user_scram_credentials_request *body = r->body;
     struct kafka_describe_user_scram_credentials_response *response = r->response;
-    const struct access_table *t = table_of(r);
+    const struct access_table *t = access_table_of(r->broker);
     struct kafka_access_outcome outcome =
         kafka_access_admit(r, ACCESS_DESCRIBE, body->n_users, ACCESS_USERS_MAX);
     response->error_code = outcome.code;
@@ -65,11 +60,6 @@ static void describe_user_scram_credentials(struct kafka_request *r)
         }
     }
     kafka_reply(r);
-}
-
-void kafka_handle_describe_user_scram_credentials(struct kafka_request *r)
-{
-    kafka_catch_up(r, describe_user_scram_credentials);
 }
 
 /* --- AlterUserScramCredentials --- */
@@ -132,7 +122,7 @@ static void take_deletion(struct kafka_request *r, struct edit *e, int8_t mechan
     if (!take_mechanism(r, e, mechanism)) {
         return;
     }
-    const struct access_user *user = access_table_user(table_of(r), e->change.name);
+    const struct access_user *user = access_table_user(access_table_of(r->broker), e->change.name);
     if (user == NULL || user->keys[mechanism - 1].iterations == 0) {
         refuse(r, e, KAFKA_RESOURCE_NOT_FOUND, NO_CREDENTIAL);
     } else {
@@ -194,10 +184,9 @@ static void refuse_all(struct kafka_request *r, struct kafka_access_outcome outc
     kafka_reply(r);
 }
 
-static bool take_item(struct kafka_request *r, size_t i, size_t part)
+static void take_item(struct kafka_request *r, size_t i)
 {
     const struct kafka_alter_user_scram_credentials_request *body = r->body;
-    (void)part;
     if (i < body->n_deletions) {
         take_deletion(r, edit_of(r, r->data, body->deletions[i].name),
                       body->deletions[i].mechanism);
@@ -205,7 +194,6 @@ static bool take_item(struct kafka_request *r, size_t i, size_t part)
         size_t k = i - body->n_deletions;
         take_upsertion(r, edit_of(r, r->data, body->upsertions[k].name), &body->upsertions[k]);
     }
-    return true;
 }
 
 static void build_edits(struct kafka_request *r, struct kafka_access_part *part)
@@ -234,7 +222,7 @@ static void submit_edits(struct kafka_request *r)
     kafka_access_submit(r, plan);
 }
 
-static void alter_user_scram_credentials(struct kafka_request *r)
+void kafka_handle_alter_user_scram_credentials(struct kafka_request *r)
 {
     const struct kafka_alter_user_scram_credentials_request *body = r->body;
     struct kafka_alter_user_scram_credentials_response *response = r->response;
@@ -247,9 +235,4 @@ static void alter_user_scram_credentials(struct kafka_request *r)
     response->n_results = 0;
     r->data = kafka_arena_alloc(&r->arena, n, sizeof(struct edit));
     kafka_each(r, n, take_item, submit_edits);
-}
-
-void kafka_handle_alter_user_scram_credentials(struct kafka_request *r)
-{
-    kafka_catch_up(r, alter_user_scram_credentials);
 }

@@ -63,7 +63,7 @@ static void put_entry(struct kafka_request *r, const struct access_user *user,
     }
 }
 
-static void describe_client_quotas(struct kafka_request *r)
+void kafka_handle_describe_client_quotas(struct kafka_request *r)
 {
     const struct kafka_describe_client_quotas_request *body = r->body;
     struct kafka_describe_client_quotas_response *response = r->response;
@@ -82,11 +82,6 @@ static void describe_client_quotas(struct kafka_request *r)
         }
     }
     kafka_reply(r);
-}
-
-void kafka_handle_describe_client_quotas(struct kafka_request *r)
-{
-    kafka_catch_up(r, describe_client_quotas);
 }
 
 /* --- AlterClientQuotas --- */

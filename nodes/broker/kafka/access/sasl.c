@@ -47,11 +47,6 @@ static void login_end(struct kafka_request *r)
     r->session->expects_token = false;
 }
 
-static const struct access_table *table_of(const struct kafka_request *r)
-{
-    return r->broker->cluster_view.cluster.access;
-}
-
 /* --- Answers --- */
 
 static void send_token(struct kafka_request *r, const void *token, size_t len)
@@ -165,7 +160,7 @@ static void take_scram_first(struct kafka_request *r, struct kafka_bytes token)
         refuse(r, MALFORMED);
         return;
     }
-    access_login_keys(table_of(r), l->scram.user, l->hash, &keys);
+    access_login_keys(access_table_of(r->broker), l->scram.user, l->hash, &keys);
     env_random(r->broker->env, random, sizeof(random));
     scram_server_challenge(&l->scram, &keys, random);
     l->step = STEP_SCRAM_FINAL;
@@ -177,8 +172,8 @@ static void take_scram_final(struct kafka_request *r, struct kafka_bytes token)
     const struct scram *s = &login_of(r)->scram;
     struct scram_message signature;
     int rv = scram_server_finish(s, token.data, token.len, &signature);
-    if (rv != 0 || !access_login_accept(table_of(r), s->user, s->hash, &s->keys, r->session->peer,
-                                        &r->session->access)) {
+    if (rv != 0 || !access_login_accept(access_table_of(r->broker), s->user, s->hash, &s->keys,
+                                        r->session->peer, &r->session->access)) {
         refuse(r, rv == WEIR_EPROTO ? MALFORMED : ACCESS_REFUSED);
         return;
     }

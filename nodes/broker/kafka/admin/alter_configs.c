@@ -25,9 +25,14 @@ static struct topic_setting_change *settings_for(struct admin_entry entry, int8_
     return NULL;
 }
 
-static void add_replacement(struct admin_changes *c, struct admin_entry entry,
-                            const struct kafka_alter_configs_request_resource *in)
+static void add_replacement(struct kafka_request *r, size_t at)
 {
+    const struct kafka_alter_configs_request *request = r->body;
+    const struct kafka_alter_configs_request_resource *in = &request->resources[at];
+    struct kafka_alter_configs_response *response = r->response;
+    struct admin_entry entry = ADMIN_ENTRY(r, &response->responses[at]);
+    response->responses[at].resource_type = in->resource_type;
+    response->responses[at].resource_name = in->resource_name;
     struct topic_setting_change *settings =
         settings_for(entry, in->resource_type, in->resource_name, in->n_configs);
     if (settings == NULL) {
@@ -44,16 +49,7 @@ static void add_replacement(struct admin_changes *c, struct admin_entry entry,
         settings[change.n_settings++] = (struct topic_setting_change){
             in->configs[i].name, in->configs[i].value, TOPIC_SETTING_SET};
     }
-    admin_changes_add(c, entry, change.name, &change);
-}
-
-static void take_replacement(struct kafka_request *r, struct admin_changes *c, size_t i)
-{
-    const struct kafka_alter_configs_request *request = r->body;
-    struct kafka_alter_configs_response *response = r->response;
-    response->responses[i].resource_type = request->resources[i].resource_type;
-    response->responses[i].resource_name = request->resources[i].resource_name;
-    add_replacement(c, ADMIN_ENTRY(r, &response->responses[i]), &request->resources[i]);
+    admin_changes_add(entry, change.name, &change);
 }
 
 void kafka_handle_alter_configs(struct kafka_request *r)
@@ -62,13 +58,18 @@ void kafka_handle_alter_configs(struct kafka_request *r)
     struct kafka_alter_configs_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, responses, request->n_resources);
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
-                                             .add = take_replacement,
+                                             .add = add_replacement,
                                              .validate_only = request->validate_only});
 }
 
-static void add_increment(struct admin_changes *c, struct admin_entry entry,
-                          const struct kafka_incremental_alter_configs_request_resource *in)
+static void add_increment(struct kafka_request *r, size_t at)
 {
+    const struct kafka_incremental_alter_configs_request *request = r->body;
+    const struct kafka_incremental_alter_configs_request_resource *in = &request->resources[at];
+    struct kafka_incremental_alter_configs_response *response = r->response;
+    struct admin_entry entry = ADMIN_ENTRY(r, &response->responses[at]);
+    response->responses[at].resource_type = in->resource_type;
+    response->responses[at].resource_name = in->resource_name;
     struct topic_setting_change *settings =
         settings_for(entry, in->resource_type, in->resource_name, in->n_configs);
     if (settings == NULL) {
@@ -95,16 +96,7 @@ static void add_increment(struct admin_changes *c, struct admin_entry entry,
             .operation = (enum topic_setting_operation)config->config_operation,
         };
     }
-    admin_changes_add(c, entry, change.name, &change);
-}
-
-static void take_increment(struct kafka_request *r, struct admin_changes *c, size_t i)
-{
-    const struct kafka_incremental_alter_configs_request *request = r->body;
-    struct kafka_incremental_alter_configs_response *response = r->response;
-    response->responses[i].resource_type = request->resources[i].resource_type;
-    response->responses[i].resource_name = request->resources[i].resource_name;
-    add_increment(c, ADMIN_ENTRY(r, &response->responses[i]), &request->resources[i]);
+    admin_changes_add(entry, change.name, &change);
 }
 
 void kafka_handle_incremental_alter_configs(struct kafka_request *r)
@@ -113,6 +105,6 @@ void kafka_handle_incremental_alter_configs(struct kafka_request *r)
     struct kafka_incremental_alter_configs_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, responses, request->n_resources);
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_responses,
-                                             .add = take_increment,
+                                             .add = add_increment,
                                              .validate_only = request->validate_only});
 }

@@ -100,9 +100,10 @@ static void refuse_twice(struct admin_entry entry)
     admin_refuse(entry, KAFKA_INVALID_REQUEST, TOPIC_NAMED_TWICE);
 }
 
-void admin_changes_add(struct admin_changes *c, struct admin_entry entry, const char *topic,
+void admin_changes_add(struct admin_entry entry, const char *topic,
                        const struct topic_change *change)
 {
+    struct admin_changes *c = entry.request->data;
     uint32_t hash = map_hash_text(topic);
     MAP_FIND(it, &c->by_topic, hash)
     {
@@ -123,24 +124,14 @@ void admin_changes_add(struct admin_changes *c, struct admin_entry entry, const 
     map_add(&c->by_topic, &item->link, hash);
 }
 
-static bool add_entry(struct kafka_request *r, size_t i, size_t part)
-{
-    struct admin_changes *c = r->data;
-    (void)part;
-    c->plan.add(r, c, i);
-    return true;
-}
-
 /* --- Outcomes --- */
 
-static bool finish_item(struct kafka_request *r, size_t i, size_t part)
+static void finish_item(struct kafka_request *r, size_t i)
 {
     const struct admin_changes *c = r->data;
-    (void)part;
     if (c->items[i].is_done && c->plan.done != NULL) {
         c->plan.done(c->items[i].entry, &c->items[i].result);
     }
-    return true;
 }
 
 static void stop_waiting(struct kafka_request *r)
@@ -191,7 +182,7 @@ static void refuse_unsent(struct admin_entry entry, int status)
     }
 }
 
-static bool send_part(struct kafka_request *r, size_t i, size_t step)
+static void send_part(struct kafka_request *r, size_t i)
 {
     struct admin_changes *c = r->data;
     struct part *part = &c->parts[i];
@@ -202,7 +193,6 @@ static bool send_part(struct kafka_request *r, size_t i, size_t step)
     struct topic_change changes[TOPIC_USER_CHANGES_MAX];
     size_t first = i * TOPIC_USER_CHANGES_MAX;
     unsigned n = 0;
-    (void)step;
     for (size_t k = first; k < MIN(c->n, first + TOPIC_USER_CHANGES_MAX); k++) {
         if (*c->items[k].entry.error_code == KAFKA_NONE) {
             part->items[n] = &c->items[k];
@@ -210,7 +200,7 @@ static bool send_part(struct kafka_request *r, size_t i, size_t step)
         }
     }
     if (n == 0) {
-        return true;
+        return;
     }
     part->all = c;
     int rv = topic_request_start(r->broker, changes, n, &options, &part->running, on_results, part);
@@ -218,7 +208,6 @@ static bool send_part(struct kafka_request *r, size_t i, size_t step)
     for (unsigned k = 0; k < n && rv != 0; k++) {
         refuse_unsent(part->items[k]->entry, rv);
     }
-    return true;
 }
 
 static void send_parts(struct kafka_request *r)
@@ -247,5 +236,5 @@ void admin_changes_run(struct kafka_request *request, struct admin_plan plan)
     }
     *c = (struct admin_changes){.request = request, .plan = plan, .items = items};
     request->data = c;
-    kafka_each(request, plan.n_entries, add_entry, send_parts);
+    kafka_each(request, plan.n_entries, plan.add, send_parts);
 }

@@ -40,16 +40,13 @@ bool admin_may(struct admin_entry entry, enum access_operation operation, const 
 /* Fills the further fields of an entry whose change has succeeded. */
 typedef void (*admin_done_cb)(struct admin_entry entry, const struct topic_result *result);
 
-struct admin_changes;
-/* For entry i of the request. */
-typedef void (*admin_add_cb)(struct kafka_request *r, struct admin_changes *c, size_t i);
 /* `topic` is its name, in the arena. */
-void admin_changes_add(struct admin_changes *c, struct admin_entry entry, const char *topic,
+void admin_changes_add(struct admin_entry entry, const char *topic,
                        const struct topic_change *change);
 
 struct admin_plan {
     size_t n_entries;
-    admin_add_cb add;
+    kafka_visit add;    /* for each entry of the request */
     admin_done_cb done; /* may be NULL */
     bool validate_only;
     int32_t timeout_ms; /* 0 or less: the default */

@@ -126,5 +126,5 @@ void kafka_handle_delete_records(struct kafka_request *r)
     }
     *all = (struct deletions){.request = r, .n_waiting = 1};
     r->data = all;
-    kafka_each(r, request->n_topics, start_partition, stop_waiting);
+    kafka_each_in_parts(r, request->n_topics, start_partition, stop_waiting);
 }

@@ -213,13 +213,12 @@ static void describe_broker(struct listing *l)
     }
 }
 
-static bool describe_resource(struct kafka_request *r, size_t i, size_t part)
+static void describe_resource(struct kafka_request *r, size_t i)
 {
     const struct kafka_describe_configs_request *request = r->body;
     struct kafka_describe_configs_response *response = r->response;
     struct listing l = {r, &request->resources[i], &response->results[i], 0};
     int8_t type = l.in->resource_type;
-    (void)part;
     l.out->resource_type = type;
     l.out->resource_name = l.in->resource_name;
     if (l.in->n_configuration_keys > KEYS_MAX) {
@@ -232,18 +231,12 @@ static bool describe_resource(struct kafka_request *r, size_t i, size_t part)
     } else {
         admin_refuse(ADMIN_ENTRY(r, l.out), KAFKA_INVALID_REQUEST, ADMIN_NO_SETTINGS);
     }
-    return true;
 }
 
-static void describe_all(struct kafka_request *r)
+void kafka_handle_describe_configs(struct kafka_request *r)
 {
     const struct kafka_describe_configs_request *request = r->body;
     struct kafka_describe_configs_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, results, request->n_resources);
     kafka_each(r, response->n_results, describe_resource, kafka_reply);
-}
-
-void kafka_handle_describe_configs(struct kafka_request *r)
-{
-    kafka_catch_up(r, describe_all);
 }

@@ -73,19 +73,17 @@ static void add_sizes(struct kafka_request *r, struct selection s,
     }
 }
 
-static bool describe_topic(struct kafka_request *r, size_t i, size_t part)
+static void describe_topic(struct kafka_request *r, size_t i)
 {
     const struct kafka_describe_log_dirs_request *request = r->body;
     struct kafka_describe_log_dirs_response *response = r->response;
-    (void)part;
     if (request->topics == NULL) {
         add_sizes(r, select_all(r, i), response->results);
-        return true;
+        return;
     }
     const struct kafka_describe_log_dirs_request_topic *in = &request->topics[i];
     const struct topic *topic = broker_topic(r->broker, in->topic);
     add_sizes(r, select_some(r, topic, in->partitions, in->n_partitions), response->results);
-    return true;
 }
 
 /* These versions have no error code. Clients take an answer without folders as a missing right. */
@@ -153,18 +151,16 @@ static void add_moves(struct kafka_request *r, struct selection s)
     }
 }
 
-static bool list_moves(struct kafka_request *r, size_t i, size_t part)
+static void list_moves(struct kafka_request *r, size_t i)
 {
     const struct kafka_list_partition_reassignments_request *request = r->body;
-    (void)part;
     if (request->topics == NULL) {
         add_moves(r, select_all(r, i));
-        return true;
+        return;
     }
     const struct kafka_list_partition_reassignments_request_topic *in = &request->topics[i];
     const struct topic *topic = broker_topic(r->broker, in->name);
     add_moves(r, select_some(r, topic, in->partition_indexes, in->n_partition_indexes));
-    return true;
 }
 
 void kafka_handle_list_reassignments(struct kafka_request *r)

@@ -90,9 +90,13 @@ static bool assign_all(struct admin_entry entry, const struct kafka_create_topic
     return true;
 }
 
-static void add_creation(struct admin_changes *c, struct admin_entry entry,
-                         const struct kafka_create_topics_request_topic *in)
+static void add_creation(struct kafka_request *r, size_t at)
 {
+    const struct kafka_create_topics_request *request = r->body;
+    const struct kafka_create_topics_request_topic *in = &request->topics[at];
+    struct kafka_create_topics_response *response = r->response;
+    struct admin_entry entry = ADMIN_ENTRY(r, &response->topics[at]);
+    response->topics[at].name = in->name;
     struct topic_change change = {
         .action = TOPIC_CREATE,
         .name = in->name,
@@ -120,15 +124,7 @@ static void add_creation(struct admin_changes *c, struct admin_entry entry,
             in->configs[i].name, in->configs[i].value, TOPIC_SETTING_SET};
     }
     change.settings = settings;
-    admin_changes_add(c, entry, change.name, &change);
-}
-
-static void take_creation(struct kafka_request *r, struct admin_changes *c, size_t i)
-{
-    const struct kafka_create_topics_request *request = r->body;
-    struct kafka_create_topics_response *response = r->response;
-    response->topics[i].name = request->topics[i].name;
-    add_creation(c, ADMIN_ENTRY(r, &response->topics[i]), &request->topics[i]);
+    admin_changes_add(entry, change.name, &change);
 }
 
 void kafka_handle_create_topics(struct kafka_request *r)
@@ -137,7 +133,7 @@ void kafka_handle_create_topics(struct kafka_request *r)
     struct kafka_create_topics_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_topics,
-                                             .add = take_creation,
+                                             .add = add_creation,
                                              .done = on_created,
                                              .validate_only = request->validate_only,
                                              .timeout_ms = request->timeout_ms});
@@ -151,7 +147,7 @@ static void on_deleted(struct admin_entry entry, const struct topic_result *resu
     memcpy(out->topic_id.bytes, result->id, TOPIC_ID_SIZE);
 }
 
-static void add_deletion_by_id(struct kafka_request *r, struct admin_changes *c,
+static void add_deletion_by_id(struct kafka_request *r,
                                struct kafka_delete_topics_response_topic *out)
 {
     struct admin_entry entry = ADMIN_ENTRY(r, out);
@@ -167,7 +163,7 @@ static void add_deletion_by_id(struct kafka_request *r, struct admin_changes *c,
     if (admin_may(entry, ACCESS_DELETE, topic->name)) {
         struct topic_change change = {.action = TOPIC_DELETE};
         memcpy(change.id, topic->id, TOPIC_ID_SIZE);
-        admin_changes_add(c, entry, kafka_keep_text(r, topic->name), &change);
+        admin_changes_add(entry, kafka_keep_text(r, topic->name), &change);
     } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, topic->name)) {
         out->error_message = "the right Delete is missing"; /* without the topic's name */
         return;
@@ -176,8 +172,7 @@ static void add_deletion_by_id(struct kafka_request *r, struct admin_changes *c,
 }
 
 /* `out` has the name and the id of the request. */
-static void add_deletion(struct kafka_request *r, struct admin_changes *c,
-                         struct kafka_delete_topics_response_topic *out)
+static void add_deletion(struct kafka_request *r, struct kafka_delete_topics_response_topic *out)
 {
     static const struct kafka_uuid no_id;
     struct admin_entry entry = ADMIN_ENTRY(r, out);
@@ -185,14 +180,14 @@ static void add_deletion(struct kafka_request *r, struct admin_changes *c,
     if (has_id == (out->name != NULL)) {
         admin_refuse(entry, KAFKA_INVALID_REQUEST, "give either the topic's name or its id");
     } else if (has_id) {
-        add_deletion_by_id(r, c, out);
+        add_deletion_by_id(r, out);
     } else if (admin_may(entry, ACCESS_DELETE, out->name)) {
-        admin_changes_add(c, entry, out->name,
+        admin_changes_add(entry, out->name,
                           &(struct topic_change){.action = TOPIC_DELETE, .name = out->name});
     }
 }
 
-static void take_deletion(struct kafka_request *r, struct admin_changes *c, size_t i)
+static void take_deletion(struct kafka_request *r, size_t i)
 {
     const struct kafka_delete_topics_request *request = r->body;
     struct kafka_delete_topics_response *response = r->response;
@@ -203,10 +198,10 @@ static void take_deletion(struct kafka_request *r, struct admin_changes *c, size
     } else {
         out->name = request->topic_names[i];
     }
-    add_deletion(r, c, out);
+    add_deletion(r, out);
 }
 
-static void delete_all(struct kafka_request *r)
+void kafka_handle_delete_topics(struct kafka_request *r)
 {
     const struct kafka_delete_topics_request *request = r->body;
     struct kafka_delete_topics_response *response = r->response;
@@ -217,17 +212,15 @@ static void delete_all(struct kafka_request *r)
                                              .timeout_ms = request->timeout_ms});
 }
 
-/* The right for an id depends on its topic's name, which this broker must know. */
-void kafka_handle_delete_topics(struct kafka_request *r)
-{
-    kafka_catch_up(r, delete_all);
-}
-
 /* --- CreatePartitions --- */
 
-static void add_enlargement(struct admin_changes *c, struct admin_entry entry,
-                            const struct kafka_create_partitions_request_topic *in)
+static void add_enlargement(struct kafka_request *r, size_t at)
 {
+    const struct kafka_create_partitions_request *request = r->body;
+    const struct kafka_create_partitions_request_topic *in = &request->topics[at];
+    struct kafka_create_partitions_response *response = r->response;
+    struct admin_entry entry = ADMIN_ENTRY(r, &response->results[at]);
+    response->results[at].name = in->name;
     if (!admin_may(entry, ACCESS_ALTER, in->name)) {
         return;
     }
@@ -239,15 +232,7 @@ static void add_enlargement(struct admin_changes *c, struct admin_entry entry,
             return;
         }
     }
-    admin_changes_add(c, entry, change.name, &change);
-}
-
-static void take_enlargement(struct kafka_request *r, struct admin_changes *c, size_t i)
-{
-    const struct kafka_create_partitions_request *request = r->body;
-    struct kafka_create_partitions_response *response = r->response;
-    response->results[i].name = request->topics[i].name;
-    add_enlargement(c, ADMIN_ENTRY(r, &response->results[i]), &request->topics[i]);
+    admin_changes_add(entry, change.name, &change);
 }
 
 void kafka_handle_create_partitions(struct kafka_request *r)
@@ -256,7 +241,7 @@ void kafka_handle_create_partitions(struct kafka_request *r)
     struct kafka_create_partitions_response *response = r->response;
     KAFKA_ALLOC(&r->arena, response, results, request->n_topics);
     admin_changes_run(r, (struct admin_plan){.n_entries = response->n_results,
-                                             .add = take_enlargement,
+                                             .add = add_enlargement,
                                              .validate_only = request->validate_only,
                                              .timeout_ms = request->timeout_ms});
 }

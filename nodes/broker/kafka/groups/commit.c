@@ -192,7 +192,7 @@ static void begin_batch(struct kafka_request *r)
     c->shared.cluster_id = r->broker->cluster_view.cluster.id;
     groups_batch_begin(&c->batch, c->part);
     r->data = c;
-    kafka_each(r, in->n_topics, take_partition, write_batch);
+    kafka_each_in_parts(r, in->n_topics, take_partition, write_batch);
 }
 
 void kafka_handle_offset_commit(struct kafka_request *r)

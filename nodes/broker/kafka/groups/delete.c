@@ -101,20 +101,18 @@ static void delete_group(struct kafka_request *r, const struct kafka_confirmed *
     }
 }
 
-static bool delete_listed(struct kafka_request *r, size_t i, size_t part)
+static void delete_listed(struct kafka_request *r, size_t i)
 {
     const struct kafka_delete_groups_request *in = r->body;
     struct kafka_delete_groups_response *out = r->response;
     struct kafka_delete_groups_response_result *result = &out->results[i];
     struct writes *all = r->data;
-    (void)part;
     result->group_id = in->groups_names[i];
     result->error_code = KAFKA_COORDINATOR_NOT_AVAILABLE;
     if (!all->is_overloaded) {
         delete_group(r, all->confirmed, result);
         all->is_overloaded = result->error_code == KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
-    return true;
 }
 
 static void delete_groups(struct kafka_request *r)
@@ -193,7 +191,7 @@ static int16_t find_subscribed(struct subscribed *s, const struct group_summary 
 }
 
 /* The errors that don't depend on the group. */
-static bool check_topic(struct kafka_request *r, size_t i, size_t part)
+static void check_topic(struct kafka_request *r, size_t i)
 {
     const struct kafka_offset_delete_request *request = r->body;
     const struct kafka_offset_delete_request_topic *in = &request->topics[i];
@@ -201,7 +199,6 @@ static bool check_topic(struct kafka_request *r, size_t i, size_t part)
     struct kafka_offset_delete_response_topic *out = &response->topics[i];
     const struct topic *topic = broker_topic(r->broker, in->name);
     bool is_allowed = kafka_allows(r, ACCESS_READ, ACCESS_TOPIC, in->name);
-    (void)part;
     out->name = in->name;
     (void)KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
     for (size_t k = 0; k < out->n_partitions; k++) {
@@ -212,7 +209,6 @@ static bool check_topic(struct kafka_request *r, size_t i, size_t part)
             out->partitions[k].error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
         }
     }
-    return true;
 }
 
 static size_t count_valid(const struct kafka_offset_delete_response *out)

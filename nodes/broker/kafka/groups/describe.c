@@ -107,11 +107,14 @@ static void fill_native(struct kafka_request *r, const struct group_state *g,
     }
 }
 
-static void describe(struct kafka_request *r, struct kafka_describe_groups_response_group *out)
+static void describe(struct kafka_request *r, size_t i)
 {
     const struct kafka_describe_groups_request *in = r->body;
+    struct kafka_describe_groups_response *response = r->response;
+    struct kafka_describe_groups_response_group *out = &response->groups[i];
     struct groups_part *part = NULL;
     struct group_summary s;
+    out->group_id = in->groups[i];
     out->error_code = kafka_group_part(r, out->group_id, ACCESS_DESCRIBE, &part);
     if (out->error_code != KAFKA_NONE) {
         return;
@@ -136,16 +139,6 @@ static void describe(struct kafka_request *r, struct kafka_describe_groups_respo
     }
 }
 
-static bool describe_listed(struct kafka_request *r, size_t i, size_t part)
-{
-    const struct kafka_describe_groups_request *in = r->body;
-    struct kafka_describe_groups_response *out = r->response;
-    (void)part;
-    out->groups[i].group_id = in->groups[i];
-    describe(r, &out->groups[i]);
-    return true;
-}
-
 void kafka_handle_describe_groups(struct kafka_request *r)
 {
     const struct kafka_describe_groups_request *in = r->body;
@@ -154,7 +147,7 @@ void kafka_handle_describe_groups(struct kafka_request *r)
         return;
     }
     (void)KAFKA_ALLOC(&r->arena, out, groups, in->n_groups);
-    kafka_each(r, out->n_groups, describe_listed, kafka_reply);
+    kafka_each(r, out->n_groups, describe, kafka_reply);
 }
 
 /* --- ListGroups --- */
@@ -205,31 +198,27 @@ static bool make_room(struct listing *l, size_t more)
     return larger != NULL;
 }
 
-static bool list_part(struct kafka_request *r, size_t i, size_t step)
+static void list_part(struct kafka_request *r, size_t i)
 {
     struct kafka_list_groups_response *out = r->response;
     struct groups_part *part = &r->broker->coordinator->parts[i];
-    (void)step;
     if (!part_is_led(part)) {
-        return true;
+        return;
     }
     if (part_ready(part) != 0) {
         out->error_code = KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     } else if (make_room(r->data, part_groups_max(part))) {
         part_each_group(part, list_group, r->data);
     }
-    return true;
 }
 
-static bool keep_if_visible(struct kafka_request *r, size_t i, size_t step)
+static void keep_if_visible(struct kafka_request *r, size_t i)
 {
     const struct listing *l = r->data;
     struct kafka_list_groups_response *out = r->response;
-    (void)step;
     if (l->sees_all || kafka_allows(r, ACCESS_DESCRIBE, ACCESS_GROUP, out->groups[i].group_id)) {
         out->groups[out->n_groups++] = out->groups[i];
     }
-    return true;
 }
 
 static void filter_groups(struct kafka_request *r)

@@ -177,7 +177,7 @@ static void answer(struct kafka_request *r)
         .only_group = {.group_id = in->group_id, .topics = in->topics, .n_topics = in->n_topics},
     };
     r->data = f;
-    kafka_each(r, out->n_groups, fill_group, finish);
+    kafka_each_in_parts(r, out->n_groups, fill_group, finish);
 }
 
 void kafka_handle_offset_fetch(struct kafka_request *r)

@@ -91,11 +91,10 @@ static void on_read(struct groups_read *read, int status)
     stop_waiting(one->all->request);
 }
 
-static bool confirm_group(struct kafka_request *r, size_t i, size_t step)
+static void confirm_group(struct kafka_request *r, size_t i)
 {
     struct kafka_confirmed *all = r->data;
     struct groups_part *part = NULL;
-    (void)step;
     if (kafka_group_part(r, all->groups[i], all->operation, &part) == KAFKA_NONE &&
         all->parts[part->index].all == NULL) {
         struct confirmation *one = &all->parts[part->index];
@@ -103,7 +102,6 @@ static bool confirm_group(struct kafka_request *r, size_t i, size_t step)
         one->error = kafka_group_error(part_read(part, &one->read, on_read));
         all->n_waiting += one->error == KAFKA_NONE;
     }
-    return true;
 }
 
 void kafka_groups_confirm(struct kafka_request *r, const char *const *groups, size_t n_groups,
@@ -193,13 +191,11 @@ static void find(struct kafka_request *r, int8_t key_type, const char *key,
     }
 }
 
-static bool find_listed(struct kafka_request *r, size_t i, size_t part)
+static void find_listed(struct kafka_request *r, size_t i)
 {
     const struct kafka_find_coordinator_request *in = r->body;
     struct kafka_find_coordinator_response *out = r->response;
-    (void)part;
     find(r, in->key_type, in->coordinator_keys[i], &out->coordinators[i]);
-    return true;
 }
 
 void kafka_handle_find_coordinator(struct kafka_request *r)

@@ -274,16 +274,14 @@ static int16_t leave(const struct kafka_request *r, const char *member_id, const
     return error;
 }
 
-static bool leave_listed(struct kafka_request *r, size_t i, size_t part)
+static void leave_listed(struct kafka_request *r, size_t i)
 {
     const struct kafka_leave_group_request *in = r->body;
     struct kafka_leave_group_response *out = r->response;
     struct kafka_leave_group_response_member *m = &out->members[i];
-    (void)part;
     m->member_id = in->members[i].member_id;
     m->group_instance_id = in->members[i].group_instance_id;
     m->error_code = leave(r, m->member_id, m->group_instance_id);
-    return true;
 }
 
 void kafka_handle_leave_group(struct kafka_request *r)

@@ -187,12 +187,11 @@ static size_t partition_bytes_max(const struct source *s)
 }
 
 /* Topics, rights and leaders may have changed since the last time. An error stays. */
-static bool look_up(struct kafka_request *request, size_t i, size_t part)
+static void look_up(struct kafka_request *request, size_t i)
 {
     struct fetch_job *job = request->data;
     struct source *s = &job->sources[i];
     enum kafka_error error = s->result->error_code;
-    (void)part;
     s->is_readable = false;
     s->result->records.len = 0;
     if (error == KAFKA_NONE) {
@@ -203,7 +202,7 @@ static bool look_up(struct kafka_request *request, size_t i, size_t part)
     }
     if (error != KAFKA_NONE) {
         set_error(s, error);
-        return true;
+        return;
     }
     set_marks(s);
     replica_wait(s->replica, &s->waiter);
@@ -212,7 +211,6 @@ static bool look_up(struct kafka_request *request, size_t i, size_t part)
         job->now.n_left++;
         job->now.wanted_bytes += partition_bytes_max(s);
     }
-    return true;
 }
 
 /* --- Reading --- */
@@ -412,7 +410,7 @@ static void after_counting(struct kafka_request *request)
         return;
     }
     job->now.first = first_source(job);
-    kafka_each(request, job->now.n_left > 0 ? job->n : 0, read_source, after_reading);
+    kafka_each_in_parts(request, job->now.n_left > 0 ? job->n : 0, read_source, after_reading);
 }
 
 static void after_looking_up(struct kafka_request *request)
@@ -426,7 +424,7 @@ static void after_looking_up(struct kafka_request *request)
     if (now->asks_majority) {
         wait_again(job);
     } else if (!is_due(job) && now->min_bytes > 1) {
-        kafka_each(request, job->n, count, after_counting);
+        kafka_each_in_parts(request, job->n, count, after_counting);
     } else {
         after_counting(request);
     }
