@@ -247,8 +247,13 @@ static void on_replica_closed(void *data)
     }
 }
 
+/* replica_continue follows: at once if `g` is NULL. */
 static void close_group(struct replica *r, struct group *g)
 {
+    if (g == NULL) {
+        replica_continue(r);
+        return;
+    }
     r->closing = true;
     r->broker->n_closing++;
     group_close(g, on_replica_closed, r);
@@ -279,13 +284,9 @@ static void settle_now(struct replica *r)
               r->wanted ? "replica_opened" : "replica_closed", "topic=%s partition=%u",
               r->topic->name, r->partition);
     r->group = NULL;
-    replica_drop_fetches(r);
+    replica_serve_now(r);
     leaders_changed(r);
-    if (g == NULL) {
-        replica_continue(r);
-    } else {
-        close_group(r, g);
-    }
+    close_group(r, g);
 }
 
 static void on_settle(struct env_timer *timer)
@@ -336,7 +337,7 @@ void replica_close_deleted(struct replica *r)
 {
     r->leaving = r->group;
     r->group = NULL;
-    replica_drop_fetches(r);
+    replica_serve_now(r);
     if (r->leaving != NULL) {
         settle_later(r);
     }
@@ -368,11 +369,7 @@ void replica_try_again(struct replica *r, uint64_t now_ns)
     log_info("replica_reopened", "topic=%s partition=%u", r->topic->name, r->partition);
     struct group *g = r->group;
     r->group = NULL;
-    if (g == NULL) {
-        replica_continue(r);
-    } else {
-        close_group(r, g);
-    }
+    close_group(r, g);
 }
 
 int broker_check(struct env *env, const struct config *config, struct error *err)

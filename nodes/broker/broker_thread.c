@@ -24,10 +24,9 @@ struct broker_thread {
     struct broker_certificate certificate; /* under `lock`; "": none */
     struct broker *broker;
     bool closed;
-    /* Reports the result to the thread that started this one. */
     pthread_mutex_t lock;
-    pthread_cond_t changed;
-    bool done;
+    /* Reports the result to the thread that started this one. */
+    pthread_barrier_t started;
     int status;
     struct error error;
 };
@@ -38,14 +37,11 @@ struct broker_threads {
     struct broker_thread *at[SHARDS_MAX];
 };
 
-static void gate_open(struct broker_thread *t, int status, const struct error *err)
+static void report_start(struct broker_thread *t, int status, const struct error *err)
 {
-    pthread_mutex_lock(&t->lock);
-    t->done = true;
     t->status = status;
     t->error = *err;
-    pthread_cond_signal(&t->changed);
-    pthread_mutex_unlock(&t->lock);
+    (void)pthread_barrier_wait(&t->started);
 }
 
 static void on_closed(void *data)
@@ -76,7 +72,7 @@ static void *run(void *arg)
     struct broker_options options = {.bus = t->bus, .shard = t->shard};
     int rv = env_loop_new(&loop, &err);
     if (rv != 0) {
-        gate_open(t, rv, &err);
+        report_start(t, rv, &err);
         return NULL;
     }
     t->env = env_loop_env(loop);
@@ -96,21 +92,21 @@ static void *run(void *arg)
     if (rv != 0) {
         stop(t);
     } else {
-        gate_open(t, 0, &err);
+        report_start(t, 0, &err);
     }
     env_loop_run_until(loop, &t->closed);
     env_loop_free(loop);
     tls_net_free(t->tls);
     tls_net_free(t->kafka_tls);
     if (rv != 0) {
-        gate_open(t, rv, &err);
+        report_start(t, rv, &err);
     }
     return NULL;
 }
 
 static void thread_free(struct broker_thread *t)
 {
-    pthread_cond_destroy(&t->changed);
+    pthread_barrier_destroy(&t->started);
     pthread_mutex_destroy(&t->lock);
     free(t);
 }
@@ -132,11 +128,7 @@ static int thread_start(struct broker_thread *t, struct error *err)
         (void)snprintf(name, sizeof(name), "shard %u", t->shard);
         (void)pthread_setname_np(t->thread, name);
     }
-    pthread_mutex_lock(&t->lock);
-    while (!t->done) {
-        pthread_cond_wait(&t->changed, &t->lock);
-    }
-    pthread_mutex_unlock(&t->lock);
+    (void)pthread_barrier_wait(&t->started);
     if (t->status != 0) {
         (void)pthread_join(t->thread, NULL);
         return error_set(err, t->status, "%s", t->error.text);
@@ -205,7 +197,7 @@ static int shard_start(struct broker_threads *all, const struct config *config,
     t->bus = all->bus;
     t->shard = all->n;
     pthread_mutex_init(&t->lock, NULL);
-    pthread_cond_init(&t->changed, NULL);
+    pthread_barrier_init(&t->started, NULL, 2);
     int rv = thread_start(t, err);
     if (rv != 0) {
         thread_free(t);

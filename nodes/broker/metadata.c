@@ -118,18 +118,13 @@ struct metadata_request {
     Weir__BrokerLeader *leaders, **list;
 };
 
-static void deliver_metadata(struct broker *b, const struct metadata_request *request,
-                             const Weir__BrokerMetadata *m)
+static void push_to_watchers(struct broker *b, enum message_type type, const ProtobufCMessage *m)
 {
-    if (request->to != NULL) {
-        broker_conn_reply(request->to, BROKER_METADATA, request->correlation, &m->base);
-        return;
-    }
     LIST_FOREACH_SAFE(it, nx, &b->conns)
     {
         struct conn *c = list_entry(it, struct conn, link);
         if (c->watching) {
-            broker_conn_reply(c, BROKER_METADATA, 0, &m->base);
+            broker_conn_reply(c, type, 0, m);
         }
     }
 }
@@ -177,7 +172,11 @@ static void send_metadata(struct broker *b, const struct metadata_request *reque
     m.shards = b->n_shards;
     m.ask_again = request->ask_again;
     m.last_number = cluster->created.last_number;
-    deliver_metadata(b, request, &m);
+    if (request->to != NULL) {
+        broker_conn_reply(request->to, BROKER_METADATA, request->correlation, &m.base);
+    } else {
+        push_to_watchers(b, BROKER_METADATA, &m.base);
+    }
 }
 
 static int metadata(struct broker *b, struct metadata_request request)
@@ -338,20 +337,6 @@ void broker_send_metadata(struct broker *b)
     env_defer(b->env, &b->send_metadata, on_send_metadata);
 }
 
-static void send_leaders(struct broker *b, Weir__BrokerLeader **list, size_t n)
-{
-    Weir__BrokerLeaders m = WEIR__BROKER_LEADERS__INIT;
-    m.leaders = list;
-    m.n_leaders = n;
-    LIST_FOREACH(it, &b->conns)
-    {
-        struct conn *c = list_entry(it, struct conn, link);
-        if (c->watching) {
-            broker_conn_reply(c, BROKER_LEADERS, 0, &m.base);
-        }
-    }
-}
-
 void broker_notify_leaders(struct env_defer *defer)
 {
     struct broker *b = defer->data;
@@ -362,7 +347,10 @@ void broker_notify_leaders(struct env_defer *defer)
         fill_leader(&leaders[n], list_entry(el, struct replica, news_link));
         list[n] = &leaders[n];
         if (++n == LEADERS_PER_NEWS || list_empty(&b->news)) {
-            send_leaders(b, list, n);
+            Weir__BrokerLeaders m = WEIR__BROKER_LEADERS__INIT;
+            m.leaders = list;
+            m.n_leaders = n;
+            push_to_watchers(b, BROKER_LEADERS, &m.base);
             n = 0;
         }
     }

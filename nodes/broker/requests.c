@@ -10,12 +10,6 @@
 
 #define STATUS_CREATED_MAX 512 /* replicas of created topics in one reply */
 
-/* protobuf-c's structs want char *; what is packed is only read. */
-static char *text(const char *s)
-{
-    return (char *)(uintptr_t)s;
-}
-
 static int handle_ping(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                        struct error *err)
 {
@@ -62,9 +56,9 @@ static size_t fill_peers(const struct broker *b, const struct replica *r, bool o
 static void fill_replica(Weir__BrokerReplicaStatus *m, const struct replica *r)
 {
     weir__broker_replica_status__init(m);
-    m->topic = text(r->topic->name);
+    m->topic = message_text(r->topic->name);
     m->partition = r->partition;
-    m->failed = text(r->failed);
+    m->failed = message_text(r->failed);
     m->failed_code = r->failed_code;
     m->absent = !r->wanted;
     if (r->group == NULL) {
@@ -159,7 +153,7 @@ static void send_status(struct conn *c, uint64_t correlation,
     }
     m.next = add_created(page, b, request);
     m.node_id = b->self->id;
-    m.node_name = text(b->self->name);
+    m.node_name = message_text(b->self->name);
     m.roles = b->config->roles;
     m.uptime_ms = (env_now_ns(b->env) - b->started_ns) / 1000000u;
     m.disk_free_bytes = free_bytes;

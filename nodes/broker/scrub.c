@@ -33,7 +33,7 @@ struct scrub {
     uint64_t next;              /* entry; 0: its first */
     /* The last round, or the running one. */
     uint64_t rounds, entries, bytes, found;
-    struct metric *bytes_total, *found_total, *rounds_total, *damaged;
+    struct metric *bytes_total, *found_total, *rounds_total;
 };
 
 static void on_timer(struct env_timer *timer);
@@ -88,6 +88,12 @@ static void round_end(struct scrub *s)
     }
 }
 
+static void next_replica(struct scrub *s)
+{
+    s->replica++;
+    s->next = 0;
+}
+
 static struct replica *current(struct scrub *s)
 {
     struct broker *b = s->broker;
@@ -99,16 +105,9 @@ static struct replica *current(struct scrub *s)
             s->group_id = r->group_id;
             return r;
         }
-        s->replica++;
-        s->next = 0;
+        next_replica(s);
     }
     return NULL;
-}
-
-static void next_replica(struct scrub *s)
-{
-    s->replica++;
-    s->next = 0;
 }
 
 /* Checks entries whose bytes have just been read into the page cache. */

@@ -19,7 +19,7 @@ void replica_wait_end(struct replica_waiter *waiter)
     list_remove(&waiter->link);
 }
 
-static void call_waiters(struct replica *r)
+void replica_serve_now(struct replica *r)
 {
     struct list todo;
     list_init(&todo);
@@ -32,7 +32,7 @@ static void call_waiters(struct replica *r)
 
 static void on_turn_end(struct env_defer *defer)
 {
-    call_waiters(defer->data);
+    replica_serve_now(defer->data);
 }
 
 void replica_serve_soon(struct replica *r)
@@ -41,9 +41,4 @@ void replica_serve_soon(struct replica *r)
         r->serve.data = r;
         env_defer(r->broker->env, &r->serve, on_turn_end);
     }
-}
-
-void replica_drop_fetches(struct replica *r)
-{
-    call_waiters(r);
 }

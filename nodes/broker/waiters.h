@@ -24,7 +24,7 @@ void replica_wait_end(struct replica_waiter *waiter);
 
 /* Calls the waiters at the end of this turn. */
 void replica_serve_soon(struct replica *r);
-/* The replica is closing, and has no group: calls the waiters now. */
-void replica_drop_fetches(struct replica *r);
+/* Calls them now. A closing replica, which has no group, so ends their waits. */
+void replica_serve_now(struct replica *r);
 
 #endif

@@ -4,34 +4,13 @@
 
 #include "nodes/broker/access/native.h"
 #include "nodes/broker/broker_priv.h"
+#include "proto/kafka/arena.h"
 
 /* A copy shares what it keeps with the original. */
 struct copy {
     const struct conn *conn;
-    struct block {
-        struct block *next;
-        max_align_t data[];
-    } *blocks;
-    bool failed;
+    struct kafka_arena arena;
 };
-
-static void *copy_alloc(struct copy *copy, size_t size)
-{
-    struct block *block = malloc(sizeof(*block) + size);
-    if (block == NULL) {
-        copy->failed = true;
-        return NULL;
-    }
-    block->next = copy->blocks;
-    copy->blocks = block;
-    return block->data;
-}
-
-static ProtobufCMessage *copy_message(struct copy *copy, const ProtobufCMessage *m)
-{
-    void *to = copy_alloc(copy, m->descriptor->sizeof_message);
-    return to != NULL ? memcpy(to, m, m->descriptor->sizeof_message) : NULL;
-}
 
 static bool sees_topic(const struct conn *c, const char *name)
 {
@@ -81,7 +60,7 @@ static void filter_list(struct copy *copy, ProtobufCMessage *m, const struct lis
     memcpy((void *)&original, at, sizeof(original));
     memcpy(&n, n_at, sizeof(n));
     const ProtobufCMessage **items =
-        (const ProtobufCMessage **)copy_alloc(copy, n * sizeof(void *));
+        (const ProtobufCMessage **)kafka_arena_alloc(&copy->arena, n, sizeof(void *));
     for (size_t i = 0; items != NULL && i < n; i++) {
         if (row->name_field == NULL ||
             row->sees(copy->conn, message_get_text(original[i], row->name_field))) {
@@ -108,7 +87,9 @@ static const ProtobufCMessage *permitted_part(struct copy *copy, const ProtobufC
         if (list_fields[i].message != m->descriptor) {
             continue;
         }
-        part = part != NULL ? part : copy_message(copy, m);
+        if (part == NULL) {
+            part = kafka_arena_copy(&copy->arena, m, m->descriptor->sizeof_message);
+        }
         if (part != NULL) {
             filter_list(copy, part, &list_fields[i]);
         }
@@ -123,15 +104,12 @@ void access_put_reply(const struct conn *c, struct bytes *out, enum message_type
                       uint64_t correlation, const ProtobufCMessage *head)
 {
     struct copy copy = {.conn = c};
+    kafka_arena_init(&copy.arena, SIZE_MAX); /* at most as large as the original */
     const ProtobufCMessage *part = permitted_part(&copy, head);
-    if (copy.failed) {
+    if (copy.arena.failed) {
         out->error = WEIR_ENOMEM;
     } else {
         message_put(out, type, correlation, part);
     }
-    while (copy.blocks != NULL) {
-        struct block *block = copy.blocks;
-        copy.blocks = block->next;
-        free(block);
-    }
+    kafka_arena_close(&copy.arena);
 }

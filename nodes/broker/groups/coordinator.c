@@ -208,7 +208,7 @@ int part_state_make(struct groups_part *part, const char *group, struct group_st
         *ret_group = g;
         return 0;
     }
-    if (part->n_states == GROUP_VIEW_GROUPS_MAX ||
+    if (part->states_by_name.n == GROUP_VIEW_GROUPS_MAX ||
         (known == NULL && part->view.groups.n >= GROUP_VIEW_GROUPS_MAX)) {
         return WEIR_EBUSY;
     }
@@ -222,7 +222,6 @@ int part_state_make(struct groups_part *part, const char *group, struct group_st
     if (rv == 0) {
         list_push_back(&part->states, &g->link);
         map_add(&part->states_by_name, &g->name_link, map_hash_text(g->name));
-        part->n_states++;
         *ret_group = g;
     }
     return rv;
@@ -233,7 +232,6 @@ static void state_forget(struct groups_part *part, struct group_state *g)
     part->generation = g->generation > part->generation ? g->generation : part->generation;
     list_remove(&g->link);
     map_remove(&part->states_by_name, &g->name_link);
-    part->n_states--;
     group_state_free(g);
 }
 
@@ -391,18 +389,6 @@ void coordinator_wake(struct coordinator *co, const struct replica *r)
         check_leadership(&co->parts[r->partition], r);
         fold_later(&co->parts[r->partition]);
     }
-}
-
-int coordinator_producer(struct coordinator *co, const char *name, struct replica **ret_replica,
-                         const struct view_producer **ret_producer)
-{
-    struct groups_part *part = part_of(co, name);
-    int rv = part_ready(part);
-    *ret_replica = part_replica(part);
-    if (rv == 0 && ret_producer != NULL) {
-        *ret_producer = group_view_producer(&part->view, name);
-    }
-    return rv;
 }
 
 const struct view_producer *coordinator_known_producer(struct coordinator *co, const char *name)

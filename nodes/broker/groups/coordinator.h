@@ -26,12 +26,6 @@ void coordinator_sweep(struct coordinator *co, uint64_t now_ns);
 /* Its members have GROUP_LOST_LINK_NS to reconnect. */
 void coordinator_conn_closed(struct conn *c);
 
-/* Finds the replica that coordinates a name. 0: it leads and has folded everything; else
- * WEIR_ENOTLEADER or WEIR_EUNAVAILABLE. *ret_producer: the named producer, NULL if unknown (may be
- * NULL). */
-int coordinator_producer(struct coordinator *co, const char *name, struct replica **ret_replica,
-                         const struct view_producer **ret_producer);
-
 /* The newest incarnation known to this replica, leader or not; NULL: none. */
 const struct view_producer *coordinator_known_producer(struct coordinator *co, const char *name);
 

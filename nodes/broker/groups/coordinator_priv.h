@@ -30,7 +30,6 @@ struct groups_part {
     uint64_t generation; /* new groups start above it */
     struct list states;  /* struct group_state.link */
     struct map states_by_name;
-    uint32_t n_states;
     struct map classics; /* struct classic_group.link */
     struct classic_host classic_host;
     bool classics_loaded;

@@ -77,24 +77,26 @@ static int begin(struct conn *c, uint64_t correlation, const Weir__BrokerInitPro
 {
     const char *name = m->name;
     struct coordinator *co = c->broker->coordinator;
-    const struct view_producer *known = NULL;
+    struct groups_part *part = part_of(co, name);
     *ret_replica = NULL;
     if (!group_name_is_plain(name)) {
         return WEIR_EINVAL;
     }
-    int rv = coordinator_producer(co, name, ret_replica, &known);
+    int rv = part_ready(part);
+    *ret_replica = part_replica(part);
     if (rv != 0) {
         return rv;
     }
     if (is_pending(co, name)) {
         return WEIR_EBUSY;
     }
+    const struct view_producer *known = group_view_producer(&part->view, name);
     /* A fenced producer that does not know it yet must not fence its successor in turn. */
     if (m->again && known != NULL && known->owner != 0 && known->owner != m->owner &&
         !fault_on("name_retaken")) {
         return WEIR_EFENCED;
     }
-    if (known == NULL && part_of(co, name)->view.producers.n >= GROUP_VIEW_GROUPS_MAX) {
+    if (known == NULL && part->view.producers.n >= GROUP_VIEW_GROUPS_MAX) {
         return WEIR_ETOOBIG;
     }
     struct init *init = calloc(1, sizeof(*init));

@@ -58,5 +58,5 @@ void part_each_group(struct groups_part *part,
 
 size_t part_groups_max(const struct groups_part *part)
 {
-    return part->view.groups.n + part->n_states + part->classics.n;
+    return part->view.groups.n + part->states_by_name.n + part->classics.n;
 }

@@ -131,14 +131,9 @@ uint64_t group_view_generation(struct group_view *v, const char *group, const ch
     return o != NULL ? o->generation : 0;
 }
 
-static struct view_producer *producer_find(struct group_view *v, const char *name)
+struct view_producer *group_view_producer(struct group_view *v, const char *name)
 {
     return MAP_GET(&v->producers, name, struct view_producer, name);
-}
-
-const struct view_producer *group_view_producer(struct group_view *v, const char *name)
-{
-    return producer_find(v, name);
 }
 
 int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit *m,
@@ -386,7 +381,7 @@ static void remove_members(struct group_view *v, const char *name)
 
 static int put_producer(struct group_view *v, const Weir__NamedProducer *m)
 {
-    struct view_producer *p = producer_find(v, m->name);
+    struct view_producer *p = group_view_producer(v, m->name);
     if (p == NULL) {
         p = calloc(1, sizeof(*p));
         if (p == NULL) {
@@ -403,7 +398,7 @@ static int put_producer(struct group_view *v, const Weir__NamedProducer *m)
 
 static void remove_producer(struct group_view *v, const char *name)
 {
-    struct view_producer *p = producer_find(v, name);
+    struct view_producer *p = group_view_producer(v, name);
     if (p != NULL) {
         map_remove(&v->producers, &p->link);
         free(p);
@@ -461,9 +456,7 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
     } else {
         v->n_ignored++;
     }
-    if (m != NULL) {
-        weir__groups_record__free_unpacked(m, NULL);
-    }
+    weir__groups_record__free_unpacked(m, NULL);
     return rv;
 }
 

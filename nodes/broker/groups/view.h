@@ -120,7 +120,7 @@ int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit 
 /* The same for `n_new` offsets, and `bytes` more of metadata. */
 int group_view_check_room(struct group_view *v, const char *group, size_t n_new, size_t bytes,
                           struct error *why);
-const struct view_producer *group_view_producer(struct group_view *v, const char *name);
+struct view_producer *group_view_producer(struct group_view *v, const char *name);
 
 /* 1..GROUP_NAME_MAX bytes of UTF-8. */
 bool group_name_valid(const char *name);

@@ -50,9 +50,7 @@ static void reply_packed(struct conn *c, enum message_type type, uint64_t correl
     }
     struct bytes *out = broker_conn_out(c);
     size_t start = message_begin(out, &empty.base);
-    if (head->len > 0) {
-        bytes_put(out, head->data, head->len);
-    }
+    bytes_put(out, head->data, head->len);
     message_end(out, start, type, correlation, head->len);
     broker_conn_wrote(c);
 }

@@ -262,7 +262,7 @@ static struct topic *topic_new(struct broker *b, const char *name, const uint8_t
 static void free_deleted(struct broker *b, struct topic *t)
 {
     for (uint32_t i = 0; i < t->partitions; i++) {
-        replica_drop_fetches(t->replicas[i]);
+        replica_serve_now(t->replicas[i]);
     }
     map_remove(&b->topics.closing, &t->number_link);
     topic_free(t);

@@ -4,7 +4,7 @@
  * A pointer to a topic or a replica is valid
  *   - until the current callback returns to the loop,
  *   - until the callback of a request to the replica's group has returned, and
- *   - until replica_drop_fetches is called for it.
+ *   - until replica_serve_now is called for it.
  * To keep one for longer, store the topic's id or the replica's group id. Loop thread. */
 #ifndef NODES_BROKER_TOPICS_TOPICS_H
 #define NODES_BROKER_TOPICS_TOPICS_H
