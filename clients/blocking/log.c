@@ -32,8 +32,6 @@ int blocking_request(struct broker_link *link, struct blocking_request *request)
         return rc;
     }
     rc = blocking_wait(request->wait, request->timeout_ms);
-    if (sent.active) {
-        broker_link_cancel(link, &sent);
-    }
+    broker_request_cancel(&sent);
     return rc;
 }

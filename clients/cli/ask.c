@@ -446,7 +446,7 @@ static void take(struct ask_node *n)
         }
         l->asked = false;
         if (l->request.active) {
-            broker_link_cancel(l->link, &l->request);
+            broker_request_cancel(&l->request);
             n->ask->n_waiting--;
             l->status = WEIR_ETIMEOUT;
             (void)str_shorten(l->text, sizeof(l->text), "no answer within %u ms",

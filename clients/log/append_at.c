@@ -31,15 +31,7 @@ int append_at_start(struct weir_client *client, const char *topic, uint32_t part
     m.partition = partition;
     req->cb = cb;
     req->topic = t;
-    req->broker = leader;
     req->request.data = req;
     return broker_link_request(leader->link, BROKER_PRODUCE, &m.base, batch->data, batch->len,
                                BROKER_PRODUCED, &req->request, on_answer);
-}
-
-void append_at_cancel(struct append_at *req)
-{
-    if (req->request.active && req->broker->link != NULL) {
-        broker_link_cancel(req->broker->link, &req->request);
-    }
 }

@@ -16,15 +16,12 @@ struct append_at {
     void *data;
     append_at_cb cb;
     struct client_topic *topic;
-    struct client_broker *broker;
-    struct broker_request request;
+    struct broker_request request; /* for broker_request_cancel */
 };
 
 /* One attempt, at the leader. The batch is copied. WEIR_EUNAVAILABLE (no leader is known) and the
  * errors of broker_link_request: cb does not run. */
 int append_at_start(struct weir_client *client, const char *topic, uint32_t partition,
                     const struct bytes *batch, struct append_at *req, append_at_cb cb);
-/* cb does not run. No effect unless it is running. */
-void append_at_cancel(struct append_at *req);
 
 #endif

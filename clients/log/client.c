@@ -159,10 +159,7 @@ static void on_link_ready(void *data, struct broker_link *link, const Weir__Brok
     b->trouble_code = 0;
     ask_metadata(b);
     client_topics_doubt(c); /* their news may have been missed */
-    LIST_FOREACH_SAFE(it, nx, &b->client->busy)
-    {
-        producer_pump(list_entry(it, struct client_partition, busy_link));
-    }
+    producer_pump_all(c);
     client_kick(b->client);
 }
 
@@ -600,10 +597,7 @@ int weir_client_new(struct env *env, const struct weir_client_options *options,
     if (c->secret == NULL || c->name == NULL ||
         (options->producer_name != NULL && c->named.name == NULL) ||
         env_timer_init(env, &c->tick) != 0) {
-        free(c->secret);
-        free(c->name);
-        free(c->named.name);
-        free(c);
+        client_release(c);
         return error_set(err, WEIR_ENOMEM, "no memory for a log client");
     }
     c->tick.data = c;

@@ -56,7 +56,6 @@ struct named {
     bool fenced;    /* another client took the name; permanent */
     uint64_t owner; /* identifies this client, constant */
     uint64_t ask_at_ns;
-    struct client_broker *broker;
     struct broker_request request;
 };
 
@@ -76,7 +75,6 @@ struct batch {
     bool maybe_stored;            /* an attempt had an unknown outcome */
     bool misplaced;               /* the last attempt got WEIR_ESEQUENCE */
     uint64_t bytes;               /* counted against inflight_bytes_max */
-    struct client_broker *broker;
     struct broker_request request;
 };
 
@@ -134,7 +132,6 @@ struct client_topic {
 /* Requests for the topics that were created at run time, one at a time. */
 struct lookup {
     struct list due, asked; /* struct client_topic.due_link */
-    struct client_broker *broker;
     struct broker_request request;
     unsigned turn;    /* index of the broker that is tried first */
     uint64_t n_sent;  /* requests so far */
@@ -215,6 +212,8 @@ void client_kick(struct weir_client *c);
 /* topics.c */
 /* NULL: too many topics, too long a name, or no memory. */
 struct client_topic *client_topic_get(struct weir_client *c, const char *name);
+/* The partition of `groups` that a group or named producer belongs to. NULL: unknown. */
+struct client_partition *client_groups_partition(const struct weir_client *c, const char *name);
 /* For a topic without partitions. False: it may exist, and is looked up. */
 bool client_topic_is_missing(struct client_topic *t);
 /* False: it is known, or may have been added and is looked up. Only a lookup that was sent after
@@ -246,6 +245,7 @@ void producer_topic_failed(struct client_topic *t, int status);
 /* Fails the batches of a partition that is deleted or closed. */
 void producer_partition_end(struct client_partition *p, int status);
 void producer_pump(struct client_partition *p);
+void producer_pump_all(struct weir_client *c);
 void producer_partition_init(struct client_partition *p, struct client_topic *t, uint32_t index);
 void producer_sweep(struct weir_client *c, uint64_t now_ns); /* timeouts, due retries */
 /* After a change of leader: resends the batches in flight there, at once. */

@@ -38,7 +38,7 @@ struct weir_consumer {
     uint64_t follow_from_ns; /* no fetch follows before this time */
     bool paused, closed, in_callback;
     struct broker_request fetch, bounds;
-    struct client_broker *fetching_from, *asking;
+    struct client_broker *fetching_from;
     struct shunned {
         const struct client_broker *broker;
         uint64_t until_ns;
@@ -50,12 +50,8 @@ static void consumer_step(struct weir_consumer *c);
 static void consumer_release(struct weir_consumer *c)
 {
     list_remove(&c->link);
-    if (c->fetch.active && c->fetching_from->link != NULL) {
-        broker_link_cancel(c->fetching_from->link, &c->fetch);
-    }
-    if (c->bounds.active && c->asking->link != NULL) {
-        broker_link_cancel(c->asking->link, &c->bounds);
-    }
+    broker_request_cancel(&c->fetch);
+    broker_request_cancel(&c->bounds);
     free(c);
 }
 
@@ -153,7 +149,6 @@ static void ask_bounds(struct weir_consumer *c, const struct client_partition *p
     m.linearizable = true; /* a deposed leader may lack records that were already read */
     c->bounds.data = c;
     c->asked = c->next;
-    c->asking = leader;
     if (broker_link_request(leader->link, BROKER_OFFSETS_REQUEST, &m.base, NULL, 0, BROKER_OFFSETS,
                             &c->bounds, on_bounds) != 0) {
         client_tick_within(c->client, CLIENT_SWEEP_US);
@@ -293,7 +288,7 @@ static bool is_shunned(const struct weir_consumer *c, const struct client_broker
 static void stop_following(struct weir_consumer *c)
 {
     if (c->fetch.active) {
-        broker_link_cancel(c->fetching_from->link, &c->fetch);
+        broker_request_cancel(&c->fetch);
         c->follow_from_ns = env_now_ns(c->client->env) + FETCH_WAIT_MS * 1000000ULL;
     }
 }

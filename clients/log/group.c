@@ -6,6 +6,7 @@
  * offset in the answer. After a failover the new coordinator collects the assignment from the
  * polls, so members continue undisturbed. */
 #include <assert.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,45 +24,28 @@ static void fail(struct weir_group *g, int status, const char *text);
 
 /* --- The coordinator --- */
 
-static void cancel(struct client_broker *broker, struct broker_request *req)
-{
-    if (req->active && broker->link != NULL) {
-        broker_link_cancel(broker->link, req);
-    }
-}
-
-/* The partition of `groups` that the group belongs to. */
-static struct client_partition *home(struct weir_group *g)
-{
-    struct client_topic *t = client_topic_get(g->client, CONFIG_TOPIC_GROUPS);
-    if (t == NULL || t->n_partitions == 0) {
-        return NULL;
-    }
-    return t->partitions[murmur2_partition(g->name, strlen(g->name), t->n_partitions)];
-}
-
 struct client_broker *group_coordinator(struct weir_group *g)
 {
-    const struct client_partition *p = home(g);
+    const struct client_partition *p = client_groups_partition(g->client, g->name);
     struct client_broker *b = p != NULL ? client_leader_of(g->client, p) : NULL;
     return b != NULL && b->ready ? b : NULL;
 }
 
 bool group_known(struct weir_group *g)
 {
-    const struct client_partition *p = home(g);
+    const struct client_partition *p = client_groups_partition(g->client, g->name);
     return p != NULL && g->known_term == p->term;
 }
 
 void group_report_again(struct weir_group *g)
 {
     g->known_term = 0;
-    cancel(g->poll_broker, &g->poll);
+    broker_request_cancel(&g->poll);
 }
 
 void group_backoff(struct weir_group *g, int status, const ProtobufCMessage *head)
 {
-    const struct client_partition *p = home(g);
+    const struct client_partition *p = client_groups_partition(g->client, g->name);
     uint64_t pause_ns = backoff(GROUP_BACKOFF_MIN_NS, g->failures++, GROUP_BACKOFF_MAX_NS);
     g->retry_at_ns = env_now_ns(g->client->env) + pause_ns;
     if (status == WEIR_ENOTLEADER && head != NULL && p != NULL) {
@@ -491,8 +475,7 @@ static void send_poll(struct weir_group *g, struct client_broker *broker)
     m.owned = p.list;
     m.n_owned = p.n_topics;
     g->poll.data = g;
-    g->poll_broker = broker;
-    g->asked_term = home(g)->term;
+    g->asked_term = client_groups_partition(g->client, g->name)->term;
     if (p.partitions == NULL ||
         broker_link_request(broker->link, BROKER_GROUP_POLL, &m.base, NULL, 0,
                             BROKER_GROUP_ASSIGNED, &g->poll, on_polled) != 0) {
@@ -507,11 +490,11 @@ static void follow_leader(struct weir_group *g, const struct client_broker *brok
     if (broker == NULL) {
         return;
     }
-    if (g->poll.active && g->poll_broker != broker) {
-        cancel(g->poll_broker, &g->poll);
+    if (g->poll.active && g->poll.link != broker->link) {
+        broker_request_cancel(&g->poll);
     }
-    if (g->commit.active && g->commit_broker != broker) {
-        cancel(g->commit_broker, &g->commit);
+    if (g->commit.active && g->commit.link != broker->link) {
+        broker_request_cancel(&g->commit);
         g->commit_now = true; /* it may have been stored; repeating it is harmless */
     }
 }
@@ -551,9 +534,9 @@ static void release(struct weir_group *g)
     void *data = g->close_data;
     env_timer_close(&g->tick);
     env_defer_cancel(&g->step);
-    cancel(g->poll_broker, &g->poll);
-    cancel(g->commit_broker, &g->commit);
-    cancel(g->leave_broker, &g->leave);
+    broker_request_cancel(&g->poll);
+    broker_request_cancel(&g->commit);
+    broker_request_cancel(&g->leave);
     while (!list_empty(&g->held)) {
         drop(list_entry(g->held.next, struct held, link));
     }
@@ -590,7 +573,6 @@ static void close_step(struct weir_group *g, struct client_broker *broker, uint6
     m.group = g->name;
     m.member = g->member;
     g->leave.data = g;
-    g->leave_broker = broker;
     (void)broker_link_request(broker->link, BROKER_GROUP_LEAVE, &m.base, NULL, 0, BROKER_GROUP_LEFT,
                               &g->leave, on_left); /* not sent: tried again at the next tick */
 }
@@ -712,9 +694,7 @@ static void set_options(struct weir_group *g, const struct weir_group_options *o
         (void)snprintf(g->topics[i], sizeof(g->topics[i]), "%s", o->topics[i]);
     }
     env_random(g->client->env, id, sizeof(id));
-    for (unsigned i = 0; i < sizeof(id); i++) {
-        (void)snprintf(g->member + 2 * (size_t)i, 3, "%02x", id[i]);
-    }
+    sodium_bin2hex(g->member, sizeof(g->member), id, sizeof(id));
 }
 
 int weir_group_join(struct weir_client *client, const struct weir_group_options *options,
@@ -753,7 +733,7 @@ void weir_group_close(struct weir_group *g, void (*cb)(void *data), void *data)
     g->close_data = data;
     g->close_deadline_ns = env_now_ns(g->client->env) + (uint64_t)g->options.session_ms * 1000000u;
     g->revoke_deadline_ns = g->close_deadline_ns;
-    cancel(g->poll_broker, &g->poll);
+    broker_request_cancel(&g->poll);
     LIST_FOREACH(it, &g->held)
     {
         list_entry(it, struct held, link)->unwanted = true;

@@ -168,7 +168,6 @@ static void send_commit(struct weir_group *g, struct client_broker *broker)
     m.offsets = c.list;
     m.n_offsets = c.n_topics;
     g->commit.data = g;
-    g->commit_broker = broker;
     g->commit_retry_ns = now + COMMIT_RETRY_NS; /* when it can't be sent */
     if (c.n > 0 && broker_link_request(broker->link, BROKER_GROUP_COMMIT, &m.base, NULL, 0,
                                        BROKER_GROUP_COMMITTED, &g->commit, on_committed) == 0) {

@@ -62,7 +62,6 @@ struct weir_group {
     unsigned failures; /* in a row */
     uint64_t revoke_deadline_ns;
     struct broker_request poll, commit, leave;
-    struct client_broker *poll_broker, *commit_broker, *leave_broker;
     /* Commits */
     uint64_t commit_due_ns, commit_retry_ns;
     bool commit_now;

@@ -149,6 +149,7 @@ int broker_link_request(struct broker_link *l, enum message_type type, const Pro
     l->n_free--;
     l->requests[slot] = req;
     req->cb = cb;
+    req->link = l;
     req->correlation = correlation;
     req->sent_at = sent_at;
     req->expected = (uint16_t)expected;
@@ -156,32 +157,17 @@ int broker_link_request(struct broker_link *l, enum message_type type, const Pro
     return 0;
 }
 
-static struct broker_request *find_request(const struct broker_link *l, uint64_t correlation)
+void broker_request_cancel(struct broker_request *req)
 {
-    struct broker_request *req = l->requests[correlation % REQUESTS_MAX];
-    return req != NULL && req->correlation == correlation ? req : NULL;
-}
-
-static struct broker_request *take_request(struct broker_link *l, uint64_t correlation)
-{
-    uint16_t slot = (uint16_t)(correlation % REQUESTS_MAX);
-    struct broker_request *req = find_request(l, correlation);
-    if (req == NULL) {
-        return NULL;
+    if (!req->active) {
+        return;
     }
+    struct broker_link *l = req->link;
+    uint16_t slot = (uint16_t)(req->correlation % REQUESTS_MAX);
+    assert(l->requests[slot] == req);
     l->requests[slot] = NULL;
     l->free_slots[l->n_free++] = slot;
     req->active = false;
-    return req;
-}
-
-void broker_link_cancel(struct broker_link *l, struct broker_request *req)
-{
-    if (req->active) {
-        struct broker_request *taken = take_request(l, req->correlation);
-        assert(taken == req);
-        (void)taken;
-    }
 }
 
 /* Oldest first, so that a partition's batches complete in order. */
@@ -198,7 +184,7 @@ static void complete_all(struct broker_link *l)
             }
         }
         assert(oldest != NULL); /* not all slots are free */
-        (void)take_request(l, oldest->correlation);
+        broker_request_cancel(oldest);
         oldest->cb(oldest, oldest->sent_at < l->out_submitted ? WEIR_EUNKNOWN : WEIR_ECLOSED, NULL,
                    NULL);
     }
@@ -351,12 +337,12 @@ static bool announces_more(const struct broker_request *req, const struct frame 
 static int take_reply(struct broker_link *l, const struct frame *frame, ProtobufCMessage *head,
                       struct error *err)
 {
-    struct broker_request *req = find_request(l, frame->correlation);
-    if (req == NULL) {
+    struct broker_request *req = l->requests[frame->correlation % REQUESTS_MAX];
+    if (req == NULL || req->correlation != frame->correlation) {
         return 0; /* cancelled */
     }
     if (!announces_more(req, frame, head)) {
-        (void)take_request(l, frame->correlation);
+        broker_request_cancel(req);
     }
     if (frame->type == BROKER_ERROR) {
         const Weir__BrokerError *e = (const Weir__BrokerError *)head;

@@ -37,6 +37,7 @@ typedef void (*broker_reply_cb)(struct broker_request *req, int status, const st
 struct broker_request {
     void *data;
     broker_reply_cb cb;
+    struct broker_link *link; /* valid while it is active */
     uint64_t correlation;
     uint64_t sent_at; /* position in the link's output, bytes */
     uint16_t expected;
@@ -63,6 +64,6 @@ int broker_link_request(struct broker_link *link, enum message_type type,
                         const ProtobufCMessage *head, const void *attachment, size_t len,
                         enum message_type expected, struct broker_request *req, broker_reply_cb cb);
 /* Cancels a request: cb does not run. No effect when it is not active. */
-void broker_link_cancel(struct broker_link *link, struct broker_request *req);
+void broker_request_cancel(struct broker_request *req);
 
 #endif

@@ -8,14 +8,6 @@
 
 #define ASK_AGAIN_US 20000u
 
-static void pump_all(struct weir_client *c)
-{
-    LIST_FOREACH_SAFE(it, nx, &c->busy)
-    {
-        producer_pump(list_entry(it, struct client_partition, busy_link));
-    }
-}
-
 static void on_producer(struct broker_request *req, int status, const struct frame *reply,
                         const ProtobufCMessage *head)
 {
@@ -28,7 +20,7 @@ static void on_producer(struct broker_request *req, int status, const struct fra
     if (status == WEIR_EFENCED || status == WEIR_EAUTH) {
         n->denied = status == WEIR_EAUTH;
         n->fenced = true;
-        pump_all(c);
+        producer_pump_all(c);
         return;
     }
     if (status != 0) {
@@ -44,19 +36,7 @@ static void on_producer(struct broker_request *req, int status, const struct fra
     n->wanted = false;
     log_debug("producer_named", "client=%s producer=%s id=%lld epoch=%u", c->name, n->name,
               (long long)n->id, n->epoch);
-    pump_all(c);
-}
-
-static struct client_broker *coordinator(struct weir_client *c)
-{
-    for (unsigned i = 0; i < c->n_topics; i++) {
-        const struct client_topic *t = c->topics[i];
-        if (strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0 && t->n_partitions > 0) {
-            uint32_t k = murmur2_partition(c->named.name, strlen(c->named.name), t->n_partitions);
-            return client_leader_of(c, t->partitions[k]);
-        }
-    }
-    return NULL;
+    producer_pump_all(c);
 }
 
 int named_refusal(const struct weir_client *c)
@@ -73,7 +53,8 @@ void named_ask(struct weir_client *c)
         now < n->ask_at_ns) {
         return;
     }
-    struct client_broker *b = coordinator(c);
+    const struct client_partition *p = client_groups_partition(c, n->name);
+    struct client_broker *b = p != NULL ? client_leader_of(c, p) : NULL;
     n->ask_at_ns = now + ASK_AGAIN_US * 1000u;
     client_tick_within(c, ASK_AGAIN_US);
     if (b == NULL || !b->ready) {
@@ -83,7 +64,6 @@ void named_ask(struct weir_client *c)
     m.owner = n->owner;
     m.again = n->id >= 0;
     n->request.data = c;
-    n->broker = b;
     (void)broker_link_request(b->link, BROKER_INIT_PRODUCER, &m.base, NULL, 0, BROKER_PRODUCER,
                               &n->request, on_producer); /* refused: tried again at the next tick */
 }

@@ -11,7 +11,6 @@
 struct query {
     struct weir_client *client;
     struct client_topic *topic;
-    struct client_broker *asking;
     struct broker_request request;
     uint64_t deadline_ns, retry_ns;
     uint64_t since; /* lookup.n_sent at its start */
@@ -29,9 +28,7 @@ static void complete(struct weir_offsets_req *req, int status)
 {
     struct query *q = query_of(req);
     list_remove(&req->link);
-    if (q->request.active && q->asking->link != NULL) {
-        broker_link_cancel(q->asking->link, &q->request);
-    }
+    broker_request_cancel(&q->request);
     req->cb(req, status);
 }
 
@@ -82,7 +79,6 @@ static void ask(struct weir_offsets_req *req)
     m.partition = q->partition;
     m.linearizable = q->linearizable;
     q->request.data = req;
-    q->asking = broker;
     if (broker == NULL || broker_link_request(broker->link, BROKER_OFFSETS_REQUEST, &m.base, NULL,
                                               0, BROKER_OFFSETS, &q->request, on_offsets) != 0) {
         client_tick_within(q->client, CLIENT_SWEEP_US);

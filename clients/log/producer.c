@@ -136,8 +136,10 @@ static void batch_complete(struct batch *b, int status, int64_t base_offset)
 
 static void close_open(struct client_partition *p)
 {
-    list_push_back(&p->waiting, &p->open->link);
-    p->open = NULL;
+    if (p->open != NULL) {
+        list_push_back(&p->waiting, &p->open->link);
+        p->open = NULL;
+    }
 }
 
 /* Returns a batch to the waiting ones, in order. */
@@ -249,7 +251,6 @@ static int batch_send(struct client_partition *p, struct batch *b, struct client
     m.age_ms = b->maybe_stored ? (now - b->sent_ns) / 1000000u + 1 : 0;
     m.has_times = b->has_times;
     b->request.data = b;
-    b->broker = broker;
     b->misplaced = false;
     b->sent_ns = b->sent_ns != 0 ? b->sent_ns : now;
     return broker_link_request(broker->link, BROKER_PRODUCE, &m.base, b->data.data, b->data.len,
@@ -289,11 +290,8 @@ static void settle_fenced(struct client_partition *p)
     if (!client_of(p)->named.fenced) {
         return;
     }
+    close_open(p);
     list_move_all(&lost, &p->waiting);
-    if (p->open != NULL) {
-        list_push_back(&lost, &p->open->link);
-        p->open = NULL;
-    }
     for (struct list *el = list_pop(&lost); el != NULL; el = list_pop(&lost)) {
         give_up(list_entry(el, struct batch, link), named_refusal(client_of(p)));
     }
@@ -358,14 +356,20 @@ void producer_pump(struct client_partition *p)
     }
 }
 
+void producer_pump_all(struct weir_client *c)
+{
+    LIST_FOREACH_SAFE(it, nx, &c->busy)
+    {
+        producer_pump(list_entry(it, struct client_partition, busy_link));
+    }
+}
+
 void producer_leader_moved(struct client_partition *p)
 {
     LIST_FOREACH_SAFE(it, nx, &p->inflight)
     {
         struct batch *b = list_entry(it, struct batch, link);
-        if (b->broker->link != NULL) {
-            broker_link_cancel(b->broker->link, &b->request);
-        }
+        broker_request_cancel(&b->request);
         list_remove(&b->link);
         b->maybe_stored = true;
         requeue(b);
@@ -662,9 +666,7 @@ static void collect_overdue(struct client_partition *p, uint64_t now_ns, struct 
         if (now_ns - b->created_ns < limit_ns) {
             continue;
         }
-        if (b->broker->link != NULL) {
-            broker_link_cancel(b->broker->link, &b->request);
-        }
+        broker_request_cancel(&b->request);
         list_remove(&b->link);
         p->n_inflight--;
         b->maybe_stored = true;
@@ -736,17 +738,12 @@ void producer_partition_end(struct client_partition *p, int status)
     LIST_FOREACH(it, &p->inflight)
     {
         struct batch *b = list_entry(it, struct batch, link);
-        if (b->broker->link != NULL) {
-            broker_link_cancel(b->broker->link, &b->request);
-        }
+        broker_request_cancel(&b->request);
         b->maybe_stored = true;
     }
     list_move_all(&all, &p->inflight);
+    close_open(p);
     list_move_all(&all, &p->waiting);
-    if (p->open != NULL) {
-        list_push_back(&all, &p->open->link);
-        p->open = NULL;
-    }
     p->n_inflight = 0;
     for (struct list *el = list_pop(&all); el != NULL; el = list_pop(&all)) {
         struct batch *b = list_entry(el, struct batch, link);

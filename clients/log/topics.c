@@ -19,14 +19,7 @@
 
 static struct client_topic *find(const struct weir_client *c, const char *name)
 {
-    MAP_FIND(it, &c->topics_by_name, map_hash_text(name))
-    {
-        struct client_topic *t = container_of(it, struct client_topic, link);
-        if (strcmp(t->name, name) == 0) {
-            return t;
-        }
-    }
-    return NULL;
+    return MAP_GET(&c->topics_by_name, name, struct client_topic, name);
 }
 
 struct client_topic *client_topic_get(struct weir_client *c, const char *name)
@@ -170,6 +163,15 @@ static struct client_partition *find_partition(const struct weir_client *c, cons
 {
     const struct client_topic *t = find(c, topic);
     return t != NULL && partition < t->n_partitions ? t->partitions[partition] : NULL;
+}
+
+struct client_partition *client_groups_partition(const struct weir_client *c, const char *name)
+{
+    const struct client_topic *t = find(c, CONFIG_TOPIC_GROUPS);
+    if (t == NULL || t->n_partitions == 0) {
+        return NULL;
+    }
+    return t->partitions[murmur2_partition(name, strlen(name), t->n_partitions)];
 }
 
 void client_leader_changed(struct weir_client *c, const char *topic, uint32_t partition,
@@ -442,8 +444,8 @@ static void send_lookup(struct weir_client *c, uint64_t now_ns)
     struct lookup *lookup = &c->lookup;
     Weir__BrokerMetadataRequest m = WEIR__BROKER_METADATA_REQUEST__INIT;
     char *names[LOOKUP_TOPICS_MAX];
-    lookup->broker = next_broker(c);
-    if (lookup->broker == NULL) {
+    struct client_broker *broker = next_broker(c);
+    if (broker == NULL) {
         return;
     }
     while (m.n_topics < LOOKUP_TOPICS_MAX && !list_empty(&lookup->due)) {
@@ -454,7 +456,7 @@ static void send_lookup(struct weir_client *c, uint64_t now_ns)
     }
     m.topics = names;
     lookup->request.data = c;
-    if (broker_link_request(lookup->broker->link, BROKER_METADATA_REQUEST, &m.base, NULL, 0,
+    if (broker_link_request(broker->link, BROKER_METADATA_REQUEST, &m.base, NULL, 0,
                             BROKER_METADATA, &lookup->request, on_looked_up) != 0) {
         ask_elsewhere(lookup);
         return;
@@ -465,8 +467,8 @@ static void send_lookup(struct weir_client *c, uint64_t now_ns)
 
 static void cancel_lookup(struct lookup *lookup)
 {
-    if (lookup->request.active && lookup->broker->link != NULL) {
-        broker_link_cancel(lookup->broker->link, &lookup->request);
+    if (lookup->request.active) {
+        broker_request_cancel(&lookup->request);
         ask_elsewhere(lookup);
     }
 }

@@ -198,7 +198,7 @@ static void on_tick(struct env_timer *timer)
     }
     bool is_another = controller.term != h->asked.term;
     if (h->request.active && (is_another || now_ns > h->asked_ns + TIMEOUT_NS)) {
-        broker_link_cancel(h->asked.link, &h->request);
+        broker_request_cancel(&h->request);
     }
     bool is_due = is_another || controller.meta_offset != h->asked.meta_offset ||
                   now_ns + SLACK_NS >= h->due_ns;
@@ -234,9 +234,7 @@ void homes_report_stop(struct homes *h)
     if (h->client == NULL) {
         return;
     }
-    if (h->request.active) {
-        broker_link_cancel(h->asked.link, &h->request);
-    }
+    broker_request_cancel(&h->request);
     env_timer_close(&h->timer);
     homes_save_detach(h); /* the last write follows a running one */
     h->saved_ns = 0;

@@ -124,7 +124,7 @@ static void ask_end(struct writer *w)
 static void cancel_appends(struct writer *w)
 {
     for (unsigned i = 0; i < APPENDS_MAX; i++) {
-        append_at_cancel(&w->appends[i].request);
+        broker_request_cancel(&w->appends[i].request.request);
     }
     w->is_outdated = w->is_outdated || w->n_appends > 0;
     w->n_appends = 0;
