@@ -17,7 +17,7 @@
 #define HOST_MAX    128
 
 struct admission_address {
-    struct admission_address *next; /* in its bucket */
+    struct map_link link;
     uint64_t key;
     uint32_t n, n_idle;
     bool loopback, exempt;
@@ -59,45 +59,35 @@ uint64_t address_key(const char *peer, bool *ret_loopback)
     return hash_text(peer, len);
 }
 
-static struct admission_address **bucket_of(struct admission *a, uint64_t key)
+static uint32_t hash_of(const struct admission *a, uint64_t key)
 {
     uint64_t h = (key ^ a->seed) * 0x9e3779b97f4a7c15u;
-    return &a->buckets[(h ^ h >> 32) % ADMISSION_BUCKETS];
+    return (uint32_t)(h ^ h >> 32);
 }
 
 static struct admission_address *address_find(struct admission *a, uint64_t key)
 {
-    struct admission_address *at = *bucket_of(a, key);
-    while (at != NULL && at->key != key) {
-        at = at->next;
+    MAP_FIND(it, &a->addresses, hash_of(a, key))
+    {
+        struct admission_address *address = container_of(it, struct admission_address, link);
+        if (address->key == key) {
+            return address;
+        }
     }
-    return at;
+    return NULL;
 }
 
 static struct admission_address *address_make(struct admission *a, uint64_t key, bool loopback)
 {
     struct admission_address *address = address_find(a, key);
     if (address == NULL && (address = calloc(1, sizeof(*address))) != NULL) {
-        struct admission_address **bucket = bucket_of(a, key);
         address->key = key;
         address->loopback = loopback;
-        address->next = *bucket;
         list_init(&address->idle);
         list_init(&address->level);
-        *bucket = address;
+        map_add(&a->addresses, &address->link, hash_of(a, key));
     }
     return address;
-}
-
-static void address_free(struct admission *a, struct admission_address *address)
-{
-    struct admission_address **at = bucket_of(a, address->key);
-    while (*at != address) {
-        at = &(*at)->next;
-    }
-    *at = address->next;
-    list_remove(&address->level);
-    free(address);
 }
 
 static unsigned level_of(uint32_t n)
@@ -277,7 +267,8 @@ void admission_leave(struct admission *a, struct admission_entry *entry)
     entry->address = NULL;
     a->n--;
     if (--address->n == 0) {
-        address_free(a, address);
+        map_remove(&a->addresses, &address->link);
+        free(address);
     }
 }
 
@@ -307,10 +298,9 @@ void admission_exempt(struct admission *a, struct admission_entry *entry)
 void admission_forget_trust(struct admission *a)
 {
     a->n_members = 0;
-    for (unsigned i = 0; i < ADMISSION_BUCKETS; i++) {
-        for (struct admission_address *at = a->buckets[i]; at != NULL; at = at->next) {
-            at->exempt = false;
-        }
+    MAP_FOREACH(it, &a->addresses)
+    {
+        container_of(it, struct admission_address, link)->exempt = false;
     }
 }
 

@@ -15,8 +15,8 @@
 #include "base/env.h"
 #include "base/list.h"
 #include "base/logging.h"
+#include "base/map.h"
 
-#define ADMISSION_BUCKETS 1024
 #define ADMISSION_LEVELS  32
 #define ADMISSION_MEMBERS 64
 
@@ -48,7 +48,7 @@ struct admission {
     struct admission_options options;
     uint64_t seed;
     uint32_t n;
-    struct admission_address *buckets[ADMISSION_BUCKETS];
+    struct map addresses;
     struct list levels[ADMISSION_LEVELS]; /* addresses, by the logarithm of their idle entries */
     uint64_t members[ADMISSION_MEMBERS];  /* keys */
     uint32_t n_members;

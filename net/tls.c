@@ -269,7 +269,6 @@ static int with_input(struct stream *s, const uint8_t *data, size_t n,
     }
     if (left == 0) {
         bytes_close(&s->rest);
-        bytes_init(&s->rest, REST_BYTES_MAX);
     }
     return bytes_error(&s->rest);
 }

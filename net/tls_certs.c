@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "net/tls_priv.h"
 
 #define PATH_SIZE    1024
 #define NAMES_SIZE   2048
@@ -22,10 +23,7 @@
 
 static int failed(struct error *err, const char *what)
 {
-    unsigned long code = ERR_peek_last_error();
-    const char *text = code != 0 ? ERR_reason_error_string(code) : NULL;
-    ERR_clear_error();
-    return error_set(err, WEIR_EIO, "%s: %s", what, text != NULL ? text : "unknown reason");
+    return error_set(err, WEIR_EIO, "%s: %s", what, tls_error_text());
 }
 
 static void path_of(const char *dir, const char *name, const char *suffix, char out[PATH_SIZE])
@@ -210,17 +208,24 @@ int tls_certs_authority(const char *dir, unsigned days, bool *ret_made, struct e
     return rv;
 }
 
+static X509 *read_cert(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    X509 *cert = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return cert;
+}
+
 static int read_authority(const char *dir, X509 **ret_cert, EVP_PKEY **ret_key, struct error *err)
 {
     char cert_path[PATH_SIZE], key_path[PATH_SIZE];
     path_of(dir, "ca", ".pem", cert_path);
     path_of(dir, "ca", ".key", key_path);
-    FILE *cert_file = fopen(cert_path, "re"), *key_file = fopen(key_path, "re");
-    X509 *cert = cert_file != NULL ? PEM_read_X509(cert_file, NULL, NULL, NULL) : NULL;
+    X509 *cert = read_cert(cert_path);
+    FILE *key_file = fopen(key_path, "re");
     EVP_PKEY *key = key_file != NULL ? PEM_read_PrivateKey(key_file, NULL, NULL, NULL) : NULL;
-    if (cert_file != NULL) {
-        (void)fclose(cert_file);
-    }
     if (key_file != NULL) {
         (void)fclose(key_file);
     }
@@ -259,16 +264,6 @@ int tls_certs_node(const char *dir, const struct tls_cert_node *node, unsigned d
 static bool names_host(X509 *cert, const char *host)
 {
     return X509_check_ip_asc(cert, host, 0) == 1 || X509_check_host(cert, host, 0, 0, NULL) == 1;
-}
-
-static X509 *read_cert(const char *path)
-{
-    FILE *file = fopen(path, "re");
-    X509 *cert = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return cert;
 }
 
 bool tls_certs_file_names(const char *path, const char *host)

@@ -46,9 +46,8 @@ struct ws_conn {
     struct list rest;      /* in server->resting while it is not read */
     uint32_t rest_tick;    /* until then */
     uint32_t unread_since; /* tick */
-    uint8_t *rx;           /* of a message in pieces */
-    uint32_t rx_len, rx_cap;
-    uint32_t pinged; /* tick */
+    struct bytes rx;       /* of a message in pieces */
+    uint32_t pinged;       /* tick */
     uint16_t close_code;
     uint8_t quiet; /* pings since the last input */
     bool open, closing, want_write, receiving, paused, raw;
@@ -342,15 +341,6 @@ static void on_evicted(struct admission_entry *entry)
     conn_kill(c);
 }
 
-static void forget(struct ws_server *s, struct ws_conn *c)
-{
-    admission_leave(&s->admission, &c->admission_entry);
-    set_unread(s, c, 0, 0);
-    list_remove(&c->rest);
-    list_remove(&c->yield);
-    s->reader = NULL;
-}
-
 /* The client has read everything from a pipe. */
 static void on_drained(void *data)
 {
@@ -368,6 +358,19 @@ static void count_conn(struct ws_server *s, struct ws_conn *c, int change)
     }
 }
 
+static void forget(struct ws_server *s, struct ws_conn *c)
+{
+    c->open = false;
+    c->closing = true;
+    list_remove(&c->ping);
+    admission_leave(&s->admission, &c->admission_entry);
+    set_unread(s, c, 0, 0);
+    list_remove(&c->rest);
+    list_remove(&c->yield);
+    s->reader = NULL;
+    count_conn(s, c, -1);
+}
+
 static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *wsi, bool raw)
 {
     const char *protocol = raw ? NULL
@@ -377,6 +380,7 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
     struct ws_origin *origin = lws_get_opaque_user_data(wsi);
     *c = (struct ws_conn){
         .wsi = wsi, .origin = origin != NULL ? origin : s->adopting, .pinged = s->tick, .raw = raw};
+    bytes_init(&c->rx, s->message_max);
     list_init(&c->unread);
     list_init(&c->rest);
     list_init(&c->yield);
@@ -394,11 +398,7 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
     if (s->events.opened(s->events.data, c, protocol) == 0) {
         return 0;
     }
-    c->open = false;
-    c->closing = true;
-    list_remove(&c->ping);
     forget(s, c);
-    count_conn(s, c, -1);
     return -1;
 }
 
@@ -407,33 +407,9 @@ static void on_closed(struct ws_server *s, struct ws_conn *c)
     if (c == NULL || !c->open) {
         return;
     }
-    c->open = false;
-    c->closing = true;
-    list_remove(&c->ping);
     forget(s, c);
-    count_conn(s, c, -1);
     s->events.closed(s->events.data, c);
-    free(c->rx);
-    c->rx = NULL;
-}
-
-static int rx_append(struct ws_conn *c, const void *in, size_t n)
-{
-    size_t need = c->rx_len + n;
-    if (need > c->rx_cap) {
-        size_t cap = need < 1024 ? 1024 : 2 * need;
-        uint8_t *rx = realloc(c->rx, cap);
-        if (rx == NULL) {
-            return WEIR_ENOMEM;
-        }
-        c->rx = rx;
-        c->rx_cap = (uint32_t)cap;
-    }
-    if (n > 0) {
-        memcpy(c->rx + c->rx_len, in, n);
-    }
-    c->rx_len = (uint32_t)need;
-    return 0;
+    bytes_close(&c->rx);
 }
 
 static void on_receive(struct ws_server *s, struct ws_conn *c, const void *in, size_t n)
@@ -444,9 +420,9 @@ static void on_receive(struct ws_server *s, struct ws_conn *c, const void *in, s
         return;
     }
     if (first) {
-        c->rx_len = 0;
+        bytes_reset(&c->rx);
     }
-    if (c->rx_len + n > s->message_max) {
+    if (c->rx.len + n > s->message_max) {
         ws_close(c, LWS_CLOSE_STATUS_MESSAGE_TOO_LARGE, "message too big");
         return;
     }
@@ -454,20 +430,16 @@ static void on_receive(struct ws_server *s, struct ws_conn *c, const void *in, s
         deliver(s, c, in, n);
         return;
     }
-    if (rx_append(c, in, n) < 0) {
+    bytes_put(&c->rx, in, n);
+    if (bytes_error(&c->rx) != 0) {
         ws_close(c, LWS_CLOSE_STATUS_UNEXPECTED_CONDITION, "out of memory");
         return;
     }
     if (!last) {
         return;
     }
-    uint8_t *rx = c->rx; /* the connection holds no memory between messages */
-    size_t len = c->rx_len;
-    c->rx = NULL;
-    c->rx_len = 0;
-    c->rx_cap = 0;
-    deliver(s, c, rx, len);
-    free(rx);
+    deliver(s, c, c->rx.data, c->rx.len);
+    bytes_close(&c->rx); /* the connection holds no memory between messages */
 }
 
 /* Sends a close frame itself: Debian's libwebsockets closes twice when the writable callback

@@ -1,9 +1,12 @@
 #include "net/ws_client.h"
 
+#include <sodium.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "net/ws.h"
 
 #define DIAL_TIMEOUT_MS 10000
 #define CONTROL_MAX     125
@@ -26,7 +29,6 @@ struct ws_client {
 /* One frame being sent; frees itself. */
 struct frame_out {
     struct env_send send;
-    size_t n;
     uint8_t data[];
 };
 
@@ -64,28 +66,17 @@ static int send_frame(struct ws_client *c, uint8_t opcode, const void *payload, 
     if (out == NULL) {
         return WEIR_ENOMEM;
     }
-    uint8_t *p = out->data;
-    *p++ = 0x80 | opcode;
-    if (n < 126) {
-        *p++ = (uint8_t)(0x80 | n);
-    } else if (n < 65536) {
-        *p++ = 0x80 | 126;
-        store_be16(p, (uint16_t)n);
-        p += 2;
-    } else {
-        *p++ = 0x80 | 127;
-        store_be64(p, n);
-        p += 8;
-    }
+    uint8_t *p = out->data + ws_frame_header(out->data, n, true);
+    out->data[0] = 0x80 | opcode;
+    out->data[1] |= 0x80; /* masked */
     env_random(c->env, mask, sizeof(mask));
     memcpy(p, mask, sizeof(mask));
     p += sizeof(mask);
     for (size_t i = 0; i < n; i++) {
         p[i] = ((const uint8_t *)payload)[i] ^ mask[i & 3];
     }
-    out->n = (size_t)(p + n - out->data);
     out->send.data = out;
-    struct iovec iov = {.iov_base = out->data, .iov_len = out->n};
+    struct iovec iov = {.iov_base = out->data, .iov_len = (size_t)(p + n - out->data)};
     env_stream_send(c->stream, &out->send, &iov, 1, on_sent);
     return 0;
 }
@@ -238,18 +229,9 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
 /* 16 random bytes in base64. */
 static void make_key(struct env *env, char out[25])
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    uint8_t raw[18] = {0};
-    env_random(env, raw, 16);
-    for (unsigned i = 0; i < 6; i++) {
-        uint32_t v = (uint32_t)raw[3 * i] << 16 | (uint32_t)raw[3 * i + 1] << 8 | raw[3 * i + 2];
-        for (unsigned k = 0; k < 4; k++) {
-            out[4 * i + k] = digits[v >> (18 - 6 * k) & 63];
-        }
-    }
-    out[22] = '=';
-    out[23] = '=';
-    out[24] = '\0';
+    uint8_t raw[16];
+    env_random(env, raw, sizeof(raw));
+    sodium_bin2base64(out, 25, raw, sizeof(raw), sodium_base64_VARIANT_ORIGINAL);
 }
 
 int ws_client_dial_request(struct http_client *http, const struct http_call_options *request,

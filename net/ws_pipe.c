@@ -9,6 +9,7 @@
 
 #include <uv.h>
 
+#include "base/bytes.h"
 #include "base/env_uv.h"
 
 #define CHUNK_BYTES  16384
@@ -19,8 +20,7 @@ struct ws_pipe {
     uv_poll_t poll;            /* of `fd`, this end of the socket */
     int fd;
     unsigned n_sending; /* pieces that the stream has not accepted yet */
-    uint8_t *rest;      /* for libwebsockets, which does not read */
-    size_t n_rest;
+    struct bytes rest;  /* for libwebsockets, which does not read */
     struct ws_pipe_events events;
     struct socket_wait *wait; /* NULL: none */
     bool polling_ended, left;
@@ -43,7 +43,7 @@ static void on_poll(uv_poll_t *poll, int status, int events);
 
 static void watch(struct ws_pipe *p)
 {
-    int events = (p->n_sending == 0 ? UV_READABLE : 0) | (p->n_rest > 0 ? UV_WRITABLE : 0);
+    int events = (p->n_sending == 0 ? UV_READABLE : 0) | (p->rest.len > 0 ? UV_WRITABLE : 0);
     if (p->polling_ended) {
         return;
     }
@@ -57,7 +57,7 @@ static void watch(struct ws_pipe *p)
 static void free_if_done(struct ws_pipe *p)
 {
     if (p->stream == NULL && p->fd < 0 && p->left) {
-        free(p->rest);
+        bytes_close(&p->rest);
         free(p);
     }
 }
@@ -232,34 +232,29 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
         end(p);
         return;
     }
-    ssize_t written = p->n_rest > 0 ? 0 : send(p->fd, data, n, MSG_NOSIGNAL);
+    ssize_t written = p->rest.len > 0 ? 0 : send(p->fd, data, n, MSG_NOSIGNAL);
     size_t done = written > 0 ? (size_t)written : 0;
     if (done == n) {
         return;
     }
-    uint8_t *rest = realloc(p->rest, p->n_rest + n - done);
-    if (rest == NULL) {
+    bytes_put(&p->rest, data + done, n - done);
+    if (bytes_error(&p->rest) != 0) {
         end(p);
         return;
     }
-    memcpy(rest + p->n_rest, data + done, n - done);
-    p->rest = rest;
-    p->n_rest += n - done;
     env_stream_read_stop(stream);
     watch(p);
 }
 
 static void write_rest(struct ws_pipe *p)
 {
-    ssize_t n = send(p->fd, p->rest, p->n_rest, MSG_NOSIGNAL);
+    ssize_t n = send(p->fd, p->rest.data, p->rest.len, MSG_NOSIGNAL);
     if (n <= 0) {
         return;
     }
-    p->n_rest -= (size_t)n;
-    memmove(p->rest, p->rest + n, p->n_rest);
-    if (p->n_rest == 0) {
-        free(p->rest);
-        p->rest = NULL;
+    bytes_consume(&p->rest, (size_t)n);
+    if (p->rest.len == 0) {
+        bytes_close(&p->rest);
         env_stream_read_start(p->stream, on_read);
     }
 }
@@ -267,7 +262,7 @@ static void write_rest(struct ws_pipe *p)
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct ws_pipe *p = poll->data;
-    if ((events & UV_WRITABLE) != 0 && p->n_rest > 0) {
+    if ((events & UV_WRITABLE) != 0 && p->rest.len > 0) {
         write_rest(p);
     }
     if (status < 0 || ((events & UV_READABLE) != 0 && !forward(p))) {
@@ -297,6 +292,7 @@ int ws_pipe_open(struct env *env, struct env_stream *stream, struct ws_pipe **re
         return WEIR_ENOMEM;
     }
     (void)setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
+    bytes_init(&p->rest, SIZE_MAX); /* one read: the stream stops then */
     p->stream = stream;
     p->fd = ends[0];
     p->poll.data = p;

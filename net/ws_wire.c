@@ -2,6 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/bytes.h"
 #include "net/ws.h"
 
 size_t ws_frame_header(uint8_t out[10], uint64_t n, bool text)
@@ -13,14 +14,11 @@ size_t ws_frame_header(uint8_t out[10], uint64_t n, bool text)
     }
     if (n < 65536) {
         out[1] = 126;
-        out[2] = (uint8_t)(n >> 8);
-        out[3] = (uint8_t)n;
+        store_be16(out + 2, (uint16_t)n);
         return 4;
     }
     out[1] = 127;
-    for (unsigned i = 0; i < 8; i++) {
-        out[2 + i] = (uint8_t)(n >> (56 - 8 * i));
-    }
+    store_be64(out + 2, n);
     return 10;
 }
 

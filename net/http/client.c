@@ -171,7 +171,6 @@ static void conn_start(struct conn *c, struct http_call *call)
     c->scan = 0;
     c->in_body = false;
     bytes_reset(&c->in);
-    c->body = (struct bytes){0};
     bytes_init(&c->body, call->response_max);
     call->is_sent = true;
     http_request_send(call->request, c->stream);
@@ -421,33 +420,19 @@ static enum step conn_body(struct conn *c, const uint8_t *data, size_t n, size_t
     return STEP_GONE;
 }
 
-/* Consumes bytes of the body that came with the head. */
-static enum step conn_body_from_in(struct conn *c)
+static void conn_feed_body(struct conn *c, const uint8_t *data, size_t n)
 {
-    if (c->in.len == 0) {
-        return STEP_MORE;
-    }
-    struct bytes in = c->in; /* conn_body may free the connection's own */
-    bytes_init(&c->in, IN_MAX);
     size_t at = 0, used = 0;
-    enum step step = STEP_AGAIN;
-    while (step == STEP_AGAIN) {
-        step = conn_body(c, in.data + at, in.len - at, &used);
+    while (conn_body(c, data + at, n - at, &used) == STEP_AGAIN) {
         at += used;
     }
-    bytes_close(&in);
-    return step;
 }
 
 static void conn_feed(struct conn *c, const uint8_t *data, size_t n)
 {
     enum step step = STEP_AGAIN;
     if (c->in_body) {
-        size_t at = 0, used = 0;
-        while (step == STEP_AGAIN) {
-            step = conn_body(c, data + at, n - at, &used);
-            at += used;
-        }
+        conn_feed_body(c, data, n);
         return;
     }
     bytes_put(&c->in, data, n);
@@ -455,8 +440,14 @@ static void conn_feed(struct conn *c, const uint8_t *data, size_t n)
         conn_fail(c, bytes_error(&c->in));
         return;
     }
-    while (step == STEP_AGAIN) {
-        step = c->in_body ? conn_body_from_in(c) : conn_head(c);
+    while (step == STEP_AGAIN && !c->in_body) {
+        step = conn_head(c);
+    }
+    if (step == STEP_AGAIN && c->in.len > 0) { /* bytes of the body came with the head */
+        struct bytes in = c->in;               /* conn_body may free the connection's own */
+        bytes_init(&c->in, IN_MAX);
+        conn_feed_body(c, in.data, in.len);
+        bytes_close(&in);
     }
 }
 
@@ -664,9 +655,7 @@ static int call_new(struct http_client *client, const struct http_call_options *
     struct http_request *request =
         call != NULL && peer != NULL ? http_request_new(o, protocol) : NULL;
     if (request == NULL || env_timer_init(client->env, &call->timer) < 0) {
-        if (request != NULL) {
-            http_request_unref(request);
-        }
+        http_request_unref(request);
         free(call);
         return error_set(err, WEIR_ENOMEM, "http: out of memory");
     }

@@ -1,10 +1,13 @@
 #include "net/http/parse.h"
 
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/text/url.h"
 
+#define DIGITS              "0123456789"
 #define CHUNK_LINE_MAX      256
 #define CHUNK_TRAILER_MAX   4096
 #define CHUNK_DIGITS_MAX    12
@@ -13,13 +16,7 @@
 /* RFC 9110 section 5.6.2. */
 static bool is_token_char(unsigned char ch)
 {
-    if (ch >= '0' && ch <= '9') {
-        return true;
-    }
-    if ((ch | 0x20) >= 'a' && (ch | 0x20) <= 'z') {
-        return true;
-    }
-    return ch != 0 && strchr("!#$%&'*+-.^_`|~", ch) != NULL;
+    return isalnum(ch) || (ch != 0 && strchr("!#$%&'*+-.^_`|~", ch) != NULL);
 }
 
 static bool is_value_char(unsigned char ch)
@@ -223,21 +220,6 @@ static int parse_field(char *text, char *line, size_t len, struct http_head *h,
     return 0;
 }
 
-/* Parses every line after the first. `at`: start of these lines. */
-static int parse_fields(char *text, size_t at, size_t n, struct http_head *h, const char **ret_why)
-{
-    while (at + 2 < n) { /* the empty line remains */
-        char *nl = memchr(text + at, '\n', n - at);
-        size_t len = (size_t)(nl - (text + at)) - 1;
-        int rv = parse_field(text, text + at, len, h, ret_why);
-        if (rv != 0) {
-            return rv;
-        }
-        at += len + 2;
-    }
-    return 0;
-}
-
 const char *http_head_field(const struct http_head *h, const char *name)
 {
     for (unsigned i = 0; i < h->n_fields; i++) {
@@ -279,18 +261,11 @@ static bool has_token(const char *value, const char *token)
 static int parse_content_length(const char *value, struct http_head *h, const char **ret_why)
 {
     size_t n = strlen(value);
-    uint64_t length = 0;
-    if (n == 0 || n > 15) {
+    if (n == 0 || n > 15 || strspn(value, DIGITS) != n) {
         return bad(ret_why, "bad Content-Length");
     }
-    for (size_t i = 0; i < n; i++) {
-        if (value[i] < '0' || value[i] > '9') {
-            return bad(ret_why, "bad Content-Length");
-        }
-        length = length * 10 + (uint64_t)(value[i] - '0');
-    }
-    h->content_length = length;
-    h->framing = length > 0 ? HTTP_BODY_LENGTH : HTTP_BODY_NONE;
+    h->content_length = strtoull(value, NULL, 10);
+    h->framing = h->content_length > 0 ? HTTP_BODY_LENGTH : HTTP_BODY_NONE;
     return 0;
 }
 
@@ -319,6 +294,21 @@ static int parse_framing(struct http_head *h, const char **ret_why)
     }
     return n_length == 1 ? parse_content_length(http_head_field(h, "content-length"), h, ret_why)
                          : 0;
+}
+
+/* Parses every line after the first. `at`: start of these lines. */
+static int parse_fields(char *text, size_t at, size_t n, struct http_head *h, const char **ret_why)
+{
+    while (at + 2 < n) { /* the empty line remains */
+        char *nl = memchr(text + at, '\n', n - at);
+        size_t len = (size_t)(nl - (text + at)) - 1;
+        int rv = parse_field(text, text + at, len, h, ret_why);
+        if (rv != 0) {
+            return rv;
+        }
+        at += len + 2;
+    }
+    return parse_framing(h, ret_why);
 }
 
 static void parse_connection(struct http_head *h)
@@ -356,9 +346,6 @@ int http_request_parse(char *text, size_t n, struct http_head *ret_head, const c
     if (rv == 0) {
         rv = parse_fields(text, line + 2, n, ret_head, ret_why);
     }
-    if (rv == 0) {
-        rv = parse_framing(ret_head, ret_why);
-    }
     if (rv != 0) {
         return rv;
     }
@@ -382,16 +369,10 @@ static int parse_status_line(const char *line, size_t len, struct http_head *h,
                              const char **ret_why)
 {
     if (len < 12 || strncmp(line, "HTTP/1.", 7) != 0 || (line[7] != '0' && line[7] != '1') ||
-        line[8] != ' ' || (len > 12 && line[12] != ' ')) {
+        line[8] != ' ' || strspn(line + 9, DIGITS) != 3 || (len > 12 && line[12] != ' ')) {
         return bad(ret_why, "not an HTTP/1.1 status line");
     }
-    unsigned status = 0;
-    for (int i = 9; i < 12; i++) {
-        if (line[i] < '0' || line[i] > '9') {
-            return bad(ret_why, "not an HTTP/1.1 status line");
-        }
-        status = status * 10 + (unsigned)(line[i] - '0');
-    }
+    unsigned long status = strtoul(line + 9, NULL, 10);
     if (status < 100) {
         return bad(ret_why, "status below 100");
     }
@@ -408,9 +389,6 @@ int http_response_parse(char *text, size_t n, bool head_request, struct http_hea
     int rv = parse_status_line(text, line, ret_head, ret_why);
     if (rv == 0) {
         rv = parse_fields(text, line + 2, n, ret_head, ret_why);
-    }
-    if (rv == 0) {
-        rv = parse_framing(ret_head, ret_why);
     }
     if (rv != 0) {
         return 400;

@@ -16,7 +16,7 @@ struct http_request {
 
 void http_request_unref(struct http_request *request)
 {
-    if (--request->refs == 0) {
+    if (request != NULL && --request->refs == 0) {
         http_body_unref(request->body);
         free(request);
     }
