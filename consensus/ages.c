@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/system/files.h"
 
 #define MAGIC     "WEIRAGES"
 #define VERSION   1
@@ -168,15 +169,12 @@ int ages_load(struct ages *a, struct env *env, const char *dir, struct error *er
 {
     char path[PATH_MAX_];
     uint8_t data[AGES_SIZE_MAX + 1];
-    struct env_file *file = NULL;
     size_t n = 0;
     (void)snprintf(path, sizeof(path), "%s/ages", dir);
-    int rv = env_file_open(env, path, ENV_OPEN_READ, &file, err);
+    int rv = file_read_start(env, path, data, sizeof(data), &n, err);
     if (rv != 0) {
         return rv == WEIR_ENOTFOUND ? 0 : rv;
     }
-    rv = env_file_pread(file, data, sizeof(data), 0, &n, err);
-    env_file_close(file);
-    rv = rv == 0 ? ages_decode(a, data, n) : rv;
+    rv = ages_decode(a, data, n);
     return rv == WEIR_ECORRUPT ? error_set(err, rv, "%s: damaged", path) : rv;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/files.h"
 #include "log/batch.h"
 #include "log/begin.h"
 #include "log/segment.h"
@@ -46,20 +47,16 @@ static int open_file(const struct dump *d, const char *name, int flags, struct e
 static int read_small(const struct dump *d, const char *name, uint8_t *buf, size_t n, size_t *ret_n,
                       struct error *err)
 {
-    struct env_file *file;
+    char path[DUMP_PATH_MAX];
+    path_of(d, name, path);
     memset(buf, 0, n);
-    int rc = open_file(d, name, ENV_OPEN_READ, &file, err);
-    if (rc == 0) {
-        rc = env_file_pread(file, buf, n, 0, ret_n, err);
-        env_file_close(file);
-    }
-    return rc;
+    return file_read_start(d->env, path, buf, n, ret_n, err);
 }
 
 static int on_name(void *data, const char *name)
 {
     struct dump *d = data;
-    uint64_t first = segment_name_parse(name);
+    uint64_t first = segment_name_parse(name, SEGMENT_SUFFIX);
     if (first == 0) {
         return 0;
     }

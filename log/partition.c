@@ -123,12 +123,7 @@ void partition_close(struct partition *p)
     assert(!partition_busy(p));
     retention_stop(p);
     compact_stop(p);
-    if (p->next_file != NULL) {
-        env_file_wait(p->next_file);
-        env_file_close(p->next_file);
-        p->next_file = NULL;
-        (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL); /* opening removes it too */
-    }
+    append_cancel_next(p);
     meta_overtake(p);
     small_file_wait(p->mark_file);
     state_close(p);

@@ -235,7 +235,15 @@ static void next_drop(struct partition *p)
     env_file_close(p->next_file);
     p->next_file = NULL;
     p->next_state = NEXT_NONE;
-    (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL);
+    (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL); /* opening removes it too */
+}
+
+void append_cancel_next(struct partition *p)
+{
+    if (p->next_file != NULL) {
+        env_file_wait(p->next_file);
+        next_drop(p);
+    }
 }
 
 void append_drop_next(struct partition *p)

@@ -5,22 +5,10 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "log/partition_recover.h"
 
 /* --- The file --- */
-
-static int read_begin(struct partition *p, uint8_t buf[BEGIN_FILE_SIZE], size_t *ret_n,
-                      struct error *err)
-{
-    struct env_file *file;
-    int rc = env_file_open(p->env, partition_path(p, BEGIN_NAME), ENV_OPEN_READ, &file, err);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = env_file_pread(file, buf, BEGIN_FILE_SIZE, 0, ret_n, err);
-    env_file_close(file);
-    return rc;
-}
 
 int begin_load(struct partition *p, bool *ret_damaged, struct error *err)
 {
@@ -30,7 +18,7 @@ int begin_load(struct partition *p, bool *ret_damaged, struct error *err)
         return error_set(err, WEIR_ENOMEM, "%s: out of memory", p->dir);
     }
     *ret_damaged = false;
-    int rc = read_begin(p, buf, &n, err);
+    int rc = file_read_start(p->env, partition_path(p, BEGIN_NAME), buf, BEGIN_FILE_SIZE, &n, err);
     if (rc == WEIR_ENOTFOUND) {
         p->begin = (struct begin){.first_index = LOG_INDEX(1)};
         rc = 0;
@@ -52,22 +40,11 @@ int begin_load(struct partition *p, bool *ret_damaged, struct error *err)
 int begin_store(struct partition *p, const struct begin *begin, struct error *err)
 {
     uint8_t *buf = malloc(BEGIN_FILE_SIZE);
-    struct env_file *file = NULL;
-    char from[sizeof(p->path)];
     if (buf == NULL) {
         return error_set(err, WEIR_ENOMEM, "%s: out of memory", p->dir);
     }
     begin_encode(begin, buf);
-    memcpy(from, partition_path(p, BEGIN_TMP_NAME), sizeof(from));
-    int rc = env_file_open(p->env, from, ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, err);
-    if (rc == 0) {
-        rc = env_file_pwrite(file, buf, BEGIN_FILE_SIZE, 0, err);
-        rc = rc == 0 ? env_file_truncate(file, BEGIN_FILE_SIZE, err) : rc;
-        rc = rc == 0 ? env_file_sync(file, err) : rc;
-        env_file_close(file);
-    }
-    rc = rc == 0 ? env_rename(p->env, from, partition_path(p, BEGIN_NAME), err) : rc;
-    rc = rc == 0 ? env_dir_sync(p->env, p->dir, err) : rc;
+    int rc = small_file_replace(p, BEGIN_TMP_NAME, BEGIN_NAME, buf, BEGIN_FILE_SIZE, err);
     free(buf);
     return rc;
 }
@@ -95,16 +72,6 @@ static void note_leftovers(struct partition *p, uint32_t n)
     }
 }
 
-/* Number of segments that lie wholly before the entry. */
-static uint32_t count_before(const struct partition *p, uint64_t first)
-{
-    uint32_t n = 0;
-    while (n + 1 < p->n_segments && p->segments[n + 1]->first_index.v <= first) {
-        n++;
-    }
-    return n;
-}
-
 static void drop_segments(struct partition *p, uint32_t n)
 {
     note_leftovers(p, n);
@@ -115,7 +82,7 @@ static void drop_segments(struct partition *p, uint32_t n)
 
 int begin_drop_segments(struct partition *p, struct error *err)
 {
-    uint32_t n = count_before(p, p->begin.first_index.v);
+    uint32_t n = partition_segment_at(p, p->begin.first_index.v);
     int rc = begin_reserve_leftovers(p, n, err);
     if (rc == 0) {
         drop_segments(p, n);
@@ -131,20 +98,11 @@ void begin_drop_merged(struct partition *p, uint32_t i, uint32_t n)
     segments_remove(p, i + 1, n);
 }
 
-static int remove_files(struct partition *p, uint64_t first, struct error *err)
-{
-    int rc = env_unlink(p->env, partition_segment_path(p, first), err);
-    if (rc == 0 || rc == WEIR_ENOTFOUND) {
-        rc = env_unlink(p->env, partition_index_path(p, first), err);
-    }
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
-}
-
 int begin_remove_leftover(struct partition *p, struct error *err)
 {
     uint64_t first = p->leftovers[p->n_leftovers - 1];
     /* A reset may restart the log at an old segment's first entry: that file is replaced. */
-    int rc = first == p->begin.first_index.v ? 0 : remove_files(p, first, err);
+    int rc = first == p->begin.first_index.v ? 0 : segment_unlink(p, first, err);
     p->n_leftovers -= rc == 0;
     return rc;
 }
@@ -168,7 +126,7 @@ static int remove_overlapping(struct partition *p, struct error *err)
     for (uint32_t i = 0; i < p->n_leftovers; i++) {
         uint64_t first = p->leftovers[i];
         if (rc == 0 && first > p->begin.first_index.v) {
-            rc = remove_files(p, first, err);
+            rc = segment_unlink(p, first, err);
         }
         if (rc != 0 || first < p->begin.first_index.v) {
             p->leftovers[kept++] = first;
@@ -254,13 +212,7 @@ static int detach_background(struct partition *p)
         free(mark);
         return WEIR_ENOMEM;
     }
-    if (p->next_file != NULL) {
-        env_file_wait(p->next_file);
-        env_file_close(p->next_file);
-        p->next_file = NULL;
-        (void)env_unlink(p->env, partition_path(p, NEXT_NAME), NULL);
-    }
-    p->next_state = NEXT_NONE;
+    append_cancel_next(p);
     small_file_wait(p->mark_file);
     env_timer_stop(&p->mark_timer);
     p->mark_timer_on = false;
@@ -393,7 +345,7 @@ static void carry_on(struct partition *p)
 
 int partition_adopt_begin(struct partition *p, const struct partition_begin *to, struct error *err)
 {
-    uint32_t n = count_before(p, to->first_index.v);
+    uint32_t n = partition_segment_at(p, to->first_index.v);
     int rc = may_adopt(p, to, n, err);
     rc = rc == 0 ? begin_reserve_leftovers(p, n + 1, err) : rc;
     if (rc != 0) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "log/partition_priv.h"
 
 #define RELEASE_UNIT 4096
@@ -31,6 +32,15 @@ const char *partition_index_path(struct partition *p, uint64_t first_index)
     return partition_path(p, name);
 }
 
+int segment_unlink(struct partition *p, uint64_t first, struct error *err)
+{
+    int rc = env_unlink(p->env, partition_segment_path(p, first), err);
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
+        rc = env_unlink(p->env, partition_index_path(p, first), err);
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
 /* --- Descriptors --- */
 
 struct segment *segment_push(struct partition *p)
@@ -54,10 +64,7 @@ struct segment *segment_push(struct partition *p)
 
 void segment_pop(struct partition *p)
 {
-    struct segment *seg = p->segments[--p->n_segments];
-    env_file_close(seg->file);
-    index_close(&seg->index);
-    free(seg);
+    segments_remove(p, p->n_segments - 1, 1);
 }
 
 void segments_remove(struct partition *p, uint32_t at, uint32_t n)
@@ -214,25 +221,13 @@ int segment_scan(struct segment *seg, uint64_t last, uint64_t *ret_max_synced, s
 
 static int index_load(struct partition *p, struct segment *seg)
 {
-    struct env_file *file;
-    int rc = env_file_open(p->env, partition_index_path(p, seg->first_index.v), ENV_OPEN_READ,
-                           &file, NULL);
-    if (rc != 0) {
-        return rc;
-    }
-    uint64_t size = 0;
-    size_t n = 0;
-    uint8_t *data = NULL;
-    rc = env_file_size(file, &size, NULL);
+    struct bytes in;
+    bytes_init(&in, INDEX_FILE_MAX);
+    int rc = file_read_whole(p->env, partition_index_path(p, seg->first_index.v), &in, NULL);
     if (rc == 0) {
-        data = size > INDEX_FILE_MAX ? NULL : malloc(size + 1);
-        rc = data == NULL ? WEIR_ENOMEM : env_file_pread(file, data, size, 0, &n, NULL);
+        rc = index_decode(&seg->index, in.data, in.len, seg->first_index.v, seg->salt, seg->s.end);
     }
-    env_file_close(file);
-    if (rc == 0) {
-        rc = index_decode(&seg->index, data, n, seg->first_index.v, seg->salt, seg->s.end);
-    }
-    free(data);
+    bytes_close(&in);
     return rc;
 }
 
@@ -451,6 +446,23 @@ int segment_state_before(struct partition *p, uint32_t i, uint64_t from,
 
 /* --- Mark and meta --- */
 
+int small_file_replace(struct partition *p, const char *temporary, const char *name,
+                       const void *data, size_t n, struct error *err)
+{
+    char from[sizeof(p->path)];
+    struct env_file *file = NULL;
+    memcpy(from, partition_path(p, temporary), sizeof(from));
+    int rc = env_file_open(p->env, from, ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, err);
+    if (rc == 0) {
+        rc = env_file_pwrite(file, data, n, 0, err);
+        rc = rc == 0 ? env_file_truncate(file, n, err) : rc;
+        rc = rc == 0 ? env_file_sync(file, err) : rc;
+        env_file_close(file);
+    }
+    rc = rc == 0 ? env_rename(p->env, from, partition_path(p, name), err) : rc;
+    return rc == 0 ? env_dir_sync(p->env, p->dir, err) : rc;
+}
+
 void background_release(struct background *op)
 {
     if (op == NULL) {
@@ -479,8 +491,6 @@ int mark_write_now(struct partition *p, const struct mark *mark, struct error *e
     p->mark = *mark;
     return 0;
 }
-
-static void on_mark_timer(struct env_timer *timer);
 
 static void on_mark_written(struct env_io *io, int status)
 {

@@ -223,6 +223,8 @@ int segment_plan(struct partition *p, const struct segment *before, struct segme
 struct segment *segment_push(struct partition *p);
 /* Removes the last descriptor, closing its file. */
 void segment_pop(struct partition *p);
+/* Removes its file and index, if they exist. */
+int segment_unlink(struct partition *p, uint64_t first, struct error *err);
 /* Removes n descriptors from number `at` on, closing their files. */
 void segments_remove(struct partition *p, uint32_t at, uint32_t n);
 /* Removes the first n descriptors, closing their files. */
@@ -263,6 +265,9 @@ void mark_touch(struct partition *p);
 int meta_write(struct partition *p, const struct meta *meta, struct error *err);
 /* Frees it now, or in its callback. */
 void background_release(struct background *op);
+/* Atomic and durable. */
+int small_file_replace(struct partition *p, const char *temporary, const char *name,
+                       const void *data, size_t n, struct error *err);
 
 /* --- partition_rest.c --- */
 
@@ -287,8 +292,8 @@ void small_files_release(struct partition *p);
 /* WEIR_ENOMEM. */
 int state_init(struct partition *p);
 void state_free(struct partition *p);
-/* Registers a file of the folder; false: its name is not a state file's. */
-bool state_name(struct partition *p, const char *name);
+/* Registers a file of the folder, if its name is a state file's. */
+void state_name(struct partition *p, const char *name);
 /* After recovery: loads the newest good file and folds the entries behind it. An unreadable log
  * makes the state less certain, never wrong. */
 void state_load(struct partition *p);
@@ -380,6 +385,7 @@ void meta_overtake(struct partition *p);
 void append_release(struct partition *p);
 /* Deletes the next segment's file, until half of the remaining room is used. */
 void append_drop_next(struct partition *p);
+void append_cancel_next(struct partition *p); /* also waits for its allocation */
 /* Completes all waiting appends with p->failure, from the loop. */
 void append_fail_all(struct partition *p);
 /* Starts the next write when there is something to write and nothing being written. */

@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "log/partition_recover.h"
 
 #define REWRITE_BYTES (1U << 20)
@@ -31,12 +32,12 @@ struct listing {
 static int on_name(void *data, const char *name)
 {
     struct listing *l = data;
-    uint64_t first = segment_name_parse(name);
+    uint64_t first = segment_name_parse(name, SEGMENT_SUFFIX);
     l->has_next = l->has_next || strcmp(name, NEXT_NAME) == 0;
     l->has_repair = l->has_repair || strcmp(name, REPAIR_NAME) == 0;
     l->has_compact = l->has_compact || strcmp(name, COMPACT_NAME) == 0;
     if (first == 0) {
-        (void)state_name(l->p, name);
+        state_name(l->p, name);
         return 0;
     }
     struct segment *seg = segment_push(l->p); /* names come in order */
@@ -53,16 +54,10 @@ static int on_name(void *data, const char *name)
 static int read_small(struct partition *p, const char *name, uint8_t *buf, size_t n,
                       struct error *err)
 {
-    struct env_file *file;
     size_t got;
     memset(buf, 0, n);
-    int rc = env_file_open(p->env, partition_path(p, name), ENV_OPEN_READ, &file, err);
-    if (rc != 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
-    }
-    rc = env_file_pread(file, buf, n, 0, &got, err);
-    env_file_close(file);
-    return rc;
+    int rc = file_read_start(p->env, partition_path(p, name), buf, n, &got, err);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 static int load_meta(struct partition *p, struct recovery *rec, struct error *err)
@@ -274,17 +269,11 @@ static bool bound_of(const struct partition *p, uint32_t i, struct segment_close
 static void join_lost(struct partition *p)
 {
     for (uint32_t i = 0; i + 1 < p->n_segments;) {
-        struct segment *seg = p->segments[i], *next = p->segments[i + 1];
-        if (!seg->lost || !next->lost) {
+        if (p->segments[i]->lost && p->segments[i + 1]->lost) {
+            segments_remove(p, i + 1, 1);
+        } else {
             i++;
-            continue;
         }
-        p->n_segments--;
-        memmove(p->segments + i + 1, p->segments + i + 2,
-                (p->n_segments - i - 1) * sizeof(struct segment *));
-        env_file_close(next->file);
-        index_close(&next->index);
-        free(next);
     }
 }
 

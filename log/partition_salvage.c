@@ -95,7 +95,7 @@ struct unusable {
 static int on_unusable(void *data, const char *name)
 {
     struct unusable *u = data;
-    uint64_t first = segment_name_parse(name);
+    uint64_t first = segment_name_parse(name, SEGMENT_SUFFIX);
     if (first == 0 || first < u->from) {
         return 0;
     }

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "log/partition_priv.h"
 
 #define NAME_SIZE 32
@@ -72,6 +73,14 @@ static void file_remove(struct partition *p, unsigned i)
     memmove(&st->files[i], &st->files[i + 1], (st->n_files - i) * sizeof(st->files[0]));
 }
 
+static void remove_files_from(struct partition *p, uint64_t index)
+{
+    struct partition_state *st = &p->state;
+    while (st->n_files > 0 && st->files[st->n_files - 1] >= index) {
+        file_remove(p, st->n_files - 1);
+    }
+}
+
 static void file_add(struct partition *p, uint64_t index)
 {
     struct partition_state *st = &p->state;
@@ -84,23 +93,12 @@ static void file_add(struct partition *p, uint64_t index)
     st->files[st->n_files++] = index;
 }
 
-bool state_name(struct partition *p, const char *name)
+void state_name(struct partition *p, const char *name)
 {
-    uint64_t next = 0;
-    size_t n = strlen(name), digits = 20;
-    if (n != digits + strlen(STATE_SUFFIX) || strcmp(name + digits, STATE_SUFFIX) != 0) {
-        return false;
-    }
-    for (size_t i = 0; i < digits; i++) {
-        if (name[i] < '0' || name[i] > '9' || next > UINT64_MAX / 10 - 1) {
-            return false;
-        }
-        next = next * 10 + (uint64_t)(name[i] - '0');
-    }
+    uint64_t next = segment_name_parse(name, STATE_SUFFIX);
     if (next > 1) {
         file_add(p, next - 1); /* names come in order */
     }
-    return true;
 }
 
 static void keep_newest(struct partition *p)
@@ -110,21 +108,15 @@ static void keep_newest(struct partition *p)
     }
 }
 
-static int file_read(struct partition *p, const char *path, struct bytes *out, struct error *err)
+static int file_read(struct partition *p, const char *path, struct log_state *s, struct error *err)
 {
-    struct env_file *file;
-    uint64_t size = 0;
-    int rc = env_file_open(p->env, path, ENV_OPEN_READ, &file, err);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = env_file_size(file, &size, err);
+    struct bytes data;
+    bytes_init(&data, STATE_BYTES_MAX);
+    int rc = file_read_whole(p->env, path, &data, err);
     if (rc == 0) {
-        uint8_t *at = size > 0 && size <= STATE_BYTES_MAX ? bytes_reserve(out, size) : NULL;
-        rc = at == NULL ? error_set(err, WEIR_ECORRUPT, "%" PRIu64 " bytes", size)
-                        : env_file_pread(file, at, size, 0, &out->len, err);
+        rc = log_state_decode(s, data.data, data.len, err);
     }
-    env_file_close(file);
+    bytes_close(&data);
     return rc;
 }
 
@@ -137,17 +129,11 @@ static bool fits(struct partition *p, const struct log_state *s)
 
 static bool file_load(struct partition *p, uint64_t index, struct log_state *s)
 {
-    struct bytes data;
     struct error err = {0};
-    bytes_init(&data, STATE_BYTES_MAX);
-    int rc = file_read(p, state_path(p, index), &data, &err);
-    if (rc == 0) {
-        rc = log_state_decode(s, data.data, data.len, &err);
-    }
+    int rc = file_read(p, state_path(p, index), s, &err);
     if (rc == 0 && (s->index.v != index || !fits(p, s))) {
         rc = error_set(&err, WEIR_ECORRUPT, "it belongs to another log");
     }
-    bytes_close(&data);
     if (rc != 0) {
         log_warn("log_state_not_used", "dir=" LOG_Q " index=%" PRIu64 " reason=" LOG_Q, p->dir,
                  index, err.text);
@@ -158,14 +144,8 @@ static bool file_load(struct partition *p, uint64_t index, struct log_state *s)
 /* Reads the file of the last reset; false: absent or damaged. */
 static bool imported_read(struct partition *p, struct log_state *s)
 {
-    struct bytes data;
     struct error err = {0};
-    bytes_init(&data, STATE_BYTES_MAX);
-    int rc = file_read(p, partition_path(p, IMPORTED_NAME), &data, &err);
-    if (rc == 0) {
-        rc = log_state_decode(s, data.data, data.len, &err);
-    }
-    bytes_close(&data);
+    int rc = file_read(p, partition_path(p, IMPORTED_NAME), s, &err);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         log_warn("log_state_not_used", "dir=" LOG_Q " file=" IMPORTED_NAME " reason=" LOG_Q, p->dir,
                  err.text);
@@ -184,18 +164,7 @@ static bool imported_load(struct partition *p, struct log_state *s)
 
 int partition_keep_import(struct partition *p, const void *data, size_t n, struct error *err)
 {
-    char from[sizeof(p->path)];
-    struct env_file *file = NULL;
-    memcpy(from, partition_path(p, IMPORTED_TMP_NAME), sizeof(from));
-    int rc = env_file_open(p->env, from, ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, err);
-    if (rc == 0) {
-        rc = env_file_pwrite(file, data, n, 0, err);
-        rc = rc == 0 ? env_file_truncate(file, n, err) : rc;
-        rc = rc == 0 ? env_file_sync(file, err) : rc;
-        env_file_close(file);
-    }
-    rc = rc == 0 ? env_rename(p->env, from, partition_path(p, IMPORTED_NAME), err) : rc;
-    return rc == 0 ? env_dir_sync(p->env, p->dir, err) : rc;
+    return small_file_replace(p, IMPORTED_TMP_NAME, IMPORTED_NAME, data, n, err);
 }
 
 /* --- Folding the log --- */
@@ -304,9 +273,7 @@ void state_reset(struct partition *p)
     if (st->op->busy) {
         env_file_wait(st->file);
     }
-    while (st->n_files > 0) {
-        file_remove(p, st->n_files - 1);
-    }
+    remove_files_from(p, 0);
     bytes_reset(&st->safe);
     bytes_reset(&st->young);
     bytes_reset(&st->waiting);
@@ -350,9 +317,7 @@ void state_load(struct partition *p)
 {
     struct partition_state *st = &p->state;
     uint64_t last = last_index_of(p);
-    while (st->n_files > 0 && st->files[st->n_files - 1] > last) {
-        file_remove(p, st->n_files - 1);
-    }
+    remove_files_from(p, last + 1);
     if (load_imported(p)) {
         return;
     }
@@ -417,9 +382,7 @@ void state_rewind(struct partition *p)
     if (st->safe_index > last && st->safe_index > st->floor) {
         bytes_reset(&st->safe);
     }
-    while (st->n_files > 0 && st->files[st->n_files - 1] > last) {
-        file_remove(p, st->n_files - 1);
-    }
+    remove_files_from(p, last + 1);
     state_at(p, last, &st->now);
     st->since_bytes = 0;
 }
@@ -433,9 +396,7 @@ void state_repaired(struct partition *p)
     bytes_reset(&st->waiting);
     bytes_reset(&st->young);
     bytes_reset(&st->safe);
-    while (st->n_files > 0 && st->files[st->n_files - 1] >= st->guessed) {
-        file_remove(p, st->n_files - 1);
-    }
+    remove_files_from(p, st->guessed);
     st->guessed = 0;
     state_at(p, last_index_of(p), &st->now);
 }

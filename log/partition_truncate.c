@@ -45,12 +45,6 @@ int truncate_memory(struct partition *p, uint64_t from, struct error *err)
     return 0;
 }
 
-static int remove_file(struct partition *p, const char *path, struct error *err)
-{
-    int rc = env_unlink(p->env, path, err);
-    return rc == WEIR_ENOTFOUND ? 0 : rc;
-}
-
 static int drop_last_segment(struct partition *p, struct error *err)
 {
     struct segment *seg = partition_active(p);
@@ -60,10 +54,7 @@ static int drop_last_segment(struct partition *p, struct error *err)
     if (planned) {
         return 0;
     }
-    int rc = remove_file(p, partition_segment_path(p, first), err);
-    if (rc == 0) {
-        rc = remove_file(p, partition_index_path(p, first), err);
-    }
+    int rc = segment_unlink(p, first, err);
     return rc == 0 ? env_dir_sync(p->env, p->dir, err) : rc;
 }
 
@@ -80,8 +71,8 @@ static int reopen_last_segment(struct partition *p, struct error *err)
     if (rc != 0 || !seg->closed) {
         return rc;
     }
-    rc = remove_file(p, partition_index_path(p, seg->first_index.v), err);
-    if (rc == 0) {
+    rc = env_unlink(p->env, partition_index_path(p, seg->first_index.v), err);
+    if (rc == 0 || rc == WEIR_ENOTFOUND) {
         rc = env_dir_sync(p->env, p->dir, err);
     }
     if (rc == 0) {

@@ -28,10 +28,10 @@ void segment_name(uint64_t first_index, char out[SEGMENT_NAME_SIZE])
     (void)snprintf(out, SEGMENT_NAME_SIZE, "%020" PRIu64 SEGMENT_SUFFIX, first_index);
 }
 
-uint64_t segment_name_parse(const char *name)
+uint64_t segment_name_parse(const char *name, const char *suffix)
 {
     uint64_t v = 0;
-    if (strlen(name) != SEGMENT_NAME_SIZE - 1 || strcmp(name + INDEX_DIGITS, SEGMENT_SUFFIX) != 0) {
+    if (strlen(name) < INDEX_DIGITS || strcmp(name + INDEX_DIGITS, suffix) != 0) {
         return 0;
     }
     for (int i = 0; i < INDEX_DIGITS; i++) {

@@ -72,8 +72,8 @@ struct segment_clean {
 };
 
 void segment_name(uint64_t first_index, char out[SEGMENT_NAME_SIZE]);
-/* The first index in a name of that form; 0 for any other name. */
-uint64_t segment_name_parse(const char *name);
+/* The first index in a name of that form with this suffix; 0 for any other name. */
+uint64_t segment_name_parse(const char *name, const char *suffix);
 
 void segment_header_encode(const struct segment_header *h, uint8_t out[SEGMENT_HEADER_SIZE]);
 /* Decodes the good one of the two copies. *ret_first_good (may be NULL): it was the first. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/system/files.h"
 #include "log/begin.h"
 #include "log/control.h"
 #include "log/dump.h"
@@ -216,12 +217,9 @@ static int read_start(struct env *env, const char *dir, int64_t *ret_start, stru
     char path[FOLDER_PATH_SIZE];
     uint8_t data[BEGIN_FILE_SIZE];
     struct begin begin;
-    struct env_file *file = NULL;
     size_t n = 0;
     bool damaged = false;
-    int rc = env_file_open(env, folder_path(path, dir, BEGIN_NAME), ENV_OPEN_READ, &file, err);
-    rc = rc == 0 ? env_file_pread(file, data, sizeof(data), 0, &n, err) : rc;
-    env_file_close(file);
+    int rc = file_read_start(env, folder_path(path, dir, BEGIN_NAME), data, sizeof(data), &n, err);
     *ret_start = rc == 0 && begin_decode(data, n, &begin, &damaged) ? begin.start_offset.v : 0;
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }

@@ -4,6 +4,7 @@
 
 #include "base/env_call.h"
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "nodes/homes/priv.h"
 #include "nodes/homes/wire.h"
 
@@ -20,31 +21,14 @@ struct homes_saving {
     struct error err;
 };
 
-static int read_file(struct env_file *file, struct bytes *out, struct error *err)
-{
-    uint64_t size = 0;
-    int rc = env_file_size(file, &size, err);
-    if (rc != 0) {
-        return rc;
-    }
-    uint8_t *data = bytes_reserve(out, size + 1);
-    if (data == NULL) {
-        return error_set(err, bytes_error(out), "%s", error_name(bytes_error(out)));
-    }
-    return env_file_pread(file, data, size, 0, &out->len, err);
-}
-
 bool homes_load(struct homes *h)
 {
     char path[PATH_SIZE];
-    struct env_file *file = NULL;
     struct error err = {0};
     struct bytes content;
     bytes_init(&content, HOME_TABLE_BYTES_MAX);
     (void)snprintf(path, sizeof(path), "%s/homes", h->config->data_dir);
-    int rc = env_file_open(h->env, path, ENV_OPEN_READ, &file, &err);
-    rc = rc == 0 ? read_file(file, &content, &err) : rc;
-    env_file_close(file);
+    int rc = file_read_whole(h->env, path, &content, &err);
     rc = rc == 0 ? home_file_decode(h->table, content.data, content.len, &h->cluster_id, &err) : rc;
     bytes_close(&content);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {

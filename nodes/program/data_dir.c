@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/logging.h"
+#include "base/system/files.h"
 #include "base/text/strbuf.h"
 
 #define PATH_SIZE   (CONFIG_PATH_MAX + 16)
@@ -110,13 +111,8 @@ static int differs(const struct config *config, char *have, bool same_node, stru
 static int read_node(struct env *env, const char *path, char have[NODE_SIZE], size_t *ret_len,
                      struct error *err)
 {
-    struct env_file *file = NULL;
     *ret_len = 0;
-    int rv = env_file_open(env, path, ENV_OPEN_READ, &file, err);
-    if (rv == 0) {
-        rv = env_file_pread(file, have, NODE_SIZE - 1, 0, ret_len, err);
-        env_file_close(file);
-    }
+    int rv = file_read_start(env, path, have, NODE_SIZE - 1, ret_len, err);
     have[*ret_len] = '\0';
     return rv == WEIR_ENOTFOUND ? 0 : rv;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/system/files.h"
 #include "nodes/broker/access/table.h"
 
 #define HEADER_SIZE 32
@@ -177,29 +178,13 @@ int cluster_decode(struct cluster *c, const void *data, size_t len, uint64_t *re
 int cluster_file_load(struct env *env, const char *path, struct cluster *c,
                       uint64_t *ret_cluster_id, struct error *err)
 {
-    struct env_file *file = NULL;
-    uint64_t size = 0;
-    size_t n = 0;
-    uint8_t *data = NULL;
-    int rv = env_file_open(env, path, ENV_OPEN_READ, &file, err);
-    if (rv != 0) {
-        return rv;
-    }
-    rv = env_file_size(file, &size, err);
-    if (rv == 0 && size > CLUSTER_FILE_BYTES_MAX) {
-        rv = error_set(err, WEIR_ECORRUPT, "%s: %llu bytes", path, (unsigned long long)size);
-    }
-    if (rv == 0 && (data = malloc(size + 1)) == NULL) {
-        rv = error_set(err, WEIR_ENOMEM, "%s: no memory", path);
-    }
+    struct bytes in;
+    bytes_init(&in, CLUSTER_FILE_BYTES_MAX);
+    int rv = file_read_whole(env, path, &in, err);
     if (rv == 0) {
-        rv = env_file_pread(file, data, size, 0, &n, err);
+        rv = cluster_decode(c, in.data, in.len, ret_cluster_id, err);
     }
-    env_file_close(file);
-    if (rv == 0) {
-        rv = cluster_decode(c, data, n, ret_cluster_id, err);
-    }
-    free(data);
+    bytes_close(&in);
     return rv;
 }
 

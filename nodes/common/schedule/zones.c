@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "base/system/files.h"
 
 #define FOLDER   "/usr/share/zoneinfo/"
 #define FILE_MAX 16384
@@ -102,14 +103,8 @@ static int read_zone(struct env *env, const char *name, struct zone *ret_zone)
     char path[sizeof(FOLDER) + ZONE_NAME_MAX];
     uint8_t data[FILE_MAX];
     size_t len = 0;
-    struct env_file *file = NULL;
-    struct error err = {0};
     (void)snprintf(path, sizeof(path), FOLDER "%s", present_name(name));
-    int rc = env_file_open(env, path, ENV_OPEN_READ, &file, &err);
-    if (rc == 0) {
-        rc = env_file_pread(file, data, sizeof(data), 0, &len, &err);
-        env_file_close(file);
-    }
+    int rc = file_read_start(env, path, data, sizeof(data), &len, NULL);
     return rc == 0 ? zone_parse(data, len, ret_zone) : rc;
 }
 

@@ -215,7 +215,7 @@ static int teardown(void **state)
 
 static int count_segment(void *data, const char *name)
 {
-    *(unsigned *)data += segment_name_parse(name) != 0;
+    *(unsigned *)data += segment_name_parse(name, SEGMENT_SUFFIX) != 0;
     return 0;
 }
 
