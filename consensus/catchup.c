@@ -235,33 +235,6 @@ static bool serve_reset(struct group *g, struct group_peer *to)
     return true;
 }
 
-struct reading {
-    struct raft_entry entries[TRANSPORT_IOV_MAX];
-    unsigned n;
-    raft_index last; /* inclusive */
-    bool no_memory;
-};
-
-static int read_entry(void *data, const struct partition_entry *entry)
-{
-    struct reading *reading = data;
-    if (reading->n == TRANSPORT_IOV_MAX || entry->index.v > reading->last) {
-        return 1;
-    }
-    void *base = entry_heap_alloc(entry->len > 0 ? entry->len : 1);
-    if (base == NULL) {
-        reading->no_memory = true;
-        return 1;
-    }
-    memcpy(base, entry->payload, entry->len);
-    reading->entries[reading->n++] = (struct raft_entry){
-        .term = entry->term.v,
-        .type = storage_raft_type(entry->type),
-        .buf = {.base = base, .len = entry->len},
-    };
-    return 0;
-}
-
 static void refuse(struct group *g, const struct group_peer *to, const struct peer_fetch *fetch,
                    int status)
 {
@@ -312,8 +285,8 @@ void catchup_serve(struct group *g, struct group_peer *to, const struct peer_fet
     }
     /* Only committed entries: they never change and can be read at any time. */
     reading->last = r->commit_index;
-    rv = partition_read(g->partition, LOG_INDEX(fetch->first), CATCHUP_FETCH_BYTES, read_entry,
-                        reading, &err);
+    rv = partition_read(g->partition, LOG_INDEX(fetch->first), CATCHUP_FETCH_BYTES,
+                        storage_reading_add, reading, &err);
     if (rv < 0 && rv != WEIR_ENOMEM && reading->n == 0) {
         log_error("raft_catchup_unreadable", "group=%u peer=%u index=%llu reason=\"%s\"",
                   g->options.id, to->id, (unsigned long long)fetch->first, err.text);
@@ -330,9 +303,6 @@ void catchup_serve(struct group *g, struct group_peer *to, const struct peer_fet
         retain_report(g, to->id);
         (void)flow_send_piece(g, to, PEER_FETCHED, &a);
     }
-    for (unsigned i = 0; i < reading->n; i++) {
-        raft_free(reading->entries[i].buf.base); /* the frame has pinned it */
-    }
-    free(reading);
+    storage_reading_free(reading);
     guard_settle(g);
 }

@@ -334,7 +334,6 @@ struct group {
     unsigned short was;   /* 3: state and term at the last check */
     raft_term was_term;
     struct raft_barrier barrier;
-    bool barrier_pending;
     bool may_propose;       /* 3: leader, and its barrier is applied */
     unsigned reloads;       /* 16: since the last progress */
     uint64_t answered_ns;   /* 14: when the disk last completed an append */
@@ -447,9 +446,17 @@ void storage_note_snapshot(struct group *g); /* at a clean close: up to the last
 /* Term of an entry of our log; 0 where there is none. */
 raft_term storage_term(struct group *g, raft_index index);
 raft_index storage_last(const struct group *g);
-/* libraft's type of an entry. */
-unsigned short storage_raft_type(enum log_entry_type type);
-enum log_entry_type storage_log_type(const struct raft_entry *e);
+struct log_entry storage_log_entry(const struct raft_entry *e); /* shares the payload */
+/* Entries read for one message to a peer. From calloc. */
+struct reading {
+    struct raft_entry entries[TRANSPORT_IOV_MAX];
+    unsigned n;
+    raft_index last; /* inclusive */
+};
+/* A callback for partition_read; `data` is a reading. */
+int storage_reading_add(void *data, const struct partition_entry *entry);
+/* A frame that was sent has pinned the payloads that it needs. */
+void storage_reading_free(struct reading *reading);
 /* Sets term and vote. They are durable before the group sends anything else (guard 12). */
 void storage_promise(struct group *g, raft_term term, raft_id vote);
 void storage_votes_durable(struct group *g);
@@ -459,8 +466,6 @@ int storage_save_mark(struct group *g, raft_term term, raft_id vote, struct erro
  * snapshot. Empty if there is none. */
 int storage_configuration_at(struct group *g, raft_index index, struct raft_configuration *ret_conf,
                              struct error *err);
-int storage_newest_configuration(struct group *g, struct raft_configuration *ret_conf,
-                                 struct error *err);
 /* Memory for one append of one entry; free() it. NULL: none. */
 struct group_append *storage_spare_append(void);
 void storage_answer_get(struct group *g, struct raft_io_snapshot_get *req);
@@ -483,7 +488,6 @@ void guard_drop_held(struct group *g);
 void guard_drop_held_of(struct group *g, const struct group_peer *peer);
 /* Makes a leader step down, by a result of a higher term. */
 void guard_step_down(struct group *g);
-bool guard_log_current(struct group *g); /* term(last_stored) is our own as leader */
 
 /* flow.c */
 void flow_send(struct group *g, const struct raft_message *m, int *ret_status);

@@ -36,7 +36,8 @@ static bool is_leader(const struct group *g)
 
 /* --- Own appends --- */
 
-bool guard_log_current(struct group *g)
+/* term(last_stored) is our own as leader */
+static bool guard_log_current(struct group *g)
 {
     return storage_term(g, g->raft.last_stored) == g->raft.current_term;
 }
@@ -205,7 +206,6 @@ static bool answer_pending(struct group *g)
 static void barrier_done(struct raft_barrier *req, int status)
 {
     struct group *g = req->data;
-    g->barrier_pending = false;
     if (status == 0 && is_leader(g)) {
         g->may_propose = true;
     }
@@ -230,10 +230,8 @@ static void became_leader(struct group *g)
         g->may_propose = true;
         return;
     }
-    g->barrier_pending = true;
     g->barrier.data = g;
     if (raft_barrier(&g->raft, &g->barrier, barrier_done) != 0) {
-        g->barrier_pending = false;
         guard_step_down(g);
     }
 }

@@ -218,7 +218,7 @@ int members_before_start(struct group *g, struct error *err)
     if (!guard_on(GUARD_SOLE) || g->recovering) {
         return 0;
     }
-    int rv = storage_newest_configuration(g, &c, err);
+    int rv = storage_configuration_at(g, storage_last(g), &c, err);
     if (rv != 0) {
         return rv;
     }

@@ -204,10 +204,10 @@ void message_encode_state(struct bytes *out, const struct peer_state *state)
 /* --- Decoding --- */
 
 /* libraft's own decoder trusts its input. */
-static int check_configuration(const struct raft_buffer *buf, struct error *err)
+static int check_configuration(const void *data, size_t len, struct error *err)
 {
     struct raft_configuration conf;
-    int rv = configuration_decode(buf->base, buf->len, &conf, err);
+    int rv = configuration_decode(data, len, &conf, err);
     if (rv == 0) {
         raft_configuration_close(&conf);
     }
@@ -242,7 +242,7 @@ static int decode_payloads(struct raft_append_entries *a, struct cursor *table, 
         } else if (e->buf.len > 0 && crc32c(0, e->buf.base, e->buf.len) != crc) {
             rv = error_set(err, WEIR_ECORRUPT, "entry %u of %u: bad checksum", i, a->n_entries);
         } else if (e->type == RAFT_CHANGE) {
-            rv = check_configuration(&e->buf, err);
+            rv = check_configuration(e->buf.base, e->buf.len, err);
         }
         at += e->buf.len;
     }
@@ -439,7 +439,6 @@ static void decode_timeout_now(struct message *m, struct cursor *c)
 static int decode_reset(struct peer_reset *reset, struct cursor *c, struct error *err)
 {
     struct partition_begin *b = &reset->begin;
-    struct raft_configuration conf;
     reset->term = cursor_le64(c);
     b->first_index = LOG_INDEX(cursor_le64(c));
     b->prev_term = LOG_TERM(cursor_le64(c));
@@ -457,11 +456,7 @@ static int decode_reset(struct peer_reset *reset, struct cursor *c, struct error
         b->config_index.v >= b->first_index.v) {
         return error_set(err, WEIR_EPROTO, "malformed reset message");
     }
-    int rv = configuration_decode(reset->config, reset->config_len, &conf, err);
-    if (rv == 0) {
-        raft_configuration_close(&conf);
-    }
-    return rv;
+    return check_configuration(reset->config, reset->config_len, err);
 }
 
 static void decode_state_ask(struct peer_state_ask *ask, struct cursor *c)

@@ -194,6 +194,15 @@ static bool current_gap(struct group *g, struct partition_gap *ret_gap)
     return n > 0;
 }
 
+static void send_ask(struct group *g, const struct group_peer *to, const struct peer_repair_ask *m)
+{
+    struct bytes body;
+    bytes_init(&body, 64);
+    message_encode_repair_ask(&body, m);
+    (void)flow_send_body(g, to->id, PEER_REPAIR_ASK, &body); /* lost: repeated later */
+    bytes_close(&body);
+}
+
 static void ask(struct group *g, const struct partition_gap *gap, struct group_peer *peer)
 {
     struct repair *r = &g->repair;
@@ -203,25 +212,10 @@ static void ask(struct group *g, const struct partition_gap *gap, struct group_p
         .anchor = gap->anchor.v,
         .anchor_term = gap->anchor_term.v,
     };
-    struct bytes body;
-    bytes_init(&body, 64);
-    message_encode_repair_ask(&body, &m);
-    (void)flow_send_body(g, peer->id, PEER_REPAIR_ASK, &body); /* lost: repeated later */
-    bytes_close(&body);
+    send_ask(g, peer, &m);
     r->asked = gap->first.v;
     r->asked_id = peer->id;
     r->next_ns = env_now_ns(g->env) + REPEAT_NS;
-}
-
-/* Asks where the peer's log starts: it has reported a first index after the gap's start. */
-static void ask_begin(struct group *g, const struct group_peer *peer, raft_index first)
-{
-    struct peer_repair_ask m = {.first = first};
-    struct bytes body;
-    bytes_init(&body, 64);
-    message_encode_repair_ask(&body, &m);
-    (void)flow_send_body(g, peer->id, PEER_REPAIR_ASK, &body); /* lost: repeated later */
-    bytes_close(&body);
 }
 
 /* A leader that can't read its log transfers leadership to another replica. */
@@ -336,17 +330,11 @@ static unsigned entries_of(const struct peer_repair *answer, const struct partit
 {
     unsigned n = 0;
     for (; n < answer->n; n++) {
-        const struct raft_entry *e = &answer->entries[n];
         raft_index index = answer->first + n;
         if (index > gap->last.v || (!answer->matched && index > sure)) {
             break;
         }
-        ret[n] = (struct log_entry){
-            .term = LOG_TERM(e->term),
-            .type = storage_log_type(e),
-            .payload = e->buf.base,
-            .len = (uint32_t)e->buf.len,
-        };
+        ret[n] = storage_log_entry(&answer->entries[n]);
     }
     return n;
 }
@@ -395,7 +383,8 @@ void repair_answered(struct group *g, struct group_peer *from, const struct peer
             if (answer->begins > gap.first.v) {
                 r->starts_later = true;
                 partition_others_begin(g->partition, LOG_INDEX(answer->begins));
-                ask_begin(g, from, gap.first.v);
+                /* Without `last`, it asks where the peer's log starts. */
+                send_ask(g, from, &(struct peer_repair_ask){.first = gap.first.v});
             }
             if (!answer->matched && is_from_failed_leader(g, &gap, answer->commit)) {
                 truncate_at_gap(g, &gap);
@@ -405,31 +394,6 @@ void repair_answered(struct group *g, struct group_peer *from, const struct peer
 }
 
 /* --- Serving repairs --- */
-
-struct reading {
-    struct raft_entry entries[TRANSPORT_IOV_MAX];
-    unsigned n;
-    raft_index last;
-};
-
-static int read_entry(void *data, const struct partition_entry *entry)
-{
-    struct reading *reading = data;
-    if (reading->n == TRANSPORT_IOV_MAX || entry->index.v > reading->last) {
-        return 1;
-    }
-    void *base = entry_heap_alloc(entry->len > 0 ? entry->len : 1);
-    if (base == NULL) {
-        return 1;
-    }
-    memcpy(base, entry->payload, entry->len);
-    reading->entries[reading->n++] = (struct raft_entry){
-        .term = entry->term.v,
-        .type = storage_raft_type(entry->type),
-        .buf = {.base = base, .len = entry->len},
-    };
-    return 0;
-}
 
 /* The reply to a request, without its entries. */
 void repair_head(struct group *g, const struct peer_repair_ask *ask, struct peer_repair *ret)
@@ -473,8 +437,8 @@ void repair_asked(struct group *g, struct group_peer *from, const struct peer_re
     reading->last = reading->last < durable ? reading->last : durable;
     if (ask->last > 0 && ask->first >= answer.begins && ask->first <= reading->last) {
         /* On a read error, the entries before it are sent. */
-        (void)partition_read(g->partition, LOG_INDEX(ask->first), REPAIR_BYTES, read_entry, reading,
-                             NULL);
+        (void)partition_read(g->partition, LOG_INDEX(ask->first), REPAIR_BYTES, storage_reading_add,
+                             reading, NULL);
     }
     answer.n = reading->n;
     struct bytes body;
@@ -485,10 +449,7 @@ void repair_asked(struct group *g, struct group_peer *from, const struct peer_re
     message_encode_repair(&body, &answer);
     (void)flow_send_entries(g, from->id, PEER_REPAIR, &body, reading->entries, reading->n);
     bytes_close(&body);
-    for (unsigned i = 0; i < reading->n; i++) {
-        raft_free(reading->entries[i].buf.base); /* the frame has pinned it */
-    }
-    free(reading);
+    storage_reading_free(reading);
 }
 
 /* --- Status --- */

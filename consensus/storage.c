@@ -20,7 +20,7 @@ static struct group *group_of(const struct raft_io *io)
 }
 
 /* libraft has no control entries: it sees them as commands. */
-enum log_entry_type storage_log_type(const struct raft_entry *e)
+static enum log_entry_type log_type(const struct raft_entry *e)
 {
     switch (e->type) {
     case RAFT_COMMAND:
@@ -32,7 +32,17 @@ enum log_entry_type storage_log_type(const struct raft_entry *e)
     }
 }
 
-unsigned short storage_raft_type(enum log_entry_type type)
+struct log_entry storage_log_entry(const struct raft_entry *e)
+{
+    return (struct log_entry){
+        .term = LOG_TERM(e->term),
+        .type = log_type(e),
+        .payload = e->buf.base,
+        .len = (uint32_t)e->buf.len,
+    };
+}
+
+static unsigned short raft_type(enum log_entry_type type)
 {
     switch (type) {
     case LOG_ENTRY_BATCH:
@@ -87,32 +97,41 @@ static void meta_saved(struct group *g)
     g->snapshot_bytes_pending = 0;
 }
 
-int storage_begin_as_snapshot(struct group *g, const struct raft_configuration *conf,
-                              struct error *err)
+/* In memory only. False: out of memory, and the previous one stays. */
+static bool set_snapshot(struct group *g, raft_index index, raft_term term,
+                         const struct raft_configuration *conf, raft_index conf_index)
 {
-    struct partition_begin begin;
     struct raft_buffer config;
-    partition_begin(g->partition, &begin);
-    if (g->snapshot.index + 1 >= begin.first_index.v) {
-        return 0;
-    }
     if (raft_configuration_encode(conf, &config) != 0) {
-        return error_set(err, WEIR_ENOMEM, "no memory for a configuration");
+        return false;
     }
     void *copy = malloc(config.len);
     if (copy != NULL) {
         memcpy(copy, config.base, config.len);
         free(g->snapshot.config);
         g->snapshot = (struct group_snapshot){
-            .index = begin.first_index.v - 1,
-            .term = begin.prev_term.v,
-            .config_index = begin.config_index.v,
+            .index = index,
+            .term = term,
+            .config_index = conf_index,
             .config = copy,
             .config_len = (uint32_t)config.len,
         };
     }
     raft_free(config.base);
-    return copy != NULL ? 0 : error_set(err, WEIR_ENOMEM, "no memory for a configuration");
+    return copy != NULL;
+}
+
+int storage_begin_as_snapshot(struct group *g, const struct raft_configuration *conf,
+                              struct error *err)
+{
+    struct partition_begin begin;
+    partition_begin(g->partition, &begin);
+    if (g->snapshot.index + 1 >= begin.first_index.v) {
+        return 0;
+    }
+    bool ok =
+        set_snapshot(g, begin.first_index.v - 1, begin.prev_term.v, conf, begin.config_index.v);
+    return ok ? 0 : error_set(err, WEIR_ENOMEM, "no memory for a configuration");
 }
 
 raft_index storage_snapshot_stored(const struct group *g)
@@ -303,23 +322,46 @@ struct load {
 
 /* One allocation per entry, with batch NULL: libraft 0.15.0 frees batches from load twice when
  * sends are in flight during a compaction. */
-static int load_entry(void *data, const struct partition_entry *entry)
+static int copy_entry(const struct partition_entry *entry, struct raft_entry *ret)
 {
-    struct load *load = data;
-    if (load->n == load->max) {
-        return WEIR_ECORRUPT;
-    }
     void *base = entry_heap_alloc(entry->len > 0 ? entry->len : 1);
     if (base == NULL) {
         return WEIR_ENOMEM;
     }
     memcpy(base, entry->payload, entry->len);
-    load->entries[load->n++] = (struct raft_entry){
+    *ret = (struct raft_entry){
         .term = entry->term.v,
-        .type = storage_raft_type(entry->type),
+        .type = raft_type(entry->type),
         .buf = {.base = base, .len = entry->len},
     };
     return 0;
+}
+
+int storage_reading_add(void *data, const struct partition_entry *entry)
+{
+    struct reading *reading = data;
+    if (reading->n == TRANSPORT_IOV_MAX || entry->index.v > reading->last ||
+        copy_entry(entry, &reading->entries[reading->n]) != 0) {
+        return 1;
+    }
+    reading->n++;
+    return 0;
+}
+
+void storage_reading_free(struct reading *reading)
+{
+    for (unsigned i = 0; i < reading->n; i++) {
+        raft_free(reading->entries[i].buf.base);
+    }
+    free(reading);
+}
+
+static int load_entry(void *data, const struct partition_entry *entry)
+{
+    struct load *load = data;
+    int rv = load->n == load->max ? WEIR_ECORRUPT : copy_entry(entry, &load->entries[load->n]);
+    load->n += rv == 0;
+    return rv;
 }
 
 static int load_entries(struct group *g, raft_index first, struct raft_entry **ret_entries,
@@ -373,12 +415,6 @@ int storage_configuration_at(struct group *g, raft_index index, struct raft_conf
     return g->snapshot.index > 0
                ? configuration_decode(g->snapshot.config, g->snapshot.config_len, ret_conf, err)
                : 0;
-}
-
-int storage_newest_configuration(struct group *g, struct raft_configuration *ret_conf,
-                                 struct error *err)
-{
-    return storage_configuration_at(g, storage_last(g), ret_conf, err);
 }
 
 static void snapshot_free(struct raft_snapshot *s)
@@ -454,13 +490,11 @@ static int load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     /* An entry of a higher term than the metadata's was accepted in that term. A vote in that term,
      * if any, was for its leader. */
     raft_term last_term = storage_term(g, storage_last(g));
-    *term = g->term;
-    *voted_for = g->vote;
     if (last_term > g->term) {
         storage_promise(g, last_term, 0); /* the vote log must not be behind the term in use */
-        *term = g->term;
-        *voted_for = g->vote;
     }
+    *term = g->term;
+    *voted_for = g->vote;
     *snapshot = s;
     *start_index = start;
     return 0;
@@ -512,12 +546,7 @@ static int append(struct raft_io *io, struct raft_io_append *req, const struct r
         .started_ns = env_now_ns(g->env),
     };
     for (unsigned i = 0; i < n; i++) {
-        a->entries[i] = (struct log_entry){
-            .term = LOG_TERM(entries[i].term),
-            .type = storage_log_type(&entries[i]),
-            .payload = entries[i].buf.base,
-            .len = (uint32_t)entries[i].buf.len,
-        };
+        a->entries[i] = storage_log_entry(&entries[i]);
         a->bytes += entries[i].buf.len;
     }
     list_push_back(&g->appends, &a->link);
@@ -545,27 +574,12 @@ static int snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sn
                         const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
 {
     struct group *g = group_of(io);
-    struct raft_buffer config;
     (void)trailing; /* the segments keep all entries */
     assert(g->put == NULL);
-    if (raft_configuration_encode(&snapshot->configuration, &config) != 0) {
+    if (!set_snapshot(g, snapshot->index, snapshot->term, &snapshot->configuration,
+                      snapshot->configuration_index)) {
         return RAFT_NOMEM;
     }
-    void *copy = malloc(config.len);
-    if (copy == NULL) {
-        raft_free(config.base);
-        return RAFT_NOMEM;
-    }
-    memcpy(copy, config.base, config.len);
-    raft_free(config.base);
-    free(g->snapshot.config);
-    g->snapshot = (struct group_snapshot){
-        .index = snapshot->index,
-        .term = snapshot->term,
-        .config_index = snapshot->configuration_index,
-        .config = copy,
-        .config_len = (uint32_t)config.len,
-    };
     if (g->snapshot_bytes_pending >= SNAPSHOT_SAVE_BYTES ||
         g->snapshot.index - g->snapshot_given >= SNAPSHOT_SAVE_ENTRIES) {
         struct error err = {0};
@@ -582,26 +596,14 @@ static int snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sn
 void storage_note_snapshot(struct group *g)
 {
     const struct raft *r = &g->raft;
-    struct raft_buffer config;
     raft_index applied = r->last_applied;
     if (applied <= g->snapshot.index || storage_term(g, applied) == 0 ||
         partition_config_index(g->partition, LOG_INDEX(storage_last(g))).v > applied ||
-        r->configuration.n == 0 || raft_configuration_encode(&r->configuration, &config) != 0) {
+        r->configuration.n == 0) {
         return;
     }
-    void *copy = malloc(config.len);
-    if (copy != NULL) {
-        memcpy(copy, config.base, config.len);
-        free(g->snapshot.config);
-        g->snapshot = (struct group_snapshot){
-            .index = applied,
-            .term = storage_term(g, applied),
-            .config_index = r->configuration_index,
-            .config = copy,
-            .config_len = (uint32_t)config.len,
-        };
-    }
-    raft_free(config.base);
+    (void)set_snapshot(g, applied, storage_term(g, applied), &r->configuration,
+                       r->configuration_index);
 }
 
 static int snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,

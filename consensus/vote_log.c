@@ -172,7 +172,6 @@ static void take(struct vote_log *log, struct entry *e, uint32_t *n)
     log->records[(*n)++] = (struct vote_record){e->group, e->term, e->vote};
     e->writing = e->version;
     list_remove(&e->dirty);
-    list_init(&e->dirty);
 }
 
 static uint32_t take_all(struct vote_log *log)
@@ -302,7 +301,6 @@ static void fail_dirty(struct vote_log *log)
     while (!list_empty(&log->dirty)) {
         struct entry *e = list_entry(log->dirty.next, struct entry, dirty);
         list_remove(&e->dirty);
-        list_init(&e->dirty);
         if (e->slot != NULL) {
             e->slot->cb(e->slot, log->failed);
         }
