@@ -1,7 +1,5 @@
 #include "consensus/bootstrap.h"
 
-#include <stdlib.h>
-
 #include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/metrics.h"

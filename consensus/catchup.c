@@ -8,12 +8,10 @@
  * is a valid prefix at any time. At the end, libraft's snapshot message arrives again, finds its
  * last entry in the log, and is acknowledged. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "consensus/bootstrap.h"
-#include "consensus/entry_heap.h"
 
 METRIC_STATIC(counter, resets_total, "weir_raft_resets_total",
               "Replicas that restarted with an empty log.");

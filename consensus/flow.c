@@ -4,7 +4,6 @@
  * are limited by a window. If some entries do not fit, libraft gets an error: it probes again from
  * the last match, and the next acknowledgement or heartbeat sends the rest. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "consensus/bootstrap.h"
 #include "consensus/entry_heap.h"

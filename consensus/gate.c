@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/logging.h"
 #include "consensus/group_impl.h"
 
 #define GATE_MESSAGES_MAX 256

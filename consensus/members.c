@@ -4,7 +4,6 @@
  * It takes one step for each libraft role in between: none, spare, learner, voter. */
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "consensus/group_impl.h"

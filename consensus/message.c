@@ -2,7 +2,6 @@
 #include "consensus/entry_heap.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/crc32c.h"

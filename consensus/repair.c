@@ -17,13 +17,11 @@
  * committed up to its end. A log that is only a gap is reset. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
 #include "consensus/bootstrap.h"
-#include "consensus/entry_heap.h"
 #include "log/damage.h"
 
 METRIC_STATIC(counter, repaired_total, "weir_raft_repaired_entries_total",

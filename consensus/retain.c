@@ -1,7 +1,6 @@
 /* Retention and compaction. The leader decides where the log starts and how far it is compacted,
  * and proposes control entries (log/control.h). Every replica acts when such an entry is
  * applied. */
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/fault.h"

@@ -1,5 +1,4 @@
 /* Progress of compaction: which segments take part and which are done. */
-#include "log/batch.h"
 #include "log/partition_priv.h"
 
 #define BUFFER_MAX (64u << 20)

@@ -31,8 +31,6 @@ struct gap *gap_at(const struct gaps *gaps, uint64_t index);
 /* The segment's last gap that ends before `index`, or NULL. */
 const struct gap *gap_before(const struct gaps *gaps, uint64_t segment, uint64_t index);
 bool gap_in_segment(const struct gaps *gaps, uint64_t segment);
-/* Adds a gap, or widens an existing one. WEIR_ENOMEM. */
-int gap_add(struct partition *p, const struct gap *gap);
 void gap_remove(struct gaps *gaps, struct gap *gap);
 /* Removes everything at and above `from`. */
 void gaps_cut(struct gaps *gaps, uint64_t from);

@@ -3,7 +3,6 @@
  *
  * A new segment's file is reserved ahead of need under the name next.tmp. The first group written
  * to it includes the header. It is durable only when the file is renamed and the folder synced. */
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 

@@ -80,7 +80,8 @@ static void widen(struct gap *to, const struct gap *with)
     to->terms_known = to->terms_known && with->terms_known;
 }
 
-int gap_add(struct partition *p, const struct gap *gap)
+/* Adds a gap, or widens an existing one. WEIR_ENOMEM. */
+static int gap_add(struct partition *p, const struct gap *gap)
 {
     struct gaps *gaps = &p->gaps;
     uint32_t i = 0;

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/logging.h"
 #include "log/partition_priv.h"
 
 /* Exists only during a write, to save 12 KiB in idle partitions. */

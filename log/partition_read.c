@@ -1,7 +1,5 @@
-#include <assert.h>
 #include <inttypes.h>
 #include <sodium.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "log/partition_hasher.h"

@@ -2,7 +2,6 @@
  * lowered. Then segments are deleted from the newest on, each durably. The one that is cut loses
  * its close record before its frames. */
 #include <assert.h>
-#include <string.h>
 
 #include "log/partition_priv.h"
 

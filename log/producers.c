@@ -307,15 +307,6 @@ void producers_add(struct producers *t, const struct batch_producer *b, struct l
     p->batches[p->n_batches++] = (struct numbered){(uint32_t)b->sequence, b->records, base.v};
 }
 
-void producers_fence(struct producers *t, int64_t id, int16_t epoch, int64_t append_ms)
-{
-    struct producer *p = touch(t, id, append_ms);
-    if (p->epoch < epoch) {
-        p->epoch = epoch;
-        p->n_batches = 0;
-    }
-}
-
 /* --- Encoding --- */
 
 void producers_encode(const struct producers *t, struct bytes *out)

@@ -91,8 +91,6 @@ bool producers_unknown(const struct producers *t, const struct batch_producer *b
 /* Adds an appended batch. The log is authoritative, so producers_check does not matter here. */
 void producers_add(struct producers *t, const struct batch_producer *b, struct log_offset base,
                    int64_t append_ms);
-/* Records that a newer epoch took over without writing here. */
-void producers_fence(struct producers *t, int64_t id, int16_t epoch, int64_t append_ms);
 
 void producers_encode(const struct producers *t, struct bytes *out);
 /* WEIR_ECORRUPT, WEIR_ENOMEM: `t` is unchanged. */

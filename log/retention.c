@@ -1,7 +1,6 @@
 /* Retention deletes the segments before the start offset. The new `begin` is written and synced off
  * the loop. When it is durable, the segments before it are dropped and their files deleted one by
  * one. */
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/text/strbuf.h"

@@ -2,7 +2,6 @@
 
 #include <libwebsockets.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

@@ -1,7 +1,6 @@
 /* Replicas of objects on several nodes: puts (replicate); reads (fetch) are in fetch.c. Both
  * go through a list of candidate nodes. Nodes without a recent failure come first, and silent ones
  * are skipped quickly. */
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

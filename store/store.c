@@ -14,6 +14,8 @@
 
 #define BROADCAST_HEX  16
 #define NAME_MAX_BYTES 64
+#define NAME_CHARS     "0123456789abcdefghijklmnopqrstuvwxyz._-"
+#define HEX_DIGITS     "0123456789abcdef"
 #define PREPARED       1024 /* broadcasts written at a time, roughly */
 
 /* An object with requests or a descriptor. Idle ones are closed, oldest first. */
@@ -62,31 +64,15 @@ struct store {
     char dir[];
 };
 
-static bool is_hex(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-}
-
-static bool is_name_char(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '.' || c == '_' || c == '-';
-}
-
 bool store_object_valid(const char *object)
 {
-    unsigned i = 0;
-    while (i < BROADCAST_HEX && is_hex(object[i])) {
-        i++;
-    }
+    size_t i = strspn(object, HEX_DIGITS);
     /* A leading dot would allow "." and "..". */
     if (i != BROADCAST_HEX || object[i] != '/' || object[i + 1] == '.') {
         return false;
     }
     const char *name = object + i + 1;
-    size_t n = 0;
-    while (n <= NAME_MAX_BYTES && is_name_char(name[n])) {
-        n++;
-    }
+    size_t n = strspn(name, NAME_CHARS);
     return n > 0 && n <= NAME_MAX_BYTES && name[n] == 0;
 }
 
@@ -505,11 +491,6 @@ void store_cache_keep(struct store *s, const char *object, uint64_t position,
 
 /* --- Replicas that are repaired in the background --- */
 
-static void suspect_path(const struct store *s, const char *object, char path[STORE_PATH_MAX])
-{
-    (void)snprintf(path, STORE_PATH_MAX, "%s/%.2s/%s~", s->dir, object, object);
-}
-
 static int run_suspect(struct env_call *call)
 {
     struct request *r = call->data;
@@ -558,10 +539,7 @@ static void scanned_for_suspects(struct env_io *io, int status)
     struct store_scan *scan = io->data;
     scan->suspect = status == 0;
     if (status != 0 && status != WEIR_ENOTFOUND) {
-        scan->store->n_inflight--;
-        struct store *s = scan->store;
-        scan->cb(scan, status);
-        close_when_done(s);
+        scanned_object(io, status);
         return;
     }
     scan->path[strlen(scan->path) - 1] = 0;
@@ -578,7 +556,7 @@ int store_scan_start(struct store *s, const char *object, struct store_scan *sca
     scan->store = s;
     scan->cb = cb;
     scan->io = (struct env_io){.data = scan};
-    suspect_path(s, object, scan->path);
+    (void)snprintf(scan->path, STORE_PATH_MAX, "%s/%.2s/%s~", s->dir, object, object);
     s->n_inflight++;
     env_path_size_start(s->env, scan->path, &scan->io, scanned_for_suspects);
     return 0;
@@ -610,10 +588,7 @@ int store_remove(struct store *s, const char *object, store_put_cb cb, void *dat
 
 int store_forget(struct store *s, const char *broadcast, char *ret_path, size_t size)
 {
-    unsigned i = 0;
-    while (i < BROADCAST_HEX && is_hex(broadcast[i])) {
-        i++;
-    }
+    size_t i = strspn(broadcast, HEX_DIGITS);
     if (s->closing || i != BROADCAST_HEX || broadcast[i] != 0) {
         return s->closing ? WEIR_ECLOSED : WEIR_EINVAL;
     }

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/logging.h"
 #include "clients/log/client_priv.h"
 #include "clients/log/copying.h"
 

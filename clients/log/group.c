@@ -13,7 +13,6 @@
 
 #include "base/backoff.h"
 #include "base/logging.h"
-#include "base/murmur2.h"
 #include "clients/log/group_priv.h"
 
 #define SESSION_MS_DEFAULT 10000
@@ -60,7 +59,7 @@ void group_backoff(struct weir_group *g, int status, const ProtobufCMessage *hea
 
 /* --- Partitions --- */
 
-const char *held_topic(const struct held *h)
+static const char *held_topic(const struct held *h)
 {
     return h->group->topics[h->topic];
 }

@@ -1,6 +1,5 @@
 /* Commits: one request at a time, with all offsets that are processed and not yet committed. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "clients/log/group_priv.h"
@@ -12,7 +11,8 @@ bool group_dirty(const struct held *h)
     return h->next >= 0 && h->next != h->committed && h->state != HELD_RESOLVING;
 }
 
-bool group_committed(const struct weir_group *g)
+/* nothing processed is uncommitted */
+static bool group_committed(const struct weir_group *g)
 {
     LIST_FOREACH(it, &g->held)
     {

@@ -87,12 +87,10 @@ void group_report_again(struct weir_group *g);
 void group_backoff(struct weir_group *g, int status, const ProtobufCMessage *head);
 void group_start(struct held *h);
 void group_drop_revoked(struct weir_group *g);
-const char *held_topic(const struct held *h);
 
 /* group_commit.c */
 void group_commit_step(struct weir_group *g, uint64_t now_ns);
-bool group_dirty(const struct held *h);           /* processed and not committed */
-bool group_committed(const struct weir_group *g); /* nothing processed is uncommitted */
+bool group_dirty(const struct held *h); /* processed and not committed */
 void group_commits_end(struct weir_group *g, int status);
 
 #endif

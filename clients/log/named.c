@@ -1,9 +1,7 @@
 /* Named producers: id and epoch come from the coordinator of the name, the leader of its partition
  * of topic `groups`. */
-#include <string.h>
 
 #include "base/logging.h"
-#include "base/murmur2.h"
 #include "clients/log/client_priv.h"
 
 #define ASK_AGAIN_US 20000u

@@ -1,7 +1,6 @@
 /* Requests for the start and end of a partition. Each goes to one broker at a time, and is repeated
  * until it times out: it changes nothing. */
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "clients/log/client_priv.h"

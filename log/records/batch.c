@@ -1,7 +1,6 @@
 #include "log/batch.h"
 
 #include <assert.h>
-#include <limits.h>
 #include <string.h>
 
 #include "base/crc32c.h"

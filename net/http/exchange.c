@@ -269,7 +269,7 @@ void http_on_abort(struct http_exchange *ex, void (*cb)(void *data, struct http_
     ex->abort_data = data;
 }
 
-const char *http_reason(int status)
+static const char *http_reason(int status)
 {
     static const struct {
         int status;

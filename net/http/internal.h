@@ -187,7 +187,6 @@ void flow_free(struct http_flow *flow); /* may be NULL */
 void reply_send(struct http_reply *reply, struct env_stream *stream, struct http_conn *conn);
 /* True when the answer to this request has no body. */
 bool exchange_is_bodiless(const struct http_exchange *ex, int status);
-const char *http_reason(int status);
 /* Answers a request without an exchange, and ends the connection. */
 void conn_refuse(struct http_conn *conn, int status, const char *text);
 /* Continues with the bytes already read. */

@@ -1,7 +1,5 @@
 /* The HTTP server: its ports, its connections, and their limits of time and number. */
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/descriptors.h"

@@ -6,9 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/logging.h"
 #include "config/shard.h"
-#include "nodes/broker/access/table.h"
 #include "nodes/broker/groups/view.h"
 
 #define PRODUCER_KEY "producer/"

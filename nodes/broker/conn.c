@@ -1,11 +1,9 @@
 /* Connections of clients. The broker speaks first, with a challenge. A peer that can't prove the
  * cluster secret or a user's password, or breaks the protocol, gets an error and is disconnected. */
-#include "base/address.h"
 #include "nodes/broker/broker_priv.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/logging.h"
 #include "base/text/strbuf.h"

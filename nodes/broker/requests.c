@@ -1,7 +1,5 @@
 /* The table of requests, and the requests that only read. */
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "nodes/broker/access/native.h"

@@ -1,5 +1,4 @@
 /* Handles events of the bus on this shard's loop. */
-#include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
 
 static void on_news(void *data)

@@ -1,6 +1,5 @@
 /* A user's log-in: two exchanges of SCRAM side by side, one for each hash. One must succeed. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/text/strbuf.h"
 #include "nodes/broker/access/login.h"

@@ -1,5 +1,4 @@
 /* Replies and pushes that list topics or groups. A user gets a copy with the permitted ones. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/broker/access/native.h"

@@ -1,6 +1,5 @@
 /* The right that each request of Weir's own protocol needs. They are those of the same requests in
  * Kafka. A request without a row needs the cluster secret. */
-#include <string.h>
 
 #include "nodes/broker/access/native.h"
 #include "nodes/broker/broker_priv.h"

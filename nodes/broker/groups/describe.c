@@ -1,6 +1,5 @@
 /* Groups for operators: offsets of one, all of one partition of `groups`, or one with its
  * members. */
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/fault.h"
-#include "base/logging.h"
 #include "nodes/broker/groups/coordinator_priv.h"
 
 static int check_name(const struct broker *b, const char *group, struct error *why)

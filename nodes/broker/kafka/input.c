@@ -1,6 +1,5 @@
 /* Cuts a connection's bytes into frames. A frame is admitted when its size is known and fits the
  * limits. Until then the connection is not read, so the client waits and nothing is refused. */
-#include <string.h>
 #include <sys/param.h>
 
 #include "nodes/broker/kafka/priv.h"

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
-#include "base/logging.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
 

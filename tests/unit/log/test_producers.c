@@ -77,10 +77,6 @@ static void check__a_higher_epoch_restarts_and_fences_the_lower(void **state)
     assert_int_equal(check(7, 3, 5, 1), WEIR_EFENCED);
     assert_int_equal(check(7, 4, 0, 5), 1);
     assert_int_equal(base.v, 5);
-    assert_int_equal(producers_reserve(&t, 1), 0);
-    producers_fence(&t, 7, 5, 1000); /* before its first batch */
-    assert_int_equal(check(7, 4, 5, 1), WEIR_EFENCED);
-    assert_int_equal(check(7, 5, 0, 1), 0);
 }
 
 static void check__sequences_wrap(void **state)

@@ -3,7 +3,6 @@
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/access/submit.h"
-#include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
 

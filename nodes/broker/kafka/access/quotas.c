@@ -4,7 +4,6 @@
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/access/submit.h"
-#include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 
 #define USER_TYPE      "user"

@@ -12,8 +12,9 @@ struct submission {
     struct kafka_access_part part;
 };
 
-struct kafka_access_outcome kafka_access_refusal(struct kafka_request *r, enum kafka_error code,
-                                                 const char *text)
+/* The text is copied into the request's arena. */
+static struct kafka_access_outcome kafka_access_refusal(struct kafka_request *r,
+                                                        enum kafka_error code, const char *text)
 {
     return (struct kafka_access_outcome){(int16_t)code, kafka_arena_strdup(&r->arena, text)};
 }

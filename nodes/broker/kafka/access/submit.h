@@ -13,9 +13,6 @@ struct kafka_access_outcome {
 struct kafka_access_outcome kafka_access_admit(struct kafka_request *request,
                                                enum access_operation operation, size_t n_items,
                                                size_t n_max);
-/* The text is copied into the request's arena. */
-struct kafka_access_outcome kafka_access_refusal(struct kafka_request *request,
-                                                 enum kafka_error code, const char *text);
 
 /* Some items of a request. A change is built and applied in one piece, so a long request becomes
  * several changes. */
