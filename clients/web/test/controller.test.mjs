@@ -146,3 +146,14 @@ test("a relay's lossy line keeps the hold-back until it has been regular for a m
   for (let i = 0; i < 30; i++) assert.equal(play(5, lossy).distance, 1.5);
   assert.deepEqual([play(50).distance, play(11).distance], [1.5, 0.85]);
 });
+
+test('the speed changes only with the buffer that keeping the pitch needs', () => {
+  const play = player(INSTANT);
+  const speedWith = (buffer) => play(1, regular, { buffer }).speed;
+  play(10);
+  assert.equal(speedWith(0.11), 1);
+  assert.equal(speedWith(0.2), 1);
+  assert.equal(speedWith(0.25), 1.05);
+  assert.equal(speedWith(0.2), 1.05, 'a correction goes on');
+  assert.equal(speedWith(0.145), 1);
+});

@@ -2,7 +2,9 @@
 // heard faintly, so a correction begins late and lasts until the distance is reached.
 import type { Input } from './types';
 
-const RESERVE_S = 0.07;
+// To keep the pitch, browsers read further ahead. With less buffer, another speed causes a stop.
+const RESERVE_S = 0.15;
+const RESERVE_TO_BEGIN_S = 0.21;
 const SOUND_STEP_S = 0.01; // the buffer grows by whole frames of sound
 const TOLERANCE_S = 0.018;
 const TOLERANCE_OF_DISTANCE = 0.08;
@@ -39,8 +41,9 @@ export function paceFor(speed: number, place: Place, { buffer, keepsSpeed }: Inp
 
   const surplus = buffer + backlog - distance;
   const tolerance = TOLERANCE_S + TOLERANCE_OF_DISTANCE * distance;
-  const hasReserve = backlog < distance && buffer > RESERVE_S;
-  if (hasReserve && surplus > (speed > 1 ? -SOUND_STEP_S : tolerance)) {
+  const hasReserve = buffer > (speed === 1 ? RESERVE_TO_BEGIN_S : RESERVE_S);
+  if (!hasReserve && -surplus < NEAR_S) return { speed: 1, skip: 0 };
+  if (backlog < distance && surplus > (speed > 1 ? -SOUND_STEP_S : tolerance)) {
     return { speed: fasterBy(surplus, isOpening), skip: 0 };
   }
   if (-surplus > (speed < 1 ? 0 : tolerance)) {
