@@ -45,6 +45,10 @@ test('the page has both servers, reports a second encoder, and lifts a hold', as
   await Promise.all(encoders.map((encoder) => encoder.ended));
   const allow = page.getByRole('button', { name: 'Allow streaming again' });
   await allow.waitFor();
+  assert.equal(await page.getByText('Start Streaming” in OBS. It appears').count(), 0);
+  await page.setViewportSize({ width: 390, height: 844 });
+  const below = await allow.evaluate((e) => e.getBoundingClientRect().bottom + window.scrollY);
+  assert.ok(below < 844, "it is on a phone's first screen");
   await inspect(page, 'hold');
   await allow.click();
   await allow.waitFor({ state: 'detached' });

@@ -130,6 +130,11 @@ test('live video has no speed, and is cast by its playlist', async (t) => {
   await channel.live(2);
   const page = await openWithDevices(t, '/mara');
   assert.ok(await page.locator('.speed').isHidden());
+  await pressControl(page, 'Quality');
+  const menu = page.getByRole('menu').filter({ hasText: 'Smoothest playback' });
+  const hidden = await menu.evaluate((e) => e.scrollHeight - e.clientHeight);
+  assert.equal(hidden, 0, 'a phone shows the whole menu');
+  await page.keyboard.press('Escape');
   assert.match((await cast(page)).href, /\/hls\/mara\/.*\.m3u8$/);
   await disconnect(page);
   await hasMediaSource(page);

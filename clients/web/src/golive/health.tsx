@@ -13,22 +13,21 @@ function Refusal({ reason, at_ms }: NonNullable<StreamHealth['refusal']>) {
   return <p class="note warn" role="status"><Icon name="warn" /><span><strong>{t.encoderRefused(time)}</strong> <bdi lang="en">{reason}</bdi></span></p>;
 }
 
-export function Health({ channel }: { channel: string }) {
-  const health = useLoaded(() => ask<StreamHealth>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
+export function useHealth(channel: string) {
+  return useLoaded(() => ask<StreamHealth>('GET', `/api/channels/${channel}/health`), channel, REFRESH_MS);
+}
+
+/** Why an encoder is not on air. */
+export function EncoderNote({ channel, health }: { channel: string; health: ReturnType<typeof useHealth> }) {
   const { value } = health;
   if (!value?.ok) return null;
   const { live, refusal, hold, second_encoder: hasSecond } = value.value;
   if (hold && !live) return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
-  return (
-    <>
-      {hasSecond && <p class="note warn" role="status"><Icon name="warn" /><span>{t.secondEncoder}</span></p>}
-      {refusal && !hasSecond && <Refusal {...refusal} />}
-      {live && <Figures measured={value.value} />}
-    </>
-  );
+  if (hasSecond) return <p class="note warn" role="status"><Icon name="warn" /><span>{t.secondEncoder}</span></p>;
+  return refusal ? <Refusal {...refusal} /> : null;
 }
 
-function Figures({ measured }: { measured: StreamHealth }) {
+export function Health({ measured }: { measured: StreamHealth }) {
   const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = measured;
   if (source === 'placeholder') return <p class="note warn"><Icon name="warn" /><span>{t.placeholderOnAir}</span></p>;
   const order = { bad: 0, warn: 1, good: 2 };

@@ -10,7 +10,7 @@ import { useUser } from '../app/use_user';
 import { FirstStepsNote } from '../admin/steps';
 import { Activity } from '../golive/activity';
 import { About } from '../golive/about';
-import { Health } from '../golive/health';
+import { EncoderNote, Health, useHealth } from '../golive/health';
 import { Key } from '../golive/key';
 import { Restream } from '../golive/restream';
 import { tabsOf } from '../golive/tabs';
@@ -59,7 +59,8 @@ function Start() {
 }
 
 /** `stream` is undefined while it is not known, and null if there is none. */
-function NoPicture({ stream }: { stream: object | null | undefined }) {
+function NoPicture({ stream, isHeld }: { stream: object | null | undefined; isHeld: boolean }) {
+  if (isHeld) return <StageMessage title={t.holdTitle} />;
   if (stream === undefined) return <StageMessage title={t.loading} isBusy />;
   if (stream === null) return <StageMessage title={t.waitingForPicture} text={t.pressStart} isBusy />;
   return <StageMessage title={t.starting} isBusy />;
@@ -71,6 +72,8 @@ function Studio({ name }: { name: string }) {
   const known = useLoaded(async () => (await channel(name)) ?? null, name, CHANNEL_MS).value;
   const past = useLoaded(() => viewersOf(name), `${name} ${live?.broadcast ?? ''}`, live ? VIEWERS_MS : 0).value;
   const viewers = past?.ok && past.value.viewers.length > 1 ? past.value : undefined;
+  const health = useHealth(name);
+  const measured = health.value?.ok ? health.value.value : undefined;
   const end = async () => {
     if (!confirm(t.endSure)) return;
     const answer = await ask('POST', `/api/channels/${name}/end`);
@@ -79,6 +82,7 @@ function Studio({ name }: { name: string }) {
   return (
     <div class="side">
       <div class="stack wide-gap">
+        <EncoderNote channel={name} health={health} />
         {live && (
           <div class="box row wrap figures">
             <span class="live flow">{t.youAreLive}</span>
@@ -92,7 +96,7 @@ function Studio({ name }: { name: string }) {
         <div class="with-chat">
           <div class="frame">
             {live?.ready ? <LiveStage stream={live} isMuted />
-              : <NoPicture stream={now} />}
+              : <NoPicture stream={now} isHeld={!live && Boolean(measured?.hold)} />}
           </div>
           <Room channel={name} owner={known?.owner ?? ''} />
         </div>
@@ -104,7 +108,7 @@ function Studio({ name }: { name: string }) {
       </div>
       <div class="stack wide-gap">
         <LiveAudienceNote channel={name} />
-        <Health channel={name} />
+        {measured?.live && <Health measured={measured} />}
         {live ? <Restream channel={name} /> : null}
         <Key channel={name} isLive={Boolean(live)} />
         <PlaybackFigures channel={name} />
