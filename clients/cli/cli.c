@@ -161,6 +161,12 @@ int cli_main(const struct cli_program *program, int argc, char **argv)
         if (strcmp(argv[1], g->name) == 0) {
             return run_in_group(g, argc - 1, argv + 1);
         }
+        if (argc > 2 && is_help(argv[1]) && strcmp(argv[2], g->name) == 0) {
+            static char help[] = "--help";
+            bool names_command = argc > 3 && !cli_group_is_command(g);
+            char *words[] = {argv[2], names_command ? argv[3] : help, help, NULL};
+            return run_in_group(g, 3, words);
+        }
     }
     if (is_help(argv[1])) {
         print_usage(stdout);

@@ -55,6 +55,13 @@ test('the help of doctor names all its subjects', async () => {
   assert.ok((await helpOf('doctor')).replace(/\s+/g, ' ').includes(`Subjects: ${subjects}.`));
 });
 
+test('`weir help` before a command shows the help of that command', () => {
+  const outputOf = (...words) => String(execFileSync(weir, words));
+  for (const words of [['doctor'], ['cluster'], ['cluster', 'remove']]) {
+    assert.equal(outputOf('help', ...words), outputOf(...words, '--help'));
+  }
+});
+
 const script = join(dir, 'weir.bash');
 writeFileSync(script, execFileSync(weir, ['completion']));
 
