@@ -1,6 +1,5 @@
 #include "nodes/upstream/audience.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +26,6 @@ struct channel {
 
 struct relay_audience {
     struct control *control;
-    struct control_listener listener;
     struct env_timer timer;
     uint64_t seed; /* of sketch_hash; 0: no node has answered yet */
     struct map channels;
@@ -93,11 +91,7 @@ uint64_t relay_audience_in_region(struct relay_audience *a, const char *channel)
 /* Takes `channels`. A lost report does no harm: the next one has the same persons. */
 static void send_report(const struct relay_audience *a, json_t *channels)
 {
-    json_t *head = json_pack("{s:o}", "channels", channels);
-    if (head != NULL) {
-        (void)control_send(a->control, LINK_VIEWERS, head);
-    }
-    json_decref(head);
+    control_send(a->control, LINK_VIEWERS, json_pack("{s:o}", "channels", channels));
 }
 
 /* Returns the number of persons in the last two periods. */
@@ -141,9 +135,9 @@ static void on_report_due(struct env_timer *timer)
 }
 
 /* An empty report fetches the seed. */
-static void on_linked(void *data)
+void relay_audience_on_linked(const struct relay_audience *a)
 {
-    send_report(data, json_object());
+    send_report(a, json_object());
 }
 
 /* --- Answers --- */
@@ -154,16 +148,12 @@ static uint64_t count_at(const json_t *figures, size_t i)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-static void on_message(void *data, const struct link_message *m)
+void relay_audience_on_answer(struct relay_audience *a, const json_t *answer)
 {
-    struct relay_audience *a = data;
     const char *name = NULL;
     json_t *figures = NULL;
-    if (m->type != LINK_AUDIENCE) {
-        return;
-    }
-    a->seed = (uint64_t)link_number(m->head, "seed", INT64_MAX);
-    json_object_foreach(json_object_get(m->head, "channels"), name, figures)
+    a->seed = (uint64_t)link_number(answer, "seed", INT64_MAX);
+    json_object_foreach(json_object_get(answer, "channels"), name, figures)
     {
         struct channel *ch = MAP_GET(&a->channels, name, struct channel, name);
         if (ch != NULL) {
@@ -183,8 +173,6 @@ struct relay_audience *relay_audience_new(struct env *env, struct control *contr
     list_init(&a->by_use);
     a->control = control;
     a->timer.data = a;
-    a->listener = (struct control_listener){.data = a, .message = on_message, .linked = on_linked};
-    control_listen(control, &a->listener);
     env_timer_start(&a->timer, AUDIENCE_REPORT_US, on_report_due);
     return a;
 }
@@ -194,7 +182,6 @@ void relay_audience_free(struct relay_audience *a)
     if (a == NULL) {
         return;
     }
-    control_unlisten(&a->listener);
     env_timer_close(&a->timer);
     MAP_FOREACH(it, &a->channels)
     {

@@ -6,6 +6,7 @@
 #ifndef NODES_UPSTREAM_AUDIENCE_H
 #define NODES_UPSTREAM_AUDIENCE_H
 
+#include <jansson.h>
 #include <stdint.h>
 
 #include "base/env.h"
@@ -21,6 +22,9 @@ struct relay_audience *upstream_audience(const struct upstream *u);
 /* NULL: out of memory. */
 struct relay_audience *relay_audience_new(struct env *env, struct control *control);
 void relay_audience_free(struct relay_audience *audience); /* may be NULL */
+/* From the control link: a node has accepted it, or has sent LINK_AUDIENCE. */
+void relay_audience_on_linked(const struct relay_audience *audience);
+void relay_audience_on_answer(struct relay_audience *audience, const json_t *answer);
 
 /* `person` is from nodes/common/viewers/person.h. `channel` may be "CHANNEL/BROADCAST": the person
  * then counts only if that broadcast is live. */

@@ -47,18 +47,7 @@ void control_set_viewers(struct control *control, uint64_t n);
 /* Adds the stamp for a request about `key` (upstream_choose), if it needs one. */
 void control_stamp(const struct control *control, const char *key, struct upstream_hop *hop);
 
-/* `head` is borrowed. WEIR_EUNAVAILABLE: there is no link. WEIR_ETOOBIG. */
-int control_send(struct control *control, enum link_type type, const json_t *head);
-/* Callbacks may be NULL. They add and remove no listener. */
-struct control_listener {
-    struct list link;
-    void *data;
-    /* Of a type that the link does not handle itself. */
-    void (*message)(void *data, const struct link_message *message);
-    /* A node has accepted a new link. */
-    void (*linked)(void *data);
-};
-void control_listen(struct control *control, struct control_listener *listener);
-void control_unlisten(struct control_listener *listener);
+/* Takes ownership of `head`. Without a link, or with NULL, nothing is sent. */
+void control_send(struct control *control, enum link_type type, json_t *head);
 
 #endif

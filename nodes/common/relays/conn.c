@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "nodes/common/relays/priv.h"
+#include "nodes/common/viewers/reports.h"
 #include "nodes/upstream/settings.h"
 
 #define SILENCE_US       5000000
@@ -14,25 +15,10 @@
 
 /* --- Sending --- */
 
-const char *relay_conn_name(const struct relay_conn *conn)
-{
-    return conn->handle.name;
-}
-
-int relay_conn_send(struct relay_conn *conn, enum link_type type, const json_t *head)
+void conns_tell_all(struct node_relays *r, enum link_type type, json_t *head)
 {
     struct http_body *frame = link_encode(type, head);
-    if (frame == NULL) {
-        return WEIR_ETOOBIG;
-    }
-    link_send_frame(conn->link, frame);
-    http_body_unref(frame);
-    return 0;
-}
-
-/* Takes the reference. */
-static void send_to_all(struct node_relays *r, struct http_body *frame)
-{
+    json_decref(head);
     LIST_FOREACH(it, &r->conns)
     {
         const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
@@ -41,22 +27,6 @@ static void send_to_all(struct node_relays *r, struct http_body *frame)
         }
     }
     http_body_unref(frame);
-}
-
-int relays_broadcast(struct node_relays *r, enum link_type type, const json_t *head)
-{
-    struct http_body *frame = link_encode(type, head);
-    if (frame == NULL) {
-        return WEIR_ETOOBIG;
-    }
-    send_to_all(r, frame);
-    return 0;
-}
-
-void conns_tell_all(struct node_relays *r, enum link_type type, json_t *head)
-{
-    send_to_all(r, link_encode(type, head));
-    json_decref(head);
 }
 
 /* --- Closing --- */
@@ -176,13 +146,6 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     link_send(conn->link, LINK_WELCOME, welcome_of(conn));
     presence_send_list(conn); /* processes in front of this node steer viewers by it */
     home_urls_send(conn);
-    LIST_FOREACH(it, &r->listeners)
-    {
-        const struct relays_listener *l = list_entry(it, struct relays_listener, link);
-        if (l->linked != NULL) {
-            l->linked(l->data, conn);
-        }
-    }
 }
 
 /* Every purge up to the confirmation is already in the link. */
@@ -232,14 +195,13 @@ static void on_report(struct relay_conn *conn, const json_t *report)
     conn->figures.overloaded = json_is_true(json_object_get(report, "overloaded"));
 }
 
-static void pass_to_listeners(struct relay_conn *conn, const struct link_message *message)
+static void on_viewers(const struct relay_conn *conn, const json_t *report)
 {
-    LIST_FOREACH(it, &conn->relays->listeners)
-    {
-        const struct relays_listener *l = list_entry(it, struct relays_listener, link);
-        if (l->message != NULL) {
-            l->message(l->data, conn, message);
-        }
+    struct viewers *viewers = conn->relays->node->viewers;
+    const struct relay_entry *relay = relay_list_find(&conn->relays->running, conn->handle.name);
+    const char *region = relay != NULL ? relay->region : NULL;
+    if (viewers != NULL) {
+        link_send(conn->link, LINK_AUDIENCE, viewer_reports_answer_relay(viewers, region, report));
     }
 }
 
@@ -256,8 +218,8 @@ static int on_message(void *data, const struct link_message *message)
         on_renew(conn, message->head);
     } else if (message->type == LINK_REPORT) {
         on_report(conn, message->head);
-    } else {
-        pass_to_listeners(conn, message);
+    } else if (message->type == LINK_VIEWERS) {
+        on_viewers(conn, message->head);
     }
     return 0;
 }

@@ -45,9 +45,9 @@ static json_t *describe(const struct node *node)
 
 void home_urls_send(struct relay_conn *conn)
 {
-    const json_t *table = conn->relays->home_urls;
+    json_t *table = conn->relays->home_urls;
     if (table != NULL && conn->handle.name[0] != '\0') {
-        (void)relay_conn_send(conn, LINK_HOMES, table);
+        link_send(conn->link, LINK_HOMES, json_incref(table));
     }
 }
 
@@ -64,7 +64,7 @@ void home_urls_update(struct node_relays *r)
     }
     json_decref(r->home_urls);
     r->home_urls = table;
-    (void)relays_broadcast(r, LINK_HOMES, table);
+    conns_tell_all(r, LINK_HOMES, json_incref(table));
 }
 
 static void on_homes_changed(void *data)

@@ -76,7 +76,6 @@ struct presence_report {
 struct node_relays {
     struct node *node;
     struct env_timer tick;
-    struct list listeners;
 
     /* tokens.c */
     struct relay *all; /* by name */

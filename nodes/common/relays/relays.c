@@ -39,7 +39,6 @@ int relays_start(struct node *node, void **ret_state, struct error *err)
     r->node = node;
     r->outdated = true;
     r->round_began_us = r->waiting_since_us = CONFIRMATION_NEVER;
-    list_init(&r->listeners);
     list_init(&r->conns);
     list_init(&r->checks);
     home_urls_start(r);
@@ -84,14 +83,4 @@ void relays_stop(void *state)
     r->node->relays = NULL;
     free(r->all);
     free(r);
-}
-
-void relays_listen(struct node_relays *r, struct relays_listener *listener)
-{
-    list_push_back(&r->listeners, &listener->link);
-}
-
-void relays_unlisten(struct relays_listener *listener)
-{
-    list_remove(&listener->link);
 }

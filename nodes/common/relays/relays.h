@@ -73,26 +73,4 @@ json_t *relays_json(struct node_relays *relays);
 /* The same in Prometheus's text format. */
 void relays_render_metrics(const struct node_relays *relays, struct bytes *out);
 
-/* --- Messages of other parts --- */
-
-/* A link to one process of a relay. It is valid during a callback only. */
-struct relay_conn;
-/* Callbacks may be NULL. They add and remove no listener. */
-struct relays_listener {
-    struct list link;
-    void *data;
-    /* Of a type that the link does not handle itself. Its contents are not trustworthy. */
-    void (*message)(void *data, struct relay_conn *from, const struct link_message *message);
-    void (*linked)(void *data, struct relay_conn *conn);
-};
-void relays_listen(struct node_relays *relays, struct relays_listener *listener);
-void relays_unlisten(struct relays_listener *listener);
-
-/* "": a process in front of this node. */
-const char *relay_conn_name(const struct relay_conn *conn);
-/* `head` is borrowed. WEIR_ETOOBIG. */
-int relay_conn_send(struct relay_conn *conn, enum link_type type, const json_t *head);
-/* To all links of this node. */
-int relays_broadcast(struct node_relays *relays, enum link_type type, const json_t *head);
-
 #endif

@@ -3,9 +3,13 @@
 #ifndef NODES_COMMON_VIEWERS_REPORTS_H
 #define NODES_COMMON_VIEWERS_REPORTS_H
 
-#include "nodes/common/relays/relays.h"
+#include "nodes/common/calls/calls.h"
+#include "nodes/common/viewers/viewers.h"
 
-/* The node has `relays` and `viewers`. The caller ends it with relays_unlisten. */
-void viewer_reports_start(struct node *node, struct relays_listener *listener);
+/* Returns the head of LINK_AUDIENCE; NULL: out of memory. The report is not trustworthy. `region`
+ * is NULL for a process in front of this node. */
+json_t *viewer_reports_answer_relay(struct viewers *viewers, const char *region,
+                                    const json_t *report);
+void viewer_reports_on_call(void *viewers, struct incoming *in, const void *message);
 
 #endif

@@ -55,7 +55,6 @@ struct viewers {
     struct node *node;
     struct env_timer timer;
     struct view_listener accounts, lifecycle;
-    struct relays_listener reports; /* unused if the node serves no relays */
     struct map channels;
     struct fanout *poll;                                      /* of the other homes */
     uint32_t partitions[CONFIG_PARTITIONS_MAX], n_partitions; /* served when the poll began */
@@ -623,9 +622,7 @@ int viewers_new(struct node *node, struct viewers **ret_viewers, struct error *e
     node->viewers = v;
     env_timer_start(&v->timer, VIEWERS_POLL_US, on_timer);
     call_serve(node, &weir__viewers_request__descriptor, on_call, v);
-    if (node->relays != NULL) {
-        viewer_reports_start(node, &v->reports);
-    }
+    call_serve(node, &weir__viewer_report_request__descriptor, viewer_reports_on_call, v);
     return v->away != NULL ? 0 : error_set(err, WEIR_ENOMEM, "viewers: out of memory");
 }
 
@@ -633,9 +630,6 @@ void viewers_free(struct viewers *v)
 {
     if (v == NULL) {
         return;
-    }
-    if (v->node->relays != NULL) {
-        relays_unlisten(&v->reports);
     }
     v->node->viewers = NULL;
     views_unlisten(&v->accounts);

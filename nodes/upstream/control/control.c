@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "net/http/relayed.h"
+#include "nodes/upstream/audience.h"
 #include "nodes/upstream/control/priv.h"
 #include "nodes/upstream/parents.h"
 #include "nodes/upstream/settings.h"
@@ -21,7 +22,6 @@ int control_new(struct upstream *u, struct control **ret_control, struct error *
     }
     *ret_control = c;
     c->upstream = u;
-    list_init(&c->listeners);
     return 0;
 }
 
@@ -127,28 +127,13 @@ void control_announce(struct control *c, const char *text)
 
 /* --- Messages --- */
 
-int control_send(struct control *c, enum link_type type, const json_t *head)
+void control_send(struct control *c, enum link_type type, json_t *head)
 {
-    if (c->state != CONTROL_LINKED && c->state != CONTROL_RENEWING) {
-        return WEIR_EUNAVAILABLE;
+    if (head != NULL && (c->state == CONTROL_LINKED || c->state == CONTROL_RENEWING)) {
+        link_send(c->link.stream, type, head);
+    } else {
+        json_decref(head);
     }
-    struct http_body *frame = link_encode(type, head);
-    if (frame == NULL) {
-        return WEIR_ETOOBIG;
-    }
-    link_send_frame(c->link.stream, frame);
-    http_body_unref(frame);
-    return 0;
-}
-
-void control_listen(struct control *c, struct control_listener *listener)
-{
-    list_push_back(&c->listeners, &listener->link);
-}
-
-void control_unlisten(struct control_listener *listener)
-{
-    list_remove(&listener->link);
 }
 
 static void learn_nodes(struct control *c, const json_t *nodes)
@@ -172,13 +157,7 @@ int control_welcome(struct control *c, const json_t *welcome)
     learn_nodes(c, json_object_get(welcome, "nodes"));
     lease_catch_up(c, welcome);
     control_report(c);
-    LIST_FOREACH(it, &c->listeners)
-    {
-        const struct control_listener *l = list_entry(it, struct control_listener, link);
-        if (l->linked != NULL) {
-            l->linked(l->data);
-        }
-    }
+    relay_audience_on_linked(c->upstream->audience);
     return 0;
 }
 
@@ -228,12 +207,8 @@ int control_receive(struct control *c, const struct link_message *message)
     if (message->type == LINK_RELAYS) {
         return change_relays(c, message->head);
     }
-    LIST_FOREACH(it, &c->listeners)
-    {
-        const struct control_listener *l = list_entry(it, struct control_listener, link);
-        if (l->message != NULL) {
-            l->message(l->data, message);
-        }
+    if (message->type == LINK_AUDIENCE) {
+        relay_audience_on_answer(c->upstream->audience, message->head);
     }
     return 0;
 }

@@ -18,7 +18,6 @@ enum control_state {
 struct control {
     struct upstream *upstream;
     struct control_options options;
-    struct list listeners;
     struct log_throttle wrong_tickets;
 
     /* dial.c */

@@ -34,10 +34,7 @@ void control_report(struct control *c)
         json_pack("{s:i, s:b, s:I, s:I, s:f, s:f}", "load", (int)c->load, "overloaded", c->busy,
                   "connections", (json_int_t)c->measured.connections, "viewers",
                   (json_int_t)c->viewers, "requests", c->recent_requests, "hits", c->recent_hits);
-    if (report != NULL) {
-        (void)control_send(c, LINK_REPORT, report); /* the next one replaces it */
-    }
-    json_decref(report);
+    control_send(c, LINK_REPORT, report); /* the next one replaces a lost one */
 }
 
 static void on_timer(struct env_timer *timer)

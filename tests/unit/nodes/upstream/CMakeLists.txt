@@ -3,7 +3,7 @@ weir_test(relay_tree SOURCES test_tree.c DEPS nodes/upstream config base PKGS ja
 weir_test(relay_control SOURCES test_control.c DEPS nodes/upstream net proto config base
   PKGS jansson libuv LIBS -Wl,--wrap=env_now_ns)
 weir_test(relay_audience SOURCES test_audience.c DEPS nodes/upstream net proto config base
-  PKGS jansson libuv LIBS -Wl,--wrap=control_listen)
+  PKGS jansson libuv)
 weir_fuzz(relay_list SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/relay_list.c
   DEPS nodes/upstream config base)
 weir_test(relay_link SOURCES test_link.c DEPS nodes/upstream net proto config base

@@ -10,26 +10,14 @@
 
 #include "base/env_uv.h"
 #include "nodes/upstream/audience.h"
-#include "nodes/upstream/control.h"
 
 #define INVENTED 70000 /* more than the table holds */
 
-static struct control_listener *link_events;
-
-void __wrap_control_listen(struct control *control, struct control_listener *listener);
-void __wrap_control_listen(struct control *control, struct control_listener *listener)
-{
-    (void)control;
-    list_init(&listener->link);
-    link_events = listener;
-}
-
-static void node_reports(const char *channel, int viewers)
+static void node_reports(struct relay_audience *audience, const char *channel, int viewers)
 {
     json_t *head =
         json_pack("{s:i, s:{s:[i, i]}}", "seed", 1, "channels", channel, viewers, viewers);
-    const struct link_message message = {.type = LINK_AUDIENCE, .head = head};
-    link_events->message(link_events->data, &message);
+    relay_audience_on_answer(audience, head);
     json_decref(head);
 }
 
@@ -42,7 +30,7 @@ static void invented_channels__leave_room_for_watched_ones(void **state)
     assert_int_equal(env_uv_new(&loop, &env, NULL), 0);
     struct relay_audience *audience = relay_audience_new(env, NULL);
     assert_int_equal(relay_audience_in_region(audience, "early"), 0);
-    node_reports("early", 7);
+    node_reports(audience, "early", 7);
     for (unsigned i = 0; i < INVENTED; i++) {
         char name[16];
         (void)snprintf(name, sizeof(name), "x%u", i);
@@ -50,7 +38,7 @@ static void invented_channels__leave_room_for_watched_ones(void **state)
         relay_audience_see(audience, "early", 2);
     }
     relay_audience_see(audience, "late", 3);
-    node_reports("late", 5);
+    node_reports(audience, "late", 5);
     assert_int_equal(relay_audience_in_region(audience, "early"), 7);
     assert_int_equal(relay_audience_in_region(audience, "late"), 5);
     relay_audience_free(audience);
