@@ -1,7 +1,5 @@
 #include "nodes/chat/audience.h"
 
-#include <stdlib.h>
-
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/forward.h"

@@ -61,12 +61,9 @@ int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
         return rc;
     }
     metric_add(chat->connections, 1);
-    struct bytes *json = &chat->scratch;
-    bytes_reset(json);
-    bytes_printf(json, "{\"type\":\"welcome\"");
-    json_put_member(json, "node", chat->node->config->node_name);
-    bytes_put_u8(json, '}');
-    conn_send_json(c, json);
+    struct bytes json = answer_begin("welcome", NULL, NULL);
+    json_put_member(&json, "node", chat->node->config->node_name);
+    conn_answer(c, &json);
     log_in_with_cookie(c);
     return 0;
 }
@@ -244,10 +241,8 @@ static void send_error(struct conn *c, const char *code, const char *nonce, int6
                        const char *fmt, va_list args)
 {
     char text[1024]; /* more than the longest reason of a ban */
-    struct bytes json;
+    struct bytes json = answer_begin("error", NULL, NULL);
     (void)str_vshorten(text, sizeof(text), fmt, args);
-    bytes_init(&json, 4096);
-    bytes_printf(&json, "{\"type\":\"error\"");
     json_put_member(&json, "code", code);
     json_put_member(&json, "message", text);
     if (nonce != NULL && nonce[0] != '\0') {
@@ -257,10 +252,8 @@ static void send_error(struct conn *c, const char *code, const char *nonce, int6
         json_put_number(&json, "seconds", (wait_ms + 999) / 1000);
         json_put_number(&json, "retry_ms", wait_ms);
     }
-    bytes_put_u8(&json, '}');
     metric_add(c->chat->refused, 1);
-    conn_send_json(c, &json);
-    bytes_close(&json);
+    conn_answer(c, &json);
 }
 
 void conn_error(struct conn *c, const char *code, const char *nonce, const char *fmt, ...)

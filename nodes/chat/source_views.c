@@ -6,7 +6,6 @@
 #include "nodes/chat/audience.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/evasion.h"
-#include "nodes/chat/feed/server.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/policy.h"

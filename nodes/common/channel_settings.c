@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "config/ladder.h"
@@ -263,13 +262,6 @@ void channel_setting_record(const struct channel_setting *s, const char *channel
     }
 }
 
-static void on_stored(struct view_submit *submit, int status, enum verdict verdict)
-{
-    (void)status;
-    (void)verdict;
-    free(submit);
-}
-
 void channel_setting_store(const struct node *node, const struct channel_setting *s,
                            const char *channel, const struct setting_value *value)
 {
@@ -278,9 +270,5 @@ void channel_setting_store(const struct node *node, const struct channel_setting
         return;
     }
     channel_setting_record(s, channel, value, &record);
-    struct view_submit *submit = calloc(1, sizeof(*submit));
-    if (submit != NULL && views_submit_message(node->views, VIEW_PRIVATE, record.name,
-                                               &record.body.base, submit, on_stored) != 0) {
-        free(submit);
-    }
+    node_submit_detached(node, VIEW_PRIVATE, record.name, &record.body.base);
 }

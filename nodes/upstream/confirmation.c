@@ -148,23 +148,18 @@ static void on_client_gone(void *data, struct http_exchange *ex)
     free(held);
 }
 
-static void hold(struct confirmation *c, const struct held_request *model, int64_t need_us)
-{
-    struct held_request *held = malloc(sizeof(*held));
-    if (held == NULL) {
-        confirmation_refuse(model->ex);
-        return;
-    }
-    *held = *model;
-    http_on_abort(held->ex, on_client_gone, held);
-    confirmation_wait(c, &held->waiter, need_us, on_hold_ended);
-}
-
 void confirmation_await(struct confirmation *c, struct http_exchange *ex, int64_t need_us,
                         void (*ended)(void *data, struct http_exchange *ex, bool confirmed),
                         void *data)
 {
-    hold(c, &(struct held_request){.ex = ex, .ended = ended, .data = data}, need_us);
+    struct held_request *held = malloc(sizeof(*held));
+    if (held == NULL) {
+        confirmation_refuse(ex);
+        return;
+    }
+    *held = (struct held_request){.ex = ex, .ended = ended, .data = data};
+    http_on_abort(held->ex, on_client_gone, held);
+    confirmation_wait(c, &held->waiter, need_us, on_hold_ended);
 }
 
 static void continue_or_refuse(void *data, struct http_exchange *ex, bool confirmed)

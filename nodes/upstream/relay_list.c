@@ -45,11 +45,6 @@ static bool entry_equal(const struct relay_entry *a, const struct relay_entry *b
            a->unreachable == b->unreachable && a->trusted == b->trusted;
 }
 
-static int compare_with_name(const void *name, const void *entry)
-{
-    return strcmp(name, ((const struct relay_entry *)entry)->name);
-}
-
 /* --- Lists --- */
 
 void relay_list_close(struct relay_list *list)
@@ -59,12 +54,25 @@ void relay_list_close(struct relay_list *list)
     list->n = 0;
 }
 
+/* The position of the first entry that does not sort before the name. */
+static unsigned position_of(const struct relay_list *list, const char *name)
+{
+    unsigned low = 0;
+    for (unsigned high = list->n; low < high;) {
+        unsigned middle = low + (high - low) / 2;
+        if (strcmp(list->entries[middle].name, name) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
 const struct relay_entry *relay_list_find(const struct relay_list *list, const char *name)
 {
-    if (list->n == 0) {
-        return NULL;
-    }
-    return bsearch(name, list->entries, list->n, sizeof(list->entries[0]), compare_with_name);
+    unsigned at = position_of(list, name);
+    return at < list->n && strcmp(list->entries[at].name, name) == 0 ? &list->entries[at] : NULL;
 }
 
 bool relay_list_equal(const struct relay_list *a, const struct relay_list *b)
@@ -100,21 +108,6 @@ json_t *relay_list_changes(const struct relay_list *old, const struct relay_list
         return NULL;
     }
     return changes;
-}
-
-/* The position of the first entry that does not sort before the name. */
-static unsigned position_of(const struct relay_list *list, const char *name)
-{
-    unsigned low = 0;
-    for (unsigned high = list->n; low < high;) {
-        unsigned middle = low + (high - low) / 2;
-        if (strcmp(list->entries[middle].name, name) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
 }
 
 static void remove_entry(struct relay_list *list, const char *name)

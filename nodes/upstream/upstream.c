@@ -281,14 +281,6 @@ void upstream_unlisten(struct upstream_listener *listener)
     list_remove(&listener->link);
 }
 
-/* `*at` moves on before the caller runs the listener, which may remove itself. */
-static struct upstream_listener *next_listener(struct upstream *u, struct list **at)
-{
-    struct list *link = *at;
-    *at = link->next;
-    return link != &u->listeners ? container_of(link, struct upstream_listener, link) : NULL;
-}
-
 /* The stamp comes first, because a listener may fetch again. */
 void upstream_purge(struct upstream *u, const char *channel)
 {
@@ -300,8 +292,9 @@ void upstream_purge(struct upstream *u, const char *channel)
     if (fault_on("relay_ignores_cuts")) {
         return;
     }
-    struct list *at = u->listeners.next;
-    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
         if (l->purge != NULL) {
             l->purge(l->data, channel);
         }
@@ -310,8 +303,9 @@ void upstream_purge(struct upstream *u, const char *channel)
 
 void upstream_tell_revoked(struct upstream *u, const struct revocation *revocation)
 {
-    struct list *at = u->listeners.next;
-    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
         if (l->revoked != NULL) {
             l->revoked(l->data, revocation);
         }
@@ -320,8 +314,9 @@ void upstream_tell_revoked(struct upstream *u, const struct revocation *revocati
 
 void upstream_tell_lease(struct upstream *u, bool confirmed)
 {
-    struct list *at = u->listeners.next;
-    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
         if (l->lease != NULL) {
             l->lease(l->data, confirmed);
         }
@@ -330,8 +325,9 @@ void upstream_tell_lease(struct upstream *u, bool confirmed)
 
 void upstream_tell_rerouted(struct upstream *u)
 {
-    struct list *at = u->listeners.next;
-    for (struct upstream_listener *l; (l = next_listener(u, &at)) != NULL;) {
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
         if (l->rerouted != NULL) {
             l->rerouted(l->data);
         }

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/metrics.h"
 #include "nodes/common/calls/calls.h"

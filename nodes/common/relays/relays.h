@@ -29,8 +29,6 @@ void relays_set_front_token(struct node_relays *relays, const char *token);
 
 /* NULL: no relay, or a process in front of this node. Valid until the loop's next turn. */
 const struct relay_entry *relays_sender(struct node_relays *relays, const struct http_exchange *ex);
-/* True for a request through a relay that must get nothing of a protected channel. */
-bool relays_distrusts_sender(struct node_relays *relays, const struct http_exchange *ex);
 /* For a request below /hls/. */
 enum rights_clearance relays_clearance(struct node_relays *relays, const struct http_exchange *ex);
 

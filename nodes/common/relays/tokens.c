@@ -175,7 +175,8 @@ const struct relay_entry *relays_sender(struct node_relays *r, const struct http
     return relay != NULL ? &relay->entry : NULL;
 }
 
-bool relays_distrusts_sender(struct node_relays *r, const struct http_exchange *ex)
+/* True for a request through a relay that must get nothing of a protected channel. */
+static bool distrusts_sender(struct node_relays *r, const struct http_exchange *ex)
 {
     char name[RELAY_NAME_MAX + 1];
     if (!http_is_relayed(ex) ||
@@ -192,7 +193,7 @@ enum rights_clearance relays_clearance(struct node_relays *r, const struct http_
     if (!http_is_relayed(ex)) {
         return CLEARANCE_VIEWER;
     }
-    if (relays_distrusts_sender(r, ex)) {
+    if (distrusts_sender(r, ex)) {
         return CLEARANCE_NONE;
     }
     const char *said = http_header(ex, RIGHTS_HEADER);

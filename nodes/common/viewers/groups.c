@@ -3,18 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/grow.h"
+
 void viewer_groups_add(struct viewer_groups *groups, const char *key, const uint64_t *values,
                        size_t n)
 {
-    if (groups->n == groups->cap) {
-        size_t cap = 2 * groups->cap + 16;
-        Weir__ViewerGroup **at = realloc((void *)groups->at, cap * sizeof(Weir__ViewerGroup *));
-        if (at == NULL) {
-            return;
-        }
-        groups->at = at;
-        groups->cap = cap;
+    Weir__ViewerGroup **at = grow((void *)groups->at, groups->n, &groups->cap, sizeof(void *));
+    if (at == NULL) {
+        return;
     }
+    groups->at = at;
     size_t key_size = strlen(key) + 1;
     Weir__ViewerGroup *group = malloc(sizeof(*group) + n * sizeof(*values) + key_size);
     if (group == NULL) {

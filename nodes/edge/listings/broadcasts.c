@@ -1,7 +1,6 @@
 /* The page's API: the broadcasts of a channel. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"

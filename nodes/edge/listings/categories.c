@@ -48,28 +48,22 @@ void edge_categories_add(json_t *by_name, const struct edge_stream *s)
 }
 
 /* NULL: out of memory. */
-static json_t *categories_json(const struct edge_streams *streams)
+static json_t *categories_json(json_t *by_name)
 {
-    json_t *by_name = edge_streams_categories(streams), *list = json_array(), *category;
+    json_t **all = malloc((json_object_size(by_name) + 1) * sizeof(json_t *));
+    if (all == NULL) {
+        return NULL;
+    }
+    json_t *list = json_array(), *category;
     const char *name;
     size_t n = 0;
-    json_t **all = malloc((json_object_size(by_name) + 1) * sizeof(json_t *));
     json_object_foreach(by_name, name, category)
     {
-        if (all != NULL) {
-            all[n++] = category;
-        }
+        all[n++] = category;
     }
-    if (all != NULL) {
-        qsort(all, n, sizeof(json_t *), by_popularity);
-    }
+    qsort(all, n, sizeof(json_t *), by_popularity);
     for (size_t i = 0; i < n; i++) {
         (void)json_array_append(list, all[i]);
-    }
-    json_decref(by_name);
-    if (all == NULL) {
-        json_decref(list);
-        return NULL;
     }
     free(all);
     return json_pack("{s:o}", "categories", list);
@@ -84,12 +78,11 @@ void edge_api_categories(const struct endpoint_call *call)
     if (directory_forward(e->node, ex)) {
         return;
     }
-    struct edge_streams *streams = e->streams;
-    int rc = edge_streams_refresh(streams, &version);
+    int rc = edge_streams_refresh(e->streams, &version);
     (void)snprintf(state, sizeof(state), "%" PRIu64, version);
     struct http_body *body = rc == 0 ? edge_kept_find(e->kept, "categories", state) : NULL;
     if (rc == 0 && body == NULL) {
-        body = edge_json_body(categories_json(streams));
+        body = edge_json_body(categories_json(edge_streams_categories(e->streams)));
         if (body != NULL) {
             edge_kept_add(e->kept, "categories", state, body);
         }

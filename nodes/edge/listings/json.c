@@ -14,8 +14,6 @@
 #include "views/accounts/standing.h"
 #include "views/ledger/ledger.h"
 
-#define URL_BYTES 128
-
 struct http_body *edge_json_body(json_t *value)
 {
     char *text = value != NULL ? json_dump_printable(value) : NULL;
@@ -40,13 +38,6 @@ void edge_answer_json(struct http_exchange *ex, json_t *answer)
         return;
     }
     edge_send_json(ex, body);
-}
-
-static json_t *hex_json(uint64_t id)
-{
-    char text[17];
-    (void)snprintf(text, sizeof(text), "%016" PRIx64, id);
-    return json_string(text);
 }
 
 json_t *edge_thumb_json(const char *channel, uint64_t broadcast)
@@ -146,9 +137,8 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
                             const struct lifecycle_broadcast *b)
 {
     bool live = b->ended_ms == 0;
-    char playlist[URL_BYTES];
     struct lifecycle_info info;
-    (void)snprintf(playlist, sizeof(playlist), "/hls/%s/vod/%016" PRIx64 ".m3u8", channel, b->id);
+    json_t *playlist = json_sprintf("/hls/%s/vod/%016" PRIx64 ".m3u8", channel, b->id);
     (void)lifecycle_info(views, channel, b->id, &info);
     struct account_audience audience;
     const char *level = NULL;
@@ -156,11 +146,11 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
         audience.level != AUDIENCE_PUBLIC) {
         level = audience_level_names[audience.level];
     }
-    return json_pack("{s:o, s:b, s:I, s:o, s:I, s:s, s:o, s:s, s:s, s:I, s:I, s:s*}", "broadcast",
-                     hex_json(b->id), "live", live, "started_ms", (json_int_t)b->started_ms,
-                     "ended_ms", live ? json_null() : json_integer((json_int_t)b->ended_ms),
-                     "duration_ms", duration_ms_of(views, channel, b), "playlist", playlist,
-                     "thumbnail", thumb_json(channel, b), "title", info.title, "category",
-                     info.category, "peak_viewers", (json_int_t)info.peak_viewers, "views",
-                     (json_int_t)info.views, "audience", level);
+    return json_pack(
+        "{s:o, s:b, s:I, s:o, s:I, s:o, s:o, s:s, s:s, s:I, s:I, s:s*}", "broadcast",
+        json_sprintf("%016" PRIx64, b->id), "live", live, "started_ms", (json_int_t)b->started_ms,
+        "ended_ms", live ? json_null() : json_integer((json_int_t)b->ended_ms), "duration_ms",
+        duration_ms_of(views, channel, b), "playlist", playlist, "thumbnail",
+        thumb_json(channel, b), "title", info.title, "category", info.category, "peak_viewers",
+        (json_int_t)info.peak_viewers, "views", (json_int_t)info.views, "audience", level);
 }

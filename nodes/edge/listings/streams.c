@@ -218,7 +218,7 @@ const struct edge_stream *const *edge_streams_by(const struct edge_streams *s,
 
 json_t *edge_streams_categories(const struct edge_streams *s)
 {
-    return json_incref(s->list.categories);
+    return s->list.categories;
 }
 
 /* --- Pages --- */
@@ -248,11 +248,10 @@ static bool after_parse(const char *after, uint64_t *ret_value, const char **ret
 {
     char number[24];
     size_t n = strcspn(after, ".");
-    if (n >= sizeof(number) || after[n] != '.' || !name_valid(after + n + 1)) {
+    if (!str_copy_n(number, sizeof(number), after, n) || after[n] != '.' ||
+        !name_valid(after + n + 1)) {
         return false;
     }
-    memcpy(number, after, n);
-    number[n] = '\0';
     *ret_name = after + n + 1;
     return edge_number_parse(number, INT64_MAX, ret_value);
 }

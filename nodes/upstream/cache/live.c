@@ -1,5 +1,4 @@
 /* What the cache knows of live renditions, from the playlists that pass through it. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
