@@ -1,21 +1,16 @@
 /* Replies to a home of the directory with the changes of a served partition. */
 #include <string.h>
-#include <sys/param.h>
 
 #include "nodes/common/directory/priv.h"
 #include "proto/calls/lists.pb-c.h"
 #include "proto/checksummed.h"
 #include "proto/messages.h"
 
-#define PAGE_ENTRIES   256
-#define TOMBSTONES_MIN 1000 /* that a partition keeps at least */
+#define PAGE_ENTRIES 256
 
 /* A new source makes all readers start again. */
 static void update_source(struct directory_part *part)
 {
-    if (part->n_tombstones >= MAX(TOMBSTONES_MIN, part->n_items / 2)) {
-        directory_drop_tombstones(part);
-    }
     if (part->source == 0) {
         part->source = env_random_u64(part->directory->node->env) | 1;
         memset((void *)part->page_ends, 0, sizeof(part->page_ends));

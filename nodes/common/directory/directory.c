@@ -138,6 +138,7 @@ static void follow_homes(void *data)
     for (uint32_t p = 0; p < d->n_parts; p++) {
         set_input(&d->parts[p], homes_serves(homes, p) ? INPUT_VIEWS : of_others);
         directory_feed_follow_rules(&d->parts[p]);
+        directory_limit_tombstones(&d->parts[p]);
         d->is_fetching |= d->parts[p].input == INPUT_HOME;
     }
     directory_check_filled(d, false);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/common/directory/priv.h"
 
@@ -157,8 +158,12 @@ void directory_drop_stale(struct directory_part *part)
     }
 }
 
-void directory_drop_tombstones(struct directory_part *part)
+void directory_limit_tombstones(struct directory_part *part)
 {
+    if (part->input != INPUT_VIEWS ||
+        part->n_tombstones < MAX(DIRECTORY_TOMBSTONES_MIN, part->n_items / 2)) {
+        return;
+    }
     LIST_FOREACH_SAFE(it, next, &part->items)
     {
         struct directory_item *item = list_entry(it, struct directory_item, in_part);

@@ -14,10 +14,11 @@
 #include "nodes/common/directory/findable.h"
 #include "nodes/homes/homes.h"
 
-#define DIRECTORY_VERSION    1 /* of Weir__DirectoryChanges; fields may be added within it */
-#define DIRECTORY_KEY_SIZE   (NAME_LEN_MAX + 19)
-#define DIRECTORY_ANSWER_MAX (4u << 20)
-#define DIRECTORY_PAGE_ENDS  16
+#define DIRECTORY_VERSION        1 /* of Weir__DirectoryChanges; fields may be added within it */
+#define DIRECTORY_KEY_SIZE       (NAME_LEN_MAX + 19)
+#define DIRECTORY_ANSWER_MAX     (4u << 20)
+#define DIRECTORY_PAGE_ENDS      16
+#define DIRECTORY_TOMBSTONES_MIN 1000 /* that a partition keeps at least */
 
 /* One that is gone stays while it is unread, or is a tombstone of a served partition. */
 struct directory_item {
@@ -105,7 +106,8 @@ void directory_remove_clips(struct directory_part *part, const char *channel);
 void directory_mark_stale(struct directory_part *part);
 /* Drops the entries that have not been put since they became stale. */
 void directory_drop_stale(struct directory_part *part);
-void directory_drop_tombstones(struct directory_part *part);
+/* Drops them if they are too many. Other nodes then read the whole partition again. */
+void directory_limit_tombstones(struct directory_part *part);
 void directory_part_clear(struct directory_part *part);
 
 /* --- feed.c --- */

@@ -197,6 +197,24 @@ static void tombstone__stays_for_other_nodes_until_the_channel_returns(void **st
     assert_true(part->n_tombstones == 0 && directory_live_count(directory) == 1);
 }
 
+static void tombstones__are_dropped_after_the_last_reader_has_left(void **state)
+{
+    (void)state;
+    Weir__DirectoryEntry entry = WEIR__DIRECTORY_ENTRY__INIT;
+    entry.channel = message_text(FEED_CHANNEL);
+    entry.is_past = true;
+    part->source = 1;
+    for (entry.broadcast = 1; entry.broadcast <= DIRECTORY_TOMBSTONES_MIN; entry.broadcast++) {
+        entry.is_gone = false;
+        assert_int_equal(directory_put(part, &entry, 0), 0);
+        entry.is_gone = true;
+        assert_int_equal(directory_put(part, &entry, 0), 0);
+    }
+    assert_int_equal(directory->items.n, DIRECTORY_TOMBSTONES_MIN);
+    directory->homes_listener.changed(directory); /* as each tick does */
+    assert_int_equal(directory->items.n, 0);
+}
+
 static void entries__survive_another_number_of_partitions(void **state)
 {
     (void)state;
@@ -223,6 +241,7 @@ int main(void)
         TEST(directory__refuses_a_damaged_answer),
         TEST(served_channel__comes_and_goes_without_a_turn_of_the_loop),
         TEST(tombstone__stays_for_other_nodes_until_the_channel_returns),
+        TEST(tombstones__are_dropped_after_the_last_reader_has_left),
         TEST(entries__survive_another_number_of_partitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
