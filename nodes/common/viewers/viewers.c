@@ -29,6 +29,7 @@
 #define TURNS           3   /* polls after which a window of recent viewers ends */
 #define WRITE_TURN      6   /* polls between two records of a broadcast */
 #define SAMPLED_WINDOWS 3   /* two are counted, and a relay learns a count a little later */
+#define LAST_TURNS      3   /* after the end: for reports, their exchange, and the last record */
 #define NO_REGION       "-" /* of a node's own relay processes */
 
 /* The viewers at the relays of a region. */
@@ -49,6 +50,7 @@ struct channel {
     uint64_t now, peak;
     uint64_t most[SAMPLED_WINDOWS]; /* the highest `now` of each window, the newest first */
     uint64_t written_now, written_peak, written_views;
+    unsigned ended_turns; /* 0: it was live at the last turn */
 };
 
 struct viewers {
@@ -128,6 +130,7 @@ static void channel_reset(struct channel *ch, uint64_t broadcast)
     persons_close(&ch->recent);
     memset(ch->most, 0, sizeof(ch->most));
     ch->now = ch->written_now = 0;
+    ch->ended_turns = 0;
     begin_figures(ch, broadcast);
 }
 
@@ -138,21 +141,29 @@ static void channel_free(struct viewers *v, struct channel *ch)
     free(ch);
 }
 
+/* NULL: out of memory. */
+static struct channel *find_or_add(struct viewers *v, const char *name, uint64_t broadcast)
+{
+    struct channel *ch = find(v, name);
+    if (ch != NULL) {
+        return ch;
+    }
+    ch = calloc(1, sizeof(*ch));
+    if (ch != NULL) {
+        (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
+        ch->broadcast = broadcast;
+        map_add(&v->channels, &ch->link, map_hash_text(ch->name));
+    }
+    return ch;
+}
+
 /* NULL: it is not live, or out of memory. */
 static struct channel *channel_get(struct viewers *v, const char *name)
 {
     const struct lifecycle_channel *live = lifecycle_live(v->node->views, name);
-    struct channel *ch = find(v, name);
-    if (live == NULL) {
-        return NULL;
-    }
+    struct channel *ch = live != NULL ? find_or_add(v, name, live->broadcast.id) : NULL;
     if (ch == NULL) {
-        ch = calloc(1, sizeof(*ch));
-        if (ch == NULL) {
-            return NULL;
-        }
-        (void)snprintf(ch->name, sizeof(ch->name), "%s", name);
-        map_add(&v->channels, &ch->link, map_hash_text(ch->name));
+        return NULL;
     }
     if (ch->first_broadcast != live->first_broadcast) {
         channel_reset(ch, live->broadcast.id);
@@ -160,6 +171,13 @@ static struct channel *channel_get(struct viewers *v, const char *name)
     }
     follow_division(v, ch, live);
     return ch;
+}
+
+/* Other nodes and relays report the last viewers after the end. */
+static struct channel *channel_of_report(struct viewers *v, const char *name)
+{
+    struct channel *ch = channel_get(v, name);
+    return ch != NULL ? ch : find(v, name);
 }
 
 static struct region *region_find(const struct channel *ch, const char *name)
@@ -291,8 +309,8 @@ uint64_t viewers_seed(const struct viewers *v)
 static void add_report(struct viewers *v, const char *name, const char *region_name,
                        const struct sketch *hashes)
 {
-    struct channel *ch = hashes->n > 0 ? channel_get(v, name) : NULL;
-    if (ch == NULL) {
+    struct channel *ch = hashes->n > 0 ? channel_of_report(v, name) : NULL;
+    if (ch == NULL || ch->ended_turns > 1) {
         return;
     }
     sketch_merge(&ch->recent.here[0], hashes);
@@ -315,7 +333,7 @@ uint64_t viewers_in_region(const struct viewers *v, const char *name, const char
 uint64_t viewers_count(const struct viewers *v, const char *name)
 {
     const struct channel *ch = find(v, name);
-    return ch != NULL ? ch->now : 0;
+    return ch != NULL && ch->ended_turns == 0 ? ch->now : 0;
 }
 
 bool viewers_take_report(struct viewers *v, const char *key, const char *region,
@@ -364,7 +382,7 @@ static void put_channel(const struct viewers *v, struct viewer_groups *all,
     }
 }
 
-/* NULL: it is not live. */
+/* NULL: it has not been live recently. */
 static struct persons *recent_of_key(struct viewers *v, const char *key)
 {
     char name[NAME_LEN_MAX + 1];
@@ -372,7 +390,7 @@ static struct persons *recent_of_key(struct viewers *v, const char *key)
     if (!str_copy_n(name, sizeof(name), key, len)) {
         return NULL;
     }
-    struct channel *ch = channel_get(v, name);
+    struct channel *ch = channel_of_report(v, name);
     if (ch == NULL || key[len] == '\0') {
         return ch != NULL ? &ch->recent : NULL;
     }
@@ -390,6 +408,10 @@ static void on_call(void *data, struct incoming *in, const void *request)
     MAP_FOREACH(it, &v->channels)
     {
         const struct channel *ch = container_of(it, struct channel, link);
+        const struct lifecycle_channel *live = lifecycle_live(v->node->views, ch->name);
+        if (live != NULL && live->first_broadcast != ch->first_broadcast) {
+            continue; /* the caller would count them for the next stream */
+        }
         if (caller == 0 || home_is_at(v->node, caller, homes_partition(homes, ch->name))) {
             put_channel(v, &all, ch);
         }
@@ -407,7 +429,7 @@ static void count_own(const struct viewers *v)
     {
         const struct channel *ch = container_of(it, struct channel, link);
         struct sketch recent = persons_here(&ch->recent);
-        n += sketch_count(&recent);
+        n += ch->ended_turns == 0 ? sketch_count(&recent) : 0;
         sketch_close(&recent);
     }
     metric_set(v->served, (int64_t)n);
@@ -484,8 +506,8 @@ static void keep_title_of_ended(const struct viewers *v, uint64_t broadcast,
                                 struct account_channel *a)
 {
     struct lifecycle_info info;
-    if (!is_live(v->node, a->name, broadcast) &&
-        lifecycle_info(v->node->views, a->name, broadcast, &info) == 0) {
+    int rc = lifecycle_info(v->node->views, a->name, broadcast, &info);
+    if (!is_live(v->node, a->name, broadcast) && (rc == 0 || rc == WEIR_ENOTFOUND)) {
         text_copy(a->title, sizeof(a->title), info.title);
         text_copy(a->category, sizeof(a->category), info.category);
     }
@@ -556,6 +578,7 @@ static void on_event(void *data, const struct view_event *event)
     struct views *views = ((struct viewers *)data)->node->views;
     const Weir__AccountsRecord *account = event->record;
     const Weir__LifecycleRecord *stream = event->record;
+    const struct lifecycle_outcome *outcome = event->outcome;
     if (event->verdict != VERDICT_OK) {
         return;
     }
@@ -565,6 +588,8 @@ static void on_event(void *data, const struct view_event *event)
     } else if (event->topic == VIEW_LIFECYCLE &&
                stream->body_case == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM) {
         (void)write_chapter(data, lifecycle_live(views, stream->channel));
+    } else if (event->topic == VIEW_LIFECYCLE && outcome->ended && views_current(views)) {
+        (void)find_or_add(data, stream->channel, outcome->broadcast); /* for late reports */
     }
 }
 
@@ -588,9 +613,9 @@ static void on_timer(struct env_timer *timer)
         if ((over || v->turn % WRITE_TURN == 0) && is_writer(v, ch->name)) {
             write_info(v, ch);
         }
-        if (over) {
+        if (over && ++ch->ended_turns == LAST_TURNS) {
             channel_free(v, ch);
-        } else if (v->turn % TURNS == 0) {
+        } else if (!over && v->turn % TURNS == 0) {
             end_window(ch);
         }
     }
