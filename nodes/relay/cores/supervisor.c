@@ -19,7 +19,8 @@
 #define OWN_ARGUMENTS  3
 #define ARGUMENTS_MAX  256
 #define TICK_US        1000000
-#define HUNG_TICKS     30 /* without a sign of life, or in a state that should have ended */
+#define SILENT_TICKS   5  /* without a sign of life; its node has then closed its link too */
+#define HUNG_TICKS     30 /* in a state that should have ended */
 #define STOP_TICKS     10
 #define PAUSE_FIRST_NS 50000000U
 #define PAUSE_MAX_NS   2000000000U
@@ -116,7 +117,7 @@ static void on_ready(void *data, const uint8_t *bytes, size_t n)
     struct child *old = child_in(s, index, CHILD_SERVING);
     struct config_address socket = shared_socket(s->shared, s->shared->rows[c->row].serial);
     c->state = CHILD_SERVING;
-    c->ticks_left = HUNG_TICKS;
+    c->ticks_left = SILENT_TICKS;
     s->slots[index].failures = 0;
     s->shared->slots[index].row = (int32_t)c->row;
     scrape_add(s->scrape, c->row, &socket);
@@ -270,7 +271,7 @@ static void on_tick(struct env_timer *timer)
         uint64_t alive_ns = s->shared->rows[row].alive_ns;
         if (c->state == CHILD_SERVING && alive_ns != c->alive_ns) {
             c->alive_ns = alive_ns;
-            c->ticks_left = HUNG_TICKS;
+            c->ticks_left = SILENT_TICKS;
         } else if (c->state != CHILD_NONE && c->ticks_left > 0 && --c->ticks_left == 0) {
             log_error("relay_process_hung", "index=%u pid=%ld", row / 2, process_pid(c->process));
             process_signal(c->process, SIGKILL);

@@ -260,6 +260,13 @@ test('a relay gets its certificate from an authority, and keeps it', async () =>
   }
 });
 
+test('a process that hangs is replaced', async () => {
+  const before = logged(relay, 'relay_process_serving');
+  process.kill(pids(relay)[0], 'SIGSTOP');
+  await until('its successor', () => logged(relay, 'relay_process_serving') > before, 25_000);
+  assert.equal(logged(relay, 'relay_process_hung'), 1);
+});
+
 test('the processes end with their parent, and remove their sockets', async () => {
   const children = pids(relay);
   const [folder] = readdirSync(temporary);
