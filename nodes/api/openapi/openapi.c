@@ -23,14 +23,14 @@ struct description {
 static const struct {
     const char *names, *type; /* names: separated by spaces */
 } types[] = {
-    {" days seconds limit tier months partition ", "integer"},
+    {" days seconds minutes limit tier months partition count minor offset ", "integer"},
     {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
-    {" everywhere gift force channels clips reuse ", "boolean"},
-    {" minutes ", "integer"},
-    {" weekly unlisted ", "boolean"},
-    {" events exceptions ", "array"},
-    {" consent end_tokens ", "boolean"},
-    {" tags scopes ", "array"},
+    {" viewing_ms stalled_ms start_ms stalls errors weight ", "integer"},
+    {" everywhere gift force channels clips reuse weekly unlisted consent end_tokens ", "boolean"},
+    {" anonymous live_email live_push now paused placeholder private renews ", "boolean"},
+    {" running trusted ", "boolean"},
+    {" events exceptions guests scopes tags ", "array"},
+    {" qualities ", "object"},
 };
 
 static json_t *schema_of(const char *name)

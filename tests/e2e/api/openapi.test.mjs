@@ -1,5 +1,6 @@
 // /api/openapi.json is valid, and describes the answer to a valid request for each operation.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { weir } from '../lib/cluster.mjs';
@@ -52,6 +53,23 @@ test('the comparison finds each kind of mismatch', () => {
   const texts = ['{}', '{"now_ms":null}', '{"now_ms":1,"more":1}'].map((text) => ({ text }));
   for (const change of [...texts, { status: 201 }, { status: 404 }, { type: 'text/plain' }]) {
     assert.notDeepEqual(description.mismatches({ ...good, ...change }), [], JSON.stringify(change));
+  }
+});
+
+test('a member of a request has the type that its handler reads', () => {
+  const types = { flag: 'boolean', number: 'integer', texts: 'array' };
+  const call = /api_(flag|number|texts)\(req, "(\w+)"/g;
+  const cwd = new URL('../../../nodes/api', import.meta.url);
+  const calls = String(execFileSync('grep', ['-rhE', call.source, '.'], { cwd })).matchAll(call);
+  const read = new Map([...calls].map(([, kind, name]) => [name, types[kind]]));
+  for (const [path, methods] of Object.entries(JSON.parse(description.text).paths)) {
+    if (path.endsWith('/settings')) continue; // their rows have the types
+    for (const { requestBody } of Object.values(methods)) {
+      const members = requestBody?.content['application/json']?.schema.properties ?? {};
+      for (const [name, { type }] of Object.entries(members)) {
+        assert.equal(type, read.get(name) ?? type, `${path}: ${name}`);
+      }
+    }
   }
 });
 
