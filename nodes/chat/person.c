@@ -188,8 +188,8 @@ static void do_holders(struct conn *c, struct request *r)
 }
 
 const struct command commands_person[] = {
-    {"holders", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE | WRITES_NOTHING, do_holders,
-     .usage = "role must be moderator or vip"},
+    {"holders", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING,
+     do_holders, .usage = "role must be moderator or vip"},
     {"color", NEEDS_USER | NEEDS_PACE, do_color,
      .usage = "color must look like #1e90ff, or be empty"},
     {"mute", NEEDS_USER | NEEDS_PACE, do_mute, .usage = "user must be the name of another user",

@@ -47,6 +47,16 @@ test('bans are shared with, and raids refused by, a room of other homes', async 
   assert.ok(acks[0].offset < acks[1].offset && acks[1].offset < acks[2].offset);
 });
 
+test('the home that has stored a role also lists its holders', async (t) => {
+  const { owner } = await openRoom(t, cluster, 'court');
+  const forwarded = () => cluster.nodes[0].metric('weir_relay_commands_total');
+  await account(cluster, 'knight');
+  await until('the role', () => owner.must('role', { user: 'knight', role: 'vip' }));
+  const earlier = await forwarded();
+  assert.deepEqual((await owner.must('holders', { role: 'vip' })).users, ['knight']);
+  assert.ok((await forwarded()) > earlier);
+});
+
 test('chatters go on while one home is drained and another is killed', async (t) => {
   const { owner, guest, enter } = await openRoom(t, cluster, 'plaza');
   const [drained, killed] = await homesOf(cluster, 'plaza');
