@@ -117,6 +117,13 @@ bool purges_describe(const struct relay_conn *conn, json_t *welcome)
 
 /* --- Records --- */
 
+/* The other homes may know before this node that it serves, and then write no more copies. */
+static bool may_serve_soon(const struct node *node, uint32_t partition)
+{
+    return !node_serves(node, VIEW_LIFECYCLE, partition) &&
+           views_partition_caught_up(node->views, VIEW_LIFECYCLE, partition);
+}
+
 /* A home waits for the copy too. Its relays would otherwise refill from a node that is confirmed,
  * but does not know the purge yet. */
 static void on_lifecycle(void *data, const struct view_event *event)
@@ -132,7 +139,8 @@ static void on_lifecycle(void *data, const struct view_event *event)
         return;
     }
     purge_copies_add(r->copies, event, record->channel);
-    if (!purge_copies_are_needed(r->copies, event->partition)) {
+    if (!purge_copies_are_needed(r->copies, event->partition) ||
+        may_serve_soon(r->node, event->partition)) {
         purge(r, record->channel);
     }
 }

@@ -5,6 +5,10 @@ weir_test(node_rules SOURCES test_node_rules.c
 weir_test(homes_members SOURCES test_homes_members.c LIBS log_harness DEPS nodes/homes log config base)
 weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
 weir_test(pass SOURCES common/test_pass.c DEPS nodes/common store media views net clients/log log config base nodes/upstream)
+weir_test(purges SOURCES common/test_purges.c
+  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+  LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves
+  -Wl,--wrap=purge_copies_are_needed,--wrap=confirmation_now_us)
 weir_test(watch_ticket SOURCES common/test_watch_ticket.c
   DEPS nodes/common store media views net clients/log log config base)
 weir_fuzz(watch_ticket SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/watch_ticket.c
