@@ -84,11 +84,13 @@ static void dial(struct ask_node *n, uint32_t shard)
     }
 }
 
-static void dial_node(struct ask_node *n, const struct config_address *address)
+static struct ask_node *dial_node(struct ask *a, const struct config_address *address)
 {
-    n->at = *address;
+    struct ask_node *n = &a->nodes[a->n_nodes++];
+    *n = (struct ask_node){.ask = a, .at = *address};
     (void)address_write(n->address, address->host, address->port);
     dial(n, 0);
+    return n;
 }
 
 /* Fails the links that have not connected by now. */
@@ -104,6 +106,14 @@ static void fail_pending_links(struct ask_node *n)
             broker_link_close(l->link, NULL, NULL);
             link_failed(l, text);
         }
+    }
+}
+
+static void wait_for_links(struct ask *a)
+{
+    wait_for_answers(a);
+    for (unsigned i = 0; i < a->n_nodes; i++) {
+        fail_pending_links(&a->nodes[i]);
     }
 }
 
@@ -133,20 +143,16 @@ struct ask_node *ask_add(struct ask *a, const struct config_address *address)
     if (a->n_nodes == ASK_NODES_MAX) {
         return NULL;
     }
-    struct ask_node *n = &a->nodes[a->n_nodes++];
-    *n = (struct ask_node){.ask = a};
-    dial_node(n, address);
-    wait_for_answers(a);
-    fail_pending_links(n);
+    struct ask_node *n = dial_node(a, address);
+    wait_for_links(a);
     return n;
 }
 
 static enum cli_exit open_all(struct ask *a, const struct cli_cluster *cluster,
                               const struct config_address *brokers, unsigned n_brokers)
 {
-    unsigned n_ready = 0;
     struct error err = {0};
-    *a = (struct ask){.cluster = cluster, .n_nodes = n_brokers};
+    *a = (struct ask){.cluster = cluster};
     enum cli_exit rv = cli_cluster_sockets(cluster, &a->sockets);
     if (rv != CLI_OK) {
         return rv;
@@ -155,17 +161,14 @@ static enum cli_exit open_all(struct ask *a, const struct cli_cluster *cluster,
         link_user_new(cluster->login, cluster->password, &a->user, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
-    for (unsigned i = 0; i < a->n_nodes; i++) {
-        a->nodes[i].ask = a;
-        dial_node(&a->nodes[i], &brokers[i]);
+    for (unsigned i = 0; i < n_brokers; i++) {
+        (void)dial_node(a, &brokers[i]);
     }
-    wait_for_answers(a);
+    wait_for_links(a);
     for (unsigned i = 0; i < a->n_nodes; i++) {
-        fail_pending_links(&a->nodes[i]);
-        n_ready += a->nodes[i].ready;
-    }
-    if (n_ready > 0) {
-        return CLI_OK;
+        if (a->nodes[i].ready) {
+            return CLI_OK;
+        }
     }
     bool refused = false;
     for (unsigned i = 0; i < a->n_nodes; i++) {
@@ -195,14 +198,20 @@ void ask_close(struct ask *a)
     a->user = NULL;
 }
 
-struct member {
-    uint32_t id;
-    char name[CONFIG_NAME_MAX];
-    struct config_address broker;
-};
+int ask_run(const struct cli_call *call)
+{
+    const struct ask_command *command = call->command->data;
+    struct ask a;
+    enum cli_exit rv = ask_start(&a, (void *)((char *)call->args + command->cluster_offset));
+    if (rv == CLI_OK) {
+        rv = command->run(&a, call->args);
+        ask_close(&a);
+    }
+    return (int)rv;
+}
 
 /* The members that have a broker; 0: no node listed them. */
-static unsigned members(struct ask *a, struct member ret_members[CONFIG_NODES_MAX])
+static unsigned members(struct ask *a, struct config_node ret_members[CONFIG_NODES_MAX])
 {
     Weir__BrokerMetadataRequest q = WEIR__BROKER_METADATA_REQUEST__INIT;
     const ProtobufCMessage *answer = NULL;
@@ -213,7 +222,7 @@ static unsigned members(struct ask *a, struct member ret_members[CONFIG_NODES_MA
     const Weir__BrokerMetadata *m = (const Weir__BrokerMetadata *)answer;
     for (size_t i = 0; m != NULL && i < m->n_nodes && n < CONFIG_NODES_MAX; i++) {
         if (!m->nodes[i]->no_log) {
-            struct member *out = &ret_members[n++];
+            struct config_node *out = &ret_members[n++];
             out->id = m->nodes[i]->id;
             (void)snprintf(out->name, sizeof(out->name), "%s", m->nodes[i]->name);
             out->broker.port = (uint16_t)m->nodes[i]->port;
@@ -234,7 +243,8 @@ static bool same_address(const struct config_address *a, const struct config_add
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
-static bool same(const struct member *a, unsigned n_a, const struct config_address *b, unsigned n_b)
+static bool same(const struct config_node *a, unsigned n_a, const struct config_address *b,
+                 unsigned n_b)
 {
     unsigned found = 0;
     for (unsigned i = 0; i < n_a; i++) {
@@ -246,7 +256,7 @@ static bool same(const struct member *a, unsigned n_a, const struct config_addre
 }
 
 /* An unreachable node can't report its name; the member list has it. */
-static void name_unreachable(struct ask *a, const struct member *members, unsigned n)
+static void name_unreachable(struct ask *a, const struct config_node *members, unsigned n)
 {
     for (unsigned i = 0; i < a->n_nodes; i++) {
         struct ask_node *node = &a->nodes[i];
@@ -273,7 +283,7 @@ static bool lists_itself(struct ask *a, unsigned i)
     return false;
 }
 
-static void find_strangers(struct ask *a, const struct member *members, unsigned n,
+static void find_strangers(struct ask *a, const struct config_node *members, unsigned n,
                            struct ask_strangers *ret)
 {
     for (unsigned i = 0; i < a->n_nodes && ret->n < CONFIG_NODES_MAX; i++) {
@@ -292,7 +302,7 @@ static void find_strangers(struct ask *a, const struct member *members, unsigned
 
 /* The cluster changed after the configuration was written: connects to its members instead. */
 static enum cli_exit open_members(struct ask *a, const struct cli_cluster *cluster,
-                                  const struct member *members, unsigned n)
+                                  const struct config_node *members, unsigned n)
 {
     struct config_address brokers[CONFIG_NODES_MAX];
     for (unsigned i = 0; i < n; i++) {
@@ -307,25 +317,19 @@ static enum cli_exit open_members(struct ask *a, const struct cli_cluster *clust
 }
 
 /* Brokers named on the command line keep the addresses given there. */
-static void add_members(struct ask *a, const struct member *members, unsigned n)
+static void add_members(struct ask *a, const struct config_node *members, unsigned n)
 {
-    unsigned first = a->n_nodes;
     for (unsigned i = 0; i < n && a->n_nodes < CONFIG_NODES_MAX; i++) {
         if (ask_find(a, members[i].id) == NULL) {
-            struct ask_node *node = &a->nodes[a->n_nodes++];
-            *node = (struct ask_node){.ask = a};
-            dial_node(node, &members[i].broker);
+            (void)dial_node(a, &members[i].broker);
         }
     }
-    wait_for_answers(a);
-    for (unsigned i = first; i < a->n_nodes; i++) {
-        fail_pending_links(&a->nodes[i]);
-    }
+    wait_for_links(a);
 }
 
 enum cli_exit ask_open(struct ask *a, const struct cli_cluster *cluster)
 {
-    struct member list[CONFIG_NODES_MAX];
+    struct config_node list[CONFIG_NODES_MAX];
     enum cli_exit rv = open_all(a, cluster, cluster->brokers, cluster->n_brokers);
     unsigned n = rv == CLI_OK ? members(a, list) : 0;
     if (n > 0 && cluster->brokers_text != NULL) {
@@ -545,4 +549,19 @@ const Weir__BrokerOffsets *ask_offsets(struct ask *a, const Weir__BrokerOffsetsR
         }
         blocking_sleep(ASK_RETRY_MS);
     }
+}
+
+const Weir__BrokerOffsets *ask_bounds(struct ask *a, const char *topic, uint32_t partition,
+                                      const int64_t *time_ms)
+{
+    Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
+    m.topic = message_text(topic);
+    m.partition = partition;
+    m.by_time = m.by_record_time = time_ms != NULL;
+    m.time_ms = time_ms != NULL ? *time_ms : 0;
+    const Weir__BrokerOffsets *bounds = ask_offsets(a, &m, a->cluster->timeout_ms);
+    if (bounds == NULL) {
+        (void)cli_fail(CLI_UNAVAILABLE, "no leader of %s-%u answers", topic, partition);
+    }
+    return bounds;
 }

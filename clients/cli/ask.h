@@ -77,6 +77,16 @@ enum cli_exit ask_open(struct ask *a, const struct cli_cluster *cluster);
 enum cli_exit ask_start(struct ask *a, struct cli_cluster *cluster);
 /* Allowed after a failed ask_open too. */
 void ask_close(struct ask *a);
+
+/* In a struct cli_command whose CLI_ARGS have a `cluster`: runs the function with open links. */
+#define ASK_RUN(function)                                                                          \
+    .run = ask_run, .data = (&(const struct ask_command){function, offsetof(CLI_ARGS, cluster)})
+struct ask_command {
+    enum cli_exit (*run)(struct ask *ask, void *args);
+    size_t cluster_offset;
+};
+int ask_run(const struct cli_call *call);
+
 /* Sends the request to nodes[i] and waits for its answer. 0: *ret_answer is borrowed until the next
  * request to that node. Else the error code, with the text in nodes[i].text. */
 int ask_node(struct ask *a, unsigned i, enum message_type type, const ProtobufCMessage *question,
@@ -94,6 +104,10 @@ void ask_all(struct ask *a, enum message_type type, const ProtobufCMessage *ques
  * Borrowed until the next request. */
 const Weir__BrokerOffsets *ask_offsets(struct ask *a, const Weir__BrokerOffsetsRequest *question,
                                        uint32_t patience_ms);
+/* A partition's bounds, and its offset at *time_ms unless that is NULL. Waits for the command's
+ * timeout. NULL: the reason is on stderr. */
+const Weir__BrokerOffsets *ask_bounds(struct ask *a, const char *topic, uint32_t partition,
+                                      const int64_t *time_ms);
 /* Connects to one more broker. Its entry is ready or has the error in .trouble. NULL: too many. */
 struct ask_node *ask_add(struct ask *a, const struct config_address *address);
 struct ask_node *ask_find(struct ask *a, uint32_t id);

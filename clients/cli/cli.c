@@ -80,9 +80,9 @@ bool cli_group_is_command(const struct cli_group *g)
     return g->commands[0]->name == NULL;
 }
 
-struct cli_words cli_words_of(const struct cli_group *g, const struct cli_command *c)
+struct cli_text cli_words_of(const struct cli_group *g, const struct cli_command *c)
 {
-    struct cli_words words;
+    struct cli_text words;
     (void)snprintf(words.text, sizeof(words.text), "%s%s%s", g->name, c->name != NULL ? " " : "",
                    c->name != NULL ? c->name : "");
     return words;

@@ -60,10 +60,11 @@ const struct cli_program *cli_program(void);
 const struct cli_group *cli_group_at(size_t i);
 /* The group is itself the command, and has no second word. */
 bool cli_group_is_command(const struct cli_group *group);
-struct cli_words {
-    char text[48]; /* "user create" */
+/* A short text as a result, such as "user create". */
+struct cli_text {
+    char text[48];
 };
-struct cli_words cli_words_of(const struct cli_group *group, const struct cli_command *command);
+struct cli_text cli_words_of(const struct cli_group *group, const struct cli_command *command);
 
 /* The whole command: argv as main got it. Returns the exit status. */
 int cli_main(const struct cli_program *program, int argc, char **argv);

@@ -174,21 +174,14 @@ static enum cli_exit print(const struct arguments *a, const struct listing *l)
     return CLI_OK;
 }
 
-static int run_list(const struct cli_call *call)
+static enum cli_exit run_list(struct ask *ask, void *args)
 {
-    struct arguments *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
     struct listing l = {.users = json_array()};
-    rv = collect(&ask, a, &l);
-    ask_close(&ask);
-    rv = rv == CLI_OK ? print(a, &l) : rv;
+    enum cli_exit rv = collect(ask, args, &l);
+    rv = rv == CLI_OK ? print(args, &l) : rv;
     json_decref(l.users);
     free(l.rules);
-    return (int)rv;
+    return rv;
 }
 
 const struct cli_command access_list_command = {
@@ -197,5 +190,5 @@ const struct cli_command access_list_command = {
     .doc = "The users of the log, or one of them, with quotas and rights.",
     CLI_OPTIONS(options),
     .hides_arguments = true,
-    .run = run_list,
+    ASK_RUN(run_list),
 };

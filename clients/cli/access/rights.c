@@ -132,7 +132,7 @@ static bool needs_user(const char *name, bool deny)
     return strcmp(name, ACCESS_EVERY) != 0 && !(deny && strcmp(name, ACCESS_NO_LOGIN) == 0);
 }
 
-static enum cli_exit send_rules(struct ask *ask, struct arguments *a, bool deny)
+static enum cli_exit add_rules(struct ask *ask, struct arguments *a, bool deny)
 {
     Weir__AccessRule rules[RULES_MAX], *list[RULES_MAX];
     Weir__AccessUserChange user = WEIR__ACCESS_USER_CHANGE__INIT, *users[] = {&user};
@@ -159,27 +159,14 @@ static enum cli_exit send_rules(struct ask *ask, struct arguments *a, bool deny)
     m.users = users;
     m.n_users = needs_user(a->user, deny);
     m.additions = list;
-    return access_send_change(ask, &m, NULL);
+    enum cli_exit rv = access_send_change(ask, &m, NULL);
+    const char *done = deny ? "denied" : "allowed";
+    return rv == CLI_OK ? access_print_done(&a->cluster, a->user, done) : rv;
 }
 
-static int add_rules(struct arguments *a, bool deny)
+static enum cli_exit run_allow(struct ask *ask, void *args)
 {
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
-    rv = send_rules(&ask, a, deny);
-    ask_close(&ask);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
-    return (int)access_print_done(&a->cluster, a->user, deny ? "denied" : "allowed");
-}
-
-static int run_allow(const struct cli_call *call)
-{
-    return add_rules(call->args, false);
+    return add_rules(ask, args, false);
 }
 
 const struct cli_command access_allow_command = {
@@ -189,12 +176,12 @@ const struct cli_command access_allow_command = {
            "Weir's own topics need their exact names.",
     .notes = OPERATIONS_HELP,
     CLI_OPTIONS(add_options),
-    .run = run_allow,
+    ASK_RUN(run_allow),
 };
 
-static int run_deny(const struct cli_call *call)
+static enum cli_exit run_deny(struct ask *ask, void *args)
 {
-    return add_rules(call->args, true);
+    return add_rules(ask, args, true);
 }
 
 const struct cli_command access_deny_command = {
@@ -204,7 +191,7 @@ const struct cli_command access_deny_command = {
            " means the clients without a log-in.",
     .notes = OPERATIONS_HELP,
     CLI_OPTIONS(add_options),
-    .run = run_deny,
+    ASK_RUN(run_deny),
 };
 
 /* --- revoke --- */
@@ -244,23 +231,17 @@ static enum cli_exit send_filters(struct ask *ask, struct arguments *a, size_t *
     return access_send_change(ask, &m, ret_n_removed);
 }
 
-static int run_revoke(const struct cli_call *call)
+static enum cli_exit run_revoke(struct ask *ask, void *args)
 {
-    struct arguments *a = call->args;
-    struct ask ask;
+    struct arguments *a = args;
     char done[48];
     size_t n = 0;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
-    rv = send_filters(&ask, a, &n);
-    ask_close(&ask);
+    enum cli_exit rv = send_filters(ask, a, &n);
     if (rv == CLI_OK && n == 0) {
         rv = cli_fail(CLI_FAILED, "%s has no such rule; see `weir access list`", a->user);
     }
     (void)snprintf(done, sizeof(done), "%zu %s removed", n, n == 1 ? "rule" : "rules");
-    return (int)(rv == CLI_OK ? access_print_done(&a->cluster, a->user, done) : rv);
+    return rv == CLI_OK ? access_print_done(&a->cluster, a->user, done) : rv;
 }
 
 const struct cli_command access_revoke_command = {
@@ -270,5 +251,5 @@ const struct cli_command access_revoke_command = {
            "words select all rules.",
     .notes = OPERATIONS_HELP,
     CLI_OPTIONS(revoke_options),
-    .run = run_revoke,
+    ASK_RUN(run_revoke),
 };

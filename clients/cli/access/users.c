@@ -206,20 +206,17 @@ const struct cli_command access_password_command = {
 
 /* --- The others --- */
 
-static int finish(struct ask *ask, struct arguments *a, const char *done)
+static enum cli_exit finish(struct ask *ask, struct arguments *a, const char *done)
 {
     enum cli_exit rv = send_user(ask, &a->change);
-    ask_close(ask);
-    return (int)(rv == CLI_OK ? access_print_done(&a->cluster, a->change.name, done) : rv);
+    return rv == CLI_OK ? access_print_done(&a->cluster, a->change.name, done) : rv;
 }
 
-static int run_remove(const struct cli_call *call)
+static enum cli_exit run_remove(struct ask *ask, void *args)
 {
-    struct arguments *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
+    struct arguments *a = args;
     a->change.remove = true;
-    return rv == CLI_OK ? finish(&ask, a, "removed") : (int)rv;
+    return finish(ask, a, "removed");
 }
 
 const struct cli_command access_remove_command = {
@@ -229,21 +226,16 @@ const struct cli_command access_remove_command = {
     CLI_OPTIONS(user_options),
     .hides_arguments = true,
     .init = init_arguments,
-    .run = run_remove,
+    ASK_RUN(run_remove),
 };
 
-static int run_quota(const struct cli_call *call)
+static enum cli_exit run_quota(struct ask *ask, void *args)
 {
-    struct arguments *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
+    struct arguments *a = args;
     if (strcmp(a->change.name, ACCESS_EVERY) != 0) {
         a->change.expect = WEIR__ACCESS_USER_CHANGE__EXPECT__EXISTING;
     }
-    return finish(&ask, a, "quota set");
+    return finish(ask, a, "quota set");
 }
 
 const struct cli_command access_quota_command = {
@@ -254,5 +246,5 @@ const struct cli_command access_quota_command = {
     CLI_OPTIONS(quota_options),
     .hides_arguments = true,
     .init = init_arguments,
-    .run = run_quota,
+    ASK_RUN(run_quota),
 };

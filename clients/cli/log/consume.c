@@ -12,7 +12,6 @@ struct stream {
     struct reader *reader;
     uint32_t partition;
     struct weir_consumer *consumer;
-    int64_t target; /* the end when not following */
     bool done;
 };
 
@@ -207,22 +206,6 @@ static enum cli_exit open_streams(struct reader *r)
 
 /* --- Start offsets by time --- */
 
-static enum cli_exit find_start(struct ask *a, const struct consume_arguments *args,
-                                uint32_t partition, int64_t *ret_offset)
-{
-    Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
-    m.topic = message_text(args->topic);
-    m.partition = partition;
-    m.by_time = m.by_record_time = true;
-    m.time_ms = args->from_ms;
-    const Weir__BrokerOffsets *offsets = ask_offsets(a, &m, args->cluster.timeout_ms);
-    if (offsets == NULL) {
-        return cli_fail(CLI_UNAVAILABLE, "no leader of %s-%u answers", args->topic, partition);
-    }
-    *ret_offset = offsets->by_time;
-    return CLI_OK;
-}
-
 static enum cli_exit find_starts(struct reader *r)
 {
     const struct consume_arguments *a = r->args;
@@ -232,12 +215,15 @@ static enum cli_exit find_starts(struct reader *r)
         return cli_fail(CLI_FAILED, "out of memory");
     }
     enum cli_exit rv = ask_open(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return rv;
-    }
     for (uint32_t i = 0; i < r->n_partitions && rv == CLI_OK; i++) {
-        if (!a->has_partition || i == a->partition) {
-            rv = find_start(&ask, a, i, &r->starts[i]);
+        if (a->has_partition && i != a->partition) {
+            continue;
+        }
+        const Weir__BrokerOffsets *bounds = ask_bounds(&ask, a->topic, i, &a->from_ms);
+        if (bounds == NULL) {
+            rv = CLI_UNAVAILABLE;
+        } else {
+            r->starts[i] = bounds->by_time;
         }
     }
     ask_close(&ask);

@@ -71,23 +71,19 @@ static size_t describe_all(const struct ask *ask, const struct log_topic_args *a
     return found;
 }
 
-static int run_describe(const struct cli_call *call)
+static enum cli_exit run_describe(struct ask *ask, void *args)
 {
-    struct log_topic_args *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
+    const struct log_topic_args *a = args;
+    enum cli_exit rv = CLI_OK;
     Weir__BrokerStatusRequest m = WEIR__BROKER_STATUS_REQUEST__INIT;
     m.all = true;
-    ask_all(&ask, BROKER_STATUS_REQUEST, &m.base, BROKER_STATUS);
+    ask_all(ask, BROKER_STATUS_REQUEST, &m.base, BROKER_STATUS);
     json_t *out = a->cluster.json ? json_array() : NULL;
-    size_t found = describe_all(&ask, a, out);
-    for (unsigned k = 0; k < ask.n_nodes; k++) {
-        if (ask.nodes[k].status != 0) {
-            rv = cli_fail(ask.nodes[k].status == WEIR_EAUTH ? CLI_FAILED : CLI_UNAVAILABLE,
-                          "%s: %s", ask.nodes[k].address, ask.nodes[k].text);
+    size_t found = describe_all(ask, a, out);
+    for (unsigned k = 0; k < ask->n_nodes; k++) {
+        if (ask->nodes[k].status != 0) {
+            rv = cli_fail(ask->nodes[k].status == WEIR_EAUTH ? CLI_FAILED : CLI_UNAVAILABLE,
+                          "%s: %s", ask->nodes[k].address, ask->nodes[k].text);
         }
     }
     if (out != NULL && cli_print_json(out) != CLI_OK) {
@@ -96,8 +92,7 @@ static int run_describe(const struct cli_call *call)
     if (found == 0 && rv == CLI_OK) {
         rv = cli_fail(CLI_FAILED, "no topic '%s'", a->topic != NULL ? a->topic : "");
     }
-    ask_close(&ask);
-    return (int)rv;
+    return rv;
 }
 
 #define CLI_ARGS struct log_topic_args
@@ -106,7 +101,7 @@ const struct cli_command log_describe_command = {
     .summary = "replicas, offsets and leaders of topics",
     .doc = "Every replica of TOPIC, or of all topics.",
     CLI_OPTIONS(log_topic_options),
-    .run = run_describe,
+    ASK_RUN(run_describe),
 };
 
 /* --- topics --- */
@@ -132,25 +127,18 @@ static const struct cli_option topics_options[] = {
     {0},
 };
 
-static int run_topics(const struct cli_call *call)
+static enum cli_exit run_topics(struct ask *ask, void *args)
 {
-    struct log_topic_args *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
+    const struct log_topic_args *a = args;
     Weir__BrokerMetadataRequest m = WEIR__BROKER_METADATA_REQUEST__INIT;
-    ask_all(&ask, BROKER_METADATA_REQUEST, &m.base, BROKER_METADATA);
-    for (unsigned k = 0; k < ask.n_nodes; k++) {
-        if (ask.nodes[k].status == 0) {
-            rv = print_topics((const Weir__BrokerMetadata *)ask.nodes[k].answer, a->cluster.json);
-            ask_close(&ask);
-            return (int)rv;
+    ask_all(ask, BROKER_METADATA_REQUEST, &m.base, BROKER_METADATA);
+    for (unsigned k = 0; k < ask->n_nodes; k++) {
+        if (ask->nodes[k].status == 0) {
+            return print_topics((const Weir__BrokerMetadata *)ask->nodes[k].answer,
+                                a->cluster.json);
         }
     }
-    ask_close(&ask);
-    return (int)cli_fail(CLI_UNAVAILABLE, "no node answered");
+    return cli_fail(CLI_UNAVAILABLE, "no node answered");
 }
 
 const struct cli_command log_topics_command = {
@@ -159,5 +147,5 @@ const struct cli_command log_topics_command = {
     .doc = "The topics of the configuration. `weir topic list` also has those that were created at "
            "run time.",
     CLI_OPTIONS(topics_options),
-    .run = run_topics,
+    ASK_RUN(run_topics),
 };

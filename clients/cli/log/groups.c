@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/grow.h"
 #include "base/murmur2.h"
 #include "base/text/utf8.h"
 #include "clients/cli/json.h"
@@ -62,18 +63,6 @@ const char *group_shown(const char *name)
 {
     static char shown[GROUP_TEXT_SIZE];
     return utf8_printable(shown, sizeof(shown), name, strlen(name));
-}
-
-size_t group_position(json_t *index, const char *topic, uint32_t partition, size_t next)
-{
-    char key[GROUP_TEXT_SIZE + sizeof("4294967295/")];
-    (void)snprintf(key, sizeof(key), "%u/%s", partition, topic);
-    const json_t *known = json_object_get(index, key);
-    if (known != NULL) {
-        return (size_t)json_integer_value(known);
-    }
-    int rv = json_object_set_new_nocheck(index, key, json_integer((json_int_t)next));
-    return rv == 0 ? next : SIZE_MAX;
 }
 
 uint32_t group_topic_partitions(struct ask *ask, const char *topic)
@@ -178,74 +167,63 @@ static enum cli_exit print_all(struct ask *ask, json_t *out)
 
 /* --- One --- */
 
-/* A partition of the group. Copied, because requests for its end overwrite the answer. */
-struct line {
-    char topic[GROUP_TEXT_SIZE];
-    uint32_t partition;
-    int64_t committed, end; /* -1: none, or unknown */
-    char member[GROUP_TEXT_SIZE], instance[GROUP_TEXT_SIZE], client[GROUP_TEXT_SIZE], peer[64];
-};
-
-struct lines {
-    struct line *lines;
-    size_t n;
-    json_t *index; /* for group_position */
+/* Copied, like the rows. */
+struct summary {
     char *group;
     uint32_t n_members;
     uint64_t generation;
     char kafka_type[GROUP_TEXT_SIZE], kafka_state[GROUP_TEXT_SIZE];
 };
 
-static struct line *line_of(struct lines *l, const char *topic, uint32_t partition)
+struct group_row *group_row_of(struct group_rows *rows, const char *topic, uint32_t partition)
 {
-    size_t at = group_position(l->index, topic, partition, l->n);
-    if (at < l->n) {
-        return &l->lines[at];
+    char key[GROUP_TEXT_SIZE + sizeof("4294967295/")];
+    (void)snprintf(key, sizeof(key), "%u/%s", partition, topic);
+    const json_t *known = json_object_get(rows->index, key);
+    if (known != NULL) {
+        return &rows->at[json_integer_value(known)];
     }
-    struct line *line = &l->lines[l->n++];
-    (void)snprintf(line->topic, sizeof(line->topic), "%s", topic);
-    line->partition = partition;
-    line->committed = line->end = -1;
-    return line;
+    int rc = json_object_set_new_nocheck(rows->index, key, json_integer((json_int_t)rows->n));
+    struct group_row *at = rc == 0 ? grow(rows->at, rows->n, &rows->cap, sizeof(*at)) : NULL;
+    if (at == NULL) {
+        (void)cli_fail(CLI_FAILED, "out of memory");
+        return NULL;
+    }
+    rows->at = at;
+    struct group_row *row = &at[rows->n++];
+    *row = (struct group_row){.partition = partition, .committed = -1, .end = -1, .wanted = -1};
+    (void)snprintf(row->topic, sizeof(row->topic), "%s", topic);
+    return row;
 }
 
-static enum cli_exit collect(struct lines *l, const Weir__BrokerGroupDescription *d)
+enum cli_exit group_take_committed(struct group_rows *rows, const Weir__BrokerGroupDescription *d)
 {
-    size_t max = 1;
-    for (size_t i = 0; i < d->n_offsets; i++) {
-        max += d->offsets[i]->n_partitions;
-    }
-    for (size_t i = 0; i < d->n_members; i++) {
-        for (size_t k = 0; k < d->members[i]->n_assigned; k++) {
-            max += d->members[i]->assigned[k]->n_partitions;
-        }
-    }
-    l->n_members = d->member_count;
-    l->generation = d->generation;
-    (void)snprintf(l->kafka_type, sizeof(l->kafka_type), "%s", group_shown(d->kafka_type));
-    (void)snprintf(l->kafka_state, sizeof(l->kafka_state), "%s", d->kafka_state);
-    l->lines = calloc(max, sizeof(*l->lines));
-    if (l->lines == NULL) {
-        return cli_fail(CLI_FAILED, "out of memory");
-    }
     for (size_t i = 0; i < d->n_offsets; i++) {
         const Weir__BrokerGroupTopic *t = d->offsets[i];
         for (size_t k = 0; k < t->n_offsets && k < t->n_partitions; k++) {
-            line_of(l, t->topic, t->partitions[k])->committed = t->offsets[k];
+            struct group_row *row = group_row_of(rows, t->topic, t->partitions[k]);
+            if (row == NULL) {
+                return CLI_FAILED;
+            }
+            row->committed = t->offsets[k];
         }
     }
-    for (size_t i = 0; i < d->n_members; i++) {
-        const Weir__BrokerGroupMember *m = d->members[i];
-        for (size_t k = 0; k < m->n_assigned; k++) {
-            for (size_t j = 0; j < m->assigned[k]->n_partitions; j++) {
-                struct line *line =
-                    line_of(l, m->assigned[k]->topic, m->assigned[k]->partitions[j]);
-                (void)snprintf(line->member, sizeof(line->member), "%s", group_shown(m->member));
-                (void)snprintf(line->instance, sizeof(line->instance), "%s",
-                               group_shown(m->instance));
-                (void)snprintf(line->client, sizeof(line->client), "%s", group_shown(m->client));
-                (void)snprintf(line->peer, sizeof(line->peer), "%s", m->peer);
+    return CLI_OK;
+}
+
+static enum cli_exit take_member(struct group_rows *rows, const Weir__BrokerGroupMember *m)
+{
+    for (size_t i = 0; i < m->n_assigned; i++) {
+        const Weir__BrokerGroupTopic *t = m->assigned[i];
+        for (size_t k = 0; k < t->n_partitions; k++) {
+            struct group_row *row = group_row_of(rows, t->topic, t->partitions[k]);
+            if (row == NULL) {
+                return CLI_FAILED;
             }
+            (void)snprintf(row->member, sizeof(row->member), "%s", group_shown(m->member));
+            (void)snprintf(row->instance, sizeof(row->instance), "%s", group_shown(m->instance));
+            (void)snprintf(row->client, sizeof(row->client), "%s", group_shown(m->client));
+            (void)snprintf(row->peer, sizeof(row->peer), "%s", m->peer);
         }
     }
     return CLI_OK;
@@ -262,133 +240,145 @@ static bool was_unknown(const struct ask *ask)
     return true;
 }
 
-/* The lines are sorted. After one partition has failed to answer, it waits for no further election.
+/* The rows are sorted. After one partition has failed to answer, it waits for no further election.
  * Older nodes also list assigned partitions that don't exist. */
-static void find_ends(struct ask *ask, struct lines *l)
+static void find_ends(struct ask *ask, struct group_rows *rows)
 {
     uint32_t patience_ms = MIN(ask->cluster->timeout_ms, ASK_ELECTION_MS);
     const char *ended_topic = "";
-    for (struct line *line = l->lines; line < l->lines + l->n; line++) {
-        if (strcmp(line->topic, ended_topic) == 0) {
+    for (size_t i = 0; i < rows->n; i++) {
+        struct group_row *row = &rows->at[i];
+        if (strcmp(row->topic, ended_topic) == 0) {
             continue;
         }
         Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
-        m.topic = line->topic;
-        m.partition = line->partition;
+        m.topic = row->topic;
+        m.partition = row->partition;
         const Weir__BrokerOffsets *offsets = ask_offsets(ask, &m, patience_ms);
         if (offsets != NULL) {
-            line->end = offsets->high_watermark;
+            row->end = offsets->high_watermark;
         } else {
             patience_ms = 0;
-            ended_topic = was_unknown(ask) ? line->topic : "";
+            ended_topic = was_unknown(ask) ? row->topic : "";
         }
     }
 }
 
-static int64_t lag_of(const struct line *l)
+static int64_t lag_of(const struct group_row *row)
 {
-    return l->committed < 0 || l->end < l->committed ? -1 : l->end - l->committed;
+    return row->committed < 0 || row->end < row->committed ? -1 : row->end - row->committed;
 }
 
 static int compare(const void *a, const void *b)
 {
-    const struct line *x = a, *y = b;
+    const struct group_row *x = a, *y = b;
     int by_topic = strcmp(x->topic, y->topic);
     return by_topic != 0 ? by_topic : (x->partition > y->partition) - (x->partition < y->partition);
 }
 
-static json_t *number_or_null(int64_t v)
+void group_rows_sort(struct group_rows *rows)
 {
-    return v < 0 ? json_null() : json_integer(v);
+    if (rows->n > 1) {
+        qsort(rows->at, rows->n, sizeof(*rows->at), compare);
+    }
 }
 
-static void print_lines(const struct lines *l, json_t *out)
+json_t *group_offset_json(int64_t offset)
+{
+    return offset < 0 ? json_null() : json_integer(offset);
+}
+
+struct cli_text group_offset_text(int64_t offset)
+{
+    struct cli_text t = {"-"};
+    if (offset >= 0) {
+        (void)snprintf(t.text, sizeof(t.text), "%lld", (long long)offset);
+    }
+    return t;
+}
+
+static void print_rows(const struct summary *s, const struct group_rows *rows, json_t *out)
 {
     int64_t total = 0;
     json_t *partitions = json_array();
-    for (size_t i = 0; i < l->n; i++) {
-        const struct line *p = &l->lines[i];
+    for (size_t i = 0; i < rows->n; i++) {
+        const struct group_row *p = &rows->at[i];
         int64_t lag = lag_of(p);
         total += lag > 0 ? lag : 0;
         json_array_append_new(partitions,
                               json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s, s:s*}", "topic",
                                         p->topic, "partition", (json_int_t)p->partition,
-                                        "committed", number_or_null(p->committed), "end",
-                                        number_or_null(p->end), "lag", number_or_null(lag),
+                                        "committed", group_offset_json(p->committed), "end",
+                                        group_offset_json(p->end), "lag", group_offset_json(lag),
                                         "member", p->member, "client", p->client, "peer", p->peer,
                                         "instance", p->instance[0] != '\0' ? p->instance : NULL));
         if (out == NULL) {
-            char committed[24] = "-", end[24] = "-", behind[24] = "-";
-            if (p->committed >= 0) {
-                (void)snprintf(committed, sizeof(committed), "%lld", (long long)p->committed);
-            }
-            if (p->end >= 0) {
-                (void)snprintf(end, sizeof(end), "%lld", (long long)p->end);
-            }
-            if (lag >= 0) {
-                (void)snprintf(behind, sizeof(behind), "%lld", (long long)lag);
-            }
             printf("%s-%-6u committed %-12s end %-12s lag %-10s %s %s\n", p->topic, p->partition,
-                   committed, end, behind, p->member[0] != '\0' ? p->member : "nobody", p->peer);
+                   group_offset_text(p->committed).text, group_offset_text(p->end).text,
+                   group_offset_text(lag).text, p->member[0] != '\0' ? p->member : "nobody",
+                   p->peer);
         }
     }
     if (out == NULL) {
-        printf("%u members, lag %lld, generation %llu", l->n_members, (long long)total,
-               (unsigned long long)l->generation);
-        end_line(l->kafka_type, l->kafka_state);
+        printf("%u members, lag %lld, generation %llu", s->n_members, (long long)total,
+               (unsigned long long)s->generation);
+        end_line(s->kafka_type, s->kafka_state);
         json_decref(partitions);
         return;
     }
-    json_object_set_new(out, "group", json_string(l->group));
-    json_object_set_new(out, "members", json_integer(l->n_members));
-    json_object_set_new(out, "generation", json_integer((json_int_t)l->generation));
-    add_kafka(out, l->kafka_type, l->kafka_state);
+    json_object_set_new(out, "group", json_string(s->group));
+    json_object_set_new(out, "members", json_integer(s->n_members));
+    json_object_set_new(out, "generation", json_integer((json_int_t)s->generation));
+    add_kafka(out, s->kafka_type, s->kafka_state);
     json_object_set_new(out, "lag", json_integer(total));
     json_object_set_new(out, "partitions", partitions);
 }
 
-static enum cli_exit print_one(struct ask *ask, char *group, json_t *out)
+static enum cli_exit print_one(struct ask *ask, char *group, struct group_rows *rows, json_t *out)
 {
     const Weir__BrokerGroups *groups = NULL;
-    struct lines l = {.group = group, .index = json_object()};
     uint32_t n = group_topic_partitions(ask, CONFIG_TOPIC_GROUPS);
     enum cli_exit rv =
         describe(ask, group, n > 0 ? murmur2_partition(group, strlen(group), n) : 0, &groups);
-    if (rv == CLI_OK) {
-        rv = collect(&l, groups->groups[0]);
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    const Weir__BrokerGroupDescription *d = groups->groups[0];
+    struct summary s = {.group = group, .n_members = d->member_count, .generation = d->generation};
+    (void)snprintf(s.kafka_type, sizeof(s.kafka_type), "%s", group_shown(d->kafka_type));
+    (void)snprintf(s.kafka_state, sizeof(s.kafka_state), "%s", d->kafka_state);
+    rv = group_take_committed(rows, d);
+    for (size_t i = 0; rv == CLI_OK && i < d->n_members; i++) {
+        rv = take_member(rows, d->members[i]);
     }
     if (rv == CLI_OK) {
-        qsort(l.lines, l.n, sizeof(*l.lines), compare);
-        find_ends(ask, &l);
-        print_lines(&l, out);
+        group_rows_sort(rows);
+        find_ends(ask, rows);
+        print_rows(&s, rows, out);
     }
-    free(l.lines);
-    json_decref(l.index);
     return rv;
 }
 
-static int run_groups(const struct cli_call *call)
+static enum cli_exit run_groups(struct ask *ask, void *args)
 {
-    struct arguments *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
+    struct arguments *a = args;
+    struct group_rows rows = {.index = json_object()};
+    enum cli_exit rv = CLI_OK;
     json_t *out = !a->cluster.json ? NULL : a->group != NULL ? json_object() : json_array();
     if (a->n_settings > 0) {
-        rv = group_set(&ask, a->group, a->settings, a->n_settings, out);
+        rv = group_set(ask, a->group, a->settings, a->n_settings, &rows, out);
     } else if (a->delete) {
-        rv = group_delete(&ask, a->group, out);
+        rv = group_delete(ask, a->group, &rows, out);
     } else {
-        rv = a->group != NULL ? print_one(&ask, a->group, out) : print_all(&ask, out);
+        rv = a->group != NULL ? print_one(ask, a->group, &rows, out) : print_all(ask, out);
     }
     if (out != NULL && rv == CLI_OK) {
         rv = cli_print_json(json_incref(out));
     }
     json_decref(out);
-    ask_close(&ask);
-    return (int)rv;
+    json_decref(rows.index);
+    free(rows.at);
+    return rv;
 }
 
 const struct cli_command log_groups_command = {
@@ -397,5 +387,5 @@ const struct cli_command log_groups_command = {
     .doc = "The consumer groups of the cluster, or one of them: members with their partitions, "
            "committed offsets and lag. With --set or --delete: changes the committed offsets.",
     CLI_OPTIONS(options),
-    .run = run_groups,
+    ASK_RUN(run_groups),
 };

@@ -13,7 +13,7 @@
 
 struct scrub {
     const struct log_topic_args *args;
-    struct ask ask;
+    struct ask *ask;
     uint64_t rounds[ASK_NODES_MAX]; /* 0: the node does not take part */
     Weir__BrokerScrub last[ASK_NODES_MAX];
 };
@@ -25,9 +25,9 @@ static bool ask_round(struct scrub *s, bool start)
     bool all = true;
     m.start = start;
     m.topic = (char *)(uintptr_t)(s->args->topic != NULL ? s->args->topic : "");
-    ask_all(&s->ask, BROKER_SCRUB_REQUEST, &m.base, BROKER_SCRUB);
-    for (unsigned k = 0; k < s->ask.n_nodes; k++) {
-        const struct ask_node *n = &s->ask.nodes[k];
+    ask_all(s->ask, BROKER_SCRUB_REQUEST, &m.base, BROKER_SCRUB);
+    for (unsigned k = 0; k < s->ask->n_nodes; k++) {
+        const struct ask_node *n = &s->ask->nodes[k];
         if (n->status == 0) {
             s->last[k] = *(const Weir__BrokerScrub *)n->answer;
             s->rounds[k] = start ? s->last[k].round : s->rounds[k];
@@ -40,7 +40,7 @@ static bool ask_round(struct scrub *s, bool start)
 
 static bool any_running(const struct scrub *s)
 {
-    for (unsigned k = 0; k < s->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < s->ask->n_nodes; k++) {
         if (s->rounds[k] != 0 && s->last[k].running && s->last[k].round == s->rounds[k]) {
             return true;
         }
@@ -51,7 +51,7 @@ static bool any_running(const struct scrub *s)
 static uint64_t damaged(const struct scrub *s)
 {
     uint64_t n = 0;
-    for (unsigned k = 0; k < s->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < s->ask->n_nodes; k++) {
         n += s->rounds[k] != 0 ? s->last[k].damaged : 0;
     }
     return n;
@@ -61,8 +61,8 @@ static enum cli_exit report(const struct scrub *s, bool all)
 {
     json_t *out = json_array();
     uint64_t left = damaged(s);
-    for (unsigned k = 0; k < s->ask.n_nodes; k++) {
-        const struct ask_node *n = &s->ask.nodes[k];
+    for (unsigned k = 0; k < s->ask->n_nodes; k++) {
+        const struct ask_node *n = &s->ask->nodes[k];
         const Weir__BrokerScrub *r = &s->last[k];
         if (s->args->cluster.json) {
             json_array_append_new(
@@ -88,14 +88,9 @@ static enum cli_exit report(const struct scrub *s, bool all)
     return left > 0 ? CLI_DIFFERENT : all ? CLI_OK : CLI_UNAVAILABLE;
 }
 
-static int run_scrub(const struct cli_call *call)
+static enum cli_exit run_scrub(struct ask *ask, void *args)
 {
-    struct log_topic_args *a = call->args;
-    struct scrub s = {.args = a};
-    enum cli_exit rv = ask_start(&s.ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
+    struct scrub s = {.args = args, .ask = ask};
     bool all = ask_round(&s, true);
     for (long waited_ms = 0; any_running(&s) || (damaged(&s) > 0 && waited_ms < REPAIR_MS);) {
         blocking_sleep(POLL_MS);
@@ -105,9 +100,7 @@ static int run_scrub(const struct cli_call *call)
             break;
         }
     }
-    rv = report(&s, all);
-    ask_close(&s.ask);
-    return (int)rv;
+    return report(&s, all);
 }
 
 #define CLI_ARGS struct log_topic_args
@@ -124,5 +117,5 @@ const struct cli_command log_scrub_command = {
            "every checksum, now and at full speed. Damaged ranges are fetched from other replicas. "
            "Succeeds when all nodes were checked and nothing is left damaged.",
     CLI_OPTIONS(options),
-    .run = run_scrub,
+    ASK_RUN(run_scrub),
 };

@@ -49,7 +49,7 @@ struct replica {
 
 struct verify {
     const struct log_topic_args *args;
-    struct ask ask;
+    struct ask *ask;
     struct replicas all;
     bool range_deleted; /* retention deleted the range being compared */
     json_t *out;
@@ -81,8 +81,8 @@ static int ask_hash(struct verify *v, unsigned k, const Weir__BrokerHashRequest 
                     const ProtobufCMessage **ret_answer)
 {
     for (uint64_t waited_ms = 0;; waited_ms += ASK_RETRY_MS) {
-        int rv = ask_node(&v->ask, k, BROKER_HASH_REQUEST, &m->base, BROKER_HASH, ret_answer);
-        if (rv != WEIR_EBUSY || waited_ms >= v->ask.cluster->timeout_ms) {
+        int rv = ask_node(v->ask, k, BROKER_HASH_REQUEST, &m->base, BROKER_HASH, ret_answer);
+        if (rv != WEIR_EBUSY || waited_ms >= v->ask->cluster->timeout_ms) {
             return rv;
         }
         blocking_sleep(ASK_RETRY_MS);
@@ -107,7 +107,7 @@ static bool hash_range(struct verify *v, unsigned k, struct replica *r, uint64_t
         return false;
     }
     if (rv != 0) {
-        judge(r, rv == WEIR_ECORRUPT ? VERDICT_CORRUPT : VERDICT_DOWN, v->ask.nodes[k].text);
+        judge(r, rv == WEIR_ECORRUPT ? VERDICT_CORRUPT : VERDICT_DOWN, v->ask->nodes[k].text);
         return false;
     }
     const Weir__BrokerHash *h = (const Weir__BrokerHash *)answer;
@@ -138,7 +138,7 @@ static uint64_t ask_range(struct verify *v, struct replica *replicas, uint64_t f
     uint64_t end = 0;
     uint32_t bytes = RANGE_BYTES;
     memset(answers, 0, ASK_NODES_MAX * sizeof(*answers));
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         struct replica *r = &replicas[k];
         uint64_t upto = end != 0 ? end : last;
         assert(!compares(r) || r->status != NULL); /* else its verdict is "down" */
@@ -175,7 +175,7 @@ enum comparison { ALL_EQUAL, SOME_DIFFER, UNDECIDED };
 static enum comparison compare(const struct verify *v, const struct answer *answers)
 {
     enum comparison found = ALL_EQUAL;
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         for (unsigned i = 0; i < k && answers[k].have; i++) {
             if (!answers[i].have || memcmp(answers[i].hash, answers[k].hash, 32) == 0) {
                 continue;
@@ -193,7 +193,7 @@ static enum comparison compare(const struct verify *v, const struct answer *answ
 static void exclude_lagging(struct verify *v, struct replica *replicas, struct answer *answers)
 {
     const struct answer *most = NULL;
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         const struct answer *a = &answers[k];
         if (a->have && !a->compacting &&
             (most == NULL || a->compacted > most->compacted ||
@@ -201,7 +201,7 @@ static void exclude_lagging(struct verify *v, struct replica *replicas, struct a
             most = a;
         }
     }
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         struct answer *a = &answers[k];
         if (a->have && (most == NULL || !same_marks(a, most))) {
             judge(&replicas[k], VERDICT_BEHIND, "it is still compacting");
@@ -215,9 +215,9 @@ static void exclude_lagging(struct verify *v, struct replica *replicas, struct a
 static void judge_range(struct verify *v, struct replica *replicas, const struct answer *answers,
                         uint64_t first, uint64_t end)
 {
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         unsigned same = 0, others = 0;
-        for (unsigned i = 0; i < v->ask.n_nodes && answers[k].have; i++) {
+        for (unsigned i = 0; i < v->ask->n_nodes && answers[k].have; i++) {
             bool equal = answers[i].have && memcmp(answers[i].hash, answers[k].hash, 32) == 0;
             same += equal;
             others += answers[i].have && !equal;
@@ -284,7 +284,7 @@ static void judge_status(const struct verify *v, unsigned k, size_t i, struct re
     } else if (r->status->commit_index < target) {
         (void)snprintf(text, sizeof(text), "committed %llu of %llu entries%s",
                        (unsigned long long)r->status->commit_index, (unsigned long long)target,
-                       replicas_cut_off(&v->ask, v->all.statuses, k)
+                       replicas_cut_off(v->ask, v->all.statuses, k)
                            ? "; it has no link to the other nodes"
                            : "");
         judge(r, VERDICT_BEHIND, text);
@@ -294,7 +294,7 @@ static void judge_status(const struct verify *v, unsigned k, size_t i, struct re
 static uint64_t begin(struct verify *v, size_t i, struct replica *replicas)
 {
     uint64_t first = 1;
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         struct replica *r = &replicas[k];
         judge_status(v, k, i, r);
         if (compares(r) && r->status->first_index > first) {
@@ -309,9 +309,9 @@ static void report(struct verify *v, const char *topic, uint32_t partition,
 {
     bool good = true, different = false;
     json_t *list = v->out != NULL ? json_array() : NULL;
-    for (unsigned k = 0; k < v->ask.n_nodes; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         const struct replica *r = &replicas[k];
-        const struct ask_node *n = &v->ask.nodes[k];
+        const struct ask_node *n = &v->ask->nodes[k];
         if (r->verdict == VERDICT_ABSENT) {
             continue;
         }
@@ -340,8 +340,8 @@ static void report(struct verify *v, const char *topic, uint32_t partition,
            : different ? "NOT EQUAL"
                        : "NOT COMPARED",
            (unsigned long long)last);
-    for (unsigned k = 0; k < v->ask.n_nodes && !good; k++) {
-        printf("  %-8s %-22s %-8s %s\n", v->ask.nodes[k].name, v->ask.nodes[k].address,
+    for (unsigned k = 0; k < v->ask->n_nodes && !good; k++) {
+        printf("  %-8s %-22s %-8s %s\n", v->ask->nodes[k].name, v->ask->nodes[k].address,
                verdict_names[replicas[k].verdict], replicas[k].text);
     }
 }
@@ -366,7 +366,7 @@ static void verify_partition(struct verify *v, size_t i)
         }
         first = end + 1;
     }
-    for (unsigned k = 0; k < v->ask.n_nodes && v->range_deleted; k++) {
+    for (unsigned k = 0; k < v->ask->n_nodes && v->range_deleted; k++) {
         judge(&replicas[k], VERDICT_DOWN, "entries are deleted faster than they can be compared");
     }
     v->range_deleted = false;
@@ -378,7 +378,7 @@ static void verify_partition(struct verify *v, size_t i)
 static enum cli_exit verify_all(struct verify *v)
 {
     const char *topic = v->args->topic;
-    int status = replicas_check(&v->all, &v->ask);
+    int status = replicas_check(&v->all, v->ask);
     status = status == 0 ? replicas_wait(&v->all, topic) : status;
     if (status != 0) {
         return status == WEIR_ENOMEM ? cli_fail(CLI_FAILED, "out of memory")
@@ -409,20 +409,14 @@ static enum cli_exit verify_all(struct verify *v)
     return v->n_bad == 0 ? CLI_OK : v->n_different == 0 ? CLI_UNAVAILABLE : CLI_DIFFERENT;
 }
 
-static int run_verify(const struct cli_call *call)
+static enum cli_exit run_verify(struct ask *ask, void *args)
 {
-    struct log_topic_args *a = call->args;
-    struct verify v = {.args = a};
-    enum cli_exit rv = ask_start(&v.ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
-    v.out = a->cluster.json ? json_array() : NULL;
-    rv = verify_all(&v);
+    struct verify v = {.args = args, .ask = ask};
+    v.out = ask->cluster->json ? json_array() : NULL;
+    enum cli_exit rv = verify_all(&v);
     json_decref(v.out);
     replicas_close(&v.all);
-    ask_close(&v.ask);
-    return (int)rv;
+    return rv;
 }
 
 #define CLI_ARGS struct log_topic_args
@@ -433,5 +427,5 @@ const struct cli_command log_verify_command = {
            "the commit index, every checksum verified from disk. Succeeds only when all replicas "
            "are there, equal and healthy.",
     CLI_OPTIONS(log_topic_options),
-    .run = run_verify,
+    ASK_RUN(run_verify),
 };

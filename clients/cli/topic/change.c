@@ -112,8 +112,8 @@ static enum cli_exit try_change(struct ask *ask, Weir__TopicChange *change, bool
     /* The broker gives up first, because it knows the reason. */
     request.timeout_ms = ask->cluster->timeout_ms - ask->cluster->timeout_ms / 10;
     const ProtobufCMessage *answer = NULL;
-    enum cli_exit rv =
-        topic_ask(ask, BROKER_TOPIC_CHANGE, &request.base, BROKER_TOPIC_CHANGED, &answer);
+    enum cli_exit rv = ask_first(ask, BROKER_TOPIC_CHANGE, &request.base, BROKER_TOPIC_CHANGED,
+                                 "weir topic list", &answer);
     if (rv != CLI_OK) {
         return rv;
     }
@@ -158,8 +158,9 @@ static enum cli_exit print_result(const struct arguments *a, const char *verb,
     return CLI_OK;
 }
 
-static enum cli_exit create(struct ask *ask, struct arguments *a)
+static enum cli_exit create(struct ask *ask, void *args)
 {
+    struct arguments *a = args;
     Weir__TopicChange change = change_of(a, ACTION_CREATE);
     const Weir__TopicResult *result = NULL;
     enum cli_exit rv = send_change(ask, &change, a->only_check, &result);
@@ -194,8 +195,9 @@ static enum cli_exit change_both(struct ask *ask, struct arguments *a)
 }
 
 /* Partitions alone need no right to change settings. change_both accepts the present number. */
-static enum cli_exit configure(struct ask *ask, struct arguments *a)
+static enum cli_exit configure(struct ask *ask, void *args)
 {
+    struct arguments *a = args;
     if (a->n_settings > 0) {
         return change_both(ask, a);
     }
@@ -213,8 +215,9 @@ static enum cli_exit configure(struct ask *ask, struct arguments *a)
 }
 
 /* Deletes by id: while the question is open, somebody may create another topic of this name. */
-static enum cli_exit erase(struct ask *ask, struct arguments *a)
+static enum cli_exit erase(struct ask *ask, void *args)
 {
+    struct arguments *a = args;
     Weir__TopicChange change = change_of(a, ACTION_DELETE);
     const Weir__TopicResult *result = NULL;
     uint8_t id[ID_SIZE] = {0};
@@ -246,25 +249,9 @@ static enum cli_exit erase(struct ask *ask, struct arguments *a)
 
 /* --- The commands --- */
 
-static int run(struct arguments *a, enum cli_exit (*command)(struct ask *ask, struct arguments *a))
-{
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv == CLI_OK) {
-        rv = command(&ask, a);
-        ask_close(&ask);
-    }
-    return (int)rv;
-}
-
 #define SETTINGS_HELP                                                                              \
     "Settings have Kafka's names and units, such as retention.ms=86400000, retention.bytes=-1 "    \
     "and cleanup.policy=compact. `weir topic describe` lists all of them."
-
-static int run_create(const struct cli_call *call)
-{
-    return run(call->args, create);
-}
 
 const struct cli_command topic_create_command = {
     .name = "create",
@@ -272,13 +259,8 @@ const struct cli_command topic_create_command = {
     .doc = "Creates TOPIC, with as many replicas as log.replicas.",
     .notes = SETTINGS_HELP,
     CLI_OPTIONS(create_options),
-    .run = run_create,
+    ASK_RUN(create),
 };
-
-static int run_configure(const struct cli_call *call)
-{
-    return run(call->args, configure);
-}
 
 const struct cli_command topic_configure_command = {
     .name = "configure",
@@ -287,18 +269,13 @@ const struct cli_command topic_configure_command = {
     .notes = "Partitions can't be removed. With more of them, a key's new records may go to "
              "another partition than its old ones. " SETTINGS_HELP,
     CLI_OPTIONS(configure_options),
-    .run = run_configure,
+    ASK_RUN(configure),
 };
-
-static int run_delete(const struct cli_call *call)
-{
-    return run(call->args, erase);
-}
 
 const struct cli_command topic_delete_command = {
     .name = "delete",
     .summary = "delete a topic and its records",
     .doc = "Deletes TOPIC and its records on all nodes. This can't be undone.",
     CLI_OPTIONS(delete_options),
-    .run = run_delete,
+    ASK_RUN(erase),
 };

@@ -26,7 +26,7 @@ static enum cli_exit ask_topics(struct ask *ask, const Weir__BrokerTopicDescribe
 {
     const ProtobufCMessage *answer = NULL;
     enum cli_exit rv =
-        topic_ask(ask, BROKER_TOPIC_DESCRIBE, &question->base, BROKER_TOPICS, &answer);
+        ask_first(ask, BROKER_TOPIC_DESCRIBE, &question->base, BROKER_TOPICS, NULL, &answer);
     *ret_topics = (const Weir__BrokerTopics *)answer;
     return rv;
 }
@@ -79,27 +79,20 @@ static enum cli_exit list_all(struct ask *ask, json_t *out)
     }
 }
 
-static int run_list(const struct cli_call *call)
+static enum cli_exit run_list(struct ask *ask, void *args)
 {
-    struct arguments *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv != CLI_OK) {
-        return (int)rv;
-    }
-    if (a->cluster.json) {
-        json_t *out = json_array();
-        rv = out == NULL ? cli_fail(CLI_FAILED, "out of memory") : list_all(&ask, out);
-        if (rv == CLI_OK) {
-            rv = cli_print_json(json_incref(out));
-        }
-        json_decref(out);
-    } else {
+    const struct arguments *a = args;
+    if (!a->cluster.json) {
         printf("%-32s %10s  %-14s %s\n", "topic", "partitions", "origin", "settings");
-        rv = list_all(&ask, NULL);
+        return list_all(ask, NULL);
     }
-    ask_close(&ask);
-    return (int)rv;
+    json_t *out = json_array();
+    enum cli_exit rv = out == NULL ? cli_fail(CLI_FAILED, "out of memory") : list_all(ask, out);
+    if (rv == CLI_OK) {
+        rv = cli_print_json(json_incref(out));
+    }
+    json_decref(out);
+    return rv;
 }
 
 const struct cli_command topic_list_command = {
@@ -109,7 +102,7 @@ const struct cli_command topic_list_command = {
     .notes = "The origin is 'weir' for Weir's own topics, 'configuration' for those of log.topic "
              "lines, and 'created' for all others.",
     CLI_OPTIONS(list_options),
-    .run = run_list,
+    ASK_RUN(run_list),
 };
 
 /* --- describe --- */
@@ -170,8 +163,9 @@ static void print_description(struct ask *ask, const Weir__TopicDescription *t)
     }
 }
 
-static enum cli_exit describe(struct ask *ask, const struct arguments *a)
+static enum cli_exit describe(struct ask *ask, void *args)
 {
+    const struct arguments *a = args;
     Weir__BrokerTopicDescribe question = WEIR__BROKER_TOPIC_DESCRIBE__INIT;
     const Weir__BrokerTopics *answer = NULL;
     question.name = a->name;
@@ -189,23 +183,11 @@ static enum cli_exit describe(struct ask *ask, const struct arguments *a)
     return CLI_OK;
 }
 
-static int run_describe(const struct cli_call *call)
-{
-    struct arguments *a = call->args;
-    struct ask ask;
-    enum cli_exit rv = ask_start(&ask, &a->cluster);
-    if (rv == CLI_OK) {
-        rv = describe(&ask, a);
-        ask_close(&ask);
-    }
-    return (int)rv;
-}
-
 const struct cli_command topic_describe_command = {
     .name = "describe",
     .summary = "the settings, leaders and replicas of a topic",
     .doc = "The leaders, replicas and settings of TOPIC, with the defaults.",
     .notes = "`weir log describe TOPIC` shows its offsets and sizes.",
     CLI_OPTIONS(describe_options),
-    .run = run_describe,
+    ASK_RUN(describe),
 };

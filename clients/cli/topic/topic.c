@@ -9,13 +9,6 @@ const struct cli_command *const cli_topic_commands[] = {
     &topic_configure_command, &topic_delete_command,   NULL,
 };
 
-enum cli_exit topic_ask(struct ask *ask, enum message_type type, const ProtobufCMessage *question,
-                        enum message_type expected, const ProtobufCMessage **ret_answer)
-{
-    const char *listing = type == BROKER_TOPIC_CHANGE ? "weir topic list" : NULL;
-    return ask_first(ask, type, question, expected, listing, ret_answer);
-}
-
 json_t *topic_id_json(ProtobufCBinaryData id)
 {
     char text[2 * ID_SIZE + 1];

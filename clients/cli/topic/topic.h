@@ -8,10 +8,6 @@
 extern const struct cli_command topic_list_command, topic_describe_command, topic_create_command,
     topic_configure_command, topic_delete_command;
 
-/* ask_first, for a request about topics. */
-enum cli_exit topic_ask(struct ask *ask, enum message_type type, const ProtobufCMessage *question,
-                        enum message_type expected, const ProtobufCMessage **ret_answer);
-
 /* 32 hexadecimal digits. */
 json_t *topic_id_json(ProtobufCBinaryData id);
 /* An object of names and values. */
