@@ -184,20 +184,7 @@ json_int_t admin_number(const json_t *object, const char *name)
     return json_integer_value(json_object_get(object, name));
 }
 
-void admin_day(json_int_t ms, char out[16])
+struct cli_text admin_day(const json_t *object, const char *name)
 {
-    struct tm tm = {0};
-    time_t seconds = (time_t)(ms / 1000);
-    if (gmtime_r(&seconds, &tm) == NULL || strftime(out, 16, "%Y-%m-%d", &tm) == 0) {
-        out[0] = '\0';
-    }
-}
-
-void admin_minute(json_int_t ms, char out[32])
-{
-    time_t s = (time_t)(ms / 1000);
-    struct tm tm;
-    if (gmtime_r(&s, &tm) == NULL || strftime(out, 32, "%Y-%m-%d %H:%M UTC", &tm) == 0) {
-        out[0] = '\0';
-    }
+    return cli_utc_text(admin_number(object, name), "%Y-%m-%d");
 }

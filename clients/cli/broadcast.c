@@ -11,11 +11,9 @@
 
 static void print_broadcast(const json_t *b)
 {
-    char day[16];
     json_int_t seconds = admin_number(b, "duration_ms") / 1000;
-    admin_day(admin_number(b, "started_ms"), day);
-    printf("%s  %s  %3d:%02d:%02d%s\n", admin_text(b, "broadcast"), day, (int)(seconds / 3600),
-           (int)(seconds / 60 % 60), (int)(seconds % 60),
+    printf("%s  %s  %3d:%02d:%02d%s\n", admin_text(b, "broadcast"), admin_day(b, "started_ms").text,
+           (int)(seconds / 3600), (int)(seconds / 60 % 60), (int)(seconds % 60),
            json_is_true(json_object_get(b, "live")) ? "  live" : "");
 }
 
@@ -102,15 +100,7 @@ static void print_quota(const struct admin_call *a)
            quota);
 }
 
-static const struct cli_option trash_options[] = {
-    ADMIN_WORD(0, "CHANNEL"),
-    ADMIN_BROADCAST("BROADCAST"),
-    ADMIN_LENIENT_REASON,
-    {.table = admin_options},
-    {0},
-};
-
-static const struct cli_option delete_options[] = {
+static const struct cli_option removal_options[] = {
     ADMIN_WORD(0, "CHANNEL"),
     ADMIN_BROADCAST("BROADCAST"),
     ADMIN_LENIENT_REASON,
@@ -150,7 +140,7 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .summary = "move a past broadcast to the trash",
         .doc = "Move a past broadcast to the trash. Until trash.keep_ms have passed, `weir trash "
                "restore` brings it back; its owner can't.",
-        .options = trash_options,
+        .options = removal_options,
         ADMIN_REQUEST("PUT", ADMIN_CHANNEL_PATH "/trash/$1", .is_repeatable = true,
                       .print = trash_print_deleted),
     },
@@ -160,7 +150,7 @@ const struct cli_command *const cli_broadcast_commands[] = {
         .doc =
             "Delete a past broadcast permanently: its video is removed from every node. BROADCAST "
             "is its id, as `weir broadcast list` shows it. `weir broadcast trash` can be undone.",
-        .options = delete_options,
+        .options = removal_options,
         ADMIN_REQUEST("DELETE", ADMIN_CHANNEL_PATH "/broadcasts/$1",
                       .done = "broadcast $1 of $0 deleted", .print = print_purge),
     },

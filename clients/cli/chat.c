@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -12,6 +13,7 @@
 #include "base/address.h"
 #include "base/text/strbuf.h"
 #include "clients/blocking/wait.h"
+#include "clients/cli/admin.h"
 #include "clients/cli/chat_owner.h"
 #include "clients/cli/cli.h"
 #include "net/tls.h"
@@ -67,9 +69,7 @@ static void nonce_make(struct chat_cli *cli)
 {
     uint8_t random[16];
     env_random(blocking_env(), random, sizeof(random));
-    for (size_t i = 0; i < sizeof(random); i++) {
-        (void)snprintf(cli->nonce + 2 * i, 3, "%02x", random[i]);
-    }
+    (void)sodium_bin2hex(cli->nonce, sizeof(cli->nonce), random, sizeof(random));
 }
 
 static void finish(struct chat_cli *cli, enum cli_exit status)
@@ -210,48 +210,32 @@ static void say_join(struct chat_cli *cli)
 
 /* --- Incoming messages --- */
 
-static const char *text_of(const json_t *json, const char *name)
-{
-    const char *text = json_string_value(json_object_get(json, name));
-    return text != NULL ? text : "";
-}
-
-static json_int_t number_of(const json_t *json, const char *name)
-{
-    return json_integer_value(json_object_get(json, name));
-}
-
 static void print_event(const json_t *json)
 {
-    char clock[16] = "";
-    const char *type = text_of(json, "type");
-    time_t at = (time_t)(json_integer_value(json_object_get(json, "time")) / 1000);
-    struct tm tm;
-    if (localtime_r(&at, &tm) != NULL) {
-        (void)strftime(clock, sizeof(clock), "%H:%M:%S", &tm);
-    }
+    const char *type = admin_text(json, "type");
+    const struct cli_text at = cli_local_text(admin_number(json, "time"), "%H:%M:%S");
+    const char *clock = at.text;
     if (strcmp(type, "message") == 0 && json_object_get(json, "deleted_by") != NULL) {
-        printf("%s * a message by %s was deleted\n", clock, text_of(json, "display_name"));
+        printf("%s * a message by %s was deleted\n", clock, admin_text(json, "display_name"));
     } else if (strcmp(type, "message") == 0) {
-        printf("%s %s: %s\n", clock, text_of(json, "display_name"), text_of(json, "text"));
+        printf("%s %s: %s\n", clock, admin_text(json, "display_name"), admin_text(json, "text"));
     } else if (strcmp(type, "notice") == 0) {
-        printf("%s * %s\n", clock, text_of(json, "text"));
+        printf("%s * %s\n", clock, admin_text(json, "text"));
     } else if (strcmp(type, "ban") == 0 || strcmp(type, "unban") == 0) {
-        printf("%s * %s was %sned by %s\n", clock, text_of(json, "user"), type,
-               text_of(json, "by"));
-    } else if (strcmp(type, "slow") == 0 && number_of(json, "seconds") == 0) {
+        printf("%s * %s was %sned by %s\n", clock, admin_text(json, "user"), type,
+               admin_text(json, "by"));
+    } else if (strcmp(type, "slow") == 0 && admin_number(json, "seconds") == 0) {
         printf("%s * slow mode is off\n", clock);
     } else if (strcmp(type, "slow") == 0) {
-        printf("%s * slow mode: one message every %lld s\n", clock,
-               (long long)number_of(json, "seconds"));
+        printf("%s * slow mode: one message every %lld s\n", clock, admin_number(json, "seconds"));
     } else if (strcmp(type, "setting") == 0) {
-        printf("%s * %s is now %lld\n", clock, text_of(json, "setting"),
-               (long long)number_of(json, "value"));
+        printf("%s * %s is now %lld\n", clock, admin_text(json, "setting"),
+               admin_number(json, "value"));
     } else if (strcmp(type, "restored") == 0) {
-        printf("%s * a message was restored by %s: %s\n", clock, text_of(json, "by"),
-               text_of(json, "text"));
+        printf("%s * a message was restored by %s: %s\n", clock, admin_text(json, "by"),
+               admin_text(json, "text"));
     } else if (strcmp(type, "deleted") == 0) {
-        printf("%s * a message was deleted by %s\n", clock, text_of(json, "by"));
+        printf("%s * a message was deleted by %s\n", clock, admin_text(json, "by"));
     }
 }
 
@@ -282,12 +266,12 @@ static void lost(struct chat_cli *cli, int status);
 
 static void on_error(struct chat_cli *cli, const json_t *json)
 {
-    const char *code = text_of(json, "code");
+    const char *code = admin_text(json, "code");
     bool about_line = (cli->line != NULL || cli->owner.type != NULL) &&
-                      strcmp(text_of(json, "nonce"), cli->nonce) == 0;
-    json_int_t wait_s = number_of(json, "seconds");
+                      strcmp(admin_text(json, "nonce"), cli->nonce) == 0;
+    json_int_t wait_s = admin_number(json, "seconds");
     if (about_line && strcmp(code, "slow_mode") == 0 && wait_s > 0) {
-        (void)fprintf(stderr, "weir: %s\n", text_of(json, "message"));
+        (void)fprintf(stderr, "weir: %s\n", admin_text(json, "message"));
         env_timer_start(&cli->resend, (uint64_t)wait_s * 1000000, on_resend);
         return;
     }
@@ -302,7 +286,7 @@ static void on_error(struct chat_cli *cli, const json_t *json)
         lost(cli, WEIR_EUNAVAILABLE);
         return;
     }
-    (void)cli_fail(CLI_FAILED, "%s", text_of(json, "message"));
+    (void)cli_fail(CLI_FAILED, "%s", admin_text(json, "message"));
     if (cli->owner.type != NULL) {
         finish(cli, CLI_FAILED);
     } else if (about_line) {
@@ -316,14 +300,14 @@ static void on_error(struct chat_cli *cli, const json_t *json)
 /* The answer to the only request ends the command. */
 static void on_owner_received(struct chat_cli *cli, const json_t *json)
 {
-    const char *type = text_of(json, "type");
+    const char *type = admin_text(json, "type");
     if (strcmp(type, "authed") == 0) {
         cli->authed = true;
         cli->failures = 0;
         owner_send(cli);
     } else if (strcmp(type, "error") == 0) {
         on_error(cli, json);
-    } else if (strcmp(text_of(json, "nonce"), cli->nonce) == 0) {
+    } else if (strcmp(admin_text(json, "nonce"), cli->nonce) == 0) {
         if (chat_owner_answer(&cli->owner, cli->room, json)) {
             finish(cli, CLI_OK);
         } else {
@@ -334,7 +318,7 @@ static void on_owner_received(struct chat_cli *cli, const json_t *json)
 
 static void on_received(struct chat_cli *cli, const json_t *json)
 {
-    const char *type = text_of(json, "type");
+    const char *type = admin_text(json, "type");
     if (strcmp(type, "joined") == 0) {
         cli->joined = true;
         cli->failures = 0;
@@ -348,7 +332,7 @@ static void on_received(struct chat_cli *cli, const json_t *json)
     } else if (strcmp(type, "history") == 0) {
         on_history(cli, json);
     } else if (strcmp(type, "ack") == 0) {
-        if (cli->line != NULL && strcmp(text_of(json, "nonce"), cli->nonce) == 0) {
+        if (cli->line != NULL && strcmp(admin_text(json, "nonce"), cli->nonce) == 0) {
             line_done(cli);
         }
     } else if (strcmp(type, "lagged") == 0) {
@@ -543,8 +527,8 @@ static void take_request(struct cli_parser *p, char *user)
 {
     struct chat_cli *cli = p->args;
     /* Chat shows display names, which may have capitals. */
-    for (char *at = user; at != NULL && *at != '\0'; at++) {
-        *at = (char)tolower((unsigned char)*at);
+    if (user != NULL) {
+        cli_take_lower_case(p, user);
     }
     if (cli->owner.type != NULL) {
         cli_refuse(p, "--ban, --unban, --bans and --set exclude each other");

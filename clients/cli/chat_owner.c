@@ -114,13 +114,7 @@ json_t *chat_owner_request(const struct chat_owner *o, const char *room, const c
 /* "2026-01-31 12:00", local time. */
 static void print_time(const json_t *ms)
 {
-    char text[32] = "";
-    struct tm tm;
-    time_t at = (time_t)(json_integer_value(ms) / 1000);
-    if (localtime_r(&at, &tm) != NULL) {
-        (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M", &tm);
-    }
-    printf("%s", text);
+    printf("%s", cli_local_text(json_integer_value(ms), "%Y-%m-%d %H:%M").text);
 }
 
 static void print_row(const struct chat_owner *o, const json_t *ban)

@@ -128,5 +128,10 @@ enum cli_exit cli_exit_of(int code);
 bool cli_parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *ret_value);
 /* RFC 3339 (2026-01-31T12:00:00Z), or milliseconds since 1970. */
 bool cli_parse_time(const char *text, int64_t *ret_ms);
+/* `format` is that of strftime. The text is empty for a time that is out of range. */
+struct cli_text cli_utc_text(int64_t ms, const char *format)
+    __attribute__((format(strftime, 2, 0)));
+struct cli_text cli_local_text(int64_t ms, const char *format)
+    __attribute__((format(strftime, 2, 0)));
 
 #endif

@@ -1,5 +1,6 @@
 #include "clients/cli/json.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 enum cli_exit cli_print_json(json_t *json)
@@ -14,4 +15,12 @@ enum cli_exit cli_print_json(json_t *json)
     }
     printf("\n");
     return CLI_OK;
+}
+
+json_t *cli_json_hex(const uint8_t *data, size_t len)
+{
+    char *text = malloc(2 * len + 1);
+    json_t *hex = text != NULL ? json_string(sodium_bin2hex(text, 2 * len + 1, data, len)) : NULL;
+    free(text);
+    return hex;
 }

@@ -45,12 +45,10 @@ static const char *reference_of(const json_t *e)
 static void print_entry(const json_t *e)
 {
     const json_t *postings = json_object_get(e, "postings"), *p = NULL;
-    char day[16];
     size_t i = 0;
-    admin_day(admin_number(e, "time_ms"), day);
     json_array_foreach(postings, i, p)
     {
-        printf("%s,%lld,%lld,%s,%s,%s,%s,%s,%lld,%s\n", day,
+        printf("%s,%lld,%lld,%s,%s,%s,%s,%s,%lld,%s\n", admin_day(e, "time_ms").text,
                (long long)admin_number(e, "partition"), (long long)admin_number(e, "offset"),
                admin_text(e, "kind"), admin_text(e, "channel"), admin_text(e, "user"),
                admin_text(p, "account"), admin_text(e, "currency"),

@@ -9,12 +9,11 @@
 static void print_grant(const struct admin_call *a)
 {
     const json_t *s = a->answer;
-    char day[16];
-    admin_day(admin_number(s, "expires_ms"), day);
     printf("%s: %s to %s, tier %d, until %s (ledger-%d offset %lld)\n",
            json_is_true(json_object_get(s, "duplicate")) ? "booked before with this key" : "booked",
-           admin_text(s, "user"), admin_text(s, "channel"), (int)admin_number(s, "tier"), day,
-           (int)admin_number(s, "partition"), (long long)admin_number(s, "offset"));
+           admin_text(s, "user"), admin_text(s, "channel"), (int)admin_number(s, "tier"),
+           admin_day(s, "expires_ms").text, (int)admin_number(s, "partition"),
+           (long long)admin_number(s, "offset"));
 }
 
 static void print_refund(const struct admin_call *a)
@@ -44,12 +43,10 @@ static enum cli_exit list_subs(struct admin_call *a, struct admin_request *reque
 
 static void print_sub(const json_t *s)
 {
-    char from[16], until[16];
-    admin_day(admin_number(s, "started_ms"), from);
-    admin_day(admin_number(s, "expires_ms"), until);
     printf("%-25s  %-25s  tier %d  %s to %s  months %d  by %s\n", admin_text(s, "channel"),
-           admin_text(s, "user"), (int)admin_number(s, "tier"), from, until,
-           (int)admin_number(s, "months_total"), admin_text(s, "by"));
+           admin_text(s, "user"), (int)admin_number(s, "tier"), admin_day(s, "started_ms").text,
+           admin_day(s, "expires_ms").text, (int)admin_number(s, "months_total"),
+           admin_text(s, "by"));
 }
 
 static const struct cli_option grant_options[] = {

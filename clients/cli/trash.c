@@ -9,11 +9,11 @@
 #define CLI_ARGS  struct admin_call
 #define CHANNEL   "/api/admin/trash/channels/$0"
 #define RECORDING ADMIN_CHANNEL_PATH "/trash/$1"
+#define MINUTE    "%Y-%m-%d %H:%M UTC"
 
 void trash_print_deleted(const struct admin_call *a)
 {
     const char *id = a->words[1];
-    char until[32];
     if (id != NULL) {
         printf("broadcast %s of %s", id, a->words[0]);
     } else {
@@ -23,8 +23,8 @@ void trash_print_deleted(const struct admin_call *a)
         printf(" deleted\n");
         return;
     }
-    admin_minute(admin_number(a->answer, "until_ms"), until);
-    printf(" is in the trash until %s; to undo this: weir trash restore %s%s%s\n", until,
+    const struct cli_text until = cli_utc_text(admin_number(a->answer, "until_ms"), MINUTE);
+    printf(" is in the trash until %s; to undo this: weir trash restore %s%s%s\n", until.text,
            a->words[0], id != NULL ? " " : "", id != NULL ? id : "");
 }
 
@@ -59,10 +59,9 @@ static void print_list(const json_t *list)
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *item = json_array_get(list, i);
         const char *id = admin_text(item, "broadcast");
-        char until[32];
-        admin_minute(admin_number(item, "until_ms"), until);
+        const struct cli_text until = cli_utc_text(admin_number(item, "until_ms"), MINUTE);
         printf("%-25s  %-16s  until %s  %s\n", admin_text(item, "channel"),
-               id[0] != '\0' ? id : "(the channel)", until, admin_text(item, "title"));
+               id[0] != '\0' ? id : "(the channel)", until.text, admin_text(item, "title"));
     }
 }
 
@@ -129,15 +128,7 @@ static enum cli_exit empty(struct admin_call *a, struct admin_request *request)
     return rv;
 }
 
-static const struct cli_option restore_options[] = {
-    ADMIN_WORD(0, "CHANNEL"),
-    ADMIN_BROADCAST("[BROADCAST]"),
-    ADMIN_LENIENT_REASON,
-    {.table = admin_options},
-    {0},
-};
-
-static const struct cli_option erase_options[] = {
+static const struct cli_option item_options[] = {
     ADMIN_WORD(0, "CHANNEL"),
     ADMIN_BROADCAST("[BROADCAST]"),
     ADMIN_LENIENT_REASON,
@@ -157,7 +148,7 @@ const struct cli_command *const cli_trash_commands[] = {
         .name = "restore",
         .summary = "bring a channel or a recording back",
         .doc = "Bring back a deleted channel, or with BROADCAST one recording.",
-        .options = restore_options,
+        .options = item_options,
         ADMIN_REQUEST("POST", CHANNEL "/restore", .done = "channel $0 restored", .run = restore),
     },
     &(const struct cli_command){
@@ -165,7 +156,7 @@ const struct cli_command *const cli_trash_commands[] = {
         .summary = "erase a channel or a recording now",
         .doc = "Erase a channel that is in the trash now, or with BROADCAST one recording. Nobody "
                "can undo this.",
-        .options = erase_options,
+        .options = item_options,
         ADMIN_REQUEST("DELETE", CHANNEL, .done = "channel $0 erased", .run = erase),
     },
     &(const struct cli_command){

@@ -16,13 +16,10 @@
 
 static void print_token(const json_t *token)
 {
-    char made[16], ends[16] = "never";
-    json_int_t expires_ms = admin_number(token, "expires_ms");
-    admin_day(admin_number(token, "created_ms"), made);
-    if (expires_ms != 0) {
-        admin_day(expires_ms, ends);
-    }
-    printf("%s  created %s  expires %s\n", admin_text(token, "id"), made, ends);
+    bool expires = admin_number(token, "expires_ms") != 0;
+    printf("%s  created %s  expires %s\n", admin_text(token, "id"),
+           admin_day(token, "created_ms").text,
+           expires ? admin_day(token, "expires_ms").text : "never");
 }
 
 /* A stolen log-in can make further tokens until it is revoked itself. */
@@ -70,10 +67,9 @@ static enum cli_exit revoke_token(struct admin_call *a, struct admin_request *re
 
 static void print_user(const json_t *user)
 {
-    char day[16];
-    admin_day(admin_number(user, "created_ms"), day);
     printf("%-25s  %-25s  since %s  tokens %d\n", admin_text(user, "name"),
-           admin_text(user, "display_name"), day, (int)admin_number(user, "tokens"));
+           admin_text(user, "display_name"), admin_day(user, "created_ms").text,
+           (int)admin_number(user, "tokens"));
 }
 
 static enum cli_exit set_password(struct admin_call *a, struct admin_request *request)
@@ -123,11 +119,9 @@ static void take_deleted_name(struct cli_parser *p, char *name)
 
 static void print_action(const json_t *entry)
 {
-    char day[16];
-    admin_day(admin_number(entry, "time_ms"), day);
-    printf("%s  %-12s  %-16s  user=%s channel=%s target=%s  %s\n", day, admin_text(entry, "by"),
-           admin_text(entry, "action"), admin_text(entry, "user"), admin_text(entry, "channel"),
-           admin_text(entry, "target"), admin_text(entry, "reason"));
+    printf("%s  %-12s  %-16s  user=%s channel=%s target=%s  %s\n", admin_day(entry, "time_ms").text,
+           admin_text(entry, "by"), admin_text(entry, "action"), admin_text(entry, "user"),
+           admin_text(entry, "channel"), admin_text(entry, "target"), admin_text(entry, "reason"));
 }
 
 /* --- Commands --- */

@@ -7,6 +7,7 @@
 #include "base/address.h"
 #include "base/text/url.h"
 #include "clients/blocking/network.h"
+#include "clients/cli/admin.h"
 
 /* One request to one node. */
 struct web_call {
@@ -52,12 +53,6 @@ static bool never_arrived(int status)
            status == 404;
 }
 
-static const char *answer_text(const json_t *answer, const char *name)
-{
-    const char *text = json_string_value(json_object_get(answer, name));
-    return text == NULL ? "" : text;
-}
-
 static bool try_next(const struct web_call *c, const struct web_ask *ask)
 {
     if (c->status < 0) {
@@ -67,12 +62,12 @@ static bool try_next(const struct web_call *c, const struct web_ask *ask)
         return c->answer == NULL;
     }
     return c->status >= 502 &&
-           (ask->repeatable || strcmp(answer_text(c->answer, "error"), "unknown_outcome") != 0);
+           (ask->repeatable || strcmp(admin_text(c->answer, "error"), "unknown_outcome") != 0);
 }
 
 static enum cli_exit report(const struct web_call *c, const struct config_address *at)
 {
-    const char *message = answer_text(c->answer, "message");
+    const char *message = admin_text(c->answer, "message");
     if (c->status < 0) {
         return cli_fail(cli_exit_of(c->status), "%s: %s%s", ADDRESS_TEXT(at->host, at->port),
                         error_name(c->status),

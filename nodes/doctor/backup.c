@@ -1,6 +1,7 @@
 /* The key of backups, and their state as `weir backup run` has reported it to the cluster. */
 #include <sys/param.h>
 
+#include "clients/cli/admin.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/doctor/request.h"
 #include "views/backup.h"
@@ -31,11 +32,6 @@ static bool check_key(const struct doctor *d)
     return true;
 }
 
-static json_int_t number_of(const json_t *backup, const char *name)
-{
-    return json_integer_value(json_object_get(backup, name));
-}
-
 static bool has_flag(const json_t *backup, const char *name)
 {
     return json_is_true(json_object_get(backup, name));
@@ -52,13 +48,13 @@ static enum finding_status status_of_age(json_int_t age_ms, json_int_t late_ms)
 static void report_media(const struct doctor *d, const json_t *backup, json_int_t age_ms,
                          const char *text)
 {
-    json_int_t lag_ms = number_of(backup, "complete_ms") - number_of(backup, "media_ms");
+    json_int_t lag_ms = admin_number(backup, "complete_ms") - admin_number(backup, "media_ms");
     if (!has_flag(backup, "media")) {
         doctor_good(d, "%s, and has no recordings (--media)", text);
-    } else if (number_of(backup, "media_ms") == 0) {
+    } else if (admin_number(backup, "media_ms") == 0) {
         doctor_report(d, FINDING_WARNING, SEE_SERVICE, "%s, but does not have all recordings yet",
                       text);
-    } else if (lag_ms > OLD_MS + number_of(backup, "interval_ms")) {
+    } else if (lag_ms > OLD_MS + admin_number(backup, "interval_ms")) {
         doctor_report(d, status_of_age(lag_ms, OLD_MS), SEE_SERVICE,
                       "%s, but its video is %lld minutes old", text, (age_ms + lag_ms) / MINUTE_MS);
     } else {
@@ -70,8 +66,8 @@ static void report_media(const struct doctor *d, const json_t *backup, json_int_
 static void report_state(const struct doctor *d, const json_t *backup, const char *target,
                          json_int_t age_ms)
 {
-    const json_int_t interval_ms = number_of(backup, "interval_ms");
-    const json_int_t missing = number_of(backup, "missing_files");
+    const json_int_t interval_ms = admin_number(backup, "interval_ms");
+    const json_int_t missing = admin_number(backup, "missing_files");
     const enum finding_status by_age =
         status_of_age(age_ms, interval_ms != 0 ? interval_ms + LATE_MS : OLD_MS);
     const struct doctor_text text =
@@ -95,7 +91,7 @@ static void report_state(const struct doctor *d, const json_t *backup, const cha
 static void report_backup(const struct doctor *d, const json_t *backup, json_int_t now_ms)
 {
     const char *target = json_string_value(json_object_get(backup, "target"));
-    const json_int_t complete_ms = number_of(backup, "complete_ms");
+    const json_int_t complete_ms = admin_number(backup, "complete_ms");
     if (target == NULL) {
         return;
     }
@@ -117,11 +113,11 @@ static void report_all(const struct doctor *d, json_int_t newest_age_ms, const j
 {
     json_int_t newest_ms = 0;
     for (size_t i = 0; i < json_array_size(backups); i++) {
-        newest_ms = MAX(newest_ms, number_of(json_array_get(backups, i), "complete_ms"));
+        newest_ms = MAX(newest_ms, admin_number(json_array_get(backups, i), "complete_ms"));
     }
     for (size_t i = 0; i < json_array_size(backups); i++) {
         const json_t *backup = json_array_get(backups, i);
-        if (has_flag(backup, "in_use") || number_of(backup, "complete_ms") == newest_ms) {
+        if (has_flag(backup, "in_use") || admin_number(backup, "complete_ms") == newest_ms) {
             report_backup(d, backup, newest_ms + newest_age_ms);
         }
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "clients/cli/json.h"
 #include "clients/cli/terminal/filter.h"
 #include "config/config.h"
 #include "proto/print.h"
@@ -40,18 +41,7 @@ static void put_bytes(json_t *o, const char *name, const char *hex_name, const u
         json_object_set_new(o, name, s);
         return;
     }
-    char *hex = malloc(2 * (size_t)len + 1);
-    if (hex == NULL) {
-        return;
-    }
-    for (int32_t i = 0; i < len; i++) {
-        static const char digits[] = "0123456789abcdef";
-        hex[2 * i] = digits[data[i] >> 4];
-        hex[2 * i + 1] = digits[data[i] & 15];
-    }
-    hex[2 * len] = '\0';
-    json_object_set_new(o, hex_name, json_string(hex));
-    free(hex);
+    json_object_set_new(o, hex_name, cli_json_hex(data, (size_t)len));
 }
 
 /* One at a time: a record may have millions. */

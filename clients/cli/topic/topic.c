@@ -2,6 +2,8 @@
 
 #include <sodium.h>
 
+#include "clients/cli/json.h"
+
 #define ID_SIZE 16
 
 const struct cli_command *const cli_topic_commands[] = {
@@ -11,11 +13,7 @@ const struct cli_command *const cli_topic_commands[] = {
 
 json_t *topic_id_json(ProtobufCBinaryData id)
 {
-    char text[2 * ID_SIZE + 1];
-    if (id.len != ID_SIZE) {
-        return json_null();
-    }
-    return json_string(sodium_bin2hex(text, sizeof(text), id.data, id.len));
+    return id.len == ID_SIZE ? cli_json_hex(id.data, id.len) : json_null();
 }
 
 json_t *topic_settings_json(Weir__TopicSetting *const *settings, size_t n)

@@ -29,21 +29,18 @@ void backup_public_key_path(const char *given, const struct config *config, cons
     (void)backup_path_beside(config_file, "backup.pub", ret_path, CONFIG_PATH_MAX);
 }
 
-struct backup_text backup_time_text(int64_t ms)
+struct cli_text backup_time_text(int64_t ms)
 {
-    const time_t seconds = (time_t)(ms / 1000);
-    struct backup_text t = {""};
-    struct tm tm = {0};
-    (void)gmtime_r(&seconds, &tm);
-    size_t len = strftime(t.text, sizeof(t.text), "%Y-%m-%dT%H:%M:%S", &tm);
+    struct cli_text t = cli_utc_text(ms, "%Y-%m-%dT%H:%M:%S");
+    size_t len = strlen(t.text);
     (void)snprintf(t.text + len, sizeof(t.text) - len, ".%03dZ", (int)(ms % 1000));
     return t;
 }
 
-struct backup_text backup_size_text(uint64_t bytes)
+struct cli_text backup_size_text(uint64_t bytes)
 {
     static const char *const units[] = {"KiB", "MiB", "GiB", "TiB"};
-    struct backup_text t;
+    struct cli_text t;
     size_t unit = 0;
     uint64_t tenths = bytes * 10 / 1024;
     while (tenths >= 10240 && unit + 1 < sizeof(units) / sizeof(units[0])) {

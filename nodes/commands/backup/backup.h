@@ -27,12 +27,9 @@ bool backup_path_beside(const char *config_file, const char *name, char *ret_pat
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
                             char ret_path[CONFIG_PATH_MAX]);
 
-struct backup_text {
-    char text[40];
-};
 /* "2026-01-31T12:00:00.000Z", as `weir restore --time` takes it. */
-struct backup_text backup_time_text(int64_t ms);
+struct cli_text backup_time_text(int64_t ms);
 /* "1.5 MiB" */
-struct backup_text backup_size_text(uint64_t bytes);
+struct cli_text backup_size_text(uint64_t bytes);
 
 #endif

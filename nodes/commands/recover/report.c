@@ -5,23 +5,15 @@
 #include "clients/log/topic_name.h"
 #include "nodes/commands/recover/recover.h"
 
-#define TIME_SIZE 32
-
-static const char *time_text(int64_t ms, char text[TIME_SIZE])
+static struct cli_text time_text(int64_t ms)
 {
-    time_t seconds = (time_t)(ms / 1000);
-    struct tm parts;
-    if (ms == 0 || gmtime_r(&seconds, &parts) == NULL ||
-        strftime(text, TIME_SIZE, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
-        return "none";
-    }
-    return text;
+    const struct cli_text t = cli_utc_text(ms, "%Y-%m-%dT%H:%M:%SZ");
+    return ms != 0 && t.text[0] != '\0' ? t : (struct cli_text){"none"};
 }
 
 static void print_partition(const struct survivor_partition *p)
 {
     char name[WEIR_TOPIC_NAME_SIZE + 16];
-    char newest[TIME_SIZE];
     (void)snprintf(name, sizeof(name), "%s-%u", p->topic, p->partition);
     if (p->has_snapshot_only) {
         printf("%-20s LOST behind its last snapshot, at offset %" PRId64 "\n", name, p->end);
@@ -31,8 +23,7 @@ static void print_partition(const struct survivor_partition *p)
         printf("%-20s LOST: no folder has a usable replica; it will be empty\n", name);
         return;
     }
-    printf("%-20s %-12" PRId64 " %-21s %s", name, p->end, time_text(p->newest_ms, newest),
-           p->folder);
+    printf("%-20s %-12" PRId64 " %-21s %s", name, p->end, time_text(p->newest_ms).text, p->folder);
     if (p->missing > 0) {
         printf("  DAMAGED: up to %" PRId64 " earlier records are lost", p->missing);
     }
@@ -58,7 +49,6 @@ static void print_members(const struct survivors *s)
 
 void recover_report(const struct survivors *s)
 {
-    char newest[TIME_SIZE];
     int64_t newest_ms = 0;
     size_t incomplete = 0;
     printf("%-20s %-12s %-21s %s\n", "partition", "ends at", "last record", "from");
@@ -74,7 +64,7 @@ void recover_report(const struct survivors *s)
         "  remains is from %s. Later bans, revocations and erasures are undone, and\n"
         "  later payments are missing from the ledger.\n"
         "- Video that only the lost nodes had.\n",
-        time_text(newest_ms, newest));
+        time_text(newest_ms).text);
     if (incomplete > 0) {
         printf("- Records of the %zu partitions that are marked LOST or DAMAGED.\n", incomplete);
     }

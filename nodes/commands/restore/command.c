@@ -133,9 +133,13 @@ static const struct cli_option options[] = {
 
 /* --- The time --- */
 
+static struct cli_text time_text(int64_t ms)
+{
+    return cli_utc_text(ms, "%Y-%m-%d %H:%M:%S UTC");
+}
+
 static enum cli_exit parse_time(struct command *c)
 {
-    char text[WHEN_TEXT_SIZE];
     int64_t now_ms = env_wall_ms(blocking_env());
     int64_t *time_ms = &c->restore.facts.time_ms;
     *time_ms = BACKUP_NEWEST;
@@ -148,7 +152,7 @@ static enum cli_exit parse_time(struct command *c)
     }
     if (*time_ms > now_ms + CLOCK_SLACK_MS) {
         return cli_fail(CLI_USAGE, "--time: %s is in the future; a time without a zone is local",
-                        when_text(*time_ms, text));
+                        time_text(*time_ms).text);
     }
     return CLI_OK;
 }
@@ -174,25 +178,23 @@ static int find_oldest(struct restore *r, int64_t *ret_ms, struct error *err)
 
 static int check_time(struct restore *r, struct error *err)
 {
-    char asked[WHEN_TEXT_SIZE];
-    char from[WHEN_TEXT_SIZE];
-    char to[WHEN_TEXT_SIZE];
     int64_t time_ms = r->facts.time_ms;
     int64_t oldest_ms = 0;
-    when_text(r->info->newest_ms, to);
+    const struct cli_text to = time_text(r->info->newest_ms);
     int rc = time_ms != BACKUP_NEWEST ? find_oldest(r, &oldest_ms, err) : 0;
     if (rc == 0 && time_ms < oldest_ms) {
         return error_set(err, WEIR_ERANGE, "--time: %s is too early; the backup covers %s to %s",
-                         when_text(time_ms, asked), when_text(oldest_ms, from), to);
+                         time_text(time_ms).text, time_text(oldest_ms).text, to.text);
     }
     if (rc == 0 && time_ms < r->info->gap_ms && !r->ignores_gap) {
         return error_set(err, WEIR_ERANGE,
                          "--time: the backup has a gap until %s, so erasures after %s are unknown; "
                          "choose a later time, or add --ignore-gap",
-                         when_text(r->info->gap_ms, from), when_text(time_ms, asked));
+                         time_text(r->info->gap_ms).text, time_text(time_ms).text);
     }
     if (rc == 0 && time_ms != BACKUP_NEWEST && time_ms > r->info->newest_ms) {
-        (void)fprintf(stderr, "the backup ends before %s, at %s\n", when_text(time_ms, asked), to);
+        (void)fprintf(stderr, "the backup ends before %s, at %s\n", time_text(time_ms).text,
+                      to.text);
     }
     return rc;
 }
@@ -225,14 +227,13 @@ static json_t *summary_json(const struct restore *r)
 static void print_totals(const struct restore *r)
 {
     const struct restore_totals *t = &r->totals;
-    char end[WHEN_TEXT_SIZE];
     if (r->facts.time_ms != BACKUP_NEWEST) {
         printf("After that time, %" PRIu64 " records were undone, and %" PRIu64
                " that remove data or rights were kept.\n",
                t->undone, t->kept);
         printf("The ledger is complete until %s. The names of %zu later users and %zu later "
                "channels stay taken.\n",
-               when_text(r->info->newest_ms, end), r->facts.later_users.map.n,
+               time_text(r->info->newest_ms).text, r->facts.later_users.map.n,
                r->facts.later_channels.map.n);
     }
     if (r->splits) {
@@ -270,7 +271,6 @@ static void print_next_steps(const struct command *c)
 static enum cli_exit print_summary(const struct command *c)
 {
     const struct restore *r = &c->restore;
-    char time[WHEN_TEXT_SIZE];
     char url[CONFIG_URL_MAX];
     start_site_url(r->config, url);
     if (c->cluster.json) {
@@ -279,7 +279,7 @@ static enum cli_exit print_summary(const struct command *c)
         (void)json_object_set_new(summary, "started", json_boolean(c->is_started));
         return cli_print_json(summary);
     }
-    printf("%s has the site as of %s.\n", r->config->data_dir, when_text(restore_time_ms(r), time));
+    printf("%s has the site as of %s.\n", r->config->data_dir, time_text(restore_time_ms(r)).text);
     if (r->cluster_id != 0) { /* else an earlier run has done the work */
         print_totals(r);
     }
@@ -392,10 +392,9 @@ static enum cli_exit write_data(struct command *c)
 {
     struct restore *r = &c->restore;
     const struct machine *m = &c->setup.machine;
-    char time[WHEN_TEXT_SIZE];
     struct error err = {0};
-    (void)fprintf(stderr, "restoring the state of %s into %s\n",
-                  when_text(restore_time_ms(r), time), r->config->data_dir);
+    (void)fprintf(stderr, "restoring the state of %s into %s\n", time_text(restore_time_ms(r)).text,
+                  r->config->data_dir);
     if (user_act_as_node(m, &err) != 0 || restore_run(r, &err) != 0 ||
         user_act_as_root(m, &err) != 0 || setup_write_site_certificate(&c->setup, &err) != 0) {
         return failed(&err);

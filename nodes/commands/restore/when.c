@@ -260,14 +260,3 @@ bool when_parse(const char *text, int64_t now_ms, int64_t *ret_ms)
     *ret_ms = (int64_t)seconds * 1000 + m.fraction_ms;
     return true;
 }
-
-const char *when_text(int64_t ms, char ret_text[WHEN_TEXT_SIZE])
-{
-    struct tm tm;
-    time_t seconds = (time_t)(ms / 1000);
-    if (gmtime_r(&seconds, &tm) == NULL ||
-        strftime(ret_text, WHEN_TEXT_SIZE, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0) {
-        ret_text[0] = '\0';
-    }
-    return ret_text;
-}

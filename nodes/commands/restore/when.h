@@ -5,14 +5,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define WHEN_TEXT_SIZE 32
 #define WHEN_EXAMPLES                                                                              \
     "'2026-01-31 12:00', 2026-01-31T11:00:00Z, 12:00, 'yesterday 18:30' or '2 hours ago'"
 
 /* A date, a time of day or both, with an optional zone; else it is local. A time of day alone is
  * the last such one. Also an age such as "1h 30m ago", and seconds or milliseconds since 1970. */
 bool when_parse(const char *text, int64_t now_ms, int64_t *ret_ms);
-/* "2026-01-31 11:00:00 UTC". Returns ret_text. */
-const char *when_text(int64_t ms, char ret_text[WHEN_TEXT_SIZE]);
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/config_file.h"
+#include "clients/cli/json.h"
 #include "config/text.h"
 #include "net/join_wire.h"
 #include "nodes/commands/cluster/cluster.h"
@@ -44,15 +45,6 @@ static const struct cli_option options[] = {
     {0},
 };
 
-/* NULL: out of memory. */
-static json_t *hex_of(const uint8_t *data, size_t len)
-{
-    char *text = malloc(2 * len + 1);
-    json_t *hex = text != NULL ? json_string(sodium_bin2hex(text, 2 * len + 1, data, len)) : NULL;
-    free(text);
-    return hex;
-}
-
 /* NULL: it is too large. */
 static json_t *pack_invitation(const struct invite *in, const json_t *bundle, uint32_t number)
 {
@@ -68,8 +60,8 @@ static json_t *pack_invitation(const struct invite *in, const json_t *bundle, ui
     if (bytes_error(&parcel) == 0) {
         body = json_pack("{s:I, s:I, s:o, s:o}", "number", (json_int_t)number, "seconds",
                          (json_int_t)(in->valid_ms / 1000), "proof_key",
-                         hex_of(proof.bytes, sizeof(proof.bytes)), "parcel",
-                         hex_of(parcel.data, parcel.len));
+                         cli_json_hex(proof.bytes, sizeof(proof.bytes)), "parcel",
+                         cli_json_hex(parcel.data, parcel.len));
     }
     bytes_close(&parcel);
     free(content);
