@@ -165,23 +165,19 @@ int settings_collect(const char *config_path, struct bytes *out, settings_warn_c
 {
     struct collection c = {.out = out};
     uint8_t hash[crypto_generichash_BYTES_MIN];
-    struct config *config = calloc(1, sizeof(*config));
-    if (config == NULL) {
-        return error_set(err, WEIR_ENOMEM, "out of memory");
-    }
+    struct config config;
     (void)crypto_generichash_init(&c.stamp, NULL, 0, sizeof(hash));
-    int rc = config_load(config_path, config, err);
+    int rc = config_load(config_path, &config, err);
     if (rc == 0) {
         rc = add_configuration(&c, config_path);
         if (rc == 0) {
-            rc = add_named_files(&c, config, warn, data);
+            rc = add_named_files(&c, &config, warn, data);
         }
         if (rc != 0) {
             (void)error_set(err, rc, "%s: %s", config_path, error_name(rc));
         }
     }
-    sodium_memzero(config, sizeof(*config));
-    free(config);
+    sodium_memzero(&config, sizeof(config));
     (void)crypto_generichash_final(&c.stamp, hash, sizeof(hash));
     if (rc == 0) {
         *ret_stamp = (int64_t)(load_le64(hash) >> 2);

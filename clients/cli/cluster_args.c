@@ -115,16 +115,11 @@ enum cli_exit cli_config_failed(const char *given, const char *path, const struc
 static enum cli_exit from_config(struct cli_cluster *c, const char *path)
 {
     struct error err = {0};
-    struct config *config = calloc(1, sizeof(*config));
-    if (config == NULL) {
-        return cli_fail(CLI_FAILED, "out of memory");
-    }
-    if (config_load(path, config, &err) != 0) {
-        free(config);
+    struct config config;
+    if (config_load(path, &config, &err) != 0) {
         return cli_config_failed(c->config_path, path, &err);
     }
-    cli_program()->locate_cluster(c, config);
-    free(config);
+    cli_program()->locate_cluster(c, &config);
     return CLI_OK;
 }
 

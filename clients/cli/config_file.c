@@ -10,19 +10,13 @@ const struct cli_option cli_config_options[] = {
     {0},
 };
 
-enum cli_exit cli_config_load(const char *given, struct config **ret_config)
+enum cli_exit cli_config_load(const char *given, struct config *ret_config)
 {
     const char *path = config_path(given);
     struct error err = {0};
-    struct config *config = calloc(1, sizeof(*config));
-    if (config == NULL) {
-        return cli_fail(CLI_FAILED, "out of memory");
-    }
-    if (config_load(path, config, &err) == 0) {
-        *ret_config = config;
+    if (config_load(path, ret_config, &err) == 0) {
         return CLI_OK;
     }
-    free(config);
     if (given == NULL && err.code == -ENOENT) {
         return cli_fail(CLI_USAGE, "%s; name a node's configuration with --config FILE", err.text);
     }

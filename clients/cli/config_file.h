@@ -8,8 +8,7 @@
 /* Rows for a `const char *`, which stays NULL without --config. */
 extern const struct cli_option cli_config_options[];
 
-/* Loads `given`, or for NULL the usual file. The caller frees *ret_config. On failure the reason is
- * on stderr. */
-enum cli_exit cli_config_load(const char *given, struct config **ret_config);
+/* Loads `given`, or for NULL the usual file. On failure the reason is on stderr. */
+enum cli_exit cli_config_load(const char *given, struct config *ret_config);
 
 #endif

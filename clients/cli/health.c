@@ -53,17 +53,13 @@ static enum cli_exit probe_node(const struct config_address *listener)
 }
 
 /* A container that runs a relay has WEIR_RELAY_CLUSTER. */
-static enum cli_exit load(const char *given_path, struct config **ret_config)
+static enum cli_exit load(const char *given_path, struct config *ret_config)
 {
     struct error err = {0};
     if (!config_environment_has("relay.cluster")) {
         return cli_config_load(given_path, ret_config);
     }
-    *ret_config = malloc(sizeof(**ret_config));
-    if (*ret_config == NULL) {
-        return cli_fail(CLI_FAILED, "out of memory");
-    }
-    if (config_load_relay(config_relay_path(given_path), NULL, 0, *ret_config, &err) != 0) {
+    if (config_load_relay(config_relay_path(given_path), NULL, 0, ret_config, &err) != 0) {
         return cli_fail(CLI_USAGE, "%s", err.text);
     }
     return CLI_OK;
@@ -72,12 +68,11 @@ static enum cli_exit load(const char *given_path, struct config **ret_config)
 static int run_command(const struct cli_call *call)
 {
     const char *const *given_path = call->args;
-    struct config *config = NULL;
+    struct config config;
     enum cli_exit status = load(*given_path, &config);
     if (status == CLI_OK) {
-        status = probe_node(&config->listen.http);
+        status = probe_node(&config.listen.http);
     }
-    free(config);
     return (int)status;
 }
 

@@ -51,6 +51,7 @@ static const struct doctor_check checks[] = {
 
 struct arguments {
     struct doctor doctor;
+    struct config config;
     const char *given_path;
     bool json, has_subject;
     bool chosen[N_CHECKS];
@@ -204,14 +205,9 @@ static int run_command(const struct cli_call *call)
         (void)choose(a, NULL);
     }
     a->doctor.config_path = config_path(a->given_path);
-    a->doctor.config = calloc(1, sizeof(*a->doctor.config));
-    if (a->doctor.config == NULL) {
-        return cli_fail(CLI_FAILED, "out of memory");
-    }
+    a->doctor.config = &a->config;
     int rc = cli_instance_load(a->doctor.config_path, &a->doctor.instance, a->doctor.config, &err);
-    enum cli_exit rv = rc == 0 ? check_all(a) : report_unusable_config(a, &err);
-    free(a->doctor.config);
-    return rv;
+    return (int)(rc == 0 ? check_all(a) : report_unusable_config(a, &err));
 }
 
 const struct cli_command doctor_command = {

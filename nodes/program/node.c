@@ -292,20 +292,16 @@ static void log_changed_options(const struct process *p)
     if (stat(a->config_path, &file) == 0 && !S_ISREG(file.st_mode)) {
         return; /* reading a pipe again would block */
     }
-    struct config *now = calloc(1, sizeof(*now));
-    if (now == NULL) {
-        return;
-    }
-    int rc = cli_instance_load(a->config_path, &a->instance, now, &err);
+    struct config now;
+    int rc = cli_instance_load(a->config_path, &a->instance, &now, &err);
     if (rc != 0) {
         log_error("configuration_unusable", "reason=" LOG_Q, err.text);
     }
     for (size_t i = 0; i < option_table_len && rc == 0; i++) {
-        if (config_option_differs(&option_table[i], &p->loaded, now)) {
+        if (config_option_differs(&option_table[i], &p->loaded, &now)) {
             log_warn("restart_needed", "changed_option=%s", option_table[i].name);
         }
     }
-    free(now);
 }
 
 /* SIGHUP: reloads renewed certificates. Open connections stay. */

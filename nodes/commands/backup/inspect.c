@@ -40,13 +40,10 @@ static int open_backup(struct inspection *in, struct error *err)
 {
     struct target_options target = {in->location, blocking_env(), NULL};
     struct backup_key key;
-    struct config *config = calloc(1, sizeof(*config));
-    if (config == NULL) {
-        return error_set(err, WEIR_ENOMEM, "out of memory");
-    }
-    int rc = config_load(config_path(in->config_path), config, err);
+    struct config config;
+    int rc = config_load(config_path(in->config_path), &config, err);
     if (rc == 0) {
-        target.config = config;
+        target.config = &config;
     } else if (in->config_path == NULL) {
         rc = 0;
     }
@@ -57,7 +54,6 @@ static int open_backup(struct inspection *in, struct error *err)
         rc = backup_open(&target, in->key_path != NULL ? &key : NULL, &in->backup, err);
     }
     sodium_memzero(&key, sizeof(key));
-    free(config);
     return rc;
 }
 
@@ -198,18 +194,14 @@ static int on_records(void *data, const struct verify_result *so_far)
 static int check_keys(void *data, struct views *views, struct error *err)
 {
     const struct inspection *in = data;
-    struct config *config = calloc(1, sizeof(*config));
-    if (config == NULL) {
-        return error_set(err, WEIR_ENOMEM, "out of memory");
-    }
-    int rc = backup_config(in->backup, BACKUP_NEWEST, config, err);
-    if (rc == 0 && keyring_misfits(config, views)) {
+    struct config config;
+    int rc = backup_config(in->backup, BACKUP_NEWEST, &config, err);
+    if (rc == 0 && keyring_misfits(&config, views)) {
         rc = error_set(err, WEIR_ECORRUPT,
                        "no key of the backup's configuration decrypts the personal data; give "
                        "`weir backup run` the nodes' accounts.key, and restart it");
     }
-    sodium_memzero(config, sizeof(*config));
-    free(config);
+    sodium_memzero(&config, sizeof(config));
     return rc;
 }
 

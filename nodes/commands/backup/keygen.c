@@ -80,15 +80,14 @@ static int make_pair(const struct keygen *k, struct env *env, struct backup_key 
 static int run_keygen(const struct cli_call *call)
 {
     struct keygen *k = call->args;
-    struct config *config = NULL;
+    struct config config = {0};
     struct backup_key key;
     struct error err;
     if (k->given_public_path == NULL && cli_config_load(k->config_path, &config) != CLI_OK) {
         return CLI_USAGE;
     }
-    backup_public_key_path(k->given_public_path, config, config_path(k->config_path),
+    backup_public_key_path(k->given_public_path, &config, config_path(k->config_path),
                            k->public_path);
-    free(config);
     if (sodium_init() < 0) {
         return CLI_FAILED;
     }

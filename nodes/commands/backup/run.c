@@ -23,7 +23,7 @@ struct run {
     const char *location, *default_location, *given_public_path;
     char *file_options; /* OPTIONS of backup.env; other members point into it */
     bool once, media, repair;
-    struct config *config;
+    struct config config;
     struct backup_key key;
     struct env *sockets;
     struct target *target;
@@ -186,7 +186,7 @@ static enum cli_exit run_once(struct run *r)
 
 static enum cli_exit run_always(struct run *r)
 {
-    const int64_t interval_ms = r->config->backup_interval_ms;
+    const int64_t interval_ms = r->config.backup_interval_ms;
     r->first_stamp = settings_stamp(r);
     while (!r->interrupted) {
         struct error err;
@@ -212,7 +212,7 @@ static enum cli_exit load_key(struct run *r)
     const char *config_file = config_path(r->cluster.config_path);
     char path[CONFIG_PATH_MAX];
     struct error err;
-    backup_public_key_path(r->given_public_path, r->config, config_file, path);
+    backup_public_key_path(r->given_public_path, &r->config, config_file, path);
     int rc = backup_key_load(path, BACKUP_KEY_PUBLIC, &r->key, &err);
     if (rc == WEIR_ENOTFOUND) {
         bool given = r->given_public_path != NULL;
@@ -237,9 +237,9 @@ static enum cli_exit check_hold(const struct run *r)
 static int open_parts(struct run *r, struct error *err)
 {
     const struct cli_cluster *c = &r->cluster;
-    const struct target_options target = {r->location, blocking_env(), r->config};
+    const struct target_options target = {r->location, blocking_env(), &r->config};
     const struct source_options source = {.sockets = r->sockets,
-                                          .config = r->config,
+                                          .config = &r->config,
                                           .brokers = c->brokers,
                                           .n_brokers = c->n_brokers,
                                           .http = c->internal,
@@ -255,10 +255,9 @@ static int open_parts(struct run *r, struct error *err)
                                           .source = r->source,
                                           .public_key = r->key.public_key,
                                           .config_path = config_path(c->config_path),
-                                          .keep_ms = r->config->backup_keep_days * DAY_MS,
-                                          .data_dir = r->config->data_dir,
-                                          .interval_ms =
-                                              r->once ? 0 : r->config->backup_interval_ms,
+                                          .keep_ms = r->config.backup_keep_days * DAY_MS,
+                                          .data_dir = r->config.data_dir,
+                                          .interval_ms = r->once ? 0 : r->config.backup_interval_ms,
                                           .media = r->media,
                                           .repair = r->repair,
                                           .data = r,
@@ -352,7 +351,6 @@ static int run_backup(const struct cli_call *call)
         rv = open_and_run(r);
     }
     free(r->file_options);
-    free(r->config);
     return (int)rv;
 }
 

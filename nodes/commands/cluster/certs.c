@@ -96,16 +96,15 @@ enum cli_exit cluster_make_certs(const char *dir, const struct config *config, F
 static int run_certs(const struct cli_call *call)
 {
     struct arguments *a = call->args;
-    struct config *config = NULL;
+    struct config config;
     struct error err = {0};
     enum cli_exit rv = cli_config_load(a->config_path, &config);
     if (rv == CLI_OK && owner_become(a->dir, &err) != 0) {
         rv = cli_fail(CLI_FAILED, "%s", err.text);
     }
     if (rv == CLI_OK) {
-        rv = make_all(a, config, stdout);
+        rv = make_all(a, &config, stdout);
     }
-    free(config);
     return (int)rv;
 }
 

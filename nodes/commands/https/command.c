@@ -288,17 +288,16 @@ static enum cli_exit prepare_for_relay(struct https_command *c)
 
 static enum cli_exit find_nodes(struct https_command *c)
 {
-    struct config *config = NULL;
+    struct config config;
     enum cli_exit rv = cli_cluster_resolve(&c->cluster);
     if (rv != CLI_OK || (c->cluster.config_path == NULL && c->cluster.http_text != NULL)) {
         return rv;
     }
     rv = cli_config_load(c->cluster.config_path, &config);
     if (rv == CLI_OK) {
-        memcpy(c->data_dir, config->data_dir, sizeof(c->data_dir));
-        memcpy(c->node_name, config->node_name, sizeof(c->node_name));
+        memcpy(c->data_dir, config.data_dir, sizeof(c->data_dir));
+        memcpy(c->node_name, config.node_name, sizeof(c->node_name));
     }
-    free(config);
     return rv;
 }
 
@@ -329,8 +328,9 @@ static enum cli_exit prepare_for_nodes(struct https_command *c)
     return rv == CLI_OK ? make_folder(c->given_dir, c->dir) : rv;
 }
 
-static enum cli_exit run(struct https_command *c)
+static int run_command(const struct cli_call *call)
 {
+    struct https_command *c = call->args;
     enum cli_exit rv = c->relay != NULL ? prepare_for_relay(c) : prepare_for_nodes(c);
     if (rv != CLI_OK) {
         return rv;
@@ -342,13 +342,7 @@ static enum cli_exit run(struct https_command *c)
     (void)flock(lock_fd, LOCK_EX);
     rv = c->relay != NULL ? run_for_relay(c) : run_for_nodes(c);
     (void)close(lock_fd);
-    return rv;
-}
-
-static int run_command(const struct cli_call *call)
-{
-    struct https_command *c = call->args;
-    return (int)run(c);
+    return (int)rv;
 }
 
 const struct cli_command cli_https_command = {

@@ -248,20 +248,11 @@ static enum cli_exit run(const struct arguments *a, struct survivors *s)
 
 static int run_recover(const struct cli_call *call)
 {
-    struct arguments *a = call->args;
-    struct config *config = NULL;
-    struct survivors *s = calloc(1, sizeof(*s));
-    if (s == NULL) {
-        return cli_fail(CLI_FAILED, "out of memory");
-    }
+    const struct arguments *a = call->args;
+    struct config config;
+    struct survivors s = {.config = &config};
     enum cli_exit rv = cli_config_load(a->config_path, &config);
-    if (rv == CLI_OK) {
-        s->config = config;
-        rv = run(a, s);
-    }
-    free(s);
-    free(config);
-    return (int)rv;
+    return (int)(rv == CLI_OK ? run(a, &s) : rv);
 }
 
 const struct cli_command cluster_recover_command = {

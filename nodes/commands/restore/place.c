@@ -252,14 +252,8 @@ static int compose(struct place *p, const struct site_address *url, char **ret_t
 int place_node(const struct machine *machine, const struct config *was,
                const struct site_address *url, char **ret_text, struct error *err)
 {
-    struct place *p = calloc(1, sizeof(*p));
-    if (p == NULL) {
-        return error_set(err, WEIR_ENOMEM, "out of memory");
-    }
-    p->was = was;
-    p->machine = *machine;
-    int rc = compose(p, url, ret_text, err);
-    draft_close(&p->draft);
-    free(p);
+    struct place p = {.was = was, .machine = *machine};
+    int rc = compose(&p, url, ret_text, err);
+    draft_close(&p.draft);
     return rc;
 }

@@ -161,14 +161,12 @@ static int draft_own(struct setup *s, struct error *err)
 /* `weir init` makes secrets that can't read the backup's personal data. */
 static bool has_secrets_of_init(const struct setup *s)
 {
-    struct config *own = calloc(1, sizeof(*own));
-    bool has = own != NULL && begins_with(s->own, DRAFT_HEADING) &&
-               config_parse(s->path, s->own, own, NULL) == 0 && own->accounts_key[0] != '\0' &&
-               own->accounts_old_key[0] == '\0' && strcmp(own->secret, s->was.secret) != 0 &&
-               strcmp(own->accounts_key, s->was.accounts_key) != 0 &&
-               strcmp(own->accounts_key, s->was.secret) != 0;
-    free(own);
-    return has;
+    struct config own;
+    return begins_with(s->own, DRAFT_HEADING) && config_parse(s->path, s->own, &own, NULL) == 0 &&
+           own.accounts_key[0] != '\0' && own.accounts_old_key[0] == '\0' &&
+           strcmp(own.secret, s->was.secret) != 0 &&
+           strcmp(own.accounts_key, s->was.accounts_key) != 0 &&
+           strcmp(own.accounts_key, s->was.secret) != 0;
 }
 
 /* They stay as comments, because the data that was moved away needs them. */

@@ -20,7 +20,7 @@ struct invite {
     struct cli_cluster cluster; /* only this machine's node */
     const char *ca_key;
     uint64_t valid_ms;
-    struct config *config;
+    struct config config;
     struct members members;
     struct join_token token;
 };
@@ -75,7 +75,7 @@ static enum cli_exit choose_number(const struct invite *in, uint32_t *ret_number
     json_t *answer = NULL;
     if (web_ask(&in->cluster, &ask, &answer) != CLI_OK) {
         return cli_fail(CLI_UNAVAILABLE, "node %s must be running, with this version of Weir",
-                        in->config->node_name);
+                        in->config.node_name);
     }
     uint32_t invited = (uint32_t)admin_number(answer, "number");
     *ret_number = MAX(invited, in->members.highest_id) + 1;
@@ -86,7 +86,7 @@ static enum cli_exit choose_number(const struct invite *in, uint32_t *ret_number
 static enum cli_exit deposit(const struct invite *in, const char *path)
 {
     struct bundle_source source = {
-        .config_path = path, .config = in->config, .members = &in->members, .ca_key = in->ca_key};
+        .config_path = path, .config = &in->config, .members = &in->members, .ca_key = in->ca_key};
     struct error err = {0};
     json_t *bundle = NULL;
     json_t *answer = NULL;
@@ -125,7 +125,7 @@ static bool append_line(const char *path, const char *line)
 static void mark_as_member(const struct invite *in, const char *path)
 {
     struct bytes text;
-    if (in->config->n_nodes > 1 || in->config->cluster_join != 0) {
+    if (in->config.n_nodes > 1 || in->config.cluster_join != 0) {
         return;
     }
     bytes_init(&text, DRAFT_BYTES_MAX);
@@ -138,14 +138,14 @@ static void mark_as_member(const struct invite *in, const char *path)
         (void)fprintf(stderr,
                       "Set cluster.join = yes for %s, or it founds a new site after the loss of "
                       "its disk.\n",
-                      in->config->node_name);
+                      in->config.node_name);
     }
     bytes_close(&text);
 }
 
 static void print_command(const struct invite *in)
 {
-    const struct config_node *self = config_self(in->config);
+    const struct config_node *self = config_self(&in->config);
     const char *quote = strchr(self->http.host, ':') != NULL ? "'" : "";
     char token[JOIN_TOKEN_TEXT_SIZE];
     unsigned seconds = (unsigned)(in->valid_ms / 1000);
@@ -178,13 +178,13 @@ static enum cli_exit invite(struct invite *in)
     if (rv != CLI_OK) {
         return rv;
     }
-    in->cluster.internal[0] = *config_internal(in->config, config_self(in->config));
+    in->cluster.internal[0] = *config_internal(&in->config, config_self(&in->config));
     in->cluster.n_http = 1;
-    if (!members_read(in->config, &in->members)) {
+    if (!members_read(&in->config, &in->members)) {
         return cli_fail(CLI_FAILED,
                         "%s has no list of members; run this as root, on the machine of a running "
                         "node with the role `log`",
-                        in->config->data_dir);
+                        in->config.data_dir);
     }
     randombytes_buf(in->token.bytes, sizeof(in->token.bytes));
     rv = deposit(in, path);
@@ -201,9 +201,7 @@ static int run_invite(const struct cli_call *call)
     if (sodium_init() < 0) {
         return cli_fail(CLI_FAILED, "out of memory");
     }
-    enum cli_exit rv = invite(in);
-    free(in->config);
-    return (int)rv;
+    return (int)invite(in);
 }
 
 const struct cli_command cluster_invite_command = {

@@ -164,16 +164,15 @@ enum cli_exit service_check_ports(const struct config *config)
 static bool fits_unit(const struct machine *m)
 {
     struct unit unit;
-    struct config *config = NULL;
+    struct config config;
     struct error err = {0};
     if (!m->has_systemd || !unit_read_of_node(m->config, 0, &unit)) {
         return true;
     }
     enum cli_exit rv = cli_config_load(m->config, &config);
-    if (rv == CLI_OK && unit_check_paths(&unit, config, &err) != 0) {
+    if (rv == CLI_OK && unit_check_paths(&unit, &config, &err) != 0) {
         rv = cli_fail(CLI_FAILED, "%s", err.text);
     }
-    free(config);
     return rv == CLI_OK;
 }
 
