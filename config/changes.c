@@ -2,15 +2,12 @@
 
 #include <string.h>
 
-static bool address_differs(const struct config_address *a, const struct config_address *b)
-{
-    return a->port != b->port || strcmp(a->host, b->host) != 0;
-}
+#include "config/origin.h"
 
 static bool node_differs(const struct config_node *a, const struct config_node *b)
 {
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
-        if (address_differs(node_address(a, i), node_address(b, i))) {
+        if (!config_address_equals(node_address(a, i), node_address(b, i))) {
             return true;
         }
     }
@@ -67,7 +64,7 @@ bool config_option_differs(const struct option_spec *spec, const struct config *
     case OPTION_PROCESSES:
         return memcmp(in_a, in_b, sizeof(uint32_t)) != 0;
     case OPTION_ADDRESS:
-        return address_differs(in_a, in_b);
+        return !config_address_equals(in_a, in_b);
     case OPTION_NODE:
         return nodes_differ(a, b);
     case OPTION_TOPIC:

@@ -14,6 +14,7 @@
 #include "config/homes.h"
 #include "config/kafka.h"
 #include "config/memory.h"
+#include "config/origin.h"
 #include "config/path.h"
 #include "config/redact.h"
 #include "config/relay.h"
@@ -173,9 +174,8 @@ static int parse_line(struct parse *p, enum source source, char *line, struct er
     }
     rc = set_option(p, spec, &value, &why);
     if (rc != 0) {
-        char expects[160];
-        option_expects(spec, expects, sizeof(expects));
-        return error_set(err, rc, "%s: %s: %s; expected %s", p->where, name, why.text, expects);
+        return error_set(err, rc, "%s: %s: %s; expected %s", p->where, name, why.text,
+                         option_expects(spec).text);
     }
     return 0;
 }
@@ -186,12 +186,10 @@ static int parse_lines(struct parse *p, const char *text, struct error *err)
         char line[CONFIG_LINE_MAX];
         size_t n = strcspn(text, "\n");
         (void)snprintf(p->where, sizeof(p->where), "%.500s:%u", p->path, ++p->line);
-        if (n >= sizeof(line)) {
+        if (!str_copy_n(line, sizeof(line), text, n)) {
             return error_set(err, WEIR_ECONFIG, "%s: longer than %d bytes", p->where,
                              CONFIG_LINE_MAX - 1);
         }
-        memcpy(line, text, n);
-        line[n] = '\0';
         text += text[n] == '\n' ? n + 1 : n;
         int rc = parse_line(p, FROM_FILE, line, err);
         if (rc != 0) {
@@ -246,7 +244,6 @@ static void set_defaults(struct config *config)
         memcpy(value, spec->initial, n + 1);
         int rc = option_set(spec, value, config, NULL);
         assert(rc == 0);
-        (void)rc;
     }
 }
 
@@ -254,13 +251,11 @@ static int check_given(const struct parse *p, struct error *err)
 {
     for (size_t i = 0; i < option_table_len; i++) {
         if (option_table[i].initial == NULL && p->given[i] == 0) {
-            char expects[160];
-            option_expects(&option_table[i], expects, sizeof(expects));
             /* A misspelt variable is a likely cause, and its warning would be lost. */
             const char *warning = p->variable_warning;
             return error_set(err, WEIR_ECONFIG, "%s: %s must be given; expected %s%s%s", p->file,
-                             option_table[i].name, expects, warning != NULL ? ". " : "",
-                             warning != NULL ? warning : "");
+                             option_table[i].name, option_expects(&option_table[i]).text,
+                             warning != NULL ? ". " : "", warning != NULL ? warning : "");
         }
     }
     return 0;
@@ -330,14 +325,9 @@ static int check_service(const struct parse *p, const struct service *s, const s
     return 0;
 }
 
-static bool is_any(const char *host)
-{
-    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
 static bool hosts_overlap(const char *a, const char *b)
 {
-    return is_any(a) || is_any(b) || strcmp(a, b) == 0;
+    return config_host_is_any(a) || config_host_is_any(b) || strcmp(a, b) == 0;
 }
 
 static int check_addresses(const struct parse *p, struct error *err)
@@ -429,8 +419,9 @@ static void warn_of_unreachable(const struct parse *p)
         const struct config_node *n = &p->config->nodes[i];
         bool any = false;
         for (unsigned k = 0; k < NODE_ADDRESSES; k++) {
-            any = any || (node_addresses[k].use != ADDRESS_WITH_TLS &&
-                          node_address(n, k)->port != 0 && is_any(node_address(n, k)->host));
+            any = any ||
+                  (node_addresses[k].use != ADDRESS_WITH_TLS && node_address(n, k)->port != 0 &&
+                   config_host_is_any(node_address(n, k)->host));
         }
         if (any) {
             config_warn(p->config,
@@ -470,16 +461,12 @@ static int check_whole(const struct parse *p, struct error *err)
         return error_set(err, WEIR_ECONFIG, "%s: no cluster.node line; expected one per node",
                          p->file);
     }
-    bool found = false;
-    for (uint32_t i = 0; i < c->n_nodes; i++) {
-        found = found || strcmp(c->nodes[i].name, c->node_name) == 0;
-    }
-    if (!found) {
+    const struct config_node *self = config_self(c);
+    if (self == NULL) {
         return error_set(err, WEIR_ECONFIG,
                          "%s: node.name: no cluster.node line is named %s; expected one of them",
                          p->file, c->node_name);
     }
-    const struct config_node *self = config_self(c);
     if (self->no_log != ((c->roles & CONFIG_ROLE_LOG) == 0)) {
         return error_set(err, WEIR_ECONFIG,
                          "%s: node.roles: %s the log role, but this node's cluster.node line %s; "
@@ -580,8 +567,6 @@ static int parse_all(struct parse *p, const char *text, struct config *ret_confi
     }
     if (rc == 0) {
         config_set_topics(config);
-    }
-    if (rc == 0) {
         /* The default stays above the number of lines: nodes that join later get their copies. */
         uint32_t n_stores = count_stores(config);
         if (p->given[option_find("media.replicas") - option_table] != 0 &&
@@ -631,15 +616,16 @@ int config_load(const char *path, struct config *ret_config, struct error *err)
 static int set_flag(struct parse *p, const struct config_flag *flag, struct error *err)
 {
     const struct option_spec *spec = option_find(flag->option);
-    char value[CONFIG_LINE_MAX], expects[160];
+    char value[CONFIG_LINE_MAX];
     struct error why = {0};
     if (!str_copy(value, sizeof(value), flag->value)) {
         return error_set(err, WEIR_ECONFIG, "%s: the value is too long", flag->flag);
     }
     p->given[spec - option_table] = ++p->line;
     int rc = option_set(spec, value, p->config, &why);
-    option_expects(spec, expects, sizeof(expects));
-    return rc == 0 ? 0 : error_set(err, rc, "%s: %s; expected %s", flag->flag, why.text, expects);
+    return rc == 0 ? 0
+                   : error_set(err, rc, "%s: %s; expected %s", flag->flag, why.text,
+                               option_expects(spec).text);
 }
 
 int config_load_relay(const char *path, const struct config_flag *flags, unsigned n_flags,
@@ -720,12 +706,7 @@ uint64_t config_media_free_bytes(const struct config *config)
 
 const struct config_node *config_self(const struct config *config)
 {
-    for (uint32_t i = 0; i < config->n_nodes; i++) {
-        if (strcmp(config->nodes[i].name, config->node_name) == 0) {
-            return &config->nodes[i];
-        }
-    }
-    return NULL;
+    return config_node_by_name(config, config->node_name);
 }
 
 void config_cluster_ladder(const struct config *config, char ret_names[CONFIG_LADDER_MAX])
@@ -763,10 +744,9 @@ void config_print_help(FILE *out)
 {
     for (size_t i = 0; i < option_table_len; i++) {
         const struct option_spec *spec = &option_table[i];
-        char expects[160];
-        option_expects(spec, expects, sizeof(expects));
         (void)fprintf(out, "%s%s\n    %s\n    takes %s", spec->name,
-                      option_is_list(spec) ? " (repeated)" : "", spec->help, expects);
+                      option_is_list(spec) ? " (repeated)" : "", spec->help,
+                      option_expects(spec).text);
         if (spec->initial == NULL) {
             (void)fprintf(out, "; must be given\n");
         } else if (spec->initial[0] != '\0') {

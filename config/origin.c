@@ -74,3 +74,13 @@ bool config_origin_copy(const char *value, char out[CONFIG_URL_MAX])
     out[n] = '\0';
     return true;
 }
+
+bool config_host_is_any(const char *host)
+{
+    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+bool config_address_equals(const struct config_address *a, const struct config_address *b)
+{
+    return a->port == b->port && strcmp(a->host, b->host) == 0;
+}

@@ -1,4 +1,4 @@
-/* The host and the port of an origin, such as https://live.example.org:8443. */
+/* Hosts and ports: of an address, and of an origin such as https://live.example.org:8443. */
 #ifndef CONFIG_ORIGIN_H
 #define CONFIG_ORIGIN_H
 
@@ -11,5 +11,9 @@ bool config_origin_copy(const char *value, char out[CONFIG_URL_MAX]);
 
 /* `origin` is in lower case, and has a scheme and no path. WEIR_ECONFIG names the wrong part. */
 int config_origin_check(const char *origin, struct error *err);
+
+/* "", 0.0.0.0 or :: stand for every address of the machine. */
+bool config_host_is_any(const char *host);
+bool config_address_equals(const struct config_address *a, const struct config_address *b);
 
 #endif

@@ -38,12 +38,11 @@ static bool expand(const char *path, char out[CONFIG_PATH_MAX])
     return str_format(out, CONFIG_PATH_MAX, "%s%s", home != NULL ? home : "", path);
 }
 
-/* `path` in the folder of the configuration. False: too long. */
-static bool beside(const char *config_file, const char *path, char out[CONFIG_PATH_MAX])
+bool config_path_beside(const char *config_file, const char *path, char *ret_path, size_t size)
 {
     const char *slash = strrchr(config_file, '/');
     int folder = slash != NULL ? (int)(slash - config_file) + 1 : 0;
-    return str_format(out, CONFIG_PATH_MAX, "%.*s%s", folder, config_file, path);
+    return str_format(ret_path, size, "%.*s%s", folder, config_file, path);
 }
 
 int config_path_choose(const char *config_file, const char *literal, const char *plain,
@@ -61,7 +60,7 @@ int config_path_choose(const char *config_file, const char *literal, const char 
         (void)snprintf(path, sizeof(path), "%s", literal);
     } else if (path[0] != '/' && path[0] != '\0' && !exists(path)) {
         *ret_why = "is relative to the folder that weir is started in; write the path in full";
-        if (beside(config_file, path, other) && exists(other)) {
+        if (config_path_beside(config_file, path, other, sizeof(other)) && exists(other)) {
             *ret_why = "was found beside the configuration, not in the folder that weir is started "
                        "in; write the path in full";
             memcpy(path, other, sizeof(path));

@@ -12,5 +12,7 @@
  * operator about the choice. WEIR_ECONFIG: longer than CONFIG_PATH_MAX. */
 int config_path_choose(const char *config_file, const char *literal, const char *plain,
                        char ret_path[CONFIG_PATH_MAX], const char **ret_why, struct error *err);
+/* `path` in the folder of the configuration. False: too long; the result is then empty. */
+bool config_path_beside(const char *config_file, const char *path, char *ret_path, size_t size);
 
 #endif

@@ -57,7 +57,10 @@ extern const size_t role_names_len;
 int option_set(const struct option_spec *spec, char *value, struct config *config,
                struct error *err);
 /* The accepted values, as text: "1 to 1024", "host:port", ... */
-void option_expects(const struct option_spec *spec, char *out, size_t out_size);
+struct option_text {
+    char text[160];
+};
+struct option_text option_expects(const struct option_spec *spec);
 
 /* After the last line: adds all of Weir's own topics if there is no log.topic line, else only
  * `groups`. */

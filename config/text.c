@@ -74,8 +74,7 @@ int config_text_decode(const char *file, const char *data, size_t n, char **ret_
     return 0;
 }
 
-/* Reads the whole file and adds a zero byte; the caller frees it. */
-static int read_file(const char *path, char **ret_text, size_t *ret_size, struct error *err)
+int config_text_read(const char *path, char **ret_text, struct error *err)
 {
     FILE *f = fopen(path, "re");
     if (f == NULL) {
@@ -92,27 +91,11 @@ static int read_file(const char *path, char **ret_text, size_t *ret_size, struct
         rc = error_errno(err, "read %s", path);
     } else if (n > CONFIG_FILE_MAX) {
         rc = error_set(err, WEIR_ECONFIG, "%s: larger than %d bytes", path, CONFIG_FILE_MAX);
+    } else {
+        rc = config_text_decode(path, text, n, ret_text, err);
     }
     (void)fclose(f);
-    if (rc != 0) {
-        free(text);
-        return rc;
-    }
-    text[n] = '\0';
-    *ret_text = text;
-    *ret_size = n;
-    return 0;
-}
-
-int config_text_read(const char *path, char **ret_text, struct error *err)
-{
-    char *data = NULL;
-    size_t n = 0;
-    int rc = read_file(path, &data, &n, err);
-    if (rc == 0) {
-        rc = config_text_decode(path, data, n, ret_text, err);
-        free(data);
-    }
+    free(text);
     return rc;
 }
 

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "config/homes.h"
 #include "config/origin.h"
 #include "config/relay.h"
@@ -17,7 +18,7 @@
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
 
 /* Decimal digits only. */
-static int parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *ret_value,
+static int parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *ret_value,
                      struct error *err)
 {
     char *end;
@@ -29,19 +30,8 @@ static int parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *ret
     if (errno != 0 || v < min || v > max) {
         return error_set(err, WEIR_ECONFIG, "%.40s is out of range", text);
     }
-    *ret_value = v;
+    *ret_value = (uint32_t)v;
     return 0;
-}
-
-static int parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *ret_value,
-                     struct error *err)
-{
-    uint64_t v = 0;
-    int rc = parse_u64(text, min, max, &v, err);
-    if (rc == 0) {
-        *ret_value = (uint32_t)v;
-    }
-    return rc;
 }
 
 /* Copies host:port of "http://host:port/" to `out`. */
@@ -58,11 +48,9 @@ static int strip_scheme(const char *text, char out[ADDRESS_TEXT_MAX], struct err
     if (strstr(p, "://") != NULL || (p != text && memchr(p, '/', n) != NULL)) {
         return error_set(err, WEIR_ECONFIG, "'%.80s' is a URL; write only its host:port", text);
     }
-    if (n >= ADDRESS_TEXT_MAX) {
+    if (!str_copy_n(out, ADDRESS_TEXT_MAX, p, n)) {
         return error_set(err, WEIR_ECONFIG, "'%.80s...' is too long", text);
     }
-    memcpy(out, p, n);
-    out[n] = '\0';
     return 0;
 }
 
@@ -102,14 +90,7 @@ int config_address_parse(const char *given, struct config_address *ret_address, 
 /* Cuts the next word off *text; NULL at the end. */
 static char *next_word(char **text)
 {
-    char *p = *text + strspn(*text, " \t,");
-    if (*p == '\0') {
-        return NULL;
-    }
-    size_t n = strcspn(p, " \t,");
-    *text = p[n] != '\0' ? p + n + 1 : p + n;
-    p[n] = '\0';
-    return p;
+    return strtok_r(*text, " \t,", text);
 }
 
 /* Names become file names and metric labels. */
@@ -336,28 +317,17 @@ static int add_node(char *value, struct config *config, struct error *err)
 /* A hundred years. */
 #define RETAIN_MS_MAX 3155760000000ULL
 
-static bool is_among(const char *name, const char *const *names, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(name, names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Weir's own topics whose records are events: every record counts. */
 static bool is_of_events(const char *name)
 {
-    static const char *const names[] = {"accounts", "chat", "ledger", "lifecycle"};
-    return is_among(name, names, sizeof(names) / sizeof(names[0]));
+    return config_is_trimmed(name) || strcmp(name, "ledger") == 0;
 }
 
 /* Weir's own topics that need the newest record of each key, however old it is. */
 static bool is_of_state(const char *name)
 {
-    static const char *const names[] = {"meta", CONFIG_TOPIC_GROUPS, CONFIG_TOPIC_PRIVATE};
-    return is_among(name, names, sizeof(names) / sizeof(names[0]));
+    return strcmp(name, CONFIG_TOPIC_META) == 0 || strcmp(name, CONFIG_TOPIC_GROUPS) == 0 ||
+           strcmp(name, CONFIG_TOPIC_PRIVATE) == 0;
 }
 
 /* A node that starts empty needs all records, or a snapshot of those that are gone. */
@@ -432,10 +402,8 @@ static int add_topic(char *value, struct config *config, struct error *err)
     while (rc == 0 && (word = next_word(&value)) != NULL) {
         rc = set_topic_field(&topic, word, err);
     }
-    for (uint32_t i = 0; rc == 0 && i < config->n_topics; i++) {
-        if (strcmp(config->topics[i].name, topic.name) == 0) {
-            rc = error_set(err, WEIR_ECONFIG, "topic %s is given twice", topic.name);
-        }
+    if (rc == 0 && config_topic_named(config, topic.name) != NULL) {
+        rc = error_set(err, WEIR_ECONFIG, "topic %s is given twice", topic.name);
     }
     if (rc == 0) {
         config->topics[config->n_topics++] = topic;
@@ -503,57 +471,49 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
     return WEIR_EINVAL;
 }
 
-void option_expects(const struct option_spec *spec, char *out, size_t out_size)
+struct option_text option_expects(const struct option_spec *spec)
 {
+    struct option_text range = {""};
     switch (spec->type) {
     case OPTION_TEXT:
     case OPTION_PATH:
     case OPTION_SECRET:
-        (void)snprintf(out, out_size, "%u to %u characters", spec->min, spec->max);
+        (void)snprintf(range.text, sizeof(range.text), "%u to %u characters", spec->min, spec->max);
         break;
     case OPTION_U32:
-        (void)snprintf(out, out_size, "%u to %u", spec->min, spec->max);
+        (void)snprintf(range.text, sizeof(range.text), "%u to %u", spec->min, spec->max);
         break;
     case OPTION_ADDRESS:
-        (void)snprintf(out, out_size, "host:port");
-        break;
+        return (struct option_text){"host:port"};
     case OPTION_ROLES:
-        (void)snprintf(out, out_size, "some of log ingest transcode edge chat api");
-        break;
+        return (struct option_text){"some of log ingest transcode edge chat api"};
     case OPTION_YES:
-        (void)snprintf(out, out_size, "yes or no");
-        break;
+        return (struct option_text){"yes or no"};
     case OPTION_LEVEL:
-        (void)snprintf(out, out_size, "error, warn, info or debug");
-        break;
+        return (struct option_text){"error, warn, info or debug"};
     case OPTION_LADDER:
-        (void)snprintf(out, out_size, "all, none, or a list such as 720p60 480p30 audio");
-        break;
+        return (struct option_text){"all, none, or a list such as 720p60 480p30 audio"};
     case OPTION_ENCODER:
-        (void)snprintf(out, out_size, "auto, libx264, h264_vaapi, h264_nvenc or h264_qsv");
-        break;
+        return (struct option_text){"auto, libx264, h264_vaapi, h264_nvenc or h264_qsv"};
     case OPTION_SIGNUP:
-        (void)snprintf(out, out_size, "closed, invitation, provider or open");
-        break;
+        return (struct option_text){"closed, invitation, provider or open"};
     case OPTION_DIVIDE:
-        (void)snprintf(out, out_size, "auto, yes or no");
-        break;
+        return (struct option_text){"auto, yes or no"};
     case OPTION_PROCESSES:
-        (void)snprintf(out, out_size, "auto, none, or %u to %u", spec->min, spec->max);
+        (void)snprintf(range.text, sizeof(range.text), "auto, none, or %u to %u", spec->min,
+                       spec->max);
         break;
     case OPTION_URL:
-        (void)snprintf(out, out_size, "a URL without a path");
-        break;
+        return (struct option_text){"a URL without a path"};
     case OPTION_NODE:
-        (void)snprintf(out, out_size,
-                       "NAME id=1..2147483648 peer=H:P broker=H:P http=H:P rtmp=H:P [https=H:P] "
-                       "[rtmps=H:P] [srt=H:P] [internal=H:P] [kafka=H:P] [log=no] "
-                       "[public=URL]");
-        break;
+        return (struct option_text){
+            "NAME id=1..2147483648 peer=H:P broker=H:P http=H:P rtmp=H:P [https=H:P] "
+            "[rtmps=H:P] [srt=H:P] [internal=H:P] [kafka=H:P] [log=no] "
+            "[public=URL]"};
     case OPTION_TOPIC:
-        (void)snprintf(out, out_size,
-                       "NAME partitions=1..1024 [retain_ms=N] [retain_mib=N] [compact=yes|no] "
-                       "[tombstone_ms=N]");
-        break;
+        return (struct option_text){
+            "NAME partitions=1..1024 [retain_ms=N] [retain_mib=N] [compact=yes|no] "
+            "[tombstone_ms=N]"};
     }
+    return range;
 }

@@ -14,6 +14,7 @@
 #include "clients/blocking/network.h"
 #include "clients/log/binding.h"
 #include "clients/log/copying.h"
+#include "config/origin.h"
 #include "store/store.h"
 #include "views/backup.h"
 
@@ -112,10 +113,9 @@ static int wait_for_link(struct cluster_source *c, struct broker_link **ret_link
 
 static bool is_compacted(const struct config *config, const char *topic)
 {
-    for (uint32_t i = 0; i < config->n_topics; i++) {
-        if (strcmp(config->topics[i].name, topic) == 0) {
-            return config->topics[i].compact != 0;
-        }
+    const struct config_topic *line = config_topic_named(config, topic);
+    if (line != NULL) {
+        return line->compact != 0;
     }
     return strcmp(topic, CONFIG_TOPIC_META) == 0 || strcmp(topic, CONFIG_TOPIC_GROUPS) == 0 ||
            strcmp(topic, CONFIG_TOPIC_PRIVATE) == 0;
@@ -540,7 +540,7 @@ static void on_nodes(void *data, const struct weir_node *nodes, unsigned n)
         struct config_address *at = &c->nodes[c->n_nodes];
         bool is_new = http_address(c, &nodes[i], at);
         for (unsigned k = 0; is_new && k < c->n_nodes; k++) {
-            is_new = c->nodes[k].port != at->port || strcmp(c->nodes[k].host, at->host) != 0;
+            is_new = !config_address_equals(&c->nodes[k], at);
         }
         c->n_nodes += is_new;
     }

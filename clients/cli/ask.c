@@ -6,6 +6,7 @@
 #include "base/text/strbuf.h"
 #include "clients/cli/ask_shards.h"
 #include "clients/log/user.h"
+#include "config/origin.h"
 
 static void wait_for_answers(struct ask *a)
 {
@@ -238,18 +239,13 @@ static unsigned members(struct ask *a, struct config_node ret_members[CONFIG_NOD
     return n;
 }
 
-static bool same_address(const struct config_address *a, const struct config_address *b)
-{
-    return a->port == b->port && strcmp(a->host, b->host) == 0;
-}
-
 static bool same(const struct config_node *a, unsigned n_a, const struct config_address *b,
                  unsigned n_b)
 {
     unsigned found = 0;
     for (unsigned i = 0; i < n_a; i++) {
         for (unsigned k = 0; k < n_b; k++) {
-            found += same_address(&a[i].broker, &b[k]);
+            found += config_address_equals(&a[i].broker, &b[k]);
         }
     }
     return n_a == n_b && found == n_a;
@@ -261,7 +257,7 @@ static void name_unreachable(struct ask *a, const struct config_node *members, u
     for (unsigned i = 0; i < a->n_nodes; i++) {
         struct ask_node *node = &a->nodes[i];
         for (unsigned k = 0; k < n && node->name[0] == '\0'; k++) {
-            if (same_address(&members[k].broker, &node->at)) {
+            if (config_address_equals(&members[k].broker, &node->at)) {
                 (void)snprintf(node->name, sizeof(node->name), "%s", members[k].name);
             }
         }

@@ -129,19 +129,9 @@ const char *founding_dir(const struct founding *f)
 
 /* --- Topics and partitions --- */
 
-static const struct config_topic *topic_of(const struct config *config, const char *name)
-{
-    for (uint32_t i = 0; i < config->n_topics; i++) {
-        if (strcmp(config->topics[i].name, name) == 0) {
-            return &config->topics[i];
-        }
-    }
-    return NULL;
-}
-
 static int add_topic(struct founding *f, const char *name, uint32_t partitions, struct error *err)
 {
-    if (topic_of(&f->config, name) != NULL) {
+    if (config_topic_named(&f->config, name) != NULL) {
         return 0;
     }
     if (f->config.n_topics == CONFIG_TOPICS_MAX) {
@@ -167,7 +157,7 @@ static uint32_t partitions_of_created(const struct founding *f, uint32_t number,
 /* 0: the new cluster has no such topic. */
 static uint32_t partitions_of(const struct founding *f, const char *name)
 {
-    const struct config_topic *t = topic_of(&f->config, name);
+    const struct config_topic *t = config_topic_named(&f->config, name);
     struct former_topic created;
     if (former_topic(f->former, name, &created)) {
         return partitions_of_created(f, created.number, created.partitions);
@@ -177,7 +167,7 @@ static uint32_t partitions_of(const struct founding *f, const char *name)
 
 int founding_topic(struct founding *f, const char *name, uint32_t partitions, struct error *err)
 {
-    const struct config_topic *line = topic_of(f->given, name);
+    const struct config_topic *line = config_topic_named(f->given, name);
     struct former_topic created;
     if (former_topic(f->former, name, &created) && partitions <= FOUNDING_PARTITIONS_MAX) {
         f->enlarged[created.number % CREATED_SLOTS] = (uint16_t)partitions;
@@ -442,7 +432,7 @@ int founding_check(const struct config *config, struct error *err)
             "log",
             config->node_name);
     }
-    if (config->log_own_topics == 0 && topic_of(config, CONFIG_TOPIC_META) == NULL) {
+    if (config->log_own_topics == 0 && config_topic_named(config, CONFIG_TOPIC_META) == NULL) {
         return error_set(err, WEIR_ECONFIG,
                          "log.own_topics = no: the new cluster needs the topic meta; write "
                          "log.topic = meta partitions=1 on every node");

@@ -7,6 +7,7 @@
 
 #include "base/env_loop.h"
 #include "config/instance.h"
+#include "config/origin.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/founding/folder.h"
 #include "nodes/homes/table.h"
@@ -31,8 +32,7 @@ static bool load(const struct config *config, struct cluster *cluster)
 static bool is_at_its_address(const struct config_node *line, const struct cluster *cluster)
 {
     const struct cluster_node *stored = cluster_node(cluster, line->id);
-    return stored != NULL && stored->node.peer.port == line->peer.port &&
-           strcmp(stored->node.peer.host, line->peer.host) == 0;
+    return stored != NULL && config_address_equals(&stored->node.peer, &line->peer);
 }
 
 static uint32_t highest_id(const struct cluster *cluster)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "config/origin.h"
 #include "net/http/networks.h"
 #include "net/tls.h"
 #include "nodes/api/check.h"
@@ -71,16 +72,12 @@ struct port {
     uint32_t roles; /* that listen there; 0: not in use */
 };
 
-static bool is_any(const char *host)
-{
-    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
 static bool collide(const struct config *config, const struct port *a, const struct port *b)
 {
     return (a->roles & config->roles) != 0 && (b->roles & config->roles) != 0 && a->at->port != 0 &&
            a->at->port == b->at->port &&
-           (is_any(a->at->host) || is_any(b->at->host) || strcmp(a->at->host, b->at->host) == 0);
+           (config_host_is_any(a->at->host) || config_host_is_any(b->at->host) ||
+            strcmp(a->at->host, b->at->host) == 0);
 }
 
 static int check_ports(const struct config *config, struct error *err)

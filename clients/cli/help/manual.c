@@ -8,8 +8,6 @@
 #include "clients/cli/help/roff.h"
 #include "config/table.h"
 
-#define EXPECTS_MAX 256
-
 /* --- Commands --- */
 
 static void put_option(FILE *out, const struct cli_option *option)
@@ -126,14 +124,13 @@ static void put_program_page(FILE *out)
 
 static void put_config_option(FILE *out, const struct option_spec *spec)
 {
-    char expects[EXPECTS_MAX];
-    option_expects(spec, expects, sizeof(expects));
+    const struct option_text expects = option_expects(spec);
     fputs(".TP\n", out);
     roff_bold(out, spec->name);
-    fputs(spec->type == OPTION_NODE || spec->type == OPTION_TOPIC ? " (repeated)\n" : "\n", out);
+    fputs(option_is_list(spec) ? " (repeated)\n" : "\n", out);
     roff_text(out, spec->help);
     fputs(".br\nTakes ", out);
-    roff_words(out, expects, strlen(expects));
+    roff_words(out, expects.text, strlen(expects.text));
     if (spec->initial == NULL) {
         fputs("; must be given", out);
     } else if (spec->initial[0] != '\0') {

@@ -6,17 +6,11 @@
 #include <time.h>
 
 #include "base/text/strbuf.h"
+#include "config/path.h"
 
 const struct cli_command *const cli_backup_commands[] = {
     &backup_keygen_command, &backup_run_command, &backup_verify_command, &backup_list_command, NULL,
 };
-
-bool backup_path_beside(const char *config_file, const char *name, char *ret_path, size_t size)
-{
-    const char *slash = strrchr(config_file, '/');
-    int folder_len = slash != NULL ? (int)(slash - config_file) + 1 : 0;
-    return str_format(ret_path, size, "%.*s%s", folder_len, config_file, name);
-}
 
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
                             char ret_path[CONFIG_PATH_MAX])
@@ -26,7 +20,7 @@ void backup_public_key_path(const char *given, const struct config *config, cons
                        given != NULL ? given : config->backup_public_key);
         return;
     }
-    (void)backup_path_beside(config_file, "backup.pub", ret_path, CONFIG_PATH_MAX);
+    (void)config_path_beside(config_file, "backup.pub", ret_path, CONFIG_PATH_MAX);
 }
 
 struct cli_text backup_time_text(int64_t ms)

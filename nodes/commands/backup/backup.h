@@ -21,8 +21,6 @@ enum cli_exit backup_env_use(const char *config_file, const char **location);
 /* The same for a service: the target is the file's, else $TARGET, else `fallback`. */
 enum cli_exit backup_env_use_or(const char *config_file, const char *fallback,
                                 const char **location);
-/* False: it does not fit, and the path is empty. */
-bool backup_path_beside(const char *config_file, const char *name, char *ret_path, size_t size);
 /* `given` (may be NULL), else backup.public_key, else backup.pub beside the configuration. */
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
                             char ret_path[CONFIG_PATH_MAX]);

@@ -10,6 +10,7 @@
 #include "base/text/url.h"
 #include "clients/backup/environment/variables.h"
 #include "clients/backup/manifest.h"
+#include "config/path.h"
 #include "config/text.h"
 #include "nodes/commands/backup/backup.h"
 
@@ -38,7 +39,7 @@ static int read_text(struct file *f, struct error *err)
 static int load(struct file *f, const char *config_file, struct error *err)
 {
     struct stat st;
-    if (!backup_path_beside(config_path(config_file), VARIABLES_FILE, f->path, sizeof(f->path))) {
+    if (!config_path_beside(config_path(config_file), VARIABLES_FILE, f->path, sizeof(f->path))) {
         return error_set(err, WEIR_ECONFIG, "the path of the configuration is too long");
     }
     if (lstat(f->path, &st) != 0 && errno == ENOENT) {

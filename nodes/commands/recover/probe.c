@@ -5,6 +5,7 @@
 #include "base/address.h"
 #include "clients/blocking/network.h"
 #include "clients/cli/replicas.h"
+#include "config/origin.h"
 #include "nodes/commands/recover/recover.h"
 
 #define PROBE_MS   3000
@@ -16,15 +17,10 @@ struct probes {
     unsigned n;
 };
 
-static bool same_broker(const struct config_node *a, const struct config_node *b)
-{
-    return a->broker.port == b->broker.port && strcmp(a->broker.host, b->broker.host) == 0;
-}
-
 static void add_node(struct probes *all, const struct config_node *node)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        if (same_broker(all->nodes[i], node)) {
+        if (config_address_equals(&all->nodes[i]->broker, &node->broker)) {
             return;
         }
     }
@@ -38,7 +34,7 @@ static void add_node(struct probes *all, const struct config_node *node)
 static bool is_at_recorded_address(const struct survivors *s)
 {
     for (unsigned i = 0; i < s->n_members; i++) {
-        if (same_broker(&s->members[i], config_self(s->config))) {
+        if (config_address_equals(&s->members[i].broker, &config_self(s->config)->broker)) {
             return true;
         }
     }
@@ -92,7 +88,7 @@ enum cli_exit recover_require_successor(const char *config_path, const struct su
     struct cli_cluster cluster = {.config_path = config_path};
     struct ask ask;
     bool found = false;
-    if (cli_cluster_resolve(&cluster) == CLI_OK && ask_open(&ask, &cluster) == CLI_OK) {
+    if (ask_start(&ask, &cluster) == CLI_OK) {
         struct replicas r;
         found = replicas_check(&r, &ask) == 0 && has_successor(&r, s);
         replicas_close(&r);

@@ -4,6 +4,7 @@
 
 #include "base/grow.h"
 #include "clients/cli/json.h"
+#include "config/origin.h"
 #include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/replay/replay.h"
 
@@ -121,7 +122,7 @@ static enum cli_exit list_node(struct replay *r, const struct config_address *ht
 static bool is_listed(const struct replay *r, const struct config_address *http)
 {
     for (const struct replay_node *n = r->nodes; n < r->nodes + r->n_nodes; n++) {
-        if (n->http.port == http->port && strcmp(n->http.host, http->host) == 0) {
+        if (config_address_equals(&n->http, http)) {
             return true;
         }
     }

@@ -4,6 +4,7 @@
 
 #include "base/address.h"
 #include "clients/blocking/network.h"
+#include "config/origin.h"
 
 #define CONNECT_MS 2000
 
@@ -17,8 +18,7 @@ static bool answers(const struct config_address *at)
 static bool was_broker(const struct config *was, const struct config_address *at)
 {
     for (uint32_t i = 0; i < was->n_nodes; i++) {
-        const struct config_address *old = &was->nodes[i].broker;
-        if (old->port == at->port && strcmp(old->host, at->host) == 0) {
+        if (config_address_equals(&was->nodes[i].broker, at)) {
             return true;
         }
     }

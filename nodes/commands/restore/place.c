@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "config/origin.h"
 #include "nodes/commands/restore/merge.h"
 #include "nodes/commands/setup/draft.h"
 #include "nodes/commands/setup/local_host.h"
@@ -19,12 +20,6 @@ struct place {
     char listeners[NODE_ADDRESSES][OPTION_SIZE + ADDRESS_TEXT_MAX]; /* memory of machine.sets */
     struct draft draft;
 };
-
-static bool is_loopback(const char *host)
-{
-    return strncmp(host, "127.", strlen("127.")) == 0 || strcmp(host, "::1") == 0 ||
-           strcmp(host, "localhost") == 0;
-}
 
 static bool was_machine(const struct config *was, const char *host)
 {
@@ -58,13 +53,13 @@ static void choose_ports(struct place *p)
 /* A port that was bound to one address must not open on all of them. "": all addresses. */
 static const char *listener_host(const struct place *p, const struct config_address *old)
 {
-    if (old->host[0] == '\0' || strcmp(old->host, "0.0.0.0") == 0 || strcmp(old->host, "::") == 0) {
+    if (config_host_is_any(old->host)) {
         return "";
     }
     if (strcmp(old->host, config_self(p->was)->peer.host) == 0) {
         return p->machine.host.host;
     }
-    return is_loopback(old->host) ? old->host : "";
+    return config_is_loopback(old->host) ? old->host : "";
 }
 
 static int keep_bound_listeners(struct place *p, struct error *err)
@@ -96,7 +91,7 @@ static void keep_loopback_addresses(struct place *p)
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         const char *host = listener_host(p, node_address(config_self(p->was), i));
         struct config_address *at = node_address_at(&p->node, i);
-        if (is_loopback(host) && !is_loopback(p->machine.host.host)) {
+        if (config_is_loopback(host) && !config_is_loopback(p->machine.host.host)) {
             (void)snprintf(at->host, sizeof(at->host), "%s", host);
         }
     }
@@ -200,7 +195,8 @@ static void put_node(struct place *p)
     struct draft *d = &p->draft;
     char shards[OPTION_SIZE];
     bool has_public_host = m->public_host.host[0] != '\0';
-    bool with_tls = config_has_tls(was) || (was->tls_plain == 0 && !is_loopback(m->host.host));
+    bool with_tls =
+        config_has_tls(was) || (was->tls_plain == 0 && !config_is_loopback(m->host.host));
     if (!has_public_host && p->is_direct) {
         m->public_host = p->site.at;
     }

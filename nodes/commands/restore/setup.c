@@ -291,12 +291,8 @@ static int write_secret(const char *path, const void *data, size_t len, const st
 /* "": the configuration names no file. */
 static const char *path_of_option(const struct config *config, const char *option)
 {
-    for (size_t i = 0; i < option_table_len; i++) {
-        if (option_table[i].type == OPTION_PATH && strcmp(option_table[i].name, option) == 0) {
-            return (const char *)config + option_table[i].at;
-        }
-    }
-    return "";
+    const struct option_spec *spec = option_find(option);
+    return spec != NULL && spec->type == OPTION_PATH ? (const char *)config + spec->at : "";
 }
 
 /* The old node's TLS files are for reference: their addresses may no longer fit. */
