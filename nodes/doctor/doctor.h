@@ -50,6 +50,8 @@ _Noreturn void doctor_give_up(const struct doctor *d, const char *reason);
 
 /* --- node.c --- */
 
+/* The text of a small file. "": it can't be read. */
+const char *doctor_read(const char *path);
 struct doctor_node doctor_find_node(const struct config *config);
 /* As root, becomes the node's user: --user, else the owner of the data folder. */
 void doctor_become_user(const struct doctor *d);

@@ -40,18 +40,6 @@ static struct limit limit_of(const char *table, const char *name)
     return limit;
 }
 
-static bool read_text(const char *path, char *ret_text, size_t size)
-{
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return false;
-    }
-    size_t len = fread(ret_text, 1, size - 1, file);
-    ret_text[len] = '\0';
-    (void)fclose(file);
-    return len > 0;
-}
-
 static void check_files(const struct doctor *d, const char *who, uint64_t files)
 {
     uint64_t wanted = FILES_OWN;
@@ -118,9 +106,8 @@ static void check_resources(const struct doctor *d, const char *who, pid_t pid)
 
 static void check_backlog(const struct doctor *d)
 {
-    char text[32];
-    if (read_text("/proc/sys/net/core/somaxconn", text, sizeof(text)) &&
-        strtoul(text, NULL, 10) < BACKLOG_MIN) {
+    const char *text = doctor_read("/proc/sys/net/core/somaxconn");
+    if (text[0] != '\0' && strtoul(text, NULL, 10) < BACKLOG_MIN) {
         doctor_report(d, FINDING_WARNING, "Run `sysctl net.core.somaxconn=4096`.",
                       "only %lu new connections may wait, so a rush of viewers is refused",
                       strtoul(text, NULL, 10));
@@ -134,8 +121,8 @@ void doctor_check_limits(struct doctor *d)
     const char *who = running ? "the node" : "a node that is started from here";
     pid_t pid = running ? node.pid : getppid(); /* of the command */
     const struct doctor_text path = doctor_text("/proc/%d/limits", pid);
-    char table[4096];
-    if (!read_text(path.text, table, sizeof(table))) {
+    const char *table = doctor_read(path.text);
+    if (table[0] == '\0') {
         doctor_report(d, FINDING_UNKNOWN, "Mount /proc, and run `weir doctor` as root.",
                       "%s can't be read", path.text);
         return;

@@ -9,17 +9,13 @@
 #include <unistd.h>
 
 #include "base/system/owner.h"
+#include "config/text.h"
 #include "nodes/doctor/doctor.h"
 
-static long read_pid(const char *path)
+const char *doctor_read(const char *path)
 {
-    char text[32] = "";
-    FILE *file = fopen(path, "re");
-    if (file != NULL) {
-        text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
-        (void)fclose(file);
-    }
-    return strtol(text, NULL, 10);
+    char *text = NULL;
+    return config_text_read(path, &text, NULL) == 0 ? text : "";
 }
 
 /* `line` is like "1: FLOCK  ADVISORY  WRITE 6726 fe:00:5383042 0 EOF". btrfs and overlayfs show
@@ -57,7 +53,7 @@ struct doctor_node doctor_find_node(const struct config *config)
         node.state = DOCTOR_NODE_UNKNOWN;
         return node;
     }
-    long written_pid = read_pid(path.text);
+    long written_pid = strtol(doctor_read(path.text), NULL, 10);
     while (node.pid == 0 && fgets(line, sizeof(line), locks) != NULL) {
         node.pid = (pid_t)holder_of(line, &lock, written_pid);
     }

@@ -10,6 +10,7 @@
 
 #include "base/env_call.h"
 #include "base/text/strbuf.h"
+#include "nodes/commands/https/folder.h"
 #include "nodes/commands/setup/files.h"
 
 #define CHALLENGES   16
@@ -127,25 +128,6 @@ static void post_lease(void *data, struct http_exchange *ex)
     json_decref(body);
 }
 
-/* Whole or not at all, and durable. */
-static int write_file(const char *path, const char *text, struct error *err)
-{
-    char temporary[PATH_SIZE + 32];
-    size_t n = strlen(text);
-    (void)snprintf(temporary, sizeof(temporary), "%s.new", path);
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    ssize_t written = fd >= 0 ? write(fd, text, n) : -1;
-    bool good = written == (ssize_t)n && fsync(fd) == 0;
-    int why = written >= 0 && written < (ssize_t)n ? ENOSPC : errno;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    if (!good || rename(temporary, path) != 0) {
-        return error_set(err, WEIR_EIO, "%s: %s", path, strerror(good ? errno : why));
-    }
-    return 0;
-}
-
 static const struct {
     const char *member, *file;
 } pair_parts[2] = {{"key", "cert.key"}, {"cert", "cert.pem"}};
@@ -157,9 +139,8 @@ static json_t *read_pair(const char *dir)
     json_t *pair = json_object();
     for (unsigned i = 0; i < 2; i++) {
         struct bytes text;
-        bytes_init(&text, BODY_MAX);
         (void)snprintf(path, sizeof(path), "%s/%s", dir, pair_parts[i].file);
-        if (files_read(path, &text, NULL) == 0) {
+        if (files_read(path, BODY_MAX, &text, NULL) == 0) {
             (void)json_object_set_new(pair, pair_parts[i].member,
                                       json_string((const char *)text.data));
         }
@@ -181,14 +162,12 @@ static int read_run(struct env_call *call)
 static int write_run(struct env_call *call)
 {
     struct job *job = call->data;
-    char path[PATH_SIZE + 16];
     json_t *present = read_pair(job->dir);
     int rv = env_dir_make(job->env, job->dir, &job->err);
     for (unsigned i = 0; i < 2 && rv == 0; i++) {
         const json_t *text = json_object_get(job->pair, pair_parts[i].member);
         if (!json_equal(text, json_object_get(present, pair_parts[i].member))) {
-            (void)snprintf(path, sizeof(path), "%s/%s", job->dir, pair_parts[i].file);
-            rv = write_file(path, json_string_value(text), &job->err);
+            rv = https_write_file(job->dir, pair_parts[i].file, json_string_value(text), &job->err);
         }
     }
     json_decref(present);

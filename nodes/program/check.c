@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/env_loop.h"
+#include "clients/blocking/network.h"
 #include "config/origin.h"
 #include "net/http/networks.h"
 #include "net/tls.h"
@@ -186,21 +187,14 @@ static void check_web(struct config *config)
     }
 }
 
-static void on_accept(struct env_listener *listener, struct env_stream *stream)
-{
-    (void)listener;
-    env_stream_close(stream, NULL, NULL);
-}
-
 /* On any free port: the node itself may be running. The file may also be meant for another machine,
  * so this is a warning. */
-static void check_listen(struct env *env, struct config *config)
+static void check_listen(struct config *config)
 {
     const struct config_node *at = &config->listen;
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         const char *host = node_address(at, i)->host;
         bool used = node_address(at, i)->port != 0;
-        struct env_listener *listener = NULL;
         struct error why = {0};
         bool seen = false;
         for (unsigned k = 0; k < i; k++) {
@@ -209,9 +203,9 @@ static void check_listen(struct env *env, struct config *config)
         if (seen || !used) {
             continue;
         }
-        if (env_listen(env, host, 0, on_accept, NULL, &listener, &why) == 0) {
-            env_listener_close(listener);
-        } else {
+        struct config_address any_port = *node_address(at, i);
+        any_port.port = 0;
+        if (blocking_try_listen(&any_port, &why) != 0) {
             config_warn(config, "this machine can't listen on %s: %s", host, error_name(why.code));
         }
     }
@@ -230,17 +224,11 @@ int check_options_and_data(struct env *env, struct config *config, struct error 
 
 static int check_all(struct config *config, struct error *err)
 {
-    struct env_loop *loop = NULL;
-    int rv = env_loop_new(&loop, err);
-    if (rv != 0) {
-        return rv;
-    }
-    struct env *env = env_loop_env(loop);
-    rv = check_tls(env, config, err);
+    struct env *env = blocking_env();
+    int rv = check_tls(env, config, err);
     rv = rv == 0 ? check_options_and_data(env, config, err) : rv;
     rv = rv == 0 ? check_https(env, config, err) : rv;
-    check_listen(env, config);
-    env_loop_free(loop);
+    check_listen(config);
     return rv;
 }
 

@@ -16,11 +16,9 @@ extern const struct cli_command backup_keygen_command, backup_run_command, backu
 
 /* Exports the variables of backup.env beside the configuration (NULL: the default one). Call it
  * before any thread starts. A location of NULL becomes the file's TARGET. For a given one, the file
- * only supplies missing credentials of its own server. Prints its errors. */
-enum cli_exit backup_env_use(const char *config_file, const char **location);
-/* The same for a service: the target is the file's, else $TARGET, else `fallback`. */
-enum cli_exit backup_env_use_or(const char *config_file, const char *fallback,
-                                const char **location);
+ * only supplies missing credentials of its own server. Prints its errors.
+ * A service has a `fallback`: its target is the file's, else $TARGET, else that. */
+enum cli_exit backup_env_use(const char *config_file, const char *fallback, const char **location);
 /* `given` (may be NULL), else backup.public_key, else backup.pub beside the configuration. */
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
                             char ret_path[CONFIG_PATH_MAX]);

@@ -146,17 +146,11 @@ static enum cli_exit use_all(struct file *f, const char *config_file, const char
     return rv;
 }
 
-enum cli_exit backup_env_use_or(const char *config_file, const char *fallback,
-                                const char **location)
+enum cli_exit backup_env_use(const char *config_file, const char *fallback, const char **location)
 {
     struct file f = {0};
     enum cli_exit rv = *location != NULL ? use_credentials(&f, config_file, *location)
                                          : use_all(&f, config_file, fallback, location);
     free(f.text);
     return rv;
-}
-
-enum cli_exit backup_env_use(const char *config_file, const char **location)
-{
-    return backup_env_use_or(config_file, NULL, location);
 }

@@ -131,7 +131,7 @@ static enum cli_exit list(struct inspection *in)
 static int run_list(const struct cli_call *call)
 {
     struct inspection *in = call->args;
-    if (backup_env_use(in->config_path, &in->location) != CLI_OK) {
+    if (backup_env_use(in->config_path, NULL, &in->location) != CLI_OK) {
         return CLI_USAGE;
     }
     return (int)inspect(in, list);
@@ -255,7 +255,7 @@ static int run_verify(const struct cli_call *call)
     if (in->key_path == NULL) {
         in->key_path = getenv("WEIR_BACKUP_KEY");
     }
-    if (backup_env_use(in->config_path, &in->location) != CLI_OK) {
+    if (backup_env_use(in->config_path, NULL, &in->location) != CLI_OK) {
         return CLI_USAGE;
     }
     if (in->key_path == NULL || in->key_path[0] == '\0') {

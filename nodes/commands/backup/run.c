@@ -326,7 +326,7 @@ static enum cli_exit add_file_options(struct run *r, const struct cli_call *call
 static enum cli_exit read_arguments(struct run *r, const struct cli_call *call)
 {
     bool is_named = r->location != NULL;
-    enum cli_exit rv = backup_env_use_or(r->cluster.config_path, r->default_location, &r->location);
+    enum cli_exit rv = backup_env_use(r->cluster.config_path, r->default_location, &r->location);
     const char *text = getenv("OPTIONS");
     if (rv != CLI_OK || is_named || text == NULL) {
         return rv;

@@ -160,7 +160,7 @@ static enum cli_exit order(struct https_command *c, const char *authority)
         return cli_fail(CLI_FAILED, "no certificate: %s", err.text);
     }
     c->has_ordered = true;
-    if (https_folder_store(c->dir, c->names.at[0], &c->newest, &err) != 0) {
+    if (https_store(https_in_folder(c->dir, c->names.at[0]), &c->newest, &err) != 0) {
         (void)fprintf(stderr, "No copy of the certificate is kept: %s\n", err.text);
     }
     return CLI_OK;
@@ -194,9 +194,9 @@ static const char *choose_authority(const struct https_command *c)
 static enum cli_exit find_or_order(struct https_command *c)
 {
     if (c->data_dir[0] != '\0') {
-        https_data_offer(c->data_dir, c->names.at[0], &c->newest);
+        https_offer(https_in_data(c->data_dir), c->names.at[0], &c->newest);
     }
-    https_folder_offer(c->dir, c->names.at[0], &c->newest);
+    https_offer(https_in_folder(c->dir, c->names.at[0]), c->names.at[0], &c->newest);
     if (c->is_renewal) {
         keep_names(c);
     }
@@ -216,7 +216,7 @@ static enum cli_exit run_for_relay(struct https_command *c)
     if (rv != CLI_OK) {
         return rv;
     }
-    if (https_data_store(c->data_dir, &c->newest, &err) != 0) {
+    if (https_store(https_in_data(c->data_dir), &c->newest, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }
     printf("%s: %s certificate\n", c->names.at[0], c->has_ordered ? "new" : "present");

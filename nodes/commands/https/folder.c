@@ -26,8 +26,9 @@ static char *read_file(const char *folder, const char *name, struct error *err)
     char path[2 * sizeof(struct machine_path)];
     struct bytes file;
     (void)snprintf(path, sizeof(path), "%s/%s", folder, name);
-    bytes_init(&file, ISSUED_CHAIN_SIZE);
-    char *text = files_read(path, &file, err) == 0 ? strdup((const char *)file.data) : NULL;
+    char *text = files_read(path, ISSUED_CHAIN_SIZE, &file, err) == 0
+                     ? strdup((const char *)file.data)
+                     : NULL;
     bytes_close(&file);
     return text;
 }
@@ -68,25 +69,20 @@ int https_folder_account(const char *dir, char **ret_key, struct error *err)
 
 /* --- Certificates --- */
 
-struct places {
-    struct machine_path chain_folder, key_folder;
-    const char *key_file;
-};
-
-static struct places places_in_folder(const char *dir, const char *name)
+struct https_place https_in_folder(const char *dir, const char *name)
 {
-    struct places at = {.chain_folder = machine_path(dir, name), .key_file = "key.pem"};
+    struct https_place at = {.chain_folder = machine_path(dir, name), .key_file = "key.pem"};
     (void)snprintf(at.key_folder.text, sizeof(at.key_folder.text), "%s/" PRIVATE "/%s", dir, name);
     return at;
 }
 
-static struct places places_in_data(const char *data_dir)
+struct https_place https_in_data(const char *data_dir)
 {
     const struct machine_path folder = machine_path(data_dir, "https");
-    return (struct places){folder, folder, "cert.key"};
+    return (struct https_place){folder, folder, "cert.key"};
 }
 
-static void offer(struct places at, const char *name, struct issued *newest)
+void https_offer(struct https_place at, const char *name, struct issued *newest)
 {
     char *chain = read_file(at.chain_folder.text, "cert.pem", NULL);
     char *key = read_file(at.key_folder.text, at.key_file, NULL);
@@ -95,32 +91,11 @@ static void offer(struct places at, const char *name, struct issued *newest)
     free(key);
 }
 
-static int store(struct places at, const struct issued *issued, struct error *err)
+int https_store(struct https_place at, const struct issued *issued, struct error *err)
 {
     int rc = https_write_file(at.key_folder.text, at.key_file, issued->key, err);
     if (rc != 0) {
         return rc;
     }
     return https_write_file(at.chain_folder.text, "cert.pem", issued->chain, err);
-}
-
-void https_folder_offer(const char *dir, const char *name, struct issued *newest)
-{
-    offer(places_in_folder(dir, name), name, newest);
-}
-
-int https_folder_store(const char *dir, const char *name, const struct issued *issued,
-                       struct error *err)
-{
-    return store(places_in_folder(dir, name), issued, err);
-}
-
-void https_data_offer(const char *data_dir, const char *name, struct issued *newest)
-{
-    offer(places_in_data(data_dir), name, newest);
-}
-
-int https_data_store(const char *data_dir, const struct issued *issued, struct error *err)
-{
-    return store(places_in_data(data_dir), issued, err);
 }

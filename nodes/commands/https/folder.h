@@ -8,16 +8,20 @@
 
 #include "base/error.h"
 #include "nodes/commands/https/issued.h"
+#include "nodes/commands/setup/machine.h"
 
 /* Creates the key if there is no usable one. The caller frees it. */
 int https_folder_account(const char *dir, char **ret_key, struct error *err);
-void https_folder_offer(const char *dir, const char *name, struct issued *newest);
-int https_folder_store(const char *dir, const char *name, const struct issued *issued,
-                       struct error *err);
 
-/* The same two for the data folder of a node or a relay. */
-void https_data_offer(const char *data_dir, const char *name, struct issued *newest);
-int https_data_store(const char *data_dir, const struct issued *issued, struct error *err);
+/* Where a certificate is kept: in this folder, or in the data folder of a node or a relay. */
+struct https_place {
+    struct machine_path chain_folder, key_folder;
+    const char *key_file;
+};
+struct https_place https_in_folder(const char *dir, const char *name);
+struct https_place https_in_data(const char *data_dir);
+void https_offer(struct https_place at, const char *name, struct issued *newest);
+int https_store(struct https_place at, const struct issued *issued, struct error *err);
 
 /* Writes a private file, and creates its folder. */
 int https_write_file(const char *folder, const char *name, const char *text, struct error *err);

@@ -361,7 +361,7 @@ static enum cli_exit plan(struct command *c)
     const char *path = config_path(c->cluster.config_path);
     struct error err = {0};
     int64_t undeleted_ms = r->facts.exempt.map.n > 0 ? r->facts.time_ms : 0;
-    enum cli_exit rv = backup_env_use(path, &c->target);
+    enum cli_exit rv = backup_env_use(path, NULL, &c->target);
     if (rv != CLI_OK) {
         return rv;
     }

@@ -6,19 +6,6 @@
 
 #include "base/text/strbuf.h"
 
-bool file_equals(struct env *env, const char *path, const void *data, size_t len)
-{
-    struct env_file *file = NULL;
-    size_t n = 0;
-    uint8_t *found = malloc(len + 1);
-    bool equal = found != NULL && env_file_open(env, path, ENV_OPEN_READ, &file, NULL) == 0 &&
-                 env_file_pread(file, found, len + 1, 0, &n, NULL) == 0 && n == len &&
-                 memcmp(found, data, len) == 0;
-    env_file_close(file);
-    free(found);
-    return equal;
-}
-
 int file_replace(struct env *env, const char *path, const void *data, size_t len, struct error *err)
 {
     char temporary[PATH_MAX];

@@ -4,8 +4,6 @@
 
 #include "base/env.h"
 
-/* False also if it can't be read. */
-bool file_equals(struct env *env, const char *path, const void *data, size_t len);
 /* Writes PATH.new, syncs it, and renames it. So after a crash the file is whole or absent. The
  * caller syncs the folder. */
 int file_replace(struct env *env, const char *path, const void *data, size_t len,

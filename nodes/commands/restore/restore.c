@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "nodes/commands/restore/files.h"
+#include "nodes/commands/setup/files.h"
 #include "nodes/founding/folder.h"
 #include "proto/meta.pb-c.h"
 
@@ -84,8 +85,13 @@ static bool has_origin(const struct restore *r, const char *dir)
 {
     char path[FOLDER_PATH_SIZE];
     char origin[ORIGIN_SIZE];
+    struct bytes found;
     describe_origin(r, origin);
-    return file_equals(r->env, folder_path(path, dir, ORIGIN_NAME), origin, strlen(origin));
+    bool is_same =
+        files_read(folder_path(path, dir, ORIGIN_NAME), ORIGIN_SIZE, &found, NULL) == 0 &&
+        found.len == strlen(origin) && memcmp(found.data, origin, found.len) == 0;
+    bytes_close(&found);
+    return is_same;
 }
 
 int restore_check_origin(const struct restore *r, struct error *err)

@@ -80,8 +80,7 @@ static int put_text(json_t *object, const char *member, struct bytes *text, cons
 static int put_file(json_t *object, const char *member, const char *path, struct error *err)
 {
     struct bytes text;
-    bytes_init(&text, FILE_MAX);
-    int rc = files_read(path, &text, err);
+    int rc = files_read(path, FILE_MAX, &text, err);
     if (rc != 0) {
         bytes_close(&text);
         return rc;
@@ -314,9 +313,8 @@ static int write_text(const struct machine *m, const char *folder, const char *n
 static bool has_other_text(const char *path, const char *text)
 {
     struct bytes present;
-    bytes_init(&present, FILE_MAX);
-    bool differs =
-        files_read(path, &present, NULL) == 0 && strcmp((const char *)present.data, text) != 0;
+    bool differs = files_read(path, FILE_MAX, &present, NULL) == 0 &&
+                   strcmp((const char *)present.data, text) != 0;
     bytes_close(&present);
     return differs;
 }

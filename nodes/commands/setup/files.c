@@ -116,10 +116,11 @@ int files_write(const struct machine *m, const char *path, const void *data, siz
     return rc;
 }
 
-int files_read(const char *path, struct bytes *out, struct error *err)
+int files_read(const char *path, size_t max, struct bytes *out, struct error *err)
 {
     char piece[4096];
     ssize_t n = 0;
+    bytes_init(out, max);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return error_errno(err, "read %s", path);

@@ -23,8 +23,9 @@ int files_make_folder(const struct machine *m, const char *path, enum file_acces
 int files_write(const struct machine *m, const char *path, const void *data, size_t len,
                 enum file_access access, struct error *err);
 int files_sync_parent(const char *path, struct error *err);
-/* Appends the file to `out`, and a zero byte that is not counted. */
-int files_read(const char *path, struct bytes *out, struct error *err);
+/* Starts `out` with the file, and a zero byte that is not counted; both fit into `max`. The caller
+ * closes it, also after a failure. */
+int files_read(const char *path, size_t max, struct bytes *out, struct error *err);
 /* Creates the node's certificate with the authority in FILES_TLS, and that too if there is none.
  * Files of an interrupted command are used again. */
 int files_make_certificate(const struct machine *m, const struct config_node *node,

@@ -128,8 +128,8 @@ static void mark_as_member(const struct invite *in, const char *path)
     if (in->config.n_nodes > 1 || in->config.cluster_join != 0) {
         return;
     }
-    bytes_init(&text, DRAFT_BYTES_MAX);
-    bool is_utf8 = files_read(path, &text, NULL) == 0 && memchr(text.data, 0, text.len) == NULL;
+    bool is_utf8 = files_read(path, DRAFT_BYTES_MAX, &text, NULL) == 0 &&
+                   memchr(text.data, 0, text.len) == NULL;
     if (is_utf8 && strstr((const char *)text.data, "cluster.join") == NULL &&
         append_line(path, "\n# Never found a new site in an empty data folder. Added by weir "
                           "cluster invite.\ncluster.join = yes\n")) {

@@ -76,8 +76,8 @@ static const struct cli_option options[] = {
 static bool read_key(const char *path, struct join_key *ret_key)
 {
     struct bytes file;
-    bytes_init(&file, JOIN_KEY_SIZE + 1);
-    bool is_read = files_read(path, &file, NULL) == 0 && file.len == JOIN_KEY_SIZE;
+    bool is_read =
+        files_read(path, JOIN_KEY_SIZE + 1, &file, NULL) == 0 && file.len == JOIN_KEY_SIZE;
     if (is_read) {
         memcpy(ret_key->bytes, file.data, JOIN_KEY_SIZE);
     }
