@@ -5,6 +5,7 @@
 #include "clients/backup/writer_priv.h"
 #include "log/keymap.h"
 #include "log/records/pack.h"
+#include "views/snapshot/format.h"
 #include "views/views.h"
 
 /* Retention deletes whole blocks. So a block spans a short time, and a new one begins with a
@@ -16,11 +17,7 @@
 
 unsigned stream_view(const struct stream *s)
 {
-    unsigned topic = 0;
-    while (topic < VIEW_TOPICS && strcmp(view_topic_names[topic], s->p.topic) != 0) {
-        topic++;
-    }
-    return topic;
+    return view_topic_named(s->p.topic);
 }
 
 /* Compaction joins batches without records, also across the end of a range. */

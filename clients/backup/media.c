@@ -188,7 +188,7 @@ static int begin_visit(struct writer *w, struct manifest_recording *r, struct er
     work->visit_stamp = r->work.stamp;
     int rc = visit_begin(w, r, &work->visit, err);
     if (rc == 0) {
-        r->work.missing = MAX(r->work.missing, visit_missing(work->visit));
+        r->work.missing = MAX(r->work.missing, visit_result(work->visit).missing);
     }
     return rc;
 }
@@ -197,22 +197,23 @@ static void end_visit(struct writer *w)
 {
     struct media_work *work = w->media;
     struct manifest_recording *r = work->visited;
-    const char *failure = visit_failure(work->visit);
+    const struct visit_result result = visit_result(work->visit);
+    const char *failure = result.failure;
     int64_t now_ms = writer_now_ms(w);
-    r->work.cleanable |= work->visit_stamp != STAMP_LIVE || visit_has_expired(work->visit);
+    r->work.cleanable |= work->visit_stamp != STAMP_LIVE || result.has_expired;
     r->work.failures = failure != NULL ? r->work.failures + 1 : 0;
-    r->stamp = failure != NULL || visit_has_skipped(work->visit) ? STAMP_LIVE : work->visit_stamp;
+    r->stamp = failure != NULL || result.has_skipped ? STAMP_LIVE : work->visit_stamp;
     if (failure != NULL) {
         r->work.wanted = true;
     }
-    r->work.missing = MIN(r->work.missing, visit_missing(work->visit));
+    r->work.missing = MIN(r->work.missing, result.missing);
     if (r->work.failures >= QUICK_TRIES) {
-        r->work.missing = visit_missing(work->visit);
+        r->work.missing = result.missing;
         r->work.due_ms = now_ms + (int64_t)RETRY_MS * MIN(r->work.failures - 1, RETRY_STEPS);
         (void)str_shorten(work->failure, sizeof(work->failure), "%s", failure);
         writer_warn(w, "%s", failure);
     } else if (failure == NULL && r->work.stamp == STAMP_LIVE) {
-        r->work.due_ms = visit_next_ms(work->visit);
+        r->work.due_ms = result.next_ms;
     }
     visit_free(work->visit);
     if (work->visit_stamp != STAMP_LIVE) {

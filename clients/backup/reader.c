@@ -391,26 +391,18 @@ int backup_config(struct backup *b, int64_t time_ms, struct config *ret_config, 
 /* --- Media --- */
 
 /* The list stays empty if the recording has expired meanwhile. */
-static int load_list(struct backup *b, uint64_t id, struct media_list *list,
-                     char ret_channel[NAME_LEN_MAX + 1], struct error *err)
-{
-    int rc = 0;
-    do {
-        const struct manifest_recording *r = manifest_recording(&b->m, id);
-        if (r == NULL) {
-            return 0;
-        }
-        memcpy(ret_channel, r->channel, sizeof(r->channel));
-        rc = files_load_list(b->target, r, list, err);
-    } while (rc == WEIR_ENOTFOUND && (rc = refresh(b, err)) == 0);
-    return rc;
-}
-
 int backup_media_list(struct backup *b, uint64_t broadcast, struct media_list *list,
                       struct error *err)
 {
-    char channel[NAME_LEN_MAX + 1];
-    return load_list(b, broadcast, list, channel, err);
+    int rc = 0;
+    do {
+        const struct manifest_recording *r = manifest_recording(&b->m, broadcast);
+        if (r == NULL) {
+            return 0;
+        }
+        rc = files_load_list(b->target, r, list, err);
+    } while (rc == WEIR_ENOTFOUND && (rc = refresh(b, err)) == 0);
+    return rc;
 }
 
 static void prefetch_lists(struct backup *b, size_t from)
@@ -429,14 +421,10 @@ int backup_media_each(struct backup *b, backup_media_cb cb, void *data, struct e
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < b->n_recordings; i++) {
         struct media_list list = {0};
-        char channel[NAME_LEN_MAX + 1] = "";
         prefetch_lists(b, i);
-        rc = load_list(b, b->recordings[i], &list, channel, err);
+        rc = backup_media_list(b, b->recordings[i], &list, err);
         for (size_t k = 0; rc == 0 && k < list.n; k++) {
-            const struct media_file *file = &list.at[k];
-            const struct backup_media media = {channel, b->recordings[i], file->object, file->size,
-                                               file->removed_ms};
-            rc = cb(data, &media);
+            rc = cb(data, &list.at[k]);
         }
         media_list_close(&list);
     }
@@ -529,12 +517,10 @@ static int check_unread(struct check *c)
     return rc;
 }
 
-static int queue_media(void *data, const struct backup_media *media)
+static int queue_media(void *data, const struct media_file *file)
 {
     struct check *c = data;
-    struct media_file file = {.size = (uint32_t)media->size};
-    (void)snprintf(file.object, sizeof(file.object), "%s", media->object);
-    if (media_list_add(&c->unread, &file) != 0) {
+    if (media_list_add(&c->unread, file) != 0) {
         return error_set(c->err, WEIR_ENOMEM, "out of memory");
     }
     return c->unread.n == CHECKED_AT_ONCE ? check_unread(c) : 0;

@@ -92,15 +92,8 @@ int backup_config(struct backup *b, int64_t time_ms, struct config *ret_config, 
 
 /* --- Media --- */
 
-struct backup_media {
-    const char *channel;
-    uint64_t broadcast;
-    const char *object; /* as in the store: "<16 hex>/<name>" */
-    uint64_t size;
-    int64_t removed_ms; /* when the backup noticed its cut or deletion; 0: the site has it */
-};
 /* Broadcast by broadcast. cb may call backup_media_get. */
-typedef int (*backup_media_cb)(void *data, const struct backup_media *media);
+typedef int (*backup_media_cb)(void *data, const struct media_file *file);
 int backup_media_each(struct backup *b, backup_media_cb cb, void *data, struct error *err);
 /* Replaces the contents of `out` with the whole object. WEIR_ENOTFOUND: it is not there. */
 int backup_media_get(struct backup *b, const char *object, struct bytes *out, struct error *err);

@@ -99,7 +99,7 @@ static int read_catalog(struct verify *v)
 static int take_chunks(void *data, const struct batch_record *records, unsigned n)
 {
     struct verify *v = data;
-    int rc = v->progress(v->data, &v->result);
+    int rc = v->progress != NULL ? v->progress(v->data, &v->result) : 0;
     for (unsigned i = 0; rc == 0 && i < n; i++) {
         const struct batch_record *r = &records[i];
         if (snapshot_has_chunk(v->loading, r)) {
@@ -127,6 +127,12 @@ static int load(struct verify *v, const struct snapshot *s)
         return rc;
     }
     return snapshot_load_end(v->loader, v->err);
+}
+
+int verify_load_snapshot(struct backup *b, struct views *views, const struct snapshot *snapshot,
+                         struct error *err)
+{
+    return load(&(struct verify){.b = b, .views = views, .err = err}, snapshot);
 }
 
 /* With each snapshot that the view has reached. */

@@ -7,6 +7,7 @@
 
 #include "clients/backup/reader.h"
 
+struct snapshot;
 struct views;
 
 struct verify_result {
@@ -24,5 +25,8 @@ typedef int (*verify_folded_cb)(void *data, struct views *views, struct error *e
 int verify_views(struct backup *b, const char *dir, verify_progress_cb progress,
                  verify_folded_cb folded, void *data, struct verify_result *ret_result,
                  struct error *err);
+/* Loads one snapshot of the backup, whose chunks it must have. */
+int verify_load_snapshot(struct backup *b, struct views *views, const struct snapshot *snapshot,
+                         struct error *err);
 
 #endif

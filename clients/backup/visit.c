@@ -426,29 +426,13 @@ int visit_step(struct visit *v, int64_t until_ms, struct error *err)
     return rc != 0 ? rc : has_more;
 }
 
-uint32_t visit_missing(const struct visit *v)
+struct visit_result visit_result(const struct visit *v)
 {
-    return MAX(v->n_lost, v->n_failed);
-}
-
-int64_t visit_next_ms(const struct visit *v)
-{
-    return v->next_ms;
-}
-
-const char *visit_failure(const struct visit *v)
-{
-    return v->failure[0] != '\0' ? v->failure : NULL;
-}
-
-bool visit_has_expired(const struct visit *v)
-{
-    return v->has_expired;
-}
-
-bool visit_has_skipped(const struct visit *v)
-{
-    return v->has_skipped;
+    return (struct visit_result){.failure = v->failure[0] != '\0' ? v->failure : NULL,
+                                 .missing = MAX(v->n_lost, v->n_failed),
+                                 .next_ms = v->next_ms,
+                                 .has_expired = v->has_expired,
+                                 .has_skipped = v->has_skipped};
 }
 
 void visit_free(struct visit *v)

@@ -169,15 +169,14 @@ int visit_begin(struct writer *w, struct manifest_recording *r, struct visit **r
                 struct error *err);
 /* Copies files, at least one, until that time; then stores the list. 1: more are left. */
 int visit_step(struct visit *v, int64_t until_ms, struct error *err);
-/* After the last step. NULL: all files were copied; else why one was not. */
-const char *visit_failure(const struct visit *v);
-/* Files that the target has lost; after the last step, those that were not copied. */
-uint32_t visit_missing(const struct visit *v);
-/* For a live recording: the earliest time of its next visit. */
-int64_t visit_next_ms(const struct visit *v);
-/* True if files have expired, or were left out without --media. */
-bool visit_has_expired(const struct visit *v);
-bool visit_has_skipped(const struct visit *v);
+struct visit_result {
+    const char *failure; /* why a file was not copied; NULL: all were */
+    /* Files that the target has lost; after the last step, those that were not copied. */
+    uint32_t missing;
+    int64_t next_ms;               /* the earliest time of a live recording's next visit */
+    bool has_expired, has_skipped; /* files have expired, or were left out without --media */
+};
+struct visit_result visit_result(const struct visit *v);
 void visit_free(struct visit *v); /* NULL is allowed */
 /* A visit leaves its list in memory for the next one. NULL: there is none. */
 const struct media_list *visit_list_in_memory(const struct manifest_recording *r);

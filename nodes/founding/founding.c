@@ -79,9 +79,8 @@ static int prepare(struct founding *f, bool resume, struct error *err)
     return rc == 0 ? env_dir_make(f->env, folder_path(path, f->dir, "log"), err) : rc;
 }
 
-int founding_begin(struct env *env, const struct config *config,
-                   const struct founding_options *options, struct founding **ret_founding,
-                   struct error *err)
+int founding_begin(struct env *env, const struct config *config, bool resume,
+                   struct founding **ret_founding, struct error *err)
 {
     struct founding *f = calloc(1, sizeof(*f));
     if (f == NULL) {
@@ -91,10 +90,10 @@ int founding_begin(struct env *env, const struct config *config,
     f->given = config;
     f->config = *config;
     f->config.n_topics = 0;
-    founding_above_term(f, options->above_term);
+    founding_above_term(f, LOG_TERM(0));
     bytes_init(&f->voters, META_CONFIG_MAX);
     folder_path(f->dir, config->data_dir, FOLDER_STAGED);
-    int rc = prepare(f, options->resume, err);
+    int rc = prepare(f, resume, err);
     if (rc != 0) {
         founding_close(f);
         return rc;
@@ -215,6 +214,15 @@ int founding_partition(struct founding *f, const char *topic, uint32_t partition
     int rc = folder_remove(folder_path(mark, path, "mark"), err);
     rc = rc == 0 ? folder_remove(path, err) : rc;
     return rc == 0 ? log_writer_open(f->env, path, &options, ret_writer, err) : rc;
+}
+
+int founding_end_log(struct log_writer *writer, int rc, struct error *err)
+{
+    if (rc != 0) {
+        log_writer_abandon(writer);
+        return rc;
+    }
+    return log_writer_finish(writer, err);
 }
 
 bool founding_has(struct founding *f, const char *topic, uint32_t partition)
@@ -406,11 +414,7 @@ static int write_meta(struct founding *f, const struct founding_cluster *former,
         rc = cluster_each_homes_record(former->homes, &m->record, put_own_record, m);
         rc = rc == 0 ? 0 : error_set(err, rc, "the homes can't be written: %s", error_name(rc));
     }
-    if (rc == 0) {
-        rc = log_writer_finish(m->log, err);
-    } else {
-        log_writer_abandon(m->log);
-    }
+    rc = founding_end_log(m->log, rc, err);
     if (rc == 0) {
         folder_path(path, f->dir, "cluster");
         rc = cluster_file_save(f->env, f->dir, path, &m->cluster, id, err);

@@ -1,6 +1,6 @@
 /* Founds a cluster with a new id from records that are written into one node's data folder.
  *
- *   founding_begin -> founding_topic ... -> founding_partition, log_writer_*, log_writer_finish ...
+ *   founding_begin -> founding_topic ... -> founding_partition, log_writer_*, founding_end_log ...
  *                  -> founding_commit
  *
  * The members are the cluster.node lines of the configuration. This node is at first the only voter
@@ -27,20 +27,14 @@
 struct founding;
 struct home_table;
 
-struct founding_options {
-    /* Keeps the finished partitions of an interrupted founding of the same node. */
-    bool resume;
-    struct log_term above_term; /* the highest term of the former cluster; 0: unknown */
-};
-
 /* WEIR_ECONFIG: this node can't found a cluster. The commit checks that, too. */
 int founding_check(const struct config *config, struct error *err);
 /* Creates and locks config->data_dir. `config` outlives the founding. WEIR_EBUSY: a node runs in
- * the folder. WEIR_ECONFIG: this user or this folder is unsuitable. */
-int founding_begin(struct env *env, const struct config *config,
-                   const struct founding_options *options, struct founding **ret_founding,
-                   struct error *err);
-/* Sets options.above_term later, before the first partition. */
+ * the folder. WEIR_ECONFIG: this user or this folder is unsuitable. `resume` keeps the finished
+ * partitions of an interrupted founding of the same node. */
+int founding_begin(struct env *env, const struct config *config, bool resume,
+                   struct founding **ret_founding, struct error *err);
+/* Names the highest term of the former cluster, before the first partition. */
 void founding_above_term(struct founding *f, struct log_term term);
 /* Unlocks the folder. Without a commit, finished partitions stay for `resume`. NULL is allowed. */
 void founding_close(struct founding *f);
@@ -58,6 +52,8 @@ int founding_topic(struct founding *f, const char *name, uint32_t partitions, st
  * be open. */
 int founding_partition(struct founding *f, const char *topic, uint32_t partition,
                        struct log_offset start, struct log_writer **ret_writer, struct error *err);
+/* Finishes that writer if `rc` is 0, else abandons it. Returns the result. */
+int founding_end_log(struct log_writer *writer, int rc, struct error *err);
 /* log_writer_finish has succeeded for it, in this run or in a resumed one. */
 bool founding_has(struct founding *f, const char *topic, uint32_t partition);
 /* A folder for further files. The commit moves them into the data folder, with the log. */

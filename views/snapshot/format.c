@@ -44,8 +44,7 @@ void snapshot_note_encode(const struct snapshot_note *note, char ret_key[SNAPSHO
     message_pack(out, &m.base);
 }
 
-/* VIEW_TOPICS: none. */
-static enum view_topic topic_named(const char *name)
+enum view_topic view_topic_named(const char *name)
 {
     unsigned topic = 0;
     while (topic < VIEW_TOPICS && strcmp(view_topic_names[topic], name) != 0) {
@@ -79,7 +78,7 @@ static int read_note(const Weir__SnapshotNote *m, struct snapshot_note *note)
     }
     note->step = (enum snapshot_step)m->step;
     note->node = m->node;
-    note->snapshot.topic = topic_named(m->topic);
+    note->snapshot.topic = view_topic_named(m->topic);
     note->snapshot.partition = m->partition;
     note->snapshot.offset = m->offset;
     if (m->version == 0 || note->step < SNAPSHOT_WORKING || note->step > SNAPSHOT_DROPPED ||

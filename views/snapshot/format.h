@@ -74,4 +74,7 @@ void snapshot_chunk_key(const struct snapshot *snapshot, char ret_key[SNAPSHOT_K
 /* Chunks of other snapshots may lie between the first and the last one. */
 bool snapshot_has_chunk(const struct snapshot *snapshot, const struct batch_record *record);
 
+/* The view of a topic, as notes name it. VIEW_TOPICS: it has none. */
+enum view_topic view_topic_named(const char *name);
+
 #endif

@@ -67,16 +67,6 @@ static int copy_batch(void *data, const uint8_t *batch, size_t len, struct error
 
 /* --- Topics of views --- */
 
-static bool is_folded(const char *topic)
-{
-    for (unsigned i = 0; i < VIEW_TOPICS; i++) {
-        if (strcmp(topic, view_topic_names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int note_level(struct copy *c, const struct batch_record *r, struct error *err)
 {
     (void)err;
@@ -158,7 +148,7 @@ static int64_t known_end(const struct survivors *s, const struct survivor_partit
 static int write_partition(struct copy *c, const struct survivor_partition *p, struct error *err)
 {
     const struct survivors *s = c->survivors;
-    bool folded = is_folded(p->topic);
+    bool folded = view_topic_named(p->topic) != VIEW_TOPICS;
     survivors_batch_cb copy = folded ? copy_folded_batch : copy_batch;
     if (strcmp(p->topic, SNAPSHOT_TOPIC) == 0 && p->partition == SNAPSHOT_CATALOG) {
         copy = copy_notes;
@@ -188,11 +178,8 @@ int recover_copy(const struct survivors *s, struct founding *f, struct error *er
             (void)fflush(stdout);
         }
         rc = founding_partition(f, p->topic, p->partition, LOG_OFFSET(p->start), &c.writer, err);
-        rc = rc == 0 ? write_partition(&c, p, err) : rc;
         if (rc == 0) {
-            rc = log_writer_finish(c.writer, err);
-        } else {
-            log_writer_abandon(c.writer);
+            rc = founding_end_log(c.writer, write_partition(&c, p, err), err);
         }
     }
     return rc;

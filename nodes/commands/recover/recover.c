@@ -228,7 +228,7 @@ static enum cli_exit run(const struct arguments *a, struct survivors *s)
     }
     s->env = blocking_env();
     bool was_committed = folder_has(s->config->data_dir, FOLDER_COMMITTED);
-    int rc = founding_begin(blocking_env(), s->config, &(struct founding_options){0}, &f, &err);
+    int rc = founding_begin(blocking_env(), s->config, false, &f, &err);
     if (rc == 0 && was_committed) {
         printf("The interrupted command is complete now. Start node %s.\n", s->config->node_name);
         founding_discard(f);

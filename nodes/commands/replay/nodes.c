@@ -7,19 +7,10 @@
 #include "config/origin.h"
 #include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/replay/replay.h"
+#include "views/snapshot/format.h"
 
 #define PARTITIONS_MAX 1024
 #define SNAPSHOTS_KEPT 2
-
-int replay_topic_of(const char *name)
-{
-    for (int t = 0; t < VIEW_TOPICS; t++) {
-        if (name != NULL && strcmp(view_topic_names[t], name) == 0) {
-            return t;
-        }
-    }
-    return -1;
-}
 
 void replay_add_target(struct replay_check *c, unsigned node, int64_t offset, const char *hash)
 {
@@ -59,12 +50,12 @@ static enum cli_exit add_view(struct replay *r, unsigned node, const json_t *vie
 {
     const char *name = json_string_value(json_object_get(view, "topic"));
     json_int_t partition = json_integer_value(json_object_get(view, "partition"));
-    int topic = replay_topic_of(name);
-    if (topic < 0 || partition < 0 || partition >= PARTITIONS_MAX ||
+    enum view_topic topic = name != NULL ? view_topic_named(name) : VIEW_TOPICS;
+    if (topic == VIEW_TOPICS || partition < 0 || partition >= PARTITIONS_MAX ||
         (r->topic != NULL && strcmp(name, r->topic) != 0)) {
         return CLI_OK;
     }
-    struct replay_check *c = check_of(r, (enum view_topic)topic, (uint32_t)partition);
+    struct replay_check *c = check_of(r, topic, (uint32_t)partition);
     if (c == NULL) {
         return cli_fail(CLI_FAILED, "out of memory");
     }

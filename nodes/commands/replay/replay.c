@@ -10,10 +10,11 @@
 #include "nodes/commands/replay/replay.h"
 
 #include "nodes/founding/folder.h"
+#include "views/snapshot/format.h"
 
 static void take_topic(struct cli_parser *p, char *text)
 {
-    if (replay_topic_of(text) < 0) {
+    if (view_topic_named(text) == VIEW_TOPICS) {
         cli_refuse(p, "--topic: topic '%s' has no view", text);
     }
 }

@@ -42,8 +42,6 @@ struct replay {
     uint64_t records;
 };
 
-/* -1: it has no view. */
-int replay_topic_of(const char *name);
 void replay_add_target(struct replay_check *c, unsigned node, int64_t offset, const char *hash);
 
 /* Makes a check of each partition. Unreachable nodes are reported on stderr; one answer is

@@ -83,7 +83,7 @@ int events_restore(struct restore *r, const char *name, const struct backup_part
     if (start < c.limit) {
         rc = backup_batches(r->backup, events, start, copy_batch, &c, err);
     }
-    return topic_end(c.writer, rc == STOP ? 0 : rc, err);
+    return founding_end_log(c.writer, rc == STOP ? 0 : rc, err);
 }
 
 /* --- More partitions --- */
@@ -93,7 +93,7 @@ static int write_gap(struct restore *r, const char *name, uint32_t partition,
 {
     struct log_writer *writer = NULL;
     int rc = founding_partition(r->founding, name, partition, gap->offset, &writer, err);
-    return rc == 0 ? topic_end(writer, log_writer_record(writer, gap, err), err) : rc;
+    return rc == 0 ? founding_end_log(writer, log_writer_record(writer, gap, err), err) : rc;
 }
 
 int events_split(struct restore *r, enum view_topic source, int64_t mark, struct error *err)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "clients/backup/verify.h"
 #include "nodes/commands/restore/restore.h"
 #include "proto/ledger.pb-c.h"
 #include "proto/messages.h"
@@ -107,10 +108,10 @@ static int fold_to_time(struct history *h, const struct snapshot *snapshot, stru
     struct pass p = {.h = h, .err = err};
     int rc = 0;
     if (snapshot->offset > 0) {
-        rc = snapshots_load(r, r->views, snapshot, err);
+        rc = verify_load_snapshot(r->backup, r->views, snapshot, err);
     }
     if (rc == 0 && snapshot->offset > 0 && r->original != NULL) {
-        rc = snapshots_load(r, r->original, snapshot, err);
+        rc = verify_load_snapshot(r->backup, r->original, snapshot, err);
     }
     rc = rc == 0 ? walk_records(&p, MAX(snapshot->offset, h->start), fold_earlier) : rc;
     h->rules = views_rules(r->views, h->topic, h->source->partition);
@@ -154,7 +155,7 @@ static void on_event(void *data, const struct view_event *event)
     struct pass *p = data;
     struct restore *r = p->h->restore;
     const struct backup_partition *source = p->h->source;
-    const struct later_record later = {.facts = &r->facts, .then = r->views, .event = event};
+    struct later_record later = {.facts = &r->facts, .then = r->views, .event = event};
     bool is_unknown = p->h->start < source->whole_from && event->offset >= source->whole_from;
     bool counts =
         event->verdict == VERDICT_OK || (is_unknown && event->verdict != VERDICT_MALFORMED);
@@ -401,7 +402,7 @@ static int write_all(struct history *h, struct error *err)
     }
     int rc = founding_partition(r->founding, s->topic, s->partition, LOG_OFFSET(h->start),
                                 &h->writer, err);
-    return rc == 0 ? topic_end(h->writer, write_records(h, err), err) : rc;
+    return rc == 0 ? founding_end_log(h->writer, write_records(h, err), err) : rc;
 }
 
 int history_append_packed(struct history *h, const char *key, const struct bytes *value,

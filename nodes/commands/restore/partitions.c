@@ -82,7 +82,7 @@ static int write_log(struct restore *r, enum view_topic topic, uint32_t partitio
     struct history h = {.restore = r, .topic = topic, .next = mark, .last_ms = r->last_ms};
     int rc = founding_partition(r->founding, view_topic_names[topic], partition, LOG_OFFSET(mark),
                                 &h.writer, err);
-    return rc == 0 ? topic_end(h.writer, closing_raise_rules(&h, err), err) : rc;
+    return rc == 0 ? founding_end_log(h.writer, closing_raise_rules(&h, err), err) : rc;
 }
 
 int partitions_split(struct restore *r, enum view_topic topic, struct error *err)

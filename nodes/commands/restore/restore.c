@@ -104,14 +104,13 @@ static int begin(struct restore *r, struct error *err)
 {
     char path[FOLDER_PATH_SIZE];
     char origin[ORIGIN_SIZE];
-    const struct founding_options options = {
-        .resume = has_origin(r, folder_path(path, r->config->data_dir, FOLDER_STAGED))};
+    bool resume = has_origin(r, folder_path(path, r->config->data_dir, FOLDER_STAGED));
     int rc = restore_check_folder(r->config, err);
-    rc = rc == 0 ? founding_begin(r->env, r->config, &options, &r->founding, err) : rc;
+    rc = rc == 0 ? founding_begin(r->env, r->config, resume, &r->founding, err) : rc;
     if (rc != 0) {
         return rc;
     }
-    if (options.resume) {
+    if (resume) {
         (void)fputs("continuing the interrupted restore\n", stderr);
     }
     describe_origin(r, origin);
@@ -196,22 +195,12 @@ static int restore_views(struct restore *r, struct error *err)
 
 /* --- All topics --- */
 
-/* VIEW_TOPICS: it has none. */
-static enum view_topic view_of(const char *topic)
-{
-    enum view_topic t = 0;
-    while (t < VIEW_TOPICS && strcmp(topic, view_topic_names[t]) != 0) {
-        t++;
-    }
-    return t;
-}
-
 static int restore_others(struct restore *r, struct error *err)
 {
     int rc = 0;
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
-        if (view_of(p->topic) != VIEW_TOPICS || strcmp(p->topic, CONFIG_TOPIC_META) == 0 ||
+        if (view_topic_named(p->topic) != VIEW_TOPICS || strcmp(p->topic, CONFIG_TOPIC_META) == 0 ||
             !topic_is_due(r, p)) {
             continue;
         }
@@ -272,7 +261,8 @@ static int restore_all(struct restore *r, struct error *err)
     int rc = inherit(r, &inherited);
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
-        uint32_t n = partitions_splits(r, view_of(p->topic)) ? r->partitions : p->n_partitions;
+        uint32_t n =
+            partitions_splits(r, view_topic_named(p->topic)) ? r->partitions : p->n_partitions;
         if (backup_topic_split(p->topic, NULL) == 0) {
             rc = founding_topic(r->founding, p->topic, n, err);
         }

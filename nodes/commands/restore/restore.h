@@ -131,8 +131,6 @@ int exempt_check(const struct restore *r, struct error *err);
 
 /* --- snapshots.c --- */
 int snapshots_choose(struct restore *r, struct error *err);
-int snapshots_load(struct restore *r, struct views *views, const struct snapshot *snapshot,
-                   struct error *err);
 /* Writes a partition of `weir.snapshots`, with only the chosen ones. */
 int snapshots_restore(struct restore *r, const struct backup_partition *source, struct error *err);
 
@@ -146,7 +144,5 @@ const struct backup_partition *topic_source(const struct restore *r, const char 
 /* False: it is of a deleted topic, or is written already. */
 bool topic_is_due(const struct restore *r, const struct backup_partition *source);
 int topic_restore(struct restore *r, const struct backup_partition *source, struct error *err);
-/* Finishes the writer if `rc` is 0, else abandons it. Returns the result. */
-int topic_end(struct log_writer *writer, int rc, struct error *err);
 
 #endif

@@ -41,17 +41,15 @@ static int keep_if_found(int rc, bool condition)
     return keep_if(rc == 0 && condition);
 }
 
-static int keep(const struct later_record *l, const void *body)
+static int keep(const struct later_record *l)
 {
     (void)l;
-    (void)body;
     return RESTORE_KEEP;
 }
 
-static int undo(const struct later_record *l, const void *body)
+static int undo(const struct later_record *l)
 {
     (void)l;
-    (void)body;
     return RESTORE_UNDO;
 }
 
@@ -84,9 +82,9 @@ static bool is_undeleted_channel(const struct later_record *l, const char *chann
 /* --- accounts --- */
 
 /* The name stays taken: the restore deletes the account at its end. */
-static int user_create(const struct later_record *l, const void *body)
+static int user_create(const struct later_record *l)
 {
-    const Weir__UserCreate *m = body;
+    const Weir__UserCreate *m = l->body;
     if (is_undeleted_user(l, m->name)) {
         struct account_user known;
         int rc = accounts_user(l->then, m->name, &known);
@@ -98,44 +96,44 @@ static int user_create(const struct later_record *l, const void *body)
     return rc == 0 ? RESTORE_KEEP : rc;
 }
 
-static int channel_create(const struct later_record *l, const void *body)
+static int channel_create(const struct later_record *l)
 {
-    const Weir__ChannelCreate *m = body;
+    const Weir__ChannelCreate *m = l->body;
     int rc = names_put(&l->facts->later_channels, m->name, 0);
     return rc == 0 ? RESTORE_KEEP : rc;
 }
 
-static int user_delete(const struct later_record *l, const void *body)
+static int user_delete(const struct later_record *l)
 {
-    const Weir__UserDelete *m = body;
+    const Weir__UserDelete *m = l->body;
     return keep_if(!is_undeleted_user(l, m->user));
 }
 
-static int channel_close(const struct later_record *l, const void *body)
+static int channel_close(const struct later_record *l)
 {
-    const Weir__ChannelClose *m = body;
+    const Weir__ChannelClose *m = l->body;
     return keep_if(!is_undeleted_channel(l, m->name));
 }
 
-static int channel_trash(const struct later_record *l, const void *body)
+static int channel_trash(const struct later_record *l)
 {
-    const Weir__ChannelTrash *m = body;
+    const Weir__ChannelTrash *m = l->body;
     /* A later transfer needs the channel out of the trash. */
     return keep_if(m->step == WEIR__CHANNEL_TRASH__STEP__RESTORE ||
                    !is_undeleted_channel(l, m->name));
 }
 
 /* A deletion begins with a key that nobody knows. */
-static int stream_key(const struct later_record *l, const void *body)
+static int stream_key(const struct later_record *l)
 {
-    const Weir__StreamKeySet *m = body;
+    const Weir__StreamKeySet *m = l->body;
     const struct named *closed = names_get(&l->facts->closed_channels, m->channel);
     return keep_if(!is_undeleted_channel(l, m->channel) || closed->number != l->event->offset);
 }
 
-static int role_set(const struct later_record *l, const void *body)
+static int role_set(const struct later_record *l)
 {
-    const Weir__RoleSet *m = body;
+    const Weir__RoleSet *m = l->body;
     char deleter[NAMES_TEXT_MAX + 1];
     enum account_role role = ACCOUNT_NONE;
     enum account_role then = ACCOUNT_NONE;
@@ -150,9 +148,9 @@ static int role_set(const struct later_record *l, const void *body)
     return keep_if_found(rc, role <= then);
 }
 
-static int follow_set(const struct later_record *l, const void *body)
+static int follow_set(const struct later_record *l)
 {
-    const Weir__FollowSet *m = body;
+    const Weir__FollowSet *m = l->body;
     int64_t since_ms = 0;
     if (!m->follow) {
         return RESTORE_KEEP;
@@ -160,9 +158,9 @@ static int follow_set(const struct later_record *l, const void *body)
     return keep_if_found(accounts_follow(l->then, m->user, m->channel, &since_ms), true);
 }
 
-static int suspension(const struct later_record *l, const void *body)
+static int suspension(const struct later_record *l)
 {
-    const Weir__Suspension *m = body;
+    const Weir__Suspension *m = l->body;
     struct account_channel channel = {0};
     struct account_user user = {0};
     int rc = m->of_channel ? accounts_channel(l->then, m->name, &channel)
@@ -174,24 +172,21 @@ static int suspension(const struct later_record *l, const void *body)
 }
 
 /* A restore never opens what was protected later. */
-static int audience_set(const struct later_record *l, const void *body)
+static int audience_set(const struct later_record *l)
 {
-    const Weir__AudienceSet *m = body;
-    (void)l;
+    const Weir__AudienceSet *m = l->body;
     return keep_if(m->ends_addresses || m->level != AUDIENCE_PUBLIC);
 }
 
-static int relay_trust(const struct later_record *l, const void *body)
+static int relay_trust(const struct later_record *l)
 {
-    const Weir__RelayTrust *m = body;
-    (void)l;
+    const Weir__RelayTrust *m = l->body;
     return keep_if(!m->trusted);
 }
 
-static int reservation(const struct later_record *l, const void *body)
+static int reservation(const struct later_record *l)
 {
-    const Weir__Reservation *m = body;
-    (void)l;
+    const Weir__Reservation *m = l->body;
     return keep_if(m->seconds == 0); /* it gives a place back */
 }
 
@@ -203,11 +198,10 @@ static const char *channel_of(const struct later_record *l)
 }
 
 /* The broadcast that ran at T gets no more video, but it ends when it did. */
-static int session(const struct later_record *l, const void *body)
+static int session(const struct later_record *l)
 {
     const struct lifecycle_outcome *outcome = l->event->outcome;
     const struct lifecycle_channel *live = lifecycle_live(l->then, channel_of(l));
-    (void)body;
     return keep_if(live != NULL && outcome != NULL && outcome->broadcast == live->broadcast.id);
 }
 
@@ -222,28 +216,27 @@ static int remove_recording(const struct later_record *l, uint64_t broadcast, in
     return action;
 }
 
-static int broadcast_delete(const struct later_record *l, const void *body)
+static int broadcast_delete(const struct later_record *l)
 {
-    const Weir__BroadcastDelete *m = body;
+    const Weir__BroadcastDelete *m = l->body;
     return remove_recording(l, m->broadcast_id, RESTORE_KEEP_LAST);
 }
 
-static int broadcast_trash(const struct later_record *l, const void *body)
+static int broadcast_trash(const struct later_record *l)
 {
-    const Weir__BroadcastTrash *m = body;
+    const Weir__BroadcastTrash *m = l->body;
     return m->restore ? RESTORE_KEEP : remove_recording(l, m->broadcast_id, RESTORE_KEEP);
 }
 
-static int statistics_erase(const struct later_record *l, const void *body)
+static int statistics_erase(const struct later_record *l)
 {
-    (void)body;
     return keep_if(!is_undeleted_channel(l, channel_of(l)));
 }
 
 /* The files of a clip whose recording is deleted go with it. */
-static int clip_delete(const struct later_record *l, const void *body)
+static int clip_delete(const struct later_record *l)
 {
-    const Weir__ClipDelete *m = body;
+    const Weir__ClipDelete *m = l->body;
     char id[ID_SIZE];
     struct clip clip;
     int rc = clip_get(l->then, channel_of(l), m->id, &clip);
@@ -263,9 +256,9 @@ static int clip_delete(const struct later_record *l, const void *body)
 
 /* Moves to the bucket have happened, and deletions must be completed. Other work is done again
  * where it is still needed. */
-static int task_step(const struct later_record *l, const void *body)
+static int task_step(const struct later_record *l)
 {
-    const Weir__TaskStep *m = body;
+    const Weir__TaskStep *m = l->body;
     switch (m->kind) {
     case TASK_BUCKET:
         return RESTORE_KEEP;
@@ -293,9 +286,9 @@ static const char *room_of(const struct later_record *l)
     return ((const Weir__ChatRecord *)l->event->record)->room;
 }
 
-static int unban(const struct later_record *l, const void *body)
+static int unban(const struct later_record *l)
 {
-    const Weir__ChatUnban *m = body;
+    const Weir__ChatUnban *m = l->body;
     struct chat_ban ban;
     int rc = chat_ban_of(l->then, room_of(l), m->user, l->event->append_ms, &ban);
     return rc == 0 || rc == WEIR_ENOTFOUND ? keep_if(rc == WEIR_ENOTFOUND) : rc;
@@ -307,24 +300,23 @@ static int note_shown(void *shown, const struct chat_item *item)
     return 0;
 }
 
-static int message_restore(const struct later_record *l, const void *body)
+static int message_restore(const struct later_record *l)
 {
-    const Weir__ChatRestore *m = body;
+    const Weir__ChatRestore *m = l->body;
     bool shown = false;
     int rc = chat_at(l->then, room_of(l), m->offset, note_shown, &shown);
     return keep_if_found(rc, shown);
 }
 
-static int review(const struct later_record *l, const void *body)
+static int review(const struct later_record *l)
 {
-    const Weir__ChatReview *m = body;
-    (void)l;
+    const Weir__ChatReview *m = l->body;
     return keep_if(!m->allow);
 }
 
-static int ban_list(const struct later_record *l, const void *body)
+static int ban_list(const struct later_record *l)
 {
-    const Weir__ChatBanList *m = body;
+    const Weir__ChatBanList *m = l->body;
     Weir__ChatPolicy *policy = NULL;
     bool was_on = false;
     int rc = chat_policy(l->then, room_of(l), &policy);
@@ -341,21 +333,20 @@ static int ban_list(const struct later_record *l, const void *body)
     return keep_if(m->on || !was_on);
 }
 
-static int emote(const struct later_record *l, const void *body)
+static int emote(const struct later_record *l)
 {
-    const Weir__ChatEmote *m = body;
+    const Weir__ChatEmote *m = l->body;
     return keep_if(m->removed && !is_undeleted_channel(l, room_of(l)));
 }
 
-static int room_erase(const struct later_record *l, const void *body)
+static int room_erase(const struct later_record *l)
 {
-    (void)body;
     return keep_if(!is_undeleted_channel(l, room_of(l)));
 }
 
-static int user_erase(const struct later_record *l, const void *body)
+static int user_erase(const struct later_record *l)
 {
-    const Weir__ChatEraseUser *m = body;
+    const Weir__ChatEraseUser *m = l->body;
     return keep_if(!is_undeleted_user(l, m->user));
 }
 
@@ -402,27 +393,23 @@ static int keep_change(const struct later_record *l, const struct names *undelet
     return rc < 0 ? rc : keep_if(rc == 1);
 }
 
-static int user_data(const struct later_record *l, const void *body)
+static int user_data(const struct later_record *l)
 {
-    (void)body;
     return keep_erasure(l, &l->facts->undeleted_users);
 }
 
-static int channel_data(const struct later_record *l, const void *body)
+static int channel_data(const struct later_record *l)
 {
-    (void)body;
     return keep_erasure(l, &l->facts->undeleted_channels);
 }
 
-static int sealed_of_user(const struct later_record *l, const void *body)
+static int sealed_of_user(const struct later_record *l)
 {
-    (void)body;
     return keep_change(l, &l->facts->undeleted_users);
 }
 
-static int sealed_of_channel(const struct later_record *l, const void *body)
+static int sealed_of_channel(const struct later_record *l)
 {
-    (void)body;
     return keep_change(l, &l->facts->undeleted_channels);
 }
 
@@ -435,25 +422,23 @@ static int keep_newest_of(const struct later_record *l, const char *user)
     return keep_if(!has_owner_in(&l->facts->later_users, user));
 }
 
-static int newest_of_user(const struct later_record *l, const void *body)
+static int newest_of_user(const struct later_record *l)
 {
-    (void)body;
     return keep_newest_of(l, private_of(l)->name);
 }
 
 /* "HASH.USER" */
-static int mailbox(const struct later_record *l, const void *body)
+static int mailbox(const struct later_record *l)
 {
     const char *dot = strchr(private_of(l)->name, '.');
-    (void)body;
     return keep_newest_of(l, dot != NULL ? dot + 1 : "");
 }
 
 /* The record under the provider's person names the user in its value. Those names are longer than
  * a user's. */
-static int provider_link(const struct later_record *l, const void *body)
+static int provider_link(const struct later_record *l)
 {
-    const Weir__PrivateLink *m = body;
+    const Weir__PrivateLink *m = l->body;
     const char *name = private_of(l)->name;
     Weir__PrivateRecord *then = NULL;
     if (strcspn(name, ".") <= NAME_LEN_MAX) {
@@ -599,15 +584,14 @@ restore_rule restore_rule_of(enum view_topic topic, const char *type)
     return NULL;
 }
 
-int restore_judge(const struct later_record *l)
+int restore_judge(struct later_record *l)
 {
     const ProtobufCMessage *record = l->event->record;
-    const void *body = NULL;
-    uint32_t type = record_case(record, &body);
+    uint32_t type = record_case(record, &l->body);
     if (type == 0) {
         return RESTORE_UNDO;
     }
     const char *name = protobuf_c_message_descriptor_get_field(record->descriptor, type)->name;
     restore_rule rule = restore_rule_of(l->event->topic, name);
-    return rule != NULL ? rule(l, body) : WEIR_EVERSION;
+    return rule != NULL ? rule(l) : WEIR_EVERSION;
 }

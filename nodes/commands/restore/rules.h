@@ -36,13 +36,14 @@ struct later_record {
     struct restore_facts *facts;
     struct views *then; /* has the record's partition as it was at T */
     const struct view_event *event;
+    const void *body; /* the message in the record's oneof; restore_judge sets it */
 };
 
-/* Returns an action, or an error. `body` is the message in the record's oneof. */
-typedef int (*restore_rule)(const struct later_record *later, const void *body);
+/* Returns an action, or an error. */
+typedef int (*restore_rule)(const struct later_record *later);
 /* For a field of the record's oneof. NULL: the type has no row. */
 restore_rule restore_rule_of(enum view_topic topic, const char *type);
 /* Applies the record's rule. */
-int restore_judge(const struct later_record *later);
+int restore_judge(struct later_record *later);
 
 #endif

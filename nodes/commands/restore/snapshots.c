@@ -8,10 +8,8 @@
 
 #define STOP 1 /* ends a walk over the backup */
 
-struct reading {
+struct writing {
     struct restore *restore;
-    const struct snapshot *snapshot;
-    struct snapshot_loader *loader;
     struct log_writer *writer;
     uint32_t partition;
     struct error *err;
@@ -54,8 +52,9 @@ static int is_usable(struct restore *r, const struct snapshot *s, struct error *
            s->last_chunk < chunks->end && !crosses_gap;
 }
 
-static int fold_note(struct restore *r, const struct batch_record *record, struct error *err)
+static int fold_note(struct history *h, const struct batch_record *record, struct error *err)
 {
+    struct restore *r = h->restore;
     struct snapshot_note note;
     int rc = snapshot_note_decode(record, &note);
     if (rc == WEIR_EVERSION) {
@@ -80,11 +79,6 @@ static int collect_notes(void *spool, const struct batch_record *records, unsign
     return 0;
 }
 
-static int choose_by_note(struct history *h, const struct batch_record *record, struct error *err)
-{
-    return fold_note(h->restore, record, err);
-}
-
 int snapshots_choose(struct restore *r, struct error *err)
 {
     const struct backup_partition *p =
@@ -98,69 +92,34 @@ int snapshots_choose(struct restore *r, struct error *err)
     if (rc == 0 && bytes_error(&h.kept) != 0) {
         rc = error_set(err, WEIR_ENOMEM, "no memory for the snapshots");
     }
-    rc = rc == 0 ? history_each_kept(&h, &h.kept, choose_by_note, err) : rc;
+    rc = rc == 0 ? history_each_kept(&h, &h.kept, fold_note, err) : rc;
     bytes_close(&h.kept);
     return rc;
 }
 
-/* --- Loading --- */
-
-static int load_chunks(void *data, const struct batch_record *records, unsigned n)
-{
-    const struct reading *rd = data;
-    int rc = 0;
-    for (const struct batch_record *c = records; rc == 0 && c < records + n; c++) {
-        if (c->offset.v > rd->snapshot->last_chunk) {
-            return STOP;
-        }
-        if (snapshot_has_chunk(rd->snapshot, c)) {
-            rc = snapshot_load_chunk(rd->loader, c->value, (size_t)c->value_len, rd->err);
-        }
-    }
-    return rc;
-}
-
-int snapshots_load(struct restore *r, struct views *views, const struct snapshot *snapshot,
-                   struct error *err)
-{
-    const struct backup_partition *p =
-        backup_partition(r->backup, SNAPSHOT_TOPIC, snapshot->chunk_partition);
-    struct reading rd = {.snapshot = snapshot, .err = err};
-    int rc = snapshot_load_begin(views, snapshot, &rd.loader, err);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = backup_records(r->backup, p, snapshot->first_chunk, load_chunks, &rd, err);
-    if (rc < 0) {
-        snapshot_load_abort(rd.loader);
-        return rc;
-    }
-    return snapshot_load_end(rd.loader, err);
-}
-
 /* --- Writing --- */
 
-typedef int (*snapshot_cb)(const struct reading *rd, const struct snapshot *snapshot,
+typedef int (*snapshot_cb)(const struct writing *w, const struct snapshot *snapshot,
                            const struct batch_record *record);
 
-static int each_chosen(const struct reading *rd, snapshot_cb cb, const struct batch_record *record)
+static int each_chosen(const struct writing *w, snapshot_cb cb, const struct batch_record *record)
 {
-    const struct snapshot_catalog *chosen = &rd->restore->snapshots;
+    const struct snapshot_catalog *chosen = &w->restore->snapshots;
     int rc = 0;
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         for (uint32_t i = 0; rc == 0 && i < chosen->n_kept[t]; i++) {
             const struct snapshots_kept *kept = &chosen->kept[t][i];
-            rc = kept->older.offset > 0 ? cb(rd, &kept->older, record) : 0;
-            rc = rc == 0 && kept->newer.offset > 0 ? cb(rd, &kept->newer, record) : rc;
+            rc = kept->older.offset > 0 ? cb(w, &kept->older, record) : 0;
+            rc = rc == 0 && kept->newer.offset > 0 ? cb(w, &kept->newer, record) : rc;
         }
     }
     return rc;
 }
 
-static int write_note(const struct reading *rd, const struct snapshot *snapshot,
+static int write_note(const struct writing *w, const struct snapshot *snapshot,
                       const struct batch_record *unused)
 {
-    const struct restore *r = rd->restore;
+    const struct restore *r = w->restore;
     const struct snapshot_note note = {
         .step = SNAPSHOT_CONFIRMED, .node = config_self(r->config)->id, .snapshot = *snapshot};
     char key[SNAPSHOT_KEY_SIZE];
@@ -168,54 +127,53 @@ static int write_note(const struct reading *rd, const struct snapshot *snapshot,
     (void)unused;
     bytes_init(&value, SNAPSHOT_NOTE_MAX);
     snapshot_note_encode(&note, key, &value);
-    const struct batch_record record = {.offset = log_writer_next(rd->writer),
+    const struct batch_record record = {.offset = log_writer_next(w->writer),
                                         .timestamp_ms = r->info->newest_ms,
                                         .key = (const uint8_t *)key,
                                         .key_len = (int32_t)strlen(key),
                                         .value = value.data,
                                         .value_len = (int32_t)value.len};
-    int rc = bytes_error(&value) == 0 ? log_writer_record(rd->writer, &record, rd->err)
-                                      : error_set(rd->err, WEIR_ENOMEM, "no memory for a note");
+    int rc = bytes_error(&value) == 0 ? log_writer_record(w->writer, &record, w->err)
+                                      : error_set(w->err, WEIR_ENOMEM, "no memory for a note");
     bytes_close(&value);
     return rc;
 }
 
-static int write_own_chunk(const struct reading *rd, const struct snapshot *snapshot,
+static int write_own_chunk(const struct writing *w, const struct snapshot *snapshot,
                            const struct batch_record *record)
 {
-    bool is_own =
-        snapshot->chunk_partition == rd->partition && snapshot_has_chunk(snapshot, record);
-    return is_own ? log_writer_record(rd->writer, record, rd->err) : 0;
+    bool is_own = snapshot->chunk_partition == w->partition && snapshot_has_chunk(snapshot, record);
+    return is_own ? log_writer_record(w->writer, record, w->err) : 0;
 }
 
 static int write_chunks(void *data, const struct batch_record *records, unsigned n)
 {
-    const struct reading *rd = data;
+    const struct writing *w = data;
     int rc = 0;
     for (unsigned i = 0; rc == 0 && i < n; i++) {
-        rc = each_chosen(rd, write_own_chunk, &records[i]);
+        rc = each_chosen(w, write_own_chunk, &records[i]);
     }
     return rc;
 }
 
 int snapshots_restore(struct restore *r, const struct backup_partition *source, struct error *err)
 {
-    struct reading rd = {.restore = r, .partition = source->partition, .err = err};
+    struct writing w = {.restore = r, .partition = source->partition, .err = err};
     const struct log_offset behind_gap = LOG_OFFSET(source->end + FOUNDING_OFFSET_GAP);
     bool is_catalog = source->partition == SNAPSHOT_CATALOG;
     restore_progress(r, source);
     int rc =
         founding_partition(r->founding, source->topic, source->partition,
-                           is_catalog ? behind_gap : LOG_OFFSET(source->start), &rd.writer, err);
+                           is_catalog ? behind_gap : LOG_OFFSET(source->start), &w.writer, err);
     if (rc != 0) {
         return rc;
     }
     if (is_catalog) {
-        rc = each_chosen(&rd, write_note, NULL);
+        rc = each_chosen(&w, write_note, NULL);
     } else {
-        rc = backup_records(r->backup, source, source->start, write_chunks, &rd, err);
-        rc = rc == 0 ? log_writer_skip_to(rd.writer, behind_gap, err) : rc;
-        rc = rc == 0 ? partitions_write_snapshots(r, source, rd.writer, err) : rc;
+        rc = backup_records(r->backup, source, source->start, write_chunks, &w, err);
+        rc = rc == 0 ? log_writer_skip_to(w.writer, behind_gap, err) : rc;
+        rc = rc == 0 ? partitions_write_snapshots(r, source, w.writer, err) : rc;
     }
-    return topic_end(rd.writer, rc, err);
+    return founding_end_log(w.writer, rc, err);
 }

@@ -20,15 +20,6 @@ struct copy {
     struct error *err;
 };
 
-int topic_end(struct log_writer *writer, int rc, struct error *err)
-{
-    if (rc != 0) {
-        log_writer_abandon(writer);
-        return rc;
-    }
-    return log_writer_finish(writer, err);
-}
-
 const struct backup_partition *topic_source(const struct restore *r, const char *name,
                                             uint32_t partition)
 {
@@ -166,5 +157,5 @@ int topic_restore(struct restore *r, const struct backup_partition *source, stru
         rc = backup_batches(r->backup, source, start, copy_batch, &c, err);
     }
     rc = rc == 0 ? log_writer_skip_to(c.writer, LOG_OFFSET(source->end), err) : rc;
-    return topic_end(c.writer, rc, err);
+    return founding_end_log(c.writer, rc, err);
 }

@@ -388,12 +388,12 @@ struct media_check {
     uint64_t files;
 };
 
-static int check_media(void *data, const struct backup_media *media)
+static int check_media(void *data, const struct media_file *media)
 {
     struct media_check *c = data;
     unsigned number = (unsigned)strtoul(strchr(media->object, '/') + 1, NULL, 10);
     struct bytes contents;
-    if (media->broadcast != c->id) {
+    if (!media_belongs_to(media->object, c->id)) {
         return 0;
     }
     bytes_init(&contents, VALUE_MAX);

@@ -74,7 +74,7 @@ static int later(enum view_topic topic, const char *name, const ProtobufCMessage
     ProtobufCMessage *m =
         protobuf_c_message_unpack(view_ops_all[topic]->message, NULL, packed.len, packed.data);
     const struct view_event event = {.topic = topic, .append_ms = then.now_ms, .record = m};
-    int action = restore_judge(&(struct later_record){&facts, then.views, &event});
+    int action = restore_judge(&(struct later_record){&facts, then.views, .event = &event});
     protobuf_c_message_free_unpacked(m, NULL);
     bytes_close(&packed);
     return action;
