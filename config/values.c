@@ -1,5 +1,4 @@
 /* Parses the values of the options in config/table.c. */
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +10,6 @@
 #include "config/homes.h"
 #include "config/origin.h"
 #include "config/relay.h"
-#include "config/shard.h"
 #include "config/table.h"
 #include "config/text.h"
 

@@ -9,7 +9,6 @@
 
 #include "base/address.h"
 #include "base/grow.h"
-#include "base/text/strbuf.h"
 #include "clients/blocking/log.h"
 #include "clients/blocking/network.h"
 #include "clients/log/binding.h"

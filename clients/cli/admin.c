@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/text/strbuf.h"
 #include "base/text/url.h"

@@ -1,14 +1,12 @@
 /* `weir chat ROOM`: a chat room in the terminal. Sends the lines of standard input. After a broken
  * connection it resumes at the next node. With --ban, --unban, --bans or --set it sends one request of
  * the room's owner instead of lines. */
-#include <ctype.h>
 #include <jansson.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/address.h"
 #include "base/text/strbuf.h"

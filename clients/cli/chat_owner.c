@@ -3,7 +3,6 @@
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 #include "base/text/strbuf.h"
 #include "clients/cli/cli.h"

@@ -1,6 +1,5 @@
 /* Locates the cluster: from a node's configuration, or from lists on the command line. */
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"

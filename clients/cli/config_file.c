@@ -1,7 +1,6 @@
 #include "clients/cli/config_file.h"
 
 #include <errno.h>
-#include <stdlib.h>
 
 const struct cli_option cli_config_options[] = {
     {"--config", "FILE",

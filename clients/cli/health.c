@@ -1,6 +1,5 @@
 /* weir health: whether the node of this configuration is ready. It is the health check of the
  * container image, so it asks the address that the node listens on and never another node. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"

@@ -1,11 +1,9 @@
 #include "clients/cli/web.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"
-#include "base/text/url.h"
 #include "clients/blocking/network.h"
 #include "clients/cli/admin.h"
 

@@ -1,6 +1,5 @@
 /* The process and the user of the node on this machine. */
 #include <errno.h>
-#include <inttypes.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,5 @@
 #include "nodes/doctor/output.h"
 
-#include <string.h>
-
 #include "clients/cli/json.h"
 #include "config/redact.h"
 

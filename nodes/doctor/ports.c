@@ -1,6 +1,5 @@
 /* The ports of a stopped node must be free. Those of all others must accept connections. */
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/address.h"

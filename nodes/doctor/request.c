@@ -1,6 +1,5 @@
 #include "nodes/doctor/request.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

@@ -1,6 +1,5 @@
 #include "nodes/founding/survivors.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

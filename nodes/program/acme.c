@@ -1,12 +1,9 @@
 #include "nodes/program/acme.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/env_call.h"
 #include "base/text/strbuf.h"

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/env_loop.h"
 #include "clients/blocking/network.h"
 #include "config/origin.h"
 #include "net/http/networks.h"

@@ -1,6 +1,5 @@
 #include "nodes/program/https.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,4 @@
 /* weir log consume --group: a member of a consumer group. */
-#include <string.h>
 
 #include "clients/blocking/log.h"
 #include "clients/cli/log/consume.h"

@@ -1,5 +1,4 @@
 /* weir log describe, weir log topics */
-#include <errno.h>
 #include <string.h>
 
 #include "clients/cli/ask.h"

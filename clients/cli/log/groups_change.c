@@ -1,10 +1,8 @@
 /* weir log groups GROUP --set, --delete: a commit without a member, which the coordinator accepts
  * only while the group has none. New offsets must lie between the partition's start and its end. */
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/grow.h"
 #include "clients/cli/log/groups.h"
 
 #define CHANGE_BYTES_MAX (60u << 10)

@@ -1,8 +1,5 @@
 /* weir log produce: lines of standard input, or generated load. */
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,7 +1,6 @@
 /* weir log scrub: makes every node read its logs from disk and check them, waits, and reports what
  * was damaged and what has been repaired from other replicas. */
 #include <stdio.h>
-#include <string.h>
 
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"

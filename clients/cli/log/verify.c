@@ -10,10 +10,8 @@
  * compacted the range equally far. Until then the range is requested again, for up to PATIENCE_MS;
  * replicas that still lag in compaction are reported as behind. */
 #include <assert.h>
-#include <errno.h>
 #include <jansson.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "clients/cli/ask.h"

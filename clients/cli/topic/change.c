@@ -1,5 +1,4 @@
 /* weir topic create, configure and delete. The controller validates names and settings. */
-#include <errno.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"

@@ -1,6 +1,4 @@
 /* weir topic list, weir topic describe */
-#include <errno.h>
-#include <string.h>
 
 #include "clients/cli/login.h"
 #include "clients/cli/topic/topic.h"

@@ -1,7 +1,5 @@
 #include "clients/cli/topic/topic.h"
 
-#include <sodium.h>
-
 #include "clients/cli/json.h"
 
 #define ID_SIZE 16

@@ -1,11 +1,8 @@
 #include "nodes/commands/backup/backup.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/text/strbuf.h"
 #include "config/path.h"
 
 const struct cli_command *const cli_backup_commands[] = {

@@ -1,5 +1,4 @@
 /* weir backup list and weir backup verify. Neither needs the cluster, or writes to the target. */
-#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>

@@ -1,9 +1,7 @@
 /* weir backup keygen: writes the two halves of a key. It never replaces a key. */
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -10,7 +10,6 @@
 #include "clients/backup/writer.h"
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
-#include "clients/cli/json.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/restore/hold.h"
 

@@ -1,6 +1,4 @@
 /* Finds the nodes that run while a recovery is about to start. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/address.h"
 #include "clients/blocking/network.h"

@@ -1,6 +1,5 @@
 /* Tells the operator what a recovery keeps and loses. */
 #include <inttypes.h>
-#include <time.h>
 
 #include "clients/log/topic_name.h"
 #include "nodes/commands/recover/recover.h"

@@ -1,7 +1,6 @@
 /* Folds each partition into new views, and hashes them at the offsets of its targets. The fold
  * starts at offset 0. In a trimmed log it starts at the older snapshot. */
 #include <sodium.h>
-#include <string.h>
 
 #include "base/address.h"
 #include "clients/blocking/log.h"

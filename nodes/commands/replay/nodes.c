@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/grow.h"
-#include "clients/cli/json.h"
 #include "config/origin.h"
 #include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/replay/replay.h"

@@ -1,9 +1,7 @@
 /* weir replay --verify: folds the log into a new store. Compares the state's hash, partition by
  * partition, with that of every node at the node's own offset, and with that of the snapshots. */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/address.h"
 #include "clients/cli/json.h"

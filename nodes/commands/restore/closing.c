@@ -1,5 +1,4 @@
 /* The records that a restore adds behind the gap of each partition. */
-#include <stdio.h>
 
 #include "nodes/commands/restore/restore.h"
 #include "proto/messages.h"

@@ -1,5 +1,4 @@
 /* weir restore: arguments, the order of the steps, and the summary. */
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

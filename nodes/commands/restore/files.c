@@ -1,8 +1,6 @@
 #include "nodes/commands/restore/files.h"
 
 #include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/text/strbuf.h"
 

@@ -12,7 +12,6 @@
 #include "base/grow.h"
 #include "nodes/commands/restore/files.h"
 #include "nodes/commands/restore/restore.h"
-#include "nodes/founding/folder.h"
 #include "proto/messages.h"
 #include "store/store.h"
 #include "views/recording/recording.h"

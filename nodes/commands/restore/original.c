@@ -1,7 +1,5 @@
 #include "nodes/commands/restore/original.h"
 
-#include <string.h>
-
 #include "base/address.h"
 #include "clients/blocking/network.h"
 #include "config/origin.h"

@@ -1,6 +1,5 @@
 #include "nodes/commands/restore/place.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"

@@ -1,10 +1,8 @@
 /* The snapshots of a restored cluster: for each partition, the two newest ones before T that the
  * backup has completely. A later one would bring back what the restore has undone. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "nodes/commands/restore/restore.h"
-#include "views/snapshot/load.h"
 
 #define STOP 1 /* ends a walk over the backup */
 

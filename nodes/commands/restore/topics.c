@@ -1,6 +1,5 @@
 /* Topics without a view belong to outside programs. They keep their records and offsets, up to the
  * backup's end. */
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -3,7 +3,6 @@
  * The file MACHINE_JOIN_KEY exists from before the request until the node is a member. With it, the
  * same command may fetch the invitation again, and replace the files of the failed attempt. */
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
