@@ -258,7 +258,7 @@ static void name_unreachable(struct ask *a, const struct config_node *members, u
         struct ask_node *node = &a->nodes[i];
         for (unsigned k = 0; k < n && node->name[0] == '\0'; k++) {
             if (config_address_equals(&members[k].broker, &node->at)) {
-                (void)snprintf(node->name, sizeof(node->name), "%s", members[k].name);
+                memcpy(node->name, members[k].name, sizeof(node->name));
             }
         }
     }
