@@ -277,7 +277,7 @@ void catchup_serve(struct group *g, struct group_peer *to, const struct peer_fet
         refuse(g, to, fetch, rv);
         return;
     }
-    struct reading *reading = calloc(1, sizeof(*reading));
+    struct storage_reading *reading = calloc(1, sizeof(*reading));
     if (reading == NULL) {
         return; /* repeated later */
     }

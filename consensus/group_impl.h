@@ -448,7 +448,7 @@ raft_term storage_term(struct group *g, raft_index index);
 raft_index storage_last(const struct group *g);
 struct log_entry storage_log_entry(const struct raft_entry *e); /* shares the payload */
 /* Entries read for one message to a peer. From calloc. */
-struct reading {
+struct storage_reading {
     struct raft_entry entries[TRANSPORT_IOV_MAX];
     unsigned n;
     raft_index last; /* inclusive */
@@ -456,7 +456,7 @@ struct reading {
 /* A callback for partition_read; `data` is a reading. */
 int storage_reading_add(void *data, const struct partition_entry *entry);
 /* A frame that was sent has pinned the payloads that it needs. */
-void storage_reading_free(struct reading *reading);
+void storage_reading_free(struct storage_reading *reading);
 /* Sets term and vote. They are durable before the group sends anything else (guard 12). */
 void storage_promise(struct group *g, raft_term term, raft_id vote);
 void storage_votes_durable(struct group *g);

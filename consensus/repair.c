@@ -416,7 +416,7 @@ void repair_asked(struct group *g, struct group_peer *from, const struct peer_re
     if (g->phase == GROUP_CLOSING || g->phase == GROUP_BOOTING) {
         return;
     }
-    struct reading *reading = calloc(1, sizeof(*reading));
+    struct storage_reading *reading = calloc(1, sizeof(*reading));
     if (reading == NULL) {
         return; /* repeated later */
     }

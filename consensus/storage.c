@@ -339,7 +339,7 @@ static int copy_entry(const struct partition_entry *entry, struct raft_entry *re
 
 int storage_reading_add(void *data, const struct partition_entry *entry)
 {
-    struct reading *reading = data;
+    struct storage_reading *reading = data;
     if (reading->n == TRANSPORT_IOV_MAX || entry->index.v > reading->last ||
         copy_entry(entry, &reading->entries[reading->n]) != 0) {
         return 1;
@@ -348,7 +348,7 @@ int storage_reading_add(void *data, const struct partition_entry *entry)
     return 0;
 }
 
-void storage_reading_free(struct reading *reading)
+void storage_reading_free(struct storage_reading *reading)
 {
     for (unsigned i = 0; i < reading->n; i++) {
         raft_free(reading->entries[i].buf.base);
