@@ -337,6 +337,7 @@ static void go_live(struct session *s, int64_t epoch)
     struct error err = {0};
     uint64_t declared_bps = s->health.declared_bps;
     if (c == NULL || c->session_epoch != epoch) {
+        log_info("claim_overtaken", "channel=%s", s->channel);
         if (s->accepted) {
             session_stand_by(s);
         } else {
@@ -362,22 +363,21 @@ static void go_live(struct session *s, int64_t epoch)
     }
 }
 
+/* A fenced claim may be the second copy of an accepted one. The session keeps claiming until it has
+ * seen the state, or it would take that first copy for a takeover. */
 static void on_claimed(struct session *s, int status, enum verdict verdict)
 {
-    if (status == 0 && verdict == VERDICT_OK) {
-        s->claimed = s->submit.offset;
-        tracker_require(&s->tracker, s->claimed);
-        session_proceed(s);
-    } else if (status == 0 && verdict == VERDICT_FENCED && s->accepted) {
-        session_stand_by(s);
-    } else if (status == 0 && verdict == VERDICT_FENCED) {
-        log_info("claim_overtaken", "channel=%s", s->channel);
-        session_start_probe(s);
-    } else if (status == 0) {
-        session_dismiss(s, verdict_name(verdict));
-    } else {
+    if (status != 0) {
         log_warn("claim_failed", "channel=%s error=\"%s\"", s->channel, error_name(status));
+        return;
     }
+    if (verdict != VERDICT_OK && verdict != VERDICT_FENCED) {
+        session_dismiss(s, verdict_name(verdict));
+        return;
+    }
+    s->claimed = s->submit.offset;
+    tracker_require(&s->tracker, s->claimed);
+    session_on_state(s);
 }
 
 static void on_folded(struct view_submit *submit, int status, enum verdict verdict)

@@ -298,7 +298,7 @@ static void complete_claim(enum verdict verdict)
     assert_non_null(w.submit_cb);
     view_submit_cb cb = w.submit_cb;
     w.submit_cb = NULL;
-    w.submit->offset = EPOCH;
+    w.submit->offset = verdict == VERDICT_OK ? EPOCH : w.channel.session_epoch + 1;
     cb(w.submit, 0, verdict);
 }
 
@@ -513,8 +513,24 @@ a_claim__follows_the_session_that_is_known_and_is_made_again_behind_another(void
     assert_int_equal(w.claims, 2);
     assert_int_equal(w.follows, lifecycle_claim_follows(&w.channel));
     w.channel.session_epoch = EPOCH;
+    (void)snprintf(w.channel.session_node, sizeof(w.channel.session_node), "n1");
     fold_claim();
     assert_int_equal(w.accepted, 1);
+}
+
+static void claim__that_is_stored_twice_is_no_takeover(void **state)
+{
+    (void)state;
+    goes_live();
+    w.feed.failed(w.feed.data, WEIR_EFENCED, "");
+    w.turn = true;
+    runs(1, false);
+    w.channel.session_epoch++; /* the first copy, of which a node that is no home gets no event */
+    (void)snprintf(w.channel.session_node, sizeof(w.channel.session_node), "n1");
+    complete_claim(VERDICT_FENCED);
+    runs(1, false);
+    assert_int_equal(w.aborted, 0);
+    assert_int_equal(w.claims, 3);
 }
 
 static void session_start__is_not_retried_for_a_rejected_encoder(void **state)
@@ -750,6 +766,7 @@ int main(void)
         TEST(encoder__without_a_key_is_rejected_at_once),
         TEST(encoder__with_a_malformed_key_is_rejected_at_once),
         TEST(a_claim__follows_the_session_that_is_known_and_is_made_again_behind_another),
+        TEST(claim__that_is_stored_twice_is_no_takeover),
         TEST(session_start__is_not_retried_for_a_rejected_encoder),
         TEST(encoder__is_disconnected_when_its_key_is_replaced),
         TEST(encoder__is_rejected_for_a_minute_after_an_operator_ended_its_broadcast),
