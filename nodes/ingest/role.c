@@ -63,7 +63,7 @@ struct ingest {
     struct reach reach;
     struct reach majority; /* also counts dead processes; only for the metric */
     struct metric *cut_off;
-    int64_t available_since_ms; /* wall time of the start, or of the majority's return */
+    struct hold_watch holds;
     struct silence *silence;
     struct machine *machine;
     struct answers answers;
@@ -133,8 +133,7 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
         env_stream_close(stream, NULL, NULL);
         return;
     }
-    struct session_owner owner = {seat, on_session_closed, on_authenticated,
-                                  in->available_since_ms};
+    struct session_owner owner = {seat, on_session_closed, on_authenticated, &in->holds};
     int rc = rtmp_session_new(in->node, &owner, stream, &seat->session);
     if (rc < 0) {
         log_error("ingest_failed", "error=\"%s\"", error_name(rc));
@@ -165,7 +164,7 @@ static int on_srt_caller(void *data, struct publisher *publisher)
         publisher->ops->free(publisher);
         return WEIR_EBUSY;
     }
-    const struct session_owner owner = {seat, on_session_closed, NULL, in->available_since_ms};
+    const struct session_owner owner = {seat, on_session_closed, NULL, &in->holds};
     int rc = session_new(in->node, &owner, publisher, &seat->session);
     if (rc < 0) {
         seat_free(seat);
@@ -344,7 +343,7 @@ static void offer_placeholder(struct ingest *in, const struct lifecycle_channel 
     }
     stream_settings_get(in->node, c->name, &settings);
     struct seat *seat = settings.placeholder ? seat_add(in) : NULL;
-    const struct session_owner owner = {seat, on_session_closed, NULL, in->available_since_ms};
+    const struct session_owner owner = {seat, on_session_closed, NULL, &in->holds};
     if (seat != NULL &&
         placeholder_session_new(in->node, &owner, c, config->media_grace_ms - silent_ms,
                                 &seat->session) < 0) {
@@ -408,7 +407,7 @@ static void on_reach_check(struct env_timer *timer)
     (void)reach_check(&in->majority, weir_client_no_majority_ns(in->node->client) + early_ns);
     metric_set(in->cut_off, in->majority.cut_off);
     if (in->majority.cut_off) {
-        in->available_since_ms = env_wall_ms(in->node->env);
+        in->holds.available_since_ms = env_wall_ms(in->node->env);
     }
     for (unsigned i = in->n_seats; i-- > 0 && in->reach.cut_off;) {
         session_on_cut_off(in->seats[i]->session);
@@ -472,7 +471,7 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         .descriptors_max = descriptors_share(DESCRIPTORS_RTMP),
     };
     in->node = node;
-    in->available_since_ms = env_wall_ms(node->env);
+    in->holds = (struct hold_watch){.node = node, .available_since_ms = env_wall_ms(node->env)};
     admission_init(&in->admission, node->env, &rules);
     rc = open_ports(in, err);
     if (rc < 0) {
@@ -524,6 +523,7 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
         session_kill(seat->session);
         seat_free(seat);
     }
+    hold_watch_close(&in->holds);
     srt_input_free(in->srt);
     senders_wait();
     stop_if_done(in);

@@ -9,6 +9,7 @@
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 
+#include "nodes/common/encoders/hold_watch.h"
 #include "nodes/common/role.h"
 #include "nodes/ingest/rank.h"
 #include "views/lifecycle/lifecycle.h"
@@ -21,8 +22,7 @@ struct session_owner {
     void (*closed)(void *data, struct session *s);
     /* The stream key is valid. May be NULL. */
     void (*authenticated)(void *data);
-    /* Wall time since which this node can check encoders. */
-    int64_t available_since_ms;
+    struct hold_watch *holds; /* borrowed */
 };
 
 /* Ends it at once; `closed` does not run. */

@@ -86,6 +86,9 @@ static void on_end(struct session *s, const char *reason)
     bool is_second = s->rank == RANK_PRIMARY && s->epoch == LIFECYCLE_NO_EPOCH;
     bool may_restart =
         (s->rank == RANK_BACKUP || is_second) && strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0;
+    if (s->rank != RANK_PLACEHOLDER && strcmp(reason, LIFECYCLE_REASON_OPERATOR) == 0) {
+        hold_watch_add(s->owner.holds, s->channel);
+    }
     outputs_free(s->outputs, true);
     s->outputs = NULL;
     if (is_over(s)) {

@@ -42,7 +42,8 @@ static bool dismiss_if_held(struct session *s)
     tracker_end(&s->tracker, &end);
     if (has_hold && !has_streamed_since(s, &hold, &end) &&
         accounts_by_stream_key(s->node->views, s->key, &channel) == 0 &&
-        hold_attempt(s->node, &hold, &channel, s->owner.available_since_ms)) {
+        hold_attempt(s->node, &hold, &channel, s->owner.holds->available_since_ms)) {
+        hold_watch_add(s->owner.holds, s->channel);
         session_dismiss(s, HELD);
         return true;
     }

@@ -131,6 +131,12 @@ bool hold_is_locked(const struct hold *hold, int64_t now_ms)
     return hold->by_staff && !hold->is_lifted && llabs(now_ms - hold->ended_ms) < HOLD_MS_MIN;
 }
 
+static bool has_lapsed(const struct hold *hold, int64_t now_ms)
+{
+    int64_t pause_ms = now_ms - hold->tried_ms; /* negative if another node's clock is ahead */
+    return pause_ms >= pause_limit_ms(hold) || llabs(pause_ms) >= HOLD_MS_MAX;
+}
+
 bool hold_applies(const struct hold *hold, const struct account_channel *channel, int64_t now_ms)
 {
     if (hold_is_locked(hold, now_ms)) {
@@ -139,8 +145,7 @@ bool hold_applies(const struct hold *hold, const struct account_channel *channel
     if (hold->is_lifted || hold->is_expired || hold->key_id != hold_key_id(channel)) {
         return false;
     }
-    int64_t pause_ms = now_ms - hold->tried_ms; /* negative if another node's clock is ahead */
-    return pause_ms < pause_limit_ms(hold) && llabs(pause_ms) < HOLD_MS_MAX;
+    return !has_lapsed(hold, now_ms);
 }
 
 static void add_attempt(struct hold *hold, int64_t at_ms)
@@ -180,5 +185,20 @@ bool hold_attempt(const struct node *node, const struct hold *hold,
         add_attempt(&next, now_ms);
         store_attempts(node, channel->name, &next);
     }
+    return true;
+}
+
+bool hold_expire(const struct node *node, const char *channel, int64_t available_since_ms)
+{
+    int64_t now_ms = env_wall_ms(node->env);
+    struct hold hold;
+    if (!hold_get(node, channel, &hold) || hold.is_lifted || hold.is_expired) {
+        return true;
+    }
+    if (!has_lapsed(&hold, now_ms) || may_have_kept_trying(&hold, available_since_ms, now_ms)) {
+        return false;
+    }
+    hold.is_expired = true;
+    store_attempts(node, channel, &hold);
     return true;
 }

@@ -26,7 +26,7 @@ struct hold {
     int64_t ended_ms;
     bool by_staff, is_lifted;
     int64_t tried_ms, longest_pause_ms;
-    bool is_expired; /* an encoder was admitted since */
+    bool is_expired; /* a node has seen it lapse */
 };
 
 /* No rows of the table: nobody can set them. */
@@ -53,5 +53,7 @@ bool hold_applies(const struct hold *hold, const struct account_channel *channel
  * time `available_since_ms`. */
 bool hold_attempt(const struct node *node, const struct hold *hold,
                   const struct account_channel *channel, int64_t available_since_ms);
+/* Stores that the channel's hold has lapsed, if it has. False: it may still apply. */
+bool hold_expire(const struct node *node, const char *channel, int64_t available_since_ms);
 
 #endif

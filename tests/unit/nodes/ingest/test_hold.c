@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "nodes/common/encoders/hold.h"
+#include "nodes/common/encoders/hold_watch.h"
 #include "views/accounts/private.h"
 #include "virtual_env.h"
 
@@ -163,6 +164,31 @@ static void hold__does_not_return_during_the_next_broadcast(void **state)
     assert_false(is_refused_after(1000));
 }
 
+static void lapsed_hold__does_not_return_with_a_restart(void **state)
+{
+    (void)state;
+    struct hold_watch watch = {.node = &w.node};
+    hold_watch_add(&watch, "alice");
+    assert_true(is_refused_after(MINUTE_MS / 2));
+    assert_true(is_refused_after(3 * MINUTE_MS / 2));
+    restart_after(7 * MINUTE_MS);
+    assert_int_equal(watch.channels.n, 0);
+    assert_false(is_refused_after(1000));
+}
+
+static void hold__does_not_lapse_at_a_node_that_is_cut_off(void **state)
+{
+    (void)state;
+    struct hold_watch watch = {.node = &w.node};
+    hold_watch_add(&watch, "alice");
+    for (int second = 0; second < 300; second++) {
+        restart_after(1000);
+        watch.available_since_ms = w.available_since_ms;
+    }
+    assert_true(is_refused_after(2 * MINUTE_MS));
+    hold_watch_close(&watch);
+}
+
 static void hold__ends_when_it_is_lifted(void **state)
 {
     (void)state;
@@ -249,6 +275,8 @@ int main(void)
         TEST(hold__ends_a_minute_after_frequent_attempts),
         TEST(hold__outlasts_an_outage),
         TEST(hold__does_not_return_during_the_next_broadcast),
+        TEST(lapsed_hold__does_not_return_with_a_restart),
+        TEST(hold__does_not_lapse_at_a_node_that_is_cut_off),
         TEST(hold__ends_when_it_is_lifted),
         TEST(new_key__ends_a_hold_but_not_the_minute_of_the_staff),
         TEST(version_1__is_read_and_written_and_nothing_shorter),

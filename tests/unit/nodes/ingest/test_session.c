@@ -39,6 +39,7 @@ static struct world {
     unsigned claims;
     struct lifecycle_broadcast last; /* of the channel; id 0: none */
     struct hold hold;                /* broadcast 0: none */
+    struct hold_watch holds;
     const char *key;
     int key_status; /* result of the lookup of the stream key */
     unsigned accepted, rejected, aborted, frames, closed, authenticated;
@@ -284,11 +285,12 @@ static int setup(void **state)
     bytes_init(&w.output, 64);
     w.node = (struct node){.config = &w.config, .self = &self, .env = &w.env.base};
     w.channel.session_epoch = EPOCH;
+    w.holds.node = &w.node;
     w.config.media_free_mib_min = 100;
     w.free_bytes = 200u << 20;
     w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq";
     w.stream = virtual_stream_new(&w.env);
-    struct session_owner owner = {NULL, on_closed, on_authenticated, 0};
+    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds};
     assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &w.session), 0);
     return 0;
 }
@@ -316,6 +318,7 @@ static int teardown(void **state)
     if (w.submit_cb != NULL) {
         fold_claim();
     }
+    hold_watch_close(&w.holds);
     bytes_close(&w.output);
     virtual_env_close(&w.env);
     return 0;
@@ -642,7 +645,9 @@ static void backup__is_disconnected_when_an_operator_ends_the_broadcast(void **s
     backup_waits();
     broadcast_ends("timeout");
     assert_int_equal(w.aborted, 0);
+    assert_int_equal(w.holds.channels.n, 0);
     broadcast_ends(LIFECYCLE_REASON_OPERATOR);
+    assert_int_equal(w.holds.channels.n, 1);
     expect_close();
 }
 
@@ -717,7 +722,9 @@ static void second_encoder__outlasts_any_end_but_that_of_an_operator(void **stat
     runs(3, true);
     broadcast_ends("unpublished");
     assert_true(w.accepted == 1 && w.aborted == 0);
+    assert_int_equal(w.holds.channels.n, 0);
     broadcast_ends(LIFECYCLE_REASON_OPERATOR);
+    assert_int_equal(w.holds.channels.n, 1);
     expect_close();
 }
 
@@ -735,6 +742,7 @@ static void hold__applies_while_the_view_still_shows_its_stream(void **state)
     w.channel.session_ms = w.hold.ended_ms - 120000;
     encoder_sends("publish");
     assert_int_equal(w.rejected, 1);
+    assert_int_equal(w.holds.channels.n, 1);
 }
 
 static void hold__is_ignored_during_a_later_broadcast(void **state)
