@@ -1,6 +1,7 @@
 /* Records of the lifecycle view: nothing may crash, and numbers never have gaps. With an even first
  * byte: any bytes as records, each after two bytes of length (little endian). Odd: byte pairs
- * select nearly valid steps, so that the fuzzer reaches the rules. */
+ * select nearly valid steps, so that the fuzzer reaches the rules. Each input is also read as a
+ * stored value of the statistics. */
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "event_check.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/recording/recording.h"
+#include "views/statistics/priv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -217,6 +219,29 @@ static void feed_edit(uint64_t broadcast, unsigned op, unsigned bits)
     feed_message(&m);
 }
 
+static void feed_playback(uint64_t broadcast, unsigned op, unsigned bits)
+{
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__BroadcastPlayback b = WEIR__BROADCAST_PLAYBACK__INIT;
+    const uint64_t amount = UINT64_MAX >> (bits % 64);
+    uint64_t amounts[STATISTICS_START_CLASSES + 1];
+    uint32_t lines[STATISTICS_START_CLASSES + 1];
+    for (unsigned i = 0; i <= STATISTICS_START_CLASSES; i++) {
+        amounts[i] = amount >> i;
+        lines[i] = bits * i;
+    }
+    b.broadcast_id = broadcast;
+    b.viewing_ms = (op & 1) != 0 ? amount : 0;
+    b.stalled_ms = (op & 2) != 0 ? amount : 0;
+    b.n_starts = bits % (STATISTICS_START_CLASSES + 2);
+    b.n_quality_lines = b.n_quality_ms = bits % (STATISTICS_QUALITIES_MAX + 2);
+    b.starts = b.quality_ms = amounts;
+    b.quality_lines = lines;
+    m.body_case = WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_PLAYBACK;
+    m.broadcast_playback = &b;
+    feed_message(&m);
+}
+
 /* Nearly valid: the current epochs and numbers, sometimes one off. */
 static void feed_step(unsigned op, unsigned bits)
 {
@@ -236,6 +261,10 @@ static void feed_step(unsigned op, unsigned bits)
     }
     if (op >= 152) {
         feed_divide(worker);
+        return;
+    }
+    if (op >= 144) {
+        feed_playback(newest, op, bits);
         return;
     }
     switch (op % 8) {
@@ -267,12 +296,33 @@ static int meet(void *data, const struct lifecycle_stored *stored)
     return 0;
 }
 
-/* Walks one page of the stored objects: all written ones must be readable. */
+static void check_playback(const struct statistics_playback *p)
+{
+    if (p->n_qualities > STATISTICS_QUALITIES_MAX ||
+        statistics_playback_start_ms(p, 50) > statistics_playback_start_ms(p, 90)) {
+        abort();
+    }
+}
+
+static int check_newest(void *data, const struct statistics_broadcast *b)
+{
+    struct statistics_month month;
+    (void)data;
+    if (b->sums.playback.stalled_ms > b->sums.playback.viewing_ms ||
+        statistics_month(views, text_demo, statistics_month_of(b->started_ms), &month) != 0) {
+        abort();
+    }
+    check_playback(&b->sums.playback);
+    check_playback(&month.sums.playback);
+    return 1;
+}
+
+/* Reads a page of the stored objects, and the newest statistics: all must be readable. */
 static void walk_on(void)
 {
     static struct lifecycle_place place;
     int rc = lifecycle_walk(views, &place, 16, meet, NULL);
-    if (rc < 0) {
+    if (rc < 0 || statistics_broadcasts(views, text_demo, INT64_MAX, check_newest, NULL) < 0) {
         abort();
     }
     place = rc == 0 ? (struct lifecycle_place){0} : place;
@@ -283,6 +333,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct cursor c;
     if (views == NULL) {
         start();
+    }
+    struct statistics_broadcast stored;
+    if (statistics_broadcast_decode(0, data, size, &stored) == 0) {
+        check_playback(&stored.sums.playback);
     }
     cursor_init(&c, data, size);
     if (cursor_u8(&c) % 2 == 0) {
