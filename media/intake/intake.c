@@ -118,6 +118,17 @@ static void skip(struct intake *in, const char *what)
     in->events.skipped(in->events.data, what);
 }
 
+static void emit_config(struct intake *in, enum wire_type type, const uint8_t *config, size_t len)
+{
+    const struct wire_track out = {.type = type, .config = config, .config_len = len};
+    in->events.track(in->events.data, &out);
+}
+
+static void emit_video(struct intake *in, const struct wire_video *frame)
+{
+    in->events.track(in->events.data, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
+}
+
 /* The usual delay of a track's packets: rises at once, falls slowly. */
 static int64_t usual_lag(int64_t lag, int64_t now)
 {
@@ -129,8 +140,8 @@ static int64_t usual_lag(int64_t lag, int64_t now)
 
 static void emit_audio(struct intake *in, int64_t samples, const uint8_t *data, size_t len)
 {
-    struct wire_audio frame = {.samples = samples, .data = data, .len = len};
-    in->events.audio(in->events.data, &frame);
+    const struct wire_track out = {.type = WIRE_AUDIO, .audio = {samples, data, len}};
+    in->events.track(in->events.data, &out);
 }
 
 static void emit_silence(struct intake *in, int64_t samples, unsigned n)
@@ -188,7 +199,7 @@ static void fill_stills(struct intake *in, int64_t now)
         if (v->waits_ms != NONE || now - in->audio.first_ms <= patience) {
             return;
         }
-        in->events.config(in->events.data, WIRE_VIDEO_CONFIG, still_config, still_config_len);
+        emit_config(in, WIRE_VIDEO_CONFIG, still_config, still_config_len);
         v->source = SOURCE_STILL;
         v->due = true;
         v->last_ms = now - INTAKE_FILL_MS;
@@ -198,7 +209,7 @@ static void fill_stills(struct intake *in, int64_t now)
         v->last_ms += INTAKE_FILL_MS;
         const struct wire_video frame = {timeline_fill_video(&in->timeline, v->last_ms), 0, true,
                                          still_frame, still_frame_len};
-        in->events.video(in->events.data, &frame);
+        emit_video(in, &frame);
     }
 }
 
@@ -401,7 +412,7 @@ static bool emit_picture(struct intake *in, const struct wire_video *frame, int6
         return false;
     }
     if (frame->key && v->due) {
-        in->events.config(in->events.data, WIRE_VIDEO_CONFIG, v->avc.config, v->avc.config_len);
+        emit_config(in, WIRE_VIDEO_CONFIG, v->avc.config, v->avc.config_len);
         freeze_config(&v->freeze, &v->avc);
         v->due = false;
     }
@@ -416,7 +427,7 @@ static bool emit_picture(struct intake *in, const struct wire_video *frame, int6
     }
     v->source = SOURCE_CAMERA;
     v->last_ms = now;
-    in->events.video(in->events.data, &out);
+    emit_video(in, &out);
     if (in->tracks != NULL) {
         tracks_release(in->tracks, out.dts + out.composition);
     }
@@ -510,7 +521,7 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
     a->codec = aac;
     a->known = true;
     set_frame_samples(in, aac.frame_samples);
-    in->events.config(in->events.data, WIRE_AUDIO_CONFIG, aac.config, aac.config_len);
+    emit_config(in, WIRE_AUDIO_CONFIG, aac.config, aac.config_len);
     return 0;
 }
 

@@ -33,12 +33,9 @@ struct intake;
 /* Called from intake_media; arguments are valid during the call. */
 struct intake_events {
     void *data;
-    void (*config)(void *data, enum wire_type type, const uint8_t *config, size_t len);
-    void (*video)(void *data, const struct wire_video *frame);
-    void (*audio)(void *data, const struct wire_audio *frame);
     /* A packet was skipped; `what` names its kind, a constant. */
     void (*skipped)(void *data, const char *what);
-    /* Further tracks of Enhanced RTMP, and the pictures that fill gaps of any track. */
+    /* A configuration or a frame, of any track. */
     void (*track)(void *data, const struct wire_track *input);
 };
 

@@ -739,21 +739,6 @@ void feed_track(struct feed *f, const struct wire_track *input)
     push(f, backlog_add(&f->backlog, input));
 }
 
-void feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len)
-{
-    feed_track(f, &(struct wire_track){.type = type, .config = config, .config_len = len});
-}
-
-void feed_video(struct feed *f, const struct wire_video *frame)
-{
-    feed_track(f, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
-}
-
-void feed_audio(struct feed *f, const struct wire_audio *frame)
-{
-    feed_track(f, &(struct wire_track){.type = WIRE_AUDIO, .audio = *frame});
-}
-
 void feed_finish(struct feed *f)
 {
     f->finishing = true;

@@ -39,9 +39,6 @@ void feed_free(struct feed *f); /* may be NULL */
 /* The tracker may have a newer state. The feed's callbacks may run. */
 void feed_on_state(struct feed *f);
 
-void feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len);
-void feed_video(struct feed *f, const struct wire_video *frame);
-void feed_audio(struct feed *f, const struct wire_audio *frame);
 void feed_track(struct feed *f, const struct wire_track *input);
 /* True while viewers in instant mode wait for each frame. */
 bool feed_is_watched(const struct feed *f);

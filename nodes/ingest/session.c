@@ -248,31 +248,24 @@ static void finish(struct session *s, const char *why)
     feed_finish(s->feed);
 }
 
-static void on_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
+static void observe(struct session *s, const struct wire_track *input)
 {
-    struct session *s = data;
-    health_config(&s->health, type, config, len);
-    feed_config(s->feed, type, config, len);
-}
-
-static void on_video(void *data, const struct wire_video *frame)
-{
-    struct session *s = data;
-    s->shown = s->shown || frame->key;
-    health_video(&s->health, frame);
-    feed_video(s->feed, frame);
-}
-
-static void on_audio(void *data, const struct wire_audio *frame)
-{
-    struct session *s = data;
-    health_audio(&s->health, frame);
-    feed_audio(s->feed, frame);
+    if (input->type == WIRE_VIDEO) {
+        s->shown = s->shown || input->video.key;
+        health_video(&s->health, &input->video);
+    } else if (input->type == WIRE_AUDIO) {
+        health_audio(&s->health, &input->audio);
+    } else {
+        health_config(&s->health, input->type, input->config, input->config_len);
+    }
 }
 
 static void on_track(void *data, const struct wire_track *input)
 {
-    const struct session *s = data;
+    struct session *s = data;
+    if (input->track == 0 && !input->fills) {
+        observe(s, input);
+    }
     feed_track(s->feed, input);
 }
 
@@ -322,7 +315,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     memcpy(options.ladder, settings.ladder, sizeof(options.ladder));
     (void)snprintf(options.channel, sizeof(options.channel), "%s", s->channel);
     struct feed_events events = {s, on_feed_failed, on_feed_finished, on_feed_warning};
-    struct intake_events media = {s, on_config, on_video, on_audio, on_skipped, on_track};
+    struct intake_events media = {s, on_skipped, on_track};
     intake_free(s->intake);
     s->intake = NULL;
     int rc = intake_new(start_ms, &media, &s->intake);

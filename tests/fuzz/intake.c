@@ -48,11 +48,22 @@ static void on_audio(void *data, const struct wire_audio *frame)
     s->samples = frame->samples + samples;
 }
 
+static void on_first_track(void *data, const struct wire_track *t)
+{
+    if (t->type == WIRE_VIDEO) {
+        on_video(data, &t->video);
+    } else if (t->type == WIRE_AUDIO) {
+        on_audio(data, &t->audio);
+    } else {
+        on_config(data, t->type, t->config, t->config_len);
+    }
+}
+
 static void on_track(void *data, const struct wire_track *t)
 {
     struct seen *s = data;
-    if (t->fills && t->track == 0) {
-        on_video(s, &t->video);
+    if (t->track == 0) {
+        on_first_track(s, t);
         return;
     }
     require(t->track > 0 && t->track < WIRE_TRACKS && t->audio.samples >= 0);
@@ -71,7 +82,7 @@ static void on_skipped(void *data, const char *what)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct seen seen = {.dts = -1, .samples = INT64_MIN};
-    struct intake_events events = {&seen, on_config, on_video, on_audio, on_skipped, on_track};
+    struct intake_events events = {&seen, on_skipped, on_track};
     struct intake *in;
     struct cursor c;
     int rc = 0;

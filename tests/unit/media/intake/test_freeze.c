@@ -124,23 +124,9 @@ static void on_track(void *data, const struct wire_track *t)
         v->n_sent++;
         v->n_filled += t->fills;
         v->n_repeats += t->fills && t->video.key;
+    } else if (t->type == WIRE_AUDIO) {
+        v->waited_ms = MAX(v->waited_ms, t->audio.samples / 48 - v->dts_ms);
     }
-}
-
-static void on_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
-{
-    on_track(data, &(struct wire_track){.type = type, .config = config, .config_len = len});
-}
-
-static void on_video(void *data, const struct wire_video *frame)
-{
-    on_track(data, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
-}
-
-static void on_audio(void *data, const struct wire_audio *frame)
-{
-    struct viewer *v = data;
-    v->waited_ms = MAX(v->waited_ms, frame->samples / 48 - v->dts_ms);
 }
 
 static void on_skipped(void *data, const char *what)
@@ -180,7 +166,7 @@ static struct viewer play(const struct clip *clip, struct fault fault, uint8_t t
     static const uint8_t stereo[] = {0xaf, 0, 0x11, 0x90}, sound[] = {0xaf, 1, 0x21, 2, 3};
     struct viewer v = {.track = track,
                        .decoder = avcodec_alloc_context3(avcodec_find_decoder(AV_CODEC_ID_H264))};
-    const struct intake_events events = {&v, on_config, on_video, on_audio, on_skipped, on_track};
+    const struct intake_events events = {&v, on_skipped, on_track};
     struct intake *in = NULL;
     assert_int_equal(intake_new(START_MS, &events, &in), 0);
     assert_int_equal(intake_media(in, RTMP_AUDIO, 0, stereo, sizeof(stereo), NULL), 0);
@@ -287,30 +273,11 @@ static void gaps_of_other_codecs__get_key_frames_soon_unless_that_costs_pictures
 
 /* --- The budget: `data` sums the costs of the pictures --- */
 
-static void charge_video(void *data, const struct wire_video *frame)
-{
-    *(size_t *)data += frame->len + FILL_BUDGET_PICTURE;
-}
-
 static void charge_track(void *data, const struct wire_track *t)
 {
-    if (t->fills) {
-        charge_video(data, &t->video);
+    if (t->fills || (t->track == 0 && t->type == WIRE_VIDEO)) {
+        *(size_t *)data += t->video.len + FILL_BUDGET_PICTURE;
     }
-}
-
-static void ignore_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
-{
-    (void)data;
-    (void)type;
-    (void)config;
-    (void)len;
-}
-
-static void ignore_audio(void *data, const struct wire_audio *frame)
-{
-    (void)data;
-    (void)frame;
 }
 
 /* Hours of sound arrive at once, behind so many pictures of two tracks. */
@@ -320,8 +287,7 @@ static void check_budget(const struct clip *clip, int n_pictures)
     const size_t allowed[] = {FILL_BUDGET_BURST, (size_t)100 * FILL_BUDGET_PER_MS};
     const size_t one_picture = 16u << 10;
     size_t cost = 0;
-    const struct intake_events events = {&cost,        ignore_config, charge_video,
-                                         ignore_audio, on_skipped,    charge_track};
+    const struct intake_events events = {&cost, on_skipped, charge_track};
     struct intake *in = NULL;
     assert_int_equal(intake_new(START_MS, &events, &in), 0);
     assert_int_equal(intake_media(in, RTMP_AUDIO, 0, stereo, sizeof(stereo), NULL), 0);

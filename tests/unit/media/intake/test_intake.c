@@ -72,11 +72,6 @@ static void on_video(void *data, const struct wire_video *frame)
     memcpy(r->last, frame->data, frame->len < sizeof(r->last) ? frame->len : sizeof(r->last));
 }
 
-static void on_filling(void *data, const struct wire_track *input)
-{
-    on_video(data, &input->video);
-}
-
 static void on_audio(void *data, const struct wire_audio *frame)
 {
     struct run *r = data;
@@ -91,6 +86,17 @@ static void on_audio(void *data, const struct wire_audio *frame)
     }
 }
 
+static void on_track(void *data, const struct wire_track *t)
+{
+    if (t->type == WIRE_VIDEO) {
+        on_video(data, &t->video);
+    } else if (t->type == WIRE_AUDIO) {
+        on_audio(data, &t->audio);
+    } else {
+        on_config(data, t->type, t->config, t->config_len);
+    }
+}
+
 static void on_skipped(void *data, const char *what)
 {
     struct run *r = data;
@@ -101,7 +107,7 @@ static void on_skipped(void *data, const char *what)
 static void begin(struct run *r)
 {
     *r = (struct run){.last_dts = -1, .last_samples = -1, .sound = 0x21};
-    struct intake_events events = {r, on_config, on_video, on_audio, on_skipped, on_filling};
+    struct intake_events events = {r, on_skipped, on_track};
     assert_int_equal(intake_new(START_MS, &events, &r->in), 0);
 }
 

@@ -63,6 +63,9 @@ static struct {
 static void on_track(void *data, const struct wire_track *t)
 {
     (void)data;
+    if (t->track == 0 && t->type == WIRE_VIDEO_CONFIG) {
+        assert_int_equal(codec_video_parse(t->config, t->config_len, &r.video, NULL), 0);
+    }
     plan_see(&r.input, t);
     r.pictures[t->track] += t->type == WIRE_VIDEO;
     r.sounds[t->track] += t->type == WIRE_AUDIO;
@@ -70,22 +73,6 @@ static void on_track(void *data, const struct wire_track *t)
         r.key_pts = t->track == 0 ? t->video.dts + t->video.composition : r.key_pts;
         assert_true(llabs(t->video.dts + t->video.composition - r.key_pts) <= 90);
     }
-}
-
-static void on_config(void *data, enum wire_type type, const uint8_t *config, size_t len)
-{
-    assert_true(type != WIRE_VIDEO_CONFIG || codec_video_parse(config, len, &r.video, NULL) == 0);
-    on_track(data, &(struct wire_track){.type = type, .config = config, .config_len = len});
-}
-
-static void on_video(void *data, const struct wire_video *frame)
-{
-    on_track(data, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
-}
-
-static void on_audio(void *data, const struct wire_audio *frame)
-{
-    on_track(data, &(struct wire_track){.type = WIRE_AUDIO, .audio = *frame});
 }
 
 static void on_skipped(void *data, const char *what)
@@ -101,7 +88,7 @@ static void on_message(void *data, bool video, uint32_t ms, const uint8_t *body,
 
 static void check(const char *file, const char *codec, const char *renditions)
 {
-    const struct intake_events events = {NULL, on_config, on_video, on_audio, on_skipped, on_track};
+    const struct intake_events events = {NULL, on_skipped, on_track};
     struct intake *intake = NULL;
     memset(&r, 0, sizeof(r));
     assert_int_equal(intake_new(1000, &events, &intake), 0);

@@ -13,19 +13,3 @@ void __wrap_feed_free(struct feed *f)
 {
     (void)f;
 }
-
-__typeof__(feed_config) __wrap_feed_config;
-void __wrap_feed_config(struct feed *f, enum wire_type type, const uint8_t *config, size_t len)
-{
-    (void)f;
-    (void)type;
-    (void)config;
-    (void)len;
-}
-
-__typeof__(feed_audio) __wrap_feed_audio;
-void __wrap_feed_audio(struct feed *f, const struct wire_audio *frame)
-{
-    (void)f;
-    (void)frame;
-}

@@ -169,6 +169,11 @@ static void on_failed(void *data, int status, const char *text)
     w.failures++;
 }
 
+static void send_picture(const struct wire_video *frame)
+{
+    feed_track(w.feed, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -197,7 +202,7 @@ static int setup(void **state)
     struct feed_events events = {.failed = on_failed};
     assert_int_equal(feed_new(&w.node, &options, &events, &w.feed), 0);
     struct wire_video v = {90000, 0, true, frame, sizeof(frame)};
-    feed_video(w.feed, &v);
+    send_picture(&v);
     nodes_answer();
     assert_int_equal(w.dialled, 1);
     return 0;
@@ -310,11 +315,11 @@ static void feed__sends_further_tracks_once_all_nodes_know_them(void **state)
                            .track = 1, .type = WIRE_AUDIO_CONFIG, .config = aac, .config_len = 2});
     nodes_answer();
     struct virtual_stream *s = link_opens();
-    feed_video(w.feed, &(struct wire_video){180000, 0, true, aac, 2});
+    send_picture(&(struct wire_video){180000, 0, true, aac, 2});
     assert_int_equal(read_link(s, &start), 0);
     assert_false(start.planned || s->closed);
     w.rules = VIEW_RULES_5;
-    feed_video(w.feed, &(struct wire_video){270000, 0, true, aac, 2});
+    send_picture(&(struct wire_video){270000, 0, true, aac, 2});
     nodes_answer();
     assert_int_equal(read_link(link_opens(), &start), 1);
     assert_string_equal(start.names[2], "audio1");
@@ -327,7 +332,7 @@ static void feed__follows_an_input_that_changes_while_it_dials(void **state)
     (void)state;
     feed_track(w.feed, &(struct wire_track){
                            .track = 1, .type = WIRE_AUDIO_CONFIG, .config = aac, .config_len = 2});
-    feed_video(w.feed, &(struct wire_video){180000, 0, true, aac, 2}); /* the last picture */
+    send_picture(&(struct wire_video){180000, 0, true, aac, 2}); /* the last picture */
     assert_true(link_opens()->closed);
     nodes_answer();
     struct virtual_stream *s = link_opens();
@@ -355,7 +360,7 @@ static void feed__corrects_dates_once_all_nodes_know_that_and_tells_the_next_wor
     struct virtual_stream *s = link_opens();
     for (int64_t second = 2; second < 8; second++) {
         w.rules = second < 5 ? VIEW_RULES_9 : VIEW_RULES_10;
-        feed_video(w.feed, &(struct wire_video){second * 90000, 0, true, frame, sizeof(frame)});
+        send_picture(&(struct wire_video){second * 90000, 0, true, frame, sizeof(frame)});
     }
     assert_int_equal(count_dates(s), 2);
     virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);

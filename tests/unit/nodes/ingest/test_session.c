@@ -63,7 +63,7 @@ int __wrap_rtmp_publish_accept(struct rtmp *rtmp, struct error *err);
 void __wrap_rtmp_publish_reject(struct rtmp *rtmp, const char *description);
 void __wrap_rtmp_publish_abort(struct rtmp *rtmp, const char *description);
 __typeof__(feed_new) __wrap_feed_new;
-void __wrap_feed_video(struct feed *f, const struct wire_video *frame);
+void __wrap_feed_track(struct feed *f, const struct wire_track *input);
 void __wrap_feed_finish(struct feed *f);
 __typeof__(views_submit) __wrap_views_submit;
 const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const char *channel);
@@ -155,10 +155,10 @@ void __wrap_feed_finish(struct feed *f)
     w.finishes++;
 }
 
-void __wrap_feed_video(struct feed *f, const struct wire_video *frame)
+void __wrap_feed_track(struct feed *f, const struct wire_track *input)
 {
     (void)f;
-    w.frames += frame->key;
+    w.frames += input->video.key;
 }
 
 int __wrap_views_submit(struct views *views, enum view_topic topic, const char *key,
