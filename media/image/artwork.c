@@ -60,31 +60,10 @@ static AVFrame *fill(const AVFrame *from, struct size size)
 }
 
 /* WEIR_ETOOBIG: the result does not fit. */
-static int encode(const AVFrame *frame, int quality, struct bytes *out)
+static int encode(AVFrame *frame, int quality, struct bytes *out)
 {
-    const AVCodec *codec = avcodec_find_encoder_by_name("libwebp");
-    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVPacket *packet = av_packet_alloc();
-    int rc = WEIR_ENOMEM;
-    if (c != NULL && packet != NULL) {
-        c->width = frame->width;
-        c->height = frame->height;
-        c->pix_fmt = AV_PIX_FMT_RGB32;
-        c->time_base = (AVRational){1, 1};
-        c->global_quality = quality * FF_QP2LAMBDA;
-        c->compression_level = 2;
-        if (avcodec_open2(c, codec, NULL) == 0 && avcodec_send_frame(c, frame) == 0 &&
-            avcodec_receive_packet(c, packet) == 0) {
-            rc = (size_t)packet->size > ARTWORK_RESULT_MAX ? WEIR_ETOOBIG : 0;
-        }
-    }
-    if (rc == 0) {
-        bytes_put(out, packet->data, (size_t)packet->size);
-        rc = bytes_error(out);
-    }
-    av_packet_free(&packet);
-    avcodec_free_context(&c);
-    return rc;
+    const struct picture_frames one = {&frame, 1, 1};
+    return picture_encode_webp("libwebp", one, quality, ARTWORK_RESULT_MAX, out);
 }
 
 /* Lowers the quality, and then the size, until the result fits. */

@@ -102,33 +102,11 @@ static int decode(const uint8_t *data, size_t n, struct film *film)
     return rc == 0 && film->n == 0 ? WEIR_EINVAL : rc;
 }
 
-/* Uses every step-th frame. The encoder returns the whole file at the end. */
+/* Uses every step-th frame. */
 static int encode(const struct film *film, int quality, unsigned step, struct bytes *out)
 {
-    const AVCodec *codec = avcodec_find_encoder_by_name("libwebp_anim");
-    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVPacket *packet = av_packet_alloc();
-    bool good = c != NULL && packet != NULL;
-    if (good) {
-        c->width = film->frames[0]->width;
-        c->height = HEIGHT;
-        c->pix_fmt = AV_PIX_FMT_RGB32;
-        c->time_base = (AVRational){1, 100};
-        c->global_quality = quality * FF_QP2LAMBDA;
-        c->compression_level = 2;
-        good = avcodec_open2(c, codec, NULL) == 0;
-    }
-    for (unsigned i = 0; good && i < film->n; i += step) {
-        good = avcodec_send_frame(c, film->frames[i]) == 0;
-    }
-    good = good && avcodec_send_frame(c, NULL) == 0 && avcodec_receive_packet(c, packet) == 0;
-    int rc = !good ? WEIR_ENOMEM : (size_t)packet->size > EMOTE_RESULT_MAX ? WEIR_ETOOBIG : 0;
-    if (rc == 0) {
-        bytes_put(out, packet->data, (size_t)packet->size);
-    }
-    av_packet_free(&packet);
-    avcodec_free_context(&c);
-    return rc != 0 ? rc : bytes_error(out);
+    const struct picture_frames frames = {film->frames, film->n, step};
+    return picture_encode_webp("libwebp_anim", frames, quality, EMOTE_RESULT_MAX, out);
 }
 
 int emote_convert(const uint8_t *data, size_t n, struct bytes *out)

@@ -24,27 +24,9 @@ static void place(const AVFrame *from, AVFrame *to)
 /* With one frame, this encoder writes a still picture. */
 static int encode(AVFrame *f, int quality, struct bytes *out)
 {
-    const AVCodec *codec = avcodec_find_encoder_by_name("libwebp_anim");
-    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVPacket *packet = av_packet_alloc();
-    int rc = WEIR_ENOMEM;
-    if (c != NULL && packet != NULL) {
-        c->width = c->height = LOGO_SIDE;
-        c->pix_fmt = AV_PIX_FMT_RGB32;
-        c->time_base = (AVRational){1, 100};
-        c->global_quality = quality * FF_QP2LAMBDA;
-        c->compression_level = 2;
-        f->pts = 0;
-        if (avcodec_open2(c, codec, NULL) == 0 && avcodec_send_frame(c, f) == 0 &&
-            avcodec_send_frame(c, NULL) == 0 && avcodec_receive_packet(c, packet) == 0) {
-            bytes_reset(out);
-            bytes_put(out, packet->data, (size_t)packet->size);
-            rc = out->len > LOGO_RESULT_MAX ? WEIR_ETOOBIG : bytes_error(out);
-        }
-    }
-    av_packet_free(&packet);
-    avcodec_free_context(&c);
-    return rc;
+    const struct picture_frames one = {&f, 1, 1};
+    f->pts = 0;
+    return picture_encode_webp("libwebp_anim", one, quality, LOGO_RESULT_MAX, out);
 }
 
 static int convert_frame(const AVFrame *f, struct bytes *out)

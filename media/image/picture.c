@@ -33,33 +33,6 @@ static void cut(const AVFrame *from, int turns, AVFrame *to)
     }
 }
 
-static int encode(AVFrame *f, int quality, struct bytes *out)
-{
-    const AVCodec *codec = avcodec_find_encoder(AV_CODEC_ID_MJPEG);
-    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVPacket *packet = av_packet_alloc();
-    int rc = WEIR_ENOMEM;
-    if (c != NULL && packet != NULL) {
-        c->width = f->width;
-        c->height = f->height;
-        c->pix_fmt = AV_PIX_FMT_YUVJ420P;
-        c->time_base = (AVRational){1, 1};
-        c->flags |= AV_CODEC_FLAG_QSCALE;
-        c->global_quality = f->quality = quality * FF_QP2LAMBDA;
-        c->thread_count = 1;
-        f->pts = 0;
-        if (avcodec_open2(c, codec, NULL) == 0 && avcodec_send_frame(c, f) == 0 &&
-            avcodec_receive_packet(c, packet) == 0) {
-            bytes_reset(out);
-            bytes_put(out, packet->data, (size_t)packet->size);
-            rc = bytes_error(out);
-        }
-    }
-    av_packet_free(&packet);
-    avcodec_free_context(&c);
-    return rc;
-}
-
 int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
 {
     bool big = false;
@@ -77,8 +50,8 @@ int picture_convert(const uint8_t *data, size_t n, struct bytes *out)
     }
     if (scaled != NULL && square != NULL && yuv != NULL && picture_scale(f, scaled)) {
         cut(scaled, picture_turns(f), square);
-        rc = picture_scale(square, yuv) ? encode(yuv, QUALITY, out) : WEIR_ENOMEM;
-        rc = rc == 0 && out->len > PICTURE_RESULT_MAX ? encode(yuv, COARSE, out) : rc;
+        rc = picture_scale(square, yuv) ? picture_encode_jpeg(yuv, QUALITY, out) : WEIR_ENOMEM;
+        rc = rc == 0 && out->len > PICTURE_RESULT_MAX ? picture_encode_jpeg(yuv, COARSE, out) : rc;
     }
     av_frame_free(&f);
     av_frame_free(&scaled);

@@ -78,3 +78,63 @@ AVFrame *picture_frame_new(int width, int height, enum AVPixelFormat format)
     }
     return f;
 }
+
+/* --- Encoding --- */
+
+/* NULL: FFmpeg lacks it, or there is no memory. */
+static AVCodecContext *encoder_for(const char *name, const AVFrame *f, int quality)
+{
+    const AVCodec *codec = avcodec_find_encoder_by_name(name);
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    if (c != NULL) {
+        c->width = f->width;
+        c->height = f->height;
+        c->pix_fmt = (enum AVPixelFormat)f->format;
+        c->time_base = (AVRational){1, 100};
+        c->global_quality = quality * FF_QP2LAMBDA;
+        c->thread_count = 1;
+    }
+    return c;
+}
+
+/* Frees the encoder, which returns the whole file at the end. */
+static int encode(AVCodecContext *c, struct picture_frames frames, size_t max, struct bytes *out)
+{
+    AVPacket *packet = av_packet_alloc();
+    bool good = packet != NULL && avcodec_open2(c, NULL, NULL) == 0;
+    for (unsigned i = 0; good && i < frames.n; i += frames.step) {
+        good = avcodec_send_frame(c, frames.all[i]) == 0;
+    }
+    int rc = WEIR_ENOMEM;
+    if (good && avcodec_send_frame(c, NULL) == 0 && avcodec_receive_packet(c, packet) == 0) {
+        bytes_reset(out);
+        bytes_put(out, packet->data, (size_t)packet->size);
+        rc = (size_t)packet->size > max ? WEIR_ETOOBIG : bytes_error(out);
+    }
+    av_packet_free(&packet);
+    avcodec_free_context(&c);
+    return rc;
+}
+
+int picture_encode_jpeg(AVFrame *f, int quality, struct bytes *out)
+{
+    AVCodecContext *c = encoder_for("mjpeg", f, quality);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    c->flags |= AV_CODEC_FLAG_QSCALE;
+    f->quality = c->global_quality;
+    f->pts = 0;
+    return encode(c, (struct picture_frames){&f, 1, 1}, SIZE_MAX, out);
+}
+
+int picture_encode_webp(const char *encoder, struct picture_frames frames, int quality, size_t max,
+                        struct bytes *out)
+{
+    AVCodecContext *c = encoder_for(encoder, frames.all[0], quality);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    c->compression_level = 2;
+    return encode(c, frames, max, out);
+}

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "media/codec/sei.h"
+#include "media/image/picture_frame.h"
 #include "media/worker/decoder.h"
 #include "media/worker/scaler.h"
 
@@ -55,29 +56,15 @@ static AVFrame *turn(const AVFrame *from, struct codec_matrix m)
 
 static void put_jpeg(struct job *job, AVFrame *picture)
 {
-    const AVCodec *codec = avcodec_find_encoder(AV_CODEC_ID_MJPEG);
-    AVCodecContext *jpeg = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    AVPacket *packet = av_packet_alloc();
-    if (jpeg != NULL && packet != NULL) {
-        jpeg->pix_fmt = AV_PIX_FMT_YUVJ420P;
-        jpeg->width = picture->width;
-        jpeg->height = picture->height;
-        picture->quality = jpeg->global_quality = JPEG_QUALITY * FF_QP2LAMBDA;
-        picture->pts = 0;
-        jpeg->time_base = (AVRational){1, 1};
-        jpeg->flags |= AV_CODEC_FLAG_QSCALE;
-        jpeg->thread_count = 1;
-        if (avcodec_open2(jpeg, codec, NULL) >= 0 && avcodec_send_frame(jpeg, picture) >= 0 &&
-            avcodec_receive_packet(jpeg, packet) >= 0) {
-            wire_put_thumbnail(job->out,
-                               &(struct wire_thumbnail){job->msn, (uint32_t)jpeg->width,
-                                                        (uint32_t)jpeg->height, packet->data,
-                                                        (size_t)packet->size});
-            job->done = true;
-        }
+    struct bytes jpeg;
+    bytes_init(&jpeg, WIRE_PAYLOAD_MAX);
+    if (picture_encode_jpeg(picture, JPEG_QUALITY, &jpeg) == 0) {
+        const struct wire_thumbnail m = {job->msn, (uint32_t)picture->width,
+                                         (uint32_t)picture->height, jpeg.data, jpeg.len};
+        wire_put_thumbnail(job->out, &m);
+        job->done = true;
     }
-    av_packet_free(&packet);
-    avcodec_free_context(&jpeg);
+    bytes_close(&jpeg);
 }
 
 /* The way through RGB converts the source's colour matrix to that of JPEG, which is BT.601. */
