@@ -61,18 +61,16 @@ void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32
     http_respond_entity(ex, &entity);
 }
 
-struct http_body *edge_body_of(struct http_exchange *ex, struct bytes *b)
+struct http_body *edge_rendered(struct http_exchange *ex, int rc, const char *what, struct bytes *b)
 {
-    int rc = bytes_error(b);
-    struct http_body *body = NULL;
-    if (rc == 0) {
-        body = http_body_new(b->data, b->len); /* owns the memory, also on failure */
-        rc = body == NULL ? WEIR_ENOMEM : 0;
-    } else {
+    if (rc < 0 || bytes_error(b) != 0) {
+        edge_fail(ex, rc < 0 ? rc : bytes_error(b), what);
         bytes_close(b);
+        return NULL;
     }
-    if (rc != 0) {
-        edge_fail(ex, rc, "answer");
+    struct http_body *body = http_body_new(b->data, b->len); /* owns the memory, also on failure */
+    if (body == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, what);
     }
     return body;
 }
@@ -379,7 +377,6 @@ static void close_parts(struct edge *e)
 {
     env_timer_close(&e->timer);
     free(e->routes);
-    e->routes = NULL;
     visibility_close(&e->visibility);
     edge_downloads_close(e);
     edge_movies_free(e->movies);
@@ -392,13 +389,6 @@ static void close_parts(struct edge *e)
     edge_streams_free(e->streams);
     edge_profiles_free(e->profiles);
     edge_kept_free(e->kept);
-    e->timelines = NULL;
-    e->vod = NULL;
-    e->files = NULL;
-    e->streams = NULL;
-    e->kept = NULL;
-    e->pages = NULL;
-    e->profiles = NULL;
 }
 
 static int edge_open(struct edge *e, struct error *err)

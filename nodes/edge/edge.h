@@ -151,8 +151,9 @@ void edge_error(struct http_exchange *ex, int status, const char *fmt, ...)
 void edge_fail(struct http_exchange *ex, int code, const char *what);
 /* Answers with a playlist that caches may keep for age_s seconds. Takes a reference. */
 void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s);
-/* Owns the bytes; answers 500 when they are incomplete. NULL: it was answered. */
-struct http_body *edge_body_of(struct http_exchange *ex, struct bytes *b);
+/* Owns the bytes. NULL: it has answered, because `rc` is negative or they are incomplete. */
+struct http_body *edge_rendered(struct http_exchange *ex, int rc, const char *what,
+                                struct bytes *b);
 
 void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
@@ -168,6 +169,7 @@ void edge_live_close(struct edge *e);
 /* True with one complete segment of every rendition, or three of one: enough for a player to
  * start. */
 bool edge_live_ready(const struct lifecycle_channel *c);
+unsigned edge_complete_segments(const struct lifecycle_rendition *r);
 bool edge_rendition_ready(const struct lifecycle_rendition *r);
 
 /* Number of complete segments in live playlists: media.window_segments, and at least this many
@@ -199,7 +201,7 @@ void edge_vod_free(struct edge_vod *vod);
 void edge_vod_forget(struct edge_vod *vod);
 /* Of a broadcast or a clip; initialises `out`. Returns the number of renditions, or an error. */
 int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out);
-int edge_vod_rendition(struct edge *e, const struct edge_path *path,
+int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t broadcast,
                        struct lifecycle_rendition *ret);
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path);

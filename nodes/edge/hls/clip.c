@@ -57,7 +57,7 @@ static int render_media(struct edge *e, const struct edge_path *path, struct rec
     struct lifecycle_rendition of;
     struct recording_row first;
     char prefix[32];
-    int rc = edge_vod_rendition(e, path, &of);
+    int rc = edge_vod_rendition(e, path, path->broadcast, &of);
     rc = rc == 0 ? recording_seek_in(r, of.id, span->from.us, &first) : rc;
     if (rc != 0) {
         return rc;
@@ -99,12 +99,7 @@ void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct e
     }
     recording_close(&r);
     http_charge(ex, env_now_ns(e->node->env) - began_ns);
-    if (rc < 0) {
-        bytes_close(&out);
-        edge_fail(ex, rc, "clip");
-        return;
-    }
-    struct http_body *body = edge_body_of(ex, &out);
+    struct http_body *body = edge_rendered(ex, rc, "clip", &out);
     if (body != NULL) {
         edge_send_playlist(ex, body, EDGE_VOD_AGE_S);
         http_body_unref(body);

@@ -93,16 +93,6 @@ static void channel_free(struct edge_channel *ch)
     free(ch);
 }
 
-static int rendition_index(const struct lifecycle_channel *c, const char *name)
-{
-    for (unsigned i = 0; i < c->n_renditions; i++) {
-        if (strcmp(c->renditions[i]->name, name) == 0) {
-            return (int)i;
-        }
-    }
-    return -1;
-}
-
 /* The rendition's index in the channel's arrays. A broadcast never has more renditions than there
  * are slots. */
 static unsigned slot_of(struct edge_channel *ch, uint32_t id)
@@ -123,11 +113,6 @@ static unsigned slot_of(struct edge_channel *ch, uint32_t id)
 
 /* --- Rendering --- */
 
-static unsigned complete_segments(const struct lifecycle_rendition *r)
-{
-    return r->n_segments - (r->next_part > 0 ? 1 : 0);
-}
-
 bool edge_live_ready(const struct lifecycle_channel *c)
 {
     bool all = c->n_renditions > 0, enough = false;
@@ -135,7 +120,7 @@ bool edge_live_ready(const struct lifecycle_channel *c)
         const struct lifecycle_rendition *r = c->renditions[i];
         bool current = lifecycle_rendition_current(c, r);
         all = all && (!current || edge_rendition_ready(r));
-        enough = enough || (current && complete_segments(r) >= READY_SEGMENTS);
+        enough = enough || (current && edge_complete_segments(r) >= READY_SEGMENTS);
     }
     return all || enough;
 }
@@ -284,12 +269,7 @@ static struct http_body *playlist_body(struct edge_channel *ch, struct http_exch
         struct bytes out;
         bytes_init(&out, EDGE_PLAYLIST_MAX);
         int rc = render_playlist(ch, c, r, skip, &out);
-        if (rc != 0) {
-            bytes_close(&out);
-            edge_fail(ex, rc, "playlist");
-            return NULL;
-        }
-        *cached = edge_body_of(ex, &out);
+        *cached = edge_rendered(ex, rc, "playlist", &out);
     }
     return *cached;
 }
@@ -333,12 +313,7 @@ void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edg
         struct bytes out;
         bytes_init(&out, MASTER_BYTES);
         int rc = edge_render_master(e, c, &out);
-        if (rc != 0) {
-            bytes_close(&out);
-            edge_fail(ex, rc, "master playlist");
-            return;
-        }
-        ch->master = edge_body_of(ex, &out);
+        ch->master = edge_rendered(ex, rc, "master playlist", &out);
         if (ch->master == NULL) {
             return;
         }
@@ -364,7 +339,7 @@ static bool reached(const struct lifecycle_rendition *r, bool has_part, uint64_t
         return false;
     }
     /* Segment msn is the newest complete one. */
-    unsigned n = complete_segments(r);
+    unsigned n = edge_complete_segments(r);
     const struct lifecycle_segment *s = n > 0 ? r->segments[n - 1] : NULL;
     return (s != NULL && s->msn == msn && part < s->n_parts) || r->next_part > 0;
 }
@@ -517,15 +492,15 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
         }
         return;
     }
-    int place = rendition_index(c, path->rendition);
-    if (place < 0) {
+    const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
+    if (r == NULL) {
         edge_error(ex, 404, "%s has no rendition %s\n", path->channel, path->rendition);
-    } else if (!edge_rendition_ready(c->renditions[place])) {
+    } else if (!edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
-    } else if (has_ended(c, c->renditions[place])) {
-        refuse_ended(ex, c->renditions[place]);
+    } else if (has_ended(c, r)) {
+        refuse_ended(ex, r);
     } else {
-        answer_or_wait(e, ex, c, c->renditions[place], &want);
+        answer_or_wait(e, ex, c, r, &want);
     }
 }
 
@@ -577,11 +552,11 @@ void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_
 bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    int place = c != NULL ? rendition_index(c, path->rendition) : -1;
-    if (place < 0) {
+    const struct lifecycle_rendition *r =
+        c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
+    if (r == NULL) {
         return false;
     }
-    const struct lifecycle_rendition *r = c->renditions[place];
     if (path->target == EDGE_PLAYLIST) {
         struct edge_reload want;
         return edge_reload_parse(http_query(ex, "_HLS_msn"), http_query(ex, "_HLS_part"), NULL,

@@ -17,14 +17,14 @@
 /* For later peaks. */
 #define HEADROOM_PERCENT 30
 
-static unsigned complete_segments(const struct lifecycle_rendition *r)
+unsigned edge_complete_segments(const struct lifecycle_rendition *r)
 {
     return r->n_segments - (r->next_part > 0 ? 1 : 0);
 }
 
 bool edge_rendition_ready(const struct lifecycle_rendition *r)
 {
-    return complete_segments(r) > 0;
+    return edge_complete_segments(r) > 0;
 }
 
 uint64_t edge_window_us(const struct lifecycle_rendition *r)
@@ -35,7 +35,7 @@ uint64_t edge_window_us(const struct lifecycle_rendition *r)
 
 unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
 {
-    unsigned complete = complete_segments(r), n = 0;
+    unsigned complete = edge_complete_segments(r), n = 0;
     uint64_t us = 0;
     while (n < complete && (n < e->node->config->media_window_segments || us < edge_window_us(r))) {
         us += r->segments[complete - 1 - n]->duration_us;
@@ -46,7 +46,7 @@ unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
 
 uint32_t edge_live_bandwidth(const struct edge *e, const struct lifecycle_rendition *r)
 {
-    unsigned complete = complete_segments(r), window = edge_window(e, r);
+    unsigned complete = edge_complete_segments(r), window = edge_window(e, r);
     uint64_t peak = 0;
     for (unsigned i = complete - window; i < complete; i++) {
         uint32_t bps = lifecycle_segment_bandwidth(r->segments[i]);
@@ -68,7 +68,7 @@ static bool is_too_short(const struct lifecycle_rendition *r,
     if (source->n_segments == 0 || r->segments[0]->start_us <= source->segments[0]->start_us) {
         return false;
     }
-    for (unsigned i = 0; i < complete_segments(r); i++) {
+    for (unsigned i = 0; i < edge_complete_segments(r); i++) {
         us += r->segments[i]->duration_us;
     }
     return us < edge_window_us(r);
@@ -159,7 +159,7 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
         if (is_offered(c, r)) {
-            const struct lifecycle_segment *newest = r->segments[complete_segments(r) - 1];
+            const struct lifecycle_segment *newest = r->segments[edge_complete_segments(r) - 1];
             list[n++] =
                 (struct edge_variant){r, edge_live_bandwidth(e, r), edge_average_bandwidth(newest)};
         }

@@ -3,7 +3,6 @@
  * the role has stopped. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/crc32c.h"
 #include "media/package/cmaf.h"
@@ -133,42 +132,32 @@ struct wanted {
     struct edge *e;
     struct http_exchange *ex;
     const struct edge_path *path;
-    bool found;
     uint32_t id;
 };
-
-static int match_rendition(void *data, const struct lifecycle_rendition *r)
-{
-    struct wanted *w = data;
-    if (strcmp(r->name, w->path->rendition) == 0) {
-        w->found = true;
-        w->id = r->id;
-        return 1;
-    }
-    return 0;
-}
 
 /* False: it was answered. */
 static bool resolve(struct wanted *w)
 {
-    struct views *views = w->e->node->views;
     const struct edge_path *path = w->path;
-    const struct lifecycle_channel *c = lifecycle_live(views, path->channel);
+    const struct lifecycle_channel *c = lifecycle_live(w->e->node->views, path->channel);
+    const struct lifecycle_rendition *r = NULL;
+    struct lifecycle_rendition stored;
     if (c != NULL && c->broadcast.id == path->broadcast) {
-        const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
-        w->found = r != NULL;
-        w->id = r != NULL ? r->id : 0;
+        r = lifecycle_rendition_find(c, path->rendition);
     } else {
-        int rc = lifecycle_renditions(views, path->channel, path->broadcast, match_rendition, w);
-        if (rc < 0) {
+        int rc = edge_vod_rendition(w->e, path, path->broadcast, &stored);
+        if (rc != 0 && rc != WEIR_ENOTFOUND) {
             edge_fail(w->ex, rc, "rendition");
             return false;
         }
+        r = rc == 0 ? &stored : NULL;
     }
-    if (!w->found) {
+    if (r == NULL) {
         edge_error(w->ex, 404, "no such rendition\n");
+        return false;
     }
-    return w->found;
+    w->id = r->id;
+    return true;
 }
 
 void edge_media_init(struct edge *e, struct http_exchange *ex, const struct edge_path *path)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/grow.h"
 #include "media/package/rendition.h"
 #include "nodes/common/audience/right.h"
 #include "nodes/common/source_copy.h"
@@ -121,11 +122,11 @@ static void kept_add(struct edge_vod *v, const struct kept_key *key, struct http
 
 struct collected {
     struct playlist_segment *segments;
+    size_t cap;
     unsigned n, max;          /* newest first */
     uint64_t us, us_min;      /* listed; at least */
     uint32_t discontinuities; /* of the segment collected last */
     const char *prefix;       /* of the next ones; NULL: the playlist's */
-    int rc;
 };
 
 struct playlist_segment edge_playlist_segment(const struct lifecycle_segment *s)
@@ -148,15 +149,11 @@ static int collect(void *data, const struct lifecycle_segment *s)
     if (c->n >= c->max && c->us >= c->us_min) {
         return 1;
     }
-    if ((c->n & (c->n - 1)) == 0) {
-        size_t n = c->n == 0 ? 1 : 2 * (size_t)c->n;
-        struct playlist_segment *grown = realloc(c->segments, n * sizeof(*grown));
-        if (grown == NULL) {
-            c->rc = WEIR_ENOMEM;
-            return 1;
-        }
-        c->segments = grown;
+    struct playlist_segment *grown = grow(c->segments, c->n, &c->cap, sizeof(*grown));
+    if (grown == NULL) {
+        return WEIR_ENOMEM;
     }
+    c->segments = grown;
     c->segments[c->n] = edge_playlist_segment(s);
     c->segments[c->n++].prefix = c->prefix;
     c->discontinuities = s->discontinuities;
@@ -175,40 +172,28 @@ static void reverse(struct collected *c)
 
 struct named {
     const char *name;
-    bool found;
-    struct lifecycle_rendition rendition;
+    struct lifecycle_rendition *found;
 };
 
 static int find_named(void *data, const struct lifecycle_rendition *r)
 {
-    struct named *n = data;
+    const struct named *n = data;
     if (strcmp(r->name, n->name) != 0) {
         return 0;
     }
-    n->found = true;
-    n->rendition = *r;
+    *n->found = *r;
     return 1;
 }
 
-/* 0, or the negative code. */
-static int rendition_stored(struct edge *e, const struct edge_path *path, uint64_t broadcast,
-                            struct named *ret)
+int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t broadcast,
+                       struct lifecycle_rendition *ret)
 {
-    *ret = (struct named){.name = path->rendition};
-    int rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_named, ret);
+    struct named named = {path->rendition, ret};
+    int rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_named, &named);
     if (rc < 0) {
         return rc;
     }
-    return ret->found ? 0 : WEIR_ENOTFOUND;
-}
-
-int edge_vod_rendition(struct edge *e, const struct edge_path *path,
-                       struct lifecycle_rendition *ret)
-{
-    struct named named;
-    int rc = rendition_stored(e, path, path->broadcast, &named);
-    *ret = named.rendition;
-    return rc;
+    return rc == 1 ? 0 : WEIR_ENOTFOUND;
 }
 
 static void send_body(struct edge *e, struct http_exchange *ex, struct http_body *body)
@@ -221,12 +206,7 @@ static void send_body(struct edge *e, struct http_exchange *ex, struct http_body
 static void finish(struct edge *e, struct http_exchange *ex, const struct kept_key *key, int rc,
                    struct bytes *out)
 {
-    if (rc != 0) {
-        bytes_close(out);
-        edge_fail(ex, rc, "playlist");
-        return;
-    }
-    struct http_body *body = edge_body_of(ex, out);
+    struct http_body *body = edge_rendered(ex, rc, "playlist", out);
     if (body != NULL) {
         kept_add(e->vod, key, body);
         send_body(e, ex, body);
@@ -341,13 +321,13 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
 void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct lifecycle_broadcast b;
-    struct named named;
+    struct lifecycle_rendition rendition;
     int rc = lifecycle_broadcast(e->node->views, path->channel, path->broadcast, &b);
-    rc = rc == 0 ? rendition_stored(e, path, path->broadcast, &named) : rc;
+    rc = rc == 0 ? edge_vod_rendition(e, path, path->broadcast, &rendition) : rc;
     if (rc != 0) {
         edge_fail(ex, rc, "broadcast");
     } else {
-        edge_timeline_playlist(e, ex, path, &named.rendition);
+        edge_timeline_playlist(e, ex, path, &rendition);
     }
 }
 
@@ -368,16 +348,9 @@ static int render(const struct lifecycle_rendition *r, const struct collected *c
     return playlist_render_media(&p, out);
 }
 
-struct newest {
-    bool found;
-    struct lifecycle_broadcast broadcast;
-};
-
 static int copy_newest(void *data, const struct lifecycle_broadcast *b)
 {
-    struct newest *n = data;
-    n->found = true;
-    n->broadcast = *b;
+    *(struct lifecycle_broadcast *)data = *b;
     return 1;
 }
 
@@ -398,13 +371,13 @@ uint64_t edge_vod_before_division(struct edge *e, const char *channel, uint64_t 
 
 bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
-    struct newest newest = {.found = false};
-    struct named named;
+    struct lifecycle_broadcast newest = {0};
+    struct lifecycle_rendition rendition;
     int rc = lifecycle_broadcasts(e->node->views, path->channel, copy_newest, &newest);
-    if (rc < 0 || !newest.found || newest.broadcast.ended_ms == 0) {
+    if (rc < 0 || newest.ended_ms == 0) {
         return false;
     }
-    uint64_t id = newest.broadcast.id;
+    uint64_t id = newest.id;
     if (!is_for_live_audience(e->node->views, path->channel, id)) {
         return false;
     }
@@ -414,24 +387,22 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
         send_body(e, ex, kept);
         return true;
     }
-    if (rendition_stored(e, path, id, &named) != 0) {
+    if (edge_vod_rendition(e, path, id, &rendition) != 0) {
         return false;
     }
     struct collected c = {.max = e->node->config->media_window_segments,
-                          .us_min = edge_window_us(&named.rendition)};
-    rc = lifecycle_segments(e->node->views, path->channel, id, named.rendition.id, true, collect,
-                            &c);
+                          .us_min = edge_window_us(&rendition)};
+    rc = lifecycle_segments(e->node->views, path->channel, id, rendition.id, true, collect, &c);
     char earlier_prefix[URI_BYTES];
     uint64_t earlier = rc == 0 ? edge_vod_before_division(e, path->channel, id) : 0;
     if (earlier != 0) { /* the window is not full yet */
         (void)snprintf(earlier_prefix, sizeof(earlier_prefix), "%016" PRIx64 "/%s/", earlier,
                        path->rendition);
         c.prefix = earlier_prefix;
-        rc = lifecycle_segments(e->node->views, path->channel, earlier, named.rendition.id, true,
-                                collect, &c);
+        rc = lifecycle_segments(e->node->views, path->channel, earlier, rendition.id, true, collect,
+                                &c);
     }
-    rc = rc < 0 ? rc : c.rc;
-    if (rc != 0 || c.n == 0) {
+    if (rc < 0 || c.n == 0) {
         free(c.segments);
         return false;
     }
@@ -440,7 +411,7 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
     (void)snprintf(prefix, sizeof(prefix), "%016" PRIx64 "/%s/", id, path->rendition);
     struct bytes out;
     bytes_init(&out, EDGE_PLAYLIST_MAX);
-    rc = render(&named.rendition, &c, prefix, &out);
+    rc = render(&rendition, &c, prefix, &out);
     free(c.segments);
     finish(e, ex, &key, rc, &out);
     return true;

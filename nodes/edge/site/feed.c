@@ -191,12 +191,7 @@ void edge_feed(const struct endpoint_call *call)
         }
         bytes_init(&out, 2 * EDGE_PAGE_MAX);
         int rc = render(&subject, &out);
-        if (rc < 0) {
-            bytes_close(&out);
-            edge_fail(ex, rc, "feed");
-            return;
-        }
-        body = edge_body_of(ex, &out);
+        body = edge_rendered(ex, rc, "feed", &out);
         if (body == NULL) {
             return;
         }

@@ -104,7 +104,7 @@ static void send_xml(struct http_exchange *ex, json_t *answer)
     }
     bytes_printf(&out, "</oembed>\n");
     json_decref(answer);
-    struct http_body *body = edge_body_of(ex, &out);
+    struct http_body *body = edge_rendered(ex, 0, "answer", &out);
     if (body != NULL) {
         const struct http_entity entity = {.body = body,
                                            .content_type = "text/xml; charset=utf-8",

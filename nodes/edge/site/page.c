@@ -196,7 +196,7 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
     edge_subject_read(e, a, site, &subject);
     bytes_init(&out, EDGE_PAGE_MAX);
     render(e->pages->file, &subject, &out);
-    body = edge_body_of(ex, &out);
+    body = edge_rendered(ex, 0, "answer", &out);
     if (body != NULL && subject.status != 200) {
         http_respond(ex, subject.status, EDGE_HTML, headers, body);
         return NULL;
