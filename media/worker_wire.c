@@ -211,16 +211,6 @@ void wire_put_thumbnail(struct bytes *out, const struct wire_thumbnail *m)
     frame_end(out, at);
 }
 
-void wire_put_stats(struct bytes *out, const struct wire_stats *m)
-{
-    size_t at = frame_begin(out, WIRE_STATS);
-    bytes_put_le64(out, m->msn);
-    bytes_put_le32(out, m->bps);
-    bytes_put_le32(out, m->segment_ms);
-    bytes_put_le32(out, m->frame_rate_milli);
-    frame_end(out, at);
-}
-
 static void put_text(struct bytes *out, enum wire_type type, uint32_t code, const char *text)
 {
     size_t at = frame_begin(out, type);
@@ -405,17 +395,6 @@ int wire_get_thumbnail(const struct wire_frame *f, struct wire_thumbnail *ret)
     ret->width = cursor_le32(&c);
     ret->height = cursor_le32(&c);
     get_rest(&c, &ret->data, &ret->len);
-    return get_result(&c);
-}
-
-int wire_get_stats(const struct wire_frame *f, struct wire_stats *ret)
-{
-    struct cursor c;
-    cursor_init(&c, f->payload, f->len);
-    ret->msn = cursor_le64(&c);
-    ret->bps = cursor_le32(&c);
-    ret->segment_ms = cursor_le32(&c);
-    ret->frame_rate_milli = cursor_le32(&c);
     return get_result(&c);
 }
 

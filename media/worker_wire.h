@@ -196,11 +196,6 @@ struct wire_thumbnail {
     size_t len;
 };
 
-struct wire_stats {
-    uint64_t msn;
-    uint32_t bps, segment_ms, frame_rate_milli;
-};
-
 struct wire_text { /* WARNING; ERROR with code 0 */
     uint32_t code;
     const char *text; /* not terminated */
@@ -233,7 +228,6 @@ void wire_put_empty(struct bytes *out, enum wire_type type); /* FINISH, END, BEA
 void wire_put_rendition(struct bytes *out, const struct wire_rendition *m);
 void wire_put_part(struct bytes *out, const struct wire_part *m);
 void wire_put_thumbnail(struct bytes *out, const struct wire_thumbnail *m);
-void wire_put_stats(struct bytes *out, const struct wire_stats *m);
 void wire_put_warning(struct bytes *out, enum wire_warning code, const char *text);
 void wire_put_error(struct bytes *out, const char *text);
 
@@ -247,7 +241,6 @@ int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret);
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret);
 int wire_get_part(const struct wire_frame *f, struct wire_part *ret);
 int wire_get_thumbnail(const struct wire_frame *f, struct wire_thumbnail *ret);
-int wire_get_stats(const struct wire_frame *f, struct wire_stats *ret);
 int wire_get_text(const struct wire_frame *f, struct wire_text *ret);
 
 #endif

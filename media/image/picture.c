@@ -1,7 +1,6 @@
 #include "media/image/picture.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include <libavcodec/avcodec.h>

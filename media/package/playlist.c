@@ -66,11 +66,6 @@ static const char *put_group(const struct playlist_variant *variants, unsigned n
     return attribute;
 }
 
-int playlist_render_master(const struct playlist_variant *variants, unsigned n, struct bytes *out)
-{
-    return playlist_render_variants(variants, n, true, out);
-}
-
 int playlist_render_variants(const struct playlist_variant *variants, unsigned n, bool independent,
                              struct bytes *out)
 {

@@ -40,8 +40,6 @@ struct playlist_variant {
  * variant starts with a key frame. */
 int playlist_render_variants(const struct playlist_variant *variants, unsigned n, bool independent,
                              struct bytes *out);
-/* The same, independent. */
-int playlist_render_master(const struct playlist_variant *variants, unsigned n, struct bytes *out);
 
 struct playlist_part {
     uint32_t duration_us;

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define CHUNK_SIZE_DEFAULT 128
 #define TIMESTAMP_EXTENDED 0xffffffu

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/text/strbuf.h"
 #include "media/rtmp/amf0.h"
@@ -368,7 +367,6 @@ static void metadata_property(void *data, struct amf0_string name, const struct 
         {"height", &m->height},
         {"framerate", &m->fps},
         {"videodatarate", &m->video_kbps},
-        {"audiodatarate", &m->audio_kbps},
     };
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
         /* The comparison is false for NaN too. */

@@ -34,7 +34,7 @@ enum rtmp_media { RTMP_AUDIO = 8, RTMP_VIDEO = 9 };
 
 /* Values of onMetaData; 0: absent. A hint, never trusted. */
 struct rtmp_metadata {
-    double width, height, fps, video_kbps, audio_kbps;
+    double width, height, fps, video_kbps;
 };
 
 /* Called from inside rtmp_receive and rtmp_publish_accept. They may call

@@ -1,7 +1,6 @@
 #include "nodes/ingest/health_report.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include <jansson.h>
 

@@ -15,7 +15,6 @@
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/homes/homes.h"
-#include "nodes/ingest/health_report.h"
 #include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
@@ -37,8 +36,6 @@
 #define WATCH_US     1000000
 #define STAGGER_MS   1000 /* between nodes: mostly the first one's record ends it */
 #define ENDS_MAX     64   /* records in flight */
-
-struct ingest;
 
 /* The end of an abandoned broadcast, in flight. */
 struct ending {

@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,8 +38,6 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
     "Nothing has come from the encoder for 15 seconds. Check its connection. Slide shows need "    \
     "sound, or a picture every 10 seconds."
 
-static void on_tick(struct env_timer *timer);
-
 static int64_t now_ms(const struct session *s)
 {
     return (int64_t)(env_now_ns(s->node->env) / 1000000);
@@ -58,7 +55,7 @@ static void stop_delivery(struct session *s)
     standby_reset(&s->standby);
 }
 
-static void release(struct session *s)
+void session_kill(struct session *s)
 {
     env_timer_close(&s->timer);
     stop_delivery(s);
@@ -74,15 +71,10 @@ static void release(struct session *s)
     }
 }
 
-void session_kill(struct session *s)
-{
-    release(s);
-}
-
 void session_end(struct session *s)
 {
     s->owner.closed(s->owner.data, s);
-    release(s);
+    session_kill(s);
 }
 
 void session_enter(struct session *s, enum session_state state)

@@ -341,29 +341,24 @@ int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t p
                 struct error *err)
 {
     struct commit *m = calloc(1, sizeof(*m));
-    struct http_body *body = http_body_copy(bytes, len);
-    if (m != NULL) {
-        m->commits = c;
-        m->bytes = len;
-        m->started_ns = env_now_ns(c->node->env);
-        m->record = record_copy(c, message);
-        m->body = body;
-        m->position = position;
-        (void)snprintf(m->object, sizeof(m->object), "%s", object);
+    if (m == NULL) {
+        return error_set(err, WEIR_ENOMEM, "commit of %zu bytes", len);
     }
-    int rc = 0;
-    if (m == NULL || m->record == NULL || body == NULL) {
-        rc = error_set(err, WEIR_ENOMEM, "commit of %zu bytes", len);
-    } else {
-        describe(m);
-        rc = store(m, err);
-    }
-    if (rc < 0 && m != NULL) {
+    m->commits = c;
+    m->bytes = len;
+    m->started_ns = env_now_ns(c->node->env);
+    m->record = record_copy(c, message);
+    m->body = http_body_copy(bytes, len);
+    m->position = position;
+    (void)snprintf(m->object, sizeof(m->object), "%s", object);
+    if (m->record == NULL || m->body == NULL) {
         commit_free(m);
-    } else if (rc < 0) {
-        http_body_unref(body);
+        return error_set(err, WEIR_ENOMEM, "commit of %zu bytes", len);
     }
+    describe(m);
+    int rc = store(m, err);
     if (rc < 0) {
+        commit_free(m);
         return rc;
     }
     c->n++;

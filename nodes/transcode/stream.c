@@ -56,12 +56,7 @@ struct stream {
 
 /* --- The end --- */
 
-static void free_stream(void *data)
-{
-    free(data);
-}
-
-static void release(struct stream *s)
+void stream_kill(struct stream *s)
 {
     env_timer_close(&s->beat);
     relay_close(&s->relay);
@@ -71,12 +66,7 @@ static void release(struct stream *s)
     commits_free(s->commits);
     s->commits = NULL;
     bytes_close(&s->in);
-    env_stream_close(s->link, free_stream, s);
-}
-
-void stream_kill(struct stream *s)
-{
-    release(s);
+    env_stream_close(s->link, free, s);
 }
 
 static void stream_close(struct stream *s, enum log_level level, const char *why)
@@ -84,7 +74,7 @@ static void stream_close(struct stream *s, enum log_level level, const char *why
     log_event(level, "transcode_ended", "channel=%s epoch=%" PRId64 " reason=\"%s\"",
               s->options.channel, s->options.worker_epoch, why);
     s->closed(s->data, s);
-    release(s);
+    stream_kill(s);
 }
 
 /* --- To ingest --- */
@@ -507,7 +497,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
         rc = forward(s, early, n_early);
     }
     if (rc < 0) {
-        release(s);
+        stream_kill(s);
         return rc;
     }
     env_stream_set_data(link, s);

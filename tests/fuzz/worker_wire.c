@@ -16,7 +16,6 @@ static void read_all(const struct wire_frame *f)
     struct wire_rendition rendition;
     struct wire_part part;
     struct wire_thumbnail thumbnail;
-    struct wire_stats stats;
     struct wire_text text;
     struct wire_chunk chunk;
     struct wire_watch watch;
@@ -30,7 +29,6 @@ static void read_all(const struct wire_frame *f)
     (void)wire_get_rendition(f, &rendition);
     (void)wire_get_part(f, &part);
     (void)wire_get_thumbnail(f, &thumbnail);
-    (void)wire_get_stats(f, &stats);
     (void)wire_get_text(f, &text);
 }
 

@@ -1,7 +1,6 @@
 /* What a page, a preview or a feed is about, read from the views. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "nodes/common/audience/right.h"
 #include "nodes/edge/listings/json.h"

@@ -11,6 +11,10 @@
 #include "media_golden.h"
 
 static const uint8_t DATA[] = {1, 2, 3, 4, 5};
+/* A frame that only earlier versions write. */
+static const uint8_t STATS[] = {0x6f, 0x50, 0x9a, 0x85, 0x14, 0x00, 0x00, 0x00, 0x01, 0x13, 0x00,
+                                0x00, 0x09, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x60, 0xe3,
+                                0x16, 0x00, 0xd0, 0x07, 0x00, 0x00, 0x30, 0x75, 0x00, 0x00};
 
 static struct wire_start start_message(void)
 {
@@ -48,7 +52,7 @@ static void put_all(struct bytes *b)
     struct wire_part p = {1, true, false, 3, 45000, 9, 270000, DATA, 5};
     wire_put_part(b, &p);
     wire_put_thumbnail(b, &(struct wire_thumbnail){9, 320, 180, DATA, 5});
-    wire_put_stats(b, &(struct wire_stats){9, 1500000, 2000, 30000});
+    bytes_put(b, STATS, sizeof(STATS));
     wire_put_warning(b, WIRE_WARN_LONG_GOP, "too long");
     wire_put_error(b, "no video");
     wire_put_empty(b, WIRE_END);
@@ -143,7 +147,7 @@ static void frames__fail_on_every_flipped_bit(void **state)
     struct bytes b;
     struct wire_frame f;
     bytes_init(&b, 4096);
-    wire_put_stats(&b, &(struct wire_stats){9, 1500000, 2000, 30000});
+    bytes_put(&b, STATS, sizeof(STATS));
     for (size_t bit = 0; bit < b.len * 8; bit++) {
         b.data[bit / 8] ^= (uint8_t)(1u << (bit % 8));
         assert_int_not_equal(wire_next(b.data, b.len, &f, NULL), 1);
