@@ -243,7 +243,7 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
     struct edge *e = data;
     (void)topic;
     (void)partition;
-    edge_vod_forget(e->vod);
+    e->n_removals++;
     edge_timelines_forget(e->timelines, 0);
     edge_live_skipped(e);
 }
@@ -253,7 +253,7 @@ static void on_event(void *data, const struct view_event *event)
     struct edge *e = data;
     const struct lifecycle_outcome *o = event->outcome;
     if (event->verdict == VERDICT_OK && o->removed) {
-        edge_vod_forget(e->vod);
+        e->n_removals++;
         edge_timelines_forget(e->timelines, o->broadcast);
     }
     if (event->verdict == VERDICT_OK) {
@@ -381,7 +381,6 @@ static void close_parts(struct edge *e)
     edge_downloads_close(e);
     edge_movies_free(e->movies);
     edge_timelines_free(e->timelines);
-    edge_vod_free(e->vod);
     viewers_free(e->viewers);
     playback_free(e->playback);
     edge_files_free(e->files);
@@ -395,7 +394,6 @@ static int edge_open(struct edge *e, struct error *err)
 {
     visibility_init(&e->visibility, e->node->views);
     int rc = env_timer_init(e->node->env, &e->timer);
-    rc = rc == 0 ? edge_vod_new(&e->vod) : rc;
     rc = rc == 0 ? viewers_new(e->node, &e->viewers, err) : rc;
     rc = rc == 0 ? playback_new(e->node, &e->playback, err) : rc;
     rc = rc == 0 ? edge_timelines_new(e, &e->timelines) : rc;

@@ -93,7 +93,6 @@ struct edge_checksum {
 };
 #define EDGE_CHECKSUMS 256
 
-struct edge_vod; /* rendered playlists */
 struct edge_timelines;
 struct edge_files;
 struct viewers;
@@ -111,7 +110,7 @@ struct edge {
     struct map channels;
     unsigned n_waiters;
     struct env_timer timer;
-    struct edge_vod *vod;
+    uint64_t n_removals; /* of video: each one outdates the kept playlists */
     struct edge_timelines *timelines;
     struct edge_files *files;
     struct viewers *viewers;
@@ -196,9 +195,6 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
                          struct bytes *out);
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out);
 
-int edge_vod_new(struct edge_vod **ret_vod);
-void edge_vod_free(struct edge_vod *vod);
-void edge_vod_forget(struct edge_vod *vod);
 /* Of a broadcast or a clip; initialises `out`. Returns the number of renditions, or an error. */
 int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct bytes *out);
 int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t broadcast,

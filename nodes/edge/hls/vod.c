@@ -1,5 +1,5 @@
-/* Master playlists of whole broadcasts, and the last window of an ended one for its live URLs. The
- * newest few are kept, for all viewers. */
+/* Master playlists of whole broadcasts, and the last window of an ended one for its live URLs. They
+ * are kept, for all viewers. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,110 +12,25 @@
 #include "nodes/common/source_copy.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/listings/kept.h"
 
-#define KEPT_MAX       128
-#define KEPT_BYTES_MAX (64u << 20)
-#define URI_BYTES      96
-#define MASTER_BYTES   8192
-
-enum kept_kind { KEPT_MASTER, KEPT_LAST_WINDOW };
+#define URI_BYTES    96
+#define MASTER_BYTES 8192
 
 struct kept_key {
-    enum kept_kind kind;
-    char channel[NAME_LEN_MAX + 1];
-    char rendition[LIFECYCLE_NAME_MAX + 1];
-    uint64_t broadcast;
-    uint64_t state; /* state it was rendered from: changes when the playlist does */
+    char name[URI_BYTES + NAME_LEN_MAX];
+    char state[EDGE_STATE_MAX];
 };
 
-struct kept {
-    struct list link; /* least recently used first */
-    struct kept_key key;
-    struct http_body *body;
-};
-
-struct edge_vod {
-    struct list kept;
-    unsigned n;
-    size_t bytes;
-};
-
-int edge_vod_new(struct edge_vod **ret_vod)
+/* `version` changes when the playlist does, except for removed video. */
+static struct kept_key key_of(const struct edge *e, const char *kind, const struct edge_path *path,
+                              uint64_t broadcast, uint64_t version)
 {
-    struct edge_vod *v = calloc(1, sizeof(*v));
-    if (v == NULL) {
-        return WEIR_ENOMEM;
-    }
-    list_init(&v->kept);
-    *ret_vod = v;
-    return 0;
-}
-
-static void kept_free(struct edge_vod *v, struct kept *k)
-{
-    v->n--;
-    v->bytes -= k->body->len;
-    list_remove(&k->link);
-    http_body_unref(k->body);
-    free(k);
-}
-
-void edge_vod_forget(struct edge_vod *v)
-{
-    while (v != NULL && !list_empty(&v->kept)) {
-        kept_free(v, list_entry(v->kept.next, struct kept, link));
-    }
-}
-
-void edge_vod_free(struct edge_vod *v)
-{
-    edge_vod_forget(v);
-    free(v);
-}
-
-static struct kept_key key_of(enum kept_kind kind, const struct edge_path *path, uint64_t broadcast,
-                              uint64_t state)
-{
-    struct kept_key k = {.kind = kind, .broadcast = broadcast, .state = state};
-    memcpy(k.channel, path->channel, sizeof(k.channel));
-    memcpy(k.rendition, path->rendition, sizeof(k.rendition));
+    struct kept_key k;
+    (void)snprintf(k.name, sizeof(k.name), "%s %s %" PRIx64 " %s", kind, path->channel, broadcast,
+                   path->rendition);
+    (void)snprintf(k.state, sizeof(k.state), "%" PRIx64 " %" PRIx64, version, e->n_removals);
     return k;
-}
-
-static bool key_equal(const struct kept_key *a, const struct kept_key *b)
-{
-    return a->kind == b->kind && a->broadcast == b->broadcast && a->state == b->state &&
-           strcmp(a->channel, b->channel) == 0 && strcmp(a->rendition, b->rendition) == 0;
-}
-
-static struct http_body *kept_find(struct edge_vod *v, const struct kept_key *key)
-{
-    LIST_FOREACH(it, &v->kept)
-    {
-        struct kept *k = list_entry(it, struct kept, link);
-        if (key_equal(&k->key, key)) {
-            list_remove(&k->link);
-            list_push_back(&v->kept, &k->link);
-            return k->body;
-        }
-    }
-    return NULL;
-}
-
-/* Best effort. */
-static void kept_add(struct edge_vod *v, const struct kept_key *key, struct http_body *body)
-{
-    struct kept *k = body->len <= KEPT_BYTES_MAX ? malloc(sizeof(*k)) : NULL;
-    if (k == NULL) {
-        return;
-    }
-    *k = (struct kept){.key = *key, .body = http_body_ref(body)};
-    list_push_back(&v->kept, &k->link);
-    v->n++;
-    v->bytes += body->len;
-    while (v->n > KEPT_MAX || v->bytes > KEPT_BYTES_MAX) {
-        kept_free(v, list_entry(v->kept.next, struct kept, link));
-    }
 }
 
 /* --- Stored segments as playlist entries --- */
@@ -196,10 +111,12 @@ int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t br
     return rc == 1 ? 0 : WEIR_ENOTFOUND;
 }
 
+/* Releases the body. */
 static void send_body(struct edge *e, struct http_exchange *ex, struct http_body *body)
 {
     metric_add(e->playlists, 1);
     edge_send_playlist(ex, body, EDGE_VOD_AGE_S);
+    http_body_unref(body);
 }
 
 /* Sends the rendered playlist and keeps it. */
@@ -208,9 +125,8 @@ static void finish(struct edge *e, struct http_exchange *ex, const struct kept_k
 {
     struct http_body *body = edge_rendered(ex, rc, "playlist", out);
     if (body != NULL) {
-        kept_add(e->vod, key, body);
+        edge_kept_add(e->kept, key->name, key->state, body);
         send_body(e, ex, body);
-        http_body_unref(body);
     }
 }
 
@@ -301,8 +217,8 @@ void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge
     struct config_languages languages = stream_languages(e->node, path->channel);
     uint64_t named = crc32c(0, languages.text, strlen(languages.text));
     struct kept_key key =
-        key_of(KEPT_MASTER, path, path->broadcast, live_version(e, path) ^ (named << 32));
-    struct http_body *kept = kept_find(e->vod, &key);
+        key_of(e, "master", path, path->broadcast, live_version(e, path) ^ (named << 32));
+    struct http_body *kept = edge_kept_find(e->kept, key.name, key.state);
     if (kept != NULL) {
         send_body(e, ex, kept);
         return;
@@ -381,8 +297,8 @@ bool edge_vod_last_window(struct edge *e, struct http_exchange *ex, const struct
     if (!is_for_live_audience(e->node->views, path->channel, id)) {
         return false;
     }
-    struct kept_key key = key_of(KEPT_LAST_WINDOW, path, id, UINT64_MAX);
-    struct http_body *kept = kept_find(e->vod, &key);
+    struct kept_key key = key_of(e, "window", path, id, UINT64_MAX);
+    struct http_body *kept = edge_kept_find(e->kept, key.name, key.state);
     if (kept != NULL) {
         send_body(e, ex, kept);
         return true;
