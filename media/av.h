@@ -11,6 +11,11 @@
 /* Sets the text, and returns WEIR_ENOMEM or WEIR_EPROTO. */
 int ffmpeg_failed(struct error *err, int av, const char *what);
 
+/* `codec` may be NULL, and `len` 0. NULL: it can't be opened. */
+AVCodecContext *ffmpeg_sound_decoder(const AVCodec *codec, const uint8_t *config, size_t len);
+/* False: the bytes give no frame. */
+bool ffmpeg_decode(AVCodecContext *decoder, const uint8_t *data, size_t len, AVFrame *ret_frame);
+
 /* Of a decoded picture. FFmpeg 6.1 replaced the members of AVFrame for these by flags. */
 bool ffmpeg_is_key(const AVFrame *picture);
 bool ffmpeg_is_interlaced(const AVFrame *picture);

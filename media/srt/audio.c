@@ -1,9 +1,8 @@
 #include "media/srt/audio.h"
 
-#include <libavcodec/avcodec.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "media/av.h"
 #include "media/codec/aac.h"
 #include "media/codec/opus.h"
 #include "media/worker/downmix.h"
@@ -13,7 +12,6 @@
 struct srt_audio {
     enum AVCodecID codec;
     AVCodecContext *decoder; /* NULL: not open yet */
-    AVPacket *packet;
     AVFrame *decoded, *surplus;
     struct tags tags;
     struct downmix *downmix;   /* NULL: frames pass */
@@ -55,12 +53,11 @@ int srt_audio_new(enum AVCodecID codec, struct tags_stream *stream, struct srt_a
         return WEIR_ENOMEM;
     }
     *a = (struct srt_audio){.codec = codec,
-                            .packet = av_packet_alloc(),
                             .decoded = av_frame_alloc(),
                             .surplus = av_frame_alloc(),
                             .dts = TAGS_NO_TIME};
     tags_init(&a->tags, TAGS_AAC, stream);
-    if (a->packet == NULL || a->decoded == NULL || a->surplus == NULL) {
+    if (a->decoded == NULL || a->surplus == NULL) {
         srt_audio_free(a);
         return WEIR_ENOMEM;
     }
@@ -72,7 +69,6 @@ void srt_audio_free(struct srt_audio *a)
 {
     if (a != NULL) {
         avcodec_free_context(&a->decoder);
-        av_packet_free(&a->packet);
         av_frame_free(&a->decoded);
         av_frame_free(&a->surplus);
         downmix_free(a->downmix);
@@ -87,37 +83,18 @@ static int open_decoder(struct srt_audio *a, const struct tags_frame *first, str
 {
     const AVCodec *codec = avcodec_find_decoder_by_name(decoder_name(a->codec));
     size_t len = a->codec == AV_CODEC_ID_OPUS ? first->config_len : 0;
-    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    if (c != NULL && len > 0) {
-        c->extradata = av_mallocz(len + AV_INPUT_BUFFER_PADDING_SIZE);
-        if (c->extradata != NULL) {
-            memcpy(c->extradata, first->config, len);
-            c->extradata_size = (int)len;
-        }
-    }
-    if (c != NULL) {
-        c->thread_count = 1;
-        c->flags2 |= AV_CODEC_FLAG2_SKIP_MANUAL; /* each sample keeps its time */
-    }
-    if (c == NULL || avcodec_open2(c, codec, NULL) < 0) {
-        avcodec_free_context(&c);
+    a->decoder = ffmpeg_sound_decoder(codec, first->config, len);
+    if (a->decoder == NULL) {
         return error_set(err, WEIR_EVERSION, "This %s sound can't be decoded. Set audio to AAC.",
                          avcodec_get_name(a->codec));
     }
-    a->decoder = c;
     return 0;
 }
 
 /* Into a->decoded. False: the bytes are not exactly one valid frame. */
 static bool decode(struct srt_audio *a, const struct tags_frame *frame)
 {
-    if (av_new_packet(a->packet, (int)frame->len) < 0) {
-        return false;
-    }
-    memcpy(a->packet->data, frame->data, frame->len);
-    bool good = avcodec_send_packet(a->decoder, a->packet) == 0 &&
-                avcodec_receive_frame(a->decoder, a->decoded) == 0;
-    av_packet_unref(a->packet);
+    bool good = ffmpeg_decode(a->decoder, frame->data, frame->len, a->decoded);
     /* Each further result, also an error, uses up at least one byte. */
     for (size_t i = 0; i < frame->len; i++) {
         if (avcodec_receive_frame(a->decoder, a->surplus) == AVERROR(EAGAIN)) {

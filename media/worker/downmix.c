@@ -1,12 +1,12 @@
 #include "media/worker/downmix.h"
 
-#include <libavcodec/avcodec.h>
 #include <libavutil/audio_fifo.h>
 #include <libavutil/channel_layout.h>
 #include <libavutil/opt.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "media/av.h"
 #include "media/codec/codec.h"
 
 #define BITS_PER_SECOND   160000
@@ -41,19 +41,8 @@ static int open_decoder(struct downmix *d, const uint8_t *config, size_t len)
 {
     const AVCodec *codec =
         avcodec_find_decoder(d->input.id == CODEC_OPUS ? AV_CODEC_ID_OPUS : AV_CODEC_ID_AAC);
-    d->decoder = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
-    if (d->decoder == NULL) {
-        return WEIR_ENOMEM;
-    }
-    d->decoder->extradata = av_mallocz(len + AV_INPUT_BUFFER_PADDING_SIZE);
-    if (d->decoder->extradata == NULL) {
-        return WEIR_ENOMEM;
-    }
-    memcpy(d->decoder->extradata, config, len);
-    d->decoder->extradata_size = (int)len;
-    d->decoder->thread_count = 1;
-    d->decoder->flags2 |= AV_CODEC_FLAG2_SKIP_MANUAL; /* each sample keeps its time */
-    return avcodec_open2(d->decoder, codec, NULL) < 0 ? WEIR_EVERSION : 0;
+    d->decoder = ffmpeg_sound_decoder(codec, config, len);
+    return d->decoder == NULL ? WEIR_EVERSION : 0;
 }
 
 static int open_encoder(struct downmix *d, int sample_rate)
@@ -236,13 +225,7 @@ int downmix_decoded(struct downmix *d, const AVFrame *decoded, int n, int64_t sa
 
 int downmix_frame(struct downmix *d, const struct wire_audio *frame, downmix_cb cb, void *data)
 {
-    if (av_new_packet(d->packet, (int)frame->len) < 0) {
-        return WEIR_ENOMEM;
-    }
-    memcpy(d->packet->data, frame->data, frame->len);
-    bool good = avcodec_send_packet(d->decoder, d->packet) == 0 &&
-                avcodec_receive_frame(d->decoder, d->decoded) == 0;
-    av_packet_unref(d->packet);
+    bool good = ffmpeg_decode(d->decoder, frame->data, frame->len, d->decoded);
     int n = (int)codec_audio_samples(&d->input, frame->data, frame->len);
     int rc = downmix_decoded(d, good ? d->decoded : NULL, n, frame->samples, cb, data);
     av_frame_unref(d->decoded);

@@ -4,6 +4,7 @@
 #include <libavutil/pixdesc.h>
 #include <string.h>
 
+#include "media/image/picture_frame.h"
 #include "media/worker/tone.h"
 
 #define PLANES 4
@@ -14,20 +15,6 @@ void scaler_close(struct scaler *s)
     sws_freeContext(s->context);
     av_frame_free(&s->deep);
     *s = (struct scaler){0};
-}
-
-AVFrame *scaler_picture(enum AVPixelFormat format, int width, int height)
-{
-    AVFrame *f = av_frame_alloc();
-    if (f != NULL) {
-        f->format = format;
-        f->width = width;
-        f->height = height;
-        if (av_frame_get_buffer(f, 0) < 0) {
-            av_frame_free(&f);
-        }
-    }
-    return f;
 }
 
 static bool is_rgb(const AVFrame *f)
@@ -105,7 +92,7 @@ static int scale_hdr(struct scaler *s, const AVFrame *from, AVFrame *to)
 {
     if (s->deep == NULL) {
         scaler_close(s); /* its context has another target */
-        s->deep = scaler_picture(AV_PIX_FMT_YUV420P10, to->width, to->height);
+        s->deep = picture_frame_new(to->width, to->height, AV_PIX_FMT_YUV420P10);
     }
     int av = s->deep == NULL ? AVERROR(ENOMEM) : scale(s, from, s->deep);
     if (av >= 0) {

@@ -19,7 +19,5 @@ void scaler_close(struct scaler *s);
 /* To the size and format of `to`, which never change for a scaler. HDR needs YUV420P or NV12. Sets
  * the colour description of `to`. Negative: an error of FFmpeg. */
 int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to);
-/* A picture with its memory; NULL: there is none. Release it with av_frame_free. */
-AVFrame *scaler_picture(enum AVPixelFormat format, int width, int height);
 
 #endif

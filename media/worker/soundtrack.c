@@ -2,7 +2,6 @@
 
 #include <libswresample/swresample.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "media/av.h"
@@ -17,7 +16,6 @@ struct soundtrack {
     struct downmix *encoder;
     AVCodecContext *decoder; /* NULL: the input has no sound */
     struct SwrContext *resampler;
-    AVPacket *packet;
     AVFrame *decoded, *resampled;
     int64_t next; /* samples; the end of what the encoder has got */
 };
@@ -33,7 +31,6 @@ void soundtrack_free(struct soundtrack *s)
         downmix_free(s->encoder);
         avcodec_free_context(&s->decoder);
         swr_free(&s->resampler);
-        av_packet_free(&s->packet);
         av_frame_free(&s->decoded);
         av_frame_free(&s->resampled);
         free(s);
@@ -48,12 +45,11 @@ int soundtrack_new(struct pending *frames, int64_t start, struct soundtrack **re
         return WEIR_ENOMEM;
     }
     *s = (struct soundtrack){.frames = frames,
-                             .packet = av_packet_alloc(),
                              .decoded = av_frame_alloc(),
                              .resampled = av_frame_alloc(),
                              .next = samples_of(start)};
     int rc = WEIR_ENOMEM;
-    if (s->packet != NULL && s->decoded != NULL && s->resampled != NULL) {
+    if (s->decoded != NULL && s->resampled != NULL) {
         rc = downmix_new_decoded(RATE, &s->encoder);
     }
     if (rc == 0) {
@@ -78,19 +74,8 @@ int soundtrack_input(struct soundtrack *s, const struct codec_audio *input)
     if (input->config_len == 0) {
         return 0;
     }
-    AVCodecContext *c = s->decoder = avcodec_alloc_context3(codec);
-    if (c == NULL) {
-        return WEIR_ENOMEM;
-    }
-    c->extradata = av_mallocz(input->config_len + AV_INPUT_BUFFER_PADDING_SIZE);
-    if (c->extradata == NULL) {
-        return WEIR_ENOMEM;
-    }
-    memcpy(c->extradata, input->config, input->config_len);
-    c->extradata_size = (int)input->config_len;
-    c->thread_count = 1;
-    c->flags2 |= AV_CODEC_FLAG2_SKIP_MANUAL; /* each sample keeps its time */
-    return avcodec_open2(c, codec, NULL) < 0 ? WEIR_EPROTO : 0;
+    s->decoder = ffmpeg_sound_decoder(codec, input->config, input->config_len);
+    return s->decoder == NULL ? WEIR_EPROTO : 0;
 }
 
 static int on_encoded(void *data, const struct wire_audio *frame)
@@ -155,13 +140,7 @@ int soundtrack_frame(struct soundtrack *s, int64_t time, const uint8_t *data, si
     if (s->decoder == NULL) {
         return WEIR_EPROTO;
     }
-    if (av_new_packet(s->packet, (int)len) < 0) {
-        return WEIR_ENOMEM;
-    }
-    memcpy(s->packet->data, data, len);
-    bool good = avcodec_send_packet(s->decoder, s->packet) == 0 &&
-                avcodec_receive_frame(s->decoder, s->decoded) == 0;
-    av_packet_unref(s->packet);
+    bool good = ffmpeg_decode(s->decoder, data, len, s->decoded);
     int64_t gap = samples_of(time) - s->next;
     if (!good || gap < -DRIFT_SAMPLES || !resample(s)) {
         return 0;

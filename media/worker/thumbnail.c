@@ -23,7 +23,7 @@ struct job {
 static AVFrame *convert(const AVFrame *from, enum AVPixelFormat format, int width, int height)
 {
     struct scaler scaler = {0};
-    AVFrame *to = from != NULL ? scaler_picture(format, width, height) : NULL;
+    AVFrame *to = from != NULL ? picture_frame_new(width, height, format) : NULL;
     if (to != NULL && scaler_run(&scaler, from, to) < 0) {
         av_frame_free(&to);
     }
@@ -38,8 +38,8 @@ static AVFrame *turn(const AVFrame *from, struct codec_matrix m)
         return NULL;
     }
     bool sideways = m.a == 0;
-    AVFrame *to = scaler_picture(AV_PIX_FMT_RGB24, sideways ? from->height : from->width,
-                                 sideways ? from->width : from->height);
+    AVFrame *to = picture_frame_new(sideways ? from->height : from->width,
+                                    sideways ? from->width : from->height, AV_PIX_FMT_RGB24);
     if (to == NULL) {
         return NULL;
     }
