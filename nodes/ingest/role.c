@@ -33,6 +33,7 @@
 #include "views/accounts/accounts.h"
 
 #define SESSIONS_MAX 1024
+#define ENCODERS_MAX 8 /* of one channel */
 #define WATCH_US     1000000
 #define STAGGER_MS   1000 /* between nodes: mostly the first one's record ends it */
 #define ENDS_MAX     64   /* records in flight */
@@ -94,10 +95,20 @@ static void on_session_closed(void *data, struct session *s)
     seat_free(data);
 }
 
-static void on_authenticated(void *data)
+/* Waiting encoders stay connected, so one key could take all seats. */
+static bool on_authenticated(void *data, const char *channel)
 {
     struct seat *seat = data;
-    admission_leave(&seat->role->admission, &seat->admission_entry);
+    struct ingest *in = seat->role;
+    unsigned n = 0;
+    for (unsigned i = 0; i < in->n_seats; i++) {
+        n += session_is_admitted(in->seats[i]->session, channel);
+    }
+    if (n >= ENCODERS_MAX) {
+        return false;
+    }
+    admission_leave(&in->admission, &seat->admission_entry);
+    return true;
 }
 
 static void on_evicted(struct admission_entry *entry)
@@ -161,7 +172,7 @@ static int on_srt_caller(void *data, struct publisher *publisher)
         publisher->ops->free(publisher);
         return WEIR_EBUSY;
     }
-    const struct session_owner owner = {seat, on_session_closed, NULL, &in->holds};
+    const struct session_owner owner = {seat, on_session_closed, on_authenticated, &in->holds};
     int rc = session_new(in->node, &owner, publisher, &seat->session);
     if (rc < 0) {
         seat_free(seat);
@@ -340,7 +351,7 @@ static void offer_placeholder(struct ingest *in, const struct lifecycle_channel 
     }
     stream_settings_get(in->node, c->name, &settings);
     struct seat *seat = settings.placeholder ? seat_add(in) : NULL;
-    const struct session_owner owner = {seat, on_session_closed, NULL, &in->holds};
+    const struct session_owner owner = {seat, on_session_closed, on_authenticated, &in->holds};
     if (seat != NULL &&
         placeholder_session_new(in->node, &owner, c, config->media_grace_ms - silent_ms,
                                 &seat->session) < 0) {

@@ -20,8 +20,8 @@ struct session_owner {
     void *data;
     /* The session is freed after this. */
     void (*closed)(void *data, struct session *s);
-    /* The stream key is valid. May be NULL. */
-    void (*authenticated)(void *data);
+    /* The stream key is valid. False: the channel has too many encoders at this node. */
+    bool (*authenticated)(void *data, const char *channel);
     struct hold_watch *holds; /* borrowed */
 };
 
@@ -34,6 +34,8 @@ void session_on_record(struct session *s, const char *channel);
 void session_on_target(struct session *s, const char *name);
 /* A waiting session asks (standby.h). True: this one holds the channel, and the other must wait. */
 bool session_on_standby(struct session *s, const char *channel, enum rank rank, bool is_probe);
+/* True for a session of this channel that waits for it, or has it. */
+bool session_is_admitted(const struct session *s, const char *channel);
 bool session_is_placeholder(const struct session *s, const char *channel);
 /* The channel's stream key was replaced: disconnects an encoder with the old one. */
 /* NULL: that of any channel may have ended. */

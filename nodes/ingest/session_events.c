@@ -27,6 +27,11 @@ bool session_is_live(const struct session *s, const char *channel)
     return s->state == SESSION_LIVE && is_of(s, channel);
 }
 
+bool session_is_admitted(const struct session *s, const char *channel)
+{
+    return s->state >= SESSION_PROBING && s->state <= SESSION_LIVE && is_of(s, channel);
+}
+
 bool session_is_placeholder(const struct session *s, const char *channel)
 {
     return s->rank == RANK_PLACEHOLDER && is_of(s, channel);

@@ -99,8 +99,9 @@ void session_admit(struct session *s)
     if (dismiss_if_held(s)) {
         return;
     }
-    if (s->owner.authenticated != NULL) {
-        s->owner.authenticated(s->owner.data);
+    if (!s->owner.authenticated(s->owner.data, s->channel)) {
+        session_dismiss(s, "Too many encoders use this stream key. Stop them, or replace the key.");
+        return;
     }
     session_mark_state(s);
     if (s->rank != RANK_PRIMARY) {

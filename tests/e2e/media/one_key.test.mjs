@@ -64,6 +64,16 @@ for (const [name, first, second] of [
   });
 }
 
+test('a node takes eight encoders of a channel', async (t) => {
+  const channel = await studio(cluster, 'crowded');
+  const encoders = Array.from({ length: 9 }, () => rtmp(n1, channel.key));
+  t.after(() => encoders.forEach((encoder) => encoder.kill()));
+  await until('the refusal', () =>
+    readFileSync(n1.log, 'utf8').includes('channel=crowded reason="Too many encoders'),
+  );
+  await channel.live(1);
+});
+
 test('a hold outlasts its recording and a restart, until the owner lifts it', async () => {
   const channel = await studio(cluster, 'ended');
   const first = rtmp(n1, channel.key);

@@ -270,10 +270,12 @@ static void on_closed(void *data, struct session *s)
     w.session = NULL;
 }
 
-static void on_authenticated(void *data)
+static bool on_authenticated(void *data, const char *channel)
 {
     (void)data;
+    (void)channel;
     w.authenticated++;
+    return true;
 }
 
 static int setup(void **state)
