@@ -13,3 +13,9 @@ void __wrap_feed_free(struct feed *f)
 {
     (void)f;
 }
+
+void __wrap_outputs_tick(void *outputs);
+void __wrap_outputs_tick(void *outputs)
+{
+    (void)outputs;
+}

@@ -219,12 +219,6 @@ void __wrap_stream_settings_get(const struct node *node, const char *channel,
     *ret_settings = (struct stream_settings){.ladder = "480p"};
 }
 
-void __wrap_outputs_tick(void *outputs);
-void __wrap_outputs_tick(void *outputs)
-{
-    (void)outputs;
-}
-
 __typeof__(standby_tick) __wrap_standby_tick;
 bool __wrap_standby_tick(struct standby *standby, const struct node *node,
                          const struct lifecycle_channel *c, enum rank rank)
