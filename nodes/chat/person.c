@@ -188,6 +188,7 @@ static void do_holders(struct conn *c, struct request *r)
 }
 
 const struct command commands_person[] = {
+    /* At the home that has run the user's `role`: the gateway may not have folded that yet. */
     {"holders", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING,
      do_holders, .usage = "role must be moderator or vip"},
     {"color", NEEDS_USER | NEEDS_PACE, do_color,

@@ -105,6 +105,8 @@ static void on_error(struct irc *irc, const json_t *e)
 static void list_holders(struct irc *irc, const char *room, const json_t *users)
 {
     char text[HOLDERS_BYTES_MAX + 64] = "Nobody has this role.";
+    bool is_vip = strcmp(member_text(irc->request, "role"), "vip") == 0;
+    const char *nobody = is_vip ? "no_vips" : "no_mods";
     struct bytes names;
     bytes_init(&names, HOLDERS_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(users); i++) {
@@ -113,10 +115,9 @@ static void list_holders(struct irc *irc, const char *room, const json_t *users)
     }
     if (names.len > 0) {
         (void)snprintf(text, sizeof(text), "Users with this role: %.*s%s", (int)names.len,
-                       names.data,
-                       strcmp(member_text(irc->request, "role"), "vip") == 0 ? "." : "");
+                       names.data, is_vip ? "." : "");
     }
-    irc_notice(irc, room, names.len > 0 ? irc->slash->done : irc->slash->failed, text);
+    irc_notice(irc, room, names.len > 0 ? irc->slash->done : nobody, text);
     bytes_close(&names);
 }
 

@@ -76,6 +76,9 @@ test('tmi.js performs all its actions', { timeout: 90_000 }, async (t) => {
     assert.deepEqual(await client[`${role}s`]('river'), ['ann']);
     await client[`un${role}`]('river', 'ann');
     assert.deepEqual(await client[`${role}s`]('river'), []);
+    const refusal = next('notice');
+    await client.say('river', `/${role}s ann`);
+    assert.equal((await refusal)[1], `usage_${role}s`);
   }
   await client.color('HotPink');
   await assert.rejects(client.whisper('ann', 'psst'), /whisper_restricted/);

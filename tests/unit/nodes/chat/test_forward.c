@@ -144,6 +144,18 @@ static void request__does_not_wait_for_a_submission_to_another_partition(void **
     pending_fold(&pending[1]);
 }
 
+static void holders__are_read_at_the_home_that_gives_roles(void **state)
+{
+    (void)state;
+    say(alice, "{\"type\":\"role\",\"room\":\"far\",\"user\":\"bob\",\"role\":\"vip\"}");
+    say(alice, "{\"type\":\"holders\",\"room\":\"far\",\"role\":\"vip\"}");
+    expect_no_message(alice);
+    accept_link();
+    assert_int_equal(n_requests, 2);
+    RUN_UNTIL(n_pending == 2);
+    pending_fold(&pending[1]);
+}
+
 static void request__follows_the_watch_time_of_a_moved_room_which_is_sent_at_once(void **state)
 {
     (void)state;
@@ -162,6 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(request__does_not_wait_for_a_submission_to_another_partition),
+        TEST(holders__are_read_at_the_home_that_gives_roles),
         TEST(request__follows_the_watch_time_of_a_moved_room_which_is_sent_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
