@@ -165,12 +165,19 @@ static void serve(void *api, struct incoming *in, const void *message)
         return;
     }
     req->incoming = in;
+    req->is_local_step = call_is_local(in);
     req->home_step = step;
     req->state = &request;
     api_request_start(req, begin);
 }
 
-/* After 503, another node tries the next home. This node's own clients get the 503. */
+static bool is_unknown_outcome(const struct http_body *body)
+{
+    static const char code[] = "\"unknown_outcome\"";
+    return memmem(body->data, body->len, code, strlen(code)) != NULL;
+}
+
+/* After 503, the caller tries the next home. A later refusal must not hide an unknown outcome. */
 void api_end_call(struct api_request *req, int status, struct http_body *body)
 {
     Weir__ApiStepReply reply = WEIR__API_STEP_REPLY__INIT;
@@ -180,10 +187,10 @@ void api_end_call(struct api_request *req, int status, struct http_body *body)
         http_body_unref(body);
         return;
     }
-    bool is_final = status != 503 || call_is_local(in) || req->home_step->calls_provider;
+    reply.is_fallback = status == 503 && !req->home_step->calls_provider;
     if (status == API_MISDIRECTED) {
         call_fail(in, CALL_NOT_SERVED);
-    } else if (body == NULL || !is_final) {
+    } else if (body == NULL || (reply.is_fallback && is_unknown_outcome(body))) {
         call_fail(in, WEIR_EUNAVAILABLE);
     } else {
         reply.status = (uint32_t)status;

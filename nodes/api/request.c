@@ -82,11 +82,11 @@ static void request_free(struct api_request *req)
     work_close(&req->sleep);
     json_decref(req->prepared);
     list_remove(&req->link);
-    free(req);
     if (has_waited) {
-        api->n_waiting--;
+        api->n_waiting -= !req->is_local_step;
         api_release(api);
     }
+    free(req);
 }
 
 /* --- Steps --- */
@@ -168,7 +168,7 @@ bool api_wait(struct api_request *req)
     bool is_first = list_empty(&req->link);
     if (api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
-    } else if (is_first && api->n_waiting >= API_WAITING_MAX) {
+    } else if (is_first && !req->is_local_step && api->n_waiting >= API_WAITING_MAX) {
         (void)api_check(req, WEIR_EBUSY, "request");
     }
     if (req->answered) {
@@ -176,7 +176,7 @@ bool api_wait(struct api_request *req)
     }
     if (is_first) {
         list_push_back(&api->waiting, &req->link);
-        api->n_waiting++;
+        api->n_waiting += !req->is_local_step;
         api_hold(api);
     }
     req->n_waits++;

@@ -89,6 +89,7 @@ struct api_request {
     api_step steps[API_STEPS_MAX]; /* a stack */
     unsigned n_steps, n_waits;
     bool running, sleeping;
+    bool is_local_step; /* it shares its caller's place among the waiting requests */
     struct list link, possessions;
     struct work sleep;
     struct step_calls *step_calls; /* homes.c */

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "nodes/common/calls/priv.h"
 #include "nodes/upstream/to_homes.h"
@@ -23,10 +24,10 @@ struct call {
     uint32_t tried[TRIES_MAX]; /* ids, in this round */
     unsigned n_tried;
     bool prefers_self;
-    bool has_arrived; /* a try may have reached a handler */
-    int rc;           /* of the last try */
-    ProtobufCMessage *reply;
-    struct config_node to; /* of call_node */
+    bool has_arrived;        /* a try may have reached a handler */
+    int rc;                  /* of the last try */
+    ProtobufCMessage *reply; /* the last one */
+    struct config_node to;   /* of call_node */
 };
 
 static void attempt_cancel(struct attempt *a)
@@ -71,7 +72,7 @@ static void finish(struct call *call, int rc)
     call->reply = NULL;
     call_free(call);
     if (cb != NULL) {
-        cb(data, rc, reply);
+        cb(data, rc, rc == 0 ? reply : NULL);
     }
     message_free(reply);
 }
@@ -81,6 +82,8 @@ static void give_up(struct call *call)
     const struct call_type *type = call->attempt.type;
     if (call->has_arrived && type->effect != CALL_READ) {
         finish(call, WEIR_EUNKNOWN);
+    } else if (call->reply != NULL) {
+        finish(call, 0);
     } else if (call->rc == CALL_NOT_SERVED && call_is_to_homes(type)) {
         finish(call, WEIR_EUNAVAILABLE);
     } else {
@@ -126,6 +129,12 @@ static const struct config_node *next_target(const struct call *call)
     return NULL;
 }
 
+static void on_local_timeout(struct env_timer *timer)
+{
+    struct call *call = timer->data;
+    attempt_end(&call->attempt, WEIR_ETIMEOUT, NULL);
+}
+
 static void try_at(struct call *call, const struct config_node *to)
 {
     struct attempt *a = &call->attempt;
@@ -136,6 +145,8 @@ static void try_at(struct call *call, const struct config_node *to)
         call->rc = WEIR_ECLOSED;
         give_up(call);
     } else {
+        uint64_t timeout_ms = MAX(a->type->try_ms, a->type->local_ms) + call_wait_ms(a->request);
+        env_timer_start(&call->timer, timeout_ms * 1000, on_local_timeout);
         attempt_locally(a);
     }
 }
@@ -158,6 +169,10 @@ static void try_next(struct env_timer *timer)
 static void on_attempt_ended(struct env_timer *timer)
 {
     struct call *call = timer->data;
+    if (call->rc == 0 && call_is_fallback(call->reply)) {
+        try_next(timer);
+        return;
+    }
     if (call->rc == 0 || call->rc == WEIR_EINVAL || call->rc == WEIR_ETOOBIG) {
         finish(call, call->rc);
         return;
@@ -174,10 +189,13 @@ static void on_attempt_ended(struct env_timer *timer)
 void attempt_end(struct attempt *a, int rc, ProtobufCMessage *reply)
 {
     struct call *call = container_of(a, struct call, attempt);
-    assert((rc == 0) == (reply != NULL) && call->reply == NULL);
+    assert((rc == 0) == (reply != NULL));
     attempt_cancel(a);
     call->rc = rc;
-    call->reply = reply;
+    if (reply != NULL) {
+        message_free(call->reply);
+        call->reply = reply;
+    }
     env_timer_start(&call->timer, 0, on_attempt_ended);
 }
 

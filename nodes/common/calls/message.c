@@ -56,6 +56,11 @@ enum call_effect call_effect_of(const struct call_type *type, const ProtobufCMes
     return number_of(request, "at_most_once") != 0 ? CALL_ONCE : type->effect;
 }
 
+bool call_is_fallback(const ProtobufCMessage *reply)
+{
+    return number_of(reply, "is_fallback") != 0;
+}
+
 bool call_is_to_homes(const struct call_type *type)
 {
     return type->target == CALL_HOME || type->target == CALL_EACH_PARTITION;

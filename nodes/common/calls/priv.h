@@ -62,6 +62,7 @@ struct http_body *call_body_of(struct bytes *bytes);
 size_t call_reply_max(const struct call_type *type);
 uint32_t call_wait_ms(const ProtobufCMessage *request);
 enum call_effect call_effect_of(const struct call_type *type, const ProtobufCMessage *request);
+bool call_is_fallback(const ProtobufCMessage *reply);
 bool call_is_to_homes(const struct call_type *type);
 /* NULL: the key is no channel. */
 const char *call_channel(const struct call_type *type, const ProtobufCMessage *request);

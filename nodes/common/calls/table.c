@@ -37,8 +37,9 @@ const struct call_type call_types[] = {
      .reply_mib = 64},
 
     /* Records and the API */
+    /* In a small cluster, one local step does the work of all channels. */
     {CALL(api_step), CALL_EACH_PARTITION, CALL_IDEMPOTENT, .key = "partition", .try_ms = 4000,
-     .reply_mib = 256},
+     .local_ms = 60000, .reply_mib = 256},
     {CALL(watch_right), CALL_HOME, CALL_READ, .key = "channel", .try_ms = 2000},
     {CALL(node_state), CALL_ALL_NODES, CALL_READ, .try_ms = 1000},
     {CALL(encoder_health), CALL_NODE, CALL_READ, .try_ms = 1000},

@@ -3,7 +3,9 @@
  * | uint32 wait_ms          | is added to `try_ms`, for a long poll or slow work               |
  * | bool at_most_once       | makes this call CALL_ONCE                                        |
  * | uint32 topic_partitions | not 0: the key counts a topic's partitions, and any of its homes |
- * |                         | may reply                                                        | */
+ * |                         | may reply                                                        |
+ *
+ * A reply with `bool is_fallback` counts only if no other home does anything. */
 #ifndef NODES_COMMON_CALLS_TABLE_H
 #define NODES_COMMON_CALLS_TABLE_H
 
@@ -34,7 +36,8 @@ struct call_type {
     /* The request's field that selects the homes: a channel (string) or a partition (uint32).
      * NULL: the homes of the directory. */
     const char *key;
-    uint32_t try_ms;    /* for one other node */
+    uint32_t try_ms;    /* for one node */
+    uint32_t local_ms;  /* if it is longer, for this node */
     uint32_t total_ms;  /* no try begins later; 0: each home is tried once */
     uint32_t reply_mib; /* the limit; 0: 1 MiB */
 };

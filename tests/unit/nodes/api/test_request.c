@@ -316,7 +316,9 @@ static void export__has_each_item_of_long_lists_once(void **state)
         put_ban_and_broadcast(i);
         assert_int_equal(run_step(step_report), 201);
     }
+    api.n_waiting += API_WAITING_MAX - 1; /* its local steps need no place of their own */
     assert_int_equal(run_step(step_export), 200);
+    api.n_waiting -= API_WAITING_MAX - 1;
     json_t *all = json_loadb((const char *)answer->data, answer->len, 0, NULL);
     assert_each_once(all, "bans");
     assert_each_once(all, "reports");

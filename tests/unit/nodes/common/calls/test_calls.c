@@ -16,6 +16,8 @@
 #define NODES      3
 #define PARTITIONS 20
 #define HOLDS      1 /* as `outcome` */
+#define STALLS     2
+#define REFUSES    3
 
 struct homes { /* one node, and its copy of the table */
     struct node node;
@@ -82,8 +84,9 @@ void __wrap_upstream_home_failed(struct upstream *h, uint32_t node_id)
 /* Shortens the time before a probe, and its timeout, until a node has failed. */
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb)
 {
-    bool is_short =
-        (f.probes_early && delay_us == 1500000) || (f.probes_fail && delay_us == 2000000);
+    bool is_short = (f.probes_early && delay_us == 1500000) ||
+                    (f.probes_fail && delay_us == 2000000) ||
+                    (f.at[0].outcome == STALLS && delay_us == 120000000);
     if (f.shortens_all) { /* a server without memory leaves clients waiting */
         delay_us = MIN(delay_us, 100000);
     }
@@ -100,6 +103,7 @@ static void reply_held(void *data)
     struct homes *h = data;
     Weir__ApiStepReply reply = WEIR__API_STEP_REPLY__INIT;
     reply.status = 200 + h->node.self->id;
+    reply.is_fallback = h->outcome == REFUSES;
     call_reply(h->held, &reply.base);
     h->held = NULL;
 }
@@ -119,7 +123,7 @@ static void serve_step(void *data, struct incoming *in, const void *message)
     h->held = in;
     if (h->outcome == HOLDS) {
         call_hold(in, reply_held, h);
-    } else {
+    } else if (h->outcome != STALLS) {
         reply_held(h);
     }
 }
@@ -258,6 +262,29 @@ static void own_partition__needs_no_http(void **state)
     assert_int_equal(call(false), 1);
     calls_drain(&f.at[0].node);
     assert_int_equal(call(false), WEIR_ECLOSED);
+}
+
+static void own_node__is_left_at_its_deadline(void **state)
+{
+    (void)state;
+    f.at[0].serves = true;
+    f.at[0].outcome = STALLS;
+    assert_int_equal(call(false), 2);
+    assert_true(call_is_abandoned(f.at[0].held));
+    reply_held(&f.at[0]);
+}
+
+static void refusal__counts_only_if_no_other_home_does_anything(void **state)
+{
+    (void)state;
+    f.at[0].serves = true;
+    f.at[0].outcome = REFUSES;
+    assert_int_equal(call(false), 2);
+    f.at[1].outcome = WEIR_EIO;
+    f.at[2].outcome = REFUSES;
+    assert_int_equal(call(false), WEIR_EUNKNOWN);
+    f.at[1].serves = f.at[2].serves = false;
+    assert_int_equal(call(false), 1);
 }
 
 static void change__passes_nodes_that_have_done_nothing(void **state)
@@ -490,6 +517,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(own_partition__needs_no_http),
+        TEST(own_node__is_left_at_its_deadline),
+        TEST(refusal__counts_only_if_no_other_home_does_anything),
         TEST(change__passes_nodes_that_have_done_nothing),
         TEST(change__is_repeated_only_if_it_may_be),
         TEST(change__is_unknown_when_its_home_dies),
