@@ -216,6 +216,7 @@ int call_node(const struct node *node, const struct config_node *to,
         call->to = *to;
     } else {
         call->attempt.partitions = call_partitions(node->homes, request);
+        call->attempt.home_partitions = homes_partitions(node->homes);
     }
     call->handle = handle;
     call->cb = cb;

@@ -22,6 +22,7 @@ struct fanout {
     struct env_timer start;
     struct lane lanes[NODES_AT_ONCE];
     unsigned n_open;
+    uint32_t home_partitions; /* at the start */
     uint32_t next, n_targets;
     uint32_t targets[];
 };
@@ -50,7 +51,7 @@ static int call_target(struct fanout *f, struct lane *lane)
         return to != NULL ? call_node(f->node, to, f->request, on_reply, lane, &lane->call)
                           : CALL_NOT_SERVED;
     }
-    if (f->n_targets != call_partitions(f->node->homes, f->request)) {
+    if (f->home_partitions != homes_partitions(f->node->homes)) {
         return WEIR_EUNAVAILABLE; /* the cluster has gained partitions meanwhile */
     }
     const ProtobufCFieldDescriptor *key =
@@ -145,6 +146,7 @@ int fanout_start(const struct node *node, const ProtobufCMessage *request,
     }
     f->node = node;
     f->type = type;
+    f->home_partitions = homes_partitions(node->homes);
     f->events = *events;
     f->handle = handle;
     f->start.data = f;

@@ -4,6 +4,7 @@
 
 #include "net/http/streamed.h"
 #include "nodes/common/calls/priv.h"
+#include "nodes/common/legacy/members.h"
 #include "nodes/common/legacy/routes.h"
 #include "nodes/upstream/to_homes.h"
 
@@ -17,6 +18,7 @@ struct peer {
     const struct node *node;
     struct config_node to;
     uint64_t legacy_until_ns;
+    bool has_table; /* legacy/members.h */
     struct list attempts;
     struct env_timer quiet;
     struct http_call *probe;
@@ -160,11 +162,37 @@ static void on_legacy_response(void *data, int status, struct http_body *body)
     bytes_close(&packed);
 }
 
+static void send_legacy(struct attempt *a, const struct legacy_route *route);
+
+static void on_legacy_views(void *data, int status, struct http_body *body)
+{
+    struct attempt *a = data;
+    a->http = NULL;
+    if (status < 0) {
+        fail_in_transit(a, status);
+    } else if (legacy_peer_has_table(body)) {
+        a->peer->has_table = true;
+        send_legacy(a, legacy_route_of(a->type->name));
+    } else {
+        conclude(a, CALL_NOT_SERVED, NULL, 0);
+    }
+}
+
 static void send_legacy(struct attempt *a, const struct legacy_route *route)
 {
+    const struct homes *homes = a->node->homes;
     struct legacy_request out = {.target.max = TARGET_MAX, .body.max = CALL_REQUEST_MAX};
-    legacy_write_request(route, a->request, &out);
-    send_request(a, route->method, &out, on_legacy_response);
+    bool began_with_table =
+        legacy_has_table(homes) && a->home_partitions == homes_partitions(homes);
+    if (route->needs_table && !began_with_table) {
+        attempt_end(a, CALL_NOT_SERVED, NULL);
+    } else if (route->needs_table && !a->peer->has_table) {
+        bytes_printf(&out.target, LEGACY_VIEWS_PATH);
+        send_request(a, "GET", &out, on_legacy_views);
+    } else {
+        legacy_write_request(route, a->request, &out);
+        send_request(a, route->method, &out, on_legacy_response);
+    }
 }
 
 static void on_response(void *data, int status, struct http_body *body)

@@ -38,7 +38,8 @@ struct attempt {
     const struct node *node;
     const struct call_type *type;
     ProtobufCMessage *request;
-    uint32_t partitions; /* call_partitions, when the call began */
+    uint32_t partitions;      /* call_partitions, when the call began */
+    uint32_t home_partitions; /* homes_partitions, the same */
     struct incoming *local;
     struct http_call *http;
     struct peer *peer;

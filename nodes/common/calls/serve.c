@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/common/calls/priv.h"
+#include "nodes/common/legacy/members.h"
 #include "nodes/common/legacy/routes.h"
 #include "views/name.h"
 
@@ -179,6 +180,9 @@ static int check(const struct call_service *service, const struct caller *caller
 {
     const struct homes *homes = service->node->homes;
     if (service->handler == NULL) {
+        return CALL_NOT_SERVED;
+    }
+    if (caller->legacy != NULL && caller->legacy->needs_table && !legacy_has_table(homes)) {
         return CALL_NOT_SERVED;
     }
     if (!call_is_to_homes(service->type) || call_partitions(homes, request) == CALL_ANY_HOME) {

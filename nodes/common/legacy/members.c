@@ -25,3 +25,16 @@ void legacy_describe_views(const struct homes *homes, json_t *answer)
 {
     (void)json_object_set_new(answer, "divided", json_boolean(homes_are_divided(homes)));
 }
+
+bool legacy_has_table(const struct homes *homes)
+{
+    return homes_are_divided(homes);
+}
+
+bool legacy_peer_has_table(const struct http_body *views)
+{
+    json_t *answer = json_loadb((const char *)views->data, views->len, 0, NULL);
+    bool has_table = json_is_true(json_object_get(answer, "divided"));
+    json_decref(answer);
+    return has_table;
+}

@@ -9,7 +9,8 @@ static const struct legacy_route routes[] = {
     {"settings", "GET", .path = "/internal/settings", .reply_body = "options"},
 
     /* Lists and chat */
-    {"directory", "GET", .path = "/internal/directory", .reply_body = "changes"},
+    {"directory", "GET", .path = "/internal/directory", .reply_body = "changes",
+     .needs_table = true},
     {"purges_copied", "GET", .path = "/internal/purges", .empty_is_204 = true},
     {"relay_links", "GET", .path = "/internal/relays", .reply_body = "relays"},
     {"relay_report", "POST", .path = "/internal/relays", .request_body = "relays",
@@ -25,12 +26,12 @@ static const struct legacy_route routes[] = {
      .read_reply = legacy_read_standby},
     {"worker_load", "GET", .path = "/internal/transcode/load"},
     {"recording_sizes", "GET", "/internal/retention", .write_reply = legacy_write_sizes,
-     .read_reply = legacy_read_sizes},
+     .read_reply = legacy_read_sizes, .needs_table = true},
 
     /* Records and the API */
     {"api_step", "POST", LEGACY_STEPS_PATH, .write_request = legacy_step_write_request,
      .read_request = legacy_step_read_request, .write_reply = legacy_step_write_reply,
-     .read_reply = legacy_step_read_reply},
+     .read_reply = legacy_step_read_reply, .needs_table = true},
     {"node_state", "GET", "/internal/node", .reply_body = "json"},
     {"encoder_health", "GET", "/internal/health", .reply_body = "json"},
     {"playback", "GET", .path = "/internal/playback"},

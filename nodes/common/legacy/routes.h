@@ -21,7 +21,7 @@ struct legacy_route {
     const char *call, *method, *path; /* a path that ends in a slash is a prefix */
     /* The field that is the whole body: a string or bytes as they are, others as JSON. */
     const char *request_body, *reply_body;
-    bool replies_protobuf;
+    bool needs_table;  /* members.h */
     bool empty_is_204; /* a reply with no field set */
 
     /* Each replaces a default. Readers append the packed message, and return 0 or an error. */

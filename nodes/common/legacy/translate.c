@@ -102,10 +102,6 @@ int legacy_write_reply(const struct legacy_route *route, const ProtobufCMessage 
     if (route->empty_is_204 && protobuf_c_message_get_packed_size(reply) == 0) {
         return 204;
     }
-    if (route->replies_protobuf) {
-        message_pack(body, reply);
-        return 200;
-    }
     json_t *fields = legacy_json_of(reply);
     put_body(body, route->reply_body != NULL ? json_object_get(fields, route->reply_body) : fields);
     json_decref(fields);
@@ -133,10 +129,6 @@ int legacy_read_reply(const struct legacy_route *route, int status, const struct
     }
     if (status != 200 || type->n_fields == 0) {
         return call_error_of(status);
-    }
-    if (route->replies_protobuf) {
-        bytes_put(packed, body->data, body->len);
-        return bytes_error(packed);
     }
     json_t *fields = route->reply_body != NULL
                          ? read_body(type, route->reply_body, body->data, body->len)

@@ -7,6 +7,7 @@
 #include "../../../run_until.h"
 #include "base/env_uv.h"
 #include "nodes/common/calls/calls.h"
+#include "nodes/homes/division.h"
 #include "nodes/homes/homes.h"
 #include "nodes/upstream/to_homes.h"
 #include "proto/calls/api.pb-c.h"
@@ -45,6 +46,7 @@ static struct fixture {
 __typeof__(homes_route) __wrap_homes_route;
 __typeof__(homes_serves) __wrap_homes_serves;
 __typeof__(homes_partitions) __wrap_homes_partitions;
+__typeof__(homes_are_divided) __wrap_homes_are_divided;
 __typeof__(homes_fronts) __wrap_homes_fronts;
 __typeof__(upstream_home_failed) __wrap_upstream_home_failed;
 __typeof__(env_timer_start) __wrap_env_timer_start, __real_env_timer_start;
@@ -67,6 +69,11 @@ bool __wrap_homes_serves(const struct homes *h, uint32_t partition)
 uint32_t __wrap_homes_partitions(const struct homes *h)
 {
     return h->partitions;
+}
+
+bool __wrap_homes_are_divided(const struct homes *h)
+{
+    return h->partitions > 1;
 }
 
 uint32_t __wrap_homes_fronts(const struct homes *h)
@@ -441,19 +448,52 @@ static void old_step(void *data, struct http_exchange *ex)
     http_respond_json(ex, 404, "{\"error\":\"not_found\"}");
 }
 
-static void older_node__is_called_in_its_form(void **state)
+static void old_views(void *data, struct http_exchange *ex)
 {
-    Weir__ApiStepRequest request = WEIR__API_STEP_REQUEST__INIT;
-    (void)state;
+    const struct homes *h = data;
+    http_respond_json(ex, 200, h->partitions > 1 ? "{\"divided\":true}" : "{\"divided\":false}");
+}
+
+static void make_older(void)
+{
     stop_node(1);
     listen_at(1);
     add_route(1, "POST", "/internal/api/subs", old_step);
+    add_route(1, "GET", "/internal/views", old_views);
+}
+
+static void begin_subs(uint32_t partition)
+{
+    Weir__ApiStepRequest request = WEIR__API_STEP_REQUEST__INIT;
     request.step = message_text("subs");
-    request.partition = 7;
-    request.topic_partitions = 5;
+    request.partition = partition;
+    request.topic_partitions = MIN(5, f.at[0].partitions);
     request.query = message_text("?user=a%20b");
     request.body = message_text("{\"x\":1}");
+    f.is_done = false;
     assert_int_equal(call_home(&f.at[0].node, &request.base, on_reply, NULL, NULL), 0);
+}
+
+static void older_node__is_passed_unless_both_have_the_table(void **state)
+{
+    (void)state;
+    make_older();
+    f.at[0].partitions = 1;
+    begin_subs(0);
+    assert_int_equal(outcome(), 3);
+    begin_subs(0);
+    f.at[0].partitions = PARTITIONS; /* too late for that call */
+    assert_int_equal(outcome(), 3);
+    f.at[1].partitions = 1;
+    begin_subs(0);
+    assert_int_equal(outcome(), 3);
+}
+
+static void older_node__is_called_in_its_form(void **state)
+{
+    (void)state;
+    make_older();
+    begin_subs(7);
     assert_int_equal(outcome() + 200, 404);
     assert_string_equal(f.text, "a b {\"partition\":2,\"name\":\"\",\"user\":\"\",\"created_ms\":0,"
                                 "\"reused\":false,\"who\":\"\",\"role\":0,\"body\":{\"x\":1}}");
@@ -497,6 +537,8 @@ static void older_node__is_answered_in_its_form(void **state)
     assert_string_equal(f.text, "subs 3 al ?limit=2 {\"x\":1}");
     assert_int_equal(send_http("/internal/verdict?partition=20", NULL, secret), 421);
     assert_int_equal(send_http("/internal/playback", NULL, secret), 404);
+    f.at[1].partitions = 1;
+    assert_int_equal(send_http("/internal/api/subs", step, secret), 421);
 }
 
 static void request__needs_the_secret_and_a_valid_message(void **state)
@@ -528,6 +570,7 @@ int main(void)
         TEST(long_poll__ends_with_its_time_or_its_caller),
         TEST(fanout__calls_each_wanted_target_once),
         TEST(calls__end_after_any_failed_allocation),
+        TEST(older_node__is_passed_unless_both_have_the_table),
         TEST(older_node__is_called_in_its_form),
         TEST(older_node__is_answered_in_its_form),
         TEST(request__needs_the_secret_and_a_valid_message),
