@@ -45,24 +45,36 @@ static enum share_duty duty_of(const struct copies *c, const struct share *s, en
     return is_kept ? SHARE_KEPT : SHARE_NONE;
 }
 
+/* A new home counts as up. */
+static uint64_t last_live_ns(const struct copies *c, const struct share *s, uint32_t id,
+                             uint64_t now_ns)
+{
+    bool is_down = id != c->node->self->id && !homes_front(c->node->homes, id)->is_live;
+    for (unsigned i = 0; is_down && i < HOMES_LIST_MAX; i++) {
+        if (s->homes[i].id == id) {
+            return s->homes[i].live_ns;
+        }
+    }
+    return now_ns;
+}
+
 /* A home that has been down for media.lost_ms is not counted. Returns a hash of the others. */
 static uint32_t count_homes(const struct copies *c, struct share *s, uint64_t now_ns)
 {
     struct home_list targets;
+    struct share_home homes[HOMES_LIST_MAX] = {0};
     uint32_t hash = 0;
     homes_targets(c->node->homes, s->partition, &targets);
     s->able = 0;
     for (unsigned i = 0; i < targets.n; i++) {
         uint32_t id = targets.at[i]->id;
-        struct share_home *home = &s->homes[i];
-        if (home->id != id || id == c->node->self->id || homes_front(c->node->homes, id)->is_live) {
-            *home = (struct share_home){id, now_ns};
-        }
-        if (now_ns <= home->live_ns + c->config->media_lost_ms * 1000000ull) {
+        homes[i] = (struct share_home){id, last_live_ns(c, s, id, now_ns)};
+        if (now_ns <= homes[i].live_ns + c->config->media_lost_ms * 1000000ull) {
             s->able |= (store_nodes)1 << i;
             hash = crc32c(hash, &id, sizeof(id));
         }
     }
+    memcpy(s->homes, homes, sizeof(homes));
     return hash;
 }
 

@@ -275,6 +275,20 @@ static void members__others_replace_a_silent_one(void **state)
     RUN_UNTIL(is_whole(0));
 }
 
+static void members__a_silent_one_keeps_its_time_when_another_leaves(void **state)
+{
+    (void)state;
+    homes_take_facts(node.homes, 2, &(struct member_facts){.id = 3, .silent_ms = 5000});
+    start();
+    run_scans(1);
+    copies->shares[0].homes[2].live_ns = 1;
+    config.nodes[1].standing = CONFIG_NODE_DRAINING;
+    homes_follow_members(node.homes);
+    shares_follow(copies);
+    assert_int_equal(copies->shares[0].homes[1].id, 3);
+    assert_int_equal(copies->shares[0].homes[1].live_ns, 1);
+}
+
 static void members__others_replace_one_that_cannot_store(void **state)
 {
     (void)state;
@@ -413,6 +427,7 @@ int main(void)
         TEST(scan__leaves_a_growing_segment_suspect),
         TEST(members__others_replace_a_drained_one),
         TEST(members__others_replace_a_silent_one),
+        TEST(members__a_silent_one_keeps_its_time_when_another_leaves),
         TEST(members__others_replace_one_that_cannot_store),
         TEST(members__silence_counts_only_while_this_node_listens),
         TEST(members__a_change_seen_by_a_request_starts_a_scan),
