@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/join_wire.h"
+#include "nodes/common/audience/ticket.h"
 #include "nodes/upstream/cache/key.h"
 
 /* The first match counts. `caching` is for the paths that have no row. */
@@ -21,6 +22,11 @@ static const struct folder {
     {JOIN_PATH, UNCACHED, REACH_PLAIN | REACH_NO_RELAY},
     {"/.well-known/acme-challenge", UNCACHED, REACH_PLAIN},
     {"/.well-known", UNCACHED, 0},
+    {"/auth", UNCACHED, 0},
+    {"/oauth2", UNCACHED, 0},
+    {"/metrics", UNCACHED, 0},
+    {"/healthz", UNCACHED, 0},
+    {"/readyz", UNCACHED, 0},
 };
 
 static const struct folder *folder_of(const char *path)
@@ -73,6 +79,16 @@ bool endpoint_has_reach(const struct node *node, const char *path, enum endpoint
     return e != NULL && (e->reach & reach) != 0;
 }
 
+/* Links to pages and feeds carry any parameters. Of those, only a ticket changes the answer. */
+static const char *parameters_of(const struct endpoint *e, struct http_exchange *ex)
+{
+    if (e->cache_by != NULL) {
+        return e->cache_by;
+    }
+    bool is_page = folder_of(e->path)->caching == CACHED_PAGE;
+    return is_page && http_query(ex, WATCH_TICKET_PARAMETER) == NULL ? NULL : "";
+}
+
 bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
                         struct cache_key *ret_key)
 {
@@ -87,7 +103,7 @@ bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
     if (e != NULL) {
         const char *name = strstr(e->path, "NAME");
         rule.name_at = name != NULL ? (unsigned)(name - e->path) : 0;
-        rule.parameters = e->cache_by != NULL ? e->cache_by : "";
+        rule.parameters = parameters_of(e, ex);
     }
     return cache_key_of(ex, &rule, ret_key);
 }

@@ -127,7 +127,6 @@ const struct endpoint api_removal[] = {
             "deletes an account in the same way"),
     API_ROW("DELETE", "/api/admin/users/NAME/messages", API_OPERATOR, AT_ANY, NO_PURGE,
             delete_messages, "reason?", "{erased}",
-            "erases the chat messages of an account that an older version has deleted",
-            .catch_up = WITH_ACCOUNTS),
+            "erases the chat messages of an account deleted before 0.3", .catch_up = WITH_ACCOUNTS),
     {0},
 };

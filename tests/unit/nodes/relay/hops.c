@@ -432,6 +432,7 @@ static const struct endpoint rows[] = {
     PUBLIC_GET("/api/streams", AT_ANY, CACHED_PAGE, NULL, "", "object", "",
                .cache_by = "channel limit"),
     PUBLIC_GET("/api/users/NAME/picture", AT_ANY, CACHED_FILE, NULL, "", "image/jpeg", ""),
+    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, NULL, "", "application/atom+xml", ""),
     {0},
 };
 static const struct role role = {.endpoints = (const struct endpoint *const[]){rows, NULL}};

@@ -51,6 +51,19 @@ static void cache__fetches_once_for_all_viewers_without_their_logins(void **stat
     assert_int_equal(n_results("hit"), 2);
 }
 
+static void cache__takes_feeds_without_a_ticket_but_no_service_paths(void **state)
+{
+    (void)state;
+    struct viewer *v = get("/river/feed.atom?utm_source=a");
+    reply("/river/feed.atom", 200, CONFIRM, "feed");
+    expect(v, 200, "feed");
+    fill("/river/feed.atom?ticket=a", CONFIRM, "own");
+    fill("/auth/other", CONFIRM, "own");
+    fill("/oauth2/other", CONFIRM, "own");
+    fill("/metrics/other", CONFIRM, "own");
+    assert_int_equal(n_fetches(), 1);
+}
+
 static void cache__subtracts_the_upstream_age(void **state)
 {
     (void)state;
@@ -406,6 +419,7 @@ int run_cache_tests(void)
 {
     const struct CMUnitTest tests[] = {
         HOPS_TEST(cache__fetches_once_for_all_viewers_without_their_logins),
+        HOPS_TEST(cache__takes_feeds_without_a_ticket_but_no_service_paths),
         HOPS_TEST(cache__subtracts_the_upstream_age),
         HOPS_TEST(cache__confirms_lists_after_each_request_has_arrived),
         cmocka_unit_test_setup_teardown(cache__a_node_shows_the_end_of_a_broadcast_at_once,
