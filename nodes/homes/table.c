@@ -85,6 +85,16 @@ uint32_t home_table_size(const struct home_table *table)
     return table != NULL && table->n_partitions > 0 ? table->n_partitions + 1 : 0;
 }
 
+bool home_table_tracks_media(const struct home_table *table)
+{
+    return home_table_size(table) > 0;
+}
+
+bool home_table_admits_old_nodes(const struct home_table *table)
+{
+    return home_table_size(table) == 0;
+}
+
 struct home_front *home_table_front(const struct home_table *table, uint32_t id)
 {
     if (table == NULL) {

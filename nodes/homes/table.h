@@ -61,6 +61,10 @@ void home_table_set_partition(struct home_table *table, const struct home_partit
 uint64_t home_table_version(const struct home_table *table);
 /* The number of partitions, with the directory; 0: not divided. */
 uint32_t home_table_size(const struct home_table *table);
+/* The controller holds a drained node until its media has moved. Else the members must be asked. */
+bool home_table_tracks_media(const struct home_table *table);
+/* A node before 0.3 may be a member. */
+bool home_table_admits_old_nodes(const struct home_table *table);
 /* In any state. NULL: none. */
 struct home_front *home_table_front(const struct home_table *table, uint32_t id);
 /* NULL: none, or removed. */

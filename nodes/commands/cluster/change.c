@@ -203,12 +203,14 @@ static enum cli_exit check_new_node(struct ask *a, const Weir__ClusterChange *m)
     return CLI_OK;
 }
 
-static bool is_divided(struct ask *a)
+/* Without an answer of the controller, the query gets no table. */
+static bool query_table(struct ask *a, bool (*query)(const struct home_table *table))
 {
     struct cluster_homes homes = {0};
-    bool divided = cluster_homes_ask(a, &homes) == 0 && cluster_homes_are_divided(&homes);
+    (void)cluster_homes_ask(a, &homes);
+    bool result = query(homes.table);
     cluster_homes_close(&homes);
-    return divided;
+    return result;
 }
 
 /* A node without the log need not run yet. Its version is unknown then. */
@@ -218,7 +220,7 @@ static enum cli_exit check_version(struct ask *a, const Weir__ClusterChange *m)
     struct ask_node *controller = NULL;
     json_t *answer = NULL;
     enum cli_exit rv = find_controller(a, &controller);
-    if (rv != CLI_OK || !is_divided(a)) {
+    if (rv != CLI_OK || query_table(a, home_table_admits_old_nodes)) {
         return rv;
     }
     (void)config_address_parse(m->broker, &node.broker, NULL); /* the controller checks them */
@@ -356,7 +358,7 @@ static bool media_is_done(struct change_args *a, char *last, size_t size)
     return false;
 }
 
-/* What is left to do for the homes of a divided cluster; "": nothing. */
+/* What is left to do for the homes; "": nothing. */
 static void describe_homes_left(struct change_args *a, const struct cluster_homes *homes,
                                 char *text, size_t size)
 {
@@ -405,7 +407,7 @@ static bool all_is_done(struct change_args *a, struct ask *ask, const Weir__Clus
     if ((is_member && !is_done(a, d)) || cluster_homes_ask(ask, &homes) != 0) {
         return false;
     }
-    if (!cluster_homes_are_divided(&homes)) {
+    if (!home_table_tracks_media(homes.table)) {
         cluster_homes_close(&homes);
         return is_member && media_is_done(a, last, size);
     }
@@ -526,11 +528,8 @@ static enum cli_exit check_media(struct change_args *a, struct ask *ask)
     }
     const Weir__ClusterNode *n =
         node_named((const Weir__ClusterDescription *)node->answer, a->change.name);
-    if (n == NULL || n->state != CLI_NODE_DRAINING) {
+    if (n == NULL || n->state != CLI_NODE_DRAINING || query_table(ask, home_table_tracks_media)) {
         return CLI_OK;
-    }
-    if (is_divided(ask)) {
-        return CLI_OK; /* the controller knows what media the node keeps */
     }
     /* A running broadcast always has new objects that no scan has seen yet. */
     for (uint32_t waited = 0; waited <= a->cluster.timeout_ms; waited += POLL_MS) {

@@ -250,9 +250,9 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore,
     for (size_t i = 0; i < r->n_partitions; i++) {
         json_array_append_new(partitions, partition_json(r, i));
     }
-    return cli_print_json(json_pack(
-        "{s:o, s:o, s:O*, s:o*}", "nodes", nodes, "partitions", partitions, "restore", restore,
-        "homes", cluster_homes_are_divided(homes) ? cluster_homes_json(homes) : NULL));
+    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*}", "nodes", nodes, "partitions",
+                                    partitions, "restore", restore, "homes",
+                                    cluster_homes_json(homes)));
 }
 
 static bool all_nodes_work(const struct replicas *r)
@@ -320,21 +320,12 @@ static int run_status(const struct cli_call *call)
         rv = print_json(&r, restore, &homes);
     } else {
         print_text(&r, restore);
+        cluster_homes_print(&homes);
     }
-    if (cluster_homes_are_divided(&homes)) {
-        if (!cluster->json) {
-            printf("\n");
-            cluster_homes_print(&homes, false);
-        }
-        rv = rv == CLI_OK && !cluster_homes_are_well(&homes) ? CLI_FAILED : rv;
-    } else if (cluster_homes_count_too_old(&homes) > 0) {
-        if (!cluster->json) {
-            cluster_homes_print_too_old(&homes);
-        }
-        rv = rv == CLI_OK ? CLI_FAILED : rv;
+    if (rv == CLI_OK && (!all_is_well(&r) || !cluster_homes_are_well(&homes))) {
+        rv = CLI_FAILED;
     }
     cluster_homes_close(&homes);
-    rv = rv == CLI_OK && !all_is_well(&r) ? CLI_FAILED : rv;
     json_decref(restore);
     replicas_close(&r);
     ask_close(&a);

@@ -120,11 +120,6 @@ void cluster_homes_close(struct cluster_homes *homes)
     *homes = (struct cluster_homes){0};
 }
 
-bool cluster_homes_are_divided(const struct cluster_homes *homes)
-{
-    return home_table_size(homes->table) > 0;
-}
-
 bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id)
 {
     for (size_t i = 0; homes->reply != NULL && i < homes->reply->n_keeping; i++) {

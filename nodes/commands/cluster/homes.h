@@ -26,19 +26,15 @@ enum cli_exit cluster_homes_await_front(const struct cli_cluster *cluster,
 /* Also for a zeroed one. */
 void cluster_homes_close(struct cluster_homes *homes);
 
-bool cluster_homes_are_divided(const struct cluster_homes *homes);
 /* For a node that is being drained. */
 bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id);
 
 /* homes_show.c */
 /* The members whose version is too old, also in a cluster that is not divided. */
 size_t cluster_homes_count_too_old(const struct cluster_homes *homes);
-void cluster_homes_print_too_old(const struct cluster_homes *homes);
-
-/* For a divided cluster. */
+/* Both for `weir cluster status`. NULL: the controller has sent no table. */
 json_t *cluster_homes_json(const struct cluster_homes *homes);
-/* Without `in_full`, a large cluster shows only its zones and what is not at rest. */
-void cluster_homes_print(const struct cluster_homes *homes, bool in_full);
+void cluster_homes_print(const struct cluster_homes *homes);
 /* Every front node is up, and every partition has a home that serves. */
 bool cluster_homes_are_well(const struct cluster_homes *homes);
 extern const struct cli_command cluster_homes_command;

@@ -45,7 +45,7 @@ bool cluster_homes_are_well(const struct cluster_homes *homes)
             return false;
         }
     }
-    return homes->reply->n_down == 0 && homes->reply->n_too_old == 0;
+    return homes->reply == NULL || (homes->reply->n_down == 0 && homes->reply->n_too_old == 0);
 }
 
 /* --- As JSON --- */
@@ -86,6 +86,9 @@ static json_t *front_json(const struct cluster_homes *homes, const struct home_f
 json_t *cluster_homes_json(const struct cluster_homes *homes)
 {
     const struct home_table *table = homes->table;
+    if (home_table_size(table) == 0) {
+        return NULL;
+    }
     json_t *nodes = json_array();
     json_t *partitions = json_array();
     for (uint32_t slot = 0; slot < table->n_slots; slot++) {
@@ -199,14 +202,15 @@ size_t cluster_homes_count_too_old(const struct cluster_homes *homes)
     return homes->reply != NULL ? homes->reply->n_too_old : 0;
 }
 
-void cluster_homes_print_too_old(const struct cluster_homes *homes)
+static void print_too_old(const struct cluster_homes *homes)
 {
     for (size_t i = 0; i < cluster_homes_count_too_old(homes); i++) {
         printf("%-8s TOO OLD: %s\n", homes->reply->too_old[i], CLUSTER_TOO_OLD);
     }
 }
 
-void cluster_homes_print(const struct cluster_homes *homes, bool in_full)
+/* Without `in_full`, a large cluster shows only its zones and what is not at rest. */
+static void print_table(const struct cluster_homes *homes, bool in_full)
 {
     const struct home_table *table = homes->table;
     unsigned n_fronts = 0;
@@ -217,7 +221,7 @@ void cluster_homes_print(const struct cluster_homes *homes, bool in_full)
         n_fronts += front_at(table, slot) != NULL;
     }
     print_fronts(homes, in_full || n_fronts <= LINES_MAX);
-    cluster_homes_print_too_old(homes);
+    print_too_old(homes);
     printf("\n");
     for (uint32_t i = 0; i < home_table_size(table); i++) {
         const struct home_partition *p = &table->partitions[i];
@@ -233,6 +237,16 @@ void cluster_homes_print(const struct cluster_homes *homes, bool in_full)
     printf("%u front nodes, %zu down; %u partitions and the directory, %u moving, %u without a "
            "home\n",
            n_fronts, homes->reply->n_down, table->n_partitions, n_moving, n_unserved);
+}
+
+void cluster_homes_print(const struct cluster_homes *homes)
+{
+    if (home_table_size(homes->table) == 0) {
+        print_too_old(homes);
+        return;
+    }
+    printf("\n");
+    print_table(homes, false);
 }
 
 /* --- The command --- */
@@ -251,7 +265,7 @@ static const struct cli_option options[] = {
 
 static enum cli_exit show(const struct arguments *a, const struct cluster_homes *homes)
 {
-    if (!cluster_homes_are_divided(homes)) {
+    if (home_table_size(homes->table) == 0) {
         const char *why = homes->reply != NULL ? homes->reply->undivided
                                                : "it has no controller that knows homes";
         if (a->cluster.json) {
@@ -264,7 +278,7 @@ static enum cli_exit show(const struct arguments *a, const struct cluster_homes 
         return cli_print_json(cluster_homes_json(homes));
     }
     if (a->channel == NULL) {
-        cluster_homes_print(homes, true);
+        print_table(homes, true);
         return CLI_OK;
     }
     uint32_t index =

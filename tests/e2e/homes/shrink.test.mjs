@@ -110,3 +110,16 @@ test('new members get the log and the media', async () => {
   await cluster.admin('POST', '/api/admin/users', { name: 'carla' }, node);
   assert.deepEqual(await until('the recording', () => content(node)), expected);
 });
+
+test('a dead member is removed without a successor, but only on request', async () => {
+  const node = cluster.nodes.at(-1);
+  const run = (...words) => cluster.cli('cluster', ...words, '--config', node.config);
+  const removeDead = (...flags) => run('remove', last.name, '--dead', ...flags);
+  await assert.rejects(removeDead(), { stderr: /3 replicas.*--shrink/ });
+  await until('the removal', () => removeDead('--shrink', '--wait'), 120_000, 500);
+  const status = JSON.parse(await until('health', () => run('status', '--json'), 60_000, 500));
+  for (const { replicas } of status.partitions) assert.equal(replicas.length, 2);
+  for (const { serving } of status.homes.partitions) assert.deepEqual(serving.sort(), ['n4', 'n5']);
+  await cluster.admin('POST', '/api/admin/users', { name: 'dora' }, node);
+  assert.deepEqual(await content(node), expected);
+});
