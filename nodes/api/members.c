@@ -154,12 +154,11 @@ void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1])
 
 void api_one_line(const char *given, char *out)
 {
-    static const char blanks[] = " \t\r\n";
-    given += strspn(given, blanks);
+    given += strspn(given, BLANKS);
     while (*given != '\0') {
-        size_t n = strcspn(given, blanks);
+        size_t n = strcspn(given, BLANKS);
         out = mempcpy(out, given, n);
-        given += n + strspn(given + n, blanks);
+        given += n + strspn(given + n, BLANKS);
         if (*given != '\0') {
             *out++ = ' ';
         }

@@ -417,12 +417,6 @@ const struct front_node *homes_front_named(const struct homes *h, const char *na
     return as_front(home_table_named(table_of(h), name));
 }
 
-uint32_t homes_front_rules(const struct homes *h, uint32_t node_id)
-{
-    const struct home_front *node = home_table_front(table_of(h), node_id);
-    return node != NULL ? node->rules : 0;
-}
-
 uint32_t homes_rules_known(const struct homes *h)
 {
     return h != NULL ? h->rules_known : 0;

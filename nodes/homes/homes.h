@@ -97,8 +97,7 @@ uint32_t homes_fronts(const struct homes *h);
 const struct front_node *homes_front_at(const struct homes *h, uint32_t index);
 const struct front_node *homes_front(const struct homes *h, uint32_t node_id);
 const struct front_node *homes_front_named(const struct homes *h, const char *name);
-/* The newest level of fold rules that this front node knows, or that all nodes do; 0: not known. */
-uint32_t homes_front_rules(const struct homes *h, uint32_t node_id);
+/* The newest level of fold rules that all nodes know; 0: not known. */
 uint32_t homes_rules_known(const struct homes *h);
 /* The name of a node that does not know this level, or NULL. */
 const char *homes_front_below(const struct homes *h, uint32_t level);

@@ -1,7 +1,5 @@
 #include "nodes/homes/wire.h"
 
-#include <string.h>
-
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "proto/messages.h"

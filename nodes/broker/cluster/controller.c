@@ -1,6 +1,5 @@
 #include "nodes/broker/cluster/controller.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"

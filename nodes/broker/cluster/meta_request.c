@@ -1,7 +1,5 @@
 #include "nodes/broker/cluster/meta_request.h"
 
-#include <string.h>
-
 #include "nodes/broker/broker_priv.h"
 
 #define TIMEOUT_MS        30000U

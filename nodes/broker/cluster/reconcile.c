@@ -1,7 +1,5 @@
 #include "nodes/broker/cluster/reconcile.h"
 
-#include <stdlib.h>
-
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
 

@@ -1,5 +1,4 @@
 /* What `weir cluster add`, `drain` and `remove` mean for the homes. */
-#include <string.h>
 
 #include "nodes/broker/homes/priv.h"
 

@@ -1,6 +1,5 @@
 /* Requests of front nodes, and of commands that show the homes. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "nodes/broker/homes/priv.h"

@@ -2,7 +2,6 @@
  * With --wait the controller is polled until the change is complete. */
 #include "nodes/commands/cluster/cluster.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"

@@ -1,7 +1,5 @@
 /* weir cluster status */
-#include <errno.h>
 #include <jansson.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "clients/cli/ask.h"

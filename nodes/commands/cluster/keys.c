@@ -1,5 +1,4 @@
 /* weir cluster keys: how far a change of the cluster secret or of accounts.key has come. */
-#include <errno.h>
 #include <string.h>
 
 #include "base/address.h"

@@ -1,7 +1,6 @@
-#include "nodes/common/legacy/media.h"
-
 #include <inttypes.h>
 
+#include "nodes/common/legacy/routes.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/messages.h"
 

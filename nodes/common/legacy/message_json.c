@@ -1,6 +1,5 @@
 /* Any message as JSON and back, by its descriptor. Bytes are strings, even if not UTF-8. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

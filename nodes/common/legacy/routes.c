@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "nodes/common/legacy/media.h"
-
 static const struct legacy_route routes[] = {
     /* The cluster */
     {"settings", "GET", .path = "/internal/settings", .reply_body = "options"},

@@ -52,6 +52,16 @@ int legacy_step_read_request(struct http_exchange *ex, struct bytes *packed);
 int legacy_step_write_reply(const void *reply, struct bytes *body);
 int legacy_step_read_reply(int status, const struct http_body *body, struct bytes *packed);
 
+/* --- Replies about media (media.c) --- */
+
+/* Only a status. */
+int legacy_write_standby(const void *reply, struct bytes *body);
+int legacy_read_standby(int status, const struct http_body *body, struct bytes *packed);
+
+/* A JSON array. Each recording is an array of its fields. */
+int legacy_write_sizes(const void *reply, struct bytes *body);
+int legacy_read_sizes(int status, const struct http_body *body, struct bytes *packed);
+
 /* --- Messages as JSON (message_json.c) --- */
 
 /* NULL: out of memory. */

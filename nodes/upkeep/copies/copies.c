@@ -1,6 +1,5 @@
 #include "nodes/upkeep/copies/copies.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
  * Objects are complete from their start to the last byte assigned to this node, including parts
  * assigned only to others. A file then has no gaps, and its size is enough to check it
  * (store/store.h). */
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

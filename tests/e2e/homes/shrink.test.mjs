@@ -113,7 +113,7 @@ test('new members get the log and the media', async () => {
 
 test('a dead member is removed without a successor, but only on request', async () => {
   const node = cluster.nodes.at(-1);
-  const run = (...words) => cluster.cli('cluster', ...words, '--config', node.config);
+  const run = async (...words) => (await cluster.run(node, 'cluster', ...words)).stdout;
   const removeDead = (...flags) => run('remove', last.name, '--dead', ...flags);
   await assert.rejects(removeDead(), { stderr: /3 replicas.*--shrink/ });
   await until('the removal', () => removeDead('--shrink', '--wait'), 120_000, 500);

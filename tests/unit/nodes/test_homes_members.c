@@ -80,6 +80,9 @@ static void member__leaves_and_its_successor_inherits_nothing(void **state)
     uint64_t epoch = homes_epoch(homes, 0);
     config.nodes[1].standing = CONFIG_NODE_DRAINING;
     learn((struct member_facts){.id = 2, .rules = 9});
+    learn((struct member_facts){.id = 1, .rules = 9});
+    homes_report_rules(homes, 10, false);
+    assert_int_equal(homes_rules_known(homes), 9);
     assert_homes(2, 3);
     assert_int_not_equal(homes_epoch(homes, 0), epoch);
     config.nodes[1].standing = CONFIG_NODE_GONE;
@@ -89,7 +92,7 @@ static void member__leaves_and_its_successor_inherits_nothing(void **state)
     homes_follow_members(homes);
     assert_homes(3, 3);
     assert_null(homes_front(homes, 2));
-    assert_int_equal(homes_front_rules(homes, 4), 0);
+    assert_int_equal(homes_rules_known(homes), 0);
 }
 
 static void member_without_a_store__is_no_home_but_counts_for_the_rules(void **state)
