@@ -324,15 +324,12 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
         broker_conn_reply(c, BROKER_CLUSTER_CHANGED, frame->correlation, &reply.base);
         return 0;
     }
-    struct cluster_record record;
-    cluster_record_init(&record);
-    int rv = plan_record(b, m, &node, &record, &why);
+    int rv = plan_record(b, m, &node, &b->controller.record, &why);
     if (rv == 0) {
         struct controller_reply reply = {.conn = c, .correlation = frame->correlation};
-        rv = controller_write(&b->controller, &record, &reply);
+        rv = controller_write(&b->controller, &b->controller.record, &reply);
         (void)error_set(&why, rv, "%s", error_name(rv));
     }
-    cluster_record_close(&record);
     if (rv != 0) {
         broker_conn_reply_error(c, frame->correlation, rv, why.text, b->cluster_view.meta);
     } else {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "config/shard.h"
 #include "nodes/broker/access/table.h"
 #include "nodes/broker/cluster/placement.h"
@@ -299,11 +300,6 @@ int cluster_take_level(struct cluster *c, const struct cluster *from)
 
 /* --- The fold --- */
 
-static bool address_take(struct config_address *out, const char *text)
-{
-    return config_address_parse(text, out, NULL) == 0;
-}
-
 /* Topics are never removed or changed. */
 static bool topics_good(const struct cluster *c, const Weir__MetaCluster *m)
 {
@@ -369,7 +365,7 @@ static bool addresses_take(struct config_node *n, const Weir__MetaNode *m)
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         const char *text = message_get_text(&m->base, node_addresses[i].name);
         good = good && ((text[0] == '\0' && node_addresses[i].use != ADDRESS_REQUIRED) ||
-                        address_take(node_address_at(n, i), text));
+                        config_address_parse(text, node_address_at(n, i), NULL) == 0);
     }
     return good;
 }
@@ -533,17 +529,19 @@ void cluster_record_close(struct cluster_record *r)
     bytes_close(&r->value);
 }
 
-static void put_key(struct cluster_record *r, const char *key)
+__attribute__((format(printf, 3, 4))) static void
+put_record(struct cluster_record *r, const ProtobufCMessage *value, const char *key_fmt, ...)
 {
+    char key[CLUSTER_KEY_MAX];
+    va_list args;
     bytes_reset(&r->key);
     bytes_reset(&r->value);
+    va_start(args, key_fmt);
+    bool fits = str_vformat(key, sizeof(key), key_fmt, args);
+    va_end(args);
+    assert(fits);
     bytes_put(&r->key, key, strlen(key));
-}
-
-/* protobuf-c's structs want char *; what is packed is only read. */
-static char *text(const char *s)
-{
-    return (char *)(uintptr_t)s;
+    message_pack(&r->value, value);
 }
 
 static_assert(CONFIG_TOPICS_MAX <= CLUSTER_TOPICS_MAX, "a new cluster's topics fit");
@@ -558,7 +556,7 @@ static void put_topic(struct topic_memory *m, const char *name, uint32_t partiti
     if (m->n < CLUSTER_TOPICS_MAX) {
         Weir__MetaTopic *t = &m->topics[m->n];
         weir__meta_topic__init(t);
-        t->name = text(name);
+        t->name = message_text(name);
         t->partitions = partitions;
         m->list[m->n++] = t;
     }
@@ -589,24 +587,22 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     m.shards = c->shards > 1 ? c->shards : 0;
     m.topics = topics.list;
     m.n_topics = topics.n;
-    put_key(r, "cluster");
-    message_pack(&r->value, &m.base);
+    put_record(r, &m.base, "cluster");
 }
 
 void cluster_put_level(struct cluster_record *r)
 {
     Weir__MetaLevel m = WEIR__META_LEVEL__INIT;
     m.level = CLUSTER_LEVEL;
-    put_key(r, "level");
-    message_pack(&r->value, &m.base);
+    put_record(r, &m.base, "level");
 }
 
 void cluster_put_node(struct cluster_record *r, const struct cluster_node *n)
 {
-    char key[CLUSTER_KEY_MAX], addresses[NODE_ADDRESSES][ADDRESS_TEXT_MAX];
+    char addresses[NODE_ADDRESSES][ADDRESS_TEXT_MAX];
     Weir__MetaNode m = WEIR__META_NODE__INIT;
     m.id = n->node.id;
-    m.name = text(n->node.name);
+    m.name = message_text(n->node.name);
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         const struct config_address *at = node_address(&n->node, i);
         if (at->port != 0) {
@@ -616,9 +612,7 @@ void cluster_put_node(struct cluster_record *r, const struct cluster_node *n)
     }
     m.no_log = n->node.no_log;
     m.state = (Weir__MetaNodeState)n->state;
-    (void)snprintf(key, sizeof(key), "node/%u", n->node.id);
-    put_key(r, key);
-    message_pack(&r->value, &m.base);
+    put_record(r, &m.base, "node/%u", n->node.id);
 }
 
 static uint32_t *borrow(const struct cluster_ids *ids)
@@ -640,32 +634,23 @@ void cluster_placement_to_message(const struct cluster_placement *p, Weir__MetaP
 void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t partition,
                            const struct cluster_placement *p)
 {
-    char key[CLUSTER_KEY_MAX];
     Weir__MetaPlacement m;
     cluster_placement_to_message(p, &m);
-    (void)snprintf(key, sizeof(key), "placement/%s/%u", topic, partition);
-    put_key(r, key);
-    message_pack(&r->value, &m.base);
+    put_record(r, &m.base, "placement/%s/%u", topic, partition);
 }
 
 void cluster_put_front(struct cluster_record *r, const struct home_front *front)
 {
-    char key[CLUSTER_KEY_MAX];
     struct home_front_message m;
     home_front_to_message(front, &m);
-    (void)snprintf(key, sizeof(key), "front/%u", front->slot);
-    put_key(r, key);
-    message_pack(&r->value, &m.front.base);
+    put_record(r, &m.front.base, "front/%u", front->slot);
 }
 
 void cluster_put_homes(struct cluster_record *r, const struct home_partition *partition)
 {
-    char key[CLUSTER_KEY_MAX];
     struct home_partition_message m;
     home_partition_to_message(partition, &m);
-    (void)snprintf(key, sizeof(key), "homes/%u", partition->index);
-    put_key(r, key);
-    message_pack(&r->value, &m.partition.base);
+    put_record(r, &m.partition.base, "homes/%u", partition->index);
 }
 
 int cluster_each_homes_record(const struct home_table *table, struct cluster_record *r,

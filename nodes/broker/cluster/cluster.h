@@ -21,7 +21,6 @@
 #define CLUSTER_META_TOPIC   CONFIG_TOPIC_META
 #define CLUSTER_META_VOTERS  5 /* of `meta`; all other log nodes are learners */
 #define CLUSTER_KEY_MAX      128
-#define CLUSTER_VALUE_MAX    4096
 
 struct access_table;
 struct home_front;

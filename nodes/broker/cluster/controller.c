@@ -15,6 +15,7 @@ void controller_open(struct controller *k, struct broker *b)
 {
     *k = (struct controller){.broker = b};
     bytes_init(&k->batch, 1u << 20);
+    cluster_record_init(&k->record);
 }
 
 void controller_close(struct controller *k)
@@ -22,6 +23,7 @@ void controller_close(struct controller *k)
     fronts_free(k->fronts);
     k->fronts = NULL;
     bytes_close(&k->batch);
+    cluster_record_close(&k->record);
 }
 
 /* --- Reports --- */
@@ -267,29 +269,28 @@ static void on_written(struct group_propose *req, int status)
     broker_conn_settle(c);
 }
 
-void controller_batch_begin(struct controller *k, struct batch_builder *builder)
+void controller_batch_begin(struct controller *k)
 {
     bytes_reset(&k->batch);
     k->n_proposed = 0;
-    batch_begin(builder, &k->batch, env_wall_ms(k->broker->env));
+    batch_begin(&k->builder, &k->batch, env_wall_ms(k->broker->env));
 }
 
-void controller_batch_put(struct controller *k, struct batch_builder *builder,
-                          const struct cluster_record *r)
+void controller_batch_put(struct controller *k, const struct cluster_record *r)
 {
     int rv = bytes_error(&r->key) != 0 ? bytes_error(&r->key) : bytes_error(&r->value);
     if (rv != 0) {
         k->batch.error = rv;
         return;
     }
-    batch_add(builder, env_wall_ms(k->broker->env), r->key.data, r->key.len, r->value.data,
+    batch_add(&k->builder, env_wall_ms(k->broker->env), r->key.data, r->key.len, r->value.data,
               r->value.len);
     k->n_proposed++;
 }
 
-int controller_batch_propose(struct controller *k, struct batch_builder *builder)
+int controller_batch_propose(struct controller *k)
 {
-    int size = batch_finish(builder);
+    int size = batch_finish(&k->builder);
     if (size < 0) {
         return size;
     }
@@ -304,16 +305,15 @@ int controller_batch_propose(struct controller *k, struct batch_builder *builder
 int controller_write(struct controller *k, const struct cluster_record *record,
                      const struct controller_reply *reply)
 {
-    struct batch_builder builder;
     if (!controller_ready(k)) {
         return WEIR_ENOTLEADER;
     }
     if (k->proposing) {
         return WEIR_EBUSY;
     }
-    controller_batch_begin(k, &builder);
-    controller_batch_put(k, &builder, record);
-    int rv = controller_batch_propose(k, &builder);
+    controller_batch_begin(k);
+    controller_batch_put(k, record);
+    int rv = controller_batch_propose(k);
     if (rv == 0 && reply != NULL) {
         k->reply = *reply;
         k->reply.conn->n_reads++;
@@ -323,46 +323,38 @@ int controller_write(struct controller *k, const struct cluster_record *record,
 
 int controller_write_nodes(struct controller *k, const struct cluster_node *nodes, unsigned n)
 {
-    struct batch_builder builder;
-    struct cluster_record r;
     if (!controller_ready(k)) {
         return WEIR_ENOTLEADER;
     }
     if (k->proposing) {
         return WEIR_EBUSY;
     }
-    cluster_record_init(&r);
-    controller_batch_begin(k, &builder);
+    controller_batch_begin(k);
     for (unsigned i = 0; i < n; i++) {
-        cluster_put_node(&r, &nodes[i]);
-        controller_batch_put(k, &builder, &r);
+        cluster_put_node(&k->record, &nodes[i]);
+        controller_batch_put(k, &k->record);
     }
-    cluster_record_close(&r);
-    return controller_batch_propose(k, &builder);
+    return controller_batch_propose(k);
 }
 
 int controller_write_homes(struct controller *k, const struct home_records *records)
 {
-    struct batch_builder builder;
-    struct cluster_record r;
     if (!controller_ready(k)) {
         return WEIR_ENOTLEADER;
     }
     if (k->proposing) {
         return WEIR_EBUSY;
     }
-    cluster_record_init(&r);
-    controller_batch_begin(k, &builder);
+    controller_batch_begin(k);
     for (unsigned i = 0; i < records->n_fronts; i++) {
-        cluster_put_front(&r, &records->fronts[i]);
-        controller_batch_put(k, &builder, &r);
+        cluster_put_front(&k->record, &records->fronts[i]);
+        controller_batch_put(k, &k->record);
     }
     for (unsigned i = 0; i < records->n_partitions; i++) {
-        cluster_put_homes(&r, &records->partitions[i]);
-        controller_batch_put(k, &builder, &r);
+        cluster_put_homes(&k->record, &records->partitions[i]);
+        controller_batch_put(k, &k->record);
     }
-    cluster_record_close(&r);
-    return controller_batch_propose(k, &builder);
+    return controller_batch_propose(k);
 }
 
 /* --- Bootstrap --- */
@@ -372,12 +364,12 @@ static const struct replica *replica_at(const struct controller *k, uint32_t ind
     return k->broker->replicas[index];
 }
 
-static void put_nodes(struct controller *k, struct batch_builder *builder, struct cluster_record *r)
+static void put_nodes(struct controller *k)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
     for (unsigned i = 0; i < c->n_nodes; i++) {
-        cluster_put_node(r, &c->nodes[i]);
-        controller_batch_put(k, builder, r);
+        cluster_put_node(&k->record, &c->nodes[i]);
+        controller_batch_put(k, &k->record);
     }
 }
 
@@ -399,38 +391,34 @@ static bool founders_are_current(const struct controller *k)
 static void bootstrap_more(struct controller *k)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
-    struct batch_builder builder;
-    struct cluster_record r;
     uint32_t at = k->bootstrap_next;
     while (k->bootstrap_id == 0) {
         k->bootstrap_id = env_random_u64(k->broker->env);
     }
-    cluster_record_init(&r);
-    controller_batch_begin(k, &builder);
+    controller_batch_begin(k);
     if (at == 0) {
-        put_nodes(k, &builder, &r);
+        put_nodes(k);
     }
     for (; at < c->n_placements && k->batch.len < BOOTSTRAP_BYTES; at++) {
         if ((int64_t)at != cluster_meta_index(c->config) && c->placements[at].replicas.n > 0) {
-            cluster_put_placement(&r, replica_at(k, at)->topic->name, replica_at(k, at)->partition,
-                                  &c->placements[at]);
-            controller_batch_put(k, &builder, &r);
+            cluster_put_placement(&k->record, replica_at(k, at)->topic->name,
+                                  replica_at(k, at)->partition, &c->placements[at]);
+            controller_batch_put(k, &k->record);
         }
     }
     if (at == c->n_placements && founders_are_current(k)) {
-        cluster_put_level(&r);
-        controller_batch_put(k, &builder, &r);
+        cluster_put_level(&k->record);
+        controller_batch_put(k, &k->record);
     }
     if (at == c->n_placements) {
-        cluster_put_cluster(&r, c, k->bootstrap_id, NULL);
-        controller_batch_put(k, &builder, &r);
+        cluster_put_cluster(&k->record, c, k->bootstrap_id, NULL);
+        controller_batch_put(k, &k->record);
     }
-    if (controller_batch_propose(k, &builder) == 0) {
+    if (controller_batch_propose(k) == 0) {
         k->bootstrap_next = at < c->n_placements ? at : 0;
         log_info("cluster_founded", "nodes=%u partitions=%u of=%u", c->n_nodes, at,
                  c->n_placements);
     }
-    cluster_record_close(&r);
 }
 
 /* --- New topics --- */
@@ -506,8 +494,7 @@ static bool find_founders(struct controller *k, const char *topic, uint32_t *ids
 }
 
 /* Keeps placements that an earlier version wrote without recording the topic. */
-static void put_new_placements(struct controller *k, struct batch_builder *builder,
-                               struct cluster_record *r, const struct config_topic *t,
+static void put_new_placements(struct controller *k, const struct config_topic *t,
                                const uint32_t *ids, unsigned n)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
@@ -517,8 +504,8 @@ static void put_new_placements(struct controller *k, struct batch_builder *build
         if (at >= 0 && !c->placements[at].written) {
             placement_initial(ids, n, i, c->replicas, &p.replicas);
             p.founders = p.replicas;
-            cluster_put_placement(r, t->name, i, &p);
-            controller_batch_put(k, builder, r);
+            cluster_put_placement(&k->record, t->name, i, &p);
+            controller_batch_put(k, &k->record);
         }
     }
 }
@@ -527,20 +514,16 @@ static bool add_topic(struct controller *k)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
     const struct config_topic *t = next_topic(k);
-    struct batch_builder builder;
-    struct cluster_record r;
     uint32_t ids[CLUSTER_NODES_MAX];
     unsigned n = 0;
     if (t == NULL || !find_founders(k, t->name, ids, &n)) {
         return false;
     }
-    cluster_record_init(&r);
-    controller_batch_begin(k, &builder);
-    put_new_placements(k, &builder, &r, t, ids, n);
-    cluster_put_cluster(&r, c, c->id, t);
-    controller_batch_put(k, &builder, &r);
-    bool proposed = controller_batch_propose(k, &builder) == 0;
-    cluster_record_close(&r);
+    controller_batch_begin(k);
+    put_new_placements(k, t, ids, n);
+    cluster_put_cluster(&k->record, c, c->id, t);
+    controller_batch_put(k, &k->record);
+    bool proposed = controller_batch_propose(k) == 0;
     if (proposed) {
         k->topic_waits = false;
         log_info("topic_added", "topic=%s partitions=%u nodes=%u", t->name, t->partitions, n);
@@ -550,15 +533,12 @@ static bool add_topic(struct controller *k)
 
 static bool raise_level(struct controller *k)
 {
-    struct cluster_record record;
     if (k->broker->cluster_view.cluster.level >= CLUSTER_LEVEL ||
         controller_older_node(k) != NULL) {
         return false;
     }
-    cluster_record_init(&record);
-    cluster_put_level(&record);
-    int rv = controller_write(k, &record, NULL);
-    cluster_record_close(&record);
+    cluster_put_level(&k->record);
+    int rv = controller_write(k, &k->record, NULL);
     if (rv == 0) {
         log_info("log_level_raised", "level=%d", CLUSTER_LEVEL);
     }

@@ -75,6 +75,8 @@ struct controller {
     bool topic_waits, line_ignored; /* logged */
     struct group_propose propose;
     struct bytes batch;
+    struct batch_builder builder;
+    struct cluster_record record; /* memory for the next one of a batch */
     bool proposing;
     uint32_t n_proposed; /* records */
     bool is_turn_owed;   /* a tick found it writing for a request */
@@ -122,10 +124,9 @@ bool controller_can_found(const struct controller *k, uint32_t node_id);
 /* Takes the decisions of a tick that a write had prevented. */
 void controller_catch_up(struct controller *k);
 /* One batch, while the controller is ready and is not proposing. Errors stick until the last. */
-void controller_batch_begin(struct controller *k, struct batch_builder *builder);
-void controller_batch_put(struct controller *k, struct batch_builder *builder,
-                          const struct cluster_record *r);
-int controller_batch_propose(struct controller *k, struct batch_builder *builder);
+void controller_batch_begin(struct controller *k);
+void controller_batch_put(struct controller *k, const struct cluster_record *r);
+int controller_batch_propose(struct controller *k);
 
 /* --- moves.c --- */
 

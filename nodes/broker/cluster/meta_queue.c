@@ -85,7 +85,7 @@ bool meta_plan_has_time(struct meta_plan *plan)
 
 void meta_plan_put(struct meta_plan *plan, const struct cluster_record *record)
 {
-    controller_batch_put(&plan->broker->controller, plan->builder, record);
+    controller_batch_put(&plan->broker->controller, record);
     plan->n_records++;
 }
 
@@ -122,7 +122,6 @@ static int make_plan(struct meta_plan *plan, uint32_t kind, struct error *err)
 static void run_job(struct broker *b, struct meta_job *job)
 {
     struct controller *k = &b->controller;
-    struct batch_builder builder;
     struct error err = {0};
     struct meta_plan plan = {.broker = b,
                              .request = job->ask->body.data,
@@ -130,15 +129,14 @@ static void run_job(struct broker *b, struct meta_job *job)
                              .token = job->ask->token,
                              .repeated = job->ask->repeated_ask != 0,
                              .reply = &job->reply,
-                             .builder = &builder,
                              .progress = &job->progress};
-    controller_batch_begin(k, &builder);
+    controller_batch_begin(k);
     int rv = make_plan(&plan, job->ask->kind, &err);
     if (rv == META_PLAN_UNFINISHED) {
         return;
     }
     if (rv == 0 && plan.n_records > 0) {
-        rv = controller_batch_propose(k, &builder);
+        rv = controller_batch_propose(k);
         if (rv == 0) {
             b->meta_requests.writing = job;
             return;

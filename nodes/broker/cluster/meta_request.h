@@ -70,7 +70,6 @@ struct meta_plan {
     uint64_t token; /* random; the same each time this request is sent */
     bool repeated;  /* an earlier attempt may have been committed */
     struct bytes *reply;
-    struct batch_builder *builder;
     unsigned n_records;
     struct meta_progress *progress;
 };

@@ -48,28 +48,24 @@ static bool is_changed(const struct draft *d, const struct replica *r)
 static bool draft_write(struct controller *k, struct draft *d)
 {
     struct broker *b = k->broker;
-    struct batch_builder builder;
-    struct cluster_record record;
     const struct topic *written = NULL;
-    cluster_record_init(&record);
-    controller_batch_begin(k, &builder);
+    controller_batch_begin(k);
     for (uint32_t i = 0; i < b->n_replicas && k->batch.len < BATCH_BYTES; i++) {
         const struct replica *r = b->replicas[i];
         if (r->topic == written || !is_changed(d, r)) {
             continue;
         }
         if (r->topic->line != NULL) {
-            cluster_put_placement(&record, r->topic->name, r->partition, &d->placements[i]);
+            cluster_put_placement(&k->record, r->topic->name, r->partition, &d->placements[i]);
         } else {
             const struct created_slot *s = created_numbered(&d->cluster.created, r->topic->number);
-            created_put(&record, s->topic, s->token, &d->placements[s->first]);
+            created_put(&k->record, s->topic, s->token, &d->placements[s->first]);
             written = r->topic;
         }
-        controller_batch_put(k, &builder, &record);
+        controller_batch_put(k, &k->record);
     }
-    cluster_record_close(&record);
     free(d);
-    return controller_batch_propose(k, &builder) == 0;
+    return controller_batch_propose(k) == 0;
 }
 
 /* --- Replicas --- */

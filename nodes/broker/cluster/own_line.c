@@ -236,13 +236,9 @@ void own_line_take(struct broker *b, uint32_t node_id, const Weir__Report *m)
     if (!changed) {
         return;
     }
-    struct cluster_record record;
-    cluster_record_init(&record);
-    cluster_put_node(&record, &n);
-    if (controller_write(&b->controller, &record, NULL) == 0) { /* else with the next report */
+    if (controller_write_nodes(&b->controller, &n, 1) == 0) { /* else with the next report */
         log_info("node_addresses_changed", "node=%s http=%s rtmp=%s", n.node.name,
                  ADDRESS_TEXT(n.node.http.host, n.node.http.port),
                  ADDRESS_TEXT(n.node.rtmp.host, n.node.rtmp.port));
     }
-    cluster_record_close(&record);
 }
