@@ -40,6 +40,7 @@ struct piece {
 };
 
 static void on_poll(uv_poll_t *poll, int status, int events);
+static void end(struct ws_pipe *p);
 
 static void watch(struct ws_pipe *p)
 {
@@ -47,7 +48,9 @@ static void watch(struct ws_pipe *p)
     if (p->polling_ended) {
         return;
     }
-    if (events != 0) {
+    if (p->left && p->n_sending > 0) {
+        end(p); /* nobody would disconnect a client that has stopped reading */
+    } else if (events != 0) {
         (void)uv_poll_start(&p->poll, events, on_poll);
     } else {
         (void)uv_poll_stop(&p->poll);
@@ -311,5 +314,6 @@ void ws_pipe_listen(struct ws_pipe *p, const struct ws_pipe_events *events)
 void ws_pipe_leave(struct ws_pipe *p)
 {
     p->left = true;
+    watch(p);
     free_if_done(p);
 }

@@ -1,5 +1,6 @@
 /* WebSocket connections on real loopback sockets: passed on by the HTTP server, with a client that
  * sends raw bytes. */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -582,6 +583,34 @@ static void slow_reader__gets_every_frame_whole_and_in_order(void **state)
     client_close(&c);
 }
 
+static unsigned count_descriptors(void)
+{
+    unsigned n = 0;
+    for (int fd = 0; fd < 256; fd++) {
+        n += fcntl(fd, F_GETFD) >= 0;
+    }
+    return n;
+}
+
+static void stopped_reader__keeps_no_descriptor_after_it_is_disconnected(void **state)
+{
+    static const uint8_t data[MESSAGE_MAX];
+    struct client c;
+    (void)state;
+    unsigned before = count_descriptors();
+    open_plain(&c);
+    env_stream_read_stop(c.stream);
+    while (!ws_blocked(conns[0])) {
+        assert_true(ws_send_raw(conns[0], data, sizeof(data)));
+    }
+    ws_server_close(ws, on_done, &ws_closed);
+    RUN_UNTIL(ws_closed);
+    ws_closed = false;
+    assert_int_equal(ws_server_new(env, &options, &events, &ws, NULL), 0);
+    RUN_UNTIL(count_descriptors() <= before + 1); /* the client's own */
+    client_close(&c);
+}
+
 static void server__refuses_more_than_connections_max(void **state)
 {
     (void)state;
@@ -728,6 +757,7 @@ int main(void)
         TEST(close__is_answered_and_ends_the_connection),
         TEST(protocol_errors__close_the_connection),
         TEST(slow_reader__gets_every_frame_whole_and_in_order),
+        TEST(stopped_reader__keeps_no_descriptor_after_it_is_disconnected),
         TEST(server__refuses_more_than_connections_max),
         TEST(full_server__closes_the_oldest_of_an_address_that_has_all),
         TEST(server__keeps_only_clients_that_answer_its_pings),
