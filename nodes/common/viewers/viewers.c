@@ -608,6 +608,7 @@ static void on_timer(struct env_timer *timer)
         if (over) {
             count(ch); /* since the last poll */
         } else {
+            ch->ended_turns = 0; /* a view that is folded again lacks it for a while */
             follow_division(v, ch, live);
         }
         if ((over || v->turn % WRITE_TURN == 0) && is_writer(v, ch->name)) {
