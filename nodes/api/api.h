@@ -17,7 +17,7 @@ struct api {
     void *routes;
     struct seal seal;
     struct list waiting; /* requests */
-    unsigned n_waiting;
+    unsigned n_waiting, n_local_steps;
     struct transfer_lane *login_provider, *payment_provider;
     struct backup_gauge *backup_gauge;
     struct bridge *bridge;

@@ -171,12 +171,6 @@ static void serve(void *api, struct incoming *in, const void *message)
     api_request_start(req, begin);
 }
 
-static bool is_unknown_outcome(const struct http_body *body)
-{
-    static const char code[] = "\"unknown_outcome\"";
-    return memmem(body->data, body->len, code, strlen(code)) != NULL;
-}
-
 /* After 503, the caller tries the next home. A later refusal must not hide an unknown outcome. */
 void api_end_call(struct api_request *req, int status, struct http_body *body)
 {
@@ -190,7 +184,7 @@ void api_end_call(struct api_request *req, int status, struct http_body *body)
     reply.is_fallback = status == 503 && !req->home_step->calls_provider;
     if (status == API_MISDIRECTED) {
         call_fail(in, CALL_NOT_SERVED);
-    } else if (body == NULL || (reply.is_fallback && is_unknown_outcome(body))) {
+    } else if (body == NULL || (reply.is_fallback && req->may_have_stored)) {
         call_fail(in, WEIR_EUNAVAILABLE);
     } else {
         reply.status = (uint32_t)status;

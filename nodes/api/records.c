@@ -97,6 +97,7 @@ static void on_folded(struct view_submit *submit, int status, enum verdict verdi
     const struct submission *s = container_of(submit, struct submission, submit);
     struct api_request *req = submit->data;
     bool accepted = status == 0 && (s->accepted >> verdict & 1) != 0;
+    req->may_have_stored |= accepted || status == WEIR_EUNKNOWN;
     if (status == 0) {
         home_note_change(req->node, (enum view_topic)submit->topic);
     }

@@ -65,6 +65,11 @@ json_t *api_own_json(struct api_request *req, json_t *json)
     return api_own(req, json, release_json);
 }
 
+static unsigned *places_used(const struct api_request *req)
+{
+    return req->is_local_step ? &req->api->n_local_steps : &req->api->n_waiting;
+}
+
 /* Later possessions may use earlier ones, so they go first. */
 static void request_free(struct api_request *req)
 {
@@ -83,7 +88,7 @@ static void request_free(struct api_request *req)
     json_decref(req->prepared);
     list_remove(&req->link);
     if (has_waited) {
-        api->n_waiting -= !req->is_local_step;
+        (*places_used(req))--;
         api_release(api);
     }
     free(req);
@@ -168,7 +173,7 @@ bool api_wait(struct api_request *req)
     bool is_first = list_empty(&req->link);
     if (api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
-    } else if (is_first && !req->is_local_step && api->n_waiting >= API_WAITING_MAX) {
+    } else if (is_first && *places_used(req) >= API_WAITING_MAX) {
         (void)api_check(req, WEIR_EBUSY, "request");
     }
     if (req->answered) {
@@ -176,7 +181,7 @@ bool api_wait(struct api_request *req)
     }
     if (is_first) {
         list_push_back(&api->waiting, &req->link);
-        api->n_waiting += !req->is_local_step;
+        (*places_used(req))++;
         api_hold(api);
     }
     req->n_waits++;

@@ -78,18 +78,19 @@ struct api_request {
     struct incoming *incoming;             /* its call; NULL: answered */
     json_t *query;
     uint64_t work_ns;
-    bool is_incomplete; /* its answer leaves out a partition */
+    bool is_incomplete;   /* its answer leaves out a partition */
+    bool may_have_stored; /* a record, by itself or through a call */
 
     enum verdict verdict; /* of the last record */
     int64_t detail;       /* of its event */
-    int remote_status;    /* of the last api_fetch: HTTP, or an error */
+    int remote_status;    /* api_fetch: HTTP, or an error. A call: 0, or an error. */
     json_t *remote;       /* its answer; may be NULL */
 
     /* Internals */
     api_step steps[API_STEPS_MAX]; /* a stack */
     unsigned n_steps, n_waits;
     bool running, sleeping;
-    bool is_local_step; /* it shares its caller's place among the waiting requests */
+    bool is_local_step; /* it is counted apart, because its caller waits too */
     struct list link, possessions;
     struct work sleep;
     struct step_calls *step_calls; /* homes.c */

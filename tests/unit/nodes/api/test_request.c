@@ -97,7 +97,7 @@ static int teardown(void **state)
 {
     bool closed = false;
     (void)state;
-    assert_true(api.n_waiting == 0 && api.n_holds == 0);
+    assert_true(api.n_waiting == 0 && api.n_local_steps == 0 && api.n_holds == 0);
     calls_stop(&nodes[0]);
     http_client_free(nodes[0].http_client);
     http_server_close(nodes[0].http, set_flag, &closed);
@@ -316,7 +316,7 @@ static void export__has_each_item_of_long_lists_once(void **state)
         put_ban_and_broadcast(i);
         assert_int_equal(run_step(step_report), 201);
     }
-    api.n_waiting += API_WAITING_MAX - 1; /* its local steps need no place of their own */
+    api.n_waiting += API_WAITING_MAX - 1; /* its local steps are counted apart */
     assert_int_equal(run_step(step_export), 200);
     api.n_waiting -= API_WAITING_MAX - 1;
     json_t *all = json_loadb((const char *)answer->data, answer->len, 0, NULL);
