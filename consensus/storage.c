@@ -359,8 +359,13 @@ void storage_reading_free(struct storage_reading *reading)
 static int load_entry(void *data, const struct partition_entry *entry)
 {
     struct load *load = data;
-    int rv = load->n == load->max ? WEIR_ECORRUPT : copy_entry(entry, &load->entries[load->n]);
-    load->n += rv == 0;
+    if (load->n == load->max) {
+        return WEIR_ECORRUPT;
+    }
+    int rv = copy_entry(entry, &load->entries[load->n]);
+    if (rv == 0) {
+        load->n++;
+    }
     return rv;
 }
 

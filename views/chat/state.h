@@ -17,7 +17,7 @@ void chat_key_named(struct view_key *k, char kind, const char *room, const char 
 void chat_key_copied(struct view_key *k, const char *room, const Weir__ChatCopy *copy);
 void chat_key_items(struct view_key *k, const char *room); /* prefix of all items */
 void chat_key_item(struct view_key *k, const char *room, int64_t offset);
-void chat_key_member(struct view_key *k, const char *room, const char *user); /* prefix */
+void chat_key_member(struct view_key *k, const char *room, const char *user);
 void chat_key_ban(struct view_key *k, const char *room, const char *user);
 void chat_key_nonce(struct view_key *k, const char *room, const char *user, const char *nonce);
 void chat_key_notice(struct view_key *k, const char *room, const char *topic, uint32_t partition,

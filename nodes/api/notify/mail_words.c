@@ -47,8 +47,12 @@ static bool fill(const char *message, const struct mail_value *values, char *out
     struct strbuf b = strbuf_over(out, size);
     for (const char *at = message; *at != '\0';) {
         const struct mail_value *value = value_at(at, values);
-        strbuf_put(&b, value != NULL ? value->text : (const char[]){*at, '\0'});
-        at += value != NULL ? strlen(value->name) + 2 : 1;
+        if (value == NULL) {
+            strbuf_put_n(&b, at++, 1);
+            continue;
+        }
+        strbuf_put(&b, value->text);
+        at += strlen(value->name) + 2;
     }
     return strbuf_fits(&b);
 }

@@ -26,9 +26,10 @@ static char *read_file(const char *folder, const char *name, struct error *err)
     char path[2 * sizeof(struct machine_path)];
     struct bytes file;
     (void)snprintf(path, sizeof(path), "%s/%s", folder, name);
-    char *text = files_read(path, ISSUED_CHAIN_SIZE, &file, err) == 0
-                     ? strdup((const char *)file.data)
-                     : NULL;
+    char *text = NULL;
+    if (files_read(path, ISSUED_CHAIN_SIZE, &file, err) == 0) {
+        text = strdup((const char *)file.data);
+    }
     bytes_close(&file);
     return text;
 }

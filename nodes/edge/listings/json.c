@@ -138,6 +138,7 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
 {
     bool live = b->ended_ms == 0;
     struct lifecycle_info info;
+    json_t *id = json_sprintf("%016" PRIx64, b->id);
     json_t *playlist = json_sprintf("/hls/%s/vod/%016" PRIx64 ".m3u8", channel, b->id);
     (void)lifecycle_info(views, channel, b->id, &info);
     struct account_audience audience;
@@ -146,11 +147,11 @@ json_t *edge_broadcast_json(struct views *views, const char *channel,
         audience.level != AUDIENCE_PUBLIC) {
         level = audience_level_names[audience.level];
     }
-    return json_pack(
-        "{s:o, s:b, s:I, s:o, s:I, s:o, s:o, s:s, s:s, s:I, s:I, s:s*}", "broadcast",
-        json_sprintf("%016" PRIx64, b->id), "live", live, "started_ms", (json_int_t)b->started_ms,
-        "ended_ms", live ? json_null() : json_integer((json_int_t)b->ended_ms), "duration_ms",
-        duration_ms_of(views, channel, b), "playlist", playlist, "thumbnail",
-        thumb_json(channel, b), "title", info.title, "category", info.category, "peak_viewers",
-        (json_int_t)info.peak_viewers, "views", (json_int_t)info.views, "audience", level);
+    return json_pack("{s:o, s:b, s:I, s:o, s:I, s:o, s:o, s:s, s:s, s:I, s:I, s:s*}", "broadcast",
+                     id, "live", live, "started_ms", (json_int_t)b->started_ms, "ended_ms",
+                     live ? json_null() : json_integer((json_int_t)b->ended_ms), "duration_ms",
+                     duration_ms_of(views, channel, b), "playlist", playlist, "thumbnail",
+                     thumb_json(channel, b), "title", info.title, "category", info.category,
+                     "peak_viewers", (json_int_t)info.peak_viewers, "views", (json_int_t)info.views,
+                     "audience", level);
 }
