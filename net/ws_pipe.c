@@ -44,7 +44,10 @@ static void end(struct ws_pipe *p);
 
 static void watch(struct ws_pipe *p)
 {
-    int events = (p->n_sending == 0 ? UV_READABLE : 0) | (p->rest.len > 0 ? UV_WRITABLE : 0);
+    int events = p->n_sending == 0 ? UV_READABLE : 0;
+    if (p->rest.len > 0) {
+        events |= UV_WRITABLE;
+    }
     if (p->polling_ended) {
         return;
     }

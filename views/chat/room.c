@@ -73,7 +73,10 @@ static int list_one(void *data, const struct stored_key *kv)
     int rc = kv->value_len > 0 ? value_unpack(kv->txn, kv->value, kv->value_len,
                                               &weir__chat_action__descriptor, &action)
                                : chat_action_get(kv->txn, l->room, CHAT_LOG, offset, &action);
-    return rc != 0 ? rc : action->record == NULL ? WEIR_ECORRUPT : l->cb(l->data, offset, action);
+    if (rc != 0) {
+        return rc;
+    }
+    return action->record == NULL ? WEIR_ECORRUPT : l->cb(l->data, offset, action);
 }
 
 int chat_list(struct views *views, const struct chat_listing *l)
