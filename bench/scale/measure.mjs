@@ -1,29 +1,17 @@
 // The lines of ./dev bench scale. One that fails does not stop the others.
 import { execFileSync } from 'node:child_process';
-import { parseArgs } from 'node:util';
 import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { chatRate } from '../lib/chat_rate.mjs';
+import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
 import { lowRate } from './low_rate.mjs';
 import { LOAD, measureSize } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
+const USAGE = './dev bench scale [--quick] [--costs FILE] [LINE...]';
+const OPTIONS = { quick: { type: 'boolean' }, costs: { type: 'string' } };
 
-function usage(message) {
-  console.error(`${message}\nusage: ./dev bench scale [--quick] [--costs FILE] [LINE...]`);
-  process.exit(2);
-}
-
-function readArguments() {
-  const options = { quick: { type: 'boolean' }, costs: { type: 'string' } };
-  try {
-    return parseArgs({ options, allowPositionals: true });
-  } catch (e) {
-    return usage(e.message);
-  }
-}
-
-const { values, positionals } = readArguments();
+const { values, positionals } = readArguments(OPTIONS, USAGE);
 const effort = values.quick
   ? { idleSeconds: 3, loadSeconds: 6, checked: [3, 6, 24] }
   : { idleSeconds: 6, loadSeconds: 20, checked: [3, 12, 24] };
@@ -88,16 +76,5 @@ const LINES = {
   },
 };
 
-const names = positionals.map((name) => name.replace(/^scale\./, ''));
-const unknown = names.find((name) => !Object.hasOwn(LINES, name));
-if (unknown !== undefined) usage(`no line '${unknown}'; there is: ${Object.keys(LINES).join(' ')}`);
-let status = 0;
-for (const name of names.length > 0 ? names : Object.keys(LINES)) {
-  try {
-    await LINES[name]();
-  } catch (e) {
-    console.error(`${name} has failed:`, e);
-    status = 1;
-  }
-}
-process.exit(status);
+const wanted = positionals.map((name) => name.replace(/^scale\./, ''));
+await runParts({ all: Object.keys(LINES), wanted, usage: USAGE }, (name) => LINES[name]());

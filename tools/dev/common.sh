@@ -275,16 +275,17 @@ build_faults() {
     build_c "${1:-build}" -DWEIR_ASAN=OFF -DWEIR_TESTS=OFF -- weir_faults
 }
 
-# build_commit COMMIT DIR: that commit's program as DIR/weir. It is kept until COMMIT changes.
+# build_commit COMMIT DIR [CMAKE_ARG...]: that commit's program as DIR/weir, by default hardly
+# optimised. It is kept until COMMIT changes.
 build_commit() {
     local commit
     commit=$(git rev-parse --verify --quiet "${VERSIONS[$1]:-$1}^{commit}") ||
         die "the commit $1 is not in this checkout's history; a shallow clone needs git fetch --unshallow"
-    locked "$2" build_archive "$commit" "$2"
+    locked "$2" build_archive "$commit" "${@:2}"
 }
 
 build_archive() {
-    local commit=$1 dir=$2 options=("${CHEAP_BUILD[@]}") libraft=consensus/libraft.cmake
+    local commit=$1 dir=$2 options=("${CHEAP_BUILD[@]}" "${@:3}") libraft=consensus/libraft.cmake
     # After an upgrade of the system, the libraries of the kept program are gone.
     if [ -x "$dir/weir" ] && [ "$(cat "$dir/commit" 2>/dev/null)" = "$commit" ] &&
         [[ $(ldd "$dir/weir") != *"not found"* ]]; then
