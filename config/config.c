@@ -709,6 +709,13 @@ const struct config_node *config_self(const struct config *config)
     return config_node_by_name(config, config->node_name);
 }
 
+bool config_encode_is_allowed(const struct config *config, enum config_encode encode,
+                              bool by_operator)
+{
+    bool costs_more = encode == CONFIG_ENCODE_ALWAYS && config->media_encode != encode;
+    return !costs_more || by_operator || config->media_owners_always;
+}
+
 void config_cluster_ladder(const struct config *config, char ret_names[CONFIG_LADDER_MAX])
 {
     if (config->media_ladder[0] != '\0') {

@@ -185,6 +185,8 @@ struct config {
     uint32_t media_part_ms, media_segment_ms, media_window_segments, media_grace_ms, media_replicas;
     uint32_t media_low_rendition_height;  /* of the transcoded lower rendition */
     char media_ladder[CONFIG_LADDER_MAX]; /* "": only that one */
+    uint32_t media_encode;                /* enum config_encode */
+    uint32_t media_owners_always;
     char media_encoder[24];
     uint32_t media_instant_max;
     uint32_t media_cache_mib, views_cache_mib;
@@ -266,6 +268,9 @@ const struct config_node *config_self(const struct config *config);
 uint64_t config_media_free_bytes(const struct config *config);
 /* The qualities of a channel without a list of its own, as config_ladder_parse names them. */
 void config_cluster_ladder(const struct config *config, char ret_names[CONFIG_LADDER_MAX]);
+/* Whether a channel's owner, or an operator, may choose `encode` for it. */
+bool config_encode_is_allowed(const struct config *config, enum config_encode encode,
+                              bool by_operator);
 const struct config_node *config_node_by_name(const struct config *config, const char *name);
 const struct config_node *config_node_by_id(const struct config *config, uint32_t id);
 /* True when nodes and log clients use TLS. */

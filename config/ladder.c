@@ -101,3 +101,22 @@ bool config_ladder_limit(char names[CONFIG_LADDER_MAX], const char *allowed)
     }
     return all;
 }
+
+bool config_encode_parse(const char *text, enum config_encode *ret_encode)
+{
+    size_t n = strlen(text);
+    if (is(text, n, "always")) {
+        *ret_encode = CONFIG_ENCODE_ALWAYS;
+        return true;
+    }
+    if (is(text, n, "on_demand") || is(text, n, "on-demand") || is(text, n, "on demand")) {
+        *ret_encode = CONFIG_ENCODE_ON_DEMAND;
+        return true;
+    }
+    return false;
+}
+
+const char *config_encode_name(enum config_encode encode)
+{
+    return encode == CONFIG_ENCODE_ON_DEMAND ? "on_demand" : "always";
+}

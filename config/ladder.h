@@ -18,4 +18,13 @@ int config_ladder_parse(const char *text, char ret_names[CONFIG_LADDER_MAX], str
  * loses all its names becomes "none". False: a name was removed. */
 bool config_ladder_limit(char names[CONFIG_LADDER_MAX], const char *allowed);
 
+/* When the qualities are encoded. */
+enum config_encode {
+    CONFIG_ENCODE_ALWAYS,
+    CONFIG_ENCODE_ON_DEMAND, /* each one only while it has viewers */
+};
+/* Takes "always" or "on_demand" in any case, also with a dash or a space. False: it is neither. */
+bool config_encode_parse(const char *text, enum config_encode *ret_encode);
+const char *config_encode_name(enum config_encode encode);
+
 #endif

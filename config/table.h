@@ -18,6 +18,7 @@ enum option_type {
     OPTION_SIGNUP,    /* closed, invitation, provider, open */
     OPTION_DIVIDE,    /* config/homes.h */
     OPTION_LADDER,    /* config/ladder.h */
+    OPTION_ENCODE,    /* always, on_demand */
     OPTION_ENCODER,   /* auto, or the name of an H.264 encoder in FFmpeg */
     OPTION_PROCESSES, /* auto, none or a number: config/relay.h */
     OPTION_URL,       /* scheme, host and port */

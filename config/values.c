@@ -182,6 +182,16 @@ static int set_divide(const char *value, uint32_t *ret_divide, struct error *err
     return 0;
 }
 
+static int set_encode(const char *value, uint32_t *ret_encode, struct error *err)
+{
+    enum config_encode encode = CONFIG_ENCODE_ALWAYS;
+    if (!config_encode_parse(value, &encode)) {
+        return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
+    }
+    *ret_encode = encode;
+    return 0;
+}
+
 static int set_level(const char *value, uint32_t *ret_level, struct error *err)
 {
     for (uint32_t i = 0; i < sizeof(level_names) / sizeof(level_names[0]); i++) {
@@ -451,6 +461,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_level(value, at, err);
     case OPTION_LADDER:
         return config_ladder_parse(value, at, err);
+    case OPTION_ENCODE:
+        return set_encode(value, at, err);
     case OPTION_ENCODER:
         return set_encoder(value, at, err);
     case OPTION_SIGNUP:
@@ -491,6 +503,8 @@ struct option_text option_expects(const struct option_spec *spec)
         return (struct option_text){"error, warn, info or debug"};
     case OPTION_LADDER:
         return (struct option_text){"all, none, or a list such as 720p60 480p30 audio"};
+    case OPTION_ENCODE:
+        return (struct option_text){"always or on_demand"};
     case OPTION_ENCODER:
         return (struct option_text){"auto, libx264, h264_vaapi, h264_nvenc or h264_qsv"};
     case OPTION_SIGNUP:

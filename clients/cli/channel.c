@@ -51,6 +51,16 @@ static void print_placeholder(const struct admin_call *a)
            json_is_true(json_object_get(a->answer, "placeholder")) ? "on" : "off");
 }
 
+static void print_encode(const json_t *encode)
+{
+    const char *own = admin_text(encode, "channel");
+    if (own[0] != '\0') {
+        printf("encode          %s\n", own);
+    } else if (encode != NULL) { /* nodes before 0.4 have none */
+        printf("encode          %s (default)\n", admin_text(encode, "cluster"));
+    }
+}
+
 static void print_settings(const struct admin_call *a)
 {
     const char *srt = admin_text(json_object_get(a->answer, "srt"), "server");
@@ -60,6 +70,7 @@ static void print_settings(const struct admin_call *a)
     print_languages(a);
     printf("backup server   %s\n", admin_text(a->answer, "backup_server"));
     printf("SRT server      %s\n", srt[0] != '\0' ? srt : "none");
+    print_encode(json_object_get(a->answer, "encode"));
 }
 
 static void print_values(const struct admin_call *a)

@@ -32,6 +32,23 @@ static int normalise_ladder(const struct node *node, struct setting_value *value
     return 0;
 }
 
+static int normalise_encode(const struct node *node, struct setting_value *value, struct error *err)
+{
+    enum config_encode encode = CONFIG_ENCODE_ALWAYS;
+    if (value->text[0] == '\0' || strcasecmp(value->text, "default") == 0) {
+        value->text[0] = '\0';
+        return 0;
+    }
+    if (!config_encode_parse(value->text, &encode)) {
+        return error_set(err, WEIR_EINVAL, "expected always, on_demand or default");
+    }
+    if (!config_encode_is_allowed(node->config, encode, value->by_operator)) {
+        return error_set(err, WEIR_EAUTH, "on this cluster, only an operator can choose always");
+    }
+    (void)snprintf(value->text, sizeof(value->text), "%s", config_encode_name(encode));
+    return 0;
+}
+
 static int normalise_languages(const struct node *node, struct setting_value *value,
                                struct error *err)
 {
@@ -63,6 +80,8 @@ const struct channel_setting channel_settings[] = {
     {"languages", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_languages,
      .own_record = PRIVATE_BODY(LANGUAGES)},
     {"placeholder", SETTING_FLAG, 1, API_OWNER, .own_record = PRIVATE_BODY(PLACEHOLDER)},
+    {"encode", SETTING_LINE, 20, API_OWNER, .normalise = normalise_encode, .has_own_form = true,
+     .rules = VIEW_RULES_10},
     {"prices", SETTING_LINE, PRICES_TEXT_MAX, API_OWNER, .normalise = policy_normalise_own_prices,
      .has_own_form = true, .rules = VIEW_RULES_10},
     {"chat_rules", SETTING_TEXT, 1000, API_EDITOR, .is_public = true},

@@ -11,6 +11,17 @@ bool stream_settings_ready(const struct node *node)
     return private_at_level(node->views, VIEW_RULES_5);
 }
 
+static void get_encode(const struct node *node, const char *channel, struct stream_settings *s)
+{
+    struct setting_value value;
+    channel_setting_get(node, channel_setting_find("encode"), channel, &value);
+    s->has_own_encode = config_encode_parse(value.text, &s->encode) &&
+                        config_encode_is_allowed(node->config, s->encode, value.by_operator);
+    if (!s->has_own_encode) {
+        s->encode = node->config->media_encode;
+    }
+}
+
 void stream_settings_get(const struct node *node, const char *channel,
                          struct stream_settings *ret_settings)
 {
@@ -23,6 +34,7 @@ void stream_settings_get(const struct node *node, const char *channel,
         config_cluster_ladder(node->config, allowed);
         (void)config_ladder_limit(ret_settings->ladder, allowed);
     }
+    get_encode(node, channel, ret_settings);
     channel_setting_get(node, channel_setting_find("placeholder"), channel, &value);
     ret_settings->placeholder = value.text[0] != '\0';
 }

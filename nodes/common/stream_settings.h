@@ -11,6 +11,8 @@
 
 struct stream_settings {
     char ladder[CONFIG_LADDER_MAX]; /* within what the operator allows now; "": the cluster's */
+    enum config_encode encode;      /* in effect: the channel's choice, else the cluster's */
+    bool has_own_encode;
     bool placeholder;
 };
 

@@ -46,6 +46,16 @@ static json_t *srt_json(const struct api_request *req)
     return json_pack("{s:o, s:s}", "server", url, "passphrase", req->node->config->srt_passphrase);
 }
 
+static json_t *encode_json(const struct api_request *req, const struct stream_settings *s)
+{
+    const struct config *config = req->node->config;
+    bool is_operator = req->who.role == ACCOUNT_OPERATOR;
+    return json_pack("{s:s, s:s, s:b}", "channel",
+                     s->has_own_encode ? config_encode_name(s->encode) : "", "cluster",
+                     config_encode_name(config->media_encode), "may_choose_always",
+                     config_encode_is_allowed(config, CONFIG_ENCODE_ALWAYS, is_operator));
+}
+
 static void get_stream_settings(struct api_request *req)
 {
     const struct node *node = req->node;
@@ -59,10 +69,11 @@ static void get_stream_settings(struct api_request *req)
     config_cluster_ladder(node->config, cluster);
     struct config_languages languages = stream_languages(node, req->name);
     api_reply(req, 200,
-              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b}", "languages", languages.text,
-                        "ladder", s.ladder, "cluster_ladder", cluster, "placeholder", s.placeholder,
-                        "grace_ms", (int)node->config->media_grace_ms, "backup_server",
-                        encoder_backup_url(req), "srt", srt_json(req), "has_key", channel.has_key));
+              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b, s:o}", "languages",
+                        languages.text, "ladder", s.ladder, "cluster_ladder", cluster,
+                        "placeholder", s.placeholder, "grace_ms", (int)node->config->media_grace_ms,
+                        "backup_server", encoder_backup_url(req), "srt", srt_json(req), "has_key",
+                        channel.has_key, "encode", encode_json(req, &s)));
 }
 
 /* --- Changing --- */

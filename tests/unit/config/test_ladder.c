@@ -73,6 +73,29 @@ static void encoder__is_one_of_the_known_in_any_case(void **state)
                      WEIR_ECONFIG);
 }
 
+static void encode__is_always_unless_chosen(void **state)
+{
+    (void)state;
+    assert_int_equal(config_parse("f", NODE, &config, NULL), 0);
+    assert_int_equal(config.media_encode, CONFIG_ENCODE_ALWAYS);
+    assert_int_equal(config_parse("f", NODE "\nmedia.encode = On-Demand", &config, NULL), 0);
+    assert_string_equal(config_encode_name(config.media_encode), "on_demand");
+    assert_true(config_encode_is_allowed(&config, CONFIG_ENCODE_ALWAYS, false));
+    assert_int_equal(config_parse("f", NODE "\nmedia.encode = libx264", &config, NULL),
+                     WEIR_ECONFIG);
+}
+
+static void encode__owners_can_be_kept_from_raising_the_cost(void **state)
+{
+    (void)state;
+    assert_int_equal(config_parse("f", NODE "\nmedia.owners_always = no", &config, NULL), 0);
+    assert_true(config_encode_is_allowed(&config, CONFIG_ENCODE_ALWAYS, false));
+    assert_true(config_encode_is_allowed(&config, CONFIG_ENCODE_ON_DEMAND, false));
+    config.media_encode = CONFIG_ENCODE_ON_DEMAND;
+    assert_false(config_encode_is_allowed(&config, CONFIG_ENCODE_ALWAYS, false));
+    assert_true(config_encode_is_allowed(&config, CONFIG_ENCODE_ALWAYS, true));
+}
+
 static void srt__may_share_the_number_of_a_tcp_port(void **state)
 {
     (void)state;
@@ -89,6 +112,8 @@ int main(void)
         cmocka_unit_test(ladder__rejects_other_words),
         cmocka_unit_test(ladder__is_limited_to_whole_names),
         cmocka_unit_test(encoder__is_one_of_the_known_in_any_case),
+        cmocka_unit_test(encode__is_always_unless_chosen),
+        cmocka_unit_test(encode__owners_can_be_kept_from_raising_the_cost),
         cmocka_unit_test(srt__may_share_the_number_of_a_tcp_port),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
