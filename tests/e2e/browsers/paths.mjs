@@ -46,7 +46,7 @@ async function watchLive(mode) {
     if (!isInstant) localStorage.setItem('weir.instant', 'false');
   }, mode === 'instant');
   await tab.open(`${node.https}/mara`);
-  await tab.plays({ mode });
+  await tab.plays({ mode, isEndless: true });
 }
 
 async function changeQuality(mode) {

@@ -21,6 +21,7 @@ function videoState() {
     height: video.videoHeight,
     mode: video.dataset.mode,
     paused: video.paused,
+    isEndless: video.duration === Infinity, // WebKit ends any other video at a stall
     seeking: video.seeking,
     speed: video.playbackRate,
     ready: video.readyState,

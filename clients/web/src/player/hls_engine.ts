@@ -205,6 +205,7 @@ export class HlsEngine implements Playback {
     const hls = new Hls({
       loader: ClusterLoader,
       lowLatencyMode: this.live,
+      liveDurationInfinity: this.live, // else a stall can end the video in WebKit
       liveSyncOnStallIncrease: 0, // the controller sets the distance
       backBufferLength: 30,
       maxBufferLength: this.live ? 20 : 40,
