@@ -91,6 +91,11 @@ void wire_put_start(struct bytes *out, const struct wire_start *m)
             put_position(out, m, i);
         }
     }
+    if (m->planned && m->on_demand != 0) {
+        bytes_put_u8(out, 0);
+        bytes_put_le32(out, m->on_demand);
+        bytes_put_le32(out, m->paused);
+    }
     frame_end(out, at);
 }
 
@@ -134,6 +139,9 @@ void wire_put_watch(struct bytes *out, const struct wire_watch *m)
     size_t at = frame_begin(out, WIRE_WATCH);
     bytes_put_le32(out, m->wanted);
     bytes_put_le32(out, m->repeated);
+    if (m->requested != 0) {
+        bytes_put_le32(out, m->requested);
+    }
     frame_end(out, at);
 }
 
@@ -174,7 +182,8 @@ void wire_put_rendition(struct bytes *out, const struct wire_rendition *m)
     size_t at = frame_begin(out, WIRE_RENDITION);
     bytes_put_u8(out, m->rendition);
     bytes_put_u8(out, (uint8_t)(m->traits << 1 | m->discontinuity));
-    bytes_put_le16(out, (uint16_t)codecs_len);
+    bytes_put_u8(out, (uint8_t)codecs_len);
+    bytes_put_u8(out, m->paused);
     bytes_put_le32(out, m->width);
     bytes_put_le32(out, m->height);
     bytes_put_le32(out, m->bandwidth);
@@ -256,6 +265,11 @@ static void get_plan(struct cursor *c, struct wire_start *m)
     m->first_target_ms = cursor_le32(c);
     while (cursor_ok(c) && cursor_left(c) > 0) {
         uint8_t i = cursor_u8(c);
+        if (i == 0 && cursor_left(c) == 2 * sizeof(uint32_t)) {
+            m->on_demand = cursor_le32(c) & ~1u;
+            m->paused = cursor_le32(c) & m->on_demand;
+            return;
+        }
         const uint8_t *name = cursor_take(c, WIRE_NAME_SIZE);
         if (name == NULL || i == 0 || i >= WIRE_RENDITIONS) {
             c->failed = true;
@@ -313,6 +327,7 @@ int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret)
     cursor_init(&c, f->payload, f->len);
     ret->wanted = cursor_le32(&c);
     ret->repeated = cursor_le32(&c);
+    ret->requested = cursor_left(&c) > 0 ? cursor_le32(&c) : 0;
     return get_result(&c);
 }
 
@@ -353,7 +368,8 @@ int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)
     uint8_t flags = cursor_u8(&c);
     ret->discontinuity = (flags & 1) != 0;
     ret->traits = flags >> 1;
-    size_t codecs_len = cursor_le16(&c);
+    size_t codecs_len = cursor_u8(&c);
+    ret->paused = cursor_u8(&c) != 0;
     ret->width = cursor_le32(&c);
     ret->height = cursor_le32(&c);
     ret->bandwidth = cursor_le32(&c);

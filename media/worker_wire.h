@@ -22,14 +22,15 @@
  *                60 1 the broadcast has the lower rendition already; may be missing: no
  *                61   may be missing: 8 wall clock at time 0, in ms; 4 target duration of a new
  *                     broadcast (0: its first segment decides); then for each other rendition
- *                     1 number, 16 name, and 20 bytes as above
+ *                     1 number, 16 name, and 20 bytes as above; may be missing: 1 zero, 4 bits of
+ *                     what is made on demand, 4 bits of the renditions that begin paused
  *   VIDEO_CONFIG, AUDIO_CONFIG   as in codec.h
  *   VIDEO         0 8 dts, ticks    8 4 composition, ticks    12 1 key frame
  *                13   a sample as in MP4
  *   AUDIO         0 8 time, samples    8   one frame
  *   FINISH, END, BEAT   nothing
  *   RENDITION     0 1 rendition    1 1 flags (1 discontinuity; above it the bits of enum
- *                     rendition_trait)    2 2 length of codecs
+ *                     rendition_trait)    2 1 length of codecs    3 1 it is paused
  *                 4 4 width    8 4 height    12 4 bits per second, peak
  *                16 4 frames per 1000 s    20 4 target duration in ms
  *                24 8 number of its first segment    32   codecs, then the init segment
@@ -43,6 +44,7 @@
  *   ERROR         0 4 zero    4   text: the stream cannot go on
  *   WATCH         0 4 bits of the renditions whose chunks are wanted
  *                 4 4 those to repeat from their last key frame
+ *                 8 4 may be missing: bits of what viewers have just requested
  *   DATE          0 8 time from which it applies, ticks    8 8 wall clock at time 0, in ms
  *   CHUNK         0 1 rendition    1 1 key frame    2 2 length of codecs    4 2 of the init segment
  *                 6 2 of the caption    8 8 dts, ticks    16 4 composition, ticks
@@ -52,7 +54,7 @@
  * Tracks, codecs beside H.264 and AAC, and START's bytes from 61 on need fold rules of level 5:
  * then every node knows them. The transcode role sends WATCH to ingest, which returns it among the
  * frames. DATE needs level 10. It comes before its key frame, and the worker returns it to the
- * transcode role.
+ * transcode role. Anything on demand needs level 10, too.
  *
  * Ticks count TIMELINE_HZ (90000). A PART follows the RENDITION that describes it. BEAT comes from
  * the transcode role's loop, not from the worker. When a node halts or is cut off, the link stays
@@ -73,6 +75,8 @@
 #define WIRE_NAME_SIZE   16 /* with its NUL */
 /* In WATCH and CHUNK, the number of sound alone (worker/blank.h). It needs no place in the plan. */
 #define WIRE_SOUND_CHUNKS WIRE_RENDITIONS
+/* Among the bits of what is made on demand: frequent thumbnails. */
+#define WIRE_THUMBNAILS (WIRE_RENDITIONS + 1)
 /* Between beats: 48 bytes a second, and several fit into what a player's buffer hides. */
 #define WIRE_BEAT_MS 250
 
@@ -122,10 +126,11 @@ struct wire_start {
     int64_t wall_ms;
     uint32_t first_target_ms;
     char names[WIRE_RENDITIONS][WIRE_NAME_SIZE]; /* rendition.h; "": none; the source has none */
+    uint32_t on_demand, paused;
 };
 
 struct wire_watch {
-    uint32_t wanted, repeated;
+    uint32_t wanted, repeated, requested;
 };
 
 struct wire_date {
@@ -177,6 +182,7 @@ struct wire_rendition {
     const uint8_t *init;
     size_t init_len;
     uint8_t traits;
+    bool paused; /* no parts follow until the next description */
 };
 
 struct wire_part {

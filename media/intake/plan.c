@@ -141,3 +141,38 @@ bool plan_make(const struct plan_input *in, const char *ladder, bool keyless, st
     }
     return encodes && keyless;
 }
+
+/* The one that replaces the source in recordings; "": none. */
+static const char *copy_name(const struct plan_input *in, const struct plan *wanted)
+{
+    const char *name = "";
+    uint32_t most = 0;
+    for (unsigned i = 1; (in->flawed || !in->common) && i < WIRE_RENDITIONS; i++) {
+        struct rendition r = rendition_of(wanted->names[i]);
+        uint32_t rank = 2 * r.lines + (r.fps > 30);
+        if (rank > most) {
+            most = rank;
+            name = wanted->names[i];
+        }
+    }
+    return name;
+}
+
+/* With rare key frames, video could not resume in time. With several audio tracks, recordings have
+ * their sound only in its own renditions. */
+uint32_t plan_pausable(const struct plan_input *in, const struct plan *wanted, bool replaces_source,
+                       const struct plan *numbered)
+{
+    const char *copy = copy_name(in, wanted);
+    uint32_t video = 0, sound = 0;
+    for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
+        enum rendition_kind kind = rendition_of(numbered->names[i]).kind;
+        if (kind == RENDITION_SOUND) {
+            sound |= 1u << i;
+        } else if (kind == RENDITION_ENCODED && !replaces_source &&
+                   strcmp(numbered->names[i], copy) != 0) {
+            video |= 1u << i;
+        }
+    }
+    return sound == 1u << plan_find(numbered, "audio") ? video | sound : video;
+}

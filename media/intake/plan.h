@@ -37,5 +37,9 @@ unsigned plan_add(struct plan *plan, const char *name);
  * Returns whether a rendition replaces the source for that reason. */
 bool plan_make(const struct plan_input *in, const char *ladder, bool keyless,
                struct plan *ret_plan);
+/* Bits of those in `numbered` that may pause without viewers. `wanted` and `replaces_source` are
+ * the results of plan_make. */
+uint32_t plan_pausable(const struct plan_input *in, const struct plan *wanted, bool replaces_source,
+                       const struct plan *numbered);
 
 #endif

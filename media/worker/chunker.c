@@ -38,6 +38,13 @@ void chunker_watch(struct chunker *c, const struct wire_watch *watch)
     pthread_mutex_unlock(&c->lock);
 }
 
+void chunker_forget(struct chunker *c)
+{
+    pthread_mutex_lock(&c->lock);
+    bytes_reset(&c->kept);
+    pthread_mutex_unlock(&c->lock);
+}
+
 /* --- Sound --- */
 
 static void drop_sound(struct chunker *c, uint32_t n)

@@ -38,6 +38,8 @@ struct chunker {
 void chunker_init(struct chunker *c, struct outlet *outlet, uint8_t rendition);
 void chunker_close(struct chunker *c);
 void chunker_watch(struct chunker *c, const struct wire_watch *watch);
+/* Drops the kept chunks, because no pictures follow for now. */
+void chunker_forget(struct chunker *c);
 void chunker_audio_config(struct chunker *c, const struct codec_audio *audio);
 void chunker_audio(struct chunker *c, const struct wire_audio *frame);
 /* The source has a picture of this moment. Call it before this rendition gets that picture. */

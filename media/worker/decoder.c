@@ -68,6 +68,11 @@ void decoder_free(struct decoder *d)
     }
 }
 
+void decoder_set_data(struct decoder *d, void *data)
+{
+    d->data = data;
+}
+
 unsigned decoder_transfer(const struct codec_video *source)
 {
     struct decoder *d = NULL;

@@ -15,6 +15,7 @@ typedef int (*decoder_cb)(void *data, const struct AVFrame *picture, struct erro
 int decoder_new(const struct codec_video *source, decoder_cb cb, void *data,
                 struct decoder **ret_decoder, struct error *err);
 void decoder_free(struct decoder *d); /* may be NULL */
+void decoder_set_data(struct decoder *d, void *data);
 /* Skips a frame that can't be decoded, as encoders lose packets. WEIR_ECORRUPT after many in a row:
  * the decoder stays usable. WEIR_ENOMEM. */
 int decoder_push(struct decoder *d, const struct wire_video *frame, struct error *err);

@@ -7,6 +7,8 @@
 #include "media/package/rendition.h"
 #include "media/worker/sound.h"
 
+#define FRAGMENT_BYTES 300 /* of a part of sound, without its frames */
+
 struct extra {
     struct list link;
     struct rendition what;
@@ -16,6 +18,8 @@ struct extra {
     struct sound sound;        /* SOUND */
     struct codec_audio coming; /* its configuration from the next segment on; sample_rate 0: none */
     bool announces;
+    bool is_needed;
+    struct list kept; /* the source's last parts, while it is paused */
     struct captions *captions;
     int64_t segment_start;
 };
@@ -98,7 +102,7 @@ static int sound_input(struct extra *e, const struct wire_frame *f)
     return own && wire_get_audio(f, &frame) == 0 ? sound_frame(&e->sound, &frame) : 0;
 }
 
-static int sound_part(struct extra *e, const struct follower_part *p)
+static int send_sound(struct extra *e, const struct follower_part *p)
 {
     struct packager_part part = p->part;
     bool first = e->what.track == 0;
@@ -122,6 +126,72 @@ static int sound_part(struct extra *e, const struct follower_part *p)
     return rc == 0 && part.last && e->coming.sample_rate > 0 ? take_coming(e) : rc;
 }
 
+static struct follower_part *oldest_kept(const struct extra *e)
+{
+    return list_empty(&e->kept) ? NULL : list_entry(e->kept.next, struct follower_part, link);
+}
+
+static void forget_before(struct extra *e, uint64_t msn)
+{
+    while (oldest_kept(e) != NULL && oldest_kept(e)->part.msn < msn) {
+        free(list_entry(list_pop(&e->kept), struct follower_part, link));
+    }
+}
+
+static int resume_if_needed(struct extra *e)
+{
+    struct follower_part *first = oldest_kept(e);
+    int rc = 0;
+    if (!e->is_needed || e->sink->state != SINK_PAUSED || first == NULL) {
+        return 0;
+    }
+    first->again = first->announces && first->again;
+    first->announces = true;
+    sink_resume(e->sink);
+    for (struct list *it = e->kept.next; rc == 0 && it != &e->kept; it = it->next) {
+        rc = send_sound(e, list_entry(it, struct follower_part, link));
+    }
+    forget_before(e, UINT64_MAX);
+    return rc;
+}
+
+static uint32_t kept_bps(const struct extra *e)
+{
+    uint64_t n_bytes = 0, ticks = 1;
+    LIST_FOREACH(it, &e->kept)
+    {
+        const struct packager_part *part = &list_entry(it, struct follower_part, link)->part;
+        n_bytes += part->audio.len + FRAGMENT_BYTES;
+        ticks += part->duration;
+    }
+    return (uint32_t)(n_bytes * 8 * CMAF_VIDEO_HZ / ticks);
+}
+
+static int keep_sound(struct extra *e, const struct follower_part *p)
+{
+    if (p->audio.sample_rate == 0) {
+        return WEIR_ENOTFOUND;
+    }
+    struct follower_part *copy = follower_part_copy(p);
+    if (copy == NULL) {
+        return WEIR_ENOMEM;
+    }
+    list_push_back(&e->kept, &copy->link);
+    int rc = p->announces ? sink_config(e->sink, NULL, &p->audio, p->part.msn, false) : 0;
+    if (rc == 0 && e->sink->state == SINK_STOPPED && p->part.target_ms != 0) {
+        rc = sink_pause(e->sink, kept_bps(e), 0, p->part.target_ms);
+    }
+    forget_before(e, e->sink->resume_msn);
+    forget_before(e, p->part.msn - MIN(p->part.msn, DEMAND_PAST_SEGMENTS));
+    return rc < 0 ? rc : resume_if_needed(e);
+}
+
+static int sound_part(struct extra *e, const struct follower_part *p)
+{
+    bool is_paused = e->sink->state == SINK_STOPPED || e->sink->state == SINK_PAUSED;
+    return is_paused ? keep_sound(e, p) : send_sound(e, p);
+}
+
 /* --- All of them --- */
 
 static const struct {
@@ -136,6 +206,7 @@ static const struct {
 static void extra_free(struct extra *e)
 {
     list_remove(&e->link);
+    forget_before(e, UINT64_MAX);
     follower_close(&e->follower);
     sound_close(&e->sound);
     captions_free(e->captions);
@@ -150,6 +221,7 @@ static int extra_add(struct extras *x, const struct rendition *what, struct sink
     }
     e->what = *what;
     e->sink = sink;
+    list_init(&e->kept);
     follower_init(&e->follower, &(struct packager_events){sink, sink_config, sink_part});
     sound_init(&e->sound);
     list_push_back(&x->all, &e->link);
@@ -207,6 +279,17 @@ void extras_part(struct extras *x, const struct follower_part *part)
     {
         struct extra *e = list_entry(it, struct extra, link);
         end_on_error(e, kinds[e->what.kind].part(e, part));
+    }
+}
+
+void extras_demand(struct extras *x, const struct demand_bits *demand)
+{
+    LIST_FOREACH_SAFE(it, next, &x->all)
+    {
+        struct extra *e = list_entry(it, struct extra, link);
+        e->is_needed = (demand->needed >> e->sink->rendition.rendition & 1) != 0;
+        sink_set_needed(e->sink, e->is_needed);
+        end_on_error(e, resume_if_needed(e));
     }
 }
 

@@ -7,59 +7,40 @@
 #include <string.h>
 
 #include "media/sandbox.h"
-#include "media/worker/crew.h"
-#include "media/worker/decoder.h"
-#include "media/worker/overload.h"
+#include "media/worker/catch_up.h"
 #include "media/worker/thumbnail.h"
 
 #define THREAD_COST 400 /* as rendition_cost */
 
-enum item_type { ITEM_CONFIG, ITEM_VIDEO, ITEM_THUMBNAIL, ITEM_PART, ITEM_FINISH };
-
-struct item {
-    struct list link;
-    enum item_type type;
-    int64_t queued_us;
-    size_t bytes;
-    struct wire_video video; /* VIDEO, THUMBNAIL */
-    uint64_t msn;
-    void *owned; /* the configuration, the frame's bytes, or the part */
+/* A rung is in the live pipeline, or catches up, or is paused. */
+struct step {
+    struct rung rung;
+    uint32_t bit; /* of its number */
+    bool is_live;
+    struct catch_up *catch_up;
 };
 
 struct ladder {
     struct outlet *outlet;
     unsigned n_rungs;
     pthread_t thread;
-    pthread_mutex_t lock;
-    pthread_cond_t wake;
+    struct spool spool;
     atomic_bool ended; /* the rungs have */
-    /* Protected by the lock. */
-    struct list queue;
-    size_t queued_bytes;
-    bool stop;
     /* The source's thread. */
     bool begun, joined;
     bool skip; /* frames were dropped: so are those that depend on them */
-    int64_t thumbnail_due;
+    bool is_thumbnail_requested;
+    int64_t thumbnail_dts;
+    uint64_t msn; /* of the last frame */
     /* The ladder's thread. */
-    struct codec_video source;
-    struct decoder *decoder;
-    struct overload overload;
-    int64_t idle_us;
-    struct crew crew;
-    const struct AVFrame *picture; /* that the crew encodes */
-    struct step {
-        struct rung rung;
-        struct error err;
-        int rc;
-    } steps[]; /* the cheapest first */
+    struct codec_video source; /* constant while a rung catches up */
+    struct demand_bits demand;
+    unsigned n_starts_kept, n_catching_up;
+    struct rung_rates rates;
+    uint64_t ticks, frames, sound_bytes; /* for these rates */
+    struct pipeline live;
+    struct step steps[];
 };
-
-static void item_free(struct item *item)
-{
-    free(item->owned);
-    free(item);
-}
 
 static void end_rungs(struct ladder *l, const char *why)
 {
@@ -68,132 +49,143 @@ static void end_rungs(struct ladder *l, const char *why)
     }
 }
 
-/* --- The ladder's thread --- */
-
-static void encode_step(void *data, unsigned i)
+static void end_on_error(struct ladder *l, int rc, const struct error *err)
 {
-    struct ladder *l = data;
-    l->steps[i].rc = rung_picture(&l->steps[i].rung, l->picture, &l->steps[i].err);
+    if (rc < 0) {
+        end_rungs(l, err->code != 0 ? err->text : error_name(rc));
+    }
 }
 
-static int on_picture(void *data, const struct AVFrame *picture, struct error *err)
+/* --- The ladder's thread: rungs on demand --- */
+
+static int resume(struct ladder *l, struct step *s)
 {
-    struct ladder *l = data;
-    l->picture = picture;
-    crew_run(&l->crew, l->n_rungs);
-    for (unsigned i = 0; i < l->n_rungs; i++) {
-        if (l->steps[i].rc < 0) {
-            return error_set(err, l->steps[i].rc, "%s", l->steps[i].err.text);
+    bool with_past = (l->demand.watched & s->bit) == 0;
+    const struct item *first =
+        catch_up_first(&l->spool, &s->rung, with_past, l->rates.frame_rate_milli);
+    if (first == NULL) {
+        return 0;
+    }
+    sink_resume(s->rung.sink);
+    bool is_thin = !pipeline_has_room(&l->live, &s->rung);
+    int rc = catch_up_start(&l->spool, first, &s->rung, is_thin, &s->catch_up);
+    l->n_catching_up += rc == 0;
+    return rc;
+}
+
+/* Those that have reached this item; NULL: waits for all. */
+static void end_catch_ups(struct ladder *l, const struct item *taken)
+{
+    for (struct step *s = l->steps; s < l->steps + l->n_rungs; s++) {
+        if (s->catch_up != NULL && (taken == NULL || catch_up_has_reached(s->catch_up, taken))) {
+            struct error err = {0};
+            end_on_error(l, catch_up_end(s->catch_up, &l->live, &err), &err);
+            s->catch_up = NULL;
+            s->is_live = true;
+            l->n_catching_up--;
         }
     }
-    return 0;
 }
 
-/* Takes all pictures out of the decoder, then calls `last` for each rung. */
-static int settle(struct ladder *l, int (*last)(struct rung *r, struct error *err),
-                  struct error *err)
+/* Runs after each item, for a rung that does not catch up. */
+static int follow_demand(struct ladder *l, struct step *s, const struct item *item,
+                         struct error *err)
 {
-    int rc = l->decoder != NULL ? decoder_settle(l->decoder, err) : 0;
-    for (unsigned i = 0; rc == 0 && i < l->n_rungs; i++) {
-        rc = last(&l->steps[i].rung, err);
+    struct sink *sink = s->rung.sink;
+    bool is_needed = (l->demand.needed & s->bit) != 0;
+    if (s->is_live && sink->state != SINK_STOPPED) {
+        sink_set_needed(sink, is_needed);
+        return 0;
     }
-    return rc;
+    if (s->is_live) {
+        s->is_live = false;
+        pipeline_remove(&l->live, &s->rung);
+        rung_reset(&s->rung);
+    }
+    const struct follower_part *part = item->type == ITEM_PART ? item->owned : NULL;
+    int rc = part != NULL && part->announces ? rung_probe(&s->rung, &part->audio, err) : 0;
+    if (rc == 0 && sink->state == SINK_STOPPED && l->rates.target_ms != 0) {
+        rc = rung_pause(&s->rung, &l->rates);
+    }
+    return rc == 0 && sink->state == SINK_PAUSED && is_needed ? resume(l, s) : rc;
 }
 
-static int follow_overload(struct ladder *l, const char *why, struct error *err)
+static void measure(struct ladder *l, const struct item *item)
 {
-    bool changed = false;
-    for (unsigned i = 0; i < l->n_rungs; i++) {
-        struct rung *r = &l->steps[i].rung;
-        bool thin = i >= l->overload.active;
-        if (r->thin != thin) {
-            changed = true;
-            rung_set_thin(r, thin);
-            outlet_warn(l->outlet, WIRE_WARN_LOW_RENDITION_THIN, "%s: %s shows %s",
-                        thin ? why : "transcoding keeps up again",
-                        l->outlet->start.names[r->sink->rendition.rendition],
-                        thin ? "key frames only" : "all pictures");
-        }
+    const struct follower_part *p = item->owned;
+    if (p->announces) {
+        l->ticks = l->frames = l->sound_bytes = 0;
     }
-    return changed && l->overload.active == 0 ? settle(l, rung_fill, err) : 0;
+    l->ticks += MAX(p->part.duration, 1);
+    l->frames += item->n_frames;
+    l->sound_bytes += p->part.audio.len;
+    l->rates = (struct rung_rates){
+        .frame_rate_milli = (uint32_t)(l->frames * 1000 * CMAF_VIDEO_HZ / l->ticks),
+        .sound_bps = (uint32_t)(l->sound_bytes * 8 * CMAF_VIDEO_HZ / l->ticks),
+        .target_ms = p->part.target_ms};
 }
 
-static int handle_video(struct ladder *l, const struct item *item, struct error *err)
-{
-    int64_t now_us = av_gettime_relative();
-    const struct overload_frame frame = {now_us, item->video.dts * 100 / 9,
-                                         now_us - item->queued_us, l->idle_us, item->video.key};
-    l->idle_us = 0;
-    overload_frame(&l->overload, &frame);
-    int rc = follow_overload(l, "transcoding can't keep up", err);
-    if (rc < 0 || (l->overload.active == 0 && !item->video.key)) {
-        return rc;
-    }
-    rc = l->decoder == NULL ? decoder_new(&l->source, on_picture, l, &l->decoder, err) : 0;
-    rc = rc < 0 ? rc : decoder_push(l->decoder, &item->video, err);
-    if (rc == WEIR_ECORRUPT) {
-        overload_drop(&l->overload, 0, now_us);
-        return follow_overload(l, err->text, err);
-    }
-    return rc == 0 && l->overload.active == 0 ? decoder_settle(l->decoder, err) : rc;
-}
-
-static int handle_part(struct ladder *l, const struct follower_part *part, struct error *err)
-{
-    int rc = 0;
-    for (unsigned i = 0; rc == 0 && i < l->n_rungs; i++) {
-        rc = rung_part(&l->steps[i].rung, part);
-        rc = rc == 0 && l->overload.active == 0 ? rung_fill(&l->steps[i].rung, err) : rc;
-    }
-    return rc;
-}
-
-static int handle_for_rungs(struct ladder *l, const struct item *item, struct error *err)
-{
-    if (item->type == ITEM_VIDEO) {
-        return handle_video(l, item, err);
-    }
-    if (item->type == ITEM_PART) {
-        return handle_part(l, item->owned, err);
-    }
-    int rc = settle(l, rung_flush, err);
-    decoder_free(l->decoder);
-    l->decoder = NULL;
-    return rc;
-}
+/* --- The ladder's thread: items --- */
 
 static void handle(struct ladder *l, const struct item *item)
 {
     struct error err = {0};
     struct bytes out;
-    int rc = 0;
     if (item->type == ITEM_THUMBNAIL && l->source.config_len > 0) {
         bytes_init(&out, WIRE_PAYLOAD_MAX);
         thumbnail_put(&out, &l->source, &item->video, item->msn, THUMBNAIL_HEIGHT);
         (void)outlet_send(l->outlet, &out);
-    } else if (!l->ended && (rc = handle_for_rungs(l, item, &err)) < 0) {
-        end_rungs(l, err.code != 0 ? err.text : error_name(rc));
+    } else if (item->type == ITEM_DEMAND) {
+        l->demand = *(const struct demand_bits *)item->owned;
+    } else if (item->type == ITEM_PART) {
+        measure(l, item);
     }
-    if (item->type == ITEM_CONFIG) {
-        l->source = *(const struct codec_video *)item->owned;
+    if (!l->ended) {
+        int64_t waited_us = av_gettime_relative() - item->queued_us;
+        end_on_error(l, pipeline_handle(&l->live, item, waited_us, &err), &err);
     }
 }
 
+static void take_next(struct ladder *l, const struct item *item)
+{
+    struct error err = {0};
+    spool_take(&l->spool);
+    end_catch_ups(l, item);
+    handle(l, item);
+    for (struct step *s = l->steps; !l->ended && s < l->steps + l->n_rungs; s++) {
+        if (s->catch_up == NULL) {
+            end_on_error(l, follow_demand(l, s, item, &err), &err);
+        }
+    }
+    bool has_surplus =
+        item->is_start || l->n_starts_kept == 0 || l->spool.kept_bytes > SPOOL_KEPT_BYTES_MAX;
+    if (has_surplus && l->n_catching_up == 0) {
+        spool_trim(&l->spool, l->n_starts_kept);
+    }
+}
+
+/* The frames before a new configuration or the end can't be decoded later. */
+static void take_boundary(struct ladder *l, const struct item *item)
+{
+    end_catch_ups(l, NULL);
+    spool_take(&l->spool);
+    handle(l, item);
+    if (item->type == ITEM_CONFIG) {
+        l->source = *(const struct codec_video *)item->owned;
+    } else {
+        spool_stop(&l->spool);
+    }
+    spool_trim(&l->spool, 0);
+}
+
 /* NULL: the thread must end. */
-static struct item *queue_pop(struct ladder *l)
+static const struct item *await_item(struct ladder *l)
 {
     int64_t since_us = av_gettime_relative();
-    pthread_mutex_lock(&l->lock);
-    while (list_empty(&l->queue) && !l->stop) {
-        pthread_cond_wait(&l->wake, &l->lock);
-    }
-    struct item *item = l->stop ? NULL : list_entry(list_pop(&l->queue), struct item, link);
+    const struct item *item = spool_peek(&l->spool, l->live.n_rungs + l->n_catching_up > 0);
     if (item != NULL) {
-        l->queued_bytes -= item->bytes;
-        l->stop = item->type == ITEM_FINISH;
-        l->idle_us += item->queued_us > since_us ? item->queued_us - since_us : 0;
+        l->live.idle_us += MAX(item->queued_us - since_us, 0);
     }
-    pthread_mutex_unlock(&l->lock);
     return item;
 }
 
@@ -214,31 +206,37 @@ static void *run(void *arg)
 {
     struct ladder *l = arg;
     sandbox_yield();
-    crew_init(&l->crew, helpers_for(l), encode_step, l);
-    for (struct item *item; (item = queue_pop(l)) != NULL; item_free(item)) {
-        handle(l, item);
+    pipeline_init(&l->live, helpers_for(l));
+    for (struct step *s = l->steps; s < l->steps + l->n_rungs; s++) {
+        s->is_live = s->rung.sink->state == SINK_RUNNING;
+        if (s->is_live) {
+            pipeline_add(&l->live, &s->rung, false);
+        } else {
+            rung_reset(&s->rung);
+        }
     }
-    crew_close(&l->crew);
+    for (const struct item *item; (item = await_item(l)) != NULL;) {
+        if (item->type == ITEM_CONFIG || item->type == ITEM_FINISH) {
+            take_boundary(l, item);
+        } else {
+            take_next(l, item);
+        }
+    }
+    end_catch_ups(l, NULL);
+    pipeline_close(&l->live);
     return NULL;
 }
 
 /* --- The source's thread --- */
 
-/* Numbers of the encoded renditions, the cheapest first. */
+/* Numbers of the encoded renditions. */
 static unsigned find_rungs(const struct wire_start *start, unsigned ret_ids[WIRE_RENDITIONS])
 {
-    uint32_t costs[WIRE_RENDITIONS];
     unsigned n = 0;
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
-        struct rendition r = rendition_of(start->names[id]);
-        if (r.kind != RENDITION_ENCODED) {
-            continue;
+        if (rendition_of(start->names[id]).kind == RENDITION_ENCODED) {
+            ret_ids[n++] = id;
         }
-        unsigned i = n++;
-        for (costs[id] = rendition_cost(&r); i > 0 && costs[ret_ids[i - 1]] > costs[id]; i--) {
-            ret_ids[i] = ret_ids[i - 1];
-        }
-        ret_ids[i] = id;
     }
     return n;
 }
@@ -258,11 +256,15 @@ int ladder_new(struct outlet *outlet, struct sink *sinks, struct ladder **ret_la
     for (unsigned i = 0; i < n; i++) {
         struct rendition r = rendition_of(start->names[ids[i]]);
         rung_init(&l->steps[i].rung, &r, &l->source, &sinks[ids[i]]);
+        l->steps[i].bit = 1u << ids[i];
+        if ((start->on_demand & l->steps[i].bit) != 0) {
+            l->n_starts_kept = DEMAND_PAST_SEGMENTS + 1;
+        }
     }
-    overload_init(&l->overload, n);
-    list_init(&l->queue);
-    pthread_mutex_init(&l->lock, NULL);
-    pthread_cond_init(&l->wake, NULL);
+    l->demand.needed = ~start->paused;
+    l->thumbnail_dts = -LADDER_RARE_THUMBNAIL_TICKS;
+    l->msn = UINT64_MAX;
+    spool_init(&l->spool);
     int rc = pthread_create(&l->thread, NULL, run, l);
     if (rc != 0) {
         l->joined = true;
@@ -278,22 +280,14 @@ void ladder_free(struct ladder *l)
     if (l == NULL) {
         return;
     }
-    pthread_mutex_lock(&l->lock);
-    l->stop = true;
-    pthread_cond_signal(&l->wake);
-    pthread_mutex_unlock(&l->lock);
+    spool_stop(&l->spool);
     if (!l->joined) {
         pthread_join(l->thread, NULL);
-    }
-    while (!list_empty(&l->queue)) {
-        item_free(list_entry(list_pop(&l->queue), struct item, link));
     }
     for (unsigned i = 0; i < l->n_rungs; i++) {
         rung_close(&l->steps[i].rung);
     }
-    decoder_free(l->decoder);
-    pthread_cond_destroy(&l->wake);
-    pthread_mutex_destroy(&l->lock);
+    spool_close(&l->spool);
     free(l);
 }
 
@@ -303,30 +297,11 @@ static void *copy_of(const void *data, size_t len)
     return copy != NULL ? memcpy(copy, data, len) : NULL;
 }
 
-/* Takes ownership of what.owned. False when memory is short or the queue is full. The rungs survive
- * a missing frame, but no other missing item. */
+/* As spool_push. The rungs survive a missing frame, but no other missing item. */
 static bool push(struct ladder *l, struct item what)
 {
-    bool frame = what.type == ITEM_VIDEO || what.type == ITEM_THUMBNAIL;
-    what.bytes += sizeof(what);
-    what.queued_us = av_gettime_relative();
-    what.video.data = what.owned;
-    struct item *item =
-        what.owned != NULL || what.type == ITEM_FINISH ? copy_of(&what, sizeof(what)) : NULL;
-    pthread_mutex_lock(&l->lock);
-    bool fits =
-        item != NULL && l->queued_bytes + what.bytes <= (frame ? 1u : 2u) * LADDER_QUEUE_BYTES_MAX;
-    if (fits) {
-        l->queued_bytes += what.bytes;
-        list_push_back(&l->queue, &item->link);
-        pthread_cond_signal(&l->wake);
-    }
-    pthread_mutex_unlock(&l->lock);
-    if (!fits) {
-        free(what.owned);
-        free(item);
-    }
-    if (!fits && !frame) {
+    bool fits = spool_push(&l->spool, what);
+    if (!fits && what.type != ITEM_VIDEO && what.type != ITEM_THUMBNAIL) {
         end_rungs(l, "the transcoding queue is full");
     }
     return fits;
@@ -346,9 +321,23 @@ static bool push_frame(struct ladder *l, enum item_type type, const struct wire_
 {
     return push(l, (struct item){.type = type,
                                  .bytes = frame->len,
+                                 .can_wait = !frame->key,
+                                 .is_start = type == ITEM_VIDEO && frame->key && msn != l->msn,
                                  .video = *frame,
                                  .msn = msn,
                                  .owned = copy_of(frame->data, frame->len)});
+}
+
+static int64_t thumbnail_interval(const struct ladder *l)
+{
+    bool is_rare = (l->outlet->start.on_demand >> WIRE_THUMBNAILS & 1) != 0;
+    return is_rare && !l->is_thumbnail_requested ? LADDER_RARE_THUMBNAIL_TICKS
+                                                 : LADDER_THUMBNAIL_TICKS;
+}
+
+void ladder_request_thumbnail(struct ladder *l)
+{
+    l->is_thumbnail_requested = true;
 }
 
 void ladder_video(struct ladder *l, const struct wire_video *frame, uint64_t msn)
@@ -356,8 +345,10 @@ void ladder_video(struct ladder *l, const struct wire_video *frame, uint64_t msn
     if (l->begun && !l->ended && (frame->key || !l->skip)) {
         l->skip = !push_frame(l, ITEM_VIDEO, frame, msn);
     }
-    if (frame->key && frame->dts >= l->thumbnail_due) {
-        l->thumbnail_due = frame->dts + LADDER_THUMBNAIL_TICKS;
+    l->msn = msn;
+    if (frame->key && frame->dts >= l->thumbnail_dts + thumbnail_interval(l)) {
+        l->thumbnail_dts = frame->dts;
+        l->is_thumbnail_requested = false;
         (void)push_frame(l, ITEM_THUMBNAIL, frame, msn);
     }
 }
@@ -367,7 +358,17 @@ void ladder_part(struct ladder *l, const struct follower_part *part)
     if (l->begun && !l->ended) {
         (void)push(l, (struct item){.type = ITEM_PART,
                                     .bytes = part->part.audio.len,
+                                    .can_wait = !part->announces,
+                                    .n_frames = part->part.video.n_samples,
                                     .owned = follower_part_copy(part)});
+    }
+}
+
+void ladder_demand(struct ladder *l, const struct demand_bits *demand)
+{
+    if (!l->ended) {
+        (void)push(l,
+                   (struct item){.type = ITEM_DEMAND, .owned = copy_of(demand, sizeof(*demand))});
     }
 }
 

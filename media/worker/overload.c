@@ -14,6 +14,23 @@ static void rest(struct overload *o, int64_t now_us)
     o->late = false;
 }
 
+void overload_add(struct overload *o, bool keeps_up, int64_t now_us)
+{
+    if (o->active == o->all) {
+        rest(o, now_us);
+    }
+    o->all++;
+    o->active += keeps_up;
+}
+
+void overload_remove(struct overload *o)
+{
+    o->all--;
+    if (o->active > o->all) {
+        o->active = o->all;
+    }
+}
+
 void overload_drop(struct overload *o, unsigned active, int64_t now_us)
 {
     if (now_us < o->trial_until_us && o->rest_us < OVERLOAD_REST_US_MAX) {

@@ -35,6 +35,9 @@ struct overload_frame {
 void overload_init(struct overload *o, unsigned rungs);
 /* Call it before each frame; updates `active`. Rungs are restored at key frames. */
 void overload_frame(struct overload *o, const struct overload_frame *frame);
+/* One more rung. It is an active one if it has kept up by itself. */
+void overload_add(struct overload *o, bool keeps_up, int64_t now_us);
+void overload_remove(struct overload *o);
 /* Leaves `active` rungs, and starts a rest. */
 void overload_drop(struct overload *o, unsigned active, int64_t now_us);
 

@@ -91,6 +91,12 @@ int rung_part(struct rung *r, const struct follower_part *part)
     return follower_part(&r->follower, part);
 }
 
+/* From four thirds of its frame rate on, pictures are left out. */
+static int64_t step_min(const struct rung *r)
+{
+    return CMAF_VIDEO_HZ * 3 / 4 / r->what.fps;
+}
+
 int rung_picture(struct rung *r, const AVFrame *picture, struct error *err)
 {
     const AVFrameSideData *side = av_frame_get_side_data(picture, AV_FRAME_DATA_A53_CC);
@@ -102,9 +108,8 @@ int rung_picture(struct rung *r, const AVFrame *picture, struct error *err)
         sei_captions_add(&r->captions, side->data, side->size);
     }
     r->key_due = r->key_due || ffmpeg_is_key(picture);
-    /* From four thirds of its frame rate on, pictures are left out. */
-    int64_t step = picture->pts - r->encoded, least = CMAF_VIDEO_HZ * 3 / 4 / r->what.fps;
-    bool wanted = r->key_due ? step > 0 : !r->thin && step > least;
+    int64_t step = picture->pts - r->encoded;
+    bool wanted = r->key_due ? step > 0 : !r->thin && step > step_min(r);
     return wanted ? encode(r, picture, picture->pts, err) : 0;
 }
 
@@ -121,4 +126,67 @@ int rung_flush(struct rung *r, struct error *err)
     r->encoder = NULL;
     r->encoded = NEVER;
     return rc < 0 ? rc : follower_flush(&r->follower);
+}
+
+/* --- Pauses --- */
+
+void rung_reset(struct rung *r)
+{
+    const struct rendition what = r->what;
+    rung_close(r);
+    rung_init(r, &what, r->source, r->sink);
+    r->skipping = false;
+    chunker_forget(&r->sink->chunker);
+}
+
+struct probe {
+    struct rung *rung;
+    const struct codec_audio *audio;
+    bool has_config;
+};
+
+static int on_probed(void *data, const struct wire_video *frame, const struct codec_video *config)
+{
+    struct probe *p = data;
+    if (!frame->key) {
+        return 0;
+    }
+    p->has_config = true;
+    return sink_config(p->rung->sink, config, p->audio->sample_rate > 0 ? p->audio : NULL, 0,
+                       false);
+}
+
+static void on_probe_failed(void *data, const char *why)
+{
+    const struct probe *p = data;
+    on_hardware_failed(p->rung, why);
+}
+
+int rung_probe(struct rung *r, const struct codec_audio *audio, struct error *err)
+{
+    struct probe probe = {.rung = r, .audio = audio};
+    const struct encoder_events events = {&probe, on_probed, on_probe_failed};
+    struct encoder *e = NULL;
+    int rc = encoder_new(r->source, r->what.lines, r->what.fps, &events, &e);
+    if (rc < 0) {
+        return rc;
+    }
+    rc = encoder_push(e, NULL, 0, true, NULL, err);
+    if (rc == 0) {
+        rc = encoder_flush(e, err);
+    }
+    encoder_free(e);
+    if (rc == 0 && !probe.has_config) {
+        return error_set(err, WEIR_EPROTO, "the video encoder returns no picture");
+    }
+    return rc;
+}
+
+int rung_pause(struct rung *r, const struct rung_rates *source)
+{
+    const struct wire_rendition *size = &r->sink->rendition;
+    uint32_t bps = rendition_bps(MIN(size->width, size->height), r->what.fps);
+    uint32_t left_out = (uint32_t)(step_min(r) * source->frame_rate_milli / 1000 / CMAF_VIDEO_HZ);
+    return sink_pause(r->sink, bps + source->sound_bps, source->frame_rate_milli / (left_out + 1),
+                      source->target_ms);
 }

@@ -35,4 +35,16 @@ int rung_fill(struct rung *r, struct error *err);
 /* The same, and completes them. */
 int rung_flush(struct rung *r, struct error *err);
 
+/* Of the source's parts since its last configuration. */
+struct rung_rates {
+    uint32_t frame_rate_milli, sound_bps;
+    uint32_t target_ms; /* 0: undecided */
+};
+/* Frees its encoder and all that is unfinished, after its sink has stopped. */
+void rung_reset(struct rung *r);
+/* Gives the sink its configuration without any input: encodes one black picture. */
+int rung_probe(struct rung *r, const struct codec_audio *audio, struct error *err);
+/* sink_pause, with the rates that the rung would have. */
+int rung_pause(struct rung *r, const struct rung_rates *source);
+
 #endif

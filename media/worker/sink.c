@@ -1,6 +1,8 @@
 #include "media/worker/sink.h"
 
+#include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "media/intake/still.h"
 #include "media/worker/decoder.h"
@@ -18,6 +20,10 @@ void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
     *s = (struct sink){.outlet = outlet,
                        .rendition.rendition = rendition,
                        .msn_offset = first[rendition] - first[0]}; /* wraps when negative */
+    if ((outlet->start.paused >> rendition & 1) != 0) {
+        s->state = SINK_STOPPED;
+        s->resume_msn = outlet->start.next[rendition].msn;
+    }
     chunker_init(&s->chunker, outlet, rendition);
     bytes_init(&s->init, 64u << 10);
     bytes_init(&s->fragment, WIRE_PAYLOAD_MAX);
@@ -88,7 +94,14 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
     r->width = video != NULL ? video->display_width : 0;
     r->height = video != NULL ? video->height : 0;
     s->described = false;
-    s->bps = s->frame_rate_milli = 0;
+    if (s->state == SINK_RESUMING) {
+        s->state = SINK_RUNNING; /* its estimates are better than what one part shows */
+    } else {
+        s->bps = s->frame_rate_milli = 0;
+    }
+    if (s->state == SINK_PAUSED) {
+        s->state = SINK_STOPPED;
+    }
     return bytes_error(&s->init);
 }
 
@@ -161,6 +174,7 @@ static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t 
     r->frame_rate_milli = s->frame_rate_milli != 0 ? s->frame_rate_milli : frames_per_1000_s(s);
     r->frame_rate_milli = s->thin ? 0 : r->frame_rate_milli;
     r->first_msn = next->msn;
+    r->paused = s->state == SINK_PAUSED;
     r->init = s->init.data;
     r->init_len = s->init.len;
     struct bytes b;
@@ -170,6 +184,32 @@ static int sink_describe(struct sink *s, const struct wire_part *next, uint32_t 
     s->described = s->known = rc == 0;
     r->discontinuity = false; /* only this segment starts with one */
     return rc;
+}
+
+/* --- Pauses --- */
+
+void sink_set_needed(struct sink *s, bool is_needed)
+{
+    if (s->state == SINK_RUNNING || s->state == SINK_PAUSING) {
+        s->state = is_needed ? SINK_RUNNING : SINK_PAUSING;
+    }
+}
+
+int sink_pause(struct sink *s, uint32_t bps, uint32_t frame_rate_milli, uint32_t target_ms)
+{
+    assert(s->state == SINK_STOPPED);
+    s->state = SINK_PAUSED;
+    s->thin = s->was_thin = false;
+    s->msn_offset = 0;
+    s->bps = bps;
+    s->frame_rate_milli = frame_rate_milli;
+    return sink_describe(s, &(struct wire_part){.msn = s->resume_msn}, target_ms);
+}
+
+void sink_resume(struct sink *s)
+{
+    assert(s->state == SINK_PAUSED);
+    s->state = SINK_RESUMING;
 }
 
 /* --- Parts --- */
@@ -223,12 +263,19 @@ static int sink_bytes(struct sink *s, const struct packager_part *part, const st
     if (part->last) {
         sink_end_segment(s);
     }
+    if (part->last && !skips && s->state == SINK_PAUSING) {
+        s->state = SINK_STOPPED;
+        s->resume_msn = MAX(part->msn, out.msn) + 1;
+    }
     return rc;
 }
 
 int sink_part(void *data, const struct packager_part *part)
 {
     struct sink *s = data;
+    if (s->state == SINK_STOPPED) {
+        return 0;
+    }
     uint64_t msn = part->msn + s->msn_offset;
     cmaf_put_fragment(&s->fragment, (uint32_t)(msn * 64 + part->part % 64 + 1), &part->video,
                       &part->audio);

@@ -10,7 +10,17 @@
 #include "media/package/rendition.h"
 #include "media/worker/chunker.h"
 
+/*   RUNNING   nobody needs it         -> PAUSING
+ *   PAUSING   a segment ends          -> STOPPED; it is needed again: RUNNING
+ *   STOPPED   sink_pause              -> PAUSED
+ *   PAUSED    sink_resume             -> RESUMING; a new configuration: STOPPED
+ *   RESUMING  its configuration comes -> RUNNING
+ * A rendition that begins paused is STOPPED. Then it drops all parts. */
+enum sink_state { SINK_RUNNING, SINK_PAUSING, SINK_STOPPED, SINK_PAUSED, SINK_RESUMING };
+
 struct sink {
+    enum sink_state state;
+    uint64_t resume_msn; /* the first segment with which it may resume */
     struct outlet *outlet;
     struct chunker chunker;
     bool thin, was_thin; /* now; in the open segment */
@@ -38,6 +48,12 @@ int sink_text(struct sink *s, const struct packager_part *segment, const struct 
 void sink_set_thin(struct sink *s, bool thin);
 /* Bits of enum rendition_trait, from its next part on. */
 void sink_add_traits(struct sink *s, unsigned traits);
+/* One that is not needed stops at the end of a segment. */
+void sink_set_needed(struct sink *s, bool is_needed);
+/* Describes it as paused, with its last configuration. The rates are estimates. */
+int sink_pause(struct sink *s, uint32_t bps, uint32_t frame_rate_milli, uint32_t target_ms);
+/* A configuration must follow, and then part 0 of a segment. */
+void sink_resume(struct sink *s);
 /* True when that part, in the source's numbers, is committed already. */
 bool sink_skips(const struct sink *s, uint64_t msn, uint32_t part);
 

@@ -33,6 +33,7 @@ struct worker {
     struct packager *packager;
     struct ladder *ladder;
     struct extras *extras;
+    struct demand demand;
     struct sink sinks[WIRE_RENDITIONS];
     struct blank blank;
     struct chunker *chunkers[WIRE_RENDITIONS + 1]; /* of the renditions with video, and `blank` */
@@ -116,6 +117,7 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
         return error_set(err, WEIR_EPROTO, "malformed start");
     }
     w->started = true;
+    demand_init(&w->demand, start);
     dates_init(&w->outlet.dates, start->wall_ms);
     if (!start->planned && start->low_rendition_height > 0) {
         (void)snprintf(start->names[1], WIRE_NAME_SIZE, "%up", start->low_rendition_height);
@@ -141,6 +143,12 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
     return 0;
 }
 
+static void follow_demand(struct worker *w)
+{
+    ladder_demand(w->ladder, &w->demand.bits);
+    extras_demand(w->extras, &w->demand.bits);
+}
+
 static int on_watch(struct worker *w, const struct wire_frame *f, struct error *err)
 {
     struct wire_watch watch;
@@ -149,6 +157,12 @@ static int on_watch(struct worker *w, const struct wire_frame *f, struct error *
     }
     for (unsigned i = 0; i < w->n_chunkers; i++) {
         chunker_watch(w->chunkers[i], &watch);
+    }
+    if ((watch.requested >> WIRE_THUMBNAILS & 1) != 0) {
+        ladder_request_thumbnail(w->ladder);
+    }
+    if (demand_watch(&w->demand, &watch)) {
+        follow_demand(w);
     }
     return 0;
 }
@@ -256,6 +270,9 @@ static int on_video(struct worker *w, const struct wire_frame *f, struct error *
     }
     if (!w->video_config_new) {
         ladder_video(w->ladder, &frame, packager_msn(w->packager));
+    }
+    if (demand_advance(&w->demand, frame.dts)) {
+        follow_demand(w);
     }
     warn_long_gop(w);
     return 0;

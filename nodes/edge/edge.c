@@ -180,6 +180,15 @@ static bool has_valid_ticket(struct edge *e, const struct http_exchange *ex,
     return visibility_admits(&e->visibility, e->node, path->channel, path->broadcast, ticket);
 }
 
+static bool would_resume(const struct edge *e, const struct edge_path *path)
+{
+    const struct lifecycle_channel *c =
+        path->target == EDGE_PLAYLIST ? lifecycle_live(e->node->views, path->channel) : NULL;
+    const struct lifecycle_rendition *r =
+        c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
+    return r != NULL && r->is_paused;
+}
+
 /* For protected video. False: the request was answered or waits, or a home answers it. */
 static bool admit_watcher(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
@@ -208,6 +217,11 @@ static bool admit_watcher(struct edge *e, struct http_exchange *ex, const struct
         http_keep_for_relay(ex);
     } else {
         http_keep_private(ex);
+    }
+    /* A cache also fetches for strangers. After this answer, it forwards each viewer's request. */
+    if (clearance == CLEARANCE_CACHE && would_resume(e, path)) {
+        edge_error(ex, 403, "this quality is paused: only a viewer's own request resumes it\n");
+        return false;
     }
     return true;
 }

@@ -4,6 +4,7 @@
  *   visibility.c           channels that are not served
  *   hls/live.c             live playlists, rendered once per state; blocking requests
  *   hls/master.c           the live master playlist
+ *   hls/demand.c           reports requests to the worker
  *   hls/variants.c         order and groups of the renditions in any master playlist
  *   hls/aligned.c          lower renditions of whole broadcasts, beside the source
  *   hls/vod.c              master playlists of whole broadcasts, the last window of an ended one
@@ -41,6 +42,7 @@
 #include "media/package/playlist.h"
 #include "nodes/common/endpoint.h"
 #include "nodes/common/role.h"
+#include "nodes/edge/hls/demand.h"
 #include "nodes/edge/visibility.h"
 #include "views/recording/recording.h"
 
@@ -58,11 +60,13 @@ struct edge_waiter {
     struct edge *edge;
     struct http_exchange *ex;
     uint64_t deadline_ns, msn;
-    uint64_t broadcast; /* in the address of a part */
+    uint64_t catch_up_ns; /* until then it also waits for a resumed rendition to catch up */
+    uint64_t broadcast;   /* in the address of a part */
     uint32_t part;
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
     bool skip;
+    bool is_plain; /* it names no segment */
 };
 
 /* A channel with requests: rendered playlists and blocked requests. The first request creates it;
@@ -81,6 +85,7 @@ struct edge_channel {
     unsigned n_slots;
     uint32_t changed; /* bits of slots with news for their waiters */
     struct env_defer wake;
+    struct edge_demand demand;
 #ifdef WEIR_FAULTS
     uint64_t seen_from[LIFECYCLE_RENDITIONS_MAX]; /* Fault playlist_local; by slot */
 #endif
@@ -160,6 +165,8 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* True for a part, a segment or a reload that would be refused as too far in the future. */
 bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+/* A viewer has requested the newest thumbnail. */
+void edge_live_see_thumbnail(struct edge *e, const struct lifecycle_channel *c);
 void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome);
 /* Any channel may have changed. */
 void edge_live_skipped(struct edge *e);
@@ -169,6 +176,7 @@ void edge_live_close(struct edge *e);
  * start. */
 bool edge_live_ready(const struct lifecycle_channel *c);
 unsigned edge_complete_segments(const struct lifecycle_rendition *r);
+/* True with a complete segment since its last pause. */
 bool edge_rendition_ready(const struct lifecycle_rendition *r);
 
 /* Number of complete segments in live playlists: media.window_segments, and at least this many
@@ -226,8 +234,8 @@ struct edge_aligned {
     const char *channel;
     uint64_t broadcast;
     uint32_t rendition;
-    const char *source_prefix;    /* of URIs of the source's segments; NULL: gaps stay */
-    bool final;                   /* the rendition gets no more segments */
+    const char *source_prefix; /* of URIs of the source's segments; NULL: gaps stay */
+    uint64_t final_msn; /* the rendition gets no more segments before this one of the source */
     uint64_t source_msn, own_msn; /* position; zero at first */
 };
 /* The next segments, EDGE_ALIGNED_MAX at most. 1: there may be more; 0: that was the end for

@@ -79,6 +79,7 @@ struct feed {
     struct plan_input input;
     struct plan wanted, tried; /* now; by any worker of this feed */
     bool replaces_source;      /* the wanted ones do */
+    struct plan numbered;      /* of the present worker */
     struct wire_start start;   /* of the present worker */
     unsigned n_frames;
     struct env_timer timer;
@@ -233,6 +234,30 @@ static bool all_know_plans(const struct feed *f, const struct lifecycle_channel 
     return rules_of(f, c) >= VIEW_RULES_5;
 }
 
+/* Bits of what a worker with these renditions makes on demand. */
+static uint32_t on_demand(const struct feed *f, const struct lifecycle_channel *c,
+                          const struct plan *numbered)
+{
+    if (rules_of(f, c) < VIEW_RULES_10 && f->start.on_demand == 0) {
+        return 0;
+    }
+    uint32_t bits = 1u << WIRE_THUMBNAILS;
+    if (f->options.on_demand) {
+        bits |= plan_pausable(&f->input, &f->wanted, f->replaces_source, numbered);
+    }
+    return bits;
+}
+
+static bool encodes_any(const struct plan *plan, uint32_t bits)
+{
+    for (unsigned i = 1; i < WIRE_RENDITIONS && plan->names[i][0] != '\0'; i++) {
+        if ((bits >> i & 1) != 0 && rendition_of(plan->names[i]).kind == RENDITION_ENCODED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Updates f->wanted. True: the present worker lacks something of it. */
 static bool plan(struct feed *f, const struct lifecycle_channel *c)
 {
@@ -246,12 +271,23 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
         const char *name = f->wanted.names[i];
         lacks |= plan_find(&f->tried, name) == 0 && plan_add(&f->tried, name) != 0;
     }
+    if (f->input.flawed || !f->input.common) { /* one that may pause can become the source's copy */
+        lacks |= (f->start.on_demand & ~on_demand(f, c, &f->numbered)) != 0;
+    }
     return lacks && all_know_plans(f, c);
 }
 
-static bool encodes(const struct plan *wanted)
+/* True when the next worker is likely to encode from its start. */
+static bool encodes(const struct feed *f)
 {
-    return rendition_of(wanted->names[1]).kind == RENDITION_ENCODED; /* those come first */
+    const struct lifecycle_channel *c = own_channel(f);
+    uint32_t bits = c != NULL ? ~on_demand(f, c, &f->wanted) : UINT32_MAX;
+    for (unsigned i = 0; c != NULL && i < c->n_renditions; i++) {
+        if (!c->renditions[i]->is_paused) {
+            bits |= 1u << plan_find(&f->wanted, c->renditions[i]->name);
+        }
+    }
+    return encodes_any(&f->wanted, bits);
 }
 
 /* Sets f->position and f->start. */
@@ -261,6 +297,8 @@ static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
     (void)plan(f, c);
     position_start(config, c, &f->backlog, all_know_plans(f, c) ? &f->wanted : NULL, &f->position,
                    &f->start);
+    (void)position_number(c, &f->wanted, &f->numbered);
+    position_on_demand(c, &f->numbered, on_demand(f, c, &f->numbered), &f->position, &f->start);
     f->start.wall_ms = f->options.wall_ms;
     if (f->replaces_source) {
         f->start.first_target_ms = (config->media_segment_ms + 500) / 1000 * 1000;
@@ -385,7 +423,7 @@ static int64_t weighted_load(const struct feed *f, unsigned candidate)
     if (f->candidates.at[candidate]->id != f->node->self->id) {
         return load;
     }
-    return load - (encodes(&f->wanted) ? 1 : OWN_NODE_BONUS);
+    return load - (encodes(f) ? 1 : OWN_NODE_BONUS);
 }
 
 static void choose_best(struct feed *f)
@@ -573,7 +611,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     log_info("transcode_assigned",
              "channel=%s node=%s epoch=%" PRId64 " msn=%" PRIu64 " part=%u rung=%d",
              f->options.channel, f->chosen.name, f->worker_epoch, f->position.next[0].msn,
-             f->position.next[0].part, encodes(&f->wanted));
+             f->position.next[0].part, encodes_any(&f->wanted, UINT32_MAX));
     if (!replay(f)) {
         retry(f);
         return;

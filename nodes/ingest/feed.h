@@ -17,6 +17,7 @@ struct feed_options {
     char channel[NAME_LEN_MAX + 1];
     struct tracker *tracker; /* of the channel; borrowed */
     int64_t session_epoch;
+    bool on_demand;  /* qualities without viewers pause */
     int64_t wall_ms; /* start of the timeline */
     char
         ladder[CONFIG_LADDER_MAX]; /* of the channel, from config_ladder_parse; "": the cluster's */

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "media/intake/timeline.h"
 #include "media/package/rendition.h"
@@ -32,11 +33,12 @@ uint32_t position_number(const struct lifecycle_channel *c, const struct plan *w
     return bits & ~1u;
 }
 
-/* The rendition if workers of this session have made it, else NULL. */
+/* The rendition if workers of this session have made it and it is not paused, else NULL. */
 static const struct lifecycle_rendition *current(const struct lifecycle_channel *c, uint32_t id)
 {
     const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, id);
-    return r != NULL && r->session_epoch == c->session_epoch && (id == 0 || r->n_segments > 0)
+    return r != NULL && !r->is_paused && r->session_epoch == c->session_epoch &&
+                   (id == 0 || r->n_segments > 0)
                ? r
                : NULL;
 }
@@ -107,10 +109,23 @@ static uint64_t number_after(const struct lifecycle_rendition *r)
     return r->next_msn + (r->next_part > 0 ? 1 : 0);
 }
 
+/* After a pause it has the source's numbers. A gap follows a segment that stays incomplete, so that
+ * live playlists do not list that one. */
+static void begin_paused(const struct lifecycle_rendition *r, unsigned id, struct position *p)
+{
+    uint64_t least = r != NULL ? number_after(r) + (r->next_part > 0) : 0;
+    p->first_msn[id] = p->first_msn[0];
+    p->next[id] = (struct wire_position){MAX(least, p->first_msn[0]), 0};
+}
+
 /* It starts a segment where the worker does. */
 static void begin_one(const struct lifecycle_channel *c, unsigned id, struct position *p)
 {
     const struct lifecycle_rendition *before = lifecycle_rendition_by_id(c, id);
+    if (before != NULL && before->is_paused) {
+        begin_paused(before, id, p);
+        return;
+    }
     p->first_msn[id] = before != NULL ? number_after(before) : p->first_msn[0];
     p->next[id] = (struct wire_position){p->first_msn[id], 0};
 }
@@ -217,5 +232,24 @@ void position_start(const struct config *config, const struct lifecycle_channel 
         if ((p->renditions >> i & 1) != 0) {
             memcpy(ret_start->names[i], numbered.names[i], WIRE_NAME_SIZE);
         }
+    }
+}
+
+void position_on_demand(const struct lifecycle_channel *c, const struct plan *numbered,
+                        uint32_t bits, struct position *p, struct wire_start *start)
+{
+    start->on_demand = bits;
+    for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
+        const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, id);
+        bool continues = r != NULL && !r->is_paused && (p->renditions >> id & 1) != 0;
+        if ((bits >> id & 1) == 0 || continues) {
+            continue;
+        }
+        begin_paused(r, id, p);
+        p->renditions |= 1u << id;
+        start->paused |= 1u << id;
+        start->first_msn[id] = p->first_msn[id];
+        start->next[id] = p->next[id];
+        memcpy(start->names[id], numbered->names[id], WIRE_NAME_SIZE);
     }
 }

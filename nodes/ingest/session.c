@@ -305,6 +305,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
                                    .wall_ms = env_wall_ms(s->node->env) - start_ms - kept_ms};
     stream_settings_get(s->node, s->channel, &settings);
     memcpy(options.ladder, settings.ladder, sizeof(options.ladder));
+    options.on_demand = settings.encode == CONFIG_ENCODE_ON_DEMAND;
     (void)snprintf(options.channel, sizeof(options.channel), "%s", s->channel);
     struct feed_events events = {s, on_feed_failed, on_feed_finished, on_feed_warning};
     struct intake_events media = {s, on_skipped, on_track};

@@ -42,6 +42,9 @@ static int pass_start(struct division *d, const struct wire_rendition *m, struct
 {
     struct division_lane *lane = &d->lanes[m->rendition];
     struct bytes start;
+    if (m->paused) {
+        lane->is_paused = true;
+    }
     bytes_init(&start, FRAME_MAX);
     wire_put_rendition(&start, m); /* `m` may point into the lane's frame */
     bytes_close(&lane->start);
@@ -72,11 +75,15 @@ static int pass_part(struct division *d, const struct wire_frame *frame, const s
     if (lane->needs_start && m->part > 0) {
         return 0; /* the division has closed its segment */
     }
+    if (lane->is_paused && m->msn < d->first_msn) {
+        return 0; /* no cut of the previous broadcast would reach it in this one */
+    }
     int rc = lane->needs_start ? repeat_start(d, m, err) : 0;
     if (rc != 0) {
         return rc;
     }
     lane->is_open = !m->last;
+    lane->is_paused = false;
     lane->end = m->start + m->duration;
     lane->part_beat = d->beat;
     return d->pass(d->data, frame, err);
@@ -168,7 +175,8 @@ static bool is_behind_boundary(const struct division *d, int64_t ticks)
 
 static bool has_arrived(const struct division *d, const struct division_lane *lane)
 {
-    return lane->is_held || lane->start.len == 0 || d->beat - lane->part_beat > ENDED_BEATS ||
+    return lane->is_held || lane->is_paused || lane->start.len == 0 ||
+           d->beat - lane->part_beat > ENDED_BEATS ||
            (!lane->is_open && is_behind_boundary(d, lane->end));
 }
 

@@ -28,6 +28,7 @@ struct division_lane {
     int64_t end;        /* of the parts passed on, in ticks */
     uint64_t part_beat; /* when the last one came */
     bool is_open, is_held, needs_start;
+    bool is_paused; /* until its next part is passed on */
 };
 
 /* Gets the frames that can be committed now. Its errors are returned to the caller. */

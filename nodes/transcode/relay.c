@@ -49,14 +49,19 @@ void relay_close(struct relay *r)
     }
 }
 
-static void report(struct relay *r, uint32_t repeated)
+uint32_t relay_wanted(const struct relay *r)
 {
-    struct wire_watch watch = {.repeated = repeated};
+    uint32_t wanted = 0;
     LIST_FOREACH(it, &r->edges)
     {
-        watch.wanted |= 1u << list_entry(it, struct edge, link)->rendition;
+        wanted |= 1u << list_entry(it, struct edge, link)->rendition;
     }
-    r->watch(r->data, &watch);
+    return wanted;
+}
+
+static void report(struct relay *r, uint32_t repeated)
+{
+    r->watch(r->data, &(struct wire_watch){.wanted = relay_wanted(r), .repeated = repeated});
 }
 
 /* Edges send nothing. */

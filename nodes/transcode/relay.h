@@ -19,6 +19,8 @@ void relay_init(struct relay *r, void (*watch)(void *data, const struct wire_wat
 void relay_close(struct relay *r);
 /* Takes ownership of the link. */
 void relay_add(struct relay *r, struct env_stream *link, uint8_t rendition);
+/* Bits of the renditions that edges get. */
+uint32_t relay_wanted(const struct relay *r);
 /* A CHUNK, with the bytes of the whole frame. WEIR_EPROTO. */
 int relay_chunk(struct relay *r, const struct wire_frame *frame, const uint8_t *bytes);
 /* Sends a copy. False: out of memory. */

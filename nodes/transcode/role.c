@@ -22,7 +22,8 @@
 #include "proto/calls/media.pb-c.h"
 
 #define STREAMS_MAX   256
-#define HARDWARE_GAIN 3 /* decoding and scaling remain */
+#define HARDWARE_GAIN 3  /* decoding and scaling remain */
+#define PAUSED_GAIN   10 /* some paused qualities will get viewers */
 #define STREAM_PREFIX "/internal/transcode/stream/"
 
 struct transcode {
@@ -48,7 +49,9 @@ static long load_of(const struct transcode *t)
         for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
             struct rendition r = rendition_of(o->plan.names[id]);
             bool made = id == 0 || o->plan.names[id][0] != '\0';
-            load += made ? rendition_cost(&r) / (o->hardware != NULL ? HARDWARE_GAIN : 1) : 0;
+            uint32_t cost = made ? rendition_cost(&r) : 0;
+            cost /= o->hardware != NULL ? HARDWARE_GAIN : 1;
+            load += stream_is_paused(t->streams[i], id) ? cost / PAUSED_GAIN : cost;
         }
     }
     return (load * 1000 + t->millicores - 1) / t->millicores;
@@ -174,6 +177,18 @@ static void on_local_stream(void *role, const struct node_job *job, struct env_s
     on_upgraded(&taking, link, NULL, 0);
 }
 
+/* NULL: that worker is not here. */
+static struct stream *find_stream(const struct transcode *t, const char *channel, int64_t epoch)
+{
+    for (unsigned i = 0; i < t->n_streams; i++) {
+        const struct stream_options *o = stream_options(t->streams[i]);
+        if (o->worker_epoch == epoch && strcmp(o->channel, channel) == 0) {
+            return t->streams[i];
+        }
+    }
+    return NULL;
+}
+
 struct relaying {
     struct stream *stream;
     uint64_t rendition;
@@ -198,15 +213,22 @@ static void on_chunks(void *data, struct http_exchange *ex)
     const char *channel = http_query(ex, "channel");
     bool valid = channel != NULL && number(ex, "epoch", 10, INT64_MAX, &epoch) &&
                  number(ex, "rendition", 10, WIRE_SOUND_CHUNKS, &r.rendition);
-    for (unsigned i = 0; valid && i < t->n_streams; i++) {
-        const struct stream_options *o = stream_options(t->streams[i]);
-        if (o->worker_epoch == (int64_t)epoch && strcmp(o->channel, channel) == 0) {
-            r.stream = t->streams[i];
-            http_upgrade(ex, "Upgrade: weir-chunks\r\nConnection: Upgrade\r\n", on_edge, &r);
-            return;
-        }
+    r.stream = valid ? find_stream(t, channel, (int64_t)epoch) : NULL;
+    if (r.stream != NULL) {
+        http_upgrade(ex, "Upgrade: weir-chunks\r\nConnection: Upgrade\r\n", on_edge, &r);
+    } else {
+        http_respond_text(ex, 404, "no such worker here");
     }
-    http_respond_text(ex, 404, "no such worker here");
+}
+
+static void on_demand(void *data, struct incoming *in, const void *request)
+{
+    const Weir__WorkerDemandRequest *m = request;
+    struct stream *s = find_stream(data, m->channel, m->worker_epoch);
+    if (s != NULL) {
+        stream_request(s, m->requested);
+    }
+    call_reply(in, NULL);
 }
 
 static void on_divide(void *data, struct incoming *in, const void *request)
@@ -246,6 +268,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     }
     call_serve(node, &weir__worker_load_request__descriptor, on_load, t);
     call_serve(node, &weir__divide_broadcast_request__descriptor, on_divide, t);
+    call_serve(node, &weir__worker_demand_request__descriptor, on_demand, t);
     node->transcode = on_local_stream;
     node->transcode_role = t;
     *ret_state = t;

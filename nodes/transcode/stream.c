@@ -8,13 +8,20 @@
 
 #include "base/crc32c.h"
 #include "base/logging.h"
+#include "base/metrics.h"
 #include "base/process.h"
 #include "media/intake/dates.h"
 #include "media/intake/timeline.h"
+#include "media/package/rendition.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/division.h"
 #include "nodes/transcode/relay.h"
 #include "views/lifecycle/lifecycle.h"
+
+METRIC_STATIC(gauge, encoded_qualities, "weir_transcode_encoded_qualities",
+              "Qualities of video that this node encodes now.");
+METRIC_STATIC(gauge, paused_qualities, "weir_transcode_paused_qualities",
+              "Qualities of video that this node does not encode, because nobody watches them.");
 
 /* Above these the reading side waits. */
 #define TO_WORKER_MAX   (8u << 20)
@@ -25,8 +32,8 @@
 /* Beats without progress after which a worker with pending input counts as hanging. */
 #define HANG_BEATS 16
 
-struct rendition {
-    bool started;
+struct output {
+    bool started, is_paused;
     char name[LIFECYCLE_NAME_MAX + 1];
     uint64_t msn;      /* of the object being written */
     uint64_t position; /* in it */
@@ -47,17 +54,27 @@ struct stream {
     struct division division;
     uint64_t next_broadcast; /* of the last division sent to the log */
     struct bytes in;         /* from the worker */
-    struct rendition renditions[WIRE_RENDITIONS];
+    struct output renditions[WIRE_RENDITIONS];
     bool link_paused, worker_paused, ended;
     uint64_t written;    /* to the worker */
     int64_t read_max;    /* the most bytes that it has read so far */
     unsigned idle_beats; /* since it last read something */
 };
 
+static void count_quality(const struct output *r, int change)
+{
+    if (r->started && rendition_of(r->name).kind == RENDITION_ENCODED) {
+        metric_add(r->is_paused ? paused_qualities : encoded_qualities, change);
+    }
+}
+
 /* --- The end --- */
 
 void stream_kill(struct stream *s)
 {
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        count_quality(&s->renditions[i], -1);
+    }
     env_timer_close(&s->beat);
     relay_close(&s->relay);
     division_close(&s->division);
@@ -194,13 +211,14 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     if (wire_get_rendition(f, &m) < 0) {
         return error_set(err, WEIR_EPROTO, "malformed rendition");
     }
-    struct rendition *r = &s->renditions[m.rendition];
+    struct output *r = &s->renditions[m.rendition];
     /* Named by its content: the next worker writes the same object again. */
     uint8_t hash[INIT_HASH_BYTES];
     char hex[2 * INIT_HASH_BYTES + 1], object[COMMIT_OBJECT_MAX];
     crypto_generichash(hash, sizeof(hash), m.init, m.init_len, NULL, 0);
     sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
     (void)snprintf(object, sizeof(object), "%016" PRIx64 "/init-%s.mp4", s->options.broadcast, hex);
+    count_quality(r, -1);
     name_rendition(s, m.rendition, r->name, sizeof(r->name));
     Weir__RenditionStart start = WEIR__RENDITION_START__INIT;
     start.worker_epoch = s->options.worker_epoch;
@@ -219,7 +237,9 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.discontinuity = m.discontinuity || (!r->started && s->options.discontinuity);
     start.part_target_ms = s->node->config->media_part_ms;
     start.target_duration_ms = m.target_duration_ms;
+    start.paused = r->is_paused = m.paused;
     r->started = true;
+    count_quality(r, 1);
     return commits_add(s->commits, m.rendition, object, 0, m.init, m.init_len, &start.base, err);
 }
 
@@ -229,7 +249,7 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     if (wire_get_part(f, &m) < 0 || m.start < 0 || !s->renditions[m.rendition].started) {
         return error_set(err, WEIR_EPROTO, "malformed part");
     }
-    struct rendition *r = &s->renditions[m.rendition];
+    struct output *r = &s->renditions[m.rendition];
     if (!r->open || r->msn != m.msn) {
         r->msn = m.msn;
         r->position = 0;
@@ -429,6 +449,7 @@ static void on_divided(void *data, bool is_accepted)
         log_info("broadcast_divided", "channel=%s previous=%016" PRIx64 " broadcast=%016" PRIx64,
                  s->options.channel, s->options.broadcast, s->next_broadcast);
         s->options.broadcast = s->next_broadcast;
+        stream_request(s, 1u << WIRE_THUMBNAILS);
     }
     int rc = division_end(&s->division, is_accepted, &err);
     if (rc != 0) {
@@ -514,6 +535,16 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
 const struct stream_options *stream_options(const struct stream *s)
 {
     return &s->options;
+}
+
+void stream_request(struct stream *s, uint32_t requested)
+{
+    on_watch(s, &(struct wire_watch){.wanted = relay_wanted(&s->relay), .requested = requested});
+}
+
+bool stream_is_paused(const struct stream *s, unsigned rendition)
+{
+    return s->renditions[rendition].is_paused;
 }
 
 void stream_divide(struct stream *s)

@@ -33,6 +33,9 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
 const struct stream_options *stream_options(const struct stream *s);
 /* Sends chunks of that rendition to an edge. Takes ownership of `link`. */
 void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition);
+/* Viewers have requested these: bits as in WATCH. */
+void stream_request(struct stream *s, uint32_t requested);
+bool stream_is_paused(const struct stream *s, unsigned rendition);
 /* Continues as a new broadcast from the next key frame on; the options then name that one. */
 void stream_divide(struct stream *s);
 /* Ends it now; `closed` does not run. */

@@ -253,14 +253,15 @@ static struct lifecycle_rendition *by_id(const struct lifecycle_channel *c, uint
 }
 
 /* Checks the first number of a worker that restarts a rendition. */
-static int check_restart(const struct lifecycle_rendition *r, const Weir__RenditionStart *m)
+static int check_restart(const struct lifecycle_rendition *r, const Weir__RenditionStart *m,
+                         bool is_paused)
 {
     if (strcmp(r->name, m->name) != 0) {
         return VERDICT_EXISTS;
     }
     bool next = m->first_msn == r->next_msn && (r->next_part == 0 || !m->discontinuity);
     bool close = r->next_part > 0 && m->first_msn == r->next_msn + 1;
-    return next || close ? VERDICT_OK : VERDICT_ORDER;
+    return next || close || is_paused ? VERDICT_OK : VERDICT_ORDER;
 }
 
 static int check_begin(const struct lifecycle_channel *c, uint32_t rules,
@@ -315,7 +316,9 @@ static int fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m)
     }
     struct lifecycle_rendition *r = by_id(c, m->rendition);
     bool begins = r == NULL;
-    int rc = begins ? check_begin(c, fold_rules(f->txn), m) : check_restart(r, m);
+    bool is_paused = (!begins && r->is_paused) ||
+                     (m->paused && m->rendition != 0 && fold_rules(f->txn) >= VIEW_RULES_10);
+    int rc = begins ? check_begin(c, fold_rules(f->txn), m) : check_restart(r, m, is_paused);
     if (rc != VERDICT_OK) {
         return rc;
     }
@@ -327,7 +330,7 @@ static int fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m)
         text_copy(r->name, sizeof(r->name), m->name);
         r->part_target_ms = m->part_target_ms;
         r->target_duration_ms = m->target_duration_ms;
-    } else if (m->first_msn > r->next_msn) {
+    } else if (is_paused || m->first_msn > r->next_msn) {
         rc = close_segment(f, r);
     }
     text_copy(r->codecs, sizeof(r->codecs), m->codecs);
@@ -338,7 +341,12 @@ static int fold_start(struct lifecycle_fold *f, const Weir__RenditionStart *m)
     if (fold_rules(f->txn) >= VIEW_RULES_8) {
         r->traits |= (uint8_t)m->traits;
     }
-    start_position(c, r, m);
+    if (is_paused) {
+        r->is_paused = r->has_paused = true;
+        r->start_discontinuity = false;
+    } else {
+        start_position(c, r, m);
+    }
     r->worker_epoch = c->worker_epoch;
     r->session_epoch = c->session_epoch;
     rc = rc == 0 ? start_init(f, r, m) : rc;
@@ -370,6 +378,28 @@ static struct lifecycle_segment *open_segment(struct lifecycle_rendition *r,
     return s;
 }
 
+/* `first` takes the discontinuities of the source, whose segment may be still to come. */
+static int end_pause(struct lifecycle_fold *f, struct lifecycle_rendition *r,
+                     struct lifecycle_segment *first)
+{
+    const struct lifecycle_rendition *source = by_id(f->channel, 0);
+    unsigned n = source != NULL ? source->n_segments : 0;
+    while (n > 0 && source->segments[n - 1]->msn > first->msn) {
+        n--;
+    }
+    const struct lifecycle_segment *s = n > 0 ? source->segments[n - 1] : NULL;
+    if (s != NULL && s->msn == first->msn) {
+        first->discontinuity = s->discontinuity;
+        first->discontinuities = s->discontinuities;
+    } else if (s != NULL) {
+        first->discontinuity = source->session_epoch != f->channel->session_epoch ||
+                               (source->start_discontinuity && source->start_msn == first->msn);
+        first->discontinuities = s->discontinuities + first->discontinuity;
+    }
+    r->is_paused = false;
+    return lifecycle_put_rendition(f->txn, f->channel, r);
+}
+
 static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
 {
     struct lifecycle_channel *c = f->channel;
@@ -384,7 +414,9 @@ static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
         !epoch_is_current(r->worker_epoch, c->worker_epoch)) {
         return VERDICT_NOT_FOUND;
     }
-    if (m->msn != r->next_msn || m->part != r->next_part || m->part >= LIFECYCLE_PARTS_MAX) {
+    bool skips = r->is_paused && m->msn > r->next_msn && m->msn < LIFECYCLE_MSN_MAX;
+    if ((m->msn != r->next_msn && !skips) || m->part != r->next_part ||
+        m->part >= LIFECYCLE_PARTS_MAX) {
         return VERDICT_ORDER;
     }
     struct lifecycle_segment *s = m->part == 0 ? open_segment(r, m) : lifecycle_newest(r);
@@ -399,13 +431,16 @@ static int fold_part(struct lifecycle_fold *f, const Weir__PartCommitted *m)
     }
     s->append_ms = f->record->append_ms;
     s->complete = m->last;
-    r->next_msn += m->last ? 1 : 0;
+    r->next_msn = m->msn + (m->last ? 1 : 0);
     r->next_part = m->last ? 0 : m->part + 1;
     c->part_ms = f->record->append_ms;
     lifecycle_timeline_update(c);
     f->outcome->has_rendition = true;
     f->outcome->rendition = r->id;
-    int rc = m->last ? update_summary(f, r, s) : 0;
+    int rc = r->is_paused ? end_pause(f, r, s) : 0;
+    if (rc == 0 && m->last) {
+        rc = update_summary(f, r, s);
+    }
     rc = rc == 0 ? recording_on_part(f, r, m->size) : rc;
     return rc == 0 ? lifecycle_put_segment(f->txn, c, r->id, s) : rc;
 }

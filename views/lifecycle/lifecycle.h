@@ -12,6 +12,7 @@
  *   exactly the next (msn, part) of a rendition that this worker has started. A worker that takes
  *   over in the middle of a segment starts with that segment's number and commits from the next
  *   part on; numbers never go back.
+ * - A paused rendition skips numbers: it continues with part 0 of any later segment.
  * - BroadcastEnd of the current session closes open segments and makes the broadcast a VOD. One for
  *   a timeout counts only without activity since its sender's view.
  * - BroadcastDivide of the current worker does the same, but the channel stays live with a new
@@ -101,6 +102,7 @@ struct lifecycle_rendition {
     int64_t worker_epoch, session_epoch;        /* the worker and session that last started it */
     uint64_t start_msn;                         /* first segment of that start */
     bool start_discontinuity;
+    bool is_paused, has_paused; /* now; at any time of the stream, so it may lack segments */
     /* The next part is (next_msn, next_part); next_part > 0: segment next_msn is open. */
     uint64_t next_msn;
     uint32_t next_part;

@@ -313,12 +313,13 @@ static const struct lifecycle_segment *ring_find(struct views *views, const char
     const struct lifecycle_channel *c = lifecycle_live(views, channel);
     const struct lifecycle_rendition *r =
         c != NULL && c->broadcast.id == broadcast ? lifecycle_rendition_by_id(c, rendition) : NULL;
-    if (r == NULL || r->n_segments == 0 || msn < r->segments[0]->msn ||
-        msn - r->segments[0]->msn >= r->n_segments) {
+    const struct lifecycle_segment *newest = r != NULL ? lifecycle_newest(r) : NULL;
+    if (newest == NULL || msn > newest->msn || newest->msn - msn >= r->n_segments) {
         return NULL;
     }
-    const struct lifecycle_segment *s = r->segments[msn - r->segments[0]->msn]; /* no gaps */
-    return s->earlier_broadcast == 0 ? s : NULL;
+    /* Segments before a pause are not at their index. */
+    const struct lifecycle_segment *s = r->segments[r->n_segments - 1 - (newest->msn - msn)];
+    return s->msn == msn && s->earlier_broadcast == 0 ? s : NULL;
 }
 
 static int read_served(struct views *views, const char *channel, uint64_t broadcast,

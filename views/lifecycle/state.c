@@ -346,7 +346,8 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
 /* Rendition, written when it starts or a segment changes its summary; other changes by parts are in
  * its newest segment. u8 id, name, codecs, be32 width, height, frame rate, bandwidth, part target,
  * target duration, init, init object, be64 worker epoch, session epoch, start msn, u8 start
- * discontinuity, be64 next msn, be32 peak bandwidth, u8 dependent, u8 traits if there are any. */
+ * discontinuity, be64 next msn, be32 peak bandwidth, u8 dependent, u8 traits if there are any.
+ * One that has paused always has the traits, and then u8 is paused. */
 int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel *c,
                             const struct lifecycle_rendition *r)
 {
@@ -372,8 +373,11 @@ int lifecycle_put_rendition(struct fold_txn *txn, const struct lifecycle_channel
     bytes_put_be64(&b, r->next_msn);
     bytes_put_be32(&b, r->peak_bandwidth);
     bytes_put_u8(&b, r->dependent);
-    if (r->traits != 0) {
+    if (r->traits != 0 || r->has_paused) {
         bytes_put_u8(&b, r->traits);
+    }
+    if (r->has_paused) {
+        bytes_put_u8(&b, r->is_paused);
     }
     return value_put_bytes(txn, &k, &b);
 }
@@ -401,6 +405,8 @@ int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycl
     ret->peak_bandwidth = cursor_be32(&c);
     ret->dependent = cursor_u8(&c) != 0;
     ret->traits = cursor_left(&c) > 0 ? cursor_u8(&c) : 0;
+    ret->has_paused = cursor_left(&c) > 0;
+    ret->is_paused = ret->has_paused && cursor_u8(&c) != 0;
     return value_close(&c);
 }
 

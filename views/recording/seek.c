@@ -66,23 +66,45 @@ static int64_t end_of(const struct recording_row *row, enum recording_axis axis)
     return ends[axis];
 }
 
+/* The segment with that number, or else the first one behind that pause of its rendition. */
+static int row_from(const struct recording *r, uint32_t rendition, int64_t msn,
+                    struct recording_row *ret_row)
+{
+    int rc = recording_row(r, rendition, msn, ret_row);
+    if (rc != WEIR_ENOTFOUND || rendition == 0) {
+        return rc;
+    }
+    struct view_key k = lifecycle_key_broadcast('s', r->channel, r->id);
+    view_key_u8(&k, rendition);
+    view_key_number(&k, msn);
+    rc = fold_scan_from(r->txn, k.data, k.len - 8, k.data, k.len, false, take_msn, &msn);
+    return rc < 0 ? rc : recording_row(r, rendition, msn, ret_row);
+}
+
 /* Two of three steps interpolate, because segments are mostly alike. The third one bisects. */
 static int search(const struct recording *r, uint32_t rendition, const struct recording_row *bounds,
                   enum recording_axis axis, int64_t value, struct recording_row *ret)
 {
     struct recording_row low = bounds[0], high = bounds[end_of(&low, axis) <= value];
+    int64_t high_from = high.span.from.msn; /* no segment lies between this number and `high` */
     for (unsigned step = 0; end_of(&high, axis) > value; step++) {
-        int64_t n = high.span.from.msn - low.span.from.msn;
+        int64_t n = high_from - low.span.from.msn;
         if (n <= 1) {
             break;
         }
         int64_t each = (end_of(&high, axis) - end_of(&low, axis)) / n + 1;
         int64_t ahead = step % 3 == 2 ? n / 2 : (value - end_of(&low, axis)) / each;
-        int rc = recording_row(r, rendition, low.span.from.msn + (ahead > 0 ? ahead : 1), ret);
+        int64_t msn = low.span.from.msn + (ahead > 0 ? ahead : 1);
+        int rc = row_from(r, rendition, msn, ret);
         if (rc != 0) {
             return rc;
         }
-        *(end_of(ret, axis) > value ? &high : &low) = *ret;
+        if (end_of(ret, axis) > value) {
+            high = *ret;
+            high_from = msn;
+        } else {
+            low = *ret;
+        }
     }
     *ret = high;
     return 0;

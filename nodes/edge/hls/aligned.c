@@ -1,7 +1,7 @@
 /* A lower rendition of a whole broadcast, aligned with the source. The same position shows the same
  * moment in both, and discontinuities are in the same places (section 6.2.4). Where the lower one
- * has nothing, or less than the source, because it started later or its worker died, the source's
- * segment replaces it. If that has other tracks or codecs, the playlist marks a gap. */
+ * has nothing, or less than the source, because it started later, paused or lost its worker, the
+ * source's segment replaces it. If that has other tracks or codecs, the playlist marks a gap. */
 #include <stdlib.h>
 
 #include "nodes/edge/edge.h"
@@ -82,7 +82,7 @@ static int merge(struct edge_aligned *a, const struct rows *source, const struct
         bool own_covers = o != NULL && covers(o, s);
         /* Without a matching segment: has the rendition skipped this one, or will it follow? */
         bool passed = o != NULL && (o->listed.complete || o->start_us > s->start_us + SAME_US);
-        if (!own_covers && !passed && !a->final) {
+        if (!own_covers && !passed && s->listed.msn >= a->final_msn) {
             return 0;
         }
         ret[(*ret_n)++] = listed(a, s, own_covers ? o : NULL);

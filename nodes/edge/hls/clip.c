@@ -68,7 +68,7 @@ static int render_media(struct edge *e, const struct edge_path *path, struct rec
                                    .rendition = of.id,
                                    .source_prefix =
                                        edge_source_fits(e, path, &of) ? "../source/" : NULL,
-                                   .final = true,
+                                   .final_msn = UINT64_MAX,
                                    .source_msn = (uint64_t)span->from.msn,
                                    .own_msn = (uint64_t)first.span.from.msn};
     int n = collect(r, &aligned, span->to.msn, segments);

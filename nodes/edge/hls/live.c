@@ -16,6 +16,8 @@
 #define READY_SEGMENTS 3
 /* A rendition missing for so long after a reconnect will not return. */
 #define NOT_BEGUN_US 5000000
+/* A player that starts on a playlist which lags keeps that delay. But its viewer waits meanwhile. */
+#define CATCH_UP_NS 500000000u
 
 /* --- Channels --- */
 
@@ -115,14 +117,15 @@ static unsigned slot_of(struct edge_channel *ch, uint32_t id)
 
 bool edge_live_ready(const struct lifecycle_channel *c)
 {
-    bool all = c->n_renditions > 0, enough = false;
+    bool all = true, any = false, enough = false;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
-        bool current = lifecycle_rendition_current(c, r);
+        bool current = !r->has_paused && lifecycle_rendition_current(c, r);
+        any = any || !r->has_paused;
         all = all && (!current || edge_rendition_ready(r));
         enough = enough || (current && edge_complete_segments(r) >= READY_SEGMENTS);
     }
-    return all || enough;
+    return (any && all) || enough;
 }
 
 /* Discontinuities up to that segment. A rendition that began late takes the source's count, as
@@ -202,7 +205,8 @@ static unsigned reports_of(const struct lifecycle_channel *c, const struct lifec
     unsigned n = 0;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *o = c->renditions[i];
-        if (o == r || o->n_segments == 0 || rendition_of(o->name).kind == RENDITION_CAPTIONS ||
+        if (o == r || o->n_segments == 0 || o->is_paused ||
+            rendition_of(o->name).kind == RENDITION_CAPTIONS ||
             !lifecycle_rendition_current(c, o)) {
             continue;
         }
@@ -344,6 +348,16 @@ static bool reached(const struct lifecycle_rendition *r, bool has_part, uint64_t
     return (s != NULL && s->msn == msn && part < s->n_parts) || r->next_part > 0;
 }
 
+static bool is_due(const struct edge *e, const struct edge_waiter *w,
+                   const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    if (w->is_plain) {
+        return !edge_demand_is_pending(c, r) ||
+               (edge_rendition_ready(r) && env_now_ns(e->node->env) >= w->catch_up_ns);
+    }
+    return reached(r, w->has_part, w->msn, w->part) && (w->media || edge_rendition_ready(r));
+}
+
 static void waiter_free(struct edge_waiter *w)
 {
     w->edge->n_waiters--;
@@ -393,7 +407,7 @@ static void waiter_answer(struct edge_waiter *w, struct edge_channel *ch,
     waiter_free(w);
     http_on_abort(copy.ex, NULL, NULL);
     if (!copy.media) {
-        send_playlist(ch, copy.ex, c, r, copy.skip, true);
+        send_playlist(ch, copy.ex, c, r, copy.skip, !copy.is_plain);
         return;
     }
     send_part(ch->edge, c, r, &copy);
@@ -420,8 +434,12 @@ static void wait_for(struct edge_channel *ch, struct http_exchange *ex,
 }
 
 /* NULL when the request may be answered or blocked. */
-static const char *too_far(const struct lifecycle_rendition *r, const struct edge_reload *want)
+static const char *too_far(const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
+                           const struct edge_reload *want)
 {
+    if (edge_demand_is_pending(c, r) && c->renditions[0]->next_msn >= r->next_msn) {
+        r = c->renditions[0]; /* it will catch up with the source */
+    }
     uint64_t last = r->next_msn > 0 ? r->next_msn - 1 : 0; /* complete */
     uint32_t target = r->part_target_ms > 0 ? r->part_target_ms : 1;
     /* The Advance Part Limit: three seconds of short parts, or three long ones. */
@@ -435,38 +453,32 @@ static const char *too_far(const struct lifecycle_rendition *r, const struct edg
     return NULL;
 }
 
-static void answer_or_wait(struct edge *e, struct http_exchange *ex,
+static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
                            const struct edge_reload *want)
 {
-    struct edge_channel *ch = channel_get(e, c);
-    if (ch == NULL) {
-        edge_fail(ex, WEIR_ENOMEM, "playlist");
-        return;
-    }
-    if (!want->has_msn) {
-        send_playlist(ch, ex, c, r, want->skip, false);
-        return;
-    }
-    const char *wrong = too_far(r, want);
+    const struct edge_waiter w = {.catch_up_ns = env_now_ns(ch->edge->node->env) + CATCH_UP_NS,
+                                  .msn = want->msn,
+                                  .part = want->part,
+                                  .has_part = want->has_part,
+                                  .skip = want->skip,
+                                  .is_plain = !want->has_msn};
+    const char *wrong = want->has_msn ? too_far(c, r, want) : NULL;
     if (wrong != NULL) {
         edge_error(ex, 400, "%s\n", wrong);
-        return;
+    } else if (is_due(ch->edge, &w, c, r)) {
+        send_playlist(ch, ex, c, r, want->skip, want->has_msn);
+    } else {
+        wait_for(ch, ex, r, &w);
     }
-    if (reached(r, want->has_part, want->msn, want->part)) {
-        send_playlist(ch, ex, c, r, want->skip, true);
-        return;
-    }
-    const struct edge_waiter w = {
-        .msn = want->msn, .part = want->part, .has_part = want->has_part, .skip = want->skip};
-    wait_for(ch, ex, r, &w);
 }
 
 /* True when the rendition has ended. In a new session it returns soon, or never. */
 static bool has_ended(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||
-           (!lifecycle_rendition_current(c, r) && c->end_us - r->end_us > NOT_BEGUN_US);
+           (!r->is_paused && !lifecycle_rendition_current(c, r) &&
+            c->end_us - r->end_us > NOT_BEGUN_US);
 }
 
 /* With a 404 players switch to another rendition; an ended playlist would end the stream for
@@ -495,12 +507,28 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
     const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
     if (r == NULL) {
         edge_error(ex, 404, "%s has no rendition %s\n", path->channel, path->rendition);
-    } else if (!edge_rendition_ready(r)) {
+        return;
+    }
+    struct edge_channel *ch = channel_get(e, c);
+    if (ch == NULL) {
+        edge_fail(ex, WEIR_ENOMEM, "playlist");
+        return;
+    }
+    edge_demand_rendition(&ch->demand, e->node, c, r);
+    if (!r->has_paused && !edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
     } else if (has_ended(c, r)) {
         refuse_ended(ex, r);
     } else {
-        answer_or_wait(e, ex, c, r, &want);
+        answer_or_wait(ch, ex, c, r, &want);
+    }
+}
+
+void edge_live_see_thumbnail(struct edge *e, const struct lifecycle_channel *c)
+{
+    struct edge_channel *ch = channel_get(e, c);
+    if (ch != NULL) {
+        edge_demand_thumbnail(&ch->demand, e->node, c);
     }
 }
 
@@ -561,7 +589,7 @@ bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct e
         struct edge_reload want;
         return edge_reload_parse(http_query(ex, "_HLS_msn"), http_query(ex, "_HLS_part"), NULL,
                                  &want) == NULL &&
-               want.has_msn && too_far(r, &want) != NULL;
+               want.has_msn && too_far(c, r, &want) != NULL;
     }
     if (path->broadcast != c->broadcast.id || path->msn < r->next_msn) {
         return false;
@@ -578,7 +606,7 @@ static void channel_wake_rendition(struct edge_channel *ch, const struct lifecyc
     LIST_FOREACH_SAFE(it, next, &ch->waiters[slot_of(ch, r->id)])
     {
         struct edge_waiter *w = list_entry(it, struct edge_waiter, link);
-        if (reached(r, w->has_part, w->msn, w->part)) {
+        if (is_due(ch->edge, w, c, r)) {
             waiter_answer(w, ch, c, r);
         }
     }
@@ -646,10 +674,15 @@ static void channel_wake(struct env_defer *defer)
     ch->changed = 0;
     channel_refresh(ch, c);
     for (unsigned i = 0; i < c->n_renditions; i++) {
-        if ((changed >> slot_of(ch, c->renditions[i]->id) & 1) != 0) {
-            channel_wake_rendition(ch, c, c->renditions[i]);
+        const struct lifecycle_rendition *r = c->renditions[i];
+        unsigned slot = slot_of(ch, r->id);
+        if ((changed >> slot & 1) != 0) {
+            channel_wake_rendition(ch, c, r);
         }
-        channel_release_stale(ch, c, c->renditions[i]);
+        channel_release_stale(ch, c, r);
+        if (r->is_paused && !list_empty(&ch->waiters[slot])) {
+            edge_demand_rendition(&ch->demand, ch->edge->node, c, r);
+        }
     }
 }
 

@@ -22,9 +22,19 @@ unsigned edge_complete_segments(const struct lifecycle_rendition *r)
     return r->n_segments - (r->next_part > 0 ? 1 : 0);
 }
 
+/* True when it has more than `n` complete segments since its last pause. */
+static bool has_more_than(const struct lifecycle_rendition *r, unsigned n)
+{
+    unsigned complete = edge_complete_segments(r);
+    if (r->is_paused || complete <= n) {
+        return false;
+    }
+    return !r->has_paused || r->segments[complete - 1 - n]->msn + 1 + n == r->next_msn;
+}
+
 bool edge_rendition_ready(const struct lifecycle_rendition *r)
 {
-    return edge_complete_segments(r) > 0;
+    return has_more_than(r, 0);
 }
 
 uint64_t edge_window_us(const struct lifecycle_rendition *r)
@@ -37,7 +47,8 @@ unsigned edge_window(const struct edge *e, const struct lifecycle_rendition *r)
 {
     unsigned complete = edge_complete_segments(r), n = 0;
     uint64_t us = 0;
-    while (n < complete && (n < e->node->config->media_window_segments || us < edge_window_us(r))) {
+    while (has_more_than(r, n) &&
+           (n < e->node->config->media_window_segments || us < edge_window_us(r))) {
         us += r->segments[complete - 1 - n]->duration_us;
         n++;
     }
@@ -65,7 +76,8 @@ static bool is_too_short(const struct lifecycle_rendition *r,
                          const struct lifecycle_rendition *source)
 {
     uint64_t us = 0;
-    if (source->n_segments == 0 || r->segments[0]->start_us <= source->segments[0]->start_us) {
+    if (r->has_paused || source->n_segments == 0 ||
+        r->segments[0]->start_us <= source->segments[0]->start_us) {
         return false;
     }
     for (unsigned i = 0; i < edge_complete_segments(r); i++) {
@@ -76,6 +88,12 @@ static bool is_too_short(const struct lifecycle_rendition *r,
 
 bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
+    if (r->is_paused) { /* each session declares it again */
+        return r->session_epoch != c->session_epoch && c->part_ms - c->session_ms > STALE_US / 1000;
+    }
+    if (r->has_paused) { /* it resumes in the past */
+        return c->end_us - r->end_us > STALE_US + r->target_duration_ms * 2000ll;
+    }
     bool whole =
         r->codecs[0] == 0 && rendition_of(r->name).kind == RENDITION_CAPTIONS; /* segments */
     return c->end_us - r->end_us > STALE_US + (whole ? r->target_duration_ms * 1000ll : 0);
@@ -104,7 +122,8 @@ static bool is_thin(const struct lifecycle_rendition *r, const struct lifecycle_
 static bool is_usable(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
-    if (!lifecycle_rendition_current(c, r) || !edge_rendition_ready(r)) {
+    bool is_current = r->is_paused || lifecycle_rendition_current(c, r);
+    if (!is_current || !(r->has_paused || edge_rendition_ready(r))) {
         return false;
     }
     if (source == NULL || r == source || !edge_rendition_ready(source)) {
@@ -152,6 +171,14 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
                                !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
 }
 
+static uint32_t average_of(const struct lifecycle_rendition *r)
+{
+    if (!edge_rendition_ready(r)) {
+        return r->bandwidth / 5 * 4; /* the worker has added a quarter for peaks */
+    }
+    return edge_average_bandwidth(r->segments[edge_complete_segments(r) - 1]);
+}
+
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out)
 {
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
@@ -159,9 +186,7 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
         if (is_offered(c, r)) {
-            const struct lifecycle_segment *newest = r->segments[edge_complete_segments(r) - 1];
-            list[n++] =
-                (struct edge_variant){r, edge_live_bandwidth(e, r), edge_average_bandwidth(newest)};
+            list[n++] = (struct edge_variant){r, edge_live_bandwidth(e, r), average_of(r)};
         }
     }
     struct config_languages languages = stream_languages(e->node, c->name);

@@ -9,6 +9,7 @@
 
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
+#include "media/worker/demand.h"
 #include "nodes/edge/edge.h"
 
 #define KEPT_MAX       128
@@ -17,6 +18,8 @@
 #define PIECE_SEGMENTS 128    /* about a millisecond */
 #define WAITERS_MAX    10000
 #define URI_BYTES      96
+/* With those that the source gets while the first part is on its way. */
+#define RESUMABLE_SEGMENTS (DEMAND_PAST_SEGMENTS + 2)
 
 /* The lines of PIECE_SEGMENTS segments, plain and compressed. */
 struct piece {
@@ -191,6 +194,19 @@ static int collect_source(struct edge *e, struct timeline *t)
     return rc != 0 ? rc : c.left == 0;
 }
 
+/* A paused rendition may still resume with the last segments. Listed ones must never change. */
+static uint64_t final_msn(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    if (r == NULL || edge_rendition_stale(c, r)) {
+        return UINT64_MAX;
+    }
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    if (!r->is_paused || source == NULL || source->next_msn < RESUMABLE_SEGMENTS) {
+        return 0;
+    }
+    return source->next_msn - RESUMABLE_SEGMENTS;
+}
+
 static int collect_lower(struct edge *e, struct timeline *t)
 {
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, t->channel);
@@ -198,7 +214,7 @@ static int collect_lower(struct edge *e, struct timeline *t)
     const struct lifecycle_rendition *r = live ? lifecycle_rendition_find(c, t->name) : NULL;
     struct playlist_segment found[EDGE_ALIGNED_MAX];
     unsigned n = 0;
-    t->aligned.final = r == NULL || edge_rendition_stale(c, r);
+    t->aligned.final_msn = final_msn(c, r);
     int rc = edge_aligned_next(&t->aligned, found, &n);
     for (unsigned i = 0; rc >= 0 && i < n; i++) {
         int added = segment_add(t, &found[i]);

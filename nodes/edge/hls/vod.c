@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "base/grow.h"
+#include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/common/audience/right.h"
 #include "nodes/common/source_copy.h"
@@ -14,8 +15,9 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 
-#define URI_BYTES    96
-#define MASTER_BYTES 8192
+#define URI_BYTES           96
+#define MASTER_BYTES        8192
+#define COVERED_PERCENT_MIN 90
 
 struct kept_key {
     char name[URI_BYTES + NAME_LEN_MAX];
@@ -61,7 +63,8 @@ static int collect(void *data, const struct lifecycle_segment *s)
     if (!s->complete) {
         return 0;
     }
-    if (c->n >= c->max && c->us >= c->us_min) {
+    bool is_before_pause = c->n > 0 && s->msn + 1 != c->segments[c->n - 1].msn;
+    if (is_before_pause || (c->n >= c->max && c->us >= c->us_min)) {
         return 1;
     }
     struct playlist_segment *grown = grow(c->segments, c->n, &c->cap, sizeof(*grown));
@@ -135,31 +138,67 @@ static void finish(struct edge *e, struct http_exchange *ex, const struct kept_k
 struct variants {
     struct edge *e;
     const struct edge_path *path;
+    int64_t source_us;
     unsigned n;
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
     struct lifecycle_rendition renditions[LIFECYCLE_RENDITIONS_MAX];
 };
 
-/* 1: this is the newest complete segment. */
-static int take_average(void *data, const struct lifecycle_segment *s)
+/* A running broadcast may get more renditions. */
+static uint64_t live_version(struct edge *e, const struct edge_path *path)
 {
-    *(uint32_t *)data = edge_average_bandwidth(s);
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    return c != NULL && c->broadcast.id == path->broadcast ? c->version : UINT64_MAX;
+}
+
+struct totals {
+    uint32_t average_bandwidth;
+    int64_t us;
+};
+
+/* 1: this is the newest complete segment. */
+static int take_totals(void *data, const struct lifecycle_segment *s)
+{
+    *(struct totals *)data =
+        (struct totals){edge_average_bandwidth(s), s->us_before + (int64_t)s->duration_us};
     return s->complete;
+}
+
+/* For a rendition that has paused, and has `us` of its own. The source fills the rest, and is too
+ * large for its viewers' lines. */
+static bool is_worth_listing(const struct variants *v, const struct lifecycle_rendition *r,
+                             int64_t us)
+{
+    const struct lifecycle_rendition *source = &v->renditions[0];
+    if (us >= v->source_us && live_version(v->e, v->path) == UINT64_MAX) {
+        return true;
+    }
+    if (source_is_flawed(source) || source_is_mixed(source)) {
+        return source_copy_is(r, source);
+    }
+    return codec_is_common(source->codecs) && rendition_has_video(r->name) &&
+           us * 100 >= v->source_us * COVERED_PERCENT_MIN;
 }
 
 static int add_variant(void *data, const struct lifecycle_rendition *r)
 {
     struct variants *v = data;
     const struct edge_path *path = v->path;
-    uint32_t average = 0;
+    struct totals totals = {0};
     int rc = lifecycle_segments(v->e->node->views, path->channel, path->broadcast, r->id, true,
-                                take_average, &average);
+                                take_totals, &totals);
     if (rc != 1 || v->n == LIFECYCLE_RENDITIONS_MAX) {
         return rc < 0 ? rc : 0;
     }
+    if (r->id == 0) {
+        v->source_us = totals.us;
+    } else if (r->has_paused && !is_worth_listing(v, r, totals.us)) {
+        return 0;
+    }
     v->renditions[v->n] = *r;
-    v->list[v->n] = (struct edge_variant){
-        &v->renditions[v->n], r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth, average};
+    v->list[v->n] = (struct edge_variant){&v->renditions[v->n],
+                                          r->peak_bandwidth > 0 ? r->peak_bandwidth : r->bandwidth,
+                                          totals.average_bandwidth};
     v->n++;
     return 0;
 }
@@ -197,13 +236,6 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct 
         rc = edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, out);
     }
     return rc != 0 ? rc : (int)v.n;
-}
-
-/* A running broadcast may get more renditions. */
-static uint64_t live_version(struct edge *e, const struct edge_path *path)
-{
-    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    return c != NULL && c->broadcast.id == path->broadcast ? c->version : UINT64_MAX;
 }
 
 void edge_vod_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path)

@@ -14,6 +14,7 @@
 #define LIVE_FORMAT      "{s:s, s:I, s:I, s:I, s:s, s:s, s:I, s:I, s:I, s:o}"
 #define FIRST            "first_broadcast" /* one more member of it, after a division */
 #define RENDITION_FORMAT "{s:i, s:s, s:i, s:I, s:I, s:i, s:I, s:o}"
+#define PAUSED           "paused"    /* one more member of it, during a pause */
 #define SEGMENT_FORMAT   "[I, I, b]" /* number, start, whether it begins with a key frame */
 
 struct rendition_memory {
@@ -67,10 +68,15 @@ static json_t *rendition_json(const struct lifecycle_rendition *r)
                                                   (json_int_t)s->start_us, has_key));
         }
     }
-    return json_pack(RENDITION_FORMAT, "id", (int)r->id, "name", r->name, "target_ms",
-                     (int)r->target_duration_ms, "session", (json_int_t)r->session_epoch, "msn",
-                     (json_int_t)r->next_msn, "part", (int)r->next_part, "end_us",
-                     (json_int_t)r->end_us, "segments", segments);
+    json_t *o = json_pack(RENDITION_FORMAT, "id", (int)r->id, "name", r->name, "target_ms",
+                          (int)r->target_duration_ms, "session", (json_int_t)r->session_epoch,
+                          "msn", (json_int_t)r->next_msn, "part", (int)r->next_part, "end_us",
+                          (json_int_t)r->end_us, "segments", segments);
+    if (r->is_paused && json_object_set_new(o, PAUSED, json_true()) != 0) {
+        json_decref(o);
+        return NULL;
+    }
+    return o;
 }
 
 static json_t *live_json(const struct lifecycle_channel *c)
@@ -158,6 +164,7 @@ static bool parse_rendition(json_t *o, struct rendition_memory *m)
     r->next_msn = (uint64_t)msn;
     r->next_part = (uint32_t)part;
     r->end_us = end_us;
+    r->is_paused = json_object_get(o, PAUSED) != NULL;
     return str_copy(r->name, sizeof(r->name), name) && parse_segments(segments, m);
 }
 

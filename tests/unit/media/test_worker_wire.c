@@ -187,7 +187,7 @@ static void frames_of_plans__match_their_golden_file(void **state)
     bytes_init(&now, 4096);
     wire_put_chunk(&now, &chunk);
     wire_put_start(&now, &start);
-    wire_put_watch(&now, &(struct wire_watch){5, 4});
+    wire_put_watch(&now, &(struct wire_watch){5, 4, 0});
     wire_put_track(&now,
                    &(struct wire_track){.track = 3, .type = WIRE_AUDIO, .audio = {48000, DATA, 4}});
     if (getenv("WEIR_GOLDEN_WRITE") != NULL) {
@@ -225,9 +225,43 @@ static void date__matches_its_golden_file(void **state)
     bytes_close(&now);
 }
 
+static void frames_on_demand__match_their_golden_file(void **state)
+{
+    struct wire_start start = start_message();
+    struct wire_watch watch = {.requested = 6};
+    struct wire_rendition rendition = {
+        .codecs = "avc1", .init = DATA, .init_len = 2, .paused = true};
+    struct wire_frame f[3];
+    struct bytes now;
+    (void)state;
+    start.planned = true;
+    start.on_demand = 6;
+    start.paused = 4;
+    bytes_init(&now, 4096);
+    wire_put_start(&now, &start);
+    wire_put_watch(&now, &watch);
+    wire_put_rendition(&now, &rendition);
+    if (getenv("WEIR_GOLDEN_WRITE") != NULL) {
+        golden_write("worker_wire_demand.bin", &now);
+    }
+    struct bytes golden = golden_read("worker_wire_demand.bin");
+    assert_int_equal(golden.len, now.len);
+    assert_memory_equal(golden.data, now.data, now.len);
+    for (size_t i = 0, at = 0; i < 3; at += f[i++].size) {
+        assert_int_equal(wire_next(golden.data + at, golden.len - at, &f[i], NULL), 1);
+    }
+    watch.requested = rendition.paused = 0;
+    assert_true(wire_get_start(&f[0], &start) == 0 && start.on_demand == 6 && start.paused == 4);
+    assert_true(wire_get_watch(&f[1], &watch) == 0 && watch.requested == 6);
+    assert_true(wire_get_rendition(&f[2], &rendition) == 0 && rendition.paused);
+    bytes_close(&golden);
+    bytes_close(&now);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(frames_on_demand__match_their_golden_file),
         cmocka_unit_test(frames__are_read_as_written),
         cmocka_unit_test(start__is_read_as_written),
         cmocka_unit_test(video_and_part__are_read_as_written),

@@ -110,9 +110,28 @@ static void recordings__have_their_codecs_and_tracks(void **state)
     assert_true(r.pictures[1] == 120 && r.sounds[1] == r.sounds[0]);
 }
 
+static uint32_t pausable(struct plan_input in, bool keyless)
+{
+    struct plan plan; /* 360p, then any copy, then sound */
+    in.lines = 720;
+    bool replaces = plan_make(&in, "360p audio", keyless, &plan);
+    return plan_pausable(&in, &plan, replaces, &plan);
+}
+
+static void renditions__may_pause_unless_recordings_need_them(void **state)
+{
+    (void)state;
+    assert_int_equal(pausable((struct plan_input){.common = true}, false), 2 | 4);
+    assert_int_equal(pausable((struct plan_input){.codec = CODEC_HEVC}, false), 2 | 8);
+    assert_int_equal(pausable((struct plan_input){.common = true, .flawed = true}, false), 2 | 8);
+    assert_int_equal(pausable((struct plan_input){.common = true}, true), 8);
+    assert_int_equal(pausable((struct plan_input){.common = true, .audio_tracks = 2}, false), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(renditions__may_pause_unless_recordings_need_them),
         cmocka_unit_test(ladder__never_has_more_lines_or_frames_than_the_source),
         cmocka_unit_test(source__that_players_need_otherwise_gets_a_copy),
         cmocka_unit_test(recordings__have_their_codecs_and_tracks),

@@ -19,14 +19,19 @@
 #define RENDITIONS 3
 #define PARTS_MAX  128
 #define ROUND_S    5
+#define FULL       (1u << 1)
+#define SMALL      (1u << 2)
 
 static const unsigned *capacity; /* for each round */
+/* On demand: the bits that are needed in each round. NULL: rungs never pause. */
+static const uint32_t *needed;
 
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *f);
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *f)
 {
     /* Changes fall between key frames. */
     unsigned wanted = capacity[(f->media_us - 1300000) / (ROUND_S * 1000000)];
+    wanted = MIN(wanted, o->all);
     o->active = wanted < o->active || f->key ? wanted : o->active;
 }
 
@@ -41,7 +46,7 @@ static struct run {
         struct wire_part part;
         uint32_t pictures, declared_rate;
     } made[RENDITIONS][PARTS_MAX];
-    unsigned n[RENDITIONS], thumbnails;
+    unsigned n[RENDITIONS], pauses[RENDITIONS], thumbnails;
 } r;
 
 static int source_part(void *data, const struct packager_part *part)
@@ -79,9 +84,13 @@ static void read_output(void)
     struct wire_part p;
     struct wire_rendition d;
     struct wire_thumbnail t;
+    memset(r.n, 0, sizeof(r.n));
+    memset(r.pauses, 0, sizeof(r.pauses));
+    r.thumbnails = 0;
     for (size_t at = 0; wire_next(all + at, len - at, &f, NULL) == 1; at += f.size) {
         if (f.type == WIRE_RENDITION && wire_get_rendition(&f, &d) == 0) {
             rates[d.rendition] = d.frame_rate_milli;
+            r.pauses[d.rendition] += d.paused;
         } else if (f.type == WIRE_PART && wire_get_part(&f, &p) == 0) {
             const uint8_t *run = memmem(p.data, p.len, "trun", 4);
             assert_non_null(run);
@@ -93,7 +102,44 @@ static void read_output(void)
     }
 }
 
-/* Every part of the source has a counterpart in each rung. */
+static void await_needed(uint32_t bits)
+{
+    read_output();
+    const int64_t start = r.made[0][r.n[0] - 5].part.start; /* thin rungs lag */
+    for (unsigned id = 1; id < RENDITIONS; id++) {
+        while ((bits >> id & 1) != 0 &&
+               (r.n[id] == 0 || r.made[id][r.n[id] - 1].part.start < start)) {
+            usleep(1000);
+            read_output();
+        }
+    }
+}
+
+static void run_round(unsigned i)
+{
+    if (needed != NULL) {
+        ladder_demand(r.ladder, &(struct demand_bits){.needed = needed[i]});
+    }
+    if (needed != NULL && i == 3) {
+        ladder_request_thumbnail(r.ladder);
+    }
+    golden_frames("rtmp_ffmpeg.bin", on_input, NULL);
+    if (needed != NULL) {
+        await_needed(needed[i]);
+    }
+}
+
+/* The source's part with the same start. */
+static const struct made *source_of(const struct made *m)
+{
+    const struct made *s = r.made[0];
+    while (s->part.start < m->part.start) {
+        s++;
+    }
+    return s;
+}
+
+/* Every part of the source has a counterpart in each rung that is not paused. */
 static void run(const unsigned *rounds, unsigned n)
 {
     memset(&r, 0, sizeof(r));
@@ -101,6 +147,10 @@ static void run(const unsigned *rounds, unsigned n)
     outlet_init(&r.outlet, memfd_create("output", 0));
     /* The larger one needs a second thread. */
     r.outlet.start = (struct wire_start){.planned = true, .names = {"", "full", "60p"}};
+    if (needed != NULL) {
+        r.outlet.start.on_demand = FULL | SMALL | 1u << WIRE_THUMBNAILS;
+        r.outlet.start.paused = (FULL | SMALL) & ~needed[0];
+    }
     for (uint8_t i = 0; i < RENDITIONS; i++) {
         sink_init(&r.sinks[i], &r.outlet, i);
     }
@@ -110,7 +160,7 @@ static void run(const unsigned *rounds, unsigned n)
         0);
     assert_int_equal(ladder_new(&r.outlet, r.sinks, &r.ladder), 0);
     for (unsigned i = 0; i < n; i++, r.shift += ROUND_S * CMAF_VIDEO_HZ) {
-        golden_frames("rtmp_ffmpeg.bin", on_input, NULL);
+        run_round(i);
     }
     assert_int_equal(packager_finish(r.packager, NULL), 0);
     ladder_finish(r.ladder);
@@ -118,9 +168,9 @@ static void run(const unsigned *rounds, unsigned n)
     packager_free(r.packager);
     read_output();
     for (unsigned id = 0; id < RENDITIONS; id++) {
-        assert_int_equal(r.n[id], r.n[0]);
-        for (unsigned i = 0; i < r.n[0]; i++) {
-            const struct wire_part *a = &r.made[0][i].part, *b = &r.made[id][i].part;
+        assert_true(needed != NULL || r.n[id] == r.n[0]);
+        for (unsigned i = 0; i < r.n[id]; i++) {
+            const struct wire_part *a = &source_of(&r.made[id][i])->part, *b = &r.made[id][i].part;
             assert_true(a->msn == b->msn && a->part == b->part && a->start == b->start);
             assert_true(b->part > 0 || b->independent);
         }
@@ -128,6 +178,7 @@ static void run(const unsigned *rounds, unsigned n)
     }
     close(r.outlet.fd);
     outlet_close(&r.outlet);
+    needed = NULL;
 }
 
 /* At the start of that segment: it has all pictures, or is thin; and it was declared so. */
@@ -161,9 +212,72 @@ static void rungs__begin_thin_on_a_machine_that_is_busy_from_the_start(void **st
     assert_moves(1, 6, true);
 }
 
+/* A bit for each of its segments. Only whole ones count, with all pictures. */
+static uint32_t segments_of(unsigned id)
+{
+    uint32_t bits = 0, pictures[32] = {0};
+    for (unsigned i = 0; i < r.n[0]; i++) {
+        pictures[r.made[0][i].part.msn] += r.made[0][i].pictures;
+    }
+    for (const struct made *m = r.made[id]; m < r.made[id] + r.n[id]; m++) {
+        pictures[m->part.msn] -= m->pictures;
+        bits |= (uint32_t)(pictures[m->part.msn] == 0) << m->part.msn;
+    }
+    return bits;
+}
+
+static void rungs_without_viewers__are_only_described(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){0, 0, 0};
+    run((const unsigned[]){2, 2, 2}, 3);
+    assert_true(r.n[1] == 0 && r.n[2] == 0 && r.pauses[1] == 1 && r.pauses[2] == 1);
+    assert_int_equal(r.thumbnails, 1);
+}
+
+static void rungs_on_demand__pause_and_resume_in_the_past_by_their_cost(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){SMALL, 0, 0, FULL, FULL, FULL | SMALL, FULL | SMALL};
+    run((const unsigned[]){2, 2, 2, 2, 2, 2, 2}, 7);
+    assert_int_equal(segments_of(1), 0x3ffc0); /* needed in segment 7 */
+    assert_int_equal(segments_of(2), 0x3fe07); /* until 2, and again in 12 */
+    assert_true(r.pauses[1] == 1 && r.pauses[2] == 1);
+    assert_int_equal(r.thumbnails, 2);
+}
+
+static void rung_that_resumes__moves_beside_a_larger_one_on_a_slow_machine(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){FULL, FULL | SMALL, FULL | SMALL, FULL | SMALL, FULL | SMALL};
+    run((const unsigned[]){1, 1, 1, 1, 1}, 5);
+    assert_moves(1, 1, true);
+    assert_moves(2, 11, true);
+    assert_int_equal(r.n[1], r.n[0]);
+}
+
+static void demand__lasts_beyond_the_last_request_and_link(void **state)
+{
+    struct demand d;
+    (void)state;
+    demand_init(&d, &(struct wire_start){.on_demand = FULL | SMALL, .paused = FULL | SMALL});
+    assert_true(demand_watch(&d, &(struct wire_watch){.wanted = FULL, .requested = SMALL}));
+    assert_false(demand_advance(&d, DEMAND_LINGER_TICKS));
+    assert_false(demand_advance(&d, 2 * DEMAND_LINGER_TICKS - 1));
+    assert_true(demand_advance(&d, 2 * DEMAND_LINGER_TICKS));
+    assert_int_equal(~d.bits.needed, SMALL);
+    assert_false(demand_watch(&d, &(struct wire_watch){0}));
+    assert_true(demand_advance(&d, 3 * DEMAND_LINGER_TICKS));
+    assert_int_equal(~d.bits.needed, FULL | SMALL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(rungs_without_viewers__are_only_described),
+        cmocka_unit_test(rungs_on_demand__pause_and_resume_in_the_past_by_their_cost),
+        cmocka_unit_test(rung_that_resumes__moves_beside_a_larger_one_on_a_slow_machine),
+        cmocka_unit_test(demand__lasts_beyond_the_last_request_and_link),
         cmocka_unit_test(rungs__become_thin_from_the_top_and_return),
         cmocka_unit_test(rungs__begin_thin_on_a_machine_that_is_busy_from_the_start),
     };

@@ -539,9 +539,9 @@ static void chunks__are_sent_from_the_last_key_frame_while_they_are_watched(void
     bytes_init(&b, 16u << 20);
     wire_put_start(&b, &start);
     bytes_put(&b, in.all.data, in.key_at[2]);
-    wire_put_watch(&b, &(struct wire_watch){1, 1});
+    wire_put_watch(&b, &(struct wire_watch){1, 1, 0});
     bytes_put(&b, in.all.data + in.key_at[2], in.key_at[3] - in.key_at[2]);
-    wire_put_watch(&b, &(struct wire_watch){0, 0});
+    wire_put_watch(&b, &(struct wire_watch){0, 0, 0});
     bytes_put(&b, in.all.data + in.key_at[3], in.all.len - in.key_at[3]);
     struct output out = run_worker(&b);
     summarise(&out, &s);
@@ -640,7 +640,7 @@ static void chunks__have_the_same_sound_before_a_key_frame_in_all_renditions(voi
     memcpy(start.names[2], "track1", sizeof("track1"));
     bytes_init(&in.all, 16u << 20);
     wire_put_start(&in.all, &start);
-    wire_put_watch(&in.all, &(struct wire_watch){UINT32_MAX, 0});
+    wire_put_watch(&in.all, &(struct wire_watch){UINT32_MAX, 0, 0});
     wire_put_date(&in.all, &(struct wire_date){5 * CMAF_VIDEO_HZ / 2, 777});
     golden_frames("rtmp_ffmpeg.bin", on_input_twice, &in);
     wire_put_empty(&in.all, WIRE_FINISH);
@@ -697,9 +697,45 @@ static void extras__follow_the_source_also_when_their_track_is_silent(void **sta
     bytes_close(&in.all);
 }
 
+static void worker__resumes_a_paused_rendition_on_request(void **state)
+{
+    static const struct {
+        char name[WIRE_NAME_SIZE];
+        struct wire_watch watch;
+        unsigned n_parts;
+    } cases[] = {{"60p", {.requested = 2}, 13},
+                 {"60p", {.wanted = 2}, 8}, /* from the last segment's key frame */
+                 {"audio", {.requested = 2}, 13},
+                 {"audio", {0}, 0}};
+    struct input in = read_input();
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct wire_start start = start_message(0);
+        struct summary s;
+        start.planned = true;
+        start.on_demand = start.paused = 2;
+        memcpy(start.names[1], cases[i].name, WIRE_NAME_SIZE);
+        struct bytes run = make_run(&in, &start, 0);
+        size_t rest = in.all.len - in.key_at[3];
+        run.len -= rest + WIRE_HEADER_SIZE;
+        wire_put_watch(&run, &cases[i].watch);
+        bytes_put(&run, in.all.data + in.key_at[3], rest);
+        wire_put_empty(&run, WIRE_FINISH);
+        struct output out = run_worker(&run);
+        summarise(&out, &s);
+        assert_true(out.status == 0 && s.n_described[1] > 0);
+        assert_int_equal(s.parts[1], cases[i].n_parts);
+        summary_close(&s);
+        bytes_close(&out.all);
+        bytes_close(&run);
+    }
+    bytes_close(&in.all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(worker__resumes_a_paused_rendition_on_request),
         cmocka_unit_test(worker__makes_source_and_low_rendition_with_the_same_numbers),
         cmocka_unit_test(worker__never_scales_up),
         cmocka_unit_test(worker__transcodes_a_small_source_that_few_browsers_decode),

@@ -261,9 +261,34 @@ static void renditions__keep_their_numbers_and_continue_unless_their_track_is_go
     backlog_close(&w.backlog);
 }
 
+static void new_worker__continues_watched_renditions_and_leaves_others_paused(void **state)
+{
+    const struct plan numbered = {.names = {"", "720p", "360p", "160p"}};
+    struct wire_start start = {0};
+    struct world w;
+    struct position p;
+    (void)state;
+    world_init(&w);
+    has(&w, 0, EPOCH, 0, 5, 2);
+    has(&w, 1, EPOCH, 0, 5, 1);
+    has(&w, 2, EPOCH, 0, 1, 0);
+    w.renditions[2].is_paused = true;
+    find(&w, 2 | 4 | 8, &p);
+    assert_int_equal(p.from_us, 11000000);
+    assert_true(p.first_msn[2] == 5 && p.next[2].msn == 5);
+    position_on_demand(&w.channel, &numbered, 2 | 4 | 8, &p, &start);
+    assert_int_equal(start.paused, 4 | 8);
+
+    p.renditions &= ~2u; /* its input is lost */
+    position_on_demand(&w.channel, &numbered, 2, &p, &start);
+    assert_true((start.paused & 2) != 0 && start.next[1].msn == 7);
+    backlog_close(&w.backlog);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(new_worker__continues_watched_renditions_and_leaves_others_paused),
         cmocka_unit_test(new_broadcast__starts_at_the_first_key_frame),
         cmocka_unit_test(position__is_missing_without_a_key_frame),
         cmocka_unit_test(new_worker__continues_the_open_segment),

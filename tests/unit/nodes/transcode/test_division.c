@@ -168,10 +168,35 @@ static void source__waits_for_a_key_frame_but_not_forever(void **state)
     assert_int_equal(division.state, DIVISION_READY);
 }
 
+static void describe_third(bool paused)
+{
+    const struct wire_rendition m = {
+        .rendition = 2, .init = (const uint8_t *)"init", .init_len = 4, .paused = paused};
+    wire_put_rendition(&input, &m);
+    take();
+}
+
+static void paused_rendition__delays_nothing_and_resumes_behind_the_boundary(void **state)
+{
+    (void)state;
+    describe_third(true);
+    send_part(0, 1, 0, true);
+    send_part(1, 0, 1, false);
+    expect("C0 b0.1 ", DIVISION_READY);
+    assert_int_equal(division_end(&division, true, NULL), 0);
+    describe_third(false);
+    send_part(2, 0, 0, true);
+    send_part(2, 0, 1, false);
+    send_part(2, 1, 0, true);
+    expect("A1 a1.0 C0 c1.0 ", DIVISION_NONE);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            paused_rendition__delays_nothing_and_resumes_behind_the_boundary, setup, teardown),
         T(renditions__cross_together_and_start_again),
         T(refusal__loses_nothing),
         T(stuck_rendition__continues_with_its_next_segment),

@@ -184,6 +184,13 @@ enum verdict feed_start(struct lifecycle_feed *f, uint32_t rendition, uint64_t m
     return feed_start_record(f, &m);
 }
 
+enum verdict feed_pause(struct lifecycle_feed *f, uint32_t rendition)
+{
+    Weir__RenditionStart m = feed_start_of(f, rendition, 0);
+    m.paused = true;
+    return feed_start_record(f, &m);
+}
+
 Weir__PartCommitted feed_part_of(struct lifecycle_feed *f, uint32_t rendition, uint64_t msn,
                                  uint32_t part)
 {

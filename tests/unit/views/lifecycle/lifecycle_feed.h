@@ -39,6 +39,7 @@ enum verdict feed_assign(struct lifecycle_feed *f, int64_t session, const char *
 Weir__RenditionStart feed_start_of(struct lifecycle_feed *f, uint32_t rendition, uint64_t msn);
 enum verdict feed_start_record(struct lifecycle_feed *f, Weir__RenditionStart *m);
 enum verdict feed_start(struct lifecycle_feed *f, uint32_t rendition, uint64_t msn, bool disc);
+enum verdict feed_pause(struct lifecycle_feed *f, uint32_t rendition);
 /* A part with valid values: 0.5 s on the timeline at (msn * 4 + part) * 0.5 s, bytes of the object
  * "<broadcast>/<rendition>-<msn>-<worker epoch>.m4s". */
 Weir__PartCommitted feed_part_of(struct lifecycle_feed *f, uint32_t rendition, uint64_t msn,

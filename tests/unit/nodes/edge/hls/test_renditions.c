@@ -282,9 +282,64 @@ static void master__keeps_a_picture_in_h264_while_hevc_takes_over(void **state)
     assert_has(get("master.m3u8", 200), "160p.m3u8");
 }
 
+/* The worker's node is unknown, so no request reaches it. */
+static void begin_session_paused(uint64_t msn)
+{
+    feed_rules(&f, VIEW_RULES_10);
+    assert_int_equal(feed_claim(&f, "away", FEED_BROADCAST), VERDICT_OK);
+    assert_int_equal(feed_assign(&f, f.session, "away"), VERDICT_OK);
+    assert_int_equal(feed_start(&f, 0, msn, false), VERDICT_OK);
+    assert_int_equal(feed_pause(&f, 1), VERDICT_OK);
+}
+
+static void paused_rendition__is_listed_and_answers_when_it_has_resumed(void **state)
+{
+    static struct reply plain, blocking;
+    (void)state;
+    begin_session_paused(0);
+    get("master.m3u8", 404);
+    name_segments(0, 0, 1, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    name_segments(1, 0, 1, 1000);
+    begin_session_paused(1);
+    name_segments(0, 1, 20, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    assert_false(has(get("source.m3u8", 200), "RENDITION-REPORT"));
+    get("360p.m3u8?_HLS_msn=23", 400);
+    start_blocked(&plain, "360p.m3u8");
+    start_blocked(&blocking, "360p.m3u8?_HLS_msn=20&_HLS_part=1");
+    name_segments(1, 19, 2, 1000);
+    run_until(&plain.done);
+    run_until(&blocking.done);
+    assert_has(plain.text, "SEQUENCE:19\n#EXT-X-DISCONTINUITY-SEQUENCE:1\n");
+    assert_string_equal(plain.text, blocking.text);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    assert_has(get("360p.m3u8", 200), "SEQUENCE:19\n");
+}
+
+static void recording__lists_a_rendition_that_has_rarely_paused(void **state)
+{
+    (void)state;
+    begin_session_paused(0);
+    name_segments(0, 0, 8, 1000);
+    assert_int_equal(count_of(get("vod/" BROADCAST "/360p.m3u8", 200), "source/seg-"), 3);
+    name_segments(1, 5, 3, 1000);
+    assert_false(has(get("vod/" BROADCAST ".m3u8", 200), "360p"));
+    name_segments(0, 8, 42, 1000);
+    name_segments(1, 8, 42, 1000);
+    assert_has(get("vod/" BROADCAST ".m3u8", 200), "360p");
+    const char *text = get("vod/" BROADCAST "/360p.m3u8", 200);
+    assert_true(count_of(text, "source/seg-") == 5 && count_of(text, "360p/seg-") == 45);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(paused_rendition__is_listed_and_answers_when_it_has_resumed,
+                                        edge_setup, edge_teardown),
+        cmocka_unit_test_setup_teardown(recording__lists_a_rendition_that_has_rarely_paused,
+                                        edge_setup, edge_teardown),
         TEST(master__has_the_bandwidth_of_the_listed_segments),
         TEST(master__lists_only_continuing_renditions),
         TEST(playlist__of_an_ending_rendition_refers_viewers_to_another),

@@ -1,0 +1,49 @@
+#include "nodes/edge/hls/demand.h"
+
+#include "nodes/common/calls/calls.h"
+#include "nodes/edge/edge.h"
+#include "proto/calls/media.pb-c.h"
+
+#define REPEAT_NS        4000000000U /* several fit into the time for which a request counts */
+#define REPEAT_PAUSED_NS 250000000U
+#define BEHIND_PARTS     2
+
+static void report(struct edge_demand *d, const struct node *node,
+                   const struct lifecycle_channel *c, unsigned bit, uint64_t repeat_ns)
+{
+    uint64_t now_ns = env_now_ns(node->env);
+    if (d->reported_ns[bit] != 0 && now_ns - d->reported_ns[bit] < repeat_ns) {
+        return;
+    }
+    d->reported_ns[bit] = now_ns;
+    const struct config_node *worker = node_named(node, c->worker_node);
+    if (worker == NULL || views_rules(node->views, VIEW_LIFECYCLE, c->partition) < VIEW_RULES_10) {
+        return;
+    }
+    Weir__WorkerDemandRequest request = WEIR__WORKER_DEMAND_REQUEST__INIT;
+    request.channel = message_text(c->name);
+    request.worker_epoch = c->worker_epoch;
+    request.requested = 1U << bit;
+    (void)call_node(node, worker, &request.base, NULL, NULL, NULL);
+}
+
+/* One that has never paused may be on demand too, since the encoder's last connection. */
+void edge_demand_rendition(struct edge_demand *d, const struct node *node,
+                           const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    if (r->id != 0 && r->id < WIRE_RENDITIONS) {
+        report(d, node, c, r->id, r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS);
+    }
+}
+
+void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
+                           const struct lifecycle_channel *c)
+{
+    report(d, node, c, WIRE_THUMBNAILS, REPEAT_NS);
+}
+
+bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    int64_t behind_us_max = (int64_t)r->part_target_ms * 1000 * BEHIND_PARTS;
+    return r->has_paused && (!edge_rendition_ready(r) || c->end_us - r->end_us > behind_us_max);
+}

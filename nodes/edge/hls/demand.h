@@ -1,0 +1,24 @@
+/* Reports the requests for a channel's qualities and thumbnails to its worker.
+ *
+ * Every viewer's reloads reach a home, also through caches. Reports are repeated while requests
+ * last, so a lost one or a new worker needs no recovery. Front loop. */
+#ifndef NODES_EDGE_HLS_DEMAND_H
+#define NODES_EDGE_HLS_DEMAND_H
+
+#include "media/worker_wire.h"
+#include "nodes/common/role.h"
+#include "views/lifecycle/lifecycle.h"
+
+/* Zeroed: nothing was reported. */
+struct edge_demand {
+    uint64_t reported_ns[WIRE_THUMBNAILS + 1]; /* by the bits of WATCH */
+};
+
+void edge_demand_rendition(struct edge_demand *d, const struct node *node,
+                           const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
+void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
+                           const struct lifecycle_channel *c);
+/* True for a rendition that is paused, or has not caught up after a pause. */
+bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
+
+#endif
