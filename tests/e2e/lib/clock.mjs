@@ -1,9 +1,10 @@
-// Nodes with another wall clock, by libfaketime.
+// Programs with another wall clock, by libfaketime. Don't use the command `faketime`: it fails if
+// a killed process with the same id has left its semaphore in /dev/shm.
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The environment of such a node. `settings` are those of libfaketime that give the time. */
+/** The environment of such a program. `settings` are those of libfaketime that give the time. */
 export function fakeClock(settings) {
   const library = readdirSync('/usr/lib')
     .map((folder) => join('/usr/lib', folder, 'faketime/libfaketime.so.1'))

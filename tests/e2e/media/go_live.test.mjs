@@ -4,16 +4,18 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
+import { fakeClock } from '../lib/clock.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { studio } from '../lib/recording.mjs';
 
-const REQUEST = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2';
+const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2';
 let cluster, node, channel;
 
 function certify(cwd, name, more = '', shift = '+0d') {
   const command = `${REQUEST} -subj /CN=${name.at(0)} -keyout ${name}.key -out ${name}.pem ${more}`;
-  execFileSync('faketime', ['-f', shift, ...command.trim().split(' ')], { cwd, stdio: 'pipe' });
+  const env = { ...process.env, ...fakeClock({ FAKETIME: shift }) };
+  execFileSync('openssl', command.trim().split(' '), { cwd, env, stdio: 'pipe' });
 }
 
 before(async () => {
