@@ -214,3 +214,12 @@ test('a broadcast from its category to its deletion', async (t) => {
   await studio.getByRole('dialog').waitFor({ state: 'detached' });
   assert.deepEqual((await node.json('/api/channels/mara/clips')).clips, []);
 });
+
+test('a recording without chapters opens on the other broadcasts', async (t) => {
+  await cluster.channel('untitled', '');
+  await goLive(t, 'untitled', { title: '' });
+  const { broadcast } = await cluster.admin('POST', '/api/admin/channels/untitled/end', {});
+  const page = await open(t, undefined, `/untitled/vod/${broadcast}`);
+  await page.getByRole('tab', { name: 'untitled', selected: true }).waitFor();
+  assert.equal(await page.getByRole('tab', { name: 'Chapters' }).count(), 0);
+});

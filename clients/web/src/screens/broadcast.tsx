@@ -36,7 +36,9 @@ export default function PastBroadcast({ name, id, query }: Place) {
   useTitle(title);
   const timeline = useTimeline(name, id)!;
   const isEditor = useEditor(name, value?.channel?.owner);
-  const [tab, choose] = useTab('chapters');
+  const [wanted, choose] = useTab('chapters');
+  const lacksChapters = timeline.overview.value?.chapters.length === 0;
+  const tab = wanted === 'chapters' && lacksChapters ? 'past' : wanted;
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
@@ -45,7 +47,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
     { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
-  ];
+  ].filter((each) => each.id !== 'chapters' || !lacksChapters);
   if (value && !one) {
     return (
       <main class="page" id="main" tabIndex={-1}>
