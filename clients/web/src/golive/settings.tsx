@@ -1,5 +1,5 @@
 // The channel's qualities and languages, and what happens when its encoder fails.
-import { useState } from 'preact/hooks';
+import { useId, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type StreamSettings } from '../net/api';
@@ -15,6 +15,30 @@ export const useSettings = (channel: string) => useLoaded(() => ask<StreamSettin
 
 const namesOf = (ladder: string) => ladder.split(' ').filter((name) => name && name !== 'none');
 
+function Encode({ channel, stored }: { channel: string; stored: StreamSettings['encode'] }) {
+  const id = useId();
+  const [now, set] = useState(stored.channel);
+  const save = async (encode: string) => {
+    set(encode);
+    const answer = await ask('PUT', `/api/channels/${channel}/settings`, { encode });
+    if (!answer.ok) set(now);
+    toast(answer.ok ? t.saved : explain(answer));
+  };
+  const names = { always: t.encodeAlways, on_demand: t.encodeOnDemand };
+  return (
+    <div class="field">
+      <label for={id}>{t.encodeWhen}</label>
+      <select id={id} aria-describedby={`${id}-hint`} value={now}
+        onChange={(e) => void save(e.currentTarget.value)}>
+        <option value="">{t.encodeDefault(names[stored.cluster])}</option>
+        <option value="always" disabled={!stored.may_choose_always}>{names.always}</option>
+        <option value="on_demand">{names.on_demand}</option>
+      </select>
+      <span class="muted small" id={`${id}-hint`}>{t.encodeHint}</span>
+    </div>
+  );
+}
+
 function Switches({ channel, stored }: { channel: string; stored: StreamSettings }) {
   const [now, set] = useState(stored);
   const save = async (name: 'ladder' | 'placeholder', value: string | boolean) => {
@@ -26,6 +50,8 @@ function Switches({ channel, stored }: { channel: string; stored: StreamSettings
   const offered = namesOf(now.cluster_ladder);
   const chosen = namesOf(now.ladder || now.cluster_ladder);
   const isFixed = chosen.some((name) => !offered.includes(name));
+  // Nodes before 0.4 send no `encode`.
+  const hasChoice = stored.encode && chosen.length > 0;
   const choose = (name: string, isOn: boolean) => {
     const next = offered.filter((n) => (n === name ? isOn : chosen.includes(n)));
     void save('ladder', next.length === offered.length ? '' : next.join(' ') || 'none');
@@ -38,6 +64,7 @@ function Switches({ channel, stored }: { channel: string; stored: StreamSettings
         {(isFixed ? chosen : offered).map((name) => (
           <Switch key={name} isOn={chosen.includes(name)} disabled={isFixed} change={(isOn) => choose(name, isOn)}>{name === 'audio' ? t.qualitySound : name}</Switch>
         ))}
+        {hasChoice && <Encode channel={channel} stored={stored.encode} />}
       </div>
       <div class="box stack">
         <h2>{t.ifEncoderFails}</h2>
