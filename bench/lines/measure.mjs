@@ -13,6 +13,7 @@ import { PLAYERS, startBrowser, watch } from './viewer.mjs';
 const START_GAP_MS = 2000;
 const OPTIONS = {
   quick: { type: 'boolean' },
+  always: { type: 'boolean' },
   trace: { type: 'boolean' },
   player: { type: 'string' },
   seed: { type: 'string', default: '1' },
@@ -119,5 +120,6 @@ async function measure(cluster, options) {
 const options = readArguments();
 // With the default length, hls.js can miss a segment's short last part, and stalls at that hole.
 const EVEN_PARTS = 'media.part_ms = 540';
-const config = `media.ladder = ${LADDER}\n${EVEN_PARTS}\nlog.segment_mib = 64`;
+const encode = `media.encode = ${options.always ? 'always' : 'on_demand'}`;
+const config = `media.ladder = ${LADDER}\n${encode}\n${EVEN_PARTS}\nlog.segment_mib = 64`;
 await withCluster(config, (cluster) => measure(cluster, options), 1, { https: true });
