@@ -137,6 +137,7 @@ write_configs() {
             echo "kafka.login = no"
             echo "kafka.auto_partitions = 4"
             echo "media.ladder = 360p30 160p30 audio"
+            echo "media.encode = on_demand"
             for m in $NODES; do
                 echo "cluster.node = $m id=${m#n} peer=127.0.0.1:$(port PEER "$m")" \
                     "broker=127.0.0.1:$(port BROKER "$m") http=127.0.0.1:$(port HTTP "$m")" \

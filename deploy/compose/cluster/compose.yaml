@@ -31,6 +31,7 @@ x-cluster: &cluster
 x-settings: &settings
   <<: *cluster
   WEIR_SITE_URL: http://${SITE_HOST:-localhost}:8081
+  WEIR_MEDIA_ENCODE: on_demand
   # The address from which a proxy connects, if .env names one.
   WEIR_HTTP_TRUSTED_PROXIES:
   WEIR_CLUSTER_SECRET_FILE: /etc/weir/secrets/cluster-secret

@@ -156,6 +156,7 @@ static int compose(struct init *in, struct error *err)
     bytes_printf(&d->text, "\n# The same on all nodes\n");
     put_secret(d, "cluster.secret");
     put_secret(d, "accounts.key");
+    draft_put(d, "media.encode", config_encode_name(CONFIG_ENCODE_ON_DEMAND));
     if (in->site.url[0] != '\0') {
         draft_put(d, "site.url", in->site.url);
     }

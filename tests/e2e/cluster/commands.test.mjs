@@ -145,6 +145,7 @@ command('init', async (run, t) => {
   const machine = await Machine.create(t);
   await run('--no-start', { config: machine.options });
   assert.match((await machine.cli(['node', '--check'])).out, /: good, node n1 of 1$/m);
+  assert.match(readFileSync(machine.config, 'utf8'), /^media.encode = on_demand$/m);
 });
 
 // --- Users ---
