@@ -4,6 +4,7 @@
  *
  * Without tokens they join the rooms r0, r1, ... and resume at the spare port. With tokens they write. It prints
  * "{}" when all are ready. Each input line sets the messages per second, and is answered with the totals, and the latencies since the last one.
+ * A second number in the line limits the unanswered messages: those above it are not sent.
  * A message starts with its planned time, so a late sender counts as latency. */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -20,7 +21,8 @@
 #include "base/text/strbuf.h"
 
 #define OPENING_MAX 256
-#define ROOMS_EACH  16 /* of a writer: a room takes one message a second from a user */
+#define ROOMS_EACH  16 /* of a writer, at least */
+#define RETURN_NS   1020000000
 #define TIMED_EACH  64 /* with many rooms */
 #define SLOTS       (1u << 20)
 #define FRAME_MAX   1024
@@ -39,7 +41,7 @@ struct client {
 static struct client *clients;
 static char **tokens;
 static unsigned n_clients, n_rooms, first_room, ports[2], n_closed, n_opening;
-static unsigned long sent, acked, errors, repeats, rate;
+static unsigned long sent, acked, errors, repeats, rate, window;
 static int poller;
 static long long due_ns;
 static struct {
@@ -222,8 +224,41 @@ static void report(void)
     printf("],\"sent\":%lu,\"acked\":%lu,\"errors\":%lu,\"repeats\":%lu,\"messages\":%lu,"
            "\"different\":%lu,\"moved\":%lu}\n",
            sent, acked, errors, repeats, messages, different, moved);
-    rate = strtoul(line, NULL, 10);
+    char *rest = NULL;
+    rate = strtoul(line, &rest, 10);
+    window = strtoul(rest, NULL, 10);
     due_ns = now_ns();
+}
+
+/* A room takes one message a second from a user. So faster writers visit more rooms before they
+ * return to their first one. */
+static unsigned long next_room(void)
+{
+    static unsigned long visited;
+    static long long return_ns;
+    if (sent % n_clients == 0) {
+        visited++;
+        if (sent == 0 || visited == n_rooms || (visited >= ROOMS_EACH && due_ns >= return_ns)) {
+            visited = 0;
+            return_ns = due_ns + RETURN_NS;
+        }
+    }
+    return (sent % n_clients + visited) % n_rooms;
+}
+
+static void send_due(void)
+{
+    long long now = now_ns();
+    for (; rate > 0 && due_ns <= now; due_ns += 1000000000 / (long long)rate, sent++) {
+        if (window > 0 && sent >= acked + errors + window) {
+            due_ns = now;
+            return;
+        }
+        say(&clients[sent % n_clients],
+            "{\"type\":\"send\",\"room\":\"r%lu\",\"text\":\"%lld what a lovely "
+            "evening\",\"nonce\":\"%lu\"}",
+            next_room(), due_ns, sent);
+    }
 }
 
 int main(int argc, char **argv)
@@ -253,13 +288,7 @@ int main(int argc, char **argv)
         if (!ready && n_closed + n_opening == 0) {
             ready = puts("{}") >= 0;
         }
-        for (long long now = now_ns(); rate > 0 && due_ns <= now;
-             due_ns += 1000000000 / (long long)rate, sent++) {
-            say(&clients[sent % n_clients],
-                "{\"type\":\"send\",\"room\":\"r%lu\",\"text\":\"%lld what a lovely "
-                "evening\",\"nonce\":\"%lu\"}",
-                (sent % n_clients + sent / n_clients % ROOMS_EACH) % n_rooms, due_ns, sent);
-        }
+        send_due();
         int n = epoll_wait(poller, events, 1024, rate > 0 ? 0 : -1);
         for (int i = 0; i < n; i++) {
             events[i].data.ptr != NULL ? serve(events[i].data.ptr) : report();

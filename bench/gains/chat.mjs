@@ -1,0 +1,88 @@
+// The cost and the highest rate of chat messages in full rooms. Each program has a cluster, and
+// they get the load in turns.
+//
+// For the highest rate, the writers send as fast as the nodes answer, with a fixed number of
+// messages in flight. For the CPU time, both get a share of the release's highest rate.
+import { until } from '../../tests/e2e/lib/cluster.mjs';
+import { AUDIENCE, offer, withChatLoad } from '../lib/chat_rate.mjs';
+import { askReaders } from '../lib/crowd.mjs';
+import { percentile, print, range, sum } from '../lib/run.mjs';
+
+// `fill`: so many messages bring each room above the 11,000 events that it keeps. The quietest of
+// 200 rooms gets 1 of 250. Fewer rooms are full sooner, but need more writers for the same rate.
+const FULL = { ...AUDIENCE, fill: 2_750_000, rounds: 4, seconds: 15 };
+const QUICK = { rooms: 20, writersPerNode: 1000, fill: 220_000, rounds: 2, seconds: 3 };
+const UNLIMITED = { rate: 58_000, window: 3000 }; // the rate rule allows QUICK 60,000
+const SHARE_OF_HIGHEST = 0.8;
+const READERS_P99_MAX_MS = 250;
+
+const mean = (runs, what) => sum(runs, (run) => run[what]) / runs.length;
+
+/** Fails unless the nodes have kept up, and the readers have got the messages. */
+async function run(side, load) {
+  const before = await askReaders(side.readers);
+  const result = await offer(side, load);
+  if (result.fault !== undefined) throw new Error(`${side.name}: ${result.fault}`);
+  let latenciesMs = [];
+  await until(`the readers of ${side.name} have all messages`, async () => {
+    const now = await askReaders(side.readers);
+    latenciesMs = latenciesMs.concat(now.latenciesMs);
+    const delivered = now.total('messages') - before.total('messages');
+    return delivered >= result.messages && now.total('repeats') + now.total('errors') === 0;
+  });
+  return { ...result, latenciesMs };
+}
+
+async function fill(side, plan) {
+  for (let stored = 0; stored < plan.fill; ) {
+    stored += (await run(side, { ...UNLIMITED, seconds: plan.seconds })).messages;
+  }
+}
+
+function summarise(name, runs) {
+  const latenciesMs = runs.flatMap((r) => r.latenciesMs);
+  const rate = mean(runs, 'acknowledged');
+  const cpu = mean(runs, 'nodesCpu');
+  const p99 = percentile(latenciesMs, 99);
+  print(`${name}.acknowledged`, rate, 'messages/s');
+  print(`${name}.nodes_cpu`, cpu, 'us/message', 1);
+  print(`${name}.clients_cpu`, mean(runs, 'clientsCpu'), 'us/message', 1);
+  print(`${name}.readers_p50`, percentile(latenciesMs, 50), 'ms');
+  print(`${name}.readers_p99`, p99, 'ms');
+  return { rate, cpu, p99 };
+}
+
+/** Prints and returns the figures of both sides. */
+async function alternate(sides, { rounds, seconds }, phase, load) {
+  const runs = [[], []];
+  for (const round of range(rounds)) {
+    for (const i of round % 2 === 0 ? [0, 1] : [1, 0]) {
+      runs[i].push(await run(sides[i], { ...load, seconds }));
+    }
+  }
+  const [released, current] = sides.map(({ name }, i) =>
+    summarise(`gains.chat.${phase}.${name}`, runs[i]),
+  );
+  return { released, current };
+}
+
+async function compare(sides, plan) {
+  for (const side of sides) await fill(side, plan);
+  const highest = await alternate(sides, plan, 'highest', UNLIMITED);
+  print('gains.chat_rate_ratio', highest.current.rate / highest.released.rate, 'x', 2);
+  const rate = SHARE_OF_HIGHEST * highest.released.rate;
+  const same = await alternate(sides, plan, 'same_rate', { rate });
+  print('gains.chat_cpu_ratio', same.current.cpu / same.released.cpu, 'x', 2);
+  if (Math.max(highest.current.p99, same.current.p99) > READERS_P99_MAX_MS) {
+    throw new Error(`the readers' p99 is above ${READERS_P99_MAX_MS} ms`);
+  }
+}
+
+export async function measure({ quick, programs }) {
+  const plan = quick ? QUICK : FULL;
+  const withSide = (name, use) =>
+    withChatLoad(plan, programs[name], (load) => use({ ...load, name }));
+  await withSide('released', (released) =>
+    withSide('current', (current) => compare([released, current], plan)),
+  );
+}
