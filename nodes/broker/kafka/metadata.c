@@ -5,6 +5,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
+#include "nodes/broker/kafka/elections.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/change.h"
@@ -138,14 +139,13 @@ static void describe_partition(struct kafka_request *r, const struct live_nodes 
     out->partition_index = (int32_t)replica->partition;
     out->leader_id = listed_id(r->broker, live, route.leader.node_id, route.shard);
     out->leader_epoch = epoch_of_term(replica->topic, route.leader.term);
-    if (out->leader_id == KAFKA_NO_BROKER) {
-        out->error_code = KAFKA_LEADER_NOT_AVAILABLE;
-    }
+    out->error_code = out->leader_id == KAFKA_NO_BROKER ? KAFKA_LEADER_NOT_AVAILABLE : KAFKA_NONE;
     size_t n = route.replicas.n;
     int32_t *ids = kafka_arena_alloc(&r->arena, 3 * n, sizeof(*ids));
     if (ids == NULL) {
         return;
     }
+    out->n_replica_nodes = out->n_isr_nodes = out->n_offline_replicas = 0;
     out->replica_nodes = ids;
     out->isr_nodes = ids + n;
     out->offline_replicas = ids + 2 * n;
@@ -213,6 +213,8 @@ struct listing {
     struct creations *creations; /* NULL: none */
     struct live_nodes live;
     const char **all_names;
+    bool lacks_leader;
+    struct election_wait wait;
 };
 
 /* -1: none. `c` may be NULL. */
@@ -327,6 +329,48 @@ static void describe_if_visible(struct kafka_request *r, size_t i)
     }
 }
 
+/* Describes those partitions again that have got a leader since. */
+static void add_new_leaders(struct kafka_request *r, size_t i)
+{
+    const struct kafka_metadata_response *response = r->response;
+    const struct kafka_metadata_response_topic *out = &response->topics[i];
+    const struct topic *topic = out->n_partitions > 0 ? broker_topic(r->broker, out->name) : NULL;
+    struct listing *l = r->data;
+    if (topic == NULL || memcmp(out->topic_id.bytes, topic->id, TOPIC_ID_SIZE) != 0) {
+        return;
+    }
+    for (uint32_t k = 0; k < out->n_partitions; k++) {
+        struct partition_route route;
+        if (out->partitions[k].leader_id != KAFKA_NO_BROKER) {
+            continue;
+        }
+        replica_route(topic_replica(topic, k), &route);
+        if (listed_id(r->broker, &l->live, route.leader.node_id, route.shard) != KAFKA_NO_BROKER) {
+            describe_partition(r, &l->live, topic_replica(topic, k), &out->partitions[k]);
+        } else {
+            l->lacks_leader = true;
+        }
+    }
+}
+
+static void complete_leaders(struct kafka_request *r);
+
+static void reply_or_wait(struct kafka_request *r)
+{
+    struct listing *l = r->data;
+    if (!l->lacks_leader || !elections_await(&l->wait, r, complete_leaders)) {
+        kafka_reply(r);
+    }
+}
+
+static void complete_leaders(struct kafka_request *r)
+{
+    const struct kafka_metadata_response *response = r->response;
+    struct listing *l = r->data;
+    l->lacks_leader = false;
+    kafka_each(r, response->n_topics, add_new_leaders, reply_or_wait);
+}
+
 static void answer(struct kafka_request *r)
 {
     const struct kafka_metadata_request *request = r->body;
@@ -356,10 +400,10 @@ static void answer(struct kafka_request *r)
         l->all_names = kafka_keep_topic_names(r, &n);
         (void)KAFKA_ALLOC(&r->arena, response, topics, n);
         response->n_topics = 0;
-        kafka_each(r, n, describe_if_visible, kafka_reply);
+        kafka_each(r, n, describe_if_visible, complete_leaders);
     } else {
         (void)KAFKA_ALLOC(&r->arena, response, topics, request->n_topics);
-        kafka_each(r, request->n_topics, describe_asked_topic, kafka_reply);
+        kafka_each(r, request->n_topics, describe_asked_topic, complete_leaders);
     }
 }
 

@@ -26,7 +26,8 @@ foreach(name kafka_produce kafka_fetch kafka_limits)
 endforeach()
 if(TARGET test_kafka_fetch)
   target_link_libraries(test_kafka_fetch PRIVATE weir_consensus
-    -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index)
+    -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index
+    -Wl,--wrap=replica_route)
 endif()
 if(TARGET test_kafka_limits)
   target_link_libraries(test_kafka_limits PRIVATE weir_consensus -Wl,--wrap=append_start)

@@ -12,6 +12,7 @@
 #include "consensus/group.h"
 #include "kafka_records.h"
 #include "nodes/broker/groups/view.h"
+#include "nodes/broker/kafka/priv.h"
 
 #define PLENTY          (1 << 20)
 #define LONG_WAIT_MS    300000
@@ -406,6 +407,57 @@ static void broker_without_controller__denies_no_topic(void **state)
     }
 }
 
+static atomic_int leaderless_looks;
+static atomic_bool ends_rest, was_resting;
+
+__typeof__(replica_route) __real_replica_route, __wrap_replica_route;
+
+/* The election of `electing` lasts a number of looks. Then the asked broker is its leader. */
+void __wrap_replica_route(const struct replica *r, struct partition_route *ret_route)
+{
+    __real_replica_route(r, ret_route);
+    if (strcmp(r->topic->name, "electing") != 0 || r->broker->self->id != 1 ||
+        leaderless_looks == 0) {
+        return;
+    }
+    if (atomic_exchange(&ends_rest, false)) {
+        r->broker->kafka->awaits_elections_from_ns = 0;
+    }
+    was_resting = r->broker->kafka->awaits_elections_from_ns != 0;
+    ret_route->leader.node_id = r->broker->self->id;
+    if (leaderless_looks > 1) {
+        leaderless_looks--;
+        ret_route->leader.node_id = 0;
+    }
+}
+
+static const struct kafka_metadata_response_partition *describe_election(int n_looks)
+{
+    struct kafka_metadata_request_topic asked = {.name = "electing"};
+    struct kafka_metadata_request request = {.topics = &asked, .n_topics = 1};
+    leaderless_looks = n_looks + 1;
+    const struct kafka_metadata_response *response =
+        kafka_client_ask(&c, 0, KAFKA_API_METADATA, 12, &request);
+    leaderless_looks = 0;
+    assert_int_equal(response->topics->n_partitions, 1);
+    return response->topics->partitions;
+}
+
+static void metadata__waits_for_an_election_but_not_without_end(void **state)
+{
+    (void)state;
+    (void)new_topic("electing", NULL);
+    ends_rest = true;
+    const struct kafka_metadata_response_partition *elected = describe_election(2);
+    assert_int_equal(elected->error_code, KAFKA_NONE);
+    assert_true(elected->leader_id >= 0);
+    assert_int_equal(elected->n_replica_nodes, HARNESS_NODES);
+    assert_int_equal(describe_election(PLENTY)->error_code, KAFKA_LEADER_NOT_AVAILABLE);
+    assert_false(was_resting);
+    assert_int_equal(describe_election(PLENTY)->error_code, KAFKA_LEADER_NOT_AVAILABLE);
+    assert_true(was_resting);
+}
+
 static atomic_bool hears_nobody, is_deposed;
 
 bool __real_group_hears_majority(const struct group *g);
@@ -596,6 +648,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(loading_coordinator__answers_error_14_and_then_the_commit),
         cmocka_unit_test(commit_just_before_a_close__is_stored),
+        cmocka_unit_test(metadata__waits_for_an_election_but_not_without_end),
         cmocka_unit_test(new_partition__ends_at_0),
         cmocka_unit_test(fetch_inside_a_batch__returns_that_batch),
         cmocka_unit_test(size_limit__skips_nothing_and_lets_the_first_batch_pass),
