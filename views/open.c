@@ -61,6 +61,7 @@ int view_wipe(struct view_partition *p, struct error *err)
 {
     uint8_t prefix[VIEW_PREFIX_SIZE];
     view_prefix(prefix, p->topic, p->partition);
+    p->views->view[p->topic].resets++;
     view_store_delete_prefix(p->views->store, prefix, sizeof(prefix));
     return view_store_write(p->views->store, err);
 }
@@ -292,6 +293,9 @@ int views_reopen(struct views *views, struct error *err)
         snapshots_release_store(views->snapshots);
     }
     hash_fail_all(views, WEIR_EUNAVAILABLE);
+    for (unsigned t = 0; t < VIEW_TOPICS; t++) {
+        views->view[t].resets++;
+    }
     topics_unload(views);
     view_store_close(views->store);
     views->store = NULL;

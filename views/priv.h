@@ -68,6 +68,7 @@ struct view_partition {
 };
 
 struct view {
+    uint64_t resets;            /* views_resets */
     const struct view_ops *ops; /* NULL: not compiled in */
     void *state;
     struct view_partition *partitions;

@@ -65,6 +65,7 @@ static void batch_notify(struct view_partition *p)
     metric_add(v->voids, voids);
     for (unsigned i = 0; i < views->n_events; i++) {
         const struct view_event *e = &views->events[i];
+        v->resets += e->offset < p->notified || e->rules;
         if (e->offset >= p->notified) {
             p->notified = e->offset + 1;
             if (!e->rules) {
@@ -196,6 +197,7 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
 
 void view_partition_skipped(struct view_partition *p)
 {
+    p->views->view[p->topic].resets++;
     p->notified = MAX(p->notified, p->next);
     LIST_FOREACH_SAFE(it, next, &p->views->view[p->topic].listeners)
     {
@@ -218,6 +220,11 @@ void views_listen(struct views *views, enum view_topic topic, struct view_listen
 void views_unlisten(struct view_listener *listener)
 {
     list_remove(&listener->link);
+}
+
+uint64_t views_resets(const struct views *views, enum view_topic topic)
+{
+    return views->view[topic].resets;
 }
 
 uint32_t views_partition(const struct views *views, enum view_topic topic, const char *key)

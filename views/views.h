@@ -133,6 +133,9 @@ struct view_listener {
 };
 void views_listen(struct views *views, enum view_topic topic, struct view_listener *listener);
 void views_unlisten(struct view_listener *listener);
+/* Grows whenever the topic's state changes without an event: by a snapshot, a rebuild or a new
+ * level. What was read before is then outdated. */
+uint64_t views_resets(const struct views *views, enum view_topic topic);
 
 /* Produces `value` (a packed record) under `key` and waits until this node's view has folded it:
  * read your own writes, with the verdict. status 0: verdict, partition, offset and detail are

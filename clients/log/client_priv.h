@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "clients/log/binding.h"
+#include "clients/log/linger.h"
 #include "clients/log/link.h"
 #include "clients/log/topic_name.h"
 #include "clients/log/weir_log.h"
@@ -98,6 +99,8 @@ struct client_partition {
     struct list busy_link;  /* client.busy: has a batch anywhere */
     struct list dirty_link; /* client.dirty: processed at the end of this turn */
     struct broker_request trim;
+    struct linger_counts linger;
+    uint64_t open_due_ns; /* the open batch is not sent before */
 };
 
 /* A record produced before its topic is known. */
@@ -118,6 +121,7 @@ struct client_topic {
     struct client_partition **partitions;
     uint32_t n_allocated;     /* partitions; those of a deleted topic are used again */
     uint32_t batch_bytes_max; /* estimated from refusals (split.c); 0: none */
+    uint32_t linger_ms;       /* linger.h; 0: none */
     /* Of a topic that was created at run time: */
     uint32_t number;      /* 0: configured, or unknown */
     int64_t meta_offset;  /* of the view that last described it */

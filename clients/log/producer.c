@@ -2,7 +2,7 @@
  * partition.
  *
  * A partition sends its batches at the end of each turn of the loop, as long as fewer than
- * inflight_batches_max are in flight. Otherwise the open batch fills.
+ * inflight_batches_max are in flight. Otherwise the open batch fills. See also linger.h.
  *
  * Batches are numbered (numbering.c), so when one is refused, those behind it are refused too. The
  * partition then awaits all answers and resends them in order. A batch with an unknown outcome is
@@ -298,7 +298,7 @@ static void settle_fenced(struct client_partition *p)
 }
 
 /* Removes and returns the next batch to send. */
-static struct batch *take_next(struct client_partition *p)
+static struct batch *take_next(struct client_partition *p, uint64_t now_ns)
 {
     LIST_FOREACH(it, &p->waiting)
     {
@@ -310,6 +310,10 @@ static struct batch *take_next(struct client_partition *p)
     }
     if (!list_empty(&p->waiting) || p->open == NULL || p->numbering.over ||
         (p->n_inflight > 0 && p->open->data.len < PIPELINE_BYTES)) {
+        return NULL;
+    }
+    if (now_ns < p->open_due_ns) {
+        client_tick_within(client_of(p), (p->open_due_ns - now_ns) / 1000u + 1);
         return NULL;
     }
     struct batch *b = p->open;
@@ -342,7 +346,7 @@ void producer_pump(struct client_partition *p)
         return;
     }
     while (p->n_inflight < c->options.inflight_batches_max) {
-        struct batch *b = take_next(p);
+        struct batch *b = take_next(p, now);
         if (b == NULL) {
             return;
         }
@@ -490,8 +494,11 @@ static int add_record(struct client_partition *p, const struct weir_record *r, u
         }
         return rv;
     }
+    uint32_t period_ms = p->topic->linger_ms;
+    uint64_t wait_ms = period_ms > 0 ? linger_count(&p->linger, period_ms, env_wall_ms(c->env)) : 0;
     if (p->open == NULL) {
         p->open = b;
+        p->open_due_ns = b->created_ns + wait_ms * 1000000u;
         b->created_ns = created_ns != 0 ? created_ns : b->created_ns;
         if (list_empty(&p->busy_link)) {
             list_push_back(&c->busy, &p->busy_link);

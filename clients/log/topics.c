@@ -112,7 +112,8 @@ static bool is_awaited(const struct client_topic *t)
 
 static bool is_in_use(const struct client_topic *t)
 {
-    bool is_used = t->n_partitions != 0 || is_awaited(t) || !list_empty(&t->due_link);
+    bool is_used =
+        t->n_partitions != 0 || t->linger_ms != 0 || is_awaited(t) || !list_empty(&t->due_link);
     for (uint32_t k = 0; !is_used && k < t->n_allocated; k++) {
         is_used = t->partitions[k]->trim.active || !list_empty(&t->partitions[k]->dirty_link);
     }

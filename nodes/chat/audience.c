@@ -1,5 +1,6 @@
 #include "nodes/chat/audience.h"
 
+#include "nodes/chat/checks.h"
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/forward.h"
@@ -15,7 +16,8 @@ bool chat_is_protected(struct chat *chat, const char *name)
 {
     const struct mirror *m = mirror_find(chat, name);
     return (m != NULL && m->is_protected) ||
-           (chat->views != NULL && watch_broadcast_is_protected(chat->views, name, WATCH_LIVE));
+           (chat->views != NULL && !checks_is_public(chat, name) &&
+            watch_broadcast_is_protected(chat->views, name, WATCH_LIVE));
 }
 
 /* --- The check --- */

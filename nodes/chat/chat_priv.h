@@ -94,6 +94,8 @@ struct room {
     uint64_t pass_goal;    /* ring.head when the pass started */
     uint64_t done;         /* ring.head up to which all were served */
     uint64_t next_pass_ns; /* earliest next pass */
+    uint64_t paced_ns;     /* when it would be, had all recent passes been a full tick apart */
+    size_t waiting_bytes;  /* of the frames since the last pass began */
     struct env_timer timer;
     struct env_defer defer;
     struct map_link link;
@@ -131,6 +133,13 @@ struct shared_ban_slot {
     bool is_banned;
 };
 
+/* checks.h */
+struct checks {
+    struct map senders, channels;
+    struct view_listener accounts, preferences;
+    uint64_t resets; /* of the two views, when the maps were last emptied for that */
+};
+
 struct chat {
     void *routes;
     struct node *node;
@@ -142,6 +151,7 @@ struct chat {
     struct ws_server *ws;
     struct arrivals arrivals;
     struct view_listener listener, accounts, shown_names;
+    struct checks checks;
     struct map rooms;
     struct list rings; /* rooms; the one with the oldest last event first */
     size_t ring_bytes, ring_bytes_max;
@@ -269,8 +279,7 @@ void conn_forget_login(struct conn *conn);
 /* The user's next connection after `previous`, which is NULL at first. */
 struct conn *conn_next_of(struct chat *chat, const char *user, struct conn *previous);
 /* Looks up the token's user. False: it is invalid or revoked, and the client got an error. */
-bool conn_check_token(struct conn *conn, const char *token, const char *nonce,
-                      struct account_identity *ret_id);
+bool conn_check_token(struct conn *conn, const char *nonce, struct account_identity *ret_id);
 
 /* --- revoke.c: logs out connections with a revoked token */
 void chat_on_account(void *data, const struct view_event *event);

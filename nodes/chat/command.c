@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "nodes/chat/audience.h"
+#include "nodes/chat/checks.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
@@ -88,14 +89,14 @@ bool request_outranks(struct conn *c, const struct request *r, const char *user)
 
 static bool in_pace(struct conn *c, const struct request *r)
 {
-    uint64_t hash = chat_hash(c->chat, c->user) * 31 + chat_hash(c->chat, r->command->name);
-    uint64_t now_ns = env_now_ns(c->chat->env);
-    struct rate_slot *slot = chat_rate_slot(c->chat, hash);
     if ((r->command->needs & NEEDS_PACE) == 0 ||
         (r->role >= ACCOUNT_MODERATOR &&
          (r->command->needs & NEEDS_MODERATOR) != NEEDS_MODERATOR)) {
         return true;
     }
+    uint64_t hash = chat_hash(c->chat, c->user) * 31 + chat_hash(c->chat, r->command->name);
+    uint64_t now_ns = env_now_ns(c->chat->env);
+    struct rate_slot *slot = chat_rate_slot(c->chat, hash);
     if (slot->user == hash && now_ns < slot->next_ns) {
         request_refuse(c, r, VERDICT_RATE, (int64_t)(slot->next_ns - now_ns) / 1000000 + 1);
         return false;
@@ -120,12 +121,11 @@ static bool make_draft(struct conn *c, struct request *r)
 
 static bool is_open(struct conn *c, const struct request *r)
 {
-    enum account_state state = accounts_channel_state(c->chat->views, &r->channel);
-    if (state != ACCOUNT_ACTIVE) {
+    if (!r->channel.is_open) {
         conn_error(c, "room_not_found", r->nonce, "%s is %s", r->room,
                    accounts_channel_word(c->chat->views, r->room));
     }
-    return state == ACCOUNT_ACTIVE;
+    return r->channel.is_open;
 }
 
 /* Checks the command's conditions. False: the client got an error. */
@@ -135,8 +135,7 @@ static bool admit(struct conn *c, const struct command *command, struct request 
         conn_error(c, "unauthorized", r->nonce, "%s needs a token: send auth first", command->name);
         return false;
     }
-    if ((command->needs & NEEDS_USER) != 0 &&
-        !conn_check_token(c, c->token, r->nonce, &r->identity)) {
+    if ((command->needs & NEEDS_USER) != 0 && !conn_check_token(c, r->nonce, &r->identity)) {
         return false;
     }
     if ((command->needs & NEEDS_ROOM) == 0) {
@@ -144,7 +143,7 @@ static bool admit(struct conn *c, const struct command *command, struct request 
     }
     int rv = r->room == NULL || !name_valid(r->room)
                  ? WEIR_ENOTFOUND
-                 : accounts_channel(c->chat->views, r->room, &r->channel);
+                 : checks_channel(c->chat, r->room, &r->channel);
     if (rv == WEIR_ENOTFOUND && !views_ready(c->chat->views)) {
         rv = WEIR_EUNAVAILABLE;
     }
@@ -162,8 +161,7 @@ static bool admit(struct conn *c, const struct command *command, struct request 
         return false;
     }
     if ((command->needs & NEEDS_USER) != 0) {
-        const struct gate_request request = conn_gate(c, r->room);
-        (void)gate_role(&request, &r->role);
+        checks_membership(c, r);
     }
     if ((command->needs & NEEDS_MODERATOR) == NEEDS_MODERATOR && r->role < ACCOUNT_MODERATOR) {
         conn_error(c, "forbidden", r->nonce, "only moderators of %s may do this", r->room);

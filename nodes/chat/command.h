@@ -27,14 +27,20 @@ enum {
 /* What is known about this node's view (request_delay). */
 enum request_view { VIEW_AS_IT_IS, VIEW_CAUGHT_UP, VIEW_UNCONFIRMED };
 
+struct request_channel {
+    char name[NAME_LEN_MAX + 1], owner[NAME_LEN_MAX + 1];
+    bool is_open;
+};
+
 struct request {
     const struct command *command;
     const json_t *json;
     enum request_view view;
     const char *room, *nonce;
     struct account_identity identity; /* with NEEDS_USER */
-    struct account_channel channel;   /* with NEEDS_ROOM */
+    struct request_channel channel;   /* with NEEDS_ROOM */
     enum account_role role;           /* with NEEDS_MEMBER */
+    int64_t follows_ms;               /* with NEEDS_MEMBER: since when; 0: no follower */
     struct chat_draft draft;          /* with a body */
     char *list[MEMBERS_LIST_MAX];
 };

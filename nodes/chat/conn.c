@@ -10,7 +10,8 @@
 #include "nodes/common/cookie.h"
 #include "nodes/common/json/out.h"
 
-#define REST_US 1000000
+#define REST_US      1000000
+#define ANSWER_BYTES 256 /* enough for most */
 
 _Static_assert(sizeof(struct conn) <= 256, "what an idle connection may cost us");
 
@@ -196,6 +197,7 @@ void conn_send_text(struct conn *c, const struct bytes *text)
 {
     struct bytes frame;
     bytes_init(&frame, CHAT_OUT_MAX);
+    bytes_expect(&frame, ANSWER_BYTES);
     chat_frame_put(&frame, c->format, text);
     if (frame.error == 0) {
         conn_send_frames(c, frame.data, frame.len);
@@ -220,7 +222,9 @@ struct bytes answer_begin(const char *type, const char *room, const char *nonce)
 {
     struct bytes json;
     bytes_init(&json, CHAT_OUT_MAX);
-    bytes_printf(&json, "{\"type\":\"%s\"", type);
+    bytes_expect(&json, ANSWER_BYTES);
+    json_put_raw(&json, "{\"type\":");
+    json_put_string(&json, type);
     if (room != NULL) {
         json_put_member(&json, "room", room);
     }

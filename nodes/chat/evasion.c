@@ -87,7 +87,7 @@ static int resembles_holder(void *name, const struct account_role_entry *entry)
     return alike;
 }
 
-const char *evasion_suspect(struct conn *c, const struct account_channel *channel,
+const char *evasion_suspect(struct conn *c, const struct request_channel *channel,
                             char ret_other[NAME_LEN_MAX + 1])
 {
     struct account_role_entry owner = {0};

@@ -5,13 +5,13 @@
 #ifndef NODES_CHAT_EVASION_H
 #define NODES_CHAT_EVASION_H
 
-#include "nodes/chat/chat_priv.h"
+#include "nodes/chat/command.h"
 
 /* 0 for this machine: it may be a proxy for everybody. */
 uint64_t evasion_address(const struct conn *conn);
 void evasion_on_ban(struct chat *chat, const char *room, const char *user);
 /* "address" or "look_alike", and the other user; NULL: there is no suspicion. */
-const char *evasion_suspect(struct conn *conn, const struct account_channel *channel,
+const char *evasion_suspect(struct conn *conn, const struct request_channel *channel,
                             char ret_other[NAME_LEN_MAX + 1]);
 void evasion_sweep(struct chat *chat);
 

@@ -66,7 +66,7 @@ static void put_badges(const struct event *e, const Weir__ChatMessage *m)
 {
     const struct chat_badge *sub = &e->item->badge;
     const char *role = strcmp(e->owner, m->user) == 0 ? "owner" : m->role;
-    bytes_printf(e->out, ",\"badges\":[");
+    json_put_raw(e->out, ",\"badges\":[");
     if (role[0] != '\0') {
         put_badge(e->out, role);
     }
@@ -239,7 +239,8 @@ void chat_event_put(struct bytes *out, struct views *views, const struct chat_it
 {
     const Weir__ChatRecord *r = item->record;
     const char *type = events[r->body_case].type;
-    bytes_printf(out, "{\"type\":\"%s\"", type != NULL ? type : chat_field(r, "kind"));
+    json_put_raw(out, "{\"type\":");
+    json_put_string(out, type != NULL ? type : chat_field(r, "kind"));
     if (item->offset >= 0) {
         json_put_member(out, "room", r->room);
         json_put_number(out, "offset", item->offset);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/chat/checks.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/common/json/out.h"
@@ -113,10 +114,9 @@ static bool accept_lookup(struct conn *c, int rv, const char *nonce)
     return rv == 0;
 }
 
-bool conn_check_token(struct conn *c, const char *token, const char *nonce,
-                      struct account_identity *ret_id)
+bool conn_check_token(struct conn *c, const char *nonce, struct account_identity *ret_id)
 {
-    return accept_lookup(c, accounts_by_token(c->chat->views, token, ret_id), nonce);
+    return accept_lookup(c, checks_identity(c, ret_id), nonce);
 }
 
 bool chat_token_allowed(const struct account_identity *id)
@@ -129,6 +129,7 @@ void conn_forget_login(struct conn *c)
 {
     if (c->token[0] != '\0') {
         map_remove(&c->chat->users, &c->link);
+        checks_forget(c);
         forget_pass(c);
     }
 }

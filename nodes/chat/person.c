@@ -40,13 +40,14 @@ static void preferences_submit(struct conn *c, const struct request *r, struct p
     (void)request_submit_to(c, r, VIEW_PRIVATE, key, &record.base);
 }
 
-void person_color(struct views *views, const struct account_user *user,
-                  char ret_color[PERSON_COLOR_SIZE])
+int person_color(struct views *views, const struct account_user *user,
+                 char ret_color[PERSON_COLOR_SIZE])
 {
     struct preferences p;
-    (void)preferences_get(views, user, &p);
+    int rc = preferences_get(views, user, &p);
     (void)snprintf(ret_color, PERSON_COLOR_SIZE, "%s", p.values.color);
     weir__private_record__free_unpacked(p.stored, NULL);
+    return rc;
 }
 
 const char *person_badge(enum account_role role)

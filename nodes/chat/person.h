@@ -6,9 +6,9 @@
 
 #define PERSON_COLOR_SIZE 8
 
-/* "": none. */
-void person_color(struct views *views, const struct account_user *user,
-                  char ret_color[PERSON_COLOR_SIZE]);
+/* "": none, or an error. */
+int person_color(struct views *views, const struct account_user *user,
+                 char ret_color[PERSON_COLOR_SIZE]);
 const char *person_badge(enum account_role role);
 /* The members user, display_name, role, tier, months, color and muted. */
 void person_put(struct bytes *out, struct conn *conn, const char *room);

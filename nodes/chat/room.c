@@ -1,6 +1,7 @@
 /* Rooms: their members, and the pass that sends them the ring's frames. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logging.h"
 #include "nodes/chat/irc/events.h"
@@ -13,6 +14,8 @@
 #define PASS_STEP    256          /* connections served before the loop continues */
 #define TICK_US_EACH 50           /* a pass waits this long per connection after the last one ... */
 #define TICK_US_MAX  50000        /* ... at most this: then one write carries many messages */
+#define QUICK_PASSES 8 /* a room that is so many passes ahead of one per TICK_US_MAX is busy */
+#define RING_SHARE   8 /* a busy room lets at most this part of its ring wait */
 
 struct room *room_next(struct chat *chat, const char *name, struct room *previous)
 {
@@ -178,9 +181,12 @@ static void pass_begin(struct room *room)
     room->passing = true;
     room->pass_at = 0;
     room->pass_goal = room->ring.head;
-    uint64_t tick_us = (uint64_t)room->n_subs * TICK_US_EACH;
-    room->next_pass_ns =
-        env_now_ns(room->chat->env) + (tick_us < TICK_US_MAX ? tick_us : TICK_US_MAX) * 1000;
+    room->waiting_bytes = 0;
+    env_timer_stop(&room->timer);
+    uint64_t now_ns = env_now_ns(room->chat->env), tick_ns = TICK_US_MAX * 1000ull;
+    uint64_t paced_ns = MAX(room->paced_ns, now_ns) + tick_ns;
+    room->paced_ns = MIN(paced_ns, now_ns + (QUICK_PASSES + 1) * tick_ns);
+    room->next_pass_ns = now_ns + MIN((uint64_t)room->n_subs * TICK_US_EACH * 1000, tick_ns);
     env_defer(room->chat->env, &room->defer, on_pass);
 }
 
@@ -189,17 +195,30 @@ static void on_pass_timer(struct env_timer *timer)
     pass_begin(timer->data);
 }
 
+/* Large rooms wait for a tick, and busy ones too, unless their readers would then lag. */
+static uint64_t pass_due_ns(const struct room *room)
+{
+    const struct config *config = room->chat->node->config;
+    const uint64_t lead_ns = 1000ull * QUICK_PASSES * TICK_US_MAX;
+    bool is_filling = room->ring.head - room->done > config->chat_ring_messages / RING_SHARE ||
+                      room->waiting_bytes > ((size_t)config->chat_ring_kib << 10) / RING_SHARE;
+    if (is_filling || room->paced_ns <= room->next_pass_ns + lead_ns) {
+        return room->next_pass_ns;
+    }
+    return room->paced_ns - lead_ns;
+}
+
 /* After a quiet time a message is sent at once. In a busy room messages gather for a tick. */
 static void room_kick(struct room *room)
 {
     if (room->passing) {
         return;
     }
-    uint64_t now = env_now_ns(room->chat->env);
-    if (now >= room->next_pass_ns) {
+    uint64_t now = env_now_ns(room->chat->env), due_ns = pass_due_ns(room);
+    if (now >= due_ns) {
         pass_begin(room);
     } else {
-        env_timer_start(&room->timer, (room->next_pass_ns - now) / 1000 + 1, on_pass_timer);
+        env_timer_start(&room->timer, (due_ns - now) / 1000 + 1, on_pass_timer);
     }
 }
 
@@ -244,6 +263,7 @@ static int store_frame(struct room *room, int64_t offset, const struct bytes *fr
     chat->ring_bytes -= ring_memory(&room->ring);
     int rc = ring_append(&room->ring, offset, "", 0, frame->data, frame->len);
     chat->ring_bytes += ring_memory(&room->ring);
+    room->waiting_bytes += frame->len;
     list_remove(&room->in_rings);
     while (chat->ring_bytes > chat->ring_bytes_max && !list_empty(&chat->rings)) {
         room_release_ring(list_entry(list_next(&chat->rings), struct room, in_rings));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "nodes/chat/checks.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
@@ -89,14 +90,12 @@ static void add_facts(struct sending *s)
     m->nonce = message_text(s->r->nonce);
     m->exempt = s->r->role >= ACCOUNT_VIP;
     m->role = message_text(person_badge(s->r->role));
-    person_color(views, &s->r->identity.user, s->color);
+    checks_color(s->c, s->r, s->color);
     m->color = s->color;
     m->has_link = words_have_link(m->text, s->normal);
     m->digest = words_digest(s->normal);
     find_emotes(s);
-    if (accounts_follow(views, m->user, s->r->room, &m->follows_ms) != 0) {
-        m->follows_ms = 0;
-    }
+    m->follows_ms = s->r->follows_ms;
     if (json_is_integer(json_object_get(s->r->json, "reply_to"))) {
         (void)chat_at(views, s->r->room, m->reply_to, take_parent, s);
     }

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "clients/log/linger.h"
 #include "nodes/chat/audience.h"
+#include "nodes/chat/checks.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/irc/irc.h"
@@ -298,6 +300,7 @@ static int read_state(struct chat *chat, const char *name, struct conn *conn,
 
 #define TICK_US     500000
 #define SWEEP_TICKS 120
+#define LINGER_MS   25
 
 static void on_tick(struct env_timer *timer)
 {
@@ -330,6 +333,10 @@ static int start(struct chat *chat, struct error *err)
     }
     chat->tick.data = chat;
     env_timer_start_aligned(&chat->tick, TICK_US, on_tick);
+    if (chat->node->client != NULL) {
+        linger_enable(chat->node->client, view_topic_names[VIEW_CHAT], LINGER_MS);
+    }
+    checks_start(chat); /* first, because the other listeners use the checks */
     chat->listener =
         (struct view_listener){.data = chat, .event = chat_on_event, .skipped = chat_on_skipped};
     views_listen(chat->views, VIEW_CHAT, &chat->listener);
@@ -342,6 +349,7 @@ static int start(struct chat *chat, struct error *err)
 
 static void stop(struct chat *chat)
 {
+    checks_stop(chat);
     views_unlisten(&chat->listener);
     views_unlisten(&chat->accounts);
     views_unlisten(&chat->shown_names);

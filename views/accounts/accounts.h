@@ -63,7 +63,7 @@ struct account_identity {
     struct account_user user;
     char scopes[ACCOUNT_SCOPES_MAX][ACCOUNT_SCOPE_MAX + 1];
     uint32_t n_scopes;
-    int64_t issued_ms;
+    int64_t issued_ms, expires_ms; /* of the token; expires 0: never */
 };
 
 #define ACCOUNT_TOKEN_NAME_MAX 64 /* bytes */

@@ -321,6 +321,7 @@ static int identity_read(struct fold_txn *txn, const char *token, const char *us
         memcpy(ret->scopes, found.scopes, sizeof(ret->scopes));
         ret->n_scopes = found.n_scopes;
         ret->issued_ms = found.issued_ms;
+        ret->expires_ms = found.expires_ms;
         rc = account_user_get(txn, user, &ret->user);
     }
     return rc == 0 && ret->user.suspended ? WEIR_EAUTH : rc;

@@ -662,8 +662,8 @@ bool forward_request(struct conn *c, const struct request *r)
     }
     struct account_identity identity;
     const char *room = room_at_home(c, r);
-    if (room != NULL && ((r->command->needs & NEEDS_USER) == 0 ||
-                         conn_check_token(c, c->token, r->nonce, &identity))) {
+    if (room != NULL &&
+        ((r->command->needs & NEEDS_USER) == 0 || conn_check_token(c, r->nonce, &identity))) {
         send_request(c, r, room);
     }
     return room != NULL;

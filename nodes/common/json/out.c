@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-static void put_text(struct bytes *out, const char *text)
+void json_put_raw(struct bytes *out, const char *text)
 {
     bytes_put(out, text, strlen(text));
 }
@@ -32,21 +32,38 @@ void json_put_string(struct bytes *out, const char *text)
         put_escaped(out, ch);
         from = p + 1;
     }
-    put_text(out, from);
+    json_put_raw(out, from);
     bytes_put_u8(out, '"');
+}
+
+static void put_name(struct bytes *out, const char *name)
+{
+    bytes_put(out, ",\"", 2);
+    json_put_raw(out, name);
+    bytes_put(out, "\":", 2);
 }
 
 void json_put_member(struct bytes *out, const char *name, const char *text)
 {
-    put_text(out, ",\"");
-    put_text(out, name);
-    put_text(out, "\":");
+    put_name(out, name);
     json_put_string(out, text);
 }
 
+/* Without printf, which would be most of the time for a chat event. */
 void json_put_number(struct bytes *out, const char *name, int64_t value)
 {
-    bytes_printf(out, ",\"%s\":%lld", name, (long long)value);
+    char digits[sizeof("-9223372036854775808")];
+    size_t at = sizeof(digits);
+    uint64_t rest = value < 0 ? -(uint64_t)value : (uint64_t)value;
+    do {
+        digits[--at] = (char)('0' + rest % 10);
+        rest /= 10;
+    } while (rest > 0);
+    if (value < 0) {
+        digits[--at] = '-';
+    }
+    put_name(out, name);
+    bytes_put(out, digits + at, sizeof(digits) - at);
 }
 
 void json_put_comma(struct bytes *out)

@@ -4,6 +4,8 @@
 
 #include "base/bytes.h"
 
+/* Text that is JSON already. */
+void json_put_raw(struct bytes *out, const char *text);
 /* A string in quotes, escaped. `text` is UTF-8. */
 void json_put_string(struct bytes *out, const char *text);
 /* ,"name":"text" */

@@ -104,7 +104,7 @@ static void revocation__visits_no_room_or_connection_of_others(void **state)
     token_change(hash, false);
     n_map_steps = 0;
     token_change(hash, true);
-    assert_int_equal(n_map_steps, 1);
+    assert_int_equal(n_map_steps, 2); /* one look-up for the user's checks, one for the log-out */
     for (unsigned i = 0; i < 8; i++) {
         client_free(others[i]);
     }

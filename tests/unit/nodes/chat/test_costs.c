@@ -1,0 +1,283 @@
+/* The work that the gateway saves: repeated checks, and writes in busy rooms. */
+#include "gateway.h"
+
+#include "nodes/chat/chat_priv.h"
+#include "proto/accounts.pb-c.h"
+#include "records.h"
+#include "views/accounts/audience.h"
+#include "views/accounts/private.h"
+#include "views/priv.h"
+#include "views/record.h"
+
+#define ALICE   1
+#define HOUR_MS 3600000
+
+static unsigned n_reads;
+static int64_t ahead_ms;
+static uint64_t frozen_ns; /* 0: the clock runs */
+static struct client *alice;
+static Weir__ChatRecord *sent;
+
+__typeof__(views_read_begin) __real_views_read_begin, __wrap_views_read_begin;
+__typeof__(env_wall_ms) __real_env_wall_ms, __wrap_env_wall_ms;
+__typeof__(env_now_ns) __real_env_now_ns, __wrap_env_now_ns;
+
+int __wrap_views_read_begin(struct views *views, enum view_topic topic, uint32_t partition,
+                            struct fold_txn **ret_txn)
+{
+    n_reads += topic == VIEW_ACCOUNTS;
+    return __real_views_read_begin(views, topic, partition, ret_txn);
+}
+
+int64_t __wrap_env_wall_ms(struct env *of)
+{
+    return __real_env_wall_ms(of) + ahead_ms;
+}
+
+uint64_t __wrap_env_now_ns(struct env *of)
+{
+    return frozen_ns != 0 ? frozen_ns : __real_env_now_ns(of);
+}
+
+static void feed_body(enum view_topic topic, const char *name, const ProtobufCMessage *body)
+{
+    char key[RECORD_KEY_MAX];
+    struct bytes record;
+    bytes_init(&record, RECORD_BYTES_MAX);
+    record_pack(topic, name, body, &record, key);
+    (void)feed_packed(topic, record.data, record.len);
+    bytes_close(&record);
+}
+
+static void send_text(void)
+{
+    say(alice, "{\"type\":\"send\",\"room\":\"room\",\"text\":\"hello\"}");
+}
+
+static const Weir__ChatMessage *next_message(void)
+{
+    send_text();
+    (void)expect_message(alice, "ack");
+    weir__chat_record__free_unpacked(sent, NULL);
+    sent = weir__chat_record__unpack(NULL, pending[n_pending - 1].n, pending[n_pending - 1].value);
+    return sent->message;
+}
+
+static void expect_refusal(const char *code)
+{
+    send_text();
+    expect_error(alice, code);
+}
+
+/* Alice is in no room, so nothing but the checks of her next message can stop her. */
+static int setup(void **state)
+{
+    ahead_ms = 0;
+    (void)gateway_setup(state);
+    config.chat_rate_ms = 0;
+    feed_rules(VIEW_ACCOUNTS, VIEW_RULES_NEWEST);
+    feed_rules(VIEW_PRIVATE, VIEW_RULES_NEWEST);
+    alice = client_auth(ALICE);
+    (void)next_message();
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    frozen_ns = 0;
+    weir__chat_record__free_unpacked(sent, NULL);
+    sent = NULL;
+    client_free(alice);
+    return gateway_teardown(state);
+}
+
+static void follow(const char *user, bool on)
+{
+    Weir__FollowSet m = WEIR__FOLLOW_SET__INIT;
+    m.user = mutable(user);
+    m.channel = mutable("room");
+    m.follow = on;
+    feed_body(VIEW_ACCOUNTS, user, &m.base);
+}
+
+static void suspend(const char *name, bool of_channel, bool on)
+{
+    Weir__Suspension m = WEIR__SUSPENSION__INIT;
+    m.name = mutable(name);
+    m.of_channel = of_channel;
+    m.on = on;
+    feed_body(VIEW_ACCOUNTS, name, &m.base);
+}
+
+static void checks__are_read_again_only_after_a_record_about_the_sender(void **state)
+{
+    (void)state;
+    follow("bob", true);
+    n_reads = 0;
+    assert_int_equal(next_message()->follows_ms, 0);
+    assert_int_equal(n_reads, 0);
+    follow("alice", true);
+    n_reads = 0;
+    int64_t since_ms = now_ms;
+    assert_int_equal(next_message()->follows_ms, since_ms);
+    assert_int_equal(next_message()->follows_ms, since_ms);
+    assert_int_not_equal(n_reads, 0);
+    follow("alice", false);
+    assert_int_equal(next_message()->follows_ms, 0);
+}
+
+static void revoke_token(void)
+{
+    uint8_t hash[ACCOUNT_HASH_SIZE];
+    Weir__TokenRevoke m = WEIR__TOKEN_REVOKE__INIT;
+    account_secret_hash(tokens[ALICE], hash);
+    m.user = mutable("alice");
+    m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
+    feed_body(VIEW_ACCOUNTS, m.user, &m.base);
+}
+
+static void revocation__stops_the_next_message(void **state)
+{
+    (void)state;
+    revoke_token();
+    expect_refusal("bad_token");
+}
+
+static void revocation__counts_in_a_rebuild_without_events(void **state)
+{
+    (void)state;
+    view_partition_get(node.views, VIEW_ACCOUNTS, 0)->notified++;
+    revoke_token();
+    expect_refusal("bad_token");
+}
+
+static void expiry__stops_the_next_message_of_a_second_login(void **state)
+{
+    (void)state;
+    uint8_t random[ACCOUNT_RANDOM_SIZE] = {1}, hash[ACCOUNT_HASH_SIZE];
+    char token[ACCOUNT_SECRET_MAX];
+    Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
+    account_token_make("bob", random, token, hash);
+    m.user = mutable("bob");
+    m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
+    m.expires_ms = env_wall_ms(env) + HOUR_MS;
+    feed_body(VIEW_ACCOUNTS, m.user, &m.base);
+    say(alice, "{\"type\":\"auth\",\"token\":\"%s\"}", token);
+    (void)expect_message(alice, "authed");
+    assert_string_equal(next_message()->user, "bob");
+    ahead_ms = HOUR_MS;
+    expect_refusal("bad_token");
+}
+
+static void suspension__of_channel_owner_or_sender_stops_the_next_message(void **state)
+{
+    (void)state;
+    for (int of_channel = 0; of_channel <= 1; of_channel++) {
+        const char *name = of_channel ? "room" : "owner";
+        suspend(name, of_channel, true);
+        expect_refusal("room_not_found");
+        suspend(name, of_channel, false);
+        (void)next_message();
+    }
+    suspend("alice", false, true);
+    expect_refusal("bad_token");
+}
+
+static void ban__stops_the_next_message(void **state)
+{
+    (void)state;
+    Weir__ChatBan m = WEIR__CHAT_BAN__INIT;
+    m.user = mutable("alice");
+    m.by = mutable("owner");
+    feed_body(VIEW_CHAT, "room", &m.base);
+    expect_refusal("banned");
+}
+
+static void audience__stops_the_next_message(void **state)
+{
+    (void)state;
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    m.channel = mutable("room");
+    m.level = AUDIENCE_INVITED;
+    m.tier = 1;
+    feed_body(VIEW_ACCOUNTS, m.channel, &m.base);
+    send_text();
+    (void)expect_message(alice, "error");
+}
+
+static void roles_and_colours__alter_the_next_message(void **state)
+{
+    (void)state;
+    Weir__RoleSet given = WEIR__ROLE_SET__INIT;
+    given.channel = mutable("room");
+    given.user = mutable("alice");
+    given.by = mutable("owner");
+    given.role = mutable("vip");
+    feed_body(VIEW_ACCOUNTS, "room", &given.base);
+    assert_string_equal(next_message()->role, "vip");
+    given.role = mutable("");
+    feed_body(VIEW_ACCOUNTS, "room", &given.base);
+    assert_string_equal(next_message()->role, "");
+
+    Weir__ChannelTransfer transfer = WEIR__CHANNEL_TRANSFER__INIT;
+    transfer.name = given.channel;
+    transfer.owner = given.user;
+    feed_body(VIEW_ACCOUNTS, "room", &transfer.base);
+    assert_string_equal(next_message()->role, "owner");
+
+    Weir__PrivateChatter preferences = WEIR__PRIVATE_CHATTER__INIT;
+    preferences.color = mutable("#112233");
+    feed_body(VIEW_PRIVATE, "alice", &preferences.base);
+    assert_string_equal(next_message()->color, "#112233");
+}
+
+static bool is_sent_at_once(const struct room *room, uint64_t after_ms)
+{
+    frozen_ns += after_ms * 1000000;
+    (void)feed_message("room", "bob", "hello", "");
+    return room->passing;
+}
+
+static void room__waits_for_a_tick_only_while_it_is_busy(void **state)
+{
+    (void)state;
+    struct client *reader = client_join("");
+    (void)expect_message(reader, "joined");
+    const struct room *room = room_find(role, "room", 0);
+    frozen_ns = env_now_ns(env);
+    for (unsigned i = 0; i < 20; i++) {
+        assert_true(is_sent_at_once(room, 50));
+        (void)expect_message(reader, "message");
+    }
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(is_sent_at_once(room, 1), i < 8);
+        (void)expect_message(reader, "message");
+    }
+    unsigned n_waiting = 1;
+    while (!is_sent_at_once(room, 1)) {
+        assert_true(++n_waiting < config.chat_ring_messages / 4);
+    }
+    for (; n_waiting > 0; n_waiting--) {
+        (void)expect_message(reader, "message");
+    }
+    assert_true(is_sent_at_once(room, 50));
+    client_free(reader);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(checks__are_read_again_only_after_a_record_about_the_sender),
+        TEST(revocation__stops_the_next_message),
+        TEST(revocation__counts_in_a_rebuild_without_events),
+        TEST(expiry__stops_the_next_message_of_a_second_login),
+        TEST(suspension__of_channel_owner_or_sender_stops_the_next_message),
+        TEST(ban__stops_the_next_message),
+        TEST(audience__stops_the_next_message),
+        TEST(roles_and_colours__alter_the_next_message),
+        TEST(room__waits_for_a_tick_only_while_it_is_busy),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
