@@ -34,7 +34,7 @@ async function run(side, load) {
 }
 
 async function fill(side, plan) {
-  for (let stored = 0; stored < plan.fill; ) {
+  for (let stored = 0; stored < plan.fill;) {
     stored += (await run(side, { ...UNLIMITED, seconds: plan.seconds })).messages;
   }
 }

@@ -17,6 +17,8 @@ const CONFIG = [
 ].join('\n');
 const DEBUG = process.env.BENCH_KAFKA_DEBUG ?? '';
 const SCAN_MS = 1000; // librdkafka looks for missing leaders so often
+// After the death. Later, the controller balances the leaders, and each move is a pause of its own.
+const SENDING_MS = 100;
 
 /** Resolves to a function that ends the producer, and returns its longest wait. */
 async function startProducer(cluster, partitions) {
@@ -42,7 +44,7 @@ async function killLeader(cluster) {
   const status = execFileSync(weir, ['cluster', 'status', '--config', cluster.nodes[0].config]);
   const [, leader] = /^s1-0 +leader (\w+)/m.exec(status);
   await cluster.nodes.find((node) => node.name === leader).kill();
-  await sleep(1.2 * SCAN_MS);
+  await sleep(SENDING_MS);
   return Promise.all(ends.map((end) => end()));
 }
 
