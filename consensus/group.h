@@ -226,7 +226,7 @@ bool group_disk_stalls(const struct group *g);
  * new. Errors: partition_offset_for_time. */
 int group_offset_for_time(struct group *g, int64_t ms, struct log_offset *ret_offset,
                           struct error *err);
-/* The group is idle, and every connected member has the whole log. Any request wakes it. */
+/* This replica sends and expects no heartbeats (consensus/sleep.c). */
 bool group_sleeps(const struct group *g);
 uint32_t group_id(const struct group *g);
 bool group_is_leader(const struct group *g);  /* and may propose */

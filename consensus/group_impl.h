@@ -134,7 +134,7 @@ struct group_peer {
     struct peer_compacted compacted; /* its last report; retain.c */
     uint64_t read_echo;              /* 13: newest round it confirmed in this term of ours */
     /* sleep.c */
-    bool answered;     /* it acknowledged a heartbeat since the leader became idle */
+    bool answered;     /* it acknowledged a heartbeat since the leader became calm */
     bool shares_sleep; /* it relies on this replica's sleep, and is told when that ends */
     /* Bootstrap: it had not founded the group either. `life` is the nonce of its last request,
      * `fence` the entry that must commit before it is welcome, in term `fence_term`. */
@@ -238,7 +238,8 @@ struct repair {
 /* sleep.c; times are those of group_now_ms. */
 struct group_sleep {
     uint32_t leader_id;      /* under which this replica sleeps, maybe itself; 0: awake */
-    raft_time idle_since_ms; /* of a leader that is awake; 0: not idle */
+    raft_time calm_since_ms; /* of a leader that is awake; 0: not calm */
+    raft_time write_ms;      /* asleep: since when writes are unfinished; 0: none is */
     raft_time agreed_ms;     /* last PEER_SLEEP, sent or accepted */
     raft_time rested_ms;     /* last partition_rest */
 };

@@ -8,7 +8,8 @@
  *   PEER_DUPLICATE  (empty) after the proofs: the sender is linked to another process with that id
  *   PEER_REPLACED   proof 32, instead of the challenge: the sender's cluster replaces the dialler's
  *   PEER_FEATURES   bits u32, after the proofs and before any message of a group. Bit 0: the sender
- *                   understands PEER_SLEEP and level 1 of `meta`. Bit 1: it knows packs
+ *                   understands PEER_SLEEP and level 1 of `meta`. Bit 1: it knows packs. Bit 2: all its
+ *                   groups may sleep, also through writes
  *
  * After the proofs, all versions ignore unknown messages of the link.
  *
@@ -166,7 +167,7 @@ static void link_send(struct peer_link *link, uint16_t type, const struct bytes 
 int link_send_features(struct peer_link *link)
 {
     uint8_t bits[4];
-    store_le32(bits, LINK_FEATURES_1 | LINK_FEATURES_PACKS);
+    store_le32(bits, LINK_FEATURES_1 | LINK_FEATURES_PACKS | LINK_FEATURES_WRITES_ASLEEP);
     struct transport_message m = {
         .peer_id = link->peer->id,
         .type = PEER_FEATURES,

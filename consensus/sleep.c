@@ -1,15 +1,21 @@
 /* Idle groups sleep: they send no heartbeats, and the transport ticks them about once a second.
  *
- * A leader whose connected members have had the whole committed log for an election timeout sends
- * them PEER_SLEEP. From then on the links' pings stand in for heartbeats and their replies
- * (transport_watch), so a silent node is noticed after the same election timeout. Any other
- * message, a link event, or work on this replica wakes it, and it sends PEER_WAKE to those that
- * rely on its sleep. A follower that can't sleep replies with PEER_WAKE. A linearizable read wakes
- * nobody unless its replies are late: a backup reads the end of every partition in each pass.
+ *     awake --(calm for an election timeout, and all have the log)--> asleep <--> writing
+ *       ^-------------(anything but a read or a write; a write that lasts)----------'
+ *
+ * The leader sends PEER_SLEEP to its connected members. From then on the links' pings stand in for
+ * heartbeats and their replies (transport_watch), so a silent node is noticed after the same
+ * election timeout. A replica that wakes sends PEER_WAKE to those that rely on its sleep. A follower
+ * that can't sleep replies with PEER_WAKE.
+ *
+ * Writes and linearizable reads need timers only if a message is lost or a disk hangs. So they wake
+ * nobody unless they are late, and a partition with a few records a second pays only for those.
  *
  * Sleep only delays timers, and Raft is safe with any timers: commits and linearizable reads still
  * need a majority's replies. A lost message can only delay an election. To bound that, the leader
  * repeats PEER_SLEEP, and a follower that misses it wakes. */
+#include <stdlib.h>
+
 #include "base/metrics.h"
 #include "consensus/bootstrap.h"
 #include "log/damage.h"
@@ -41,20 +47,56 @@ static bool reads_need_ticks(const struct group *g)
     return !group_sleeps(g) || (is_asked && asked_ms >= g->options.election_ms);
 }
 
-/* Everything is committed and applied, and nothing waits for a tick. */
-static bool is_idle(struct group *g)
+/* Nothing but reads and writes is in progress. */
+static bool is_calm(struct group *g)
 {
-    if (g->phase != GROUP_UP || !g->raft_started || g->leaving || !list_empty(&g->appends) ||
-        !list_empty(&g->proposals) || reads_need_ticks(g)) {
+    if (g->phase != GROUP_UP || !g->raft_started || g->leaving) {
         return false;
     }
-    const struct raft *r = &g->raft;
-    raft_index last = storage_last(g);
-    bool applied = r->commit_index == last && r->last_applied == last;
     bool changing = g->members.req != NULL || g->transfer.req != NULL;
     bool held = g->n_held > 0 || g->n_gated > 0 || !gate_is_open(g);
     bool repairing = g->repair.since_ns != 0 || partition_damaged(g->partition);
-    return applied && !changing && !held && !repairing && !group_recovering(g);
+    return !changing && !held && !repairing && !group_recovering(g);
+}
+
+static bool has_applied_all(const struct group *g)
+{
+    raft_index last = storage_last(g);
+    return list_empty(&g->appends) && list_empty(&g->proposals) && g->raft.commit_index == last &&
+           g->raft.last_applied == last;
+}
+
+static bool is_idle(struct group *g)
+{
+    return is_calm(g) && has_applied_all(g) && !reads_need_ticks(g);
+}
+
+static bool is_connected_member(const struct group *g, const struct group_peer *peer)
+{
+    return peer->role != GROUP_NONE && transport_connected(g->transport, peer->id);
+}
+
+/* On the leader, until the slowest follower has the entries too. */
+static bool is_writing(const struct group *g)
+{
+    for (unsigned i = 0; g->sleep.leader_id == g->self_id && i < g->n_peers; i++) {
+        if (g->peers[i]->shares_sleep && g->peers[i]->match != storage_last(g)) {
+            return true;
+        }
+    }
+    return !has_applied_all(g);
+}
+
+/* Before 0.4, entries wake a follower, which then expects heartbeats. */
+static bool has_older_member(const struct group *g)
+{
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        if (is_connected_member(g, g->peers[i]) &&
+            !transport_peer_sleeps_through_writes(g->transport, g->peers[i]->id)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool follows(const struct group *g, uint32_t leader_id)
@@ -66,11 +108,14 @@ static bool follows(const struct group *g, uint32_t leader_id)
 /* Members without a link don't count: the group wakes when their link is back. */
 static bool members_can_sleep(struct group *g)
 {
+    if (!g->options.partition.on_demand && has_older_member(g)) {
+        return false; /* it would refuse */
+    }
     raft_index last = storage_last(g);
     unsigned voters = configuration_role(&g->raft.configuration, g->self_id) == GROUP_VOTER;
     for (unsigned i = 0; i < g->n_peers; i++) {
         const struct group_peer *peer = g->peers[i];
-        if (peer->role == GROUP_NONE || !transport_connected(g->transport, peer->id)) {
+        if (!is_connected_member(g, peer)) {
             continue;
         }
         if (!peer->answered || peer->match != last || peer->flow.commit_sent != last ||
@@ -142,13 +187,37 @@ static void fall_asleep(struct group *g, uint32_t leader_id)
 {
     g->sleep.leader_id = leader_id;
     g->sleep.agreed_ms = group_now_ms(g);
+    g->sleep.write_ms = 0;
     metric_add(sleeping, 1);
     transport_set_sleeping(g->transport, g->options.id, true);
     watch_peers(g);
 }
 
-/* Sets the timers as if heartbeats had continued. A leader gets one election timeout to hear from a
- * majority. */
+static int by_duration(const void *a, const void *b)
+{
+    const uint64_t *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+/* For how long this leader has heard no majority. Closed links don't count: they wake it at once. */
+static uint64_t majority_silent_ns(const struct group *g)
+{
+    unsigned needed = configuration_voters(&g->raft.configuration) / 2;
+    uint64_t silent_ns[GROUP_PEERS_MAX];
+    unsigned n = 0;
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        const struct group_peer *peer = g->peers[i];
+        if (peer->role == GROUP_VOTER && transport_connected(g->transport, peer->id)) {
+            silent_ns[n++] = transport_silent_ns(g->transport, peer->id);
+        }
+    }
+    qsort(silent_ns, n, sizeof(silent_ns[0]), by_duration);
+    return needed > 0 && needed <= n ? silent_ns[needed - 1] : 0;
+}
+
+/* Sets the timers as if heartbeats had continued. With heartbeats, a leader steps down after one to
+ * two election timeouts without a majority. Here half of the silence counts, which makes it one to
+ * one and a half, and leaves time for replies. */
 static void restart_timers(struct group *g, uint32_t leader_id)
 {
     struct raft *r = &g->raft;
@@ -158,7 +227,11 @@ static void restart_timers(struct group *g, uint32_t leader_id)
         return;
     }
     r->election_timer_start = g->reads.received_ns / 1000000;
-    for (unsigned i = 0; r->state == RAFT_LEADER && i < r->configuration.n; i++) {
+    if (r->state != RAFT_LEADER) {
+        return;
+    }
+    r->election_timer_start -= majority_silent_ns(g) / 2 / 1000000;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
         r->leader_state.progress[i].recent_recv = false;
     }
 }
@@ -166,7 +239,7 @@ static void restart_timers(struct group *g, uint32_t leader_id)
 void sleep_wake(struct group *g)
 {
     uint32_t leader_id = g->sleep.leader_id;
-    g->sleep.idle_since_ms = 0;
+    g->sleep.calm_since_ms = 0;
     if (leader_id == 0) {
         return;
     }
@@ -187,11 +260,31 @@ static bool has_same_role(const struct group *g)
     return g->sleep.leader_id == g->self_id ? group_is_leader(g) : follows(g, g->sleep.leader_id);
 }
 
+static bool needs_ticks(struct group *g)
+{
+    if (!is_calm(g) || (group_is_leader(g) && is_writing(g) && has_older_member(g))) {
+        return true;
+    }
+    return group_sleeps(g) && (!has_same_role(g) || reads_need_ticks(g));
+}
+
+static void watch_writes(struct group *g)
+{
+    if (!is_writing(g)) {
+        g->sleep.write_ms = 0;
+    } else if (g->sleep.write_ms == 0) {
+        g->sleep.write_ms = group_now_ms(g);
+        transport_tick_at_beat(g->transport, g->options.id);
+    }
+}
+
 void sleep_turn(struct group *g)
 {
-    bool matters = group_sleeps(g) || g->sleep.idle_since_ms != 0;
-    if (matters && (!is_idle(g) || (group_sleeps(g) && !has_same_role(g)))) {
+    bool matters = group_sleeps(g) || g->sleep.calm_since_ms != 0;
+    if (matters && needs_ticks(g)) {
         sleep_wake(g);
+    } else if (group_sleeps(g)) {
+        watch_writes(g);
     }
 }
 
@@ -221,11 +314,15 @@ static bool is_acknowledgement(const struct group *g, const struct message *m)
            result->term == g->raft.current_term;
 }
 
-static bool confirms_sleeping_leader(const struct group *g, const struct group_peer *from,
-                                     const struct message *m)
+static bool is_read_or_write(const struct group *g, const struct group_peer *from,
+                             const struct message *m)
 {
-    bool is_question = m->type == PEER_READ_ASK && from->id == g->sleep.leader_id;
-    bool is_reply = m->type == PEER_READ && g->self_id == g->sleep.leader_id;
+    bool is_from_leader = from->id == g->sleep.leader_id;
+    if (m->type == PEER_APPEND) {
+        return is_from_leader && m->raft.append_entries.term == g->raft.current_term;
+    }
+    bool is_question = m->type == PEER_READ_ASK && is_from_leader;
+    bool is_reply = m->type == PEER_READ && group_is_leader(g);
     return (is_question || is_reply) && m->read.term == g->raft.current_term;
 }
 
@@ -237,15 +334,15 @@ bool sleep_received(struct group *g, struct group_peer *from, const struct messa
     }
     if (is_acknowledgement(g, m)) {
         from->answered = true;
-        return group_sleeps(g); /* a reply to the last heartbeat */
+        return group_sleeps(g) && !is_writing(g); /* then it has no news */
     }
     if (m->type == PEER_COMPACTED) {
         return false; /* sleeping replicas keep reporting */
     }
-    if (confirms_sleeping_leader(g, from, m)) {
+    if (is_read_or_write(g, from, m)) {
         return false;
     }
-    if (from->id == g->sleep.leader_id && (m->type == PEER_WAKE || m->type == PEER_APPEND)) {
+    if (from->id == g->sleep.leader_id && m->type == PEER_WAKE) {
         from->shares_sleep = false; /* it is awake */
     }
     sleep_wake(g);
@@ -266,6 +363,11 @@ static bool a_peer_is_missing(const struct group *g)
     return false;
 }
 
+static bool write_is_late(const struct group *g)
+{
+    return g->sleep.write_ms != 0 && group_now_ms(g) - g->sleep.write_ms >= g->options.heartbeat_ms;
+}
+
 static void tick_sleeping(struct group *g)
 {
     bool leads = g->sleep.leader_id == g->self_id;
@@ -277,12 +379,14 @@ static void tick_sleeping(struct group *g)
         transport_tick_sleeping(g->transport);
     }
     if ((leads && stalls) || (!leads && agreed_ms >= EXPIRE_MS) || a_peer_is_missing(g) ||
-        !is_idle(g)) {
+        needs_ticks(g) || write_is_late(g)) {
         sleep_wake(g);
         return;
     }
     watch_peers(g);
-    if (leads && agreed_ms >= REPEAT_MS) {
+    if (is_writing(g)) {
+        transport_tick_at_beat(g->transport, g->options.id);
+    } else if (leads && agreed_ms >= REPEAT_MS) {
         send_sleeps(g);
     }
     log_time_tick(g);
@@ -292,20 +396,18 @@ static void tick_sleeping(struct group *g)
 static void tick_leader(struct group *g)
 {
     raft_time now_ms = group_now_ms(g);
-    if (g->sleep.idle_since_ms == 0) {
-        g->sleep.idle_since_ms = now_ms;
+    if (g->sleep.calm_since_ms == 0) {
+        g->sleep.calm_since_ms = now_ms;
         for (unsigned i = 0; i < g->n_peers; i++) {
             g->peers[i]->answered = false;
         }
     }
-    if (now_ms - g->sleep.idle_since_ms < g->options.election_ms || group_disk_stalls(g) ||
-        !members_can_sleep(g)) {
+    if (now_ms - g->sleep.calm_since_ms < g->options.election_ms || group_disk_stalls(g) ||
+        !is_idle(g) || !members_can_sleep(g)) {
         return;
     }
     for (unsigned i = 0; i < g->n_peers; i++) {
-        struct group_peer *peer = g->peers[i];
-        peer->shares_sleep =
-            peer->role != GROUP_NONE && transport_connected(g->transport, peer->id);
+        g->peers[i]->shares_sleep = is_connected_member(g, g->peers[i]);
     }
     fall_asleep(g, g->self_id);
     send_sleeps(g);
@@ -323,9 +425,9 @@ void sleep_tick(struct group *g)
         return;
     }
     send_wakes(g);
-    if (g->options.may_sleep && group_is_leader(g) && is_idle(g)) {
+    if (g->options.may_sleep && group_is_leader(g) && !needs_ticks(g)) {
         tick_leader(g);
     } else {
-        g->sleep.idle_since_ms = 0;
+        g->sleep.calm_since_ms = 0;
     }
 }

@@ -11,8 +11,6 @@
 #include "base/logging.h"
 #include "consensus/transport_impl.h"
 
-#define TICK_US_MIN   1000
-#define TICK_SLICE_NS 1000000
 /* Votes, heartbeats and results may exceed a queue full of entries by this much. */
 #define SMALL_BYTES       4096
 #define SMALL_EXTRA_BYTES (1u << 20)
@@ -29,8 +27,7 @@ struct peer *transport_peer(struct transport *t, uint32_t id)
 
 /* --- Groups --- */
 
-/* Position of `id`, or where to insert it. */
-static unsigned group_position(const struct transport *t, uint32_t id)
+unsigned transport_group_position(const struct transport *t, uint32_t id)
 {
     unsigned low = 0, high = t->n_groups;
     while (low < high) {
@@ -46,27 +43,14 @@ static unsigned group_position(const struct transport *t, uint32_t id)
 
 struct transport_group *transport_group(struct transport *t, uint32_t id)
 {
-    unsigned at = group_position(t, id);
+    unsigned at = transport_group_position(t, id);
     return at < t->n_groups && t->groups[at].id == id ? &t->groups[at] : NULL;
-}
-
-uint64_t transport_clock_ns(const struct transport *t)
-{
-    uint64_t since_ns = env_now_ns(t->env) - t->clock_at_ns, most_ns = 2 * t->tick_us * 1000;
-    return t->clock_ns + (since_ns < most_ns ? since_ns : most_ns);
-}
-
-/* Adds the time since the last check, and starts a new interval. */
-static void check_clock(struct transport *t)
-{
-    t->clock_ns = transport_clock_ns(t);
-    t->clock_at_ns = env_now_ns(t->env);
 }
 
 int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
                      const struct transport_handler *handler, struct error *err)
 {
-    unsigned at = group_position(t, group_id);
+    unsigned at = transport_group_position(t, group_id);
     if (transport_group(t, group_id) != NULL || group_id == 0) {
         return error_set(err, WEIR_EEXISTS, "group %u is already attached", group_id);
     }
@@ -83,17 +67,16 @@ int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
     memmove(&t->groups[at + 1], &t->groups[at], (t->n_groups - at) * sizeof(t->groups[0]));
     t->groups[at] = (struct transport_group){.id = group_id, .handler = *handler};
     t->n_groups++;
-    uint64_t tick_us = (uint64_t)tick_ms * 1000;
-    tick_us = tick_us < TICK_US_MIN ? TICK_US_MIN : tick_us;
-    check_clock(t);
-    t->tick_us = tick_us < t->tick_us ? tick_us : t->tick_us;
+    t->n_awake++;
+    transport_ticks_attach(t, tick_ms);
     return 0;
 }
 
 void transport_detach(struct transport *t, uint32_t group_id)
 {
-    unsigned at = group_position(t, group_id);
+    unsigned at = transport_group_position(t, group_id);
     if (at < t->n_groups && t->groups[at].id == group_id) {
+        t->n_awake -= !t->groups[at].sleeping;
         memmove(&t->groups[at], &t->groups[at + 1], (t->n_groups - at - 1) * sizeof(t->groups[0]));
         t->n_groups--;
     }
@@ -282,6 +265,11 @@ static void flush(struct env_defer *defer)
     }
 }
 
+void transport_flush_soon(struct peer *peer)
+{
+    env_defer(peer->transport->env, &peer->flush, flush);
+}
+
 int transport_send(struct transport *t, const struct transport_message *m)
 {
     struct peer *peer = transport_peer(t, m->peer_id);
@@ -303,165 +291,9 @@ int transport_send(struct transport *t, const struct transport_message *m)
     peer->queued_bytes += f->bytes;
     list_push_back(&peer->queue, &f->link);
     if (!m->patient) {
-        env_defer(t->env, &peer->flush, flush);
+        transport_flush_soon(peer);
     }
     return 0;
-}
-
-/* --- Sleeping groups --- */
-
-void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleeping)
-{
-    struct transport_group *group = transport_group(t, group_id);
-    if (group != NULL) {
-        group->sleeping = sleeping;
-        group->due_ns = env_now_ns(t->env) + TRANSPORT_SLEEP_TICK_NS;
-    }
-}
-
-void transport_tick_sleeping(struct transport *t)
-{
-    t->ticks_sleeping = true;
-}
-
-void transport_watch(struct transport *t, uint32_t peer_id, uint32_t silence_ms)
-{
-    struct peer *peer = transport_peer(t, peer_id);
-    if (peer != NULL) {
-        peer->watched_until_ns = t->clock_at_ns + TRANSPORT_WATCH_NS;
-        peer->watch_silence_ns = (uint64_t)silence_ms * 1000000;
-    }
-}
-
-uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id)
-{
-    const struct peer *peer = transport_peer(t, peer_id);
-    if (peer == NULL || peer->link == NULL) {
-        return 0;
-    }
-    return transport_clock_ns(t) - peer->link->received_ns;
-}
-
-bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id)
-{
-    return transport_peer_is_current(t, peer_id);
-}
-
-static void watch(struct transport *t, struct peer *peer, uint64_t now_ns)
-{
-    if (peer->link == NULL || now_ns >= peer->watched_until_ns) {
-        return;
-    }
-    if (t->beat) {
-        struct transport_message ping = {.peer_id = peer->id, .type = PEER_PING};
-        (void)transport_send(t, &ping); /* a full queue has other bytes for the peer */
-    }
-    if (transport_silent_ns(t, peer->id) >= peer->watch_silence_ns) {
-        t->ticks_sleeping = true;
-    }
-}
-
-/* --- Time --- */
-
-static void dial_if_due(struct transport *t, struct peer *peer, uint64_t now_ns)
-{
-    struct error err = {0};
-    bool ours = peer->id > t->self_id;
-    if (t->duplicate || t->replaced || peer->id == 0 || peer->unknown || peer->link != NULL ||
-        peer->dialing != NULL || now_ns < peer->next_dial_ns ||
-        (!ours && now_ns < peer->alone_ns + TRANSPORT_LONELY_NS)) {
-        return;
-    }
-    peer->next_dial_ns = now_ns + (ours ? TRANSPORT_DIAL_RETRY_NS : TRANSPORT_LONELY_RETRY_NS);
-    if (link_dial(t, peer, &err) != 0 &&
-        log_throttle_pass(&peer->complaints, now_ns, TRANSPORT_COMPLAIN_NS)) {
-        log_warn("peer_dial_failed", "peer=%s reason=\"%s\"", peer->name, err.text);
-    }
-}
-
-bool transport_tick_is_beat(const struct transport *t)
-{
-    return t->beat;
-}
-
-bool transport_has_many_groups(const struct transport *t)
-{
-    return t->n_groups > TRANSPORT_FEW_GROUPS;
-}
-
-static void continue_round(struct env_defer *defer);
-
-static void tick_groups(struct transport *t, bool in_slices)
-{
-    struct tick_round *round = &t->round;
-    uint64_t end_ns = in_slices ? env_now_ns(t->env) + TICK_SLICE_NS : 0;
-    for (unsigned i = group_position(t, round->next_id); i < t->n_groups; i++) {
-        struct transport_group *group = &t->groups[i];
-        if (group->sleeping) {
-            bool is_due = t->beat && round->began_ns >= group->due_ns;
-            if (!t->ticks_sleeping && !round->one_sleeping && !is_due) {
-                continue;
-            }
-            round->one_sleeping = false;
-            group->due_ns = round->began_ns + TRANSPORT_SLEEP_TICK_NS;
-        }
-        group->handler.tick(group->handler.data);
-        if (in_slices && i + 1 < t->n_groups && env_now_ns(t->env) >= end_ns) {
-            round->next_id = t->groups[i + 1].id;
-            env_defer(t->env, &round->rest, continue_round);
-            return;
-        }
-    }
-    t->ticks_sleeping = false;
-}
-
-static void continue_round(struct env_defer *defer)
-{
-    tick_groups(defer->data, true);
-}
-
-/* Late heartbeats would cause elections, and so more work. Slices delay them by one tick at most. */
-static void finish_round(struct transport *t)
-{
-    if (t->round.rest.scheduled) {
-        env_defer_cancel(&t->round.rest);
-        tick_groups(t, false);
-    }
-}
-
-static void tick(struct env_timer *timer)
-{
-    struct transport *t = timer->data;
-    uint64_t now_ns = env_now_ns(t->env);
-    check_clock(t);
-    /* After a stall of this loop its peers may have sent messages that were not read. So the
-     * sockets are read before peers count as silent. This delays one tick only, or a loop that is
-     * always late would never send a heartbeat. */
-    t->tick_delayed = !t->tick_delayed && now_ns > t->tick_due_ns + 2 * t->tick_us * 1000;
-    if (t->tick_delayed) {
-        t->tick_due_ns = now_ns + TICK_US_MIN * 1000;
-        env_timer_start(&t->timer, TICK_US_MIN, tick);
-        return;
-    }
-    t->tick_due_ns = now_ns + t->tick_us * 1000;
-    env_timer_start(&t->timer, t->tick_us, tick);
-    finish_round(t);
-    t->beat = now_ns - t->beat_ns >= 2 * t->tick_us * 1000;
-    t->beat_ns = t->beat ? now_ns : t->beat_ns;
-    for (unsigned i = 0; i < t->n_peers; i++) {
-        struct peer *peer = &t->peers[i];
-        dial_if_due(t, peer, now_ns);
-        watch(t, peer, now_ns);
-        if (t->beat && peer->link != NULL && !list_empty(&peer->queue)) {
-            env_defer(t->env, &peer->flush, flush);
-        }
-    }
-    LIST_FOREACH_SAFE(el, next, &t->links)
-    {
-        link_tick(list_entry(el, struct peer_link, link));
-    }
-    t->round = (struct tick_round){.began_ns = now_ns, .one_sleeping = t->beat, .rest.data = t};
-    tick_groups(t, transport_has_many_groups(t));
 }
 
 /* --- Opening and closing --- */
@@ -724,8 +556,7 @@ int transport_new(struct env *env, const struct transport_options *options,
         transport_free(t);
         return rv;
     }
-    t->tick_due_ns = env_now_ns(env);
-    env_timer_start(&t->timer, 0, tick);
+    transport_ticks_start(t);
     *ret_transport = t;
     return 0;
 }

@@ -91,7 +91,8 @@ bool transport_is_duplicate(const struct transport *t);
 uint16_t transport_port(const struct transport *t);
 uint32_t transport_self(const struct transport *t);
 /* Monotonic clock for measuring how long a peer has been silent. A period in which this loop did
- * not run, and so read nothing, counts as at most two ticks. May be slower than env_now_ns. */
+ * not run, and so read nothing, ends one tick after the tick that it missed. May be slower than
+ * env_now_ns. */
 uint64_t transport_clock_ns(const struct transport *t);
 
 /* --- For groups (consensus/group.c) --- */
@@ -120,8 +121,10 @@ bool transport_tick_is_beat(const struct transport *transport);
 bool transport_has_many_groups(const struct transport *t);
 
 /* Sleeping groups (consensus/sleep.c) get a tick about once a second. In every beat, one of them
- * gets a tick. */
+ * gets a tick. While all groups sleep, beats are up to twice as far apart. */
 void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleeping);
+/* This sleeping group gets a tick in the next beat. */
+void transport_tick_at_beat(struct transport *t, uint32_t group_id);
 /* From a tick: all later sleeping groups get this tick too. */
 void transport_tick_sleeping(struct transport *t);
 /* For the next seconds, the peer gets a ping in every beat. While it has been silent for
@@ -131,6 +134,8 @@ void transport_watch(struct transport *t, uint32_t peer_id, uint32_t silence_ms)
 uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id);
 /* The peer is connected and understands PEER_SLEEP. An older version would close the link. */
 bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id);
+/* The peer is connected, and entries don't wake its replicas. They do before 0.4. */
+bool transport_peer_sleeps_through_writes(struct transport *t, uint32_t peer_id);
 
 /* No handler call after this. */
 void transport_detach(struct transport *t, uint32_t group_id);

@@ -1,5 +1,5 @@
-/* Shared by transport.c (peers, groups, time) and peer_link.c (one connection: proof, reading,
- * writing). */
+/* Shared by transport.c (peers, groups), transport_tick.c (time) and peer_link.c (one connection:
+ * proof, reading, writing). */
 #ifndef CONSENSUS_TRANSPORT_IMPL_H
 #define CONSENSUS_TRANSPORT_IMPL_H
 
@@ -39,6 +39,8 @@
 #define LINK_FEATURES_1 1u
 /* Packs (log/records/pack.h). */
 #define LINK_FEATURES_PACKS 2u
+/* All groups may sleep, and a write does not wake them. */
+#define LINK_FEATURES_WRITES_ASLEEP 4u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {
@@ -140,12 +142,13 @@ struct transport {
     uint32_t removed[TRANSPORT_REMOVED_MAX];
     unsigned n_removed;
     struct transport_group *groups; /* by id */
-    unsigned n_groups, cap_groups;
+    unsigned n_groups, cap_groups, n_awake;
     struct list links;
     struct admission admission;
     struct auth_guard auth;
     struct env_timer timer;
     uint64_t tick_us, tick_due_ns;
+    uint64_t rest_us;               /* replaces tick_us until the next tick; 0: it does not */
     uint64_t clock_ns, clock_at_ns; /* transport_clock_ns as of a tick at this time */
     uint64_t beat_ns;               /* time of the last tick that was a beat */
     struct tick_round round;
@@ -164,6 +167,9 @@ struct transport {
 struct peer *transport_peer(struct transport *t, uint32_t id);
 void transport_learn_cluster(struct transport *t, uint64_t cluster_id);
 struct transport_group *transport_group(struct transport *t, uint32_t id);
+/* Position of `id` in `groups`, or where to insert it. */
+unsigned transport_group_position(const struct transport *t, uint32_t id);
+void transport_flush_soon(struct peer *peer); /* at the end of this turn */
 /* An unknown node with this id may have a link. */
 bool transport_accepts_unknown(const struct transport *t, uint32_t id, uint64_t its_cluster);
 /* Returns a slot for it; NULL: none is free. */
@@ -180,6 +186,10 @@ void transport_link_down(struct peer_link *link);
 /* For a link that is up: notifies the groups if they may now use it, or no longer. */
 void transport_link_review(struct peer_link *link);
 void transport_link_freed(struct transport *t);
+
+/* transport_tick.c */
+void transport_ticks_start(struct transport *t);
+void transport_ticks_attach(struct transport *t, uint32_t tick_ms); /* for a new group */
 
 /* peer_link.c */
 void link_accept(struct transport *t, struct env_stream *stream);

@@ -15,7 +15,7 @@
 #define PATH_BYTES  1024
 #define RETRY_US    10000u
 #define WIPE_PAGES  (2u * (VOTE_GROUPS_MAX * VOTE_RECORD_SIZE / VOTE_BLOCK_ALIGN + 1u))
-#define PROBE_EVERY 500000000u
+#define PROBE_EVERY 480000000u /* the beat after half a second may be early */
 
 struct entry {
     uint32_t group;

@@ -435,10 +435,13 @@ static void on_tick(struct env_timer *timer)
     producer_sweep(c, now);
     bool waiting = client_topics_sweep(c, now);
     client_kick(c);
-    if (waiting || !list_empty(&c->busy) || !list_empty(&c->consumers) ||
-        !list_empty(&c->offsets_reqs)) {
+    bool is_busy = waiting || !list_empty(&c->busy) || !list_empty(&c->offsets_reqs);
+    bool is_starting = !c->informed || (c->named.name != NULL && c->named.wanted);
+    if (is_busy || !list_empty(&c->consumers)) {
+        /* A consumer that has to try again requests an earlier tick. */
+        uint64_t period_us = is_busy || is_starting ? CLIENT_SWEEP_US : CLIENT_IDLE_SWEEP_US;
         /* Shares the wake-ups of env_timer_start_aligned. */
-        client_tick_within(c, CLIENT_SWEEP_US - now / 1000 % CLIENT_SWEEP_US);
+        client_tick_within(c, period_us - env_now_ns(c->env) / 1000 % period_us);
     }
 }
 

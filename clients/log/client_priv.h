@@ -19,7 +19,8 @@
 #define CLIENT_BACKOFF_MIN_US 2000u
 #define CLIENT_BACKOFF_MAX_US 100000u
 /* Interval of the checks for timeouts. */
-#define CLIENT_SWEEP_US 50000u
+#define CLIENT_IDLE_SWEEP_US 1000000u
+#define CLIENT_SWEEP_US      50000u
 
 struct client_broker {
     struct weir_client *client;

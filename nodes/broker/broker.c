@@ -186,6 +186,7 @@ static void replica_open(struct replica *r)
         .first_leader = r->topic->line == NULL && n_voters > 0 ? voters[0] : 0,
         .heartbeat_ms = config->raft_heartbeat_ms,
         .election_ms = config->raft_election_ms,
+        .may_sleep = true,
         .inflight_bytes_max = (uint64_t)config->log_inflight_mib << 20,
         .vote_log = b->votes,
         .free_bytes_min = r->uses_reserve ? 0 : (uint64_t)config->log_free_mib_min << 20,
@@ -196,8 +197,7 @@ static void replica_open(struct replica *r)
                                   .failed = on_failed,
                                   .may_found = may_found};
     /* Weir's configured topics are few, and should not need new descriptors or space to work. */
-    options.may_sleep = !r->topic->own || r->topic->line == NULL;
-    options.partition.on_demand = options.may_sleep;
+    options.partition.on_demand = !r->topic->own || r->topic->line == NULL;
     trim_set_options(r, &options);
     int rv = env_dir_make(b->env, dir, &err);
     if (rv == 0) {

@@ -118,11 +118,11 @@ static void on_sweep(struct env_timer *timer)
     meta_requests_tick(b, now);
     leaders_tick(b, now);
     end_slice(b);
-    env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);
+    env_timer_start_aligned(&b->sweep, BROKER_SWEEP_US, on_sweep);
 }
 
 void broker_sweep_start(struct broker *b)
 {
     update_membership(b, env_now_ns(b->env));
-    env_timer_start(&b->sweep, BROKER_SWEEP_US, on_sweep);
+    env_timer_start_aligned(&b->sweep, BROKER_SWEEP_US, on_sweep);
 }

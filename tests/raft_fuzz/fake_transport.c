@@ -72,6 +72,17 @@ bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id)
     return transport_connected(t, peer_id);
 }
 
+bool transport_peer_sleeps_through_writes(struct transport *t, uint32_t peer_id)
+{
+    return transport_connected(t, peer_id);
+}
+
+void transport_tick_at_beat(struct transport *t, uint32_t group_id)
+{
+    (void)t;
+    (void)group_id;
+}
+
 int transport_attach(struct transport *t, uint32_t group_id, uint32_t tick_ms,
                      const struct transport_handler *handler, struct error *err)
 {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/period.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/homes/fronts.h"
 
@@ -606,7 +607,7 @@ void controller_tick(struct controller *k, uint64_t now_ns)
     if (!leading || now_ns < k->next_ns) {
         return;
     }
-    k->next_ns = now_ns + TICK_NS;
+    k->next_ns = period_end_ns(now_ns, TICK_NS);
     if (k->fronts == NULL) {
         k->fronts = fronts_new(k);
     }

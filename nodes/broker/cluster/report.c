@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/system/period.h"
 #include "nodes/broker/broker_priv.h"
 #include "proto/meta.pb-c.h"
 
@@ -178,7 +179,8 @@ void report_tick(struct broker *b, uint64_t now_ns)
         activity_stir_all(b); /* a new controller knows nothing */
     }
     bool is_first = b->activity.slice == 0;
-    bool is_due = is_first ? now_ns >= b->reported_ns + REPORT_NS : to == b->report.to;
+    bool is_due =
+        is_first ? now_ns >= period_end_ns(b->reported_ns, REPORT_NS) : to == b->report.to;
     b->report.to = 0;
     if (to == 0 || !is_due) {
         return;
@@ -309,6 +311,7 @@ int report_open(struct broker *b, struct error *err)
         .data = b, .receive = on_receive, .link = on_link, .tick = on_tick};
     int rv = transport_attach(b->transport, REPORT_GROUP_ID, REPORT_TICK_MS, &handler, err);
     b->reporting = rv == 0;
+    transport_set_sleeping(b->transport, REPORT_GROUP_ID, true); /* it needs no ticks */
     b->report.previous.n_behind = 1; /* until a whole report shows otherwise */
     return rv;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/period.h"
 #include "nodes/broker/broker_priv.h"
 
 #define REPORT_NS  500000000u
@@ -177,7 +178,7 @@ void space_tick(struct broker *b, uint64_t now_ns)
 {
     space_check(b);
     space_notify_groups(b);
-    if (now_ns >= b->space.reported_ns + REPORT_NS) {
+    if (now_ns >= period_end_ns(b->space.reported_ns, REPORT_NS)) {
         b->space.reported_ns = now_ns;
         report_space(b);
     }

@@ -49,7 +49,7 @@ struct cluster {
     bool own_clocks;
     int64_t ahead_ms[CLUSTER_NODES + 1];
     struct cluster_clock clocks[CLUSTER_NODES + 1];
-    bool may_sleep;
+    bool may_sleep, on_demand;
     bool compact;
     uint64_t compact_after_ms, compact_within_ms;
     unsigned keys, keys_from; /* records use 50 keys from keys_from on */

@@ -227,6 +227,7 @@ static void sleeping_leader_with_a_stuck_disk__is_replaced(void **state)
 static void group_with_an_older_member__stays_awake(void **state)
 {
     (void)state;
+    c.on_demand = true;
     start();
     transport_peer(c.nodes[leader].transport, follower())->link->features = 0;
     cluster_propose_many(&c, 1, 1, 100);
@@ -284,6 +285,119 @@ static void sleeping_group__deletes_expired_records(void **state)
     await_sleep();
 }
 
+static bool leader_is_awake(struct cluster *cl)
+{
+    return !group_sleeps(cl->nodes[leader].group);
+}
+
+static bool one_is_awake_or_time_is_up(struct cluster *cl)
+{
+    return count_sleeping() < CLUSTER_NODES || time_is_up(cl);
+}
+
+/* No write is late then, however slow this machine's disk is. */
+static void allow_slow_writes(void)
+{
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        group_of(id)->options.heartbeat_ms = UINT32_MAX;
+    }
+}
+
+static void write__wakes_nobody(void **state)
+{
+    (void)state;
+    start();
+    allow_slow_writes();
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(cluster_propose(&c, 1, 100), 0);
+        set_timeouts(1);
+        assert_true(cluster_run_until(&c, one_is_awake_or_time_is_up));
+        cluster_await_equal(&c);
+        assert_int_equal(count_sleeping(), CLUSTER_NODES);
+    }
+}
+
+static void frequent_writes__let_the_group_fall_asleep(void **state)
+{
+    (void)state;
+    start();
+    sleep_wake(group_of(leader));
+    for (unsigned i = 0; i < 100 && leader_is_awake(&c); i++) {
+        cluster_propose_many(&c, 1, 1, 100);
+        until_ns = c.clock_ns + (uint64_t)group_of(leader)->options.election_ms * 1000000 / 3;
+        assert_true(cluster_run_until(&c, time_is_up));
+    }
+    assert_false(leader_is_awake(&c));
+}
+
+static void dropped_entries__wake_the_leader_and_are_sent_again(void **state)
+{
+    (void)state;
+    start();
+    group_of(follower())->refused_ns = env_now_ns(c.nodes[follower()].env); /* guard 1a */
+    assert_int_equal(cluster_propose(&c, 1, 100), 0);
+    assert_true(cluster_run_until(&c, leader_is_awake));
+    cluster_await_equal(&c);
+}
+
+static bool leaders_timer_rests(struct cluster *cl)
+{
+    return cl->nodes[leader].transport->rest_us != 0;
+}
+
+static void timer__rests_until_a_group_wakes(void **state)
+{
+    (void)state;
+    start();
+    const struct transport *t = c.nodes[leader].transport;
+    assert_true(cluster_run_until(&c, leaders_timer_rests));
+    sleep_wake(group_of(leader));
+    assert_true(t->tick_due_ns <= env_now_ns(t->env) + t->tick_us * 1000);
+}
+
+static void waking_leader__counts_the_silence_of_a_majority_only(void **state)
+{
+    (void)state;
+    start();
+    for (unsigned n_silent = 1; n_silent <= 2; n_silent++) {
+        await_sleep();
+        struct group *g = group_of(leader);
+        for (unsigned i = 0; i < n_silent; i++) {
+            g->transport->peers[i].link->received_ns -= (uint64_t)g->options.election_ms * 1000000;
+        }
+        sleep_wake(g);
+        raft_time counted_ms = group_now_ms(g) - g->raft.election_timer_start;
+        assert_int_equal(counted_ms >= g->options.election_ms / 2, n_silent == 2);
+    }
+}
+
+static void write_beside_a_member_of_0_3(void)
+{
+    start();
+    allow_slow_writes();
+    transport_peer(c.nodes[leader].transport, follower())->link->features = LINK_FEATURES_1;
+    cluster_propose_many(&c, 1, 1, 100);
+    assert_true(leader_is_awake(&c));
+    cluster_await_equal(&c);
+}
+
+static void member_of_0_3__sleeps_only_between_writes(void **state)
+{
+    (void)state;
+    c.on_demand = true;
+    write_beside_a_member_of_0_3();
+    await_sleep();
+}
+
+static void member_of_0_3__keeps_a_group_with_open_files_awake(void **state)
+{
+    (void)state;
+    write_beside_a_member_of_0_3();
+    set_timeouts(3);
+    assert_true(cluster_run_until(&c, time_is_up));
+    assert_int_equal(count_sleeping(), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +418,17 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             linearizable_read__wakes_the_leader_when_its_question_is_lost, setup, teardown),
         cmocka_unit_test_setup_teardown(sleeping_group__deletes_expired_records, setup, teardown),
+        cmocka_unit_test_setup_teardown(write__wakes_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(frequent_writes__let_the_group_fall_asleep, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(dropped_entries__wake_the_leader_and_are_sent_again, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(timer__rests_until_a_group_wakes, setup, teardown),
+        cmocka_unit_test_setup_teardown(waking_leader__counts_the_silence_of_a_majority_only, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(member_of_0_3__sleeps_only_between_writes, setup, teardown),
+        cmocka_unit_test_setup_teardown(member_of_0_3__keeps_a_group_with_open_files_awake, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
