@@ -59,10 +59,10 @@ void reads_received(struct group *g, const struct message *m)
 bool group_behind(const struct group *g)
 {
     const struct group_reads *r = &g->reads;
-    uint64_t now_ns = transport_clock_ns(g->transport);
-    if (group_is_leader(g) || group_sleeps(g)) {
+    if (group_sleeps(g) || group_is_leader(g)) {
         return false;
     }
+    uint64_t now_ns = transport_clock_ns(g->transport);
     return now_ns - r->received_ns > patience_ns(g) ||
            (r->watched > partition_commit_index(g->partition).v &&
             now_ns - r->watched_ns > patience_ns(g));

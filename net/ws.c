@@ -576,7 +576,7 @@ static void on_tick(struct env_timer *timer)
         }
         conn_ping(s, c);
     }
-    env_timer_start(timer, TICK_US, on_tick);
+    env_timer_start_aligned(timer, TICK_US, on_tick);
 }
 
 /* --- Server --- */
@@ -664,7 +664,7 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
         free(s);
         return rv;
     }
-    env_timer_start(&s->timer, TICK_US, on_tick);
+    env_timer_start_aligned(&s->timer, TICK_US, on_tick);
     *ret_server = s;
     return 0;
 }

@@ -1,4 +1,5 @@
 /* Brokers, metadata, and the start and end of a client. */
+#include "base/system/period.h"
 #include "clients/log/client_priv.h"
 
 #include <assert.h>
@@ -440,8 +441,7 @@ static void on_tick(struct env_timer *timer)
     if (is_busy || !list_empty(&c->consumers)) {
         /* A consumer that has to try again requests an earlier tick. */
         uint64_t period_us = is_busy || is_starting ? CLIENT_SWEEP_US : CLIENT_IDLE_SWEEP_US;
-        /* Shares the wake-ups of env_timer_start_aligned. */
-        client_tick_within(c, period_us - env_now_ns(c->env) / 1000 % period_us);
+        client_tick_within(c, period_left_us(env_now_ns(c->env), period_us));
     }
 }
 

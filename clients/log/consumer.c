@@ -9,11 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/period.h"
 #include "clients/log/client_priv.h"
 #include "clients/log/copying.h"
 
 #define FETCH_BYTES    (1u << 20)
 #define FETCH_WAIT_MS  2000u
+#define IDLE_WAIT_US   10000000u /* further wait after an empty answer, at most */
 #define FOLLOW_BYTES   (64u << 10)
 #define SHUN_NS        1000000000u /* pause after a broker refused */
 #define SHUN_LEADER_NS 100000000u  /* shorter for the leader: it, or a new one, can soon answer */
@@ -34,6 +36,8 @@ struct weir_consumer {
     int64_t target; /* the leader's high watermark at the start; -1: unknown */
     bool caught_up;
     bool at_end;             /* the last answer was small, and reached the high watermark */
+    bool is_idle;            /* the last answer was empty */
+    uint32_t wait_ms;        /* of the last fetch */
     uint64_t follow_from_ns; /* no fetch follows before this time */
     bool paused, closed, in_callback;
     struct broker_request fetch, bounds;
@@ -288,7 +292,7 @@ static void stop_following(struct weir_consumer *c)
 {
     if (c->fetch.active) {
         broker_request_cancel(&c->fetch);
-        c->follow_from_ns = env_now_ns(c->client->env) + FETCH_WAIT_MS * 1000000ULL;
+        c->follow_from_ns = env_now_ns(c->client->env) + c->wait_ms * 1000000ULL;
     }
 }
 
@@ -345,6 +349,7 @@ static void on_fetched(struct broker_request *req, int status, const struct fram
     if (c->paused) {
         stop_following(c);
     }
+    c->is_idle = reply->attachment_len == 0;
     c->at_end = c->next >= m->high_watermark && reply->attachment_len < FOLLOW_BYTES;
     if (check_caught_up(c)) {
         consumer_step(c);
@@ -388,6 +393,17 @@ static struct client_broker *choose(struct weir_consumer *c, const struct client
     return any;
 }
 
+/* The fetches of idle consumers end together. No failure waits for that: the link has its pings, and
+ * a replica that loses its leader ends its fetches. */
+static uint32_t fetch_wait_ms(const struct weir_consumer *c)
+{
+    if (!c->is_idle) {
+        return FETCH_WAIT_MS;
+    }
+    uint64_t left_us = period_left_us(env_now_ns(c->client->env), IDLE_WAIT_US);
+    return FETCH_WAIT_MS + (uint32_t)(left_us / 1000);
+}
+
 static void consumer_step(struct weir_consumer *c)
 {
     struct weir_client *client = c->client;
@@ -423,7 +439,7 @@ static void consumer_step(struct weir_consumer *c)
     m.partition = c->partition;
     m.offset = c->next;
     m.bytes_max = FETCH_BYTES;
-    m.wait_ms_max = FETCH_WAIT_MS;
+    m.wait_ms_max = c->wait_ms = fetch_wait_ms(c);
     m.form =
         c->batch_cb != NULL ? WEIR__BROKER_FETCH__FORM__ENTRIES : WEIR__BROKER_FETCH__FORM__BATCHES;
     m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;

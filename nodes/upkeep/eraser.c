@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/scheduler.h"
+#include "base/system/period.h"
 #include "nodes/common/site_limits.h"
 #include "proto/chat.pb-c.h"
 #include "proto/messages.h"
@@ -280,7 +281,8 @@ static void on_work(struct work *work)
         progress = progress == PROGRESS_IDLE ? continue_round(e) : progress;
     }
     if (progress != PROGRESS_WAITS) {
-        work_start(work, progress == PROGRESS_MORE ? 0 : POLL_US, on_work);
+        uint64_t poll_us = period_left_us(env_now_ns(e->node->env), POLL_US);
+        work_start(work, progress == PROGRESS_MORE ? 0 : poll_us, on_work);
     }
 }
 

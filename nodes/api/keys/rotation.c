@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/period.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/keys/reseal.h"
 #include "nodes/api/notify/notifier.h"
@@ -174,7 +175,7 @@ static void poll_state(struct work *work)
         log_warn("key_given_up", "id=%s", k->id);
         keyring_store(node, k->wanted, k->wanted, false);
     }
-    work_start(work, POLL_US, poll_state);
+    work_start(work, period_left_us(env_now_ns(node->env), POLL_US), poll_state);
 }
 
 int rotation_new(struct api *api, struct rotation **ret_rotation, struct error *err)

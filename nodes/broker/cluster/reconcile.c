@@ -4,6 +4,7 @@
 #include "nodes/broker/broker_priv.h"
 
 #define CATCHING_UP_MAX 4          /* new replicas that catch up from this node at a time */
+#define QUIET_SWEEPS    10         /* between two checks of a replica without news */
 #define RETRY_NS        500000000u /* after a failed step */
 #define MEMBERS_MAX     CONFIG_NODES_MAX
 
@@ -346,7 +347,10 @@ void reconcile_tick(struct broker *b, uint64_t now_ns)
     }
     LIST_FOREACH(it, &b->activity.replicas)
     {
-        check_one(list_entry(it, struct replica, active_link), now_ns);
+        struct replica *r = list_entry(it, struct replica, active_link);
+        if (b->sweeps % QUIET_SWEEPS == 0 || replica_is_stirred(r)) {
+            check_one(r, now_ns);
+        }
     }
 }
 

@@ -161,7 +161,7 @@ void space_notify_groups(struct broker *b)
     {
         const struct replica *r = list_entry(it, struct replica, active_link);
         struct group *g = r->group;
-        if (g == NULL) {
+        if (g == NULL || (state == 0 && !replica_is_stirred(r))) {
             continue;
         }
         group_set_unfit(g, b->self->id, b->space.full);

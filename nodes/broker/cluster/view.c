@@ -350,8 +350,8 @@ static void update_replicas(struct cluster_view *m)
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         struct replica *r = b->replicas[i];
         bool wanted = is_wanted(m, r);
-        if (wanted != r->wanted) {
-            replica_stir(r);
+        if (wanted != r->wanted || r->topic->line != NULL) {
+            replica_stir(r); /* a configured topic's placement may be new */
         }
         r->wanted = wanted;
         if (r->wanted) {

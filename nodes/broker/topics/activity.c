@@ -38,6 +38,12 @@ void activity_stir_all(struct broker *b)
     b->activity.stirs_all = true;
 }
 
+bool replica_is_stirred(const struct replica *r)
+{
+    const struct activity *a = &r->broker->activity;
+    return a->stirs_all || a->now_ns < r->active_until_ns || r->topic->line == NULL;
+}
+
 static bool has_work_as_leader(const struct replica *r)
 {
     const struct cluster_node *self = cluster_view_self(&r->broker->cluster_view);

@@ -34,6 +34,8 @@ void activity_init(struct activity *a);
 void replica_stir(struct replica *r);
 /* Links, nodes or the controller have changed. Takes effect with the next pass. */
 void activity_stir_all(struct broker *b);
+/* False for a replica that is active only because its topic is configured. */
+bool replica_is_stirred(const struct replica *r);
 /* Once a second: stirs it if it is not in order. */
 void activity_check(struct replica *r);
 /* Ten times a second, before that work. Starts a pass, unless one is still running. */

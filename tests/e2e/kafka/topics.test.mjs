@@ -89,7 +89,8 @@ test('an idle topic sleeps without open files, and is served again', async () =>
         const open = openReplicas(node);
         const isClosed = foldersOf(node).every((folder) => !open.includes(folder));
         const sleeping = await node.metric('weir_raft_groups_sleeping');
-        return open.includes('meta-0') && isClosed && sleeping === 2;
+        const replicas = new Set(open).size + foldersOf(node).length;
+        return open.includes('meta-0') && isClosed && sleeping === replicas;
       },
       120_000,
     );
