@@ -79,6 +79,14 @@ void view_cache_update(struct view_cache *c, const void *key, size_t key_len, co
     }
 }
 
+void view_cache_remove(struct view_cache *c, const void *key, size_t key_len)
+{
+    const struct view_cached *e = view_cache_find(c, key, key_len);
+    if (e != NULL) {
+        c->tags[e - c->entries] = 0;
+    }
+}
+
 void view_cache_clear(struct view_cache *c)
 {
     memset(c->tags, 0, sizeof(c->tags));

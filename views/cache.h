@@ -29,6 +29,7 @@ void view_cache_add(struct view_cache *c, const void *key, size_t key_len, const
 /* For every key that is written. */
 void view_cache_update(struct view_cache *c, const void *key, size_t key_len, const void *value,
                        size_t len);
+void view_cache_remove(struct view_cache *c, const void *key, size_t key_len);
 void view_cache_clear(struct view_cache *c);
 
 #endif

@@ -16,10 +16,20 @@ int fold_get(struct fold_txn *txn, const void *key, size_t key_len, struct bytes
 int fold_put(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
              size_t value_len);
 int fold_delete(struct fold_txn *txn, const void *key, size_t key_len);
-/* Puts and deletes so far. Only the difference within one record is the same on all nodes. */
+/* These two are faster for keys that change with most records. Only in a buffered view.
+ * A NULL value deletes the key. */
+int fold_replace(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
+                 size_t value_len);
+/* An absent key counts as empty. Returns the value's new length, or an error. */
+int fold_append(struct fold_txn *txn, const void *key, size_t key_len, const void *data,
+                size_t len);
+/* Changes of keys so far. Only the difference within one record is the same on all nodes. */
 uint64_t fold_writes(const struct fold_txn *txn);
 /* The level of rules for this record (views/rules.h); in a read, the newest. */
 uint32_t fold_rules(const struct fold_txn *txn);
+uint32_t fold_partition(const struct fold_txn *txn);
+/* The view's state in memory (struct view_ops). */
+void *fold_state(const struct fold_txn *txn);
 /* A key that a scan has found. It is valid during the callback. */
 struct stored_key {
     struct fold_txn *txn;
@@ -97,6 +107,8 @@ struct view_ops {
     int (*open)(struct views *views, void **ret_state, struct error *err);
     int (*load)(void *state, uint32_t partition, struct fold_txn *txn, struct error *err);
     void (*close)(void *state);
+    /* A batch has failed, so none of its changes is stored. May be NULL. */
+    void (*discard)(void *state);
     /* Folds one decoded record: changes go into txn, the verdict into the event. A negative return
      * stops the node's view with an alarm: only for store errors, never for bad records. */
     int (*fold)(void *state, struct fold_txn *txn, const struct fold_record *record,

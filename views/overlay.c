@@ -93,7 +93,7 @@ static struct overlay_entry *entry_find(const struct overlay *o, const uint8_t *
 const struct overlay_entry *overlay_find(const struct overlay *o, const uint8_t *key,
                                          size_t key_len)
 {
-    return entry_find(o, key, key_len, map_hash(key, key_len));
+    return o->oldest != NULL ? entry_find(o, key, key_len, map_hash(key, key_len)) : NULL;
 }
 
 const struct overlay_entry *overlay_below(struct overlay *o, const uint8_t *key, size_t key_len,
@@ -158,13 +158,13 @@ static void entry_add(struct overlay *o, struct overlay_entry *e, uint32_t hash)
 int overlay_set(struct overlay *o, const uint8_t *key, size_t key_len, const void *value,
                 size_t value_len)
 {
-    assert(key_len > 0 && key_len <= UINT16_MAX && value_len <= UINT32_MAX);
+    assert(key_len > 0 && key_len <= UINT16_MAX && value_len <= UINT32_MAX / 2);
     uint32_t hash = map_hash(key, key_len);
     struct overlay_entry *e = entry_find(o, key, key_len, hash);
     bool found = e != NULL;
     uint8_t *memory = found && e->value_cap >= value_len ? e->value : NULL;
-    if (value != NULL && memory == NULL &&
-        (memory = arena_alloc(&o->arena, value_len + 1)) == NULL) {
+    size_t cap = found ? 2 * value_len : value_len; /* a value that has grown will grow again */
+    if (value != NULL && memory == NULL && (memory = arena_alloc(&o->arena, cap + 1)) == NULL) {
         return WEIR_ENOMEM;
     }
     if (!found) {
@@ -177,10 +177,30 @@ int overlay_set(struct overlay *o, const uint8_t *key, size_t key_len, const voi
     if (value != NULL) {
         if (memory != e->value) {
             e->value = memory;
-            e->value_cap = (uint32_t)value_len;
+            e->value_cap = (uint32_t)cap;
         }
         memmove(memory, value, value_len); /* the value may be one that a fold read from here */
         e->value_len = (uint32_t)value_len;
     }
     return 0;
+}
+
+int overlay_append(struct overlay *o, const uint8_t *key, size_t key_len, const void *data,
+                   size_t len)
+{
+    struct overlay_entry *e = entry_find(o, key, key_len, map_hash(key, key_len));
+    size_t at = e->deleted ? 0 : e->value_len;
+    assert(len > 0 && at + len <= INT32_MAX);
+    if (at + len > e->value_cap) {
+        uint8_t *memory = arena_alloc(&o->arena, 2 * (at + len));
+        if (memory == NULL) {
+            return WEIR_ENOMEM;
+        }
+        e->value = at > 0 ? memcpy(memory, e->value, at) : memory;
+        e->value_cap = (uint32_t)(2 * (at + len));
+    }
+    memcpy(e->value + at, data, len);
+    e->deleted = false;
+    e->value_len = (uint32_t)(at + len);
+    return (int)e->value_len;
 }

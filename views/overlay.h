@@ -38,6 +38,9 @@ void overlay_reset(struct overlay *o);
 /* A NULL value marks the key as deleted. WEIR_ENOMEM. */
 int overlay_set(struct overlay *o, const uint8_t *key, size_t key_len, const void *value,
                 size_t value_len);
+/* For a key that has an entry. Returns the value's new length, or WEIR_ENOMEM. */
+int overlay_append(struct overlay *o, const uint8_t *key, size_t key_len, const void *data,
+                   size_t len);
 const struct overlay_entry *overlay_find(const struct overlay *o, const uint8_t *key,
                                          size_t key_len);
 /* First entry >= key; NULL: none. */

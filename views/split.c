@@ -46,7 +46,7 @@ static const struct key_kind engine_kinds[] = {
 
 /* views/chat/chat.c */
 static const struct key_kind chat_kinds[] = {
-    {"abcdefgklmnpqrstuvwxy", NULL, TO_CHANNEL_IN_KEY, 1},
+    {"abcdefgiklmnpqrstuvwxy", NULL, TO_CHANNEL_IN_KEY, 1},
     {"o", NULL, TO_CHANNEL_OF_COPY, 1},
     {"E", NULL, TO_CHANNEL_IN_KEY, 2 + NUMBER_SIZE},
     {"N", NULL, TO_ALL, 0}, /* a scan may begin too early */

@@ -7,6 +7,7 @@
 
 #include "base/logging.h"
 #include "base/system/resources.h"
+#include "views/store/edit.h"
 #include "views/store/priority.h"
 #include "views/store/priv.h"
 #include "views/views.h"
@@ -17,7 +18,7 @@
 #define MEMTABLE_BYTES_MIN (1u << 20)
 #define MEMTABLES_MERGED   8
 /* Sizes in memtables. A large buffer replaces more values before RocksDB gets them. */
-#define BUFFER_MEMTABLES   2
+#define BUFFER_MEMTABLES   4
 #define FILTERS_MEMTABLES  2
 #define FILTER_DELETED_MAX 65536 /* passing over so many keys takes about 20 ms */
 /* Limits of view_store_congested. */
@@ -176,6 +177,7 @@ static void store_free(struct view_store *s)
     erase_wait(s);
     (void)writer_wait(&s->writer);
     buffer_unref(s->writer.buffer);
+    buffer_unref(s->older_buffer);
     buffer_unref(s->buffer);
     filters_clear(&s->filters);
     if (s->db != NULL) {
@@ -329,15 +331,26 @@ int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_re
     return 0;
 }
 
+static void drop_written_buffer(struct view_store *s)
+{
+    if (s->writer.buffer == NULL) {
+        buffer_unref(s->older_buffer);
+        s->older_buffer = NULL;
+    }
+}
+
 /* Gives the buffer to the writer, as soon as that has written the one before. */
 static int buffer_hand_over(struct view_store *s, bool then_flush)
 {
     assert(s->staged_bytes == 0);
     int rc = writer_wait(&s->writer);
     if (rc == 0 && s->buffer != NULL) {
+        buffer_unref(s->older_buffer);
+        s->older_buffer = buffer_ref(s->buffer);
         writer_start(&s->writer, s, s->buffer, then_flush);
         s->buffer = NULL;
     } else if (then_flush) {
+        drop_written_buffer(s);
         store_flush_later(s);
     }
     return rc;
@@ -346,7 +359,9 @@ static int buffer_hand_over(struct view_store *s, bool then_flush)
 static int buffers_write(struct view_store *s)
 {
     (void)buffer_hand_over(s, false);
-    return writer_wait(&s->writer);
+    int rc = writer_wait(&s->writer);
+    drop_written_buffer(s);
+    return rc;
 }
 
 void view_store_close(struct view_store *s)
@@ -356,6 +371,7 @@ void view_store_close(struct view_store *s)
     }
     char *text = NULL;
     s->staged_bytes = 0; /* changes without a write are dropped */
+    view_store_undo_edits(s);
     if (buffers_write(s) != 0) {
         log_warn("view_store_flush_failed", "error=\"%s\"", s->writer.error.text);
     }
@@ -383,13 +399,6 @@ static bool has_unwritten_changes(const struct view_store *s)
     return s->staged_bytes > 0 || rocksdb_writebatch_count(s->batch) > 0;
 }
 
-/* It is valid until the next change, and until the slice is destroyed. */
-struct found_value {
-    const void *data;
-    size_t len;
-    rocksdb_pinnableslice_t *slice; /* may be NULL */
-};
-
 static int find_stored(struct view_store *s, const void *key, size_t key_len,
                        struct found_value *ret_value, struct error *err)
 {
@@ -407,8 +416,17 @@ static int find_stored(struct view_store *s, const void *key, size_t key_len,
     return 0;
 }
 
-static int find_value(struct view_store *s, const void *key, size_t key_len,
-                      struct found_value *ret_value, struct error *err)
+static int value_of(const struct buffer_entry *e, struct found_value *ret_value)
+{
+    if (e->is_deletion) {
+        return WEIR_ENOTFOUND;
+    }
+    *ret_value = (struct found_value){.data = e->bytes + e->key_len, .len = e->value_len};
+    return 0;
+}
+
+int store_find(struct view_store *s, const void *key, size_t key_len, struct found_value *ret_value,
+               struct error *err)
 {
     if (!is_buffered_key(key, key_len)) {
         return find_stored(s, key, key_len, ret_value, err);
@@ -418,15 +436,11 @@ static int find_value(struct view_store *s, const void *key, size_t key_len,
         return WEIR_ENOTFOUND;
     }
     const struct buffer_entry *e = s->buffer != NULL ? buffer_find(s->buffer, &k) : NULL;
-    if (e == NULL && s->writer.buffer != NULL) {
-        e = buffer_find(s->writer.buffer, &k);
-    }
-    if (e != NULL && e->is_deletion) {
-        return WEIR_ENOTFOUND;
+    if (e == NULL && s->older_buffer != NULL) {
+        e = buffer_find(s->older_buffer, &k);
     }
     if (e != NULL) {
-        *ret_value = (struct found_value){.data = e->bytes + e->key_len, .len = e->value_len};
-        return 0;
+        return value_of(e, ret_value);
     }
     int rc = find_stored(s, key, key_len, ret_value, err);
     if (rc == WEIR_ENOTFOUND && !has_unwritten_changes(s)) {
@@ -439,7 +453,7 @@ int view_store_get(struct view_store *s, const void *key, size_t key_len, struct
                    struct error *err)
 {
     struct found_value value = {0};
-    int rc = find_value(s, key, key_len, &value, err);
+    int rc = store_find(s, key, key_len, &value, err);
     if (rc != 0) {
         return rc;
     }
@@ -450,25 +464,36 @@ int view_store_get(struct view_store *s, const void *key, size_t key_len, struct
     return rc == 0 ? 0 : error_set(err, rc, "views: value of %zu bytes", value.len);
 }
 
+static int find_cached(struct view_store *s, const void *key, size_t key_len,
+                       struct found_value *ret_value, struct error *err)
+{
+    if (s->buffer != NULL && is_buffered_key(key, key_len)) { /* edits bypass the cache */
+        const struct grouped_key k = grouped_key_of(key, key_len);
+        const struct buffer_entry *e = buffer_find(s->buffer, &k);
+        if (e != NULL) {
+            return value_of(e, ret_value);
+        }
+    }
+    bool settled = !has_unwritten_changes(s);
+    const struct view_cached *known = settled ? view_cache_find(&s->cache, key, key_len) : NULL;
+    if (known != NULL) {
+        *ret_value = (struct found_value){.data = known->bytes + key_len, .len = known->value_len};
+        return known->absent ? WEIR_ENOTFOUND : 0;
+    }
+    int rc = store_find(s, key, key_len, ret_value, err);
+    if (settled && (rc == 0 || rc == WEIR_ENOTFOUND)) {
+        view_cache_add(&s->cache, key, key_len, ret_value->data, ret_value->len);
+    }
+    return rc;
+}
+
 int view_store_copy(struct view_store *s, const void *key, size_t key_len, struct arena *arena,
                     const uint8_t **ret_value, size_t *ret_len, struct error *err)
 {
-    bool settled = !has_unwritten_changes(s);
-    const struct view_cached *known = settled ? view_cache_find(&s->cache, key, key_len) : NULL;
     struct found_value value = {0};
-    if (known == NULL) {
-        int rc = find_value(s, key, key_len, &value, err);
-        if (rc != 0 && rc != WEIR_ENOTFOUND) {
-            return rc;
-        }
-        if (settled) {
-            view_cache_add(&s->cache, key, key_len, value.data, value.len);
-        }
-    } else if (!known->absent) {
-        value = (struct found_value){.data = known->bytes + key_len, .len = known->value_len};
-    }
-    if (value.data == NULL) {
-        return WEIR_ENOTFOUND;
+    int rc = find_cached(s, key, key_len, &value, err);
+    if (rc != 0) {
+        return rc;
     }
     uint8_t *copy = arena_copy(arena, value.data, value.len);
     rocksdb_pinnableslice_destroy(value.slice);
@@ -582,8 +607,10 @@ int view_store_write(struct view_store *s, struct error *err)
     }
     if (rc != 0) {
         buffer_discard(s->buffer);
+        view_store_undo_edits(s);
         return rc;
     }
+    buffer_keep_edits(s->buffer);
     buffer_commit(s->buffer);
     if (buffer_bytes(s->buffer) >= s->buffer_bytes_max) {
         (void)buffer_hand_over(s, false); /* the next write reports a failure */

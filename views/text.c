@@ -35,8 +35,8 @@ bool text_valid(const char *s, size_t len, size_t *ret_code_points)
 {
     size_t count = 0;
     for (size_t i = 0; i < len; count++) {
-        uint32_t cp = 0;
-        size_t n = utf8_next((const uint8_t *)s + i, len - i, &cp);
+        uint32_t cp = (uint8_t)s[i];
+        size_t n = cp < 0x80 ? 1 : utf8_next((const uint8_t *)s + i, len - i, &cp);
         if (n == 0 || cp < 0x20 || (cp >= 0x7f && cp < 0xa0)) {
             return false;
         }

@@ -4,6 +4,7 @@
 
 #include "base/logging.h"
 #include "views/priv.h"
+#include "views/store/edit.h"
 
 void view_prefix(uint8_t prefix[VIEW_PREFIX_SIZE], enum view_topic topic, uint32_t partition)
 {
@@ -120,6 +121,34 @@ int fold_delete(struct fold_txn *txn, const void *key, size_t key_len)
     return overlay_set(txn->overlay, k.data, k.len, NULL, 0);
 }
 
+int fold_replace(struct fold_txn *txn, const void *key, size_t key_len, const void *value,
+                 size_t value_len)
+{
+    struct full_key k;
+    int rc = WEIR_ENOTFOUND;
+    assert(txn->overlay != NULL && key_len > 0 && value_len <= FOLD_VALUE_MAX);
+    full_key(txn, key, key_len, &k);
+    txn->n_writes++;
+    if (overlay_find(txn->overlay, k.data, k.len) == NULL) {
+        rc = view_store_replace(txn->views->store, k.data, k.len, value, value_len);
+    }
+    return rc == WEIR_ENOTFOUND ? overlay_set(txn->overlay, k.data, k.len, value, value_len) : rc;
+}
+
+int fold_append(struct fold_txn *txn, const void *key, size_t key_len, const void *data, size_t len)
+{
+    struct full_key k;
+    struct error err;
+    assert(txn->overlay != NULL && key_len > 0);
+    full_key(txn, key, key_len, &k);
+    txn->n_writes++;
+    if (overlay_find(txn->overlay, k.data, k.len) != NULL) {
+        return overlay_append(txn->overlay, k.data, k.len, data, len);
+    }
+    int rc = view_store_append(txn->views->store, k.data, k.len, data, len, &err);
+    return rc >= 0 ? rc : txn_failed(txn, rc, &err);
+}
+
 uint64_t fold_writes(const struct fold_txn *txn)
 {
     return txn->n_writes;
@@ -128,6 +157,16 @@ uint64_t fold_writes(const struct fold_txn *txn)
 uint32_t fold_rules(const struct fold_txn *txn)
 {
     return txn->rules;
+}
+
+uint32_t fold_partition(const struct fold_txn *txn)
+{
+    return load_be32(txn->prefix + 1);
+}
+
+void *fold_state(const struct fold_txn *txn)
+{
+    return txn->views->view[txn->prefix[0]].state;
 }
 
 void *fold_alloc(struct fold_txn *txn, size_t size)

@@ -7,6 +7,7 @@
 
 #include "views/priv.h"
 #include "views/rules.h"
+#include "views/store/edit.h"
 
 #define PRIVATE_WAIT_US 10000000u
 
@@ -190,6 +191,10 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
     }
     if (rc != 0) {
         batch_reset(p->views); /* it failed: nothing is stored; frees the memory */
+        view_store_undo_edits(views->store);
+        if (views->view[topic].ops->discard != NULL) {
+            views->view[topic].ops->discard(views->view[topic].state);
+        }
     }
     views->folding = false;
     return rc;

@@ -190,8 +190,7 @@ int views_catch_up(struct views *views, enum view_topic topic, const char *key,
 int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_t partition,
                              struct view_catch_up *req, view_catch_up_cb cb);
 
-/* Levels of fold rules (views/rules.h). A record that older programs do not understand may only be
- * produced to a partition at its level or above. */
+/* Levels of fold rules (views/rules.h). Produce a record only to a partition that has its level. */
 #define VIEW_RULES_1       1u  /* of the first release: partitions start with it */
 #define VIEW_RULES_2       2u  /* tokens that expire; deleting broadcasts */
 #define VIEW_RULES_3       3u  /* log-ins, roles, follows, invitations; titles of broadcasts */
@@ -202,7 +201,8 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
 #define VIEW_RULES_8       8u  /* tasks, settings, suspensions, limits and indexes by user */
 #define VIEW_RULES_9       9u  /* snapshots, migrations, erasure of text, the trash */
 #define VIEW_RULES_10      10u /* site settings, audiences, schedules, webhooks, statistics */
-#define VIEW_RULES_NEWEST  VIEW_RULES_10
+#define VIEW_RULES_11      11u /* blocks of chat events */
+#define VIEW_RULES_NEWEST  VIEW_RULES_11
 #define VIEW_RULES_KEY     "weir.rules"
 #define VIEW_RULES_DIVIDED VIEW_RULES_9 /* all partitions have it before any node drops one */
 /* The level after the last record folded here; 0: the partition is still unknown.

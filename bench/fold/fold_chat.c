@@ -1,7 +1,7 @@
 /* CPU time of folding chat messages into a new store. The messages are the same in each run, so the
  * printed hash of the view must be the same for all versions of the program at one rules level.
  *
- * usage: fold_chat busy|full|rebuild MESSAGES FOLDER */
+ * usage: fold_chat busy|full|many|quiet|rebuild MESSAGES FOLDER */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +31,10 @@ static const struct load loads[] = {
     {"busy", .rooms = 200, .users = 1500, .rooms_per_user = 16, .batch = 16},
     /* Rooms that are full after 220,000 messages, so that each further one removes an old one. */
     {"full", .rooms = 20, .users = 20000, .rooms_per_user = 1, .batch = 16},
+    /* Rooms that are just busy enough for blocks. */
+    {"many", .rooms = 1500, .users = 45000, .rooms_per_user = 1, .batch = 16},
+    /* Rooms with three messages a second, from regulars. */
+    {"quiet", .rooms = 5000, .users = 50000, .rooms_per_user = 1, .batch = 16},
     /* Nearly every message is its author's first in the room, and is kept for replays. */
     {"rebuild", .rooms = 5000, .users = 200000, .batch = BATCH_MAX},
 };
@@ -172,6 +176,6 @@ int main(int argc, char **argv)
             return 0;
         }
     }
-    (void)fprintf(stderr, "usage: fold_chat busy|full|rebuild MESSAGES FOLDER\n");
+    (void)fprintf(stderr, "usage: fold_chat busy|full|many|quiet|rebuild MESSAGES FOLDER\n");
     return 2;
 }

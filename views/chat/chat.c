@@ -2,7 +2,7 @@
  * endian):
  *
  *   'k' room                        room (chat_room_put): what is kept, settings
- *   'm' room u64 offset             item (chat_item_put): a kept record
+ *   'm' room u64 offset             item (chat_item_encode): a kept record
  *   'u' room user                   member (chat_member_put): rate, last message, badge and ban
  *                                   of one user
  *   'b' room user                   (empty) index of banned users
@@ -35,8 +35,20 @@
  *
  *   'r' room user u64 offset        u64 offset: a log entry with the text of a rejected message
  *   'E' u8 queue u64 ms room u64 offset   (empty) text that was deleted at that time
- *   'N' u8 queue                    u64 ms of the queue's first entry */
+ *   'N' u8 queue                    u64 ms of the queue's first entry
+ *
+ * From rules level 11 on, 'm' also has blocks of items (items.h), and 't' runs (replay.c).
+ * Messages in blocks need no 'd':
+ *
+ *   'i' room u64 number             a page of tags (nonces.h) */
+#include <stdlib.h>
+
+#include "base/system/resources.h"
 #include "views/chat/fold.h"
+#include "views/chat/memory.h"
+
+#define FILTER_BYTES        (32U << 20)
+#define FILTER_MEMORY_SHARE 64 /* at most this part of a memory limit */
 
 #define X(body, name, message, level) RECORD_ROW(chat_fold_##name)
 CHAT_RECORD_MAP(X)
@@ -65,6 +77,48 @@ static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record
     return rc < 0 ? rc : 0;
 }
 
+static int memory_open(struct views *views, void **ret_state, struct error *err)
+{
+    struct resources resources;
+    struct chat_memory *memory = calloc(1, sizeof(*memory));
+    (void)views;
+    if (memory == NULL) {
+        return error_set(err, WEIR_ENOMEM, "views: chat");
+    }
+    resources_read(&resources);
+    uint64_t share = resources.memory_bytes / FILTER_MEMORY_SHARE;
+    tag_filters_init(&memory->filters, share > 0 && share < FILTER_BYTES ? share : FILTER_BYTES);
+    bytes_init(&memory->value, FOLD_VALUE_MAX);
+    bytes_init(&memory->page, FOLD_VALUE_MAX);
+    *ret_state = memory;
+    return 0;
+}
+
+/* A filter lacks the tags that were dropped before it was built. Those may be back now. */
+static void memory_discard(void *state)
+{
+    struct chat_memory *memory = state;
+    tag_filters_clear(&memory->filters);
+}
+
+static int memory_load(void *state, uint32_t partition, struct fold_txn *txn, struct error *err)
+{
+    (void)partition;
+    (void)txn;
+    (void)err;
+    memory_discard(state);
+    return 0;
+}
+
+static void memory_close(void *state)
+{
+    struct chat_memory *memory = state;
+    tag_filters_clear(&memory->filters);
+    bytes_close(&memory->value);
+    bytes_close(&memory->page);
+    free(memory);
+}
+
 const struct view_ops chat_view = {
     .topic = VIEW_CHAT,
     .version = 3,
@@ -73,6 +127,10 @@ const struct view_ops chat_view = {
     .outcome_size = sizeof(struct chat_outcome),
     .types = types,
     .n_types = sizeof(types) / sizeof(types[0]),
+    .open = memory_open,
+    .load = memory_load,
+    .close = memory_close,
+    .discard = memory_discard,
     .fold = chat_fold,
     .migrations = chat_migrations,
 };

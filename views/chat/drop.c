@@ -21,20 +21,20 @@ struct dropping {
     int64_t end_step, step;
 };
 
-static int drop_item(struct chat_fold *f, int64_t offset)
+static int drop_item(void *data, int64_t ms, int64_t offset)
 {
-    struct view_key k;
+    struct chat_fold *f = data;
+    struct chat_place place;
     struct chat_item item;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = chat_item_read(f->txn, f->room, offset, &k, &value, &len);
-    rc = rc == 0 ? chat_item_decode(f->txn, k.data, k.len, value, len, &item) : rc;
+    (void)ms;
+    int rc = chat_item_read(f->txn, f->room, offset, &place);
+    rc = rc == 0 ? chat_item_decode(f->txn, &place.entry, &item) : rc;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    bool is_pinned = (item.flags & CHAT_PINNED) != 0, stays = is_pinned || k.data[0] != 'a';
+    bool is_pinned = (item.flags & CHAT_PINNED) != 0, stays = is_pinned || place.key.data[0] != 'a';
     item.flags &= (uint8_t)~CHAT_REPLAYED;
-    rc = stays ? chat_item_rewrite(f, &item) : fold_delete(f->txn, k.data, k.len);
+    rc = stays ? chat_item_rewrite(f, &item) : fold_delete(f->txn, place.key.data, place.key.len);
     if (rc != 0 || is_pinned || (stays && chat_needs_author_index(f, &item))) {
         return rc;
     }
@@ -47,7 +47,7 @@ static int drop_entry(void *data, const struct stored_key *kv)
     if ((int64_t)load_be64(kv->key + kv->key_len - 16) / CHAT_STEP_MS != d->step) {
         return 1;
     }
-    int rc = drop_item(d->f, stored_key_number(kv));
+    int rc = chat_run_each(kv, false, drop_item, d->f);
     return rc == 0 ? fold_delete(d->f->txn, kv->key, kv->key_len) : rc;
 }
 

@@ -43,6 +43,27 @@ static int note_erasure(struct chat_fold *f)
     return chat_extras_put(f->txn, f->room, x);
 }
 
+static int erase_block(void *data, const struct stored_key *kv)
+{
+    (void)data;
+    return chat_is_block(kv->value, kv->value_len) ? fold_delete(kv->txn, kv->key, kv->key_len) : 0;
+}
+
+/* The emptied room no longer describes its blocks, so they all go with the first record. */
+static int erase_blocks(struct chat_fold *f)
+{
+    struct chat_room room;
+    struct view_key k;
+    int rc = chat_room_get(f->txn, f->room, &room);
+    if (rc != 0 || !chat_room_has_blocks(&room)) {
+        return rc;
+    }
+    chat_key_item(&k, f->room, room.kept_from);
+    rc = fold_scan_from(f->txn, k.data, k.len - 8, k.data, k.len, false, erase_block, NULL);
+    view_key_begin(&k, 'i', f->room);
+    return rc == 0 ? value_delete_all(f->txn, &k) : rc;
+}
+
 int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
 {
     struct erasure e = {.f = f, .left = KEYS_PER_RECORD};
@@ -50,7 +71,10 @@ int chat_fold_erase(struct chat_fold *f, const Weir__ChatErase *m)
     if (!name_valid(m->by)) {
         return VERDICT_MALFORMED;
     }
-    int rc = effects_scan_scope(f->txn, f->room, erase_key, &e);
+    int rc = erase_blocks(f);
+    if (rc == 0) {
+        rc = effects_scan_scope(f->txn, f->room, erase_key, &e);
+    }
     for (const char *kind = kinds; rc == 0 && *kind != '\0'; kind++) {
         struct view_key k;
         view_key_begin(&k, *kind, f->room);

@@ -55,16 +55,14 @@ int chat_author_index(struct chat_fold *f, const struct chat_item *item, bool pr
 
 int chat_item_rewrite(struct chat_fold *f, const struct chat_item *item)
 {
-    struct view_key k;
+    struct chat_place place;
     ProtobufCBinaryData packed;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    int rc = chat_item_read(f->txn, f->room, item->offset, &k, &value, &len);
+    int rc = chat_item_read(f->txn, f->room, item->offset, &place);
     if (rc != 0 && rc != WEIR_ENOTFOUND) { /* a new one is not among the newest */
         return rc;
     }
     rc = value_pack(f->txn, item->record, &packed);
-    return rc == 0 ? chat_item_put(f->txn, &k, item, packed.data, packed.len) : rc;
+    return rc == 0 ? chat_item_put(f->txn, &place, item, packed.data, packed.len) : rc;
 }
 
 int chat_keep_pinned(struct chat_fold *f, const struct chat_item *item)
@@ -333,6 +331,20 @@ static int erase_indexed(void *data, const struct stored_key *kv)
     return rc == 0 ? fold_delete(e->f->txn, kv->key, kv->key_len) : rc;
 }
 
+static int erase_tagged(void *data, int64_t offset)
+{
+    struct erasing *e = data;
+    return is_full(e) ? 1 : erase_message(e->f, e->user, offset);
+}
+
+static int erase_in_blocks(struct erasing *e)
+{
+    const struct chat_tagged tagged = {
+        .room = e->f->room, .user = e->user, .erases = true, .cb = erase_tagged, .data = e};
+    int rc = chat_close_block(e->f);
+    return rc == 0 ? chat_tagged_each(e->f->txn, &tagged) : rc;
+}
+
 static int forget_writer(struct chat_fold *f, const char *user)
 {
     struct chat_member member;
@@ -356,6 +368,9 @@ int chat_fold_erase_user(struct chat_fold *f, const Weir__ChatEraseUser *m)
     if (rc == 0 && member.held > 0) {
         view_key_begin(&k, CHAT_HELD, f->room);
         rc = fold_scan(f->txn, k.data, k.len, false, release_held, &e);
+    }
+    if (rc == 0) {
+        rc = erase_in_blocks(&e);
     }
     for (const char *kind = "dyr"; rc == 0 && *kind != '\0'; kind++) {
         chat_key_named(&k, *kind, f->room, m->user);

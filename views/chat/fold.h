@@ -4,7 +4,7 @@
 #define VIEWS_CHAT_FOLD_H
 
 #include "views/chat/erasure.h"
-#include "views/chat/state.h"
+#include "views/chat/nonces.h"
 #include "views/text.h"
 
 struct chat_fold {
@@ -59,6 +59,11 @@ CHAT_RECORD_MAP(X)
 /* --- keep.c */
 /* Makes `r` the room's event at this offset, with the outcome's badge and flags. */
 int chat_show(struct chat_fold *f, const Weir__ChatRecord *r);
+/* The same with the room as it is stored. A message's nonce gets the tag, or else a key. */
+int chat_show_in(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_room *room,
+                 uint32_t free_tag);
+/* Closes the room's open block, if it has one. */
+int chat_close_block(struct chat_fold *f);
 
 /* --- erasure.c. Below its level, these do nothing. */
 #define CHAT_WRITES_MAX 1000 /* by one of its records */
@@ -91,6 +96,14 @@ extern const struct view_migration *const chat_migrations[];
 /* --- replay.c */
 /* Counts a shown record, and adds CHAT_REPLAYED if it stays. */
 int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *flags);
+/* Adds such an item to the indexes. The caller stores the room. */
+int chat_replay_index(struct chat_fold *f, struct chat_room *room, const struct chat_item *item,
+                      bool is_in_block);
+/* The items of a key 't', which are all of one second. A non-zero result of cb is returned. */
+typedef int (*chat_run_cb)(void *data, int64_t ms, int64_t offset);
+int chat_run_each(const struct stored_key *kv, bool reverse, chat_run_cb cb, void *data);
+/* The number of messages and notices in the step that has this time. */
+int chat_step_count(struct chat_fold *f, int64_t ms, int64_t *ret_count);
 
 /* --- message.c */
 /* Takes a held message out of the queue. VERDICT_NOT_FOUND. */

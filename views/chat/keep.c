@@ -1,5 +1,13 @@
 /* The newest events of a room, and the keys that end with them. */
 #include "views/chat/fold.h"
+#include "views/chat/memory.h"
+#include "views/chat/replay.h"
+
+/* A room begins blocks at so many messages in a step. Each item of a quieter room would read its
+ * block from RocksDB and write it again, which costs more than keys of its own. */
+#define BUSY_MESSAGES 100
+
+/* --- Trimming --- */
 
 struct trim {
     struct chat_fold *f;
@@ -26,13 +34,13 @@ static int trim_member(struct chat_fold *f, const struct chat_room *room, const 
 }
 
 static int trim_message(struct chat_fold *f, const struct chat_room *room,
-                        const struct chat_item *item)
+                        const struct chat_item *item, bool has_tag)
 {
     const Weir__ChatMessage *m = ((const Weir__ChatRecord *)item->record)->message;
     struct view_key k;
     int64_t said_ms = -1;
     int rc = 0;
-    if (m->nonce[0] != '\0') {
+    if (m->nonce[0] != '\0' && !has_tag) {
         chat_key_nonce(&k, f->room, m->user, m->nonce);
         rc = fold_delete(f->txn, k.data, k.len);
     }
@@ -59,35 +67,62 @@ static int trim_notice(struct chat_fold *f, const Weir__ChatNotice *n)
     return chat_floor_put(f->txn, f->room, n->source_topic, n->source_partition, n->source_offset);
 }
 
-static int trim_one(void *data, const struct stored_key *kv)
+static int trim_keys(const struct trim *t, const struct chat_entry *entry, bool stays)
 {
-    struct trim *t = data;
     struct chat_item item;
-    if (t->left == 0) {
-        return 1;
-    }
-    t->left--;
-    int rc = chat_item_decode(t->f->txn, kv->key, kv->key_len, kv->value, kv->value_len, &item);
+    int rc = chat_item_decode(t->f->txn, entry, &item);
     if (rc != 0) {
         return rc;
     }
     const Weir__ChatRecord *m = item.record;
-    t->last = item.offset;
     if (m->body_case == WEIR__CHAT_RECORD__BODY_MESSAGE) {
-        rc = trim_message(t->f, t->room, &item);
+        rc = trim_message(t->f, t->room, &item, entry->tag != 0);
     } else if (m->body_case == WEIR__CHAT_RECORD__BODY_NOTICE) {
         rc = trim_notice(t->f, m->notice);
     }
-    bool stays = (item.flags & (CHAT_REPLAYED | CHAT_PINNED)) != 0;
     if (rc == 0 && !stays && chat_needs_author_index(t->f, &item)) {
         rc = chat_author_index(t->f, &item, false);
     }
-    if (rc == 0 && stays) {
-        struct view_key k;
-        chat_key_numbered(&k, 'a', t->f->room, item.offset);
-        rc = fold_put(t->f->txn, k.data, k.len, kv->value, kv->value_len);
+    return rc;
+}
+
+static int trim_item(struct trim *t, const struct chat_entry *entry)
+{
+    struct view_key k;
+    uint8_t flags = chat_item_flags(entry);
+    bool stays = (flags & (CHAT_REPLAYED | CHAT_PINNED)) != 0;
+    bool has_keys = entry->tag == 0 || (flags & CHAT_DIGESTED) != 0;
+    t->left--;
+    t->last = entry->offset;
+    int rc = has_keys ? trim_keys(t, entry, stays) : 0;
+    if (rc != 0 || !stays) {
+        return rc;
     }
-    return rc == 0 ? fold_delete(t->f->txn, kv->key, kv->key_len) : rc;
+    chat_key_numbered(&k, 'a', t->f->room, entry->offset);
+    return fold_put(t->f->txn, k.data, k.len, entry->item, entry->len);
+}
+
+static int trim_one(void *data, const struct stored_key *kv)
+{
+    struct trim *t = data;
+    struct chat_block block;
+    struct view_key k;
+    unsigned n = 0;
+    if (t->left == 0) {
+        return 1;
+    }
+    int rc = chat_block_decode(kv->value, kv->value_len, stored_key_number(kv), &block);
+    while (rc == 0 && n < block.n && t->left > 0) {
+        rc = trim_item(t, &block.entries[n++]);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    if (n == block.n) {
+        return fold_delete(kv->txn, kv->key, kv->key_len);
+    }
+    chat_key_item(&k, t->f->room, stored_key_number(kv));
+    return chat_block_put(kv->txn, &k, block.entries + n, block.n - n);
 }
 
 /* Drops many at once, starting at the oldest kept one: a scan from the room's start would step over
@@ -103,20 +138,124 @@ static int room_trim(struct chat_fold *f, struct chat_room *room)
     int rc = fold_scan_from(f->txn, k.data, k.len, from.data, from.len, false, trim_one, &t);
     room->kept -= n - t.left;
     room->kept_from = t.last + 1;
-    return rc > 0 ? 0 : rc;
+    return rc < 0 ? rc : chat_tags_trim(f->txn, f->room, room);
 }
 
-int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
+/* --- The open block --- */
+
+static int close_block(struct chat_fold *f, struct chat_room *room)
+{
+    struct bytes *value = &((struct chat_memory *)fold_state(f->txn))->value;
+    struct chat_block block;
+    struct view_key open, closed;
+    chat_key_item(&open, f->room, CHAT_OPEN_BLOCK);
+    chat_key_item(&closed, f->room, room->blocks.end - 1);
+    room->blocks.n_open = 0;
+    int rc = chat_block_get(f->txn, &open, value, &block);
+    if (rc == 0) {
+        rc = fold_put(f->txn, closed.data, closed.len, value->data, value->len);
+    }
+    if (rc == 0) {
+        rc = fold_replace(f->txn, open.data, open.len, NULL, 0);
+    }
+    return rc == 0 ? chat_tags_store(f->txn, f->room, room, &block) : rc;
+}
+
+int chat_close_block(struct chat_fold *f)
 {
     struct chat_room room;
+    int rc = chat_room_get(f->txn, f->room, &room);
+    if (rc != 0 || room.blocks.n_open == 0) {
+        return rc;
+    }
+    rc = close_block(f, &room);
+    return rc == 0 ? chat_room_put(f->txn, f->room, &room) : rc;
+}
+
+static int add_to_block(struct chat_fold *f, struct chat_room *room, const struct chat_entry *entry)
+{
+    struct bytes *value = &((struct chat_memory *)fold_state(f->txn))->value;
     struct view_key k;
+    bytes_reset(value);
+    if (room->blocks.n_open == 0) {
+        chat_block_begin(value);
+    }
+    chat_block_add(value, entry);
+    if (bytes_error(value) != 0) {
+        return bytes_error(value);
+    }
+    chat_key_item(&k, f->room, CHAT_OPEN_BLOCK);
+    int len = fold_append(f->txn, k.data, k.len, value->data, value->len);
+    if (len < 0) {
+        return len;
+    }
+    if (entry->tag != 0) {
+        chat_tag_added(f->txn, f->room, entry->tag);
+    }
+    room->blocks.end = entry->offset + 1;
+    bool is_full = ++room->blocks.n_open == CHAT_BLOCK_ITEMS || len >= CHAT_BLOCK_BYTES;
+    return is_full ? close_block(f, room) : 0;
+}
+
+/* --- New events --- */
+
+static int needs_block(struct chat_fold *f, const struct chat_room *room, bool *ret_needs)
+{
+    int64_t count = 0;
+    *ret_needs = room->blocks.n_open > 0;
+    if (*ret_needs || room->kept < BUSY_MESSAGES || fold_rules(f->txn) < CHAT_BLOCK_RULES) {
+        return 0;
+    }
+    int rc = chat_step_count(f, f->now_ms, &count);
+    if (rc == 0 && count < BUSY_MESSAGES && chat_room_has_blocks(room)) {
+        rc = chat_step_count(f, f->now_ms - CHAT_STEP_MS, &count);
+    }
+    *ret_needs = count >= BUSY_MESSAGES;
+    return rc;
+}
+
+static int add_item(struct chat_fold *f, struct chat_room *room, const struct chat_item *item,
+                    ProtobufCBinaryData packed, uint32_t free_tag)
+{
+    const Weir__ChatRecord *r = item->record;
+    struct chat_entry entry;
+    struct view_key k;
+    bool is_in_block = false;
+    int rc = needs_block(f, room, &is_in_block);
+    if (rc == 0 && (item->flags & CHAT_REPLAYED) != 0) {
+        rc = chat_replay_index(f, room, item, is_in_block);
+    }
+    if (rc == 0) {
+        rc = chat_item_encode(f->txn, item, packed.data, packed.len, &entry);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    if (is_in_block) {
+        entry.tag = free_tag;
+        rc = add_to_block(f, room, &entry);
+    } else {
+        chat_key_item(&k, f->room, item->offset);
+        rc = fold_put(f->txn, k.data, k.len, entry.item, entry.len);
+    }
+    if (rc != 0 || entry.tag != 0 || r->body_case != CHAT_BODY(MESSAGE)) {
+        return rc;
+    }
+    return chat_needs_author_index(f, item)
+               ? chat_author_index(f, item, true)
+               : chat_nonce_put(f->txn, f->room, r->message, item->offset);
+}
+
+int chat_show_in(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_room *room,
+                 uint32_t free_tag)
+{
     ProtobufCBinaryData packed = {f->record->len, (uint8_t *)(uintptr_t)f->record->value};
     struct chat_item item = {.offset = f->record->offset,
                              .record = r,
                              .append_ms = f->now_ms,
                              .badge = f->outcome->badge,
                              .flags = f->outcome->flags};
-    int rc = chat_room_get(f->txn, f->room, &room);
+    int rc = chat_replay_add(f, r, &item.flags);
     f->outcome->shown = r;
     if (rc == 0 && r != f->record->message) { /* listeners need a copy that lasts */
         rc = value_pack(f->txn, &r->base, &packed);
@@ -124,15 +263,19 @@ int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
                                     &f->outcome->shown)
                      : rc;
     }
-    rc = rc == 0 ? chat_replay_add(f, r, &item.flags) : rc;
-    chat_key_item(&k, f->room, f->record->offset);
-    rc = rc == 0 ? chat_item_put(f->txn, &k, &item, packed.data, packed.len) : rc;
-    if (rc == 0 && chat_needs_author_index(f, &item)) {
-        rc = chat_author_index(f, &item, true);
+    if (rc == 0) {
+        rc = add_item(f, room, &item, packed, free_tag);
     }
-    room.kept++;
-    if (rc == 0 && room.kept > CHAT_KEPT_MAX) {
-        rc = room_trim(f, &room);
+    room->kept++;
+    if (rc == 0 && room->kept > CHAT_KEPT_MAX) {
+        rc = room_trim(f, room);
     }
-    return rc == 0 ? chat_room_put(f->txn, f->room, &room) : rc;
+    return rc == 0 ? chat_room_put(f->txn, f->room, room) : rc;
+}
+
+int chat_show(struct chat_fold *f, const Weir__ChatRecord *r)
+{
+    struct chat_room room;
+    int rc = chat_room_get(f->txn, f->room, &room);
+    return rc == 0 ? chat_show_in(f, r, &room, 0) : rc;
 }

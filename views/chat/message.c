@@ -7,6 +7,23 @@
 
 #define BURST_MS ((int64_t)CHAT_RATE_MS * CHAT_BURST)
 
+/* The state that decides a message. It is read once. */
+struct sender {
+    struct chat_room room;
+    struct chat_member member;
+    const uint32_t *settings; /* for exempt authors, all are off */
+    uint32_t free_tag;
+};
+
+static int sender_get(struct chat_fold *f, const Weir__ChatMessage *m, struct sender *ret_sender)
+{
+    static const uint32_t all_off[CHAT_SETTINGS];
+    ret_sender->settings = m->exempt ? all_off : ret_sender->room.settings;
+    ret_sender->free_tag = 0;
+    int rc = chat_room_get(f->txn, f->room, &ret_sender->room);
+    return rc == 0 ? chat_member_get(f->txn, f->room, m->user, &ret_sender->member) : rc;
+}
+
 bool chat_text_valid(const char *text)
 {
     size_t len = strnlen(text, CHAT_TEXT_MAX + 1), points = 0;
@@ -34,67 +51,74 @@ static int rate_judge(struct chat_fold *f, struct chat_member *member)
 }
 
 /* Its verdict comes first: a message sent again after a lost answer gets the first one's. */
-static int nonce_judge(struct chat_fold *f, const Weir__ChatMessage *m)
+static int nonce_judge(struct chat_fold *f, const Weir__ChatMessage *m, struct sender *s)
 {
-    struct view_key k;
     Weir__ChatAction *held = NULL;
-    struct bytes value;
-    chat_key_nonce(&k, f->room, m->user, m->nonce);
-    bytes_init(&value, 8);
-    int rc = fold_get(f->txn, k.data, k.len, &value);
-    int64_t first = rc == 0 && value.len == 8 ? (int64_t)load_be64(value.data) : -1;
-    bytes_close(&value);
-    if (first < 0) {
-        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    struct chat_nonce nonce;
+    int rc = chat_nonce_find(f->txn, f->room, &s->room, m, &nonce);
+    s->free_tag = nonce.free_tag;
+    if (rc != 0 || nonce.first < 0) {
+        return rc;
     }
-    rc = chat_action_get(f->txn, f->room, CHAT_HELD, first, &held);
-    return rc != 0 ? rc
-                   : chat_refuse(f, held->record != NULL ? VERDICT_HELD : VERDICT_DUPLICATE, first);
+    rc = chat_action_get(f->txn, f->room, CHAT_HELD, nonce.first, &held);
+    if (rc != 0) {
+        return rc;
+    }
+    return chat_refuse(f, held->record != NULL ? VERDICT_HELD : VERDICT_DUPLICATE, nonce.first);
 }
 
-/* Only reads. For exempt authors, all settings are off. */
-static int judge(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member,
-                 struct chat_room *room)
+/* Only reads. */
+static int judge(struct chat_fold *f, const Weir__ChatMessage *m, const struct sender *s)
 {
     struct chat_attempt attempt = {
-        .message = m, .member = member, .now_ms = f->now_ms, .said_ms = -1};
+        .message = m, .member = &s->member, .now_ms = f->now_ms, .said_ms = -1};
     struct view_key k;
-    int rc = chat_member_get(f->txn, f->room, m->user, member);
-    if (rc == 0 && chat_member_banned(member, f->now_ms) &&
+    int rc = 0;
+    if (chat_member_banned(&s->member, f->now_ms) &&
         !(f->record != NULL && fault_on("ban_at_gateway"))) {
-        return chat_refuse(f, VERDICT_BANNED, member->until_ms);
+        return chat_refuse(f, VERDICT_BANNED, s->member.until_ms);
     }
-    rc = rc == 0 && !m->exempt ? chat_room_get(f->txn, f->room, room) : rc;
-    if (rc == 0 && room->settings[CHAT_UNIQUE] != 0) {
+    if (s->settings[CHAT_UNIQUE] != 0) {
         chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
         rc = value_get_number(f->txn, &k, &attempt.said_ms);
     }
     if (rc != 0 || (f->record != NULL && fault_on("slow_at_gateway"))) {
         return rc;
     }
-    return (int)chat_settings_judge(room->settings, &attempt, &f->detail);
+    return (int)chat_settings_judge(s->settings, &attempt, &f->detail);
+}
+
+static int forecast(struct chat_fold *f, const Weir__ChatMessage *m, bool find_repeats,
+                    struct chat_forecast *ret_forecast)
+{
+    struct sender s;
+    int rc = sender_get(f, m, &s);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = judge(f, m, &s);
+    ret_forecast->screened =
+        rc != VERDICT_BANNED && s.member.message_ms == 0 && s.settings[CHAT_HOLD_SUSPECTS] != 0;
+    int repeat = rc > 0 || find_repeats ? nonce_judge(f, m, &s) : 0;
+    rc = repeat != 0 ? repeat : rc;
+    if (rc == VERDICT_BANNED || (rc > 0 && f->now_ms >= s.member.message_ms)) {
+        ret_forecast->verdict = (enum verdict)rc;
+        ret_forecast->detail = f->detail;
+    }
+    return rc < 0 ? rc : 0;
 }
 
 int chat_forecast(struct views *views, const char *name, const Weir__ChatMessage *m, int64_t now_ms,
                   bool find_repeats, struct chat_forecast *ret_forecast)
 {
     struct chat_fold f = {.room = name, .now_ms = now_ms};
-    struct chat_member member = {0};
-    struct chat_room room = {0};
+    *ret_forecast = (struct chat_forecast){.verdict = VERDICT_OK};
     int rc = chat_read_begin(views, name, &f.txn);
     if (rc == 0) {
-        rc = judge(&f, m, &member, &room);
-        int repeat = rc > 0 || find_repeats ? nonce_judge(&f, m) : 0;
-        rc = repeat != 0 ? repeat : rc;
+        rc = forecast(&f, m, find_repeats, ret_forecast);
         views_read_end(f.txn);
     }
-    bool refused = rc == VERDICT_BANNED || (rc > 0 && now_ms >= member.message_ms);
-    *ret_forecast = (struct chat_forecast){
-        .verdict = refused ? (enum verdict)rc : VERDICT_OK,
-        .detail = refused ? f.detail : 0,
-        .screened = member.message_ms == 0 && room.settings[CHAT_HOLD_SUSPECTS] != 0,
-    };
-    return rc < 0 ? rc : 0;
+    return rc;
 }
 
 int chat_judge_modes(struct views *views, const char *room, const uint32_t settings[CHAT_SETTINGS],
@@ -117,22 +141,20 @@ int chat_judge_modes(struct views *views, const char *room, const uint32_t setti
     return rc;
 }
 
-/* Stores the author and the nonce. */
+/* Stores the author. */
 static int remember(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member)
 {
-    struct view_key k;
     int rc = 0;
     if (chat_erases(f) && (member->flags & CHAT_WRITER) == 0) {
         member->flags |= CHAT_WRITER;
         rc = chat_note_writer(f, m->user);
     }
-    chat_key_nonce(&k, f->room, m->user, m->nonce);
-    rc = rc == 0 ? chat_member_put(f->txn, f->room, m->user, member) : rc;
-    return rc == 0 && m->nonce[0] != '\0' ? value_put_number(f->txn, &k, f->record->offset) : rc;
+    return rc == 0 ? chat_member_put(f->txn, f->room, m->user, member) : rc;
 }
 
-static int publish(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_member *member)
+static int publish(struct chat_fold *f, const Weir__ChatRecord *r, struct sender *s)
 {
+    struct chat_member *member = &s->member;
     int rc = 0;
     if (member->badge.expires_ms > f->now_ms) {
         f->outcome->badge = chat_member_badge(member, f->now_ms);
@@ -147,22 +169,21 @@ static int publish(struct chat_fold *f, const Weir__ChatRecord *r, struct chat_m
     }
     member->message_ms = f->now_ms;
     rc = rc == 0 ? remember(f, r->message, member) : rc;
-    return rc == 0 ? chat_show(f, r) : rc;
+    return rc == 0 ? chat_show_in(f, r, &s->room, s->free_tag) : rc;
 }
 
 /* --- Held messages --- */
 
 /* NULL: none. */
-static const char *reason_to_hold(const Weir__ChatMessage *m, const struct chat_member *member,
-                                  const struct chat_room *room)
+static const char *reason_to_hold(const Weir__ChatMessage *m, const struct sender *s)
 {
     if (m->hold[0] != '\0') {
         return m->hold;
     }
-    if (m->has_link && room->settings[CHAT_HOLD_LINKS] != 0) {
+    if (m->has_link && s->settings[CHAT_HOLD_LINKS] != 0) {
         return "link";
     }
-    return member->message_ms == 0 && room->settings[CHAT_HOLD_FIRST] != 0 ? "first" : NULL;
+    return s->member.message_ms == 0 && s->settings[CHAT_HOLD_FIRST] != 0 ? "first" : NULL;
 }
 
 static int hold(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member,
@@ -184,6 +205,7 @@ static int hold(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_mem
     f->outcome->for_moderators = true;
     rc = chat_action_put(f->txn, CHAT_HELD, f->record->offset, &held);
     rc = rc == 0 ? chat_extras_put(f->txn, f->room, x) : rc;
+    rc = rc == 0 ? chat_nonce_put(f->txn, f->room, m, f->record->offset) : rc;
     return rc == 0 ? remember(f, m, member) : rc;
 }
 
@@ -217,12 +239,12 @@ int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_me
 /* The message starts as deleted and is restored by the moderator: an undo then hides it. */
 static int allow(struct chat_fold *f, const Weir__ChatMessage *m, char *by)
 {
-    struct chat_member member;
+    struct sender s;
     struct chat_draft d;
     chat_draft(&d, f->room, CHAT_BODY(MESSAGE));
     d.message = *m;
-    int rc = chat_member_get(f->txn, f->room, m->user, &member);
-    rc = rc == 0 ? publish(f, &d.record, &member) : rc;
+    int rc = sender_get(f, m, &s);
+    rc = rc == 0 ? publish(f, &d.record, &s) : rc;
     chat_draft(&d, f->room, CHAT_BODY(DELETE));
     d.delete_.offset = f->record->offset;
     d.delete_.by = by;
@@ -266,21 +288,23 @@ int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m)
 
 int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)
 {
-    struct chat_member member = {0};
-    struct chat_room room = {0};
+    struct sender s;
     struct view_key k;
-    int rc = message_valid(m) ? nonce_judge(f, m) : VERDICT_MALFORMED;
-    rc = rc == 0 ? judge(f, m, &member, &room) : rc;
-    rc = rc == 0 ? rate_judge(f, &member) : rc;
-    const char *reason =
-        fold_rules(f->txn) >= VIEW_RULES_6 ? reason_to_hold(m, &member, &room) : NULL;
-    if (rc == 0 && reason != NULL) {
-        return hold(f, m, &member, reason);
+    int rc = message_valid(m) ? sender_get(f, m, &s) : VERDICT_MALFORMED;
+    rc = rc == 0 ? nonce_judge(f, m, &s) : rc;
+    rc = rc == 0 ? judge(f, m, &s) : rc;
+    rc = rc == 0 ? rate_judge(f, &s.member) : rc;
+    if (rc != 0) {
+        return rc;
     }
-    if (rc == 0 && room.settings[CHAT_UNIQUE] != 0) {
+    const char *reason = fold_rules(f->txn) >= VIEW_RULES_6 ? reason_to_hold(m, &s) : NULL;
+    if (reason != NULL) {
+        return hold(f, m, &s.member, reason);
+    }
+    if (s.settings[CHAT_UNIQUE] != 0) {
         f->outcome->flags = CHAT_DIGESTED;
         chat_key_numbered(&k, 'e', f->room, (int64_t)m->digest);
         rc = value_put_number(f->txn, &k, f->now_ms);
     }
-    return rc == 0 ? publish(f, f->record->message, &member) : rc;
+    return rc == 0 ? publish(f, f->record->message, &s) : rc;
 }

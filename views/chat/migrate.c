@@ -74,6 +74,9 @@ static int rewrite_item(struct chat_fold *f, const struct stored_key *s)
 {
     struct chat_item item;
     bool changed = false;
+    if (chat_is_block(s->value, s->value_len)) { /* of a later level */
+        return 0;
+    }
     int rc = chat_item_get(f->txn, f->room, stored_key_number(s), &item);
     if (rc != 0 || item.record == NULL) {
         return rc;

@@ -81,8 +81,7 @@ struct purging {
     unsigned n;
 };
 
-/* For the keys of a user's nonces or replayed items, or of all items. */
-static int purge_one(void *data, const struct stored_key *kv)
+static int purge_one(void *data, int64_t offset)
 {
     struct purging *p = data;
     struct chat_fold *f = p->f;
@@ -90,11 +89,11 @@ static int purge_one(void *data, const struct stored_key *kv)
     struct chat_draft d;
     Weir__ChatMessage *held = NULL;
     bool all = p->m->user[0] == '\0';
-    if (kv->value_len < 8 || p->n >= PURGED_MAX) {
-        return kv->value_len < 8 ? WEIR_ECORRUPT : 1;
+    if (p->n >= PURGED_MAX) {
+        return 1;
     }
     chat_draft(&d, f->room, CHAT_BODY(DELETE));
-    d.delete_.offset = (int64_t)load_be64(all ? kv->key + kv->key_len - 8 : kv->value);
+    d.delete_.offset = offset;
     d.delete_.by = p->m->by;
     int rc = chat_item_get(f->txn, f->room, d.delete_.offset, &item);
     if (rc == 0 && item.record == NULL) {
@@ -112,23 +111,40 @@ static int purge_one(void *data, const struct stored_key *kv)
     return rc == 0 ? chat_settle(f, item.offset) : rc;
 }
 
+static int purge_entry(void *data, const struct chat_entry *entry)
+{
+    return purge_one(data, entry->offset);
+}
+
+/* For the keys of a user's nonces or replayed items. */
+static int purge_indexed(void *data, const struct stored_key *kv)
+{
+    return kv->value_len < 8 ? WEIR_ECORRUPT : purge_one(data, (int64_t)load_be64(kv->value));
+}
+
+static int purge_user(struct purging *p)
+{
+    struct chat_fold *f = p->f;
+    const struct chat_tagged tagged = {
+        .room = f->room, .user = p->m->user, .cb = purge_one, .data = p};
+    struct view_key k;
+    chat_key_named(&k, 'd', f->room, p->m->user);
+    int rc = fold_scan(f->txn, k.data, k.len, false, purge_indexed, p);
+    if (rc == 0) {
+        rc = chat_tagged_each(f->txn, &tagged);
+    }
+    chat_key_named(&k, 'y', f->room, p->m->user);
+    return rc == 0 ? fold_scan(f->txn, k.data, k.len, true, purge_indexed, p) : rc;
+}
+
 int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m)
 {
     struct purging p = {.f = f, .m = m, .own = strcmp(m->user, m->by) == 0};
-    struct view_key k;
     if (!name_valid(m->by) || (m->user[0] != '\0' && !name_valid(m->user))) {
         return VERDICT_MALFORMED;
     }
-    if (m->user[0] == '\0') {
-        chat_key_items(&k, f->room);
-    } else {
-        chat_key_named(&k, 'd', f->room, m->user);
-    }
-    int rc = fold_scan(f->txn, k.data, k.len, false, purge_one, &p);
-    if (rc == 0 && m->user[0] != '\0') {
-        chat_key_named(&k, 'y', f->room, m->user);
-        rc = fold_scan(f->txn, k.data, k.len, true, purge_one, &p);
-    }
+    int rc = m->user[0] != '\0' ? purge_user(&p)
+                                : chat_items_scan(f->txn, f->room, 0, false, purge_entry, &p);
     rc = rc < 0 ? rc : 0;
     if (rc == 0 && p.n == 0 && m->user[0] != '\0') {
         return VERDICT_NOT_FOUND;

@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "views/chat/chat.h"
-#include "views/chat/state.h"
+#include "views/chat/items.h"
 #include "views/fold.h"
 #include "views/text.h"
 #include "views/user_index.h"
@@ -20,13 +20,14 @@ int chat_read_begin(struct views *views, const char *room, struct fold_txn **ret
 }
 
 struct item_walk {
+    struct fold_txn *txn;
     chat_item_cb cb;
     void *data;
     unsigned left;
     int rc;
 };
 
-static int walk_item(void *data, const struct stored_key *kv)
+static int walk_item(void *data, const struct chat_entry *entry)
 {
     struct item_walk *w = data;
     struct chat_item item;
@@ -34,7 +35,7 @@ static int walk_item(void *data, const struct stored_key *kv)
         return 1;
     }
     w->left--;
-    w->rc = chat_item_decode(kv->txn, kv->key, kv->key_len, kv->value, kv->value_len, &item);
+    w->rc = chat_item_decode(w->txn, entry, &item);
     if (w->rc == 0) {
         w->rc = w->cb(w->data, &item);
     }
@@ -44,14 +45,15 @@ static int walk_item(void *data, const struct stored_key *kv)
 static int walk_items(struct views *views, const char *room, int64_t at, bool reverse, unsigned n,
                       chat_item_cb cb, void *data)
 {
-    struct view_key from;
     struct item_walk w = {.cb = cb, .data = data, .left = n};
     if (!name_valid(room)) {
         return 0;
     }
-    chat_key_item(&from, room, at);
-    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, room), &from, from.len - 8, reverse,
-                        walk_item, &w);
+    int rc = chat_read_begin(views, room, &w.txn);
+    if (rc == 0) {
+        rc = chat_items_scan(w.txn, room, at, reverse, walk_item, &w);
+        views_read_end(w.txn);
+    }
     return rc < 0 ? rc : w.rc;
 }
 

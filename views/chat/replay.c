@@ -4,9 +4,17 @@
 
 #define KEPT_BITS 8 /* a step's value: messages << KEPT_BITS | those that are kept */
 
+/* An empty key 't' names one item. Items in blocks share the key of the first one in their second.
+ * Its value is a run: u8 version, then for each item u16 ms after the key's time, and u64 offset. */
+#define RUN_VERSION 1
+#define RUN_HEAD    1
+#define RUN_ROW     10
+#define RUN_MS      1000
+
 int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *flags)
 {
     struct view_key k;
+    uint8_t value[8];
     int64_t counts = 0;
     bool message = r->body_case == CHAT_BODY(MESSAGE);
     if (fold_rules(f->txn) < VIEW_RULES_7 || (!message && r->body_case != CHAT_BODY(NOTICE))) {
@@ -17,20 +25,72 @@ int chat_replay_add(struct chat_fold *f, const Weir__ChatRecord *r, uint8_t *fla
     counts = counts < 0 ? 0 : counts;
     bool kept =
         counts % (1 << KEPT_BITS) < (f->now_ms % CHAT_STEP_MS / 1000 + 1) * CHAT_REPLAY_PER_S;
-    rc = rc == 0 ? value_put_number(f->txn, &k, counts + (1 << KEPT_BITS) + kept) : rc;
-    if (rc != 0 || !kept) {
-        return rc;
+    *flags |= kept ? CHAT_REPLAYED : 0;
+    store_be64(value, (uint64_t)(counts + (1 << KEPT_BITS) + kept));
+    return rc == 0 ? fold_replace(f->txn, k.data, k.len, value, sizeof(value)) : rc;
+}
+
+static int index_by_time(struct chat_fold *f, struct chat_room *room, bool is_in_block)
+{
+    struct view_key k;
+    uint8_t run[RUN_HEAD + RUN_ROW] = {RUN_VERSION};
+    int64_t ms = room->blocks.run_ms, offset = room->blocks.run_offset;
+    bool continues =
+        is_in_block && offset != 0 && f->now_ms >= ms && f->now_ms / RUN_MS == ms / RUN_MS;
+    if (!continues) {
+        room->blocks.run_ms = ms = f->now_ms;
+        offset = f->record->offset;
+        room->blocks.run_offset = is_in_block ? offset : 0;
     }
-    *flags |= CHAT_REPLAYED;
-    chat_key_numbered(&k, 't', f->room, f->now_ms);
-    view_key_number(&k, f->record->offset);
-    rc = fold_put(f->txn, k.data, k.len, "", 0);
-    chat_key_named(&k, 'y', f->room, chat_field(r, "user"));
-    view_key_number(&k, f->record->offset);
-    return rc == 0 ? value_put_number(f->txn, &k, f->record->offset) : rc;
+    chat_key_numbered(&k, 't', f->room, ms);
+    view_key_number(&k, offset);
+    store_be16(run + RUN_HEAD, (uint16_t)(f->now_ms - ms));
+    store_be64(run + RUN_HEAD + 2, (uint64_t)f->record->offset);
+    if (!continues) {
+        return fold_put(f->txn, k.data, k.len, run, is_in_block ? sizeof(run) : 0);
+    }
+    int len = fold_append(f->txn, k.data, k.len, run + RUN_HEAD, RUN_ROW);
+    if (len == RUN_ROW) { /* the run has just been dropped */
+        return fold_put(f->txn, k.data, k.len, run, sizeof(run));
+    }
+    return len < 0 ? len : 0;
+}
+
+int chat_replay_index(struct chat_fold *f, struct chat_room *room, const struct chat_item *item,
+                      bool is_in_block)
+{
+    int rc = index_by_time(f, room, is_in_block);
+    return rc == 0 ? chat_author_index(f, item, true) : rc;
+}
+
+int chat_run_each(const struct stored_key *kv, bool reverse, chat_run_cb cb, void *data)
+{
+    int64_t ms = (int64_t)load_be64(kv->key + kv->key_len - 16);
+    size_t n = kv->value_len / RUN_ROW;
+    if (kv->value_len == 0) {
+        return cb(data, ms, stored_key_number(kv));
+    }
+    int rc = kv->value_len % RUN_ROW == RUN_HEAD && kv->value[0] == RUN_VERSION ? 0 : WEIR_ECORRUPT;
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        const uint8_t *row = kv->value + RUN_HEAD + (reverse ? n - 1 - i : i) * RUN_ROW;
+        rc = cb(data, ms + load_be16(row), (int64_t)load_be64(row + 2));
+    }
+    return rc;
+}
+
+int chat_step_count(struct chat_fold *f, int64_t ms, int64_t *ret_count)
+{
+    struct view_key k;
+    int64_t counts = 0;
+    chat_key_numbered(&k, 'v', f->room, ms / CHAT_STEP_MS);
+    int rc = value_get_number(f->txn, &k, &counts);
+    *ret_count = counts < 0 ? 0 : counts >> KEPT_BITS;
+    return rc;
 }
 
 struct walk {
+    struct fold_txn *txn;
+    bool reverse;
     const char *room;
     int64_t from_ms, to_ms;
     chat_item_cb item;
@@ -39,16 +99,22 @@ struct walk {
     int rc;
 };
 
-static int visit_item(void *data, const struct stored_key *kv)
+static int visit_item(void *data, int64_t ms, int64_t offset)
 {
     struct walk *w = data;
     struct chat_item item;
-    int64_t ms = (int64_t)load_be64(kv->key + kv->key_len - 16);
-    if (ms < w->from_ms || ms >= w->to_ms) {
-        return 1;
+    if (ms < w->from_ms || ms >= w->to_ms) { /* the first run may begin outside */
+        return w->reverse ? ms < w->from_ms : ms >= w->to_ms;
     }
-    w->rc = chat_item_get(kv->txn, w->room, stored_key_number(kv), &item);
+    w->rc = chat_item_get(w->txn, w->room, offset, &item);
     return w->rc = w->rc == 0 && item.record != NULL ? w->item(w->data, &item) : w->rc;
+}
+
+static int visit_run(void *data, const struct stored_key *kv)
+{
+    struct walk *w = data;
+    w->txn = kv->txn;
+    return chat_run_each(kv, w->reverse, visit_item, w);
 }
 
 static int visit_step(void *data, const struct stored_key *kv)
@@ -60,28 +126,32 @@ static int visit_step(void *data, const struct stored_key *kv)
                        : w->step(w->data, ms, (uint32_t)(load_be64(kv->value) >> KEPT_BITS));
 }
 
-static int walk(struct views *views, struct walk w, char kind, int64_t from, bool reverse)
+static int walk(struct views *views, struct walk w, char kind, int64_t from)
 {
     struct view_key k;
     if (!name_valid(w.room)) {
         return WEIR_ENOTFOUND;
     }
     chat_key_numbered(&k, kind, w.room, from);
-    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, w.room), &k, k.len - 8, reverse,
-                        w.item != NULL ? visit_item : visit_step, &w);
+    int rc = views_scan(views, VIEW_CHAT, chat_partition(views, w.room), &k, k.len - 8, w.reverse,
+                        w.item != NULL ? visit_run : visit_step, &w);
     return rc < 0 ? rc : w.rc;
 }
 
 int chat_replay(struct views *views, const char *room, int64_t from_ms, int64_t to_ms, bool reverse,
                 chat_item_cb cb, void *data)
 {
-    const struct walk w = {
-        .room = room, .from_ms = from_ms, .to_ms = to_ms, .item = cb, .data = data};
-    return walk(views, w, 't', reverse ? to_ms : from_ms, reverse);
+    const struct walk w = {.room = room,
+                           .from_ms = from_ms,
+                           .to_ms = to_ms,
+                           .reverse = reverse,
+                           .item = cb,
+                           .data = data};
+    return walk(views, w, 't', reverse ? to_ms : from_ms - from_ms % RUN_MS);
 }
 
 int chat_steps(struct views *views, const char *room, int64_t from_ms, chat_step_cb cb, void *data)
 {
     return walk(views, (struct walk){.room = room, .step = cb, .data = data}, 'v',
-                from_ms / CHAT_STEP_MS, false);
+                from_ms / CHAT_STEP_MS);
 }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "views/chat/state.h"
+#include "views/chat/nonces.h"
 #include "views/look_alike.h"
 #include "views/text.h"
 
@@ -102,19 +102,25 @@ struct newest {
     int64_t offsets[CHAT_CARD_MESSAGES + 1]; /* descending */
 };
 
-static int keep_newest(void *data, const struct stored_key *kv)
+/* 1: it is older than all of a full card. */
+static int keep_newest(void *data, int64_t offset)
 {
     struct newest *w = data;
     unsigned i = w->n;
-    if (kv->value_len != 8) {
-        return WEIR_ECORRUPT;
-    }
-    int64_t offset = (int64_t)load_be64(kv->value);
     for (; i > 0 && w->offsets[i - 1] < offset; i--) {
         w->offsets[i] = w->offsets[i - 1];
     }
     w->offsets[i] = offset;
     w->n += w->n < CHAT_CARD_MESSAGES;
+    return i == CHAT_CARD_MESSAGES;
+}
+
+static int keep_keyed(void *data, const struct stored_key *kv)
+{
+    if (kv->value_len != 8) {
+        return WEIR_ECORRUPT;
+    }
+    (void)keep_newest(data, (int64_t)load_be64(kv->value));
     return 0;
 }
 
@@ -129,8 +135,14 @@ int chat_messages_of(struct views *views, const char *room, const char *user, ch
         return rc;
     }
     chat_key_named(&k, 'd', room, user);
-    rc = fold_scan(txn, k.data, k.len, false, keep_newest, &w);
+    rc = fold_scan(txn, k.data, k.len, false, keep_keyed, &w);
+    if (rc == 0) {
+        const struct chat_tagged tagged = {
+            .room = room, .user = user, .cb = keep_newest, .data = &w};
+        rc = chat_tagged_each(txn, &tagged);
+    }
     views_read_end(txn);
+    rc = rc < 0 ? rc : 0;
     for (unsigned i = 0; i < w.n && rc == 0; i++) {
         rc = chat_at(views, room, w.offsets[i], cb, data);
     }

@@ -5,7 +5,7 @@
 #include "proto/chat.pb-c.h"
 #include "views/text.h"
 
-#define ITEM_BYTES_MAX   65536
+#define ITEM_HEAD        25
 #define MEMBER_BYTES_MAX 1024
 #define ITEM_DELETED     1
 
@@ -71,9 +71,12 @@ void chat_key_notice(struct view_key *k, const char *room, const char *topic, ui
 }
 
 /* --- Rooms: u32 kept, u64 kept from, u32 each setting; trailing settings that are off are omitted,
- * so that a program with more of them stores the same bytes --- */
+ * so that a program with more of them stores the same bytes. With HAS_BLOCKS in `kept`, these come
+ * before the settings: u64 end, u64 first page, u32 pages, u8 items in the open block, u64 ms and u64 offset of the open run --- */
 
-#define ROOM_HEAD 12
+#define ROOM_HEAD   12
+#define ROOM_BLOCKS 37
+#define HAS_BLOCKS  0x80000000u
 
 int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_room)
 {
@@ -87,6 +90,15 @@ int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_
     }
     ret_room->kept = cursor_be32(&c);
     ret_room->kept_from = (int64_t)cursor_be64(&c);
+    if ((ret_room->kept & HAS_BLOCKS) != 0) {
+        ret_room->kept ^= HAS_BLOCKS;
+        ret_room->blocks.end = (int64_t)cursor_be64(&c);
+        ret_room->blocks.first_page = (int64_t)cursor_be64(&c);
+        ret_room->blocks.n_pages = cursor_be32(&c);
+        ret_room->blocks.n_open = cursor_u8(&c);
+        ret_room->blocks.run_ms = (int64_t)cursor_be64(&c);
+        ret_room->blocks.run_offset = (int64_t)cursor_be64(&c);
+    }
     for (unsigned i = 0; i < CHAT_SETTINGS && cursor_left(&c) > 0; i++) {
         ret_room->settings[i] = cursor_be32(&c);
     }
@@ -96,18 +108,29 @@ int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_
 int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room *value)
 {
     struct view_key k;
-    uint8_t b[ROOM_HEAD + 4 * CHAT_SETTINGS];
+    uint8_t b[ROOM_HEAD + ROOM_BLOCKS + 4 * CHAT_SETTINGS];
+    size_t head = ROOM_HEAD;
     unsigned n = CHAT_SETTINGS;
     view_key_begin(&k, 'k', room);
     store_be32(b, value->kept);
     store_be64(b + 4, (uint64_t)value->kept_from);
+    if (chat_room_has_blocks(value)) {
+        store_be32(b, value->kept | HAS_BLOCKS);
+        store_be64(b + head, (uint64_t)value->blocks.end);
+        store_be64(b + head + 8, (uint64_t)value->blocks.first_page);
+        store_be32(b + head + 16, value->blocks.n_pages);
+        b[head + 20] = value->blocks.n_open;
+        store_be64(b + head + 21, (uint64_t)value->blocks.run_ms);
+        store_be64(b + head + 29, (uint64_t)value->blocks.run_offset);
+        head += ROOM_BLOCKS;
+    }
     while (n > 1 && value->settings[n - 1] == 0) {
         n--;
     }
     for (unsigned i = 0; i < n; i++) {
-        store_be32(b + ROOM_HEAD + 4 * i, value->settings[i]);
+        store_be32(b + head + 4 * i, value->settings[i]);
     }
-    return fold_put(txn, k.data, k.len, b, ROOM_HEAD + 4 * n);
+    return fold_replace(txn, k.data, k.len, b, head + 4 * n);
 }
 
 /* --- Members: u64 tat ms, u64 message ms, u32 tier, u32 months, u64 expires ms, u8 banned, when
@@ -176,7 +199,12 @@ int chat_member_put(struct fold_txn *txn, const char *room, const char *user,
     for (unsigned i = 0; i < n_tiers; i++) {
         bytes_put_be64(&b, (uint64_t)member->tier_until_ms[i]);
     }
-    return value_put_bytes(txn, &k, &b);
+    int rc = bytes_error(&b);
+    if (rc == 0) {
+        rc = fold_replace(txn, k.data, k.len, b.data, b.len);
+    }
+    bytes_close(&b);
+    return rc;
 }
 
 struct chat_badge chat_member_badge(const struct chat_member *member, int64_t now_ms)
@@ -220,18 +248,23 @@ const uint8_t *chat_item_raw(const uint8_t *value, size_t len, size_t *ret_len)
     return cursor_take(&c, *ret_len);
 }
 
-int chat_item_decode(struct fold_txn *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t value_len, struct chat_item *ret_item)
+uint8_t chat_item_flags(const struct chat_entry *entry)
+{
+    return entry->len > 0 ? entry->item[0] & (uint8_t)~ITEM_DELETED : 0;
+}
+
+int chat_item_decode(struct fold_txn *txn, const struct chat_entry *entry,
+                     struct chat_item *ret_item)
 {
     struct cursor c;
     memset(ret_item, 0, sizeof(*ret_item));
-    item_cursor(&c, value, value_len, ret_item);
+    item_cursor(&c, entry->item, entry->len, ret_item);
     size_t n = cursor_left(&c);
     const uint8_t *raw = cursor_take(&c, n);
-    if (!cursor_ok(&c) || key_len < 8) {
+    if (!cursor_ok(&c)) {
         return WEIR_ECORRUPT;
     }
-    ret_item->offset = (int64_t)load_be64(key + key_len - 8);
+    ret_item->offset = entry->offset;
     const Weir__ChatRecord *m = weir__chat_record__unpack(fold_allocator(txn), n, raw);
     if (m == NULL) {
         return fold_unpack_failed(txn) != 0 ? WEIR_ENOMEM : WEIR_ECORRUPT;
@@ -243,44 +276,24 @@ int chat_item_decode(struct fold_txn *txn, const uint8_t *key, size_t key_len, c
     return 0;
 }
 
-int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct chat_item *item,
-                  const uint8_t *raw, size_t raw_len)
+int chat_item_encode(struct fold_txn *txn, const struct chat_item *item, const uint8_t *raw,
+                     size_t raw_len, struct chat_entry *ret_entry)
 {
-    struct bytes b;
-    bytes_init(&b, ITEM_BYTES_MAX);
-    bytes_put_u8(&b, item->flags | (item->deleted_by != NULL ? ITEM_DELETED : 0));
-    bytes_put_be64(&b, (uint64_t)item->append_ms);
-    bytes_put_be32(&b, item->badge.tier);
-    bytes_put_be32(&b, item->badge.months);
-    bytes_put_be64(&b, (uint64_t)item->badge.expires_ms);
-    text_put(&b, item->deleted_by != NULL ? item->deleted_by : "");
-    bytes_put(&b, raw, raw_len);
-    return value_put_bytes(txn, key, &b);
-}
-
-int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset, struct view_key *k,
-                   const uint8_t **ret_value, size_t *ret_len)
-{
-    chat_key_item(k, room, offset);
-    int rc = fold_read(txn, k->data, k->len, ret_value, ret_len);
-    if (rc == WEIR_ENOTFOUND) {
-        chat_key_numbered(k, 'a', room, offset);
-        rc = fold_read(txn, k->data, k->len, ret_value, ret_len);
+    const char *by = item->deleted_by != NULL ? item->deleted_by : "";
+    size_t by_size = strlen(by) + 1, len = ITEM_HEAD + by_size + raw_len;
+    uint8_t *b = fold_alloc(txn, len);
+    if (b == NULL) {
+        return WEIR_ENOMEM;
     }
-    return rc;
-}
-
-int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
-                  struct chat_item *ret_item)
-{
-    struct view_key k;
-    const uint8_t *value = NULL;
-    size_t len = 0;
-    *ret_item = (struct chat_item){0};
-    int rc = chat_item_read(txn, room, offset, &k, &value, &len);
-    return rc == 0                ? chat_item_decode(txn, k.data, k.len, value, len, ret_item)
-           : rc == WEIR_ENOTFOUND ? 0
-                                  : rc;
+    b[0] = item->flags | (item->deleted_by != NULL ? ITEM_DELETED : 0);
+    store_be64(b + 1, (uint64_t)item->append_ms);
+    store_be32(b + 9, item->badge.tier);
+    store_be32(b + 13, item->badge.months);
+    store_be64(b + 17, (uint64_t)item->badge.expires_ms);
+    memcpy(b + ITEM_HEAD, by, by_size);
+    memcpy(b + ITEM_HEAD + by_size, raw, raw_len);
+    *ret_entry = (struct chat_entry){.offset = item->offset, .item = b, .len = len};
+    return 0;
 }
 
 /* --- Protobuf values --- */

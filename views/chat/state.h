@@ -3,6 +3,7 @@
 #ifndef VIEWS_CHAT_STATE_H
 #define VIEWS_CHAT_STATE_H
 
+#include "views/chat/block.h"
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
 #include "views/user_index.h"
@@ -27,7 +28,18 @@ struct chat_room {
     uint32_t kept;
     int64_t kept_from; /* items from this offset on are kept */
     uint32_t settings[CHAT_SETTINGS];
+    struct {
+        int64_t end;        /* behind the newest item that is in a block */
+        int64_t first_page; /* of tags */
+        uint32_t n_pages;
+        uint8_t n_open;             /* items in the open block */
+        int64_t run_ms, run_offset; /* of the open run (replay.c); offset 0: none */
+    } blocks;
 };
+static inline bool chat_room_has_blocks(const struct chat_room *room)
+{
+    return room->blocks.end > room->kept_from;
+}
 /* An unused room is all zeros. */
 int chat_room_get(struct fold_txn *txn, const char *room, struct chat_room *ret_room);
 int chat_room_put(struct fold_txn *txn, const char *room, const struct chat_room *value);
@@ -53,20 +65,16 @@ struct chat_badge chat_member_badge(const struct chat_member *member, int64_t no
 bool chat_member_banned(const struct chat_member *member, int64_t now_ms);
 
 /* Unpacks the item's record into the txn's memory. */
-int chat_item_decode(struct fold_txn *txn, const uint8_t *key, size_t key_len, const uint8_t *value,
-                     size_t value_len, struct chat_item *ret_item);
-/* The value and key of an item, among the newest or kept for replays. WEIR_ENOTFOUND. */
-int chat_item_read(struct fold_txn *txn, const char *room, int64_t offset, struct view_key *ret_key,
-                   const uint8_t **ret_value, size_t *ret_len);
-/* Ignores item->record: `raw` is the packed record. */
-int chat_item_put(struct fold_txn *txn, const struct view_key *key, const struct chat_item *item,
-                  const uint8_t *raw, size_t raw_len);
+int chat_item_decode(struct fold_txn *txn, const struct chat_entry *entry,
+                     struct chat_item *ret_item);
+/* Into the txn's memory. Ignores item->record: `raw` is the packed record. */
+int chat_item_encode(struct fold_txn *txn, const struct chat_item *item, const uint8_t *raw,
+                     size_t raw_len, struct chat_entry *ret_entry);
+uint8_t chat_item_flags(const struct chat_entry *entry);
 /* The packed record in an item's value. */
 const uint8_t *chat_item_raw(const uint8_t *value, size_t len, size_t *ret_len);
 
 /* In these, what is absent has default values: no record, id 0. */
-int chat_item_get(struct fold_txn *txn, const char *room, int64_t offset,
-                  struct chat_item *ret_item);
 int chat_extras_get(struct fold_txn *txn, const char *room, Weir__ChatExtras **ret_extras);
 int chat_extras_put(struct fold_txn *txn, const char *room, const Weir__ChatExtras *extras);
 int chat_action_get(struct fold_txn *txn, const char *room, enum chat_list list, int64_t offset,

@@ -145,19 +145,18 @@ static int deletion_get(struct chat_fold *f, const Weir__ChatRecord *r, struct s
 static int deletion_set(struct chat_fold *f, const Weir__ChatRecord *r, int64_t ms)
 {
     Weir__ChatExtras *x = NULL;
-    struct view_key k;
+    struct chat_place place;
     struct chat_item item;
-    const uint8_t *value = NULL;
-    size_t len = 0, packed = 0;
+    size_t packed = 0;
     (void)ms;
-    int rc = chat_item_read(f->txn, f->room, message_of(r), &k, &value, &len);
-    rc = rc == 0 ? chat_item_decode(f->txn, k.data, k.len, value, len, &item) : rc;
+    int rc = chat_item_read(f->txn, f->room, message_of(r), &place);
+    rc = rc == 0 ? chat_item_decode(f->txn, &place.entry, &item) : rc;
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
     item.deleted_by = r->body_case == CHAT_BODY(DELETE) ? r->delete_->by : NULL;
-    const uint8_t *raw = chat_item_raw(value, len, &packed);
-    rc = chat_item_put(f->txn, &k, &item, raw, packed);
+    const uint8_t *raw = chat_item_raw(place.entry.item, place.entry.len, &packed);
+    rc = chat_item_put(f->txn, &place, &item, raw, packed);
     rc = rc == 0 ? chat_extras_get(f->txn, f->room, &x) : rc;
     if (rc == 0 && item.deleted_by != NULL && x->pin != NULL && x->pin->target == item.offset) {
         x->pin = NULL;

@@ -21,6 +21,15 @@ struct buffer_group {
     uint8_t bytes[];
 };
 
+/* What an edit has overwritten. */
+struct undo {
+    struct undo *older;
+    const struct buffer_entry *entry;
+    uint32_t at, len;
+    bool was_deletion;
+    uint8_t bytes[];
+};
+
 struct buffer {
     atomic_uint references;
     pthread_mutex_t sorting; /* the writer and a cursor may need the same group */
@@ -29,6 +38,8 @@ struct buffer {
     struct buffer_group *first_group;
     size_t n_staged;
     struct buffer_entry *staged, **staged_end;
+    struct arena undo_arena;
+    struct undo *newest_undo;
 };
 
 struct buffer *buffer_new(void)
@@ -40,6 +51,7 @@ struct buffer *buffer_new(void)
     }
     atomic_init(&b->references, 1);
     arena_init(&b->arena);
+    arena_init(&b->undo_arena);
     b->staged_end = &b->staged;
     return b;
 }
@@ -63,6 +75,7 @@ void buffer_unref(struct buffer *b)
     key_table_close(&b->entries);
     key_table_close(&b->groups);
     arena_close(&b->arena);
+    arena_close(&b->undo_arena);
     (void)pthread_mutex_destroy(&b->sorting);
     free(b);
 }
@@ -93,26 +106,28 @@ static struct buffer_group *group_add(struct buffer *b, const struct grouped_key
     return g;
 }
 
-const struct buffer_entry *buffer_find(const struct buffer *b, const struct grouped_key *key)
+struct buffer_entry *buffer_find(const struct buffer *b, const struct grouped_key *key)
 {
     uint8_t *found = key_table_find(&b->entries, key->data, key->len, key->hash);
     return found != NULL ? container_of(found, struct buffer_entry, bytes) : NULL;
 }
 
-int buffer_stage(struct buffer *b, const struct grouped_key *key, const void *value, size_t len)
+static struct buffer_entry *entry_stage(struct buffer *b, const struct grouped_key *key,
+                                        const void *value, size_t len, size_t cap)
 {
     struct buffer_group *g = group_find(b, key);
     if (g == NULL) {
         g = group_add(b, key);
     }
-    struct buffer_entry *e = g != NULL ? arena_alloc(&b->arena, sizeof(*e) + key->len + len) : NULL;
+    struct buffer_entry *e = g != NULL ? arena_alloc(&b->arena, sizeof(*e) + key->len + cap) : NULL;
     if (e == NULL || key_table_reserve(&b->entries, b->n_staged + 1) != 0) {
-        return WEIR_ENOMEM;
+        return NULL;
     }
     key_table_prefetch(&b->entries, key->hash);
     *e = (struct buffer_entry){.hash = key->hash,
                                .group = g,
                                .value_len = (uint32_t)len,
+                               .value_cap = (uint32_t)cap,
                                .key_len = (uint16_t)key->len,
                                .is_deletion = value == NULL};
     memcpy(e->bytes, key->data, key->len);
@@ -122,7 +137,12 @@ int buffer_stage(struct buffer *b, const struct grouped_key *key, const void *va
     b->n_staged++;
     *b->staged_end = e;
     b->staged_end = &e->next;
-    return 0;
+    return e;
+}
+
+int buffer_stage(struct buffer *b, const struct grouped_key *key, const void *value, size_t len)
+{
+    return entry_stage(b, key, value, len, len) != NULL ? 0 : WEIR_ENOMEM;
 }
 
 void buffer_discard(struct buffer *b)
@@ -145,6 +165,73 @@ void buffer_commit(struct buffer *b)
         e->group->n_unsorted++;
     }
     buffer_discard(b);
+}
+
+/* --- Edits --- */
+
+bool buffer_may_edit(const struct buffer *b, const struct buffer_entry *e, size_t len)
+{
+    return len <= e->value_cap && (!e->is_sorted || atomic_load(&b->references) == 1);
+}
+
+struct buffer_entry *buffer_make_space(struct buffer *b, const struct grouped_key *key,
+                                       const void *value, size_t len, size_t cap)
+{
+    const struct buffer_entry *old = buffer_find(b, key);
+    assert(b->staged == NULL && len <= cap);
+    if (old != NULL && old->value_cap > cap) { /* an undo may need it */
+        cap = old->value_cap;
+    }
+    struct buffer_entry *e = entry_stage(b, key, value, len, cap);
+    buffer_commit(b);
+    return e;
+}
+
+static void entry_write(struct buffer_entry *e, size_t at, const void *data, size_t len)
+{
+    assert(at + len <= e->value_cap);
+    e->is_deletion = data == NULL;
+    e->value_len = (uint32_t)(at + len);
+    if (data != NULL) {
+        memcpy(e->bytes + e->key_len + at, data, len);
+    }
+}
+
+int buffer_edit(struct buffer *b, struct buffer_entry *e, size_t at, const void *data, size_t len)
+{
+    assert(at <= e->value_len);
+    struct undo *u = arena_alloc(&b->undo_arena, sizeof(*u) + e->value_len - at);
+    if (u == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *u = (struct undo){.older = b->newest_undo,
+                       .entry = e,
+                       .at = (uint32_t)at,
+                       .len = e->value_len - (uint32_t)at,
+                       .was_deletion = e->is_deletion};
+    memcpy(u->bytes, e->bytes + e->key_len + at, u->len);
+    b->newest_undo = u;
+    e->is_edited = true;
+    entry_write(e, at, data, len);
+    return 0;
+}
+
+void buffer_keep_edits(struct buffer *b)
+{
+    b->newest_undo = NULL;
+    arena_reset(&b->undo_arena);
+}
+
+bool buffer_undo_edits(struct buffer *b)
+{
+    bool has_edits = b->newest_undo != NULL;
+    for (const struct undo *u = b->newest_undo; u != NULL; u = u->older) {
+        /* The value may have moved to a larger entry. */
+        const struct grouped_key key = grouped_key_of(u->entry->bytes, u->entry->key_len);
+        entry_write(buffer_find(b, &key), u->at, u->was_deletion ? NULL : u->bytes, u->len);
+    }
+    buffer_keep_edits(b);
+    return has_edits;
 }
 
 /* --- Order --- */
@@ -226,7 +313,8 @@ static int group_sort(struct buffer_group *g)
     if (entries_reserve(&newer, first) != 0) {
         return WEIR_ENOMEM;
     }
-    for (const struct buffer_entry *e = g->unsorted; e != NULL; e = e->next) {
+    for (struct buffer_entry *e = g->unsorted; e != NULL; e = e->next) {
+        e->is_sorted = true;
         if (!e->is_replaced) {
             newer.at[--first] = e;
         }

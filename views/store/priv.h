@@ -18,6 +18,8 @@ struct view_store {
     size_t staged_bytes;
     int staging_status;
     struct buffer *buffer; /* newer than the writer's; NULL: no changes */
+    /* The last one that the writer got. It is kept because the cache lacks edited values. */
+    struct buffer *older_buffer;
     size_t buffer_bytes_max;
     struct writer writer;
     struct filters filters;
@@ -32,6 +34,16 @@ struct view_store {
     } erase;
     struct view_cache cache; /* includes the changes of the next write */
 };
+
+/* It is valid until the next change, and until the slice is destroyed. */
+struct found_value {
+    const void *data;
+    size_t len;
+    rocksdb_pinnableslice_t *slice; /* may be NULL */
+};
+/* Without the cache. Errors as view_store_get. */
+int store_find(struct view_store *s, const void *key, size_t key_len, struct found_value *ret_value,
+               struct error *err);
 
 /* Frees the text. */
 int store_error(struct error *err, const char *what, char *text);

@@ -55,3 +55,7 @@ weir_fuzz(snapshot SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/snapshot.c DEPS ${view
 weir_test(views_erasure SOURCES chat/test_erasure.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=fold_read,--wrap=fold_put,--wrap=fold_delete,--wrap=fold_alloc
     -Wl,--wrap=lifecycle_broadcasts_with_trash)
+weir_test(views_blocks SOURCES chat/test_blocks.c feed.c DEPS ${views_deps}
+  LIBS -Wl,--wrap=fold_get,--wrap=fold_put,--wrap=fold_delete,--wrap=fold_alloc
+    -Wl,--wrap=buffer_edit,--wrap=buffer_make_space)
+weir_fuzz(chat_block SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views/chat_block.c DEPS ${views_deps})

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "views/store/edit.h"
 #include "views/store/priv.h"
 #include "views/views.h"
 
@@ -161,8 +162,32 @@ static int tear_down(void **state)
     return system(command);
 }
 
+/* Few keys, so that the buffer mostly has them. */
+static void edit_some(void)
+{
+    for (unsigned n = random_below(8); n > 0; n--) {
+        unsigned number = random_below(KEYS / 70) * 70;
+        uint32_t value = random_below(3) * (1 + random_below(1000));
+        const uint8_t *key = key_of(number), *bytes = value != 0 ? (uint8_t *)&value : NULL;
+        if (model.values[number] == 0 && bytes != NULL) {
+            assert_int_equal(view_store_append(store, key, KEY_SIZE, bytes, 1, NULL), 1);
+            assert_int_equal(view_store_append(store, key, KEY_SIZE, bytes + 1, 3, NULL), 4);
+            model.values[number] = value;
+        } else if (view_store_replace(store, key, KEY_SIZE, bytes, value != 0 ? 4 : 0) == 0) {
+            model.values[number] = value;
+        }
+        check_key(number);
+    }
+}
+
 static void change_some(void)
 {
+    const struct model before = model;
+    edit_some();
+    if (random_below(50) == 0) {
+        view_store_undo_edits(store);
+        model = before;
+    }
     for (unsigned n = random_below(20); n > 0; n--) {
         change(random_below(KEYS), random_below(3) * (1 + random_below(1000)));
     }
@@ -183,6 +208,7 @@ static void reads__agree_with_a_model_after_any_change(void **state)
     for (unsigned round = 1; round <= 1000; round++) {
         if (round % 230 == 0) {
             wipe_partition(random_below(2));
+            commit();
         } else if (round % 400 == 0) {
             reopen();
         } else if (round % 333 == 0) {
@@ -225,10 +251,12 @@ static void write__changes_nothing_without_memory(void **state)
 {
     (void)state;
     change(0, 1);
+    change(21, 1);
     commit();
     const struct model before = model;
     for (int allowed = 0; allowed < 4; allowed++) {
         check_key(0); /* into the cache */
+        assert_int_equal(view_store_replace(store, key_of(21), KEY_SIZE, NULL, 0), 0);
         allocations_left = allowed;
         change(0, 2);
         change(7, 2);

@@ -1,0 +1,45 @@
+/* Any bytes as a block, which must encode to the same bytes, and as a run. */
+#include <assert.h>
+#include <string.h>
+
+#include "views/chat/fold.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static int count_item(void *n, int64_t ms, int64_t offset)
+{
+    (void)ms;
+    (void)offset;
+    ++*(size_t *)n;
+    return 0;
+}
+
+static void check_block(const uint8_t *data, size_t size)
+{
+    struct chat_block block;
+    struct bytes again;
+    if (chat_block_decode(data, size, CHAT_OPEN_BLOCK, &block) != 0 || !chat_is_block(data, size)) {
+        return;
+    }
+    bytes_init(&again, size);
+    chat_block_begin(&again);
+    for (unsigned i = 0; i < block.n; i++) {
+        assert(chat_block_find(&block, block.entries[i].offset) == &block.entries[i]);
+        chat_block_add(&again, &block.entries[i]);
+    }
+    assert(again.len == size && memcmp(again.data, data, size) == 0);
+    bytes_close(&again);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const uint8_t key[16];
+    const struct stored_key run = {
+        .key = key, .key_len = sizeof(key), .value = data, .value_len = size};
+    size_t forward = 0, backward = 0;
+    check_block(data, size);
+    (void)chat_run_each(&run, false, count_item, &forward);
+    (void)chat_run_each(&run, true, count_item, &backward);
+    assert(forward == backward);
+    return 0;
+}

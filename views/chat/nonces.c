@@ -1,0 +1,327 @@
+#include "views/chat/nonces.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "views/chat/memory.h"
+
+#define NONCE_BITS   20
+#define NONCE_MASK   ((1U << NONCE_BITS) - 1)
+#define PAGE_VERSION 1
+#define PAGE_HEAD    1
+#define PAGE_TAGS    512 /* the block that fills a page may add more */
+#define TAG_SIZE     4
+#define ROW_SIZE     12
+
+uint32_t chat_tag_of(const char *user, const char *nonce)
+{
+    uint32_t author = crc32c(0, user, strlen(user) + 1);
+    return (author & ~NONCE_MASK) | (1 + crc32c(author, nonce, strlen(nonce)) % NONCE_MASK);
+}
+
+/* --- Pages --- */
+
+static int page_get(struct fold_txn *txn, const struct view_key *k, struct bytes *page)
+{
+    int rc = fold_get(txn, k->data, k->len, page);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
+    }
+    bool is_valid =
+        page->len > PAGE_HEAD && page->len % ROW_SIZE == PAGE_HEAD && page->data[0] == PAGE_VERSION;
+    return is_valid ? 0 : WEIR_ECORRUPT;
+}
+
+static int page_add(struct bytes *page, const struct chat_block *block)
+{
+    if (page->len == 0) {
+        bytes_put_u8(page, PAGE_VERSION);
+    }
+    for (const struct chat_entry *e = block->entries; e < block->entries + block->n; e++) {
+        if (e->tag != 0) {
+            bytes_put_be32(page, e->tag);
+            bytes_put_be64(page, (uint64_t)e->offset);
+        }
+    }
+    return bytes_error(page);
+}
+
+static int64_t row_offset(const uint8_t *row)
+{
+    return (int64_t)load_be64(row + TAG_SIZE);
+}
+
+int chat_tags_store(struct fold_txn *txn, const char *name, struct chat_room *room,
+                    const struct chat_block *block)
+{
+    struct bytes *page = &((struct chat_memory *)fold_state(txn))->page;
+    struct view_key k;
+    uint32_t n_pages = room->blocks.n_pages;
+    chat_key_numbered(&k, 'i', name, room->blocks.first_page + n_pages - 1);
+    int rc = n_pages > 0 ? page_get(txn, &k, page) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    if (n_pages == 0 || page->len / ROW_SIZE >= PAGE_TAGS) {
+        chat_key_numbered(&k, 'i', name, room->blocks.first_page + n_pages++);
+        bytes_reset(page);
+    }
+    size_t old_len = page->len;
+    rc = page_add(page, block);
+    if (rc != 0 || page->len < old_len + ROW_SIZE) {
+        return rc;
+    }
+    room->blocks.n_pages = n_pages;
+    if (old_len == 0) {
+        return fold_put(txn, k.data, k.len, page->data, page->len);
+    }
+    rc = fold_append(txn, k.data, k.len, page->data + old_len, page->len - old_len);
+    return rc < 0 ? rc : 0;
+}
+
+int chat_tags_trim(struct fold_txn *txn, const char *name, struct chat_room *room)
+{
+    struct bytes *page = &((struct chat_memory *)fold_state(txn))->page;
+    int rc = 0;
+    while (rc == 0 && room->blocks.n_pages > 0) {
+        struct view_key k;
+        chat_key_numbered(&k, 'i', name, room->blocks.first_page);
+        rc = page_get(txn, &k, page);
+        if (rc != 0 || row_offset(page->data + page->len - ROW_SIZE) >= room->kept_from) {
+            return rc;
+        }
+        rc = fold_delete(txn, k.data, k.len);
+        room->blocks.first_page++;
+        room->blocks.n_pages--;
+    }
+    return rc;
+}
+
+/* --- Walks over the tags of a room, newest first --- */
+
+struct tag_walk {
+    struct fold_txn *txn;
+    const char *name;
+    const struct chat_room *room;
+    uint32_t mask, bits; /* of the tags that it visits */
+    int (*visit)(struct tag_walk *w, uint8_t *row);
+    void *data;
+    bool has_changed; /* a row of the current page */
+};
+
+static int walk_rows(struct tag_walk *w, const struct bytes *page)
+{
+    int rc = 0;
+    for (size_t end = page->len; rc == 0 && end > PAGE_HEAD; end -= ROW_SIZE) {
+        uint8_t *row = page->data + end - ROW_SIZE;
+        uint32_t tag = load_be32(row);
+        if ((tag & w->mask) == w->bits && tag != 0 && row_offset(row) >= w->room->kept_from) {
+            rc = w->visit(w, row);
+        }
+    }
+    return rc;
+}
+
+static int walk_open_block(struct tag_walk *w, struct bytes *page)
+{
+    struct chat_memory *memory = fold_state(w->txn);
+    struct chat_block block;
+    struct view_key k;
+    chat_key_item(&k, w->name, CHAT_OPEN_BLOCK);
+    int rc = chat_block_get(w->txn, &k, &memory->value, &block);
+    if (rc == 0) {
+        rc = page_add(page, &block);
+    }
+    return rc == 0 ? walk_rows(w, page) : rc;
+}
+
+static int walk_page(struct tag_walk *w, int64_t number, struct bytes *page)
+{
+    struct view_key k;
+    chat_key_numbered(&k, 'i', w->name, number);
+    int rc = page_get(w->txn, &k, page);
+    if (rc != 0) {
+        return rc;
+    }
+    w->has_changed = false;
+    int result = walk_rows(w, page);
+    if (result >= 0 && w->has_changed) {
+        rc = fold_put(w->txn, k.data, k.len, page->data, page->len);
+    }
+    return rc != 0 ? rc : result;
+}
+
+static int walk_tags(struct tag_walk *w)
+{
+    struct bytes page;
+    bytes_init(&page, FOLD_VALUE_MAX);
+    int rc = w->room->blocks.n_open > 0 ? walk_open_block(w, &page) : 0;
+    for (uint32_t i = w->room->blocks.n_pages; rc == 0 && i > 0; i--) {
+        rc = walk_page(w, w->room->blocks.first_page + i - 1, &page);
+    }
+    bytes_close(&page);
+    return rc;
+}
+
+static int message_of(const struct tag_walk *w, const uint8_t *row,
+                      const Weir__ChatMessage **ret_message)
+{
+    struct chat_item item;
+    int rc = chat_item_get(w->txn, w->name, row_offset(row), &item);
+    if (rc != 0) {
+        return rc;
+    }
+    const Weir__ChatRecord *r = item.record;
+    if (r == NULL || r->body_case != CHAT_BODY(MESSAGE)) {
+        return WEIR_ECORRUPT;
+    }
+    *ret_message = r->message;
+    return 0;
+}
+
+/* --- By nonce --- */
+
+static int add_to_filter(struct tag_walk *w, uint8_t *row)
+{
+    tag_filter_add(w->data, load_be32(row));
+    return 0;
+}
+
+/* Without memory, the room has none. */
+static int filter_of(struct fold_txn *txn, const char *name, const struct chat_room *room,
+                     struct tag_filter **ret_filter)
+{
+    struct tag_filters *all = &((struct chat_memory *)fold_state(txn))->filters;
+    *ret_filter = tag_filter_find(all, fold_partition(txn), name);
+    if (*ret_filter != NULL) {
+        return 0;
+    }
+    struct tag_walk w = {.txn = txn, .name = name, .room = room, .visit = add_to_filter};
+    w.data = tag_filter_new(all, fold_partition(txn), name, room->blocks.n_pages * PAGE_TAGS);
+    int rc = w.data != NULL ? walk_tags(&w) : 0;
+    if (rc != 0) {
+        tag_filter_free(all, w.data);
+        return rc;
+    }
+    *ret_filter = w.data;
+    return 0;
+}
+
+void chat_tag_added(struct fold_txn *txn, const char *name, uint32_t tag)
+{
+    struct tag_filters *all = &((struct chat_memory *)fold_state(txn))->filters;
+    struct tag_filter *filter = tag_filter_find(all, fold_partition(txn), name);
+    if (filter != NULL && tag_filter_is_full(filter)) {
+        tag_filter_free(all, filter);
+    } else if (filter != NULL) {
+        tag_filter_add(filter, tag);
+    }
+}
+
+struct nonce_search {
+    const Weir__ChatMessage *message;
+    struct chat_nonce *result;
+};
+
+static int compare_nonce(struct tag_walk *w, uint8_t *row)
+{
+    const struct nonce_search *s = w->data;
+    const Weir__ChatMessage *kept = NULL;
+    int rc = message_of(w, row, &kept);
+    if (rc != 0) {
+        return rc;
+    }
+    s->result->free_tag = 0;
+    if (strcmp(kept->user, s->message->user) == 0 && strcmp(kept->nonce, s->message->nonce) == 0) {
+        s->result->first = row_offset(row);
+    }
+    return 1;
+}
+
+static int find_tag(struct fold_txn *txn, const char *name, const struct chat_room *room,
+                    struct nonce_search search)
+{
+    struct tag_filter *filter = NULL;
+    struct tag_walk w = {.txn = txn,
+                         .name = name,
+                         .room = room,
+                         .mask = UINT32_MAX,
+                         .bits = search.result->free_tag,
+                         .visit = compare_nonce,
+                         .data = &search};
+    int rc = filter_of(txn, name, room, &filter);
+    if (rc == 0 && (filter == NULL || tag_filter_may_have(filter, w.bits))) {
+        rc = walk_tags(&w);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+int chat_nonce_find(struct fold_txn *txn, const char *name, const struct chat_room *room,
+                    const Weir__ChatMessage *m, struct chat_nonce *ret_nonce)
+{
+    struct bytes *value = &((struct chat_memory *)fold_state(txn))->value;
+    struct view_key k;
+    *ret_nonce = (struct chat_nonce){.first = -1};
+    if (m->nonce[0] == '\0') {
+        return 0;
+    }
+    chat_key_nonce(&k, name, m->user, m->nonce);
+    int rc = fold_get(txn, k.data, k.len, value);
+    if (rc == 0 && value->len == 8) {
+        ret_nonce->first = (int64_t)load_be64(value->data);
+    }
+    if (rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    ret_nonce->free_tag = chat_tag_of(m->user, m->nonce);
+    if (!chat_room_has_blocks(room)) {
+        return 0;
+    }
+    return find_tag(txn, name, room, (struct nonce_search){m, ret_nonce});
+}
+
+int chat_nonce_put(struct fold_txn *txn, const char *name, const Weir__ChatMessage *m,
+                   int64_t offset)
+{
+    struct view_key k;
+    chat_key_nonce(&k, name, m->user, m->nonce);
+    return m->nonce[0] != '\0' ? value_put_number(txn, &k, offset) : 0;
+}
+
+/* --- By author --- */
+
+static int compare_author(struct tag_walk *w, uint8_t *row)
+{
+    const struct chat_tagged *tagged = w->data;
+    const Weir__ChatMessage *kept = NULL;
+    int rc = message_of(w, row, &kept);
+    if (rc != 0 || strcmp(kept->user, tagged->user) != 0) {
+        return rc;
+    }
+    rc = tagged->cb(tagged->data, row_offset(row));
+    if (rc == 0 && tagged->erases) {
+        store_be32(row, 0);
+        w->has_changed = true;
+    }
+    return rc;
+}
+
+int chat_tagged_each(struct fold_txn *txn, const struct chat_tagged *tagged)
+{
+    struct chat_room room;
+    struct chat_tagged wanted = *tagged;
+    struct tag_walk w = {.txn = txn,
+                         .name = tagged->room,
+                         .room = &room,
+                         .mask = ~NONCE_MASK,
+                         .bits = chat_tag_of(tagged->user, "") & ~NONCE_MASK,
+                         .visit = compare_author,
+                         .data = &wanted};
+    int rc = chat_room_get(txn, tagged->room, &room);
+    if (rc != 0) {
+        return rc;
+    }
+    assert(!tagged->erases || room.blocks.n_open == 0);
+    return walk_tags(&w);
+}
