@@ -32,7 +32,8 @@ static rd_kafka_t *open_producer(const char *brokers, const char *debug)
     char why[256];
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
     for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++) {
-        if (rd_kafka_conf_set(conf, properties[i][0], properties[i][1], why, sizeof(why)) != 0) {
+        const char *name = properties[i][0], *value = properties[i][1];
+        if (value[0] != '\0' && rd_kafka_conf_set(conf, name, value, why, sizeof(why)) != 0) {
             errx(1, "%s", why);
         }
     }

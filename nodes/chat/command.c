@@ -11,6 +11,7 @@
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/common/gate/text.h"
+#include "nodes/common/json/load.h"
 
 const struct command *const command_tables[] = {
     commands_send,      commands_room,   commands_moderation, commands_lists,
@@ -332,8 +333,7 @@ void conn_message(void *data, struct ws_conn *ws, const uint8_t *text, size_t n,
     if (too_many(c)) {
         return;
     }
-    json_t *json =
-        binary ? NULL : json_loadb((const char *)text, n, JSON_REJECT_DUPLICATES, &where);
+    json_t *json = binary ? NULL : json_load_request(text, n, &where);
     if (binary) {
         conn_error(c, "bad_json", NULL, "a message must be a JSON object in a text frame");
     } else if (json == NULL && answer_cut_text(c, text, n)) {

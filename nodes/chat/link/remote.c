@@ -10,6 +10,7 @@
 #include "nodes/chat/link/stream.h"
 #include "nodes/chat/person.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/json/load.h"
 #include "nodes/common/relays/relays.h"
 
 #define SILENT_CHECKS_MAX 30 /* 15 s */
@@ -270,8 +271,7 @@ static void run(struct remote *r, const json_t *json)
 
 static void on_request(struct remote *r, const struct chat_link_message *m)
 {
-    json_t *json =
-        json_loadb((const char *)m->json.data, m->json.len, JSON_REJECT_DUPLICATES, NULL);
+    json_t *json = json_load_request(m->json.data, m->json.len, NULL);
     r->request = m->request;
     if (!json_is_object(json)) {
         conn_error(&r->conn, "bad_json", NULL, "a message must be a JSON object");

@@ -48,6 +48,11 @@ const char *text_fault(const char *text)
     }
     const uint8_t *at = (const uint8_t *)text;
     for (utf8proc_int32_t c; *at != '\0';) {
+        if (*at > ' ' && *at < 0x7f) {
+            r = (struct runs){.visible = true};
+            at++;
+            continue;
+        }
         at += utf8proc_iterate(at, -1, &c); /* valid: checked above */
         check_one(&r, c);
         if (r.marks > TEXT_MARKS_MAX || r.accents > TEXT_ACCENTS_MAX) {

@@ -36,12 +36,15 @@ static const ProtobufCFieldDescriptor *next_field(const char **names, const Prot
     char name[32] = "";
     *names += strspn(*names, "? ");
     size_t n = strcspn(*names, "? ");
+    if (n == 0) {
+        return NULL;
+    }
     assert(n < sizeof(name));
     memcpy(name, *names, n);
     *names += n;
     const ProtobufCFieldDescriptor *field =
         protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
-    assert(n == 0 || field != NULL);
+    assert(field != NULL);
     return field;
 }
 

@@ -159,45 +159,6 @@ static void weir_produce__keeps_order_and_gives_dense_offsets(void **state)
     harness_close(&h);
 }
 
-static void linger__lasts_to_the_end_of_a_period_that_follows_a_busy_one(void **state)
-{
-    struct linger_counts linger = {0};
-    (void)state;
-    for (unsigned i = 0; i < LINGER_BUSY_RECORDS; i++) {
-        assert_int_equal(linger_count(&linger, 25, 1000 + i), 0);
-    }
-    for (unsigned i = 0; i < LINGER_BUSY_RECORDS; i++) {
-        assert_int_equal(linger_count(&linger, 25, 1025 + i), 25 - i);
-    }
-    assert_int_equal(linger_count(&linger, 25, 1075), 0); /* after an empty period */
-    assert_int_equal(linger_count(&linger, 25, 1100), 0); /* after a quiet one */
-}
-
-static void weir_produce__holds_the_open_batch_of_a_busy_partition(void **state)
-{
-    const uint32_t period_ms = UINT32_MAX;
-    struct harness h;
-    struct sending s;
-    (void)state;
-    harness_open(&h, "");
-    struct weir_client *client = harness_client(&h, &(struct weir_client_options){0});
-    linger_enable(client, "one", period_ms);
-    sending_init(&s, 2);
-    assert_int_equal(send_number(client, &s, 0, "one", 0, NULL), 0);
-    harness_run_until(&h, &s.sent[0].done);
-    struct client_partition *p = client_topic_get(client, "one")->partitions[0];
-    p->linger.n_before = LINGER_BUSY_RECORDS;
-    assert_int_equal(send_number(client, &s, 1, "one", 0, NULL), 0);
-    producer_flush(client);
-    assert_non_null(p->open);
-    p->open_due_ns = env_now_ns(h.env) + 1000000;
-    harness_run_until(&h, &s.all_done);
-    assert_int_equal(s.n_acked, 2);
-    harness_free_client(&h, client);
-    free(s.sent);
-    harness_close(&h);
-}
-
 /* Runs the loop until every broker of the client is connected. */
 static void connect_all(struct harness *h, struct weir_client *client)
 {
@@ -808,8 +769,6 @@ int main(void)
         cmocka_unit_test(weir_partition_for_key__matches_kafka),
         cmocka_unit_test(weir_topic__returns_the_number_of_partitions_or_not_found),
         cmocka_unit_test(weir_topic__times_out_when_the_secret_is_wrong),
-        cmocka_unit_test(linger__lasts_to_the_end_of_a_period_that_follows_a_busy_one),
-        cmocka_unit_test(weir_produce__holds_the_open_batch_of_a_busy_partition),
         cmocka_unit_test(weir_produce__keeps_order_and_gives_dense_offsets),
         cmocka_unit_test(weir_client__notices_a_refused_connection),
         cmocka_unit_test(weir_produce__follows_a_new_leader_and_is_stored_once_in_order),

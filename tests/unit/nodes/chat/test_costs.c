@@ -1,7 +1,9 @@
-/* The work that the gateway saves: repeated checks, and writes in busy rooms. */
+/* The work that the gateway saves: repeated checks, writes in busy rooms, and general JSON. */
 #include "gateway.h"
 
 #include "nodes/chat/chat_priv.h"
+#include "nodes/common/json/load.h"
+#include "nodes/common/json/out.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
 #include "views/accounts/audience.h"
@@ -264,6 +266,44 @@ static void room__waits_for_a_tick_only_while_it_is_busy(void **state)
     client_free(reader);
 }
 
+static void compare_parsers(const char *text, size_t n)
+{
+    json_t *ours = json_load_request(text, n, NULL);
+    json_t *general = json_loadb(text, n, JSON_REJECT_DUPLICATES, NULL);
+    assert_true(ours == general || json_equal(ours, general));
+    json_decref(ours);
+    json_decref(general);
+}
+
+static void request__is_parsed_as_by_jansson_with_any_byte_changed(void **state)
+{
+    (void)state;
+    for (size_t at = 0, n = 1; at < n; at++) {
+        char text[] = "{\"a\":\"on \xc3\xa4\", \"b\" :\"\",\"\":\"xu0000\"}";
+        n = sizeof(text);
+        compare_parsers(text, at);
+        for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
+            text[at] = (char)byte;
+            compare_parsers(text, n - 1);
+            compare_parsers(text, n);
+        }
+    }
+}
+
+static void numbers__are_written_up_to_their_limits(void **state)
+{
+    (void)state;
+    struct bytes out;
+    bytes_init(&out, 100);
+    json_put_number(&out, "a", INT64_MIN);
+    json_put_number(&out, "b", 0);
+    json_put_number(&out, "c", INT64_MAX);
+    bytes_put_u8(&out, '\0');
+    assert_string_equal((char *)out.data,
+                        ",\"a\":-9223372036854775808,\"b\":0,\"c\":9223372036854775807");
+    bytes_close(&out);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -278,6 +318,8 @@ int main(void)
         TEST(audience__stops_the_next_message),
         TEST(roles_and_colours__alter_the_next_message),
         TEST(room__waits_for_a_tick_only_while_it_is_busy),
+        cmocka_unit_test(request__is_parsed_as_by_jansson_with_any_byte_changed),
+        cmocka_unit_test(numbers__are_written_up_to_their_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
