@@ -7,6 +7,7 @@ import { film, range } from '../lib/run.mjs';
 import { movesEnded, withSite } from '../scale/site.mjs';
 import { measureChat } from './chat.mjs';
 import { addOthers, measureLinks, NO_HOME, printPartitions } from './idle.mjs';
+import { measureLadder } from './ladder.mjs';
 import { HOMES, meter, OTHERS, PARTITIONS } from './meter.mjs';
 import { measureVideo } from './video.mjs';
 
@@ -33,6 +34,7 @@ await withSite({ fronts: HOMES, partitions: PARTITIONS, linesOf, https: true }, 
   const idle = await meter(cluster);
   printPartitions(links, idle);
   await measureChat(cluster, idle);
+  await measureLadder(cluster, await meter(cluster), films);
   await measureVideo(cluster, await meter(cluster), films);
 });
 process.exit(0);

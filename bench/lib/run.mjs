@@ -44,8 +44,9 @@ export function film(path, size, rate, bitrate) {
   return path;
 }
 
-export function sendFilm(path, url) {
-  return start('ffmpeg', [...words('-v quiet -re -stream_loop -1 -i'), path, ...words('-c copy -flush_packets 1 -f flv'), url]);
+export function sendFilm(path, url, speed = 1) {
+  const input = words(`-v quiet -readrate ${speed} -stream_loop -1 -i`);
+  return start('ffmpeg', [...input, path, ...words('-c copy -flush_packets 1 -f flv'), url]);
 }
 
 export function cpuSeconds(pid) {

@@ -8,6 +8,7 @@
 #include "clients/cli/plan/report.h"
 
 #define NOT_GIVEN           (-1)
+#define UNWATCHED_PERCENT   50
 #define USERS_PER_VIEWER    5
 #define MESSAGES_PER_VIEWER 0.1 /* a minute */
 
@@ -58,6 +59,9 @@ static void finish_arguments(struct cli_parser *p)
     if (site->is_redundant && site->nodes > 0 && site->nodes < PLAN_REPLICAS) {
         cli_refuse(p, "--redundant needs at least three --nodes");
     }
+    if (site->unwatched_percent == NOT_GIVEN) {
+        site->unwatched_percent = site->is_even ? 0 : UNWATCHED_PERCENT;
+    }
     if (site->users == NOT_GIVEN) {
         site->users = USERS_PER_VIEWER * site->viewers;
     }
@@ -71,6 +75,7 @@ static void init_arguments(const struct cli_call *call)
     struct arguments *a = call->args;
     a->site = (struct plan_site){.streams = NOT_GIVEN,
                                  .viewers = NOT_GIVEN,
+                                 .unwatched_percent = NOT_GIVEN,
                                  .users = NOT_GIVEN,
                                  .chat_per_minute = NOT_GIVEN};
 }
@@ -86,7 +91,12 @@ static const struct cli_option options[] = {
     {"--mbit", "N", "Bit rate of a stream and of a viewer, Mbit/s",
      AMOUNT(mbit, "Mbit/s", 0.01, 200), .initial = "3"},
     {"--ladder", "PERCENT", "Streams that get lower qualities", AMOUNT(ladder_percent, "%", 0, 100),
+     .initial = "100"},
+    {"--unwatched", "PERCENT", "Streams without viewers (default: 50; with --even, 0)",
+     AMOUNT(unwatched_percent, "%", 0, 99)},
+    {"--lower", "PERCENT", "Viewers who take a lower quality", AMOUNT(lower_percent, "%", 0, 100),
      .initial = "10"},
+    {"--always", NULL, "Qualities are encoded also without viewers", CLI_FLAG(site.encodes_always)},
     {"--chat", "N", "Chat messages a minute (default: one for ten viewers)",
      AMOUNT(chat_per_minute, "", 0, 1e10)},
     {"--users", "N", "Accounts (default: five for each viewer)", AMOUNT(users, "", 0, 1e11)},

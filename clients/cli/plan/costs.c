@@ -64,7 +64,7 @@ static int parse_line(struct plan_costs *costs, char *line, struct error *err)
         return error_set(err, WEIR_ECONFIG, "expected a line such as '" PREFIX "%s %g %s'",
                          row->name, row->value, row->unit);
     }
-    if (i == COST_LOG_IO_SHARE && value > 1) {
+    if ((i == COST_LOG_IO_SHARE || i == COST_LADDER_DECODING) && value > 1) {
         return error_set(err, WEIR_ECONFIG, "%s must be from 0 to 1", row->name);
     }
     costs->of[i] = value;

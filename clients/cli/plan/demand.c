@@ -32,13 +32,16 @@ struct model {
 };
 
 struct channel {
-    double viewers, logged_in, messages, qualities;
-    bool has_ladder;
+    double viewers, logged_in, messages;
+    double offered;          /* lower qualities */
+    double lower_viewers;    /* of each of them */
+    double encoded, decoded; /* shares of the time: of one such quality, and of the source */
 };
 
 /* Of one channel, per second. CPU time is in microseconds. */
 struct work {
     double log, homes, other_fronts, worker, relays;
+    double ladder; /* the share of a whole ladder's CPU time */
     double records, syncs;
     double home_fetches, relay_fetches; /* qualities that leave its homes, and that leave relays */
 };
@@ -84,16 +87,20 @@ static void add_records(const struct model *m, double records, struct work *w)
 
 static double stored_mbit(const struct model *m, const struct channel *c)
 {
-    return m->site->mbit * (c->has_ladder ? 1 + m->cost[COST_LADDER_BYTES] : 1);
+    return m->site->mbit * (1 + c->encoded * m->cost[COST_LADDER_BYTES]);
 }
 
 static void add_stream(const struct model *m, const struct channel *c, struct work *w)
 {
     const double *cost = m->cost;
-    add_records(m, c->qualities * cost[COST_RENDITION_RECORDS], w);
-    w->homes += c->qualities * cost[COST_STREAM] + stored_mbit(m, c) * cost[COST_STREAM_MBIT];
+    double lower = c->offered * c->encoded;
+    double decoding = cost[COST_LADDER_DECODING];
+    add_records(m, (1 + lower) * cost[COST_RENDITION_RECORDS], w);
+    w->homes += (1 + lower * cost[COST_LOWER_QUALITY]) * cost[COST_STREAM];
+    w->homes += stored_mbit(m, c) * cost[COST_STREAM_MBIT];
     w->other_fronts += m->away * cost[COST_STREAM_FORWARDED];
     w->worker += cost[COST_WORKER] + m->site->mbit * cost[COST_WORKER_MBIT];
+    w->ladder = decoding * c->decoded + (1 - decoding) * c->encoded;
 }
 
 /* A report of watch time costs its homes at most as much as a message. */
@@ -141,12 +148,20 @@ static double cost_of_viewers(const struct model *m, const struct channel *c)
     return c->viewers * (video + fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_DELIVERY]);
 }
 
+/* Counts each quality once for every one of `places` at which it has viewers, but at most `max` times. */
+static double watched_at(const struct channel *c, double places, double max)
+{
+    double of_source = occupied(places, c->viewers - c->offered * c->lower_viewers);
+    double of_lower = fmin(occupied(places, c->lower_viewers), c->encoded * fmin(places, max));
+    return fmin(of_source, max) + c->offered * of_lower;
+}
+
 static void add_viewers_at_nodes(const struct model *m, const struct channel *c, struct work *w)
 {
-    double nodes_each = occupied(m->layout->fronts, c->viewers / c->qualities);
-    double feeds = m->away * occupied(m->layout->fronts, c->viewers);
-    w->home_fetches = m->away * c->qualities * nodes_each;
-    add_home_output(m, c, c->qualities * fmin(m->homes, nodes_each), feeds, w);
+    double fronts = m->layout->fronts;
+    double feeds = m->away * occupied(fronts, c->viewers);
+    w->home_fetches = m->away * watched_at(c, fronts, INFINITY);
+    add_home_output(m, c, watched_at(c, fronts, m->homes), feeds, w);
     w->other_fronts += cost_of_viewers(m, c) + cost_of_receiving(m, c, w->home_fetches, feeds);
 }
 
@@ -156,11 +171,10 @@ static void add_viewers_at_relays(const struct model *m, const struct channel *c
 {
     const struct plan_layout *layout = m->layout;
     double relays = fmax(1, fmin(layout->relays, ceil(c->viewers / VIEWERS_EACH)));
-    double each = c->viewers / c->qualities;
-    double fetches = c->qualities * occupied(relays * layout->processes, each);
+    double fetches = watched_at(c, relays * layout->processes, INFINITY);
     double feeds = occupied(layout->relays * layout->processes, c->viewers);
-    w->home_fetches = c->qualities * fmin(1, each);
-    w->relay_fetches = c->qualities * occupied(relays, each) - w->home_fetches;
+    w->home_fetches = watched_at(c, 1, 1);
+    w->relay_fetches = watched_at(c, relays, INFINITY) - w->home_fetches;
     add_home_output(m, c, w->home_fetches, fmin(1, c->viewers), w);
     w->relays += cost_of_viewers(m, c) + cost_of_receiving(m, c, fetches, feeds);
     w->relays += fetches * (m->cost[COST_FETCH_SEND] + m->site->mbit * m->cost[COST_VIEWER_MBIT]);
@@ -187,21 +201,75 @@ static double harmonic(double n)
     return n < 2 ? n : log(n) + euler + 1 / (2 * n) - 1 / (12 * n * n);
 }
 
+static double ladders_of(const struct plan_site *site)
+{
+    return ceil(site->streams * site->ladder_percent / 100);
+}
+
+static double watched_streams(const struct plan_site *site)
+{
+    return ceil(site->streams * (100 - site->unwatched_percent) / 100);
+}
+
+/* Of the audience, for each of the `n` channels that follow the first `before`. */
+static double share_at(const struct plan_site *site, double before, double n)
+{
+    double watched = watched_streams(site);
+    if (before >= watched) {
+        return 0;
+    }
+    if (site->is_even) {
+        return 1 / watched;
+    }
+    return (harmonic(before + n) - harmonic(before)) / n / harmonic(watched);
+}
+
+/* Viewers come and choose independently. So what has v viewers on average has none for e^-v of the time. */
+static void add_ladder(const struct model *m, struct channel *c)
+{
+    double viewers = c->viewers * m->site->lower_percent / 100;
+    c->offered = fmax(0, m->cost[COST_LADDER_QUALITIES] - 1);
+    c->lower_viewers = viewers / fmax(1, c->offered);
+    c->encoded = m->site->encodes_always ? 1 : 1 - exp(-c->lower_viewers);
+    c->decoded = m->site->encodes_always ? 1 : 1 - exp(-viewers);
+}
+
+/* How many channels after the first `before` count as equal. */
+static double equals_after(const struct plan_site *site, double before)
+{
+    double last = before < ladders_of(site) ? ladders_of(site) : site->streams;
+    if (before < watched_streams(site)) {
+        last = fmin(last, watched_streams(site));
+    }
+    return fmin(floor(before * RANK_STEP) + 1, last) - before;
+}
+
 /* An average one of the `n` channels that follow the first `before`. */
-static struct channel channel_at(const struct model *m, double before, double n, bool has_ladder)
+static struct channel channel_at(const struct model *m, double before, double n)
 {
     const struct plan_site *site = m->site;
-    double share = 1 / site->streams;
-    if (!site->is_even) {
-        share = (harmonic(before + n) - harmonic(before)) / n / harmonic(site->streams);
-    }
-    return (struct channel){
+    double share = share_at(site, before, n);
+    struct channel c = {
         .viewers = share * site->viewers,
         .logged_in = share * site->viewers * site->logged_in_percent / 100,
         .messages = share * site->chat_per_minute / 60,
-        .qualities = has_ladder ? fmax(1, m->cost[COST_LADDER_QUALITIES]) : 1,
-        .has_ladder = has_ladder,
     };
+    if (before < ladders_of(site)) {
+        add_ladder(m, &c);
+    }
+    return c;
+}
+
+static double encoded_qualities(const struct model *m)
+{
+    double all = 0, before = 0;
+    while (before < ladders_of(m->site)) {
+        double n = equals_after(m->site, before);
+        struct channel c = channel_at(m, before, n);
+        all += n * c.offered * c.encoded;
+        before += n;
+    }
+    return all;
 }
 
 static void add_channels(const struct model *m, struct plan_demand *d)
@@ -209,15 +277,16 @@ static void add_channels(const struct model *m, struct plan_demand *d)
     const double bits = 1e6 * m->site->mbit;
     double before = 0;
     while (before < m->site->streams) {
-        bool has_ladder = before < d->ladders;
-        double end =
-            fmin(floor(before * RANK_STEP) + 1, has_ladder ? d->ladders : m->site->streams);
-        double n = end - before;
-        struct channel c = channel_at(m, before, n, has_ladder);
+        double n = equals_after(m->site, before);
+        struct channel c = channel_at(m, before, n);
         struct work w = work_of(m, &c);
         d->log_cores += n * w.log * US;
         d->front_cores += n * (w.homes + w.other_fronts) * US;
         d->worker_cores += n * w.worker * US;
+        d->encoding_cores += n * w.ladder * m->cost[COST_LADDER_CORES];
+        d->decoded_streams += n * c.decoded;
+        d->offered_qualities += n * c.offered;
+        d->encoded_qualities += n * c.offered * c.encoded;
         d->relay_cores += n * w.relays * US;
         d->records += n * w.records;
         d->syncs += n * w.syncs;
@@ -228,7 +297,7 @@ static void add_channels(const struct model *m, struct plan_demand *d)
             d->hottest_viewers = c.viewers;
             d->hottest_home_cores = w.homes * US;
         }
-        before = end;
+        before += n;
     }
 }
 
@@ -297,8 +366,7 @@ static struct model model_of(const struct plan_site *site, const double *cost,
                              const struct plan_layout *layout)
 {
     struct model m = {.site = site, .cost = cost, .layout = layout};
-    double lower_qualities = site->ladder_percent / 100 * fmax(0, cost[COST_LADDER_QUALITIES] - 1);
-    double parts = site->streams * (1 + lower_qualities) * cost[COST_RENDITION_RECORDS];
+    double parts = (site->streams + encoded_qualities(&m)) * cost[COST_RENDITION_RECORDS];
     double messages = site->chat_per_minute / 60;
     double watches = site->viewers * site->logged_in_percent / 100 / WATCH_EVERY_S;
     double replicas = fmin(layout->log_nodes, PLAN_REPLICAS);
@@ -315,8 +383,7 @@ void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs
                     const struct plan_layout *layout, struct plan_demand *ret_demand)
 {
     const struct model m = model_of(site, costs->of, layout);
-    struct plan_demand d = {.ladders = ceil(site->streams * site->ladder_percent / 100)};
-    d.encoding_cores = d.ladders * costs->of[COST_LADDER_CORES];
+    struct plan_demand d = {.ladders = ladders_of(site)};
     add_channels(&m, &d);
     double io_cores = d.log_cores * fmin(costs->of[COST_LOG_IO_SHARE], 1);
     add_accounts(&m, &d);

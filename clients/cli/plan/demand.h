@@ -15,12 +15,15 @@ struct plan_site {
     double streams, viewers, users; /* streams and viewers: at the same time */
     double mbit;                    /* of a stream's source, and of each viewer */
     double ladder_percent;          /* of the streams; the most popular ones */
+    double unwatched_percent;       /* of the streams; the others share the audience */
+    double lower_percent;           /* of the viewers of such a stream: they take a lower quality */
     double logged_in_percent;       /* of the viewers */
     double chat_per_minute;
     double days;   /* of recordings */
     bool is_even;  /* all streams have the same audience; else that of rank r has 1/r of the top */
     bool is_plain; /* viewers use HTTP */
-    bool is_redundant; /* it survives the failure of a machine */
+    bool is_redundant;   /* it survives the failure of a machine */
+    bool encodes_always; /* else on demand */
     /* The largest machine available. */
     double cores, gbit, disk_tb, syncs;
     /* 0: chosen by the plan. */
@@ -39,7 +42,8 @@ struct plan_demand {
     double shard_cores; /* the part of the log that is not on I/O threads */
     double records, syncs;
     double encoder_bits, stored_bits, viewer_bits, front_bits, relay_bits, log_bits;
-    double ladders;
+    double ladders, decoded_streams;
+    double offered_qualities, encoded_qualities; /* without the sources */
     double hottest_viewers;
     double hottest_home_cores; /* of one of its homes, after another one is lost */
     double account_fold_cores; /* on each front node */

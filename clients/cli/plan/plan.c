@@ -14,6 +14,7 @@
 #define CORES_MIN      2
 #define ROUNDS_MAX     100
 #define LOG_DAYS       9 /* a record leaves the disks, with the default retention */
+#define KEPT_S         8 /* of the source, from which a worker starts a paused quality */
 #define DAY_S          86400.0
 #define MB             1e6
 #define RESERVED_BYTES (4 << 20) /* of a replica */
@@ -59,8 +60,11 @@ static struct plan_group needs_of_fronts(const struct plan_site *site, const dou
 {
     const struct plan_demand *d = &p->demand;
     double memory = p->layout.fronts * (cost[COST_PROCESS_MEMORY] + cost[COST_FRONT_CACHES]) +
-                    d->ladders * cost[COST_LADDER_MEMORY] +
-                    (site->streams - d->ladders) * cost[COST_WORKER_MEMORY];
+                    d->decoded_streams * cost[COST_LADDER_MEMORY] +
+                    (site->streams - d->decoded_streams) * cost[COST_WORKER_MEMORY];
+    if (!site->encodes_always) {
+        memory += d->ladders * site->mbit / 8 * KEPT_S;
+    }
     if (p->layout.relays == 0) {
         memory += site->viewers * cost[COST_VIEWER_MEMORY];
     }

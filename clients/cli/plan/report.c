@@ -29,14 +29,19 @@ static void add_line(struct configuration *c, const char *before, double value, 
     (void)snprintf(c->lines[c->n++], LINE_MAX_BYTES, "%s%.0f%s", before, value, after);
 }
 
-static struct configuration configuration_of(const struct site_plan *p)
+static struct configuration configuration_of(const struct plan_report *r)
 {
+    const struct site_plan *p = &r->plan;
     const struct plan_layout *layout = &p->layout;
     struct configuration c = {0};
     add_line(&c, "log.topic = chat partitions=", layout->partitions, " retain_ms=7d");
     add_line(&c, "log.topic = lifecycle partitions=", layout->partitions, " retain_ms=7d");
     add_line(&c, "log.topic = ledger partitions=", plan_ledger_partitions(layout->partitions), "");
     add_line(&c, "log.shards = ", layout->shards, "");
+    if (p->demand.ladders > 0) {
+        (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "media.encode = %s",
+                       r->site.encodes_always ? "always" : "on_demand");
+    }
     if (layout->relays > 0 && p->groups[0].kind == PLAN_ALL) {
         add_line(&c, "relay.processes = ", layout->processes, "");
     }
@@ -73,8 +78,9 @@ static double total_cores(const struct plan_demand *d)
 
 static void print_site(const struct plan_site *site)
 {
-    printf("Streams:    %s of %s Mbit/s; %s %% with a ladder\n", COUNT(site->streams),
-           COUNT(site->mbit), COUNT(site->ladder_percent));
+    printf("Streams:    %s of %s Mbit/s; %s %% with a ladder, %s %% without viewers\n",
+           COUNT(site->streams), COUNT(site->mbit), COUNT(site->ladder_percent),
+           COUNT(site->unwatched_percent));
     printf("Viewers:    %s of %s users; %s chat messages a minute\n", COUNT(site->viewers),
            COUNT(site->users), COUNT(site->chat_per_minute));
 }
@@ -103,6 +109,8 @@ static void print_totals(const struct plan_report *r)
     printf("Busy cores: %s; log %s, front nodes %s, workers %s, encoding %s, relays %s\n",
            COUNT(total_cores(d)), COUNT(d->log_cores), COUNT(d->front_cores),
            COUNT(d->worker_cores), COUNT(d->encoding_cores), COUNT(d->relay_cores));
+    printf("Qualities:  %s of %s are encoded at a time\n", COUNT(round(d->encoded_qualities)),
+           COUNT(d->offered_qualities));
     printf("Log:        %s records and %s syncs a second; it sends %s\n", COUNT(d->records),
            COUNT(d->syncs), BITS(d->log_bits));
     printf("Bandwidth:  %s from encoders, %s from front nodes, %s to viewers\n",
@@ -120,9 +128,10 @@ static void print_lines(const struct configuration *c)
     }
 }
 
-static void print_configuration(const struct site_plan *p)
+static void print_configuration(const struct plan_report *r)
 {
-    struct configuration c = configuration_of(p);
+    const struct site_plan *p = &r->plan;
+    struct configuration c = configuration_of(r);
     printf("\nConfiguration of all nodes, before the cluster is founded:\n");
     print_lines(&c);
     for (size_t i = 0; i < p->n_groups; i++) {
@@ -166,7 +175,7 @@ void plan_report_print(const struct plan_report *report)
     print_site(&report->site);
     print_machines(&report->plan);
     print_totals(report);
-    print_configuration(&report->plan);
+    print_configuration(report);
     print_limits(report);
 }
 
@@ -230,10 +239,13 @@ json_t *plan_report_json(const struct plan_report *report)
     json_t *disks =
         json_pack("{s:f, s:f, s:f, s:f}", "recordings", p->disks.recordings, "log", p->disks.log,
                   "views", p->disks.views, "accounts_each", p->disks.accounts);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "machines", machines_json(p),
+    json_t *qualities =
+        json_pack("{s:f, s:f}", "offered", d->offered_qualities, "encoded", d->encoded_qualities);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "machines", machines_json(p),
                      "layout", layout, "busy_cores", cores, "log", rates, "bits_per_s", bits,
-                     "disk_bytes", disks, "configuration", configuration_json(configuration_of(p)),
-                     "limits", limits_json(&report->limits));
+                     "disk_bytes", disks, "configuration",
+                     configuration_json(configuration_of(report)), "limits",
+                     limits_json(&report->limits), "qualities", qualities);
 }
 
 /* --- Costs --- */

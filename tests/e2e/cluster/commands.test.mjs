@@ -113,7 +113,9 @@ command('plan', async (run) => {
   const changed = (await plan('--show-costs')).replace(/(ladder_cores +)\S+/, '$1 4');
   writeFileSync(costs, `\ufeff${changed.replaceAll('\n', '\r\n')}`);
   const slower = JSON.parse(await plan(...small, '--costs', costs, '--json')).busy_cores;
-  assert.deepEqual([slower.encoding, slower.log], [4, busy.log]);
+  assert.deepEqual([slower.encoding > busy.encoding, slower.log], [true, busy.log]);
+  const always = JSON.parse(await plan(...small, '--costs', costs, '--always', '--json'));
+  assert.equal(always.busy_cores.encoding, 5 * 4);
 
   const unfounded = { name: n1.name, dir: join(cluster.dir, 'planned') };
   writeFileSync(config, cluster.configOf(unfounded, configuration.join('\n')));

@@ -25,6 +25,8 @@ static struct plan_site site_of(double streams, double viewers)
                               .chat_per_minute = viewers / 10,
                               .mbit = 3,
                               .ladder_percent = 10,
+                              .lower_percent = 10,
+                              .encodes_always = true,
                               .logged_in_percent = 50,
                               .days = 7,
                               .cores = 32,
@@ -140,6 +142,7 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
         {"viewer", "f:1: expected"},
         {"viewer NaN us/s", "f:1: expected"},
         {"log_io_share 38", "f:1: log_io_share must be from 0 to 1"},
+        {"ladder_decoding 2", "f:1: ladder_decoding must be from 0 to 1"},
         {"costs.version 2\nviewer 1", "f:1: this program reads costs of version 1, not '2'"},
         {"version = 1", "f has no costs"},
         {"# nothing\n", "f has no costs"},
@@ -167,6 +170,40 @@ static void demand__counts_every_viewer_and_stream_once(void **state)
     assert_near(demand_of(site, only(COST_VIEWER, 1), 50).hottest_viewers, 827120);
     site.is_plain = true;
     assert_true(demand_of(site, only(COST_HTTPS_MBIT, 10), 50).front_cores == 0);
+}
+
+static void demand__has_only_the_qualities_that_are_watched(void **state)
+{
+    struct plan_site site = site_of(100, 0);
+    struct plan_costs costs = only(COST_LADDER_CORES, 1);
+    (void)state;
+    costs.of[COST_LADDER_QUALITIES] = 3;
+    costs.of[COST_LADDER_DECODING] = 0.4;
+    costs.of[COST_RENDITION_RECORDS] = costs.of[COST_LADDER_BYTES] = 1;
+    site.ladder_percent = 100;
+    site.logged_in_percent = 0;
+    site.is_even = true;
+    assert_near(demand_of(site, costs, 3).encoding_cores, 100);
+
+    site.encodes_always = false;
+    struct plan_demand d = demand_of(site, costs, 3);
+    assert_true(d.encoding_cores == 0 && d.offered_qualities == 200);
+    assert_near(d.records, 100);
+
+    site.viewers = 200 * 10 * log(2); /* each quality is watched half of the time */
+    d = demand_of(site, costs, 3);
+    assert_near(d.encoded_qualities, 100);
+    assert_near(d.encoding_cores, 0.4 * 75 + 0.6 * 50);
+    assert_near(d.records, 200);
+    assert_near(d.stored_bits, 150 * 3e6);
+
+    site.is_even = false;
+    assert_true(demand_of(site, costs, 3).encoded_qualities < 70);
+
+    site.viewers = 1e6;
+    site.unwatched_percent = 33;
+    assert_near(demand_of(site, costs, 3).encoding_cores, 67);
+    assert_near(demand_of(site, only(COST_VIEWER, 1), 3).front_cores, 1);
 }
 
 static void demand__has_forwarding_only_with_more_nodes_than_homes(void **state)
@@ -295,6 +332,12 @@ static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **sta
     plan_limits_of(&site, &costs, &limits);
     assert_true(limits.growth > 1);
     assert_true(plan_of(site).layout.log_nodes <= CONFIG_NODES_MAX);
+
+    site.ladder_percent = 100;
+    site.unwatched_percent = 50;
+    site.encodes_always = false;
+    plan_limits_of(&site, &costs, &limits);
+    assert_true(limits.growth > 1);
 }
 
 int main(void)
@@ -306,6 +349,7 @@ int main(void)
         cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
         cmocka_unit_test(demand__counts_every_viewer_and_stream_once),
+        cmocka_unit_test(demand__has_only_the_qualities_that_are_watched),
         cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
         cmocka_unit_test(demand__shares_syncs_among_the_records_of_a_busy_partition),
         cmocka_unit_test(plan__of_a_small_site_has_one_or_three_machines),
