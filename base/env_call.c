@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/env_ops.h"
+#include "base/system/blocks.h"
 
 static void on_done(struct env_io *io, int status)
 {
@@ -25,4 +26,10 @@ void env_file_uncache(struct env_file *file, uint64_t end)
     if (file->env->ops->file_uncache != NULL) {
         file->env->ops->file_uncache(file, end);
     }
+}
+
+ssize_t env_file_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset)
+{
+    const struct env_ops *ops = file->env->ops;
+    return ops->file_write_blocks != NULL ? ops->file_write_blocks(file, buf, n, offset) : 0;
 }

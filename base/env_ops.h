@@ -70,6 +70,8 @@ struct env_ops {
     /* base/env_call.h; both may be NULL. io->data is the call. */
     void (*call_start)(struct env *env, uint64_t key, struct env_io *io);
     void (*file_uncache)(struct env_file *file, uint64_t end);
+    /* May be NULL. */
+    ssize_t (*file_write_blocks)(struct env_file *file, const void *buf, size_t n, uint64_t offset);
 
     int (*dir_make)(struct env *env, const char *path, struct error *err);
     int (*dir_sync)(struct env *env, const char *path, struct error *err);

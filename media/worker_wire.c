@@ -9,6 +9,9 @@
 #define WALL_MS_MAX (INT64_MAX >> 8)
 #define SAMPLES_MAX (INT64_MAX >> 20)
 
+#define VIDEO_FIELDS_SIZE 13
+#define RANGE_SIZE        ((size_t)12)
+
 enum part_flags { PART_INDEPENDENT = 1, PART_LAST = 2 };
 
 /* --- Frames --- */
@@ -24,18 +27,25 @@ static size_t frame_begin(struct bytes *out, enum wire_type type)
     return at;
 }
 
-static void frame_end(struct bytes *out, size_t at)
+/* The frame continues with `tail`, which is not copied. */
+static void frame_end_with(struct bytes *out, size_t at, const uint8_t *tail, size_t tail_len)
 {
     if (bytes_error(out) != 0) {
         return;
     }
     uint8_t *frame = out->data + at;
     size_t size = out->len - at;
-    store_le32(frame + 4, (uint32_t)(size - WIRE_HEADER_SIZE));
-    store_le32(frame, crc32c(0, frame + 4, size - 4));
+    store_le32(frame + 4, (uint32_t)(size + tail_len - WIRE_HEADER_SIZE));
+    uint32_t crc = crc32c(0, frame + 4, size - 4);
+    store_le32(frame, tail_len > 0 ? crc32c(crc, tail, tail_len) : crc);
 }
 
-int wire_next(const uint8_t *data, size_t len, struct wire_frame *ret_frame, struct error *err)
+void wire_seal(struct bytes *out, size_t at)
+{
+    frame_end_with(out, at, NULL, 0);
+}
+
+int wire_peek(const uint8_t *data, size_t len, struct wire_frame *ret_frame, struct error *err)
 {
     if (len < WIRE_HEADER_SIZE) {
         return 0;
@@ -48,13 +58,28 @@ int wire_next(const uint8_t *data, size_t len, struct wire_frame *ret_frame, str
         return error_set(err, WEIR_ETOOBIG, "worker frame of %u bytes", payload);
     }
     size_t size = WIRE_HEADER_SIZE + (size_t)payload;
-    if (len < size) {
+    *ret_frame = (struct wire_frame){.type = data[9],
+                                     .payload = data + WIRE_HEADER_SIZE,
+                                     .len = payload,
+                                     .size = size,
+                                     .track = data[10]};
+    return 1;
+}
+
+int wire_next(const uint8_t *data, size_t len, struct wire_frame *ret_frame, struct error *err)
+{
+    struct wire_frame f = {0};
+    int rc = wire_peek(data, len, &f, err);
+    if (rc <= 0) {
+        return rc;
+    }
+    if (len < f.size) {
         return 0;
     }
-    if (load_le32(data) != crc32c(0, data + 4, size - 4)) {
+    if (load_le32(data) != crc32c(0, data + 4, f.size - 4)) {
         return error_set(err, WEIR_ECORRUPT, "worker frame failed its checksum");
     }
-    *ret_frame = (struct wire_frame){data[9], data + WIRE_HEADER_SIZE, payload, size, data[10]};
+    *ret_frame = f;
     return 1;
 }
 
@@ -96,16 +121,21 @@ void wire_put_start(struct bytes *out, const struct wire_start *m)
         bytes_put_le32(out, m->on_demand);
         bytes_put_le32(out, m->paused);
     }
-    frame_end(out, at);
+    wire_seal(out, at);
+}
+
+static void put_video_fields(struct bytes *out, const struct wire_video *m)
+{
+    bytes_put_le64(out, (uint64_t)m->dts);
+    bytes_put_le32(out, (uint32_t)m->composition);
+    bytes_put_u8(out, m->key);
 }
 
 void wire_put_track(struct bytes *out, const struct wire_track *m)
 {
     size_t at = frame_begin(out, m->type);
     if (m->type == WIRE_VIDEO) {
-        bytes_put_le64(out, (uint64_t)m->video.dts);
-        bytes_put_le32(out, (uint32_t)m->video.composition);
-        bytes_put_u8(out, m->video.key);
+        put_video_fields(out, &m->video);
         bytes_put(out, m->video.data, m->video.len);
     } else if (m->type == WIRE_AUDIO) {
         bytes_put_le64(out, (uint64_t)m->audio.samples);
@@ -116,7 +146,7 @@ void wire_put_track(struct bytes *out, const struct wire_track *m)
     if (bytes_error(out) == 0) {
         out->data[at + 10] = m->track;
     }
-    frame_end(out, at);
+    wire_seal(out, at);
 }
 
 void wire_put_config(struct bytes *out, enum wire_type type, const uint8_t *config, size_t len)
@@ -127,6 +157,22 @@ void wire_put_config(struct bytes *out, enum wire_type type, const uint8_t *conf
 void wire_put_video(struct bytes *out, const struct wire_video *m)
 {
     wire_put_track(out, &(struct wire_track){.type = WIRE_VIDEO, .video = *m});
+}
+
+void wire_put_video_head(struct bytes *out, const struct wire_video *m)
+{
+    size_t at = frame_begin(out, WIRE_VIDEO);
+    put_video_fields(out, m);
+    frame_end_with(out, at, m->data, m->len);
+}
+
+void wire_put_lent(struct bytes *out, const struct wire_video *m, uint32_t offset)
+{
+    size_t at = frame_begin(out, WIRE_LENT);
+    put_video_fields(out, m);
+    bytes_put_le32(out, offset);
+    bytes_put_le32(out, (uint32_t)m->len);
+    wire_seal(out, at);
 }
 
 void wire_put_audio(struct bytes *out, const struct wire_audio *m)
@@ -142,7 +188,7 @@ void wire_put_watch(struct bytes *out, const struct wire_watch *m)
     if (m->requested != 0) {
         bytes_put_le32(out, m->requested);
     }
-    frame_end(out, at);
+    wire_seal(out, at);
 }
 
 void wire_put_date(struct bytes *out, const struct wire_date *m)
@@ -150,7 +196,7 @@ void wire_put_date(struct bytes *out, const struct wire_date *m)
     size_t at = frame_begin(out, WIRE_DATE);
     bytes_put_le64(out, (uint64_t)m->from);
     bytes_put_le64(out, (uint64_t)m->wall_ms);
-    frame_end(out, at);
+    wire_seal(out, at);
 }
 
 void wire_put_chunk(struct bytes *out, const struct wire_chunk *m)
@@ -168,12 +214,12 @@ void wire_put_chunk(struct bytes *out, const struct wire_chunk *m)
     bytes_put(out, m->init.data, m->init.len);
     bytes_put(out, m->caption.data, m->caption.len);
     bytes_put(out, m->fragment.data, m->fragment.len);
-    frame_end(out, at);
+    wire_seal(out, at);
 }
 
 void wire_put_empty(struct bytes *out, enum wire_type type)
 {
-    frame_end(out, frame_begin(out, type));
+    wire_seal(out, frame_begin(out, type));
 }
 
 void wire_put_rendition(struct bytes *out, const struct wire_rendition *m)
@@ -192,7 +238,14 @@ void wire_put_rendition(struct bytes *out, const struct wire_rendition *m)
     bytes_put_le64(out, m->first_msn);
     bytes_put(out, m->codecs, codecs_len);
     bytes_put(out, m->init, m->init_len);
-    frame_end(out, at);
+    wire_seal(out, at);
+}
+
+void wire_put_range(struct bytes *ranges, const struct wire_range *range)
+{
+    bytes_put_le32(ranges, range->at);
+    bytes_put_le32(ranges, range->offset);
+    bytes_put_le32(ranges, range->len);
 }
 
 void wire_put_part(struct bytes *out, const struct wire_part *m)
@@ -201,13 +254,21 @@ void wire_put_part(struct bytes *out, const struct wire_part *m)
     bytes_put_u8(out, m->rendition);
     bytes_put_u8(out,
                  (uint8_t)((m->independent ? PART_INDEPENDENT : 0) | (m->last ? PART_LAST : 0)));
-    bytes_put_le16(out, 0);
+    bytes_put_le16(out, m->n_ranges);
     bytes_put_le32(out, m->part);
     bytes_put_le64(out, m->msn);
     bytes_put_le64(out, (uint64_t)m->start);
     bytes_put_le32(out, m->duration);
+    bytes_put(out, m->ranges, m->n_ranges * RANGE_SIZE);
     bytes_put(out, m->data, m->len);
-    frame_end(out, at);
+    wire_seal(out, at);
+}
+
+void wire_put_due(struct bytes *out, int64_t ticks)
+{
+    size_t at = frame_begin(out, WIRE_DUE);
+    bytes_put_le64(out, (uint64_t)ticks);
+    wire_seal(out, at);
 }
 
 void wire_put_thumbnail(struct bytes *out, const struct wire_thumbnail *m)
@@ -217,7 +278,7 @@ void wire_put_thumbnail(struct bytes *out, const struct wire_thumbnail *m)
     bytes_put_le32(out, m->width);
     bytes_put_le32(out, m->height);
     bytes_put(out, m->data, m->len);
-    frame_end(out, at);
+    wire_seal(out, at);
 }
 
 static void put_text(struct bytes *out, enum wire_type type, uint32_t code, const char *text)
@@ -225,7 +286,7 @@ static void put_text(struct bytes *out, enum wire_type type, uint32_t code, cons
     size_t at = frame_begin(out, type);
     bytes_put_le32(out, code);
     bytes_put(out, text, strlen(text));
-    frame_end(out, at);
+    wire_seal(out, at);
 }
 
 void wire_put_warning(struct bytes *out, enum wire_warning code, const char *text)
@@ -301,6 +362,21 @@ int wire_get_start(const struct wire_frame *f, struct wire_start *ret)
     return sane ? get_result(&c) : WEIR_EPROTO;
 }
 
+int wire_resolve_lent(struct wire_frame *f, const struct pool_view *pool)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    (void)cursor_take(&c, VIDEO_FIELDS_SIZE);
+    uint32_t offset = cursor_le32(&c);
+    uint32_t len = cursor_le32(&c);
+    if (!cursor_ok(&c) || pool->base == NULL || (uint64_t)offset + len > POOL_BYTES) {
+        return WEIR_EPROTO;
+    }
+    f->type = WIRE_VIDEO;
+    f->lent = (struct wire_span){pool->base + offset, len};
+    return 0;
+}
+
 int wire_get_video(const struct wire_frame *f, struct wire_video *ret)
 {
     struct cursor c;
@@ -309,6 +385,10 @@ int wire_get_video(const struct wire_frame *f, struct wire_video *ret)
     ret->composition = (int32_t)cursor_le32(&c);
     ret->key = cursor_u8(&c) != 0;
     get_rest(&c, &ret->data, &ret->len);
+    if (f->lent.data != NULL) {
+        ret->data = f->lent.data;
+        ret->len = f->lent.len;
+    }
     return ret->dts < 0 || ret->dts > TICKS_MAX ? WEIR_EPROTO : get_result(&c);
 }
 
@@ -386,6 +466,21 @@ int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret)
     return 0;
 }
 
+struct wire_range wire_part_range(const struct wire_part *m, unsigned i)
+{
+    const uint8_t *p = m->ranges + i * RANGE_SIZE;
+    return (struct wire_range){load_le32(p), load_le32(p + 4), load_le32(p + 8)};
+}
+
+uint64_t wire_part_size(const struct wire_part *m)
+{
+    uint64_t size = m->len;
+    for (unsigned i = 0; i < m->n_ranges; i++) {
+        size += wire_part_range(m, i).len;
+    }
+    return size;
+}
+
 int wire_get_part(const struct wire_frame *f, struct wire_part *ret)
 {
     struct cursor c;
@@ -394,13 +489,24 @@ int wire_get_part(const struct wire_frame *f, struct wire_part *ret)
     uint8_t flags = cursor_u8(&c);
     ret->independent = (flags & PART_INDEPENDENT) != 0;
     ret->last = (flags & PART_LAST) != 0;
-    (void)cursor_le16(&c);
+    ret->n_ranges = cursor_le16(&c);
     ret->part = cursor_le32(&c);
     ret->msn = cursor_le64(&c);
     ret->start = (int64_t)cursor_le64(&c);
     ret->duration = cursor_le32(&c);
+    ret->ranges = cursor_take(&c, ret->n_ranges * RANGE_SIZE);
     get_rest(&c, &ret->data, &ret->len);
-    return ret->rendition >= WIRE_RENDITIONS ? WEIR_EPROTO : get_result(&c);
+    bool sane = cursor_ok(&c) && ret->rendition < WIRE_RENDITIONS &&
+                wire_part_size(ret) <= WIRE_PAYLOAD_MAX;
+    return sane ? 0 : WEIR_EPROTO;
+}
+
+int wire_get_due(const struct wire_frame *f, int64_t *ret_ticks)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    *ret_ticks = (int64_t)cursor_le64(&c);
+    return get_result(&c);
 }
 
 int wire_get_thumbnail(const struct wire_frame *f, struct wire_thumbnail *ret)

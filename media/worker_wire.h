@@ -1,8 +1,8 @@
 /* The protocol between ingest, the transcode role and a worker process: frames over one stream, in
  * both directions.
  *
- * The transcode role forwards ingest's frames unread: only the worker, inside its sandbox, parses
- * an encoder's input.
+ * The transcode role forwards ingest's frames, and reads only their times. The worker parses the
+ * encoder's bytes inside its sandbox.
  *
  * Frame, little endian:
  *    at size field
@@ -27,6 +27,7 @@
  *   VIDEO_CONFIG, AUDIO_CONFIG   as in codec.h
  *   VIDEO         0 8 dts, ticks    8 4 composition, ticks    12 1 key frame
  *                13   a sample as in MP4
+ *   LENT          as VIDEO, but 13 4 offset of the sample in the pool    17 4 its length
  *   AUDIO         0 8 time, samples    8   one frame
  *   FINISH, END, BEAT   nothing
  *   RENDITION     0 1 rendition    1 1 flags (1 discontinuity; above it the bits of enum
@@ -34,8 +35,12 @@
  *                 4 4 width    8 4 height    12 4 bits per second, peak
  *                16 4 frames per 1000 s    20 4 target duration in ms
  *                24 8 number of its first segment    32   codecs, then the init segment
- *   PART          0 1 rendition    1 1 flags (1 independent, 2 last of its segment)    2 2 zero
- *                 4 4 part    8 8 msn    16 8 start, ticks    24 4 duration, ticks    28   bytes
+ *   PART          0 1 rendition    1 1 flags (1 independent, 2 last of its segment)
+ *                 2 2 number of ranges    4 4 part    8 8 msn    16 8 start, ticks
+ *                24 4 duration, ticks    28   ranges, then bytes. A range is a lent picture:
+ *                     4 where it belongs in these bytes, 4 offset in the pool, 4 length
+ *   DUE           0 8 ticks. Until a key frame comes, or a picture whose successor is expected
+ *                     after this time, the source gets no further part
  *   THUMBNAIL     0 8 msn    8 4 width    12 4 height    16   JPEG
  *   STATS         only workers of earlier versions send it
  *                 0 8 msn    8 4 bits per second    12 4 segment duration in ms
@@ -56,6 +61,8 @@
  * frames. DATE needs level 10. It comes before its key frame, and the worker returns it to the
  * transcode role. Anything on demand needs level 10, too.
  *
+ * DUE, LENT and ranges (pool/loan.h) never leave their node, so they need no level.
+ *
  * Ticks count TIMELINE_HZ (90000). A PART follows the RENDITION that describes it. BEAT comes from
  * the transcode role's loop, not from the worker. When a node halts or is cut off, the link stays
  * open and only the beats stop. */
@@ -66,6 +73,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "media/pool/pool.h"
 
 #define WIRE_VERSION     1
 #define WIRE_HEADER_SIZE 12
@@ -89,6 +97,7 @@ enum wire_type {
     WIRE_FINISH = 6, /* no more input: send the rest, then END */
     WIRE_WATCH = 7,
     WIRE_DATE = 8, /* corrects the wall clock of START */
+    WIRE_LENT = 12,
     WIRE_RENDITION = 16,
     WIRE_PART = 17,
     WIRE_THUMBNAIL = 18,
@@ -98,6 +107,7 @@ enum wire_type {
     WIRE_END = 22,
     WIRE_BEAT = 23, /* the node is alive */
     WIRE_CHUNK = 24,
+    WIRE_DUE = 28,
 };
 
 enum wire_warning {
@@ -185,6 +195,10 @@ struct wire_rendition {
     bool paused; /* no parts follow until the next description */
 };
 
+struct wire_range {
+    uint32_t at, offset, len;
+};
+
 struct wire_part {
     uint8_t rendition;
     bool independent, last;
@@ -193,6 +207,8 @@ struct wire_part {
     int64_t start;
     const uint8_t *data;
     size_t len;
+    const uint8_t *ranges; /* from wire_put_range */
+    uint16_t n_ranges;
 };
 
 struct wire_thumbnail {
@@ -215,16 +231,22 @@ struct wire_frame {
     size_t len;
     size_t size; /* with its header: bytes to consume */
     uint8_t track;
+    struct wire_span lent; /* after wire_resolve_lent: the sample */
 };
 
 /* 1: *ret_frame is the first frame of the buffer. 0: it is not complete yet. Negative:
  * WEIR_ECORRUPT, WEIR_EVERSION, WEIR_ETOOBIG: the stream is lost. */
 int wire_next(const uint8_t *data, size_t len, struct wire_frame *ret_frame, struct error *err);
+/* The same as soon as the header is complete. The payload is not checked, and must not be read. */
+int wire_peek(const uint8_t *data, size_t len, struct wire_frame *ret_frame, struct error *err);
 
 /* Each appends one frame; errors: see bytes_error(out). */
 void wire_put_start(struct bytes *out, const struct wire_start *m);
 void wire_put_config(struct bytes *out, enum wire_type type, const uint8_t *config, size_t len);
 void wire_put_video(struct bytes *out, const struct wire_video *m);
+/* The same without the sample, which the caller sends behind it. */
+void wire_put_video_head(struct bytes *out, const struct wire_video *m);
+void wire_put_lent(struct bytes *out, const struct wire_video *m, uint32_t offset);
 void wire_put_audio(struct bytes *out, const struct wire_audio *m);
 void wire_put_track(struct bytes *out, const struct wire_track *m);
 void wire_put_watch(struct bytes *out, const struct wire_watch *m);
@@ -233,9 +255,19 @@ void wire_put_chunk(struct bytes *out, const struct wire_chunk *m);
 void wire_put_empty(struct bytes *out, enum wire_type type); /* FINISH, END, BEAT */
 void wire_put_rendition(struct bytes *out, const struct wire_rendition *m);
 void wire_put_part(struct bytes *out, const struct wire_part *m);
+void wire_put_due(struct bytes *out, int64_t ticks);
 void wire_put_thumbnail(struct bytes *out, const struct wire_thumbnail *m);
 void wire_put_warning(struct bytes *out, enum wire_warning code, const char *text);
 void wire_put_error(struct bytes *out, const char *text);
+
+/* Sets length and checksum of the last frame of `out`, which starts at `at`. */
+void wire_seal(struct bytes *out, size_t at);
+void wire_put_range(struct bytes *ranges, const struct wire_range *range);
+struct wire_range wire_part_range(const struct wire_part *m, unsigned i);
+/* With its ranges. After wire_get_part it is at most WIRE_PAYLOAD_MAX. */
+uint64_t wire_part_size(const struct wire_part *m);
+/* Turns a LENT frame into a VIDEO frame. WEIR_EPROTO. */
+int wire_resolve_lent(struct wire_frame *f, const struct pool_view *pool);
 
 /* WEIR_EPROTO when the payload is malformed. Results borrow from the frame. */
 int wire_get_start(const struct wire_frame *f, struct wire_start *ret);
@@ -246,6 +278,7 @@ int wire_get_date(const struct wire_frame *f, struct wire_date *ret);
 int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret);
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret);
 int wire_get_part(const struct wire_frame *f, struct wire_part *ret);
+int wire_get_due(const struct wire_frame *f, int64_t *ret_ticks);
 int wire_get_thumbnail(const struct wire_frame *f, struct wire_thumbnail *ret);
 int wire_get_text(const struct wire_frame *f, struct wire_text *ret);
 

@@ -3,8 +3,11 @@
 #include <stdio.h>
 
 #include "base/env_call.h"
+#include "base/system/blocks.h"
 
 #define SUSPECT "~"
+/* Below this, a second write to the disk costs more than the page cache does. */
+#define DIRECT_MIN (64u << 10)
 
 static void path_of(const struct store_file *f, const char *end, char ret_path[STORE_PATH_MAX])
 {
@@ -126,6 +129,19 @@ static int prepare_write(struct store_file *f, struct store_change *change, uint
     return rc == 0 && position > end ? store_file_suspect(f, change) : rc;
 }
 
+static int write_bytes(struct store_file *f, uint64_t position, const struct http_body *bytes)
+{
+    size_t done = 0;
+    if (bytes->len >= DIRECT_MIN) {
+        ssize_t n = env_file_write_blocks(f->handle, bytes->data, bytes->len, position);
+        if (n < 0) {
+            return (int)n;
+        }
+        done = (size_t)n;
+    }
+    return env_file_pwrite(f->handle, bytes->data + done, bytes->len - done, position + done, NULL);
+}
+
 int store_file_write(struct store_file *f, struct store_change *change, uint64_t position,
                      const struct http_body *bytes)
 {
@@ -134,7 +150,7 @@ int store_file_write(struct store_file *f, struct store_change *change, uint64_t
     if (rc != 0) {
         return rc;
     }
-    rc = env_file_pwrite(f->handle, bytes->data, bytes->len, position, NULL);
+    rc = write_bytes(f, position, bytes);
     rc = rc == 0 ? env_file_sync(f->handle, NULL) : rc;
     if (rc == 0 && !f->entry_synced) {
         folder_of(f, folder);

@@ -214,3 +214,36 @@ bool direct_write(struct direct *d, const struct env_io *io, int *ret_status)
     *ret_status = rc;
     return true;
 }
+
+/* The buffer starts with the bytes before `offset` in its block. */
+static int put_blocks(struct direct *d, const uint8_t *data, uint64_t offset, uint64_t end)
+{
+    int rc = 0;
+    while (rc == 0 && offset < end) {
+        size_t have = offset % BLOCK, room = BOUNCE_BYTES - have;
+        size_t n = end - offset < room ? (size_t)(end - offset) : room;
+        memcpy(buffer + have, data, n);
+        rc = put(d, buffer, have + n, 0, offset - have);
+        data += n;
+        offset += n;
+    }
+    return rc;
+}
+
+ssize_t direct_write_blocks(int fd, const void *data, size_t n, uint64_t offset)
+{
+    struct direct d = {.fd = fd, .direct_fd = fd, .block_at = NOWHERE};
+    uint64_t end = (offset + n) / BLOCK * BLOCK;
+    if (end <= offset || bounce_buffer() == NULL || head_read(&d, offset, buffer) != 0 ||
+        fcntl(fd, F_SETFL, O_DIRECT) != 0) {
+        return 0;
+    }
+    int rc = put_blocks(&d, data, offset, end);
+    if (fcntl(fd, F_SETFL, 0) != 0) {
+        return error_from_errno(errno);
+    }
+    if (rc == error_from_errno(EINVAL)) {
+        return 0; /* the disk has larger blocks */
+    }
+    return rc == 0 ? (ssize_t)(end - offset) : rc;
+}

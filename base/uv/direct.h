@@ -25,6 +25,8 @@ void direct_forget(struct direct *d); /* NULL is allowed */
 /* Writes the whole request. False: direct writes don't work here (file system, memory), and nothing
  * was written; use the page cache. */
 bool direct_write(struct direct *d, const struct env_io *io, int *ret_status);
+/* env_file_write_blocks, for any file: it adds no zeros. */
+ssize_t direct_write_blocks(int fd, const void *data, size_t n, uint64_t offset);
 /* Frees the buffer of a thread that has written and now ends. */
 void direct_thread_end(void);
 

@@ -135,6 +135,12 @@ int disk_pwrite(struct env_file *file, const void *buf, size_t n, uint64_t offse
     return 0;
 }
 
+ssize_t disk_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset)
+{
+    changed(file);
+    return direct_write_blocks(fd_of(file), buf, n, offset);
+}
+
 int disk_sync(struct env_file *file, struct error *err)
 {
     /* Not repeated on EINTR or any other failure: the kernel may have dropped the dirty pages. */

@@ -1,5 +1,5 @@
-// The CPU time of one more stream: the slope between two numbers of streams. Weir stores each twice.
-// It runs at the same time as nginx-rtmp, so that both meet the same noise.
+// The CPU time of one more stream: the slope between two numbers of streams.
+// Weir and nginx-rtmp run at the same time, so that both meet the same noise.
 import * as ingest from '../lib/ingest.mjs';
 import { print } from '../lib/run.mjs';
 

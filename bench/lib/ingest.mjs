@@ -10,6 +10,7 @@ import { start, stops, sum, words } from './run.mjs';
 const FPS = 30;
 const SEGMENT_S = 2;
 const WARM_SEGMENTS = 5; // before the measurement, so that buffers and caches have their size
+const START_GAP_MS_MAX = 500;
 const SOUND_KBPS = 128;
 const run = promisify(execFile);
 
@@ -127,7 +128,7 @@ export async function addStreams(server, total, clip) {
     start('ffmpeg', [...input, ...words('-c copy -f flv'), stream.url], { killSignal: 'SIGKILL' });
     server.streams.push({ ...stream, clip });
     // Real streams do not send their frames or finish their parts together.
-    await sleep((Math.random() * 2 * SEGMENT_S * 1000) / added.length);
+    await sleep(Math.random() * START_GAP_MS_MAX);
   }
   for (const stream of added) {
     const isWarm = async () => (await newestSegment(stream)).number >= WARM_SEGMENTS;

@@ -20,11 +20,12 @@ static bool is_start_code(const uint8_t *data, size_t len)
            (data[2] == 1 || (len >= 4 && data[2] == 0 && data[3] == 1));
 }
 
-static void put_nal(struct bytes *out, const uint8_t *nal, size_t len, struct h264_unit *u)
+/* False: it is dropped. */
+static bool see_nal(const uint8_t *nal, size_t len, struct h264_unit *u)
 {
     uint8_t type = len > 0 ? nal[0] & 0x1f : 0;
     if (type == 0 || type > NAL_DEFINED_MAX || type == NAL_DELIMITER) {
-        return;
+        return false;
     }
     if (type == NAL_SPS && u->sps == NULL) {
         u->sps = nal;
@@ -36,8 +37,15 @@ static void put_nal(struct bytes *out, const uint8_t *nal, size_t len, struct h2
     u->picture = u->picture || (type >= NAL_SLICE && type <= NAL_IDR);
     u->idr = u->idr || type == NAL_IDR;
     u->recovery = u->recovery || (type == NAL_SEI && len > 1 && nal[1] == SEI_RECOVERY_POINT);
-    bytes_put_be32(out, (uint32_t)len);
-    bytes_put(out, nal, len);
+    return true;
+}
+
+static void put_nal(struct bytes *out, const uint8_t *nal, size_t len, struct h264_unit *u)
+{
+    if (see_nal(nal, len, u)) {
+        bytes_put_be32(out, (uint32_t)len);
+        bytes_put(out, nal, len);
+    }
 }
 
 /* Position of the next start code, with the zeros before it; `len` when there is none. */
@@ -117,6 +125,31 @@ void h264_put_unit(struct bytes *out, const uint8_t *data, size_t len, unsigned 
         }
     }
     *ret_unit = u;
+}
+
+bool h264_find_unit(const uint8_t *data, size_t len, size_t *ret_from, struct h264_unit *ret_unit)
+{
+    struct h264_unit u = {0};
+    size_t from = 0;
+    if (!has_lengths(data, len, 4)) {
+        return false;
+    }
+    for (size_t at = 0; at < len;) {
+        size_t n = load_be32(data + at);
+        const uint8_t *nal = data + at + 4;
+        bool is_first = at == from;
+        at += 4 + n;
+        if (see_nal(nal, n, &u)) {
+            continue;
+        }
+        if (!is_first || is_start_code(nal, n)) {
+            return false;
+        }
+        from = at;
+    }
+    *ret_from = from;
+    *ret_unit = u;
+    return true;
 }
 
 bool h264_put_config(struct bytes *out, const struct h264_unit *u)

@@ -24,6 +24,9 @@ struct h264_unit {
  * configuration. Errors: see bytes_error(out). */
 void h264_put_unit(struct bytes *out, const uint8_t *data, size_t len, unsigned length_size,
                    struct h264_unit *ret_unit);
+/* The same without a copy, for lengths of 4 bytes. True: h264_put_unit would append exactly the
+ * bytes from *ret_from on. */
+bool h264_find_unit(const uint8_t *data, size_t len, size_t *ret_from, struct h264_unit *ret_unit);
 /* Appends an AVCDecoderConfigurationRecord with these two parameter sets of 4 to 65535 bytes; else
  * nothing, and returns false. */
 bool h264_put_config(struct bytes *out, const struct h264_unit *unit);

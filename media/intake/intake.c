@@ -36,8 +36,9 @@ struct video {
     bool known; /* there is a configuration */
     bool due;   /* send it before the encoder's next key frame: repeated ones use the old one */
     struct codec_video avc;
-    struct bytes unit; /* NAL units since the last picture */
-    struct bytes key;  /* a key frame with its parameter sets */
+    struct bytes unit;        /* NAL units since the last picture */
+    struct wire_span picture; /* in `unit`, or in its packet if that needs no repair */
+    struct pool_buffer key;   /* a key frame with its parameter sets */
     struct freeze freeze;
     unsigned length_size; /* of NAL units in packets */
     bool held_key;        /* one of the packets in `unit` was marked as a key frame */
@@ -69,6 +70,7 @@ struct intake {
     struct video video;
     struct audio audio;
     struct fill_budget budget;
+    struct pool *pool;
     struct bytes config;   /* scratch */
     struct tracks *tracks; /* NULL: the encoder has sent no others */
 };
@@ -82,7 +84,6 @@ int intake_new(int64_t start_ms, const struct intake_events *events, struct inta
     in->events = *events;
     timeline_init(&in->timeline, start_ms);
     bytes_init(&in->video.unit, UNIT_MAX);
-    bytes_init(&in->video.key, UNIT_MAX);
     freeze_init(&in->video.freeze);
     bytes_init(&in->audio.last, RTMP_MESSAGE_MAX);
     bytes_init(&in->config, 256u << 10);
@@ -100,12 +101,16 @@ void intake_free(struct intake *in)
         return;
     }
     bytes_close(&in->video.unit);
-    bytes_close(&in->video.key);
     freeze_close(&in->video.freeze);
     bytes_close(&in->audio.last);
     bytes_close(&in->config);
     tracks_free(in->tracks);
     free(in);
+}
+
+void intake_set_pool(struct intake *in, struct pool *pool)
+{
+    in->pool = pool;
 }
 
 void intake_set_clock(struct intake *in, int64_t now_ms)
@@ -321,17 +326,24 @@ static bool collect_other(struct video *v, const struct flv_packet *p)
 {
     bool useful = v->known && v->avc.id == p->codec && (p->key || !v->due);
     bytes_reset(&v->unit);
-    bytes_put(&v->unit, p->data, useful ? p->len : 0);
+    v->picture = (struct wire_span){p->data, p->len};
     v->held_key = useful && p->key;
     v->n_useless = useful ? 0 : v->n_useless + 1;
-    return useful && bytes_error(&v->unit) == 0;
+    return useful;
 }
 
 /* Adds the packet's NAL units to those waiting for a picture. False: there is none yet. */
 static bool collect(struct intake *in, const struct flv_packet *p, struct h264_unit *ret_unit)
 {
     struct video *v = &in->video;
-    h264_put_unit(&v->unit, p->data, p->len, v->length_size, ret_unit);
+    size_t from = 0;
+    if (v->known && v->unit.len == 0 && v->length_size == 4 &&
+        h264_find_unit(p->data, p->len, &from, ret_unit) && ret_unit->picture) {
+        v->picture = (struct wire_span){p->data + from, p->len - from};
+    } else {
+        h264_put_unit(&v->unit, p->data, p->len, v->length_size, ret_unit);
+        v->picture = (struct wire_span){v->unit.data, v->unit.len};
+    }
     take_parameters(in, ret_unit);
     if (ret_unit->damaged) {
         skip(in, "damaged NAL unit");
@@ -394,13 +406,16 @@ static int miss_key_frame(struct intake *in, int64_t now, struct error *err)
 
 /* Key frames get their parameter sets. Tools that read only the first init segment of a playlist, or
  * the first description in an MP4 file, then follow a change of size or profile. */
-static void add_parameters(struct video *v, struct wire_video *frame)
+static void add_parameters(struct intake *in, struct wire_video *frame)
 {
-    bytes_reset(&v->key);
-    nal_put_with_parameters(&v->key, &v->avc, frame->data, frame->len);
-    if (bytes_error(&v->key) == 0) {
-        frame->data = v->key.data;
-        frame->len = v->key.len;
+    struct video *v = &in->video;
+    struct bytes *key = &v->key.bytes;
+    /* Their lengths grow from 2 bytes to 4. */
+    pool_buffer_open(&v->key, in->pool, frame->len + 2 * (size_t)v->avc.config_len);
+    nal_put_with_parameters(key, &v->avc, frame->data, frame->len);
+    if (bytes_error(key) == 0) {
+        frame->data = key->data;
+        frame->len = key->len;
     }
 }
 
@@ -420,7 +435,7 @@ static bool emit_picture(struct intake *in, const struct wire_video *frame, int6
     enum nal_parameters parameters = nal_parameters(&v->avc, frame->data, frame->len);
     v->own_parameters = v->own_parameters || parameters == NAL_PARAMETERS_OTHER;
     if (frame->key && parameters == NAL_PARAMETERS_NONE && !v->own_parameters) {
-        add_parameters(v, &out);
+        add_parameters(in, &out);
     }
     if (!freeze_see(&v->freeze, &out)) {
         return false;
@@ -448,7 +463,7 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
     v->marked = v->marked || v->held_key;
     v->n_unmarked += !v->marked && u.idr;
     struct wire_video frame = {
-        .key = p->key || (v->marked && u.idr), .data = v->unit.data, .len = v->unit.len};
+        .key = p->key || (v->marked && u.idr), .data = v->picture.data, .len = v->picture.len};
     int64_t ticks = in->timeline.video_ticks;
     timeline_video(&in->timeline, timestamp_ms, p->composition_ms, &frame.dts, &frame.composition);
     int64_t now = in->timeline.video.out_ms;
@@ -468,6 +483,7 @@ static int on_picture(struct intake *in, uint32_t timestamp_ms, const struct flv
         in->timeline.video_ticks = MAX(ticks, v->freeze.last_dts);
     }
     v->held_key = false;
+    pool_buffer_close(&v->key);
     bytes_reset(&v->unit);
     fill_sound(in);
     return rc;

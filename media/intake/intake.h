@@ -43,6 +43,8 @@ struct intake_events {
 int intake_new(int64_t start_ms, const struct intake_events *events, struct intake **ret_intake);
 void intake_free(struct intake *in); /* may be NULL */
 
+/* Key frames that get parameter sets are written to this pool. It is borrowed, and may be NULL. */
+void intake_set_pool(struct intake *in, struct pool *pool);
 /* The node's monotonic time, which limits filling (fill_budget.h). Call it before each message. */
 void intake_set_clock(struct intake *in, int64_t now_ms);
 

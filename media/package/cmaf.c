@@ -301,6 +301,11 @@ static size_t put_traf(struct bytes *b, uint32_t id, const struct cmaf_run *run)
     return offset;
 }
 
+static size_t run_size(const struct cmaf_run *run)
+{
+    return run->n_samples > 0 ? run->len + run->lent_len : 0;
+}
+
 void cmaf_put_fragment(struct bytes *out, uint32_t sequence, const struct cmaf_run *video,
                        const struct cmaf_run *audio)
 {
@@ -321,17 +326,16 @@ void cmaf_put_fragment(struct bytes *out, uint32_t sequence, const struct cmaf_r
         store_be32(out->data + video_offset, (uint32_t)data);
     }
     if (bytes_error(out) == 0 && audio_offset > 0) {
-        store_be32(out->data + audio_offset,
-                   (uint32_t)(data + (video->n_samples > 0 ? video->len : 0)));
+        store_be32(out->data + audio_offset, (uint32_t)(data + run_size(video)));
     }
-    size_t mdat = box(out, "mdat");
+    bytes_put_be32(out, (uint32_t)(8 + run_size(video) + run_size(audio)));
+    bytes_put(out, "mdat", 4);
     if (video->n_samples > 0) {
         bytes_put(out, video->data, video->len);
     }
     if (audio->n_samples > 0) {
         bytes_put(out, audio->data, audio->len);
     }
-    box_end(out, mdat);
 }
 
 /* --- Pictures alone --- */

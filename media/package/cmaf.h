@@ -28,6 +28,9 @@ struct cmaf_run {
     uint32_t n_samples; /* 0: the track is absent from the fragment */
     const uint8_t *data;
     size_t len;
+    /* NULL, or for each sample: its bytes if they are not in `data`, else NULL. Only for video. */
+    const uint8_t *const *lent;
+    size_t lent_len; /* of those together */
 };
 
 /* The value of CODECS in playlists. Either may be NULL. */
@@ -38,6 +41,7 @@ void cmaf_hide_sound(uint8_t *data, size_t len);
 /* One of `video` and `audio` may be NULL. Errors: see bytes_error(out). */
 void cmaf_put_init(struct bytes *out, const struct codec_video *video,
                    const struct codec_audio *audio);
+/* It ends with the `data` of both runs. Lent samples are left out: the caller inserts them. */
 void cmaf_put_fragment(struct bytes *out, uint32_t sequence, const struct cmaf_run *video,
                        const struct cmaf_run *audio);
 

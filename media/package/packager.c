@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "media/package/pending.h"
 
@@ -62,6 +63,11 @@ void packager_free(struct packager *p)
     pending_close(&p->video);
     pending_close(&p->audio);
     free(p);
+}
+
+void packager_set_pool(struct packager *p, struct pool_view pool)
+{
+    p->video.pool = pool;
 }
 
 void packager_set_target(struct packager *p, uint32_t target_ms)
@@ -181,6 +187,7 @@ static int close_part(struct packager *p, int64_t end, bool last, uint32_t n_vid
     if (rc < 0) {
         return rc;
     }
+    int64_t limit = last ? end + (int64_t)p->target_ms * (CMAF_VIDEO_HZ / 1000) : segment_limit(p);
     struct packager_part part = {
         .msn = p->msn,
         .part = p->part,
@@ -190,6 +197,7 @@ static int close_part(struct packager *p, int64_t end, bool last, uint32_t n_vid
         .independent = n_video > 0 && p->video.samples[0].sync,
         .last = last,
         .target_ms = p->target_ms,
+        .next_due = MIN(end + p->options.part_ticks, limit),
         .video = pending_run(&p->video, n_video),
         .audio = pending_run(&p->audio, n_audio),
     };

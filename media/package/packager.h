@@ -37,6 +37,7 @@ struct packager_part {
     int32_t composition; /* of its key frame, first shown at start + composition */
     bool independent, last;
     uint32_t target_ms; /* target duration; 0 before the first segment's last part */
+    int64_t next_due;   /* as in a DUE frame */
     struct cmaf_run video, audio;
 };
 
@@ -59,6 +60,8 @@ struct packager_options {
 int packager_new(const struct packager_options *options, const struct packager_events *events,
                  struct packager **ret_packager);
 void packager_free(struct packager *p);
+/* Pictures that lie in the pool are not copied: parts have them as lent. Before the first frame. */
+void packager_set_pool(struct packager *p, struct pool_view pool);
 /* The broadcast's declared target duration; 0: the first segment decides. */
 void packager_set_target(struct packager *p, uint32_t target_ms);
 

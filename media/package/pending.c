@@ -12,6 +12,7 @@ void pending_init(struct pending *q)
 void pending_close(struct pending *q)
 {
     free(q->samples);
+    free(q->lent);
     bytes_close(&q->data);
     pending_init(q);
 }
@@ -30,6 +31,13 @@ static int reserve(struct pending *q, struct error *err)
         return error_set(err, WEIR_ENOMEM, "%u frames in one part", q->n);
     }
     q->samples = samples;
+    if (q->pool.base != NULL) {
+        const uint8_t **lent = realloc(q->lent, cap * sizeof(*lent));
+        if (lent == NULL) {
+            return error_set(err, WEIR_ENOMEM, "%u frames in one part", q->n);
+        }
+        q->lent = lent;
+    }
     q->cap = cap;
     return 0;
 }
@@ -39,6 +47,23 @@ void pending_extend(struct pending *q, int64_t end)
     if (q->n > 0 && end > q->last && end - q->last <= UINT32_MAX) {
         q->samples[q->n - 1].duration = (uint32_t)(end - q->last);
     }
+}
+
+static int keep_bytes(struct pending *q, const uint8_t *data, size_t len)
+{
+    bool is_lent = pool_view_has(&q->pool, data);
+    if (q->data.len + q->lent_len + len > PENDING_BYTES_MAX) {
+        return WEIR_ETOOBIG;
+    }
+    if (q->lent != NULL) {
+        q->lent[q->n] = is_lent ? data : NULL;
+    }
+    if (is_lent) {
+        q->lent_len += len;
+    } else {
+        bytes_put(&q->data, data, len);
+    }
+    return bytes_error(&q->data);
 }
 
 int pending_add(struct pending *q, int64_t dts, struct cmaf_sample sample, const uint8_t *data,
@@ -52,9 +77,9 @@ int pending_add(struct pending *q, int64_t dts, struct cmaf_sample sample, const
     if (rc < 0) {
         return rc;
     }
-    bytes_put(&q->data, data, sample.size);
-    if (bytes_error(&q->data) != 0) {
-        return error_set(err, bytes_error(&q->data), "part of over %zu bytes", q->data.len);
+    rc = keep_bytes(q, data, sample.size);
+    if (rc < 0) {
+        return error_set(err, rc, "part of over %zu bytes", q->data.len + q->lent_len);
     }
     pending_extend(q, dts);
     if (q->n == 0) {
@@ -67,10 +92,17 @@ int pending_add(struct pending *q, int64_t dts, struct cmaf_sample sample, const
 
 struct cmaf_run pending_run(const struct pending *q, uint32_t n)
 {
-    struct cmaf_run run = {
-        .dts = q->dts, .samples = q->samples, .n_samples = n, .data = q->data.data};
+    struct cmaf_run run = {.dts = q->dts,
+                           .samples = q->samples,
+                           .n_samples = n,
+                           .data = q->data.data,
+                           .lent = q->lent};
     for (uint32_t i = 0; i < n; i++) {
-        run.len += q->samples[i].size;
+        if (q->lent != NULL && q->lent[i] != NULL) {
+            run.lent_len += q->samples[i].size;
+        } else {
+            run.len += q->samples[i].size;
+        }
     }
     return run;
 }
@@ -83,6 +115,10 @@ void pending_drop(struct pending *q, const struct cmaf_run *run)
     if (run->n_samples > 0) {
         q->n -= run->n_samples;
         memmove(q->samples, q->samples + run->n_samples, q->n * sizeof(*q->samples));
+    }
+    if (q->lent != NULL) {
+        memmove(q->lent, q->lent + run->n_samples, q->n * sizeof(*q->lent));
+        q->lent_len -= run->lent_len;
     }
     bytes_consume(&q->data, run->len);
 }

@@ -4,6 +4,7 @@
 #define MEDIA_PACKAGE_PENDING_H
 
 #include "media/package/cmaf.h"
+#include "media/pool/pool.h"
 
 #define PENDING_SAMPLES_MAX 16384
 #define PENDING_BYTES_MAX   (32u << 20)
@@ -14,6 +15,9 @@ struct pending {
     int64_t dts;  /* of the first */
     int64_t last; /* of the last */
     struct bytes data;
+    struct pool_view pool; /* samples that lie in it are not copied; set it before the first */
+    const uint8_t **lent;  /* as in a run */
+    size_t lent_len;
 };
 
 void pending_init(struct pending *q);

@@ -5,7 +5,8 @@
 
 #define CHUNK_SIZE_DEFAULT 128
 #define TIMESTAMP_EXTENDED 0xffffffu
-#define BODY_KEEP_MAX      (64u << 10) /* a larger buffer is freed after its message */
+/* The pool gives a message its memory at once, and its header may promise too much. */
+#define POOLED_MAX (1u << 20)
 
 void rtmp_reader_init(struct rtmp_reader *reader)
 {
@@ -16,7 +17,7 @@ void rtmp_reader_init(struct rtmp_reader *reader)
 void rtmp_reader_close(struct rtmp_reader *reader)
 {
     for (size_t i = 0; i < RTMP_CHUNK_STREAMS_MAX; i++) {
-        bytes_close(&reader->streams[i].body);
+        pool_buffer_close(&reader->streams[i].body);
     }
     rtmp_reader_init(reader);
 }
@@ -33,7 +34,6 @@ static struct rtmp_chunk_stream *stream_find(struct rtmp_reader *reader, uint32_
                 return NULL;
             }
             s->id = id;
-            bytes_init(&s->body, RTMP_MESSAGE_MAX);
             return s;
         }
     }
@@ -42,12 +42,9 @@ static struct rtmp_chunk_stream *stream_find(struct rtmp_reader *reader, uint32_
 
 static void stream_drop(struct rtmp_reader *reader, struct rtmp_chunk_stream *s)
 {
-    reader->assembled_bytes -= s->body.len;
+    reader->assembled_bytes -= s->body.bytes.len;
     s->partial = false;
-    if (s->body.cap > BODY_KEEP_MAX) {
-        bytes_close(&s->body);
-    }
-    bytes_reset(&s->body);
+    pool_buffer_close(&s->body);
 }
 
 int rtmp_reader_set_chunk_size(struct rtmp_reader *reader, uint32_t size, struct error *err)
@@ -165,12 +162,14 @@ static int read_header(struct rtmp_reader *reader, struct cursor *in, struct err
     }
     if (!s->partial) {
         begin_message(s, &h);
+        bool is_pooled = s->type == RTMP_VIDEO && s->length <= POOLED_MAX;
+        pool_buffer_open(&s->body, is_pooled ? reader->pool : NULL, s->length);
     }
     if (s->length > RTMP_MESSAGE_MAX) {
         return error_set(err, WEIR_ETOOBIG, "rtmp: message of %u bytes (limit %u)", s->length,
                          RTMP_MESSAGE_MAX);
     }
-    uint32_t left = s->length - (uint32_t)s->body.len;
+    uint32_t left = s->length - (uint32_t)s->body.bytes.len;
     reader->chunk_left = left < reader->chunk_size ? left : reader->chunk_size;
     reader->current = s;
     *in = c;
@@ -186,9 +185,9 @@ static int read_payload(struct rtmp_reader *reader, struct cursor *in, struct er
         return error_set(err, WEIR_ETOOBIG, "rtmp: over %u bytes of unfinished messages",
                          reader->assembly_max);
     }
-    bytes_put(&s->body, cursor_take(in, n), n);
-    if (bytes_error(&s->body) != 0) {
-        return error_set(err, bytes_error(&s->body), "rtmp: message of %u bytes", s->length);
+    bytes_put(&s->body.bytes, cursor_take(in, n), n);
+    if (bytes_error(&s->body.bytes) != 0) {
+        return error_set(err, bytes_error(&s->body.bytes), "rtmp: message of %u bytes", s->length);
     }
     reader->assembled_bytes += n;
     reader->chunk_left -= (uint32_t)n;
@@ -220,13 +219,13 @@ int rtmp_reader_next(struct rtmp_reader *reader, struct cursor *in,
         if (reader->chunk_left > 0) {
             return 0;
         }
-        if (s->body.len < s->length) {
+        if (s->body.bytes.len < s->length) {
             reader->current = NULL;
             continue;
         }
         s->partial = false;
-        *ret_message =
-            (struct rtmp_message){s->type, s->timestamp_ms, s->stream_id, s->body.data, s->length};
+        *ret_message = (struct rtmp_message){s->type, s->timestamp_ms, s->stream_id,
+                                             s->body.bytes.data, s->length};
         return 1;
     }
 }

@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "media/pool/pool.h"
 #include "media/rtmp/rtmp.h"
 
 struct rtmp_message {
@@ -31,7 +32,7 @@ struct rtmp_chunk_stream {
     bool has_extended, partial; /* partial: a message is half received */
     uint8_t type;
     uint32_t stream_id, length;
-    struct bytes body;
+    struct pool_buffer body;
 };
 
 struct rtmp_reader {
@@ -40,6 +41,7 @@ struct rtmp_reader {
     uint32_t chunk_size, chunk_left;
     uint32_t assembly_max; /* bytes in half-received messages */
     size_t assembled_bytes;
+    struct pool *pool; /* for video messages; borrowed; may be NULL */
 };
 
 void rtmp_reader_init(struct rtmp_reader *reader);

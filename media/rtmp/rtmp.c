@@ -616,6 +616,11 @@ int rtmp_receive(struct rtmp *r, const uint8_t *data, size_t n, struct error *er
     return fresh || !rtmp_wants_input(r) ? 0 : parse_kept(r, err);
 }
 
+void rtmp_set_pool(struct rtmp *r, struct pool *pool)
+{
+    r->reader.pool = pool;
+}
+
 int rtmp_publish_accept(struct rtmp *r, struct error *err)
 {
     assert(r->state == RTMP_ASKED);

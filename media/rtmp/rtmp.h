@@ -28,6 +28,7 @@
 #define RTMP_OUTPUT_MAX         (64u << 10)
 #define RTMP_INPUT_MAX          (1u << 20)
 
+struct pool;
 struct rtmp;
 
 enum rtmp_media { RTMP_AUDIO = 8, RTMP_VIDEO = 9 };
@@ -63,6 +64,9 @@ const char *rtmp_encoder(const struct rtmp *rtmp);
 /* `events` is copied. WEIR_ENOMEM. */
 int rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp);
 void rtmp_free(struct rtmp *rtmp); /* may be NULL */
+
+/* Video messages are put together in this pool from now on. It is borrowed, and may be NULL. */
+void rtmp_set_pool(struct rtmp *rtmp, struct pool *pool);
 
 /* Bytes from the peer, in any slicing. A negative result ends the session: send the content of
  * rtmp_output, then close the connection. WEIR_EPROTO (with a text), WEIR_ETOOBIG, WEIR_ENOMEM,

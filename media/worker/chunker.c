@@ -9,6 +9,13 @@
 /* Encoders round decoding and composition times to ms, each by itself. */
 #define ROUNDING_TICKS (2 * CMAF_VIDEO_HZ / 1000)
 
+/* Precedes each frame in `kept`. A lent picture is only inserted when the frame is sent. */
+struct kept_head {
+    size_t len;
+    const uint8_t *lent;
+    size_t lent_len, sound_len; /* the sound follows it, and ends the frame */
+};
+
 void chunker_init(struct chunker *c, struct outlet *outlet, uint8_t rendition)
 {
     *c = (struct chunker){.outlet = outlet, .rendition = rendition};
@@ -28,12 +35,35 @@ void chunker_close(struct chunker *c)
     pthread_mutex_destroy(&c->lock);
 }
 
+/* Sends the kept frames from that position on. */
+static void send_kept(struct chunker *c, size_t at)
+{
+    struct bytes out;
+    bytes_init(&out, CHUNKER_KEPT_MAX);
+    while (at < c->kept.len) {
+        struct kept_head head;
+        memcpy(&head, c->kept.data + at, sizeof(head));
+        const uint8_t *frame = c->kept.data + at + sizeof(head);
+        size_t begin = out.len, sound_at = head.len - head.sound_len;
+        bytes_put(&out, frame, sound_at);
+        bytes_put(&out, head.lent, head.lent_len);
+        bytes_put(&out, frame + sound_at, head.sound_len);
+        if (head.lent_len > 0) {
+            wire_seal(&out, begin);
+        }
+        at += sizeof(head) + head.len;
+    }
+    if (outlet_send(c->outlet, &out) != 0) {
+        bytes_reset(&c->kept);
+    }
+}
+
 void chunker_watch(struct chunker *c, const struct wire_watch *watch)
 {
     pthread_mutex_lock(&c->lock);
     c->watched = (watch->wanted >> c->rendition & 1) != 0;
     if ((watch->repeated >> c->rendition & 1) != 0) {
-        (void)outlet_write(c->outlet, c->kept.data, c->kept.len);
+        send_kept(c, 0);
     }
     pthread_mutex_unlock(&c->lock);
 }
@@ -107,6 +137,22 @@ static uint32_t sound_before(const struct chunker *c, int64_t moment)
 
 /* --- Chunks --- */
 
+static void keep_chunk(struct chunker *c, const struct wire_chunk *chunk,
+                       const struct cmaf_run *video, size_t sound_len)
+{
+    struct kept_head head = {.lent = video->lent != NULL ? video->lent[0] : NULL,
+                             .lent_len = video->lent_len,
+                             .sound_len = sound_len};
+    size_t at = c->kept.len;
+    c->lent_len = (at > 0 ? c->lent_len : 0) + head.lent_len;
+    bytes_put(&c->kept, &head, sizeof(head));
+    wire_put_chunk(&c->kept, chunk);
+    if (bytes_error(&c->kept) == 0) {
+        head.len = c->kept.len - at - sizeof(head);
+        memcpy(c->kept.data + at, &head, sizeof(head));
+    }
+}
+
 /* `head` has the times, and of a key frame the codecs; its init segment is in c->scratch. */
 static void send_chunk(struct chunker *c, const struct wire_chunk *head,
                        const struct cmaf_run *video, uint32_t n_sound)
@@ -123,12 +169,13 @@ static void send_chunk(struct chunker *c, const struct wire_chunk *head,
         chunk.init = (struct wire_span){c->scratch.data, init};
         chunk.caption = (struct wire_span){caption, outlet_caption(c->outlet, caption)};
         chunk.fragment = (struct wire_span){c->scratch.data + init, c->scratch.len - init};
-        wire_put_chunk(&c->kept, &chunk);
+        keep_chunk(c, &chunk, video, audio.len);
     }
-    if (bytes_error(&c->scratch) != 0 || bytes_error(&c->kept) != 0) {
+    if (bytes_error(&c->scratch) != 0 || bytes_error(&c->kept) != 0 ||
+        c->kept.len + c->lent_len > CHUNKER_KEPT_MAX) {
         bytes_reset(&c->kept);
     } else if (c->watched) {
-        (void)outlet_write(c->outlet, c->kept.data + at, c->kept.len - at);
+        send_kept(c, at);
     }
     bytes_reset(&c->scratch);
 }
@@ -166,7 +213,14 @@ static void send_picture(struct chunker *c, const struct wire_chunk *head,
     const struct cmaf_sample sample = {(uint32_t)duration, (uint32_t)frame->len,
                                        (int32_t)(frame->dts + frame->composition - dts),
                                        frame->key};
-    const struct cmaf_run video = {dts, &sample, 1, frame->data, frame->len};
+    struct cmaf_run video = {.dts = dts, .samples = &sample, .n_samples = 1};
+    if (pool_view_has(&c->outlet->pool, frame->data)) {
+        video.lent = &frame->data;
+        video.lent_len = frame->len;
+    } else {
+        video.data = frame->data;
+        video.len = frame->len;
+    }
     send_chunk(c, head, &video, c->audio_is_new ? 0 : sound_before(c, sound_end));
     c->last_dts = frame->dts;
     c->declared_dts_max = dts + 2 * duration - 1;

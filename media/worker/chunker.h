@@ -24,6 +24,7 @@ struct chunker {
     pthread_mutex_t lock;
     bool watched;
     struct bytes kept, scratch;
+    size_t lent_len;          /* of the pictures that `kept` refers to */
     struct codec_audio audio; /* sample_rate 0: none */
     bool audio_is_new;        /* no key frame has announced it */
     struct pending sound;

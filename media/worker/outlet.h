@@ -11,6 +11,7 @@
 struct outlet {
     int fd;
     struct wire_start start; /* constant once there are threads */
+    struct pool_view pool;   /* the same; media/pool/loan.h says how long a picture stays */
     pthread_mutex_t lock;
     char caption[CAPTIONS_TEXT_MAX];
     struct dates dates;

@@ -27,6 +27,7 @@ void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
     chunker_init(&s->chunker, outlet, rendition);
     bytes_init(&s->init, 64u << 10);
     bytes_init(&s->fragment, WIRE_PAYLOAD_MAX);
+    bytes_init(&s->ranges, WIRE_PAYLOAD_MAX);
     bytes_init(&s->held, HELD_MAX);
 }
 
@@ -35,6 +36,7 @@ void sink_close(struct sink *s)
     chunker_close(&s->chunker);
     bytes_close(&s->init);
     bytes_close(&s->fragment);
+    bytes_close(&s->ranges);
     bytes_close(&s->held);
 }
 
@@ -214,14 +216,17 @@ void sink_resume(struct sink *s)
 
 /* --- Parts --- */
 
-static int sink_send(struct sink *s, const struct wire_part *part, uint32_t target_ms)
+static int sink_send(struct sink *s, const struct wire_part *part, const struct packager_part *cut)
 {
     bool hold = !s->known && s->outlet->start.target_duration_ms == 0;
     wire_put_part(&s->held, part);
     if (hold && !part->last) {
         return bytes_error(&s->held);
     }
-    int rc = s->described ? 0 : sink_describe(s, part, target_ms);
+    if (part->rendition == 0) {
+        wire_put_due(&s->held, cut->next_due);
+    }
+    int rc = s->described ? 0 : sink_describe(s, part, cut->target_ms);
     if (rc == 0) {
         rc = bytes_error(&s->held) != 0 ? bytes_error(&s->held)
                                         : outlet_write(s->outlet, s->held.data, s->held.len);
@@ -237,8 +242,29 @@ bool sink_skips(const struct sink *s, uint64_t msn, uint32_t part)
     return ahead < 0 || (ahead == 0 && part < next->part);
 }
 
+/* Fills s->ranges for a fragment of that length, and returns their number. */
+static uint16_t put_ranges(struct sink *s, const struct packager_part *part, size_t len)
+{
+    const struct cmaf_run *video = &part->video;
+    uint32_t at = (uint32_t)(len - part->audio.len - video->len);
+    uint16_t n = 0;
+    bytes_reset(&s->ranges);
+    for (uint32_t i = 0; video->lent != NULL && i < video->n_samples; i++) {
+        uint32_t size = video->samples[i].size;
+        if (video->lent[i] == NULL) {
+            at += size;
+            continue;
+        }
+        uint32_t offset = (uint32_t)(video->lent[i] - s->outlet->pool.base);
+        wire_put_range(&s->ranges, &(struct wire_range){at, offset, size});
+        n++;
+    }
+    return n;
+}
+
 static int sink_bytes(struct sink *s, const struct packager_part *part, const struct bytes *bytes)
 {
+    uint16_t n_ranges = put_ranges(s, part, bytes->len);
     const struct wire_part out = {.rendition = s->rendition.rendition,
                                   .independent = part->independent,
                                   .last = part->last,
@@ -247,18 +273,20 @@ static int sink_bytes(struct sink *s, const struct packager_part *part, const st
                                   .start = part->start,
                                   .duration = part->duration,
                                   .data = bytes->data,
-                                  .len = bytes->len};
-    int rc = bytes_error(bytes);
+                                  .len = bytes->len,
+                                  .ranges = s->ranges.data,
+                                  .n_ranges = n_ranges};
+    int rc = bytes_error(bytes) != 0 ? bytes_error(bytes) : bytes_error(&s->ranges);
     bool skips = sink_skips(s, part->msn, part->part);
     if (!skips || part->video.n_samples > 0) { /* rungs encode nothing for skipped parts */
-        s->segment_bytes += bytes->len;
+        s->segment_bytes += bytes->len + part->video.lent_len;
         s->segment_ticks += part->duration;
         s->segment_frames += part->video.n_samples;
     }
     if (skips) {
         s->rendition.discontinuity = false; /* the log has it already */
     } else if (rc == 0) {
-        rc = sink_send(s, &out, part->target_ms);
+        rc = sink_send(s, &out, part);
     }
     if (part->last) {
         sink_end_segment(s);

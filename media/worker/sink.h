@@ -25,7 +25,7 @@ struct sink {
     struct chunker chunker;
     bool thin, was_thin; /* now; in the open segment */
     struct wire_rendition rendition;
-    struct bytes init, fragment, held;
+    struct bytes init, fragment, ranges, held;
     bool described;         /* the last RENDITION sent is still correct */
     bool known;             /* one was sent */
     uint64_t segment_bytes; /* of the open segment */

@@ -138,6 +138,7 @@ static int on_start(struct worker *w, const struct wire_frame *f, struct error *
     if (rc < 0) {
         return error_set(err, rc, "starting: %s", error_name(rc));
     }
+    packager_set_pool(w->packager, w->outlet.pool);
     packager_set_target(w->packager, start->target_duration_ms != 0 ? start->target_duration_ms
                                                                     : start->first_target_ms);
     return 0;
@@ -328,7 +329,7 @@ static int on_finish(struct worker *w, const struct wire_frame *f, struct error 
     return rc;
 }
 
-static int handle(struct worker *w, const struct wire_frame *f, struct error *err)
+static int handle(struct worker *w, struct wire_frame *f, struct error *err)
 {
     static int (*const handlers[])(struct worker *, const struct wire_frame *, struct error *) = {
         [WIRE_START] = on_start,
@@ -341,6 +342,9 @@ static int handle(struct worker *w, const struct wire_frame *f, struct error *er
         [WIRE_DATE] = on_date,
     };
     size_t n = sizeof(handlers) / sizeof(handlers[0]);
+    if (f->type == WIRE_LENT && wire_resolve_lent(f, &w->outlet.pool) < 0) {
+        return error_set(err, WEIR_EPROTO, "picture outside of the pool");
+    }
     if (f->type >= n || handlers[f->type] == NULL) {
         return error_set(err, WEIR_EPROTO, "unknown frame type %u", f->type);
     }
@@ -427,6 +431,7 @@ int media_worker_main(int fd, const char *hardware)
     struct sandbox_options sandbox = {.keep_fd = fd, .memory_bytes = WORKER_MEMORY_BYTES};
     struct error err = {0};
     outlet_init(&w.outlet, fd);
+    w.outlet.pool = pool_view_map(WORKER_POOL_FD);
     blank_init(&w.blank, &w.outlet);
     bytes_init(&w.in, IN_MAX);
     sound_init(&w.converted);

@@ -7,6 +7,7 @@
 #define MEDIA_WORKER_WORKER_H
 
 #define WORKER_FD           3
+#define WORKER_POOL_FD      4 /* media/pool/pool.h; may be closed */
 #define WORKER_MEMORY_BYTES (2ul << 30)
 
 /* Does not return. `fd` is a connected stream socket or pipe, both ways. `hardware` is FFmpeg's

@@ -25,9 +25,13 @@ struct backlog_frame *backlog_ref(struct backlog_frame *f)
 
 void backlog_unref(struct backlog_frame *f)
 {
-    if (f != NULL && --f->refs == 0) {
-        free(f);
+    if (f == NULL || --f->refs > 0) {
+        return;
     }
+    if (f->pool != NULL) {
+        pool_release(f->pool, f->picture.data, f->picture.len);
+    }
+    free(f);
 }
 
 void backlog_close(struct backlog *b)
@@ -61,10 +65,39 @@ static void set_config(struct backlog *b, struct backlog_frame *f)
     *slot = f;
 }
 
+/* NULL: the pool has no room. */
+static struct backlog_frame *frame_in_pool(struct pool *pool, const struct wire_video *picture)
+{
+    struct backlog_frame *f = malloc(sizeof(*f));
+    const uint8_t *held = f != NULL ? pool_hold(pool, picture->data, picture->len) : NULL;
+    if (held == NULL) {
+        free(f);
+        return NULL;
+    }
+    *f = (struct backlog_frame){.refs = 1,
+                                .type = WIRE_VIDEO,
+                                .key_us = BACKLOG_NONE,
+                                .picture = *picture,
+                                .pool = pool,
+                                .len = sizeof(*f) + picture->len};
+    f->picture.data = held;
+    list_init(&f->link);
+    return f;
+}
+
 static struct backlog_frame *frame_of(struct backlog *b, const struct wire_track *input)
 {
+    bool is_picture = input->type == WIRE_VIDEO && input->track == 0;
+    struct backlog_frame *f = is_picture ? frame_in_pool(b->pool, &input->video) : NULL;
+    if (f != NULL) {
+        return f;
+    }
     wire_put_track(&b->scratch, input);
-    struct backlog_frame *f = backlog_frame_new(&b->scratch);
+    f = backlog_frame_new(&b->scratch);
+    if (f != NULL && is_picture) {
+        f->picture = input->video;
+        f->picture.data = f->data + f->len - input->video.len;
+    }
     if (f != NULL) {
         f->type = (uint8_t)input->type;
         f->track = input->track;

@@ -1,5 +1,4 @@
-/* The last seconds of a publisher's frames, in wire format. A new transcode worker starts from
- * them.
+/* The last seconds of a publisher's frames. A new transcode worker starts from them.
  *
  * Starts with a key frame, once one has come, and holds the configurations in force there. Frames
  * are reference-counted: a send in flight keeps its frame. Loop thread. */
@@ -22,6 +21,8 @@ struct backlog_frame {
     uint8_t type; /* enum wire_type */
     uint8_t track;
     int64_t key_us; /* decoding time of a key frame of track 0, as in the log; else BACKLOG_NONE */
+    struct wire_video picture; /* of track 0; else zero */
+    struct pool *pool; /* holds the picture, and `data` is empty; NULL: `data` is the frame */
     size_t len;
     uint8_t data[];
 };
@@ -33,6 +34,7 @@ struct backlog {
     size_t bytes;
     int64_t first_key_us, last_key_us; /* BACKLOG_NONE: no key frame has come */
     struct bytes scratch;
+    struct pool *pool; /* for the pictures of track 0; borrowed; may be NULL */
 };
 
 void backlog_init(struct backlog *b);

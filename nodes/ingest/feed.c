@@ -14,6 +14,7 @@
 #include "media/package/rendition.h"
 #include "nodes/ingest/homes/candidates.h"
 #include "nodes/ingest/position.h"
+#include "nodes/ingest/sender.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 
@@ -38,7 +39,6 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 #define OWN_NODE_BONUS 300
 /* A node that is no home is chosen when it has so much less load: each part makes more hops. */
 #define AWAY_PENALTY 300
-#define SENDING_MAX  64
 
 /* States:
  *   EMPTY      the first key frame has come          -> CHOOSING
@@ -94,26 +94,10 @@ struct feed {
     struct position position;
     struct http_call *dial;
     struct env_stream *link;
-    struct sending *sending; /* NULL: nothing waits */
-    struct env_defer flush;
+    struct sender sender;
     unsigned beats_missed; /* since the last byte from the link */
     struct bytes in;
 };
-
-/* The frames of one turn of the loop, which are sent in one write. */
-struct sending {
-    struct env_send send;
-    unsigned n;
-    struct backlog_frame *frames[SENDING_MAX];
-};
-
-static void sending_free(struct sending *s)
-{
-    for (unsigned i = 0; s != NULL && i < s->n; i++) {
-        backlog_unref(s->frames[i]);
-    }
-    free(s);
-}
 
 static void choose(struct feed *f);
 static void on_link_read(struct env_stream *link, const uint8_t *data, size_t n, int status);
@@ -138,9 +122,11 @@ int feed_new(struct node *node, const struct feed_options *options,
     if (ladder[0] == '\0') {
         (void)snprintf(ladder, CONFIG_LADDER_MAX, "%up", node->config->media_low_rendition_height);
     }
-    f->timer.data = f->flush.data = f;
+    f->timer.data = f;
+    f->sender.env = node->env;
     dates_init(&f->dates, options->wall_ms);
     backlog_init(&f->backlog);
+    f->backlog.pool = options->pool;
     bytes_init(&f->in, FROM_WORKER_MAX);
     *ret_feed = f;
     return 0;
@@ -162,9 +148,7 @@ static void detach(struct feed *f)
         f->link = NULL;
     }
     f->watched = false;
-    env_defer_cancel(&f->flush);
-    sending_free(f->sending);
-    f->sending = NULL;
+    sender_reset(&f->sender);
     bytes_reset(&f->in);
 }
 
@@ -307,44 +291,13 @@ static void prepare_start(struct feed *f, const struct lifecycle_channel *c)
 
 /* --- Sending --- */
 
-static void on_sent(struct env_send *send, int status)
-{
-    (void)status; /* the reader detects a broken link */
-    sending_free(send->data);
-}
-
-static void on_flush(struct env_defer *defer)
-{
-    struct feed *f = defer->data;
-    struct sending *s = f->sending;
-    struct iovec iov[SENDING_MAX];
-    if (s == NULL) {
-        return;
-    }
-    for (unsigned i = 0; i < s->n; i++) {
-        iov[i] = (struct iovec){s->frames[i]->data, s->frames[i]->len};
-    }
-    f->sending = NULL;
-    s->send.data = s;
-    env_stream_send(f->link, &s->send, iov, s->n, on_sent);
-}
-
 /* On false the caller replaces the worker: its input must not have gaps. */
 static bool send_frame(struct feed *f, struct backlog_frame *frame)
 {
     if (frame->track != 0 && !f->start.planned) {
         return true;
     }
-    if (f->sending == NULL && (f->sending = calloc(1, sizeof(*f->sending))) == NULL) {
-        return false;
-    }
-    f->sending->frames[f->sending->n++] = backlog_ref(frame);
-    if (f->sending->n == SENDING_MAX) {
-        on_flush(&f->flush);
-    } else {
-        env_defer(f->node->env, &f->flush, on_flush);
-    }
-    return true;
+    return sender_add(&f->sender, frame);
 }
 
 /* START, FINISH, or WATCH or DATE with its `message`. */
@@ -601,7 +554,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
         retry(f);
         return;
     }
-    f->link = stream;
+    f->link = f->sender.link = stream;
     f->state = FEED_RUNNING;
     env_stream_set_data(stream, f);
     if (follow_plan(f, own_channel(f))) {
@@ -616,7 +569,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
         retry(f);
         return;
     }
-    on_flush(&f->flush);
+    sender_flush(&f->sender);
     restart_beats(f);
     env_stream_read_start(stream, on_link_read);
     if (n_early > 0) {
@@ -639,6 +592,8 @@ static bool dial_here(struct feed *f, uint64_t broadcast, const char *names)
         env_pair_new(node->env, ends) != 0) {
         return false;
     }
+    f->sender.loan = loan_new(f->options.pool);
+    env_stream_set_data(ends[1], f->sender.loan); /* the link's LENT frames refer to it */
     node->transcode(node->transcode_role, &job, ends[1]);
     on_dialled(f, 0, ends[0], NULL, 0);
     return true;

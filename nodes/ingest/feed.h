@@ -16,6 +16,7 @@ struct feed;
 struct feed_options {
     char channel[NAME_LEN_MAX + 1];
     struct tracker *tracker; /* of the channel; borrowed */
+    struct pool *pool;       /* borrowed; may be NULL */
     int64_t session_epoch;
     bool on_demand;  /* qualities without viewers pause */
     int64_t wall_ms; /* start of the timeline */

@@ -29,7 +29,8 @@ struct publisher_ops {
 struct publisher {
     const struct publisher_ops *ops;
     struct session *session;
-    bool parsing; /* input is being parsed: send no output now */
+    struct pool *pool; /* the session's, once it has been live; may be NULL */
+    bool parsing;      /* input is being parsed: send no output now */
 };
 
 /* Owns the publisher from here on, also on failure. */

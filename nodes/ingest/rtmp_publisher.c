@@ -169,6 +169,7 @@ static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, in
         return;
     }
     pace_received(&p->pace, n, session_is_patient(s));
+    rtmp_set_pool(p->rtmp, p->base.pool);
     p->base.parsing = true;
     int rc = rtmp_receive(p->rtmp, data, n, &err);
     p->base.parsing = false;

@@ -62,6 +62,7 @@ void session_kill(struct session *s)
     tracker_close(&s->tracker);
     intake_free(s->intake);
     recent_close(&s->recent);
+    pool_unref(s->publisher->pool);
     s->publisher->ops->free(s->publisher);
     s->publisher = NULL;
     metric_add(sessions_gauge, -1);
@@ -312,7 +313,15 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     intake_free(s->intake);
     s->intake = NULL;
     int rc = intake_new(start_ms, &media, &s->intake);
-    rc = rc == 0 ? outputs_new(s->node, s->channel, &s->recent, &s->health, &s->outputs) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (s->publisher->pool == NULL) {
+        s->publisher->pool = pool_new();
+    }
+    options.pool = s->publisher->pool;
+    intake_set_pool(s->intake, options.pool);
+    rc = outputs_new(s->node, s->channel, &s->recent, &s->health, &s->outputs);
     return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
 }
 
@@ -646,7 +655,12 @@ static void on_tick(struct env_timer *timer)
     s->idle_ticks++;
     s->backup_ticks -= s->backup_ticks > 0;
     s->second_ticks -= s->second_ticks > 0;
-    env_timer_start(timer, TICK_US, on_tick);
+    if (s->state == SESSION_LIVE) {
+        env_timer_start_aligned(timer, TICK_US, on_tick); /* all streams share one wake-up */
+    } else {
+        env_timer_start(timer, TICK_US, on_tick);
+    }
+    pool_trim(s->publisher->pool);
     track(s);
     if (!session_compare_state(s)) {
         on_state_timeout(s); /* may end it */

@@ -337,18 +337,19 @@ static void describe(struct commit *m)
 }
 
 int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t position,
-                const uint8_t *bytes, size_t len, const ProtobufCMessage *message,
-                struct error *err)
+                struct http_body *body, const ProtobufCMessage *message, struct error *err)
 {
     struct commit *m = calloc(1, sizeof(*m));
+    size_t len = body != NULL ? body->len : 0;
     if (m == NULL) {
+        http_body_unref(body);
         return error_set(err, WEIR_ENOMEM, "commit of %zu bytes", len);
     }
     m->commits = c;
     m->bytes = len;
     m->started_ns = env_now_ns(c->node->env);
     m->record = record_copy(c, message);
-    m->body = http_body_copy(bytes, len);
+    m->body = body;
     m->position = position;
     (void)snprintf(m->object, sizeof(m->object), "%s", object);
     if (m->record == NULL || m->body == NULL) {

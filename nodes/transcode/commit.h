@@ -36,11 +36,10 @@ size_t commits_bytes(const struct commits *c); /* of incomplete commits */
 bool commits_idle(const struct commits *c);
 
 /* Queues one. `message` is a RenditionStart, PartCommitted or Thumbnail of the stream, complete
- * except for its nodes; strings in it are copied. `bytes` are copied. WEIR_ENOMEM and the
- * store's errors: the stream must end. */
+ * except for its nodes; strings in it are copied. Takes the reference to `body`, which is NULL
+ * for lack of memory. WEIR_ENOMEM and the store's errors: the stream must end. */
 int commits_add(struct commits *c, unsigned lane, const char *object, uint64_t position,
-                const uint8_t *bytes, size_t len, const ProtobufCMessage *message,
-                struct error *err);
+                struct http_body *body, const ProtobufCMessage *message, struct error *err);
 /* Sends a BroadcastDivide. Only while idle; add nothing before its callback. */
 int commits_divide(struct commits *c, uint64_t new_broadcast);
 /* Creates it with the first call. */

@@ -161,13 +161,15 @@ static void on_stream(void *data, struct http_exchange *ex)
     }
 }
 
+/* The link's data is the loan of its pictures, or NULL. */
 static void on_local_stream(void *role, const struct node_job *job, struct env_stream *link)
 {
     struct taking taking = {.role = role,
                             .options = {.worker_epoch = job->epoch,
                                         .broadcast = job->broadcast,
                                         .wall_ms = job->wall_ms,
-                                        .discontinuity = job->discontinuity}};
+                                        .discontinuity = job->discontinuity,
+                                        .loan = env_stream_data(link)}};
     if (taking.role->n_streams == STREAMS_MAX) {
         env_stream_close(link, NULL, NULL);
         return;

@@ -15,6 +15,7 @@
 #include "media/package/rendition.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/division.h"
+#include "nodes/transcode/input.h"
 #include "nodes/transcode/relay.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -48,6 +49,7 @@ struct stream {
     struct env_stream *link;
     struct env_timer beat;
     struct process *process;
+    struct input input;
     struct commits *commits;
     struct relay relay;
     struct dates dates;
@@ -80,6 +82,7 @@ void stream_kill(struct stream *s)
     division_close(&s->division);
     process_free(s->process);
     s->process = NULL;
+    input_close(&s->input);
     commits_free(s->commits);
     s->commits = NULL;
     bytes_close(&s->in);
@@ -170,6 +173,9 @@ static void on_beat(struct env_timer *timer)
         reply_empty(s, WIRE_BEAT);
     }
     env_timer_start_aligned(timer, WIRE_BEAT_MS * 1000, on_beat);
+    if (s->input.lends && s->input.loan != NULL) {
+        pool_trim(loan_pool(s->input.loan));
+    }
     division_beat(&s->division);
     (void)divide_if_ready(s);
 }
@@ -240,7 +246,8 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.paused = r->is_paused = m.paused;
     r->started = true;
     count_quality(r, 1);
-    return commits_add(s->commits, m.rendition, object, 0, m.init, m.init_len, &start.base, err);
+    return commits_add(s->commits, m.rendition, object, 0, http_body_copy(m.init, m.init_len),
+                       &start.base, err);
 }
 
 static int on_part(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -259,6 +266,13 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     char object[COMMIT_OBJECT_MAX];
     (void)snprintf(object, sizeof(object), "%016" PRIx64 "/%s-%" PRId64 "-%" PRIu64 ".m4s",
                    s->options.broadcast, r->name, s->options.worker_epoch, m.msn);
+    size_t size = (size_t)wire_part_size(&m);
+    uint8_t *bytes = malloc(size + 1); /* not 0 */
+    int rc = bytes != NULL ? loan_gather(s->input.loan, &m, bytes) : WEIR_ENOMEM;
+    if (rc != 0) {
+        free(bytes);
+        return error_set(err, rc, "part of %zu bytes: %s", size, error_name(rc));
+    }
     Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
     part.worker_epoch = s->options.worker_epoch;
     part.rendition = m.rendition;
@@ -266,16 +280,16 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
     part.part = m.part;
     part.start_us = ticks_us(m.start);
     part.duration_us = (uint32_t)(ticks_us(m.start + m.duration) - part.start_us);
-    part.size = (uint32_t)m.len;
-    part.crc32c = crc32c(0, m.data, m.len);
+    part.size = (uint32_t)size;
+    part.crc32c = crc32c(0, bytes, size);
     part.independent = m.independent;
     part.last = m.last;
     part.object = object;
     part.position = r->position;
     part.wall_ms = dates_epoch_ms(&s->dates, m.start) + part.start_us / 1000;
-    r->position += m.len;
-    return commits_add(s->commits, m.rendition, object, part.position, m.data, m.len, &part.base,
-                       err);
+    r->position += size;
+    return commits_add(s->commits, m.rendition, object, part.position, http_body_new(bytes, size),
+                       &part.base, err);
 }
 
 static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -295,8 +309,8 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     thumbnail.width = m.width;
     thumbnail.height = m.height;
     thumbnail.msn = m.msn;
-    return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, m.data, m.len, &thumbnail.base,
-                       err);
+    return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, http_body_copy(m.data, m.len),
+                       &thumbnail.base, err);
 }
 
 static int on_date(struct stream *s, const struct wire_frame *f, struct error *err)
@@ -358,6 +372,8 @@ static int handle(struct stream *s, const uint8_t *data, const struct wire_frame
         return 0;
     case WIRE_DATE:
         return on_date(s, f, err);
+    case WIRE_DUE:
+        return wire_get_due(f, &s->input.due);
     case WIRE_CHUNK:
         return relay_chunk(&s->relay, f, data);
     case WIRE_END:
@@ -461,10 +477,28 @@ static void on_divided(void *data, bool is_accepted)
 
 /* --- From ingest --- */
 
+/* True if the worker makes more of a picture than the source's parts. */
+static bool needs_each_picture(const struct stream *s)
+{
+    for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
+        const char *name = s->options.plan.names[i];
+        if (name[0] != '\0' && !s->renditions[i].is_paused && rendition_has_video(name)) {
+            return true;
+        }
+    }
+    return relay_wanted(&s->relay) != 0;
+}
+
 static int forward(struct stream *s, const uint8_t *bytes, size_t n)
 {
-    int rc = process_write(s->process, bytes, n);
-    s->written += n;
+    const struct bytes *out = &s->input.out;
+    int rc = input_put(&s->input, bytes, n);
+    if (rc < 0 || out->len == 0 || (input_can_wait(&s->input) && !needs_each_picture(s))) {
+        return rc;
+    }
+    rc = process_write(s->process, out->data, out->len);
+    s->written += out->len;
+    input_sent(&s->input);
     if (rc == 0 && process_queued_bytes(s->process) > TO_WORKER_MAX) {
         s->link_paused = true;
         env_stream_read_stop(s->link);
@@ -477,8 +511,11 @@ static void on_link_read(struct env_stream *link, const uint8_t *bytes, size_t n
     struct stream *s = env_stream_data(link);
     if (status < 0) {
         stream_close(s, LOG_INFO, s->ended ? "finished" : "ingest closed the link");
-    } else if (forward(s, bytes, n) < 0) {
-        stream_close(s, LOG_WARN, "out of memory");
+        return;
+    }
+    int rc = forward(s, bytes, n);
+    if (rc < 0) {
+        stream_close(s, LOG_WARN, error_name(rc));
     }
 }
 
@@ -498,6 +535,7 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     s->link = link;
     s->beat.data = s;
     dates_init(&s->dates, options->wall_ms);
+    input_init(&s->input, options->loan);
     relay_init(&s->relay, on_watch, s);
     division_init(&s->division, commit_frame, s);
     bytes_init(&s->in, FROM_WORKER_MAX);
@@ -512,7 +550,8 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
         if (options->hardware != NULL) {
             (void)snprintf(verb, sizeof(verb), "worker:%s", options->hardware->name);
         }
-        rc = process_spawn(node->env, verb, &process, &s->process, err);
+        int fd = s->input.loan != NULL ? pool_fd(loan_pool(s->input.loan)) : -1;
+        rc = process_spawn_with(node->env, verb, fd, &process, &s->process, err);
     }
     if (rc == 0) {
         rc = forward(s, early, n_early);

@@ -3,7 +3,7 @@
  *
  * Each part is stored on enough nodes first, then its record goes to `lifecycle`. Stores run side
  * by side, records are sent in order. The link carries frames of media/worker_wire.h. Ingest's go
- * to the worker unread. Warnings, errors, WATCH, a beat every WIRE_BEAT_MS, and END once all
+ * to the worker (input.h). Warnings, errors, WATCH, a beat every WIRE_BEAT_MS, and END once all
  * is committed go back. Any failure closes the link: ingest then assigns another worker. Loop
  * thread. */
 #ifndef NODES_TRANSCODE_STREAM_H
@@ -22,6 +22,7 @@ struct stream_options {
     int64_t wall_ms; /* start of the timeline */
     struct plan plan;
     struct hardware *hardware; /* of the node; NULL: the worker uses x264 */
+    struct loan *loan;         /* of an ingest on this node; may be NULL */
     bool discontinuity;        /* there is a gap between the log's end and the first segment */
 };
 

@@ -15,7 +15,7 @@ static void make(struct bytes *b, size_t ends[4])
     static const struct codec_audio audio = {.config_len = 2, .sample_rate = 48000};
     static const struct cmaf_sample samples[] = {{3000, 2, 3000, true}, {3000, 2, 0, false}};
     for (unsigned i = 0; i < 4; i += 2) {
-        const struct cmaf_run run = {3000 * i, samples, 2, (const uint8_t *)"abcd", 4};
+        const struct cmaf_run run = {3000 * i, samples, 2, (const uint8_t *)"abcd", 4, NULL, 0};
         cmaf_put_init(b, &video, &audio);
         ends[i] = b->len;
         cmaf_put_fragment(b, i, &run, &run);

@@ -4,9 +4,35 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "media/worker_wire.h"
+#include "media/pool/loan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* With a loan of four pictures of 2 bytes. */
+static void read_lent(struct wire_frame f)
+{
+    struct pool *pool = pool_new();
+    struct loan *loan = loan_new(pool);
+    struct wire_part part;
+    struct bytes out;
+    bytes_init(&out, 1024);
+    for (int i = 0; i < 4; i++) {
+        (void)loan_lend(loan, &(struct wire_video){i, 0, i % 2 == 0, (const uint8_t *)"ab", 2},
+                        &out);
+    }
+    uint8_t *to = wire_get_part(&f, &part) == 0 ? malloc(wire_part_size(&part)) : NULL;
+    if (to != NULL) {
+        (void)loan_gather(loan, &part, to);
+    }
+    if (pool != NULL) {
+        const struct pool_view view = pool_view_of(pool);
+        (void)wire_resolve_lent(&f, &view);
+    }
+    free(to);
+    bytes_close(&out);
+    loan_unref(loan);
+    pool_unref(pool);
+}
 
 static void read_all(const struct wire_frame *f)
 {
@@ -20,6 +46,11 @@ static void read_all(const struct wire_frame *f)
     struct wire_chunk chunk;
     struct wire_watch watch;
     struct wire_date date;
+    int64_t due;
+    if (f->type == WIRE_PART || f->type == WIRE_LENT) {
+        read_lent(*f);
+    }
+    (void)wire_get_due(f, &due);
     (void)wire_get_date(f, &date);
     (void)wire_get_chunk(f, &chunk);
     (void)wire_get_watch(f, &watch);

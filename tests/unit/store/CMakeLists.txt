@@ -1,4 +1,6 @@
 weir_test(store SOURCES test_store.c DEPS store media net config base PKGS libuv)
+weir_test(store_blocks SOURCES test_store_blocks.c LIBS -Wl,--wrap=fcntl,--wrap=pwritev
+  DEPS store media net config base PKGS libuv)
 weir_test(store_cache SOURCES test_store_cache.c DEPS store media net config base)
 weir_test(store_cluster SOURCES test_store_cluster.c LIBS -Wl,--wrap=env_timer_start DEPS store media net config base PKGS libuv)
 weir_test(store_nomem SOURCES test_store_nomem.c

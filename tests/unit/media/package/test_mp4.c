@@ -45,7 +45,7 @@ static int add(struct mp4 *m, const struct codec_video *video, const struct code
         samples[i] = (struct cmaf_sample){time_of(i + 1, fps) - at, 1,
                                           (int32_t)(time_of(i + 2, fps) - at), true};
     }
-    const struct cmaf_run run = {0, samples, PICTURES, data, PICTURES};
+    const struct cmaf_run run = {0, samples, PICTURES, data, PICTURES, NULL, 0};
     bytes_init(&b, 1 << 16);
     cmaf_put_init(&b, video, audio);
     int rc = mp4_init(m, b.data, b.len);

@@ -8,6 +8,13 @@ void __wrap_rtmp_free(struct rtmp *rtmp)
     (void)rtmp;
 }
 
+__typeof__(rtmp_set_pool) __wrap_rtmp_set_pool;
+void __wrap_rtmp_set_pool(struct rtmp *rtmp, struct pool *pool)
+{
+    (void)rtmp;
+    (void)pool;
+}
+
 __typeof__(feed_free) __wrap_feed_free;
 void __wrap_feed_free(struct feed *f)
 {

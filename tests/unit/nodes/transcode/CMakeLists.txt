@@ -1,10 +1,12 @@
 # The virtual env is that of tests/unit/ingest: the other end of the link.
 weir_test(transcode_stream SOURCES test_stream.c
-  LIBS virtual_env -Wl,--wrap=process_spawn,--wrap=process_write,--wrap=process_queued_bytes
+  LIBS virtual_env -Wl,--wrap=process_spawn_with,--wrap=process_write,--wrap=process_queued_bytes
     -Wl,--wrap=process_pid,--wrap=process_unread_bytes,--wrap=process_free
   DEPS nodes/transcode nodes/common views store media net clients/log proto log config base)
 weir_test(transcode_commit SOURCES test_commit.c
   LIBS virtual_env -Wl,--wrap=store_replicate,--wrap=views_submit
   DEPS nodes/transcode nodes/common views store media net clients/log proto log config base)
+weir_test(transcode_input SOURCES test_input.c ../../media/media_golden.c
+  DEPS nodes/transcode media base)
 weir_test(transcode_division SOURCES test_division.c DEPS nodes/transcode media base)
 weir_test(transcode_hardware SOURCES test_hardware.c LIBS -Wl,--wrap=env_dir_list DEPS nodes/transcode base)

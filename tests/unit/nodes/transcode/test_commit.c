@@ -105,7 +105,7 @@ static void add(void)
     part.worker_epoch = 1;
     part.object = object;
     assert_int_equal(
-        commits_add(commits, 0, object, 77, (const uint8_t *)"bytes", 5, &part.base, NULL), 0);
+        commits_add(commits, 0, object, 77, http_body_copy("bytes", 5), &part.base, NULL), 0);
 }
 
 static void stored(int status)

@@ -13,8 +13,9 @@
 
 #define BEAT_US (WIRE_BEAT_MS * 1000ull)
 
-int __wrap_process_spawn(struct env *env, const char *verb, const struct process_events *events,
-                         struct process **ret_process, struct error *err);
+int __wrap_process_spawn_with(struct env *env, const char *verb, int fd,
+                              const struct process_events *events, struct process **ret_process,
+                              struct error *err);
 int __wrap_process_write(struct process *p, const uint8_t *data, size_t n);
 size_t __wrap_process_queued_bytes(const struct process *p);
 size_t __wrap_process_unread_bytes(const struct process *p);
@@ -24,11 +25,13 @@ void __wrap_process_free(struct process *p);
 static size_t to_worker; /* bytes waiting for it */
 static size_t overhead;  /* of the kernel, added to them */
 
-int __wrap_process_spawn(struct env *env, const char *verb, const struct process_events *events,
-                         struct process **ret_process, struct error *err)
+int __wrap_process_spawn_with(struct env *env, const char *verb, int fd,
+                              const struct process_events *events, struct process **ret_process,
+                              struct error *err)
 {
     (void)env;
     (void)verb;
+    (void)fd;
     (void)events;
     (void)ret_process;
     (void)err;
@@ -81,6 +84,16 @@ static unsigned beats(const struct virtual_stream *s)
     return n;
 }
 
+static void receive_frame(struct virtual_stream *link, size_t size)
+{
+    static uint8_t zeros[9u << 20];
+    struct bytes b;
+    bytes_init(&b, size);
+    wire_put_config(&b, WIRE_VIDEO_CONFIG, zeros, size - WIRE_HEADER_SIZE);
+    virtual_stream_read(link, b.data, b.len, 0);
+    bytes_close(&b);
+}
+
 static void on_closed(void *data, struct stream *s)
 {
     (void)s;
@@ -90,7 +103,6 @@ static void on_closed(void *data, struct stream *s)
 static void stream__sends_heartbeats_while_its_link_is_open(void **state)
 {
     (void)state;
-    static const uint8_t much[9u << 20];
     struct virtual_env env;
     struct config config;
     struct stream_options options = {.channel = "alice"};
@@ -105,7 +117,7 @@ static void stream__sends_heartbeats_while_its_link_is_open(void **state)
     assert_int_equal(beats(s), 1); /* at once */
     virtual_env_run(&env, 10 * BEAT_US);
     assert_int_equal(beats(s), 11);
-    virtual_stream_read(s, much, sizeof(much), 0);
+    receive_frame(s, 9u << 20);
     assert_null(s->read); /* a lagging worker does not make the node dead */
     virtual_env_run(&env, 10 * BEAT_US);
     assert_int_equal(beats(s), 21);
@@ -142,11 +154,10 @@ static void hanging_open(struct hanging *h)
 /* In each beat the worker reads `reads` bytes, and frames arrive. */
 static void hanging_pass(struct hanging *h, unsigned n, size_t reads, size_t comes)
 {
-    static const uint8_t frame[1000];
     for (unsigned i = 0; i < n && !h->closed; i++) {
         to_worker -= reads < to_worker ? reads : to_worker;
         if (comes > 0) {
-            virtual_stream_read(h->link, frame, comes, 0);
+            receive_frame(h->link, comes);
         }
         overhead += comes / 2;
         virtual_env_run(&h->env, BEAT_US);

@@ -1,0 +1,107 @@
+/* Large puts, which go past the page cache. */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "store_fixture.h"
+
+static uint8_t content[3u << 20];
+static int direct_errno; /* 0: direct writes work */
+static unsigned n_direct;
+
+/* Pretends O_DIRECT on a file system that lacks it. */
+int __real_fcntl(int fd, int command, ...);
+int __wrap_fcntl(int fd, int command, long argument);
+int __wrap_fcntl(int fd, int command, long argument)
+{
+    int rc = __real_fcntl(fd, command, argument);
+    return command == F_SETFL ? 0 : rc;
+}
+
+__typeof__(pwritev) __real_pwritev, __wrap_pwritev;
+ssize_t __wrap_pwritev(int fd, const struct iovec *iov, int n, off_t offset)
+{
+    n_direct += ((uintptr_t)iov->iov_base | iov->iov_len | (size_t)offset) % 4096 == 0;
+    errno = direct_errno;
+    return direct_errno != 0 ? -1 : __real_pwritev(fd, iov, n, offset);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof(content); i++) {
+        content[i] = (uint8_t)(1 + i % 251);
+    }
+    begin(0);
+    return 0;
+}
+
+static int put(size_t from, size_t to)
+{
+    int status = 1;
+    struct http_body *body = http_body_copy(content + from, to - from);
+    assert_int_equal(store_put(store, OBJECT, from, body, set_status, &status, NULL), 0);
+    http_body_unref(body);
+    while (status == 1) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    return status;
+}
+
+static int open_object(const char *end)
+{
+    char path[128];
+    (void)snprintf(path, sizeof(path), "%s/00/" OBJECT "%s", dir, end);
+    return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+static void assert_file_has(size_t len)
+{
+    static uint8_t got[sizeof(content)];
+    int fd = open_object("");
+    assert_int_equal(read(fd, got, sizeof(got)), len);
+    assert_int_equal(memcmp(got, content, len), 0);
+    close(fd);
+}
+
+static void put__keeps_the_exact_length_and_the_neighbours(void **state)
+{
+    static const size_t ends[] = {0, 100001, 100010, 204800, 300003, 2500007};
+    (void)state;
+    for (size_t i = 1; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        assert_int_equal(put(ends[i - 1], ends[i]), 0);
+        assert_file_has(ends[i]);
+    }
+    assert_true(n_direct >= 4);
+    assert_int_equal(put(2600001, 2700001), 0); /* behind a gap */
+    assert_int_equal(put(2500007, 2600001), 0);
+    assert_file_has(2700001);
+}
+
+static void put__reports_a_failed_disk_and_survives_other_blocks(void **state)
+{
+    (void)state;
+    direct_errno = EINVAL;
+    assert_int_equal(put(0, 100001), 0);
+    direct_errno = ENOSPC;
+    assert_int_equal(put(100001, 200001), WEIR_ENOSPC);
+    direct_errno = EIO;
+    assert_int_equal(put(100001, 200001), WEIR_EIO);
+    assert_file_has(100001);
+    assert_int_equal(close(open_object("~")), 0);
+    direct_errno = 0;
+    assert_int_equal(put(100001, 200001), 0);
+    assert_file_has(200001);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(put__keeps_the_exact_length_and_the_neighbours, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(put__reports_a_failed_disk_and_survives_other_blocks, setup,
+                                        teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
