@@ -477,7 +477,7 @@ static void random_records__give_the_same_results_in_both_layouts(void **state)
         } else if (round % 10 == 0) {
             feed_reopen(&feeds[DISTURBED]);
         } else if (round == 3 || round == 19) {
-            feed_reopen(&feeds[DISTURBED]);
+            feed_reopen(&feeds[DISTURBED]); /* RocksDB skips wiped keys faster in a file */
             load_snapshot();
         } else if (round % 3 == 0) {
             views_flush(feeds[DISTURBED].views);
