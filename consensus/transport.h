@@ -121,7 +121,7 @@ bool transport_tick_is_beat(const struct transport *transport);
 bool transport_has_many_groups(const struct transport *t);
 
 /* Sleeping groups (consensus/sleep.c) get a tick about once a second. In every beat, one of them
- * gets a tick. While all groups sleep, beats are up to twice as far apart. */
+ * gets a tick. While all groups sleep, beats are up to five ticks apart. */
 void transport_set_sleeping(struct transport *t, uint32_t group_id, bool sleeping);
 /* This sleeping group gets a tick in the next beat. */
 void transport_tick_at_beat(struct transport *t, uint32_t group_id);

@@ -9,9 +9,9 @@
 
 #define TICK_US_MIN   1000
 #define TICK_SLICE_NS 1000000
-#define REST_TICKS    4 /* a rest is at most that long, */
-#define REST_US_MAX   100000
-#define REST_PINGS    5 /* and an election timeout has at least that many */
+#define REST_TICKS    5 /* a rest is at most that long, */
+#define REST_US_MAX   125000
+#define REST_PINGS    4 /* and an election timeout has at least that many */
 
 static void tick(struct env_timer *timer);
 

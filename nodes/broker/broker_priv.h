@@ -71,7 +71,7 @@
 #define BROKER_ADDRESS_SHARES    251u
 #define BROKER_HANDSHAKE_NS      5000000000u
 #define BROKER_IDLE_NS           30000000000u /* clients ping; silent ones are closed */
-#define BROKER_SWEEP_US          100000u
+#define BROKER_SWEEP_US          125000u
 #define BROKER_REQUEST_HEAD_MAX  (64u << 10)
 /* Beyond log.batch_kib_max, so that one record's key and value may use all of it. */
 #define BROKER_BATCH_EXTRA (BATCH_HEADER_SIZE + RECORD_OVERHEAD_MAX)

@@ -1,11 +1,12 @@
-/* The broker's periodic work. */
+/* The broker's periodic work, eight times a second. On an idle node, it shares the wake-ups of the
+ * transport's pings. */
 #include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/kafka/server.h"
 
-#define METRICS_SWEEPS 10          /* sweeps between two updates of the gauges */
+#define METRICS_SWEEPS 8           /* sweeps between two updates of the gauges */
 #define LEADERLESS_NS  3000000000u /* longer than an election */
 
 static void update_replica(struct replica *r, bool may_pack)

@@ -23,7 +23,7 @@ struct clocks {
     uint64_t compared_ns;
 };
 
-/* Ten times a second. */
+/* At each sweep. */
 void clocks_tick(struct broker *b, uint64_t now_ns);
 /* A peer's report; 0: without a time. */
 void clocks_take(struct broker *b, uint32_t peer_id, int64_t wall_ms);

@@ -88,7 +88,7 @@ struct controller {
 
 void controller_open(struct controller *k, struct broker *b);
 void controller_close(struct controller *k);
-/* Ten times a second. */
+/* At each sweep. */
 void controller_tick(struct controller *k, uint64_t now_ns);
 /* Accepts the report of a node's shard. */
 void controller_take(struct controller *k, uint32_t node_id, uint32_t shard,

@@ -26,7 +26,7 @@ struct meta_requests {
 void meta_requests_init(struct broker *b);
 /* While stopping: the callers get WEIR_ECLOSED. */
 void meta_requests_close(struct broker *b);
-/* Ten times a second. */
+/* At each sweep. */
 void meta_requests_tick(struct broker *b, uint64_t now_ns);
 /* The view has changed. */
 void meta_requests_wake(struct broker *b);

@@ -4,7 +4,7 @@
 #include "nodes/broker/broker_priv.h"
 
 #define CATCHING_UP_MAX 4          /* new replicas that catch up from this node at a time */
-#define QUIET_SWEEPS    10         /* between two checks of a replica without news */
+#define QUIET_SWEEPS    8          /* between two checks of a replica without news */
 #define RETRY_NS        500000000u /* after a failed step */
 #define MEMBERS_MAX     CONFIG_NODES_MAX
 

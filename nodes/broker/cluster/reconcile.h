@@ -46,7 +46,7 @@ typedef bool (*reconcile_fit_cb)(const void *data, uint32_t id);
 uint32_t reconcile_heir(const struct group_member *members, unsigned n_members, uint32_t self,
                         uint64_t last, uint64_t turn, reconcile_fit_cb fit, const void *data);
 
-/* Ten times a second. */
+/* At each sweep. */
 void reconcile_tick(struct broker *b, uint64_t now_ns);
 /* The group, which is led here, has no pending change or transfer, and its configuration is
  * committed. */

@@ -6,7 +6,7 @@
  *   full      less than the limit is free; until a quarter more than the limit is
  *   report    to every peer, twice a second and when it changes (Room of proto/meta.proto); it
  *             counts for 3 s. A node that sends none, of an earlier version, gets no leadership
- *   hand-over by reconcile.c, ten times a second: to voters with space that have caught up, the
+ *   hand-over by reconcile.c, at each sweep: to voters with space that have caught up, the
  *             partitions of a node to all of them in turn
  *   unfit     a full node declines leadership, and campaigns last, while another connected voter
  *             of the group has space (group_set_unfit)
@@ -43,7 +43,7 @@ bool space_is_full(bool was, uint64_t free_bytes, uint64_t free_bytes_min);
 bool space_reserve_is_for(const char *topic);
 /* Checks the disk. */
 void space_check(struct broker *b);
-/* Ten times a second: checks the disk, and informs the peers and the groups. */
+/* At each sweep: checks the disk, and informs the peers and the groups. */
 void space_tick(struct broker *b, uint64_t now_ns);
 /* The part of that which visits the active replicas. */
 void space_notify_groups(struct broker *b);

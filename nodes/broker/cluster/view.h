@@ -59,7 +59,7 @@ void cluster_view_follow(struct cluster_view *m);
 void cluster_view_learned(void *data, uint64_t cluster_id);
 /* `meta` has new committed records. */
 void cluster_view_news(struct cluster_view *m);
-/* Ten times a second: retries, and deletes files. */
+/* At each sweep: retries, and deletes files. */
 void cluster_view_tick(struct cluster_view *m, uint64_t now_ns);
 /* All records of `meta` that this node knows to be committed are folded and applied. */
 bool cluster_view_current(const struct cluster_view *m);

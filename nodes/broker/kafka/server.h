@@ -19,7 +19,7 @@ struct kafka_server;
  * the env of the sockets with kafka.tls. */
 int kafka_server_open(struct broker *b, struct env *tls, struct kafka_server **ret_server,
                       struct error *err);
-/* The following ones accept NULL. Ten times a second. */
+/* The following ones accept NULL. At each sweep. */
 void kafka_server_sweep(struct kafka_server *s, uint64_t now_ns);
 /* Each connection is one more part for the closing broker to wait for. It then frees `s`. */
 void kafka_server_stop(struct kafka_server *s);

@@ -38,7 +38,7 @@ void activity_stir_all(struct broker *b);
 bool replica_is_stirred(const struct replica *r);
 /* Once a second: stirs it if it is not in order. */
 void activity_check(struct replica *r);
-/* Ten times a second, before that work. Starts a pass, unless one is still running. */
+/* At each sweep, before that work. Starts a pass, unless one is still running. */
 void activity_tick(struct broker *b, uint64_t now_ns);
 /* After that work. False: the pass is over. */
 bool activity_next_slice(struct activity *a);

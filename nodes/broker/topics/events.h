@@ -16,7 +16,7 @@ struct topics_events {
     uint64_t due_ns;
 };
 
-/* Ten times a second. */
+/* At each sweep. */
 void topics_events_tick(struct broker *b, uint64_t now_ns);
 
 #endif

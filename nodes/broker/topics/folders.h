@@ -26,7 +26,7 @@ struct folders {
 };
 
 void folders_check_soon(struct broker *b);
-/* Ten times a second. */
+/* At each sweep. */
 void folders_tick(struct broker *b);
 /* The replica must not be opened now. */
 bool folders_is_erasing(const struct replica *r);

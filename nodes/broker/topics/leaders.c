@@ -44,9 +44,11 @@ void replica_route(const struct replica *r, struct partition_route *ret_route)
 static void share(struct replica *r)
 {
     struct broker *b = r->broker;
+    if (b->n_shards == 1 || r->foreign) {
+        return;
+    }
     struct partition_leader leader = known_leader(r), *shared = &r->leaders.shared;
-    if (b->n_shards > 1 && !r->foreign &&
-        (leader.node_id != shared->node_id || leader.term != shared->term) &&
+    if ((leader.node_id != shared->node_id || leader.term != shared->term) &&
         bus_set_partition_leader(b->bus, r->group_id, leader) == 0) {
         *shared = leader;
     }

@@ -36,7 +36,7 @@ void replica_route(const struct replica *r, struct partition_route *ret_route);
 void leaders_changed(struct replica *r);
 /* Announces the replicas of broker.news that lead. */
 void leaders_announce(struct broker *b);
-/* Ten times a second. */
+/* At each sweep. */
 void leaders_tick(struct broker *b, uint64_t now_ns);
 /* Takes a packed Leaders message. False: malformed. */
 bool leaders_take(struct broker *b, uint32_t peer_id, const void *body, size_t len);
