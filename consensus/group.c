@@ -585,6 +585,12 @@ bool group_is_leader(const struct group *g)
            g->raft.state == RAFT_LEADER;
 }
 
+bool group_is_taking_over(const struct group *g)
+{
+    return g->phase == GROUP_UP && g->raft_started && !g->may_propose && !g->leaving &&
+           g->raft.state == RAFT_LEADER;
+}
+
 uint32_t group_leader(const struct group *g)
 {
     if (g->phase != GROUP_UP || !g->raft_started) {

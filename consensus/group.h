@@ -231,6 +231,8 @@ bool group_sleeps(const struct group *g);
 uint32_t group_id(const struct group *g);
 bool group_is_leader(const struct group *g);  /* and may propose */
 uint32_t group_leader(const struct group *g); /* 0: none known */
+/* It has won an election, and may propose once the first entry of its term is committed. */
+bool group_is_taking_over(const struct group *g);
 struct log_term group_term(const struct group *g);
 struct partition *group_partition(struct group *g);
 /* Number of unreadable ranges of the log; they are being fetched from the other replicas. The text

@@ -201,8 +201,7 @@ static bool may_wait(const struct produce *p)
 /* Other nodes name it as the leader before it may propose. */
 static bool is_about_to_lead(const struct produce *p, const struct replica *r)
 {
-    return r->group != NULL && r->failed[0] == '\0' && !group_is_leader(r->group) &&
-           group_leader(r->group) == r->broker->self->id &&
+    return r->group != NULL && r->failed[0] == '\0' && group_is_taking_over(r->group) &&
            now_ns(p) < p->started_ns + ELECTION_WAIT_NS;
 }
 

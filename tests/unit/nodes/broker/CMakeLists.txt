@@ -25,9 +25,9 @@ foreach(name kafka_produce kafka_fetch kafka_limits)
     DEPS nodes/broker clients/log log proto proto/kafka config base PKGS libuv)
 endforeach()
 if(TARGET test_kafka_fetch)
-  target_link_libraries(test_kafka_fetch PRIVATE weir_consensus
+  target_link_libraries(test_kafka_fetch PRIVATE weir_consensus PkgConfig::raft
     -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index
-    -Wl,--wrap=replica_route)
+    -Wl,--wrap=replica_route,--wrap=records_find_topic)
 endif()
 if(TARGET test_kafka_limits)
   target_link_libraries(test_kafka_limits PRIVATE weir_consensus -Wl,--wrap=append_start)

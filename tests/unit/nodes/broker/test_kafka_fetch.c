@@ -9,10 +9,11 @@
 
 #include <cmocka.h>
 
-#include "consensus/group.h"
+#include "consensus/group_impl.h"
 #include "kafka_records.h"
 #include "nodes/broker/groups/view.h"
 #include "nodes/broker/kafka/priv.h"
+#include "nodes/broker/kafka/records/partitions.h"
 
 #define PLENTY          (1 << 20)
 #define LONG_WAIT_MS    300000
@@ -458,6 +459,44 @@ static void metadata__waits_for_an_election_but_not_without_end(void **state)
     assert_true(was_resting);
 }
 
+static atomic_bool delays_takeover;
+static _Atomic(struct group *) taking_over;
+
+__typeof__(records_find_topic) __real_records_find_topic, __wrap_records_find_topic;
+
+/* The leader may not propose from one attempt to the next, as just after its election. */
+enum kafka_error __wrap_records_find_topic(const struct kafka_request *request, const char *name,
+                                           enum access_operation operation,
+                                           const struct topic **ret_topic)
+{
+    struct group *g = atomic_exchange(&taking_over, NULL);
+    if (g != NULL) {
+        g->may_propose = group_is_taking_over(g);
+    } else if (atomic_exchange(&delays_takeover, false)) {
+        g = broker_replica(request->broker, name, 0)->group;
+        if (group_is_leader(g)) {
+            g->may_propose = false;
+            taking_over = g;
+        }
+    }
+    return __real_records_find_topic(request, name, operation, ret_topic);
+}
+
+static void elected_leader__holds_a_batch_until_it_may_propose(void **state)
+{
+    (void)state;
+    struct target to = new_topic("elected", NULL);
+    struct kafka_bytes batch = make_batch(&c, (struct batch_spec){0});
+    int16_t error = KAFKA_NONE;
+    do {
+        unsigned node = kafka_client_leader(&c, to.topic, 0, NULL);
+        delays_takeover = true;
+        error = receive_produce(&c, node, send_produce(&c, node, to, -1, batch)).error_code;
+        assert_null(taking_over);
+    } while (is_leader_error(error));
+    assert_int_equal(error, KAFKA_NONE);
+}
+
 static atomic_bool hears_nobody, is_deposed;
 
 bool __real_group_hears_majority(const struct group *g);
@@ -649,6 +688,7 @@ int main(void)
         cmocka_unit_test(loading_coordinator__answers_error_14_and_then_the_commit),
         cmocka_unit_test(commit_just_before_a_close__is_stored),
         cmocka_unit_test(metadata__waits_for_an_election_but_not_without_end),
+        cmocka_unit_test(elected_leader__holds_a_batch_until_it_may_propose),
         cmocka_unit_test(new_partition__ends_at_0),
         cmocka_unit_test(fetch_inside_a_batch__returns_that_batch),
         cmocka_unit_test(size_limit__skips_nothing_and_lets_the_first_batch_pass),
