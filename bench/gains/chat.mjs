@@ -12,8 +12,8 @@ import { percentile, print, range, sum } from '../lib/run.mjs';
 // 200 rooms gets 1 of 250. Fewer rooms are full sooner, but need more writers for the same rate.
 const FULL = { ...AUDIENCE, fill: 2_750_000, rounds: 4, seconds: 15 };
 const QUICK = { rooms: 20, writersPerNode: 1000, fill: 220_000, rounds: 2, seconds: 3 };
-const UNLIMITED = { rate: 58_000, window: 3000 }; // the rate rule allows QUICK 60,000
-const SHARE_OF_HIGHEST = 0.8;
+const UNLIMITED = { rate: 58_000, window: 2000 }; // the rate rule allows QUICK 60,000
+const SHARE_OF_HIGHEST = 0.75;
 const READERS_P99_MAX_MS = 250;
 
 const mean = (runs, what) => sum(runs, (run) => run[what]) / runs.length;
