@@ -3,8 +3,8 @@
 import * as ingest from '../lib/ingest.mjs';
 import { print } from '../lib/run.mjs';
 
-const FEW = 9;
-const MANY = 30;
+const FEW = 6;
+const MANY = 21; // two cores must also carry the encoders of both servers
 
 export async function measure({ quick }) {
   const seconds = quick ? 10 : 60; // only the longer one has a thumbnail of each stream
@@ -23,6 +23,7 @@ export async function measure({ quick }) {
       print(`ingest.${name}.cpu_per_stream_of_${MANY}`, many[i].ms / MANY, 'ms/s', 2);
       print(`ingest.${name}.cpu_per_added_stream`, slopes[i], 'ms/s', 2);
     }
+    await Promise.all(servers.map(ingest.checkMedia));
     if (slopes.some((slope) => slope <= 0)) throw new Error('too much noise: a slope is negative');
     print('ingest.total_ratio', many[0].ms / many[1].ms, 'x', 2);
     print('gains.ingest_ratio', slopes[0] / slopes[1], 'x', 2);

@@ -29,6 +29,7 @@ function megabytes(pid, field) {
 async function measureServer(server) {
   await ingest.addStreams(server, streams, clip);
   const [used] = await ingest.measureServers([server], seconds);
+  await ingest.checkMedia(server);
   const switches = used.own.switches + used.children.switches;
   print(`ingest.${server.name}.context_switches`, switches / streams, '1/s');
   print(`ingest.${server.name}.cpu_per_stream`, used.ms / streams, 'ms/s', 2);

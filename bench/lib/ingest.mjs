@@ -149,6 +149,11 @@ async function checkFrames(stream, file) {
   }
 }
 
+/** Fails unless the newest segment of each stream has its frames. */
+export async function checkMedia({ name, dir, streams }) {
+  for (const stream of streams) await checkFrames(stream, join(dir, `${name}.segment`));
+}
+
 async function progressOf(server) {
   const segments = await Promise.all(server.streams.map(newestSegment));
   return { segments, stored: sum((await server.storedBytes?.()) ?? [], Number) };
@@ -167,7 +172,6 @@ async function checkProgress(server, first, seconds) {
     if (made < Math.floor((seconds / SEGMENT_S) * 0.9)) {
       throw new Error(`${stream.name}: only ${made} segments in ${seconds} s`);
     }
-    await checkFrames(stream, join(server.dir, `${server.name}.segment`));
   }
 }
 
