@@ -30,7 +30,7 @@ weir_config() {
 weir_node() { # index
     local in=()
     [ "$fault" != cut ] || in=(ip netns exec "weirb$1")
-    "${in[@]}" "$bin/weir" node --config "$work/n$1.conf" >>"$work/n$1.log" 2>&1 &
+    "${in[@]}" "${WEIR_BIN:-$bin/weir}" node --config "$work/n$1.conf" >>"$work/n$1.log" 2>&1 &
     pids[$(($1 - 1))]=$!
 }
 weir_ready() {
