@@ -11,6 +11,7 @@
 #define BLOCK        4096u
 #define BOUNCE_BYTES (1u << 20)
 #define ZERO_BYTES   (256u << 10)
+#define BULK_BYTES   (32u << 10) /* from here on, zeros cost a busy disk more than they save */
 #define NOWHERE      UINT64_MAX
 
 static const uint8_t zeros[ZERO_BYTES] __attribute__((aligned(BLOCK)));
@@ -22,7 +23,7 @@ struct direct {
     uint64_t size;       /* of the file; 0: unknown */
     uint64_t written_to; /* every block below it has been written by us; grows only */
     uint64_t block_at;   /* position of `block`; NOWHERE: unknown */
-    uint64_t n_writes;   /* since the file was opened */
+    uint64_t n_writes;   /* since the file was opened, or had a bulk write on a busy disk */
     uint8_t *block;      /* the last one written, with which the next write starts */
 };
 
@@ -179,7 +180,7 @@ static size_t zeros_behind(struct direct *d, uint64_t end, size_t n)
     return want;
 }
 
-bool direct_write(struct direct *d, const struct env_io *io, int *ret_status)
+bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *ret_status)
 {
     struct source s = {.iov = io->iov, .n = io->n_iov};
     if (bounce_buffer() == NULL || !ready(d)) {
@@ -196,6 +197,9 @@ bool direct_write(struct direct *d, const struct env_io *io, int *ret_status)
         }
         size_t end = have + n, whole = (end + BLOCK - 1) / BLOCK * BLOCK;
         memset(buffer + end, 0, whole - end);
+        if (is_busy && whole >= BULK_BYTES) {
+            d->n_writes = 0;
+        }
         rc = put(d, buffer, whole, zeros_behind(d, at + whole, whole), at);
         if (rc != 0) {
             break;

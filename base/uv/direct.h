@@ -7,7 +7,8 @@
  *
  * The first write to a block of reserved space changes the file system's metadata, so the next sync
  * waits for its journal. Small writes therefore sometimes add zeros up to 256 KiB ahead. Later
- * writes find written blocks and sync three times faster.
+ * writes find written blocks and sync three times faster. But zeros double the bytes, and syncs that
+ * run together share the journal's work. So larger writes add none while the disk is busy.
  *
  * One thread at a time works on a file. */
 #ifndef BASE_UV_DIRECT_H
@@ -23,8 +24,8 @@ void direct_free(struct direct *d); /* NULL is allowed */
 /* Call this after the file was changed by other means. Not while a write runs. */
 void direct_forget(struct direct *d); /* NULL is allowed */
 /* Writes the whole request. False: direct writes don't work here (file system, memory), and nothing
- * was written; use the page cache. */
-bool direct_write(struct direct *d, const struct env_io *io, int *ret_status);
+ * was written; use the page cache. `is_busy`: all io threads have work. */
+bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *ret_status);
 /* env_file_write_blocks, for any file: it adds no zeros. */
 ssize_t direct_write_blocks(int fd, const void *data, size_t n, uint64_t offset);
 /* Frees the buffer of a thread that has written and now ends. */

@@ -404,13 +404,13 @@ void disk_uncache(struct env_file *file, uint64_t end)
     }
 }
 
-int disk_perform(struct env_uv_file *file, struct env_io *io)
+int disk_perform(struct env_uv_file *file, struct env_io *io, bool is_busy)
 {
     size_t n = 0;
     int rc = 0;
     switch ((enum env_io_kind)(uintptr_t)io->impl[0]) {
     case ENV_IO_WRITE:
-        if (file->direct == NULL || !direct_write(file->direct, io, &rc)) {
+        if (file->direct == NULL || !direct_write(file->direct, io, is_busy, &rc)) {
             rc = transfer(file->fd, io, true, &n);
         }
         break;

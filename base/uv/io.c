@@ -36,13 +36,13 @@ void io_pool_init(struct io_pool *pool)
     }
 }
 
-static int perform(struct env_uv_file *file, struct env_io *io)
+static int perform(struct env_uv_file *file, struct env_io *io, bool is_busy)
 {
     if (file->has_calls) {
         struct env_call *call = io->data;
         return call->fn(call);
     }
-    return disk_perform(file, io);
+    return disk_perform(file, io, is_busy);
 }
 
 /* Executes the first request of the first ready file. The lock is held, but released during it.
@@ -52,8 +52,9 @@ static bool work_once(struct io_pool *pool)
     struct env_uv_file *file = list_entry(list_pop(&pool->ready), struct env_uv_file, ready);
     struct env_io *io = list_entry(list_pop(&file->queue), struct env_io, link);
     file->running = true;
+    bool is_busy = pool->n_sleeping == 0;
     pthread_mutex_unlock(&pool->lock);
-    int status = perform(file, io);
+    int status = perform(file, io, is_busy);
     pthread_mutex_lock(&pool->lock);
     file->running = false;
     if (!list_empty(&file->queue)) {

@@ -99,8 +99,9 @@ int disk_dir_free_bytes(struct env *env, const char *path, uint64_t *ret_bytes, 
 int disk_dir_total_bytes(struct env *env, const char *path, uint64_t *ret_bytes, struct error *err);
 int disk_rename(struct env *env, const char *from, const char *to, struct error *err);
 int disk_unlink(struct env *env, const char *path, struct error *err);
-/* Executes a request on an io thread, by its kind; returns its status. */
-int disk_perform(struct env_uv_file *file, struct env_io *io);
+/* Executes a request on an io thread, by its kind; returns its status. `is_busy`: all io threads
+ * have work. */
+int disk_perform(struct env_uv_file *file, struct env_io *io, bool is_busy);
 
 /* io.c */
 void io_pool_init(struct io_pool *pool);

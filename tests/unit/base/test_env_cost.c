@@ -1,4 +1,5 @@
 /* Short cuts of the real env: they are taken, and keep the order of bytes and callbacks. */
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -12,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/env_call.h"
 #include "base/env_uv.h"
 #include "base/uv/priv.h"
 
@@ -29,7 +31,9 @@ static struct {
     struct env_send sends[4];
     bool connected, closed, written;
     unsigned n_sends, n_completed, n_uv_writes;
-    size_t sent, received;
+    size_t sent, received, disk_bytes;
+    sem_t release;
+    unsigned n_released;
     pthread_t synced_by;
     off_t uncached;
 } t;
@@ -60,6 +64,22 @@ int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
     (void)advice;
     t.uncached = len == 0 ? -1 : from + len;
     return 0;
+}
+
+ssize_t __real_pwritev(int fd, const struct iovec *iov, int n, off_t at);
+ssize_t __wrap_pwritev(int fd, const struct iovec *iov, int n, off_t at);
+ssize_t __wrap_pwritev(int fd, const struct iovec *iov, int n, off_t at)
+{
+    ssize_t written = __real_pwritev(fd, iov, n, at);
+    t.disk_bytes += (size_t)written;
+    return written;
+}
+
+/* The file system of /tmp may refuse O_DIRECT. */
+int __wrap_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...)
+{
+    return openat(AT_FDCWD, path, flags & ~O_DIRECT, 0600);
 }
 
 static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
@@ -213,13 +233,18 @@ static bool all_threads_sleep(void)
     return all;
 }
 
-static void writes_in_turn__stay_on_one_thread(void **state)
+static void start_threads(void)
 {
-    (void)state;
     write_file(0, 10, false);
     while (!all_threads_sleep()) { /* one that is still starting would take a write */
         (void)sched_yield();
     }
+}
+
+static void writes_in_turn__stay_on_one_thread(void **state)
+{
+    (void)state;
+    start_threads();
     write_file(0, 10, false);
     pthread_t first = t.synced_by;
     for (unsigned i = 0; i < 100; i++) {
@@ -239,6 +264,56 @@ static void uncache__spares_an_incomplete_last_page(void **state)
     assert_int_equal(t.uncached, 2 * page);
 }
 
+/* Appends 100 times n bytes to a new log file. Returns the bytes written, in percent of those. */
+static size_t log_written_percent(size_t n)
+{
+    char path[] = "/tmp/weir-env-XXXXXX";
+    env_file_close(t.file);
+    assert_int_equal(close(mkstemp(path)), 0);
+    assert_int_equal(env_file_open(env, path, ENV_OPEN_WRITE | ENV_OPEN_APPEND, &t.file, NULL), 0);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(env_file_allocate(t.file, 100 * n, NULL), 0);
+    t.disk_bytes = 0;
+    for (size_t i = 0; i < 100; i++) {
+        write_file(i * n, n, false);
+    }
+    return t.disk_bytes / n;
+}
+
+static int occupy_thread(struct env_call *call)
+{
+    (void)call;
+    return sem_wait(&t.release);
+}
+
+static void on_released(struct env_call *call, int status)
+{
+    (void)call;
+    assert_int_equal(status, 0);
+    t.n_released++;
+}
+
+static void zeros_ahead__are_left_out_only_for_bulk_writes_on_a_busy_disk(void **state)
+{
+    (void)state;
+    struct env_call calls[IO_THREADS - 1];
+    start_threads();
+    assert_in_range(log_written_percent(56 << 10), 150, 200);
+
+    assert_int_equal(sem_init(&t.release, 0, 0), 0);
+    for (unsigned i = 0; i < IO_THREADS - 1; i++) {
+        env_call_start(env, i, &calls[i], occupy_thread, on_released);
+    }
+    size_t bulk = log_written_percent(56 << 10);
+    size_t small = log_written_percent(4 << 10);
+    for (unsigned i = 0; i < IO_THREADS - 1; i++) {
+        assert_int_equal(sem_post(&t.release), 0);
+    }
+    RUN_UNTIL(t.n_released == IO_THREADS - 1);
+    assert_int_equal(bulk, 100);
+    assert_in_range(small, 150, 200);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 int main(void)
 {
@@ -249,6 +324,7 @@ int main(void)
         TEST(read_now__passes_what_has_arrived_and_does_not_wait),
         TEST(writes_in_turn__stay_on_one_thread),
         TEST(uncache__spares_an_incomplete_last_page),
+        TEST(zeros_ahead__are_left_out_only_for_bulk_writes_on_a_busy_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,9 +48,9 @@ static void op_io_start(struct env *env, struct env_file *file, const char *path
     io->impl[0] = (void *)(uintptr_t)kind;
     io->impl[1] = (void *)(uintptr_t)path;
     io->uncache = false;
-    complete(
-        env, io,
-        disk_perform(file != NULL ? container_of(file, struct env_uv_file, base) : &by_name, io));
+    complete(env, io,
+             disk_perform(file != NULL ? container_of(file, struct env_uv_file, base) : &by_name,
+                          io, false));
 }
 
 static void op_file_wait(struct env_file *file)
