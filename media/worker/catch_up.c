@@ -1,5 +1,6 @@
 #include "media/worker/catch_up.h"
 
+#include <libavutil/cpu.h>
 #include <libavutil/time.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -8,14 +9,17 @@
 
 #define PAST_TICKS_MAX ((int64_t)6 * CMAF_VIDEO_HZ + PACKAGER_SLACK_TICKS)
 /* Estimated CPU time for all complete segments, if they are more than one. */
-#define PAST_CPU_MS 1000
+#define PAST_CPU_MS 600
 /* That one processor decodes in a second. */
-#define DECODED_PIXELS 400000000
+#define DECODED_PIXELS      400000000
+#define DECODER_THREADS_MAX 4
 
 struct catch_up {
     struct spool *spool;
     struct spool_reader reader;
     struct pipeline pipeline;
+    /* The start of the open segment. From here on, the decoder must not delay pictures. */
+    const struct item *open;
     pthread_t thread;
     struct error err;
     int rc;
@@ -54,6 +58,9 @@ static void *run(void *arg)
     for (const struct item *item; (item = spool_read(c->spool, &c->reader)) != NULL;) {
         /* Old frames are no sign of overload here: only the speed decides. */
         int64_t waited_us = av_gettime_relative() - MAX(item->queued_us, began_us);
+        if (c->rc == 0 && item == c->open) {
+            c->rc = pipeline_set_decoder_threads(&c->pipeline, 1, &c->err);
+        }
         if (c->rc == 0) {
             c->rc =
                 pipeline_handle(&c->pipeline, item, MIN(waited_us, OVERLOAD_WAIT_US_MAX), &c->err);
@@ -78,6 +85,8 @@ int catch_up_start(struct spool *s, const struct item *first, struct rung *r, bo
     c->spool = s;
     spool_reader_init(&c->reader, first);
     pipeline_init(&c->pipeline, 0);
+    c->open = spool_start_before(s, NULL);
+    c->pipeline.decoder_threads = (unsigned)MIN(av_cpu_count() + 1, DECODER_THREADS_MAX);
     pipeline_add(&c->pipeline, r, is_thin);
     int rc = pthread_create(&c->thread, NULL, run, c);
     if (rc != 0) {

@@ -18,7 +18,7 @@ struct decoder {
     unsigned unseen_frames; /* pushed since the last picture came out */
 };
 
-static int open_codec(struct decoder *d, const struct codec_video *source)
+static int open_codec(struct decoder *d, const struct codec_video *source, unsigned threads)
 {
     static const char *const names[CODEC_VIDEO_IDS] = {"h264", "hevc", "libdav1d"};
     const AVCodec *codec = avcodec_find_decoder_by_name(names[source->id]);
@@ -36,7 +36,7 @@ static int open_codec(struct decoder *d, const struct codec_video *source)
     }
     memcpy(c->extradata, record, len);
     c->extradata_size = (int)len;
-    c->thread_count = 1;
+    c->thread_count = (int)threads;
     c->max_pixels = PIXELS_MAX;
     c->pkt_timebase = (AVRational){1, CMAF_VIDEO_HZ};
     return avcodec_open2(c, codec, NULL);
@@ -45,9 +45,15 @@ static int open_codec(struct decoder *d, const struct codec_video *source)
 int decoder_new(const struct codec_video *source, decoder_cb cb, void *data,
                 struct decoder **ret_decoder, struct error *err)
 {
+    return decoder_new_parallel(source, 1, cb, data, ret_decoder, err);
+}
+
+int decoder_new_parallel(const struct codec_video *source, unsigned threads, decoder_cb cb,
+                         void *data, struct decoder **ret_decoder, struct error *err)
+{
     av_log_set_level(AV_LOG_QUIET); /* errors that a stream can cause do not belong on stderr */
     struct decoder *d = calloc(1, sizeof(*d));
-    int av = d == NULL ? AVERROR(ENOMEM) : open_codec(d, source);
+    int av = d == NULL ? AVERROR(ENOMEM) : open_codec(d, source, threads);
     if (av < 0) {
         decoder_free(d);
         return ffmpeg_failed(err, av, "video decoder");

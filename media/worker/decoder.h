@@ -14,6 +14,9 @@ typedef int (*decoder_cb)(void *data, const struct AVFrame *picture, struct erro
 
 int decoder_new(const struct codec_video *source, decoder_cb cb, void *data,
                 struct decoder **ret_decoder, struct error *err);
+/* The same with several threads. Each further one delays the pictures by a frame. */
+int decoder_new_parallel(const struct codec_video *source, unsigned threads, decoder_cb cb,
+                         void *data, struct decoder **ret_decoder, struct error *err);
 void decoder_free(struct decoder *d); /* may be NULL */
 void decoder_set_data(struct decoder *d, void *data);
 /* Skips a frame that can't be decoded, as encoders lose packets. WEIR_ECORRUPT after many in a row:

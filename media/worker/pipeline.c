@@ -65,8 +65,10 @@ static int handle_video(struct pipeline *p, const struct item *item, int64_t wai
     if (rc < 0 || (p->overload.active == 0 && !item->video.key)) {
         return rc;
     }
-    rc = p->decoder == NULL ? decoder_new(p->steps[0].rung->source, on_picture, p, &p->decoder, err)
-                            : 0;
+    if (p->decoder == NULL) {
+        rc = decoder_new_parallel(p->steps[0].rung->source, p->decoder_threads, on_picture, p,
+                                  &p->decoder, err);
+    }
     rc = rc < 0 ? rc : decoder_push(p->decoder, &item->video, err);
     if (rc == WEIR_ECORRUPT) {
         overload_drop(&p->overload, 0, now_us);
@@ -91,6 +93,14 @@ static void close_decoder(struct pipeline *p)
     p->decoder = NULL;
 }
 
+int pipeline_set_decoder_threads(struct pipeline *p, unsigned threads, struct error *err)
+{
+    int rc = p->decoder != NULL ? decoder_settle(p->decoder, err) : 0;
+    close_decoder(p);
+    p->decoder_threads = threads;
+    return rc;
+}
+
 int pipeline_handle(struct pipeline *p, const struct item *item, int64_t waited_us,
                     struct error *err)
 {
@@ -112,7 +122,7 @@ int pipeline_handle(struct pipeline *p, const struct item *item, int64_t waited_
 
 void pipeline_init(struct pipeline *p, unsigned helpers)
 {
-    *p = (struct pipeline){0};
+    *p = (struct pipeline){.decoder_threads = 1};
     overload_init(&p->overload, 0);
     crew_init(&p->crew, helpers, encode_step, p);
 }

@@ -13,6 +13,7 @@
 
 struct pipeline {
     struct decoder *decoder; /* NULL: not open */
+    unsigned decoder_threads;
     struct overload overload;
     int64_t idle_us; /* of its thread since the last frame; the owner adds to it */
     struct crew crew;
@@ -28,6 +29,8 @@ struct pipeline {
 /* Starts that many more threads. */
 void pipeline_init(struct pipeline *p, unsigned helpers);
 void pipeline_close(struct pipeline *p);
+/* Only before a key frame. Errors as pipeline_handle. */
+int pipeline_set_decoder_threads(struct pipeline *p, unsigned threads, struct error *err);
 /* Borrows the rung. With `is_thin`, no more rungs than before get all pictures. */
 void pipeline_add(struct pipeline *p, struct rung *r, bool is_thin);
 void pipeline_remove(struct pipeline *p, const struct rung *r);
