@@ -255,7 +255,8 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
         const char *name = f->wanted.names[i];
         lacks |= plan_find(&f->tried, name) == 0 && plan_add(&f->tried, name) != 0;
     }
-    if (f->input.flawed || !f->input.common) { /* one that may pause can become the source's copy */
+    /* One that may pause can become the source's copy. */
+    if (f->input.flawed || !f->input.common || !f->options.on_demand) {
         lacks |= (f->start.on_demand & ~on_demand(f, c, &f->numbered)) != 0;
     }
     return lacks && all_know_plans(f, c);
@@ -653,6 +654,9 @@ static bool on_frame(struct feed *f, const struct wire_frame *frame)
     switch (frame->type) {
     case WIRE_WARNING:
         if (wire_get_text(frame, &m) == 0) {
+            if (m.code == WIRE_WARN_LOW_RENDITION_DROPPED) {
+                f->options.on_demand = false; /* paused qualities would stay listed, but dead */
+            }
             f->events.warning(f->events.data, m.text, m.len);
         }
         return true;

@@ -453,7 +453,8 @@ static int cut_losses(struct copying *c, const struct named *n, int64_t tail_us)
 struct tail {
     const struct copying *c;
     const struct named *recording;
-    int64_t end_us;  /* of the rendition; 0: not seen yet */
+    int64_t end_us; /* of the rendition; 0: not seen yet */
+    int64_t source_end_us;
     int64_t from_us; /* the earliest missing segment of all renditions; INT64_MAX: none */
 };
 
@@ -478,10 +479,13 @@ static int note_segment(void *data, const struct lifecycle_segment *s)
 static int note_rendition(void *data, const struct lifecycle_rendition *rendition)
 {
     struct tail *t = data;
-    t->end_us = 0;
+    t->end_us = rendition->has_paused ? t->source_end_us : 0; /* it may end much earlier */
     int rc =
         lifecycle_segments(t->c->restore->views, channel_of(t->recording),
                            (uint64_t)t->recording->number, rendition->id, true, note_segment, t);
+    if (rendition->id == 0) {
+        t->source_end_us = t->end_us;
+    }
     return MIN(rc, 0);
 }
 

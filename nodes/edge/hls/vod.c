@@ -139,6 +139,7 @@ struct variants {
     struct edge *e;
     const struct edge_path *path;
     int64_t source_us;
+    bool omits_sound; /* without the first track, players would take the others for variants */
     unsigned n;
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
     struct lifecycle_rendition renditions[LIFECYCLE_RENDITIONS_MAX];
@@ -193,6 +194,9 @@ static int add_variant(void *data, const struct lifecycle_rendition *r)
     if (r->id == 0) {
         v->source_us = totals.us;
     } else if (r->has_paused && !is_worth_listing(v, r, totals.us)) {
+        v->omits_sound = v->omits_sound || rendition_of(r->name).kind == RENDITION_SOUND;
+        return 0;
+    } else if (v->omits_sound && rendition_of(r->name).kind == RENDITION_SOUND) {
         return 0;
     }
     v->renditions[v->n] = *r;

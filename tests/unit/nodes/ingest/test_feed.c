@@ -169,6 +169,13 @@ static void on_failed(void *data, int status, const char *text)
     w.failures++;
 }
 
+static void on_warning(void *data, const char *text, size_t len)
+{
+    (void)data;
+    (void)text;
+    (void)len;
+}
+
 static void send_picture(const struct wire_video *frame)
 {
     feed_track(w.feed, &(struct wire_track){.type = WIRE_VIDEO, .video = *frame});
@@ -198,8 +205,8 @@ static int setup(void **state)
     w.channel.session_epoch = EPOCH;
     w.tracker = (struct tracker){.node = &w.node, .channel = "alice"};
     struct feed_options options = {
-        .channel = "alice", .tracker = &w.tracker, .session_epoch = EPOCH};
-    struct feed_events events = {.failed = on_failed};
+        .channel = "alice", .tracker = &w.tracker, .session_epoch = EPOCH, .on_demand = true};
+    struct feed_events events = {.failed = on_failed, .warning = on_warning};
     assert_int_equal(feed_new(&w.node, &options, &events, &w.feed), 0);
     struct wire_video v = {90000, 0, true, frame, sizeof(frame)};
     send_picture(&v);
@@ -368,10 +375,41 @@ static void feed__corrects_dates_once_all_nodes_know_that_and_tells_the_next_wor
     assert_int_equal(count_dates(link_opens()), 2);
 }
 
+static uint32_t paused_at_next_worker(struct virtual_stream **ret_link)
+{
+    struct wire_start start;
+    nodes_answer();
+    *ret_link = link_opens();
+    (void)read_link(*ret_link, &start);
+    assert_string_equal(start.names[1], "360p");
+    return start.paused;
+}
+
+static void feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail(void **state)
+{
+    static const uint8_t frame[8] = {0};
+    static struct lifecycle_rendition low = {.id = 1, .name = "360p", .is_paused = true};
+    struct bytes warning;
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    w.channel.renditions[w.channel.n_renditions++] = &low;
+    for (w.rules = VIEW_RULES_9; w.rules <= VIEW_RULES_10; w.rules++) {
+        virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);
+        assert_int_equal(paused_at_next_worker(&s), w.rules == VIEW_RULES_10 ? 2 : 0);
+    }
+    bytes_init(&warning, 64);
+    wire_put_warning(&warning, WIRE_WARN_LOW_RENDITION_DROPPED, "x264");
+    virtual_stream_read(s, warning.data, warning.len, 0);
+    bytes_close(&warning);
+    send_picture(&(struct wire_video){180000, 0, true, frame, sizeof(frame)});
+    assert_int_equal(paused_at_next_worker(&s), 0);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail),
         TEST(feed__leaves_a_node_that_accepts_but_stays_silent),
         TEST(feed__keeps_a_node_that_sends_heartbeats),
         TEST(feed__leaves_a_node_that_becomes_silent_later),

@@ -333,9 +333,27 @@ static void recording__lists_a_rendition_that_has_rarely_paused(void **state)
     assert_true(count_of(text, "source/seg-") == 5 && count_of(text, "360p/seg-") == 45);
 }
 
+static void recording__omits_further_sound_without_the_first_track(void **state)
+{
+    static char names[][8] = {"audio", "audio1"};
+    (void)state;
+    begin_session_paused(0);
+    name_segments(0, 0, 4, 1000);
+    for (uint32_t i = 0; i < 2; i++) {
+        Weir__RenditionStart m = feed_start_of(&f, 2 + i, 2);
+        m.name = names[i];
+        m.paused = i == 0;
+        assert_int_equal(feed_start_record(&f, &m), VERDICT_OK);
+        name_segments(2 + i, 2, 2, 1000);
+    }
+    assert_false(has(get("vod/" BROADCAST ".m3u8", 200), "audio"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(recording__omits_further_sound_without_the_first_track,
+                                        edge_setup, edge_teardown),
         cmocka_unit_test_setup_teardown(paused_rendition__is_listed_and_answers_when_it_has_resumed,
                                         edge_setup, edge_teardown),
         cmocka_unit_test_setup_teardown(recording__lists_a_rendition_that_has_rarely_paused,
