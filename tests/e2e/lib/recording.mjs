@@ -63,6 +63,19 @@ export async function studio(cluster, name, owner) {
       await stream(node, key, seconds, options).done;
       return recording(node, name);
     },
+    /** A stream with a second thumbnail, at 10 s. Without a request, that would come at 60 s. */
+    async streamWithPictures(seconds, burst = seconds) {
+      const encoder = stream(node, key, seconds, { burst: 2 });
+      await this.live(1);
+      await until('a thumbnail', () => bytesOf(node, `/hls/${name}/thumb.jpg`));
+      encoder.hurry(burst);
+      return encoder;
+    },
+    async recordWithPictures(seconds) {
+      const encoder = await this.streamWithPictures(seconds);
+      await encoder.done;
+      return recording(node, name);
+    },
     /** Waits until the running broadcast is that long. */
     live: (seconds) => until(`${seconds} s of video`, async () => {
       const [one] = (await node.json(`/api/channels/${name}/broadcasts`)).broadcasts;

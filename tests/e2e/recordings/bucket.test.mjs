@@ -34,7 +34,7 @@ async function restartAll() {
 test('a move survives refusals, errors, timeouts, a cut and the death of its node', async () => {
   bucket.fault = () => 403;
   mara = await studio(cluster, 'mara');
-  one = await mara.record(40);
+  one = await mara.recordWithPictures(40);
   all = await samples(n1, one);
   await until('a refusal', () => /s3_failed .*status=403 reason="AccessDenied"/.test(logs()));
   const faults = [503, 'reset', undefined, 500, 'silence'];

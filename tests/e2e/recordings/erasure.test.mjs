@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe, recording, workerOf } from '../lib/media.mjs';
-import { bytesOf, erased, filesIn, FPS, kept, sampleOf, samples, segments, SMALL, statusOf, stored, stream, studio, wipe } from '../lib/recording.mjs';
+import { bytesOf, erased, filesIn, FPS, kept, sampleOf, samples, segments, SMALL, statusOf, stored, studio, wipe } from '../lib/recording.mjs';
 import { account } from '../lib/room.mjs';
 
 let cluster, n1, n2, n3;
@@ -21,7 +21,7 @@ const filesOf = (id) => filesIn(cluster.dir).filter((file) => file.includes(id))
 
 test('a cut, a deletion and the deletion of the last clip erase their bytes, and only those', async () => {
   const mara = await studio(cluster, 'mara');
-  const one = await mara.record(40);
+  const one = await mara.recordWithPictures(40);
   const { broadcast } = one;
   const clip = (from, to) => mara.must('POST', '/clips', { broadcast, title: 'a', from_ms: from * 1000, to_ms: to * 1000 });
   const [around, inside, behind] = [await clip(4, 22), await clip(10, 16), await clip(12, 24)];
@@ -74,7 +74,7 @@ test('a cut, a deletion and the deletion of the last clip erase their bytes, and
 
 test('a live cut takes the growing segment and files of a dead worker, and the broadcast goes on', async (t) => {
   const yuki = await studio(cluster, 'yuki');
-  const encoder = stream(n1, yuki.key, 90, { burst: 16 });
+  const encoder = await yuki.streamWithPictures(90, 16);
   t.after(() => encoder.kill());
   const one = await yuki.live(21);
   const all = await samples(n2, one);
