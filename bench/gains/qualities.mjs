@@ -17,6 +17,7 @@ const LARGE = {
   film: ['1920x1080', 60, '6000k'],
   qualities: ['720p60', '720p', ...LOW],
   streams: 10,
+  mayOverload: true, // a quality that the machine drops then shows as Infinity
 };
 
 const playlistOf = (node, name, quality) => mediaPlaylist(node, `/hls/${name}/${quality}.m3u8`);
@@ -65,14 +66,19 @@ async function coldStart(node, name, quality) {
 }
 
 /** Each stream serves one request and then ends, so that one quality is encoded at a time. */
-async function measureCold(cluster, streams, { qualities, suffix }) {
+async function measureCold(cluster, streams, { qualities, suffix, mayOverload }) {
   const starts = [];
   for (const [i, { name, encoder }] of streams.entries()) {
     const worker = workerOf(cluster, name).node;
     const other = cluster.nodes.find((node) => node !== worker);
     await until('no encoded quality', () => rests(cluster));
     await sleep(Math.random() * SEGMENT_MS);
-    starts.push(await coldStart(other, name, qualities[i % qualities.length]));
+    const quality = qualities[i % qualities.length];
+    const dropped = (error) => {
+      if (!mayOverload || !error.message.includes('choose another one')) throw error;
+      return { quality, first: Infinity, live: Infinity };
+    };
+    starts.push(await coldStart(other, name, quality).catch(dropped));
     encoder.kill();
   }
   const printTimes = (line, times) => {
