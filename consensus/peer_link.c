@@ -8,8 +8,8 @@
  *   PEER_DUPLICATE  (empty) after the proofs: the sender is linked to another process with that id
  *   PEER_REPLACED   proof 32, instead of the challenge: the sender's cluster replaces the dialler's
  *   PEER_FEATURES   bits u32, after the proofs and before any message of a group. Bit 0: the sender
- *                   understands PEER_SLEEP and level 1 of `meta`. Bit 1: it knows packs. Bit 2: all its
- *                   groups may sleep, also through writes
+ *                   understands PEER_SLEEP and level 1 of `meta`. Bit 1: it knows packs.
+ *                   Bit 2: all its groups may sleep, also through writes
  *
  * After the proofs, all versions ignore unknown messages of the link.
  *

@@ -5,8 +5,8 @@
  *
  * The leader sends PEER_SLEEP to its connected members. From then on the links' pings stand in for
  * heartbeats and their replies (transport_watch), so a silent node is noticed after the same
- * election timeout. A replica that wakes sends PEER_WAKE to those that rely on its sleep. A follower
- * that can't sleep replies with PEER_WAKE.
+ * election timeout. A replica that wakes sends PEER_WAKE to those that rely on its sleep. A
+ * follower that can't sleep replies with PEER_WAKE.
  *
  * Writes and linearizable reads need timers only if a message is lost or a disk hangs. So they wake
  * nobody unless they are late, and a partition with a few records a second pays only for those.
@@ -199,7 +199,7 @@ static int by_duration(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* For how long this leader has heard no majority. Closed links don't count: they wake it at once. */
+/* For how long this leader has heard no majority. Closed links don't count. */
 static uint64_t majority_silent_ns(const struct group *g)
 {
     unsigned needed = configuration_voters(&g->raft.configuration) / 2;

@@ -202,7 +202,7 @@ static void continue_round(struct env_defer *defer)
     tick_groups(defer->data, true);
 }
 
-/* Late heartbeats would cause elections, and so more work. Slices delay them by one tick at most. */
+/* Late heartbeats would cause elections, and so more work. Slices delay them by up to a tick. */
 static void finish_round(struct transport *t)
 {
     if (t->round.rest.scheduled) {

@@ -393,11 +393,14 @@ static struct client_broker *choose(struct weir_consumer *c, const struct client
     return any;
 }
 
-/* The fetches of idle consumers end together. No failure waits for that: the link has its pings, and
- * a replica that loses its leader ends its fetches. */
-static uint32_t fetch_wait_ms(const struct weir_consumer *c)
+/* The fetches of idle consumers end together. No failure waits for that: the link has its pings,
+ * and a replica that loses its leader ends its fetches. A consumer that had to leave the first
+ * seed's node returns with its next fetch, so it does not wait long. */
+static uint32_t fetch_wait_ms(const struct weir_consumer *c, const struct client_partition *p,
+                              const struct client_broker *from)
 {
-    if (!c->is_idle) {
+    uint32_t first_id = c->client->brokers[0]->node_id;
+    if (!c->is_idle || from == NULL || (from->node_id != first_id && holds(p, first_id))) {
         return FETCH_WAIT_MS;
     }
     uint64_t left_us = period_left_us(env_now_ns(c->client->env), IDLE_WAIT_US);
@@ -439,7 +442,7 @@ static void consumer_step(struct weir_consumer *c)
     m.partition = c->partition;
     m.offset = c->next;
     m.bytes_max = FETCH_BYTES;
-    m.wait_ms_max = c->wait_ms = fetch_wait_ms(c);
+    m.wait_ms_max = c->wait_ms = fetch_wait_ms(c, p, broker);
     m.form =
         c->batch_cb != NULL ? WEIR__BROKER_FETCH__FORM__ENTRIES : WEIR__BROKER_FETCH__FORM__BATCHES;
     m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;
