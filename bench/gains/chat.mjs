@@ -9,13 +9,15 @@ import { askReaders } from '../lib/crowd.mjs';
 import { percentile, print, range, sum } from '../lib/run.mjs';
 
 // `fill`: so many messages bring each room above the 11,000 events that it keeps. The quietest of
-// 200 rooms gets 1 of 250. Fewer rooms are full sooner, but need more writers for the same rate.
-const FULL = { ...AUDIENCE, fill: 2_750_000, rounds: 4, seconds: 15 };
-const QUICK = { rooms: 20, writersPerNode: 1000, fill: 220_000, rounds: 2, seconds: 3 };
-const UNLIMITED = { rate: 58_000, window: 2000 }; // the rate rule allows QUICK 60,000
+// 200 rooms gets 1 of 250. Fewer rooms are full sooner, but the rate rule then limits the writers:
+// `rateMax` is just below that limit, and below that of a connection's commands.
+const FULL = { ...AUDIENCE, rateMax: 58_000, fill: 2_750_000, rounds: 4, seconds: 15 };
+const QUICK = { ...AUDIENCE, rooms: 25, rateMax: 37_000, fill: 275_000, rounds: 2, seconds: 3 };
+const IN_FLIGHT = 2000;
 const SHARE_OF_HIGHEST = 0.75;
 const READERS_P99_MAX_MS = 250;
 
+const unlimited = (plan) => ({ rate: plan.rateMax, window: IN_FLIGHT });
 const mean = (runs, what) => sum(runs, (run) => run[what]) / runs.length;
 
 /** Fails unless the nodes have kept up, and the readers have got the messages. */
@@ -35,7 +37,10 @@ async function run(side, load) {
 
 async function fill(side, plan) {
   for (let stored = 0; stored < plan.fill;) {
-    stored += (await run(side, { ...UNLIMITED, seconds: plan.seconds })).messages;
+    const step = await run(side, { ...unlimited(plan), seconds: plan.seconds });
+    stored += step.messages;
+    const speed = `${step.acknowledged.toFixed(0)} a second, ${step.nodesCpu.toFixed(0)} us each`;
+    console.log(`# filling ${side.name}: ${stored} messages, ${speed}`);
   }
 }
 
@@ -68,7 +73,7 @@ async function alternate(sides, { rounds, seconds }, phase, load) {
 
 async function compare(sides, plan) {
   for (const side of sides) await fill(side, plan);
-  const highest = await alternate(sides, plan, 'highest', UNLIMITED);
+  const highest = await alternate(sides, plan, 'highest', unlimited(plan));
   print('gains.chat_rate_ratio', highest.current.rate / highest.released.rate, 'x', 2);
   const rate = SHARE_OF_HIGHEST * highest.released.rate;
   const same = await alternate(sides, plan, 'same_rate', { rate });
