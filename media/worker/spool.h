@@ -1,5 +1,5 @@
-/* The ladder's input: a queue from the source's thread to the ladder's. Items stay for a while after
- * they were taken, so that a rung which resumes can read the last segments.
+/* The ladder's input: a queue from the source's thread to the ladder's. Items stay for a while
+ * after they were taken, so that a rung which resumes can read the last segments.
  *
  *     kept ... a reader ... taken | waiting ...
  *

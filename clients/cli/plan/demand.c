@@ -148,7 +148,7 @@ static double cost_of_viewers(const struct model *m, const struct channel *c)
     return c->viewers * (video + fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_DELIVERY]);
 }
 
-/* Counts each quality once for every one of `places` at which it has viewers, but at most `max` times. */
+/* Counts each quality once for each of `places` where it has viewers, at most `max` times. */
 static double watched_at(const struct channel *c, double places, double max)
 {
     double of_source = occupied(places, c->viewers - c->offered * c->lower_viewers);
@@ -224,7 +224,8 @@ static double share_at(const struct plan_site *site, double before, double n)
     return (harmonic(before + n) - harmonic(before)) / n / harmonic(watched);
 }
 
-/* Viewers come and choose independently. So what has v viewers on average has none for e^-v of the time. */
+/* Viewers come and choose independently.
+ * So a quality with v viewers on average has none for e^-v of the time. */
 static void add_ladder(const struct model *m, struct channel *c)
 {
     double viewers = c->viewers * m->site->lower_percent / 100;

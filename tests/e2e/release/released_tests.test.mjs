@@ -36,6 +36,18 @@ const DIFFERENCES = [
     released: 'const all = commands();',
     now: "const all = commands(); covered.push('relays trust', 'relays distrust');",
   },
+  {
+    file: 'cluster/commands',
+    reason: 'by default, the plan gives every stream a ladder on demand',
+    released: "const small = ['--streams',",
+    now: "const small = ['--ladder=10', '--always', '--unwatched=0', '--streams',",
+  },
+  {
+    file: 'cluster/commands',
+    reason: "the release's manual has the former plan; cluster/commands checks the current one",
+    released: 'assert.doesNotMatch(docs.out,',
+    now: 'assert.match(docs.out,',
+  },
 ];
 
 const PASSED_TEST = /^# Subtest: .*\nok [^#\n]*\n( {2}.*\n)*/gm;
