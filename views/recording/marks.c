@@ -72,8 +72,8 @@ int recording_picture(struct recording *r, int64_t position_ms, struct lifecycle
     int rc = recording_seek(r, RECORDING_POSITION, position_ms * 1000, &row);
     if (rc == 0 && !recording_is_cut(r, position_ms)) {
         rc = recording_last_picture(r, row.span.from.msn, &t);
-        if (rc == 0 && t.object.size == 0 && r->bounds[0].span.from.msn > 0) {
-            rc = first_picture(r, &t); /* after a division, it starts between two pictures */
+        if (rc == 0 && t.object.size == 0) {
+            rc = first_picture(r, &t); /* after a division or a cut, it starts between two */
         }
     }
     *ret_object = t.object;

@@ -165,15 +165,13 @@ static void next_session__continues_after_a_death_at_the_division(void **state)
     assert_true(ring(3)->discontinuity);
 }
 
-static void preview__of_the_first_seconds_is_the_first_picture(void **state)
+static void assert_late_picture_is_preview(uint64_t broadcast)
 {
     char *nodes[] = {message_text("n1")};
     Weir__Thumbnail m = WEIR__THUMBNAIL__INIT;
     Weir__LifecycleRecord record = WEIR__LIFECYCLE_RECORD__INIT;
     struct recording r;
     struct lifecycle_object picture;
-    (void)state;
-    continue_as(SECOND, 3, 3);
     m.worker_epoch = feed.worker;
     m.object = message_text("0000000000000def/thumb-2-5.jpg");
     m.size = 1;
@@ -184,10 +182,24 @@ static void preview__of_the_first_seconds_is_the_first_picture(void **state)
     record.body_case = WEIR__LIFECYCLE_RECORD__BODY_THUMBNAIL;
     record.thumbnail = &m;
     assert_int_equal(feed_record(&feed, &record), VERDICT_OK);
-    assert_int_equal(recording_open(feed.views, FEED_CHANNEL, SECOND, &r), 0);
+    assert_int_equal(recording_open(feed.views, FEED_CHANNEL, broadcast, &r), 0);
     assert_int_equal(recording_picture(&r, 0, &picture), 0);
     recording_close(&r);
     assert_string_equal(picture.name, m.object);
+}
+
+static void preview__of_the_first_seconds_is_the_first_picture(void **state)
+{
+    (void)state;
+    continue_as(SECOND, 3, 3);
+    assert_late_picture_is_preview(SECOND);
+}
+
+static void preview__is_a_later_picture_if_the_first_is_missing(void **state)
+{
+    (void)state;
+    feed_segments(&feed, 0, 3, 3);
+    assert_late_picture_is_preview(live()->broadcast.id);
 }
 
 static void neighbours__belong_to_one_stream(void **state)
@@ -316,6 +328,7 @@ int main(void)
         T(removals__reach_the_live_window),
         T(next_session__continues_after_a_death_at_the_division),
         T(preview__of_the_first_seconds_is_the_first_picture),
+        T(preview__is_a_later_picture_if_the_first_is_missing),
         T(neighbours__belong_to_one_stream),
         T(cut__before_the_first_part_takes_the_held_video),
         T(cut__before_the_first_part_spares_the_next_session),
