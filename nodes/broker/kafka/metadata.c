@@ -48,6 +48,11 @@ static void find_live_nodes(const struct broker *b, struct live_nodes *ret_live)
     }
 }
 
+static bool live_nodes_equal(const struct live_nodes *a, const struct live_nodes *b)
+{
+    return a->n == b->n && memcmp(a->ids, b->ids, a->n * sizeof(a->ids[0])) == 0;
+}
+
 /* KAFKA_NO_BROKER: the reply does not list it. */
 static int32_t listed_id(const struct broker *b, const struct live_nodes *live, uint32_t node_id,
                          uint32_t shard)
@@ -141,7 +146,10 @@ static void describe_partition(struct kafka_request *r, const struct live_nodes 
     out->leader_epoch = epoch_of_term(replica->topic, route.leader.term);
     out->error_code = out->leader_id == KAFKA_NO_BROKER ? KAFKA_LEADER_NOT_AVAILABLE : KAFKA_NONE;
     size_t n = route.replicas.n;
-    int32_t *ids = kafka_arena_alloc(&r->arena, 3 * n, sizeof(*ids));
+    int32_t *ids = out->replica_nodes; /* a waiting request describes it again, in place */
+    if (ids == NULL || n > out->n_replica_nodes) {
+        ids = kafka_arena_alloc(&r->arena, 3 * n, sizeof(*ids));
+    }
     if (ids == NULL) {
         return;
     }
@@ -213,6 +221,7 @@ struct listing {
     struct creations *creations; /* NULL: none */
     struct live_nodes live;
     const char **all_names;
+    bool has_new_nodes; /* `live` has changed since the partitions were described */
     bool lacks_leader;
     struct election_wait wait;
 };
@@ -329,8 +338,22 @@ static void describe_if_visible(struct kafka_request *r, size_t i)
     }
 }
 
-/* Describes those partitions again that have got a leader since. */
-static void add_new_leaders(struct kafka_request *r, size_t i)
+static void describe_brokers(struct kafka_request *r, const struct live_nodes *live)
+{
+    struct kafka_metadata_response *response = r->response;
+    size_t n = 0;
+    const struct kafka_broker *brokers = list_brokers(r, live, &n);
+    (void)KAFKA_ALLOC(&r->arena, response, brokers, n);
+    for (size_t i = 0; i < response->n_brokers; i++) {
+        response->brokers[i].node_id = brokers[i].id;
+        response->brokers[i].host = kafka_keep_text(r, brokers[i].host);
+        response->brokers[i].port = brokers[i].port;
+        response->brokers[i].rack = kafka_keep_text(r, brokers[i].rack);
+    }
+}
+
+/* Describes the partitions without a leader again, and all of them after a change of nodes. */
+static void update_leaders(struct kafka_request *r, size_t i)
 {
     const struct kafka_metadata_response *response = r->response;
     const struct kafka_metadata_response_topic *out = &response->topics[i];
@@ -340,15 +363,10 @@ static void add_new_leaders(struct kafka_request *r, size_t i)
         return;
     }
     for (uint32_t k = 0; k < out->n_partitions; k++) {
-        struct partition_route route;
-        if (out->partitions[k].leader_id != KAFKA_NO_BROKER) {
-            continue;
-        }
-        replica_route(topic_replica(topic, k), &route);
-        if (listed_id(r->broker, &l->live, route.leader.node_id, route.shard) != KAFKA_NO_BROKER) {
-            describe_partition(r, &l->live, topic_replica(topic, k), &out->partitions[k]);
-        } else {
-            l->lacks_leader = true;
+        struct kafka_metadata_response_partition *partition = &out->partitions[k];
+        if (l->has_new_nodes || partition->leader_id == KAFKA_NO_BROKER) {
+            describe_partition(r, &l->live, topic_replica(topic, k), partition);
+            l->lacks_leader |= partition->leader_id == KAFKA_NO_BROKER;
         }
     }
 }
@@ -363,12 +381,22 @@ static void reply_or_wait(struct kafka_request *r)
     }
 }
 
+/* Links open and close while a request waits. With the earlier nodes, it would miss a leader that
+ * has just connected, and send the client to one that has just died. */
 static void complete_leaders(struct kafka_request *r)
 {
-    const struct kafka_metadata_response *response = r->response;
+    struct kafka_metadata_response *response = r->response;
     struct listing *l = r->data;
+    struct live_nodes live;
+    find_live_nodes(r->broker, &live);
+    l->has_new_nodes = !live_nodes_equal(&live, &l->live);
+    if (l->has_new_nodes) {
+        l->live = live;
+        describe_brokers(r, &live);
+    }
+    response->controller_id = controller_id(r->broker, &live);
     l->lacks_leader = false;
-    kafka_each(r, response->n_topics, add_new_leaders, reply_or_wait);
+    kafka_each(r, response->n_topics, update_leaders, reply_or_wait);
 }
 
 static void answer(struct kafka_request *r)
@@ -382,16 +410,8 @@ static void answer(struct kafka_request *r)
         return;
     }
     find_live_nodes(r->broker, &l->live);
-    const struct kafka_broker *brokers = list_brokers(r, &l->live, &n);
-    (void)KAFKA_ALLOC(&r->arena, response, brokers, n);
-    for (size_t i = 0; i < response->n_brokers; i++) {
-        response->brokers[i].node_id = brokers[i].id;
-        response->brokers[i].host = kafka_keep_text(r, brokers[i].host);
-        response->brokers[i].port = brokers[i].port;
-        response->brokers[i].rack = kafka_keep_text(r, brokers[i].rack);
-    }
+    describe_brokers(r, &l->live);
     response->cluster_id = cluster_id(r);
-    response->controller_id = controller_id(r->broker, &l->live);
     if (request->include_cluster_authorized_operations) {
         response->cluster_authorized_operations = cluster_operations(r);
     }

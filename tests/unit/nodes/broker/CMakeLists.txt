@@ -27,7 +27,7 @@ endforeach()
 if(TARGET test_kafka_fetch)
   target_link_libraries(test_kafka_fetch PRIVATE weir_consensus PkgConfig::raft
     -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index
-    -Wl,--wrap=replica_route,--wrap=records_find_topic)
+    -Wl,--wrap=replica_route,--wrap=records_find_topic,--wrap=transport_connected)
 endif()
 if(TARGET test_kafka_limits)
   target_link_libraries(test_kafka_limits PRIVATE weir_consensus -Wl,--wrap=append_start)

@@ -409,11 +409,23 @@ static void broker_without_controller__denies_no_topic(void **state)
 }
 
 static atomic_int leaderless_looks;
-static atomic_bool ends_rest, was_resting;
+static atomic_bool ends_rest, was_resting, swaps_links;
+static _Atomic(const struct transport *) asked_transport;
+
+__typeof__(transport_connected) __real_transport_connected, __wrap_transport_connected;
+
+/* With `swaps_links`, the asked broker has only node 3 during the election, and then only node 2. */
+bool __wrap_transport_connected(const struct transport *t, uint32_t node_id)
+{
+    if (!swaps_links || t != asked_transport) {
+        return __real_transport_connected(t, node_id);
+    }
+    return node_id == (leaderless_looks > 1 ? 3 : 2);
+}
 
 __typeof__(replica_route) __real_replica_route, __wrap_replica_route;
 
-/* The election of `electing` lasts a number of looks. Then the asked broker is its leader. */
+/* The election of `electing` lasts a number of looks. Then the asked broker leads, or node 2. */
 void __wrap_replica_route(const struct replica *r, struct partition_route *ret_route)
 {
     __real_replica_route(r, ret_route);
@@ -425,14 +437,15 @@ void __wrap_replica_route(const struct replica *r, struct partition_route *ret_r
         r->broker->kafka->awaits_elections_from_ns = 0;
     }
     was_resting = r->broker->kafka->awaits_elections_from_ns != 0;
-    ret_route->leader.node_id = r->broker->self->id;
+    asked_transport = r->broker->transport;
+    ret_route->leader.node_id = swaps_links ? 2 : r->broker->self->id;
     if (leaderless_looks > 1) {
         leaderless_looks--;
         ret_route->leader.node_id = 0;
     }
 }
 
-static const struct kafka_metadata_response_partition *describe_election(int n_looks)
+static const struct kafka_metadata_response *ask_during_election(int n_looks)
 {
     struct kafka_metadata_request_topic asked = {.name = "electing"};
     struct kafka_metadata_request request = {.topics = &asked, .n_topics = 1};
@@ -441,7 +454,12 @@ static const struct kafka_metadata_response_partition *describe_election(int n_l
         kafka_client_ask(&c, 0, KAFKA_API_METADATA, 12, &request);
     leaderless_looks = 0;
     assert_int_equal(response->topics->n_partitions, 1);
-    return response->topics->partitions;
+    return response;
+}
+
+static const struct kafka_metadata_response_partition *describe_election(int n_looks)
+{
+    return ask_during_election(n_looks)->topics->partitions;
 }
 
 static void metadata__waits_for_an_election_but_not_without_end(void **state)
@@ -457,6 +475,22 @@ static void metadata__waits_for_an_election_but_not_without_end(void **state)
     assert_false(was_resting);
     assert_int_equal(describe_election(PLENTY)->error_code, KAFKA_LEADER_NOT_AVAILABLE);
     assert_true(was_resting);
+}
+
+static void metadata__names_the_nodes_that_are_linked_after_its_wait(void **state)
+{
+    (void)state;
+    (void)describe_election(0); /* sets asked_transport */
+    ends_rest = swaps_links = true;
+    const struct kafka_metadata_response *response = ask_during_election(2);
+    swaps_links = false;
+    assert_int_equal(response->topics->partitions->error_code, KAFKA_NONE);
+    assert_int_equal(response->topics->partitions->leader_id / SHARDS_MAX, 2);
+    assert_int_equal(response->n_brokers, 2 * h.n_shards);
+    for (size_t i = 0; i < response->n_brokers; i++) {
+        assert_in_range(response->brokers[i].node_id / SHARDS_MAX, 1, 2);
+    }
+    assert_in_range(response->controller_id / SHARDS_MAX, 1, 2);
 }
 
 static atomic_bool delays_takeover;
@@ -688,6 +722,7 @@ int main(void)
         cmocka_unit_test(loading_coordinator__answers_error_14_and_then_the_commit),
         cmocka_unit_test(commit_just_before_a_close__is_stored),
         cmocka_unit_test(metadata__waits_for_an_election_but_not_without_end),
+        cmocka_unit_test(metadata__names_the_nodes_that_are_linked_after_its_wait),
         cmocka_unit_test(elected_leader__holds_a_batch_until_it_may_propose),
         cmocka_unit_test(new_partition__ends_at_0),
         cmocka_unit_test(fetch_inside_a_batch__returns_that_batch),
