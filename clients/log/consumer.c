@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/system/period.h"
 #include "clients/log/client_priv.h"
@@ -39,6 +40,7 @@ struct weir_consumer {
     bool is_idle;            /* the last answer was empty */
     uint32_t wait_ms;        /* of the last fetch */
     uint64_t follow_from_ns; /* no fetch follows before this time */
+    uint64_t idle_from_ns;   /* no fetch has the idle wait before this time */
     bool paused, closed, in_callback;
     struct broker_request fetch, bounds;
     struct client_broker *fetching_from;
@@ -287,13 +289,18 @@ static bool is_shunned(const struct weir_consumer *c, const struct client_broker
 }
 
 /* A paused consumer drops records, so further answers to its fetch would leave a gap. The broker
- * still sends them. No other fetch follows meanwhile, or frequent pauses would multiply them. */
+ * still sends them until the fetch ends, and frequent pauses must not multiply such fetches. So none
+ * follows for one short wait, and all are short until this one has ended. That leaves at most two,
+ * and the consumer soon follows again even if this one had the long wait of an idle consumer. */
 static void stop_following(struct weir_consumer *c)
 {
-    if (c->fetch.active) {
-        broker_request_cancel(&c->fetch);
-        c->follow_from_ns = env_now_ns(c->client->env) + c->wait_ms * 1000000ULL;
+    if (!c->fetch.active) {
+        return;
     }
+    uint64_t now_ns = env_now_ns(c->client->env);
+    broker_request_cancel(&c->fetch);
+    c->follow_from_ns = now_ns + FETCH_WAIT_MS * 1000000ULL;
+    c->idle_from_ns = MAX(c->idle_from_ns, now_ns + c->wait_ms * 1000000ULL);
 }
 
 static bool wants_to_follow(const struct weir_consumer *c)
@@ -400,10 +407,14 @@ static uint32_t fetch_wait_ms(const struct weir_consumer *c, const struct client
                               const struct client_broker *from)
 {
     uint32_t first_id = c->client->brokers[0]->node_id;
-    if (!c->is_idle || from == NULL || (from->node_id != first_id && holds(p, first_id))) {
+    uint64_t now_ns = env_now_ns(c->client->env);
+    if (!c->is_idle || now_ns < c->idle_from_ns) {
         return FETCH_WAIT_MS;
     }
-    uint64_t left_us = period_left_us(env_now_ns(c->client->env), IDLE_WAIT_US);
+    if (from == NULL || (from->node_id != first_id && holds(p, first_id))) {
+        return FETCH_WAIT_MS;
+    }
+    uint64_t left_us = period_left_us(now_ns, IDLE_WAIT_US);
     return FETCH_WAIT_MS + (uint32_t)(left_us / 1000);
 }
 
