@@ -25,6 +25,8 @@ weir_test(log_begin_adopt SOURCES test_begin_adopt.c
 weir_test(partition_nomem SOURCES test_partition_nomem.c
   LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS log base)
 weir_test(partition_uv SOURCES test_partition_uv.c DEPS log base PKGS libuv)
+weir_test(partition_power SOURCES test_partition_power.c
+  LIBS -Wl,--wrap=fdatasync,--wrap=pwritev,--wrap=open DEPS log base PKGS libuv)
 weir_test(log_golden SOURCES test_golden.c LIBS log_harness DEPS log base)
 weir_fuzz(batch SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/batch.c DEPS log base)
 weir_fuzz(log_begin SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_begin.c DEPS log base)
