@@ -289,9 +289,9 @@ static bool is_shunned(const struct weir_consumer *c, const struct client_broker
 }
 
 /* A paused consumer drops records, so further answers to its fetch would leave a gap. The broker
- * still sends them until the fetch ends, and frequent pauses must not multiply such fetches. So none
- * follows for one short wait, and all are short until this one has ended. That leaves at most two,
- * and the consumer soon follows again even if this one had the long wait of an idle consumer. */
+ * still sends them until the fetch ends, and frequent pauses must not multiply such fetches. So
+ * none follows for one short wait, and all are short until this one has ended. That leaves at most
+ * two, and the consumer soon follows again even if this one had the long wait of an idle one. */
 static void stop_following(struct weir_consumer *c)
 {
     if (!c->fetch.active) {

@@ -414,7 +414,7 @@ static _Atomic(const struct transport *) asked_transport;
 
 __typeof__(transport_connected) __real_transport_connected, __wrap_transport_connected;
 
-/* With `swaps_links`, the asked broker has only node 3 during the election, and then only node 2. */
+/* With `swaps_links`, the asked broker has only node 3 during the election, then only node 2. */
 bool __wrap_transport_connected(const struct transport *t, uint32_t node_id)
 {
     if (!swaps_links || t != asked_transport) {
