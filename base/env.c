@@ -295,7 +295,25 @@ uint32_t env_stream_descriptor(const struct env_stream *stream)
 
 void env_stream_read_start(struct env_stream *stream, env_read_cb cb)
 {
+    env_stream_read_into(stream, NULL, cb);
+}
+
+void env_stream_read_into(struct env_stream *stream, env_room_cb room, env_read_cb cb)
+{
+    stream->room = room;
     stream->env->ops->stream_read_start(stream, cb);
+}
+
+struct iovec env_stream_room(struct env_stream *stream, void *buffer, size_t size)
+{
+    struct iovec room = stream->room != NULL ? stream->room(stream) : (struct iovec){0};
+    if (room.iov_len == 0) {
+        return (struct iovec){buffer, size};
+    }
+    if (room.iov_base == NULL) {
+        return (struct iovec){buffer, room.iov_len < size ? room.iov_len : size};
+    }
+    return room;
 }
 
 void env_stream_read_stop(struct env_stream *stream)

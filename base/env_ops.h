@@ -6,6 +6,7 @@
 
 #include "base/env.h"
 #include "base/scheduler.h"
+#include "base/system/read_room.h"
 
 struct env {
     const struct env_ops *ops;
@@ -25,6 +26,7 @@ struct env_stream {
     void *data;
     char peer[ENV_PEER_MAX];
     uint32_t descriptor; /* of an accepted connection; 0: unknown */
+    env_room_cb room;    /* NULL: none */
 };
 
 enum env_io_kind {
@@ -105,6 +107,8 @@ struct env_ops {
     int (*stream_detach_fd)(struct env_stream *stream);
 };
 
+/* The memory for a stream's next read: its reader's, or the implementation's `buffer`. */
+struct iovec env_stream_room(struct env_stream *stream, void *buffer, size_t size);
 /* Runs the calls that are in the list now, but not the ones that they defer. */
 void env_run_deferred(struct list *deferred);
 

@@ -227,11 +227,12 @@ static void deliver(struct stream *s)
     }
     do {
         size_t n = 0;
-        int rv = SSL_read_ex(s->ssl, net->in, sizeof(net->in), &n);
+        struct iovec room = env_stream_room(&s->base, net->in, sizeof(net->in));
+        int rv = SSL_read_ex(s->ssl, room.iov_base, room.iov_len, &n);
         int why = rv == 1 ? SSL_ERROR_NONE : SSL_get_error(s->ssl, 0);
         (void)tls_flush(&s->sender); /* an answer to a new key; failures show at the next request */
         if (why == SSL_ERROR_NONE) {
-            s->read_cb(&s->base, net->in, n, 0);
+            s->read_cb(&s->base, room.iov_base, n, 0);
             continue;
         }
         if (why == SSL_ERROR_WANT_READ) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "net/http/in_place.h"
 #include "store/store.h"
 
 /* Cost of a chunk besides its bytes, so that many small ones are bounded too. */
@@ -168,29 +169,6 @@ void store_cache_offer(struct store_cache *c, const char *name, uint64_t positio
     }
 }
 
-static void slice_free(struct http_body *body)
-{
-    http_body_unref(body->whole);
-    free(body);
-}
-
-static struct http_body *slice_of(struct http_body *whole, uint64_t offset, uint64_t size)
-{
-    if (offset == 0 && size == whole->len) {
-        return http_body_ref(whole);
-    }
-    struct http_body *slice = malloc(sizeof(*slice));
-    if (slice == NULL) {
-        return NULL;
-    }
-    *slice = (struct http_body){.refs = 1,
-                                .len = size,
-                                .data = whole->data + offset,
-                                .free_cb = slice_free,
-                                .whole = http_body_ref(whole)};
-    return slice;
-}
-
 /* Copies the adjacent chunks first..last into one body. */
 static struct http_body *join(struct chunk *first, struct chunk *last)
 {
@@ -240,7 +218,7 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
         list_remove(&first->unread);
         list_remove(&first->used);
         list_push_back(&c->used, &first->used);
-        return slice_of(first->body, position - first->position, size);
+        return http_body_slice(first->body, position - first->position, size);
     }
     struct http_body *joined = join(first, last);
     if (joined == NULL) {
@@ -248,7 +226,7 @@ struct http_body *store_cache_get(struct store_cache *c, const char *name, uint6
     }
     uint64_t offset = position - first->position;
     store_cache_put(c, name, first->position, joined); /* first..last are freed now */
-    struct http_body *slice = slice_of(joined, offset, size);
+    struct http_body *slice = http_body_slice(joined, offset, size);
     http_body_unref(joined);
     return slice;
 }

@@ -6,8 +6,6 @@
 #include "base/system/blocks.h"
 
 #define SUSPECT "~"
-/* Below this, a second write to the disk costs more than the page cache does. */
-#define DIRECT_MIN (64u << 10)
 
 static void path_of(const struct store_file *f, const char *end, char ret_path[STORE_PATH_MAX])
 {
@@ -132,7 +130,7 @@ static int prepare_write(struct store_file *f, struct store_change *change, uint
 static int write_bytes(struct store_file *f, uint64_t position, const struct http_body *bytes)
 {
     size_t done = 0;
-    if (bytes->len >= DIRECT_MIN) {
+    if (bytes->len >= BLOCKS_WRITE_MIN) {
         ssize_t n = env_file_write_blocks(f->handle, bytes->data, bytes->len, position);
         if (n < 0) {
             return (int)n;

@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BLOCK        4096u
+#include "base/system/blocks.h"
+
+#define BLOCK        BLOCKS_SIZE
 #define BOUNCE_BYTES (1u << 20)
 #define ZERO_BYTES   (256u << 10)
 #define BULK_BYTES   (32u << 10) /* from here on, zeros cost a busy disk more than they save */
@@ -140,15 +142,16 @@ static int head_read(struct direct *d, uint64_t offset, uint8_t *out)
     return 0;
 }
 
-static int put(struct direct *d, const uint8_t *data, size_t n, size_t n_zeros, uint64_t at)
+/* Writes `data`, then `more`. Both are aligned, and either may be empty. */
+static int put(struct direct *d, const uint8_t *data, size_t n, const uint8_t *more, size_t n_more,
+               uint64_t at)
 {
-    struct iovec iov[2] = {{(void *)(uintptr_t)data, n}, {(void *)(uintptr_t)zeros, n_zeros}};
     size_t done = 0;
-    while (done < n + n_zeros) {
+    while (done < n + n_more) {
         size_t skip = done < n ? done : n;
         struct iovec rest[2] = {
-            {(uint8_t *)iov[0].iov_base + skip, n - skip},
-            {(uint8_t *)iov[1].iov_base + (done - skip), n_zeros - (done - skip)}};
+            {(void *)(uintptr_t)(data + skip), n - skip},
+            {(void *)(uintptr_t)(more + (done - skip)), n_more - (done - skip)}};
         unsigned first = rest[0].iov_len == 0;
         ssize_t rc = pwritev(d->direct_fd, rest + first, (int)(2 - first), (off_t)(at + done));
         if (rc < 0 && errno == EINTR) {
@@ -200,7 +203,7 @@ bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *
         if (is_busy && whole >= BULK_BYTES) {
             d->n_writes = 0;
         }
-        rc = put(d, buffer, whole, zeros_behind(d, at + whole, whole), at);
+        rc = put(d, buffer, whole, zeros, zeros_behind(d, at + whole, whole), at);
         if (rc != 0) {
             break;
         }
@@ -219,15 +222,27 @@ bool direct_write(struct direct *d, const struct env_io *io, bool is_busy, int *
     return true;
 }
 
+/* For bytes that lie in memory as they will in their blocks: only the first block is copied. */
+static int put_aligned(struct direct *d, const uint8_t *data, uint64_t offset, uint64_t end)
+{
+    size_t have = offset % BLOCK, n_first = (BLOCK - have) % BLOCK;
+    memcpy(buffer + have, data, n_first);
+    return put(d, buffer, have + n_first, data + n_first, (size_t)(end - offset) - n_first,
+               offset - have);
+}
+
 /* The buffer starts with the bytes before `offset` in its block. */
 static int put_blocks(struct direct *d, const uint8_t *data, uint64_t offset, uint64_t end)
 {
+    if ((uintptr_t)data % BLOCK == offset % BLOCK) {
+        return put_aligned(d, data, offset, end);
+    }
     int rc = 0;
     while (rc == 0 && offset < end) {
         size_t have = offset % BLOCK, room = BOUNCE_BYTES - have;
         size_t n = end - offset < room ? (size_t)(end - offset) : room;
         memcpy(buffer + have, data, n);
-        rc = put(d, buffer, have + n, 0, offset - have);
+        rc = put(d, buffer, have + n, zeros, 0, offset - have);
         data += n;
         offset += n;
     }

@@ -538,8 +538,10 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     (void)suggested;
     struct stream *s = handle->data;
-    buf->base = (char *)env_uv_of(s->base.env)->read_buffer;
-    buf->len = READ_BUFFER_SIZE;
+    uint8_t *shared = env_uv_of(s->base.env)->read_buffer;
+    struct iovec room = env_stream_room(&s->base, shared, READ_BUFFER_SIZE);
+    buf->base = room.iov_base;
+    buf->len = room.iov_len;
 }
 
 static void on_read(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)

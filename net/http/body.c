@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "net/http/file.h"
+#include "net/http/in_place.h"
 
 #define GZIP_MIN 860    /* smaller ones fit a packet uncompressed */
 #define GZIP_MAX 131072 /* compressing it blocks the loop for about a millisecond */
@@ -27,6 +28,29 @@ struct http_body *http_body_copy(const void *data, size_t len)
         memcpy(copy, data, len);
     }
     return http_body_new(copy, len);
+}
+
+static void slice_free(struct http_body *body)
+{
+    http_body_unref(body->whole);
+    free(body);
+}
+
+struct http_body *http_body_slice(struct http_body *whole, size_t offset, size_t size)
+{
+    if (offset == 0 && size == whole->len) {
+        return http_body_ref(whole);
+    }
+    struct http_body *slice = malloc(sizeof(*slice));
+    if (slice == NULL) {
+        return NULL;
+    }
+    *slice = (struct http_body){.refs = 1,
+                                .len = size,
+                                .data = whole->data + offset,
+                                .free_cb = slice_free,
+                                .whole = http_body_ref(whole)};
+    return slice;
 }
 
 struct http_body *http_body_ref(struct http_body *body)

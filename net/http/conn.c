@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "base/scheduler.h"
+#include "base/system/read_room.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
 #include "net/http/streamed.h"
 
 #define IN_PAUSE        (64u << 10) /* unconsumed input above which reading stops */
 #define IN_KEEP         4096        /* memory that an idle connection may keep */
+#define HEAD_READ       1024        /* bytes of a read that a large body may follow */
 #define REPLIES_MAX     16          /* being sent, per connection */
 #define BODY_PER_WINDOW 4096        /* a body must deliver this much per window */
 /* Deferred calls run twice in a turn, and the end of a slice can stop reading for one turn. */
@@ -166,7 +168,8 @@ static void conn_admit(struct http_conn *c)
     bytes_init(&ex->body, ex->route->body_max);
     if (memory_trusts_bodies(ex->route) && !c->server->draining &&
         head->framing == HTTP_BODY_LENGTH) {
-        bytes_expect(&ex->body, head->content_length); /* the route trusts this client */
+        exchange_expect_body(ex); /* the route trusts this client */
+        c->has_large_bodies |= ex->body_from > 0;
     }
     c->body_left = head->content_length;
     c->chunks = (struct http_chunks){0};
@@ -266,12 +269,17 @@ static bool body_put(struct http_conn *c, const uint8_t *data, size_t n)
 
 static bool step_body(struct http_conn *c)
 {
+    bool has_length = c->ex->head.framing == HTTP_BODY_LENGTH;
+    if (has_length && c->body_left == 0) { /* take_body_bytes has completed it */
+        conn_dispatch(c);
+        return true;
+    }
     size_t n = c->in.len - c->taken;
     if (n == 0) {
         return false;
     }
     const uint8_t *data = c->in.data + c->taken;
-    if (c->ex->head.framing == HTTP_BODY_LENGTH) {
+    if (has_length) {
         size_t take = n < c->body_left ? n : (size_t)c->body_left;
         c->taken += take;
         c->body_left -= take;
@@ -384,7 +392,7 @@ static void conn_flow(struct http_conn *c)
     if (full && !c->paused) {
         env_stream_read_stop(c->stream);
     } else if (!full && c->paused) {
-        env_stream_read_start(c->stream, conn_on_read);
+        conn_read_start(c);
     }
     c->paused = full;
 }
@@ -435,7 +443,42 @@ void conn_run(struct http_conn *c)
     conn_settle(c);
 }
 
-void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
+/* The next bytes from the socket belong to a body with a length, and need not pass through `in`. */
+static bool awaits_body_bytes(const struct http_conn *c)
+{
+    return c->state == CONN_BODY && c->ex->head.framing == HTTP_BODY_LENGTH && c->in.len == 0;
+}
+
+/* A body that has all its memory is read in place. Bytes that come with its head must be copied, so
+ * a connection with large bodies reads little more than the head. */
+static struct iovec conn_room(struct env_stream *stream)
+{
+    const struct http_conn *c = env_stream_data(stream);
+    if (c->state == CONN_HEAD && c->has_large_bodies) {
+        return (struct iovec){.iov_len = HEAD_READ};
+    }
+    if (!awaits_body_bytes(c) || c->ex->body.cap - c->ex->body.len < c->body_left) {
+        return (struct iovec){0};
+    }
+    return (struct iovec){c->ex->body.data + c->ex->body.len, (size_t)c->body_left};
+}
+
+/* Returns how many of the bytes belong to the body. */
+static size_t take_body_bytes(struct http_conn *c, const uint8_t *data, size_t n)
+{
+    struct bytes *body = &c->ex->body;
+    size_t take = n < c->body_left ? n : (size_t)c->body_left;
+    c->body_left -= take;
+    if (body->data != NULL && data == body->data + body->len) { /* conn_room */
+        body->len += take;
+        c->progress += take;
+    } else {
+        (void)body_put(c, data, take);
+    }
+    return take;
+}
+
+static void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
 {
     struct http_conn *c = env_stream_data(stream);
     if (status < 0) {
@@ -447,20 +490,18 @@ void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int 
         conn_close(c);
         return;
     }
-    if (c->state == CONN_BODY && c->ex->head.framing == HTTP_BODY_LENGTH && c->in.len == 0) {
-        /* Saves a copy. The last byte goes through step_body, which dispatches the request. */
-        size_t direct = n < c->body_left ? n : (size_t)c->body_left - 1;
-        c->body_left -= direct;
-        (void)body_put(c, data, direct);
-        data += direct;
-        n -= direct;
-    }
-    bytes_put(&c->in, data, n);
+    size_t taken = awaits_body_bytes(c) ? take_body_bytes(c, data, n) : 0;
+    bytes_put(&c->in, data + taken, n - taken);
     if (bytes_error(&c->in) != 0) {
         conn_close(c);
         return;
     }
     conn_run(c);
+}
+
+void conn_read_start(struct http_conn *c)
+{
+    env_stream_read_into(c->stream, conn_room, conn_on_read);
 }
 
 /* The connection at the head of its queue has timed out. */

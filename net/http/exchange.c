@@ -7,10 +7,12 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/system/blocks.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "net/http/caching.h"
 #include "net/http/http2.h"
+#include "net/http/in_place.h"
 #include "net/http/internal.h"
 #include "net/http/relayed.h"
 
@@ -92,21 +94,52 @@ const char *http_header(const struct http_exchange *ex, const char *name)
     return http_head_field(&ex->head, name);
 }
 
+void http_request_align_body(struct http_exchange *ex, uint64_t position)
+{
+    ex->wants_alignment = true;
+    ex->position = position;
+}
+
+void exchange_expect_body(struct http_exchange *ex)
+{
+    size_t len = (size_t)ex->head.content_length;
+    if (!ex->wants_alignment || len < BLOCKS_WRITE_MIN) {
+        bytes_expect(&ex->body, len);
+        return;
+    }
+    bytes_init(&ex->body, BLOCKS_SIZE + len);
+    bytes_expect(&ex->body, BLOCKS_SIZE + len);
+    if (ex->body.data != NULL) {
+        ex->body_from = BLOCKS_SIZE - ((uintptr_t)ex->body.data - ex->position) % BLOCKS_SIZE;
+        memset(ex->body.data, 0, ex->body_from);
+        ex->body.len = ex->body_from;
+    }
+}
+
 const uint8_t *http_request_body(const struct http_exchange *ex, size_t *ret_len)
 {
-    *ret_len = ex->body.len;
-    return ex->body.data;
+    *ret_len = ex->body.len - ex->body_from;
+    return ex->body_from > 0 ? ex->body.data + ex->body_from : ex->body.data;
 }
 
 struct http_body *http_request_take_body(struct http_exchange *ex)
 {
     struct bytes taken = ex->body;
-    /* HTTP/2 accounts for the buffer until the response, and nobody would for spare room. */
-    if (ex->stream != NULL || taken.len == 0 || taken.len < taken.cap) {
+    size_t from = ex->body_from;
+    /* HTTP/2 accounts for the buffer until the response, and nobody would for spare room. An
+     * aligned body has less than a block of that. */
+    if (ex->stream != NULL || taken.len == 0 || (from == 0 && taken.len < taken.cap)) {
         return http_body_copy(taken.data, taken.len);
     }
     bytes_init(&ex->body, taken.max);
-    return http_body_new(taken.data, taken.len);
+    ex->body_from = 0;
+    struct http_body *padded = http_body_new(taken.data, taken.len);
+    if (padded == NULL) {
+        return NULL;
+    }
+    struct http_body *body = http_body_slice(padded, from, taken.len - from);
+    http_body_unref(padded);
+    return body;
 }
 
 const char *http_peer(const struct http_exchange *ex)

@@ -49,6 +49,7 @@ struct http_conn {
     struct http_chunks chunks;
     uint8_t state, wait;
     bool running, paused, eof, close_after, handed_over, used;
+    bool has_large_bodies;  /* it has had an aligned one */
     bool secure;            /* over TLS */
     bool proxy;             /* forwards requests of others */
     bool is_of_relay;       /* http_exempt_address has run */
@@ -135,7 +136,10 @@ struct http_exchange {
     struct env_defer start; /* scheduled: no handler has it yet (conn.c) */
     unsigned n_deferrals;
     struct bytes body;
-    char *query; /* name NUL value NUL ..., made on first use */
+    size_t body_from;     /* bytes of padding at the start of `body`; 0: not aligned */
+    uint64_t position;    /* of http_request_align_body */
+    bool wants_alignment; /* the same */
+    char *query;          /* name NUL value NUL ..., made on first use */
     size_t query_len;
     uint8_t *raw; /* of a request with Upgrade: its head as it came */
     size_t raw_len;
@@ -164,6 +168,8 @@ struct http_reply {
 struct http_exchange *exchange_new(struct http_conn *conn, const void *head, size_t n,
                                    int *ret_status, const char **ret_why);
 void exchange_free(struct http_exchange *ex);
+/* Allocates the whole body of a request with a Content-Length at once. Best effort. */
+void exchange_expect_body(struct http_exchange *ex);
 /* The client has disconnected: notifies the handler, or discards its later answer. */
 void exchange_abort(struct http_exchange *ex);
 /* The client's address, for http_budget_charge. */
@@ -194,7 +200,7 @@ void conn_run(struct http_conn *conn);
 /* Inside conn_run: true when the connection has used up its slice of time. */
 bool conn_slice_is_over(const struct http_conn *conn);
 void conn_close(struct http_conn *conn);
-void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status);
+void conn_read_start(struct http_conn *conn);
 /* Puts the connection into the queue of a timeout. */
 void conn_queue(struct http_conn *conn, enum conn_wait wait);
 /* After a run: updates memory, reading and timeouts, and closes the connection if it is due. */

@@ -64,7 +64,7 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
     server->n_conns++;
     env_stream_set_data(stream, c);
     conn_queue(c, WAIT_HEAD); /* a new connection should send a request */
-    env_stream_read_start(stream, conn_on_read);
+    conn_read_start(c);
 }
 
 /* --- Timeouts --- */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "net/http/in_place.h"
 #include "nodes/common/homes/serving.h"
 #include "nodes/homes/homes.h"
 
@@ -56,7 +57,14 @@ static const char *get_object(const struct node *node, struct http_exchange *ex)
 /* The body of a request without the secret is not read. */
 static bool put_admit(void *data, struct http_exchange *ex)
 {
-    return node_authorised(data, ex);
+    uint64_t position = 0;
+    if (!node_authorised(data, ex)) {
+        return false;
+    }
+    if (get_number(ex, "position", &position)) {
+        http_request_align_body(ex, position);
+    }
+    return true;
 }
 
 /* A node that is no home would not learn of the object's erasure. */

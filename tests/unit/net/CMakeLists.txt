@@ -1,6 +1,6 @@
 weir_test(http_parse SOURCES http/test_parse.c DEPS net base)
 weir_test(http SOURCES http/test_http.c DEPS net base PKGS libuv
-  LIBS -Wl,--wrap=env_timer_start)
+  LIBS -Wl,--wrap=env_timer_start,--wrap=bytes_put)
 weir_test(totp SOURCES test_totp.c DEPS net base)
 weir_test(http_networks SOURCES http/test_networks.c DEPS net base)
 weir_test(http_budget SOURCES http/test_budget.c DEPS net base)
@@ -9,7 +9,7 @@ weir_test(http_caching SOURCES http/test_caching.c DEPS net base PKGS libuv)
 weir_test(http_entity SOURCES http/test_entity.c DEPS net base PKGS libuv zlib)
 # The same tests over encrypted sockets: that is how nodes speak HTTP to one another.
 weir_test(http_tls SOURCES http/test_http.c DEPS net base PKGS libuv
-  LIBS -Wl,--wrap=env_timer_start)
+  LIBS -Wl,--wrap=env_timer_start,--wrap=bytes_put)
 target_compile_definitions(test_http_tls PRIVATE HTTP_OVER_TLS)
 weir_test(http_time SOURCES http/test_time.c DEPS net base PKGS libuv
   LIBS -Wl,--wrap=env_timer_start)

@@ -4,11 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "net/http/in_place.h"
 #include "store_fixture.h"
 
-static uint8_t content[3u << 20];
+static uint8_t content[3u << 20] __attribute__((aligned(4096)));
 static int direct_errno; /* 0: direct writes work */
 static unsigned n_direct;
+static size_t uncopied; /* bytes that were written from `content` itself */
 
 /* Pretends O_DIRECT on a file system that lacks it. */
 int __real_fcntl(int fd, int command, ...);
@@ -23,6 +25,10 @@ __typeof__(pwritev) __real_pwritev, __wrap_pwritev;
 ssize_t __wrap_pwritev(int fd, const struct iovec *iov, int n, off_t offset)
 {
     n_direct += ((uintptr_t)iov->iov_base | iov->iov_len | (size_t)offset) % 4096 == 0;
+    for (int i = 0; i < n; i++) {
+        uintptr_t at = (uintptr_t)iov[i].iov_base - (uintptr_t)content;
+        uncopied += at < sizeof(content) && (at | iov[i].iov_len) % 4096 == 0 ? iov[i].iov_len : 0;
+    }
     errno = direct_errno;
     return direct_errno != 0 ? -1 : __real_pwritev(fd, iov, n, offset);
 }
@@ -37,16 +43,20 @@ static int setup(void **state)
     return 0;
 }
 
-static int put(size_t from, size_t to)
+static int put_body(size_t from, struct http_body *body)
 {
     int status = 1;
-    struct http_body *body = http_body_copy(content + from, to - from);
     assert_int_equal(store_put(store, OBJECT, from, body, set_status, &status, NULL), 0);
     http_body_unref(body);
     while (status == 1) {
         uv_run(&loop, UV_RUN_ONCE);
     }
     return status;
+}
+
+static int put(size_t from, size_t to)
+{
+    return put_body(from, http_body_copy(content + from, to - from));
 }
 
 static int open_object(const char *end)
@@ -95,6 +105,20 @@ static void put__reports_a_failed_disk_and_survives_other_blocks(void **state)
     assert_file_has(200001);
 }
 
+static void put__copies_only_the_partial_blocks_of_an_aligned_body(void **state)
+{
+    static const size_t ends[] = {0, 100001, 204800, 300003, 2500007};
+    struct http_body all = {.refs = 1, .len = sizeof(content), .data = content};
+    (void)state;
+    for (size_t i = 1; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        size_t from = ends[i - 1], to = ends[i];
+        uncopied = 0;
+        assert_int_equal(put_body(from, http_body_slice(&all, from, to - from)), 0);
+        assert_int_equal(uncopied, (to / 4096 - (from + 4095) / 4096) * 4096);
+        assert_file_has(to);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +126,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(put__reports_a_failed_disk_and_survives_other_blocks, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(put__copies_only_the_partial_blocks_of_an_aligned_body,
+                                        setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

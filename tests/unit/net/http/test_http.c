@@ -1,5 +1,6 @@
 /* Server and client on real loopback sockets. */
 #include "http_fixture.h"
+#include "net/http/in_place.h"
 
 /* The linker replaces env's function by this. Timeouts of handshakes and calls are not tested here,
  * and slow machines need more time. */
@@ -194,6 +195,68 @@ static void server__checks_the_route_before_it_reads_a_body(void **state)
     raw_expect(&friend, "laterGET /hello HTTP/1.1\r\nHost: h\r\n\r\n", "hello nobody");
     assert_int_equal(count(&friend, "\r\n\r\nlaterHTTP/1.1 200"), 1);
     raw_close(&friend);
+}
+
+static size_t copied_bytes; /* into the body of a request to /aligned */
+
+__typeof__(bytes_put) __real_bytes_put, __wrap_bytes_put;
+void __wrap_bytes_put(struct bytes *b, const void *data, size_t n)
+{
+    copied_bytes += b->max >= BIG && b->max <= BIG + 4096 ? n : 0;
+    __real_bytes_put(b, data, n);
+}
+
+static bool admit_aligned(void *position, struct http_exchange *ex)
+{
+    http_request_align_body(ex, *(const uint64_t *)position);
+    return true;
+}
+
+static void on_aligned(void *position, struct http_exchange *ex)
+{
+    size_t n = 0;
+    const uint8_t *received = http_request_body(ex, &n);
+    struct http_body *body = http_request_take_body(ex);
+    assert_ptr_equal(body->data, received);
+    assert_int_equal((uintptr_t)received % 4096, *(const uint64_t *)position % 4096);
+    assert_int_equal(n, BIG);
+    assert_int_equal(body->len, BIG);
+    assert_int_equal(memcmp(received, big->data, BIG), 0);
+    http_body_unref(body);
+    http_respond_text(ex, 200, "stored");
+}
+
+static void server__reads_a_large_body_in_place_at_its_alignment(void **state)
+{
+    static const uint64_t positions[] = {0, 1, 4095, 4096, 5000000123};
+    static uint64_t position;
+    const struct http_route route = {.method = "PUT",
+                                     .path = "/aligned",
+                                     .body_max = BIG,
+                                     .handler = on_aligned,
+                                     .data = &position,
+                                     .admit = admit_aligned};
+    struct bytes request;
+    struct raw r;
+    (void)state;
+    assert_int_equal(http_server_route(server, &route), 0);
+    env_random(env, big->data, BIG);
+    bytes_init(&request, 2 * BIG);
+    bytes_printf(&request, "PUT /aligned HTTP/1.1\r\nHost: h\r\nContent-Length: %u\r\n\r\n", BIG);
+    bytes_put(&request, big->data, BIG);
+    bytes_printf(&request, "GET /hello HTTP/1.1\r\nHost: h\r\n\r\n");
+    raw_open(&r);
+    for (unsigned i = 0; i < sizeof(positions) / sizeof(positions[0]); i++) {
+        position = positions[i];
+        copied_bytes = 0;
+        raw_send_bytes(&r, request.data, request.len);
+        RUN_UNTIL(count(&r, "hello nobody") > i);
+        assert_int_equal(count(&r, "stored"), i + 1);
+        assert_in_range(copied_bytes, 0, i == 0 ? 65536 : 1024); /* those behind the head */
+    }
+    raw_send_bytes(&r, request.data, BIG / 2); /* the body's memory is freed with the connection */
+    raw_close(&r);
+    bytes_close(&request);
 }
 
 static void server__runs_no_handler_once_drained(void **state)
@@ -612,6 +675,7 @@ int main(void)
         TEST(server__sends_a_shared_body_to_slow_readers),
         TEST(exchange__is_aborted_when_its_client_disconnects),
         TEST(server__checks_the_route_before_it_reads_a_body),
+        TEST(server__reads_a_large_body_in_place_at_its_alignment),
         TEST(server__runs_no_handler_once_drained),
         TEST(exchange__may_be_answered_after_its_client_disconnected),
         TEST(server__upgrades_with_the_bytes_after_the_request),
