@@ -180,6 +180,13 @@ static bool has_valid_ticket(struct edge *e, const struct http_exchange *ex,
     return visibility_admits(&e->visibility, e->node, path->channel, path->broadcast, ticket);
 }
 
+/* All others have passed admit_watcher, or a trusted cache's check. */
+bool edge_is_demand(struct edge *e, const struct http_exchange *ex, const struct edge_path *path)
+{
+    return http_header(ex, RIGHTS_UNCHECKED_HEADER) == NULL ||
+           !visibility_protects(&e->visibility, e->node, path->channel, path->broadcast);
+}
+
 static bool would_resume(const struct edge *e, const struct edge_path *path)
 {
     const struct lifecycle_channel *c =

@@ -66,7 +66,8 @@ struct edge_waiter {
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
     bool skip;
-    bool is_plain; /* it names no segment */
+    bool is_plain;  /* it names no segment */
+    bool is_demand; /* it resumes a rendition that pauses meanwhile */
 };
 
 /* A channel with requests: rendered playlists and blocked requests. The first request creates it;
@@ -165,6 +166,8 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
 void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* True for a part, a segment or a reload that would be refused as too far in the future. */
 bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
+/* True when the request may cause encoding: it is not a stranger's for a protected channel. */
+bool edge_is_demand(struct edge *e, const struct http_exchange *ex, const struct edge_path *path);
 /* A viewer has requested the newest thumbnail. */
 void edge_live_see_thumbnail(struct edge *e, const struct lifecycle_channel *c);
 void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome);

@@ -32,6 +32,10 @@ bool upstream_is_trusted_downstream(struct upstream *u, const struct http_exchan
 #define RIGHTS_HEADER "X-Weir-Protected"
 #define RIGHTS_KEEPS  "keep"
 #define RIGHTS_NEVER  "never"
+/* On a fetch that a stranger may have caused, because the cache learns from the answer whether it
+ * must check its viewers. For a protected channel, such a fetch causes no encoding. */
+#define RIGHTS_UNCHECKED_HEADER "X-Weir-Unchecked"
+#define RIGHTS_UNCHECKED_LINE   RIGHTS_UNCHECKED_HEADER ": 1\r\n"
 
 /* What the sender of a request may get of a protected channel. */
 enum rights_clearance {

@@ -109,7 +109,11 @@ static const char *clearance_line(void *data, const struct http_exchange *ex)
         [CLEARANCE_CACHE] = RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n",
         [CLEARANCE_NONE] = RIGHTS_HEADER ": " RIGHTS_NEVER "\r\n",
     };
-    return lines[clearance_of(data, ex)];
+    enum rights_clearance clearance = clearance_of(data, ex);
+    if (clearance == CLEARANCE_CACHE && http_header(ex, RIGHTS_UNCHECKED_HEADER) != NULL) {
+        return RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n" RIGHTS_UNCHECKED_LINE;
+    }
+    return lines[clearance];
 }
 
 /* A reload that was forwarded before this node became a home can bring a later playlist. */

@@ -455,14 +455,15 @@ static const char *too_far(const struct lifecycle_channel *c, const struct lifec
 
 static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
-                           const struct edge_reload *want)
+                           const struct edge_reload *want, bool is_demand)
 {
     const struct edge_waiter w = {.catch_up_ns = env_now_ns(ch->edge->node->env) + CATCH_UP_NS,
                                   .msn = want->msn,
                                   .part = want->part,
                                   .has_part = want->has_part,
                                   .skip = want->skip,
-                                  .is_plain = !want->has_msn};
+                                  .is_plain = !want->has_msn,
+                                  .is_demand = is_demand};
     const char *wrong = want->has_msn ? too_far(c, r, want) : NULL;
     if (wrong != NULL) {
         edge_error(ex, 400, "%s\n", wrong);
@@ -514,13 +515,16 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
         edge_fail(ex, WEIR_ENOMEM, "playlist");
         return;
     }
-    edge_demand_rendition(&ch->demand, e->node, c, r);
+    bool is_demand = edge_is_demand(e, ex, path);
+    if (is_demand) {
+        edge_demand_rendition(&ch->demand, e->node, c, r);
+    }
     if (!r->has_paused && !edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
     } else if (has_ended(c, r)) {
         refuse_ended(ex, r);
     } else {
-        answer_or_wait(ch, ex, c, r, &want);
+        answer_or_wait(ch, ex, c, r, &want, is_demand);
     }
 }
 
@@ -658,6 +662,18 @@ static void channel_forward_all(struct edge_channel *ch)
     }
 }
 
+/* Requests for parts don't count: caches fetch those for anybody. */
+static bool has_demand(const struct list *waiters)
+{
+    LIST_FOREACH(it, waiters)
+    {
+        if (list_entry(it, struct edge_waiter, link)->is_demand) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void channel_wake(struct env_defer *defer)
 {
     struct edge_channel *ch = defer->data;
@@ -680,7 +696,7 @@ static void channel_wake(struct env_defer *defer)
             channel_wake_rendition(ch, c, r);
         }
         channel_release_stale(ch, c, r);
-        if (r->is_paused && !list_empty(&ch->waiters[slot])) {
+        if (r->is_paused && has_demand(&ch->waiters[slot])) {
             edge_demand_rendition(&ch->demand, ch->edge->node, c, r);
         }
     }

@@ -254,7 +254,8 @@ void edge_media_thumb(struct edge *e, struct http_exchange *ex, const struct edg
 {
     struct lifecycle_broadcast b;
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    if (c != NULL && (path->target == EDGE_THUMB || path->broadcast == c->broadcast.id)) {
+    if (c != NULL && (path->target == EDGE_THUMB || path->broadcast == c->broadcast.id) &&
+        edge_is_demand(e, ex, path)) {
         edge_live_see_thumbnail(e, c);
     }
     if (path->target == EDGE_THUMB) {

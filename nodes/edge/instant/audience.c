@@ -181,6 +181,34 @@ static void check_rights(struct audience *a, int64_t now_ms)
     }
 }
 
+/* Viewers have passed a check when they join, and are closed when they fail one. */
+static bool serves_admitted(const struct audience *a)
+{
+    LIST_FOREACH(it, &a->relays)
+    {
+        const struct audience_member *m = list_entry(it, struct audience_member, link);
+        if (m->is_admitted && !m->is_unchecked) {
+            return true;
+        }
+    }
+    return !list_empty(&a->viewers) || !list_empty(&a->arriving);
+}
+
+static void update_demand(struct audience *a, int64_t now_ms)
+{
+    enum instant_demand demand = INSTANT_FOR_ANYONE;
+    if (a->is_protected && serves_admitted(a)) {
+        a->admitted_until_ms = now_ms + LINGER_MS;
+    }
+    if (a->is_protected) {
+        demand = now_ms < a->admitted_until_ms ? INSTANT_FOR_ADMITTED : INSTANT_FOR_STRANGERS;
+    }
+    if (demand == INSTANT_FOR_STRANGERS) {
+        instant_source_withdraw(a->source); /* the next viewer must not begin with old pictures */
+    }
+    a->source->demand = demand;
+}
+
 /* --- The source's state, for relays and for waiting requests --- */
 
 static void notify_dropped(struct audience_member *m)
@@ -435,6 +463,7 @@ static void open_successor(struct audience *a, int64_t now_ms)
 static void poll_successor(struct audience *a, int64_t now_ms)
 {
     struct instant_source *old = a->source, *s = a->successor;
+    s->demand = old->demand;
     s->ops->poll(s);
     if (state_of(a) == INSTANT_LIVE && !instant_source_has_reached(s, old) &&
         now_ms - a->successor_ms < OVERLAP_MS) {
@@ -455,6 +484,7 @@ static void on_poll(struct env_timer *timer)
         !list_empty(&a->arriving)) {
         a->used_ms = now_ms;
     }
+    update_demand(a, now_ms);
     if (a->successor == NULL) {
         open_successor(a, now_ms);
     }

@@ -33,6 +33,7 @@ struct audience_member {
     struct ws_conn *conn;
     bool is_relay;
     bool asks_itself;       /* as in watcher_child_asks_itself */
+    bool is_unchecked;      /* a relay's link with INSTANT_UNCHECKED */
     const char *ticket;     /* of a viewer; may be "" */
     const char *credential; /* of a relay, as in watcher_child_credential */
     uint64_t person;

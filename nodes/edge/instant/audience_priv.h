@@ -15,6 +15,7 @@ struct audience {
     int64_t patience_ms;  /* the highest of its viewers */
     struct env_timer poll, write;
     int64_t written_ms, counted_ms, checked_ms, relays_checked_ms, used_ms, notified_ms;
+    int64_t admitted_until_ms;   /* its source is for admitted viewers */
     enum instant_state notified; /* the state that relays know */
     bool has_held;               /* a viewer waits for acknowledgements */
     bool is_unknown;

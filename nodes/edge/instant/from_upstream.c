@@ -30,6 +30,7 @@ struct from_upstream {
     struct hop_link link;
     bool is_rerouted;
     bool is_link_protected;  /* by its last notice */
+    bool is_link_checked;    /* it was dialled for admitted viewers */
     unsigned unproven_polls; /* since a hop has shown that the video is live */
 };
 
@@ -119,8 +120,9 @@ static bool route(struct hop_link *link, struct hop_dial *ret_dial)
     if (upstream_choose(link->upstream, u->source.channel, &link->hop) != 0) {
         return false;
     }
-    (void)snprintf(ret_dial->path, sizeof(ret_dial->path), "/hls/%s/%s.ws", u->source.channel,
-                   u->source.rendition);
+    u->is_link_checked = u->source.demand == INSTANT_FOR_ADMITTED;
+    (void)snprintf(ret_dial->path, sizeof(ret_dial->path), "/hls/%s/%s.ws%s", u->source.channel,
+                   u->source.rendition, u->is_link_checked ? "" : "?" INSTANT_UNCHECKED "=1");
     ret_dial->timeout_ms = DIAL_TIMEOUT_MS * (1 + MIN(link->failures, DIAL_GROWTH_MAX));
     instant_source_relink(&u->source);
     return true;
@@ -155,6 +157,14 @@ static void leave_hop(struct from_upstream *u)
     }
 }
 
+/* A link has no messages upstream, so only a new one can tell the hop. */
+static bool has_outdated_demand(const struct from_upstream *u)
+{
+    return u->source.demand ==
+               (u->is_link_checked ? INSTANT_FOR_STRANGERS : INSTANT_FOR_ADMITTED) &&
+           u->link.state != HOP_LINK_PAUSED;
+}
+
 static void poll_link(struct instant_source *s)
 {
     struct from_upstream *u = container_of(s, struct from_upstream, source);
@@ -163,6 +173,9 @@ static void poll_link(struct instant_source *s)
     }
     if (has_moved(u)) {
         leave_hop(u);
+    }
+    if (has_outdated_demand(u)) {
+        hang_up(u);
     }
     hop_link_start(&u->link);
     hop_link_tick(&u->link);

@@ -139,6 +139,10 @@ static void poll_link(struct instant_source *s)
     if (w->epoch != c->worker_epoch || instant_source_now_ms(s) - w->heard_ms > SILENT_MS) {
         hang_up(w);
     }
+    if (s->demand == INSTANT_FOR_STRANGERS) {
+        hang_up(w);
+        return;
+    }
     w->epoch = c->worker_epoch;
     const struct config_node *worker =
         w->dial == NULL && w->link == NULL ? node_named(s->node, c->worker_node) : NULL;

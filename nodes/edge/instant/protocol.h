@@ -21,6 +21,10 @@
 #define INSTANT_NOTICE_MS        150
 #define INSTANT_NOTICE_MAX       32 /* bytes; every picture's message is longer */
 
+/* In the query of a relay's link that has no admitted viewer. A home then sends no pictures of a
+ * protected channel for it, and the worker encodes none. */
+#define INSTANT_UNCHECKED "unchecked"
+
 /* A node answers a relay so when `media.instant_max` is 0, or when that relay may not carry the
  * channel. After 503 it would try other hops. */
 #define INSTANT_STATUS_OFF 403

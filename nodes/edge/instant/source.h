@@ -24,6 +24,13 @@ enum instant_state {
     INSTANT_UNCONFIRMED /* the relay has no lease */
 };
 
+/* For whom the pictures are. A link to the worker causes encoding, so strangers get none. */
+enum instant_demand {
+    INSTANT_FOR_ANYONE, /* the stream is not known to be protected */
+    INSTANT_FOR_ADMITTED,
+    INSTANT_FOR_STRANGERS,
+};
+
 struct instant_source;
 
 struct instant_source_ops {
@@ -43,8 +50,9 @@ struct instant_source {
     /* WebSocket frames; their offset is the time of arrival, ms. They begin at a key frame that is
      * not the newest, and is older than `keep_ms`. */
     struct ring ring;
-    int64_t keep_ms;   /* the owner sets it */
-    uint64_t key;      /* number of the newest key frame */
+    int64_t keep_ms;            /* the owner sets it */
+    enum instant_demand demand; /* the same; it counts from the next poll */
+    uint64_t key;               /* number of the newest key frame */
     uint64_t expected; /* number of the link's next picture; INSTANT_NO_KEY: it owes a key frame */
     bool is_from_worker;
     bool is_withdrawn; /* nobody may get what the ring holds */

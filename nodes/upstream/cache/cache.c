@@ -29,7 +29,8 @@ struct client {
     enum result result;
     uint64_t arrived; /* the cache's sequence */
     unsigned n_outdated;
-    bool awaits_hop; /* it wants a plain playlist, and first waits for a blocking one */
+    bool awaits_hop;   /* it wants a plain playlist, and first waits for a blocking one */
+    bool is_unchecked; /* see RIGHTS_UNCHECKED_HEADER */
 };
 
 struct waiter {
@@ -117,12 +118,12 @@ static void waiter_begin(struct cache *cache, struct waiter *w, const struct cli
 }
 
 static int start_filling(struct cache *cache, struct cache_entry *entry,
-                         const struct http_exchange *ex)
+                         const struct client *client)
 {
     if (cache_object_is(&entry->object, EDGE_SEGMENT) && cache_join_start(cache, entry)) {
         return 0;
     }
-    int rc = cache_fetch_start(cache, entry, ex);
+    int rc = cache_fetch_start(cache, entry, client->ex, client->is_unchecked);
     if (rc == 0 && cache_object_is(&entry->object, EDGE_PART)) {
         cache_live_catch_up(cache, entry);
     }
@@ -142,7 +143,7 @@ static int wait_for(struct cache *cache, struct client client, const struct cach
         return WEIR_ENOMEM;
     }
     if (!cache_entry_is_filling(entry)) {
-        int rc = start_filling(cache, entry, client.ex);
+        int rc = start_filling(cache, entry, &client);
         if (rc != 0) {
             cache_entry_release(cache, entry);
             free(w);
@@ -215,23 +216,52 @@ static enum rights_clearance clearance_of(const struct cache *cache, const struc
     return cache->options.clearance_of(cache->options.data, client->ex);
 }
 
-/* Only the answer's mark decides who gets it. But the time for which a reload blocks would tell a
- * stranger about the broadcast, and strangers would use up the places for distant reloads. */
-static bool admit_reload(struct cache *cache, const struct client *client,
+static bool has_ticket(const struct client *client)
+{
+    const char *ticket = NULL;
+    return edge_path_ticket(http_path(client->ex), &ticket) > 0;
+}
+
+/* A worker encodes these while they are requested. */
+static bool is_on_demand(const struct cache_object *object)
+{
+    return cache_object_is(object, EDGE_PLAYLIST) || cache_object_is(object, EDGE_THUMB) ||
+           cache_object_is(object, EDGE_VOD_THUMB);
+}
+
+/* A viewer with a ticket is checked however old the mark is. Else one who reloads rarely would
+ * never count, and the quality would pause. */
+static bool expects_mark(const struct cache *cache, const struct client *client,
                          const struct cache_object *object, uint64_t now_ns)
 {
-    const struct cache_channel *channel =
-        object->reload.has_msn ? cache_channel_find(cache, object->path.channel) : NULL;
-    return channel == NULL || now_ns >= channel->protected_until_ns ||
-           admit(cache, client, &object->path, clearance_of(cache, client));
+    const struct cache_channel *channel = cache_channel_find(cache, object->path.channel);
+    return channel != NULL && channel->protected_until_ns != 0 &&
+           (now_ns < channel->protected_until_ns || has_ticket(client));
+}
+
+/* Only the answer's mark decides who gets it. But a stranger's fetch must cause no encoding. The
+ * time for which a reload blocks would also tell about the broadcast, and strangers would use up
+ * the places for distant reloads. Sets `is_unchecked`, and returns as `admit`. */
+static bool admit_fetch(struct cache *cache, struct client *client,
+                        const struct cache_object *object, uint64_t now_ns)
+{
+    if (!is_on_demand(object)) {
+        return true;
+    }
+    enum rights_clearance clearance = clearance_of(cache, client);
+    if (clearance == CLEARANCE_CACHE) {
+        client->is_unchecked = http_header(client->ex, RIGHTS_UNCHECKED_HEADER) != NULL;
+        return true;
+    }
+    client->is_unchecked = !expects_mark(cache, client, object, now_ns);
+    return client->is_unchecked || admit(cache, client, &object->path, clearance);
 }
 
 /* The fetch had no ticket. A hop refuses it, for example, while it does not know this relay yet. */
 static bool may_get_another_answer(const struct cache *cache, const struct client *client,
                                    const struct cache_response *response)
 {
-    const char *ticket = NULL;
-    if (response->status == 403 && edge_path_ticket(http_path(client->ex), &ticket) > 0) {
+    if (response->status == 403 && has_ticket(client)) {
         return true;
     }
     return response->is_for_anonymous && cache->options.has_login(client->ex);
@@ -288,12 +318,12 @@ static void serve(struct cache *cache, const struct client *client, const struct
         cache_response_unref(response);
         return;
     }
-    if (!admit_reload(cache, client, &key->object, now_ns)) {
+    struct client next = *client;
+    if (!admit_fetch(cache, &next, &key->object, now_ns)) {
         return;
     }
     /* A hop that lags would answer the same plain request with the same playlist at once. */
     struct cache_key reload;
-    struct client next = *client;
     next.awaits_hop = client->awaits_hop && cache_live_reload_key(cache, key, now_ns, &reload);
     int rc = wait_for(cache, next, next.awaits_hop ? &reload : key);
     if (rc != 0) {
@@ -350,10 +380,13 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
     struct list waiters;
     list_init(&waiters);
     list_move_all(&waiters, &entry->waiters);
-    if (response != NULL && response->status == 200 &&
-        cache_object_is(&entry->object, EDGE_PLAYLIST)) {
+    bool is_success = response != NULL && response->status == 200;
+    /* A recording's thumbnail can be protected while the live video is not. */
+    if (is_success && is_on_demand(&entry->object) && entry->object.path.target != EDGE_VOD_THUMB) {
         entry->channel->protected_until_ns =
             cache_response_is_protected(response) ? now_ns + PROTECTED_NS : 0;
+    }
+    if (is_success && cache_object_is(&entry->object, EDGE_PLAYLIST)) {
         cache_live_note(cache, entry, response);
         is_outdated = cache_live_is_outdated(cache, entry, response, now_ns);
     } else if (cache_object_is(&entry->object, EDGE_PART)) {

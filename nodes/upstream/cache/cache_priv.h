@@ -31,7 +31,7 @@ struct cache_channel {
     struct list entries, renditions;
     struct list joins; /* entries of segments that wait for their parts */
     unsigned n_far_reloads;
-    uint64_t protected_until_ns; /* a live playlist was marked as protected shortly before */
+    uint64_t protected_until_ns; /* shortly after a marked answer; 0: the last one was public */
     char name[EDGE_CHANNEL_MAX + 1];
 };
 
@@ -77,10 +77,10 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
 
 /* --- fetch.c --- */
 
-/* `ex`: the request that needs it; NULL: none. WEIR_EBUSY, WEIR_ENOMEM; WEIR_ETOOBIG: too many
- * reloads of the channel wait for a distant part. */
+/* `ex`: the request that needs it; NULL: none. `is_unchecked`: see RIGHTS_UNCHECKED_HEADER.
+ * WEIR_EBUSY, WEIR_ENOMEM; WEIR_ETOOBIG: too many reloads of the channel wait for distant parts. */
 int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
-                      const struct http_exchange *ex);
+                      const struct http_exchange *ex, bool is_unchecked);
 void cache_fetch_cancel(struct cache_fetch *fetch); /* may be NULL */
 /* Starts a fetch of the media at this path, unless it is stored or arriving. */
 void cache_prefetch(struct cache *cache, const char *path);

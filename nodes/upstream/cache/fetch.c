@@ -27,7 +27,7 @@ struct cache_fetch {
     struct bytes body;
     size_t reserved, earlier_size; /* its shares of arriving_bytes */
     uint64_t started, started_ns;
-    bool is_far, is_compressing;
+    bool is_far, is_unchecked, is_compressing;
     struct env_call compression;
     struct http_body *gzip;
 };
@@ -241,6 +241,9 @@ static void put_headers(const struct cache_fetch *f, const struct http_exchange 
     if (f->entry->object.kind == CACHE_VIDEO) {
         bytes_printf(out, RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n");
     }
+    if (f->is_unchecked) {
+        bytes_printf(out, RIGHTS_UNCHECKED_LINE);
+    }
     if (f->earlier != NULL) {
         bytes_printf(out, "If-None-Match: \"%016" PRIx64 "\"\r\n", f->earlier->tag);
     } else if (f->entry->object.reload.has_msn) {
@@ -300,7 +303,7 @@ static void take_earlier(struct cache_fetch *f)
 }
 
 int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
-                      const struct http_exchange *ex)
+                      const struct http_exchange *ex, bool is_unchecked)
 {
     bool is_far = cache_live_is_far(entry);
     if (is_far && entry->channel->n_far_reloads == FAR_RELOADS_MAX) {
@@ -317,7 +320,8 @@ int cache_fetch_start(struct cache *cache, struct cache_entry *entry,
                               .entry = entry,
                               .started = ++cache->sequence,
                               .started_ns = env_now_ns(cache->options.env),
-                              .is_far = is_far};
+                              .is_far = is_far,
+                              .is_unchecked = is_unchecked};
     entry->fetch = f;
     entry->channel->n_far_reloads += is_far;
     cache->n_fetches++;
@@ -338,7 +342,7 @@ void cache_prefetch(struct cache *cache, const char *path)
     if (entry == NULL || entry->response != NULL || cache_entry_is_filling(entry)) {
         return;
     }
-    if (cache_fetch_start(cache, entry, NULL) != 0) {
+    if (cache_fetch_start(cache, entry, NULL, false) != 0) {
         cache_entry_release(cache, entry);
     }
 }

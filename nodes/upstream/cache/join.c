@@ -43,7 +43,7 @@ static void advance(struct cache *cache, struct cache_entry *segment)
         cache_response_unref(joined);
         return;
     }
-    rc = cache_fetch_start(cache, segment, NULL);
+    rc = cache_fetch_start(cache, segment, NULL, false);
     if (rc != 0) {
         cache_complete(cache, segment, NULL, rc, 0);
     }

@@ -9,7 +9,7 @@ import { instantUrl, watchInstant } from '../lib/instant.mjs';
 import { offers, probe, recording, workerOf } from '../lib/media.mjs';
 import { total } from '../lib/metrics.mjs';
 import { ffmpegInput } from '../lib/names.mjs';
-import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
+import { SMALL, stream } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 
 const QUALITIES = ['72p', '54p', '36p'];
@@ -144,21 +144,4 @@ test('a channel that encodes always records every quality without viewers', asyn
   await cluster.cli('channel', 'set', 'lake', 'encode', 'always');
   await stream(away, lake.key, 6, { rate: 2 }).done;
   assert.deepEqual(await recordedQualities('lake'), VARIANTS);
-});
-
-test('only a viewer with the right starts a quality of a protected channel', async (t) => {
-  const pond = await studio(cluster, 'pond');
-  const relay = await Relay.start(cluster, { trusted: true });
-  await pond.must('PUT', '/audience', { audience: 'users' });
-  const sender = stream(away, pond.key, 60, { burst: 6 });
-  t.after(() => sender.kill());
-  const { ticket } = await pond.must('POST', '/addresses', { seconds: 3600 });
-  const playlist = (name) => mediaPlaylist(relay, `/hls/~${ticket}/pond/${name}.m3u8`);
-  await encodes(0);
-  await until('the source', () => playlist('source'));
-  for (const server of [relay, away, ...cluster.nodes]) {
-    assert.equal(await statusOf(server, '/hls/pond/72p.m3u8'), 403);
-  }
-  await playlist('36p');
-  assert.equal(await count('encoded'), 1);
 });

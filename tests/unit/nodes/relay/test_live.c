@@ -276,6 +276,40 @@ static void protected__answer_waits_for_the_verdict(void **state)
     RUN_UNTIL(gauge("weir_relay_waiting_requests") == 0);
 }
 
+static void answer_protected(struct viewer *v, const char *target, bool is_unchecked)
+{
+    const char *field = http_header(await_asked(target)->ex, RIGHTS_UNCHECKED_HEADER);
+    assert_int_equal(field != NULL, is_unchecked);
+    reply_entity(target, PROTECTED, two, 0);
+    if (v != NULL) {
+        expect(v, 200, two);
+    }
+}
+
+static void protected__fetch_tells_whether_its_viewer_is_admitted(void **state)
+{
+    static const char low[] = "/hls/river/360p.m3u8";
+    static const char thumbnail[] = "/hls/river/thumb.jpg";
+    (void)state;
+    answer_protected(get("/hls/~good/river/source.m3u8"), PLAIN, true);
+    expect_forwarded(get(low), low);
+    expect_forwarded(get(thumbnail), thumbnail);
+    answer_protected(get("/hls/~good/river/360p.m3u8"), low, false);
+
+    clock_ms += 10000; /* the channel may be public by now */
+    answer_protected(get("/hls/~good/river/480p.m3u8"), "/hls/river/480p.m3u8", false);
+    clock_ms += 10000;
+    struct viewer *stranger = get(thumbnail);
+    answer_protected(NULL, thumbnail, true);
+    RUN_UNTIL(gauge("weir_relay_waiting_requests") == 0);
+    expect_forwarded(stranger, thumbnail);
+
+    is_from_relay = true;
+    answer_protected(request("GET", RELOAD(8, 0), KEEPS RIGHTS_UNCHECKED_LINE, NULL), RELOAD(8, 0),
+                     true);
+    answer_protected(request("GET", RELOAD(8, 1), KEEPS, NULL), RELOAD(8, 1), false);
+}
+
 static void reload__distant_ones_leave_room_for_players(void **state)
 {
     (void)state;
@@ -369,6 +403,7 @@ int run_live_tests(void)
         HOPS_TEST(segment__is_made_of_its_parts),
         HOPS_TEST(protected__segment_of_parts_needs_a_ticket_or_a_trusted_child),
         HOPS_TEST(protected__answer_waits_for_the_verdict),
+        HOPS_TEST(protected__fetch_tells_whether_its_viewer_is_admitted),
         HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
         HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
     };

@@ -1,0 +1,94 @@
+// Only viewers with the right cause encoding of a protected channel. Of the two trusted relays, one
+// is the other's parent. The tests follow one broadcast.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { mediaPlaylist } from '../lib/hls.mjs';
+import { nonHomeOf } from '../lib/homes.mjs';
+import { instantUrl, watchInstant } from '../lib/instant.mjs';
+import { total } from '../lib/metrics.mjs';
+import { SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+
+const CONFIG = `${SMALL}media.ladder = 72p 54p 36p\nmedia.encode = on_demand`;
+const FILM_S = 300;
+const SEGMENT_S = 2;
+const LINGER_S = 30;
+
+let cluster, relays, servers, ticket, encoder;
+before(async () => {
+  cluster = await Cluster.start(CONFIG, undefined, 3, { fronts: 1 });
+  const pond = await studio(cluster, 'pond');
+  const away = await nonHomeOf(cluster, 'pond');
+  relays = await Relay.startMany(cluster, 2, { trusted: true });
+  servers = [...relays, away, cluster.nodes[0]];
+  await pond.must('PUT', '/audience', { audience: 'users' });
+  encoder = stream(away, pond.key, FILM_S, { burst: 6 });
+  ({ ticket } = await pond.must('POST', '/addresses', { seconds: 3600 }));
+  await until('the source', () => playlist(cluster.nodes[0], 'source'));
+});
+after(async () => {
+  encoder?.kill();
+  await cluster?.stop();
+});
+
+const playlist = (server, name) => mediaPlaylist(server, `/hls/~${ticket}/pond/${name}.m3u8`);
+const newest = async () => (await playlist(cluster.nodes[0], 'source')).last;
+const encoded = () => total(cluster, 'weir_transcode_encoded_qualities');
+
+/** Requests of that quality without a ticket, in both modes. */
+async function knock(name) {
+  for (const server of servers) {
+    const stranger = watchInstant(instantUrl(server, 'pond', name));
+    await stranger.closed;
+    assert.match(stranger.error, /403/);
+    assert.equal(await statusOf(server, `/hls/pond/${name}.m3u8`), 403);
+  }
+}
+
+/** Repeats `act` while the source grows by that much, which is fast. */
+async function during(seconds, act) {
+  const last = (await newest()) + seconds / SEGMENT_S;
+  encoder.hurry(last * SEGMENT_S);
+  const isOver = async () => {
+    await act();
+    return (await newest()) >= last;
+  };
+  await until(`${seconds} s of video`, isOver, 120_000);
+}
+
+test('strangers start no quality', async () => {
+  await during(6, () => knock('72p'));
+  assert.equal(await encoded(), 0);
+});
+
+test('nor does their request for the next part of one', async () => {
+  const { text } = await playlist(cluster.nodes[0], 'source');
+  const [, broadcast] = /URI="(\w+)\/source\//.exec(text);
+  assert.equal(await statusOf(relays[0], `/hls/pond/${broadcast}/72p/part-0.0.m4s`), 403);
+  assert.equal(await encoded(), 0);
+});
+
+test('viewers with the right start one, and keep it while strangers knock', async () => {
+  const url = (relay) => `${instantUrl(relay, 'pond', '36p')}?ticket=${ticket}`;
+  for (const relay of relays) {
+    const viewer = watchInstant(url(relay));
+    await until('a picture', () => viewer.chunks.length > 0);
+    viewer.socket.close();
+  }
+  const reload = () => Promise.all(relays.map((relay) => playlist(relay, '54p')));
+  await until('the playlists', reload);
+  await during(LINGER_S + 10, async () => {
+    await knock('54p');
+    await reload();
+  });
+  await until('only the watched quality', async () => (await encoded()) === 1);
+});
+
+test('strangers keep none from pausing', async () => {
+  const hasPaused = async () => {
+    await during(SEGMENT_S, () => knock('54p'));
+    return (await encoded()) === 0;
+  };
+  await until('the pause', hasPaused, 90_000);
+});
