@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
-import { mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
+import { masterPlaylist, mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { offers, workerOf } from '../../tests/e2e/lib/media.mjs';
 import { total } from '../../tests/e2e/lib/metrics.mjs';
 import { film, percentile, print, range, sendFilm, sum, withCluster } from '../lib/run.mjs';
@@ -62,7 +62,11 @@ async function coldStart(node, name, quality) {
   const isLive = async () =>
     last >= wanted || (await playlistOf(node, name, quality)).last >= wanted;
   await until(`${quality} at the live edge`, isLive, 30_000, 20);
-  return { quality, first, live: performance.now() - started };
+  const live = performance.now() - started;
+  // A dropped quality is fast, but has only key frames.
+  const listed = await masterPlaylist(node, `/hls/${name}/master.m3u8`);
+  assert.ok(listed.includes(`${quality}.m3u8`), `${quality} was dropped; choose another one`);
+  return { quality, first, live };
 }
 
 /** Each stream serves one request and then ends, so that one quality is encoded at a time. */

@@ -7,6 +7,7 @@
 #define REPEAT_NS        4000000000U /* several fit into the time for which a request counts */
 #define REPEAT_PAUSED_NS 250000000U
 #define BEHIND_PARTS     2
+#define RESUMING_TARGETS (EDGE_BLOCK_TARGETS + 1)
 
 static void report(struct edge_demand *d, const struct node *node,
                    const struct lifecycle_channel *c, unsigned bit, uint64_t repeat_ns)
@@ -46,4 +47,22 @@ bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct life
 {
     int64_t behind_us_max = (int64_t)r->part_target_ms * 1000 * BEHIND_PARTS;
     return r->has_paused && (!edge_rendition_ready(r) || c->end_us - r->end_us > behind_us_max);
+}
+
+void edge_demand_note(struct edge_demand *d, const struct lifecycle_channel *c)
+{
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (r->is_paused && r->id < WIRE_RENDITIONS) {
+            d->resuming_until_us[r->id] =
+                c->end_us + (int64_t)r->target_duration_ms * 1000 * RESUMING_TARGETS;
+        }
+    }
+}
+
+bool edge_demand_is_resuming(const struct edge_demand *d, const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r)
+{
+    return r->id < WIRE_RENDITIONS && r->worker_epoch == c->worker_epoch &&
+           (r->is_paused || c->end_us < d->resuming_until_us[r->id]);
 }

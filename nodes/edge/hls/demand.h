@@ -11,7 +11,8 @@
 
 /* Zeroed: nothing was reported. */
 struct edge_demand {
-    uint64_t reported_ns[WIRE_THUMBNAILS + 1]; /* by the bits of WATCH */
+    uint64_t reported_ns[WIRE_THUMBNAILS + 1];  /* by the bits of WATCH */
+    int64_t resuming_until_us[WIRE_RENDITIONS]; /* on the stream's timeline */
 };
 
 void edge_demand_rendition(struct edge_demand *d, const struct node *node,
@@ -20,5 +21,10 @@ void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c);
 /* True for a rendition that is paused, or has not caught up after a pause. */
 bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
+/* Call it for each state of the channel. */
+void edge_demand_note(struct edge_demand *d, const struct lifecycle_channel *c);
+/* True while it is paused, and for longer than a request can wait after that. */
+bool edge_demand_is_resuming(const struct edge_demand *d, const struct lifecycle_channel *c,
+                             const struct lifecycle_rendition *r);
 
 #endif

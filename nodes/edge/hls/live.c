@@ -48,11 +48,13 @@ static void channel_refresh(struct edge_channel *ch, const struct lifecycle_chan
         ch->first_broadcast = c->first_broadcast;
         ch->n_slots = 0;
         ch->changed = 0;
+        ch->demand = (struct edge_demand){0};
     }
     if (ch->broadcast != c->broadcast.id || ch->version != c->version) {
         channel_drop_bodies(ch);
         ch->broadcast = c->broadcast.id;
         ch->version = c->version;
+        edge_demand_note(&ch->demand, c);
     }
 }
 
@@ -474,9 +476,16 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
     }
 }
 
-/* True when the rendition has ended. In a new session it returns soon, or never. */
-static bool has_ended(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+/* True when the rendition has ended. In a new session it returns soon, or never.
+ *
+ * Whether a machine can encode a paused one shows only after it was listed and requested. A player
+ * may give up at a 404 for its first playlist, so it gets what there is. */
+static bool has_ended(const struct edge_channel *ch, const struct lifecycle_channel *c,
+                      const struct lifecycle_rendition *r)
 {
+    if (edge_demand_is_resuming(&ch->demand, c, r)) {
+        return false;
+    }
     return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||
            (!r->is_paused && !lifecycle_rendition_current(c, r) &&
             c->end_us - r->end_us > NOT_BEGUN_US);
@@ -521,7 +530,7 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
     }
     if (!r->has_paused && !edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
-    } else if (has_ended(c, r)) {
+    } else if (has_ended(ch, c, r)) {
         refuse_ended(ex, r);
     } else {
         answer_or_wait(ch, ex, c, r, &want, is_demand);
@@ -621,7 +630,7 @@ static void channel_release_stale(struct edge_channel *ch, const struct lifecycl
                                   const struct lifecycle_rendition *r)
 {
     struct list *waiters = &ch->waiters[slot_of(ch, r->id)];
-    while (!list_empty(waiters) && has_ended(c, r)) {
+    while (!list_empty(waiters) && has_ended(ch, c, r)) {
         struct edge_waiter *w = list_entry(waiters->next, struct edge_waiter, link);
         struct http_exchange *ex = w->ex;
         waiter_free(w);

@@ -318,6 +318,55 @@ static void paused_rendition__is_listed_and_answers_when_it_has_resumed(void **s
     assert_has(get("360p.m3u8", 200), "SEQUENCE:19\n");
 }
 
+static void paused_rendition__that_resumes_thin_is_served_before_it_is_refused(void **state)
+{
+    static struct reply plain, blocking;
+    (void)state;
+    begin_session_paused(0);
+    Weir__RenditionStart smaller = feed_start_of(&f, 2, 0);
+    smaller.name = (char[]){"160p"};
+    smaller.width = 284;
+    smaller.height = 160;
+    smaller.paused = true;
+    assert_int_equal(feed_start_record(&f, &smaller), VERDICT_OK);
+    name_segments(0, 0, 10, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    start_blocked(&plain, "360p.m3u8");
+    start_blocked(&blocking, "360p.m3u8?_HLS_msn=10&_HLS_part=0");
+    start_named(1, 8, "360p", 360, 0);
+    settle();
+    assert_false(plain.done);
+    name_segments(1, 8, 2, 1000);
+    run_until(&plain.done);
+    assert_int_equal(plain.status, 200);
+    name_segments(0, 10, 1, 1000);
+    name_segments(1, 10, 1, 1000);
+    run_until(&blocking.done);
+    assert_int_equal(blocking.status, 200);
+    assert_false(has(get("master.m3u8", 200), "360p.m3u8"));
+    get("360p.m3u8", 200); /* for a player with an earlier master playlist */
+    name_segments(0, 11, 3, 1000);
+    name_segments(1, 11, 3, 1000);
+    assert_has(get("360p.m3u8", 404), "choose another one");
+}
+
+static void paused_rendition__that_resumes_slowly_is_held(void **state)
+{
+    static struct reply plain;
+    (void)state;
+    begin_session_paused(0);
+    name_segments(0, 0, 10, 1000);
+    start_blocked(&plain, "360p.m3u8");
+    assert_int_equal(feed_part(&f, 1, 5, 0, false), VERDICT_OK);
+    name_segments(0, 10, 3, 1000); /* it is more than 14 s behind */
+    settle();
+    assert_false(plain.done);
+    assert_int_equal(feed_part(&f, 1, 5, 1, true), VERDICT_OK);
+    name_segments(1, 6, 7, 1000);
+    run_until(&plain.done);
+    assert_int_equal(plain.status, 200);
+}
+
 static void recording__lists_a_rendition_that_has_rarely_paused(void **state)
 {
     (void)state;
@@ -358,6 +407,8 @@ int main(void)
                                         edge_setup, edge_teardown),
         cmocka_unit_test_setup_teardown(recording__lists_a_rendition_that_has_rarely_paused,
                                         edge_setup, edge_teardown),
+        TEST(paused_rendition__that_resumes_thin_is_served_before_it_is_refused),
+        TEST(paused_rendition__that_resumes_slowly_is_held),
         TEST(master__has_the_bandwidth_of_the_listed_segments),
         TEST(master__lists_only_continuing_renditions),
         TEST(playlist__of_an_ending_rendition_refers_viewers_to_another),
