@@ -118,6 +118,7 @@ enum wire_warning {
     WIRE_WARN_PROFILE = 5,            /* few browsers decode the source */
     WIRE_WARN_HARDWARE = 6,           /* its encoder failed: x264 continues */
     WIRE_WARN_TRACK = 7,              /* a rendition of extras.h has ended */
+    WIRE_WARN_SOUND_ON_DEMAND = 8,    /* the same for one that may be listed as paused */
 };
 
 struct wire_position {

@@ -258,8 +258,10 @@ static void end_on_error(struct extra *e, int rc)
 {
     if (rc < 0) {
         struct outlet *o = e->sink->outlet;
-        outlet_warn(o, WIRE_WARN_TRACK, "rendition %s has ended: %s",
-                    o->start.names[e->sink->rendition.rendition], error_name(rc));
+        unsigned id = e->sink->rendition.rendition;
+        bool may_be_paused = e->sink->known && (o->start.on_demand >> id & 1) != 0;
+        outlet_warn(o, may_be_paused ? WIRE_WARN_SOUND_ON_DEMAND : WIRE_WARN_TRACK,
+                    "rendition %s has ended: %s", o->start.names[id], error_name(rc));
         extra_free(e);
     }
 }

@@ -74,6 +74,7 @@ struct feed {
     struct backlog backlog;
     bool finishing, freed, watched;
     bool all_know_dates;
+    bool has_sound_failed; /* so it no longer pauses */
     struct dates dates;
     struct dates_meter meter;
     struct plan_input input;
@@ -229,6 +230,9 @@ static uint32_t on_demand(const struct feed *f, const struct lifecycle_channel *
     if (f->options.on_demand) {
         bits |= plan_pausable(&f->input, &f->wanted, f->replaces_source, numbered);
     }
+    if (f->has_sound_failed) {
+        bits &= ~(1u << plan_find(numbered, "audio"));
+    }
     return bits;
 }
 
@@ -255,8 +259,8 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
         const char *name = f->wanted.names[i];
         lacks |= plan_find(&f->tried, name) == 0 && plan_add(&f->tried, name) != 0;
     }
-    /* One that may pause can become the source's copy. */
-    if (f->input.flawed || !f->input.common || !f->options.on_demand) {
+    /* One that may pause can become the source's copy, or fail. */
+    if (f->input.flawed || !f->input.common || !f->options.on_demand || f->has_sound_failed) {
         lacks |= (f->start.on_demand & ~on_demand(f, c, &f->numbered)) != 0;
     }
     return lacks && all_know_plans(f, c);
@@ -645,6 +649,17 @@ static void dial(struct feed *f)
     }
 }
 
+/* A paused rendition that has failed would stay listed. The next worker makes it always, so it
+ * either works or ends. */
+static void note_warning(struct feed *f, uint32_t code)
+{
+    if (code == WIRE_WARN_LOW_RENDITION_DROPPED) {
+        f->options.on_demand = false;
+    } else if (code == WIRE_WARN_SOUND_ON_DEMAND) {
+        f->has_sound_failed = true;
+    }
+}
+
 /* False: the feed is over, and may be freed. */
 static bool on_frame(struct feed *f, const struct wire_frame *frame)
 {
@@ -654,9 +669,7 @@ static bool on_frame(struct feed *f, const struct wire_frame *frame)
     switch (frame->type) {
     case WIRE_WARNING:
         if (wire_get_text(frame, &m) == 0) {
-            if (m.code == WIRE_WARN_LOW_RENDITION_DROPPED) {
-                f->options.on_demand = false; /* paused qualities would stay listed, but dead */
-            }
+            note_warning(f, m.code);
             f->events.warning(f->events.data, m.text, m.len);
         }
         return true;

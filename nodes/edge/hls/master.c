@@ -86,10 +86,19 @@ static bool is_too_short(const struct lifecycle_rendition *r,
     return us < edge_window_us(r);
 }
 
+/* Each worker declares a paused rendition again, unless it can't make it. */
+static bool is_abandoned(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    if (r->session_epoch != c->session_epoch) {
+        return c->part_ms - c->session_ms > STALE_US / 1000;
+    }
+    return r->worker_epoch != c->worker_epoch && c->part_ms - c->worker_ms > STALE_US / 1000;
+}
+
 bool edge_rendition_stale(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
-    if (r->is_paused) { /* each session declares it again */
-        return r->session_epoch != c->session_epoch && c->part_ms - c->session_ms > STALE_US / 1000;
+    if (r->is_paused) {
+        return is_abandoned(c, r);
     }
     if (r->has_paused) { /* it resumes in the past */
         return c->end_us - r->end_us > STALE_US + r->target_duration_ms * 2000ll;

@@ -28,7 +28,7 @@ static struct world {
     struct lifecycle_channel channel;
     struct tracker tracker;
     struct feed *feed;
-    int64_t epochs;
+    int64_t epochs, warned_dts;
     struct view_submit *submit;
     view_submit_cb submit_cb;
     unsigned dials;
@@ -385,11 +385,21 @@ static uint32_t paused_at_next_worker(struct virtual_stream **ret_link)
     return start.paused;
 }
 
-static void feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail(void **state)
+static void warn(struct virtual_stream *s, enum wire_warning code)
 {
     static const uint8_t frame[8] = {0};
-    static struct lifecycle_rendition low = {.id = 1, .name = "360p", .is_paused = true};
     struct bytes warning;
+    bytes_init(&warning, 64);
+    wire_put_warning(&warning, code, "failed");
+    virtual_stream_read(s, warning.data, warning.len, 0);
+    bytes_close(&warning);
+    w.warned_dts += 180000;
+    send_picture(&(struct wire_video){w.warned_dts, 0, true, frame, sizeof(frame)});
+}
+
+static void feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail(void **state)
+{
+    static struct lifecycle_rendition low = {.id = 1, .name = "360p", .is_paused = true};
     (void)state;
     struct virtual_stream *s = link_opens();
     w.channel.renditions[w.channel.n_renditions++] = &low;
@@ -397,12 +407,28 @@ static void feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail(
         virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);
         assert_int_equal(paused_at_next_worker(&s), w.rules == VIEW_RULES_10 ? 2 : 0);
     }
-    bytes_init(&warning, 64);
-    wire_put_warning(&warning, WIRE_WARN_LOW_RENDITION_DROPPED, "x264");
-    virtual_stream_read(s, warning.data, warning.len, 0);
-    bytes_close(&warning);
-    send_picture(&(struct wire_video){180000, 0, true, frame, sizeof(frame)});
+    warn(s, WIRE_WARN_LOW_RENDITION_DROPPED);
     assert_int_equal(paused_at_next_worker(&s), 0);
+}
+
+static void feed__replaces_a_worker_whose_paused_sound_has_failed(void **state)
+{
+    static struct lifecycle_rendition low = {.id = 1, .name = "360p", .is_paused = true};
+    static struct lifecycle_rendition sound = {.id = 2, .name = "audio", .is_paused = true};
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    w.channel.renditions[w.channel.n_renditions++] = &low;
+    w.channel.renditions[w.channel.n_renditions++] = &sound;
+    w.rules = VIEW_RULES_10;
+    virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);
+    assert_int_equal(paused_at_next_worker(&s), 1u << low.id | 1u << sound.id);
+    warn(s, WIRE_WARN_TRACK);
+    assert_false(s->closed);
+    warn(s, WIRE_WARN_SOUND_ON_DEMAND);
+    assert_true(s->closed);
+    assert_int_equal(paused_at_next_worker(&s), 1u << low.id);
+    warn(s, WIRE_WARN_SOUND_ON_DEMAND);
+    assert_false(s->closed);
 }
 
 int main(void)
@@ -410,6 +436,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail),
+        TEST(feed__replaces_a_worker_whose_paused_sound_has_failed),
         TEST(feed__leaves_a_node_that_accepts_but_stays_silent),
         TEST(feed__keeps_a_node_that_sends_heartbeats),
         TEST(feed__leaves_a_node_that_becomes_silent_later),

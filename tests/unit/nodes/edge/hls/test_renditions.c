@@ -367,6 +367,23 @@ static void paused_rendition__that_resumes_slowly_is_held(void **state)
     assert_int_equal(plain.status, 200);
 }
 
+static void paused_rendition__ends_when_the_next_worker_does_not_declare_it(void **state)
+{
+    (void)state;
+    begin_session_paused(0);
+    name_segments(0, 0, 2, 1000);
+    assert_int_equal(feed_assign(&f, f.session, "away"), VERDICT_OK);
+    assert_int_equal(feed_start(&f, 0, 2, false), VERDICT_OK);
+    name_segments(0, 2, 1, 1000);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+    f.now_ms += 11000;
+    name_segments(0, 3, 1, 1000);
+    assert_false(has(get("master.m3u8", 200), "360p.m3u8"));
+    assert_has(get("360p.m3u8", 404), "choose another one");
+    assert_int_equal(feed_pause(&f, 1), VERDICT_OK);
+    assert_has(get("master.m3u8", 200), "360p.m3u8");
+}
+
 static void recording__lists_a_rendition_that_has_rarely_paused(void **state)
 {
     (void)state;
@@ -409,6 +426,7 @@ int main(void)
                                         edge_setup, edge_teardown),
         TEST(paused_rendition__that_resumes_thin_is_served_before_it_is_refused),
         TEST(paused_rendition__that_resumes_slowly_is_held),
+        TEST(paused_rendition__ends_when_the_next_worker_does_not_declare_it),
         TEST(master__has_the_bandwidth_of_the_listed_segments),
         TEST(master__lists_only_continuing_renditions),
         TEST(playlist__of_an_ending_rendition_refers_viewers_to_another),

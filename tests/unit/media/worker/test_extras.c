@@ -1,0 +1,94 @@
+/* Sound alone that fails. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "media/worker/extras.h"
+#include "media/worker/sound.h"
+
+#define SOUND (1U << 1)
+
+static struct outlet outlet;
+static struct sink sinks[2];
+static struct extras *extras;
+
+__typeof__(sound_config) __wrap_sound_config;
+int __wrap_sound_config(struct sound *s, const struct codec_audio *input, struct error *err)
+{
+    (void)s;
+    (void)input;
+    return error_set(err, WEIR_ENOMEM, "the encoder does not open");
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    outlet_init(&outlet, memfd_create("output", 0));
+    outlet.start = (struct wire_start){
+        .planned = true, .names = {"", "audio"}, .on_demand = SOUND, .paused = SOUND};
+    sink_init(&sinks[1], &outlet, 1);
+    return extras_new(&outlet, sinks, &extras);
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    extras_free(extras);
+    sink_close(&sinks[1]);
+    close(outlet.fd);
+    outlet_close(&outlet);
+    return 0;
+}
+
+/* Its code; 0: none was sent. */
+static uint32_t last_warning(void)
+{
+    static uint8_t all[1U << 16];
+    size_t len = (size_t)pread(outlet.fd, all, sizeof(all), 0);
+    struct wire_frame f;
+    struct wire_text text = {0};
+    for (size_t at = 0; wire_next(all + at, len - at, &f, NULL) == 1; at += f.size) {
+        assert_true(f.type != WIRE_WARNING || wire_get_text(&f, &text) == 0);
+    }
+    return text.code;
+}
+
+static const struct follower_part silent_part = {
+    .part = {.duration = CMAF_VIDEO_HZ, .target_ms = 2000}, .announces = true};
+
+static void paused_sound__reports_that_it_cannot_resume(void **state)
+{
+    static const uint8_t aac[] = {0x11, 0x90};
+    struct follower_part part = silent_part;
+    (void)state;
+    assert_int_equal(codec_audio_parse(aac, sizeof(aac), &part.audio, NULL), 0);
+    extras_part(extras, &part);
+    assert_int_equal(sinks[1].state, SINK_PAUSED);
+    assert_int_equal(last_warning(), 0);
+    extras_demand(extras, &(struct demand_bits){.needed = SOUND});
+    assert_int_equal(last_warning(), WIRE_WARN_SOUND_ON_DEMAND);
+}
+
+static void missing_sound__needs_no_other_worker(void **state)
+{
+    (void)state;
+    extras_part(extras, &silent_part);
+    assert_int_equal(last_warning(), WIRE_WARN_TRACK);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(paused_sound__reports_that_it_cannot_resume),
+        TEST(missing_sound__needs_no_other_worker),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
