@@ -40,7 +40,7 @@
  * From rules level 11 on, 'm' also has blocks of items (items.h), and 't' runs (replay.c).
  * Messages in blocks need no 'd':
  *
- *   'i' room u64 number             a page of tags (nonces.h) */
+ *   'i' room u64 number             a page of tags (tag_page.h) */
 #include <stdlib.h>
 
 #include "base/system/resources.h"

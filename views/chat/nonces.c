@@ -5,14 +5,10 @@
 
 #include "base/crc32c.h"
 #include "views/chat/memory.h"
+#include "views/chat/tag_page.h"
 
-#define NONCE_BITS   20
-#define NONCE_MASK   ((1U << NONCE_BITS) - 1)
-#define PAGE_VERSION 1
-#define PAGE_HEAD    1
-#define PAGE_TAGS    512 /* the block that fills a page may add more */
-#define TAG_SIZE     4
-#define ROW_SIZE     12
+#define NONCE_BITS 20
+#define NONCE_MASK ((1U << NONCE_BITS) - 1)
 
 uint32_t chat_tag_of(const char *user, const char *nonce)
 {
@@ -28,28 +24,17 @@ static int page_get(struct fold_txn *txn, const struct view_key *k, struct bytes
     if (rc != 0) {
         return rc == WEIR_ENOTFOUND ? WEIR_ECORRUPT : rc;
     }
-    bool is_valid =
-        page->len > PAGE_HEAD && page->len % ROW_SIZE == PAGE_HEAD && page->data[0] == PAGE_VERSION;
-    return is_valid ? 0 : WEIR_ECORRUPT;
+    return tag_page_is_valid(page) ? 0 : WEIR_ECORRUPT;
 }
 
 static int page_add(struct bytes *page, const struct chat_block *block)
 {
-    if (page->len == 0) {
-        bytes_put_u8(page, PAGE_VERSION);
-    }
     for (const struct chat_entry *e = block->entries; e < block->entries + block->n; e++) {
         if (e->tag != 0) {
-            bytes_put_be32(page, e->tag);
-            bytes_put_be64(page, (uint64_t)e->offset);
+            tag_page_add(page, (struct tag_row){e->tag, e->offset});
         }
     }
     return bytes_error(page);
-}
-
-static int64_t row_offset(const uint8_t *row)
-{
-    return (int64_t)load_be64(row + TAG_SIZE);
 }
 
 int chat_tags_store(struct fold_txn *txn, const char *name, struct chat_room *room,
@@ -63,13 +48,13 @@ int chat_tags_store(struct fold_txn *txn, const char *name, struct chat_room *ro
     if (rc != 0) {
         return rc;
     }
-    if (n_pages == 0 || page->len / ROW_SIZE >= PAGE_TAGS) {
+    if (n_pages == 0 || tag_page_rows(page) >= TAG_PAGE_ROWS) {
         chat_key_numbered(&k, 'i', name, room->blocks.first_page + n_pages++);
         bytes_reset(page);
     }
     size_t old_len = page->len;
     rc = page_add(page, block);
-    if (rc != 0 || page->len < old_len + ROW_SIZE) {
+    if (rc != 0 || page->len == old_len) {
         return rc;
     }
     room->blocks.n_pages = n_pages;
@@ -88,7 +73,7 @@ int chat_tags_trim(struct fold_txn *txn, const char *name, struct chat_room *roo
         struct view_key k;
         chat_key_numbered(&k, 'i', name, room->blocks.first_page);
         rc = page_get(txn, &k, page);
-        if (rc != 0 || row_offset(page->data + page->len - ROW_SIZE) >= room->kept_from) {
+        if (rc != 0 || tag_page_row(page, tag_page_rows(page) - 1).offset >= room->kept_from) {
             return rc;
         }
         rc = fold_delete(txn, k.data, k.len);
@@ -105,19 +90,24 @@ struct tag_walk {
     const char *name;
     const struct chat_room *room;
     uint32_t mask, bits; /* of the tags that it visits */
-    int (*visit)(struct tag_walk *w, uint8_t *row);
+    int (*visit)(struct tag_walk *w, struct tag_row row);
     void *data;
+    bool erases_row;  /* set by `visit` */
     bool has_changed; /* a row of the current page */
 };
 
-static int walk_rows(struct tag_walk *w, const struct bytes *page)
+static int walk_rows(struct tag_walk *w, struct bytes *page)
 {
     int rc = 0;
-    for (size_t end = page->len; rc == 0 && end > PAGE_HEAD; end -= ROW_SIZE) {
-        uint8_t *row = page->data + end - ROW_SIZE;
-        uint32_t tag = load_be32(row);
-        if ((tag & w->mask) == w->bits && tag != 0 && row_offset(row) >= w->room->kept_from) {
+    for (size_t i = tag_page_rows(page); rc == 0 && tag_page_find(page, w->mask, w->bits, &i);) {
+        const struct tag_row row = tag_page_row(page, i);
+        w->erases_row = false;
+        if (row.offset >= w->room->kept_from) {
             rc = w->visit(w, row);
+        }
+        if (w->erases_row) {
+            tag_page_erase(page, i);
+            w->has_changed = true;
         }
     }
     return rc;
@@ -164,11 +154,11 @@ static int walk_tags(struct tag_walk *w)
     return rc;
 }
 
-static int message_of(const struct tag_walk *w, const uint8_t *row,
+static int message_of(const struct tag_walk *w, struct tag_row row,
                       const Weir__ChatMessage **ret_message)
 {
     struct chat_item item;
-    int rc = chat_item_get(w->txn, w->name, row_offset(row), &item);
+    int rc = chat_item_get(w->txn, w->name, row.offset, &item);
     if (rc != 0) {
         return rc;
     }
@@ -182,9 +172,9 @@ static int message_of(const struct tag_walk *w, const uint8_t *row,
 
 /* --- By nonce --- */
 
-static int add_to_filter(struct tag_walk *w, uint8_t *row)
+static int add_to_filter(struct tag_walk *w, struct tag_row row)
 {
-    tag_filter_add(w->data, load_be32(row));
+    tag_filter_add(w->data, row.tag);
     return 0;
 }
 
@@ -198,7 +188,7 @@ static int filter_of(struct fold_txn *txn, const char *name, const struct chat_r
         return 0;
     }
     struct tag_walk w = {.txn = txn, .name = name, .room = room, .visit = add_to_filter};
-    w.data = tag_filter_new(all, fold_partition(txn), name, room->blocks.n_pages * PAGE_TAGS);
+    w.data = tag_filter_new(all, fold_partition(txn), name, room->blocks.n_pages * TAG_PAGE_ROWS);
     int rc = w.data != NULL ? walk_tags(&w) : 0;
     if (rc != 0) {
         tag_filter_free(all, w.data);
@@ -224,7 +214,7 @@ struct nonce_search {
     struct chat_nonce *result;
 };
 
-static int compare_nonce(struct tag_walk *w, uint8_t *row)
+static int compare_nonce(struct tag_walk *w, struct tag_row row)
 {
     const struct nonce_search *s = w->data;
     const Weir__ChatMessage *kept = NULL;
@@ -234,7 +224,7 @@ static int compare_nonce(struct tag_walk *w, uint8_t *row)
     }
     s->result->free_tag = 0;
     if (strcmp(kept->user, s->message->user) == 0 && strcmp(kept->nonce, s->message->nonce) == 0) {
-        s->result->first = row_offset(row);
+        s->result->first = row.offset;
     }
     return 1;
 }
@@ -291,7 +281,7 @@ int chat_nonce_put(struct fold_txn *txn, const char *name, const Weir__ChatMessa
 
 /* --- By author --- */
 
-static int compare_author(struct tag_walk *w, uint8_t *row)
+static int compare_author(struct tag_walk *w, struct tag_row row)
 {
     const struct chat_tagged *tagged = w->data;
     const Weir__ChatMessage *kept = NULL;
@@ -299,11 +289,8 @@ static int compare_author(struct tag_walk *w, uint8_t *row)
     if (rc != 0 || strcmp(kept->user, tagged->user) != 0) {
         return rc;
     }
-    rc = tagged->cb(tagged->data, row_offset(row));
-    if (rc == 0 && tagged->erases) {
-        store_be32(row, 0);
-        w->has_changed = true;
-    }
+    rc = tagged->cb(tagged->data, row.offset);
+    w->erases_row = rc == 0 && tagged->erases;
     return rc;
 }
 

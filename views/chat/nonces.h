@@ -4,10 +4,7 @@
  * of a hash of author and nonce. The item confirms each match. No two kept messages of a room have
  * the same tag: the later one gets a key. So chosen nonces can't make a search read many items.
  *
- * The open block has its own tags. Those of closed blocks are in pages of about 512:
- *
- *   u8 1   version
- *   with rising offsets: u32 tag (0: erased), u64 offset */
+ * The open block has its own tags. Those of closed blocks are in pages (tag_page.h). */
 #ifndef VIEWS_CHAT_NONCES_H
 #define VIEWS_CHAT_NONCES_H
 
