@@ -6,6 +6,7 @@
 
 #include "base/text/strbuf.h"
 #include "net/http/internal.h"
+#include "net/http/preflight.h"
 
 static char initial_of(const char *path)
 {
@@ -78,6 +79,11 @@ static bool is_websocket(const struct http_head *head)
     return upgrade != NULL && strcasecmp(upgrade, "websocket") == 0;
 }
 
+void http_allow_add(struct strbuf *allow, const char *method)
+{
+    strbuf_printf(allow, "%s%s, ", method, strcmp(method, "GET") == 0 ? ", HEAD" : "");
+}
+
 /* The longest match for the method; NULL: `ret` is filled. */
 const struct http_route *route_find(const struct http_server *server, const struct http_head *head,
                                     struct route_answer *ret)
@@ -110,8 +116,7 @@ const struct http_route *route_find(const struct http_server *server, const stru
     for (unsigned i = 0; any != NULL && i < server->n_routes; i++) {
         const struct route *r = &server->routes[i];
         if (strcmp(r->r.path, any->r.path) == 0 && !r->r.websocket) {
-            strbuf_printf(&allow, "%s%s, ", r->r.method,
-                          strcmp(r->r.method, "GET") == 0 ? ", HEAD" : "");
+            http_allow_add(&allow, r->r.method);
             ret->open |= r->r.open;
         }
     }
@@ -167,6 +172,13 @@ void exchange_answer_early(struct http_exchange *ex, const struct route_answer *
                  bytes_error(&headers) == 0 ? (const char *)headers.data : "",
                  a->status == 204 ? NULL : http_body_copy(text, strlen(text)));
     bytes_close(&headers);
+}
+
+void http_respond_preflight(struct http_exchange *ex, const char *allow)
+{
+    struct route_answer a = {.status = 204, .open = true};
+    (void)snprintf(a.allow, sizeof(a.allow), "%sOPTIONS", allow);
+    exchange_answer_early(ex, &a);
 }
 
 void exchange_dispatch(struct http_exchange *ex)

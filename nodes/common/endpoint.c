@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "nodes/common/audience/guard.h"
+#include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
 #include "views/accounts/standing.h"
@@ -266,8 +267,7 @@ static int add_route(const struct node *node, struct route *route, struct error 
         .handler = handle,
         .data = route,
         .admit = admits_before_body(e) ? admit : NULL,
-        /* A page whose node fails asks another one. Browsers add no cookie to such requests. */
-        .open = is_public(e) || is_below_api(e),
+        .open = endpoint_is_open(e),
         .metered = is_public(e),
     };
     return node_routes(node, &http, 1, err);

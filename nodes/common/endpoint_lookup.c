@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "net/http/preflight.h"
 #include "net/join_wire.h"
 #include "nodes/common/audience/ticket.h"
 #include "nodes/upstream/cache/key.h"
@@ -77,6 +78,37 @@ bool endpoint_has_reach(const struct node *node, const char *path, enum endpoint
     }
     const struct endpoint *e = endpoint_find(node, "GET", path);
     return e != NULL && (e->reach & reach) != 0;
+}
+
+/* A page whose node fails asks another one. Browsers add no cookie to such requests. */
+bool endpoint_is_open(const struct endpoint *e)
+{
+    bool has_route = e->run != NULL || e->serve != NULL;
+    bool is_public = e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
+    return has_route && (is_public || strncmp(e->path, "/api/", strlen("/api/")) == 0);
+}
+
+bool endpoint_allows(const struct node *node, const char *method, const char *path,
+                     struct strbuf *allow)
+{
+    const char *wanted = strcmp(method, "HEAD") == 0 ? "GET" : method;
+    if (folder_of(path)->caching == CACHED_VIDEO) {
+        http_allow_add(allow, "GET");
+        return strcmp(wanted, "GET") == 0;
+    }
+    const struct endpoint *found = endpoint_find(node, wanted, path);
+    if (found == NULL || !endpoint_is_open(found)) {
+        return false;
+    }
+    for (const struct role *const *role = node->described; *role != NULL; role++) {
+        ENDPOINT_FOREACH(e, (*role)->endpoints)
+        {
+            if (strcmp(e->path, found->path) == 0) {
+                http_allow_add(allow, e->method);
+            }
+        }
+    }
+    return true;
 }
 
 /* Links to pages and feeds carry any parameters. Of those, only a ticket changes the answer. */

@@ -3,6 +3,7 @@
 #ifndef NODES_COMMON_ENDPOINT_LOOKUP_H
 #define NODES_COMMON_ENDPOINT_LOOKUP_H
 
+#include "base/text/strbuf.h"
 #include "nodes/common/endpoint.h"
 
 struct cache_key;
@@ -11,6 +12,12 @@ struct cache_key;
 const struct endpoint *endpoint_find(const struct node *node, const char *method, const char *path);
 /* True when the path's folder or its row for GET has this exception. It holds for all methods. */
 bool endpoint_has_reach(const struct node *node, const char *path, enum endpoint_reach reach);
+/* True when pages of other origins may make the request. */
+bool endpoint_is_open(const struct endpoint *endpoint);
+/* Appends the path's methods for http_respond_preflight. False: `method` is not known to be open
+ * there; a node of a newer version may still allow it. */
+bool endpoint_allows(const struct node *node, const char *method, const char *path,
+                     struct strbuf *allow);
 /* For a GET or HEAD. False: the request must be forwarded. */
 bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
                         struct cache_key *ret_key);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/http/preflight.h"
 #include "nodes/common/cookie.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/site/clock.h"
@@ -65,10 +66,25 @@ static void on_get(void *data, struct http_exchange *ex)
     }
 }
 
+/* A player of another origin that sends a field of its own makes a preflight request for each part.
+ * False: a node must answer. */
+static bool answer_preflight(const struct serve *s, struct http_exchange *ex)
+{
+    const char *method = http_header(ex, "Access-Control-Request-Method");
+    char text[HTTP_ALLOW_SIZE];
+    struct strbuf allow = strbuf_over(text, sizeof(text));
+    if (strcmp(http_method(ex), "OPTIONS") != 0 || method == NULL ||
+        !endpoint_allows(s->node, method, http_path(ex), &allow)) {
+        return false;
+    }
+    http_respond_preflight(ex, text);
+    return true;
+}
+
 static void on_other(void *data, struct http_exchange *ex)
 {
     struct serve *s = data;
-    if (admit(s, ex)) {
+    if (admit(s, ex) && !answer_preflight(s, ex)) {
         forward(s->forwarder, ex);
     }
 }
