@@ -14,6 +14,7 @@
 #define TAG_BYTES           24
 #define MORE_BYTES          256
 #define PART_HEAD_BYTES     256
+#define ANY_ORIGIN          "Access-Control-Allow-Origin: *\r\n"
 #define PRECONDITION_FAILED "412 Precondition Failed: the resource has another state\n"
 
 /* The selecting fields of a request. For all other fields only the first letter is read. */
@@ -168,6 +169,13 @@ static void answer_parts(struct http_exchange *ex, const struct http_entity *e,
 
 /* --- The answer --- */
 
+/* A proxy's routes are not open, but the answers that it passes on can be. */
+static bool is_open(const struct http_exchange *ex, const struct http_entity *e)
+{
+    return (ex->route != NULL && ex->route->open) ||
+           (e->headers != NULL && strcasestr(e->headers, ANY_ORIGIN) != NULL);
+}
+
 /* Applies to this request only, not to the resource: must not be cached. */
 static void refuse(struct http_exchange *ex, const struct http_entity *e, int status,
                    const char *more, const char *text)
@@ -175,7 +183,7 @@ static void refuse(struct http_exchange *ex, const struct http_entity *e, int st
     struct http_body *body = http_body_copy(text, strlen(text));
     const struct http_answer a = {.status = status,
                                   .content_type = "text/plain; charset=utf-8",
-                                  .headers = ex->route != NULL && ex->route->open
+                                  .headers = is_open(ex, e)
                                                  ? "Cache-Control: no-store\r\n" HTTP_OPEN
                                                  : "Cache-Control: no-store\r\n",
                                   .more = more,
