@@ -1,7 +1,9 @@
 #include "nodes/relay/control.h"
 
+#include <sys/param.h>
 #include <sys/resource.h>
 
+#include "base/descriptors.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
 #include "nodes/program/version.h"
@@ -23,6 +25,20 @@ static uint64_t us_of(struct timeval t)
     return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_usec;
 }
 
+/* `max` 0: no limit. */
+static unsigned per_cent(uint64_t n, uint64_t max)
+{
+    return max > 0 ? (unsigned)MIN(n * 100 / max, 100) : 0;
+}
+
+/* Refusals would be a later sign, and one address could cause them. A viewer whom instant mode
+ * refuses takes LL-HLS, so that limit does not count. */
+static unsigned fill_of(const struct node *node, uint64_t connections)
+{
+    return MAX(per_cent(gauge("weir_chat_connections"), node->config->chat_connections_max),
+               per_cent(connections, descriptors_share(DESCRIPTORS_HTTP)));
+}
+
 static void measure(void *data, struct control_figures *ret)
 {
     const struct node *node = data;
@@ -33,6 +49,7 @@ static void measure(void *data, struct control_figures *ret)
     ret->requests = ret->hits + requests("result=\"miss\"");
     ret->connections = http_server_connections(node->http) + gauge("weir_chat_connections") +
                        gauge("weir_edge_instant_viewers");
+    ret->fill = fill_of(node, ret->connections);
 }
 
 static int start(struct node *node, void **ret_state, struct error *err)

@@ -14,6 +14,7 @@ struct control *upstream_control(const struct upstream *u);
 struct control_figures {
     uint64_t cpu_us, requests, hits;
     uint64_t connections;
+    unsigned fill; /* per cent of the nearest limit on connections */
 };
 struct control_options {
     const char *version;      /* static */

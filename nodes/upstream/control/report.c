@@ -4,7 +4,7 @@
 #include "nodes/upstream/control/priv.h"
 
 #define REPORT_US  1000000
-#define BUSY_ABOVE 80 /* per cent of a processor */
+#define BUSY_ABOVE 80 /* per cent of a processor, or of the possible connections */
 #define IDLE_BELOW 60
 /* For each report, so that the hit ratio covers about a minute. */
 #define DECAY (59.0 / 60.0)
@@ -22,7 +22,8 @@ static void measure(struct control *c)
     c->options.measure(c->options.data, &c->measured);
     c->measured_us = now_us;
     c->load = (unsigned)MIN((c->measured.cpu_us - before.cpu_us) * 100 / passed_us, 100);
-    c->busy = c->load > BUSY_ABOVE || (c->busy && c->load >= IDLE_BELOW);
+    unsigned use = MAX(c->load, c->measured.fill);
+    c->busy = use > BUSY_ABOVE || (c->busy && use >= IDLE_BELOW);
     c->recent_requests =
         c->recent_requests * DECAY + (double)(c->measured.requests - before.requests);
     c->recent_hits = c->recent_hits * DECAY + (double)(c->measured.hits - before.hits);
