@@ -282,13 +282,18 @@ void upstream_unlisten(struct upstream_listener *listener)
 }
 
 /* The stamp comes first, because a listener may fetch again. */
-void upstream_purge(struct upstream *u, const char *channel)
+static void stamp(struct upstream *u, const char *channel)
 {
     if (channel != NULL) {
         u->stamped_us[map_hash_text(channel) % STAMP_SLOTS] = upstream_now_us(u);
     } else {
         upstream_stamp_all(u);
     }
+}
+
+void upstream_purge(struct upstream *u, const char *channel)
+{
+    stamp(u, channel);
     if (fault_on("relay_ignores_cuts")) {
         return;
     }
@@ -297,6 +302,18 @@ void upstream_purge(struct upstream *u, const char *channel)
         const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
         if (l->purge != NULL) {
             l->purge(l->data, channel);
+        }
+    }
+}
+
+void upstream_purge_files(struct upstream *u, const char *name)
+{
+    stamp(u, name[0] != '\0' ? name : NULL); /* the site's files are fetched by their paths */
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
+        if (l->purge_files != NULL) {
+            l->purge_files(l->data, name);
         }
     }
 }

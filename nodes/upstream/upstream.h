@@ -53,6 +53,8 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop);
 
 /* Tells the listeners, and stamps the following requests about the channel. NULL: all. */
 void upstream_purge(struct upstream *u, const char *channel);
+/* The same for only the pictures of a channel or a user; "": of the site. Video keeps playing. */
+void upstream_purge_files(struct upstream *u, const char *name);
 /* The following requests get no answer from a hop that is behind the present. */
 void upstream_stamp_all(struct upstream *u);
 
@@ -68,6 +70,7 @@ struct upstream_listener {
     void *data;
     /* Nothing fetched so far about this channel may be served. NULL: about any channel. */
     void (*purge)(void *data, const char *channel);
+    void (*purge_files)(void *data, const char *name);
     /* Nothing that came through another relay may be served (revocation.h). */
     void (*revoked)(void *data, const struct revocation *revocation);
     /* upstream_is_confirmed has changed. */

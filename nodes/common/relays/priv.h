@@ -55,6 +55,7 @@ struct relay_conn {
 
 struct purge {
     char channel[NAME_LEN_MAX + 1]; /* "": all */
+    bool is_of_files;               /* only pictures; "" then means those of the site */
     int64_t at_us;
     int64_t offset; /* of a CachePurge record; else negative */
     /* Of a revocation; else NULL. */

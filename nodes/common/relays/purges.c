@@ -1,4 +1,4 @@
-/* Turns the records that remove something into purges. The recent ones are kept for relays that
+/* Turns the records that remove or replace something into purges. The recent ones are kept for relays that
  * come from another node. */
 #include <stdio.h>
 #include <string.h>
@@ -33,17 +33,50 @@ static struct purge *purge_add(struct node_relays *r, int64_t offset)
     return p;
 }
 
-/* `name` is a channel or a user, and ends at a dot. "": all. */
-static void purge_at(struct node_relays *r, const char *name, int64_t offset)
+/* `receiver` NULL: a process in front of this node. */
+static bool is_below(const struct purge *p, const struct relay *receiver)
 {
-    struct purge *p = purge_add(r, offset);
+    return receiver != NULL && json_object_get(p->regions_below, receiver->entry.region) != NULL;
+}
+
+/* A relay that does not know `revoked` or `files` purges more than it must. NULL: out of memory. */
+static json_t *purge_json(const struct purge *p, const struct relay *receiver)
+{
+    return json_pack("{s:s, s:O*, s:o*, s:o*}", "channel", p->channel, "revoked", p->revoked,
+                     "above", is_below(p, receiver) ? json_true() : NULL, "files",
+                     p->is_of_files ? json_true() : NULL);
+}
+
+/* `name` is a channel or a user, and ends at a dot. */
+static void purge_publish(struct node_relays *r, struct purge *p, const char *name)
+{
+    struct upstream *to_homes = r->node->to_homes;
     (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
     if (!list_empty(&r->conns)) {
-        conns_tell_all(r, LINK_PURGE, json_pack("{s:s}", "channel", p->channel));
+        conns_tell_all(r, LINK_PURGE, purge_json(p, NULL));
     }
-    if (r->node->to_homes != NULL) {
-        upstream_purge(r->node->to_homes, p->channel[0] != '\0' ? p->channel : NULL);
+    if (to_homes == NULL) {
+        return;
     }
+    if (p->is_of_files) {
+        upstream_purge_files(to_homes, p->channel);
+    } else {
+        upstream_purge(to_homes, p->channel[0] != '\0' ? p->channel : NULL);
+    }
+}
+
+/* "": all. */
+static void purge_at(struct node_relays *r, const char *name, int64_t offset)
+{
+    purge_publish(r, purge_add(r, offset), name);
+}
+
+/* A whole purge would interrupt the viewers of instant mode. */
+static void purge_files(struct node_relays *r, const char *name)
+{
+    struct purge *p = purge_add(r, -1);
+    p->is_of_files = true;
+    purge_publish(r, p, name);
 }
 
 static void purge(struct node_relays *r, const char *name)
@@ -56,12 +89,6 @@ void purges_all(struct node_relays *r)
     purge(r, "");
 }
 
-/* `receiver` NULL: a process in front of this node. */
-static bool is_below(const struct purge *p, const struct relay *receiver)
-{
-    return receiver != NULL && json_object_get(p->regions_below, receiver->entry.region) != NULL;
-}
-
 static bool concerns(const struct purge *p, const struct relay *receiver)
 {
     if (p->revoked == NULL || receiver == NULL || is_below(p, receiver)) {
@@ -69,13 +96,6 @@ static bool concerns(const struct purge *p, const struct relay *receiver)
     }
     const char *region = json_string_value(json_object_get(p->revoked, "region"));
     return strcmp(region, receiver->entry.region) == 0;
-}
-
-/* A relay that does not know `revoked` purges all channels. NULL: out of memory. */
-static json_t *purge_json(const struct purge *p, const struct relay *receiver)
-{
-    return json_pack("{s:s, s:O*, s:o*}", "channel", p->channel, "revoked", p->revoked, "above",
-                     is_below(p, receiver) ? json_true() : NULL);
 }
 
 void purges_revoke(struct node_relays *r, const struct relay_entry *revoked, json_t *regions_below)
@@ -198,10 +218,20 @@ static void on_account(void *data, const struct view_event *event)
 static void on_private(void *data, const struct view_event *event)
 {
     const Weir__PrivateRecord *record = event->record;
-    if (event->verdict == VERDICT_OK &&
-        (record->body_case == PRIVATE_BODY(PICTURE) || record->body_case == PRIVATE_BODY(EMOTE)) &&
-        private_is_erased(record)) {
-        purge(data, record->name);
+    if (event->verdict != VERDICT_OK) {
+        return;
+    }
+    switch (record->body_case) {
+    case PRIVATE_BODY(PICTURE):
+    case PRIVATE_BODY(EMOTE):
+    case PRIVATE_BODY(ARTWORK):
+        purge_files(data, record->name);
+        break;
+    case PRIVATE_BODY(SITE_LOGO):
+        purge_files(data, "");
+        break;
+    default:
+        break;
     }
 }
 

@@ -413,18 +413,36 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
 
 /* --- Purges --- */
 
-/* Frees the channel, and moves its waiters to `waiters`. */
+/* Moves its waiters to `waiters`. A channel ends with its last entry. */
+static void drop_entry(struct cache *cache, struct cache_entry *entry, struct list *waiters)
+{
+    list_move_all(waiters, &entry->waiters);
+    list_remove(&entry->join);
+    cache_fetch_cancel(entry->fetch);
+    cache_entry_store(cache, entry, NULL);
+    cache_entry_release(cache, entry);
+}
+
 static void drop_channel(struct cache *cache, struct cache_channel *channel, struct list *waiters)
 {
     for (bool is_last = false; !is_last;) {
         struct cache_entry *entry =
             list_entry(channel->entries.next, struct cache_entry, in_channel);
         is_last = entry->in_channel.next == &channel->entries;
-        list_move_all(waiters, &entry->waiters);
-        list_remove(&entry->join);
-        cache_fetch_cancel(entry->fetch);
-        cache_entry_store(cache, entry, NULL);
-        cache_entry_release(cache, entry);
+        drop_entry(cache, entry, waiters);
+    }
+}
+
+static void drop_files(struct cache *cache, struct cache_channel *channel, struct list *waiters)
+{
+    struct list *next = channel->entries.next;
+    for (bool is_last = false; !is_last;) {
+        struct cache_entry *entry = list_entry(next, struct cache_entry, in_channel);
+        next = next->next;
+        is_last = next == &channel->entries;
+        if (entry->object.kind == CACHE_FILE) {
+            drop_entry(cache, entry, waiters);
+        }
     }
 }
 
@@ -454,6 +472,18 @@ static void on_purge(void *data, const char *name)
         drop_all(cache, &waiters);
     } else if (channel != NULL) {
         drop_channel(cache, channel, &waiters);
+    }
+    serve_all_again(cache, &waiters);
+}
+
+static void on_purge_files(void *data, const char *name)
+{
+    struct cache *cache = data;
+    struct cache_channel *channel = cache_channel_find(cache, name);
+    struct list waiters;
+    list_init(&waiters);
+    if (channel != NULL) {
+        drop_files(cache, channel, &waiters);
     }
     serve_all_again(cache, &waiters);
 }
@@ -489,8 +519,11 @@ struct cache *cache_new(const struct cache_options *options)
         return NULL;
     }
     cache->options = *options;
-    cache->listener = (struct upstream_listener){
-        .data = cache, .purge = on_purge, .revoked = on_revoked, .lease = on_lease};
+    cache->listener = (struct upstream_listener){.data = cache,
+                                                 .purge = on_purge,
+                                                 .purge_files = on_purge_files,
+                                                 .revoked = on_revoked,
+                                                 .lease = on_lease};
     list_init(&cache->recent);
     list_init(&cache->due_joins);
     list_init(&cache->unchecked);

@@ -77,8 +77,13 @@ void lease_purge(struct control *c, const char *channel)
 void lease_apply_purge(struct control *c, const json_t *purge)
 {
     struct revocation revocation = {.upstream = c->upstream};
+    const char *channel = json_string_value(json_object_get(purge, "channel"));
+    if (channel != NULL && json_is_true(json_object_get(purge, "files"))) {
+        upstream_purge_files(c->upstream, channel);
+        return;
+    }
     if (!relay_entry_parse(json_object_get(purge, "revoked"), &revocation.relay)) {
-        lease_purge(c, json_string_value(json_object_get(purge, "channel")));
+        lease_purge(c, channel);
         return;
     }
     revocation.hop_id = parents_hop_id(&revocation.relay);

@@ -192,6 +192,11 @@ void purge(const char *channel)
     listener->purge(listener->data, channel);
 }
 
+void purge_files(const char *name)
+{
+    listener->purge_files(listener->data, name);
+}
+
 bool revocation_affects(const struct revocation *revocation, const char *channel)
 {
     (void)revocation;

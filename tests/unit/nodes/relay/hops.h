@@ -80,6 +80,7 @@ void reply_entity(const char *target, const char *headers, const char *body, uin
 struct http_body *filled(size_t len);
 void close_hop(unsigned hop);
 void purge(const char *channel);
+void purge_files(const char *name);
 /* Only the channel "river" has come through it. */
 void revoke_parent(void);
 void lose_lease(void);

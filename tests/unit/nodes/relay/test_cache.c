@@ -228,6 +228,25 @@ static void purge__drops_one_channel_and_repeats_its_fetches(void **state)
     assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
 }
 
+static void purge_of_files__spares_video_and_other_channels(void **state)
+{
+    (void)state;
+    fill("/api/users/river/picture", IMMUTABLE, "face");
+    fill(PART, IMMUTABLE, "video");
+    fill("/api/users/lake/picture", IMMUTABLE, "other");
+    struct viewer *waiting = get("/api/users/River/picture");
+    struct asked *before = await_asked("/api/users/River/picture");
+    purge_files("river");
+    RUN_UNTIL(before->ex == NULL);
+    reply("/api/users/River/picture", 200, IMMUTABLE, "new");
+    expect(waiting, 200, "new");
+    expect(get(PART), 200, "video");
+    expect(get("/api/users/lake/picture"), 200, "other");
+    fill("/api/users/river/picture", IMMUTABLE, "new face");
+    purge_files("lake"); /* its only entry */
+    fill("/api/users/lake/picture", IMMUTABLE, "again");
+}
+
 static void lease__its_end_refuses_everything(void **state)
 {
     (void)state;
@@ -432,6 +451,7 @@ int run_cache_tests(void)
         HOPS_TEST(cache__keeps_no_error_for_a_part_that_was_requested_early),
         HOPS_TEST(cache__compresses_large_texts),
         HOPS_TEST(purge__drops_one_channel_and_repeats_its_fetches),
+        HOPS_TEST(purge_of_files__spares_video_and_other_channels),
         HOPS_TEST(lease__its_end_refuses_everything),
         HOPS_TEST(memory__evicts_the_least_recently_used),
         HOPS_TEST(memory__forwards_an_object_that_is_too_large),
