@@ -6,6 +6,7 @@
 #include "base/system/read_room.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
+#include "net/http/send_buffer.h"
 #include "net/http/streamed.h"
 
 #define IN_PAUSE        (64u << 10) /* unconsumed input above which reading stops */
@@ -354,6 +355,8 @@ void conn_queue(struct http_conn *c, enum conn_wait wait)
     c->progress = wait != WAIT_SEND ? 0
                   : c->h2 != NULL   ? http2_sent(c->h2)
                                     : env_stream_queued_bytes(c->stream) + c->unsent;
+    bool is_blocked = wait == WAIT_SEND && env_stream_queued_bytes(c->stream) > 0;
+    c->kernel_unsent = is_blocked ? send_buffer_unsent(c->stream) : 0;
     list_push_back(&server->due[wait], &c->due);
     server_tick(server);
 }
@@ -504,10 +507,22 @@ void conn_read_start(struct http_conn *c)
     env_stream_read_into(c->stream, conn_room, conn_on_read);
 }
 
+/* Since the connection has entered WAIT_SEND. */
+static bool has_sent_more(const struct http_conn *c)
+{
+    if (c->kernel_unsent > 0 && send_buffer_unsent(c->stream) < c->kernel_unsent) {
+        return true;
+    }
+    if (c->h2 != NULL) {
+        return http2_sent(c->h2) != c->progress;
+    }
+    return env_stream_queued_bytes(c->stream) + c->unsent < c->progress;
+}
+
 /* The connection at the head of its queue has timed out. */
 void conn_late(struct http_conn *c)
 {
-    if (c->h2 != NULL && c->wait == WAIT_SEND && http2_sent(c->h2) != c->progress) {
+    if (c->wait == WAIT_SEND && has_sent_more(c)) {
         conn_queue(c, WAIT_SEND);
         return;
     }
@@ -528,12 +543,6 @@ void conn_late(struct http_conn *c)
         if (c->in.len > 0) {
             conn_refuse(c, 408, "no complete request head within 10 s");
             conn_settle(c);
-            return;
-        }
-        break;
-    case WAIT_SEND:
-        if (env_stream_queued_bytes(c->stream) + c->unsent < c->progress) {
-            conn_queue(c, WAIT_SEND);
             return;
         }
         break;

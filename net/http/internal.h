@@ -58,10 +58,11 @@ struct http_conn {
     uint64_t busy_ns, step_began_ns; /* of its slice (conn.c) */
     struct env_defer next_slice;     /* scheduled: its input waits */
     unsigned n_replies;
-    size_t unsent;    /* bytes of a reply that were not given to the stream yet */
-    uint64_t address; /* of http_budget_address; 0: not computed yet */
-    uint32_t since;   /* tick */
-    size_t progress;  /* WAIT_BODY: bytes since then; WAIT_SEND: bytes queued then */
+    size_t unsent;          /* bytes of a reply that were not given to the stream yet */
+    uint64_t address;       /* of http_budget_address; 0: not computed yet */
+    uint32_t since;         /* tick */
+    size_t progress;        /* WAIT_BODY: bytes since then; WAIT_SEND: bytes queued then */
+    uint32_t kernel_unsent; /* WAIT_SEND: in a full send buffer then; else 0 */
     struct list all, due;
     struct admission_entry admission_entry;
     size_t held;            /* bytes of its requests */

@@ -4,6 +4,9 @@
 #include <string.h>
 
 #include "net/http/internal.h"
+#include "net/http/send_buffer.h"
+
+#define DOWNLOAD_BYTES (1u << 20)
 
 bool http_method_is_safe(const char *method)
 {
@@ -29,6 +32,10 @@ bool http_respond_streamed(struct http_exchange *ex, const struct http_streamed_
             return false;
         }
         *ex->flow = (struct http_flow){.events = *events, .left = answer->length};
+    }
+    /* The sender before this proxy sees only its reads, and gives up after a long pause. */
+    if (flows && answer->length >= DOWNLOAD_BYTES && ex->conn->stream != NULL) {
+        send_buffer_limit(ex->conn->stream);
     }
     const struct http_answer head = {.status = answer->status,
                                      .content_type = answer->content_type,

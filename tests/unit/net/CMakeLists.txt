@@ -13,6 +13,7 @@ weir_test(http_tls SOURCES http/test_http.c DEPS net base PKGS libuv
 target_compile_definitions(test_http_tls PRIVATE HTTP_OVER_TLS)
 weir_test(http_time SOURCES http/test_time.c DEPS net base PKGS libuv
   LIBS -Wl,--wrap=env_timer_start)
+weir_test(http_slow_reader SOURCES http/test_slow_reader.c DEPS net base PKGS libuv)
 weir_test(http_limits SOURCES http/test_limits.c DEPS net base PKGS libuv)
 weir_test(http_relayed SOURCES http/test_relayed.c DEPS net base PKGS libuv)
 weir_test(http_slices SOURCES http/test_slices.c DEPS net base PKGS libuv)
