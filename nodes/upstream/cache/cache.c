@@ -253,7 +253,9 @@ static bool admit_fetch(struct cache *cache, struct client *client,
         client->is_unchecked = http_header(client->ex, RIGHTS_UNCHECKED_HEADER) != NULL;
         return true;
     }
-    client->is_unchecked = !expects_mark(cache, client, object, now_ns);
+    /* A past broadcast can be public while the live one is protected. */
+    bool may_be_public = cache_object_is(object, EDGE_VOD_THUMB) && !has_ticket(client);
+    client->is_unchecked = may_be_public || !expects_mark(cache, client, object, now_ns);
     return client->is_unchecked || admit(cache, client, &object->path, clearance);
 }
 

@@ -310,6 +310,18 @@ static void protected__fetch_tells_whether_its_viewer_is_admitted(void **state)
     answer_protected(request("GET", RELOAD(8, 1), KEEPS, NULL), RELOAD(8, 1), false);
 }
 
+static void protected__broadcast_leaves_public_thumbnails_cached(void **state)
+{
+    static const char thumbnail[] = "/hls/river/00000000000000b2/thumb.jpg";
+    (void)state;
+    answer_protected(get("/hls/~good/river/source.m3u8"), PLAIN, true);
+    struct viewer *stranger = get(thumbnail);
+    assert_non_null(http_header(await_asked(thumbnail)->ex, RIGHTS_UNCHECKED_HEADER));
+    reply(thumbnail, 200, IMMUTABLE, "picture");
+    expect(stranger, 200, "picture");
+    expect(get(thumbnail), 200, "picture");
+}
+
 static void reload__distant_ones_leave_room_for_players(void **state)
 {
     (void)state;
@@ -404,6 +416,7 @@ int run_live_tests(void)
         HOPS_TEST(protected__segment_of_parts_needs_a_ticket_or_a_trusted_child),
         HOPS_TEST(protected__answer_waits_for_the_verdict),
         HOPS_TEST(protected__fetch_tells_whether_its_viewer_is_admitted),
+        HOPS_TEST(protected__broadcast_leaves_public_thumbnails_cached),
         HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
         HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
     };
