@@ -2,7 +2,7 @@
 // is the other's parent. The tests follow one broadcast.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import { mediaPlaylist } from '../lib/hls.mjs';
 import { nonHomeOf } from '../lib/homes.mjs';
 import { instantUrl, watchInstant } from '../lib/instant.mjs';
@@ -14,6 +14,7 @@ const CONFIG = `${SMALL}media.ladder = 72p 54p 36p\nmedia.encode = on_demand`;
 const FILM_S = 300;
 const SEGMENT_S = 2;
 const LINGER_S = 30;
+const HANG_MS = 120_000;
 
 let cluster, relays, servers, ticket, encoder;
 before(async () => {
@@ -34,6 +35,8 @@ after(async () => {
 
 const playlist = (server, name) => mediaPlaylist(server, `/hls/~${ticket}/pond/${name}.m3u8`);
 const newest = async () => (await playlist(cluster.nodes[0], 'source')).last;
+const forwarded = async () =>
+  String(await Promise.all(relays.map((relay) => relay.metric('weir_relay_forwarded_total'))));
 const encoded = () => total(cluster, 'weir_transcode_encoded_qualities');
 
 /** Requests of that quality without a ticket, in both modes. */
@@ -46,15 +49,16 @@ async function knock(name) {
   }
 }
 
-/** Repeats `act` while the source grows by that much, which is fast. */
+/** Repeats `act` while the source grows by that much, which is fast. No failure is tried again. */
 async function during(seconds, act) {
   const last = (await newest()) + seconds / SEGMENT_S;
   encoder.hurry(last * SEGMENT_S);
-  const isOver = async () => {
+  const deadline = Date.now() + HANG_MS;
+  do {
+    assert.ok(Date.now() < deadline, `waiting for ${seconds} s of video`);
     await act();
-    return (await newest()) >= last;
-  };
-  await until(`${seconds} s of video`, isOver, 120_000);
+    await sleep(100);
+  } while ((await newest()) < last);
 }
 
 test('strangers start no quality', async () => {
@@ -80,15 +84,18 @@ test('viewers with the right start one, and keep it while strangers knock', asyn
   await until('the playlists', reload);
   await during(LINGER_S + 10, async () => {
     await knock('54p');
+    // A relay forwards the request that resumes a paused quality.
+    const before = await forwarded();
     await reload();
+    assert.equal(await forwarded(), before);
   });
   await until('only the watched quality', async () => (await encoded()) === 1);
 });
 
 test('strangers keep none from pausing', async () => {
-  const hasPaused = async () => {
+  const deadline = Date.now() + HANG_MS;
+  while ((await encoded()) > 0) {
+    assert.ok(Date.now() < deadline, 'waiting for the pause');
     await during(SEGMENT_S, () => knock('54p'));
-    return (await encoded()) === 0;
-  };
-  await until('the pause', hasPaused, 90_000);
+  }
 });
