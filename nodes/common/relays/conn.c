@@ -138,6 +138,7 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     const struct relay *relay = tokens_find_valid(r, &conn->handle);
     (void)link_text(hello, "version", f->version, sizeof(f->version));
     (void)link_text(hello, "announcement", f->announcement, sizeof(f->announcement));
+    conn->purges_files = json_is_true(json_object_get(hello, "files"));
     f->processes = 1;
     if (relay != NULL && !presence_runs(r, relay)) {
         presence_update(r); /* so that its first list has itself */

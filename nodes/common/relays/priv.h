@@ -51,11 +51,13 @@ struct relay_conn {
     struct confirmation_waiter renewal;
     int64_t heard_us, renewal_asked_us;
     bool greeted, renewing;
+    bool purges_files; /* it knows such purges; 0.3 would purge the video too */
 };
 
 struct purge {
     char channel[NAME_LEN_MAX + 1]; /* "": all */
     bool is_of_files;               /* only pictures; "" then means those of the site */
+    bool is_optional;               /* relays of 0.3 don't get it */
     int64_t at_us;
     int64_t offset; /* of a CachePurge record; else negative */
     /* Of a revocation; else NULL. */

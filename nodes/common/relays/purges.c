@@ -1,5 +1,5 @@
-/* Turns the records that remove or replace something into purges. The recent ones are kept for relays that
- * come from another node. */
+/* Turns the records that remove or replace something into purges. The recent ones are kept for
+ * relays that come from another node. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -47,50 +47,12 @@ static json_t *purge_json(const struct purge *p, const struct relay *receiver)
                      p->is_of_files ? json_true() : NULL);
 }
 
-/* `name` is a channel or a user, and ends at a dot. */
-static void purge_publish(struct node_relays *r, struct purge *p, const char *name)
+static bool concerns(const struct purge *p, const struct relay_conn *conn,
+                     const struct relay *receiver)
 {
-    struct upstream *to_homes = r->node->to_homes;
-    (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
-    if (!list_empty(&r->conns)) {
-        conns_tell_all(r, LINK_PURGE, purge_json(p, NULL));
+    if (p->is_optional) {
+        return conn->purges_files;
     }
-    if (to_homes == NULL) {
-        return;
-    }
-    if (p->is_of_files) {
-        upstream_purge_files(to_homes, p->channel);
-    } else {
-        upstream_purge(to_homes, p->channel[0] != '\0' ? p->channel : NULL);
-    }
-}
-
-/* "": all. */
-static void purge_at(struct node_relays *r, const char *name, int64_t offset)
-{
-    purge_publish(r, purge_add(r, offset), name);
-}
-
-/* A whole purge would interrupt the viewers of instant mode. */
-static void purge_files(struct node_relays *r, const char *name)
-{
-    struct purge *p = purge_add(r, -1);
-    p->is_of_files = true;
-    purge_publish(r, p, name);
-}
-
-static void purge(struct node_relays *r, const char *name)
-{
-    purge_at(r, name, -1);
-}
-
-void purges_all(struct node_relays *r)
-{
-    purge(r, "");
-}
-
-static bool concerns(const struct purge *p, const struct relay *receiver)
-{
     if (p->revoked == NULL || receiver == NULL || is_below(p, receiver)) {
         return true;
     }
@@ -98,19 +60,66 @@ static bool concerns(const struct purge *p, const struct relay *receiver)
     return strcmp(region, receiver->entry.region) == 0;
 }
 
+static void tell_concerned(struct node_relays *r, const struct purge *p)
+{
+    LIST_FOREACH(it, &r->conns)
+    {
+        const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
+        const struct relay *receiver = tokens_find(r, conn->handle.name);
+        if (conn->greeted && concerns(p, conn, receiver)) {
+            link_send(conn->link, LINK_PURGE, purge_json(p, receiver));
+        }
+    }
+}
+
+/* `name` is a channel or a user, and ends at a dot. */
+static void purge_set_name(struct purge *p, const char *name)
+{
+    (void)snprintf(p->channel, sizeof(p->channel), "%.*s", (int)strcspn(name, "."), name);
+}
+
+/* "": all. */
+static void purge_at(struct node_relays *r, const char *name, int64_t offset)
+{
+    struct purge *p = purge_add(r, offset);
+    purge_set_name(p, name);
+    if (!list_empty(&r->conns)) {
+        conns_tell_all(r, LINK_PURGE, purge_json(p, NULL));
+    }
+    if (r->node->to_homes != NULL) {
+        upstream_purge(r->node->to_homes, p->channel[0] != '\0' ? p->channel : NULL);
+    }
+}
+
+static void purge(struct node_relays *r, const char *name)
+{
+    purge_at(r, name, -1);
+}
+
+/* A whole purge would interrupt the viewers of instant mode. */
+static void purge_files(struct node_relays *r, const char *name, bool is_optional)
+{
+    struct purge *p = purge_add(r, -1);
+    purge_set_name(p, name);
+    p->is_of_files = true;
+    p->is_optional = is_optional;
+    tell_concerned(r, p);
+    if (r->node->to_homes != NULL) {
+        upstream_purge_files(r->node->to_homes, p->channel);
+    }
+}
+
+void purges_all(struct node_relays *r)
+{
+    purge(r, "");
+}
+
 void purges_revoke(struct node_relays *r, const struct relay_entry *revoked, json_t *regions_below)
 {
     struct purge *p = purge_add(r, -1);
     p->regions_below = regions_below;
     p->revoked = regions_below != NULL ? relay_entry_json(revoked) : NULL;
-    LIST_FOREACH(it, &r->conns)
-    {
-        const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
-        const struct relay *receiver = tokens_find(r, conn->handle.name);
-        if (conn->greeted && concerns(p, receiver)) {
-            link_send(conn->link, LINK_PURGE, purge_json(p, receiver));
-        }
-    }
+    tell_concerned(r, p);
 }
 
 bool purges_describe(const struct relay_conn *conn, json_t *welcome)
@@ -123,7 +132,7 @@ bool purges_describe(const struct relay_conn *conn, json_t *welcome)
     bool failed = false;
     for (uint64_t i = 0; i < MIN(r->n_purges, PURGES_KEPT); i++) {
         const struct purge *p = &r->purges[i];
-        if (now_us - p->at_us <= known_us && concerns(p, receiver)) {
+        if (now_us - p->at_us <= known_us && concerns(p, conn, receiver)) {
             json_t *item = purge_json(p, receiver);
             json_t *age_ms = json_integer((now_us - p->at_us) / 1000);
             failed |= json_object_set_new(item, "age_ms", age_ms) != 0;
@@ -224,11 +233,13 @@ static void on_private(void *data, const struct view_event *event)
     switch (record->body_case) {
     case PRIVATE_BODY(PICTURE):
     case PRIVATE_BODY(EMOTE):
-    case PRIVATE_BODY(ARTWORK):
-        purge_files(data, record->name);
+        purge_files(data, record->name, !private_is_erased(record));
+        break;
+    case PRIVATE_BODY(ARTWORK): /* relays of 0.3 cache neither this nor the logo */
+        purge_files(data, record->name, true);
         break;
     case PRIVATE_BODY(SITE_LOGO):
-        purge_files(data, "");
+        purge_files(data, "", true);
         break;
     default:
         break;

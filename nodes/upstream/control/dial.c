@@ -204,9 +204,9 @@ static void on_opened(struct hop_link *link)
 {
     struct control *c = link->data;
     enter(c, CONTROL_GREETING, timeout_us(c));
-    link_send(
-        link->stream, LINK_HELLO,
-        json_pack("{s:s, s:s}", "version", c->options.version, "announcement", c->announcement));
+    link_send(link->stream, LINK_HELLO,
+              json_pack("{s:s, s:s, s:b}", "version", c->options.version, "announcement",
+                        c->announcement, "files", true));
 }
 
 static bool route(struct hop_link *link, struct hop_dial *ret_dial)

@@ -115,7 +115,8 @@ export class Relay {
   start({ wrapper = this.wrapper ?? [], more = [] } = {}) {
     const out = openSync(this.log, 'a');
     const options = { stdio: ['ignore', out, out], env: { ...process.env, ...this.env } };
-    const [program, ...args] = [...wrapper, weir, 'relay', '--config', this.config, ...more];
+    const command = [this.program ?? weir, 'relay', '--config', this.config, ...more];
+    const [program, ...args] = [...wrapper, ...command];
     this.process = spawn(program, args, options);
     closeSync(out);
     this.ended = undefined;
