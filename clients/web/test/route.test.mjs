@@ -21,6 +21,48 @@ test('a route uses its first relay that answers, then nodes, and returns later',
   assert.deepEqual(moves, ['r2', 'node', 'r1', undefined]);
 });
 
+function routeWith(dead) {
+  const asked = [];
+  const probe = async (origin) => {
+    asked.push(origin);
+    assert.ok(!dead.has(origin));
+  };
+  return { route: new Route(probe, () => {}), asked };
+}
+
+test('a page at a node watches its former relays, also when the nodes list none', async () => {
+  const dead = new Set();
+  const { route, asked } = routeWith(dead);
+  assert.equal(await route.mayReturn(), false);
+  await route.steer(['r1', 'r2'], ['node']);
+  asked.length = 0;
+  assert.equal(await route.mayReturn(), false);
+  assert.deepEqual(asked, []);
+
+  dead.add('r1').add('r2');
+  await route.replace((origins) => origins.failed('r1'));
+  asked.length = 0;
+  assert.equal(await route.mayReturn(), false);
+  assert.deepEqual(asked, ['r1', 'r2']);
+  await route.steer([], ['node']);
+  dead.delete('r2');
+  assert.equal(await route.mayReturn(), true);
+});
+
+test('it gives up on a relay that stays dead, or that the nodes do not list again', async () => {
+  for (const [dead, most] of [
+    [new Set(), 5],
+    [new Set(['r1']), 240],
+  ]) {
+    const { route, asked } = routeWith(dead);
+    await route.steer(['r1'], ['node']);
+    await route.steer([], ['node']);
+    asked.length = 0;
+    for (let i = 0; i < 1000; i++) await route.mayReturn();
+    assert.equal(asked.length, most);
+  }
+});
+
 test('which relays a page may use', () => {
   const relays = ['https://a.test', 'http://b.test', 'javascript:0', 'https://c.test'].map(relay);
   const nodes = [{ name: 'n1', http: '10.0.0.1:8080', public: 'https://n1.test' }];

@@ -9,6 +9,7 @@ import { Route } from './route';
 import { channelOfVideo, ticketOf, tickets, withTicket } from './tickets';
 
 const REFRESH_MS = 60_000;
+const RETURN_MS = 2000; // and up to half as much, which spreads a crowd
 const ANSWER_MS = 5000;
 const FIRST_WAIT_MS = 1500;
 
@@ -74,6 +75,15 @@ tickets.subscribe(() => {
   }
 });
 
+/** Runs while the channel is followed. */
+async function returnToRelays(channel: string, route: Route): Promise<void> {
+  for (;;) {
+    await nodes.sleep(RETURN_MS * (1 + Math.random() / 2));
+    if (followed.get(channel)?.route !== route) return;
+    if (await route.mayReturn()) await steer(channel, route);
+  }
+}
+
 function startFollowing(channel: string): Followed {
   const listeners = new Set<() => void>();
   const route = new Route(probe, () => [...listeners].forEach((moved) => moved()));
@@ -84,6 +94,7 @@ function startFollowing(channel: string): Followed {
     entry.first = steered.then(() => (entry.first = undefined));
   }
   followed.set(channel, entry);
+  void returnToRelays(channel, route);
   return entry;
 }
 

@@ -1,12 +1,19 @@
 // The servers that deliver one channel to this page: the relays to which it is steered, then nodes.
 import { Origins, type Probe } from './origins';
 
+const AWAY_CHECKS = 240; // ten minutes, as delivery.ts calls them
+const RETURNS_MAX = 5; // a relay that the nodes no longer list may still say that it is ready
+
 export class Route {
   /** undefined: no relay is in use. */
   origins: Origins | undefined;
   /** All its servers carry protected channels. */
   isTrusted = false;
   private relays: string[] = [];
+  /** The last ones that were offered. After a restart, the nodes list none at first. */
+  private formerRelays: string[] = [];
+  private awayChecks = 0;
+  private returns = 0;
 
   /** `moved` is called whenever another server is in use. */
   constructor(
@@ -26,7 +33,26 @@ export class Route {
     this.isTrusted = isTrusted;
     this.origins = origins;
     this.relays = relays;
+    if (relays.length > 0) this.formerRelays = relays;
     if (origins?.current !== latest || (origins && isOtherKind)) this.moved();
+  }
+
+  /** True when the page uses a node although one of its relays is ready, so it should be steered
+   * again. Nodes are not sized for the relays' audience. Only relays are asked. */
+  async mayReturn(): Promise<boolean> {
+    const at = this.origins?.current;
+    if (at !== undefined && this.isRelay(at)) {
+      this.awayChecks = this.returns = 0;
+      return false;
+    }
+    const [first, ...others] = this.formerRelays;
+    if (first === undefined || this.returns === RETURNS_MAX) return false;
+    if (++this.awayChecks > AWAY_CHECKS) return false;
+    const former = new Origins(first, this.probe);
+    former.learn(others);
+    const isReady = await former.confirm();
+    if (isReady) this.returns++;
+    return isReady;
   }
 
   /** Nodes are not asked: their open connections would win against a relay's handshake. */
