@@ -164,6 +164,15 @@ static void link_send(struct peer_link *link, uint16_t type, const struct bytes 
     write_some(link, NULL, &queue);
 }
 
+/* Raft repeats its messages, but nothing repeats the features. A link that went on without them
+ * would be held back as that of an older version. Other errors close it anyway. */
+static void on_features_sent(void *link, int status)
+{
+    if (status == WEIR_ENOMEM) {
+        link_close(link, "out of memory");
+    }
+}
+
 int link_send_features(struct peer_link *link)
 {
     uint8_t bits[4];
@@ -173,6 +182,8 @@ int link_send_features(struct peer_link *link)
         .type = PEER_FEATURES,
         .body = bits,
         .len = sizeof(bits),
+        .release = on_features_sent,
+        .arg = link,
     };
     return transport_send(link->transport, &m);
 }
