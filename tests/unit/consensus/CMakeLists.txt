@@ -14,8 +14,9 @@ weir_test(group_repeats SOURCES test_repeats.c cluster.c DEPS consensus log prot
 weir_test(group_repair SOURCES test_repair.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_members SOURCES test_members.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_bootstrap SOURCES test_bootstrap.c cluster.c DEPS consensus log proto base PKGS libuv)
-weir_test(transport SOURCES test_transport.c cluster.c DEPS consensus log proto base PKGS libuv raft
-  LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_test(transport SOURCES test_transport.c cluster.c DEPS consensus log proto base PKGS libuv raft)
+weir_test(link_nomem SOURCES test_link_nomem.c cluster.c DEPS consensus log proto base
+  PKGS libuv raft LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_test(group_contradiction SOURCES test_contradiction.c cluster.c DEPS consensus log proto base PKGS libuv raft)
 weir_test(many_groups SOURCES test_many_groups.c cluster.c DEPS consensus log proto base PKGS libuv raft)
 weir_test(vote_log SOURCES test_vote_log.c LIBS log_harness DEPS consensus base)

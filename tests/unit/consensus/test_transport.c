@@ -11,7 +11,6 @@
 
 #include <cmocka.h>
 
-#include "../nomem.h"
 #include "base/bytes.h"
 #include "base/logging.h"
 #include "cluster.h"
@@ -20,14 +19,6 @@
 #include "proto/frame.h"
 
 static struct cluster c;
-static _Thread_local bool next_allocation_fails;
-
-static bool allocation_fails(void)
-{
-    bool fails = next_allocation_fails;
-    next_allocation_fails = false;
-    return fails;
-}
 
 static int setup(void **state)
 {
@@ -379,26 +370,6 @@ static void features__are_those_of_the_golden_file_and_none_when_cut(void **stat
         assert_int_equal(transport_send(c.nodes[3].transport, &m), 0);
         assert_true(cluster_run_until(&c, peer_knows_sleep));
     }
-}
-
-static bool has_reconnected(struct cluster *cl)
-{
-    return transport_connected(cl->nodes[3].transport, 1) && peer_knows_sleep(cl);
-}
-
-static void features__that_cannot_be_written_close_the_link(void **state)
-{
-    (void)state;
-    cluster_start_all(&c);
-    cluster_await_leader(&c);
-    assert_true(cluster_run_until(&c, peer_knows_sleep));
-    struct peer *peer = transport_peer(c.nodes[3].transport, 1);
-    assert_int_equal(link_send_features(peer->link), 0);
-    next_allocation_fails = true;
-    link_flush(peer->link);
-    assert_null(peer->link);
-    assert_true(cluster_run_until(&c, has_reconnected));
-    assert_cluster_lives();
 }
 
 /* --- Added and removed peers --- */
@@ -797,7 +768,6 @@ int main(void)
         TEST(occupied_port__is_named_in_the_error),
         TEST(transport_send__is_refused_without_a_link_or_room),
         TEST(features__are_those_of_the_golden_file_and_none_when_cut),
-        TEST(features__that_cannot_be_written_close_the_link),
         TEST(cluster_id__is_learned_and_another_one_refused),
         TEST(removed_peer__is_refused_until_it_is_added_again),
         TEST(moved_peer__is_dialled_at_its_new_address),
