@@ -14,6 +14,8 @@ const CONFIG = `${SMALL}media.ladder = 72p 54p 36p\nmedia.encode = on_demand`;
 const FILM_S = 300;
 const SEGMENT_S = 2;
 const LINGER_S = 30;
+// A home reports demand every 4 s of the clock. That must stay well below LINGER_S of video.
+const SPEED = 4;
 const HANG_MS = 120_000;
 
 let cluster, relays, servers, ticket, encoder;
@@ -24,7 +26,7 @@ before(async () => {
   relays = await Relay.startMany(cluster, 2, { trusted: true });
   servers = [...relays, away, cluster.nodes[0]];
   await pond.must('PUT', '/audience', { audience: 'users' });
-  encoder = stream(away, pond.key, FILM_S, { burst: 6 });
+  encoder = stream(away, pond.key, FILM_S, { burst: 6, rate: SPEED });
   ({ ticket } = await pond.must('POST', '/addresses', { seconds: 3600 }));
   await until('the source', () => playlist(cluster.nodes[0], 'source'));
 });
@@ -35,8 +37,6 @@ after(async () => {
 
 const playlist = (server, name) => mediaPlaylist(server, `/hls/~${ticket}/pond/${name}.m3u8`);
 const newest = async () => (await playlist(cluster.nodes[0], 'source')).last;
-const forwarded = async () =>
-  String(await Promise.all(relays.map((relay) => relay.metric('weir_relay_forwarded_total'))));
 const encoded = () => total(cluster, 'weir_transcode_encoded_qualities');
 
 /** Requests of that quality without a ticket, in both modes. */
@@ -49,16 +49,19 @@ async function knock(name) {
   }
 }
 
-/** Repeats `act` while the source grows by that much, which is fast. No failure is tried again. */
+/** Repeats `act` while the source grows by that much. The video is fast, but only two segments ahead
+ * of the last `act`. No failure is tried again. */
 async function during(seconds, act) {
-  const last = (await newest()) + seconds / SEGMENT_S;
-  encoder.hurry(last * SEGMENT_S);
   const deadline = Date.now() + HANG_MS;
-  do {
+  let segment = await newest();
+  const last = segment + seconds / SEGMENT_S;
+  while (segment < last) {
     assert.ok(Date.now() < deadline, `waiting for ${seconds} s of video`);
+    encoder.hurry((segment + 3) * SEGMENT_S);
     await act();
     await sleep(100);
-  } while ((await newest()) < last);
+    segment = await newest();
+  }
 }
 
 test('strangers start no quality', async () => {
@@ -74,22 +77,22 @@ test('nor does their request for the next part of one', async () => {
 });
 
 test('viewers with the right start one, and keep it while strangers knock', async () => {
-  const url = (relay) => `${instantUrl(relay, 'pond', '36p')}?ticket=${ticket}`;
+  const reload = () => Promise.all(relays.map((relay) => playlist(relay, '54p')));
+  await until('the quality', async () => (await reload()) && (await encoded()) === 1);
+  await during(LINGER_S + 10, async () => {
+    await knock('54p');
+    // Before the reload, which would resume a paused quality.
+    assert.equal(await encoded(), 1);
+    await reload();
+  });
+});
+
+test('they also start one in instant mode', async () => {
   for (const relay of relays) {
-    const viewer = watchInstant(url(relay));
+    const viewer = watchInstant(`${instantUrl(relay, 'pond', '36p')}?ticket=${ticket}`);
     await until('a picture', () => viewer.chunks.length > 0);
     viewer.socket.close();
   }
-  const reload = () => Promise.all(relays.map((relay) => playlist(relay, '54p')));
-  await until('the playlists', reload);
-  await during(LINGER_S + 10, async () => {
-    await knock('54p');
-    // A relay forwards the request that resumes a paused quality.
-    const before = await forwarded();
-    await reload();
-    assert.equal(await forwarded(), before);
-  });
-  await until('only the watched quality', async () => (await encoded()) === 1);
 });
 
 test('strangers keep none from pausing', async () => {
