@@ -249,6 +249,13 @@ const char *homes_refusal(const struct homes *h)
     return needs_reports && h->refusal[0] != '\0' ? h->refusal : NULL;
 }
 
+bool homes_have_left(const struct homes *h)
+{
+    const struct home_front *own = h != NULL ? home_table_front(h->table, self_id(h)) : NULL;
+    return own != NULL && own->state == FRONT_DRAINING &&
+           home_table_places_of(h->table, self_id(h)) == 0;
+}
+
 /* --- This node --- */
 
 enum home_state homes_state(const struct homes *h, uint32_t partition)

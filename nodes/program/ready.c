@@ -20,6 +20,8 @@ void ready_reasons(const struct ready_state *s, char *out, size_t size)
                       s->silent_ns / 1000000000u);
     } else if (s->hindrance != NULL) {
         strbuf_printf(&b, "%s\n", s->hindrance);
+    } else if (s->is_drained) {
+        strbuf_printf(&b, "drained: remove this node, or run `weir cluster drain NAME --cancel`\n");
     }
     if (s->replicas_failed > 0) {
         strbuf_printf(&b,
@@ -42,6 +44,7 @@ static void reasons_of(const struct node *node, char text[TEXT_BYTES])
         .hindrance = refusal != NULL ? refusal : condition_hindrance(node),
         .replicas_failed = condition_of_log(node->config, "weir_broker_replicas_failed"),
         .disk_full = condition_of_log(node->config, "weir_broker_disk_full") > 0,
+        .is_drained = node->self->no_log && homes_have_left(node->homes),
     };
     ready_reasons(&state, text, TEXT_BYTES);
 }

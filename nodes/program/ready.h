@@ -3,6 +3,7 @@
  *
  *   no majority of the log's nodes is reachable, so nothing can be stored
  *   it is no working member of the cluster (nodes/common/condition.h)
+ *   it is a drained front node, which can be removed at any moment
  *   a replica of its log has failed
  *   its views are more than ten seconds behind the log, so its answers are stale
  *
@@ -20,7 +21,7 @@ struct ready_state {
     uint64_t silent_ns;    /* weir_client_silent_ns */
     const char *hindrance; /* condition_hindrance */
     int64_t replicas_failed;
-    bool disk_full;
+    bool disk_full, is_drained;
 };
 /* Writes the lines; "" when it is ready. Pure. */
 void ready_reasons(const struct ready_state *state, char *ret_text, size_t size);

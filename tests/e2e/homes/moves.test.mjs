@@ -66,13 +66,15 @@ function removal(node) {
 test('a drained front node is home of nothing, and can be removed', async () => {
   const [front] = cluster.fronts;
   assert.match(await removal(front), /^exit 1: .*not drained yet/);
+  const reason = async () => (await front.fetch('/readyz')).text();
   await homes.drain(cluster, front);
+  await until('the end of its readiness', async () => /^drained/.test(await reason()));
   await cluster.cli('cluster', 'drain', front.name, '--cancel', '--wait');
+  await until('its readiness', () => front.get('/readyz'));
   assert.notDeepEqual(partitionsOf(await homes.homes(cluster), front), []);
   await homes.drain(cluster, front);
   assert.deepEqual(partitionsOf(await homes.homes(cluster), front), []);
   assert.match(await removal(front), /^removed f1/);
-  const reason = async () => (await front.fetch('/readyz')).text();
   await until('its removal', async () => /has removed this node/.test(await reason()));
   await front.kill('SIGTERM');
 });

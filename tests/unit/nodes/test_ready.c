@@ -28,6 +28,9 @@ static void ready_reasons__lists_every_reason(void **state)
     s = (struct ready_state){.has_views = false}; /* a node with nothing but the log */
     ready_reasons(&s, text, sizeof(text));
     assert_string_equal(text, "");
+    s.is_drained = true;
+    ready_reasons(&s, text, sizeof(text));
+    assert_non_null(strstr(text, "drained"));
 }
 
 int main(void)
