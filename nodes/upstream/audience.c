@@ -29,6 +29,7 @@ struct relay_audience {
     struct env_timer timer;
     uint64_t seed; /* of sketch_hash; 0: no node has answered yet */
     struct map channels;
+    struct crowds crowds;
     struct list by_use; /* the least recently used first */
 };
 
@@ -72,11 +73,11 @@ static struct channel *channel_use(struct relay_audience *a, const char *name)
     return ch;
 }
 
-void relay_audience_see(struct relay_audience *a, const char *channel, uint64_t person)
+void relay_audience_see(struct relay_audience *a, const char *channel, struct person person)
 {
     struct channel *ch = a->seed != 0 ? channel_use(a, channel) : NULL;
     if (ch != NULL) {
-        sketch_add(&ch->seen, sketch_hash(a->seed, person));
+        sketch_add(&ch->seen, sketch_hash(a->seed, crowds_admit(&a->crowds, channel, person)));
     }
 }
 
@@ -129,6 +130,7 @@ static void on_report_due(struct env_timer *timer)
         }
     }
     send_report(a, channels);
+    crowds_end_turn(&a->crowds);
     metric_set(watching, (int64_t)persons);
     control_set_viewers(a->control, persons);
     env_timer_start(timer, AUDIENCE_REPORT_US, on_report_due);
@@ -183,6 +185,7 @@ void relay_audience_free(struct relay_audience *a)
         return;
     }
     env_timer_close(&a->timer);
+    crowds_close(&a->crowds);
     MAP_FOREACH(it, &a->channels)
     {
         channel_free(a, container_of(it, struct channel, link));

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/env.h"
+#include "nodes/upstream/crowds.h"
 
 #define AUDIENCE_REPORT_US 5000000U
 
@@ -26,9 +27,8 @@ void relay_audience_free(struct relay_audience *audience); /* may be NULL */
 void relay_audience_on_linked(const struct relay_audience *audience);
 void relay_audience_on_answer(struct relay_audience *audience, const json_t *answer);
 
-/* `person` is from nodes/common/viewers/person.h. `channel` may be "CHANNEL/BROADCAST": the person
- * then counts only if that broadcast is live. */
-void relay_audience_see(struct relay_audience *audience, const char *channel, uint64_t person);
+/* `channel` may be "CHANNEL/BROADCAST": the person then counts only if that broadcast is live. */
+void relay_audience_see(struct relay_audience *audience, const char *channel, struct person person);
 /* The channel's viewers in this region. The first call gives 0, and asks with the next report. */
 uint64_t relay_audience_in_region(struct relay_audience *audience, const char *channel);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "net/http/budget.h"
 #include "nodes/common/cookie.h"
 #include "nodes/common/role.h"
 #include "nodes/upstream/order.h"
@@ -14,7 +15,7 @@
 
 enum { SEED_ACCOUNT = 1, SEED_ADDRESS };
 
-uint64_t person_of(const struct person_fields *fields)
+static uint64_t number_of(const struct person_fields *fields)
 {
     char token[ACCOUNT_SECRET_MAX];
     if (cookie_login(fields->cookies, false, token) != COOKIE_NONE &&
@@ -24,6 +25,10 @@ uint64_t person_of(const struct person_fields *fields)
     }
     if (fields->named != NULL && name_valid(fields->named)) {
         return order_hash(SEED_ACCOUNT, fields->named);
+    }
+    char name[NAME_LEN_MAX + 1];
+    if (node_cookie(fields->cookies, PERSON_COOKIE, name, sizeof(name)) && name_valid(name)) {
+        return order_hash(SEED_ACCOUNT, name);
     }
     char address[ADDRESS_TEXT_MAX];
     (void)snprintf(address, sizeof(address), "%s", fields->peer);
@@ -35,7 +40,20 @@ uint64_t person_of(const struct person_fields *fields)
                       fields->agent != NULL ? fields->agent : "");
 }
 
-uint64_t person_of_request(struct http_exchange *ex)
+/* An IPv4 address, or an IPv6 /48: one customer can get that many networks. */
+static uint64_t address_of(const char *peer)
+{
+    const uint64_t address = http_budget_address(peer);
+    const bool is_ipv6 = address >> 32 > 1;
+    return is_ipv6 ? address & ~UINT64_C(0xffff) : address;
+}
+
+struct person person_of(const struct person_fields *fields)
+{
+    return (struct person){number_of(fields), address_of(fields->peer)};
+}
+
+struct person person_of_request(struct http_exchange *ex)
 {
     return person_of(&(struct person_fields){.cookies = http_header(ex, "cookie"),
                                              .named = http_query(ex, PERSON_PARAMETER),

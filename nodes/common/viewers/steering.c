@@ -33,8 +33,9 @@ static bool is_https(const char *url)
 /* Without the account: a page must get the same relay with and without its cookie. */
 static uint64_t viewer_of(const struct http_exchange *ex)
 {
-    return person_of(
-        &(struct person_fields){.agent = http_header(ex, "user-agent"), .peer = http_peer(ex)});
+    const struct person_fields fields = {.agent = http_header(ex, "user-agent"),
+                                         .peer = http_peer(ex)};
+    return person_of(&fields).number;
 }
 
 /* A false header only sends that viewer elsewhere, so it needs no trusted proxy. */

@@ -63,6 +63,7 @@ struct viewers {
     /* By partition: a home with a lower id has replied to the last poll, and to the open one. */
     bool has_earlier[CONFIG_PARTITIONS_MAX], finds_earlier[CONFIG_PARTITIONS_MAX];
     struct away_viewers *away;
+    struct crowds crowds;
     unsigned turn;
     struct metric *served;
     uint64_t seed; /* the same on all nodes: from the cluster's secret */
@@ -255,7 +256,7 @@ static bool serves_key(const struct node *node, const char *key)
     return viewers_channel_of_key(key, channel) && node_serves_channel(node, channel);
 }
 
-void viewers_see_person(const struct node *node, const char *name, uint64_t person)
+void viewers_see_person(const struct node *node, const char *name, struct person person)
 {
     if (node->upstream != NULL) {
         relay_audience_see(upstream_audience(node->upstream), name, person);
@@ -265,13 +266,14 @@ void viewers_see_person(const struct node *node, const char *name, uint64_t pers
     if (v == NULL) {
         return;
     }
+    const uint64_t hash = sketch_hash(v->seed, crowds_admit(&v->crowds, name, person));
     if (!serves_key(node, name)) {
-        away_viewers_add(v->away, name, sketch_hash(v->seed, person));
+        away_viewers_add(v->away, name, hash);
         return;
     }
     struct channel *ch = channel_get(v, name);
     if (ch != NULL) {
-        sketch_add(&ch->recent.here[0], sketch_hash(v->seed, person));
+        sketch_add(&ch->recent.here[0], hash);
     }
 }
 
@@ -597,6 +599,7 @@ static void on_timer(struct env_timer *timer)
 {
     struct viewers *v = timer->data;
     v->turn++;
+    crowds_end_turn(&v->crowds);
     if (v->turn % WRITE_TURN == 0) {
         (void)lifecycle_live_each(v->node->views, note_written, v);
     }
@@ -663,6 +666,7 @@ void viewers_free(struct viewers *v)
     env_timer_close(&v->timer);
     fanout_cancel(&v->poll);
     away_viewers_free(v->away);
+    crowds_close(&v->crowds);
     MAP_FOREACH(it, &v->channels)
     {
         channel_free(v, container_of(it, struct channel, link));

@@ -9,6 +9,7 @@
 #define NODES_COMMON_VIEWERS_VIEWERS_H
 
 #include "nodes/common/role.h"
+#include "nodes/upstream/crowds.h"
 #include "nodes/upstream/sketch.h"
 
 #define VIEWERS_POLL_US 5000000u
@@ -23,7 +24,7 @@ void viewers_see(const struct node *node, const char *channel, struct http_excha
 void viewers_see_recording(const struct node *node, const char *channel, uint64_t broadcast,
                            struct http_exchange *ex);
 /* For a connection that stays: see its person every few seconds. */
-void viewers_see_person(const struct node *node, const char *channel, uint64_t person);
+void viewers_see_person(const struct node *node, const char *channel, struct person person);
 
 /* --- On nodes --- */
 

@@ -13,6 +13,7 @@
 #include "nodes/edge/instant/command.h"
 #include "nodes/edge/instant/replies.h"
 #include "nodes/edge/instant/splice.h"
+#include "nodes/upstream/crowds.h"
 
 struct audience;
 
@@ -36,7 +37,7 @@ struct audience_member {
     bool is_unchecked;      /* a relay's link with INSTANT_UNCHECKED */
     const char *ticket;     /* of a viewer; may be "" */
     const char *credential; /* of a relay, as in watcher_child_credential */
-    uint64_t person;
+    struct person person;
     struct list link;
     struct audience *audience; /* NULL: it has ended */
     uint64_t cursor;

@@ -47,7 +47,7 @@ static bool is_off(const struct node *node)
     return node->config->media_instant_max == 0;
 }
 
-static uint64_t person_at(const struct ws_conn *c)
+static struct person person_at(const struct ws_conn *c)
 {
     char cookies[4096], agent[1024], named[256];
     struct person_fields fields = {.peer = ws_peer(c)};

@@ -49,3 +49,17 @@ test('a broadcast keeps its title, category, peak and views', async () => {
   });
   assert.deepEqual([broadcast.title, broadcast.category, broadcast.peak_viewers, broadcast.views], ['A quiet evening', 'Music', 3, 3]);
 });
+
+test('equal browsers at one address count by their names, up to a limit', async () => {
+  const [node] = cluster.nodes;
+  stream = publish(`${node.rtmp}/${(await cluster.channel('school')).key}`);
+  for (const [pupils, viewers] of [[20, 20], [300, 256]]) {
+    await until(`${viewers} viewers`, async () => {
+      for (let i = 0; i < pupils; i++) {
+        const headers = { cookie: `weir_viewer=_pupil${i}` };
+        await (await fetch(`${node.http}/hls/school/source.m3u8`, { headers })).text();
+      }
+      return (await node.json('/api/streams?channel=school')).streams[0].viewers === viewers;
+    }, undefined, 1000);
+  }
+});

@@ -22,6 +22,9 @@ target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/program/topics.c DEPS nodes/broker log proto config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_two_nodes_test(task_queue common/test_task_queue.c)
+weir_test(crowds SOURCES common/test_crowds.c
+  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+  PKGS jansson)
 weir_test(schedule SOURCES common/test_schedule.c
   DEPS nodes/common nodes/homes store media views proto net clients/log log config base PKGS libuv)
 weir_fuzz(zone SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/zone.c

@@ -7,6 +7,7 @@ import { relayOrigins } from './origins';
 import { cookieUser } from './pass';
 import { Route } from './route';
 import { channelOfVideo, ticketOf, tickets, withTicket } from './tickets';
+import { viewerName } from './viewer';
 
 const REFRESH_MS = 60_000;
 const RETURN_MS = 2000; // and up to half as much, which spreads a crowd
@@ -138,14 +139,14 @@ export function isAtRelay(url: string): boolean {
 
 /** An address below /hls/, on the server that delivers its channel now. */
 export function onCurrent(url: string): string {
+  const viewer = viewerName();
   if (!nodes.hasRelays.peek()) return nodes.onCurrent(url);
   const { pathname, search } = new URL(url, location.origin);
   const target = new URL(origin(channelOf(url)) + withTicket(pathname + search));
-  const user = cookieUser();
   if (pathname.endsWith('/master.m3u8')) {
     target.searchParams.set('steered', '1');
-  } else if (user !== undefined && /\.(m3u8|ws)$/.test(pathname) && isAtRelay(target.href)) {
-    target.searchParams.set('viewer', user); // a relay gets no cookie to count the person by
+  } else if (/\.(m3u8|ws)$/.test(pathname) && isAtRelay(target.href)) {
+    target.searchParams.set('viewer', cookieUser() ?? viewer); // a relay gets no cookie
   }
   return target.href;
 }

@@ -34,10 +34,10 @@ static void invented_channels__leave_room_for_watched_ones(void **state)
     for (unsigned i = 0; i < INVENTED; i++) {
         char name[16];
         (void)snprintf(name, sizeof(name), "x%u", i);
-        relay_audience_see(audience, name, 1);
-        relay_audience_see(audience, "early", 2);
+        relay_audience_see(audience, name, (struct person){1, 1});
+        relay_audience_see(audience, "early", (struct person){2, 1});
     }
-    relay_audience_see(audience, "late", 3);
+    relay_audience_see(audience, "late", (struct person){3, 1});
     node_reports(audience, "late", 5);
     assert_int_equal(relay_audience_in_region(audience, "early"), 7);
     assert_int_equal(relay_audience_in_region(audience, "late"), 5);
