@@ -108,7 +108,8 @@ int request_check_right(struct conn *c, const struct request *r, struct source_w
 
 /* --- Rooms --- */
 
-/* A reader whose right stays unknown connects again, and resumes where it can be checked. */
+/* A reader whose right stays unknown connects again, and resumes where it can be checked. One that
+ * has other rooms only joins again. */
 static void check_reader(struct sub *sub, const char *room)
 {
     struct conn *c = sub->conn;
@@ -121,6 +122,8 @@ static void check_reader(struct sub *sub, const char *room)
         refuse(c, room, NULL);
     } else if (sub->undecided_ns == 0) {
         sub->undecided_ns = now_ns;
+    } else if (now_ns - sub->undecided_ns > UNDECIDED_NS && c->n_subs > 1) {
+        sub_interrupt(sub);
     } else if (now_ns - sub->undecided_ns > UNDECIDED_NS) {
         sub_free(sub);
         conn_disconnect(c, CLOSE_TRY_AGAIN, "the right to watch cannot be checked here");

@@ -36,6 +36,23 @@ bool chat_is_away(const struct chat *chat, const char *room)
     return homes_are_known(chat->node->homes) && !node_serves_channel(chat->node, room);
 }
 
+bool chat_homes_are_down(const struct chat *chat, const char *room)
+{
+    const struct homes *homes = chat->node->homes;
+    struct home_list list = {0};
+    if (homes == NULL || !chat_is_away(chat, room)) {
+        return false;
+    }
+    homes_route(homes, homes_partition(homes, room), NULL, &list);
+    for (unsigned i = 0; i < list.n; i++) {
+        const struct front_node *home = homes_front(homes, list.at[i]->id);
+        if (home != NULL && home->is_live) {
+            return false;
+        }
+    }
+    return list.n > 0;
+}
+
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash)
 {
     return &chat->rates[hash % CHAT_RATE_SLOTS];

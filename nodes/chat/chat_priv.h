@@ -37,6 +37,7 @@
 #define CHAT_ABUSE_PER_S_MAX    500         /* more end the connection */
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
 #define CHAT_EVENT_MAX          (32u << 10) /* bytes of one event as JSON */
+#define CHAT_HOLD_MS            400         /* a waiting request delays other rooms this long */
 #define CHAT_RATE_SLOTS         32768
 #define CHAT_SHARED_BAN_SLOTS   4096
 #define CHAT_CLOCK_BEHIND_MS    1000 /* with more lag, only the fold decides */
@@ -77,7 +78,7 @@ struct room {
     char owner[NAME_LEN_MAX + 1]; /* on a node */
     uint32_t partition;           /* on a node */
     uint8_t format;
-    struct sample sample;
+    struct sample sample, follows; /* a wave of follows displaces no message */
     struct ring ring;
     struct list in_rings; /* while the ring has memory */
     int64_t redacted;     /* frames up to this offset may have text that was deleted since */
@@ -87,7 +88,7 @@ struct room {
     bool is_away;      /* this node does not serve it */
     bool is_protected; /* its readers need a right (audience.h) */
     bool is_mirrored;  /* on a node: its source is not the views */
-    bool has_bursts;   /* a new hop may send more events at once than the ring holds */
+    bool has_bursts;   /* a new hop or the bridge may send more at once than the ring holds */
     /* The pass that pushes frames to everyone, some at a time. */
     uint32_t pass_at; /* next of subs; those below have been served */
     bool passing;
@@ -197,6 +198,8 @@ uint64_t chat_hash(const struct chat *chat, const char *text);
 struct upstream *chat_upstream(const struct chat *chat);
 /* True when the room has homes, and this node is none of them. */
 bool chat_is_away(const struct chat *chat, const char *room);
+/* True when the room is away, and the controller lists all its homes as down. */
+bool chat_homes_are_down(const struct chat *chat, const char *room);
 
 /* The slot of a user, who may share it: the fold decides anyway. */
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
@@ -316,6 +319,8 @@ struct sub *conn_sub(struct conn *conn, const char *room);
 int sub_new(struct conn *conn, struct room *room, struct sub **ret_sub);
 /* Leaves the room. The last sub frees the room. */
 void sub_free(struct sub *sub);
+/* Leaves the room, and tells the client to join again. The gateway does that for IRC. */
+void sub_interrupt(struct sub *sub);
 /* Sends events from now on. */
 void sub_begin(struct sub *sub);
 /* Sends every event above `after`. Without `reads_source`, the ring holds them. */
@@ -333,7 +338,7 @@ struct history {
 /* Writes {"type":"history",...}, and charges the client's address. Results as in source.h. */
 int history_read(struct conn *conn, struct history *history, struct source_wait *wait);
 
-/* --- join.c */
+/* --- reading.c */
 /* The connection closes. */
 void conn_forget_reading(struct conn *conn);
 

@@ -1,10 +1,8 @@
 /* Requests to log in, to enter and leave rooms, and to read them. */
-#include <stdlib.h>
-
 #include "nodes/chat/audience.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/link/remote.h"
+#include "nodes/chat/reading.h"
 #include "nodes/common/pass.h"
 
 #define NO_OFFSET (-2)
@@ -35,105 +33,6 @@ static void do_auth(struct conn *c, struct request *r)
     } else if (!is_unknown || r->view == VIEW_CAUGHT_UP || !account_token_user(pass.token, user) ||
                !request_delay(c, r, VIEW_ACCOUNTS, user)) {
         conn_log_in(c, &pass, r->nonce);
-    }
-}
-
-/* --- Requests that read a room. They are repeated from their start while the source waits. --- */
-
-/* Answers the request, or returns SOURCE_WAITS without any effect. */
-typedef int (*read_cb)(struct conn *c, const struct request *r, const struct room_info *info,
-                       struct source_wait *wait);
-
-struct reading {
-    struct map_link link; /* once it waits, in chat->readings */
-    struct source_wait wait;
-    struct conn *conn;
-    const struct command *command;
-    read_cb read;
-    json_t *json; /* once it waits */
-    uint32_t number;
-};
-
-/* The connection's waiting request, or NULL. It isn't read meanwhile, so it has at most one. */
-static struct reading *reading_of(const struct conn *c)
-{
-    MAP_FIND(it, &c->chat->readings, conn_hash(c))
-    {
-        struct reading *reading = container_of(it, struct reading, link);
-        if (reading->conn == c) {
-            return reading;
-        }
-    }
-    return NULL;
-}
-
-static int try_reading(struct reading *reading, const struct request *r)
-{
-    struct conn *c = reading->conn;
-    struct room_info info;
-    int rc = c->chat->source->open(c->chat, r->room != NULL ? r->room : "", &reading->wait, &info);
-    if (rc < 0) {
-        conn_error(c, rc == WEIR_ENOTFOUND ? "room_not_found" : "unavailable", r->nonce, "%s",
-                   info.refusal);
-    }
-    rc = rc == 0 ? request_check_right(c, r, &reading->wait) : rc;
-    return rc == 0 ? reading->read(c, r, &info, &reading->wait) : rc;
-}
-
-static void reading_free(struct reading *reading)
-{
-    source_wait_cancel(&reading->wait);
-    json_decref(reading->json);
-    free(reading);
-}
-
-static void on_readable(struct source_wait *wait)
-{
-    struct reading *reading = container_of(wait, struct reading, wait);
-    struct conn *c = reading->conn;
-    const struct request r = {.command = reading->command,
-                              .json = reading->json,
-                              .room = member_text(reading->json, "room"),
-                              .nonce = member_text(reading->json, "nonce")};
-    conn_set_request_number(c, reading->number);
-    int rc = try_reading(reading, &r);
-    conn_set_request_number(c, 0);
-    if (rc != SOURCE_WAITS) {
-        conn_forget_reading(c);
-        conn_pause(c, false);
-    }
-}
-
-static void read_room(struct conn *c, const struct request *r, read_cb read)
-{
-    struct reading *reading = reading_of(c) == NULL ? malloc(sizeof(*reading)) : NULL;
-    if (reading == NULL) {
-        conn_error(c, "busy", r->nonce, "an earlier request is still waiting");
-        return;
-    }
-    *reading = (struct reading){.conn = c, .command = r->command, .read = read};
-    source_wait_init(&reading->wait, on_readable);
-    if (try_reading(reading, r) != SOURCE_WAITS) {
-        reading_free(reading);
-        return;
-    }
-    reading->json = json_deep_copy(r->json);
-    if (reading->json == NULL) {
-        reading_free(reading);
-        conn_error(c, "unavailable", r->nonce, "out of memory");
-        return;
-    }
-    reading->number = conn_request_number(c);
-    map_add(&c->chat->readings, &reading->link, conn_hash(c));
-    conn_pause(c, true);
-}
-
-void conn_forget_reading(struct conn *c)
-{
-    struct reading *reading = reading_of(c);
-    if (reading != NULL) {
-        map_remove(&c->chat->readings, &reading->link);
-        reading_free(reading);
     }
 }
 
@@ -251,7 +150,7 @@ static int join(struct conn *c, const struct request *r, const struct room_info 
 
 static void do_join(struct conn *c, struct request *r)
 {
-    read_room(c, r, join);
+    reading_start(c, r, join);
 }
 
 /* --- Other requests --- */
@@ -269,7 +168,7 @@ static void do_leave(struct conn *c, struct request *r)
 {
     struct sub *sub = r->room != NULL ? conn_sub(c, r->room) : NULL;
     if (sub == NULL) {
-        read_room(c, r, refuse_leave);
+        reading_start(c, r, refuse_leave);
         return;
     }
     sub_free(sub);
@@ -295,7 +194,7 @@ static int send_history(struct conn *c, const struct request *r, const struct ro
                    error_name(rc));
     } else if (rc == 0) {
         conn_send_json(c, &history.answer);
-    } else if (reading_of(c) == NULL && history.before != SOURCE_NEWEST) {
+    } else if (!reading_waits(c, r->room) && history.before != SOURCE_NEWEST) {
         conn_charge(c, env_now_ns(c->chat->env) - FETCH_COST_NS);
     }
     bytes_close(&history.answer);
@@ -304,7 +203,7 @@ static int send_history(struct conn *c, const struct request *r, const struct ro
 
 static void do_history(struct conn *c, struct request *r)
 {
-    read_room(c, r, send_history);
+    reading_start(c, r, send_history);
 }
 
 static int send_state(struct conn *c, const struct request *r, const struct room_info *info,
@@ -331,7 +230,7 @@ static int send_state(struct conn *c, const struct request *r, const struct room
 
 void request_state(struct conn *c, struct request *r)
 {
-    read_room(c, r, send_state);
+    reading_start(c, r, send_state);
 }
 
 static void do_ping(struct conn *c, struct request *r)

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
-#include "nodes/chat/irc/events.h"
+#include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/common/json/out.h"
@@ -122,6 +122,22 @@ static bool is_overtaken_by_burst(const struct sub *sub)
     return room->has_bursts && room->format != FORMAT_SAMPLED && sub->cursor >= room->done;
 }
 
+void sub_interrupt(struct sub *sub)
+{
+    struct conn *c = sub->conn;
+    char name[NAME_LEN_MAX + 1];
+    const int64_t after = sub->after;
+    memcpy(name, sub->room->name, sizeof(name));
+    sub_free(sub);
+    if (c->irc != NULL) {
+        irc_room_failed(c, name);
+        return;
+    }
+    struct bytes json = answer_begin("lagged", name, NULL);
+    json_put_number(&json, "offset", after);
+    conn_answer(c, &json);
+}
+
 /* The reader lags: it is sent its last offset and leaves the room. */
 static void sub_lag(struct sub *sub)
 {
@@ -131,11 +147,8 @@ static void sub_lag(struct sub *sub)
         ws_want_write(c->ws);
         return;
     }
-    struct bytes json = answer_begin("lagged", sub->room->name, NULL);
-    json_put_number(&json, "offset", sub->after);
     metric_add(c->chat->lagged, 1);
-    sub_free(sub);
-    conn_answer(c, &json);
+    sub_interrupt(sub);
 }
 
 void sub_push(struct sub *sub)
@@ -450,7 +463,10 @@ void sub_catch_up(struct sub *sub)
     bytes_init(&missed.frames, CHAT_OUT_MAX);
     source_wait_cancel(&sub->wait);
     int rc = c->chat->source->read_after(c->chat, room->name, sub->after, &sub->wait, &page);
-    if (rc < 0 || bytes_error(&missed.frames) != 0) {
+    bool has_failed = rc < 0 || bytes_error(&missed.frames) != 0;
+    if (has_failed && c->irc != NULL) {
+        sub_interrupt(sub);
+    } else if (has_failed) {
         conn_error(c, "unavailable", NULL, "the history of %s cannot be read now; join again",
                    room->name);
         sub_free(sub);

@@ -116,6 +116,9 @@ static void connect_mirror(struct mirror *m)
 static void reconnect(struct mirror *m)
 {
     unlink_mirror(m);
+    if (m->mirrors->chat->views == NULL) {
+        m->has_no_home = false; /* only a hop can tell a relay */
+    }
     if (++m->failures <= IMMEDIATE_RETRIES) {
         connect_mirror(m);
     }
@@ -200,6 +203,7 @@ static struct mirror *mirror_new(struct mirrors *mirrors, const char *name)
         return NULL;
     }
     m->mirrors = mirrors;
+    m->opened_ns = now_ns(m);
     text_copy(m->name, sizeof(m->name), name);
     kept_init(&m->kept, &mirrors->pool);
     list_init(&m->waits);
@@ -285,13 +289,18 @@ int mirror_wait(struct mirror *m, struct source_wait *wait)
     if (wait->deadline_ns == 0) {
         wait->deadline_ns = now_ns(m) + WAIT_NS;
     }
-    if (now_ns(m) >= wait->deadline_ns) {
+    if (m->has_no_home || now_ns(m) >= wait->deadline_ns) {
         return WEIR_EUNAVAILABLE;
     }
     list_remove(&wait->link);
     list_push_back(&m->waits, &wait->link);
     mark_troubled(m);
     return SOURCE_WAITS;
+}
+
+enum feed_refusal mirror_refusal(const struct mirror *m)
+{
+    return m != NULL && m->has_no_home ? FEED_NO_HOME : FEED_UNAVAILABLE;
 }
 
 static void wake_overdue(struct mirror *m)
@@ -418,6 +427,7 @@ static int on_ready(struct mirror *m, const struct feed_frame *frame)
     }
     m->state = MIRROR_LIVE;
     m->has_position = true;
+    m->has_no_home = false;
     m->failures = 0;
     kept_advance(&m->kept, frame->offset);
     outdate(m);
@@ -474,6 +484,11 @@ static int on_refused(struct mirror *m, const struct feed_frame *frame)
         mirror_end(m, MIRROR_ENDED);
         return 0;
     }
+    if (frame->detail == FEED_NO_HOME) { /* the hop itself works, and keeps the other rooms */
+        unlink_mirror(m);
+        m->has_no_home = true;
+        return 0;
+    }
     if (frame->detail != FEED_NOT_FOUND) {
         parent_report(m->parent);
         reconnect(m);
@@ -518,16 +533,27 @@ static int on_frame(void *data, struct parent *parent, const struct feed_frame *
 
 /* --- Periodic work --- */
 
+/* On a node. The controller's list may be older than a home's return, so one is tried first. */
+static void check_homes(struct mirror *m)
+{
+    bool has_tried = m->failures > 0 || now_ns(m) - m->opened_ns > BROKEN_NS;
+    m->has_no_home = has_tried && chat_homes_are_down(m->mirrors->chat, m->name);
+}
+
 static void check_troubled(struct mirrors *mirrors)
 {
     LIST_FOREACH_SAFE(it, next, &mirrors->troubled)
     {
         struct mirror *m = list_entry(it, struct mirror, in_troubled);
-        if (m->state != MIRROR_LIVE && now_ns(m) - m->broken_ns > BROKEN_NS) {
-            refuse_followers(m, FEED_UNAVAILABLE);
+        if (m->state != MIRROR_LIVE && mirrors->chat->views != NULL) {
+            check_homes(m);
         }
-        if (m->is_protected && m->state == MIRROR_LIVE) {
-            source_wake(&m->waits); /* a home may have answered about a reader's right */
+        if (m->state != MIRROR_LIVE && now_ns(m) - m->broken_ns > BROKEN_NS) {
+            refuse_followers(m, mirror_refusal(m));
+        }
+        /* A home may have answered about the right of a protected room's reader. */
+        if (m->has_no_home || (m->is_protected && m->state == MIRROR_LIVE)) {
+            source_wake(&m->waits);
         } else {
             wake_overdue(m);
         }

@@ -30,10 +30,12 @@ struct mirror {
     struct list in_parent;
     struct list in_rounds, in_troubled;
     uint64_t subscription;
-    uint64_t routes;    /* the version of the routes for which its hop was chosen */
-    unsigned failures;  /* since it was live */
-    bool has_position;  /* it has been live */
-    bool is_protected;  /* its hop has said so. Its waits then also end at each tick. */
+    uint64_t routes;   /* the version of the routes for which its hop was chosen */
+    unsigned failures; /* since it was live */
+    bool has_position; /* it has been live */
+    bool is_protected; /* its hop has said so. Its waits then also end at each tick. */
+    bool has_no_home;  /* as FEED_NO_HOME. Nothing waits for it then. */
+    uint64_t opened_ns;
     uint64_t used_ns;   /* by a reader */
     uint64_t broken_ns; /* when it was last live */
     struct kept kept;
@@ -61,8 +63,10 @@ void mirrors_each(struct chat *chat, void (*cb)(struct chat *chat, struct mirror
 /* As rooms_publish, for an event that does not come from the fold. */
 void mirror_publish(struct chat *chat, const char *name, const struct room_event *event);
 /* The wait ends when the mirror has become live, has an answer, or ends. Returns SOURCE_WAITS, or
- * WEIR_EUNAVAILABLE after the deadline. `wait` may be NULL. */
+ * WEIR_EUNAVAILABLE after the deadline and while the room has no home. `wait` may be NULL. */
 int mirror_wait(struct mirror *mirror, struct source_wait *wait);
+/* What to tell a follower while the mirror can't be read. `mirror` may be NULL. */
+enum feed_refusal mirror_refusal(const struct mirror *mirror);
 /* Sends the question unless the same one, or too many, are open. */
 void mirror_ask(struct mirror *mirror, enum feed_question kind, int64_t offset);
 

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "nodes/chat/audience.h"
+#include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/stream.h"
 #include "nodes/common/audience/watcher.h"
 #include "nodes/common/relays/relays.h"
@@ -191,9 +192,10 @@ static int begin_step(struct follower *f, struct source_wait *wait, struct room_
         (void)snprintf(ret_info->refusal, sizeof(ret_info->refusal), "%s", PROTECTED);
         rc = WEIR_ENOTFOUND;
     }
-    if (rc < 0) {
-        follower_refuse(f, rc == WEIR_ENOTFOUND ? FEED_NOT_FOUND : FEED_UNAVAILABLE,
-                        ret_info->refusal);
+    if (rc == WEIR_ENOTFOUND) {
+        follower_refuse(f, FEED_NOT_FOUND, ret_info->refusal);
+    } else if (rc < 0) {
+        follower_refuse(f, mirror_refusal(mirror_find(chat, f->name)), ret_info->refusal);
     }
     return rc;
 }

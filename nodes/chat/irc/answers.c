@@ -1,10 +1,10 @@
 /* Translates the answers to a connection's own requests. */
+#include <string.h>
+
 #include "base/text/strbuf.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/person.h"
 
-#define ATTEMPTS_MAX      10
-#define REPEAT_MS         500
 #define WAIT_MS_MAX       2000
 #define HOLDERS_BYTES_MAX 4000
 
@@ -17,16 +17,23 @@ static void send_event(struct irc *irc, const struct bytes *json)
     bytes_close(&lines);
 }
 
-static void send_userstate(struct irc *irc, const char *room, int64_t offset)
+/* `person` may be NULL or empty. */
+static void send_userstate(struct irc *irc, const char *room, int64_t offset,
+                           const struct bytes *person)
 {
-    if (irc->conn->user[0] != '\0') {
-        struct bytes json = answer_begin("userstate", room, NULL);
-        json_put_number(&json, "offset", offset);
-        person_put(&json, irc->conn, room);
-        bytes_put_u8(&json, '}');
-        send_event(irc, &json);
-        bytes_close(&json);
+    if (irc->conn->user[0] == '\0') {
+        return;
     }
+    struct bytes json = answer_begin("userstate", room, NULL);
+    json_put_number(&json, "offset", offset);
+    if (person != NULL && person->len > 0) {
+        bytes_put(&json, person->data, person->len);
+    } else {
+        person_put(&json, irc->conn, room);
+    }
+    bytes_put_u8(&json, '}');
+    send_event(irc, &json);
+    bytes_close(&json);
 }
 
 void irc_welcome(struct irc *irc)
@@ -41,7 +48,7 @@ void irc_welcome(struct irc *irc)
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         irc_say(irc, ":" IRC_SERVER " %s %s :%s", lines[i][0], irc->nick, lines[i][1]);
     }
-    send_userstate(irc, "", -1);
+    send_userstate(irc, "", -1, NULL);
 }
 
 void irc_names(struct irc *irc, const char *room)
@@ -51,7 +58,7 @@ void irc_names(struct irc *irc, const char *room)
     irc_say(irc, ":%s." IRC_SERVER " 366 %s #%s :End of /NAMES list", n, n, room);
 }
 
-static const char *notice_id(const struct irc *irc, const char *code, bool ends)
+static const char *notice_id(const struct slash *slash, const char *code, bool ends)
 {
     static const char *const ids[][2] = {
         {"rate_limited", "msg_ratelimit"},      {"slow_mode", "msg_slowmode"},
@@ -69,43 +76,65 @@ static const char *notice_id(const struct irc *irc, const char *code, bool ends)
             return ids[i][1];
         }
     }
-    return irc->slash != NULL ? irc->slash->failed : "msg_rejected";
+    return slash != NULL ? slash->failed : "msg_rejected";
 }
 
-static void on_error(struct irc *irc, const json_t *e)
+/* Each of them would take as long to fail, and the last would be sent minutes late. */
+static void refuse_queued(struct irc *irc, const struct irc_request *failed)
 {
-    const char *code = member_text(e, "code");
+    LIST_FOREACH_SAFE(it, next, &irc->requests)
+    {
+        struct irc_request *r = list_entry(it, struct irc_request, link);
+        if (r->state == IRC_QUEUED && r->slash != NULL && strcmp(r->room, failed->room) == 0) {
+            irc_notice(irc, r->room, r->slash->failed, "This room is unavailable.");
+            irc_request_free(irc, r);
+        }
+    }
+}
+
+/* `r` is NULL if the error answers no request. False: the request is repeated. */
+static bool on_error(struct irc *irc, struct irc_request *r, const json_t *e)
+{
+    const char *code = member_text(e, "code"), *room = r != NULL ? r->room : "";
+    const struct slash *slash = r != NULL ? r->slash : NULL;
     int64_t wait_ms = json_integer_value(json_object_get(e, "retry_ms"));
-    bool own = irc->waiting && json_object_get(e, "nonce") != NULL;
+    bool is_join = r != NULL && strcmp(r->type, "join") == 0;
     bool passing = strcmp(code, "unavailable") == 0 || strcmp(code, "unknown_outcome") == 0 ||
                    strcmp(code, "busy") == 0;
     bool early = strcmp(code, "rate_limited") == 0 && wait_ms <= WAIT_MS_MAX;
-    if (own && irc->slash != NULL && (passing || early) && irc->attempts < ATTEMPTS_MAX) {
-        irc_continue(irc, wait_ms > 0 ? wait_ms : REPEAT_MS);
-        return;
+    if (slash != NULL && (passing || early) &&
+        irc_request_repeat(irc, r, passing ? IRC_FAILED : IRC_PACED, wait_ms)) {
+        return false;
     }
-    if (passing && (!own || irc->slash == NULL)) { /* this node can't serve the log-in or a room */
-        irc_say(irc, ":" IRC_SERVER " RECONNECT");
-        ws_close(irc->conn->ws, 1013, "try again");
+    if (passing && is_join) {
+        irc_room_failed(irc->conn, room);
+        return true;
+    }
+    if (passing && slash == NULL) { /* this node can't serve the log-in */
+        irc_send_away(irc);
     } else if (!irc->registered || strcmp(code, "bad_token") == 0) {
         irc_notice(irc, "", "", "Login authentication failed");
         bytes_close(&irc->in);
         ws_close(irc->conn->ws, 1008, "wrong token");
     } else {
-        irc_notice(irc, member_text(irc->request, "room"), notice_id(irc, code, wait_ms > 0),
+        irc_notice(irc, room, notice_id(slash, code, wait_ms > 0),
                    strcmp(code, "unauthorized") == 0 ? "anonymous users can only read"
                                                      : member_text(e, "message"));
     }
-    if (own) {
-        irc_continue(irc, 0);
+    if (is_join) {
+        irc_room_forget(irc, room);
     }
+    if (passing && slash != NULL) {
+        refuse_queued(irc, r);
+    }
+    return true;
 }
 
 /* Clients expect a full stop only after the VIPs. */
-static void list_holders(struct irc *irc, const char *room, const json_t *users)
+static void list_holders(struct irc *irc, const struct irc_request *r, const json_t *users)
 {
     char text[HOLDERS_BYTES_MAX + 64] = "Nobody has this role.";
-    bool is_vip = strcmp(member_text(irc->request, "role"), "vip") == 0;
+    bool is_vip = strcmp(member_text(r->json, "role"), "vip") == 0;
     const char *nobody = is_vip ? "no_vips" : "no_mods";
     struct bytes names;
     bytes_init(&names, HOLDERS_BYTES_MAX);
@@ -117,53 +146,86 @@ static void list_holders(struct irc *irc, const char *room, const json_t *users)
         (void)snprintf(text, sizeof(text), "Users with this role: %.*s%s", (int)names.len,
                        names.data, is_vip ? "." : "");
     }
-    irc_notice(irc, room, names.len > 0 ? irc->slash->done : nobody, text);
+    irc_notice(irc, r->room, names.len > 0 ? r->slash->done : nobody, text);
     bytes_close(&names);
 }
 
-static void on_success(struct irc *irc, const char *type, const json_t *e, const struct bytes *json)
+static void on_joined(struct irc *irc, const struct irc_request *r, const struct bytes *json)
 {
-    const char *room = member_text(irc->request, "room"), *n = irc->nick;
-    bool joined = strcmp(type, "joined") == 0;
+    irc_room_forget(irc, r->room);
+    irc_say_membership(irc, "JOIN", r->room);
+    irc_names(irc, r->room);
+    send_userstate(irc, r->room, -1, &r->person);
+    send_event(irc, json);
+}
+
+static void on_success(struct irc *irc, const struct irc_request *r, const json_t *e,
+                       const struct bytes *json)
+{
+    const char *type = member_text(e, "type");
     char text[96];
     if (strcmp(type, "authed") == 0) {
         memcpy(irc->nick, irc->conn->user, sizeof(irc->nick));
         irc_welcome(irc);
-    } else if (irc->slash == NULL) {
-        irc_say(irc, ":%s!%s@%s." IRC_SERVER " %s #%s", n, n, n, joined ? "JOIN" : "PART", room);
+    } else if (strcmp(type, "joined") == 0) {
+        on_joined(irc, r, json);
+    } else if (r->slash == NULL) {
+        irc_say_membership(irc, "PART", r->room);
     } else if (strcmp(type, "holders") == 0) {
-        list_holders(irc, room, json_object_get(e, "users"));
-    } else if (irc->slash->done != NULL) {
-        (void)str_shorten(text, sizeof(text), "Done: /%s %s", irc->slash->name,
-                          member_text(irc->request, "user"));
-        irc_notice(irc, room, irc->slash->done, text);
-    } else if (json_object_get(irc->request, "text") != NULL) {
-        send_userstate(irc, room, json_integer_value(json_object_get(e, "offset")));
+        list_holders(irc, r, json_object_get(e, "users"));
+    } else if (r->slash->done != NULL) {
+        (void)str_shorten(text, sizeof(text), "Done: /%s %s", r->slash->name,
+                          member_text(r->json, "user"));
+        irc_notice(irc, r->room, r->slash->done, text);
+    } else if (json_object_get(r->json, "text") != NULL) {
+        send_userstate(irc, r->room, json_integer_value(json_object_get(e, "offset")), NULL);
     }
-    if (joined) {
-        irc_names(irc, room);
-        send_userstate(irc, room, -1);
-        send_event(irc, json);
+}
+
+/* NULL: it is a notice. */
+static struct irc_request *request_of(struct irc *irc, const json_t *e)
+{
+    const char *type = member_text(e, "type"), *nonce = member_text(e, "nonce");
+    if (strcmp(type, "authed") == 0 || strcmp(type, "joined") == 0 || strcmp(type, "left") == 0) {
+        return irc_request_find(irc, NULL, member_text(e, "room"));
     }
-    irc_continue(irc, 0);
+    return nonce != NULL && strcmp(type, "reviewed") != 0 ? irc_request_find(irc, nonce, NULL)
+                                                          : NULL;
+}
+
+static void on_notice(struct irc *irc, const json_t *e)
+{
+    const char *type = member_text(e, "type");
+    if (strcmp(type, "role_changed") == 0) {
+        send_userstate(irc, member_text(e, "room"), -1, NULL);
+    } else if (strcmp(type, "reviewed") == 0 && json_is_false(json_object_get(e, "allow"))) {
+        irc_notice(irc, member_text(e, "room"), "msg_rejected_mandatory",
+                   "A moderator has removed your message.");
+    }
 }
 
 void irc_answer(struct conn *c, const struct bytes *json)
 {
+    struct irc *irc = c->irc;
     json_t *e = json_loadb((const char *)json->data, json->len, 0, NULL);
-    const char *type = member_text(e, "type");
     if (e == NULL) {
-        irc_continue(c->irc, 0);
         ws_close(c->ws, 1011, "out of memory");
-    } else if (strcmp(type, "error") == 0) {
-        on_error(c->irc, e);
-    } else if (strcmp(type, "role_changed") == 0) {
-        send_userstate(c->irc, member_text(e, "room"), -1);
-    } else if (strcmp(type, "reviewed") != 0) {
-        on_success(c->irc, type, e, json);
-    } else if (json_is_false(json_object_get(e, "allow"))) {
-        irc_notice(c->irc, member_text(e, "room"), "msg_rejected_mandatory",
-                   "A moderator has removed your message.");
+        return;
+    }
+    struct irc_request *r = request_of(irc, e);
+    bool is_final = true;
+    if (strcmp(member_text(e, "type"), "error") == 0) {
+        is_final = on_error(irc, r, e);
+    } else if (r != NULL) {
+        on_success(irc, r, e, json);
+    } else {
+        on_notice(irc, e);
+    }
+    if (r != NULL) {
+        irc_continue(irc);
+    }
+    if (r != NULL && is_final) {
+        irc_request_free(irc, r);
     }
     json_decref(e);
 }

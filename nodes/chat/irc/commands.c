@@ -19,7 +19,8 @@ static void try_login(struct irc *irc, bool complete)
     if (strncmp(irc->nick, ANONYMOUS, strlen(ANONYMOUS)) == 0) {
         irc_welcome(irc);
     } else if (irc->password[0] != '\0' || complete) {
-        irc_request(irc, json_pack("{s:s, s:s}", "type", "auth", "token", irc->password), NULL, "");
+        json_t *auth = json_pack("{s:s, s:s}", "type", "auth", "token", irc->password);
+        (void)irc_request_add(irc, auth, NULL, "");
     }
 }
 
@@ -82,41 +83,21 @@ static void on_cap(struct irc *irc, struct irc_line *line)
 
 /* --- Rooms --- */
 
-void irc_continue_memberships(struct irc *irc)
-{
-    while (irc->request == NULL && json_array_size(irc->memberships) > 0) {
-        json_t *request = json_incref(json_array_get(irc->memberships, 0));
-        (void)json_array_remove(irc->memberships, 0);
-        bool joins = strcmp(member_text(request, "type"), "join") == 0;
-        if (joins == (conn_sub(irc->conn, member_text(request, "room")) == NULL)) {
-            irc_request(irc, json_incref(request), NULL, "");
-        }
-        json_decref(request);
-    }
-    if (json_array_size(irc->memberships) == 0) {
-        json_decref(irc->memberships);
-        irc->memberships = NULL;
-    }
-}
-
 /* All rooms are opened first, so a relay waits for them in one round trip. */
 static void on_membership(struct irc *irc, struct irc_line *line)
 {
     struct chat *chat = irc->conn->chat;
     bool joins = strcasecmp(line->command, "JOIN") == 0;
     char *rest = line->params[0];
-    irc->memberships = json_array();
     for (unsigned n = 0; rest != NULL && n <= IRC_ROOMS_MAX; n++) {
         const char *room = irc_name(strsep(&rest, ","));
         struct room_info info;
         if (joins && n > 0 && n + irc->conn->n_subs < IRC_ROOMS_MAX) {
             (void)chat->source->open(chat, room, NULL, &info);
         }
-        (void)json_array_append_new(
-            irc->memberships,
-            json_pack("{s:s, s:s}", "type", joins ? "join" : "leave", "room", room));
+        json_t *request = json_pack("{s:s, s:s}", "type", joins ? "join" : "leave", "room", room);
+        (void)irc_request_add(irc, request, NULL, "");
     }
-    irc_continue_memberships(irc);
 }
 
 static void on_privmsg(struct irc *irc, struct irc_line *line)
@@ -138,7 +119,7 @@ static void on_privmsg(struct irc *irc, struct irc_line *line)
         (void)json_object_set_new(request, "room", json_string(room));
         (void)json_object_set_new(request, "reply_to",
                                   parent >= 0 ? json_integer(parent) : json_null());
-        irc_request(irc, json_incref(request), slash, line->client_nonce);
+        (void)irc_request_add(irc, json_incref(request), slash, line->client_nonce);
     }
     json_decref(request);
 }
@@ -184,6 +165,23 @@ static void on_names(struct irc *irc, struct irc_line *line)
     if (conn_sub(irc->conn, room) != NULL) {
         irc_names(irc, room);
     }
+}
+
+/* Clients send PING to learn that their earlier lines are done. They don't wait for rooms that
+ * fail, or they would give up the connection. */
+bool irc_line_waits(struct irc *irc, char *text)
+{
+    struct irc_line line;
+    irc_parse(text, &line);
+    const char *command = line.command;
+    if (strcasecmp(command, "PRIVMSG") == 0 || strcasecmp(command, "JOIN") == 0 ||
+        strcasecmp(command, "PART") == 0 || strcasecmp(command, "PONG") == 0) {
+        return false; /* their requests queue */
+    }
+    if (strcasecmp(command, "QUIT") == 0) {
+        return !list_empty(&irc->requests);
+    }
+    return !irc_requests_have_all_failed(irc);
 }
 
 void irc_run_line(struct irc *irc, char *text)

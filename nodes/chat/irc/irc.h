@@ -1,7 +1,6 @@
 /* IRC in Twitch's dialect (docs/reference/irc.md), as a translation to and from the JSON protocol.
  *
- * A connection runs one request at a time, and is not read in the meantime. The gateway repeats a request
- * that came too soon or got no result, because IRC clients don't. */
+ * The gateway repeats a request that came too soon or got no result, because IRC clients don't. */
 #ifndef NODES_CHAT_IRC_IRC_H
 #define NODES_CHAT_IRC_IRC_H
 
@@ -11,18 +10,37 @@
 #define IRC_PROTOCOL  "irc"
 #define IRC_ROOMS_MAX 100
 
+enum irc_state {
+    IRC_QUEUED,
+    IRC_SENT,
+    IRC_PACED,  /* it came too soon */
+    IRC_FAILED, /* it got no result */
+};
+
+struct irc_request {
+    struct list link;
+    json_t *json;
+    const char *type, *room, *nonce; /* in `json` */
+    const struct slash *slash;       /* its command; NULL: it is none */
+    enum irc_state state;
+    uint64_t due_ns; /* of the next attempt; once it is sent, the end of CHAT_HOLD_MS */
+    uint8_t attempts;
+    bool has_failed;
+    bool is_rejoin;      /* the gateway's own join of a missing room */
+    struct bytes person; /* of a join: the members of person_put, if the next hop has sent them */
+};
+
 struct irc {
     struct conn *conn;
     struct list link;
     struct env_timer timer; /* for the next line or attempt; before log-in also the deadline */
     uint64_t opened_ns;
     struct bytes in;
-    json_t *request;           /* in progress */
-    json_t *memberships;       /* further requests of one JOIN or PART */
-    const struct slash *slash; /* its command; NULL: it is none */
-    bool waiting;              /* for its answer */
+    struct list requests; /* without an answer, oldest first */
+    size_t request_bytes;
+    json_t *missing;   /* its keys are the rooms to join again; may be NULL */
+    uint64_t check_ns; /* when they are checked next */
     bool registered;
-    uint8_t attempts;
     char nick[NAME_LEN_MAX + 1], password[ACCOUNT_SECRET_MAX];
 };
 
@@ -39,10 +57,12 @@ void irc_receive(struct conn *conn, const uint8_t *data, size_t n);
 /* Sends the lines of `fmt`, and a line end. */
 void irc_say(struct irc *irc, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void irc_notice(struct irc *irc, const char *room, const char *id, const char *text);
-/* Runs the request, and owns it. `nonce` "": a random one. */
-void irc_request(struct irc *irc, json_t *request, const struct slash *slash, const char *nonce);
-/* After its answer: repeats it in so many ms, or with 0 goes on to the next line. */
-void irc_continue(struct irc *irc, int64_t repeat_ms);
+/* `command`: "JOIN" or "PART". */
+void irc_say_membership(struct irc *irc, const char *command, const char *room);
+/* Sends RECONNECT, and closes the connection. */
+void irc_send_away(struct irc *irc);
+/* Further requests and lines run soon. */
+void irc_continue(struct irc *irc);
 /* True when its author's client has shown the message itself. */
 bool irc_has_local_echo(const Weir__ChatMessage *message);
 /* Call it before the message reaches the rings: its own connection does not get it. */
@@ -50,10 +70,42 @@ void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *message, int64_t o
 /* The same for this connection and the event at `offset`. */
 void irc_skip_event(struct conn *conn, const char *room, int64_t offset);
 
+/* --- requests.c */
+/* Queues the request, and owns `json`. `nonce` "": a random one. NULL: the connection closes. */
+struct irc_request *irc_request_add(struct irc *irc, json_t *json, const struct slash *slash,
+                                    const char *nonce);
+void irc_request_free(struct irc *irc, struct irc_request *request);
+/* The sent request with this nonce, or with `nonce` NULL for this room. NULL: there is none. */
+struct irc_request *irc_request_find(struct irc *irc, const char *nonce, const char *room);
+/* `state`: IRC_PACED or IRC_FAILED. False: it has had all its attempts. */
+bool irc_request_repeat(struct irc *irc, struct irc_request *request, enum irc_state state,
+                        int64_t wait_ms);
+struct irc_turn {
+    bool is_held;     /* no further line may run */
+    uint64_t next_ns; /* of the next call, unless an answer comes first; UINT64_MAX: none */
+};
+/* Sends the requests whose turn it is. */
+struct irc_turn irc_requests_run(struct irc *irc);
+/* True when each request has failed at least once, or waits behind such a one. */
+bool irc_requests_have_all_failed(struct irc *irc);
+/* Keeps the members of person_put for the USERSTATE of the join that waits for this room. */
+void irc_describe(struct conn *conn, const char *room, const void *person, size_t len);
+
+/* --- rooms.c */
+/* The connection is not in the room, which can't be served now. It joins again later. */
+void irc_room_failed(struct conn *conn, const char *room);
+void irc_room_forget(struct irc *irc, const char *room);
+/* Before a request's first attempt. False: it is a join or leave that has nothing left to do. */
+bool irc_rooms_need(struct irc *irc, const struct irc_request *request);
+/* Queues a join for each missing room that is back, if that check is due. */
+void irc_rooms_check(struct irc *irc);
+/* UINT64_MAX: no room is missing. */
+uint64_t irc_rooms_due_ns(const struct irc *irc);
+
 /* --- commands.c */
 void irc_run_line(struct irc *irc, char *text);
-/* Runs the remaining requests of a JOIN or PART, until one has to wait. */
-void irc_continue_memberships(struct irc *irc);
+/* True when the line must not overtake the requests that wait. Changes `text`. */
+bool irc_line_waits(struct irc *irc, char *text);
 
 /* --- answers.c */
 void irc_answer(struct conn *conn, const struct bytes *json);

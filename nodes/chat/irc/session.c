@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/scheduler.h"
 #include "base/text/strbuf.h"
@@ -30,6 +31,7 @@ int irc_open(struct conn *c, bool raw)
     irc->conn = c;
     irc->opened_ns = env_now_ns(c->chat->env);
     bytes_init(&irc->in, IN_MAX);
+    list_init(&irc->requests);
     list_push_back(&c->chat->ircs, &irc->link);
     env_timer_start(&irc->timer, LOGIN_US, on_timer);
     return 0;
@@ -41,8 +43,11 @@ void irc_close(struct conn *c)
         list_remove(&c->irc->link);
         env_timer_close(&c->irc->timer);
         bytes_close(&c->irc->in);
-        json_decref(c->irc->request);
-        json_decref(c->irc->memberships);
+        LIST_FOREACH_SAFE(it, next, &c->irc->requests)
+        {
+            irc_request_free(c->irc, list_entry(it, struct irc_request, link));
+        }
+        json_decref(c->irc->missing);
         free(c->irc);
     }
 }
@@ -68,6 +73,18 @@ void irc_notice(struct irc *irc, const char *room, const char *id, const char *t
     irc_notice_put(&line, irc->conn->format, text_is_word(room, 1, 64) ? room : "", id, text);
     conn_send_text(irc->conn, &line);
     bytes_close(&line);
+}
+
+void irc_say_membership(struct irc *irc, const char *command, const char *room)
+{
+    const char *n = irc->nick;
+    irc_say(irc, ":%s!%s@%s." IRC_SERVER " %s #%s", n, n, n, command, room);
+}
+
+void irc_send_away(struct irc *irc)
+{
+    irc_say(irc, ":" IRC_SERVER " RECONNECT");
+    ws_close(irc->conn->ws, 1013, "try again");
 }
 
 bool irc_has_local_echo(const Weir__ChatMessage *m)
@@ -98,44 +115,6 @@ void irc_skip_echo(struct chat *chat, const Weir__ChatRecord *r, int64_t offset)
     }
 }
 
-/* --- Requests --- */
-
-static void attempt(struct irc *irc)
-{
-    json_t *request = json_incref(irc->request); /* its answer may come at once */
-    irc->waiting = true;
-    irc->attempts++;
-    conn_request(irc->conn, request);
-    json_decref(request);
-}
-
-void irc_request(struct irc *irc, json_t *request, const struct slash *slash, const char *nonce)
-{
-    bool usable = nonce[0] != '\0' && text_valid_within(nonce, CHAT_NONCE_MAX - strlen(IRC_NONCE));
-    json_t *value = usable ? json_sprintf(IRC_NONCE "%s", nonce)
-                           : json_sprintf(IRC_NONCE "%016llx",
-                                          (unsigned long long)env_random_u64(irc->conn->chat->env));
-    if (json_object_set_new(request, "nonce", value) != 0) {
-        json_decref(request);
-        ws_close(irc->conn->ws, 1011, "out of memory");
-        return;
-    }
-    irc->request = request;
-    irc->slash = slash;
-    irc->attempts = 0;
-    attempt(irc);
-}
-
-void irc_continue(struct irc *irc, int64_t repeat_ms)
-{
-    irc->waiting = false;
-    if (repeat_ms == 0) {
-        json_decref(irc->request);
-        irc->request = NULL;
-    }
-    env_timer_start(&irc->timer, (uint64_t)repeat_ms * 1000, on_timer);
-}
-
 /* --- Input --- */
 
 static void fail(struct irc *irc, const char *reason)
@@ -158,13 +137,43 @@ static void run_text(struct irc *irc, char *text, size_t n)
     json_decref(valid);
 }
 
+static bool must_wait(struct irc *irc, size_t n)
+{
+    char text[LINE_BYTES_MAX];
+    if (list_empty(&irc->requests)) {
+        return false;
+    }
+    memcpy(text, irc->in.data, n);
+    text[n - (n > 0 && text[n - 1] == '\r')] = '\0';
+    return irc_line_waits(irc, text);
+}
+
+static void start_timer(struct irc *irc, uint64_t due_ns)
+{
+    const uint64_t now_ns = env_now_ns(irc->conn->chat->env);
+    if (!irc->registered) {
+        due_ns = MIN(due_ns, irc->opened_ns + (uint64_t)LOGIN_US * 1000);
+    }
+    if (due_ns == UINT64_MAX) {
+        env_timer_stop(&irc->timer);
+    } else {
+        env_timer_start(&irc->timer, (MAX(due_ns, now_ns) - now_ns) / 1000 + 1, on_timer);
+    }
+}
+
+static void hold_lines(const struct irc *irc, struct irc_turn *turn, uint64_t rest_us)
+{
+    turn->is_held = true;
+    turn->next_ns = MIN(turn->next_ns, env_now_ns(irc->conn->chat->env) + rest_us * 1000);
+}
+
 static void run_lines(struct irc *irc)
 {
     struct env *env = irc->conn->chat->env;
-    uint64_t rest_us = 0;
-    irc_continue_memberships(irc);
+    irc_rooms_check(irc);
+    struct irc_turn turn = irc_requests_run(irc);
     const uint64_t began_ns = env_now_ns(env);
-    while (irc->request == NULL && irc->in.len > 0 && rest_us == 0) {
+    while (!turn.is_held && irc->in.len > 0) {
         char text[LINE_BYTES_MAX];
         const uint8_t *end = memchr(irc->in.data, '\n', irc->in.len);
         size_t n = end != NULL ? (size_t)(end - irc->in.data) : irc->in.len;
@@ -174,23 +183,24 @@ static void run_lines(struct irc *irc)
         if (end == NULL || n >= sizeof(text)) {
             break;
         }
-        if (env_now_ns(env) - began_ns >= SCHEDULER_TURN_NS) {
-            rest_us = NEXT_TURN_US;
+        if (must_wait(irc, n)) {
+            turn.is_held = true;
+        } else if (env_now_ns(env) - began_ns >= SCHEDULER_TURN_NS) {
+            hold_lines(irc, &turn, NEXT_TURN_US);
         } else if (conn_count(irc->conn) > CHAT_COMMANDS_PER_S_MAX) {
-            rest_us = TOO_FAST_US;
+            hold_lines(irc, &turn, TOO_FAST_US);
         } else {
             memcpy(text, irc->in.data, n);
             bytes_consume(&irc->in, n + 1);
             run_text(irc, text, n);
+            turn = irc_requests_run(irc);
         }
     }
     if (irc->in.len == 0) {
         bytes_close(&irc->in);
     }
-    if (rest_us > 0) {
-        env_timer_start(&irc->timer, rest_us, on_timer);
-    }
-    ws_pause(irc->conn->ws, rest_us > 0 || irc->request != NULL);
+    start_timer(irc, MIN(turn.next_ns, irc_rooms_due_ns(irc)));
+    ws_pause(irc->conn->ws, turn.is_held);
 }
 
 static void on_timer(struct env_timer *timer)
@@ -204,13 +214,12 @@ static void on_timer(struct env_timer *timer)
         fail(irc, "no log-in within 30 seconds");
         return;
     }
-    if (!irc->registered) {
-        env_timer_start(timer, LOGIN_US - age_us, on_timer);
-    }
-    if (irc->request != NULL && !irc->waiting) {
-        attempt(irc);
-    }
     run_lines(irc);
+}
+
+void irc_continue(struct irc *irc)
+{
+    env_timer_start(&irc->timer, 0, on_timer);
 }
 
 void irc_receive(struct conn *c, const uint8_t *data, size_t n)

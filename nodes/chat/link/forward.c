@@ -4,6 +4,7 @@
 
 #include "nodes/chat/link/forward_priv.h"
 #include "nodes/chat/link/remote.h"
+#include "nodes/chat/reading.h"
 #include "nodes/common/pass.h"
 
 #define RESTORING_MAX         2048 /* log-ins on their way to a new node */
@@ -110,7 +111,6 @@ static struct forward *forward_new(struct conn *c, struct forwarder *fw)
     list_init(&f->pendings);
     list_init(&f->echoes);
     list_init(&f->tickets);
-    bytes_init(&f->person, CHAT_EVENT_MAX);
     map_add(&fw->viewers, &f->link, hash_of(f->id));
     map_add(&c->chat->forwards, &f->of_conn, conn_hash(c));
     metric_add(viewers_open, 1);
@@ -168,7 +168,6 @@ static void forward_delete(struct forward *f)
         log_out(f);
     }
     forget_token(f);
-    bytes_close(&f->person);
     map_remove(&f->forwarder->viewers, &f->link);
     map_remove(&c->chat->forwards, &f->of_conn);
     metric_add(viewers_open, -1);
@@ -319,10 +318,11 @@ static void on_restored(struct forward *f, const struct chat_link_message *m)
 
 /* --- Messages of the node --- */
 
-static void keep_person(struct forward *f, const struct chat_link_message *m)
+void forward_deliver(struct forward *f, const struct chat_link_message *m)
 {
-    bytes_close(&f->person);
-    bytes_put(&f->person, m->person.data, m->person.len);
+    f->person = m->person;
+    deliver(f->conn, &m->json);
+    f->person = (struct chat_link_text){0};
 }
 
 bool forward_person_put(struct bytes *out, const struct conn *c, const char *room)
@@ -348,23 +348,10 @@ const char *forward_login_ticket(const struct conn *c, const char *room)
     return f != NULL ? tickets_get(f, room) : NULL;
 }
 
-static void on_notice(struct forward *f, const struct chat_link_message *m)
-{
-    /* A join that waits for the relay's room keeps the description that came for it. */
-    struct bytes kept = f->person;
-    bytes_init(&f->person, CHAT_EVENT_MAX);
-    keep_person(f, m);
-    deliver(f->conn, &m->json);
-    bytes_close(&f->person);
-    f->person = kept;
-    forward_release(f);
-}
-
 static void on_answer(struct forward *f, const struct chat_link_message *m)
 {
     struct forwarded *p = forwarded_find(f, m->request);
     if (p != NULL && (p->kind == PENDING_JOIN) == (m->type == CHAT_LINK_DESCRIPTION)) {
-        keep_person(f, m);
         forwarded_answer(p, m);
     }
 }
@@ -388,7 +375,8 @@ static void on_output(struct forward *f, const struct chat_link_message *m)
         log_out(f);
     }
     if (m->request == 0) {
-        on_notice(f, m);
+        forward_deliver(f, m);
+        forward_release(f);
     } else {
         on_answer(f, m);
     }
@@ -643,16 +631,38 @@ static void send_request(struct conn *c, const struct request *r, const char *ro
         conn_error(c, "unavailable", r->nonce, "this server can't take requests now");
         return;
     }
-    bytes_close(&f->person);
+    struct forwarder *fw = f->forwarder;
     if (forwarded_add(f, r)) {
         advance(f);
     } else if ((f = forward_of(c, room)) != NULL) {
         forward_release(f);
     }
+    if (of_relay == NULL && uplink_has_failed(&fw->uplink) && chat_homes_are_down(c->chat, room)) {
+        forwarded_expire(fw, UINT64_MAX);
+    }
+}
+
+bool forward_description(struct conn *c, const char *room)
+{
+    static const struct command join = {.name = "join"};
+    if (!may_use_homes(c) || c->chat->stopping || !chat_is_away(c->chat, room)) {
+        return false;
+    }
+    json_t *json = json_object();
+    if (json == NULL) {
+        return false;
+    }
+    send_request(c, &(struct request){.command = &join, .json = json, .room = room, .nonce = ""},
+                 room);
+    json_decref(json);
+    return true;
 }
 
 bool forward_request(struct conn *c, const struct request *r)
 {
+    if (reading_holds(c, r)) {
+        return true;
+    }
     if (c->chat->forwarder != NULL) {
         bool is_forwarded = needs_node(c, r);
         if (is_forwarded) {

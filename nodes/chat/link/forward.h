@@ -34,6 +34,9 @@ bool conn_submits_to(struct conn *c, uint32_t partition);
 
 /* False: this process runs this request itself, now. r->command may be NULL. */
 bool forward_request(struct conn *c, const struct request *r);
+/* On a node, for a viewer at a relay: asks a home for the user's badges. remote_describe follows.
+ * False: this node's own views must do. */
+bool forward_description(struct conn *c, const char *room);
 /* The connection closes. */
 void forward_forget(struct conn *c);
 /* As person_put, from what the node has sent with the answer that is being delivered. False:

@@ -33,12 +33,12 @@ struct forward {
     unsigned n_echoes;
     struct list tickets; /* of its log-in, for protected rooms; the last used one last */
     unsigned n_tickets;
-    struct bytes person; /* IRC: for the next USERSTATE */
+    struct chat_link_text person; /* IRC: of the message that is being delivered */
 };
 
 enum pending_kind {
     PENDING_LOG_IN,
-    PENDING_JOIN, /* the relay runs it once the node has described the user */
+    PENDING_JOIN, /* it runs here once the next hop has described the user */
     PENDING_READ,
     PENDING_SEND, /* with a nonce */
     PENDING_WRITE /* may not be repeated */
@@ -52,7 +52,7 @@ struct forwarded {
     uint32_t number;     /* of the request on a relay's link to this node */
     bool is_sent;        /* over the present link */
     bool may_have_run;   /* at an earlier node */
-    uint64_t expires_ns; /* ascending in each list by age */
+    uint64_t expires_ns; /* it does not expire before an older one of its list */
     char room[NAME_LEN_MAX + 1], nonce[CHAT_NONCE_MAX + 1];
     size_t len;
     uint8_t json[];
@@ -76,6 +76,8 @@ struct forwarder {
 /* Only while there is a link. */
 void forward_put(struct forward *f, struct chat_link_message *m);
 void forward_log_in(struct forward *f, const json_t *request, const json_t *authed);
+/* Passes output of the node to the client. */
+void forward_deliver(struct forward *f, const struct chat_link_message *m);
 /* Frees it if it is not logged in and waits for nothing. */
 void forward_release(struct forward *f);
 

@@ -2,10 +2,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward_priv.h"
 #include "nodes/chat/link/remote.h"
 
 #define JOIN_WAIT_NS    1000000000u /* reading must not depend on the link */
+#define HOME_WAIT_NS    700000000u  /* for a relay, which still waits afterwards */
 #define REQUEST_WAIT_NS 60000000000u
 #define CLOSE_TRY_AGAIN 1013
 /* With this many unsent bytes, a viewer may have one request at a time. */
@@ -39,11 +41,11 @@ static enum pending_kind kind_of(const struct request *r)
     return PENDING_WRITE;
 }
 
-/* Later requests depend on these, as on a node. IRC waits for every answer anyway. */
+/* Later requests depend on these, as on a node. IRC keeps the order itself. */
 static void set_paused(struct conn *c, enum pending_kind kind, bool paused)
 {
     if (c->irc == NULL && (kind == PENDING_LOG_IN || kind == PENDING_JOIN)) {
-        ws_pause(c->ws, paused);
+        conn_pause(c, paused);
     }
 }
 
@@ -73,6 +75,14 @@ static bool has_echo(const struct conn *c, const struct request *r)
     return c->irc != NULL && style != NULL && strcmp(style, "announcement") != 0;
 }
 
+static uint64_t wait_ns_of(const struct conn *c, enum pending_kind kind)
+{
+    if (kind != PENDING_JOIN) {
+        return REQUEST_WAIT_NS;
+    }
+    return conn_is_remote(c) ? HOME_WAIT_NS : JOIN_WAIT_NS;
+}
+
 bool forwarded_add(struct forward *f, const struct request *r)
 {
     struct conn *c = f->conn;
@@ -86,6 +96,10 @@ bool forwarded_add(struct forward *f, const struct request *r)
     }
     struct forwarded *p =
         len > 0 && has_room(f, sizeof(*p) + len) ? malloc(sizeof(*p) + len) : NULL;
+    if (p == NULL && kind == PENDING_JOIN && conn_is_remote(c)) {
+        remote_describe(c, r->room, conn_request_number(c), NULL);
+        return false;
+    }
     if (p == NULL && kind == PENDING_JOIN) {
         conn_request_here(c, r->json);
         return false;
@@ -97,8 +111,7 @@ bool forwarded_add(struct forward *f, const struct request *r)
     f->last_request = f->last_request % UINT32_MAX + 1;
     *p = (struct forwarded){.forward = f, .kind = kind, .id = f->last_request, .len = len};
     p->number = conn_request_number(c);
-    p->expires_ns =
-        env_now_ns(c->chat->env) + (kind == PENDING_JOIN ? JOIN_WAIT_NS : REQUEST_WAIT_NS);
+    p->expires_ns = env_now_ns(c->chat->env) + wait_ns_of(c, kind);
     memcpy(p->json, json, len);
     (void)snprintf(p->nonce, sizeof(p->nonce), "%s", r->nonce);
     if (r->room != NULL && name_valid(r->room)) {
@@ -172,9 +185,18 @@ static void finish(struct forwarded *p)
     forward_release(f);
 }
 
-static void run_join(struct forwarded *p, bool moderates)
+/* `description` is NULL if none has come. */
+static void run_join(struct forwarded *p, const struct chat_link_message *description)
 {
     struct conn *c = p->forward->conn;
+    if (conn_is_remote(c)) {
+        remote_describe(c, p->room, p->number, description != NULL ? &description->person : NULL);
+        finish(p);
+        return;
+    }
+    if (c->irc != NULL && description != NULL) {
+        irc_describe(c, p->room, description->person.data, description->person.len);
+    }
     json_t *request = parse(p->json, p->len);
     set_paused(c, p->kind, false);
     finish(p);
@@ -182,7 +204,7 @@ static void run_join(struct forwarded *p, bool moderates)
         conn_disconnect(c, 1011, "out of memory");
         return;
     }
-    if (moderates) {
+    if (description != NULL && (description->number & CHAT_LINK_MODERATES) != 0) {
         (void)json_object_del(request, "sample");
     }
     conn_request_here(c, request);
@@ -195,7 +217,7 @@ static void fail(struct forwarded *p)
     struct conn *c = p->forward->conn;
     bool writes = p->kind == PENDING_SEND || p->kind == PENDING_WRITE;
     if (p->kind == PENDING_JOIN) {
-        run_join(p, false);
+        run_join(p, NULL);
         return;
     }
     set_paused(c, p->kind, false);
@@ -240,7 +262,7 @@ void forwarded_answer(struct forwarded *p, const struct chat_link_message *m)
 {
     struct conn *c = p->forward->conn;
     if (p->kind == PENDING_JOIN) {
-        run_join(p, (m->number & CHAT_LINK_MODERATES) != 0);
+        run_join(p, m);
         return;
     }
     bool needs_check = p->kind == PENDING_LOG_IN || p->may_have_run || c->irc != NULL;
@@ -250,11 +272,7 @@ void forwarded_answer(struct forwarded *p, const struct chat_link_message *m)
     }
     set_paused(c, p->kind, false);
     conn_set_request_number(c, p->number);
-    conn_send_json(c,
-                   &(struct bytes){.data = (uint8_t *)(uintptr_t)m->json.data, .len = m->json.len});
-    if (conn_is_remote(c)) {
-        bytes_close(&p->forward->person); /* its relay may ask about another room next */
-    }
+    forward_deliver(p->forward, m);
     finish(p);
 }
 

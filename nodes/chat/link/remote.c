@@ -151,27 +151,40 @@ void remote_close(struct conn *c, uint16_t code)
     put(remote_of(c), &(struct chat_link_message){.type = CHAT_LINK_CLOSE, .number = code});
 }
 
-static void describe(struct remote *r, const char *room, uint32_t request)
+void remote_describe(struct conn *c, const char *room, uint32_t request,
+                     const struct chat_link_text *of_home)
 {
+    struct remote *r = remote_of(c);
     struct chat_link_message m = {.type = CHAT_LINK_DESCRIPTION, .request = request};
     struct bytes person;
     bytes_init(&person, CHAT_EVENT_MAX);
-    if (name_valid(room) && r->conn.user[0] != '\0') {
-        m.number = conn_moderates(&r->conn, room) ? CHAT_LINK_MODERATES : 0;
-        if (r->is_irc) {
-            person_put(&person, &r->conn, room);
+    if (name_valid(room) && c->user[0] != '\0') {
+        m.number = conn_moderates(c, room) ? CHAT_LINK_MODERATES : 0;
+        if (r->is_irc && of_home == NULL) {
+            person_put(&person, c, room);
         }
     }
     chat_link_set_name(&m, room);
-    m.person = text_of(&person);
+    m.person = of_home != NULL ? *of_home : text_of(&person);
     put(r, &m);
     bytes_close(&person);
+}
+
+/* Every node knows the roles, but only the room's homes know the badges of IRC's USERSTATE. */
+static void on_describe(struct remote *r, const struct chat_link_message *m)
+{
+    r->request = m->request;
+    bool is_forwarded = r->is_irc && name_valid(m->name) && forward_description(&r->conn, m->name);
+    r->request = 0;
+    if (!is_forwarded) {
+        remote_describe(&r->conn, m->name, m->request, NULL);
+    }
 }
 
 static void check_sampling(struct remote *r, const char *room)
 {
     if (!r->is_irc && conn_moderates(&r->conn, room)) {
-        describe(r, room, 0);
+        remote_describe(&r->conn, room, 0, NULL);
     }
 }
 
@@ -380,7 +393,7 @@ static void on_viewer_message(struct remote *r, const struct chat_link_message *
         on_leave(r, m);
         break;
     case CHAT_LINK_DESCRIBE:
-        describe(r, m->name, m->request);
+        on_describe(r, m);
         break;
     case CHAT_LINK_TICKET:
         send_ticket(r, m);

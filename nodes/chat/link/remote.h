@@ -6,6 +6,8 @@
 
 #include "nodes/chat/chat_priv.h"
 
+struct chat_link_text;
+
 #define REMOTE_VIEWERS_PER_LINK_MAX 200000
 #define REMOTE_VIEWERS_MAX          1000000
 #define REMOTE_LINKS_MAX            16384
@@ -28,6 +30,9 @@ const char *remote_peer(const struct conn *c);
 void remote_rest(struct conn *c, uint64_t us);
 /* The relay closes the viewer's connection, and then this one. */
 void remote_close(struct conn *c, uint16_t code);
+/* Tells the relay the user's role and badges. `of_home` NULL: as this node's views have them. */
+void remote_describe(struct conn *c, const char *room, uint32_t request,
+                     const struct chat_link_text *of_home);
 /* Tells the relay of the rooms in which the user must not be sampled. */
 void remote_check_sampling(struct conn *c);
 

@@ -39,6 +39,11 @@ int uplink_init(struct uplink *u, struct env *env, struct upstream *upstream, ui
                 const struct uplink_events *events);
 /* Dials if there is no link and no attempt has just failed. No event runs inside it. */
 void uplink_connect(struct uplink *u);
+/* True when there is no link, and an attempt has failed. */
+static inline bool uplink_has_failed(const struct uplink *u)
+{
+    return u->stream == NULL && u->active->failures > 0;
+}
 /* Call it every UPLINK_TICK_MS while the link is needed. */
 void uplink_tick(struct uplink *u, bool has_requests);
 /* Without an event. It may connect again. */

@@ -2,15 +2,20 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { drain, homesOf, homesSettled, kill } from '../lib/homes.mjs';
+import { openIrc } from '../lib/irc.mjs';
+import { Relay } from '../lib/relay.mjs';
 import { account, openRoom } from '../lib/room.mjs';
 
-let cluster;
+let cluster, ircPorts;
 before(async () => {
-  const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
+  const [port] = await freePorts(1);
+  const configOf = (name) =>
+    name === 'n1' ? `node.home = no\nlisten.irc = 127.0.0.1:${port}` : '';
   const config = 'chat.rate_ms = 0\nhomes.lost_ms = 1h';
   cluster = await Cluster.start(config, undefined, 1, { fronts: 4, configOf });
+  ircPorts = [port, (await Relay.start(cluster)).ports.irc];
 });
 after(() => cluster?.stop());
 
@@ -55,6 +60,90 @@ test('the home that has stored a role also lists its holders', async (t) => {
   const earlier = await forwarded();
   assert.deepEqual((await owner.must('holders', { role: 'vip' })).users, ['knight']);
   assert.ok((await forwarded()) > earlier);
+});
+
+function openBot(t, port, token) {
+  const bot = openIrc(port, token);
+  t.after(() => bot.close());
+  return bot;
+}
+
+test("a join shows a subscriber's badge where the node is no home", async (t) => {
+  await openRoom(t, cluster, 'club');
+  const { token } = await account(cluster, 'vera');
+  await cluster.cli('sub', 'grant', 'vera', 'club', '--tier', '1', '--key', 'k');
+  for (const port of ircPorts) {
+    const bot = openBot(t, port, token);
+    await until(
+      'the badge',
+      () => {
+        bot.say('PART #club', 'JOIN #club');
+        return /End of \/NAMES list\r\n.*subscriber=1.* USERSTATE #club/.test(bot.text);
+      },
+      undefined,
+      300,
+    );
+  }
+});
+
+test('a room without homes holds up no other room of a bot, and comes back', async (t) => {
+  const lost = await homesOf(cluster, 'dead');
+  const well = await nameWhere('well', (homes) => homes.some((h) => !lost.includes(h)));
+  for (const name of ['dead', well]) await (await openRoom(t, cluster, name)).owner.close();
+  const bots = [];
+  for (const port of ircPorts) {
+    bots.push(openBot(t, port, (await account(cluster, `bot${port}`)).token));
+    await bots.at(-1).sees(/GLOBALUSERSTATE/);
+  }
+  for (const home of lost) await home.kill();
+  const goOn = async (bot) => {
+    bot.say(`JOIN #dead,#${well}`);
+    await bot.sees(/msg_room_unavailable .*NOTICE #dead/);
+    await bot.sees(new RegExp(`ROOMSTATE #${well}`));
+    await until('a message that overtakes a failing one', async () => {
+      bot.text = '';
+      bot.say('PRIVMSG #dead :one', 'PRIVMSG #dead :two', `PRIVMSG #${well} :three`);
+      const [first] = await bot.sees(/USERSTATE|NOTICE #dead/);
+      await bot.sees(/NOTICE #dead[^]*NOTICE #dead/);
+      return first === 'USERSTATE';
+    });
+  };
+  try {
+    await Promise.all(bots.map(goOn));
+  } finally {
+    for (const home of lost) home.start();
+  }
+  for (const bot of bots) await bot.sees(/JOIN #dead/);
+  await homesSettled(cluster);
+  const isHeard = () => {
+    bots[0].say('PRIVMSG #dead :back');
+    return bots[1].text.includes('PRIVMSG #dead :back');
+  };
+  await until('a message in the room', isHeard, undefined, 500);
+});
+
+test('a reader whose right is unknown leaves only that room', async (t) => {
+  const lost = await homesOf(cluster, 'vault');
+  const other = await nameWhere('yard', (homes) => homes.some((h) => !lost.includes(h)));
+  const [vault, yard] = [await openRoom(t, cluster, 'vault'), await openRoom(t, cluster, other)];
+  const fan = await account(cluster, 'fan');
+  await cluster.cli('sub', 'grant', 'fan', 'vault', '--tier', '1', '--key', 'v');
+  const protect = () =>
+    vault.owner.api('PUT', '/api/channels/vault/audience', { audience: 'subscribers' });
+  await until('the audience', async () => (await protect()).ok);
+  const reader = await yard.enter(fan);
+  await until('the protected room', () => {
+    reader.say({ type: 'join', room: 'vault' });
+    return reader.received.some((m) => m.type === 'joined' && m.room === 'vault');
+  });
+  for (const home of lost) await home.kill();
+  try {
+    await reader.sees('lagged', { room: 'vault' });
+    await reader.must('send', { text: 'still here' });
+  } finally {
+    for (const home of lost) home.start();
+  }
+  await homesSettled(cluster);
 });
 
 test('chatters go on while one home is drained and another is killed', async (t) => {

@@ -496,6 +496,37 @@ static void room__with_a_malformed_name_does_not_exist(void **state)
     client_free(c);
 }
 
+static void room__that_waits_holds_up_only_its_own_requests(void **state)
+{
+    (void)state;
+    struct client *c = reader_at(&lower);
+    feed_channel("far", "owner");
+    lower.upstream.port = 0; /* for new mirrors */
+    say(c, "{\"type\":\"join\",\"room\":\"far\"}");
+    say(c, "{\"type\":\"leave\",\"room\":\"far\"}");
+    say(c, "{\"type\":\"leave\",\"room\":\"room\"}");
+    say(c, "{\"type\":\"ping\"}");
+    assert_string_equal(member(expect_message(c, "left"), "room"), "room");
+    set_route(&lower, upper.port);
+    (void)expect_message(c, "joined");
+    assert_string_equal(member(expect_message(c, "left"), "room"), "far");
+    (void)expect_message(c, "pong");
+    client_free(c);
+}
+
+static void relay__keeps_a_parent_whose_room_has_no_home(void **state)
+{
+    (void)state;
+    upper.upstream.port = 0;
+    mirror_get(upper.role, "room")->has_no_home = true;
+    struct client *c = join_at(&lower, "");
+    expect_error(c, "unavailable");
+    assert_int_equal(lower.upstream.held_id, 0);
+    set_route(&upper, node_port);
+    RUN_UNTIL(follows(&lower, upper.port));
+    client_free(c);
+}
+
 static void sample__is_the_same_as_at_the_node(void **state)
 {
     (void)state;
@@ -734,6 +765,8 @@ int main(void)
         RELAY_TEST(room__recovers_from_a_false_position_of_a_revoked_relay),
         RELAY_TEST(relay__without_a_lease_closes_its_connections_and_accepts_none),
         RELAY_TEST(room__with_a_malformed_name_does_not_exist),
+        RELAY_TEST(room__that_waits_holds_up_only_its_own_requests),
+        RELAY_TEST(relay__keeps_a_parent_whose_room_has_no_home),
         RELAY_TEST(sample__is_the_same_as_at_the_node),
         RELAY_TEST(child__that_reads_nothing_is_disconnected),
         RELAY_TEST(ring__of_an_ended_mirror_is_not_resumed),
