@@ -262,6 +262,8 @@ struct batch *producer_batch_new(struct client_partition *p, int64_t base_ms);
 void producer_batch_recycle(struct weir_client *c, struct batch *b);
 /* Makes room in b->records for one more. False: no memory. */
 bool producer_room_for_record(struct batch *b);
+/* `room`: the bytes of a record, with its overhead. */
+bool producer_open_has_room(const struct client_partition *p, size_t room);
 
 /* split.c */
 /* Replaces a numbered batch that is in no list with smaller ones. `pieces` is empty, and gets them

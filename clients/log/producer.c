@@ -460,7 +460,7 @@ static void encode_record(struct batch *b, const struct weir_record *r)
     batch_add_with_headers(&b->builder, &record, r->headers, r->n_headers);
 }
 
-static bool open_has_room(const struct client_partition *p, size_t room)
+bool producer_open_has_room(const struct client_partition *p, size_t room)
 {
     size_t size = p->open->data.len + room, topic_max = p->topic->batch_bytes_max;
     return p->open->n_records < BATCH_RECORDS_MAX && size <= batch_bytes_max(client_of(p)) &&
@@ -476,7 +476,7 @@ static int add_record(struct client_partition *p, const struct weir_record *r, u
     if (is_too_big(c, contents)) {
         return WEIR_ETOOBIG; /* produced before any broker had reported its limit */
     }
-    if (p->open != NULL && !open_has_room(p, room)) {
+    if (p->open != NULL && !producer_open_has_room(p, room)) {
         close_open(p);
     }
     struct batch *b = p->open != NULL ? p->open : producer_batch_new(p, env_wall_ms(c->env));

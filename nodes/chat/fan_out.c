@@ -1,16 +1,29 @@
 /* Passes what the source reports about a room to all its formats. */
+#include <string.h>
+
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/common/json/out.h"
 
 #define CLOSE_RESTART 1012
 
+/* By its text, because feeds have no flag for it. */
+static bool is_follow(const struct room_event *event)
+{
+    static const char start[] = "{\"type\":\"follow\",";
+    return event->json.len >= strlen(start) && memcmp(event->json.data, start, strlen(start)) == 0;
+}
+
 /* False: the room's viewers don't get this event. They may get the number of such messages
  * instead. */
 static bool in_sample(struct room *room, const struct room_event *event)
 {
+    const uint32_t per_s = room->chat->node->config->chat_sample_per_s;
+    if (is_follow(event)) {
+        return sample_admit(&room->follows, per_s, event->time_ms);
+    }
     if ((event->flags & EVENT_SKIPPABLE) == 0 ||
-        sample_admit(&room->sample, room->chat->node->config->chat_sample_per_s, event->time_ms)) {
+        sample_admit(&room->sample, per_s, event->time_ms)) {
         return true;
     }
     uint32_t skipped = sample_report(&room->sample, event->time_ms);
@@ -45,6 +58,7 @@ void rooms_publish(struct chat *chat, const char *name, const struct room_event 
         if ((event->flags & EVENT_OUTDATES) != 0) {
             room->redacted = event->offset;
         }
+        room->has_bursts |= is_follow(event); /* the bridge writes them in batches */
         if (gets_event(room, event)) {
             room_append(room, event->offset, &event->json);
         }

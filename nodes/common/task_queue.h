@@ -50,6 +50,17 @@ enum task_phase {
     TASK_REPORTING, /* its end */
 };
 
+struct task_record {
+    char key[RECORD_KEY_MAX];
+    struct bytes value;
+    enum verdict verdict; /* once it is written */
+
+    /* Internals */
+    struct view_submit submit;
+    uint32_t partition;
+    int status;
+};
+
 struct task {
     void *owner;
     const struct node *node;
@@ -78,14 +89,16 @@ struct task {
     struct env_timer timer, retry;
     int status;
     uint64_t offered_ns, reported_ns, confirmed_ns;
-    struct view_submit report, write;
+    struct view_submit report;
     enum task_step reported;
     bool reporting, late;
     struct view_catch_up catch_up;
     task_step_cb next; /* not NULL: task_write or task_catch_up is under way */
     enum view_topic topic;
-    char key[RECORD_KEY_MAX];
-    struct bytes record;
+    struct task_record *records; /* those that are not written yet */
+    size_t n_records;
+    size_t n_sent, n_answered; /* of them, in this attempt */
+    struct task_record own;    /* of task_write */
 };
 
 struct task_queue;
@@ -110,9 +123,10 @@ bool task_holds_lease(const struct task *task);
  * in task->write_verdict. */
 void task_write(struct task *task, enum view_topic topic, const char *name,
                 const ProtobufCMessage *message, task_step_cb next);
-/* The same for a packed record; takes its memory. */
-void task_write_packed(struct task *task, enum view_topic topic, const char *key,
-                       struct bytes *record, task_step_cb next);
+/* The same for packed records, which share syncs. Each is stored only after those before it in its
+ * partition, but may be stored again. Borrows the array, and closes its values. */
+void task_write_all(struct task *task, enum view_topic topic, struct task_record *records, size_t n,
+                    task_step_cb next);
 /* Calls `next` once this node has everything that the task's previous holder wrote under this
  * key. */
 void task_catch_up(struct task *task, enum view_topic topic, const char *key, task_step_cb next);

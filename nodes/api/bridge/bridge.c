@@ -1,6 +1,6 @@
 /* Every node walks the events of each partition in order, and looks for one that the chat view
  * lacks. That partition is then a task, which copies its events until none is missing. The chat
- * fold counts each event once.
+ * fold counts each event once. The events of an outbox are written in batches.
  *
  * No position is stored. After a restart the walk starts at the beginning: a few local reads for
  * each event, in slices.
@@ -22,11 +22,15 @@
 #include "nodes/common/homes/serving.h"
 #include "nodes/common/task_queue.h"
 #include "nodes/homes/homes.h"
+#include "views/text.h"
 
 #define TOPICS       VIEW_PRIVATE /* all before it */
 #define AT_ONCE      64
 #define POLL_US      250000
 #define SLICE_EVENTS 32
+#define BATCH_EVENTS 64
+#define BATCH_WALK   256      /* events that are read for one batch, also those of other rooms */
+#define SCREENING_NS 50000000 /* after this time, a batch waits for no further shared bans */
 #define UNCLAIMED_MS 250
 #define INDEX_LANE   (1U << 31) /* in the id of a task */
 
@@ -247,9 +251,13 @@ static bool is_wanted(const struct task *t)
 
 /* The state of a task. */
 struct copying {
+    struct lane ahead; /* the lane, once the batch is written */
     struct bridge_event event;
-    enum view_topic target;
     struct screening *screening; /* NULL: the event waits for no shared bans */
+    uint64_t began_ns;
+    size_t n; /* of the batch */
+    int64_t numbers[BATCH_EVENTS];
+    struct task_record records[BATCH_EVENTS];
 };
 
 static void copy_next(struct task *t);
@@ -257,22 +265,50 @@ static void copy_next(struct task *t);
 static void on_copied(struct task *t)
 {
     struct lane *lane = lane_of(t);
-    const struct copying *c = t->state;
+    struct copying *c = t->state;
     if (lane == NULL) {
         task_end(t, 0);
         return;
     }
-    if (t->write_verdict != VERDICT_OK && t->write_verdict != VERDICT_DUPLICATE) {
-        /* It stays rejected: an entry stays booked, without a notice. */
-        log_warn("bridge_rejected", "topic=%s partition=%u number=%lld verdict=%s",
-                 view_topic_names[lane->topic], lane->partition, (long long)c->event.number,
-                 verdict_name(t->write_verdict));
+    for (size_t i = 0; i < c->n; i++) {
+        enum verdict verdict = c->records[i].verdict;
+        if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) {
+            /* It stays rejected: an entry stays booked, without a notice. */
+            log_warn("bridge_rejected", "topic=%s partition=%u number=%lld verdict=%s",
+                     view_topic_names[lane->topic], lane->partition, (long long)c->numbers[i],
+                     verdict_name(verdict));
+        }
     }
-    lane->next = c->event.number + 1;
+    lane->next = c->ahead.next;
     copy_next(t);
 }
 
-static void write_event(void *task, bool is_banned)
+static void add_to_batch(struct copying *c)
+{
+    struct task_record *record = &c->records[c->n];
+    text_copy(record->key, sizeof(record->key), c->event.room);
+    record->value = c->event.record;
+    bytes_init(&c->event.record, RECORD_BYTES_MAX);
+    c->numbers[c->n++] = c->event.number;
+    c->ahead.next = c->event.number + 1;
+}
+
+/* What the ledger's next entry needs can depend on the records of those before it. */
+static bool is_batch_full(const struct copying *c)
+{
+    return c->n > 0 && (c->ahead.topic == VIEW_LEDGER || c->n == BATCH_EVENTS ||
+                        c->ahead.next - c->numbers[0] >= BATCH_WALK);
+}
+
+static void write_batch(struct task *t)
+{
+    struct copying *c = t->state;
+    task_write_all(t, c->ahead.target, c->records, c->n, on_copied);
+}
+
+static void fill_batch(struct task *t);
+
+static void on_screened(void *task, bool is_banned)
 {
     struct task *t = task;
     struct copying *c = t->state;
@@ -282,31 +318,62 @@ static void write_event(void *task, bool is_banned)
         task_end(t, rc);
         return;
     }
-    task_write_packed(t, c->target, c->event.room, &c->event.record, on_copied);
+    add_to_batch(c);
+    if (env_now_ns(t->node->env) - c->began_ns >= SCREENING_NS) {
+        write_batch(t);
+    } else {
+        fill_batch(t);
+    }
 }
 
 /* If another holder has copied many events, the task ends, and this node's walk continues in
  * slices. */
-static void copy_next(struct task *t)
+static void end_copying(struct task *t, int found)
+{
+    struct lane *lane = lane_of(t);
+    if (lane != NULL) {
+        lane->next = ((const struct copying *)t->state)->ahead.next;
+    }
+    task_end(t, found < 0 ? found : 0);
+}
+
+static void fill_batch(struct task *t)
 {
     const struct bridge *b = t->owner;
     struct copying *c = t->state;
-    struct lane *lane = lane_of(t);
+    while (!is_batch_full(c)) {
+        bytes_close(&c->event.record);
+        int found = find_missing(b, &c->ahead, &c->event);
+        if (found != FOUND_MISSING && c->n == 0) {
+            end_copying(t, found);
+            return;
+        }
+        if (found != FOUND_MISSING) {
+            break;
+        }
+        if (screening_is_needed(b->api->node, &c->event)) {
+            if (screening_start(b->api, &c->event, on_screened, t, &c->screening) != 0) {
+                task_end(t, WEIR_ENOMEM);
+            }
+            return;
+        }
+        add_to_batch(c);
+    }
+    write_batch(t);
+}
+
+static void copy_next(struct task *t)
+{
+    struct copying *c = t->state;
+    const struct lane *lane = lane_of(t);
     if (lane == NULL) {
         task_end(t, 0);
         return;
     }
-    int found = find_missing(b, lane, &c->event);
-    if (found != FOUND_MISSING) {
-        task_end(t, found < 0 ? found : 0);
-        return;
-    }
-    c->target = lane->target;
-    if (!screening_is_needed(b->api->node, &c->event)) {
-        write_event(t, false);
-    } else if (screening_start(b->api, &c->event, write_event, t, &c->screening) != 0) {
-        task_end(t, WEIR_ENOMEM);
-    }
+    c->ahead = *lane;
+    c->began_ns = env_now_ns(t->node->env);
+    c->n = 0;
+    fill_batch(t);
 }
 
 static void cleanup(struct task *t)
@@ -314,6 +381,9 @@ static void cleanup(struct task *t)
     struct copying *c = t->state;
     screening_cancel(c->screening);
     bytes_close(&c->event.record);
+    for (size_t i = 0; i < c->n; i++) {
+        bytes_close(&c->records[i].value);
+    }
 }
 
 static const struct task_work copy_work = {.kind = TASK_BRIDGE,

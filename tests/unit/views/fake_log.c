@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "clients/log/binding.h"
+#include "clients/log/together.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/views.h"
@@ -251,6 +252,17 @@ int __wrap_weir_produce(struct weir_client *client, const char *topic, uint32_t 
     acks[n_acks++] = req;
     schedule();
     return 0;
+}
+
+/* It replaces all of together.c, so it needs no --wrap. */
+bool together_with_last(struct weir_client *client, const char *topic, uint32_t partition,
+                        size_t bytes)
+{
+    (void)client;
+    (void)topic;
+    (void)partition;
+    (void)bytes;
+    return !fake_log.full_batches;
 }
 
 int __wrap_weir_consume(struct weir_client *client, const char *topic, uint32_t partition,

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "clients/log/client_priv.h"
+#include "clients/log/together.h"
 #include "harness.h"
 
 static bool is_stored;
@@ -59,11 +60,29 @@ static void weir_produce__holds_the_open_batch_of_a_busy_partition(void **state)
     harness_close(&h);
 }
 
+static void together_with_last__needs_an_open_batch_with_room(void **state)
+{
+    struct harness h;
+    (void)state;
+    harness_open(&h, "");
+    struct weir_client *client = harness_client(&h, &(struct weir_client_options){0});
+    send_record(client);
+    harness_run_until(&h, &is_stored);
+    assert_false(together_with_last(client, "one", 0, 1));
+    send_record(client);
+    assert_true(together_with_last(client, "one", 0, 1));
+    assert_false(together_with_last(client, "one", 0, client->options.batch_bytes_max));
+    harness_run_until(&h, &is_stored);
+    harness_free_client(&h, client);
+    harness_close(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(linger__lasts_to_the_end_of_a_period_that_follows_a_busy_one),
         cmocka_unit_test(weir_produce__holds_the_open_batch_of_a_busy_partition),
+        cmocka_unit_test(together_with_last__needs_an_open_batch_with_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

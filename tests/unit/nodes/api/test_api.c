@@ -20,6 +20,7 @@
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/role.h"
 #include "nodes/homes/homes.h"
+#include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
@@ -644,6 +645,37 @@ static void bridge__grants_the_badge_once(void **state)
     assert_int_equal(views_offset(node.views, VIEW_LEDGER, 0), 2);
 }
 
+static void on_followed(struct view_submit *submit, int status, enum verdict verdict)
+{
+    assert_int_equal(status, 0);
+    assert_int_equal(verdict, VERDICT_OK);
+    ++*(unsigned *)submit->data;
+}
+
+static void bridge__copies_follows_in_a_batch(void **state)
+{
+    struct view_submit submits[10];
+    Weir__FollowSet m = WEIR__FOLLOW_SET__INIT;
+    unsigned n_done = 0;
+    (void)state;
+    make_demo();
+    fake_log_rules("accounts", VIEW_RULES_6);
+    fake_log_rules("chat", VIEW_RULES_6);
+    fake_log.hold_acks = true;
+    m.user = (char[]){"alice"};
+    m.channel = (char[]){"demo"};
+    for (unsigned i = 0; i < 10; i++) {
+        m.follow = i % 2 == 0;
+        submits[i].data = &n_done;
+        assert_int_equal(views_submit_message(node.views, VIEW_ACCOUNTS, "alice", &m.base,
+                                              &submits[i], on_followed),
+                         0);
+    }
+    RUN_UNTIL(views_offset(node.views, VIEW_CHAT, 0) == 1 + 5);
+    fake_log_release();
+    RUN_UNTIL(n_done == 10);
+}
+
 static void views__return_offset_and_hash(void **state)
 {
     uint8_t hash[32];
@@ -756,6 +788,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(grant__repeated_returns_the_same_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(refund__is_booked_once_and_listed, setup, teardown),
         cmocka_unit_test_setup_teardown(bridge__grants_the_badge_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(bridge__copies_follows_in_a_batch, setup, teardown),
         cmocka_unit_test_setup_teardown(views__return_offset_and_hash, setup, teardown),
         cmocka_unit_test_setup_teardown(nodes__are_listed_with_their_public_urls, setup, teardown),
         cmocka_unit_test_setup_teardown(unknown_outcome__is_reported, setup, teardown),

@@ -7,6 +7,7 @@
 #include "base/metrics.h"
 #include "proto/accounts.pb-c.h"
 #include "records.h"
+#include "views/chat/room.h"
 
 static void room__shows_all_clients_the_same_events(void **state)
 {
@@ -467,6 +468,46 @@ static void slow_reader__is_dropped_and_resumes_at_its_position(void **state)
     client_free(c);
 }
 
+static void feed_copy(const char *kind, unsigned number)
+{
+    struct chat_draft d;
+    char user[16];
+    (void)snprintf(user, sizeof(user), "fan%u", number);
+    chat_draft(&d, "room", WEIR__CHAT_RECORD__BODY_COPY);
+    d.copy.number = number;
+    d.copy.kind = mutable(kind);
+    d.copy.user = user;
+    (void)feed(VIEW_CHAT, &d.record.base);
+}
+
+static void follows__are_sampled_apart_from_messages_and_all_reach_other_readers(void **state)
+{
+    (void)state;
+    const unsigned n_follows = 3 * config.chat_ring_messages;
+    config.chat_sample_per_s = 2;
+    feed_rules(VIEW_CHAT, VIEW_RULES_8);
+    struct client *bot = client_join(""), *page = client_join(",\"sample\":true");
+    (void)expect_message(bot, "joined");
+    (void)expect_message(page, "joined");
+    for (unsigned i = 0; i < n_follows; i++) {
+        feed_copy("follow", i);
+    }
+    feed_copy("title", n_follows);
+    now_ms -= CHAT_RATE_MS;
+    (void)feed_message("room", "alice", "welcome", "");
+    for (unsigned i = 0; i < n_follows; i++) {
+        (void)expect_message(bot, "follow");
+    }
+    (void)expect_message(bot, "title");
+    for (unsigned i = 0; i < 2 * config.chat_sample_per_s; i++) {
+        (void)expect_message(page, "follow");
+    }
+    (void)expect_message(page, "title");
+    (void)expect_message(page, "message");
+    client_free(bot);
+    client_free(page);
+}
+
 static void connection__may_be_in_many_rooms_and_leave_them(void **state)
 {
     (void)state;
@@ -600,6 +641,7 @@ int main(void)
         GATEWAY_TEST(resume__ahead_of_this_node_waits_until_its_view_has_passed),
         GATEWAY_TEST(resume__from_before_the_kept_history_reports_it),
         GATEWAY_TEST(slow_reader__is_dropped_and_resumes_at_its_position),
+        GATEWAY_TEST(follows__are_sampled_apart_from_messages_and_all_reach_other_readers),
         GATEWAY_TEST(connection__may_be_in_many_rooms_and_leave_them),
         GATEWAY_TEST(gateway__answers_requests_other_than_handshakes),
         GATEWAY_TEST(client__that_floods_is_rejected_and_then_disconnected),

@@ -5,6 +5,7 @@
 
 #include "nodes/common/task_queue.h"
 #include "nodes/homes/priv.h"
+#include "proto/chat.pb-c.h"
 
 #define KIND TASK_BRIDGE /* it has the shortest lease */
 #define IDS  4
@@ -217,6 +218,63 @@ static void task__offered_before_the_node_knows_the_homes_runs(void **state)
     stop_queue(0);
 }
 
+/* --- Records. Without a claim, the task writes no others. --- */
+
+static struct task_record records[3];
+static bool is_written;
+
+static void on_written(struct task *t)
+{
+    (void)t;
+    is_written = true;
+}
+
+static void write_records(void)
+{
+    start_queue(0);
+    offer(0, 1);
+    RUN_UNTIL(items[1].running != NULL);
+    for (unsigned i = 0; i < 3; i++) {
+        Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
+        event.number = i;
+        event.kind = (char[]){"title"};
+        bytes_init(&records[i].value, RECORD_BYTES_MAX);
+        record_pack(VIEW_CHAT, "demo", &event.base, &records[i].value, records[i].key);
+    }
+    is_written = false;
+    fake_log.hold_acks = true;
+    task_write_all(items[1].running, VIEW_CHAT, records, 3, on_written);
+    RUN_UNTIL(fake_log.n_produced > 0);
+}
+
+static void task_write_all__repeats_a_failed_batch(void **state)
+{
+    (void)state;
+    write_records();
+    assert_int_equal(fake_log.n_produced, 3);
+    fake_log.produce_status = WEIR_EUNKNOWN;
+    fake_log_release();
+    RUN_UNTIL(fake_log.n_produced >= 6);
+    assert_false(is_written);
+    fake_log.produce_status = 0;
+    RUN_UNTIL(is_written);
+    assert_int_equal(records[2].verdict, VERDICT_DUPLICATE);
+    finish(1);
+}
+
+static void task_write_all__begins_no_batch_before_the_last_is_stored(void **state)
+{
+    (void)state;
+    fake_log.full_batches = true;
+    write_records();
+    assert_int_equal(fake_log.n_produced, 1);
+    fake_log_release();
+    RUN_UNTIL(is_written);
+    assert_int_equal(fake_log.n_produced, 3);
+    assert_int_equal(records[2].verdict, VERDICT_OK);
+    finish(1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -230,6 +288,10 @@ int main(void)
         TEST(task__of_a_stopped_node_is_taken_over),
         TEST(task__that_cannot_renew_knows_that_its_lease_ends),
         cmocka_unit_test_setup_teardown(task__runs_without_a_claim_beside_older_nodes,
+                                        setup_with_older_nodes, teardown),
+        cmocka_unit_test_setup_teardown(task_write_all__repeats_a_failed_batch,
+                                        setup_with_older_nodes, teardown),
+        cmocka_unit_test_setup_teardown(task_write_all__begins_no_batch_before_the_last_is_stored,
                                         setup_with_older_nodes, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
