@@ -9,6 +9,7 @@
 
 #include "views/chat/erasure.h"
 #include "views/priv.h"
+#include "views/store/folder.h"
 
 #define DAY_MS          86400000ll
 #define INTERVAL_MS_MIN 1000
@@ -16,7 +17,7 @@
 #define KEY_SIZE        11
 
 /* Three days with the default retention of seven. */
-static int64_t interval_ms(const struct views *views, enum view_topic topic)
+int64_t views_erasure_interval_ms(const struct views *views, enum view_topic topic)
 {
     int64_t ms = views->compaction.retain_ms > 0 ? views->compaction.retain_ms * 3 / 7 : 3 * DAY_MS;
     return MAX(topic == VIEW_PRIVATE ? MIN(ms, DAY_MS) : ms, INTERVAL_MS_MIN);
@@ -34,7 +35,7 @@ static bool is_due(struct views *views, enum view_topic topic)
     uint8_t key[KEY_SIZE];
     struct bytes value;
     struct error err;
-    int64_t every_ms = interval_ms(views, topic);
+    int64_t every_ms = views_erasure_interval_ms(views, topic);
     if (views->ticks < MIN(START_TICKS, every_ms * 1000 / VIEW_TICK_US)) {
         return false;
     }

@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "views/priv.h"
 #include "views/rules.h"
+#include "views/store/folder.h"
 
 const struct view_ops *const view_ops_all[VIEW_TOPICS] = {
     [VIEW_ACCOUNTS] = &accounts_view, [VIEW_CHAT] = &chat_view,
@@ -440,6 +441,11 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
     consume_start(views);
     *ret_views = views;
     return 0;
+}
+
+const char *views_folder(const struct views *views)
+{
+    return views->dir;
 }
 
 static void views_finish(struct views *views)

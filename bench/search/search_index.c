@@ -1,17 +1,23 @@
-/* Time and memory of the search index: it is filled with names of made-up words, some of them
+/* Time, memory and file size of the search index: it is filled with names of made-up words, some of them
  * frequent, and asked as people type. Times are of the processor, as other programs may run.
  *
- *   search_index CHANNELS BROADCASTS */
+ *   search_index FOLDER CHANNELS BROADCASTS */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <time.h>
 
+#include <uv.h>
+
+#include "base/env_uv.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/search/index.h"
 
 #define WORDS    30000
 #define QUERIES  300 /* of each kind */
+#define CHANGES  1000
 #define START_MS 1700000000000ll
 #define LETTERS  24
 
@@ -78,7 +84,9 @@ static void add_channel(struct search_index *index, unsigned i)
     title_make(c.tags[0], sizeof(c.tags[0]), 1);
     title_make(c.tags[1], sizeof(c.tags[1]), 1);
     title_make(c.description, sizeof(c.description), 30);
-    check(search_index_channel(index, &c, c.name, "", i % 20 == 0, &err), &err);
+    struct search_channel channel = {.account = c, .live = i % 20 == 0};
+    memcpy(channel.display_name, c.name, sizeof(c.name));
+    check(search_index_channel(index, &channel, &err), &err);
 }
 
 static void add_broadcast(struct search_index *index, unsigned i, unsigned channels)
@@ -155,21 +163,60 @@ static long resident_kib(void)
     return kib;
 }
 
+static double file_mib(const char *folder)
+{
+    char path[4096];
+    struct stat st;
+    bool is_known =
+        str_format(path, sizeof(path), "%s/" SEARCH_FILE_NAME, folder) && stat(path, &st) == 0;
+    return is_known ? (double)st.st_size / (1 << 20) : 0;
+}
+
+static void measure_changes(struct search_index *index, const char *name, unsigned in_commit)
+{
+    struct error err = {0};
+    double begin = now_ms();
+    for (unsigned i = 1; i <= CHANGES; i++) {
+        add_channel(index, i);
+        if (i % in_commit == 0) {
+            check(search_index_commit(index, &err), &err);
+        }
+    }
+    printf("search.%s %.3f ms\n", name, (now_ms() - begin) / CHANGES);
+}
+
+/* A search may wait for one step. */
+static void measure_purge(struct search_index *index)
+{
+    struct error err = {0};
+    double begin = now_ms(), longest = 0;
+    check(search_index_begin_purge(index, START_MS, 1, &err), &err);
+    while (search_index_is_purging(index)) {
+        double before = now_ms();
+        check(search_index_purge_step(index, &err), &err);
+        longest = MAX(longest, now_ms() - before);
+    }
+    printf("search.purge %.0f ms\nsearch.purge_step.max %.1f ms\n", now_ms() - begin, longest);
+}
+
 int main(int argc, char **argv)
 {
     struct search_index *index = NULL;
     struct error err = {0};
-    if (argc != 3) {
-        fprintf(stderr, "usage: search_index CHANNELS BROADCASTS\n");
+    if (argc != 4) {
+        fprintf(stderr, "usage: search_index FOLDER CHANNELS BROADCASTS\n");
         return 2;
     }
-    unsigned channels = (unsigned)strtoul(argv[1], NULL, 10);
-    unsigned broadcasts = (unsigned)strtoul(argv[2], NULL, 10);
+    unsigned channels = (unsigned)strtoul(argv[2], NULL, 10);
+    unsigned broadcasts = (unsigned)strtoul(argv[3], NULL, 10);
+    uv_loop_t loop;
+    struct search_file file = {.folder = argv[1]};
+    check(uv_loop_init(&loop), &err);
+    check(env_uv_new(&loop, &file.env, &err), &err);
     words_make();
     long before_kib = resident_kib();
     double begin = now_ms();
-    check(search_index_open(NULL, &index, &err), &err);
-    check(search_index_begin(index, &err), &err);
+    check(search_index_create(&file, NULL, &index, &err), &err);
     for (unsigned i = 0; i < channels; i++) {
         add_channel(index, i);
     }
@@ -182,14 +229,14 @@ int main(int argc, char **argv)
     double completed = now_ms();
     printf("search.store %.0f ms\nsearch.complete %.0f ms\nsearch.memory %.1f MiB\n",
            stored - begin, completed - stored, (double)(resident_kib() - before_kib) / 1024);
+    printf("search.file %.1f MiB\n", file_mib(file.folder));
     for (enum kind kind = 0; kind < KINDS; kind++) {
         measure(index, kind);
     }
-    begin = now_ms();
-    for (unsigned i = 0; i < 1000; i++) {
-        add_channel(index, i);
-    }
-    printf("search.change %.3f ms\n", (now_ms() - begin) / 1000);
+    measure_changes(index, "change", 1);
+    measure_changes(index, "change_among_many", 50);
+    measure_purge(index);
     search_index_close(index);
+    env_uv_free(file.env);
     return 0;
 }

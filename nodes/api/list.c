@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
 #include "nodes/common/json/dump.h"
@@ -14,15 +15,29 @@
 #define BYTES_MAX   (256u << 20)
 #define PIECE_BYTES 16384 /* compressed at once */
 
+/* `next` must not reveal an item that the list hides, so such a cursor is sealed. */
+#define SEALED_MARK   '.'
+#define SEALED_MEMBER "list_after"
+
+struct shared_answer {
+    struct http_body *body; /* NULL: none yet */
+    uint64_t version;
+    struct api_list *maker; /* of the next one; NULL: none */
+    struct list waiting;    /* for it */
+};
+
 struct api_lists {
     unsigned n_running;
     struct view_listener listener;
-    uint64_t version;         /* grows when a channel changes */
-    struct http_body *shared; /* NULL: none yet */
-    uint64_t shared_version;
-    struct api_list *maker; /* of the next shared answer; NULL: none */
-    struct list waiting;    /* for it */
+    uint64_t version; /* grows when a channel changes */
+    struct shared_answer whole, capped;
 };
+
+static struct shared_answer *shared_answer_of(const struct api_list *l)
+{
+    struct api_lists *lists = l->req->api->lists;
+    return l->is_capped ? &lists->capped : &lists->whole;
+}
 
 bool api_list_spend(struct api_list *l, unsigned n)
 {
@@ -30,11 +45,26 @@ bool api_list_spend(struct api_list *l, unsigned n)
     return l->left == 0;
 }
 
+int api_list_skip(struct api_list *l, const char *cursor)
+{
+    (void)snprintf(l->cursor, sizeof(l->cursor), "%s", cursor);
+    /* Nodes before 0.4 can't read a sealed cursor. */
+    if (++l->n_skipped >= API_SKIPS_MAX && l->limit != 0 &&
+        views_support_all(l->views, VIEW_ACCOUNTS, VIEW_RULES_10)) {
+        l->more = l->is_cut = true;
+        return 1;
+    }
+    return api_list_spend(l, 1) ? 1 : 0;
+}
+
 int api_list_add(struct api_list *l, json_t *item, const char *cursor)
 {
     if (l->limit != 0 && l->n == l->limit) {
         json_decref(item);
         l->more = true;
+        if (l->n_skipped > 0) {
+            memcpy(l->cursor, l->listed, sizeof(l->cursor));
+        }
         return 1;
     }
     bool member = l->bracket == '{';
@@ -51,6 +81,7 @@ int api_list_add(struct api_list *l, json_t *item, const char *cursor)
     bytes_put(&l->out, text + member, len - 2 * member); /* without its braces */
     free(text);
     (void)snprintf(l->cursor, sizeof(l->cursor), "%s", cursor);
+    memcpy(l->listed, l->cursor, sizeof(l->listed));
     return api_list_spend(l, 1 + (unsigned)(len / ITEM_BYTES)) ? 1 : bytes_error(&l->out);
 }
 
@@ -91,6 +122,19 @@ static void list_pack(struct api_list *l, size_t least)
     }
 }
 
+static void put_next(struct api_list *l)
+{
+    char sealed[SEAL_TEXT_MAX];
+    if (!l->is_cut) {
+        bytes_printf(&l->out, ",\"next\":\"%s\"", l->cursor);
+    } else if (seal_to_text(&l->req->api->seal, json_pack("{s:s}", SEALED_MEMBER, l->cursor),
+                            sealed)) {
+        bytes_printf(&l->out, ",\"next\":\"%c%s\"", SEALED_MARK, sealed);
+    } else {
+        l->out.error = WEIR_ENOMEM;
+    }
+}
+
 static void close_text(struct api_list *l)
 {
     if (l->bracket != 0) {
@@ -99,11 +143,11 @@ static void close_text(struct api_list *l)
     if (l->end != NULL) {
         l->end(l);
     } else if (l->limit != 0 && l->more) {
-        bytes_printf(&l->out, ",\"next\":\"%s\"", l->cursor);
-    } else if (l->limit != 0) {
+        put_next(l);
+    } else if (l->limit != 0 && !l->is_capped) {
         bytes_printf(&l->out, ",\"next\":null");
     }
-    if (l->req->is_incomplete) {
+    if (l->req->is_incomplete || (l->is_capped && l->more)) {
         bytes_printf(&l->out, ",\"incomplete\":true");
     }
     bytes_put_u8(&l->out, '}');
@@ -112,7 +156,7 @@ static void close_text(struct api_list *l)
 
 static void finish(struct api_list *l)
 {
-    struct api_lists *lists = l->req->api->lists;
+    struct shared_answer *shared = shared_answer_of(l);
     close_text(l);
     if (!api_check(l->req, bytes_error(&l->out), l->what)) {
         return;
@@ -127,9 +171,9 @@ static void finish(struct api_list *l)
         http_body_set_gzip(body, http_gzip_join(l->pieces, l->n_pieces));
     }
     if (l->shared) {
-        http_body_unref(lists->shared);
-        lists->shared = http_body_ref(body);
-        lists->shared_version = l->version;
+        http_body_unref(shared->body);
+        shared->body = http_body_ref(body);
+        shared->version = l->version;
     }
     send_body(l, body);
     http_body_unref(body);
@@ -139,7 +183,7 @@ static void make_slice(struct api_request *req)
 {
     struct api_list *l = req->state;
     uint64_t begin_ns = env_now_ns(req->node->env);
-    bool awaited = l->shared && !list_empty(&req->api->lists->waiting);
+    bool awaited = l->shared && !list_empty(&shared_answer_of(l)->waiting);
     if (!api_is_awaited(req) && !awaited) {
         return;
     }
@@ -161,7 +205,7 @@ static void make_slice(struct api_request *req)
 static void release_list(void *list)
 {
     struct api_list *l = list;
-    struct api_lists *lists = l->req->api->lists;
+    struct shared_answer *shared = shared_answer_of(l);
     struct list waiting;
     bytes_close(&l->out);
     for (unsigned i = 0; i < l->n_pieces; i++) {
@@ -169,9 +213,9 @@ static void release_list(void *list)
     }
     free(l->pieces);
     list_init(&waiting);
-    if (lists->maker == l) {
-        lists->maker = NULL;
-        list_move_all(&waiting, &lists->waiting);
+    if (shared->maker == l) {
+        shared->maker = NULL;
+        list_move_all(&waiting, &shared->waiting);
     }
     while (!list_empty(&waiting)) {
         api_resume(list_entry(list_pop(&waiting), struct api_list, link)->req);
@@ -197,15 +241,15 @@ bool api_begin_slices(struct api_request *req)
 static void begin(struct api_request *req)
 {
     struct api_list *l = req->state;
-    struct api_lists *lists = req->api->lists;
-    if (l->shared && lists->shared != NULL && lists->shared_version >= l->version) {
-        send_body(l, lists->shared);
+    struct shared_answer *shared = shared_answer_of(l);
+    if (l->shared && shared->body != NULL && shared->version >= l->version) {
+        send_body(l, shared->body);
         return;
     }
-    if (l->shared && lists->maker != NULL) {
+    if (l->shared && shared->maker != NULL) {
         API_STEPS(req, begin);
         if (api_wait(req)) {
-            list_push_back(&lists->waiting, &l->link);
+            list_push_back(&shared->waiting, &l->link);
         }
         return;
     }
@@ -213,8 +257,8 @@ static void begin(struct api_request *req)
         return;
     }
     if (l->shared) {
-        lists->maker = l;
-        l->version = lists->version;
+        shared->maker = l;
+        l->version = req->api->lists->version;
     }
     if (api_own(req, l, release_list) != NULL) {
         bytes_printf(&l->out, "{\"%s\":%s", l->what, (const char[]){l->bracket, '\0'});
@@ -239,26 +283,49 @@ struct api_list *api_list(struct api_request *req, const char *what, char bracke
     return l;
 }
 
+/* False: it is no `next` of this cluster. */
+static bool cursor_parse(const struct api_request *req, const char *after,
+                         char ret_cursor[API_CURSOR_MAX])
+{
+    if (after[0] != SEALED_MARK) {
+        return str_copy(ret_cursor, API_CURSOR_MAX, after);
+    }
+    json_t *opened = seal_from_text(&req->api->seal, after + 1);
+    const char *cursor = json_string_value(json_object_get(opened, SEALED_MEMBER));
+    bool is_valid = cursor != NULL && str_copy(ret_cursor, API_CURSOR_MAX, cursor);
+    json_decref(opened);
+    return is_valid;
+}
+
 struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step)
 {
     const char *limit_text = api_query(req, "limit");
     const char *after = api_query(req, "after");
     uint64_t limit = API_PAGE_MAX;
+    char cursor[API_CURSOR_MAX] = "";
     if (!api_is_awaited(req)) {
         return NULL;
     }
     if (limit_text != NULL && (!api_number_parse(limit_text, API_PAGE_MAX, &limit) || limit == 0)) {
         api_error(req, 400, "malformed", "limit: a whole number from 1 to %d was expected",
                   API_PAGE_MAX);
-    } else if (after != NULL && strlen(after) >= API_CURSOR_MAX) {
+    } else if (after != NULL && !cursor_parse(req, after, cursor)) {
         api_error(req, 400, "malformed", "after: `next` of the page before was expected");
     }
     struct api_list *l = api_list(req, what, '[', step);
     if (l != NULL && (limit_text != NULL || after != NULL)) {
         l->limit = limit;
-        (void)snprintf(l->cursor, sizeof(l->cursor), "%s", after != NULL ? after : "");
+        memcpy(l->cursor, cursor, sizeof(l->cursor));
     }
     return l;
+}
+
+void api_list_cap(struct api_list *l)
+{
+    if (l->limit == 0) {
+        l->limit = API_PAGE_MAX;
+        l->is_capped = true;
+    }
 }
 
 /* --- The role's --- */
@@ -287,7 +354,8 @@ int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *e
     if (lists == NULL) {
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
-    list_init(&lists->waiting);
+    list_init(&lists->whole.waiting);
+    list_init(&lists->capped.waiting);
     lists->listener =
         (struct view_listener){.data = lists, .event = on_accounts, .skipped = on_skipped};
     views_listen(api->node->views, VIEW_ACCOUNTS, &lists->listener);
@@ -299,7 +367,8 @@ void api_lists_free(struct api_lists *lists)
 {
     if (lists != NULL) {
         views_unlisten(&lists->listener);
-        http_body_unref(lists->shared);
+        http_body_unref(lists->whole.body);
+        http_body_unref(lists->capped.body);
         free(lists);
     }
 }

@@ -10,6 +10,7 @@
 #include "nodes/api/request.h"
 
 #define API_PAGE_MAX   1000
+#define API_SKIPS_MAX  1000 /* of a page */
 #define API_CURSOR_MAX 64
 
 struct api_list;
@@ -36,13 +37,16 @@ struct api_list {
     uint64_t limit;
     char cursor[API_CURSOR_MAX];
 
-    uint64_t n;       /* items so far */
+    uint64_t n; /* items so far */
+    uint64_t n_skipped;
     struct bytes out; /* the answer so far: `end` appends to it */
 
     /* Internals */
     uint64_t version;
     unsigned left; /* items in this slice */
-    bool more, shared;
+    bool more, shared, is_capped;
+    bool is_cut;                    /* `cursor` is that of a skipped item */
+    char listed[API_CURSOR_MAX];    /* the cursor of the last item that was added */
     struct http_gzip_piece *pieces; /* of `out`, if it is shared */
     unsigned n_pieces;
     size_t packed;
@@ -56,14 +60,21 @@ struct api_list *api_list(struct api_request *req, const char *what, char bracke
 /* The same for an array with the query's `limit` (1 to 1000) and `after`. With either, the answer
  * is a page whose member `next` leads to the following page. */
 struct api_list *api_list_paged(struct api_request *req, const char *what, api_list_step step);
+/* Gives a paged list the greatest limit, if the query has none. An answer that this shortens has
+ * `next` and `incomplete`. */
+void api_list_cap(struct api_list *list);
 
 /* Takes ownership of the item; NULL: out of memory. 0: continue; 1: the slice or the page is full
  * (with `more`: the item belongs to the next page); negative: failed. Return any value but 0. */
 int api_list_add(struct api_list *list, json_t *item, const char *cursor);
+/* Passes an item that a filter leaves out. After API_SKIPS_MAX of them a page ends, however short
+ * it is. 0: continue; 1: return that. */
+int api_list_skip(struct api_list *list, const char *cursor);
 /* Counts work that added no item. True: the slice is over. */
 bool api_list_spend(struct api_list *list, unsigned n);
 
-/* One list may be `shared`: it is public, and is made once for each state of the channels. */
+/* One list may be `shared`: it is public, and is made once for each state of the channels, whole
+ * and capped. */
 struct api_lists;
 int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *err);
 void api_lists_free(struct api_lists *lists); /* may be NULL */

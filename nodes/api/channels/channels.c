@@ -1,24 +1,19 @@
 /* Channels, their texts and their stream keys. */
 #include "nodes/api/channels/channels.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-#include <sys/param.h>
 
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/channels/audience.h"
+#include "nodes/api/channels/listing.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/common/channel_look.h"
 #include "nodes/common/channel_settings.h"
-#include "nodes/common/shown_name.h"
 #include "views/accounts/addresses.h"
-#include "views/accounts/audience.h"
 #include "views/ledger/ledger.h"
 
 json_t *channel_json(const struct account_channel *ch)
@@ -286,77 +281,6 @@ void channels_in_use(struct api_request *req, json_t *list)
     }
 }
 
-/* "pt" includes "pt-BR". The empty text includes all. */
-static bool has_language(const struct account_channel *ch, const char *language)
-{
-    size_t n = strlen(language);
-    return n == 0 || (strncasecmp(ch->language, language, n) == 0 &&
-                      (ch->language[n] == '\0' || ch->language[n] == '-'));
-}
-
-static int list_channel(void *data, const struct account_channel *ch)
-{
-    struct api_list *l = data;
-    enum account_state state = accounts_channel_state(l->views, ch);
-    bool is_public = l->req->endpoint->right == API_ANYONE;
-    const char *language = l->state;
-    bool is_hidden = state == ACCOUNT_SUSPENDED || !accounts_channel_is_listed(l->views, ch->name);
-    if ((is_public && is_hidden) ||
-        (language != NULL && (state == ACCOUNT_CLOSED || !has_language(ch, language)))) {
-        memcpy(l->cursor, ch->name, sizeof(ch->name));
-        return api_list_spend(l, 1);
-    }
-    json_t *json = channel_json(ch);
-    if (is_public && !accounts_live_is_listed(l->views, ch->name)) {
-        channel_hide_title(json);
-    }
-    if (!l->shared) { /* that answer outlasts a change of the name */
-        shown_name_add(l->views, ch->owner, json, "owner_shown_name");
-    }
-    if (!is_public) {
-        (void)json_object_set_new(json, "state",
-                                  json_string(accounts_channel_word(l->views, ch->name)));
-    }
-    return api_list_add(l, json, ch->name);
-}
-
-static int channels_step(struct api_list *l)
-{
-    return accounts_channels_after(l->views, l->cursor, list_channel, l);
-}
-
-static int named_step(struct api_list *l)
-{
-    struct account_channel ch;
-    int rc = accounts_channel(l->views, l->channel, &ch);
-    rc = rc == 0 ? list_channel(l, &ch) : rc;
-    return rc == WEIR_ENOTFOUND ? 0 : MIN(rc, 0);
-}
-
-static void get_channels(struct api_request *req)
-{
-    const char *given = api_query(req, "language");
-    char *language = given != NULL ? api_own(req, strdup(given), free) : NULL;
-    struct api_list *list = api_list_paged(req, "channels", channels_step);
-    if (list != NULL) {
-        list->state = language;
-        list->shared = list->limit == 0 && given == NULL && req->endpoint->right == API_ANYONE;
-    }
-}
-
-static void get_any_channels(struct api_request *req)
-{
-    const char *name = api_query(req, "name");
-    if (name == NULL) {
-        get_channels(req);
-        return;
-    }
-    struct api_list *list = api_list(req, "channels", '[', named_step);
-    if (list != NULL) {
-        api_name_parse(name, list->channel);
-    }
-}
-
 /* Public details of a channel. */
 static void get_channel(struct api_request *req)
 {
@@ -383,11 +307,11 @@ static void get_channel(struct api_request *req)
 }
 
 const struct endpoint api_channels[] = {
-    API_ROW(
-        "GET", "/api/channels", API_ANYONE, AT_ANY, UNCACHED, get_channels,
-        "limit?, after?, language?", "ChannelList",
-        "all channels; with `language`, the open ones of that language, or of any if it is empty",
-        .reach = REACH_INTERNAL),
+    API_ROW("GET", "/api/channels", API_ANYONE, AT_CHOSEN, UNCACHED, channels_list,
+            "limit?, after?, language?", "ChannelList",
+            "the public channels; with `language`, the open ones of that language, or of any if it "
+            "is empty",
+            .reach = REACH_INTERNAL),
     API_ROW("GET", "/api/channels/NAME", API_ANYONE, AT_HOME, UNCACHED, get_channel, "", "Channel",
             "a channel, with the numbers of its followers and subscribers"),
     API_ROW("POST", "/api/channels", API_USER, AT_ANY, NO_PURGE, post_channels, "name?, title?",
@@ -401,7 +325,7 @@ const struct endpoint api_channels[] = {
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/admin/channels", API_OPERATOR, AT_ANY, NO_PURGE, post_channels,
             "name, owner, title?", "201 ChannelTexts", "creates a channel"),
-    API_ROW("GET", "/api/admin/channels", API_STAFF, AT_ANY, UNCACHED, get_any_channels,
+    API_ROW("GET", "/api/admin/channels", API_STAFF, AT_ANY, UNCACHED, channels_list_for_staff,
             "limit?, after?, name?", "AdminChannelList", "all channels, with their `state`"),
     API_ROW("POST", "/api/admin/channels/NAME", API_OPERATOR, AT_HOME, NO_PURGE, post_any_channel,
             "title?, category?, language?, tags?, description?, owner?, reason?", "ChannelTexts",

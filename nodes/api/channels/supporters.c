@@ -26,12 +26,6 @@ static struct api_list *begin_list(struct api_request *req, const char *what, ap
     return list;
 }
 
-static int skip(struct api_list *l, const char *user)
-{
-    (void)snprintf(l->cursor, sizeof(l->cursor), "%s", user);
-    return api_list_spend(l, 1) ? 1 : 0;
-}
-
 static int add_person(struct api_list *l, const char *user, json_t *row)
 {
     shown_name_add(l->views, user, row, "shown_name");
@@ -45,7 +39,7 @@ static int add_follower(void *data, const char *user)
     struct api_list *l = data;
     int64_t since_ms = 0;
     if (accounts_user_state(l->views, user) != ACCOUNT_ACTIVE) {
-        return skip(l, user);
+        return api_list_skip(l, user);
     }
     (void)accounts_follow(l->views, user, l->channel, &since_ms);
     return add_person(l, user,
@@ -78,7 +72,7 @@ static int add_subscriber(void *data, const struct ledger_sub *stored)
     int64_t now_ms = api_now_ms(l->req);
     if (stored->expires_ms <= now_ms ||
         accounts_user_state(l->views, stored->user) != ACCOUNT_ACTIVE) {
-        return skip(l, stored->user);
+        return api_list_skip(l, stored->user);
     }
     const struct ledger_sub s = ledger_sub_at(l->views, stored, now_ms);
     return add_person(l, s.user,

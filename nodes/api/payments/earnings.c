@@ -81,8 +81,7 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
     (void)snprintf(cursor, sizeof(cursor), "%lld/%lld", (long long)e->append_ms,
                    (long long)e->offset + 1);
     if (!is_wanted(l->state, e, m)) {
-        memcpy(l->cursor, cursor, sizeof(l->cursor));
-        return api_list_spend(l, 1) ? 1 : 0;
+        return api_list_skip(l, cursor);
     }
     (void)api_list_spend(l, ENTRY_WORK);
     return api_list_add(l,

@@ -1,153 +1,19 @@
+/* Opens the index, and changes its rows. */
 #include "nodes/api/search/index_priv.h"
 
-#include <stdio.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include <sodium.h>
 
 #include "base/text/strbuf.h"
 #include "nodes/common/gate/words.h"
 
 #define ID_TRIES        65536
-#define LEAVING_OPS     1000 /* steps of SQLite between two looks at `leaving` */
+#define PROGRESS_OPS    16 /* steps of SQLite between two checks; FTS5 reads a page in a few */
 #define WORDS_BYTES_MAX 65536
-#define SQL_MAX         2048
-
-/* --- Tables --- */
-
-/* Without a journal a failed change can't be undone, and it isn't. */
-static const char tables[] =
-    "PRAGMA journal_mode = OFF;"
-    "PRAGMA secure_delete = OFF;"
-    "CREATE TABLE channel(id INTEGER PRIMARY KEY, name TEXT UNIQUE, owner TEXT, display_name TEXT,"
-    " title TEXT, category TEXT COLLATE normal, live INTEGER, title_words TEXT, name_words TEXT,"
-    " category_words TEXT, alias_words TEXT, tag_words TEXT, about_words TEXT);"
-    "CREATE INDEX channel_owner ON channel(owner);"
-    "CREATE INDEX channel_category ON channel(category);"
-    "CREATE TABLE broadcast(id INTEGER PRIMARY KEY, channel TEXT, broadcast INTEGER, title TEXT,"
-    " category TEXT, started_ms INTEGER, duration_ms INTEGER, has_thumbnail INTEGER,"
-    " title_words TEXT, channel_words TEXT, category_words TEXT, UNIQUE(channel, broadcast));"
-    "CREATE TABLE clip(id INTEGER PRIMARY KEY, channel TEXT, clip INTEGER, title_words TEXT,"
-    " channel_words TEXT, json TEXT, UNIQUE(channel, clip));";
-
-#define CHANNEL_COLUMNS                                                                            \
-    "title_words, name_words, category_words, alias_words, tag_words, about_words"
-#define BROADCAST_COLUMNS "title_words, channel_words, category_words"
-#define CLIP_COLUMNS      "title_words, channel_words"
-#define OPTIONS           "content_rowid = 'id', tokenize = 'ascii', columnsize = 0, prefix = '1 2 3 4'"
-
-/* Of a trigger's `row`: "new" or "old". */
-#define CHANNEL_VALUES(row)                                                                        \
-    row ".id, " row ".title_words, " row ".name_words, " row ".category_words, " row               \
-        ".alias_words, " row ".tag_words, " row ".about_words"
-#define BROADCAST_VALUES(row)                                                                      \
-    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words"
-#define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words"
-
-/* Names and titles correct typing mistakes. `change`: "1" or "-1". */
-#define CHANNEL_LEARN(row, change)                                                                 \
-    "SELECT learn(" row ".title_words, " change "), learn(" row ".name_words, " change "),"        \
-    " learn(" row ".category_words, " change ")"
-#define BROADCAST_LEARN(row, change)                                                               \
-    "SELECT learn(" row ".title_words, " change "), learn(" row ".category_words, " change ")"
-
-static const char channel_appears[] =
-    "BEGIN INSERT INTO channel_text(rowid, " CHANNEL_COLUMNS
-    ") VALUES(" CHANNEL_VALUES("new") ");" CHANNEL_LEARN("new", "1") "; END";
-static const char channel_disappears[] =
-    "BEGIN INSERT INTO channel_text(channel_text, rowid, " CHANNEL_COLUMNS ")"
-    " VALUES('delete', " CHANNEL_VALUES("old") ");" CHANNEL_LEARN("old", "-1") "; END";
-static const char broadcast_appears[] =
-    "BEGIN INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ")"
-    " VALUES(" BROADCAST_VALUES("new") ");" BROADCAST_LEARN("new", "1") "; END";
-static const char broadcast_disappears[] =
-    "BEGIN INSERT INTO broadcast_text(broadcast_text, rowid, " BROADCAST_COLUMNS ")"
-    " VALUES('delete', " BROADCAST_VALUES("old") ");" BROADCAST_LEARN("old", "-1") "; END";
-/* Any viewer writes titles of clips, so they correct no typing mistakes. */
-static const char clip_appears[] =
-    "BEGIN INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") VALUES(" CLIP_VALUES("new") "); END";
-static const char clip_disappears[] =
-    "BEGIN INSERT INTO clip_text(clip_text, rowid, " CLIP_COLUMNS ")"
-    " VALUES('delete', " CLIP_VALUES("old") "); END";
-
-/* Indexes all present rows in the order of their ids, then each change. */
-static const struct {
-    const char *sql, *then; /* one statement; `then` may be NULL */
-} completion[] = {
-    {"BEGIN", NULL},
-    {"CREATE VIRTUAL TABLE channel_text USING fts5(" CHANNEL_COLUMNS ", content = 'channel', ",
-     OPTIONS ")"},
-    {"CREATE VIRTUAL TABLE broadcast_text USING fts5(" BROADCAST_COLUMNS
-     ", content = 'broadcast', ",
-     OPTIONS ")"},
-    {"CREATE VIRTUAL TABLE clip_text USING fts5(" CLIP_COLUMNS ", content = 'clip', ", OPTIONS ")"},
-    {"INSERT INTO channel_text(rowid, " CHANNEL_COLUMNS ") SELECT id, " CHANNEL_COLUMNS,
-     " FROM channel WHERE display_name <> '' ORDER BY id"},
-    {"INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ") SELECT id, " BROADCAST_COLUMNS,
-     " FROM broadcast ORDER BY id"},
-    {"INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") SELECT id, " CLIP_COLUMNS,
-     " FROM clip ORDER BY id"},
-    {CHANNEL_LEARN("channel", "1"), " FROM channel WHERE display_name <> ''"},
-    {BROADCAST_LEARN("broadcast", "1"), " FROM broadcast"},
-    {"CREATE TRIGGER channel_added AFTER INSERT ON channel WHEN new.display_name <> '' ",
-     channel_appears},
-    {"CREATE TRIGGER channel_shown AFTER UPDATE ON channel"
-     " WHEN old.display_name = '' AND new.display_name <> '' ",
-     channel_appears},
-    {"CREATE TRIGGER channel_removed AFTER DELETE ON channel WHEN old.display_name <> '' ",
-     channel_disappears},
-    {"CREATE TRIGGER channel_hidden AFTER UPDATE ON channel"
-     " WHEN old.display_name <> '' AND new.display_name = '' ",
-     channel_disappears},
-    {"CREATE TRIGGER broadcast_added AFTER INSERT ON broadcast ", broadcast_appears},
-    {"CREATE TRIGGER broadcast_removed AFTER DELETE ON broadcast ", broadcast_disappears},
-    {"CREATE TRIGGER clip_added AFTER INSERT ON clip ", clip_appears},
-    {"CREATE TRIGGER clip_removed AFTER DELETE ON clip ", clip_disappears},
-    {"COMMIT", NULL},
-};
-
-static const char *const statements[SEARCH_STATEMENTS] = {
-    /* alias_words: the shown name, the name without its underscores, and the owner's. */
-    [SEARCH_CHANNEL_ADD] =
-        "INSERT OR IGNORE INTO channel VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, words(?5), words(?2),"
-        " words(?6), ltrim(words(?10) || ' ') || replace(?2, '_', '') || ' ' || words(?3),"
-        " words(?8), words(?9))",
-    [SEARCH_CHANNEL_REMOVE] = "DELETE FROM channel WHERE name = ?1",
-    [SEARCH_OWNER] = "UPDATE channel SET display_name = ?2 WHERE owner = ?1",
-    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7,"
-                             " ?8, words(?4), words(?2), words(?5))",
-    [SEARCH_BROADCAST_REMOVE] = "DELETE FROM broadcast WHERE channel = ?1 AND broadcast = ?2",
-    [SEARCH_CLIP_ADD] = "INSERT OR IGNORE INTO clip VALUES(?1, ?2, ?3, words(?4), words(?2), ?5)",
-    [SEARCH_CLIP_REMOVE] = "DELETE FROM clip WHERE channel = ?1 AND clip = ?2",
-    [SEARCH_BEGIN] = "BEGIN",
-    [SEARCH_COMMIT] = "COMMIT",
-    [SEARCH_CHANNELS_FIND] =
-        "SELECT channel.id, channel.title_words, channel.name_words, channel.category_words,"
-        " channel.alias_words, channel.tag_words, channel.about_words"
-        " FROM channel_text JOIN channel ON channel.id = channel_text.rowid"
-        " WHERE channel_text MATCH ?1 ORDER BY channel_text.rowid LIMIT ?2",
-    [SEARCH_CHANNEL_READ] =
-        "SELECT name, display_name, title, category, live FROM channel WHERE id = ?1",
-    /* The category behind another one, with the id of its first channel: a live one, if it has any. */
-    [SEARCH_CATEGORY_NEXT] = "SELECT id, category_words, category FROM channel"
-                             " WHERE category > ?1 ORDER BY category, id LIMIT 1",
-    [SEARCH_CATEGORY_READ] =
-        "SELECT category, (SELECT count(*) FROM channel live WHERE live.category = channel.category"
-        " AND live.id < ?2) FROM channel WHERE id = ?1",
-    [SEARCH_BROADCASTS_FIND] =
-        "SELECT broadcast.id, broadcast.title_words, broadcast.channel_words,"
-        " broadcast.category_words"
-        " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid"
-        " WHERE broadcast_text MATCH ?1 ORDER BY broadcast_text.rowid LIMIT ?2",
-    [SEARCH_BROADCAST_READ] =
-        "SELECT b.channel, coalesce(nullif(c.display_name, ''), b.channel), b.broadcast, b.title,"
-        " b.category, b.started_ms, b.duration_ms, b.has_thumbnail"
-        " FROM broadcast b LEFT JOIN channel c ON c.name = b.channel WHERE b.id = ?1",
-    [SEARCH_CLIPS_FIND] = "SELECT clip.id, clip.title_words, clip.channel_words"
-                          " FROM clip_text JOIN clip ON clip.id = clip_text.rowid"
-                          " WHERE clip_text MATCH ?1 ORDER BY clip_text.rowid LIMIT ?2",
-    [SEARCH_CLIP_READ] = "SELECT k.json, coalesce(nullif(c.display_name, ''), k.channel)"
-                         " FROM clip k LEFT JOIN channel c ON c.name = k.channel WHERE k.id = ?1",
-};
+#define UNLIMITED_PAGES 2048 /* 8 MiB */
 
 /* --- Functions for SQL --- */
 
@@ -173,81 +39,46 @@ static void words_function(sqlite3_context *context, int n, sqlite3_value **valu
     bytes_close(&words);
 }
 
-static char *normal_category(const char *text, int len)
-{
-    char category[ACCOUNT_CATEGORY_MAX + 1];
-    (void)snprintf(category, sizeof(category), "%.*s", len, len > 0 ? text : "");
-    return words_normal(category);
-}
-
-/* Spellings that differ only in letter case or blanks are one category. */
-static int compare_categories(void *data, int len_a, const void *a, int len_b, const void *b)
-{
-    (void)data;
-    if (len_a == len_b && (len_a == 0 || memcmp(a, b, (size_t)len_a) == 0)) {
-        return 0;
-    }
-    char *x = normal_category(a, len_a), *y = normal_category(b, len_b);
-    int order = strcmp(x != NULL ? x : "", y != NULL ? y : "");
-    free(x);
-    free(y);
-    return order;
-}
-
 /* learn(WORDS, CHANGE) */
 static void learn_function(sqlite3_context *context, int n, sqlite3_value **values)
 {
     struct search_index *index = sqlite3_user_data(context);
     const char *words = (const char *)sqlite3_value_text(values[0]);
     (void)n;
-    if (words == NULL ||
-        search_words_count(index->words, words, sqlite3_value_int(values[1])) != 0) {
+    if (words == NULL) {
         sqlite3_result_error_nomem(context);
+        return;
+    }
+    int code = search_words_count(index->words, words, sqlite3_value_int(values[1]));
+    if (code != SQLITE_OK) {
+        sqlite3_result_error_code(context, code);
     }
 }
 
 static int on_progress(void *data)
 {
     const struct search_index *index = data;
-    return atomic_load(index->leaving);
+    return (index->leaving != NULL && atomic_load(index->leaving)) ||
+           cpu_limit_is_reached(index->limit);
 }
 
 /* --- Opening --- */
 
-int search_index_error(struct search_index *index, struct error *err)
-{
-    int code = sqlite3_errcode(index->db) & 0xff;
-    int rc = code == SQLITE_NOMEM       ? WEIR_ENOMEM
-             : code == SQLITE_FULL      ? WEIR_ETOOBIG
-             : code == SQLITE_INTERRUPT ? WEIR_ECLOSED
-                                        : WEIR_EUNAVAILABLE;
-    return error_set(err, rc, "search index: %s", sqlite3_errmsg(index->db));
-}
-
 static int prepare(struct search_index *index, unsigned from, unsigned to, struct error *err)
 {
     for (unsigned i = from; i < to; i++) {
-        if (sqlite3_prepare_v3(index->db, statements[i], -1, SQLITE_PREPARE_PERSISTENT,
+        if (sqlite3_prepare_v3(index->db, search_statements[i], -1, SQLITE_PREPARE_PERSISTENT,
                                &index->statements[i], NULL) != SQLITE_OK) {
-            return search_index_error(index, err);
+            return search_db_error(index->db, err);
         }
     }
     return 0;
 }
 
-static int open_tables(struct search_index *index, struct error *err)
+static int add_functions(struct search_index *index, struct error *err)
 {
     const int flags = SQLITE_UTF8 | SQLITE_DETERMINISTIC;
-    char limit[64];
-    (void)snprintf(limit, sizeof(limit), "PRAGMA max_page_count = %d", SEARCH_PAGES_MAX);
-    if (sqlite3_open_v2(":memory:", &index->db,
-                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX,
-                        NULL) != SQLITE_OK) {
-        return search_index_error(index, err);
-    }
-    if (index->leaving != NULL) {
-        sqlite3_progress_handler(index->db, LEAVING_OPS, on_progress, index);
-    }
+    sqlite3_progress_handler(index->db, PROGRESS_OPS, on_progress, index);
     int rc = search_text_open(index->db, &index->text);
     if (rc != 0) {
         return error_set(err, rc, "search index: SQLite has no FTS5, or no memory is left");
@@ -255,32 +86,78 @@ static int open_tables(struct search_index *index, struct error *err)
     if (sqlite3_create_function(index->db, "words", 1, flags, index, words_function, NULL, NULL) !=
             SQLITE_OK ||
         sqlite3_create_function(index->db, "learn", 2, SQLITE_UTF8, index, learn_function, NULL,
-                                NULL) != SQLITE_OK ||
-        sqlite3_create_collation(index->db, "normal", SQLITE_UTF8, NULL, compare_categories) !=
-            SQLITE_OK ||
-        sqlite3_exec(index->db, limit, NULL, NULL, NULL) != SQLITE_OK ||
-        sqlite3_exec(index->db, tables, NULL, NULL, NULL) != SQLITE_OK) {
-        return search_index_error(index, err);
+                                NULL) != SQLITE_OK) {
+        return search_db_error(index->db, err);
     }
-    return prepare(index, 0, SEARCH_CHANNELS_FIND, err);
+    return 0;
 }
 
-int search_index_open(atomic_bool *leaving, struct search_index **ret_index, struct error *err)
+/* For completed tables. */
+static int prepare_queries(struct search_index *index, struct error *err)
+{
+    int rc = search_tables_add_triggers(index->db, err);
+    return rc == 0 ? prepare(index, SEARCH_CHANNELS_FIND, SEARCH_STATEMENTS, err) : rc;
+}
+
+static int create_database(struct search_index *index, struct error *err)
+{
+    int rc = search_file_create(&index->file, &index->db, err);
+    if (rc == 0) {
+        rc = search_index_begin(index, err);
+    }
+    return rc == 0 ? search_tables_create(index->db, err) : rc;
+}
+
+static int set_up(struct search_index *index, struct error *err)
+{
+    bool is_new = index->state == SEARCH_FILLING;
+    int rc = is_new ? create_database(index, err) : search_file_open(&index->file, &index->db, err);
+    if (rc == 0) {
+        rc = add_functions(index, err);
+    }
+    if (rc == 0) {
+        rc = search_tables_create_temporary(index->db, err);
+    }
+    if (rc == 0) {
+        rc = search_words_open(index->db, &index->words, err);
+    }
+    if (rc == 0) {
+        rc = prepare(index, 0, SEARCH_CHANNELS_FIND, err);
+    }
+    return rc == 0 && !is_new ? prepare_queries(index, err) : rc;
+}
+
+static int index_new(const struct search_file *file, atomic_bool *leaving, bool is_new,
+                     struct search_index **ret_index, struct error *err)
 {
     struct search_index *index = calloc(1, sizeof(*index));
     if (index == NULL) {
         return error_set(err, WEIR_ENOMEM, "search index: out of memory");
     }
+    index->file = *file;
     index->leaving = leaving;
-    index->words = search_words_new();
-    int rc = index->words == NULL ? error_set(err, WEIR_ENOMEM, "search index: out of memory")
-                                  : open_tables(index, err);
+    index->state = is_new ? SEARCH_FILLING : SEARCH_RESUMING;
+    index->query_ns = SEARCH_TIME_NS;
+    index->unlimited_pages = UNLIMITED_PAGES;
+    int rc = set_up(index, err);
     if (rc != 0) {
         search_index_close(index);
         return rc;
     }
     *ret_index = index;
     return 0;
+}
+
+int search_index_create(const struct search_file *file, atomic_bool *leaving,
+                        struct search_index **ret_index, struct error *err)
+{
+    return index_new(file, leaving, true, ret_index, err);
+}
+
+int search_index_open(const struct search_file *file, atomic_bool *leaving,
+                      struct search_index **ret_index, struct error *err)
+{
+    return index_new(file, leaving, false, ret_index, err);
 }
 
 void search_index_close(struct search_index *index)
@@ -291,26 +168,175 @@ void search_index_close(struct search_index *index)
     for (unsigned i = 0; i < SEARCH_STATEMENTS; i++) {
         (void)sqlite3_finalize(index->statements[i]);
     }
+    search_words_close(index->words);
     search_text_close(index->text);
     (void)sqlite3_close(index->db);
-    search_words_free(index->words);
     free(index);
 }
 
-/* --- Changes --- */
+/* --- Transactions --- */
 
-static int run(struct search_index *index, enum search_statement which, struct error *err)
+static bool is_in_transaction(const struct search_index *index)
+{
+    return sqlite3_get_autocommit(index->db) == 0;
+}
+
+int search_index_begin(struct search_index *index, struct error *err)
+{
+    if (is_in_transaction(index)) {
+        return 0;
+    }
+    int rc = search_db_run(index->db, "BEGIN", err);
+    return rc == 0 ? search_file_limit_growth(&index->file, index->db, err) : rc;
+}
+
+/* A new index is one transaction, so that each page is written about once. */
+int search_index_commit(struct search_index *index, struct error *err)
+{
+    if (index->state == SEARCH_FILLING) {
+        return search_file_limit_growth(&index->file, index->db, err);
+    }
+    if (!is_in_transaction(index)) {
+        return 0;
+    }
+    int rc = 0;
+    for (enum search_statement s = SEARCH_GONE_APPLY; rc == 0 && s <= SEARCH_NEW_CLEAR; s++) {
+        rc = search_index_run(index, s, err);
+    }
+    return rc == 0 ? search_db_run(index->db, "COMMIT", err) : rc;
+}
+
+/* The same as search_index_run. *ret_first is the first value of the row, if there is one. */
+static int run(struct search_index *index, enum search_statement which, int64_t *ret_first,
+               struct error *err)
 {
     sqlite3_stmt *stmt = index->statements[which];
+    int rc = search_index_begin(index, err);
+    if (rc != 0) {
+        return rc;
+    }
     int code = sqlite3_step(stmt);
-    int rc = code == SQLITE_DONE || code == SQLITE_ROW ? 0 : search_index_error(index, err);
+    if (code == SQLITE_ROW) {
+        *ret_first = sqlite3_column_int64(stmt, 0);
+        rc = 1;
+    } else if (code != SQLITE_DONE) {
+        rc = search_db_error(index->db, err);
+    }
     (void)sqlite3_reset(stmt);
     return rc;
 }
 
-static void bind_text(sqlite3_stmt *stmt, int at, const char *text)
+int search_index_run(struct search_index *index, enum search_statement which, struct error *err)
 {
-    (void)sqlite3_bind_text(stmt, at, text, -1, SQLITE_STATIC);
+    int64_t first = 0;
+    return run(index, which, &first, err);
+}
+
+/* --- Rows --- */
+
+struct row {
+    enum search_kind kind;
+    const char *channel;
+    uint64_t number; /* of a broadcast or a clip */
+    int64_t id;      /* or the first free one behind it */
+    crypto_generichash_state content;
+};
+
+static const struct {
+    enum search_statement same, remove, add;
+} statements_of[] = {
+    [SEARCH_CHANNEL] = {SEARCH_CHANNEL_SAME, SEARCH_CHANNEL_REMOVE, SEARCH_CHANNEL_ADD},
+    [SEARCH_BROADCAST] = {SEARCH_BROADCAST_SAME, SEARCH_BROADCAST_REMOVE, SEARCH_BROADCAST_ADD},
+    [SEARCH_CLIP] = {SEARCH_CLIP_SAME, SEARCH_CLIP_REMOVE, SEARCH_CLIP_ADD},
+};
+
+static sqlite3_stmt *bind_key(struct search_index *index, enum search_statement which,
+                              const struct row *row)
+{
+    sqlite3_stmt *stmt = index->statements[which];
+    (void)sqlite3_bind_text(stmt, 1, row->channel, -1, SQLITE_STATIC);
+    if (row->kind != SEARCH_CHANNEL) {
+        (void)sqlite3_bind_int64(stmt, 2, (int64_t)row->number);
+    }
+    return stmt;
+}
+
+static void digest_number(struct row *row, int64_t number)
+{
+    uint8_t bytes[8];
+    store_le64(bytes, (uint64_t)number);
+    (void)crypto_generichash_update(&row->content, bytes, sizeof(bytes));
+}
+
+static void row_begin(struct row *row)
+{
+    (void)crypto_generichash_init(&row->content, NULL, 0, crypto_generichash_BYTES_MIN);
+    digest_number(row, row->id);
+}
+
+/* These two set a parameter of the kind's ADD. `text` may be NULL. */
+static void row_text(struct search_index *index, struct row *row, int at, const char *text)
+{
+    const char *content = text != NULL ? text : "";
+    (void)sqlite3_bind_text(index->statements[statements_of[row->kind].add], at, text, -1,
+                            SQLITE_STATIC);
+    (void)crypto_generichash_update(&row->content, (const uint8_t *)content, strlen(content) + 1);
+}
+
+static void row_number(struct search_index *index, struct row *row, int at, int64_t number)
+{
+    (void)sqlite3_bind_int64(index->statements[statements_of[row->kind].add], at, number);
+    digest_number(row, number);
+}
+
+static int row_remove(struct search_index *index, const struct row *row, struct error *err)
+{
+    enum search_statement which = statements_of[row->kind].remove;
+    (void)bind_key(index, which, row);
+    return search_index_run(index, which, err);
+}
+
+/* Advances row->id to the first free one. */
+static int row_add(struct search_index *index, struct row *row, int64_t digest, struct error *err)
+{
+    enum search_statement which = statements_of[row->kind].add;
+    sqlite3_stmt *stmt = bind_key(index, which, row);
+    (void)sqlite3_bind_int64(stmt, 3, digest);
+    for (unsigned i = 0; i < ID_TRIES; i++, row->id++) {
+        (void)sqlite3_bind_int64(stmt, sqlite3_bind_parameter_count(stmt), row->id);
+        int rc = search_index_run(index, which, err);
+        if (rc != 0 || sqlite3_changes(index->db) > 0) {
+            return rc;
+        }
+    }
+    return error_set(err, WEIR_ETOOBIG, "search index: no id is free");
+}
+
+static int row_mark_seen(struct search_index *index, const struct row *row, struct error *err)
+{
+    if (index->state != SEARCH_RESUMING || row->id >= SEARCH_NOT_LIVE) {
+        return 0;
+    }
+    (void)sqlite3_bind_int(index->statements[SEARCH_SEEN_ADD], 1, (int)row->kind);
+    (void)sqlite3_bind_int64(index->statements[SEARCH_SEEN_ADD], 2, row->id);
+    return search_index_run(index, SEARCH_SEEN_ADD, err);
+}
+
+static int row_put(struct search_index *index, struct row *row, struct error *err)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    (void)crypto_generichash_final(&row->content, hash, sizeof(hash));
+    int64_t digest = (int64_t)load_le64(hash);
+    enum search_statement same = statements_of[row->kind].same;
+    (void)sqlite3_bind_int64(bind_key(index, same, row), 3, digest);
+    int rc = run(index, same, &row->id, err);
+    if (rc == 0) {
+        rc = row_remove(index, row, err);
+    }
+    if (rc == 0) {
+        rc = row_add(index, row, digest, err);
+    }
+    return rc < 0 ? rc : row_mark_seen(index, row, err);
 }
 
 static int64_t hash_of(const char *name, uint64_t id)
@@ -322,125 +348,173 @@ static int64_t hash_of(const char *name, uint64_t id)
     return (int64_t)(hash >> (64 - SEARCH_HASH_BITS));
 }
 
+/* --- Channels --- */
+
+bool search_language_key(const char *language, unsigned n_parts,
+                         char ret_key[ACCOUNT_LANGUAGE_MAX + 1])
+{
+    unsigned part = 1;
+    size_t len = 0;
+    for (; len < ACCOUNT_LANGUAGE_MAX && language[len] != '\0'; len++) {
+        if (language[len] == '-' && part++ == n_parts) {
+            break;
+        }
+        ret_key[len] = (char)tolower((uint8_t)language[len]);
+    }
+    ret_key[len] = '\0';
+    return len > 0 && part >= n_parts;
+}
+
+/* Spellings that differ only in letter case or blanks are one category. */
+static int bind_category_id(sqlite3_stmt *stmt, int at, const char *category, struct error *err)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    char *normal = words_normal(category);
+    if (normal == NULL) {
+        return error_set(err, WEIR_ENOMEM, "search index: out of memory");
+    }
+    if (normal[0] == '\0') {
+        (void)sqlite3_bind_null(stmt, at);
+    } else {
+        (void)crypto_generichash(hash, sizeof(hash), (uint8_t *)normal, strlen(normal), NULL, 0);
+        (void)sqlite3_bind_int64(stmt, at, (int64_t)(load_le64(hash) % SEARCH_NOT_LIVE));
+    }
+    free(normal);
+    return 0;
+}
+
+int search_index_channel(struct search_index *index, const struct search_channel *channel,
+                         struct error *err)
+{
+    const struct account_channel *c = &channel->account;
+    char language[ACCOUNT_LANGUAGE_MAX + 1], dialect[ACCOUNT_LANGUAGE_MAX + 1];
+    char tags[ACCOUNT_TAGS_MAX * (ACCOUNT_TAG_MAX + 1) + 1] = "";
+    struct strbuf b = strbuf_over(tags, sizeof(tags));
+    for (uint32_t i = 0; i < c->n_tags; i++) {
+        strbuf_printf(&b, "%s ", c->tags[i]);
+    }
+    struct row row = {.kind = SEARCH_CHANNEL, .channel = c->name};
+    row.id = (channel->live ? 0 : SEARCH_NOT_LIVE) + (c->created_ms / 1000 << SEARCH_HASH_BITS) +
+             hash_of(c->name, 0);
+    row_begin(&row);
+    row_text(index, &row, 4, c->owner);
+    row_number(index, &row, 5, channel->partition);
+    row_text(index, &row, 6, search_language_key(c->language, 1, language) ? language : NULL);
+    row_text(index, &row, 7, search_language_key(c->language, 2, dialect) ? dialect : NULL);
+    row_text(index, &row, 9, channel->display_name);
+    row_text(index, &row, 10, c->title);
+    row_text(index, &row, 11, c->category);
+    row_text(index, &row, 12, channel->shown_name);
+    row_text(index, &row, 13, tags);
+    row_text(index, &row, 14, c->description);
+    int rc = bind_category_id(index->statements[SEARCH_CHANNEL_ADD], 8, c->category, err);
+    return rc == 0 ? row_put(index, &row, err) : rc;
+}
+
+int search_index_remove_channel(struct search_index *index, const char *name, struct error *err)
+{
+    return row_remove(index, &(struct row){.kind = SEARCH_CHANNEL, .channel = name}, err);
+}
+
+int search_index_remove_channels_of(struct search_index *index, const char *owner,
+                                    struct error *err)
+{
+    (void)sqlite3_bind_text(index->statements[SEARCH_OWNER_REMOVE], 1, owner, -1, SQLITE_STATIC);
+    return search_index_run(index, SEARCH_OWNER_REMOVE, err);
+}
+
+/* --- Broadcasts and clips --- */
+
 static int64_t newest_first(int64_t ms, const char *channel, uint64_t id)
 {
     return ((SEARCH_END_S - ms / 1000) << SEARCH_HASH_BITS) + hash_of(channel, id);
 }
 
-/* Inserts the bound row under the first free id from `id` on. */
-static int add_row(struct search_index *index, enum search_statement which, int64_t id,
-                   struct error *err)
+int search_index_broadcast(struct search_index *index, const struct search_broadcast *b,
+                           struct error *err)
 {
-    sqlite3_stmt *stmt = index->statements[which];
-    int rc = 0;
-    for (unsigned i = 0; i < ID_TRIES && rc == 0; i++) {
-        (void)sqlite3_bind_int64(stmt, 1, id + i);
-        rc = run(index, which, err);
-        if (rc == 0 && sqlite3_changes(index->db) > 0) {
-            return 0;
-        }
-    }
-    return rc != 0 ? rc : error_set(err, WEIR_ETOOBIG, "search index: no id is free");
-}
-
-int search_index_channel(struct search_index *index, const struct account_channel *channel,
-                         const char *display_name, const char *shown_name, bool live,
-                         struct error *err)
-{
-    sqlite3_stmt *stmt = index->statements[SEARCH_CHANNEL_ADD];
-    char tags[ACCOUNT_TAGS_MAX * (ACCOUNT_TAG_MAX + 1) + 1] = "";
-    struct strbuf b = strbuf_over(tags, sizeof(tags));
-    for (uint32_t i = 0; i < channel->n_tags; i++) {
-        strbuf_printf(&b, "%s ", channel->tags[i]);
-    }
-    bind_text(index->statements[SEARCH_CHANNEL_REMOVE], 1, channel->name);
-    bind_text(stmt, 2, channel->name);
-    bind_text(stmt, 3, channel->owner);
-    bind_text(stmt, 4, display_name);
-    bind_text(stmt, 5, channel->title);
-    bind_text(stmt, 6, channel->category);
-    (void)sqlite3_bind_int(stmt, 7, live);
-    bind_text(stmt, 8, tags);
-    bind_text(stmt, 9, channel->description);
-    bind_text(stmt, 10, shown_name);
-    int64_t id = (live ? 0 : SEARCH_NOT_LIVE) + (channel->created_ms / 1000 << SEARCH_HASH_BITS) +
-                 hash_of(channel->name, 0);
-    int rc = run(index, SEARCH_CHANNEL_REMOVE, err);
-    return rc == 0 ? add_row(index, SEARCH_CHANNEL_ADD, id, err) : rc;
-}
-
-int search_index_owner(struct search_index *index, const char *owner, const char *display_name,
-                       struct error *err)
-{
-    bind_text(index->statements[SEARCH_OWNER], 1, owner);
-    bind_text(index->statements[SEARCH_OWNER], 2, display_name);
-    return run(index, SEARCH_OWNER, err);
+    struct row row = {.kind = SEARCH_BROADCAST, .channel = b->channel, .number = b->id};
+    row.id = newest_first(b->started_ms, b->channel, b->id);
+    row_begin(&row);
+    row_text(index, &row, 4, b->title);
+    row_text(index, &row, 5, b->category);
+    row_number(index, &row, 6, b->started_ms);
+    row_number(index, &row, 7, b->duration_ms);
+    row_number(index, &row, 8, b->has_thumbnail);
+    return row_put(index, &row, err);
 }
 
 int search_index_remove_broadcast(struct search_index *index, const char *channel, uint64_t id,
                                   struct error *err)
 {
-    sqlite3_stmt *stmt = index->statements[SEARCH_BROADCAST_REMOVE];
-    bind_text(stmt, 1, channel);
-    (void)sqlite3_bind_int64(stmt, 2, (int64_t)id);
-    return run(index, SEARCH_BROADCAST_REMOVE, err);
+    const struct row row = {.kind = SEARCH_BROADCAST, .channel = channel, .number = id};
+    return row_remove(index, &row, err);
 }
 
-int search_index_broadcast(struct search_index *index, const struct search_broadcast *b,
-                           struct error *err)
+int search_index_clip(struct search_index *index, const struct search_clip *clip, struct error *err)
 {
-    sqlite3_stmt *stmt = index->statements[SEARCH_BROADCAST_ADD];
-    int64_t id = newest_first(b->started_ms, b->channel, b->id);
-    bind_text(stmt, 2, b->channel);
-    (void)sqlite3_bind_int64(stmt, 3, (int64_t)b->id);
-    bind_text(stmt, 4, b->title);
-    bind_text(stmt, 5, b->category);
-    (void)sqlite3_bind_int64(stmt, 6, b->started_ms);
-    (void)sqlite3_bind_int64(stmt, 7, b->duration_ms);
-    (void)sqlite3_bind_int(stmt, 8, b->has_thumbnail);
-    int rc = search_index_remove_broadcast(index, b->channel, b->id, err);
-    return rc == 0 ? add_row(index, SEARCH_BROADCAST_ADD, id, err) : rc;
+    struct row row = {.kind = SEARCH_CLIP, .channel = clip->channel, .number = clip->id};
+    row.id = newest_first(clip->created_ms, clip->channel, clip->id);
+    row_begin(&row);
+    row_text(index, &row, 4, clip->title);
+    row_text(index, &row, 5, clip->json);
+    return row_put(index, &row, err);
 }
 
 int search_index_remove_clip(struct search_index *index, const char *channel, uint64_t id,
                              struct error *err)
 {
-    bind_text(index->statements[SEARCH_CLIP_REMOVE], 1, channel);
-    (void)sqlite3_bind_int64(index->statements[SEARCH_CLIP_REMOVE], 2, (int64_t)id);
-    return run(index, SEARCH_CLIP_REMOVE, err);
+    const struct row row = {.kind = SEARCH_CLIP, .channel = channel, .number = id};
+    return row_remove(index, &row, err);
 }
 
-int search_index_clip(struct search_index *index, const struct search_clip *clip, struct error *err)
+/* --- Completing --- */
+
+static int complete_new(struct search_index *index, struct error *err)
 {
-    sqlite3_stmt *stmt = index->statements[SEARCH_CLIP_ADD];
-    int64_t id = newest_first(clip->created_ms, clip->channel, clip->id);
-    bind_text(stmt, 2, clip->channel);
-    (void)sqlite3_bind_int64(stmt, 3, (int64_t)clip->id);
-    bind_text(stmt, 4, clip->title);
-    bind_text(stmt, 5, clip->json);
-    int rc = search_index_remove_clip(index, clip->channel, clip->id, err);
-    return rc == 0 ? add_row(index, SEARCH_CLIP_ADD, id, err) : rc;
+    int rc = search_tables_complete(index->db, err);
+    if (rc == 0) {
+        rc = search_db_run(index->db, "COMMIT", err);
+    }
+    if (rc == 0) {
+        rc = search_file_complete(&index->file, index->db, err);
+    }
+    return rc == 0 ? prepare_queries(index, err) : rc;
 }
 
-int search_index_begin(struct search_index *index, struct error *err)
+/* A channel whose new id is taken tries the next one. */
+static int end_unseen_streams(struct search_index *index, struct error *err)
 {
-    return run(index, SEARCH_BEGIN, err);
+    for (int i = 0; i < ID_TRIES; i++) {
+        int rc = search_index_run(index, SEARCH_LIVE_UNSEEN, err);
+        if (rc <= 0) {
+            return rc;
+        }
+        (void)sqlite3_bind_int(index->statements[SEARCH_LIVE_END], 1, i);
+        rc = search_index_run(index, SEARCH_LIVE_END, err);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return error_set(err, WEIR_ETOOBIG, "search index: no id is free");
 }
 
-int search_index_commit(struct search_index *index, struct error *err)
+static int complete_opened(struct search_index *index, struct error *err)
 {
-    return run(index, SEARCH_COMMIT, err);
+    int rc = end_unseen_streams(index, err);
+    if (rc == 0) {
+        rc = search_tables_drop_unseen(index->db, err);
+    }
+    if (rc == 0) {
+        rc = search_db_run(index->db, "DELETE FROM seen", err);
+    }
+    return rc == 0 ? search_index_commit(index, err) : rc;
 }
 
 int search_index_complete(struct search_index *index, struct error *err)
 {
-    char sql[SQL_MAX];
-    for (size_t i = 0; i < sizeof(completion) / sizeof(completion[0]); i++) {
-        const char *then = completion[i].then;
-        (void)snprintf(sql, sizeof(sql), "%s%s", completion[i].sql, then == NULL ? "" : then);
-        if (sqlite3_exec(index->db, sql, NULL, NULL, NULL) != SQLITE_OK) {
-            return search_index_error(index, err);
-        }
-    }
-    return prepare(index, SEARCH_CHANNELS_FIND, SEARCH_STATEMENTS, err);
+    int rc =
+        index->state == SEARCH_FILLING ? complete_new(index, err) : complete_opened(index, err);
+    index->state = SEARCH_COMPLETED;
+    return rc;
 }

@@ -1,8 +1,13 @@
-/* The search index: channels, past broadcasts and clips in SQLite, in memory.
+/* The search index: channels, past broadcasts and clips in SQLite (nodes/api/search/file.h).
  *
- * It is filled in two steps. Changes before search_index_complete are only stored; that call then
- * indexes them in order, which is several times faster. After a failed change the index is
- * inconsistent and must be closed. One thread at a time; nothing here knows the loop. */
+ *     create --- changes are only stored ---------------+
+ *                                                       +--- complete ---> queries and changes
+ *     open ----- the directory's entries are put again -+
+ *
+ * Completing a new index indexes its rows in order, which is several times faster than one by one.
+ * Completing an opened one drops the broadcasts, clips and live states that were not put again.
+ * Putting what is already there writes nothing. After a failed change the index must be closed.
+ * One thread at a time; nothing here knows the loop. */
 #ifndef NODES_API_SEARCH_INDEX_H
 #define NODES_API_SEARCH_INDEX_H
 
@@ -10,28 +15,41 @@
 
 #include <jansson.h>
 
+#include "nodes/api/search/file.h"
+#include "nodes/api/search/position.h"
 #include "nodes/api/search/text.h"
+#include "nodes/common/shown_name.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 #include "views/recording/recording.h"
 
 #define SEARCH_RESULTS_MAX   50
 #define SEARCH_CLIP_JSON_MAX 4095
-#define SEARCH_PAGES_MAX     262144 /* of 4 KiB: 1 GiB */
 
 struct search_index;
 /* `leaving` (may be NULL) ends running calls once it is true. */
-int search_index_open(atomic_bool *leaving, struct search_index **ret_index, struct error *err);
+int search_index_create(const struct search_file *file, atomic_bool *leaving,
+                        struct search_index **ret_index, struct error *err);
+/* Errors are as in search_file_open. */
+int search_index_open(const struct search_file *file, atomic_bool *leaving,
+                      struct search_index **ret_index, struct error *err);
+/* Changes since the last search_index_commit are lost. */
 void search_index_close(struct search_index *index); /* may be NULL */
 
-/* Adds or replaces a channel. `display_name` is its owner's; "": the owner does not exist, and the
- * channel is not found. `shown_name` is the owner's too, or "". */
-int search_index_channel(struct search_index *index, const struct account_channel *channel,
-                         const char *display_name, const char *shown_name, bool live,
+/* --- Changes --- */
+
+struct search_channel {
+    struct account_channel account;
+    uint32_t partition;                        /* in `accounts` */
+    char display_name[NAME_LEN_MAX + 1];       /* of its owner */
+    char shown_name[SHOWN_NAME_BYTES_MAX + 1]; /* the same, or "" */
+    bool live;
+};
+int search_index_channel(struct search_index *index, const struct search_channel *channel,
                          struct error *err);
-/* The owner was created, or deleted (""). */
-int search_index_owner(struct search_index *index, const char *owner, const char *display_name,
-                       struct error *err);
+int search_index_remove_channel(struct search_index *index, const char *name, struct error *err);
+int search_index_remove_channels_of(struct search_index *index, const char *owner,
+                                    struct error *err);
 
 struct search_broadcast {
     char channel[NAME_LEN_MAX + 1];
@@ -57,16 +75,47 @@ int search_index_clip(struct search_index *index, const struct search_clip *clip
 int search_index_remove_clip(struct search_index *index, const char *channel, uint64_t id,
                              struct error *err);
 
-/* Many changes are faster between these two. */
-int search_index_begin(struct search_index *index, struct error *err);
-int search_index_commit(struct search_index *index, struct error *err);
 int search_index_complete(struct search_index *index, struct error *err);
+/* Stores all changes since the last call, or none. Queries need it to see them. Before a new index
+ * is complete, it only checks the disk's free space. */
+int search_index_commit(struct search_index *index, struct error *err);
+
+/* --- Its position, and erasure (upkeep.c) --- */
+
+/* A change like the others, so it is stored with them. */
+int search_index_set_position(struct search_index *index, const struct search_position *position,
+                              struct error *err);
+/* WEIR_ENOTFOUND: none was set. */
+int search_index_position(struct search_index *index, struct search_position *ret_position,
+                          struct error *err);
+
+/* Removed words stay in the files until a purge. This begins one, if something was removed and the
+ * last one began `interval_ms` ago. The index is complete. */
+int search_index_begin_purge(struct search_index *index, int64_t now_ms, int64_t interval_ms,
+                             struct error *err);
+bool search_index_is_purging(const struct search_index *index);
+/* Does a few milliseconds of it, and commits. */
+int search_index_purge_step(struct search_index *index, struct error *err);
+
+/* --- Queries (query.c). One that fails leaves the index usable, unless it is damaged --- */
+
+#define SEARCH_TIME_NS 10000000u
 
 /* The answer of GET /api/search (docs/reference/api.md), at most `limit` items of each kind.
- * `query` has at most SEARCH_QUERY_MAX bytes. A failed query leaves the index usable.
- * With `meant`, a further member names the channel that it comes from. */
+ * `query` has at most SEARCH_QUERY_MAX bytes. With `meant`, a further member names the channel that
+ * it comes from. A large index stops after about SEARCH_TIME_NS of processor time. */
 #define SEARCH_MEANT_CHANNEL "meant_channel"
 int search_index_query(struct search_index *index, const char *query, unsigned limit,
                        json_t **ret_answer, struct error *err);
+
+/* The channels of a language, by partition and then by name. Only the first two parts of a language
+ * count: "zh-Hant-TW" gives all of "zh-Hant". */
+struct search_language_page {
+    char language[ACCOUNT_LANGUAGE_MAX + 1];
+    char after[NAME_LEN_MAX + 1];
+    uint32_t partition; /* of `after` */
+};
+int search_index_names(struct search_index *index, const struct search_language_page *page,
+                       unsigned limit, json_t **ret_names, struct error *err);
 
 #endif

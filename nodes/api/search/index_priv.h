@@ -1,7 +1,8 @@
-/* Shared by index.c, which changes the index, and query.c, which reads it. */
+/* Shared by the files of the index: tables.c, index.c, upkeep.c and query.c. */
 #ifndef NODES_API_SEARCH_INDEX_PRIV_H
 #define NODES_API_SEARCH_INDEX_PRIV_H
 
+#include "base/system/cpu_limit.h"
 #include "nodes/api/search/index.h"
 #include "nodes/api/search/words.h"
 
@@ -17,35 +18,85 @@
 #define SEARCH_HASH_BITS 20
 
 enum search_statement {
+    SEARCH_CHANNEL_SAME,
     SEARCH_CHANNEL_ADD,
     SEARCH_CHANNEL_REMOVE,
-    SEARCH_OWNER,
+    SEARCH_OWNER_REMOVE,
+    SEARCH_BROADCAST_SAME,
     SEARCH_BROADCAST_ADD,
     SEARCH_BROADCAST_REMOVE,
+    SEARCH_CLIP_SAME,
     SEARCH_CLIP_ADD,
     SEARCH_CLIP_REMOVE,
-    SEARCH_BEGIN,
-    SEARCH_COMMIT,
-    SEARCH_CHANNELS_FIND, /* from here on they need the completed index */
+    SEARCH_SEEN_ADD,
+    SEARCH_OFFSET_SET,
+    SEARCH_OFFSETS_READ,
+    SEARCH_CLUSTER_SET,
+    SEARCH_PURGE_END,
+    SEARCH_CHANNELS_FIND, /* from here on they need the completed tables */
+    SEARCH_CHANNEL_NAMED,
     SEARCH_CHANNEL_READ,
-    SEARCH_CATEGORY_NEXT,
+    SEARCH_LANGUAGE_READ,
+    SEARCH_DIALECT_READ,
+    SEARCH_CATEGORIES_FIND,
     SEARCH_CATEGORY_READ,
     SEARCH_BROADCASTS_FIND,
     SEARCH_BROADCAST_READ,
     SEARCH_CLIPS_FIND,
     SEARCH_CLIP_READ,
+    SEARCH_GONE_APPLY,
+    SEARCH_NEW_APPLY,
+    SEARCH_GONE_CLEAR,
+    SEARCH_NEW_CLEAR,
+    SEARCH_LIVE_END,
+    SEARCH_LIVE_UNSEEN,
     SEARCH_STATEMENTS
 };
 
+/* Stored in the table `seen`. */
+enum search_kind { SEARCH_CHANNEL, SEARCH_BROADCAST, SEARCH_CLIP };
+
 struct search_index {
+    struct search_file file;
     sqlite3 *db;
     sqlite3_stmt *statements[SEARCH_STATEMENTS];
     struct search_text *text;
     struct search_words *words;
+    enum { SEARCH_FILLING, SEARCH_RESUMING, SEARCH_COMPLETED } state;
     atomic_bool *leaving;
+    const struct cpu_limit *limit; /* of the running statement; NULL: none */
+    uint64_t query_ns;             /* SEARCH_TIME_NS */
+    int64_t unlimited_pages;       /* an index of up to so many has no limit of time */
+    struct {
+        enum { PURGE_NONE, PURGE_BEGIN_TABLE, PURGE_MERGE } step;
+        unsigned table;
+        int64_t began_ms, n_removals;
+    } purge;
 };
 
-/* The code of the connection's last error, with its text. */
-int search_index_error(struct search_index *index, struct error *err);
+/* --- tables.c --- */
+
+/* The tables of FTS5, and then NULL. */
+extern const char *const search_text_tables[];
+extern const char *const search_statements[SEARCH_STATEMENTS];
+int search_tables_create(sqlite3 *db, struct error *err);
+/* Those that last until the connection is closed. */
+int search_tables_create_temporary(sqlite3 *db, struct error *err);
+/* Indexes all present rows in the order of their ids. */
+int search_tables_complete(sqlite3 *db, struct error *err);
+/* Lets completed tables follow each change, until the connection is closed. */
+int search_tables_add_triggers(sqlite3 *db, struct error *err);
+/* Removes the broadcasts and clips that `seen` lacks. */
+int search_tables_drop_unseen(sqlite3 *db, struct error *err);
+
+/* --- index.c --- */
+
+/* Begins a transaction, unless one runs. */
+int search_index_begin(struct search_index *index, struct error *err);
+/* Runs a bound statement, within a transaction. 1: it has a row; 0: none. */
+int search_index_run(struct search_index *index, enum search_statement which, struct error *err);
+/* The first `n_parts` parts of a language, in lower case. False: it has fewer. */
+bool search_language_key(const char *language, unsigned n_parts,
+                         char ret_key[ACCOUNT_LANGUAGE_MAX + 1]);
 
 #endif

@@ -1,15 +1,27 @@
 /* GET /api/search, on the homes of the directory. The index (nodes/api/search/index.h) is a cache of
- * the accounts and the directory: it is filled from them in slices, and follows their changes. When
- * it fails, searches are answered with 503 until it is filled again. Loop thread. */
+ * the accounts and the directory, which feed.h keeps up to date. While there is none, other homes
+ * answer, or searches get 503. Loop thread. */
 #ifndef NODES_API_SEARCH_SEARCH_H
 #define NODES_API_SEARCH_SEARCH_H
 
-#include "nodes/api/api.h"
+#include "nodes/api/request.h"
+
+#define SEARCH_NAMES_MAX 128
 
 struct search;
 /* Without memory or threads the node starts all the same; *ret_search is then NULL. */
 int search_new(struct api *api, struct search **ret_search, struct error *err);
 /* While the API stops, it waits for the end of this. */
 void search_free(struct search *search); /* may be NULL */
+
+struct search_names {
+    json_t *names;   /* the caller's; with fewer than SEARCH_NAMES_MAX, these are the last ones */
+    bool has_failed; /* the index can't be asked */
+};
+/* Finds the next listed channels that may have a language, in the order of accounts_channels_after.
+ * True: *ret_names is set before the request's next step, or the request was answered. A node
+ * without an index forwards the whole request. False: that is impossible too. */
+bool search_names_in_language(struct api_request *req, const char *language, const char *after,
+                              struct search_names *ret_names);
 
 #endif

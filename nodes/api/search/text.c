@@ -95,7 +95,7 @@ uint32_t search_code_point(const uint8_t **at, const uint8_t *end)
     return c;
 }
 
-static void put_code_point(struct bytes *out, uint32_t c)
+void search_put_code_point(struct bytes *out, uint32_t c)
 {
     if (c < 0x80) {
         bytes_put_u8(out, (uint8_t)c);
@@ -125,10 +125,10 @@ static void plain_put(struct bytes *out, const char *from, size_t len)
             bytes_put_u8(out, BLANK);
         } else if (IN_RANGES(single, c)) {
             bytes_put_u8(out, BORDER);
-            put_code_point(out, c);
+            search_put_code_point(out, c);
             bytes_put_u8(out, BORDER);
         } else if (!IN_RANGES(silent, c)) {
-            put_code_point(out, c);
+            search_put_code_point(out, c);
         }
     }
 }
@@ -141,7 +141,7 @@ static void put_letter(struct bytes *out, uint32_t c)
             return;
         }
     }
-    put_code_point(out, c);
+    search_put_code_point(out, c);
 }
 
 static int on_token(void *data, int flags, const char *token, int len, int from, int to)

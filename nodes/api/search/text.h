@@ -48,5 +48,6 @@ enum search_match search_terms_match(const struct search_terms *terms, const cha
 
 /* The next code point of [*at, end), and advances; 0 for a byte that is no UTF-8. */
 uint32_t search_code_point(const uint8_t **at, const uint8_t *end);
+void search_put_code_point(struct bytes *out, uint32_t c);
 
 #endif

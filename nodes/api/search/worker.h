@@ -1,45 +1,53 @@
 /* The thread that owns the search index (nodes/api/search/index.h). Neither a long search nor a long
- * change delays the loop. Searches come before changes.
+ * change delays the loop. Searches come before changes, and those before a purge.
  *
- * After a failure the worker has no index: it refuses searches and ignores changes until the next
+ * A failure deletes the index. The worker then refuses searches and ignores changes until the next
  * SEARCH_RESET. Loop thread. */
 #ifndef NODES_API_SEARCH_WORKER_H
 #define NODES_API_SEARCH_WORKER_H
 
 #include "base/env.h"
 #include "nodes/api/search/index.h"
-#include "nodes/common/shown_name.h"
 
 #define SEARCH_JOBS_MAX 64 /* waiting searches */
 
+enum search_change_kind {
+    SEARCH_RESET,           /* deletes the index, and starts an empty one */
+    SEARCH_RESET_IN_MEMORY, /* the same without a file */
+    SEARCH_DISCARD,         /* only deletes it */
+    SEARCH_SET_CHANNEL,
+    SEARCH_DELETE_CHANNEL,     /* `name` */
+    SEARCH_DELETE_CHANNELS_OF, /* the user `name` */
+    SEARCH_SET_BROADCAST,
+    SEARCH_DELETE_BROADCAST,
+    SEARCH_SET_CLIP,
+    SEARCH_DELETE_CLIP,
+    SEARCH_COMPLETE, /* searches are answered from now on */
+    SEARCH_SET_POSITION,
+    SEARCH_PURGE, /* if one is due */
+};
+
 struct search_change {
     struct list link;
-    enum {
-        SEARCH_RESET, /* starts an empty index */
-        SEARCH_SET_CHANNEL,
-        SEARCH_SET_OWNER, /* of `channel`, which has only that and its display name */
-        SEARCH_SET_BROADCAST,
-        SEARCH_DELETE_BROADCAST,
-        SEARCH_SET_CLIP,
-        SEARCH_DELETE_CLIP,
-        SEARCH_COMPLETE /* all views have been read: searches are answered from now on */
-    } kind;
+    enum search_change_kind kind;
     union {
-        struct {
-            struct account_channel channel;
-            char display_name[NAME_LEN_MAX + 1];
-            char shown_name[SHOWN_NAME_BYTES_MAX + 1];
-            bool live;
-        };
+        char name[NAME_LEN_MAX + 1];
+        struct search_channel channel;
         struct search_broadcast broadcast;
         struct search_clip clip;
+        struct search_position *position; /* from malloc; owned by the change */
+        struct {
+            int64_t now_ms, interval_ms;
+        } purge;
     };
 };
 
 struct search_job {
     void *data;
     void (*cb)(struct search_job *job);
+    bool is_of_language; /* `page` counts instead of `query` */
     char query[SEARCH_QUERY_MAX + 1];
+    struct search_language_page page;
     unsigned limit;
     int status;       /* out: 0, or a negative code */
     struct error err; /* out: why the search failed, if it is not for the state of the index */
@@ -49,10 +57,19 @@ struct search_job {
     struct env_post post;
 };
 
+struct search_worker_events {
+    void *data;
+    /* Once, first. `stored` is the position of the index in the file. NULL: there is none,
+     * and `why` tells the reason. */
+    void (*opened)(void *data, const struct search_position *stored, const struct error *why);
+    /* Each time the index fails. */
+    void (*failed)(void *data, int code, const struct error *why);
+};
+
 struct search_worker;
-/* `failed` gets the reason each time the index fails. */
-int search_worker_new(struct env *env, void (*failed)(void *data, const struct error *why),
-                      void *data, struct search_worker **ret_worker, struct error *err);
+/* Begins to open the file. */
+int search_worker_new(const struct search_file *file, struct search_worker_events events,
+                      struct search_worker **ret_worker, struct error *err);
 /* The index answers searches. */
 bool search_worker_ready(struct search_worker *worker);
 /* Changes that wait. The caller limits them. */
@@ -61,7 +78,8 @@ unsigned search_worker_changes(struct search_worker *worker);
 void search_worker_change(struct search_worker *worker, struct search_change *change);
 /* WEIR_EUNAVAILABLE: the index is not complete; WEIR_EBUSY. Then cb does not run. */
 int search_worker_ask(struct search_worker *worker, struct search_job *job);
-/* Ends the thread. Waiting jobs get WEIR_ECLOSED. `cb` runs after all of them. */
+/* Ends the thread, after a ready index has stored the waiting changes. Waiting jobs get
+ * WEIR_ECLOSED. `cb` runs after all of them, and no event does. */
 void search_worker_free(struct search_worker *worker, void (*cb)(void *data), void *data);
 
 #endif

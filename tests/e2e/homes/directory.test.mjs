@@ -93,6 +93,19 @@ test('the lists of nodes include front nodes', async () => {
   );
 });
 
+test('a node without an index lists a rare language in one page', async () => {
+  const [AT_ONCE, ROUNDS] = [50, 22]; // more channels than one page leaves out
+  const create = (name) => cluster.admin('POST', '/api/admin/channels', { name, owner: 'fan' });
+  for (let round = 0; round < ROUNDS; round++) {
+    await Promise.all(Array.from({ length: AT_ONCE }, (_, i) => create(`idle${round}_${i}`)));
+  }
+  await cluster.admin('POST', '/api/admin/channels/idle9_9', { language: 'fi' });
+  await until('the whole list', async () => {
+    const { channels, next } = await away.json('/api/channels?language=fi&limit=5');
+    return next === null && channels[0].name === 'idle9_9';
+  });
+});
+
 test('an ended broadcast leaves the lists, and is found', async () => {
   const { name, encoder } = live.pop();
   await cluster.admin('POST', `/api/admin/channels/${name}/end`, {});

@@ -73,6 +73,7 @@ function describeSearch(start) {
     await finds('wobbly', 'clips', 2);
     await node.kill();
     await node.start();
+    await until('the stored index', () => /search_index_resumed/.test(node.logTail(100_000)));
     await finds('saucer', 'clips', MANY);
     const [found] = await finds('pottery bowl', 'clips', 1);
     assert.deepEqual([found.page, found.shown_name], [first.page, 'Glaze']);

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
-import { ask, type EarningsEntries } from '../net/api';
+import { filledPage, type EarningsEntries } from '../net/api';
 import { CardsLoading } from '../parts/cards';
 import { Dialog } from '../parts/dialog';
 import { Problem } from '../parts/problem';
@@ -12,7 +12,7 @@ const PAGE = 100;
 
 export function EntryList({ channel, title, query, digits, close }: { channel: string; title: string; query: Record<string, string>; digits: number; close(): void }) {
   const [after, turn] = useState('');
-  const { value } = useLoaded(() => ask<EarningsEntries>('GET', `/api/channels/${channel}/earnings/entries?${new URLSearchParams({ ...query, limit: String(PAGE), ...(after && { after }) })}`), after);
+  const { value } = useLoaded(() => filledPage<EarningsEntries>(`/api/channels/${channel}/earnings/entries?${new URLSearchParams({ ...query, limit: String(PAGE), ...(after && { after }) })}`, 'entries'), after);
   return (
     <Dialog title={title} close={close}>
       {!value && <CardsLoading n={1} />}

@@ -136,7 +136,17 @@ export async function follows(): Promise<string[]> {
 /** A page of the open channels; '' is any language. */
 export async function channels(language: string, limit: number, after = ''): Promise<ChannelList> {
   const query = new URLSearchParams({ language, limit: String(limit), ...(after && { after }) });
-  return (await json(`/api/channels?${query}`)) ?? { channels: [], next: null };
+  const page = (await json<ChannelList>(`/api/channels?${query}`)) ?? { channels: [], next: null };
+  return page.channels.length === 0 && page.next ? channels(language, limit, page.next) : page;
+}
+
+/** The page at `path`, or the first later one whose list `member` has an item. */
+export async function filledPage<T extends { next?: string | null }>(path: string, member: keyof T): Promise<Result<T>> {
+  const answer = await ask<T>('GET', path);
+  if (!answer.ok || !answer.value.next || (answer.value[member] as unknown[]).length > 0) return answer;
+  const url = new URL(path, location.origin);
+  url.searchParams.set('after', answer.value.next);
+  return filledPage<T>(url.pathname + url.search, member);
 }
 
 export async function broadcasts(name: string): Promise<Broadcast[]> {

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { Pages, usePages } from '../admin/pages';
 import { useLoaded } from '../app/hooks';
-import { ask } from '../net/api';
+import { filledPage } from '../net/api';
 import { t } from '../text';
 import { Problem } from './problem';
 
@@ -24,7 +24,7 @@ export function PagedList<T>({ title, path, member, item, tools }: Props<T>) {
   const pages = usePages();
   useLayoutEffect(() => pages.set([]), [path]);
   const address = path + pages.query;
-  const { value } = useLoaded(() => ask<Page>('GET', address), address, 0, undefined, true);
+  const { value } = useLoaded(() => filledPage<Page>(address, member), address, 0, undefined, true);
   const page = value?.ok ? value.value : undefined;
   const items = page?.[member] as T[] | undefined;
   return (

@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 #include <jansson.h>
@@ -15,11 +17,17 @@
 #include "../../../run_until.h"
 #include "../../../views/lifecycle/lifecycle_feed.h"
 #include "base/env_uv.h"
+#include "base/system/files.h"
+#include "nodes/api/list.h"
+#include "nodes/api/search/file.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/role.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/messages.h"
-#include "views/accounts/accounts.h"
+#include "proto/rules.pb-c.h"
+#include "views/accounts/audience.h"
+#include "views/chat/erasure.h"
+#include "views/record.h"
 
 static uv_loop_t loop;
 static struct node node;
@@ -27,6 +35,7 @@ static struct config config;
 static struct lifecycle_feed f;
 static int64_t accounts_next;
 static void *role;
+static const char *headers;
 static unsigned threads_max = UINT_MAX; /* that start; more fail */
 
 int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*run)(void *data),
@@ -67,7 +76,7 @@ static void get_start(const char *path)
                                               .host = "127.0.0.1",
                                               .port = http_server_port(node.http),
                                               .path = path,
-                                              .headers = "",
+                                              .headers = headers,
                                               .timeout_ms = 60000,
                                               .response_max = 1u << 20};
     json_decref(answer.json);
@@ -140,6 +149,7 @@ static int setup(void **state)
     assert_int_equal(views_open_detached(node.env, f.dir, partitions, &f.views, NULL), 0);
     views_listen(f.views, VIEW_LIFECYCLE, &f.listener);
     accounts_next = 0;
+    headers = "";
     node.views = f.views;
     start_node();
     return 0;
@@ -205,6 +215,30 @@ static void describe_channel(const char *name, const char *title, const char *ca
     r.body_case = WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE;
     r.channel_update = &m;
     feed_account(&r);
+}
+
+static void feed_body(const ProtobufCMessage *body)
+{
+    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
+    record_set_body(&r.base, body);
+    feed_account(&r);
+}
+
+static void raise_rules(void)
+{
+    Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
+    struct bytes b;
+    m.level = VIEW_RULES_10;
+    bytes_init(&b, 64);
+    message_pack(&b, &m.base);
+    const struct batch_record r = {.offset = LOG_OFFSET(accounts_next++),
+                                   .timestamp_ms = FEED_START_MS,
+                                   .key = (const uint8_t *)VIEW_RULES_KEY,
+                                   .key_len = (int32_t)strlen(VIEW_RULES_KEY),
+                                   .value = b.data,
+                                   .value_len = (int32_t)b.len};
+    assert_int_equal(views_feed(f.views, VIEW_ACCOUNTS, 0, &r, 1, NULL), 0);
+    bytes_close(&b);
 }
 
 static void describe_broadcast(const char *title)
@@ -348,8 +382,8 @@ static void index_without_memory__is_503_until_there_is_some(void **state)
     RUN_UNTIL(get("/api/search?q=lantern") == 200);
     (void)sqlite3_hard_heap_limit64(1);
     assert_int_equal(get("/api/search?q=lantern"), 503);
-    (void)sqlite3_hard_heap_limit64(0);
-    assert_true(has("/api/search?q=lantern", "channels", DEMO("Lantern Tides", "false")));
+    (void)sqlite3_hard_heap_limit64(0); /* storing its position may have failed meanwhile */
+    RUN_UNTIL(has("/api/search?q=lantern", "channels", DEMO("Lantern Tides", "false")));
     (void)sqlite3_hard_heap_limit64(1);
     describe_channel(FEED_CHANNEL, "Paper Boats", "Games");
     RUN_UNTIL(get("/api/search?q=lantern") == 503);
@@ -388,6 +422,260 @@ static void client__may_leave_before_its_answer(void **state)
     get_start("/api/search?q=lantern"); /* the node stops meanwhile */
 }
 
+/* --- The file --- */
+
+static const char *file_path(void)
+{
+    static char path[128];
+    (void)snprintf(path, sizeof(path), "%s/" SEARCH_FILE_NAME, f.dir);
+    return path;
+}
+
+/* A second name keeps the file's number from being used again. */
+static void mark_file(void)
+{
+    char mark[128];
+    (void)snprintf(mark, sizeof(mark), "%s/mark", f.dir);
+    assert_int_equal(link(file_path(), mark), 0);
+}
+
+static bool is_marked_file(void)
+{
+    struct stat st;
+    return stat(file_path(), &st) == 0 && st.st_nlink == 2;
+}
+
+static void store_demo(void)
+{
+    make_demo();
+    broadcast();
+    RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
+    stop_node();
+    mark_file();
+}
+
+static void file__is_resumed_with_what_has_changed_meanwhile(void **state)
+{
+    (void)state;
+    store_demo();
+    describe_channel(FEED_CHANNEL, "Paper Boats", "Games");
+    assert_int_equal(feed_delete(&f, FEED_BROADCAST, 0), VERDICT_OK);
+    start_node();
+    RUN_UNTIL(get("/api/search?q=paper") == 200);
+    assert_true(has("/api/search?q=paper", "channels", DEMO("Paper Boats", "false")));
+    assert_true(has("/api/search?q=lighthouse", "broadcasts", "[]"));
+    assert_true(is_marked_file());
+}
+
+static void damaged_file__is_replaced(void **state)
+{
+    (void)state;
+    store_demo();
+    assert_int_equal(truncate(file_path(), 3 * (off_t)SEARCH_PAGE_SIZE), 0);
+    start_node();
+    RUN_UNTIL(has("/api/search?q=lant", "channels", DEMO("Lantern Tides", "false")));
+    assert_false(is_marked_file());
+}
+
+static void file_ahead_of_the_views__is_replaced(void **state)
+{
+    static const uint32_t partitions[VIEW_TOPICS] = {1, 1, 1, 1, 1};
+    char current[128];
+    (void)state;
+    store_demo();
+    views_close(f.views, NULL, NULL);
+    (void)snprintf(current, sizeof(current), "%s/CURRENT", f.dir);
+    assert_int_equal(truncate(current, 0), 0);
+    assert_int_equal(views_open_detached(node.env, f.dir, partitions, &f.views, NULL), 0);
+    node.views = f.views;
+    start_node();
+    RUN_UNTIL(get("/api/search?q=lant") == 200);
+    assert_true(has("/api/search?q=lant", "channels", "[]"));
+    assert_false(is_marked_file());
+}
+
+static void full_disk__moves_the_index_into_memory(void **state)
+{
+    (void)state;
+    stop_node();
+    make_demo();
+    (void)unlink(file_path());
+    config.log_free_mib_min = UINT32_MAX;
+    start_node();
+    RUN_UNTIL(has("/api/search?q=lant", "channels", DEMO("Lantern Tides", "false")));
+    assert_int_equal(access(file_path(), F_OK), -1);
+}
+
+static bool file_has(const char *suffix, const char *text)
+{
+    char path[160];
+    struct bytes content;
+    (void)snprintf(path, sizeof(path), "%s%s", file_path(), suffix);
+    bytes_init(&content, 16u << 20);
+    bool is_read = file_read_whole(node.env, path, &content, NULL) == 0;
+    bool is_there = content.len > 0 && memmem(content.data, content.len, text, strlen(text));
+    bytes_close(&content);
+    return !is_read || is_there;
+}
+
+static void deleted_user__leaves_no_text_in_the_file(void **state)
+{
+    Weir__UserDelete m = WEIR__USER_DELETE__INIT;
+    (void)state;
+    raise_rules();
+    views_set_retention(f.views, 1);
+    make_demo();
+    RUN_UNTIL(has("/api/search?q=lant", "channels", DEMO("Lantern Tides", "false")));
+    assert_true(file_has("", "antern") || file_has("-wal", "antern"));
+    m.user = message_text("alice");
+    feed_body(&m.base);
+    RUN_UNTIL(!file_has("-wal", "antern") && !file_has("", "antern"));
+}
+
+/* --- Lists of many channels --- */
+
+enum { CROWD = API_PAGE_MAX + API_SKIPS_MAX / 5 };
+
+static void set_language(const char *name, const char *language)
+{
+    Weir__ChannelUpdate m = WEIR__CHANNEL_UPDATE__INIT;
+    m.name = message_text(name);
+    m.language = message_text(language);
+    feed_body(&m.base);
+}
+
+static void unlist(const char *name)
+{
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    m.channel = message_text(name);
+    m.level = AUDIENCE_UNLISTED;
+    m.tier = 1;
+    feed_body(&m.base);
+}
+
+static void set_finnish(const char *name)
+{
+    set_language(name, "fi");
+}
+
+static void for_channels(unsigned from, unsigned to, void (*change)(const char *name))
+{
+    char name[16];
+    for (unsigned i = from; i < to; i++) {
+        (void)snprintf(name, sizeof(name), "ch%04u", i);
+        change(name);
+    }
+}
+
+static void create_for_alice(const char *name)
+{
+    create_channel(name, "alice");
+}
+
+/* The node is stopped. */
+static void make_crowd(void)
+{
+    stop_node();
+    raise_rules();
+    create_user("alice", "Alice");
+    for_channels(0, CROWD, create_for_alice);
+}
+
+static size_t n_listed(const char *path)
+{
+    assert_int_equal(get(path), 200);
+    return json_array_size(json_object_get(answer.json, "channels"));
+}
+
+/* "": there is none. */
+static const char *next_of_answer(void)
+{
+    const char *next = json_string_value(json_object_get(answer.json, "next"));
+    return next != NULL ? next : "";
+}
+
+static size_t n_on_next_page(const char *query)
+{
+    char path[512];
+    (void)snprintf(path, sizeof(path), "/api/channels?%s&after=%s", query, next_of_answer());
+    return n_listed(path);
+}
+
+static void rare_language__is_listed_from_the_index(void **state)
+{
+    (void)state;
+    make_crowd();
+    set_language("ch0002", "FI-se");
+    for_channels(CROWD - 150, CROWD, set_finnish);
+    unlist("ch1100");
+    start_node();
+    RUN_UNTIL(get("/api/search?q=alice") == 200);
+    assert_int_equal(n_listed("/api/channels?language=fi&limit=140"), 140);
+    assert_string_equal(next_of_answer(), "ch1189");
+    assert_int_equal(n_on_next_page("language=fi&limit=140"), 10);
+    assert_string_equal(next_of_answer(), "");
+    assert_int_equal(n_listed("/api/channels?language=fi"), 150);
+    assert_null(json_object_get(answer.json, "next"));
+    assert_int_equal(n_listed("/api/channels?language=fi-SE&limit=5"), 1);
+    assert_int_equal(n_listed("/api/channels?language=longer-than-any-language&limit=5"), 0);
+    assert_string_equal(next_of_answer(), "");
+}
+
+static void rare_language__takes_several_pages_without_an_index(void **state)
+{
+    (void)state;
+    make_crowd();
+    set_finnish("ch1150");
+    threads_max = 2; /* those for transfers */
+    start_node();
+    threads_max = UINT_MAX;
+    assert_int_equal(n_listed("/api/channels?language=fi&limit=5"), 0);
+    assert_int_equal(n_on_next_page("language=fi&limit=5"), 1);
+    assert_string_equal(next_of_answer(), "");
+}
+
+static void hidden_channels__end_a_page_and_are_never_its_next(void **state)
+{
+    (void)state;
+    make_crowd();
+    for_channels(1, 5, unlist);
+    for_channels(6, CROWD - 3, unlist);
+    start_node();
+    assert_int_equal(n_listed("/api/channels?limit=1"), 1);
+    assert_string_equal(next_of_answer(), "ch0000");
+    assert_int_equal(n_listed("/api/channels?limit=50"), 2);
+    assert_int_equal(next_of_answer()[0], '.');
+    assert_int_equal(n_on_next_page("limit=50"), 3);
+    assert_int_equal(get("/api/channels?after=.ch0001"), 400);
+}
+
+static void list_without_limit__is_capped_only_for_strangers(void **state)
+{
+    (void)state;
+    make_crowd();
+    start_node();
+    for (unsigned round = 0; round < 2; round++) { /* the second one gets shared answers */
+        headers = round == 0 ? "" : "Authorization: Bearer wt_alice_wrong\r\n";
+        assert_int_equal(n_listed("/api/channels"), API_PAGE_MAX);
+        assert_true(json_is_true(json_object_get(answer.json, "incomplete")));
+        assert_int_equal(n_on_next_page(""), CROWD - API_PAGE_MAX);
+        headers = "X-Weir-Secret: s3cret\r\n";
+        assert_int_equal(n_listed("/api/channels"), CROWD);
+        assert_null(json_object_get(answer.json, "next"));
+    }
+    char token[ACCOUNT_SECRET_MAX], line[128];
+    uint8_t random[ACCOUNT_RANDOM_SIZE] = {1}, hash[ACCOUNT_HASH_SIZE];
+    Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
+    account_token_make("alice", random, token, hash);
+    m.user = message_text("alice");
+    m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
+    feed_body(&m.base);
+    (void)snprintf(line, sizeof(line), "Authorization: Bearer %s\r\n", token);
+    headers = line;
+    assert_int_equal(n_listed("/api/channels"), CROWD);
+    headers = "";
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +692,19 @@ int main(void)
         cmocka_unit_test_setup_teardown(node_without_the_thread__answers_all_but_searches, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
+        cmocka_unit_test_setup_teardown(file__is_resumed_with_what_has_changed_meanwhile, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(damaged_file__is_replaced, setup, teardown),
+        cmocka_unit_test_setup_teardown(file_ahead_of_the_views__is_replaced, setup, teardown),
+        cmocka_unit_test_setup_teardown(full_disk__moves_the_index_into_memory, setup, teardown),
+        cmocka_unit_test_setup_teardown(deleted_user__leaves_no_text_in_the_file, setup, teardown),
+        cmocka_unit_test_setup_teardown(rare_language__is_listed_from_the_index, setup, teardown),
+        cmocka_unit_test_setup_teardown(rare_language__takes_several_pages_without_an_index, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(hidden_channels__end_a_page_and_are_never_its_next, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(list_without_limit__is_capped_only_for_strangers, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

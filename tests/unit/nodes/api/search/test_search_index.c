@@ -1,118 +1,8 @@
 /* The search index without a node: what people type, and what they find. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-#include <sqlite3.h>
-
-#include "nodes/api/search/index.h"
-
-#define SECOND_MS 1000ll
-#define START_MS  (1700000000ll * SECOND_MS)
-
-static struct search_index *search;
-static json_t *answer;
-
-/* --- Filling --- */
-
-struct entry {
-    const char *name, *title, *category, *tag, *description;
-    bool live;
-};
-
-static void put_channel(const struct entry *e)
-{
-    static int64_t created_ms = START_MS;
-    struct account_channel c = {.created_ms = created_ms += SECOND_MS, .n_tags = e->tag != NULL};
-    (void)snprintf(c.name, sizeof(c.name), "%s", e->name);
-    (void)snprintf(c.owner, sizeof(c.owner), "%s", e->name);
-    (void)snprintf(c.title, sizeof(c.title), "%s", e->title);
-    (void)snprintf(c.category, sizeof(c.category), "%s", e->category == NULL ? "" : e->category);
-    (void)snprintf(c.tags[0], sizeof(c.tags[0]), "%s", e->tag == NULL ? "" : e->tag);
-    (void)snprintf(c.description, sizeof(c.description), "%s",
-                   e->description == NULL ? "" : e->description);
-    assert_int_equal(search_index_channel(search, &c, e->name, "", e->live, NULL), 0);
-}
-
-static void put_broadcast(const char *channel, uint64_t id, const char *title)
-{
-    struct search_broadcast b = {.id = id, .duration_ms = 5000};
-    b.started_ms = START_MS + (int64_t)id * SECOND_MS;
-    b.has_thumbnail = id % 2 == 1;
-    (void)snprintf(b.channel, sizeof(b.channel), "%s", channel);
-    (void)snprintf(b.title, sizeof(b.title), "%s", title);
-    (void)snprintf(b.category, sizeof(b.category), "Talk");
-    assert_int_equal(search_index_broadcast(search, &b, NULL), 0);
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    assert_int_equal(search_index_open(NULL, &search, NULL), 0);
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    json_decref(answer);
-    answer = NULL;
-    search_index_close(search);
-    return 0;
-}
-
-static void complete(void)
-{
-    assert_int_equal(search_index_complete(search, NULL), 0);
-}
-
-/* --- Asking --- */
-
-static void ask(const char *query)
-{
-    json_decref(answer);
-    answer = NULL;
-    assert_int_equal(search_index_query(search, query, 10, &answer, NULL), 0);
-}
-
-/* The members `member` of all items, each with a blank behind it. */
-static const char *all(const char *list, const char *member)
-{
-    static char text[1024];
-    size_t i, len = 0;
-    json_t *item;
-    text[0] = '\0';
-    json_array_foreach(json_object_get(answer, list), i, item)
-    {
-        len += (size_t)snprintf(text + len, sizeof(text) - len, "%s ",
-                                json_string_value(json_object_get(item, member)));
-    }
-    return text;
-}
-
-static void finds(const char *query, const char *channels)
-{
-    ask(query);
-    const char *found = all("channels", "name");
-    if (strcmp(found, channels) != 0) {
-        fail_msg("\"%s\" finds \"%s\" instead of \"%s\"", query, found, channels);
-    }
-}
-
-static void means(const char *query, const char *meant)
-{
-    ask(query);
-    const char *found = json_string_value(json_object_get(answer, "meant"));
-    if (strcmp(found == NULL ? "" : found, meant) != 0) {
-        fail_msg("\"%s\" means \"%s\" instead of \"%s\"", query, found, meant);
-    }
-}
-
-/* --- Tests --- */
+#include "indexed.h"
 
 static const struct entry channels[] = {
     {"tides", "Lantern Tides", "Games", "cozy", "A harbour at night", false},
@@ -297,8 +187,10 @@ static void changes__replace_what_was_found(void **state)
     fill();
     put_broadcast("tides", 1, "The old harbour");
     put_broadcast("tides", 2, "The old lighthouse");
+    put_channel(&(struct entry){"tides", "Stone Bridge", "Games", NULL, NULL, false});
     put_channel(&(struct entry){"tides", "Paper Boats", "Games", NULL, NULL, false});
     finds("lantern", "");
+    finds("stone", "");
     finds("paper", "tides ");
     ask("old");
     assert_string_equal(all("broadcasts", "title"), "The old lighthouse The old harbour ");
@@ -318,11 +210,12 @@ static void channel_of_a_deleted_user__is_not_found(void **state)
 {
     (void)state;
     fill();
-    assert_int_equal(search_index_owner(search, "tides", "", NULL), 0);
+    assert_int_equal(search_index_remove_channels_of(search, "tides", NULL), 0);
     finds("lantern", "");
-    assert_int_equal(search_index_owner(search, "tides", "Tides", NULL), 0);
-    finds("lantern", "tides ");
-    assert_string_equal(all("channels", "display_name"), "Tides ");
+    means("lantren", "");
+    ask("games");
+    assert_string_equal(all("categories", "name"), "");
+    finds("jazz", "late_night ");
 }
 
 static void typing_mistakes__lead_to_the_nearest_name(void **state)
@@ -357,7 +250,7 @@ static void order__does_not_depend_on_the_order_of_changes(void **state)
     ask("same");
     (void)snprintf(first, sizeof(first), "%s", all("broadcasts", "broadcast"));
     search_index_close(search);
-    assert_int_equal(search_index_open(NULL, &search, NULL), 0);
+    assert_int_equal(search_index_create(&file, NULL, &search, NULL), 0);
     complete();
     for (uint64_t id = 9; id >= 1; id--) {
         put_broadcast("tides", id, "Same title");
@@ -369,19 +262,174 @@ static void order__does_not_depend_on_the_order_of_changes(void **state)
 static void full_memory__is_an_error_and_no_crash(void **state)
 {
     struct error err = {0};
-    struct account_channel c = {.created_ms = START_MS};
+    struct search_channel c = {.account.created_ms = START_MS};
     int rc = 0;
     (void)state;
     fill();
     (void)sqlite3_hard_heap_limit64(sqlite3_memory_used() + 100000);
-    memset(c.description, 'x', sizeof(c.description) - 1);
+    memset(c.account.description, 'x', sizeof(c.account.description) - 1);
     for (unsigned i = 0; i < 10000 && rc == 0; i++) {
-        (void)snprintf(c.name, sizeof(c.name), "ch%u", i);
-        rc = search_index_channel(search, &c, "x", "", false, &err);
+        (void)snprintf(c.account.name, sizeof(c.account.name), "ch%u", i);
+        rc = search_index_channel(search, &c, &err);
     }
     (void)sqlite3_hard_heap_limit64(0);
     assert_int_equal(rc, WEIR_ENOMEM);
     assert_true(err.text[0] != '\0');
+}
+
+static void query_without_memory__leaves_the_index_usable(void **state)
+{
+    json_t *found = NULL;
+    (void)state;
+    fill();
+    (void)sqlite3_hard_heap_limit64(1);
+    int rc = search_index_query(search, "lantern", 10, &found, NULL);
+    (void)sqlite3_hard_heap_limit64(0);
+    assert_int_equal(rc, WEIR_ENOMEM);
+    finds("lantern", "tides ");
+}
+
+/* --- Bounded work --- */
+
+static uint64_t random_state = 88172645463325252u;
+
+static void make_name(char ret_name[9])
+{
+    for (unsigned i = 0; i < 8; i++) {
+        random_state = random_state * 6364136223846793005u + 1442695040888963407u;
+        ret_name[i] = (char)('a' + (random_state >> 33) % 26);
+    }
+    ret_name[8] = '\0';
+}
+
+/* The reads that it took. */
+static unsigned corrects(const char *typed, const char *meant)
+{
+    unsigned reads_left = SEARCH_READS_MAX;
+    struct bytes out;
+    bytes_init(&out, 64);
+    int rc = search_words_correct(search->words, typed, &reads_left, &out, NULL);
+    bytes_put_u8(&out, 0);
+    assert_string_equal((const char *)out.data, meant);
+    assert_int_equal(rc, meant[0] != '\0');
+    bytes_close(&out);
+    return SEARCH_READS_MAX - reads_left;
+}
+
+static void correction__reads_few_of_many_words(void **state)
+{
+    char name[9], typed[16];
+    (void)state;
+    for (unsigned i = 0; i < 10 * SEARCH_READS_MAX; i++) {
+        make_name(name);
+        assert_int_equal(search_words_count(search->words, name, 1), SQLITE_OK);
+    }
+    for (int at = 0; at < 7; at++) {
+        (void)snprintf(typed, sizeof(typed), "%.*s7%s", at, name, name + at + 1);
+        assert_in_range(corrects(typed, name), 1, SEARCH_READS_MAX / 3);
+        (void)snprintf(typed, sizeof(typed), "%.*s7%s", at, name, name + at);
+        assert_in_range(corrects(typed, name), 1, SEARCH_READS_MAX / 3);
+        (void)snprintf(typed, sizeof(typed), "%.*s%s", at, name, name + at + 1);
+        assert_in_range(corrects(typed, name), 1, SEARCH_READS_MAX / 3);
+    }
+    (void)snprintf(typed, sizeof(typed), "7%.4s7%s", name + 1, name + 6);
+    (void)corrects(typed, name);
+    (void)corrects("7777777", "");
+}
+
+static void correction__takes_the_nearest_then_the_most_frequent_word(void **state)
+{
+    (void)state;
+    assert_int_equal(search_words_count(search->words, "bark dark dark darkness painter", 1), 0);
+    (void)corrects("mark", "dark");
+    (void)corrects("barc", "bark");
+    (void)corrects("darkmes", "darkness");
+    (void)corrects("xxinter", "painter");
+    (void)corrects("darkpainter", "dark painter");
+    (void)corrects("pain", "pain");
+    assert_int_equal(search_words_count(search->words, "dark dark", -1), 0);
+    (void)corrects("mark", "bark");
+}
+
+static void put_many(const char *title, const char *description)
+{
+    char name[16];
+    for (unsigned i = 0; i < 2100; i++) {
+        (void)snprintf(name, sizeof(name), "ch%u", i);
+        put_channel(&(struct entry){name, title, name, NULL, description, false});
+    }
+}
+
+static void frequent_beginning__stands_for_its_known_words(void **state)
+{
+    (void)state;
+    put_many("Lighthouse", NULL);
+    put_channel(&(struct entry){"lighthouse", "Rocks", NULL, NULL, NULL, false});
+    put_channel(&(struct entry){"other", "Sand", NULL, NULL, "lighthearted", false});
+    complete();
+    finds("lighth sand", "other ");
+    search->unlimited_pages = 0;
+    search->query_ns = UINT64_MAX / 4;
+    finds("lighth sand", "");
+    finds("lighth ch2099", "ch2099 ");
+    finds("lighthe sand", "other ");
+    ask("lighth");
+    assert_int_equal(json_array_size(json_object_get(answer, "channels")), 10);
+    assert_null(json_object_get(answer, "incomplete"));
+    ask("ch2099");
+    assert_string_equal(all("categories", "name"), "ch2099 ");
+}
+
+static void search_without_time__says_so_and_finds_a_name(void **state)
+{
+    (void)state;
+    put_many("Evening", "harbour");
+    put_channel(&(struct entry){"harbour", "Rocks", NULL, NULL, NULL, false});
+    complete();
+    search->unlimited_pages = 0;
+    search->query_ns = 0;
+    finds("harbour", "harbour ");
+    assert_true(json_is_true(json_object_get(answer, "incomplete")));
+    search->query_ns = UINT64_MAX / 4;
+    ask("harbour");
+    assert_int_equal(json_array_size(json_object_get(answer, "channels")), 10);
+    assert_null(json_object_get(answer, "incomplete"));
+}
+
+static void put_in_language(const char *name, uint32_t partition, const char *language)
+{
+    struct search_channel c = channel_of(&(struct entry){.name = name, .title = ""});
+    c.partition = partition;
+    (void)snprintf(c.account.language, sizeof(c.account.language), "%s", language);
+    assert_int_equal(search_index_channel(search, &c, NULL), 0);
+}
+
+static void has_names(struct search_language_page page, const char *expected)
+{
+    json_t *names = NULL;
+    assert_int_equal(search_index_names(search, &page, 3, &names, NULL), 0);
+    char *text = json_dumps(names, JSON_COMPACT);
+    assert_string_equal(text, expected);
+    free(text);
+    json_decref(names);
+}
+
+static void language__has_its_names_by_partition_and_name(void **state)
+{
+    (void)state;
+    put_in_language("rio", 0, "pt-BR");
+    put_in_language("porto", 0, "PT");
+    put_in_language("bahia", 1, "pt-br-x");
+    put_in_language("faro", 1, "pt");
+    put_in_language("other", 0, "ptx");
+    put_in_language("none", 0, "");
+    complete();
+    has_names((struct search_language_page){"pt", "", 0}, "[\"porto\",\"rio\",\"bahia\"]");
+    has_names((struct search_language_page){"Pt", "rio", 0}, "[\"bahia\",\"faro\"]");
+    has_names((struct search_language_page){"pt-BR", "", 0}, "[\"rio\",\"bahia\"]");
+    put_in_language("rio", 0, "es");
+    has_names((struct search_language_page){"pt-BR", "", 0}, "[\"bahia\"]");
+    has_names((struct search_language_page){"p", "", 0}, "[]");
 }
 
 int main(void)
@@ -401,6 +449,17 @@ int main(void)
         cmocka_unit_test_setup_teardown(order__does_not_depend_on_the_order_of_changes, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(full_memory__is_an_error_and_no_crash, setup, teardown),
+        cmocka_unit_test_setup_teardown(correction__reads_few_of_many_words, setup, teardown),
+        cmocka_unit_test_setup_teardown(correction__takes_the_nearest_then_the_most_frequent_word,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(frequent_beginning__stands_for_its_known_words, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(search_without_time__says_so_and_finds_a_name, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(language__has_its_names_by_partition_and_name, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(query_without_memory__leaves_the_index_usable, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

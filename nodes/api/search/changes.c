@@ -1,0 +1,179 @@
+#include "nodes/api/search/changes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/directory/findable.h"
+#include "views/accounts/audience.h"
+
+static struct search_change *change_new(enum search_change_kind kind)
+{
+    struct search_change *c = calloc(1, sizeof(*c));
+    if (c != NULL) {
+        c->kind = kind;
+    }
+    return c;
+}
+
+static int send_name(const struct search_sender *s, enum search_change_kind kind, const char *name)
+{
+    struct search_change *c = change_new(kind);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    (void)snprintf(c->name, sizeof(c->name), "%s", name);
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+int search_send_mark(const struct search_sender *s, enum search_change_kind kind)
+{
+    return send_name(s, kind, "");
+}
+
+int search_send_position(const struct search_sender *s, const struct search_position *position)
+{
+    struct search_change *c = change_new(SEARCH_SET_POSITION);
+    struct search_position *copy = malloc(sizeof(*copy));
+    if (c == NULL || copy == NULL) {
+        free(c);
+        free(copy);
+        return WEIR_ENOMEM;
+    }
+    *copy = *position;
+    c->position = copy;
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+int search_send_purge(const struct search_sender *s, int64_t now_ms, int64_t interval_ms)
+{
+    struct search_change *c = change_new(SEARCH_PURGE);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    c->purge.now_ms = now_ms;
+    c->purge.interval_ms = interval_ms;
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+/* --- Channels --- */
+
+/* WEIR_ENOTFOUND: the channel does not belong in the index. */
+static int channel_read(const struct search_sender *s, const struct account_channel *channel,
+                        struct search_channel *ret)
+{
+    struct account_audience audience;
+    struct account_user owner;
+    struct shown_name shown = {0};
+    int rc = accounts_audience(s->views, channel->name, &audience);
+    if (rc != 0) {
+        return rc;
+    }
+    if (channel->closed || audience.level != AUDIENCE_PUBLIC) {
+        return WEIR_ENOTFOUND;
+    }
+    rc = accounts_user(s->views, channel->owner, &owner);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = shown_name_get(s->views, &owner, &shown);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    ret->account = *channel;
+    ret->partition = views_partition(s->views, VIEW_ACCOUNTS, channel->name);
+    memcpy(ret->display_name, owner.display_name, sizeof(ret->display_name));
+    memcpy(ret->shown_name, shown.text, sizeof(ret->shown_name));
+    ret->live = directory_live(s->directory, channel->name) != NULL;
+    /* Hidden words must not become a category or a suggestion either. */
+    if (!accounts_live_is_listed(s->views, channel->name)) {
+        ret->account.title[0] = ret->account.category[0] = '\0';
+        ret->account.n_tags = 0;
+        ret->live = false;
+    }
+    return 0;
+}
+
+int search_send_channel(const struct search_sender *s, const struct account_channel *channel)
+{
+    struct search_change *c = change_new(SEARCH_SET_CHANNEL);
+    int rc = c == NULL ? WEIR_ENOMEM : channel_read(s, channel, &c->channel);
+    if (rc != 0) {
+        free(c);
+        return rc == WEIR_ENOTFOUND ? send_name(s, SEARCH_DELETE_CHANNEL, channel->name) : rc;
+    }
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+int search_send_channel_named(void *sender, const char *name)
+{
+    const struct search_sender *s = sender;
+    struct account_channel channel;
+    int rc = accounts_channel(s->views, name, &channel);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return search_send_channel(s, &channel);
+}
+
+int search_send_channels_of(struct search_sender *s, const char *user)
+{
+    struct account_user u;
+    int rc = accounts_user(s->views, user, &u);
+    if (rc == WEIR_ENOTFOUND) {
+        return send_name(s, SEARCH_DELETE_CHANNELS_OF, user);
+    }
+    return rc != 0 ? rc : accounts_channels_of(s->views, user, search_send_channel_named, s);
+}
+
+/* --- The directory --- */
+
+static int send_broadcast(const struct search_sender *s, const Weir__DirectoryEntry *entry)
+{
+    struct search_change *c =
+        change_new(entry->is_gone ? SEARCH_DELETE_BROADCAST : SEARCH_SET_BROADCAST);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    struct search_broadcast *b = &c->broadcast;
+    *b = (struct search_broadcast){.id = entry->broadcast,
+                                   .started_ms = entry->started_ms,
+                                   .duration_ms = entry->duration_ms,
+                                   .has_thumbnail = entry->has_thumbnail != 0};
+    (void)snprintf(b->channel, sizeof(b->channel), "%s", entry->channel);
+    (void)snprintf(b->title, sizeof(b->title), "%s", entry->title);
+    (void)snprintf(b->category, sizeof(b->category), "%s", entry->category);
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+static int send_clip(const struct search_sender *s, const Weir__DirectoryEntry *entry)
+{
+    bool is_gone = entry->is_gone || entry->json.len > SEARCH_CLIP_JSON_MAX;
+    struct search_change *c = change_new(is_gone ? SEARCH_DELETE_CLIP : SEARCH_SET_CLIP);
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    struct search_clip *clip = &c->clip;
+    clip->id = entry->broadcast;
+    clip->created_ms = entry->started_ms;
+    (void)snprintf(clip->channel, sizeof(clip->channel), "%s", entry->channel);
+    (void)snprintf(clip->title, sizeof(clip->title), "%s", entry->title);
+    if (!is_gone) {
+        memcpy(clip->json, entry->json.data, entry->json.len);
+    }
+    search_worker_change(s->worker, c);
+    return 0;
+}
+
+int search_send_entry(void *sender, const Weir__DirectoryEntry *entry)
+{
+    if (!entry->is_past) {
+        return search_send_channel_named(sender, entry->channel);
+    }
+    return findable_is_clip(entry) ? send_clip(sender, entry) : send_broadcast(sender, entry);
+}

@@ -1,0 +1,282 @@
+/* The SQL of the index. A change of a table needs a new SEARCH_FILE_VERSION.
+ *
+ *   channel, broadcast, clip   the rows; `digest` tells whether one has changed
+ *   category                   how many channels each has; its id is a hash of its normal spelling
+ *   *_text                     their words, in FTS5
+ *   word                       nodes/api/search/words.h
+ *   state, position            the cluster, the purges, and the offsets of the views
+ *   seen                       temporary: the rows that were put since the file was opened
+ *   channel_new, channel_gone  temporary: the changes that channel_text gets at the commit
+ *
+ * FTS5 writes a segment for each statement, so channels reach it together. */
+#include <stdio.h>
+
+#include "nodes/api/search/index_priv.h"
+
+#define SQL_MAX  2048
+#define NOT_LIVE "(1 << 61)"
+_Static_assert(SEARCH_NOT_LIVE == 1ll << 61, "NOT_LIVE");
+_Static_assert(SEARCH_CHANNEL == 0 && SEARCH_BROADCAST == 1 && SEARCH_CLIP == 2, "IS_UNSEEN");
+
+/* `language` has the first part of a channel's language, and `dialect` the first two. */
+static const char tables[] =
+    "CREATE TABLE channel(id INTEGER PRIMARY KEY, name TEXT UNIQUE, digest INTEGER, owner TEXT,"
+    " part INTEGER, language TEXT, dialect TEXT, category_id INTEGER, display_name TEXT,"
+    " title TEXT, category TEXT, title_words TEXT, name_words TEXT, category_words TEXT,"
+    " alias_words TEXT, tag_words TEXT, about_words TEXT);"
+    "CREATE INDEX channel_owner ON channel(owner);"
+    "CREATE INDEX channel_category ON channel(category_id) WHERE category_id IS NOT NULL;"
+    "CREATE INDEX channel_language ON channel(language, part, name) WHERE language IS NOT NULL;"
+    "CREATE INDEX channel_dialect ON channel(dialect, part, name) WHERE dialect IS NOT NULL;"
+    "CREATE TABLE category(id INTEGER PRIMARY KEY, words TEXT, n INTEGER, n_live INTEGER);"
+    "CREATE TABLE broadcast(id INTEGER PRIMARY KEY, channel TEXT, broadcast INTEGER,"
+    " digest INTEGER, title TEXT, category TEXT, started_ms INTEGER, duration_ms INTEGER,"
+    " has_thumbnail INTEGER, title_words TEXT, channel_words TEXT, category_words TEXT,"
+    " UNIQUE(channel, broadcast));"
+    "CREATE TABLE clip(id INTEGER PRIMARY KEY, channel TEXT, clip INTEGER, digest INTEGER,"
+    " title_words TEXT, channel_words TEXT, json TEXT, UNIQUE(channel, clip));"
+    "CREATE TABLE word(text TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID;"
+    "CREATE TABLE position(topic INTEGER, part INTEGER, next INTEGER, PRIMARY KEY(topic, part))"
+    " WITHOUT ROWID;"
+    "CREATE TABLE state(cluster INTEGER, removals INTEGER, purged_ms INTEGER);"
+    "INSERT INTO state VALUES(0, 0, 0);";
+
+static const char temporary_tables[] =
+    "CREATE TEMP TABLE seen(kind INTEGER, id INTEGER, PRIMARY KEY(kind, id)) WITHOUT ROWID;"
+    "CREATE TEMP TABLE channel_new(id INTEGER PRIMARY KEY);"
+    "CREATE TEMP TABLE channel_gone(id INTEGER PRIMARY KEY, title_words, name_words,"
+    " category_words, alias_words, tag_words, about_words);";
+
+#define IS_UNSEEN(table, kind)                                                                     \
+    "NOT EXISTS (SELECT 1 FROM seen WHERE kind = " kind " AND seen.id = " table ".id)"
+
+const char *const search_text_tables[] = {"channel_text", "category_text", "broadcast_text",
+                                          "clip_text", NULL};
+
+#define CHANNEL_COLUMNS                                                                            \
+    "title_words, name_words, category_words, alias_words, tag_words, about_words"
+#define BROADCAST_COLUMNS "title_words, channel_words, category_words"
+#define CLIP_COLUMNS      "title_words, channel_words"
+#define OPTIONS           "tokenize = 'ascii', columnsize = 0, prefix = '1 2 3 4'"
+
+/* Of a trigger's `row`: "new" or "old". */
+#define CHANNEL_VALUES(row)                                                                        \
+    row ".id, " row ".title_words, " row ".name_words, " row ".category_words, " row               \
+        ".alias_words, " row ".tag_words, " row ".about_words"
+#define BROADCAST_VALUES(row)                                                                      \
+    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words"
+#define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words"
+/* Those with live channels are found first. */
+#define CATEGORY_VALUES(row) row ".id + (" row ".n_live = 0) * " NOT_LIVE ", " row ".words"
+
+/* Names and titles correct typing mistakes. `change`: "1" or "-1". */
+#define CHANNEL_LEARN(row, change)                                                                 \
+    "SELECT learn(" row ".title_words, " change "), learn(" row ".name_words, " change "),"        \
+    " learn(" row ".category_words, " change ");"
+#define BROADCAST_LEARN(row, change)                                                               \
+    "SELECT learn(" row ".title_words, " change "), learn(" row ".category_words, " change ");"
+#define LEARN_ALL(table, columns)                                                                  \
+    "CREATE VIRTUAL TABLE temp.terms USING fts5vocab(main, " table ", col);"                       \
+    "INSERT INTO word SELECT term, cnt FROM terms WHERE col IN (" columns ") AND length(term) > 1" \
+    " ON CONFLICT(text) DO UPDATE SET n = n + excluded.n;"                                         \
+    "DROP TABLE terms"
+
+#define COUNT_REMOVAL "UPDATE state SET removals = removals + 1;"
+
+#define CHANNEL_APPEARS                                                                            \
+    "INSERT INTO channel_new VALUES(new.id);"                                                      \
+    "INSERT INTO category SELECT new.category_id, new.category_words, 1, new.id < " NOT_LIVE       \
+    " WHERE new.category_id IS NOT NULL"                                                           \
+    " ON CONFLICT(id) DO UPDATE SET n = n + 1, n_live = n_live + excluded.n_live;"
+#define OLD_CHANNEL CHANNEL_VALUES("old")
+#define CHANNEL_DISAPPEARS                                                                         \
+    "INSERT INTO channel_gone SELECT " OLD_CHANNEL                                                 \
+    " WHERE old.id NOT IN (SELECT id FROM channel_new);"                                           \
+    "DELETE FROM channel_new WHERE id = old.id;"                                                   \
+    "DELETE FROM category WHERE id = old.category_id AND n = 1;"                                   \
+    "UPDATE category SET n = n - 1, n_live = n_live - (old.id < " NOT_LIVE ")"                     \
+    " WHERE id = old.category_id;"
+#define CATEGORY_APPEARS                                                                           \
+    "INSERT INTO category_text(rowid, words) VALUES(" CATEGORY_VALUES("new") ");"
+#define CATEGORY_DISAPPEARS                                                                        \
+    "INSERT INTO category_text(category_text, rowid, words)"                                       \
+    " VALUES('delete', " CATEGORY_VALUES("old") ");"
+#define BROADCAST_APPEARS                                                                          \
+    "INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ")"                                     \
+    " VALUES(" BROADCAST_VALUES("new") ");"
+#define BROADCAST_DISAPPEARS                                                                       \
+    "INSERT INTO broadcast_text(broadcast_text, rowid, " BROADCAST_COLUMNS ")"                     \
+    " VALUES('delete', " BROADCAST_VALUES("old") ");"
+#define CLIP_APPEARS                                                                               \
+    "INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") VALUES(" CLIP_VALUES("new") ");"
+#define CLIP_DISAPPEARS                                                                            \
+    "INSERT INTO clip_text(clip_text, rowid, " CLIP_COLUMNS ")"                                    \
+    " VALUES('delete', " CLIP_VALUES("old") ");"
+
+static const char *const texts[] = {
+    "CREATE VIRTUAL TABLE channel_text USING fts5(" CHANNEL_COLUMNS ", content = 'channel',"
+    " content_rowid = 'id', " OPTIONS ");"
+    "CREATE VIRTUAL TABLE broadcast_text USING fts5(" BROADCAST_COLUMNS ", content = 'broadcast',"
+    " content_rowid = 'id', " OPTIONS ");"
+    "CREATE VIRTUAL TABLE clip_text USING fts5(" CLIP_COLUMNS ", content = 'clip',"
+    " content_rowid = 'id', " OPTIONS ");"
+    "CREATE VIRTUAL TABLE category_text USING fts5(words, content = '', " OPTIONS ")",
+
+    "INSERT INTO channel_text(rowid, " CHANNEL_COLUMNS ")"
+    " SELECT id, " CHANNEL_COLUMNS " FROM channel ORDER BY id;"
+    "INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ")"
+    " SELECT id, " BROADCAST_COLUMNS " FROM broadcast ORDER BY id;"
+    "INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") SELECT id, " CLIP_COLUMNS
+    " FROM clip ORDER BY id",
+
+    "INSERT INTO category SELECT category_id, category_words, count(*), sum(id < " NOT_LIVE ")"
+    " FROM channel WHERE category_id IS NOT NULL GROUP BY category_id;"
+    "INSERT INTO category_text(rowid, words)"
+    " SELECT " CATEGORY_VALUES("category") " FROM category ORDER BY 1",
+
+    LEARN_ALL("channel_text", "'title_words', 'name_words', 'category_words'"),
+    /* Any viewer writes titles of clips, so they correct no typing mistakes. */
+    LEARN_ALL("broadcast_text", "'title_words', 'category_words'"),
+};
+
+static const struct {
+    const char *name, *cause, *effect;
+} triggers[] = {
+    {"channel_added", "INSERT ON channel", CHANNEL_APPEARS CHANNEL_LEARN("new", "1")},
+    {"channel_removed", "DELETE ON channel",
+     CHANNEL_DISAPPEARS CHANNEL_LEARN("old", "-1") COUNT_REMOVAL},
+    {"channel_moved", "UPDATE ON channel", CHANNEL_DISAPPEARS CHANNEL_APPEARS},
+    {"category_added", "INSERT ON category", CATEGORY_APPEARS},
+    {"category_removed", "DELETE ON category", CATEGORY_DISAPPEARS},
+    {"category_moved", "UPDATE ON category WHEN (old.n_live = 0) <> (new.n_live = 0)",
+     CATEGORY_DISAPPEARS CATEGORY_APPEARS},
+    {"broadcast_added", "INSERT ON broadcast", BROADCAST_APPEARS BROADCAST_LEARN("new", "1")},
+    {"broadcast_removed", "DELETE ON broadcast",
+     BROADCAST_DISAPPEARS BROADCAST_LEARN("old", "-1") COUNT_REMOVAL},
+    {"clip_added", "INSERT ON clip", CLIP_APPEARS},
+    {"clip_removed", "DELETE ON clip", CLIP_DISAPPEARS COUNT_REMOVAL},
+};
+
+#define CHANNEL_WORDS                                                                              \
+    "channel.id, channel.title_words, channel.name_words, channel.category_words,"                 \
+    " channel.alias_words, channel.tag_words, channel.about_words"
+#define NAMES_IN(column)                                                                           \
+    "SELECT name FROM channel WHERE " column " = ?1 AND (part, name) > (?2, ?3)"                   \
+    " ORDER BY part, name LIMIT ?4"
+
+/* The statements of a kind of row begin with the same parameters: its key, and then its digest. The
+ * last parameter of an ADD is the id. */
+const char *const search_statements[SEARCH_STATEMENTS] = {
+    [SEARCH_CHANNEL_SAME] = "SELECT id FROM channel WHERE name = ?1 AND digest = ?3",
+    /* alias_words: the shown name, the name without its underscores, and the owner's. */
+    [SEARCH_CHANNEL_ADD] =
+        "INSERT OR IGNORE INTO channel VALUES(?15, ?1, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11,"
+        " words(?10), words(?1), words(?11),"
+        " ltrim(words(?12) || ' ') || replace(?1, '_', '') || ' ' || words(?4),"
+        " words(?13), words(?14))",
+    [SEARCH_CHANNEL_REMOVE] = "DELETE FROM channel WHERE name = ?1",
+    [SEARCH_OWNER_REMOVE] = "DELETE FROM channel WHERE owner = ?1",
+    [SEARCH_BROADCAST_SAME] =
+        "SELECT id FROM broadcast WHERE channel = ?1 AND broadcast = ?2 AND digest = ?3",
+    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?9, ?1, ?2, ?3, ?4, ?5, ?6,"
+                             " ?7, ?8, words(?4), words(?1), words(?5))",
+    [SEARCH_BROADCAST_REMOVE] = "DELETE FROM broadcast WHERE channel = ?1 AND broadcast = ?2",
+    [SEARCH_CLIP_SAME] = "SELECT id FROM clip WHERE channel = ?1 AND clip = ?2 AND digest = ?3",
+    [SEARCH_CLIP_ADD] =
+        "INSERT OR IGNORE INTO clip VALUES(?6, ?1, ?2, ?3, words(?4), words(?1), ?5)",
+    [SEARCH_CLIP_REMOVE] = "DELETE FROM clip WHERE channel = ?1 AND clip = ?2",
+    [SEARCH_SEEN_ADD] = "INSERT OR IGNORE INTO seen VALUES(?1, ?2)",
+    [SEARCH_OFFSET_SET] = "INSERT OR REPLACE INTO position VALUES(?1, ?2, ?3)",
+    [SEARCH_OFFSETS_READ] = "SELECT next FROM position WHERE topic = ?1 ORDER BY part",
+    [SEARCH_CLUSTER_SET] = "UPDATE state SET cluster = ?1 WHERE cluster <> ?1",
+    [SEARCH_PURGE_END] = "UPDATE state SET removals = removals - ?1, purged_ms = ?2",
+    [SEARCH_CHANNELS_FIND] =
+        "SELECT " CHANNEL_WORDS " FROM channel_text JOIN channel ON channel.id = channel_text.rowid"
+        " WHERE channel_text MATCH ?1 ORDER BY channel_text.rowid LIMIT ?2",
+    [SEARCH_CHANNEL_NAMED] =
+        "SELECT " CHANNEL_WORDS " FROM channel WHERE name = replace(?1, ' ', '_') LIMIT ?2",
+    [SEARCH_CHANNEL_READ] =
+        "SELECT name, display_name, title, category, id < " NOT_LIVE " FROM channel WHERE id = ?1",
+    [SEARCH_LANGUAGE_READ] = NAMES_IN("language"),
+    [SEARCH_DIALECT_READ] = NAMES_IN("dialect"),
+    /* A category has the id of its first channel here: a live one, if it has any. */
+    [SEARCH_CATEGORIES_FIND] =
+        "SELECT (SELECT min(id) FROM channel WHERE category_id = category.id), category.words"
+        " FROM category_text JOIN category ON category.id = category_text.rowid % " NOT_LIVE
+        " WHERE category_text MATCH ?1 ORDER BY category_text.rowid LIMIT ?2",
+    [SEARCH_CATEGORY_READ] = "SELECT channel.category, category.n_live"
+                             " FROM channel JOIN category ON category.id = channel.category_id"
+                             " WHERE channel.id = ?1",
+    [SEARCH_BROADCASTS_FIND] =
+        "SELECT broadcast.id, broadcast.title_words, broadcast.channel_words,"
+        " broadcast.category_words"
+        " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid"
+        " WHERE broadcast_text MATCH ?1 ORDER BY broadcast_text.rowid LIMIT ?2",
+    [SEARCH_BROADCAST_READ] =
+        "SELECT b.channel, coalesce(c.display_name, b.channel), b.broadcast, b.title,"
+        " b.category, b.started_ms, b.duration_ms, b.has_thumbnail"
+        " FROM broadcast b LEFT JOIN channel c ON c.name = b.channel WHERE b.id = ?1",
+    [SEARCH_CLIPS_FIND] = "SELECT clip.id, clip.title_words, clip.channel_words"
+                          " FROM clip_text JOIN clip ON clip.id = clip_text.rowid"
+                          " WHERE clip_text MATCH ?1 ORDER BY clip_text.rowid LIMIT ?2",
+    [SEARCH_CLIP_READ] = "SELECT k.json, coalesce(c.display_name, k.channel)"
+                         " FROM clip k LEFT JOIN channel c ON c.name = k.channel WHERE k.id = ?1",
+    [SEARCH_GONE_APPLY] = "INSERT INTO channel_text(channel_text, rowid, " CHANNEL_COLUMNS ")"
+                          " SELECT 'delete', id, " CHANNEL_COLUMNS " FROM channel_gone ORDER BY id",
+    [SEARCH_NEW_APPLY] =
+        "INSERT INTO channel_text(rowid, " CHANNEL_COLUMNS ") SELECT id, " CHANNEL_COLUMNS
+        " FROM channel_new CROSS JOIN channel USING(id) ORDER BY channel_new.id",
+    [SEARCH_GONE_CLEAR] = "DELETE FROM channel_gone",
+    [SEARCH_NEW_CLEAR] = "DELETE FROM channel_new",
+    /* The digest includes that it was live. */
+    [SEARCH_LIVE_END] = "UPDATE OR IGNORE channel SET id = id + " NOT_LIVE " + ?1, digest = 0"
+                        " WHERE id < " NOT_LIVE " AND " IS_UNSEEN("channel", "0"),
+    [SEARCH_LIVE_UNSEEN] =
+        "SELECT 1 FROM channel WHERE id < " NOT_LIVE " AND " IS_UNSEEN("channel", "0"),
+};
+
+int search_tables_create(sqlite3 *db, struct error *err)
+{
+    return search_db_run(db, tables, err);
+}
+
+int search_tables_create_temporary(sqlite3 *db, struct error *err)
+{
+    return search_db_run(db, temporary_tables, err);
+}
+
+int search_tables_complete(sqlite3 *db, struct error *err)
+{
+    char sql[SQL_MAX];
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(texts) / sizeof(texts[0]); i++) {
+        rc = search_db_run(db, texts[i], err);
+    }
+    /* With a higher `usermerge`, a purge could end in the middle of a merge. */
+    for (const char *const *table = search_text_tables; rc == 0 && *table != NULL; table++) {
+        (void)snprintf(sql, sizeof(sql), "INSERT INTO %s(%s, rank) VALUES('usermerge', 2)", *table,
+                       *table);
+        rc = search_db_run(db, sql, err);
+    }
+    return rc;
+}
+
+int search_tables_add_triggers(sqlite3 *db, struct error *err)
+{
+    char sql[SQL_MAX];
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(triggers) / sizeof(triggers[0]); i++) {
+        (void)snprintf(sql, sizeof(sql), "CREATE TEMP TRIGGER %s AFTER %s BEGIN %s END",
+                       triggers[i].name, triggers[i].cause, triggers[i].effect);
+        rc = search_db_run(db, sql, err);
+    }
+    return rc;
+}
+
+int search_tables_drop_unseen(sqlite3 *db, struct error *err)
+{
+    static const char broadcasts[] = "DELETE FROM broadcast WHERE " IS_UNSEEN("broadcast", "1");
+    static const char clips[] = "DELETE FROM clip WHERE " IS_UNSEEN("clip", "2");
+    int rc = search_db_run(db, broadcasts, err);
+    return rc == 0 ? search_db_run(db, clips, err) : rc;
+}

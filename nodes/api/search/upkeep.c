@@ -1,0 +1,150 @@
+/* The index's position, and its purges.
+ *
+ * FTS5 only notes that a row's words are gone. A purge merges all segments of each table, which
+ * drops them. Then it empties the write-ahead log, which has earlier contents of pages. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "nodes/api/search/index_priv.h"
+
+#define MERGE_PAGES 16 /* of one step */
+
+/* --- The position --- */
+
+static int offsets_set(struct search_index *index, enum view_topic topic,
+                       const struct search_offsets *offsets, struct error *err)
+{
+    sqlite3_stmt *stmt = index->statements[SEARCH_OFFSET_SET];
+    int rc = 0;
+    for (uint32_t p = 0; rc == 0 && p < offsets->n; p++) {
+        (void)sqlite3_bind_int(stmt, 1, (int)topic);
+        (void)sqlite3_bind_int64(stmt, 2, p);
+        (void)sqlite3_bind_int64(stmt, 3, offsets->next[p]);
+        rc = search_index_run(index, SEARCH_OFFSET_SET, err);
+    }
+    return rc;
+}
+
+int search_index_set_position(struct search_index *index, const struct search_position *position,
+                              struct error *err)
+{
+    (void)sqlite3_bind_int64(index->statements[SEARCH_CLUSTER_SET], 1,
+                             (int64_t)position->cluster_id);
+    int rc = search_index_run(index, SEARCH_CLUSTER_SET, err);
+    if (rc == 0) {
+        rc = offsets_set(index, VIEW_ACCOUNTS, &position->accounts, err);
+    }
+    return rc == 0 ? offsets_set(index, VIEW_PRIVATE, &position->private, err) : rc;
+}
+
+static int offsets_get(struct search_index *index, enum view_topic topic,
+                       struct search_offsets *ret, struct error *err)
+{
+    sqlite3_stmt *stmt = index->statements[SEARCH_OFFSETS_READ];
+    (void)sqlite3_bind_int(stmt, 1, (int)topic);
+    int code = sqlite3_step(stmt);
+    for (; code == SQLITE_ROW && ret->n < CONFIG_PARTITIONS_MAX; code = sqlite3_step(stmt)) {
+        ret->next[ret->n++] = sqlite3_column_int64(stmt, 0);
+    }
+    int rc = code == SQLITE_DONE ? 0 : search_db_error(index->db, err);
+    (void)sqlite3_reset(stmt);
+    return rc;
+}
+
+int search_index_position(struct search_index *index, struct search_position *ret_position,
+                          struct error *err)
+{
+    struct search_position position = {0};
+    int64_t cluster_id = 0;
+    int rc = search_db_number(index->db, "SELECT cluster FROM state", &cluster_id, err);
+    if (rc == 0) {
+        rc = offsets_get(index, VIEW_ACCOUNTS, &position.accounts, err);
+    }
+    if (rc == 0) {
+        rc = offsets_get(index, VIEW_PRIVATE, &position.private, err);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    if (position.accounts.n == 0) {
+        return error_set(err, WEIR_ENOTFOUND, "search index: its file has no position");
+    }
+    position.cluster_id = (uint64_t)cluster_id;
+    *ret_position = position;
+    return 0;
+}
+
+/* --- Purges --- */
+
+bool search_index_is_purging(const struct search_index *index)
+{
+    return index->purge.step != PURGE_NONE;
+}
+
+int search_index_begin_purge(struct search_index *index, int64_t now_ms, int64_t interval_ms,
+                             struct error *err)
+{
+    int64_t n_removals = 0, purged_ms = 0;
+    if (search_index_is_purging(index)) {
+        return 0;
+    }
+    int rc = search_db_number(index->db, "SELECT removals FROM state", &n_removals, err);
+    if (rc == 0) {
+        rc = search_db_number(index->db, "SELECT purged_ms FROM state", &purged_ms, err);
+    }
+    /* The clock may have gone back. */
+    if (rc == 0 && n_removals > 0 && llabs(now_ms - purged_ms) >= interval_ms) {
+        index->purge.step = PURGE_BEGIN_TABLE;
+        index->purge.table = 0;
+        index->purge.began_ms = now_ms;
+        index->purge.n_removals = n_removals;
+    }
+    return rc;
+}
+
+/* A negative number of pages begins a merge of all segments, and a positive one continues it. FTS5
+ * has found no work if it has changed fewer than two rows. */
+static int merge(struct search_index *index, struct error *err)
+{
+    char sql[128];
+    const char *table = search_text_tables[index->purge.table];
+    bool begins = index->purge.step == PURGE_BEGIN_TABLE;
+    (void)snprintf(sql, sizeof(sql), "INSERT INTO %s(%s, rank) VALUES('merge', %d)", table, table,
+                   begins ? -MERGE_PAGES : MERGE_PAGES);
+    unsigned before = (unsigned)sqlite3_total_changes(index->db);
+    int rc = search_db_run(index->db, sql, err);
+    unsigned n_changed = (unsigned)sqlite3_total_changes(index->db) - before;
+    if (begins || n_changed >= 2) {
+        index->purge.step = PURGE_MERGE;
+    } else {
+        index->purge.step = PURGE_BEGIN_TABLE;
+        index->purge.table++;
+    }
+    return rc;
+}
+
+/* The end is noted last, so a crash repeats the purge. */
+static int end_purge(struct search_index *index, struct error *err)
+{
+    sqlite3_stmt *stmt = index->statements[SEARCH_PURGE_END];
+    index->purge.step = PURGE_NONE;
+    int rc = search_db_run(index->db, "PRAGMA main.wal_checkpoint(TRUNCATE)", err);
+    (void)sqlite3_bind_int64(stmt, 1, index->purge.n_removals);
+    (void)sqlite3_bind_int64(stmt, 2, index->purge.began_ms);
+    return rc == 0 ? search_index_run(index, SEARCH_PURGE_END, err) : rc;
+}
+
+int search_index_purge_step(struct search_index *index, struct error *err)
+{
+    int rc = search_index_commit(index, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (search_text_tables[index->purge.table] == NULL) {
+        rc = end_purge(index, err);
+    } else {
+        rc = search_index_begin(index, err);
+        rc = rc == 0 ? merge(index, err) : rc;
+    }
+    return rc == 0 ? search_index_commit(index, err) : rc;
+}
