@@ -5,6 +5,7 @@ import { chatRate } from '../lib/chat_rate.mjs';
 import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
 import { lowRate } from './low_rate.mjs';
+import { measureSearch } from './search.mjs';
 import { LOAD, measureSize } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
@@ -16,6 +17,12 @@ const effort = values.quick
   ? { idleSeconds: 3, loadSeconds: 6, checked: [3, 6, 24] }
   : { idleSeconds: 6, loadSeconds: 20, checked: [3, 12, 24] };
 const measured = new Map();
+let search;
+
+function searchFigures() {
+  search ??= measureSearch({ quick: values.quick });
+  return search;
+}
 
 function clusterOf(nodes) {
   const loadSeconds = nodes === LARGEST ? 0 : effort.loadSeconds;
@@ -70,6 +77,12 @@ const LINES = {
       errors.push(Math.abs(predicted - busy) / busy);
     }
     print('scale.plan_error', 100 * Math.max(...errors), '%', 1);
+  },
+  async search_ms() {
+    print('scale.search_ms', (await searchFigures()).slowestMs, 'ms', 1);
+  },
+  async start_ratio() {
+    print('scale.start_ratio', (await searchFigures()).startRatio, 'x', 2);
   },
   async chat_rate() {
     if ((await chatRate({ quick: values.quick })) === 0) throw new Error('the nodes fell behind');
