@@ -8,6 +8,7 @@
 
 #define FIELD   "Cache-Control:"
 #define PRIVATE "private, no-store"
+#define SHARED  "public, max-age=1, stale-while-revalidate=0"
 
 void http_keep_private(struct http_exchange *ex)
 {
@@ -18,6 +19,11 @@ void http_mark_protected(struct http_exchange *ex)
 {
     ex->is_private = true;
     ex->is_protected = true;
+}
+
+void http_share_briefly(struct http_exchange *ex)
+{
+    ex->is_shared = true;
 }
 
 static bool begins_with(const char *text, const char *prefix)
@@ -68,6 +74,9 @@ static const char *completed_value(const struct http_exchange *ex, int status, c
     }
     if (has_directive(stated, "max-age=") || has_directive(stated, "private")) {
         return NULL;
+    }
+    if (ex->is_shared && (status == 200 || status == 304) && !has_credentials(ex)) {
+        return SHARED;
     }
     if (!has_directive(stated, "no-store")) {
         return "no-cache, max-age=0";

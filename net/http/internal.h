@@ -148,6 +148,7 @@ struct http_exchange {
     bool unread;       /* refused before its body was read: the answer ends the connection */
     bool is_private;   /* http_keep_private */
     bool is_protected; /* http_mark_protected */
+    bool is_shared;    /* http_share_briefly */
     bool is_for_relay; /* http_keep_for_relay */
     bool relayed;      /* net/http/relayed.h */
     struct http_head head;

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/http/caching.h"
 #include "nodes/common/audience/guard.h"
+#include "nodes/common/audience/ticket.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
@@ -160,6 +162,14 @@ static bool admits_before_body(const struct endpoint *e)
     return e->right != API_ANYONE && is_below_api(e);
 }
 
+/* A ticket or the secret may reveal more than everybody gets. The server checks for a log-in. */
+static bool is_for_everybody(const struct endpoint_call *call)
+{
+    return endpoint_is_shared(call->endpoint, call->ex) && channel_of(call)[0] != '\0' &&
+           http_query(call->ex, WATCH_TICKET_PARAMETER) == NULL &&
+           http_header(call->ex, "X-Weir-Secret") == NULL;
+}
+
 static void handle(void *data, struct http_exchange *ex)
 {
     static const char unknown[] = "{\"error\":\"not_found\",\"message\":\"no such resource\"}";
@@ -190,6 +200,9 @@ static void handle(void *data, struct http_exchange *ex)
     if (is_public(route->endpoint) && route->endpoint->guard != GUARD_NONE &&
         !admit_watcher(route->node, &call)) {
         return;
+    }
+    if (is_for_everybody(&call)) {
+        http_share_briefly(ex);
     }
     if (route->endpoint->serve != NULL) {
         route->endpoint->serve(&call);
@@ -245,7 +258,7 @@ static const char *fault_of(const struct endpoint *e)
     if ((strcmp(e->method, "GET") == 0) == (e->caching == NO_PURGE || e->caching == PURGES)) {
         return "a GET says who may cache it, and a change says what it purges";
     }
-    if (endpoint_is_cached(e->caching) && !is_public(e)) {
+    if ((endpoint_is_cached(e->caching) || endpoint_takes_shared(e)) && !is_public(e)) {
         return "an answer that needs a right can't be cached";
     }
     return NULL;

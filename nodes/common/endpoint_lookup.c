@@ -121,20 +121,40 @@ static const char *parameters_of(const struct endpoint *e, struct http_exchange 
     return is_page && http_query(ex, WATCH_TICKET_PARAMETER) == NULL ? NULL : "";
 }
 
+bool endpoint_takes_shared(const struct endpoint *e)
+{
+    return strstr(e->takes, "shared?") != NULL;
+}
+
+bool endpoint_is_shared(const struct endpoint *e, struct http_exchange *ex)
+{
+    const char *value = endpoint_takes_shared(e) ? http_query(ex, "shared") : NULL;
+    return value != NULL && strcmp(value, "1") == 0;
+}
+
+static unsigned name_at(const struct endpoint *e)
+{
+    const char *name = strstr(e->path, "NAME");
+    return name != NULL ? (unsigned)(name - e->path) : 0;
+}
+
 bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
                         struct cache_key *ret_key)
 {
     static const enum cache_kind kinds[] = {
         [CACHED_PAGE] = CACHE_PAGE, [CACHED_FILE] = CACHE_FILE, [CACHED_VIDEO] = CACHE_VIDEO};
     const struct endpoint *e = endpoint_find(node, "GET", http_path(ex));
+    if (e != NULL && endpoint_is_shared(e, ex)) {
+        const struct cache_rule state = {CACHE_STATE, name_at(e), "channel shared"};
+        return cache_key_of(ex, &state, ret_key);
+    }
     enum endpoint_caching caching = e != NULL ? e->caching : folder_of(http_path(ex))->caching;
     if (!endpoint_is_cached(caching)) {
         return false;
     }
     struct cache_rule rule = {.kind = kinds[caching]};
     if (e != NULL) {
-        const char *name = strstr(e->path, "NAME");
-        rule.name_at = name != NULL ? (unsigned)(name - e->path) : 0;
+        rule.name_at = name_at(e);
         rule.parameters = parameters_of(e, ex);
     }
     return cache_key_of(ex, &rule, ret_key);

@@ -312,8 +312,8 @@ const struct endpoint api_channels[] = {
             "the public channels; with `language`, the open ones of that language, or of any if it "
             "is empty",
             .reach = REACH_INTERNAL),
-    API_ROW("GET", "/api/channels/NAME", API_ANYONE, AT_HOME, UNCACHED, get_channel, "", "Channel",
-            "a channel, with the numbers of its followers and subscribers"),
+    API_ROW("GET", "/api/channels/NAME", API_ANYONE, AT_HOME, UNCACHED, get_channel, "shared?",
+            "Channel", "a channel, with the numbers of its followers and subscribers"),
     API_ROW("POST", "/api/channels", API_USER, AT_ANY, NO_PURGE, post_channels, "name?, title?",
             "201 ChannelTexts", "creates a channel of the user", .pass = true),
     API_ROW("POST", "/api/channels/NAME", API_EDITOR, AT_HOME, NO_PURGE, post_channel,

@@ -55,7 +55,7 @@ void channel_erase_goal(struct api_request *req)
 }
 
 const struct endpoint api_goal[] = {
-    API_ROW("GET", "/api/channels/NAME/goal", API_ANYONE, AT_HOME, UNCACHED, get_goal, "",
+    API_ROW("GET", "/api/channels/NAME/goal", API_ANYONE, AT_HOME, UNCACHED, get_goal, "shared?",
             "ChannelGoal", "what the channel collects for, and what was paid since; or null"),
     API_ROW("PUT", "/api/channels/NAME/goal", API_OWNER, AT_HOME, NO_PURGE, put_goal,
             "title?, minor?, currency?", "{title, currency, minor: int}",

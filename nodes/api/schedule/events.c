@@ -310,8 +310,8 @@ void schedule_erase(struct api_request *req)
 
 /* Changes catch up: an outdated view would bring back an event that another node has deleted. */
 const struct endpoint api_schedule[] = {
-    API_ROW("GET", "/api/channels/NAME/schedule", API_ANYONE, AT_HOME, UNCACHED, get_schedule, "",
-            "EventList", "the channel's events, by their present or next start"),
+    API_ROW("GET", "/api/channels/NAME/schedule", API_ANYONE, AT_HOME, UNCACHED, get_schedule,
+            "shared?", "EventList", "the channel's events, by their present or next start"),
     API_ROW("POST", "/api/channels/NAME/schedule", API_EDITOR, AT_HOME, NO_PURGE, post_event,
             MEMBERS, "ScheduledEvent",
             "adds an event; `start` is a local time in the IANA zone `zone`", .pass = true,

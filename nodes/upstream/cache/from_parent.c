@@ -11,7 +11,7 @@
 
 int64_t from_parent_lifetime_max_s(const struct cache_object *object, int status)
 {
-    if (status != 200) {
+    if (status != 200 || object->kind == CACHE_STATE) {
         return SHORTEST_S;
     }
     if (object->kind != CACHE_VIDEO) {

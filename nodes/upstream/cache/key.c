@@ -135,6 +135,20 @@ static bool take_name(const char *name, struct cache_object *object)
     return true;
 }
 
+/* False: the name is too long, or a state is of no channel. */
+static bool find_name(struct http_exchange *ex, const struct cache_rule *rule,
+                      struct cache_object *object)
+{
+    if (rule->name_at > 0) {
+        return take_name(http_path(ex) + rule->name_at, object);
+    }
+    if (rule->kind != CACHE_STATE) {
+        return true;
+    }
+    const char *channel = http_query(ex, "channel");
+    return channel != NULL && take_name(channel, object) && object->path.channel[0] != '\0';
+}
+
 bool cache_key_of(struct http_exchange *ex, const struct cache_rule *rule,
                   struct cache_key *ret_key)
 {
@@ -148,9 +162,6 @@ bool cache_key_of(struct http_exchange *ex, const struct cache_rule *rule,
     }
     ret_key->object = (struct cache_object){.kind = rule->kind};
     ret_key->text[0] = '\0';
-    if (rule->name_at > 0 && !take_name(path + rule->name_at, &ret_key->object)) {
-        return false;
-    }
-    return add_path(ex, ret_key) &&
+    return find_name(ex, rule, &ret_key->object) && add_path(ex, ret_key) &&
            (rule->parameters == NULL || add_parameters(ex, rule->parameters, ret_key));
 }

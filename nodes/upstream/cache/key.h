@@ -13,6 +13,8 @@ enum cache_kind {
     /* The page and public lists. Their text depends on the host. Each use needs a node's
      * confirmation, so they do not go through other relays. */
     CACHE_PAGE,
+    /* A channel's public state, for a request that accepts an answer of a second ago. */
+    CACHE_STATE,
 };
 
 struct cache_object {
@@ -26,7 +28,9 @@ struct cache_object {
 /* What the endpoint's row says. */
 struct cache_rule {
     enum cache_kind kind;
-    unsigned name_at; /* where the path has the name whose purge removes the answer; 0: nowhere */
+    /* Where the path has the name whose purge removes the answer. 0: nowhere; for CACHE_STATE, it
+     * is then the parameter `channel`. */
+    unsigned name_at;
     const char *parameters; /* between blanks; NULL: the answer does not depend on the query */
 };
 

@@ -122,3 +122,48 @@ test('pages of other origins can read why a range or a condition has failed', as
     }
   }
 });
+
+const SHARED = 'public, max-age=1, stale-while-revalidate=0';
+const STATES = [
+  '/api/streams?channel=river&',
+  ...['', '/goal', '/schedule', '/broadcasts'].map((rest) => `/api/channels/river${rest}?`),
+];
+
+async function stateAt(hop, path, headers) {
+  const answer = await hop.fetch(path, { headers });
+  const body = await answer.json();
+  delete body.now_ms;
+  const [caching, origin] = ['cache-control', 'access-control-allow-origin'].map((name) =>
+    answer.headers.get(name),
+  );
+  return { status: answer.status, caching, origin, body };
+}
+
+test("a channel's state has a lifetime only on request, and only without credentials", async () => {
+  for (const path of STATES) {
+    const plain = await stateAt(node, path);
+    assert.doesNotMatch(plain.caching, /public/, path);
+    for (const hop of [node, relay]) {
+      const expected = { status: 200, caching: SHARED, origin: '*', body: plain.body };
+      assert.deepEqual(await stateAt(hop, `${path}shared=1`), expected, path);
+    }
+    for (const [query, headers] of [
+      ['&ticket=a', {}],
+      ['', { cookie: `weir_session=${river.owner.token}` }],
+      ['', { 'x-weir-secret': cluster.secret }],
+    ]) {
+      const { caching } = await stateAt(node, `${path}shared=1${query}`, headers);
+      assert.doesNotMatch(caching, /public/, path + query);
+    }
+  }
+});
+
+test('a relay shows changes of that state, and nothing of a protected channel', async () => {
+  const title = async () => (await stateAt(relay, '/api/channels/river?shared=1')).body.title;
+  await river.must('POST', '', { title: 'High water' });
+  await until('the title', async () => (await title()) === 'High water');
+  await river.must('PUT', '/audience', { audience: 'users' });
+  for (const path of STATES) {
+    await until(path, async () => (await stateAt(relay, `${path}shared=1`)).status === 403);
+  }
+});

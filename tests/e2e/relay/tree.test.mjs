@@ -212,6 +212,29 @@ test('the page plays and chats through its relay, and through another one after 
   assert.deepEqual(atRelays, []);
 });
 
+/** Notes the paths of the API that a relay has answered for that page. */
+function sharedPaths(page) {
+  const paths = new Set();
+  page.on('response', (answer) => {
+    const { origin, pathname } = new URL(answer.url());
+    if (answer.ok() && cluster.relays.some(({ http }) => http === origin)) paths.add(pathname);
+  });
+  return paths;
+}
+
+test('pages refresh their channel at a relay, also offline and embedded', async (t) => {
+  await cluster.channel('brook');
+  const live = await openAs(t, browser, cluster.nodes[0], undefined, '/alice');
+  const offline = await openAs(t, browser, cluster.nodes[0], undefined, '/embed/brook');
+  for (const [paths, wanted] of [
+    [sharedPaths(live), [/^\/api\/streams$/, /\/timeline$/]],
+    [sharedPaths(offline), [/^\/api\/streams$/, /^\/api\/channels\/brook$/]],
+  ]) {
+    const hasAll = () => wanted.every((pattern) => [...paths].some((path) => pattern.test(path)));
+    await until(`${wanted} at a relay`, hasAll, RETURN_MS);
+  }
+});
+
 test("after the root's death, a part still leaves the cluster once", async () => {
   await browser.close();
   await order[0].kill();

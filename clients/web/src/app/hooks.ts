@@ -21,7 +21,7 @@ export interface Loaded<T> {
  * The result of `load`, again every `everyMs` while the page is visible, and after a failure. `first` is known already. With `keeps` the
  * old result stays until the one of a new key has arrived.
  */
-export function useLoaded<T>(load: () => Promise<T>, key: string, everyMs = 0, first?: T, keeps = false): Loaded<T> {
+export function useLoaded<T>(load: (isRefresh: boolean) => Promise<T>, key: string, everyMs = 0, first?: T, keeps = false): Loaded<T> {
   const [state, set] = useState<{ key: string; value: T | undefined; failed: boolean }>({ key, value: first, failed: false });
   const [turn, again] = useState(0);
   useLayoutEffect(() => { // an effect would wait for the next picture
@@ -30,7 +30,8 @@ export function useLoaded<T>(load: () => Promise<T>, key: string, everyMs = 0, f
     const next = async () => {
       let wait = everyMs;
       try {
-        const value = document.hidden && everyMs > 0 && timer !== undefined ? undefined : await load();
+        const isRefresh = everyMs > 0 && timer !== undefined;
+        const value = document.hidden && isRefresh ? undefined : await load(isRefresh);
         if (!isOver && value !== undefined) set({ key, value, failed: false });
       } catch {
         wait ||= RETRY_MS;

@@ -11,8 +11,11 @@ function replaceName(name: string): void {
 }
 
 /** null: no such channel. undefined: `name` is an address, and the page goes on to its channel. */
-export async function loadChannel(name: string): Promise<api.Channel | null | undefined> {
-  const channel = await api.channel(name);
+export async function loadChannel(
+  name: string,
+  isRefresh: boolean,
+): Promise<api.Channel | null | undefined> {
+  const channel = await api.channel(name, isRefresh);
   if (channel) return channel;
   const holder = await api.json<{ channel: string }>(`/api/addresses/${name}`);
   if (!holder) return null;

@@ -2,12 +2,14 @@
 import { computed, effect, signal } from '@preact/signals';
 import { ask, type News, type NewsList } from '../net/api';
 import { siteTime } from '../net/clock';
+import { hasRelays } from '../net/nodes';
 import { t } from '../text';
 import { loggedOut, me, userName } from './session';
 import { recall, remember } from './store';
 import { toast } from './toast';
 
 const POLL_MS = 15_000;
+const RELAYED_POLL_MS = 60_000; // sites with relays have far more viewers per node
 const PATIENCE_MS = 6000;
 
 export const news = signal<News[]>([]);
@@ -20,6 +22,8 @@ export function seeNews(): void {
   remember('news_seen', String(seenMs.value));
 }
 
+const pollMs = () => (hasRelays.peek() ? RELAYED_POLL_MS : POLL_MS);
+
 async function look(): Promise<void> {
   const streamOf = (n: News) => `${n.channel} ${n.started_ms}`; // a long one changes its broadcast
   const before = new Set(news.peek().map(streamOf));
@@ -31,7 +35,7 @@ async function look(): Promise<void> {
     return;
   }
   news.value = answer.value.news;
-  const fresh = answer.value.news.filter((n) => !before.has(streamOf(n)) && n.started_ms > siteTime() - 4 * POLL_MS);
+  const fresh = answer.value.news.filter((n) => !before.has(streamOf(n)) && n.started_ms > siteTime() - 4 * pollMs());
   if (!isFirst) fresh.slice(0, 1).forEach((n) => toast(t.isLive(n.display_name || n.channel)));
 }
 
@@ -47,7 +51,13 @@ export function followNews(): void {
       return undefined;
     }
     void look();
-    const timer = setInterval(() => { if (!document.hidden) void look(); }, POLL_MS);
+    let elapsedMs = 0;
+    const timer = setInterval(() => {
+      elapsedMs += POLL_MS;
+      if (elapsedMs < pollMs() || document.hidden) return;
+      elapsedMs = 0;
+      void look();
+    }, POLL_MS);
     return () => clearInterval(timer);
   });
 }

@@ -1,6 +1,7 @@
 // Gets a ticket when a node says that a channel is protected, or notes what is missing.
 import { recall, remember } from '../app/store';
 import type { Issued, Result } from './api';
+import { getShared } from './delivery';
 import * as nodes from './nodes';
 import { cookieUser } from './pass';
 import { channelOfRequest, holdTicket, isSitePrivate, refusal, ticketOf } from './tickets';
@@ -94,12 +95,20 @@ async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<
 // Without a ticket, with that of the address, with a kept one, and with one for the broadcast.
 const TRIES = 4;
 
-/** As nodes.get. undefined: the visitor lacks the right, and a refusal says which. */
-export async function getAdmitted(path: string, ask: Ask): Promise<Response | undefined> {
+/**
+ * As nodes.get. undefined: the visitor lacks the right, and a refusal says which. A refresh asks the
+ * channel's relay first.
+ */
+export async function getAdmitted(
+  path: string,
+  ask: Ask,
+  isRefresh = false,
+): Promise<Response | undefined> {
   const channel = channelOfRequest(path);
+  const shared = isRefresh ? await getShared(path) : undefined;
   for (let tries = 1; ; tries++) {
     const used = ticketOf(channel);
-    const answer = await nodes.get(path);
+    const answer = shared ?? (await nodes.get(path));
     if (answer.status !== 403) {
       await noteAdmission(path, answer, ask);
       return answer;

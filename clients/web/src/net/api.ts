@@ -77,9 +77,12 @@ export async function ask<T = object>(method: string, path: string, body?: objec
   }
 }
 
-/** undefined: there is no such thing, or the visitor may not see it. Other failures throw. */
-export async function json<T>(path: string): Promise<T | undefined> {
-  const answer = await getAdmitted(path, ask);
+/**
+ * undefined: there is no such thing, or the visitor may not see it. Other failures throw. A refresh of a channel's public state may be a
+ * second old, and costs the cluster nothing.
+ */
+export async function json<T>(path: string, isRefresh = false): Promise<T | undefined> {
+  const answer = await getAdmitted(path, ask, isRefresh);
   if (!answer || answer.status === 404) return undefined;
   if (!answer.ok) throw new Error(`${path}: HTTP ${answer.status}`);
   return (await answer.json()) as T;
@@ -90,9 +93,9 @@ export interface StreamQuery { order?: 'viewers' | 'newest' | 'small'; category?
 const LISTED_MS = 10_000;
 let listed = { time: 0, streams: [] as Stream[] };
 
-export async function streams(query: StreamQuery): Promise<StreamPage> {
+export async function streams(query: StreamQuery, isRefresh = false): Promise<StreamPage> {
   const words = Object.entries(query).filter(([, v]) => v !== undefined && v !== '').map(([k, v]) => [k, String(v)]);
-  const page = (await json<StreamPage>(`/api/streams?${new URLSearchParams(words)}`)) ?? { streams: [] };
+  const page = (await json<StreamPage>(`/api/streams?${new URLSearchParams(words)}`, isRefresh)) ?? { streams: [] };
   listed = { time: Date.now(), streams: page.streams };
   return page;
 }
@@ -103,8 +106,8 @@ export function justListed(channel: string): Stream | undefined {
 }
 
 /** The channel's stream; undefined: it is not live. */
-export async function stream(channel: string): Promise<Stream | undefined> {
-  return (await streams({ channel })).streams.find((s) => s.channel === channel);
+export async function stream(channel: string, isRefresh = false): Promise<Stream | undefined> {
+  return (await streams({ channel }, isRefresh)).streams.find((s) => s.channel === channel);
 }
 
 /** Asks again with the log-in; `shared` is what everybody gets. */
@@ -113,15 +116,15 @@ async function personal<T>(path: string, shared: T): Promise<T> {
   return answer?.ok ? answer.value : shared;
 }
 
-export async function channel(name: string): Promise<Channel | undefined> {
+export async function channel(name: string, isRefresh = false): Promise<Channel | undefined> {
   const path = `/api/channels/${name}`;
-  const shared = await json<Channel>(path);
+  const shared = await json<Channel>(path, isRefresh);
   return shared?.hides_title ? personal(path, shared) : shared;
 }
 
 /** A list of broadcasts or clips, with those that only this user may see. */
-export async function listFor<T extends object>(path: string): Promise<T | undefined> {
-  const shared = await json<T & { is_partial?: boolean }>(path);
+export async function listFor<T extends object>(path: string, isRefresh = false): Promise<T | undefined> {
+  const shared = await json<T & { is_partial?: boolean }>(path, isRefresh);
   if (!shared?.is_partial) return shared;
   return personal(`${path}${path.includes('?') ? '&' : '?'}personal=1`, shared);
 }
@@ -149,8 +152,8 @@ export async function filledPage<T extends { next?: string | null }>(path: strin
   return filledPage<T>(url.pathname + url.search, member);
 }
 
-export async function broadcasts(name: string): Promise<Broadcast[]> {
-  const list = await listFor<BroadcastList>(`/api/channels/${name}/broadcasts`);
+export async function broadcasts(name: string, isRefresh = false): Promise<Broadcast[]> {
+  const list = await listFor<BroadcastList>(`/api/channels/${name}/broadcasts`, isRefresh);
   return (list?.broadcasts ?? []).sort((a, b) => b.started_ms - a.started_ms);
 }
 

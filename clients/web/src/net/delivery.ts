@@ -1,12 +1,14 @@
 // Where the page gets a channel's video and chat. On a site with relays, that is the relay to which
-// /api/nodes steers it. Otherwise it is the node in use. The API never follows a channel.
+// /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the channel's
+// public state go there.
 // A channel for which the page holds a ticket uses only trusted relays.
 import type { NodeAddresses, RelayAddress } from './api';
 import * as nodes from './nodes';
 import { relayOrigins } from './origins';
 import { cookieUser } from './pass';
 import { Route } from './route';
-import { channelOfVideo, ticketOf, tickets, withTicket } from './tickets';
+import { channelOfRequest, channelOfVideo, isSitePrivate } from './tickets';
+import { ticketOf, tickets, withTicket } from './tickets';
 import { viewerName } from './viewer';
 
 const REFRESH_MS = 60_000;
@@ -178,4 +180,24 @@ export async function get(path: string): Promise<Response> {
   const channel = channelOf(path);
   await steering(channel);
   return nodes.getFrom(() => onCurrent(path), failed, count(channel));
+}
+
+/**
+ * A channel's public state from its relay. The answer is what everybody gets, and up to a second
+ * old. undefined: a node must answer, which also words every refusal.
+ */
+export async function getShared(path: string): Promise<Response | undefined> {
+  const channel = channelOfRequest(path);
+  const route = routeOf(channel);
+  const at = origin(channel);
+  if (!route?.isRelay(at) || hasTicket(channel) || isSitePrivate.peek()) return undefined;
+  const url = new URL(path, at);
+  url.searchParams.set('shared', '1');
+  const options = { credentials: 'omit', signal: AbortSignal.timeout(ANSWER_MS) } as const;
+  const answer = await fetch(url, options).catch(() => undefined);
+  if (answer?.ok) return answer;
+  await answer?.body?.cancel();
+  // A page without video or chat has nothing else that would notice a failed relay.
+  if (!answer || answer.status >= 500) void route.replace((origins) => origins.suspect(at));
+  return undefined;
 }

@@ -1,19 +1,17 @@
 // What a channel collects for, and how far it is.
+import { useChannelState } from '../app/channel_state';
 import { money } from '../app/format';
-import { useLoaded } from '../app/hooks';
-import { ask, type ChannelGoal, type Goal } from '../net/api';
+import { json, type ChannelGoal, type Goal } from '../net/api';
 import { t } from '../text';
 
 const REFRESH_MS = 15_000;
 
-export async function goalOf(channel: string): Promise<Goal | null> {
-  const answer = await ask<ChannelGoal>('GET', `/api/channels/${channel}/goal`);
-  if (!answer.ok) throw new Error(answer.message);
-  return answer.value.goal;
+export async function goalOf(channel: string, isRefresh = false): Promise<Goal | null> {
+  return (await json<ChannelGoal>(`/api/channels/${channel}/goal`, isRefresh))?.goal ?? null;
 }
 
 export function GoalBar({ channel }: { channel: string }) {
-  const { value: goal } = useLoaded(() => goalOf(channel), channel, REFRESH_MS);
+  const { value: goal } = useChannelState(channel, (isRefresh) => goalOf(channel, isRefresh), REFRESH_MS);
   if (!goal) return null;
   const paid = Math.max(0, goal.paid_minor);
   return (

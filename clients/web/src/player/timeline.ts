@@ -61,9 +61,9 @@ export class Timeline {
     void this.load();
   }
 
-  async load(): Promise<void> {
+  async load(isRefresh = false): Promise<void> {
     const { broadcast } = this;
-    const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${broadcast}/timeline`).catch(() => null);
+    const found = await json<Overview>(`/api/channels/${this.channel}/broadcasts/${broadcast}/timeline`, isRefresh).catch(() => null);
     if (found === null || broadcast !== this.broadcast) return;
     this.isGone = found === undefined;
     if (!found) return;
@@ -116,7 +116,7 @@ export function useRefreshed(timeline: Timeline | undefined): void {
     void timeline.load();
     const timer = setInterval(() => {
       timeline.save();
-      void timeline.load();
+      void timeline.load(true);
     }, LOAD_MS);
     return () => {
       timeline.save();

@@ -1,5 +1,6 @@
 // A channel's schedule, as its node gives it.
-import { useLoaded, type Loaded } from '../app/hooks';
+import { useChannelState } from '../app/channel_state';
+import type { Loaded } from '../app/hooks';
 import { json, type EventList, type ScheduledEvent } from '../net/api';
 
 const REFRESH_MS = 30_000;
@@ -14,14 +15,14 @@ export const schedulePath = (channel: string) => `/api/channels/${channel}/sched
 export const apiPath = (event: ScheduledEvent) => `${schedulePath(event.channel)}/${event.id}`;
 export const pagePath = (event: ScheduledEvent) => `/${event.channel}/event/${event.id}`;
 
-async function load(channel: string): Promise<Schedule> {
-  const answer = await json<EventList>(schedulePath(channel));
+async function load(channel: string, isRefresh: boolean): Promise<Schedule> {
+  const answer = await json<EventList>(schedulePath(channel), isRefresh);
   const aheadMs = answer ? answer.now_ms - Date.now() : 0;
   return { events: answer?.events ?? [], now: () => Date.now() + aheadMs };
 }
 
 export function useSchedule(channel: string): Loaded<Schedule> {
-  return useLoaded(() => load(channel), channel, REFRESH_MS);
+  return useChannelState(channel, (isRefresh) => load(channel, isRefresh), REFRESH_MS);
 }
 
 /** Those that have not ended. */

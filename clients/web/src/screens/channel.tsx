@@ -1,5 +1,6 @@
 // A channel: its player while it is live, what it has shown while it is not, and its chat.
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { useChannelState } from '../app/channel_state';
 import { useLoaded, useTitle } from '../app/hooks';
 import { ago, hue, languageName, since } from '../app/format';
 import { loadChannel, useAddress } from '../app/moved';
@@ -94,7 +95,7 @@ function About({ channel }: { channel: api.Channel | undefined }) {
 }
 
 export function Past({ name, without = '' }: { name: string; without?: string }) {
-  const { value } = useLoaded(() => api.broadcasts(name), name, CHANNEL_MS);
+  const { value } = useChannelState(name, (isRefresh) => api.broadcasts(name, isRefresh), CHANNEL_MS);
   const list = value?.filter((b) => !b.live && b.broadcast !== without);
   if (!list) return <CardsLoading n={4} />;
   if (list.length === 0) return <Empty title={t.noBroadcasts}><p>{t.noBroadcastsText}</p></Empty>;
@@ -127,8 +128,8 @@ export default function Channel({ name, query }: Place) {
   useThanks(query);
   const [first] = useState(takeFirst);
   const isFirst = first.channel?.name === name;
-  const channel = useLoaded(() => loadChannel(name), name, CHANNEL_MS, isFirst ? first.channel : undefined);
-  const live = useLoaded(async () => (await api.stream(name)) ?? null, name, LIVE_MS, isFirst ? first.stream : api.justListed(name));
+  const channel = useChannelState(name, (isRefresh) => loadChannel(name, isRefresh), CHANNEL_MS, isFirst ? first.channel : undefined);
+  const live = useChannelState(name, async (isRefresh) => (await api.stream(name, isRefresh)) ?? null, LIVE_MS, isFirst ? first.stream : api.justListed(name));
   const isCalm = useCalm();
   const refused = liveRefusalOf(name);
   const [wantedTab, choose] = useTab('about');

@@ -1,4 +1,5 @@
 // The chat alone: a dock in OBS, or a window of its own.
+import { useChannelState } from '../app/channel_state';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { channel, stream } from '../net/api';
@@ -9,7 +10,7 @@ const LIVE_MS = 10_000;
 
 export default function Dock({ name }: Place) {
   const known = useLoaded(async () => (await channel(name)) ?? null, name).value;
-  const live = useLoaded(async () => (await stream(name)) ?? null, name, LIVE_MS).value;
+  const live = useChannelState(name, async (isRefresh) => (await stream(name, isRefresh)) ?? null, LIVE_MS).value;
   useTitle(`${t.chat}: ${name}`);
   return (
     <main id="main" class="dock">

@@ -1,9 +1,10 @@
 // The player alone, for other pages.
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { siteName } from '../brand/brand';
 import * as api from '../net/api';
+import { follow } from '../net/delivery';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
@@ -31,10 +32,10 @@ function Poster({ url, play }: { url: string | null; play(): void }) {
   );
 }
 
-function find(name: string, id: string): Promise<api.Clip | api.Broadcast | api.Stream | undefined> {
+function find(name: string, id: string, isRefresh: boolean): Promise<api.Clip | api.Broadcast | api.Stream | undefined> {
   const clip = id.split('-')[1];
   if (clip) return api.clip(name, clip);
-  return id === '' ? api.stream(name) : api.broadcast(name, id);
+  return id === '' ? api.stream(name, isRefresh) : api.broadcast(name, id);
 }
 
 function pageOf(name: string, id: string): string {
@@ -55,10 +56,11 @@ export default function Embed({ name, id, query }: Place) {
   const [isStarted, start] = useState(flag(query, 'autoplay', true));
   const isPast = id !== '';
   const clip = id.split('-')[1];
-  const { value, failed } = useLoaded(async () => {
-    const found = await find(name, id);
+  useEffect(() => (isPast ? undefined : follow(name)), [name, isPast]); // its relay also answers while the channel is offline
+  const { value, failed } = useLoaded(async (isRefresh) => {
+    const found = await find(name, id, isRefresh);
     if (found) return found;
-    return (await api.channel(name)) ? null : false; // false: there is no such channel
+    return (await api.channel(name, isRefresh)) ? null : false; // false: there is no such channel
   }, `${name}/${id}`, isPast ? 0 : LIVE_MS);
   useTitle(name);
   const timeline = useTimeline(name, (isPast && !clip && value && value.broadcast) || undefined);

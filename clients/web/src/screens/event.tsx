@@ -1,5 +1,6 @@
 // An event of a channel's schedule: its countdown, until the stream takes its place.
 import { useEffect, useState } from 'preact/hooks';
+import { useChannelState } from '../app/channel_state';
 import { clock, span } from '../app/format';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
@@ -67,8 +68,8 @@ function Announcement({ event, schedule }: { event: ScheduledEvent; schedule: Sc
   const name = event.channel;
   const now = useNow(schedule);
   const reminders = useReminders([event]);
-  const isLive =
-    useLoaded(async () => Boolean(await api.stream(name)), name, LIVE_MS).value === true;
+  const isStreaming = async (isRefresh: boolean) => Boolean(await api.stream(name, isRefresh));
+  const isLive = useChannelState(name, isStreaming, LIVE_MS).value === true;
   const isOn = isLive && now >= event.start_ms - EARLY_MS && now < event.end_ms;
   useEffect(() => {
     if (isOn) go(`/${name}`, 'replace');

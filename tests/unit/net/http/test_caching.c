@@ -5,29 +5,42 @@
 
 #define CACHING(value) "Cache-Control: " value "\r\n"
 #define PRIVATE        CACHING("private, no-store")
+#define SHARED         CACHING("public, max-age=1, stale-while-revalidate=0")
+
+enum { PROTECTED = 1, BRIEF = 2 };
 
 static const struct row {
     int status;
-    bool is_protected;
+    unsigned marks;
     const char *request_fields, *stated, *expected;
 } rows[] = {
-    {200, false, "", "", PRIVATE},
-    {200, false, "", CACHING("no-store") "A: b\r\n", "A: b\r\n" PRIVATE},
-    {303, false, "", "Location: /a,max-age=1\r\ncache-control: No-Store\r\n", PRIVATE},
-    {200, false, "", CACHING("no-cache") "A: b, max-age=1\r\n", CACHING("no-cache, max-age=0")},
-    {200, false, "", CACHING("public, max-age=5"), CACHING("public, max-age=5")},
-    {200, true, "", CACHING("public, max-age=5"), "X-Weir-Protected: 1\r\n" PRIVATE},
-    {404, false, "", "", CACHING("no-store, max-age=0")},
-    {404, false, "", PRIVATE, PRIVATE},
-    {404, false, "Cookie: a=b\r\n", CACHING("no-store"), PRIVATE},
-    {410, false, "Authorization: Bearer a\r\n", "", PRIVATE},
+    {200, 0, "", "", PRIVATE},
+    {200, 0, "", CACHING("no-store") "A: b\r\n", "A: b\r\n" PRIVATE},
+    {303, 0, "", "Location: /a,max-age=1\r\ncache-control: No-Store\r\n", PRIVATE},
+    {200, 0, "", CACHING("no-cache") "A: b, max-age=1\r\n", CACHING("no-cache, max-age=0")},
+    {200, 0, "", CACHING("public, max-age=5"), CACHING("public, max-age=5")},
+    {200, PROTECTED, "", CACHING("public, max-age=5"), "X-Weir-Protected: 1\r\n" PRIVATE},
+    {404, 0, "", "", CACHING("no-store, max-age=0")},
+    {404, 0, "", PRIVATE, PRIVATE},
+    {404, 0, "Cookie: a=b\r\n", CACHING("no-store"), PRIVATE},
+    {410, 0, "Authorization: Bearer a\r\n", "", PRIVATE},
+    {200, BRIEF, "", CACHING("no-store"), SHARED},
+    {304, BRIEF, "", CACHING("no-cache"), SHARED},
+    {404, BRIEF, "", "", CACHING("no-store, max-age=0")},
+    {200, BRIEF, "", PRIVATE, PRIVATE},
+    {200, BRIEF, "Cookie: a=b\r\n", "", PRIVATE},
+    {200, BRIEF, "Authorization: Bearer a\r\n", "", PRIVATE},
+    {200, BRIEF | PROTECTED, "", "", PRIVATE},
 };
 
 static void on_request(void *data, struct http_exchange *ex)
 {
     const struct row *row = &rows[*(const size_t *)data];
-    if (row->is_protected) {
+    if ((row->marks & PROTECTED) != 0) {
         http_mark_protected(ex);
+    }
+    if ((row->marks & BRIEF) != 0) {
+        http_share_briefly(ex);
     }
     http_respond(ex, row->status, "", row->stated, NULL);
 }

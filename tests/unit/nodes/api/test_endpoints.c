@@ -25,6 +25,7 @@ static void row__with_a_missing_or_unsafe_decision_is_refused(void **state)
         API_ROW("GET", "/api/a", API_USER, AT_ANY, 0, run, "", "{}", ""),
         API_ROW("GET", "/api/a", API_USER, AT_ANY, UNCACHED, run, "", "", ""),
         API_ROW("GET", "/api/a", API_USER, AT_ANY, CACHED_PAGE, run, "", "{}", ""),
+        API_ROW("GET", "/api/a", API_USER, AT_ANY, UNCACHED, run, "shared?", "{}", ""),
         API_ROW("GET", "/api/a", API_USER, AT_ANY, NO_PURGE, run, "", "{}", ""),
         API_ROW("GET", "/api/a", API_USER, AT_HOME, UNCACHED, run, "", "{}", ""),
         API_ROW("PUT", "/api/a", API_USER, AT_ANY, UNCACHED, run, "", "{}", ""),

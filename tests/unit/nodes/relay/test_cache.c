@@ -228,6 +228,39 @@ static void purge__drops_one_channel_and_repeats_its_fetches(void **state)
     assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
 }
 
+#define GOAL   "/api/channels/river/goal?shared=1"
+#define STREAM "/api/streams?channel=River&shared=1"
+#define SHARED "Cache-Control: public, max-age=1\r\n"
+
+static void state__is_kept_for_a_second_or_until_a_purge(void **state)
+{
+    (void)state;
+    fill(GOAL, SHARED, "first");
+    fill(STREAM, SHARED, "live");
+    clock_ms += 999;
+    expect(request("GET", GOAL, "Cookie: a=b\r\n", NULL), 200, "first");
+    expect(get("/api/streams?shared=1&channel=River"), 200, "live");
+    clock_ms++;
+    fill(GOAL, SHARED, "second");
+    fill(STREAM, SHARED, "still live");
+    purge("river");
+    assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
+}
+
+static void state__is_only_for_requests_that_accept_it(void **state)
+{
+    static const char *const others[] = {
+        "/api/channels/river/goal", "/api/channels/river/goal?shared=0", GOAL "&ticket=a",
+        "/api/streams?shared=1",    "/api/streams?channel=&shared=1",
+    };
+    (void)state;
+    fill(GOAL, SHARED, "first");
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        fill(others[i], SHARED, "once");
+        fill(others[i], SHARED, "twice");
+    }
+}
+
 static void purge_of_files__spares_video_and_other_channels(void **state)
 {
     (void)state;
@@ -451,6 +484,8 @@ int run_cache_tests(void)
         HOPS_TEST(cache__keeps_no_error_for_a_part_that_was_requested_early),
         HOPS_TEST(cache__compresses_large_texts),
         HOPS_TEST(purge__drops_one_channel_and_repeats_its_fetches),
+        HOPS_TEST(state__is_kept_for_a_second_or_until_a_purge),
+        HOPS_TEST(state__is_only_for_requests_that_accept_it),
         HOPS_TEST(purge_of_files__spares_video_and_other_channels),
         HOPS_TEST(lease__its_end_refuses_everything),
         HOPS_TEST(memory__evicts_the_least_recently_used),

@@ -36,6 +36,8 @@ static void lifetime__is_limited_by_the_kind_of_object(void **state)
         {CHANNEL "vod/00000000000000a1/source.m3u8", 200, 1},
         {CHANNEL "thumb.jpg", 200, 5},
         {CHANNEL "audio.m3u8", 404, 1},
+        {"/api/channels/river/goal?shared=1", 200, 1},
+        {"/api/streams?channel=river&shared=1", 200, 1},
         {"/api/users/river/picture", 200, 300},
         {"/api/users/lake/picture", 410, 1},
         {"/api/users/brook/picture", 204, 1},
