@@ -27,26 +27,33 @@ function routeWith(dead) {
     asked.push(origin);
     assert.ok(!dead.has(origin));
   };
-  return { route: new Route(probe, () => {}), asked };
+  return { route: new Route(probe, () => {}), probe, asked };
 }
 
 test('a page at a node watches its former relays, also when the nodes list none', async () => {
   const dead = new Set();
-  const { route, asked } = routeWith(dead);
-  assert.equal(await route.mayReturn(), false);
+  const { route, probe, asked } = routeWith(dead);
+  assert.equal(await route.mayReturn(probe), false);
   await route.steer(['r1', 'r2'], ['node']);
   asked.length = 0;
-  assert.equal(await route.mayReturn(), false);
+  assert.equal(await route.mayReturn(probe), false);
   assert.deepEqual(asked, []);
 
   dead.add('r1').add('r2');
   await route.replace((origins) => origins.failed('r1'));
   asked.length = 0;
-  assert.equal(await route.mayReturn(), false);
+  assert.equal(await route.mayReturn(probe), false);
   assert.deepEqual(asked, ['r1', 'r2']);
   await route.steer([], ['node']);
   dead.delete('r2');
-  assert.equal(await route.mayReturn(), true);
+  assert.equal(await route.mayReturn(probe), true);
+});
+
+test('a relay that answers, but is not ready, is no reason to return', async () => {
+  const { route } = routeWith(new Set());
+  await route.steer(['r1'], ['node']);
+  await route.steer([], ['node']);
+  assert.equal(await route.mayReturn(() => Promise.reject(new Error('HTTP 503'))), false);
 });
 
 test('it gives up on a relay that stays dead, or that the nodes do not list again', async () => {
@@ -54,11 +61,11 @@ test('it gives up on a relay that stays dead, or that the nodes do not list agai
     [new Set(), 5],
     [new Set(['r1']), 240],
   ]) {
-    const { route, asked } = routeWith(dead);
+    const { route, probe, asked } = routeWith(dead);
     await route.steer(['r1'], ['node']);
     await route.steer([], ['node']);
     asked.length = 0;
-    for (let i = 0; i < 1000; i++) await route.mayReturn();
+    for (let i = 0; i < 1000; i++) await route.mayReturn(probe);
     assert.equal(asked.length, most);
   }
 });

@@ -29,13 +29,14 @@ const followed = new Map<string, Followed>();
 const hasTicket = (channel: string) => ticketOf(channel) !== undefined;
 
 /** A relay that is cut off from the cluster answers with 503. */
-async function probe(origin: string, signal: AbortSignal): Promise<void> {
-  if (nodes.all().includes(origin) && origin !== location.origin) {
-    await nodes.probe(origin, signal);
-    return;
-  }
+async function probeRelay(origin: string, signal: AbortSignal): Promise<void> {
   const answer = await fetch(`${origin}/readyz`, { signal, cache: 'no-store' });
   if (!answer.ok) throw new Error(`${origin}: HTTP ${answer.status}`);
+}
+
+function probe(origin: string, signal: AbortSignal): Promise<unknown> {
+  const isNode = nodes.all().includes(origin) && origin !== location.origin;
+  return isNode ? nodes.probe(origin, signal) : probeRelay(origin, signal);
 }
 
 /** The relay in use answers this itself, so the cluster's load does not grow with the audience. */
@@ -83,7 +84,9 @@ async function returnToRelays(channel: string, route: Route): Promise<void> {
   for (;;) {
     await nodes.sleep(RETURN_MS * (1 + Math.random() / 2));
     if (followed.get(channel)?.route !== route) return;
-    if (await route.mayReturn()) await steer(channel, route);
+    if (!(await route.mayReturn(probeRelay))) continue;
+    // The page may have learnt the nodes while they listed no relay. Learning some steers it.
+    await (nodes.hasRelays.peek() ? steer(channel, route) : nodes.learn().catch(() => undefined));
   }
 }
 

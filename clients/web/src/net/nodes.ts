@@ -116,7 +116,7 @@ export function leaveRelay(): Promise<unknown> {
   return leaving;
 }
 
-async function learn(): Promise<void> {
+export async function learn(): Promise<void> {
   const answer = await get('/api/nodes');
   if (!answer.ok) return;
   const { nodes, relays = [] } = (await answer.json()) as NodeAddresses;

@@ -38,8 +38,8 @@ export class Route {
   }
 
   /** True when the page uses a node although one of its relays is ready, so it should be steered
-   * again. Nodes are not sized for the relays' audience. Only relays are asked. */
-  async mayReturn(): Promise<boolean> {
+   * again. Nodes are not sized for the relays' audience. Only relays are asked, with `isReady`. */
+  async mayReturn(isReady: Probe): Promise<boolean> {
     const at = this.origins?.current;
     if (at !== undefined && this.isRelay(at)) {
       this.awayChecks = this.returns = 0;
@@ -48,11 +48,11 @@ export class Route {
     const [first, ...others] = this.formerRelays;
     if (first === undefined || this.returns === RETURNS_MAX) return false;
     if (++this.awayChecks > AWAY_CHECKS) return false;
-    const former = new Origins(first, this.probe);
+    const former = new Origins(first, isReady);
     former.learn(others);
-    const isReady = await former.confirm();
-    if (isReady) this.returns++;
-    return isReady;
+    const hasReady = await former.confirm();
+    if (hasReady) this.returns++;
+    return hasReady;
   }
 
   /** Nodes are not asked: their open connections would win against a relay's handshake. */
