@@ -170,6 +170,9 @@ bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct e
 bool edge_is_demand(struct edge *e, const struct http_exchange *ex, const struct edge_path *path);
 /* A viewer has requested the newest thumbnail. */
 void edge_live_see_thumbnail(struct edge *e, const struct lifecycle_channel *c);
+/* For a recording's media playlist. While it is live, its viewers will need what is encoded now. */
+void edge_live_see_rewound(struct edge *e, const struct http_exchange *ex,
+                           const struct edge_path *path);
 void edge_live_event(struct edge *e, const struct lifecycle_outcome *outcome);
 /* Any channel may have changed. */
 void edge_live_skipped(struct edge *e);

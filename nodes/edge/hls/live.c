@@ -545,6 +545,20 @@ void edge_live_see_thumbnail(struct edge *e, const struct lifecycle_channel *c)
     }
 }
 
+void edge_live_see_rewound(struct edge *e, const struct http_exchange *ex,
+                           const struct edge_path *path)
+{
+    const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
+    if (c == NULL || c->broadcast.id != path->broadcast || !edge_is_demand(e, ex, path)) {
+        return;
+    }
+    const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
+    struct edge_channel *ch = r != NULL ? channel_get(e, c) : NULL;
+    if (ch != NULL) {
+        edge_demand_rendition(&ch->demand, e->node, c, r);
+    }
+}
+
 /* True for the part that the playlists hint at: the next one of the rendition. */
 static bool hinted(const struct lifecycle_rendition *r, const struct edge_path *path)
 {

@@ -279,6 +279,7 @@ void edge_vod_playlist(struct edge *e, struct http_exchange *ex, const struct ed
     if (rc != 0) {
         edge_fail(ex, rc, "broadcast");
     } else {
+        edge_live_see_rewound(e, ex, path);
         edge_timeline_playlist(e, ex, path, &rendition);
     }
 }

@@ -222,10 +222,15 @@ static bool has_ticket(const struct client *client)
     return edge_path_ticket(http_path(client->ex), &ticket) > 0;
 }
 
-/* A worker encodes these while they are requested. */
+static bool is_live_on_demand(const struct cache_object *object)
+{
+    return cache_object_is(object, EDGE_PLAYLIST) || cache_object_is(object, EDGE_THUMB);
+}
+
+/* A worker encodes these while they are requested, and their broadcast is live. */
 static bool is_on_demand(const struct cache_object *object)
 {
-    return cache_object_is(object, EDGE_PLAYLIST) || cache_object_is(object, EDGE_THUMB) ||
+    return is_live_on_demand(object) || cache_object_is(object, EDGE_VOD_PLAYLIST) ||
            cache_object_is(object, EDGE_VOD_THUMB);
 }
 
@@ -254,7 +259,7 @@ static bool admit_fetch(struct cache *cache, struct client *client,
         return true;
     }
     /* A past broadcast can be public while the live one is protected. */
-    bool may_be_public = cache_object_is(object, EDGE_VOD_THUMB) && !has_ticket(client);
+    bool may_be_public = !is_live_on_demand(object) && !has_ticket(client);
     client->is_unchecked = may_be_public || !expects_mark(cache, client, object, now_ns);
     return client->is_unchecked || admit(cache, client, &object->path, clearance);
 }
@@ -383,8 +388,8 @@ void cache_complete(struct cache *cache, struct cache_entry *entry, struct cache
     list_init(&waiters);
     list_move_all(&waiters, &entry->waiters);
     bool is_success = response != NULL && response->status == 200;
-    /* A recording's thumbnail can be protected while the live video is not. */
-    if (is_success && is_on_demand(&entry->object) && entry->object.path.target != EDGE_VOD_THUMB) {
+    /* A recording can be protected while the live video is not. */
+    if (is_success && is_live_on_demand(&entry->object)) {
         entry->channel->protected_until_ns =
             cache_response_is_protected(response) ? now_ns + PROTECTED_NS : 0;
     }

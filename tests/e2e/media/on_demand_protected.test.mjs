@@ -18,7 +18,7 @@ const LINGER_S = 30;
 const SPEED = 4;
 const HANG_MS = 120_000;
 
-let cluster, relays, servers, ticket, encoder;
+let cluster, relays, servers, ticket, encoder, broadcast;
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 3, { fronts: 1 });
   const pond = await studio(cluster, 'pond');
@@ -28,7 +28,8 @@ before(async () => {
   await pond.must('PUT', '/audience', { audience: 'users' });
   encoder = stream(away, pond.key, FILM_S, { burst: 6, rate: SPEED });
   ({ ticket } = await pond.must('POST', '/addresses', { seconds: 3600 }));
-  await until('the source', () => playlist(cluster.nodes[0], 'source'));
+  const { text } = await until('the source', () => playlist(cluster.nodes[0], 'source'));
+  [, broadcast] = /URI="(\w+)\/source\//.exec(text);
 });
 after(async () => {
   encoder?.kill();
@@ -39,13 +40,14 @@ const playlist = (server, name) => mediaPlaylist(server, `/hls/~${ticket}/pond/$
 const newest = async () => (await playlist(cluster.nodes[0], 'source')).last;
 const encoded = () => total(cluster, 'weir_transcode_encoded_qualities');
 
-/** Requests of that quality without a ticket, in both modes. */
+/** Requests of that quality without a ticket, in both modes and rewound. */
 async function knock(name) {
   for (const server of servers) {
     const stranger = watchInstant(instantUrl(server, 'pond', name));
     await stranger.closed;
     assert.match(stranger.error, /403/);
     assert.equal(await statusOf(server, `/hls/pond/${name}.m3u8`), 403);
+    assert.equal(await statusOf(server, `/hls/pond/vod/${broadcast}/${name}.m3u8`), 403);
   }
 }
 
@@ -70,8 +72,6 @@ test('strangers start no quality', async () => {
 });
 
 test('nor does their request for the next part of one', async () => {
-  const { text } = await playlist(cluster.nodes[0], 'source');
-  const [, broadcast] = /URI="(\w+)\/source\//.exec(text);
   assert.equal(await statusOf(relays[0], `/hls/pond/${broadcast}/72p/part-0.0.m4s`), 403);
   assert.equal(await encoded(), 0);
 });
@@ -101,4 +101,12 @@ test('strangers keep none from pausing', async () => {
     assert.ok(Date.now() < deadline, 'waiting for the pause');
     await during(SEGMENT_S, () => knock('54p'));
   }
+});
+
+test('a viewer who has rewound starts one', async () => {
+  await until('an encoded quality', async () => {
+    await playlist(relays[0], 'source'); // as before rewinding
+    await statusOf(relays[0], `/hls/~${ticket}/pond/vod/${broadcast}/72p.m3u8`);
+    return (await encoded()) === 1;
+  });
 });
