@@ -13,6 +13,7 @@
 
 struct store_peer {
     const struct config_node *node; /* NULL: this node */
+    const char *zone;               /* when it was last listed as a home */
     uint64_t failed_until_ns;
 };
 

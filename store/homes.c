@@ -46,22 +46,25 @@ static void add_peer(struct store_candidates *list, unsigned peer)
     }
 }
 
-static void add_node(struct store_cluster *c, struct store_candidates *list,
-                     const struct config_node *node)
+/* NULL: there are too many peers. */
+static struct store_peer *add_node(struct store_cluster *c, struct store_candidates *list,
+                                   const struct config_node *node)
 {
     unsigned peer = 1;
     if (strcmp(node->name, c->self_name) == 0) {
         add_peer(list, 0);
-        return;
+        return &c->peers[0];
     }
     while (peer < c->n_peers && c->peers[peer].node->id != node->id) {
         peer++;
     }
-    if (peer < STORE_PEERS_MAX) {
-        c->n_peers += peer == c->n_peers;
-        c->peers[peer].node = node;
-        add_peer(list, peer);
+    if (peer == STORE_PEERS_MAX) {
+        return NULL;
     }
+    c->n_peers += peer == c->n_peers;
+    c->peers[peer].node = node;
+    add_peer(list, peer);
+    return &c->peers[peer];
 }
 
 /* This node first, then the others from one that the object's name selects. So the parts of a
@@ -75,10 +78,39 @@ static void list_homes(struct store_cluster *c, const char *channel, bool with_l
     c->homes.of_channel(c->homes.data, channel, with_leaving, &group);
     for (unsigned i = 0; i < group.n; i++) {
         bool is_self = strcmp(group.at[i]->name, c->self_name) == 0;
-        add_node(c, is_self ? ret : &others, group.at[i]);
+        struct store_peer *peer = add_node(c, is_self ? ret : &others, group.at[i]);
+        if (peer != NULL) {
+            peer->zone = group.zone[i];
+        }
     }
     for (unsigned i = 0; i < others.n; i++) {
         add_peer(ret, others.peer[(hash % others.n + i) % others.n]);
+    }
+}
+
+static bool is_healthy(const struct store_cluster *c, unsigned peer)
+{
+    return env_now_ns(c->env) >= c->peers[peer].failed_until_ns && !store_peer_is_down(c, peer);
+}
+
+static bool has_zone_of(const struct store_cluster *c, const struct store_candidates *list,
+                        unsigned peer)
+{
+    for (unsigned i = 0; i < list->n; i++) {
+        if (store_is_same_zone(c->peers[list->peer[i]].zone, c->peers[peer].zone)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_one_of_each_zone(const struct store_cluster *c, const struct store_candidates *all,
+                                 struct store_candidates *ret)
+{
+    for (unsigned i = 0; i < all->n; i++) {
+        if (is_healthy(c, all->peer[i]) && !has_zone_of(c, ret, all->peer[i])) {
+            add_peer(ret, all->peer[i]);
+        }
     }
 }
 
@@ -86,8 +118,7 @@ static void healthy_first(const struct store_cluster *c, const struct store_cand
                           struct store_candidates *ret)
 {
     for (unsigned i = 0; i < all->n; i++) {
-        bool has_failed = env_now_ns(c->env) < c->peers[all->peer[i]].failed_until_ns;
-        if (!has_failed && !store_peer_is_down(c, all->peer[i])) {
+        if (is_healthy(c, all->peer[i])) {
             add_peer(ret, all->peer[i]);
         }
     }
@@ -101,6 +132,7 @@ unsigned store_homes_for_put(struct store_cluster *c, const char *channel, const
 {
     struct store_candidates targets = {0};
     list_homes(c, channel, false, object, &targets);
+    add_one_of_each_zone(c, &targets, ret);
     healthy_first(c, &targets, ret);
     unsigned copies = MIN(c->config->media_replicas, STORE_NODES_MAX);
     return MIN(copies, MAX(ret->n, 1));
@@ -117,7 +149,7 @@ void store_homes_for_get(struct store_cluster *c, const struct store_range *rang
     for (unsigned i = 0; i < n_names; i++) {
         const struct config_node *node = c->homes.named(c->homes.data, names[i]);
         if (node != NULL) {
-            add_node(c, &named, node);
+            (void)add_node(c, &named, node);
         }
     }
     if (range->only == NULL) {

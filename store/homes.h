@@ -3,6 +3,8 @@
 #ifndef STORE_HOMES_H
 #define STORE_HOMES_H
 
+#include <string.h>
+
 #include "config/config.h"
 #include "store/store.h"
 
@@ -10,7 +12,14 @@
 struct store_group {
     unsigned n;
     const struct config_node *at[CONFIG_NODES_MAX];
+    const char *zone[CONFIG_NODES_MAX];
 };
+
+/* A node whose zone is not known, NULL or "", counts as a zone of its own. */
+static inline bool store_is_same_zone(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && a[0] != '\0' && strcmp(a, b) == 0;
+}
 
 /* What the store needs to know about the homes. Nodes stay valid as long as the store's cluster. */
 struct store_homes {

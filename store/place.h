@@ -2,10 +2,13 @@
  * no coordinator and no two nodes repair the same thing.
  *
  * The holders of an object are the able nodes among those that the log names (they had it, durably,
- * when it was announced). If these are fewer than `copies`, able nodes with the highest hash of
- * object and node id are added ("rendezvous", Thaler and Ravishankar, 1998). So draining, removing
- * or losing a node affects only the objects that it holds, and these spread over all others. Pure;
- * any thread. */
+ * when it was announced). If these are in fewer zones than `copies`, able nodes of other zones are
+ * added, and then any, up to `copies` nodes. Those with the highest hash of object and node id come
+ * first ("rendezvous", Thaler and Ravishankar, 1998). So draining, removing or losing a node
+ * affects only the objects that it holds, and these spread over all others.
+ *
+ * A named node stays a holder even in a zone that has another one. Nodes that disagree about zones,
+ * such as those of 0.3, could else remove their copies for each other. Pure; any thread. */
 #ifndef STORE_PLACE_H
 #define STORE_PLACE_H
 

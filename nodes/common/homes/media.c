@@ -3,6 +3,17 @@
 #include "nodes/homes/homes.h"
 #include "store/homes.h"
 
+void home_media_group(const struct node *node, const struct home_list *list,
+                      struct store_group *ret_group)
+{
+    ret_group->n = list->n;
+    for (unsigned i = 0; i < list->n; i++) {
+        const struct front_node *front = homes_front(node->homes, list->at[i]->id);
+        ret_group->at[i] = list->at[i];
+        ret_group->zone[i] = front != NULL ? front->zone : NULL;
+    }
+}
+
 static void of_channel(void *data, const char *channel, bool with_leaving, struct store_group *ret)
 {
     const struct node *node = data;
@@ -13,9 +24,7 @@ static void of_channel(void *data, const char *channel, bool with_leaving, struc
     } else {
         homes_targets(node->homes, partition, &list);
     }
-    for (ret->n = 0; ret->n < list.n; ret->n++) {
-        ret->at[ret->n] = list.at[ret->n];
-    }
+    home_media_group(node, &list, ret);
 }
 
 static const struct config_node *named(void *data, const char *name)

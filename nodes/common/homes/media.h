@@ -4,6 +4,12 @@
 
 #include "nodes/common/role.h"
 
+struct home_list;
+struct store_group;
+
+/* Those nodes in their order, with their zones. */
+void home_media_group(const struct node *node, const struct home_list *list,
+                      struct store_group *ret_group);
 /* Makes the node's `store_cluster` follow the homes. */
 void home_media_follow(struct node *node);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/common/homes/media.h"
 #include "nodes/upkeep/copies/copies_priv.h"
 #include "views/lifecycle/walk.h"
 
@@ -136,11 +137,10 @@ static int walk_share(struct round *r)
     const struct lifecycle_selection selection = {is_in_share, r->kind == ROUND_HANDOVER};
     struct home_list targets;
     homes_targets(node->homes, r->share->partition, &targets);
-    r->group.n = targets.n;
+    home_media_group(node, &targets, &r->group);
     r->able = r->share->able;
     r->self = 0;
     for (unsigned i = 0; i < targets.n; i++) {
-        r->group.at[i] = targets.at[i];
         r->self |= (store_nodes)(targets.at[i]->id == node->self->id) << i;
     }
     return lifecycle_walk_selected(node->views, &selection, &r->place, PAGE_KEYS, add_stored, r);

@@ -58,7 +58,8 @@ static uint64_t last_live_ns(const struct copies *c, const struct share *s, uint
     return now_ns;
 }
 
-/* A home that has been down for media.lost_ms is not counted. Returns a hash of the others. */
+/* A home that has been down for media.lost_ms is not counted. Returns a hash of the others, and of
+ * their zones. */
 static uint32_t count_homes(const struct copies *c, struct share *s, uint64_t now_ns)
 {
     struct home_list targets;
@@ -71,7 +72,8 @@ static uint32_t count_homes(const struct copies *c, struct share *s, uint64_t no
         homes[i] = (struct share_home){id, last_live_ns(c, s, id, now_ns)};
         if (now_ns <= homes[i].live_ns + c->config->media_lost_ms * 1000000ull) {
             s->able |= (store_nodes)1 << i;
-            hash = crc32c(hash, &id, sizeof(id));
+            const char *zone = homes_front(c->node->homes, id)->zone;
+            hash = crc32c(crc32c(hash, &id, sizeof(id)), zone, strlen(zone));
         }
     }
     memcpy(s->homes, homes, sizeof(homes));

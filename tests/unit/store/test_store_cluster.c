@@ -161,6 +161,8 @@ static void configure(void)
     }
 }
 
+static const char *zones[N];
+
 static void list_homes(void *data, const char *channel, bool with_leaving, struct store_group *ret)
 {
     (void)data;
@@ -168,6 +170,7 @@ static void list_homes(void *data, const char *channel, bool with_leaving, struc
     (void)with_leaving;
     for (unsigned i = 0; i < N; i++) {
         if (config.nodes[i].standing == CONFIG_NODE_IN) {
+            ret->zone[ret->n] = zones[i];
             ret->at[ret->n++] = &config.nodes[i];
         }
     }
@@ -204,6 +207,7 @@ static int setup(void **state)
     assert_int_equal(store_open(env, &options, &store, &err), 0);
     notices_silence = false;
     memset(peers, 0, sizeof(peers));
+    memset((void *)zones, 0, sizeof(zones));
     for (unsigned i = 0; i < N; i++) {
         peer_open(&peers[i]);
     }
@@ -351,6 +355,23 @@ static void replicate__stores_here_and_on_one_other_always_the_same(void **state
     assert_int_equal(peers[1].n_puts + peers[2].n_puts, 2);
     struct peer *p = &peers[peers[1].n_puts > 0 ? 1 : 2];
     assert_memory_equal(p->bytes.data, "first second", 12);
+}
+
+static void replicate__prefers_another_zone_while_it_works(void **state)
+{
+    (void)state;
+    struct result r;
+    for (unsigned far = 1; far < N; far++) {
+        zones[0] = zones[1] = zones[2] = "near";
+        zones[far] = "far";
+        replicate(far - 1, "a", &r);
+        assert_int_equal(r.status, 0);
+        assert_true(peers[far].n_puts > 0);
+    }
+    peers[2].mode = PEER_FAILS;
+    replicate(2, "b", &r);
+    assert_int_equal(r.status, 0);
+    assert_true(names(&r, "n1") && names(&r, "n2"));
 }
 
 static void replicate__tries_the_next_node_and_remembers_the_failure(void **state)
@@ -569,6 +590,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(replicate__stores_here_and_on_one_other_always_the_same),
+        TEST(replicate__prefers_another_zone_while_it_works),
         TEST(replicate__tries_the_next_node_and_remembers_the_failure),
         TEST(replicate__does_not_wait_for_a_silent_node),
         TEST(replicate__fails_when_too_few_nodes_accept),

@@ -12,11 +12,13 @@
 #define N 5
 
 static struct config config;
+static const char *zones[N];
 
 static int setup(void **state)
 {
     (void)state;
     memset(&config, 0, sizeof(config));
+    memset((void *)zones, 0, sizeof(zones));
     for (uint32_t i = 0; i < N; i++) {
         config.nodes[i].id = i + 1;
         (void)snprintf(config.nodes[i].name, sizeof(config.nodes[i].name), "n%u", i + 1);
@@ -34,6 +36,7 @@ static store_nodes place(store_nodes able, unsigned copies, unsigned object, con
     struct store_group group = {.n = N};
     for (unsigned i = 0; i < N; i++) {
         group.at[i] = &config.nodes[i];
+        group.zone[i] = zones[i];
     }
     return store_place(&group, able, copies, name, named, 2);
 }
@@ -99,6 +102,30 @@ static void place__with_too_few_nodes_is_all_of_them(void **state)
     assert_int_equal(place(0, 2, 1, "n1", "n2"), 0);
 }
 
+static void place__adds_a_copy_in_another_zone(void **state)
+{
+    (void)state;
+    zones[0] = zones[1] = zones[2] = "left";
+    zones[3] = zones[4] = "right";
+    for (unsigned object = 0; object < 100; object++) {
+        store_nodes added = place(0x1f, 2, object, "n1", "n2") ^ 0x03;
+        assert_true(added == 0x08 || added == 0x10);
+        assert_int_equal(place(0x1f, 3, object, "n1", "n2"), 0x03 | added);
+        assert_int_equal(place(0x1f, 2, object, "n1", "n4"), 0x09);
+        assert_int_equal(place(0x17, 2, object, "n1", "n4"), 0x11); /* n4 is lost */
+        assert_int_equal(place(0x07, 2, object, "n1", "n2"), 0x03); /* the other zone is lost */
+        assert_int_equal(__builtin_popcount(place(0x07, 2, object, "n1", "n4")), 2);
+    }
+}
+
+static void place__adds_none_for_unknown_zones(void **state)
+{
+    (void)state;
+    zones[0] = zones[1] = "";
+    zones[2] = "right";
+    assert_int_equal(place(0x1f, 2, 1, "n1", "n2"), 0x03);
+}
+
 #define TEST(f) cmocka_unit_test_setup(f, setup)
 int main(void)
 {
@@ -107,6 +134,8 @@ int main(void)
         TEST(place__replacements_are_spread),
         TEST(place__changes_only_for_objects_of_a_removed_node),
         TEST(place__does_not_depend_on_the_order_of_the_nodes),
+        TEST(place__adds_a_copy_in_another_zone),
+        TEST(place__adds_none_for_unknown_zones),
         TEST(place__with_too_few_nodes_is_all_of_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
