@@ -51,8 +51,8 @@ async function knock(name) {
   }
 }
 
-/** Repeats `act` while the source grows by that much. The video is fast, but only two segments ahead
- * of the last `act`. No failure is tried again. */
+/** Repeats `act` while the source grows by that much. The video is fast, but only two segments
+ * ahead of the last `act`. No failure is tried again. */
 async function during(seconds, act) {
   const deadline = Date.now() + HANG_MS;
   let segment = await newest();

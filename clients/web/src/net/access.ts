@@ -96,8 +96,8 @@ async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<
 const TRIES = 4;
 
 /**
- * As nodes.get. undefined: the visitor lacks the right, and a refusal says which. A refresh asks the
- * channel's relay first.
+ * As nodes.get. undefined: the visitor lacks the right, and a refusal says which. A refresh asks
+ * the channel's relay first.
  */
 export async function getAdmitted(
   path: string,

@@ -1,6 +1,6 @@
 // Where the page gets a channel's video and chat. On a site with relays, that is the relay to which
-// /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the channel's
-// public state go there.
+// /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the
+// channel's public state go there.
 // A channel for which the page holds a ticket uses only trusted relays.
 import type { NodeAddresses, RelayAddress } from './api';
 import * as nodes from './nodes';
