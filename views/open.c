@@ -272,11 +272,9 @@ static int topics_load(struct views *views, struct error *err)
     return rc;
 }
 
-/* After an error the whole store is checked at once, so that a damaged one is rebuilt. */
-static int views_load(struct views *views, bool is_after_error, struct error *err)
+static int views_load(struct views *views, struct error *err)
 {
-    int rc = is_after_error ? view_store_open(views->dir, &views->store, NULL, err)
-                            : view_store_open_quickly(views->dir, &views->store, err);
+    int rc = view_store_open(views->dir, &views->store, NULL, err);
     if (rc == 0) {
         rc = topics_load(views, err);
     }
@@ -302,7 +300,7 @@ int views_reopen(struct views *views, struct error *err)
     topics_unload(views);
     view_store_close(views->store);
     views->store = NULL;
-    return views_load(views, true, err);
+    return views_load(views, err);
 }
 
 /* --- Open and close --- */
@@ -397,9 +395,6 @@ static void views_on_tick(struct env_timer *timer)
 {
     struct views *views = timer->data;
     env_timer_start_aligned(timer, VIEW_TICK_US, views_on_tick);
-    if (views->store != NULL && view_store_has_found_damage(views->store)) {
-        views->damaged = true;
-    }
     submit_tick(views);
     consume_tick(views);
     if (++views->ticks % VIEW_FLUSH_TICKS == 0 && views->dirty && views->store != NULL) {
@@ -425,7 +420,7 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         views->view[t].ops = view_ops_all[t];
     }
-    rc = views_load(views, false, err);
+    rc = views_load(views, err);
     if (rc == WEIR_ENOSPC) {
         rc = 0; /* consume_tick tries again, and logs it */
     }

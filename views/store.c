@@ -175,7 +175,6 @@ static void store_free(struct view_store *s)
         rocksdb_disable_manual_compaction(s->db);
     }
     erase_wait(s);
-    verification_stop(&s->verification);
     (void)writer_wait(&s->writer);
     buffer_unref(s->writer.buffer);
     buffer_unref(s->older_buffer);
@@ -253,6 +252,23 @@ static int store_check_format(struct view_store *s, struct error *err)
     return view_store_write(s, err);
 }
 
+/* Reads every block, so that RocksDB checks its checksum. Damage is found now, when the store can
+ * be rebuilt, and not while serving. */
+static int store_verify(struct view_store *s, struct error *err)
+{
+    struct view_cursor *c = view_cursor_new_bulk(s, "", 0);
+    if (c == NULL) {
+        return error_set(err, WEIR_ENOMEM, "views: cursor");
+    }
+    view_cursor_seek(c, "", 0, false);
+    while (view_cursor_valid(c)) {
+        view_cursor_step(c, false);
+    }
+    int rc = view_cursor_error(c, err);
+    view_cursor_free(c);
+    return rc;
+}
+
 /* Opening writes files, among them the header of the info log. */
 static bool has_space(const char *dir)
 {
@@ -264,7 +280,7 @@ static bool has_space(const char *dir)
            (st.f_files == 0 || st.f_favail >= OPEN_FREE_INODES);
 }
 
-static int store_try(struct view_store *s, const char *dir, bool may_defer, struct error *err)
+static int store_try(struct view_store *s, const char *dir, struct error *err)
 {
     char *text = NULL;
     if (!has_space(dir)) {
@@ -275,20 +291,19 @@ static int store_try(struct view_store *s, const char *dir, bool may_defer, stru
         s->db = NULL;
         return store_error(err, dir, text);
     }
-    int rc = verification_start(&s->verification, s->db, may_defer, err);
+    int rc = store_verify(s, err);
     if (rc == 0) {
         rc = store_check_format(s, err);
     }
     if (rc != 0) {
-        verification_stop(&s->verification);
         rocksdb_close(s->db);
         s->db = NULL;
     }
     return rc;
 }
 
-static int store_open(const char *dir, bool may_defer, struct view_store **ret_store,
-                      bool *ret_rebuilt, struct error *err)
+int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_rebuilt,
+                    struct error *err)
 {
     struct error why = {0};
     struct view_store *s = store_new();
@@ -296,14 +311,14 @@ static int store_open(const char *dir, bool may_defer, struct view_store **ret_s
         return error_set(err, WEIR_ENOMEM, "views: store");
     }
     bool rebuilt = false;
-    int rc = store_try(s, dir, may_defer, &why);
+    int rc = store_try(s, dir, &why);
     if (rc == WEIR_ECORRUPT || rc == WEIR_EVERSION) {
         log_warn("view_store_rebuild", "dir=%s reason=\"%s\"", dir, why.text);
         char *text = NULL;
         rocksdb_destroy_db(s->options, dir, &text);
         rocksdb_free(text);
         rebuilt = true;
-        rc = store_try(s, dir, may_defer, &why);
+        rc = store_try(s, dir, &why);
     }
     if (rc != 0) {
         store_free(s);
@@ -314,22 +329,6 @@ static int store_open(const char *dir, bool may_defer, struct view_store **ret_s
         *ret_rebuilt = rebuilt;
     }
     return 0;
-}
-
-int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_rebuilt,
-                    struct error *err)
-{
-    return store_open(dir, false, ret_store, ret_rebuilt, err);
-}
-
-int view_store_open_quickly(const char *dir, struct view_store **ret_store, struct error *err)
-{
-    return store_open(dir, true, ret_store, NULL, err);
-}
-
-bool view_store_has_found_damage(const struct view_store *s)
-{
-    return atomic_load(&s->verification.has_failed);
 }
 
 static void drop_written_buffer(struct view_store *s)

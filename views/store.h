@@ -33,10 +33,6 @@ void view_store_set_cache_bytes(size_t bytes);
  * again (*ret_rebuilt, may be NULL). WEIR_EBUSY: another process has it open. */
 int view_store_open(const char *dir, struct view_store **ret_store, bool *ret_rebuilt,
                     struct error *err);
-/* The same, but a thread reads most of a large store afterwards. If that finds damage, close the
- * store and call view_store_open. */
-int view_store_open_quickly(const char *dir, struct view_store **ret_store, struct error *err);
-bool view_store_has_found_damage(const struct view_store *s);
 /* Flushes first, so that nothing must be folded again. May be NULL. */
 void view_store_close(struct view_store *s);
 

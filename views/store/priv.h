@@ -5,7 +5,6 @@
 #include "views/cache.h"
 #include "views/store.h"
 #include "views/store/filter.h"
-#include "views/store/verify.h"
 #include "views/store/writer.h"
 
 struct view_store {
@@ -24,7 +23,6 @@ struct view_store {
     size_t buffer_bytes_max;
     struct writer writer;
     struct filters filters;
-    struct verification verification;
     size_t unchecked_bytes; /* written since the store was last found not congested */
     struct {
         pthread_t thread;

@@ -2,12 +2,9 @@
  * closing at any time. */
 #include "feed.h"
 
-#include <fcntl.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <uv.h>
 
@@ -16,7 +13,6 @@
 #include "fake_log.h"
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
-#include "views/priv.h"
 #include "views/store.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))
@@ -330,61 +326,6 @@ static void lifecycle__is_not_caught_up_before_its_leader_answers(void **state)
     close_views();
 }
 
-/* No fold reads these keys. Their values can't be compressed, so the file has them as they are. */
-static void fill_store(unsigned n_values, size_t value_size)
-{
-    struct view_store *store = NULL;
-    uint8_t *value = malloc(value_size);
-    assert_non_null(value);
-    assert_int_equal(view_store_open(dir, &store, NULL, NULL), 0);
-    for (unsigned i = 0; i < n_values; i++) {
-        const uint8_t key[] = {VIEW_STORE_META - 1, (uint8_t)i};
-        env_random(env, value, value_size);
-        view_store_put(store, key, sizeof(key), value, value_size);
-    }
-    assert_int_equal(view_store_write(store, NULL), 0);
-    view_store_close(store);
-    free(value);
-}
-
-static void spoil_table(off_t at)
-{
-    char pattern[80];
-    glob_t tables;
-    uint8_t byte = 0;
-    (void)snprintf(pattern, sizeof(pattern), "%s/*.sst", dir);
-    assert_int_equal(glob(pattern, 0, NULL, &tables), 0);
-    assert_int_equal(tables.gl_pathc, 1);
-    int fd = open(tables.gl_pathv[0], O_RDWR | O_CLOEXEC);
-    assert_int_equal(pread(fd, &byte, 1, at), 1);
-    byte ^= 0x55;
-    assert_int_equal(pwrite(fd, &byte, 1, at), 1);
-    assert_int_equal(close(fd), 0);
-    globfree(&tables);
-}
-
-static bool has_filled_keys(void)
-{
-    const uint8_t key[] = {VIEW_STORE_META - 1, 0};
-    struct bytes value;
-    bytes_init(&value, VIEW_VALUE_MAX);
-    int rc = view_store_get(views->store, key, sizeof(key), &value, NULL);
-    bytes_close(&value);
-    return rc == 0;
-}
-
-static void large_store__opens_before_its_damage_is_found_and_is_then_rebuilt(void **state)
-{
-    (void)state;
-    fill_store(48, 256u << 10);
-    spoil_table(10 << 20);
-    open_views();
-    assert_true(has_filled_keys());
-    RUN_UNTIL(!has_filled_keys());
-    RUN_UNTIL(views_ready(views));
-    close_views();
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,8 +345,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(catch_up__ends_without_a_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(lifecycle__is_not_caught_up_before_its_leader_answers,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(
-            large_store__opens_before_its_damage_is_found_and_is_then_rebuilt, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
