@@ -205,9 +205,18 @@ static void on_names(struct search_job *job)
     api_resume(req);
 }
 
+/* Homes that are down come last. */
+static bool is_other_home_up(const struct node *node)
+{
+    struct home_list others;
+    homes_route(node->homes, HOMES_DIRECTORY, NULL, &others);
+    return others.n > 0 && homes_front(node->homes, others.at[0]->id)->is_live;
+}
+
 static bool hand_over_list(struct api_request *req)
 {
-    if (req->ex == NULL || home_is_forwarded(req->node, req->ex) || !others_can_search(req->node)) {
+    if (req->ex == NULL || home_is_forwarded(req->node, req->ex) || !others_can_search(req->node) ||
+        !is_other_home_up(req->node)) {
         return false;
     }
     home_forward_to_other(req->node, api_take_exchange(req), HOMES_DIRECTORY);
