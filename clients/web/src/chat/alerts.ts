@@ -47,7 +47,7 @@ export function followAlerts(room: string, shownMs: number, show: (alert: Alert 
       if (e.type === 'deleted') waiting = waiting.filter((alert) => alert.offset !== e.target);
       if (!shown || (e.type === 'deleted' && e.target === shown.offset)) next();
     },
-  }, { history: 0, after: stored === null ? undefined : Number(stored) });
+  }, { history: 0, after: stored === null ? undefined : Number(stored), sample: false }); // a sample would lack follows
   return () => {
     clearTimeout(timer);
     client.close();

@@ -78,7 +78,7 @@ export class ChatClient {
     private readonly room: string,
     private token: string | null,
     events: Partial<ChatEvents>,
-    private readonly start: { history: number; after?: number } = { history: HISTORY },
+    private readonly start: { history: number; after?: number; sample?: boolean } = { history: HISTORY },
   ) {
     this.events = { ...SILENT, ...events };
     this.begins = start.after;
@@ -239,7 +239,7 @@ export class ChatClient {
   private join(): void {
     const where =
       this.begins === undefined ? { history: this.start.history } : { after: Math.max(this.last, this.begins) };
-    this.tell({ type: 'join', room: this.room, sample: true, ...where });
+    this.tell({ type: 'join', room: this.room, sample: this.start.sample ?? true, ...where });
   }
 
   private answer(a: Answer): void {
