@@ -222,7 +222,10 @@ test('tmi.js and irssi chat through relays, and a bot joins a list of rooms', as
   const bot = openIrc(relays[1].ports.irc, dan.token);
   t.after(() => bot.close());
   bot.say('JOIN #lake,#nowhere,#brook,#lake', 'PING :joined');
-  await bot.sees(/JOIN #lake[^]*no such room[^]*JOIN #brook[^]*ROOMSTATE #brook[^]*:joined/);
+  // A slow room may be overtaken by the next one.
+  for (const answer of ['JOIN #lake', 'no such room', 'JOIN #brook[^]*ROOMSTATE #brook']) {
+    await bot.sees(new RegExp(`${answer}[^]*:joined`));
+  }
   assert.equal(bot.text.match(/JOIN #lake/g).length, 1);
 
   const command = `stty rows 50 cols 200; exec irssi --noconnect --home=${cluster.dir}/irssi`;
