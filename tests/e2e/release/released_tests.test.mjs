@@ -26,9 +26,9 @@ const FILES = [
 const DIFFERENCES = [
   {
     file: 'accounts/accounts',
-    reason: 'the list of broadcasts has the new optional parameter `personal`',
+    reason: 'the list of broadcasts has the new optional parameters `personal` and `shared`',
     released: "['name', 'limit', 'after']",
-    now: "['name', 'limit', 'after', 'personal']",
+    now: "['name', 'limit', 'after', 'personal', 'shared']",
   },
   {
     file: 'cluster/commands',
