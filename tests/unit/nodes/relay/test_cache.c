@@ -250,8 +250,11 @@ static void state__is_kept_for_a_second_or_until_a_purge(void **state)
 static void state__is_only_for_requests_that_accept_it(void **state)
 {
     static const char *const others[] = {
-        "/api/channels/river/goal", "/api/channels/river/goal?shared=0", GOAL "&ticket=a",
-        "/api/streams?shared=1",    "/api/streams?channel=&shared=1",
+        "/api/channels/river/goal",
+        "/api/channels/river/goal?shared=0",
+        "/api/channels/river/goal?shared=1&ticket=a",
+        "/api/streams?shared=1",
+        "/api/streams?channel=&shared=1",
     };
     (void)state;
     fill(GOAL, SHARED, "first");
