@@ -66,14 +66,24 @@ export function evenChannels(cluster, partitions, prefix = 'room') {
   return Promise.all(range(partitions).map((partition) => cluster.channel(nameIn(partition))));
 }
 
+/** Empty if the thread has just ended. */
+function fileOfThread(pid, thread, file) {
+  try {
+    return readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8');
+  } catch (error) {
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return '';
+    throw error;
+  }
+}
+
 function withDescendants(pid) {
-  const childrenOf = (thread) => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8');
+  const childrenOf = (thread) => fileOfThread(pid, thread, 'children');
   const children = readdirSync(`/proc/${pid}/task`).map(childrenOf).join(' ').match(/\d+/g) ?? [];
   return [pid, ...children.flatMap(withDescendants)];
 }
 
 function ioThreadsMs(pid) {
-  const read = (thread, file) => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8');
+  const read = (thread, file) => fileOfThread(pid, thread, file);
   const threads = readdirSync(`/proc/${pid}/task`).filter((t) => read(t, 'comm') === 'weir-io\n');
   return sum(threads, (thread) => parseInt(read(thread, 'schedstat'))) / 1e6;
 }
