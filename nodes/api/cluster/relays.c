@@ -8,6 +8,7 @@
 #include "config/relay.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
+#include "nodes/common/relays/operator_figures.h"
 #include "nodes/common/relays/relays.h"
 #include "views/accounts/relays.h"
 
@@ -28,9 +29,26 @@ static void reply_list(struct api_request *req)
     api_reply(req, 200, json_pack("{s:o}", "relays", relays_json(req->node->relays)));
 }
 
+/* Without a reply, the list still has each relay's state. */
+static void on_figures(void *data, int rc, const void *reply)
+{
+    struct api_request *req = data;
+    if (rc == 0) {
+        operator_figures_take(req->node->relays, reply);
+    }
+    api_resume(req);
+}
+
+static void fetch_figures(struct api_request *req)
+{
+    if (operator_figures_need_fetch(req->node->relays)) {
+        api_call(req, NULL, &operator_figures_request.base, on_figures);
+    }
+}
+
 static void get_relays(struct api_request *req)
 {
-    API_STEPS(req, reply_list);
+    API_STEPS(req, fetch_figures, reply_list);
     api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
 }
 

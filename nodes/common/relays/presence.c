@@ -96,7 +96,9 @@ static void replace_list(struct node_relays *r, struct relay_list *list)
         relay_list_close(list);
         return;
     }
-    conns_tell_all(r, LINK_RELAYS, relay_list_changes(&r->running, list));
+    json_t *difference = relay_list_changes(&r->running, list);
+    list_changes_note(&r->changes, difference);
+    conns_tell_all(r, LINK_RELAYS, difference);
     list->generation = r->running.generation + 1;
     relay_list_close(&r->running);
     r->running = *list;

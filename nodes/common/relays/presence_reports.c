@@ -1,5 +1,5 @@
 /* Exchanges the figures of the relays' links. The homes of the directory poll each other. Every
- * other node reports to one of them, and gets the sums of all nodes. */
+ * other node reports to one of them, and gets the changes of its list (list_changes.h). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,22 +8,18 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/common/calls/calls.h"
+#include "nodes/common/relays/operator_figures.h"
 #include "nodes/common/relays/priv.h"
 #include "proto/calls/lists.pb-c.h"
 #include "proto/messages.h"
 
 #define REPORT_AGE_US 3000000
-/* The figures change all the time, but only operators read them. */
-#define FIGURES_AGE_US 5000000
+/* The tags of a home before 0.4 repeat after its restart, so a node trusts one only this long. */
+#define TAG_AGE_US 5000000
 /* Without a directory, a node keeps its last list for this long. */
 #define TOTALS_AGE_US 60000000
 
 /* --- Messages --- */
-
-struct named_figures {
-    char name[CONFIG_NAME_MAX];
-    struct relay_figures figures;
-};
 
 static void figures_read(const Weir__RelayFigures *m, struct relay_figures *ret)
 {
@@ -42,25 +38,96 @@ static void figures_read(const Weir__RelayFigures *m, struct relay_figures *ret)
     }
 }
 
-/* Without memory the report keeps its content. */
-static void report_set(struct presence_report *report, Weir__NamedRelayFigures **relays, size_t n)
+static bool named_figures_read(const Weir__NamedRelayFigures *m, struct named_figures *ret)
+{
+    if (m->value == NULL || !str_copy(ret->name, sizeof(ret->name), m->key)) {
+        return false;
+    }
+    figures_read(m->value, &ret->figures);
+    return true;
+}
+
+/* The name is the first member, so a name also serves as the key of a search. */
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+struct named_figures *presence_report_find(const struct presence_report *report, const char *name)
+{
+    if (report->n == 0) {
+        return NULL;
+    }
+    return bsearch(name, report->all, report->n, sizeof(report->all[0]), compare_names);
+}
+
+static bool report_resize(struct presence_report *report, size_t n)
 {
     struct named_figures *all = realloc(report->all, (n + 1) * sizeof(*all));
     if (all == NULL) {
-        return;
+        return false;
     }
     report->all = all;
-    report->n = 0;
     report->at_us = relays_now_us(report->relays);
+    return true;
+}
+
+/* Keeps those of its first `n` relays that have a link. */
+static void report_settle(struct presence_report *report, size_t n)
+{
+    struct named_figures *all = report->all;
+    bool is_sorted = true;
+    report->n = 0;
     for (size_t i = 0; i < n; i++) {
-        if (relays[i]->value != NULL &&
-            str_copy(all[report->n].name, sizeof(all->name), relays[i]->key)) {
-            figures_read(relays[i]->value, &all[report->n++].figures);
+        if (all[i].figures.processes == 0) {
+            continue;
         }
+        if (report->n > 0 && strcmp(all[report->n - 1].name, all[i].name) > 0) {
+            is_sorted = false;
+        }
+        if (report->n != i) {
+            all[report->n] = all[i];
+        }
+        report->n++;
+    }
+    if (!is_sorted) {
+        qsort(all, report->n, sizeof(*all), compare_names);
     }
 }
 
-static void figures_write(const struct relay_figures *f, Weir__RelayFigures *ret)
+bool presence_report_set(struct presence_report *report, Weir__NamedRelayFigures **relays, size_t n)
+{
+    size_t n_read = 0;
+    if (!report_resize(report, n)) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        n_read += named_figures_read(relays[i], &report->all[n_read]);
+    }
+    report_settle(report, n_read);
+    return true;
+}
+
+bool presence_report_change(struct presence_report *report, Weir__NamedRelayFigures **relays,
+                            size_t n)
+{
+    size_t n_all = report->n;
+    if (!report_resize(report, report->n + n)) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        struct named_figures *known = presence_report_find(report, relays[i]->key);
+        if (known != NULL) {
+            (void)named_figures_read(relays[i], known);
+        } else {
+            n_all += named_figures_read(relays[i], &report->all[n_all]);
+        }
+    }
+    report_settle(report, n_all);
+    return true;
+}
+
+void figures_write(const struct relay_figures *f, Weir__RelayFigures *ret)
 {
     weir__relay_figures__init(ret);
     ret->processes = (uint64_t)f->processes;
@@ -126,7 +193,7 @@ static void report_free(struct presence_report *report)
     free(report);
 }
 
-static bool is_younger(const struct presence_report *report, int64_t age_us)
+bool presence_report_is_younger(const struct presence_report *report, int64_t age_us)
 {
     return report->all != NULL && relays_now_us(report->relays) - report->at_us < age_us;
 }
@@ -149,7 +216,7 @@ static void add_reports(struct node_relays *r, bool with_homes)
     MAP_FOREACH(it, &r->reports)
     {
         struct presence_report *report = container_of(it, struct presence_report, link);
-        bool is_recent = is_younger(report, REPORT_AGE_US);
+        bool is_recent = presence_report_is_younger(report, REPORT_AGE_US);
         if (is_recent && (with_homes || !report->is_of_home)) {
             add_report(r, report);
         } else if (!is_recent && report->call == NULL) {
@@ -158,9 +225,15 @@ static void add_reports(struct node_relays *r, bool with_homes)
     }
 }
 
+bool presence_uses_totals(const struct node_relays *r)
+{
+    return !homes_serves(r->node->homes, HOMES_DIRECTORY) &&
+           presence_report_is_younger(&r->totals, TOTALS_AGE_US);
+}
+
 void presence_add_other_nodes(struct node_relays *r)
 {
-    if (!homes_serves(r->node->homes, HOMES_DIRECTORY) && is_younger(&r->totals, TOTALS_AGE_US)) {
+    if (presence_uses_totals(r)) {
         add_report(r, &r->totals);
     } else {
         add_reports(r, true);
@@ -199,7 +272,11 @@ static void serve_report(void *relays, struct incoming *in, const void *message)
     char tag[PRESENCE_TAG_SIZE];
     if (report != NULL) {
         report->is_of_home = false;
-        report_set(report, request->relays, request->n_relays);
+        (void)presence_report_set(report, request->relays, request->n_relays);
+    }
+    if (request->takes_changes) {
+        list_changes_reply(r, in, request);
+        return;
     }
     (void)snprintf(tag, sizeof(tag), "%" PRIu32 "-%" PRIu64, r->node->self->id,
                    r->running.generation);
@@ -221,7 +298,7 @@ static void on_links(void *data, int rc, const void *message)
     const Weir__RelayLinksReply *reply = message;
     if (rc == 0) {
         report->is_of_home = true;
-        report_set(report, reply->relays, reply->n_relays);
+        (void)presence_report_set(report, reply->relays, reply->n_relays);
     }
 }
 
@@ -240,13 +317,23 @@ static void poll_homes(struct node_relays *r)
 
 /* --- On the other nodes --- */
 
+/* From a home before 0.4. True: the totals have changed. */
+static bool take_tagged(struct node_relays *r, const Weir__RelayReportReply *reply)
+{
+    if (reply->tag[0] == '\0' || strlen(reply->tag) >= sizeof(r->totals_tag) ||
+        !presence_report_set(&r->totals, reply->relays, reply->n_relays)) {
+        return false;
+    }
+    memcpy(r->totals_tag, reply->tag, strlen(reply->tag) + 1);
+    r->changes.received = (struct list_position){0};
+    return true;
+}
+
 static void on_totals(void *relays, int rc, const void *message)
 {
     struct node_relays *r = relays;
     const Weir__RelayReportReply *reply = message;
-    if (rc == 0 && reply->tag[0] != '\0' &&
-        str_copy(r->totals_tag, sizeof(r->totals_tag), reply->tag)) {
-        report_set(&r->totals, reply->relays, reply->n_relays);
+    if (rc == 0 && (reply->source != 0 ? list_changes_apply(r, reply) : take_tagged(r, reply))) {
         presence_update(r);
     }
 }
@@ -256,7 +343,9 @@ static void send_report(struct node_relays *r)
     Weir__RelayReportRequest request = WEIR__RELAY_REPORT_REQUEST__INIT;
     presence_sum_own(r);
     request.node = r->node->self->id;
-    request.known = message_text(is_younger(&r->totals, FIGURES_AGE_US) ? r->totals_tag : "");
+    request.known =
+        message_text(presence_report_is_younger(&r->totals, TAG_AGE_US) ? r->totals_tag : "");
+    list_changes_ask(&r->changes, &request);
     request.relays = list_sums(r, &request.n_relays);
     if (request.relays != NULL) {
         (void)call_home(r->node, &request.base, on_totals, r, &r->totals.call);
@@ -273,11 +362,13 @@ void presence_exchange(struct node_relays *r)
     } else if (r->totals.call == NULL) {
         send_report(r);
     }
+    operator_figures_tend(r);
 }
 
 void presence_reports_start(struct node_relays *r)
 {
-    r->totals.relays = r;
+    r->totals.relays = r->operator_figures.relays = r;
+    list_changes_init(&r->changes, r->node->env);
     call_serve(r->node, &weir__relay_links_request__descriptor, serve_links, r);
     call_serve(r->node, &weir__relay_report_request__descriptor, serve_report, r);
 }
@@ -290,4 +381,5 @@ void presence_reports_stop(struct node_relays *r)
     }
     call_cancel(&r->totals.call);
     free(r->totals.all);
+    operator_figures_stop(r);
 }

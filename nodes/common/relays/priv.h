@@ -3,6 +3,7 @@
 #define NODES_COMMON_RELAYS_PRIV_H
 
 #include "base/map.h"
+#include "nodes/common/relays/list_changes.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/homes/homes.h"
 #include "nodes/upstream/confirmation.h"
@@ -65,12 +66,17 @@ struct purge {
     json_t *regions_below; /* as keys */
 };
 
+struct named_figures {
+    char name[CONFIG_NAME_MAX];
+    struct relay_figures figures;
+};
+
 /* What another node has said about its links. */
 struct presence_report {
     struct map_link link;
     struct node_relays *relays;
     struct call *call;
-    struct named_figures *all; /* NULL: nothing has arrived */
+    struct named_figures *all; /* by name; NULL: nothing has arrived */
     size_t n;
     int64_t at_us;
     bool is_of_home; /* of the directory */
@@ -121,6 +127,12 @@ struct node_relays {
     struct map reports;            /* by node, on a home of the directory */
     struct presence_report totals; /* of all nodes, on other nodes */
     char totals_tag[PRESENCE_TAG_SIZE];
+
+    /* list_changes.c */
+    struct list_changes changes;
+
+    /* operator_figures.c */
+    struct presence_report operator_figures;
 
     /* home_urls.c */
     struct homes_listener homes_listener;
@@ -196,6 +208,18 @@ void presence_exchange(struct node_relays *relays);
 /* After presence_sum_own. */
 void presence_add_other_nodes(struct node_relays *relays);
 void presence_reports_stop(struct node_relays *relays);
+/* This node is no home of the directory, and has its list from one. */
+bool presence_uses_totals(const struct node_relays *relays);
+/* `ret` borrows the texts. */
+void figures_write(const struct relay_figures *figures, Weir__RelayFigures *ret);
+/* Replaces all relays, or only the named ones. False: out of memory; the report is unchanged. */
+bool presence_report_set(struct presence_report *report, Weir__NamedRelayFigures **relays,
+                         size_t n);
+bool presence_report_change(struct presence_report *report, Weir__NamedRelayFigures **relays,
+                            size_t n);
+bool presence_report_is_younger(const struct presence_report *report, int64_t age_us);
+/* NULL: it lacks that relay. */
+struct named_figures *presence_report_find(const struct presence_report *report, const char *name);
 
 /* --- home_urls.c */
 void home_urls_start(struct node_relays *relays);

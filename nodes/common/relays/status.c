@@ -1,6 +1,7 @@
 /* What operators see of relays: the list of the API, and metrics. */
 #include <sys/param.h>
 
+#include "nodes/common/relays/operator_figures.h"
 #include "nodes/common/relays/priv.h"
 
 enum gauge { GAUGE_UP, GAUGE_LOAD, GAUGE_CONNECTIONS, GAUGE_VIEWERS, GAUGE_HIT_RATIO, GAUGES };
@@ -21,7 +22,7 @@ static void measure(const struct node_relays *r, const struct relay *relay, doub
 {
     const struct relay_figures none = {0};
     bool runs = presence_runs(r, relay);
-    const struct relay_figures *f = runs ? &relay->figures : &none;
+    const struct relay_figures *f = runs ? operator_figures_of(r, relay) : &none;
     ret[GAUGE_UP] = runs && !relay->entry.unreachable;
     ret[GAUGE_LOAD] = (double)f->load / (double)MAX(f->processes, 1) / 100;
     ret[GAUGE_CONNECTIONS] = (double)f->connections;
@@ -32,7 +33,8 @@ static void measure(const struct node_relays *r, const struct relay *relay, doub
 /* A metric of base/metrics.h would outlast its relay, and keep an alert firing. */
 void relays_render_metrics(const struct node_relays *r, struct bytes *out)
 {
-    for (unsigned g = 0; g < GAUGES && r->n > 0; g++) {
+    unsigned n_gauges = operator_figures_are_kept(r) ? GAUGES : GAUGE_UP + 1;
+    for (unsigned g = 0; g < n_gauges && r->n > 0; g++) {
         bytes_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", gauges[g].name, gauges[g].help,
                      gauges[g].name);
         for (size_t i = 0; i < r->n; i++) {
@@ -65,15 +67,15 @@ static json_t *relay_json(const struct node_relays *r, const struct relay *relay
     measure(r, relay, values);
     json_t *hit_ratio =
         values[GAUGE_HIT_RATIO] >= 0 ? json_real(values[GAUGE_HIT_RATIO]) : json_null();
-    json_int_t processes = presence_runs(r, relay) ? relay->figures.processes : 0;
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:b}", "name",
-                     e->name, "state", state_of(r, relay), "public", e->public_url, "region",
-                     e->region, "upstream_region", e->upstream_region, "added_ms",
-                     (json_int_t)relay->added_ms, "version", relay->figures.version, "processes",
-                     processes, "load_percent", (json_int_t)(100 * values[GAUGE_LOAD]),
-                     "connections", (json_int_t)values[GAUGE_CONNECTIONS], "viewers",
-                     (json_int_t)values[GAUGE_VIEWERS], "hit_ratio", hit_ratio, "trusted",
-                     e->trusted);
+    const struct relay_figures *f = operator_figures_of(r, relay);
+    json_int_t processes = presence_runs(r, relay) ? f->processes : 0;
+    return json_pack(
+        "{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:b}", "name", e->name,
+        "state", state_of(r, relay), "public", e->public_url, "region", e->region,
+        "upstream_region", e->upstream_region, "added_ms", (json_int_t)relay->added_ms, "version",
+        f->version, "processes", processes, "load_percent", (json_int_t)(100 * values[GAUGE_LOAD]),
+        "connections", (json_int_t)values[GAUGE_CONNECTIONS], "viewers",
+        (json_int_t)values[GAUGE_VIEWERS], "hit_ratio", hit_ratio, "trusted", e->trusted);
 }
 
 json_t *relays_json(struct node_relays *r)

@@ -5,6 +5,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import * as homes from '../lib/homes.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { account } from '../lib/room.mjs';
+import { addRelay, openControl } from '../relay/stand_in.mjs';
 
 let cluster, away, victim, headers;
 const live = []; // { name, encoder }
@@ -25,7 +26,7 @@ async function chooseChannels() {
 before(async () => {
   const options = { fronts: 2, direct: 'front nodes have no public name' };
   cluster = await Cluster.start(
-    'media.rung_height = 0\nhomes.lost_ms = 10000',
+    'media.rung_height = 0\nhomes.lost_ms = 10000\nrelay.check_address = no',
     undefined,
     3,
     options,
@@ -91,6 +92,23 @@ test('the lists of nodes include front nodes', async () => {
     'all addresses',
     async () => (await away.json('/api/nodes')).nodes.length === all.length,
   );
+});
+
+test('among many relays, a node that is no home gets changes, and figures on request', async () => {
+  const tokens = [];
+  for (let i = 0; i < 65; i++) tokens.push(await addRelay(cluster, `r${i}`));
+  const { socket } = await openControl(victim, tokens[0], { viewers: 12, load: 34 });
+  const listed = async () =>
+    (await cluster.admin('GET', '/api/admin/relays', undefined, away)).relays[0];
+  try {
+    await until('its figures', async () => {
+      const { state, viewers, load_percent: load } = await listed();
+      return state === 'up' && viewers === 12 && load === 34;
+    });
+  } finally {
+    socket.destroy();
+  }
+  await until('its end', async () => (await listed()).state === 'down');
 });
 
 test('a node without an index lists a rare language in one page', async () => {

@@ -9,6 +9,11 @@ weir_test(purges SOURCES common/test_purges.c
   DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves
   -Wl,--wrap=purge_copies_are_needed,--wrap=confirmation_now_us)
+weir_test(relay_changes SOURCES common/test_relay_changes.c
+  DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
+  PKGS jansson LIBS -Wl,--wrap=call_serve,--wrap=call_home,--wrap=call_reply,--wrap=call_fail
+  -Wl,--wrap=homes_serves,--wrap=confirmation_now_us,--wrap=env_random_u64
+  -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_test(watch_ticket SOURCES common/test_watch_ticket.c
   DEPS nodes/common store media views net clients/log log config base)
 weir_fuzz(watch_ticket SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/watch_ticket.c
