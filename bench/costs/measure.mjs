@@ -1,14 +1,16 @@
 // Measures one kind of work at a time. Its cost is the CPU time that it adds. The loads
 // differ from those with which ./dev bench scale checks a plan.
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
+import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { film, range } from '../lib/run.mjs';
 import { movesEnded, withSite } from '../scale/site.mjs';
 import { measureChat } from './chat.mjs';
 import { addOthers, measureLinks, NO_HOME, printPartitions } from './idle.mjs';
 import { measureLadder } from './ladder.mjs';
-import { HOMES, meter, OTHERS, PARTITIONS } from './meter.mjs';
+import { HOMES, meter, OTHERS, PARTITIONS, printCost } from './meter.mjs';
+import { measurePages } from './pages.mjs';
 import { measureVideo } from './video.mjs';
 
 /** A plan is for half-busy machines. On an idle one, nearly every event must wake a core, which
@@ -20,6 +22,13 @@ function occupyHalfOfTheCores() {
   range(Math.floor(cpus().length / 2)).forEach(start);
 }
 
+/** On the quiet machine, as a user of `weir plan --measure` does. */
+function measureProbe() {
+  const { costs } = JSON.parse(execFileSync(weir, ['plan', '--measure', '--show-costs', '--json']));
+  printCost('probe', costs.find(({ name }) => name === 'probe').value, 'us');
+}
+
+measureProbe();
 occupyHalfOfTheCores();
 const links = await measureLinks();
 const isHome = (name) => name.startsWith('f') && Number(name.slice(1)) <= HOMES;
@@ -33,6 +42,7 @@ await withSite({ fronts: HOMES, partitions: PARTITIONS, linesOf, https: true }, 
   await movesEnded(cluster, PARTITIONS);
   const idle = await meter(cluster);
   printPartitions(links, idle);
+  await measurePages(cluster, idle);
   await measureChat(cluster, idle);
   await measureLadder(cluster, await meter(cluster), films);
   await measureVideo(cluster, await meter(cluster), films);

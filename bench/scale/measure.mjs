@@ -36,9 +36,10 @@ function plan(options) {
   return JSON.parse(execFileSync(weir, args, { stdio: ['ignore', 'pipe', 'inherit'] }));
 }
 
-/** In ms/s. Of the run, it knows only the bit rate. */
-function predictCpu(nodes, kbit) {
+/** In ms/s. Of the run, it knows only the bit rate and the machine's speed. */
+function predictCpu(nodes, kbit, speed) {
   const site = {
+    speed,
     nodes,
     partitions: LOAD.streams,
     streams: LOAD.streams,
@@ -47,6 +48,7 @@ function predictCpu(nodes, kbit) {
     'logged-in': (100 * LOAD.chattersEach) / LOAD.viewersEach,
     mbit: kbit / 1000,
     ladder: 0,
+    pages: 0,
   };
   const options = Object.entries(site).map(([name, value]) => `--${name}=${value}`);
   return 1000 * plan([...options, '--even', '--plain']).busy_cores.total;
@@ -68,11 +70,12 @@ const LINES = {
     print('scale.idle_ratio', many.idleFront / few.idleFront, 'x', 2);
   },
   async plan_error() {
-    plan(['--show-costs']); // a wrong file fails before the clusters start
+    const { speed } = plan(['--streams=1', '--viewers=0', '--measure']);
+    print('scale.speed', speed, 'x', 2);
     const errors = [];
     for (const nodes of effort.checked) {
       const { busy, kbit } = await clusterOf(nodes);
-      const predicted = predictCpu(nodes, kbit);
+      const predicted = predictCpu(nodes, kbit, speed);
       print(`scale.nodes_${nodes}.predicted`, predicted, 'ms/s');
       errors.push(Math.abs(predicted - busy) / busy);
     }

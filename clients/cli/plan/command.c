@@ -5,10 +5,12 @@
 
 #include "clients/cli/json.h"
 #include "clients/cli/plan/amount.h"
+#include "clients/cli/plan/probe.h"
 #include "clients/cli/plan/report.h"
 
 #define NOT_GIVEN           (-1)
 #define UNWATCHED_PERCENT   50
+#define MEASURE_S           3
 #define USERS_PER_VIEWER    5
 #define MESSAGES_PER_VIEWER 0.1 /* a minute */
 
@@ -21,7 +23,8 @@ struct amount_range {
 struct arguments {
     struct plan_site site;
     const char *costs_path;
-    bool shows_costs, is_json;
+    double top_viewers, speed; /* 0: not given */
+    bool measures, shows_costs, is_json;
 };
 
 /* 100.000 is a hundred to some, and a hundred thousand to others. */
@@ -59,6 +62,15 @@ static void finish_arguments(struct cli_parser *p)
     if (site->is_redundant && site->nodes > 0 && site->nodes < PLAN_REPLICAS) {
         cli_refuse(p, "--redundant needs at least three --nodes");
     }
+    if (a->measures && a->speed > 0) {
+        cli_refuse(p, "give either --measure or --speed");
+    }
+    if (a->top_viewers > 0 && site->viewers != NOT_GIVEN) {
+        if (a->top_viewers > site->viewers) {
+            cli_refuse(p, "--top is more than --viewers");
+        }
+        site->top_percent = 100 * a->top_viewers / site->viewers;
+    }
     if (site->unwatched_percent == NOT_GIVEN) {
         site->unwatched_percent = site->is_even ? 0 : UNWATCHED_PERCENT;
     }
@@ -80,14 +92,17 @@ static void init_arguments(const struct cli_call *call)
                                  .chat_per_minute = NOT_GIVEN};
 }
 
-#define AMOUNT(m, unit, min, max)                                                                  \
-    CLI_MEMBER(site.m), .take = take_amount, .data = (&(const struct amount_range){unit, min, max})
+#define AMOUNT(m, unit, min, max) ANY_AMOUNT(site.m, unit, min, max)
+#define ANY_AMOUNT(m, unit, min, max)                                                              \
+    CLI_MEMBER(m), .take = take_amount, .data = (&(const struct amount_range){unit, min, max})
 
 #define CLI_ARGS struct arguments
 static const struct cli_option options[] = {
     {.help = "The site at its peak:"},
     {"--streams", "N", "Live streams", AMOUNT(streams, "", 1, 1e8)},
     {"--viewers", "N", "Viewers of all streams", AMOUNT(viewers, "", 0, 1e10)},
+    {"--top", "N", "Viewers of the largest stream (default: by the number of streams)",
+     ANY_AMOUNT(top_viewers, "", 1, 1e10)},
     {"--mbit", "N", "Bit rate of a stream and of a viewer, Mbit/s",
      AMOUNT(mbit, "Mbit/s", 0.01, 200), .initial = "3"},
     {"--ladder", "PERCENT", "Streams that get lower qualities", AMOUNT(ladder_percent, "%", 0, 100),
@@ -102,6 +117,9 @@ static const struct cli_option options[] = {
     {"--users", "N", "Accounts (default: five for each viewer)", AMOUNT(users, "", 0, 1e11)},
     {"--logged-in", "PERCENT", "Viewers who are logged in", AMOUNT(logged_in_percent, "%", 0, 100),
      .initial = "50"},
+    {"--pages", "PERCENT", "Viewers who use Weir's page, not another player",
+     AMOUNT(pages_percent, "%", 0, 100), .initial = "100"},
+    {"--backup-media", NULL, "The backup also copies the video", CLI_FLAG(site.backs_up_media)},
     {"--days", "N", "Days of recordings on the nodes", AMOUNT(days, "d", 0, 36500), .initial = "7"},
     {"--even", NULL, "All streams have the same audience", CLI_FLAG(site.is_even)},
     {"--plain", NULL, "Viewers use HTTP, as behind a proxy", CLI_FLAG(site.is_plain)},
@@ -122,6 +140,10 @@ static const struct cli_option options[] = {
     {"--partitions", "N", "Partitions of chat and lifecycle",
      AMOUNT(partitions, "", 1, CONFIG_PARTITIONS_MAX)},
     {.help = "Costs and output:"},
+    {"--measure", NULL, "Measure this machine's speed for 3 s, and plan for such cores",
+     CLI_FLAG(measures)},
+    {"--speed", "N", "Speed of a core, as --measure has printed it",
+     ANY_AMOUNT(speed, "x", 0.01, 100)},
     {"--costs", "FILE", "Unit costs that replace the built-in ones", CLI_TEXT(costs_path)},
     {"--show-costs", NULL, "Print the unit costs instead of a plan", CLI_FLAG(shows_costs)},
     {"--json", NULL, "Print JSON", CLI_FLAG(is_json)},
@@ -147,7 +169,7 @@ static enum cli_exit check_fit(const struct plan_report *r)
 
 static enum cli_exit show_plan(const struct arguments *a, const struct plan_costs *costs)
 {
-    struct plan_report report = {.site = a->site};
+    struct plan_report report = {.site = a->site, .costs = costs};
     site_plan_make(&report.site, costs, &report.plan);
     plan_limits_of(&report.site, costs, &report.limits);
     if (!a->is_json) {
@@ -167,6 +189,16 @@ static int run_command(const struct cli_call *call)
     plan_costs_init(&costs);
     if (a->costs_path != NULL && plan_costs_read(&costs, a->costs_path, &err) != 0) {
         return cli_fail(CLI_USAGE, "%s", err.text);
+    }
+    if (a->measures) {
+        double probe_us = 0;
+        if (plan_probe_measure(MEASURE_S, &probe_us, &err) != 0) {
+            return cli_fail(CLI_FAILED, "--measure has failed: %s", err.text);
+        }
+        a->speed = plan_cost_table[COST_PROBE].value / probe_us;
+    }
+    if (a->speed > 0) {
+        plan_costs_scale(&costs, a->speed);
     }
     if (!a->shows_costs) {
         return (int)show_plan(a, &costs);

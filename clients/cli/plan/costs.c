@@ -17,6 +17,25 @@ void plan_costs_init(struct plan_costs *ret_costs)
         ret_costs->of[i] = plan_cost_table[i].value;
         ret_costs->is_from_file[i] = false;
     }
+    ret_costs->speed = 1;
+}
+
+bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost)
+{
+    const char *unit = plan_cost_table[cost].unit;
+    bool is_cpu =
+        strcmp(unit, "us") == 0 || strcmp(unit, "us/s") == 0 || strcmp(unit, "cores") == 0;
+    return is_cpu && !costs->is_from_file[cost];
+}
+
+void plan_costs_scale(struct plan_costs *costs, double speed)
+{
+    for (unsigned i = 0; i < COST_COUNT; i++) {
+        if (plan_costs_is_scaled(costs, (enum plan_cost)i)) {
+            costs->of[i] *= costs->speed / speed;
+        }
+    }
+    costs->speed = speed;
 }
 
 static const char *without_prefix(const char *name)

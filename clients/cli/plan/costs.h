@@ -61,6 +61,17 @@ enum plan_cost {
     COST_LADDER_QUALITIES,
     COST_LADDER_BYTES,
     COST_ACCOUNT_CHANGES,
+    COST_PAGE_REQUEST,
+    COST_PAGE_FORWARDED,
+    COST_PAGE_CACHED,
+    COST_PAGE_REQUESTS,
+    COST_PAGE_OWN_REQUESTS,
+    COST_STATE_FETCHES,
+    COST_SEARCH,
+    COST_SEARCHES,
+    COST_DIRECTORY_FRONT,
+    COST_BACKUP_FILES,
+    COST_PROBE,
     COST_COUNT,
 };
 
@@ -76,6 +87,7 @@ extern const struct plan_cost_row plan_cost_table[COST_COUNT];
 struct plan_costs {
     double of[COST_COUNT];
     bool is_from_file[COST_COUNT];
+    double speed; /* of the machine, relative to that of the built-in costs */
 };
 
 void plan_costs_init(struct plan_costs *ret_costs);
@@ -83,5 +95,10 @@ void plan_costs_init(struct plan_costs *ret_costs);
  * Without the line "costs.version N", the version is 1. `file` names the text in errors. */
 int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, struct error *err);
 int plan_costs_read(struct plan_costs *costs, const char *path, struct error *err);
+
+/* Whether plan_costs_scale() changes that cost: CPU time that is not from a file. */
+bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost);
+/* Makes them those of a machine with that speed. */
+void plan_costs_scale(struct plan_costs *costs, double speed);
 
 #endif

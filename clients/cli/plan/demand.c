@@ -33,6 +33,7 @@ struct model {
 
 struct channel {
     double viewers, logged_in, messages;
+    double pages;
     double offered;          /* lower qualities */
     double lower_viewers;    /* of each of them */
     double encoded, decoded; /* shares of the time: of one such quality, and of the source */
@@ -43,6 +44,7 @@ struct work {
     double log, homes, other_fronts, worker, relays;
     double ladder; /* the share of a whole ladder's CPU time */
     double records, syncs;
+    double node_requests;
     double home_fetches, relay_fetches; /* qualities that leave its homes, and that leave relays */
 };
 
@@ -181,11 +183,43 @@ static void add_viewers_at_relays(const struct model *m, const struct channel *c
     w->relays += feeds * fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_FEED_SEND];
 }
 
+/* A cache asks for a channel's state when a page does, but only so often. */
+static double state_fetches(const struct model *m, double requests, double caches)
+{
+    return fmin(requests, caches * m->cost[COST_STATE_FETCHES]);
+}
+
+/* A page's own requests are not about its channel, so they are even over the nodes. */
+static void add_pages(const struct model *m, const struct channel *c, struct work *w)
+{
+    const struct plan_layout *layout = m->layout;
+    const double *cost = m->cost;
+    double shared = c->pages * cost[COST_PAGE_REQUESTS] / 60;
+    double own = c->pages * cost[COST_PAGE_OWN_REQUESTS] / 60;
+    double at_homes = 0;
+    if (layout->relays > 0) {
+        double caches = occupied(layout->relays * layout->processes, c->pages);
+        double forwarded = own + state_fetches(m, shared, caches);
+        at_homes = state_fetches(m, shared, 1);
+        w->relays += shared * cost[COST_PAGE_CACHED] + forwarded * cost[COST_PAGE_FORWARDED];
+        w->node_requests = own + at_homes;
+    } else {
+        double fetches = state_fetches(m, m->away * shared, m->away * layout->fronts);
+        at_homes = (1 - m->away) * shared + fetches;
+        w->other_fronts += m->away * shared * cost[COST_PAGE_CACHED];
+        w->other_fronts += fetches * cost[COST_PAGE_FORWARDED];
+        w->node_requests = own + shared;
+    }
+    w->homes += at_homes * cost[COST_PAGE_REQUEST];
+    w->other_fronts += own * cost[COST_PAGE_REQUEST];
+}
+
 static struct work work_of(const struct model *m, const struct channel *c)
 {
     struct work w = {0};
     add_stream(m, c, &w);
     add_commands(m, c, &w);
+    add_pages(m, c, &w);
     if (m->layout->relays > 0) {
         add_viewers_at_relays(m, c, &w);
     } else {
@@ -218,10 +252,13 @@ static double share_at(const struct plan_site *site, double before, double n)
     if (before >= watched) {
         return 0;
     }
-    if (site->is_even) {
-        return 1 / watched;
+    double weight = site->is_even ? 1 : (harmonic(before + n) - harmonic(before)) / n;
+    double all = site->is_even ? watched : harmonic(watched);
+    if (site->top_percent == 0 || watched == 1) {
+        return weight / all;
     }
-    return (harmonic(before + n) - harmonic(before)) / n / harmonic(watched);
+    double top = site->top_percent / 100;
+    return before == 0 ? top : (1 - top) * weight / (all - harmonic(1));
 }
 
 /* Viewers come and choose independently.
@@ -253,6 +290,7 @@ static struct channel channel_at(const struct model *m, double before, double n)
     struct channel c = {
         .viewers = share * site->viewers,
         .logged_in = share * site->viewers * site->logged_in_percent / 100,
+        .pages = share * site->viewers * site->pages_percent / 100,
         .messages = share * site->chat_per_minute / 60,
     };
     if (before < ladders_of(site)) {
@@ -276,6 +314,7 @@ static double encoded_qualities(const struct model *m)
 static void add_channels(const struct model *m, struct plan_demand *d)
 {
     const double bits = 1e6 * m->site->mbit;
+    double requests_each = (m->cost[COST_PAGE_REQUESTS] + m->cost[COST_PAGE_OWN_REQUESTS]) / 60;
     double before = 0;
     while (before < m->site->streams) {
         double n = equals_after(m->site, before);
@@ -291,6 +330,8 @@ static void add_channels(const struct model *m, struct plan_demand *d)
         d->relay_cores += n * w.relays * US;
         d->records += n * w.records;
         d->syncs += n * w.syncs;
+        d->page_requests += n * c.pages * requests_each;
+        d->node_requests += n * w.node_requests;
         d->stored_bits += n * 1e6 * stored_mbit(m, &c);
         d->front_bits += n * w.home_fetches * bits;
         d->relay_bits += n * w.relay_fetches * bits;
@@ -334,16 +375,16 @@ static void add_idle(const struct model *m, struct plan_demand *d)
     d->log_cores += (shards * shard + plan_replicas(layout) * cost[COST_LOG_REPLICA]) * US;
 }
 
-/* A node has one for each partition of other homes in which it has logged-in chatters. */
+/* A node has one for each partition of other homes in which it has logged-in chatters. Those
+ * include the chatters of its relays, whose processes each have a link to one node. */
 static void add_command_links(const struct model *m, struct plan_demand *d)
 {
     const struct plan_layout *layout = m->layout;
     double logged_in = m->site->viewers * m->site->logged_in_percent / 100;
-    double pairs = layout->fronts * fmin(layout->partitions, m->site->streams);
-    double links = m->away * occupied(pairs, logged_in);
-    if (layout->relays > 0) {
-        links = fmin(layout->relays * layout->processes, logged_in);
-    }
+    double of_relays = fmin(layout->relays * layout->processes, logged_in);
+    double entries = layout->relays > 0 ? occupied(layout->fronts, of_relays) : layout->fronts;
+    double pairs = entries * fmin(layout->partitions, m->site->streams);
+    double links = of_relays + m->away * occupied(pairs, logged_in);
     d->front_cores += links * m->cost[COST_COMMAND_LINK] * US;
 }
 

@@ -9,6 +9,7 @@
 #define PLAN_HOMES        3 /* of a channel */
 #define PLAN_REPLICAS     3 /* of a partition */
 #define PLAN_MEDIA_COPIES 2 /* the default of media.replicas */
+#define PLAN_SEGMENT_S    2 /* of the video in one file */
 
 /* Counts are real numbers, because they are multiplied in the search for a limit. */
 struct plan_site {
@@ -18,12 +19,15 @@ struct plan_site {
     double unwatched_percent;       /* of the streams; the others share the audience */
     double lower_percent;           /* of the viewers of such a stream: they take a lower quality */
     double logged_in_percent;       /* of the viewers */
+    double pages_percent;           /* of the viewers: they use Weir's page, not another player */
+    double top_percent;             /* of the viewers: those of the top stream; 0: by its rank */
     double chat_per_minute;
     double days;   /* of recordings */
     bool is_even;  /* all streams have the same audience; else that of rank r has 1/r of the top */
     bool is_plain; /* viewers use HTTP */
     bool is_redundant;   /* it survives the failure of a machine */
     bool encodes_always; /* else on demand */
+    bool backs_up_media;
     /* The largest machine available. */
     double cores, gbit, disk_tb, syncs;
     /* 0: chosen by the plan. */
@@ -41,6 +45,7 @@ struct plan_demand {
     double log_cores, front_cores, worker_cores, encoding_cores, relay_cores;
     double shard_cores; /* the part of the log that is not on I/O threads */
     double records, syncs;
+    double page_requests, node_requests; /* all of them, and those that a node answers */
     double encoder_bits, stored_bits, viewer_bits, front_bits, relay_bits, log_bits;
     double ladders, decoded_streams;
     double offered_qualities, encoded_qualities; /* without the sources */

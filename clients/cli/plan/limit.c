@@ -12,22 +12,42 @@
 #define GROWTH_MAX  1e9
 #define BISECTIONS  16
 
+#define MEASURED true
+#define DERIVED  false
+
 const struct plan_limit_row plan_limit_table[LIMIT_COUNT] = {
-    [LIMIT_LOG_THREADS] = {"log_threads", "CPU of 16 log nodes with 16 shards each"},
-    [LIMIT_LOG_SYNCS] = {"log_syncs", "syncs of the disks of 16 log nodes"},
-    [LIMIT_LOG_NETWORK] = {"log_network", "network of 16 log nodes"},
-    [LIMIT_LOG_DISKS] = {"log_disks", "disk space of 16 log nodes"},
-    [LIMIT_HOMES] = {"homes", "CPU of 3,072 homes: three for each of 1,024 partitions"},
-    [LIMIT_FRONT_NODES] = {"front_nodes", "4,096 front nodes, one on each front machine"},
-    [LIMIT_RELAYS] = {"relays", "CPU or network of 2,000 relays"},
+    [LIMIT_LOG_THREADS] = {"log_threads", "CPU of 16 log nodes with 16 shards each", MEASURED},
+    [LIMIT_LOG_SYNCS] = {"log_syncs", "syncs of the disks of 16 log nodes", MEASURED},
+    [LIMIT_LOG_NETWORK] = {"log_network", "network of 16 log nodes", DERIVED},
+    [LIMIT_LOG_DISKS] = {"log_disks", "disk space of 16 log nodes", DERIVED},
+    [LIMIT_HOMES] = {"homes", "CPU of 3,072 homes: three for each of 1,024 partitions", MEASURED},
+    [LIMIT_FRONT_NODES] = {"front_nodes", "4,096 front nodes, one on each front machine", MEASURED},
+    [LIMIT_RELAYS] = {"relays", "CPU or network of 2,000 relays", DERIVED},
     [LIMIT_HOTTEST_CHANNEL] = {"hottest_channel",
-                               "the loop of a home of the largest channel, with one home lost"},
+                               "the loop of a home of the largest channel, with one home lost",
+                               MEASURED},
     [LIMIT_ACCOUNTS_SEND] = {"accounts_send",
-                             "50 ms for sending an account's change to all front nodes"},
-    [LIMIT_ACCOUNTS_FOLD] = {"accounts_fold", "the loop of each front node, for all accounts"},
-    [LIMIT_DIRECTORY] = {"directory", "the loop of a home of the directory"},
-    [LIMIT_CONTROLLER] = {"controller", "the thread of the controller"},
+                             "50 ms for sending an account's change to all front nodes", DERIVED},
+    [LIMIT_ACCOUNTS_FOLD] = {"accounts_fold", "the loop of each front node, for all accounts",
+                             MEASURED},
+    [LIMIT_DIRECTORY] = {"directory", "the loop of a home of the directory", DERIVED},
+    [LIMIT_CONTROLLER] = {"controller", "the thread of the controller", MEASURED},
+    [LIMIT_SEARCH] = {"search", "the directory's three threads for searches, with one lost",
+                      DERIVED},
+    [LIMIT_BACKUP] = {"backup", "the one process of a backup", DERIVED},
 };
+
+static double use_of_backup(const struct plan_site *site, const double *cost,
+                            const struct plan_demand *d)
+{
+    double bits = 8 * cost[COST_RECORD_BYTES] * d->records;
+    if (!site->backs_up_media) {
+        return bits / (site->gbit * 1e9);
+    }
+    double files = (site->streams + d->encoded_qualities) / PLAN_SEGMENT_S;
+    return fmax((bits + d->stored_bits) / (site->gbit * 1e9),
+                files / fmax(cost[COST_BACKUP_FILES], 1));
+}
 
 static double front_machines(const struct site_plan *p)
 {
@@ -47,9 +67,11 @@ static void measure_use(const struct plan_site *site, const struct plan_costs *c
     const struct plan_demand *d = &p.demand;
     const double *cost = costs->of;
     double bits = site->gbit * 1e9;
-    double directory = site->streams * cost[COST_DIRECTORY_ENTRY] +
-                       p.layout.partitions * cost[COST_DIRECTORY_PARTITION];
     double fronts = fmax(p.layout.fronts, front_machines(&p));
+    double directory = site->streams * cost[COST_DIRECTORY_ENTRY] +
+                       p.layout.partitions * cost[COST_DIRECTORY_PARTITION] +
+                       fronts * cost[COST_DIRECTORY_FRONT] / (PLAN_HOMES - 1);
+    double searches = site->viewers * site->pages_percent / 100 * cost[COST_SEARCHES] / 3600;
     use[LIMIT_LOG_THREADS] =
         fmax(d->log_cores / site->cores, d->shard_cores / SHARDS_MAX) / CONFIG_NODES_MAX;
     use[LIMIT_LOG_SYNCS] = d->syncs / site->syncs / CONFIG_NODES_MAX;
@@ -63,6 +85,8 @@ static void measure_use(const struct plan_site *site, const struct plan_costs *c
     use[LIMIT_ACCOUNTS_SEND] = d->account_round_s / HEARTBEAT_S;
     use[LIMIT_ACCOUNTS_FOLD] = d->account_fold_cores;
     use[LIMIT_DIRECTORY] = directory * US + fmin(SORT_CORES, site->streams * US);
+    use[LIMIT_SEARCH] = searches * cost[COST_SEARCH] * US / (PLAN_HOMES - 1);
+    use[LIMIT_BACKUP] = use_of_backup(site, cost, d);
     use[LIMIT_CONTROLLER] = fronts * cost[COST_CONTROLLER_FRONT] * US;
 }
 

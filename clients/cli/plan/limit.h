@@ -17,11 +17,14 @@ enum plan_limit {
     LIMIT_ACCOUNTS_FOLD,
     LIMIT_DIRECTORY,
     LIMIT_CONTROLLER,
+    LIMIT_SEARCH,
+    LIMIT_BACKUP,
     LIMIT_COUNT,
 };
 
 struct plan_limit_row {
     const char *name, *meaning;
+    bool is_measured; /* its main unit costs are; else they are derived */
 };
 extern const struct plan_limit_row plan_limit_table[LIMIT_COUNT];
 

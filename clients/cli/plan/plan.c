@@ -34,7 +34,9 @@ static void size_disks(const struct plan_site *site, const double *cost, struct 
     double homes = fmin(p->layout.fronts, PLAN_HOMES);
     double replicas = fmin(p->layout.log_nodes, PLAN_REPLICAS);
     double messages = site->chat_per_minute / 60 * DAY_S * fmax(site->days, 1);
-    p->disks.recordings = d->stored_bits / 8 * DAY_S * site->days * fmin(homes, PLAN_MEDIA_COPIES);
+    double kept_s = DAY_S * site->days * fmin(homes, PLAN_MEDIA_COPIES);
+    p->disks.recordings = d->stored_bits / 8 * kept_s;
+    p->disks.files = (site->streams + d->encoded_qualities) * kept_s / PLAN_SEGMENT_S;
     p->disks.log = d->records * cost[COST_RECORD_BYTES] * DAY_S * LOG_DAYS * replicas +
                    plan_replicas(&p->layout) * RESERVED_BYTES;
     p->disks.accounts = site->users * cost[COST_USER_BYTES];

@@ -2,6 +2,7 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "clients/cli/plan/amount.h"
 
@@ -74,7 +75,42 @@ static double total_cores(const struct plan_demand *d)
     return d->log_cores + d->front_cores + d->worker_cores + d->encoding_cores + d->relay_cores;
 }
 
+static const char *costs_of_limit(size_t limit)
+{
+    return plan_limit_table[limit].is_measured ? "measured" : "derived";
+}
+
 /* --- As text --- */
+
+/* Two significant digits: the costs allow no more. */
+static double roughly(double value)
+{
+    double step = pow(10, floor(log10(fmax(value, 10))) - 1);
+    return round(value / step) * step;
+}
+
+static bool has_costs_of_file(const struct plan_costs *costs)
+{
+    for (size_t i = 0; i < COST_COUNT; i++) {
+        if (costs->is_from_file[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_origin(const struct plan_costs *costs)
+{
+    printf("Costs:      ");
+    if (has_costs_of_file(costs)) {
+        printf("from the file; the others are ");
+    }
+    if (costs->speed == 1) {
+        printf("those of the reference machine (see --measure)\n");
+    } else {
+        printf("for %s times the speed of the reference machine\n", COUNT(costs->speed));
+    }
+}
 
 static void print_site(const struct plan_site *site)
 {
@@ -117,6 +153,9 @@ static void print_totals(const struct plan_report *r)
            BITS(d->encoder_bits), BITS(d->front_bits), BITS(d->viewer_bits));
     printf("Disks:      %s for %s days of recordings, %s of log, %s of views\n",
            BYTES(disks->recordings), COUNT(r->site.days), BYTES(disks->log), BYTES(disks->views));
+    printf("Files:      %s of recordings\n", COUNT(roughly(disks->files)));
+    printf("Pages:      %s requests a second; nodes answer %s\n", COUNT(d->page_requests),
+           COUNT(d->node_requests));
     printf("Accounts:   %s on every front node\n", BYTES(disks->accounts));
     printf("Top stream: %s viewers\n", COUNT(round(d->hottest_viewers)));
 }
@@ -150,19 +189,13 @@ static void print_configuration(const struct plan_report *r)
     }
 }
 
-/* Two significant digits: the costs allow no more. */
-static double roughly(double value)
-{
-    double step = pow(10, floor(log10(fmax(value, 10))) - 1);
-    return round(value / step) * step;
-}
-
 static void print_limits(const struct plan_report *r)
 {
     const struct plan_limits *limits = &r->limits;
-    printf("\nUse of the limits of one cluster:\n");
+    printf("\nUse of the limits of one cluster, calculated from unit costs that are:\n");
     for (size_t i = 0; i < LIMIT_COUNT; i++) {
-        printf("%5.0f %%  %s\n", 100 * limits->use[i], plan_limit_table[i].meaning);
+        printf("%5.0f %%  %-8s  %s\n", 100 * limits->use[i], costs_of_limit(i),
+               plan_limit_table[i].meaning);
     }
     printf("\nFirst limit: %s.\n", plan_limit_table[limits->first].meaning);
     printf("It is reached at about %s streams and %s viewers.\n",
@@ -173,6 +206,7 @@ static void print_limits(const struct plan_report *r)
 void plan_report_print(const struct plan_report *report)
 {
     print_site(&report->site);
+    print_origin(report->costs);
     print_machines(&report->plan);
     print_totals(report);
     print_configuration(report);
@@ -213,11 +247,13 @@ static json_t *machines_json(const struct site_plan *p)
 static json_t *limits_json(const struct plan_limits *limits)
 {
     json_t *use = json_object();
+    json_t *costs = json_object();
     for (size_t i = 0; i < LIMIT_COUNT; i++) {
         (void)json_object_set_new(use, plan_limit_table[i].name, json_real(limits->use[i]));
+        (void)json_object_set_new(costs, plan_limit_table[i].name, json_string(costs_of_limit(i)));
     }
-    return json_pack("{s:s, s:f, s:o}", "first", plan_limit_table[limits->first].name, "growth",
-                     limits->growth, "use", use);
+    return json_pack("{s:s, s:f, s:o, s:o}", "first", plan_limit_table[limits->first].name,
+                     "growth", limits->growth, "use", use, "costs", costs);
 }
 
 json_t *plan_report_json(const struct plan_report *report)
@@ -241,11 +277,14 @@ json_t *plan_report_json(const struct plan_report *report)
                   "views", p->disks.views, "accounts_each", p->disks.accounts);
     json_t *qualities =
         json_pack("{s:f, s:f}", "offered", d->offered_qualities, "encoded", d->encoded_qualities);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "machines", machines_json(p),
-                     "layout", layout, "busy_cores", cores, "log", rates, "bits_per_s", bits,
-                     "disk_bytes", disks, "configuration",
+    json_t *pages = json_pack("{s:f, s:f}", "requests_per_s", d->page_requests, "at_nodes_per_s",
+                              d->node_requests);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:f, s:f}", "machines",
+                     machines_json(p), "layout", layout, "busy_cores", cores, "log", rates,
+                     "bits_per_s", bits, "disk_bytes", disks, "configuration",
                      configuration_json(configuration_of(report)), "limits",
-                     limits_json(&report->limits), "qualities", qualities);
+                     limits_json(&report->limits), "qualities", qualities, "pages", pages,
+                     "recording_files", p->disks.files, "speed", report->costs->speed);
 }
 
 /* --- Costs --- */
@@ -262,6 +301,10 @@ static struct origin origin_of(const struct plan_costs *costs, size_t i)
     } else if (plan_cost_table[i].benchmark != NULL) {
         (void)snprintf(origin.text, sizeof(origin.text), "measured by bench %s",
                        plan_cost_table[i].benchmark);
+    }
+    if (costs->speed != 1 && plan_costs_is_scaled(costs, (enum plan_cost)i)) {
+        size_t len = strlen(origin.text);
+        (void)snprintf(origin.text + len, sizeof(origin.text) - len, ", and scaled");
     }
     return origin;
 }

@@ -8,6 +8,7 @@
 
 struct plan_report {
     struct plan_site site;
+    const struct plan_costs *costs;
     struct site_plan plan;
     struct plan_limits limits;
 };

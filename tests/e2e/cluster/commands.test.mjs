@@ -116,6 +116,9 @@ command('plan', async (run) => {
   assert.deepEqual([slower.encoding > busy.encoding, slower.log], [true, busy.log]);
   const always = JSON.parse(await plan(...small, '--costs', costs, '--always', '--json'));
   assert.equal(always.busy_cores.encoding, 5 * 4);
+  const faster = JSON.parse(await plan(...small, '--speed', '2', '--json'));
+  assert.deepEqual([faster.speed, faster.busy_cores.encoding], [2, busy.encoding / 2]);
+  assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
 
   const unfounded = { name: n1.name, dir: join(cluster.dir, 'planned') };
   writeFileSync(config, cluster.configOf(unfounded, configuration.join('\n')));
@@ -131,6 +134,8 @@ command('plan', async (run) => {
     [[...small, '--users', '100.000'], 2, /--users: '100.000' is not a whole number/],
     [[...small, '--users', '100.000 '], 2, /is not a whole number/],
     [[...small, '--ladder', '101%'], 2, /--ladder must be from 0 to 100 %/],
+    [[...small, '--top', '2k'], 2, /--top is more than --viewers/],
+    [[...small, '--measure', '--speed', '2'], 2, /either --measure or --speed/],
     [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
     [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],
     [['--streams', '10M', '--viewers', '1000M'], 1, /does not fit into one cluster/],

@@ -10,6 +10,7 @@
 
 #include "clients/cli/plan/amount.h"
 #include "clients/cli/plan/limit.h"
+#include "clients/cli/plan/probe.h"
 #include "nodes/homes/homes.h"
 
 _Static_assert(PLAN_FRONTS_MAX == HOMES_NODES_MAX, "the plan has the limit of the nodes");
@@ -157,6 +158,80 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
         assert_non_null(strstr(err.text, cases[i].error));
         assert_false(costs.is_from_file[COST_VIEWER]);
     }
+}
+
+static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **state)
+{
+    static const enum plan_cost scaled[] = {COST_MESSAGE, COST_STREAM, COST_LADDER_CORES};
+    static const enum plan_cost kept[] = {COST_LOG_SYNCS, COST_USER_BYTES, COST_LOG_IO_SHARE};
+    char text[] = "viewer 10";
+    struct plan_costs costs;
+    (void)state;
+    plan_costs_init(&costs);
+    assert_int_equal(plan_costs_parse(&costs, "f", text, NULL), 0);
+    plan_costs_scale(&costs, 2);
+    for (size_t i = 0; i < 3; i++) {
+        assert_near(costs.of[scaled[i]], plan_cost_table[scaled[i]].value / 2);
+        assert_near(costs.of[kept[i]], plan_cost_table[kept[i]].value);
+    }
+    assert_near(costs.of[COST_VIEWER], 10);
+}
+
+static void probe__takes_cpu_time(void **state)
+{
+    double us = 0;
+    (void)state;
+    assert_int_equal(plan_probe_measure(0.01, &us, NULL), 0);
+    assert_true(us > 0);
+}
+
+static void demand__gives_the_top_stream_its_stated_audience(void **state)
+{
+    struct plan_site site = site_of(100000, 10000000);
+    (void)state;
+    site.top_percent = 10;
+    for (int is_even = 0; is_even <= 1; is_even++) {
+        site.is_even = is_even == 1;
+        struct plan_demand d = demand_of(site, only(COST_VIEWER, 100), 50);
+        assert_near(d.hottest_viewers, 1000000);
+        assert_true(fabs(d.front_cores - 1000) < 2); /* the others share the rest */
+    }
+}
+
+static void demand__of_pages_reaches_nodes_unless_relays_answer(void **state)
+{
+    struct plan_site site = site_of(10, 120000);
+    struct plan_costs costs = only(COST_PAGE_REQUEST, 100);
+    struct plan_layout layout = {
+        .fronts = 3, .partitions = 8, .log_nodes = 3, .shards = 1, .processes = 1};
+    struct plan_demand d;
+    (void)state;
+    site.pages_percent = 50;
+    costs.of[COST_PAGE_REQUESTS] = 40;
+    costs.of[COST_PAGE_OWN_REQUESTS] = 1;
+    costs.of[COST_STATE_FETCHES] = 2;
+    plan_demand_of(&site, &costs, &layout, &d);
+    assert_near(d.page_requests, 41000);
+    assert_near(d.node_requests, 41000);
+    assert_near(d.front_cores, 4.1);
+
+    layout.relays = 20;
+    plan_demand_of(&site, &costs, &layout, &d);
+    assert_near(d.page_requests, 41000);
+    assert_near(d.node_requests, 1000 + 10 * 2);
+    assert_near(d.front_cores, 0.102);
+}
+
+static void demand__has_the_links_that_nodes_open_for_the_chatters_of_relays(void **state)
+{
+    const struct plan_site site = site_of(1000, 10000000);
+    const struct plan_costs costs = only(COST_COMMAND_LINK, 1e6);
+    const struct plan_layout layout = {
+        .fronts = 30, .partitions = 64, .log_nodes = 3, .shards = 1, .relays = 100, .processes = 8};
+    struct plan_demand d;
+    (void)state;
+    plan_demand_of(&site, &costs, &layout, &d);
+    assert_near(d.front_cores, 100 * 8 + 27 * 64);
 }
 
 static void demand__counts_every_viewer_and_stream_once(void **state)
@@ -322,6 +397,27 @@ static void limits__are_met_in_the_order_of_their_use(void **state)
     assert_near(limits.growth, 0.5);
 }
 
+static void limits__include_searches_and_the_backup(void **state)
+{
+    struct plan_site site = site_of(300, 360000);
+    struct plan_costs costs = only(COST_SEARCH, 2000);
+    struct plan_limits limits;
+    (void)state;
+    site.pages_percent = 100;
+    site.gbit = 10000;
+    costs.of[COST_SEARCHES] = 1;
+    costs.of[COST_BACKUP_FILES] = 600;
+    plan_limits_of(&site, &costs, &limits);
+    assert_int_equal(limits.first, LIMIT_SEARCH);
+    assert_near(limits.growth, 10);
+
+    site.backs_up_media = true;
+    plan_limits_of(&site, &costs, &limits);
+    assert_int_equal(limits.first, LIMIT_BACKUP);
+    assert_near(limits.growth, 4);
+    assert_near(plan_of(site).disks.files, (300 + 30 * 5) * 7 * 86400.0);
+}
+
 static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **state)
 {
     struct plan_site site = site_of(100000, 10000000);
@@ -336,6 +432,9 @@ static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **sta
     site.ladder_percent = 100;
     site.unwatched_percent = 50;
     site.encodes_always = false;
+    site.pages_percent = 100;
+    site.top_percent = 10;
+    plan_costs_scale(&costs, 1.15); /* as the README's limits say */
     plan_limits_of(&site, &costs, &limits);
     assert_true(limits.growth > 1);
 }
@@ -348,6 +447,11 @@ int main(void)
         cmocka_unit_test(amount__is_printed_with_groups_or_a_prefix),
         cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
+        cmocka_unit_test(costs__of_cpu_time_follow_the_speed_unless_a_file_has_them),
+        cmocka_unit_test(probe__takes_cpu_time),
+        cmocka_unit_test(demand__gives_the_top_stream_its_stated_audience),
+        cmocka_unit_test(demand__of_pages_reaches_nodes_unless_relays_answer),
+        cmocka_unit_test(demand__has_the_links_that_nodes_open_for_the_chatters_of_relays),
         cmocka_unit_test(demand__counts_every_viewer_and_stream_once),
         cmocka_unit_test(demand__has_only_the_qualities_that_are_watched),
         cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
@@ -357,6 +461,7 @@ int main(void)
         cmocka_unit_test(plan__carries_its_demand_on_the_given_machines_at_every_size),
         cmocka_unit_test(plan__puts_no_more_nodes_on_a_machine_than_it_can_run),
         cmocka_unit_test(limits__are_met_in_the_order_of_their_use),
+        cmocka_unit_test(limits__include_searches_and_the_backup),
         cmocka_unit_test(limits__leave_room_for_the_site_that_weir_is_designed_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
