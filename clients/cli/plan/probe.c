@@ -1,88 +1,122 @@
 /* A node mostly reads a socket, follows pointers through cold memory, and answers. One step is such
- * a request. One thread plays both sides, because the time of waking an idle core varies too much.
+ * a request. One loop plays both sides, because the time of waking an idle core varies too much.
  * A change here needs a new cost `probe`. */
 #include "clients/cli/plan/probe.h"
 
-#include <errno.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <time.h>
-#include <unistd.h>
+#include <sys/resource.h>
+
+#include "clients/blocking/wait.h"
 
 #define ROUNDS         9  /* the median ignores those that other work has disturbed */
 #define STEPS_PER_LOOK 50 /* at the clock */
+#define TIMEOUT_MS     10000
 #define MESSAGE_BYTES  1024
 #define TABLE_ENTRIES  (1U << 22) /* larger than a core's own caches */
 #define LOOKUPS        16
 #define HASH_PASSES    4
 
 struct probe {
-    int client, server;
+    struct blocking_wait wait;
+    struct env_stream *client, *server;
+    size_t n_received; /* of the message that is under way */
+    unsigned n_steps;
     uint32_t *table; /* each entry is the index of the next; together they form one cycle */
     uint32_t at;
+    uint8_t message[MESSAGE_BYTES];
 };
 
-static bool receive_message(int fd, uint8_t message[MESSAGE_BYTES])
+static void send_message(struct probe *p, struct env_stream *stream)
 {
-    struct pollfd readable = {.fd = fd, .events = POLLIN};
-    (void)poll(&readable, 1, -1);
-    return recv(fd, message, MESSAGE_BYTES, MSG_WAITALL) == MESSAGE_BYTES;
+    const struct iovec iov = {.iov_base = p->message, .iov_len = MESSAGE_BYTES};
+    p->n_received = 0;
+    if (env_stream_try_send(stream, &iov, 1) != MESSAGE_BYTES) {
+        blocking_end(&p->wait, WEIR_ECLOSED, NULL);
+    }
 }
 
-static bool send_message(int fd, const uint8_t message[MESSAGE_BYTES])
-{
-    return send(fd, message, MESSAGE_BYTES, MSG_NOSIGNAL) == MESSAGE_BYTES;
-}
-
-static void work_on(struct probe *p, uint8_t message[MESSAGE_BYTES])
+static void work_on_message(struct probe *p)
 {
     for (unsigned i = 0; i < LOOKUPS; i++) {
         p->at = p->table[p->at];
     }
     uint64_t hash = p->at;
     for (unsigned i = 0; i < HASH_PASSES * MESSAGE_BYTES; i++) {
-        hash = (hash * 33 + message[i % MESSAGE_BYTES]) % (1ULL << 32);
+        hash = (hash * 33 + p->message[i % MESSAGE_BYTES]) % (1ULL << 32);
     }
-    memcpy(message, &hash, sizeof(hash));
+    p->message[0] = (uint8_t)hash;
 }
 
-static bool run_step(struct probe *p)
+static void on_read(struct env_stream *stream, const uint8_t *data, size_t n, int status)
 {
-    uint8_t message[MESSAGE_BYTES] = {0};
-    if (!send_message(p->client, message) || !receive_message(p->server, message)) {
-        return false;
+    struct probe *p = env_stream_data(stream);
+    (void)data;
+    if (status < 0) {
+        blocking_end(&p->wait, status, NULL);
+        return;
     }
-    work_on(p, message);
-    return send_message(p->server, message) && receive_message(p->client, message);
+    p->n_received += n;
+    if (p->n_received < MESSAGE_BYTES) {
+        return;
+    }
+    if (stream == p->server) {
+        work_on_message(p);
+    } else if (++p->n_steps % STEPS_PER_LOOK == 0) {
+        blocking_done(&p->wait);
+        return;
+    }
+    send_message(p, stream);
+}
+
+static void on_accepted(struct env_listener *listener, struct env_stream *stream)
+{
+    struct probe *p = env_listener_data(listener);
+    if (p->server != NULL) {
+        env_stream_close(stream, NULL, NULL);
+        return;
+    }
+    p->server = stream;
+    env_stream_set_data(stream, p);
+    env_stream_read_start(stream, on_read);
+}
+
+static void on_connected(struct env_stream *stream, int status)
+{
+    struct probe *p = env_stream_data(stream);
+    if (status == 0) {
+        env_stream_read_start(stream, on_read);
+    }
+    blocking_end(&p->wait, status, NULL);
+}
+
+static int wait_for_loopback(struct probe *p, struct error *err)
+{
+    int rc = blocking_wait(&p->wait, TIMEOUT_MS);
+    return rc == 0 ? 0 : error_set(err, rc, "loopback: %s", p->wait.error.text);
 }
 
 static double cpu_us(void)
 {
-    struct timespec now = {0};
-    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    return (double)now.tv_sec * 1e6 + (double)now.tv_nsec / 1e3;
+    struct rusage used = {0};
+    (void)getrusage(RUSAGE_SELF, &used);
+    return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1e6 +
+           (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
 }
 
-static bool run_round(struct probe *p, double round_us, double *ret_step_us)
+static int run_round(struct probe *p, double round_us, double *ret_step_us, struct error *err)
 {
     double before = cpu_us(), used = 0;
-    unsigned n_steps = 0;
+    p->n_steps = 0;
     do {
-        for (unsigned i = 0; i < STEPS_PER_LOOK; i++, n_steps++) {
-            if (!run_step(p)) {
-                return false;
-            }
+        send_message(p, p->client);
+        int rc = wait_for_loopback(p, err);
+        if (rc != 0) {
+            return rc;
         }
         used = cpu_us() - before;
     } while (used < round_us);
-    *ret_step_us = used / n_steps;
-    return true;
+    *ret_step_us = used / p->n_steps;
+    return 0;
 }
 
 static int compare_times(const void *a, const void *b)
@@ -94,62 +128,46 @@ static int compare_times(const void *a, const void *b)
 static int run_rounds(struct probe *p, double seconds, double *ret_us, struct error *err)
 {
     double times[ROUNDS] = {0};
-    for (unsigned i = 0; i < ROUNDS; i++) {
-        if (!run_round(p, seconds * 1e6 / ROUNDS, &times[i])) {
-            return error_set(err, WEIR_EIO, "its connection over loopback was lost");
-        }
+    int rc = wait_for_loopback(p, err); /* for the connection */
+    for (unsigned i = 0; i < ROUNDS && rc == 0; i++) {
+        rc = run_round(p, seconds * 1e6 / ROUNDS, &times[i], err);
     }
     qsort(times, ROUNDS, sizeof(times[0]), compare_times);
     *ret_us = times[ROUNDS / 2];
-    return 0;
+    return rc;
 }
 
-/* The caller closes the sockets of `p`, also after a failure. */
-static int connect_pair(struct probe *p, struct error *err)
+static int run_over_loopback(struct probe *p, double seconds, double *ret_us, struct error *err)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    struct sockaddr *any = (struct sockaddr *)&address;
-    socklen_t len = sizeof(address);
-    const int on = 1;
-    int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    p->client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (listener >= 0 && p->client >= 0 && bind(listener, any, len) == 0 &&
-        listen(listener, 1) == 0 && getsockname(listener, any, &len) == 0 &&
-        connect(p->client, any, len) == 0) {
-        p->server = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    struct env *env = blocking_env();
+    struct env_listener *listener = NULL;
+    int rc = env_listen(env, "127.0.0.1", 0, on_accepted, p, &listener, err);
+    if (rc != 0) {
+        return rc;
     }
-    int cause = errno;
-    if (listener >= 0) {
-        (void)close(listener);
+    rc = env_connect(env, "127.0.0.1", env_listener_port(listener), on_connected, p, &p->client,
+                     err);
+    if (rc == 0) {
+        rc = run_rounds(p, seconds, ret_us, err);
+        env_stream_close(p->client, NULL, NULL);
     }
-    if (p->server < 0) {
-        return error_set(err, WEIR_EIO, "can't connect over loopback: %s", strerror(cause));
+    if (p->server != NULL) {
+        env_stream_close(p->server, NULL, NULL);
     }
-    (void)setsockopt(p->client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    (void)setsockopt(p->server, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    return 0;
+    env_listener_close(listener);
+    return rc;
 }
 
 int plan_probe_measure(double seconds, double *ret_us, struct error *err)
 {
-    struct probe p = {.client = -1, .server = -1};
-    p.table = malloc(TABLE_ENTRIES * sizeof(p.table[0]));
+    struct probe p = {.table = malloc(TABLE_ENTRIES * sizeof(uint32_t))};
     if (p.table == NULL) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
     for (uint64_t i = 0; i < TABLE_ENTRIES; i++) {
         p.table[i] = (uint32_t)((i * 1664525 + 1013904223) % TABLE_ENTRIES);
     }
-    int rc = connect_pair(&p, err);
-    if (rc == 0) {
-        rc = run_rounds(&p, seconds, ret_us, err);
-    }
-    if (p.client >= 0) {
-        (void)close(p.client);
-    }
-    if (p.server >= 0) {
-        (void)close(p.server);
-    }
+    int rc = run_over_loopback(&p, seconds, ret_us, err);
     free(p.table);
     return rc;
 }
