@@ -101,5 +101,5 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
                               "a front node at the directory: two reports a second"},
     [COST_BACKUP_FILES] = {"backup_files", 600, "1/s", DERIVED,
                            "segments that a backup stores: 64 MiB in 150 ms"},
-    [COST_PROBE] = {"probe", 30, "us", "costs", "a step of the work that --measure times"},
+    [COST_PROBE] = {"probe", 40, "us", "costs", "a step of the work that --measure times"},
 };
