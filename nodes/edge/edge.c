@@ -22,6 +22,8 @@
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/site/clock.h"
 #include "nodes/edge/playback/playback.h"
+#include "nodes/edge/playback/request.h"
+#include "nodes/edge/playback/sums.h"
 #include "views/accounts/standing.h"
 
 #define ERROR_BYTES   512
@@ -330,7 +332,7 @@ static const struct endpoint endpoints[] = {
     PUBLIC_GET(SITE_CLOCK_PATH, AT_ANY, UNCACHED, serve_time, "", "Clock",
                "the nodes' clock, as `now_ms`", .guard = GUARD_NONE),
     API_ROW(
-        "POST", "/api/playback", API_ANYONE, AT_CHOSEN, NO_PURGE, NULL,
+        "POST", PLAYBACK_PATH, API_ANYONE, AT_CHOSEN, NO_PURGE, NULL,
         "channel, mode, viewing_ms?, stalled_ms?, stalls?, errors?, start_ms?, qualities?, weight?",
         "{}", "an anonymous report of a player", .serve = playback_receive),
     VIDEO_ROW("/hls/NAME/master.m3u8", CACHED_VIDEO, "", EDGE_M3U8 "; 302", "the live broadcast"),
@@ -371,6 +373,11 @@ static int add_routes(struct edge *e, struct error *err)
          .handler = serve_hls,
          .data = e,
          .open = true},
+        {.method = "POST",
+         .path = PLAYBACK_SUMS_PATH,
+         .body_max = PLAYBACK_SUMS_BYTES_MAX,
+         .handler = playback_receive_sums,
+         .data = e},
         {.method = "GET",
          .path = "/",
          .prefix = true,

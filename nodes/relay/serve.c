@@ -9,6 +9,7 @@
 #include "nodes/common/site/clock.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
+#include "nodes/edge/playback/collector.h"
 #include "nodes/program/https.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/upstream/cache/cache.h"
@@ -20,6 +21,7 @@ struct serve {
     struct outbounds *outbounds;
     struct forwarder *forwarder;
     struct cache *cache;
+    struct playback_collector *reports; /* NULL in front of a node */
 };
 
 /* Every request of a viewer for a channel's video passes here, also a download. False: it has been
@@ -84,7 +86,10 @@ static bool answer_preflight(const struct serve *s, struct http_exchange *ex)
 static void on_other(void *data, struct http_exchange *ex)
 {
     struct serve *s = data;
-    if (admit(s, ex) && !answer_preflight(s, ex)) {
+    if (!admit(s, ex) || answer_preflight(s, ex)) {
+        return;
+    }
+    if (s->reports == NULL || !playback_collector_take(s->reports, ex)) {
         forward(s->forwarder, ex);
     }
 }
@@ -161,6 +166,7 @@ static int add_routes(struct serve *s, enum forward_scope scope, struct error *e
 
 static void serve_free(struct serve *s)
 {
+    playback_collector_free(s->reports);
     cache_free(s->cache);
     forwarder_free(s->forwarder);
     outbounds_free(s->outbounds);
@@ -189,6 +195,12 @@ static bool open_parts(struct serve *s, enum forward_scope scope)
                                           .clearance_of = clearance_of,
                                           .data = node->upstream};
     s->cache = cache_new(&options);
+    if (scope == FORWARD_PUBLIC) {
+        s->reports = playback_collector_new(node, s->outbounds);
+        if (s->reports == NULL) {
+            return false;
+        }
+    }
     return s->outbounds != NULL && s->forwarder != NULL && s->cache != NULL;
 }
 

@@ -1,7 +1,8 @@
-/* Reports of players. */
+/* Reports of players, and the sums of relays. */
 #include <stdlib.h>
+#include <string.h>
 
-#include "nodes/edge/playback/report.h"
+#include "nodes/edge/playback/sums.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -12,10 +13,33 @@ static void require_within(int64_t value, int64_t max)
     }
 }
 
+/* What a node has accepted, it accepts again after a relay has encoded it. */
+static void read_as_sums(const uint8_t *data, size_t size)
+{
+    struct playback_sums sums;
+    struct playback_sums again;
+    if (playback_sums_parse(data, size, "river", &sums, NULL) != 0) {
+        return;
+    }
+    require_within(sums.n_reports, PLAYBACK_SUMS_REPORTS_MAX);
+    char *text = playback_sums_encode(&sums);
+    if (text == NULL || playback_sums_parse(text, strlen(text), "river", &again, NULL) != 0 ||
+        again.n_reports != sums.n_reports) {
+        abort();
+    }
+    for (size_t i = 0; i < sums.n_rows; i++) {
+        playback_report_weigh(&sums.rows[i].report, UINT64_MAX);
+    }
+    free(text);
+    playback_sums_clear(&again);
+    playback_sums_clear(&sums);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct playback_report report;
     struct error err = {0};
+    read_as_sums(data, size);
     if (playback_report_parse(data, size, &report, &err) != 0) {
         return 0;
     }

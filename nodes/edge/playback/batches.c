@@ -100,7 +100,7 @@ void playback_batches_add(struct playback_batches *all, const struct lifecycle_c
 {
     const struct playback_figures *f = &report->figures;
     const int64_t age_ms = env_wall_ms(all->node->env) - live->since_ms;
-    if (f->viewing_ms / report->weight > age_ms + CLOCK_SKEW_MS) {
+    if (f->viewing_ms / report->weight / report->n_reports > age_ms + CLOCK_SKEW_MS) {
         return;
     }
     struct batch *b = batch_get(all, live);

@@ -1,24 +1,20 @@
 #include "nodes/edge/playback/playback.h"
 
-#include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/admission.h"
 #include "base/metrics.h"
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/playback/batches.h"
-#include "nodes/edge/playback/quota.h"
+#include "nodes/edge/playback/request.h"
+#include "nodes/edge/playback/sums.h"
 #include "nodes/edge/playback/tally.h"
 #include "proto/calls/api.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
-
-#define HEADERS "Cache-Control: no-store\r\n" HTTP_OPEN
 
 #define BY_MODE                                                                                    \
     [PLAYBACK_INSTANT] = "mode=\"instant\"", [PLAYBACK_HLS] = "mode=\"hls\"",                      \
@@ -33,12 +29,6 @@ METRIC_STATIC_ARRAY(counter, errors, "weir_player_errors_total",
 METRIC_STATIC_ARRAY(histogram, start_time, "weir_player_start_seconds",
                     "Time from opening a player until its video moves.", BY_MODE);
 
-enum result { RESULT_COUNTED, RESULT_IGNORED, RESULT_LIMITED, RESULT_MALFORMED, RESULT_FORWARDED };
-METRIC_STATIC_ARRAY(
-    counter, reports, "weir_player_reports_total", "Reports of players.",
-    [RESULT_COUNTED] = "result=\"counted\"", [RESULT_IGNORED] = "result=\"ignored\"",
-    [RESULT_LIMITED] = "result=\"limited\"", [RESULT_MALFORMED] = "result=\"malformed\"");
-
 struct playback {
     struct node *node;
     struct playback_quota quota;
@@ -49,20 +39,6 @@ struct playback {
 static uint64_t now_ms(const struct playback *p)
 {
     return env_now_ns(p->node->env) / 1000000;
-}
-
-/* Takes the reference to `json`, which may be NULL. */
-static void respond(struct http_exchange *ex, int status, const char *headers, json_t *json)
-{
-    char *text = json_dumps(json, JSON_COMPACT);
-    json_decref(json);
-    struct http_body *body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
-    http_respond(ex, body != NULL ? status : 503, "application/json", headers, body);
-}
-
-static json_t *error_json(const char *code, const char *message)
-{
-    return json_pack("{s:s, s:s}", "error", code, "message", message);
 }
 
 /* --- Reports --- */
@@ -106,52 +82,98 @@ static void count_for_broadcast(struct playback *p, struct playback_report repor
     playback_batches_add(&p->batches, live, &report);
 }
 
-static enum result receive(struct edge *e, struct http_exchange *ex)
+static void take(struct edge *e, struct playback_report report, uint32_t address_hash)
 {
-    struct playback_report report;
-    struct error err = {0};
-    size_t len = 0;
-    const uint8_t *body = http_request_body(ex, &len);
-    int rc = playback_report_parse(body, len, &report, &err);
-    if (rc != 0) {
-        const char *code = rc == WEIR_ETOOBIG ? "too_big" : "malformed";
-        respond(ex, node_http_status(rc), HEADERS, error_json(code, err.text));
-        return RESULT_MALFORMED;
-    }
-    if (home_forward_channel(e->node, ex, report.channel)) {
-        return RESULT_FORWARDED;
-    }
-    bool loopback;
-    uint64_t address = address_key(http_peer(ex), &loopback);
-    uint32_t address_hash = map_hash(&address, sizeof(address));
-    uint32_t pause_s = playback_quota_charge(&e->playback->quota, address_hash, &report.figures,
-                                             now_ms(e->playback));
-    if (pause_s > 0) {
-        char headers[sizeof(HEADERS) + 32];
-        (void)snprintf(headers, sizeof(headers), HEADERS "Retry-After: %u\r\n", pause_s);
-        respond(ex, 429, headers, error_json("rate", "enough reports have arrived for now"));
-        return RESULT_LIMITED;
-    }
-    /* The answer does not reveal whether the channel exists. */
-    respond(ex, 200, HEADERS, json_object());
     if (!is_playable(e, &report)) {
-        return RESULT_IGNORED;
+        playback_count_result(PLAYBACK_IGNORED, report.n_reports);
+        return;
     }
     playback_report_weigh(&report, viewers_count(e->viewers, report.channel));
     count(e->playback, &report);
     count_for_broadcast(e->playback, report, address_hash);
-    return RESULT_COUNTED;
+    playback_count_result(PLAYBACK_COUNTED, report.n_reports);
 }
 
 void playback_receive(const struct endpoint_call *call)
 {
-    enum result result = receive(call->role, call->ex);
-    if (result != RESULT_FORWARDED) {
-        metric_add(reports[result], 1);
+    struct edge *e = call->role;
+    struct playback_report report;
+    if (!playback_request_read(call->ex, &report) ||
+        home_forward_channel(e->node, call->ex, report.channel) ||
+        !playback_request_charge(call->ex, &e->playback->quota, &report, now_ms(e->playback))) {
+        return;
+    }
+    take(e, report, playback_address_hash(http_peer(call->ex)));
+    playback_request_accept(call->ex);
+}
+
+/* --- Sums of relays --- */
+
+/* The relay has limited each address, but an address can reach many relays. */
+static void take_row(struct edge *e, const struct playback_row *row)
+{
+    struct playback *p = e->playback;
+    if (row->address[0] == '\0') {
+        take(e, row->report, 0);
+        return;
+    }
+    uint32_t address_hash = playback_address_hash(row->address);
+    if (playback_quota_charge_address(&p->quota, address_hash, &row->report.figures, now_ms(p))) {
+        take(e, row->report, address_hash);
+    } else {
+        playback_count_result(PLAYBACK_LIMITED, 1);
     }
 }
 
-/* --- Sums --- */
+/* The node's limit counts them as one report: refusing single rows would hide stalls. */
+static void take_sums(struct edge *e, struct http_exchange *ex, const char *channel)
+{
+    struct playback_sums sums;
+    struct error err = {0};
+    size_t len = 0;
+    if (!playback_quota_charge_node(&e->playback->quota, now_ms(e->playback))) {
+        http_respond_text(ex, 429, "enough reports have arrived for now");
+        return;
+    }
+    const uint8_t *body = http_request_body(ex, &len);
+    int rc = playback_sums_parse(body, len, channel, &sums, &err);
+    if (rc != 0) {
+        http_respond_text(ex, node_http_status(rc), "%s", err.text);
+        return;
+    }
+    for (size_t i = 0; i < sums.n_rows; i++) {
+        take_row(e, &sums.rows[i]);
+    }
+    playback_sums_clear(&sums);
+    playback_request_accept(ex);
+}
+
+/* A node that forwards the sums has checked their sender. */
+static bool is_from_relay(const struct node *node, const struct http_exchange *ex)
+{
+    struct relay_handle handle;
+    return node->relays != NULL &&
+           (home_is_forwarded(node, ex) || relays_identify_link(node->relays, ex, &handle));
+}
+
+void playback_receive_sums(void *edge, struct http_exchange *ex)
+{
+    struct edge *e = edge;
+    const char *channel = http_query(ex, "channel");
+    if (!is_from_relay(e->node, ex)) {
+        http_respond_text(ex, 403, "only a relay may send sums of reports");
+    } else if (!views_support_all(e->node->views, VIEW_ACCOUNTS, VIEW_RULES_11)) {
+        http_respond_text(ex, 404, "some nodes may be too old for sums of reports");
+    } else if (channel == NULL) {
+        playback_request_accept(ex);
+    } else if (!name_valid(channel)) {
+        http_respond_text(ex, 400, "channel: expected a channel's name");
+    } else if (!home_forward_channel(e->node, ex, channel)) {
+        take_sums(e, ex, channel);
+    }
+}
+
+/* --- The last hour --- */
 
 static void serve_sums(void *data, struct incoming *in, const void *message)
 {

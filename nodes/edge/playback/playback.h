@@ -13,5 +13,7 @@ void playback_free(struct playback *playback); /* may be NULL */
 
 /* The endpoint for reports. */
 void playback_receive(const struct endpoint_call *call);
+/* The route PLAYBACK_SUMS_PATH. */
+void playback_receive_sums(void *edge, struct http_exchange *ex);
 
 #endif

@@ -10,23 +10,52 @@ static uint64_t cost_ms(const struct playback_figures *f)
     return (uint64_t)MAX(cost, QUOTA_COST_MIN_MS);
 }
 
-/* The decision ignores the report's own figures. Otherwise it would prefer those without stalls. */
-uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_hash,
-                               const struct playback_figures *figures, uint64_t now_ms)
+/* 0: none. It ignores the report's own figures. Otherwise it would prefer those without stalls. */
+static uint32_t pause_of_address_s(const struct playback_quota *quota, uint32_t address_hash,
+                                   uint64_t now_ms)
+{
+    uint64_t paid_ms = quota->paid_ms[address_hash % QUOTA_SLOTS];
+    if (paid_ms <= now_ms + QUOTA_DEBT_MAX_MS) {
+        return 0;
+    }
+    return ADDRESS_PAUSE_MIN_S + (uint32_t)((paid_ms - now_ms - QUOTA_DEBT_MAX_MS) / 1000);
+}
+
+bool playback_quota_charge_address(struct playback_quota *quota, uint32_t address_hash,
+                                   const struct playback_figures *figures, uint64_t now_ms)
 {
     uint64_t *paid_ms = &quota->paid_ms[address_hash % QUOTA_SLOTS];
-    if (*paid_ms > now_ms + QUOTA_DEBT_MAX_MS) {
-        return ADDRESS_PAUSE_MIN_S + (uint32_t)((*paid_ms - now_ms - QUOTA_DEBT_MAX_MS) / 1000);
+    if (pause_of_address_s(quota, address_hash, now_ms) > 0) {
+        return false;
     }
+    *paid_ms = MAX(*paid_ms, now_ms) + cost_ms(figures);
+    return true;
+}
+
+bool playback_quota_charge_node(struct playback_quota *quota, uint64_t now_ms)
+{
     if (quota->second != now_ms / 1000) {
         quota->second = now_ms / 1000;
         quota->n_reports = 0;
     }
     if (quota->n_reports == QUOTA_REPORTS_PER_S) {
-        return QUOTA_NODE_PAUSE_S;
+        return false;
     }
     quota->n_reports++;
-    *paid_ms = MAX(*paid_ms, now_ms) + cost_ms(figures);
+    return true;
+}
+
+uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_hash,
+                               const struct playback_figures *figures, uint64_t now_ms)
+{
+    uint32_t pause_s = pause_of_address_s(quota, address_hash, now_ms);
+    if (pause_s > 0) {
+        return pause_s;
+    }
+    if (!playback_quota_charge_node(quota, now_ms)) {
+        return QUOTA_NODE_PAUSE_S;
+    }
+    (void)playback_quota_charge_address(quota, address_hash, figures, now_ms);
     return 0;
 }
 

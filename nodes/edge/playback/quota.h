@@ -1,4 +1,4 @@
-/* Limits the reports of one address, and those of the whole node.
+/* Limits the reports of one address, and those of the whole node or relay's process.
  *
  * A report costs its address time: a quarter of the viewing time, ten times the stalled time, and
  * at least QUOTA_COST_MIN_MS. Real time pays the debt. So an address counts as at most four
@@ -33,6 +33,10 @@ struct playback_quota {
 /* 0: the report is accepted and charged. Otherwise the player's pause, in seconds. */
 uint32_t playback_quota_charge(struct playback_quota *quota, uint32_t address_hash,
                                const struct playback_figures *figures, uint64_t now_ms);
+/* Its two parts, for a relay's sums. False: the limit is reached. */
+bool playback_quota_charge_node(struct playback_quota *quota, uint64_t now_ms);
+bool playback_quota_charge_address(struct playback_quota *quota, uint32_t address_hash,
+                                   const struct playback_figures *figures, uint64_t now_ms);
 /* True: the start counts for the broadcast's statistics. An address has QUOTA_VIEWERS at once, and
  * then one in QUOTA_START_COST_MS. */
 bool playback_quota_charge_start(struct playback_quota *quota, uint32_t address_hash,

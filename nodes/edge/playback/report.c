@@ -1,11 +1,14 @@
 #include "nodes/edge/playback/report.h"
 
-#include <jansson.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+
+static const char *const mode_names[] = {
+    [PLAYBACK_INSTANT] = "instant", [PLAYBACK_HLS] = "hls", [PLAYBACK_RECORDING] = "recording"};
 
 static const char *text_of(const json_t *object, const char *name)
 {
@@ -15,10 +18,8 @@ static const char *text_of(const json_t *object, const char *name)
 
 static int parse_mode(const json_t *object, enum playback_mode *ret_mode, struct error *err)
 {
-    static const char *const names[] = {
-        [PLAYBACK_INSTANT] = "instant", [PLAYBACK_HLS] = "hls", [PLAYBACK_RECORDING] = "recording"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strcmp(text_of(object, "mode"), names[i]) == 0) {
+    for (size_t i = 0; i < sizeof(mode_names) / sizeof(mode_names[0]); i++) {
+        if (strcmp(text_of(object, "mode"), mode_names[i]) == 0) {
             *ret_mode = (enum playback_mode)i;
             return 0;
         }
@@ -26,14 +27,15 @@ static int parse_mode(const json_t *object, enum playback_mode *ret_mode, struct
     return error_set(err, WEIR_EINVAL, "mode: instant, hls or recording was expected");
 }
 
-static int parse_figures(const json_t *object, struct playback_figures *f, struct error *err)
+static int parse_figures(const json_t *object, struct playback_report *report, struct error *err)
 {
+    struct playback_figures *f = &report->figures;
     const struct {
         const char *name;
         int64_t *value;
-        int max;
+        int64_t max;
     } members[] = {
-        {"viewing_ms", &f->viewing_ms, PLAYBACK_TIME_MAX_MS},
+        {"viewing_ms", &f->viewing_ms, PLAYBACK_TIME_MAX_MS * report->n_reports},
         {"stalled_ms", &f->stalled_ms, PLAYBACK_TIME_MAX_MS},
         {"start_ms", &f->start_ms, PLAYBACK_TIME_MAX_MS},
         {"stalls", &f->stalls, PLAYBACK_EVENTS_MAX},
@@ -43,7 +45,8 @@ static int parse_figures(const json_t *object, struct playback_figures *f, struc
         const json_t *member = json_object_get(object, members[i].name);
         json_int_t value = json_integer_value(member);
         if (member != NULL && (!json_is_integer(member) || value < 0 || value > members[i].max)) {
-            return error_set(err, WEIR_EINVAL, "%s: a whole number from 0 to %d was expected",
+            return error_set(err, WEIR_EINVAL,
+                             "%s: a whole number from 0 to %" PRId64 " was expected",
                              members[i].name, members[i].max);
         }
         *members[i].value = value;
@@ -101,25 +104,62 @@ static int parse_object(const json_t *object, struct playback_report *report, st
     if (rc != 0) {
         return rc;
     }
-    rc = parse_figures(object, &report->figures, err);
+    rc = parse_figures(object, report, err);
     return rc != 0 ? rc : parse_qualities(json_object_get(object, "qualities"), report, err);
+}
+
+int playback_report_read(const json_t *object, int64_t n_reports,
+                         struct playback_report *ret_report, struct error *err)
+{
+    struct playback_report report = {.n_reports = n_reports};
+    int rc = parse_object(object, &report, err);
+    if (rc == 0) {
+        *ret_report = report;
+    }
+    return rc;
 }
 
 int playback_report_parse(const void *json, size_t len, struct playback_report *ret_report,
                           struct error *err)
 {
-    struct playback_report report = {0};
     if (len > PLAYBACK_REPORT_BYTES_MAX) {
         return error_set(err, WEIR_ETOOBIG, "a report has at most %d bytes",
                          PLAYBACK_REPORT_BYTES_MAX);
     }
     json_t *object = json_loadb(json, len, 0, NULL);
-    int rc = parse_object(object, &report, err);
+    int rc = playback_report_read(object, 1, ret_report, err);
     json_decref(object);
-    if (rc == 0) {
-        *ret_report = report;
-    }
     return rc;
+}
+
+/* NULL: out of memory. */
+static json_t *qualities_json(const struct playback_report *report)
+{
+    json_t *qualities = json_object();
+    for (unsigned i = 0; i < report->n_qualities; i++) {
+        const struct playback_quality *q = &report->qualities[i];
+        if (json_object_set_new(qualities, q->rendition, json_integer(q->played_ms)) != 0) {
+            json_decref(qualities);
+            return NULL;
+        }
+    }
+    return qualities;
+}
+
+json_t *playback_report_json(const struct playback_report *report)
+{
+    const struct playback_figures *f = &report->figures;
+    json_t *object =
+        json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o}", "channel", report->channel, "mode",
+                  mode_names[report->mode], "weight", (json_int_t)report->weight, "viewing_ms",
+                  (json_int_t)f->viewing_ms, "stalled_ms", (json_int_t)f->stalled_ms, "stalls",
+                  (json_int_t)f->stalls, "errors", (json_int_t)f->errors, "qualities",
+                  qualities_json(report));
+    if (f->starts > 0 && json_object_set_new(object, "start_ms", json_integer(f->start_ms)) != 0) {
+        json_decref(object);
+        return NULL;
+    }
+    return object;
 }
 
 void playback_report_weigh(struct playback_report *report, uint64_t viewers)

@@ -2,6 +2,7 @@
 #ifndef NODES_EDGE_PLAYBACK_REPORT_H
 #define NODES_EDGE_PLAYBACK_REPORT_H
 
+#include <jansson.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -34,7 +35,8 @@ struct playback_report {
     char channel[NAME_LEN_MAX + 1];
     enum playback_mode mode;
     struct playback_figures figures;
-    int64_t weight; /* the number of players that it stands for */
+    int64_t weight;    /* the number of players that it stands for */
+    int64_t n_reports; /* above 1 in a relay's sum */
     unsigned n_qualities;
     struct playback_quality qualities[PLAYBACK_QUALITIES_MAX];
 };
@@ -42,6 +44,12 @@ struct playback_report {
 /* Reads JSON, and ignores unknown members. WEIR_ETOOBIG, WEIR_EINVAL. */
 int playback_report_parse(const void *json, size_t len, struct playback_report *ret_report,
                           struct error *err);
+
+/* The same for the sum of `n_reports`, whose times may be that much longer. WEIR_EINVAL. */
+int playback_report_read(const json_t *object, int64_t n_reports,
+                         struct playback_report *ret_report, struct error *err);
+/* For a report that is not weighed. NULL: out of memory. */
+json_t *playback_report_json(const struct playback_report *report);
 
 /* Limits the weight to that of a sample of `viewers`, and multiplies all figures by it. */
 void playback_report_weigh(struct playback_report *report, uint64_t viewers);

@@ -64,6 +64,7 @@ export const STATED = [
 /** The bytes of a route's body. */
 export function bodyLimit({ file, path }) {
   if (path === '/api/playback') return constant('PLAYBACK_REPORT_BYTES_MAX');
+  if (path === '/api/relay/playback') return 160 << 10;
   if (path.endsWith('weir-join')) return 1 + 2 * constant('JOIN_KEY_SIZE');
   if (path === '/api/relay/rights') {
     const line = constant('RIGHTS_ID_DIGITS') + 1 + constant('RIGHTS_TICKET_SIZE');

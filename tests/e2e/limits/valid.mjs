@@ -139,6 +139,7 @@ export const REFUSALS = [
   [/weir-join$/, 403], // needs an invitation
   [/acme-challenge/, 404], // needs an order of a certificate
   [/relay\/rights$/, 400], // a padded body is no list of tickets
+  [/relay\/playback$/, 400], // nor does it have sums
   [/relay\/(control|commands|rooms)$/, 426], // the node fuzzer speaks these links
   [/admin\/restore/, 409], // needs a restored cluster
   [/NAME\/payment$/, 503], // the test provider has no page for cards

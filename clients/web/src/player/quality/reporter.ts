@@ -1,6 +1,6 @@
 // Watches a player's video, and sends what the meter has measured. A report names the channel, and
-// nothing of the viewer.
-import * as nodes from '../../net/nodes';
+// nothing of the viewer. It goes to the channel's relay, which adds them up.
+import * as delivery from '../../net/delivery';
 import { Meter, type Mode, type Motion, type Report } from './meter';
 
 const SAMPLE_MS = 100;
@@ -141,7 +141,7 @@ export class Reporter {
 
   /** Stalls are most likely when nodes can't be reached, so such a report is kept. */
   private async post(report: Report, weight: number): Promise<void> {
-    const answer = await fetch(`${nodes.origin()}/api/playback`, {
+    const answer = await fetch(`${delivery.origin(this.channel)}/api/playback`, {
       method: 'POST',
       body: JSON.stringify({ channel: this.channel, ...report, ...(weight > 1 && { weight }) }),
       credentials: 'omit',

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "nodes/edge/playback/quota.h"
+#include "nodes/edge/playback/sums.h"
 #include "nodes/edge/playback/tally.h"
 
 #define HOUR_MS 3600000u
@@ -195,6 +196,120 @@ static void tally__replaces_the_channel_with_the_oldest_report(void **state)
     playback_tally_close(&tally);
 }
 
+#define ADDRESS "192.0.2.1:5000"
+#define GOLDEN  "tests/golden/playback/sums.json"
+
+static int add_text(struct playback_sums *sums, const char *text)
+{
+    struct playback_report report;
+    assert_int_equal(parse(text, &report, NULL), 0);
+    return playback_sums_add(sums, &report, ADDRESS);
+}
+
+static void fill_example(struct playback_sums *sums)
+{
+    static const char *const texts[] = {
+        HEAD ",\"viewing_ms\":120000,\"qualities\":{\"source\":100000,\"audio\":5}}",
+        HEAD ",\"viewing_ms\":9,\"stalled_ms\":4,\"stalls\":2,\"errors\":1,\"start_ms\":0}",
+        HEAD ",\"viewing_ms\":30000,\"qualities\":{\"360p\":7,\"source\":20000}}",
+        HEAD ",\"viewing_ms\":30000,\"weight\":3}",
+        "{\"channel\":\"river\",\"mode\":\"instant\",\"viewing_ms\":1}",
+    };
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_int_equal(add_text(sums, texts[i]), 0);
+    }
+}
+
+static void sums__are_written_and_read_as_the_golden_file(void **state)
+{
+    (void)state;
+    char golden[1024] = "";
+    struct playback_sums sums = {0};
+    FILE *file = fopen(GOLDEN, "re");
+    assert_non_null(file);
+    assert_non_null(fgets(golden, sizeof(golden), file));
+    assert_int_equal(fclose(file), 0);
+    golden[strcspn(golden, "\n")] = '\0';
+    fill_example(&sums);
+    for (unsigned round = 0; round < 2; round++) {
+        char *text = playback_sums_encode(&sums);
+        assert_string_equal(text, golden);
+        assert_int_equal(sums.n_reports, 5);
+        free(text);
+        playback_sums_clear(&sums);
+        assert_int_equal(playback_sums_parse(golden, strlen(golden), "river", &sums, NULL), 0);
+    }
+    playback_sums_clear(&sums);
+}
+
+static void sums__lose_no_quality_to_invented_ones(void **state)
+{
+    (void)state;
+    struct playback_sums sums = {0};
+    assert_int_equal(add_text(&sums, HEAD ",\"viewing_ms\":1,\"qualities\":{\"a\":1,\"b\":0,"
+                                          "\"c\":0,\"d\":0,\"e\":0,\"f\":0,\"g\":0,\"h\":0}}"),
+                     0);
+    assert_int_equal(
+        add_text(&sums, HEAD ",\"viewing_ms\":9,\"qualities\":{\"a\":2,\"source\":7}}"), 0);
+    assert_int_equal(sums.n_rows, 2);
+    assert_int_equal(sums.rows[0].report.qualities[0].played_ms, 1);
+    assert_int_equal(sums.rows[1].report.qualities[1].played_ms, 7);
+    playback_sums_clear(&sums);
+}
+
+/* Returns the number of reports that fit. A node must take that many. */
+static int64_t fill_with(const char *report)
+{
+    struct playback_sums sums = {0};
+    int rc = 0;
+    while (rc == 0) {
+        rc = add_text(&sums, report);
+    }
+    assert_int_equal(rc, WEIR_EBUSY);
+    char *text = playback_sums_encode(&sums);
+    assert_in_range(strlen(text), 1, PLAYBACK_SUMS_BYTES_MAX);
+    playback_sums_clear(&sums);
+    assert_int_equal(playback_sums_parse(text, strlen(text), "river", &sums, NULL), 0);
+    int64_t n = sums.n_reports;
+    playback_sums_clear(&sums);
+    free(text);
+    return n;
+}
+
+static void sums__have_limits(void **state)
+{
+    (void)state;
+    assert_int_equal(fill_with(HEAD ",\"viewing_ms\":120000}"), PLAYBACK_SUMS_REPORTS_MAX);
+    assert_int_equal(fill_with(HEAD ",\"errors\":1}"), PLAYBACK_SUMS_ROWS_MAX);
+}
+
+#define ROWS(rows) "{\"version\":1,\"rows\":[" rows "]}"
+
+static void sums__name_what_is_wrong(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"", "version"},
+        {"{\"version\":2,\"rows\":[]}", "version"},
+        {"{\"version\":1}", "rows"},
+        {ROWS(HEAD "}"), "reports"},
+        {ROWS(HEAD ",\"reports\":4096}," HEAD ",\"reports\":1}"), "reports"},
+        {ROWS(HEAD ",\"reports\":2,\"viewing_ms\":240001}"), "viewing_ms"},
+        {ROWS(HEAD ",\"address\":\"a\",\"reports\":2,\"viewing_ms\":120001}"), "viewing_ms"},
+        {ROWS(HEAD ",\"reports\":2,\"stalls\":1}"), "address"},
+        {ROWS(HEAD ",\"address\":\"\",\"start_ms\":1}"), "address"},
+        {ROWS("{\"channel\":\"lake\",\"mode\":\"hls\",\"reports\":1}"), "channel"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct playback_sums sums;
+        struct error err = {0};
+        const char *text = cases[i][0];
+        assert_int_equal(playback_sums_parse(text, strlen(text), "river", &sums, &err),
+                         WEIR_EINVAL);
+        assert_non_null(strstr(err.text, cases[i][1]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +321,10 @@ int main(void)
         cmocka_unit_test(quota__limits_the_reports_of_a_second),
         cmocka_unit_test(tally__sums_the_last_hour),
         cmocka_unit_test(tally__replaces_the_channel_with_the_oldest_report),
+        cmocka_unit_test(sums__are_written_and_read_as_the_golden_file),
+        cmocka_unit_test(sums__lose_no_quality_to_invented_ones),
+        cmocka_unit_test(sums__have_limits),
+        cmocka_unit_test(sums__name_what_is_wrong),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
