@@ -6,6 +6,7 @@
 #include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/instant.h"
+#include "nodes/edge/listings/changes.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/edge/listings/streams.h"
@@ -307,6 +308,8 @@ static const struct endpoint endpoints[] = {
                "order?, channel?, category?, language?, limit?, after?, shared?", "StreamPage",
                "live channels, newest first; pages with any of these",
                .cache_by = "after category channel language limit order", .guard = GUARD_QUERY),
+    PUBLIC_GET("/api/streams/changes", AT_ANY, CACHED_FILE, edge_api_stream_changes, "",
+               "StreamChanges", "channels that have gone live or ended in the last `window_ms`"),
     PUBLIC_GET("/api/categories", AT_CHOSEN, CACHED_PAGE, edge_api_categories, "", "CategoryList",
                "categories of the live channels, most viewers first"),
     PUBLIC_GET("/api/channels/NAME/broadcasts", AT_HOME, CACHED_PAGE, edge_api_channels,

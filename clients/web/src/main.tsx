@@ -22,6 +22,7 @@ import { followBrand } from './brand/brand';
 import { Footer } from './brand/parts';
 import { followClock } from './net/clock';
 import * as nodes from './net/nodes';
+import { askTime } from './net/site_server';
 import { forgetRefusals } from './net/tickets';
 import { loadTexts, t } from './text';
 
@@ -84,7 +85,7 @@ function start(): void {
   followLinks();
   address.subscribe((href) => void show(href).catch(() => reload(href)));
   nodes.watch();
-  void followClock(nodes.askTime);
+  void followClock(askTime);
   render(<App />, document.getElementById('app')!);
   followNews();
   effect(() => {

@@ -9,6 +9,7 @@
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/common/directory/directory.h"
+#include "nodes/common/directory/live_set.h"
 #include "views/accounts/audience.h"
 #include "views/chat/chat.h"
 
@@ -122,56 +123,66 @@ static void delete_push(struct api_request *req)
 
 struct news {
     const struct node *node;
-    const Weir__DirectoryEntry *live[ACCOUNT_FOLLOWS_MAX];
+    const struct live_channel *live[ACCOUNT_FOLLOWS_MAX];
     size_t n;
+    json_t *follows; /* NULL: not wanted */
 };
 
-static int add_live(void *data, const char *channel, int64_t since_ms)
+static int add_follow(void *data, const char *channel, int64_t since_ms)
 {
     struct news *n = data;
-    const Weir__DirectoryEntry *entry = directory_live(n->node->live_channels, channel);
+    const struct live_channel *live =
+        live_set_find(directory_live_set(n->node->live_channels), channel);
     (void)since_ms;
-    if (n->n < ACCOUNT_FOLLOWS_MAX && entry != NULL && entry->has_video &&
+    if (n->n < ACCOUNT_FOLLOWS_MAX && live != NULL &&
         accounts_live_is_listed(n->node->views, channel)) {
-        n->live[n->n++] = entry;
+        n->live[n->n++] = live;
+    }
+    if (n->follows != NULL && json_array_append_new(n->follows, json_string(channel)) != 0) {
+        return WEIR_ENOMEM;
     }
     return 0;
 }
 
 static int by_start(const void *a, const void *b)
 {
-    const Weir__DirectoryEntry *x = *(const Weir__DirectoryEntry *const *)a;
-    const Weir__DirectoryEntry *y = *(const Weir__DirectoryEntry *const *)b;
+    const struct live_channel *x = *(const struct live_channel *const *)a;
+    const struct live_channel *y = *(const struct live_channel *const *)b;
     int64_t more = y->started_ms - x->started_ms;
-    return more != 0 ? (more > 0) - (more < 0) : strcmp(x->channel, y->channel);
+    return more != 0 ? (more > 0) - (more < 0) : strcmp(x->name, y->name);
 }
 
-static json_t *news_json(struct api *api, const Weir__DirectoryEntry *item)
+static json_t *news_json(struct api *api, const struct live_channel *live)
 {
     struct notify_channel ch;
     char id[17];
-    notifier_channel(api, item->channel, &ch);
-    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)item->broadcast);
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "channel", item->channel, "display_name",
+    notifier_channel(api, live->name, &ch);
+    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)live->broadcast);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I}", "channel", live->name, "display_name",
                      ch.display_name, "title", ch.title, "category", ch.category, "broadcast", id,
-                     "started_ms", (json_int_t)item->started_ms);
+                     "started_ms", (json_int_t)live->started_ms);
 }
 
 /* One walk over the user's follows; live channels are in memory. */
 static void get_news(struct api_request *req)
 {
-    struct news *n = api_hand_to_directory(req) ? NULL : api_alloc(req, sizeof(*n));
+    if (!directory_has_live_copy(req->node->live_channels) && api_hand_to_directory(req)) {
+        return;
+    }
+    struct news *n = api_alloc(req, sizeof(*n));
     if (n == NULL) {
         return;
     }
+    const char *follows = api_query(req, "follows");
     json_t *list = json_array();
     n->node = req->node;
-    int rc = accounts_follows(req->views, req->who.user, add_live, n);
-    qsort((void *)n->live, n->n, sizeof(Weir__DirectoryEntry *), by_start);
+    n->follows = follows != NULL && strcmp(follows, "1") == 0 ? json_array() : NULL;
+    int rc = accounts_follows(req->views, req->who.user, add_follow, n);
+    qsort((void *)n->live, n->n, sizeof(struct live_channel *), by_start);
     for (size_t i = 0; rc == 0 && i < n->n; i++) {
         rc = json_array_append_new(list, news_json(req->api, n->live[i])) == 0 ? 0 : WEIR_ENOMEM;
     }
-    api_reply_query(req, rc, "news", json_pack("{s:o}", "news", list));
+    api_reply_query(req, rc, "news", json_pack("{s:o, s:o*}", "news", list, "follows", n->follows));
 }
 
 const struct endpoint api_notifications[] = {
@@ -184,7 +195,7 @@ const struct endpoint api_notifications[] = {
             "adds a browser that gets notifications, once"),
     API_ROW("DELETE", "/api/me/push/ID", API_USER, AT_ANY, NO_PURGE, delete_push, "", "{deleted}",
             "removes a browser", .pass = true),
-    API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news, "", "NewsList",
-            "the followed channels that are live"),
+    API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news, "follows?", "NewsList",
+            "the followed channels that are live; with `follows=1` also the names of all"),
     {0},
 };

@@ -7,6 +7,7 @@
 #include "proto/calls/api.pb-c.h"
 #include "proto/calls/chat.pb-c.h"
 #include "proto/calls/lists.pb-c.h"
+#include "proto/calls/live_set.pb-c.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/calls/settings.pb-c.h"
 #include "proto/calls/verdict.pb-c.h"
@@ -20,6 +21,7 @@ const struct call_type call_types[] = {
 
     /* Lists and chat */
     {CALL(directory), CALL_HOME, CALL_READ, .key = "partition", .try_ms = 2000, .reply_mib = 4},
+    {CALL(live_set), CALL_HOME, CALL_READ, .try_ms = 2000},
     {CALL(purges_copied), CALL_HOME, CALL_READ, .key = "partition", .try_ms = 2000},
     {CALL(relay_links), CALL_NODE, CALL_READ, .try_ms = 2000, .reply_mib = 2},
     {CALL(relay_report), CALL_HOME, CALL_IDEMPOTENT, .try_ms = 700, .reply_mib = 2},

@@ -6,6 +6,7 @@
 #include "nodes/common/directory/priv.h"
 #include "nodes/common/homes/forward.h"
 #include "proto/calls/lists.pb-c.h"
+#include "proto/calls/live_set.pb-c.h"
 
 #define TICK_US 500000
 
@@ -66,6 +67,7 @@ void directory_check_filled(struct node_directory *d, bool has_timed_out)
 {
     if (d->is_kept && !d->is_filled && (has_timed_out || count_missing(d, true) == 0)) {
         d->is_filled = true;
+        live_set_finish_filling(&d->live_set);
         wake_reader(d);
     }
 }
@@ -124,6 +126,7 @@ static void follow_homes(void *data)
     if (d->is_kept != (homes_state(homes, HOMES_DIRECTORY) != HOME_NONE)) {
         d->is_kept = !d->is_kept;
         d->is_filled = false;
+        directory_live_restart(d);
         directory_set_reader(d, d->reader); /* frees the unread removals */
         wake_reader(d);
     }
@@ -149,6 +152,7 @@ static void on_tick(struct env_timer *timer)
 {
     env_timer_start_aligned(timer, TICK_US, on_tick);
     follow_homes(timer->data);
+    directory_live_tick(timer->data);
 }
 
 int directory_start(struct node *node, void **ret_state, struct error *err)
@@ -162,10 +166,13 @@ int directory_start(struct node *node, void **ret_state, struct error *err)
     d->node = node;
     d->tick.data = d;
     d->homes_listener = (struct homes_listener){.data = d, .changed = follow_homes};
+    d->live_source = env_random_u64(node->env) | 1;
+    live_set_init(&d->live_set);
     directory_entries_init(d);
     directory_feed_listen(d);
     homes_listen(node->homes, &d->homes_listener);
     call_serve(node, &weir__directory_request__descriptor, directory_on_call, d);
+    call_serve(node, &weir__live_set_request__descriptor, directory_live_on_call, d);
     on_tick(&d->tick);
     *ret_state = node;
     return 0;
@@ -183,6 +190,8 @@ void directory_stop(void *state)
         set_input(&d->parts[p], INPUT_NONE);
     }
     assert(d->items.n == 0);
+    call_cancel(&d->copy.call);
+    live_set_close(&d->live_set);
     free(d);
     node->live_channels = NULL;
 }

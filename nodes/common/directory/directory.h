@@ -44,6 +44,15 @@ const Weir__DirectoryEntry *directory_walk_next(struct node_directory *d);
 /* Grows with each change of the live channels. */
 uint64_t directory_live_version(const struct node_directory *d);
 
+/* --- On every front node --- */
+
+/* The whole site's live channels (live_set.h). It is complete while one of these holds:
+ * directory_is_filled, or directory_has_live_copy. */
+struct live_set;
+const struct live_set *directory_live_set(const struct node_directory *d);
+/* This node is no home of the directory, and has fetched the set from one in the last minute. */
+bool directory_has_live_copy(const struct node_directory *d);
+
 /* --- Changes --- */
 
 /* The only reader gets each change of a past broadcast or a clip (findable.h), and each channel

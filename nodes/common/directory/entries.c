@@ -113,6 +113,7 @@ static void item_remove(struct directory_item *item, bool leaves_tombstone)
     item->entry->is_gone = true;
     if (!item->entry->is_past) {
         list_remove(&item->in_walk);
+        (void)directory_live_note(d, item->entry);
         d->n_live--;
         d->live_version++;
     }
@@ -261,7 +262,7 @@ int directory_put(struct directory_part *part, const Weir__DirectoryEntry *entry
         item->gist = gist;
         append(part, item);
     }
-    return 0;
+    return directory_live_note(d, entry);
 }
 
 /* --- Partitions --- */

@@ -12,6 +12,7 @@
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/directory/findable.h"
+#include "nodes/common/directory/live_set.h"
 #include "nodes/homes/homes.h"
 
 #define DIRECTORY_VERSION        1 /* of Weir__DirectoryChanges; fields may be added within it */
@@ -63,6 +64,16 @@ struct directory_part {
     bool has_failed; /* the last time */
 };
 
+/* How far a node that is no home of the directory has read the set of live channels. */
+struct directory_copy {
+    struct call *call;
+    uint64_t source, position;
+    bool is_filling;      /* from this source */
+    bool is_complete;     /* it was, at `current_ms` */
+    uint64_t position_ms; /* the source knows all later ends for a while */
+    uint64_t current_ms, due_ms;
+};
+
 struct node_directory {
     struct node *node;
     struct homes_listener homes_listener;
@@ -80,6 +91,11 @@ struct node_directory {
     size_t n_live;
     uint64_t live_version;
     const struct directory_reader *reader;
+
+    /* live_copy.c */
+    struct live_set live_set;
+    uint64_t live_source; /* random; the positions of the set count only with it */
+    struct directory_copy copy;
 
     uint32_t n_parts;
     struct directory_part parts[CONFIG_PARTITIONS_MAX];
@@ -122,6 +138,15 @@ int directory_refresh_if_due(struct node_directory *d);
 /* --- changes.c --- */
 
 void directory_on_call(void *directory, struct incoming *in, const void *request);
+
+/* --- live_copy.c --- */
+
+/* After an entry was put or removed. WEIR_ENOMEM: only if it was put. */
+int directory_live_note(struct node_directory *d, const Weir__DirectoryEntry *entry);
+/* After `is_kept` has changed. */
+void directory_live_restart(struct node_directory *d);
+void directory_live_tick(struct node_directory *d);
+void directory_live_on_call(void *directory, struct incoming *in, const void *message);
 
 /* --- fetch.c --- */
 

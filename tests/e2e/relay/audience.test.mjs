@@ -1,11 +1,17 @@
 // What open pages ask of the cluster. The relays use a node that is no home.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { requestsOfPage } from '../../../bench/scale/page_requests.mjs';
+import { launch } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Relay } from '../lib/relay.mjs';
+import { publish } from '../lib/stream.mjs';
+import { PageRecording } from './page_recording.mjs';
 
 const SUMMED = 'weir_player_reports_total{result="summed"}';
-let cluster, away, home, relay, second, river;
+const FORWARDED = 'weir_homes_forwarded_total';
+let cluster, away, home, relay, second, river, vera, browser;
+const streams = [];
 
 before(async () => {
   const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
@@ -16,8 +22,16 @@ before(async () => {
   river = await cluster.channel('river');
   const options = { config: 'http.trusted_proxies = 127.0.0.1' };
   [relay, second] = await Relay.startMany(cluster, 2, options);
+  await cluster.create('/api/admin/users', { name: 'vera' });
+  const { token } = await cluster.create('/api/admin/users/vera/tokens', { scopes: ['session'] });
+  vera = { name: 'vera', token };
+  browser = await launch();
 });
-after(() => cluster?.stop());
+after(async () => {
+  await browser?.close();
+  for (const stream of streams) await stream.stop();
+  await cluster?.stop();
+});
 
 async function report(server, address, members) {
   const body = JSON.stringify({ channel: 'river', mode: 'recording', ...members });
@@ -78,4 +92,93 @@ test('a relay refuses a malformed report, and only relays send sums', async () =
     const answer = await server.fetch('/api/relay/playback?channel=river', request);
     assert.equal(answer.status, status, server.name);
   }
+});
+
+function goLive({ key }) {
+  streams.push(publish(`${home.rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15'));
+}
+
+function follow(channel) {
+  const request = { method: 'PUT', headers: { authorization: `Bearer ${vera.token}` } };
+  const path = `/api/channels/${channel}/follow`;
+  return until('the follow', async () => (await away.fetch(path, request)).ok);
+}
+
+async function newsAt(node, query = '') {
+  const headers = { authorization: `Bearer ${vera.token}` };
+  return (await node.fetch(`/api/me/news${query}`, { headers })).json();
+}
+
+test('a node without the directory answers the news, and a relay lists the changes', async () => {
+  await follow('river');
+  goLive(river);
+  const isListed = async () => (await relay.json('/api/streams/changes')).began.includes('river');
+  await until('the change', isListed);
+  await until('news without forwarding', async () => {
+    const earlier = await away.metric(FORWARDED);
+    const { news } = await newsAt(away);
+    return news.length === 1 && (await away.metric(FORWARDED)) === earlier;
+  });
+  assert.deepEqual(await newsAt(away), await newsAt(home));
+  assert.deepEqual((await newsAt(away, '?follows=1')).follows, ['river']);
+  const { headers } = await relay.get('/api/streams/changes');
+  assert.match(headers.get('cache-control'), /^public, max-age=5/);
+});
+
+/** The page of the live channel, once it uses a relay. Its clock stands still. */
+async function recordedPage(t, person) {
+  const context = await browser.newContext();
+  t.after(() => context.close());
+  if (person) {
+    const cookies = Object.entries({ weir_session: person.token, weir_user: person.name });
+    await context.addCookies(cookies.map(([name, value]) => ({ name, value, url: away.http })));
+  }
+  const page = await context.newPage();
+  const isRelay = ({ port }) => cluster.relays.some(({ ports }) => ports.http === Number(port));
+  const serverOf = (url) => (isRelay(url) ? 'relay' : 'node');
+  const recording = await PageRecording.start(page, 'river', serverOf);
+  await page.goto(`${away.http}/river`);
+  const hasAsked = (start) =>
+    recording.requests.some(({ what, to }) => what.startsWith(start) && to === 'relay');
+  await until('the relay', () => hasAsked('chat join') && hasAsked('GET /api/channels/NAME/b'));
+  await recording.pause();
+  return recording;
+}
+
+test('a page at a relay learns that a followed channel goes live, and ends', async (t) => {
+  const lake = await cluster.channel('lake');
+  await follow('lake');
+  const recording = await recordedPage(t, vera);
+  const links = recording.page.locator('header a[href="/lake"]');
+  const shows = async (n) => {
+    await recording.step(15);
+    return (await links.count()) === n;
+  };
+  await recording.page.getByRole('button', { name: /^News/ }).dispatchEvent('click');
+  for (const [list, n, change] of [
+    ['began', 1, () => goLive(lake)],
+    ['ended', 0, () => cluster.admin('POST', '/api/admin/channels/lake/end', {})],
+  ]) {
+    await change();
+    const isListed = async () => (await away.json('/api/streams/changes'))[list].includes('lake');
+    await until(`the list ${list}`, isListed);
+    await until('the menu', () => shows(n), 60_000, 1000); // fewer steps than to the next refresh
+  }
+});
+
+/** `known` are the requests that the page may repeat. */
+async function checkRecording(t, person, known) {
+  const isLacking = ({ what, to, everyS }) =>
+    !known.some((one) => one.what === what && one.to === to && one.everyS <= 1.5 * everyS);
+  const record = async () => (await recordedPage(t, person)).periodic();
+  let recorded = await record();
+  // On a busy machine, the page may have left its relay for a while.
+  if (recorded.some(isLacking)) recorded = await record();
+  for (const { what, to, everyS } of recorded) t.diagnostic(`${what}: ${to}, ${everyS} s`);
+  assert.deepEqual(recorded.filter(isLacking), []);
+  assert.ok(recorded.some(({ what }) => what.startsWith('GET /api/streams?')));
+}
+
+test('the list for load generators has each periodic request of a visitor', async (t) => {
+  await checkRecording(t, undefined, requestsOfPage(false));
 });

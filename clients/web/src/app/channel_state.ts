@@ -1,6 +1,6 @@
 // The public state of a channel, which an open page keeps current.
 import { useEffect } from 'preact/hooks';
-import { follow } from '../net/delivery';
+import { followShown } from '../net/site_server';
 import { useLoaded, type Loaded } from './hooks';
 
 /**
@@ -13,6 +13,6 @@ export function useChannelState<T>(
   everyMs: number,
   first?: T,
 ): Loaded<T> {
-  useEffect(() => follow(channel), [channel]);
+  useEffect(() => followShown(channel), [channel]);
   return useLoaded(load, channel, everyMs, first);
 }

@@ -1,12 +1,12 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
 import { signal } from '@preact/signals';
-import type { Clock, NodeAddresses } from './api';
+import type { NodeAddresses } from './api';
 import { Origins, otherOrigins, relayOrigins, type Probe } from './origins';
 import { passFor } from './pass';
 import { isSitePrivate, withTicket } from './tickets';
 
 const REFRESH_MS = 60_000;
-const RELAYED_REFRESH_MS = 600_000; // sites with relays have far more viewers per node
+const RELAYED_REFRESH_MS = 3_600_000; // sites with relays have far more viewers per node
 const FETCH_TIMEOUT_MS = 5000;
 
 // The answer itself does not matter, so it need not be readable from another origin.
@@ -89,12 +89,6 @@ export async function getFrom(current: () => string, replace: (from: string) => 
 export async function answers(at: string): Promise<boolean> {
   const options = { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), cache: 'no-store' } as const;
   return fetch(`${at}/api/nodes`, options).then((answer) => answer.status < 500, () => false);
-}
-
-/** For clock.ts. A relay answers this itself. */
-export async function askTime(): Promise<number> {
-  const answer = await fetch(`${origin()}/api/time`, { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
-  return ((await answer.json()) as Clock).now_ms;
 }
 
 let untrusted: string[] = [];

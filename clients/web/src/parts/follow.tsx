@@ -1,6 +1,7 @@
 // Follows a channel, or ends that.
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
+import { loadNews } from '../app/news';
 import { go } from '../app/router';
 import { logInPath, me } from '../app/session';
 import { toast } from '../app/toast';
@@ -18,7 +19,9 @@ export function FollowButton({ channel, isMain = true }: { channel: string; isMa
   const set = async (isWanted: boolean) => {
     show(isWanted);
     const answer = await ask(isWanted ? 'PUT' : 'DELETE', `/api/channels/${channel}/follow`);
-    if (!answer.ok) {
+    if (answer.ok) {
+      void loadNews();
+    } else {
       show(!isWanted);
       toast(explain(answer));
     }

@@ -4,7 +4,7 @@ import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { siteName } from '../brand/brand';
 import * as api from '../net/api';
-import { follow } from '../net/delivery';
+import { followShown } from '../net/site_server';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
@@ -56,7 +56,7 @@ export default function Embed({ name, id, query }: Place) {
   const [isStarted, start] = useState(flag(query, 'autoplay', true));
   const isPast = id !== '';
   const clip = id.split('-')[1];
-  useEffect(() => (isPast ? undefined : follow(name)), [name, isPast]); // its relay also answers while the channel is offline
+  useEffect(() => (isPast ? undefined : followShown(name)), [name, isPast]); // its relay also answers while the channel is offline
   const { value, failed } = useLoaded(async (isRefresh) => {
     const found = await find(name, id, isRefresh);
     if (found) return found;

@@ -15,6 +15,7 @@ edge_test(edge_page site/test_page.c)
 edge_test(edge_renditions hls/test_renditions.c)
 edge_test(edge_streams listings/test_streams.c)
 edge_test(edge_directory listings/test_directory.c)
+weir_test(live_set SOURCES listings/test_live_set.c DEPS nodes/common views base)
 weir_fuzz(edge_path SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/edge_path.c DEPS media base)
 weir_test(edge_instant SOURCES instant/test_instant.c
   DEPS nodes/edge nodes/common store media views net clients/log log proto config base)

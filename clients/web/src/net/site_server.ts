@@ -1,0 +1,44 @@
+// Where the page asks for the site's public data: at the server of the channel that it shows. On a
+// site with relays, that is a relay. Without a channel, it is the node in use.
+import type { Clock, StreamChanges } from './api';
+import * as delivery from './delivery';
+import { isSitePrivate } from './tickets';
+
+const ANSWER_MS = 5000;
+
+const shown: string[] = [];
+
+/** As delivery.follow. */
+export function followShown(channel: string): () => void {
+  const unfollow = delivery.follow(channel);
+  shown.push(channel);
+  return () => {
+    shown.splice(shown.indexOf(channel), 1);
+    unfollow();
+  };
+}
+
+const origin = () => delivery.origin(shown[0] ?? '');
+
+export function isRelay(): boolean {
+  return shown.length > 0 && delivery.isAtRelay(`${origin()}/hls/${shown[0]}/master.m3u8`);
+}
+
+async function get<T>(path: string): Promise<T> {
+  const options = { credentials: 'omit', signal: AbortSignal.timeout(ANSWER_MS) } as const;
+  const answer = await fetch(origin() + path, options);
+  const value = (await answer.json()) as T;
+  if (!answer.ok) throw new Error(`${path}: HTTP ${answer.status}`);
+  return value;
+}
+
+/** For clock.ts. A relay answers this itself. */
+export async function askTime(): Promise<number> {
+  return (await get<Clock>('/api/time')).now_ms;
+}
+
+/** undefined: they are not known. */
+export async function streamChanges(): Promise<StreamChanges | undefined> {
+  if (isSitePrivate.peek()) return undefined;
+  return get<StreamChanges>('/api/streams/changes').catch(() => undefined);
+}

@@ -1,0 +1,10 @@
+/* The channels that have just gone live or ended. Open pages poll this at their relay, and ask a
+ * node for their user's news only if it names a followed channel. Loop thread. */
+#ifndef NODES_EDGE_LISTINGS_CHANGES_H
+#define NODES_EDGE_LISTINGS_CHANGES_H
+
+#include "nodes/common/endpoint.h"
+
+void edge_api_stream_changes(const struct endpoint_call *call);
+
+#endif
