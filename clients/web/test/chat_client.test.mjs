@@ -61,3 +61,19 @@ test("a request that needs the cookie is repeated at the page's own address", as
   assert.equal((await outcome).ok, true);
   assert.ok(withCookie.isClosed);
 });
+
+test('the alerts overlay joins without a sample, unlike other readers', async (t) => {
+  const { followAlerts } = await load('chat/alerts.ts');
+  const sampleOf = async (opened) => {
+    const socket = await opened;
+    socket.onopen();
+    return socket.sent.find(({ type }) => type === 'join').sample;
+  };
+  const ofAlerts = sampleOf(nextSocket());
+  t.after(followAlerts('room', 1000, ignore, ignore));
+  assert.equal(await ofAlerts, false);
+  const ofReader = sampleOf(nextSocket());
+  const client = new ChatClient('room', null, {});
+  t.after(() => client.close());
+  assert.equal(await ofReader, true);
+});
