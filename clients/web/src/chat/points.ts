@@ -3,6 +3,9 @@ import type { RoomState } from './state';
 
 const LOOK_MS = 5000;
 const AGAIN_MS = 60_000;
+// As in views/chat/room.h.
+const EARNING_MS = 300_000;
+const EARNED_POINTS = 10;
 
 /** The result stops it. */
 export function earnPoints(room: RoomState): () => void {
@@ -10,9 +13,12 @@ export function earnPoints(room: RoomState): () => void {
   const claim = async () => {
     if (!room.you.value?.user || Date.now() < due || document.querySelector('video')?.paused !== false) return;
     due = Date.now() + AGAIN_MS;
+    const you = room.you.value;
     const answer = await room.ask({ type: 'watch' });
-    if (!answer.ok) due = Date.now() + (answer.retry_ms ?? AGAIN_MS);
-    await room.load();
+    due = Date.now() + (answer.ok ? EARNING_MS : (answer.retry_ms ?? AGAIN_MS));
+    // A node answers `state`, so the usual claim does without it.
+    if (answer.ok && room.you.value === you) room.you.value = { ...you, points: you.points + EARNED_POINTS };
+    else await room.load();
   };
   const timer = setInterval(() => void claim(), LOOK_MS);
   const refresh = () => { if (room.you.value?.user) void room.load(); }; // another window may have claimed
