@@ -182,3 +182,9 @@ async function checkRecording(t, person, known) {
 test('the list for load generators has each periodic request of a visitor', async (t) => {
   await checkRecording(t, undefined, requestsOfPage(false));
 });
+
+test('it has those of a user too', async (t) => {
+  // The node's clock is not fast, so it refuses the claims of points. Only then is this asked.
+  const afterRefusal = { what: 'chat state', to: 'relay', everyS: 300 };
+  await checkRecording(t, vera, [...requestsOfPage(true), afterRefusal]);
+});
