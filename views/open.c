@@ -8,6 +8,7 @@
 #include "views/priv.h"
 #include "views/rules.h"
 #include "views/store/folder.h"
+#include "views/store/notes.h"
 
 const struct view_ops *const view_ops_all[VIEW_TOPICS] = {
     [VIEW_ACCOUNTS] = &accounts_view, [VIEW_CHAT] = &chat_view,
@@ -53,6 +54,10 @@ static int meta_begin(struct views *views, enum view_topic topic, uint32_t n, st
     meta_key(key, topic);
     store_le32(value, views->view[topic].ops->version);
     store_le32(value + 4, n);
+    int rc = views_delete_notes(views, err);
+    if (rc != 0) {
+        return rc;
+    }
     view_store_delete_prefix(views->store, &prefix, 1);
     view_store_put(views->store, key, sizeof(key), value, sizeof(value));
     return view_store_write(views->store, err);
@@ -63,6 +68,10 @@ int view_wipe(struct view_partition *p, struct error *err)
     uint8_t prefix[VIEW_PREFIX_SIZE];
     view_prefix(prefix, p->topic, p->partition);
     p->views->view[p->topic].resets++;
+    int rc = views_delete_notes(p->views, err);
+    if (rc != 0) {
+        return rc;
+    }
     view_store_delete_prefix(p->views->store, prefix, sizeof(prefix));
     return view_store_write(p->views->store, err);
 }

@@ -2,20 +2,21 @@
  * lacks. That partition is then a task, which copies its events until none is missing. The chat
  * fold counts each event once. The events of an outbox are written in batches.
  *
- * No position is stored. After a restart the walk starts at the beginning: a few local reads for
- * each event, in slices.
+ * A walk takes a few local reads for each event, in slices. It continues at its stored position.
  *
  * A node copies only into the rooms that it serves: it has a lane for each source and each of its
  * partitions of the homes. Their sources are all here, except raids (raids.h). A second lane of the
  * ledger fills the index of subscriptions in `accounts`. */
 #include "nodes/api/bridge/bridge.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/grow.h"
 #include "base/logging.h"
 #include "base/scheduler.h"
+#include "nodes/api/bridge/position.h"
 #include "nodes/api/bridge/raids.h"
 #include "nodes/api/bridge/screening.h"
 #include "nodes/api/bridge/source.h"
@@ -43,6 +44,7 @@ struct lane {
     int64_t next;           /* events below are bridged */
     enum view_topic target; /* VIEW_CHAT, or VIEW_ACCOUNTS for the index */
     enum { LANE_UNCHECKED, LANE_IDLE, LANE_OFFERED } state;
+    struct bridge_position position;
 };
 
 struct bridge {
@@ -103,6 +105,18 @@ static void check_lane(struct bridge *b, struct lane *lane)
         lane->state = LANE_UNCHECKED;
         work_start(&b->work, found < 0 ? POLL_US : 0, watch);
     }
+    if (bridge_position_is_due(&lane->position, lane->next)) {
+        work_start(&b->work, 0, watch);
+    }
+}
+
+static void store_position(struct bridge *b, struct lane *lane)
+{
+    int64_t next = bridge_position_store(&lane->position, b->views, lane->next);
+    if (next != lane->next && lane->state == LANE_IDLE) {
+        lane->state = LANE_UNCHECKED;
+    }
+    lane->next = next;
 }
 
 static void watch(struct work *work)
@@ -110,6 +124,9 @@ static void watch(struct work *work)
     struct bridge *b = work->data;
     for (size_t i = 0; i < b->n_lanes; i++) {
         struct lane *lane = &b->lanes[i];
+        if (bridge_position_is_due(&lane->position, lane->next)) {
+            store_position(b, lane);
+        }
         if (lane->state != LANE_UNCHECKED) {
             continue;
         }
@@ -158,6 +175,15 @@ static void on_record(void *data, const struct view_event *event)
     }
 }
 
+/* A lane has other rooms when the homes get more partitions. */
+static void load_position(const struct bridge *b, struct lane *lane)
+{
+    (void)snprintf(lane->position.name, sizeof(lane->position.name), "bridge %s/%u %s %u/%u",
+                   view_topic_names[lane->topic], lane->partition, view_topic_names[lane->target],
+                   lane->home, homes_partitions(b->api->node->homes));
+    lane->next = bridge_position_load(&lane->position, b->views);
+}
+
 static int add_lanes(struct bridge *b, enum view_topic topic, uint32_t partition,
                      enum view_topic target)
 {
@@ -179,6 +205,7 @@ static int add_lanes(struct bridge *b, enum view_topic topic, uint32_t partition
                                             .partition = partition,
                                             .home = home,
                                             .target = target};
+        load_position(b, &lanes[b->n_lanes - 1]);
     }
     return 0;
 }

@@ -3,9 +3,11 @@
 #include "nodes/api/bridge/raids.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/bridge/position.h"
 #include "nodes/api/bridge/source.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/shared_bans.h"
@@ -18,13 +20,16 @@
 
 enum outbox_state { OUTBOX_DELIVERED, OUTBOX_UNCHECKED, OUTBOX_FAILED };
 
+struct outbox {
+    int64_t next; /* events below are delivered */
+    enum outbox_state state;
+    struct bridge_position position; /* without a name: not loaded yet */
+};
+
 struct raids {
     struct api *api;
     struct work work;
-    struct {
-        int64_t next; /* events below are delivered */
-        enum outbox_state state;
-    } outboxes[CONFIG_PARTITIONS_MAX];
+    struct outbox outboxes[CONFIG_PARTITIONS_MAX];
     /* The pass over one outbox */
     uint32_t partition;
     int64_t number;  /* of the next event */
@@ -180,9 +185,17 @@ static void retry(struct work *work)
 
 static void end_pass(struct raids *r, bool has_failed)
 {
+    struct outbox *outbox = &r->outboxes[r->partition];
     r->is_passing = false;
-    if (has_failed && r->outboxes[r->partition].state == OUTBOX_DELIVERED) {
-        r->outboxes[r->partition].state = OUTBOX_FAILED;
+    if (has_failed && outbox->state == OUTBOX_DELIVERED) {
+        outbox->state = OUTBOX_FAILED;
+    }
+    if (bridge_position_is_due(&outbox->position, outbox->next)) {
+        int64_t next = bridge_position_store(&outbox->position, r->api->node->views, outbox->next);
+        if (next != outbox->next) {
+            outbox->state = OUTBOX_UNCHECKED;
+        }
+        outbox->next = next;
     }
     work_start(&r->work, 0, go_on);
 }
@@ -215,7 +228,13 @@ void raids_check(struct raids *r, uint32_t partition)
     if (rank == NODE_RANK_NEVER) {
         return;
     }
-    r->outboxes[partition].state = OUTBOX_UNCHECKED;
+    struct outbox *outbox = &r->outboxes[partition];
+    if (outbox->position.name[0] == '\0') {
+        (void)snprintf(outbox->position.name, sizeof(outbox->position.name), "bridge chat/%u",
+                       partition);
+        outbox->next = bridge_position_load(&outbox->position, r->api->node->views);
+    }
+    outbox->state = OUTBOX_UNCHECKED;
     if (!r->is_passing) {
         work_start(&r->work, (uint64_t)rank * RANK_US, go_on);
     }
