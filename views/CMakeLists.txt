@@ -1,3 +1,3 @@
 weir_layer(views
   DEPS base proto log clients/log
-  PKGS rocksdb libsodium libzstd)
+  PKGS rocksdb libsodium libzstd liblz4)

@@ -10,6 +10,7 @@
 #include "views/store/edit.h"
 #include "views/store/priority.h"
 #include "views/store/priv.h"
+#include "views/store/table.h"
 #include "views/views.h"
 
 /* Inserts are fastest in a small memtable, and compactions are cheapest with large files. So
@@ -42,8 +43,6 @@
 #define OPEN_FREE_INODES        16
 #define MANIFEST_STEP_BYTES     (64u << 10)
 #define REWRITE_LAST_LEVEL      2
-/* RocksDB 9 would write a format that RocksDB 7 can't read. Data folders move between systems. */
-#define TABLE_FORMAT 5
 
 static size_t block_cache_bytes = BLOCK_CACHE_BYTES;
 
@@ -87,6 +86,7 @@ static void store_set_table(rocksdb_options_t *o)
     rocksdb_block_based_options_set_block_cache(t, cache);
     rocksdb_block_based_options_set_block_size(t, BLOCK_BYTES);
     rocksdb_block_based_options_set_format_version(t, TABLE_FORMAT);
+    rocksdb_block_based_options_set_checksum(t, TABLE_CRC32C);
     rocksdb_block_based_options_set_filter_policy(
         t, rocksdb_filterpolicy_create_bloom_full(BLOOM_BITS_PER_KEY));
     rocksdb_options_set_block_based_table_factory(o, t);
@@ -252,23 +252,6 @@ static int store_check_format(struct view_store *s, struct error *err)
     return view_store_write(s, err);
 }
 
-/* Reads every block, so that RocksDB checks its checksum. Damage is found now, when the store can
- * be rebuilt, and not while serving. */
-static int store_verify(struct view_store *s, struct error *err)
-{
-    struct view_cursor *c = view_cursor_new_bulk(s, "", 0);
-    if (c == NULL) {
-        return error_set(err, WEIR_ENOMEM, "views: cursor");
-    }
-    view_cursor_seek(c, "", 0, false);
-    while (view_cursor_valid(c)) {
-        view_cursor_step(c, false);
-    }
-    int rc = view_cursor_error(c, err);
-    view_cursor_free(c);
-    return rc;
-}
-
 /* Opening writes files, among them the header of the info log. */
 static bool has_space(const char *dir)
 {
@@ -291,7 +274,7 @@ static int store_try(struct view_store *s, const char *dir, struct error *err)
         s->db = NULL;
         return store_error(err, dir, text);
     }
-    int rc = store_verify(s, err);
+    int rc = store_verify(s, dir, err);
     if (rc == 0) {
         rc = store_check_format(s, err);
     }

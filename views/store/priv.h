@@ -45,6 +45,9 @@ struct found_value {
 int store_find(struct view_store *s, const void *key, size_t key_len, struct found_value *ret_value,
                struct error *err);
 
+/* Checks the files of the store, which is in `dir`. WEIR_ECORRUPT, WEIR_EIO, WEIR_ENOMEM. */
+int store_verify(struct view_store *s, const char *dir, struct error *err);
+
 /* Frees the text. */
 int store_error(struct error *err, const char *what, char *text);
 /* Starts to write RocksDB's memory to disk. Any thread. */

@@ -4,6 +4,10 @@ weir_test(views_golden SOURCES test_golden.c feed.c DEPS ${views_deps})
 weir_test(views_records SOURCES test_records.c feed.c DEPS ${views_deps})
 weir_test(views_rules SOURCES test_rules.c feed.c DEPS ${views_deps})
 weir_test(views_store SOURCES test_store.c feed.c DEPS ${views_deps})
+weir_test(views_verify SOURCES test_verify.c feed.c DEPS ${views_deps} PKGS rocksdb
+  LIBS -Wl,--wrap=view_cursor_step,--wrap=rocksdb_block_based_options_set_checksum
+    -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_fuzz(store_table SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/views/store_table.c DEPS ${views_deps})
 weir_test(views_buffer SOURCES test_buffer.c DEPS ${views_deps} PKGS rocksdb
   LIBS -Wl,--wrap=arena_alloc,--wrap=rocksdb_write)
 weir_test(views_accounts SOURCES accounts/test_accounts.c feed.c DEPS ${views_deps})
