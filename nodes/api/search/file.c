@@ -64,11 +64,19 @@ static const sqlite3_io_methods *system_methods(const sqlite3_file *file)
     return ((const struct page_methods *)file->pMethods)->system;
 }
 
+static bool is_zero(const uint8_t *data, size_t len)
+{
+    return data[0] == 0 && memcmp(data, data + 1, len - 1) == 0;
+}
+
 /* Shorter reads are of the header, before the first page is read as a whole. */
 static int read_page(sqlite3_file *file, void *data, int len, sqlite3_int64 offset)
 {
     const uint8_t *page = data;
     int code = system_methods(file)->xRead(file, data, len, offset);
+    if (code == SQLITE_IOERR_SHORT_READ && len > FILE_HEADER_SIZE && !is_zero(page, (size_t)len)) {
+        return SQLITE_CORRUPT; /* SQLite would use the page, with zeros for its end */
+    }
     if (code != SQLITE_OK || len <= FILE_HEADER_SIZE) {
         return code;
     }

@@ -4,10 +4,13 @@
  * drops them. Then it empties the write-ahead log, which has earlier contents of pages. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "nodes/api/search/index_priv.h"
 
 #define MERGE_PAGES 16 /* of one step */
+/* The sum of both topics' offsets must fit. */
+#define OFFSET_MAX (INT64_MAX / 2 / CONFIG_PARTITIONS_MAX)
 
 /* --- The position --- */
 
@@ -42,11 +45,18 @@ static int offsets_get(struct search_index *index, enum view_topic topic,
 {
     sqlite3_stmt *stmt = index->statements[SEARCH_OFFSETS_READ];
     (void)sqlite3_bind_int(stmt, 1, (int)topic);
-    int code = sqlite3_step(stmt);
-    for (; code == SQLITE_ROW && ret->n < CONFIG_PARTITIONS_MAX; code = sqlite3_step(stmt)) {
-        ret->next[ret->n++] = sqlite3_column_int64(stmt, 0);
+    int code = sqlite3_step(stmt), rc = 0;
+    for (; code == SQLITE_ROW; code = sqlite3_step(stmt)) {
+        int64_t next = sqlite3_column_int64(stmt, 0);
+        if (ret->n == CONFIG_PARTITIONS_MAX || next < 0 || next > OFFSET_MAX) {
+            rc = error_set(err, WEIR_ECORRUPT, "search index: its position is impossible");
+            break;
+        }
+        ret->next[ret->n++] = next;
     }
-    int rc = code == SQLITE_DONE ? 0 : search_db_error(index->db, err);
+    if (rc == 0 && code != SQLITE_DONE) {
+        rc = search_db_error(index->db, err);
+    }
     (void)sqlite3_reset(stmt);
     return rc;
 }
@@ -93,7 +103,7 @@ int search_index_begin_purge(struct search_index *index, int64_t now_ms, int64_t
         rc = search_db_number(index->db, "SELECT purged_ms FROM state", &purged_ms, err);
     }
     /* The clock may have gone back. */
-    if (rc == 0 && n_removals > 0 && llabs(now_ms - purged_ms) >= interval_ms) {
+    if (rc == 0 && n_removals > 0 && llabs(now_ms - MAX(purged_ms, 0)) >= interval_ms) {
         index->purge.step = PURGE_BEGIN_TABLE;
         index->purge.table = 0;
         index->purge.began_ms = now_ms;

@@ -130,7 +130,7 @@ static void read_next(struct reader *r)
     int code = sqlite3_step(stmt);
     if (code == SQLITE_ROW) {
         r->text = (const char *)sqlite3_column_text(stmt, 0);
-        r->n = sqlite3_column_int64(stmt, 1);
+        r->n = MAX(MIN(sqlite3_column_int64(stmt, 1), INT32_MAX), 0); /* sums must fit */
     }
     if (r->text == NULL && code != SQLITE_DONE) {
         r->rc = search_db_error(r->words->db, r->err);

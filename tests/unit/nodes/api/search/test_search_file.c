@@ -243,6 +243,20 @@ static void damaged_page__is_noticed_or_not_needed(void **state)
     bytes_close(&db);
 }
 
+static void page_that_is_cut_short__is_damaged(void **state)
+{
+    uint8_t page[SEARCH_PAGE_SIZE];
+    sqlite3_file *db = NULL;
+    (void)state;
+    fill();
+    assert_int_equal(reopen(), 0);
+    assert_int_equal(
+        sqlite3_file_control(search->db, "main", SQLITE_FCNTL_FILE_POINTER, (void *)&db),
+        SQLITE_OK);
+    assert_int_equal(truncate(path_of(""), 2 * SEARCH_PAGE_SIZE - 10), 0);
+    assert_int_equal(db->pMethods->xRead(db, page, sizeof(page), SEARCH_PAGE_SIZE), SQLITE_CORRUPT);
+}
+
 /* --- Failing disks --- */
 
 static int put_until_it_fails(void)
@@ -391,6 +405,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(unfinished_or_other_file__is_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(damaged_page__is_noticed_or_not_needed, setup, teardown),
+        cmocka_unit_test_setup_teardown(page_that_is_cut_short__is_damaged, setup, teardown),
         cmocka_unit_test_setup_teardown(index__leaves_the_last_space_of_the_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(failed_write__is_reported_and_keeps_the_last_commit, setup,
                                         teardown),
