@@ -289,6 +289,14 @@ struct copying {
 
 static void copy_next(struct task *t);
 
+/* If a view was replaced meanwhile, the lane has gone back, and the batch's position is void. */
+static void advance_lane(struct lane *lane, const struct copying *c)
+{
+    if (lane->position.resets == c->ahead.position.resets) {
+        lane->next = c->ahead.next;
+    }
+}
+
 static void on_copied(struct task *t)
 {
     struct lane *lane = lane_of(t);
@@ -306,7 +314,7 @@ static void on_copied(struct task *t)
                      verdict_name(verdict));
         }
     }
-    lane->next = c->ahead.next;
+    advance_lane(lane, c);
     copy_next(t);
 }
 
@@ -359,7 +367,7 @@ static void end_copying(struct task *t, int found)
 {
     struct lane *lane = lane_of(t);
     if (lane != NULL) {
-        lane->next = ((const struct copying *)t->state)->ahead.next;
+        advance_lane(lane, t->state);
     }
     task_end(t, found < 0 ? found : 0);
 }

@@ -29,6 +29,7 @@ struct channel {
     struct http_body *unsent; /* NULL: none */
     struct outbound *request; /* with `unsent`; NULL: none */
     unsigned n_tries;
+    bool is_outcome_unknown; /* by the answer to `request` */
 };
 
 struct playback_collector {
@@ -107,16 +108,26 @@ static void drop_unsent(struct channel *ch)
     ch->n_tries = 0;
 }
 
-/* Stalls are most likely when nodes fail, so those sums are sent again, as players do. */
+static void read_answer(void *data, const uint8_t *bytes, size_t n)
+{
+    static const char code[] = "\"unknown_outcome\"";
+    struct channel *ch = data;
+    if (memmem(bytes, n, code, strlen(code)) != NULL) {
+        ch->is_outcome_unknown = true;
+    }
+}
+
+/* Stalls are most likely when nodes fail, so refused sums are sent again. Those that a home may
+ * have counted are not. */
 static void on_sent(void *data, int status)
 {
     struct channel *ch = data;
-    bool has_failed = status >= 500 || (status < 0 && status != WEIR_EUNKNOWN);
+    bool is_refused = status == WEIR_EUNAVAILABLE || (status == 503 && !ch->is_outcome_unknown);
     ch->request = NULL;
     if (status == 404) {
         ch->collector->do_nodes_take_sums = false;
     }
-    if (!has_failed || ch->n_tries >= TRIES_MAX) {
+    if (!is_refused || ch->n_tries >= TRIES_MAX) {
         drop_unsent(ch);
     }
 }
@@ -131,7 +142,7 @@ static void encode_collected(struct channel *ch)
 
 static void channel_send(struct channel *ch)
 {
-    static const struct outbound_events events = {ignore_head, ignore_body, .done = on_sent};
+    static const struct outbound_events events = {ignore_head, read_answer, .done = on_sent};
     char target[sizeof(PLAYBACK_SUMS_PATH "?channel=") + NAME_LEN_MAX];
     if (ch->unsent == NULL) {
         encode_collected(ch);
@@ -141,6 +152,7 @@ static void channel_send(struct channel *ch)
     }
     (void)snprintf(target, sizeof(target), PLAYBACK_SUMS_PATH "?channel=%s", ch->name);
     ch->n_tries++;
+    ch->is_outcome_unknown = false;
     ch->request = post(ch->collector, target, ch->unsent, &events, ch);
     if (ch->request == NULL) {
         drop_unsent(ch);
