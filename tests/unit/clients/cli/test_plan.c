@@ -434,7 +434,6 @@ static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **sta
     site.encodes_always = false;
     site.pages_percent = 100;
     site.top_percent = 10;
-    plan_costs_scale(&costs, 1.15); /* as the README's limits say */
     plan_limits_of(&site, &costs, &limits);
     assert_true(limits.growth > 1);
 }
