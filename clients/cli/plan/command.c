@@ -52,6 +52,19 @@ static void take_amount(struct cli_parser *p, char *text)
     *(double *)p->member = has_unit ? value : round(value);
 }
 
+static void set_top(struct cli_parser *p, double viewers, struct plan_site *site)
+{
+    double min = floor(site->viewers * plan_top_percent_min(site) / 100);
+    if (viewers > site->viewers) {
+        cli_refuse(p, "--top is more than --viewers");
+    }
+    if (viewers < min) {
+        cli_refuse(p, "--top must be at least %s, or another stream would be larger",
+                   amount_count(min).text);
+    }
+    site->top_percent = 100 * viewers / site->viewers;
+}
+
 static void finish_arguments(struct cli_parser *p)
 {
     struct arguments *a = p->args;
@@ -65,14 +78,11 @@ static void finish_arguments(struct cli_parser *p)
     if (a->measures && a->speed > 0) {
         cli_refuse(p, "give either --measure or --speed");
     }
-    if (a->top_viewers > 0 && site->viewers != NOT_GIVEN) {
-        if (a->top_viewers > site->viewers) {
-            cli_refuse(p, "--top is more than --viewers");
-        }
-        site->top_percent = 100 * a->top_viewers / site->viewers;
-    }
     if (site->unwatched_percent == NOT_GIVEN) {
         site->unwatched_percent = site->is_even ? 0 : UNWATCHED_PERCENT;
+    }
+    if (a->top_viewers > 0 && !a->shows_costs) {
+        set_top(p, a->top_viewers, site);
     }
     if (site->users == NOT_GIVEN) {
         site->users = USERS_PER_VIEWER * site->viewers;

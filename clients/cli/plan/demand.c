@@ -261,6 +261,15 @@ static double share_at(const struct plan_site *site, double before, double n)
     return before == 0 ? top : (1 - top) * weight / (all - harmonic(1));
 }
 
+double plan_top_percent_min(const struct plan_site *site)
+{
+    struct plan_site by_rank = *site;
+    by_rank.top_percent = 0;
+    double second = share_at(&by_rank, 1, 1);
+    double others = 1 - share_at(&by_rank, 0, 1);
+    return second > 0 ? 100 * second / (second + others) : 100;
+}
+
 /* Viewers come and choose independently.
  * So a quality with v viewers on average has none for e^-v of the time. */
 static void add_ladder(const struct model *m, struct channel *c)

@@ -58,6 +58,8 @@ struct plan_demand {
 void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs,
                     const struct plan_layout *layout, struct plan_demand *ret_demand);
 
+/* With a smaller `top_percent`, the second stream would be the largest. */
+double plan_top_percent_min(const struct plan_site *site);
 /* Of the topics of a new site whose `chat` has `partitions`. */
 double plan_ledger_partitions(double partitions);
 double plan_replicas(const struct plan_layout *layout);

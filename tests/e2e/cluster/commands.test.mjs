@@ -135,6 +135,7 @@ command('plan', async (run) => {
     [[...small, '--users', '100.000 '], 2, /is not a whole number/],
     [[...small, '--ladder', '101%'], 2, /--ladder must be from 0 to 100 %/],
     [[...small, '--top', '2k'], 2, /--top is more than --viewers/],
+    [[...small, '--top', '1'], 2, /--top must be at least \d+/],
     [[...small, '--measure', '--speed', '2'], 2, /either --measure or --speed/],
     [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
     [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],

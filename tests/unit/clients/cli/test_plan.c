@@ -196,6 +196,9 @@ static void demand__gives_the_top_stream_its_stated_audience(void **state)
         assert_near(d.hottest_viewers, 1000000);
         assert_true(fabs(d.front_cores - 1000) < 2); /* the others share the rest */
     }
+    assert_near(plan_top_percent_min(&site), 100 / site.streams);
+    site.streams = 1;
+    assert_near(plan_top_percent_min(&site), 100);
 }
 
 static void demand__of_pages_reaches_nodes_unless_relays_answer(void **state)
