@@ -78,6 +78,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "All homes of a partition are down, and so are its channels."}
+      - alert: WeirHomesFull
+        expr: max by (job) (weir_homes_without_space) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Channels can't broadcast: too few nodes have space for video."}
       - alert: WeirReplicaFailed
         expr: weir_broker_replicas_failed > 0
         for: 1m

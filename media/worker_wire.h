@@ -119,6 +119,7 @@ enum wire_warning {
     WIRE_WARN_HARDWARE = 6,           /* its encoder failed: x264 continues */
     WIRE_WARN_TRACK = 7,              /* a rendition of extras.h has ended */
     WIRE_WARN_SOUND_ON_DEMAND = 8,    /* the same for one that may be listed as paused */
+    WIRE_WARN_NO_SPACE = 9,           /* from the worker's node: full disks have refused a part */
 };
 
 struct wire_position {

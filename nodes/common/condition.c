@@ -20,6 +20,8 @@ struct metric *condition_gauge(enum condition_gauge which)
                                        "Site-wide options in which other nodes differ."},
         [CONDITION_VIDEO_FAILING] = {"weir_disk_video_failing",
                                      "1 while video can't be stored, although there is space."},
+        [CONDITION_VIDEO_FULL] = {"weir_disk_video_full",
+                                  "1 while the disk is too full for video."},
     };
     return metric_gauge(gauges[which].name, "", gauges[which].help);
 }

@@ -11,6 +11,7 @@ enum condition_gauge {
     CONDITION_LINE_DIFFERS,
     CONDITION_SETTINGS_DIFFER,
     CONDITION_VIDEO_FAILING,
+    CONDITION_VIDEO_FULL,
     CONDITION_GAUGES
 };
 struct metric *condition_gauge(enum condition_gauge which);

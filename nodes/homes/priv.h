@@ -3,6 +3,7 @@
  *   homes.c    the queries of homes.h, and its listeners
  *   members.c  the table that is derived from the members
  *   report.c   reports to the controller, and its replies
+ *   usage.c    the resources that it reports
  *   stored.c   the copy in the data folder */
 #ifndef NODES_HOMES_PRIV_H
 #define NODES_HOMES_PRIV_H
@@ -35,6 +36,8 @@ struct homes {
     unsigned n_places; /* of this node in the table */
     uint64_t left_ns;  /* when that number last fell, or the start */
     uint32_t down_checksum;
+    struct home_usage usage;
+    struct home_partition_usage partition_usage[CONFIG_PARTITIONS_MAX];
 
     /* members.c */
     struct home_table *derived;
@@ -65,6 +68,9 @@ int homes_derive(struct homes *h);
 int homes_report_start(struct homes *h, struct weir_client *client);
 void homes_report_soon(struct homes *h);
 void homes_report_stop(struct homes *h);
+
+/* usage.c. Appends to a packed HomesRequest. */
+void homes_put_usage(const struct homes *h, struct bytes *out);
 
 /* stored.c. False: there is no usable file. */
 bool homes_load(struct homes *h);

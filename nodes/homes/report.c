@@ -170,6 +170,7 @@ static void send_report(struct homes *h, const struct client_controller *to, uin
     bytes_init(&body, REPORT_BYTES_MAX);
     message_pack(&body, &m.base);
     put_readiness(h, &body);
+    homes_put_usage(h, &body);
     h->request.data = h;
     if (bytes_error(&body) == 0 &&
         broker_link_request(to->link, BROKER_CLUSTER_DESCRIBE, &head.base, body.data, body.len,

@@ -39,6 +39,17 @@ struct home_partition {
     unsigned n_places;
 };
 
+/* See HomesUsage and HomesPartitionUsage. They are reported, but are no records. */
+struct home_usage {
+    bool is_known;
+    bool is_full;
+    uint32_t spare_mib;
+};
+
+struct home_partition_usage {
+    uint32_t media_mib;
+};
+
 struct home_table {
     uint64_t version;      /* of the newest record */
     uint32_t n_partitions; /* 0: not divided */

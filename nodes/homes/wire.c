@@ -185,6 +185,37 @@ void home_ready_put(const struct home_partition *partition, uint32_t duties, str
     message_pack(out, &one.base);
 }
 
+void home_usage_put(const struct home_usage *usage, struct bytes *out)
+{
+    Weir__HomesRequest one = WEIR__HOMES_REQUEST__INIT;
+    Weir__HomesUsage m = WEIR__HOMES_USAGE__INIT;
+    m.is_full = usage->is_full;
+    m.spare_mib = usage->spare_mib;
+    one.usage = &m;
+    message_pack(out, &one.base);
+}
+
+void home_partition_usage_put(uint32_t index, const struct home_partition_usage *usage,
+                              struct bytes *out)
+{
+    Weir__HomesRequest one = WEIR__HOMES_REQUEST__INIT;
+    Weir__HomesPartitionUsage m = WEIR__HOMES_PARTITION_USAGE__INIT;
+    m.index = index;
+    m.media_mib = usage->media_mib;
+    one.partition_usage = (Weir__HomesPartitionUsage *[]){&m};
+    one.n_partition_usage = 1;
+    message_pack(out, &one.base);
+}
+
+struct home_usage home_usage_from_message(const Weir__HomesUsage *m)
+{
+    if (m == NULL) {
+        return (struct home_usage){0};
+    }
+    return (struct home_usage){
+        .is_known = true, .is_full = m->is_full != 0, .spare_mib = m->spare_mib};
+}
+
 uint32_t home_down_checksum(const uint32_t *ids, size_t n)
 {
     return n > 0 ? crc32c(0, ids, n * sizeof(ids[0])) : 0;

@@ -49,6 +49,12 @@ int home_changes_apply(struct home_table *table, const Weir__HomesChanges *m);
 
 /* Appends a partition's HomesReady to a packed HomesRequest. Errors stick. */
 void home_ready_put(const struct home_partition *partition, uint32_t duties, struct bytes *out);
+/* The same for its HomesUsage, and after that for the entry of a partition. */
+void home_usage_put(const struct home_usage *usage, struct bytes *out);
+void home_partition_usage_put(uint32_t index, const struct home_partition_usage *usage,
+                              struct bytes *out);
+/* `m` may be NULL. */
+struct home_usage home_usage_from_message(const Weir__HomesUsage *m);
 /* Of the ids in HomesReply.down; 0 for none. */
 uint32_t home_down_checksum(const uint32_t *ids, size_t n);
 

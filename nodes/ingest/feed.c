@@ -24,7 +24,8 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 /* Two round trips to a node that has just answered: a slower one has died since. */
 #define DIAL_TIMEOUT_MS 1000
 #define RETRY_US        200000
-#define AVOID_NS        3000000000ull /* a node that failed is not chosen for this long */
+#define AVOID_NS        3000000000ull  /* a node that failed is not chosen for this long */
+#define NO_SPACE_NS     10000000000ull /* longer than a worker lasts without space */
 /* So many missed beats mean a dead node. 1,500 ms is above any stall of a working node's loop, and
  * below a long rebuffering of players. */
 #define BEATS_MISSED_MAX 6
@@ -75,6 +76,7 @@ struct feed {
     bool finishing, freed, watched;
     bool all_know_dates;
     bool has_sound_failed; /* so it no longer pauses */
+    uint64_t lacks_space_until_ns;
     struct dates dates;
     struct dates_meter meter;
     struct plan_input input;
@@ -657,6 +659,8 @@ static void note_warning(struct feed *f, uint32_t code)
         f->options.on_demand = false;
     } else if (code == WIRE_WARN_SOUND_ON_DEMAND) {
         f->has_sound_failed = true;
+    } else if (code == WIRE_WARN_NO_SPACE) {
+        f->lacks_space_until_ns = env_now_ns(f->node->env) + NO_SPACE_NS;
     }
 }
 
@@ -755,6 +759,11 @@ void feed_finish(struct feed *f)
     if (f->state == FEED_RUNNING && !send_own(f, WIRE_FINISH, NULL)) {
         retry(f);
     }
+}
+
+bool feed_lacks_space(const struct feed *f)
+{
+    return env_now_ns(f->node->env) < f->lacks_space_until_ns;
 }
 
 bool feed_is_watched(const struct feed *f)

@@ -44,6 +44,8 @@ void feed_on_state(struct feed *f);
 void feed_track(struct feed *f, const struct wire_track *input);
 /* True while viewers in instant mode wait for each frame. */
 bool feed_is_watched(const struct feed *f);
+/* True when full disks have refused a part within the last seconds. */
+bool feed_lacks_space(const struct feed *f);
 /* No more frames follow: the worker sends the rest of its output. */
 void feed_finish(struct feed *f);
 

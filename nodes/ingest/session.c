@@ -563,6 +563,7 @@ void session_handled(struct session *s, const char *wrong)
     }
 }
 
+/* Workers on nodes of 0.3 do not report full disks. */
 static bool is_disk_full(const struct session *s)
 {
     const struct config *config = s->node->config;
@@ -583,10 +584,8 @@ static void check_stored(struct session *s)
         refusal_clear(s->node, s->channel, c->session_ms);
     }
     s->unstored_ticks += s->shown;
-    if (s->unstored_ticks == FULL_TICKS && is_disk_full(s)) {
-        session_dismiss(s,
-                        "The server's disk is full: the stream can't be saved. Its operator has to "
-                        "delete recordings. Or use another server.");
+    if (s->unstored_ticks >= FULL_TICKS && (feed_lacks_space(s->feed) || is_disk_full(s))) {
+        session_dismiss(s, DISK_FULL_TEXT);
     } else if (s->unstored_ticks > STORED_TICKS) {
         session_dismiss(s,
                         "The server could not save the stream for 60 seconds: nothing was stored. "

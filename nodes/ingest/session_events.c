@@ -98,6 +98,9 @@ static void on_end(struct session *s, const char *reason)
     s->outputs = NULL;
     if (is_over(s)) {
         session_end(s);
+    } else if (s->state == SESSION_LIVE && feed_lacks_space(s->feed) &&
+               strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0) {
+        session_dismiss(s, DISK_FULL_TEXT); /* media.grace_ms has passed without a part */
     } else if (s->state == SESSION_LIVE || (is_waiting(s) && !may_restart)) {
         session_send_off(
             s, "The broadcast was ended on the server. Start the stream again for a new one.");

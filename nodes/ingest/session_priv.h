@@ -13,6 +13,10 @@
 #define TICKS_PER_S (1000 / STANDBY_TICK_MS)
 #define SKIPPED_MAX 16
 
+#define DISK_FULL_TEXT                                                                             \
+    "The server's disk is full: the stream can't be saved. Its operator has to delete "            \
+    "recordings. Or use another server."
+
 /* A session without a byte for so long loses the channel to: */
 #define DEAD_TICKS   TICKS_PER_S           /* a primary that connects: mostly its own encoder */
 #define STALL_TICKS  (5 * TICKS_PER_S / 2) /* a backup, or the placeholder */

@@ -16,6 +16,8 @@ METRIC_STATIC(histogram, commit_time, "weir_transcode_commit_us",
  * same slow nodes. */
 #define STORE_TRIES 4
 #define AGAIN_US    250000
+/* Within these tries, the controller gives the partition homes with space. */
+#define NO_SPACE_TRIES 16
 
 struct commit {
     struct list link; /* in its lane, until the record is sent */
@@ -44,7 +46,7 @@ struct commits {
     size_t bytes;
     unsigned in_flight; /* stores and submits without an answer yet */
     unsigned n;
-    bool freed, again_set;
+    bool freed, again_set, has_lacked_space;
     struct env_timer again;
     struct metric *parts;
 };
@@ -292,7 +294,12 @@ static void on_stored(void *data, int status, const char *const *nodes, unsigned
         commits_release(c);
         return;
     }
-    if (status == WEIR_EUNAVAILABLE && m->tries < STORE_TRIES) {
+    if (status == WEIR_ENOSPC && !c->has_lacked_space) {
+        c->has_lacked_space = true;
+        c->events.lacks_space(c->events.data);
+    }
+    if ((status == WEIR_EUNAVAILABLE && m->tries < STORE_TRIES) ||
+        (status == WEIR_ENOSPC && m->tries < NO_SPACE_TRIES)) {
         store_again(m);
         return;
     }

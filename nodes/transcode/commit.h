@@ -26,6 +26,8 @@ struct commits_events {
     void (*done)(void *data);
     /* The log has accepted the record of commits_divide, or wants the broadcast to go on. */
     void (*divided)(void *data, bool is_accepted);
+    /* Full disks have refused bytes, which are tried again. At most once; it must not free `c`. */
+    void (*lacks_space)(void *data);
 };
 
 int commits_new(struct node *node, const char *channel, int64_t worker_epoch,

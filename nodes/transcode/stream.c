@@ -445,6 +445,14 @@ static void on_commit_failed(void *data, int status, const char *text)
     stream_close(s, status == WEIR_EFENCED ? LOG_INFO : LOG_WARN, text);
 }
 
+static void on_lacks_space(void *data)
+{
+    struct bytes b;
+    bytes_init(&b, 256);
+    wire_put_warning(&b, WIRE_WARN_NO_SPACE, "the disks of the channel's homes are full");
+    reply(data, &b);
+}
+
 static void on_commit_done(void *data)
 {
     struct stream *s = data;
@@ -539,7 +547,8 @@ int stream_new(struct node *node, const struct stream_options *options, struct e
     relay_init(&s->relay, on_watch, s);
     division_init(&s->division, commit_frame, s);
     bytes_init(&s->in, FROM_WORKER_MAX);
-    struct commits_events commits = {s, on_commit_failed, on_commit_done, on_divided};
+    struct commits_events commits = {s, on_commit_failed, on_commit_done, on_divided,
+                                     on_lacks_space};
     struct process_events process = {s, on_worker_read, on_worker_drained, on_worker_exited};
     int rc = commits_new(node, options->channel, options->worker_epoch, &commits, &s->commits);
     if (rc == 0) {

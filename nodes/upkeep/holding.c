@@ -6,6 +6,7 @@
 #include "nodes/common/homes/verdicts.h"
 #include "nodes/homes/homes.h"
 #include "nodes/upkeep/copies/copies.h"
+#include "nodes/upkeep/usage.h"
 
 #define TICK_US 500000
 /* A former home folds on for this long, so that its clients can move without a gap. */
@@ -19,6 +20,7 @@ struct holding {
     struct env_timer timer;
     uint8_t grace[CONFIG_PARTITIONS_MAX]; /* ticks left, for each partition of the homes */
     struct copies *copies;
+    struct usage usage;
     bool is_handed_over[CONFIG_PARTITIONS_MAX];
     void (*stop_cb)(void *data);
     void *stop_data;
@@ -114,6 +116,7 @@ static void on_tick(struct env_timer *timer)
     env_timer_start_aligned(timer, TICK_US, on_tick);
     homes_report_rules(homes, VIEW_RULES_NEWEST,
                        rules_in_force(h->node->views) >= VIEW_RULES_DIVIDED);
+    usage_measure(&h->usage, h->node);
     if (tend_partitions(h)) {
         views_divide(h->node->views, &h->division);
     }

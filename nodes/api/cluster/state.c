@@ -36,7 +36,7 @@ bool nodes_problem(const struct nodes_signs *s, char *ret_text, size_t size)
         (void)str_shorten(ret_text, size,
                           "it can't store video; check the disk and the owner of the folder store, "
                           "and see the log event video_not_stored");
-    } else if (s->free_bytes < s->limit_bytes) {
+    } else if (s->video_full || s->free_bytes < s->limit_bytes) {
         (void)str_shorten(ret_text, size,
                           "the disk is too full for video; delete recordings or add disk space");
     } else if (!s->views_current) {
@@ -67,6 +67,7 @@ static json_t *problem_json(const struct node *node, uint64_t free_bytes)
         .log_full = condition_of_log(node->config, "weir_broker_disk_full"),
         .settings_differ = condition_settings_differ(node),
         .video_failing = metric_value(condition_gauge(CONDITION_VIDEO_FAILING)) != 0,
+        .video_full = metric_value(condition_gauge(CONDITION_VIDEO_FULL)) != 0,
         .views_current = views_current(node->views),
         .free_bytes = free_bytes,
         .limit_bytes = config_media_free_bytes(node->config),

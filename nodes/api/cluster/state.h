@@ -14,7 +14,7 @@ struct nodes_signs {
     uint64_t silent_ns; /* weir_client_silent_ns */
     int64_t replicas_failed, log_full;
     const char *hindrance; /* condition_hindrance */
-    bool views_current, settings_differ, video_failing;
+    bool views_current, settings_differ, video_failing, video_full;
     uint64_t free_bytes, limit_bytes; /* of the disk; video is refused below the limit */
 };
 /* False: nothing. Pure. */

@@ -17,12 +17,24 @@ struct planned_node {
     bool is_allowed; /* may be a home, and is not drained */
     unsigned load;   /* channel partitions that it serves or joins */
     unsigned joins;
+    struct home_usage usage;
+    bool is_freeing_space; /* it leaves a partition, or hands its media over */
+    uint64_t media_mib;    /* of the partitions that it serves or joins */
+    uint64_t arriving_mib; /* of those that it joins */
+};
+
+/* How much a move may ask of the new home's disk. */
+enum urgency {
+    MOVE_OPTIONAL, /* it has room for the media */
+    MOVE_NEEDED,   /* it is not full */
+    MOVE_ANYWHERE,
 };
 
 struct plan {
     const struct assign_input *input;
     uint32_t n_partitions;
     struct home_partition partitions[HOME_INDEXES_MAX];
+    uint32_t media_mib[HOME_INDEXES_MAX];       /* the most that one home has reported */
     struct planned_node nodes[HOMES_NODES_MAX]; /* by slot */
     struct planned_node unknown;
     struct planned_node *candidates[HOMES_NODES_MAX]; /* allowed and up */
@@ -66,9 +78,14 @@ static void count_place(struct plan *plan, const struct home_partition *p,
     struct planned_node *node = node_of(plan, place->id);
     if (is_target(place) && p->index < plan->n_partitions) {
         node->load += (unsigned)sign;
+        node->media_mib += (uint64_t)((int64_t)plan->media_mib[p->index] * sign);
     }
     if (place->state == HOME_JOINING) {
         node->joins += (unsigned)sign;
+        node->arriving_mib += (uint64_t)((int64_t)plan->media_mib[p->index] * sign);
+    }
+    if (place->state == HOME_LEAVING && p->index < plan->n_partitions) {
+        node->is_freeing_space = true;
     }
 }
 
@@ -125,9 +142,18 @@ static unsigned zones_count(const struct zones *zones, uint32_t zone)
     return n;
 }
 
+/* The reserve keeps a node that was full from getting back the media that it has just given up. */
+static bool has_room(const struct plan *plan, const struct home_partition *p,
+                     const struct planned_node *node)
+{
+    uint64_t added_mib = plan->media_mib[p->index];
+    uint64_t needed_mib = node->arriving_mib + added_mib + (node->media_mib + added_mib) / 4;
+    return !node->usage.is_known || (!node->usage.is_full && node->usage.spare_mib >= needed_mib);
+}
+
 /* The best further home, in place of `former_id` (0: none). NULL: there is no other node. */
 static struct planned_node *choose(struct plan *plan, const struct home_partition *p,
-                                   uint32_t former_id)
+                                   uint32_t former_id, enum urgency urgency)
 {
     const struct zones zones = zones_without(plan, p, former_id);
     struct planned_node *best = NULL;
@@ -138,9 +164,15 @@ static struct planned_node *choose(struct plan *plan, const struct home_partitio
         if (place != NULL ? is_target(place) : p->n_places == HOME_PLACES_MAX) {
             continue;
         }
+        bool is_tight = !has_room(plan, p, node);
+        if ((urgency == MOVE_OPTIONAL && is_tight) ||
+            (urgency == MOVE_NEEDED && node->usage.is_full)) {
+            continue;
+        }
         /* The last term keeps partitions from sharing all their homes. */
         uint32_t spread = (node->id * 2654435761U ^ p->index * 2246822519U) * 3266489917U >> 16;
-        uint64_t cost = (uint64_t)zones_count(&zones, node->zone) << 48 |
+        uint64_t cost = (uint64_t)node->usage.is_full << 56 |
+                        (uint64_t)zones_count(&zones, node->zone) << 49 | (uint64_t)is_tight << 48 |
                         (uint64_t)(place == NULL) << 47 | (uint64_t)node->load << 32 |
                         (uint64_t)node->joins << 16 | spread;
         if (cost < best_cost) {
@@ -257,11 +289,22 @@ static bool has_all_that_stay(struct plan *plan, const struct home_partition *p)
     return n == plan->n_staying && plan->n_candidates > 0;
 }
 
+/* A full home can still serve the chat. */
+static enum urgency urgency_of_repair(struct plan *plan, const struct home_partition *p)
+{
+    for (unsigned i = 0; i < p->n_places; i++) {
+        if (is_target(&p->places[i]) && node_of(plan, p->places[i].id)->health != FRONT_LOST) {
+            return MOVE_NEEDED;
+        }
+    }
+    return MOVE_ANYWHERE;
+}
+
 static void repair(struct plan *plan, struct home_partition *p)
 {
     drop_useless(plan, p);
     while (count_targets(p) < HOMES_EACH) {
-        const struct planned_node *next = choose(plan, p, 0);
+        const struct planned_node *next = choose(plan, p, 0, urgency_of_repair(plan, p));
         if (next == NULL || !add_home(plan, p, next)) {
             break;
         }
@@ -272,10 +315,73 @@ static void repair(struct plan *plan, struct home_partition *p)
             (plan->moves_left == 0 && !home_partition_moves(p))) {
             continue;
         }
-        const struct planned_node *next = choose(plan, p, node->id);
+        const struct planned_node *next = choose(plan, p, node->id, urgency_of_repair(plan, p));
         bool shrinks = !node->is_allowed && has_all_that_stay(plan, p);
         if (shrinks || (next != NULL && add_home(plan, p, next))) {
             set_place(plan, p, node->id, HOME_LEAVING);
+        }
+    }
+}
+
+/* --- Full disks --- */
+
+bool assign_lacks_space(const struct assign_input *input, const struct home_partition *p)
+{
+    unsigned n_targets = 0;
+    unsigned n_full = 0;
+    unsigned n_storing = 0;
+    for (unsigned i = 0; i < p->n_places && p->index < p->n_partitions; i++) {
+        const struct home_front *front = home_table_front(input->table, p->places[i].id);
+        if (front != NULL && is_target(&p->places[i])) {
+            bool is_up = input->health[front->slot] == FRONT_UP;
+            bool is_full = input->usage->nodes[front->slot].reported.is_full;
+            n_targets++;
+            n_full += is_up && is_full;
+            n_storing += is_up && !is_full;
+        }
+    }
+    return n_full > 0 && n_storing < MIN(input->usage->copies, n_targets);
+}
+
+/* A joining home takes new parts at once, so a broadcast does not wait for the older media. */
+static void replace_at_once(struct plan *plan, struct home_partition *p, uint32_t id)
+{
+    const struct planned_node *to = choose(plan, p, id, MOVE_NEEDED);
+    if (to == NULL) {
+        return;
+    }
+    bool was_joining = home_partition_place(p, id)->state == HOME_JOINING;
+    bool returns = home_partition_place(p, to->id) != NULL;
+    if (!home_partition_moves(p) && plan->moves_left > 0) {
+        plan->moves_left--;
+    }
+    set_place(plan, p, to->id, returns ? HOME_SERVING : HOME_JOINING);
+    set_place(plan, p, id, was_joining ? HOME_NONE : HOME_LEAVING);
+}
+
+/* The other homes store the video meanwhile, so this move gives up no zone. */
+static void free_space(struct plan *plan, struct home_partition *p, const struct planned_node *from)
+{
+    const struct zones zones = zones_without(plan, p, from->id);
+    const struct planned_node *to = choose(plan, p, from->id, MOVE_OPTIONAL);
+    if (to != NULL && zones_count(&zones, to->zone) <= zones_count(&zones, from->zone) &&
+        add_home(plan, p, to)) {
+        set_place(plan, p, from->id, HOME_LEAVING);
+    }
+}
+
+/* A move can't end while one of its homes has no space for its share. */
+static void leave_full_disks(struct plan *plan, struct home_partition *p)
+{
+    for (unsigned i = p->n_places; i-- > 0;) {
+        const struct planned_node *node = node_of(plan, p->places[i].id);
+        if (!is_target(&p->places[i]) || !node->usage.is_full || node->health != FRONT_UP) {
+            continue;
+        }
+        if (home_partition_moves(p) || assign_lacks_space(plan->input, p)) {
+            replace_at_once(plan, p, node->id);
+        } else if (!node->is_freeing_space && plan->moves_left > 0) {
+            free_space(plan, p, node);
         }
     }
 }
@@ -296,7 +402,7 @@ static bool is_at_rest(struct plan *plan, const struct home_partition *p)
 static bool improve(struct plan *plan, struct home_partition *p, const struct planned_node *from)
 {
     const struct zones zones = zones_without(plan, p, from->id);
-    const struct planned_node *to = choose(plan, p, from->id);
+    const struct planned_node *to = choose(plan, p, from->id, MOVE_OPTIONAL);
     if (to == NULL) {
         return false;
     }
@@ -397,6 +503,10 @@ static void take_nodes(struct plan *plan)
                                   .health = plan->input->health[slot],
                                   .is_removed = front->state == FRONT_REMOVED,
                                   .is_allowed = front->may_be_home && front->state == FRONT_ACTIVE};
+        const struct node_usage *usage = &plan->input->usage->nodes[slot];
+        node->usage = usage->reported;
+        /* With an older table, it may not know yet that it has left a partition. */
+        node->is_freeing_space = usage->keeps_media || usage->version < table->version;
         plan->n_staying += stays(node);
         if (node->is_allowed && node->health == FRONT_UP) {
             plan->candidates[plan->n_candidates++] = node;
@@ -406,6 +516,17 @@ static void take_nodes(struct plan *plan)
         }
     }
     plan->n_zones = zones.n;
+}
+
+static uint32_t most_media_mib(const struct partition_usage *usage, const struct home_partition *p)
+{
+    uint32_t most = 0;
+    for (const struct place_usage *at = usage->of; at < usage->of + HOME_PLACES_MAX; at++) {
+        if (home_partition_place(p, at->id) != NULL) {
+            most = MAX(most, at->usage.media_mib);
+        }
+    }
+    return most;
 }
 
 static struct plan *plan_new(const struct assign_input *input, uint32_t n_partitions)
@@ -423,6 +544,7 @@ static struct plan *plan_new(const struct assign_input *input, uint32_t n_partit
         *p = input->table->partitions[i];
         p->index = i;
         p->n_partitions = n_partitions;
+        plan->media_mib[i] = most_media_mib(&input->usage->partitions[i], p);
         for (unsigned k = 0; k < p->n_places; k++) {
             count_place(plan, p, &p->places[k], 1);
         }
@@ -449,7 +571,7 @@ int assign_first(const struct assign_input *input, uint32_t n_partitions, struct
     }
     for (uint32_t i = 0; i <= n_partitions; i++) {
         for (unsigned k = 0; k < HOMES_EACH; k++) {
-            const struct planned_node *node = choose(plan, &plan->partitions[i], 0);
+            const struct planned_node *node = choose(plan, &plan->partitions[i], 0, MOVE_ANYWHERE);
             if (node != NULL) {
                 set_place(plan, &plan->partitions[i], node->id, HOME_SERVING);
             }
@@ -487,6 +609,9 @@ int assign_next(const struct assign_input *input, struct assignment *ret)
     plan->moves_left -= MIN(plan->moves_left, n_copying);
     for (struct home_partition *p = plan->partitions; p < end; p++) {
         repair(plan, p);
+    }
+    for (uint32_t i = 0; i < plan->n_partitions; i++) {
+        leave_full_disks(plan, &plan->partitions[i]);
     }
     for (struct home_partition *p = plan->partitions; p < end && plan->moves_left > 0; p++) {
         if (is_at_rest(plan, p)) {

@@ -5,8 +5,13 @@
  * for one of these reasons:
  *
  *   repair    it is drained, removed, lost, or no longer allowed; or the partition lacks one
+ *   space     its disk is full. A node gives up one partition at a time, which may free enough. A
+ *             partition that can't store video gets new homes at once, beyond the limits of moves
  *   zone      another node is in a zone that the partition lacks
  *   balance   another node has at least two partitions fewer
+ *
+ * A full node gets only a partition without a running home. Moves that can wait go only to a node
+ * with room for the partition's media, and for a quarter more media than it then has.
  *
  * The new home joins, and serves once it is ready. The old one leaves when all others are ready. */
 #ifndef NODES_BROKER_HOMES_ASSIGN_H
@@ -33,10 +38,30 @@ struct home_readiness {
     } of[HOME_PLACES_MAX];
 };
 
+/* What the homes of a partition spend on it. */
+struct partition_usage {
+    struct place_usage {
+        uint32_t id;
+        struct home_partition_usage usage;
+    } of[HOME_PLACES_MAX];
+};
+
+/* All zero: nothing is known, and only the numbers of partitions count. */
+struct assign_usage {
+    struct node_usage {
+        struct home_usage reported;
+        bool keeps_media;                                /* of a partition that it has left */
+        uint64_t version;                                /* of its table */
+    } nodes[HOMES_NODES_MAX];                            /* by slot */
+    struct partition_usage partitions[HOME_INDEXES_MAX]; /* by index */
+    unsigned copies;                                     /* media.replicas */
+};
+
 struct assign_input {
     const struct home_table *table;
     const enum front_health *health;        /* by slot */
     const struct home_readiness *readiness; /* by index */
+    const struct assign_usage *usage;
 };
 
 /* The partitions that change, with the table's next version. */
@@ -49,5 +74,7 @@ struct assignment {
 int assign_first(const struct assign_input *input, uint32_t n_partitions, struct assignment *ret);
 /* The next step of all moves. WEIR_ENOMEM. */
 int assign_next(const struct assign_input *input, struct assignment *ret);
+/* Full disks leave the partition too few homes to store video. */
+bool assign_lacks_space(const struct assign_input *input, const struct home_partition *p);
 
 #endif

@@ -44,6 +44,7 @@ void fronts_free(struct fronts *f)
         for (unsigned i = 0; i < FRONTS_CACHED; i++) {
             bytes_close(&f->cached[i].packed);
         }
+        fronts_withdraw_usage();
         free(f->pending);
         free(f);
     }
@@ -82,6 +83,11 @@ bool fronts_is_returning(const struct fronts *f, const struct home_front *report
            strcmp(known->front.node.name, node->name) == 0 &&
            home_table_named(f->cluster->homes, node->name) == NULL &&
            cluster_node(f->cluster, node->id) == NULL;
+}
+
+struct assign_input fronts_input(const struct fronts *f)
+{
+    return (struct assign_input){f->cluster->homes, f->health, f->readiness, &f->usage};
 }
 
 static bool write_batch(struct fronts *f, const struct homes_batch *batch)
@@ -200,7 +206,7 @@ static int assign_to_members(struct fronts *f, struct home_table *table, struct 
     for (unsigned i = 0; i < f->n_pending && !has_member; i++) {
         f->health[i] = FRONT_UP;
     }
-    const struct assign_input input = {table, f->health, f->readiness};
+    const struct assign_input input = {table, f->health, f->readiness, &f->usage};
     return rc == 0 ? assign_first(&input, count_partitions(f->cluster), &batch->assignment) : rc;
 }
 
@@ -338,6 +344,7 @@ static void add_pending(struct fronts *f, struct homes_batch *batch)
         }
         f->seen[front.slot] = (struct front_seen){.id = front.front.node.id,
                                                   .received_ns = f->pending[i].received_ns};
+        f->usage.nodes[front.slot] = (struct node_usage){.reported = f->pending[i].usage};
         batch->fronts[batch->n_fronts++] = front;
     }
     f->n_pending = 0;
@@ -409,7 +416,7 @@ static void log_moves(const struct home_table *table, const struct assignment *a
 static void move_homes(struct fronts *f, struct homes_batch *batch)
 {
     const struct home_table *table = f->cluster->homes;
-    const struct assign_input input = {table, f->health, f->readiness};
+    const struct assign_input input = fronts_input(f);
     if (!f->knows_health || assign_next(&input, &batch->assignment) != 0) {
         return;
     }
@@ -428,6 +435,7 @@ bool fronts_tick(struct fronts *f, uint64_t now_ns)
         f->since_ns = now_ns;
     }
     judge_health(f, now_ns);
+    fronts_weigh_usage(f, now_ns);
     log_too_old(f, now_ns);
     if (f->planned_version == f->cluster->homes->version && f->n_pending == 0 &&
         f->planned_changes == f->cluster->changes) {

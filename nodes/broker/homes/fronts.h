@@ -5,6 +5,7 @@
  *   reports.c   answers front nodes and commands
  *   fronts.c    divides the cluster, and writes the changes of nodes and homes
  *   changes.c   checks drains and removals
+ *   usage.c     keeps what nodes report about their resources
  *   assign.c    decides the homes */
 #ifndef NODES_BROKER_HOMES_FRONTS_H
 #define NODES_BROKER_HOMES_FRONTS_H

@@ -4,6 +4,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/homes/assign.h"
 #include "nodes/broker/homes/fronts.h"
+#include "nodes/homes/wire.h"
 
 #define FRONTS_PENDING_MAX 256 /* records that wait for one batch */
 #define FRONTS_REPORT_MS   1000
@@ -25,6 +26,7 @@ struct front_pending {
     struct home_front front;
     uint64_t received_ns;
     bool may_divide;
+    struct home_usage usage;
 };
 
 struct fronts {
@@ -38,6 +40,8 @@ struct fronts {
     struct front_seen seen[HOMES_NODES_MAX];
     enum front_health health[HOMES_NODES_MAX];
     struct home_readiness readiness[HOME_INDEXES_MAX];
+    struct assign_usage usage;
+    uint64_t weighed_ns;            /* when changing figures last caused a plan */
     uint32_t down[HOMES_NODES_MAX]; /* ids */
     uint32_t n_down, down_checksum;
     bool knows_health;        /* every node has had the time to report */
@@ -63,6 +67,19 @@ const struct cluster_node *fronts_member(const struct fronts *f, uint32_t id);
 const struct front_seen *fronts_seen(const struct fronts *f, const struct home_front *front);
 /* A removed instance has been started again. It can't choose a new id, so it gets its old one. */
 bool fronts_is_returning(const struct fronts *f, const struct home_front *reported);
+
+struct assign_input fronts_input(const struct fronts *f);
+
+/* usage.c */
+void fronts_take_usage(struct fronts *f, const struct home_front *front,
+                       const Weir__HomesRequest *m);
+/* Before each plan. */
+void fronts_weigh_usage(struct fronts *f, uint64_t now_ns);
+/* When this node stops being the controller. */
+void fronts_withdraw_usage(void);
+/* Both return how many they have listed. */
+uint32_t fronts_list_full(const struct fronts *f, uint32_t ret_ids[HOMES_NODES_MAX]);
+uint32_t fronts_list_without_space(const struct fronts *f, uint32_t ret_indexes[HOME_INDEXES_MAX]);
 
 /* changes.c. It has not reported that it is without media of partitions that it has left. */
 bool fronts_may_keep_media(const struct fronts *f, const struct home_front *front);

@@ -208,7 +208,8 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
                        struct error *err)
 {
     struct front_pending next = {.received_ns = env_now_ns(f->controller->broker->env),
-                                 .may_divide = m->may_divide != 0};
+                                 .may_divide = m->may_divide != 0,
+                                 .usage = home_usage_from_message(m->usage)};
     const struct config_node *node = &next.front.front.node;
     if (home_front_from_message(m->front, &next.front) != 0) {
         return error_set(err, WEIR_EINVAL, "the node's name, zone or addresses are invalid");
@@ -248,6 +249,7 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
         for (size_t i = 0; i < m->n_ready && version != 0; i++) {
             take_ready(f, node->id, m->ready[i]);
         }
+        fronts_take_usage(f, known, m);
         reply->report_ms = FRONTS_REPORT_MS;
     } else {
         reply->report_ms = is_member && !fronts_are_divided(f) ? FRONTS_RARE_MS : JOINING_MS;
@@ -260,6 +262,8 @@ static int take_report(struct fronts *f, const Weir__HomesRequest *m, Weir__Home
 
 struct description_memory {
     uint32_t keeping[HOMES_NODES_MAX];
+    uint32_t full[HOMES_NODES_MAX];
+    uint32_t without_space[HOME_INDEXES_MAX];
     char *too_old[CLUSTER_NODES_MAX];
 };
 
@@ -285,6 +289,10 @@ static void describe(const struct fronts *f, Weir__HomesReply *reply,
         reply->undivided = message_text(why != NULL ? why : "the division is beginning");
         return;
     }
+    reply->full = memory->full;
+    reply->n_full = fronts_list_full(f, memory->full);
+    reply->without_space = memory->without_space;
+    reply->n_without_space = fronts_list_without_space(f, memory->without_space);
     reply->keeping = memory->keeping;
     for (uint32_t slot = 0; slot < table->n_slots; slot++) {
         const struct home_front *front = table->fronts[slot];

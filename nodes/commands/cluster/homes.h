@@ -35,7 +35,7 @@ size_t cluster_homes_count_too_old(const struct cluster_homes *homes);
 /* Both for `weir cluster status`. NULL: the controller has sent no table. */
 json_t *cluster_homes_json(const struct cluster_homes *homes);
 void cluster_homes_print(const struct cluster_homes *homes);
-/* Every front node is up, and every partition has a home that serves. */
+/* Every front node is up, and every partition has a home that serves and space for video. */
 bool cluster_homes_are_well(const struct cluster_homes *homes);
 extern const struct cli_command cluster_homes_command;
 

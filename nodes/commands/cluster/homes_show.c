@@ -38,6 +38,21 @@ static unsigned count_servers(const struct home_table *table, const struct home_
     return n;
 }
 
+static bool is_listed(const uint32_t *list, size_t n, uint32_t value)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (list[i] == value) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_full(const struct cluster_homes *homes, const struct home_front *front)
+{
+    return is_listed(homes->reply->full, homes->reply->n_full, front->front.node.id);
+}
+
 bool cluster_homes_are_well(const struct cluster_homes *homes)
 {
     for (uint32_t i = 0; i < home_table_size(homes->table); i++) {
@@ -45,7 +60,8 @@ bool cluster_homes_are_well(const struct cluster_homes *homes)
             return false;
         }
     }
-    return homes->reply == NULL || (homes->reply->n_down == 0 && homes->reply->n_too_old == 0);
+    return homes->reply == NULL || (homes->reply->n_down == 0 && homes->reply->n_too_old == 0 &&
+                                    homes->reply->n_without_space == 0);
 }
 
 /* --- As JSON --- */
@@ -75,12 +91,13 @@ static json_t *partition_json(const struct home_table *table, uint32_t index)
 static json_t *front_json(const struct cluster_homes *homes, const struct home_front *front)
 {
     const struct config_node *node = &front->front.node;
-    return json_pack("{s:s, s:I, s:s?, s:s, s:b, s:b, s:b, s:b, s:i}", "name", node->name, "id",
-                     (json_int_t)node->id, "zone", front->front.zone, "http",
+    return json_pack("{s:s, s:I, s:s?, s:s, s:b, s:b, s:b, s:b, s:i, s:b}", "name", node->name,
+                     "id", (json_int_t)node->id, "zone", front->front.zone, "http",
                      ADDRESS_TEXT(node->http.host, node->http.port), "up", front->front.is_live,
                      "log", !node->no_log, "may_be_home", front->may_be_home, "draining",
                      front->state == FRONT_DRAINING, "partitions",
-                     (int)home_table_places_of(homes->table, node->id));
+                     (int)home_table_places_of(homes->table, node->id), "full",
+                     is_full(homes, front));
 }
 
 json_t *cluster_homes_json(const struct cluster_homes *homes)
@@ -103,9 +120,14 @@ json_t *cluster_homes_json(const struct cluster_homes *homes)
     for (size_t i = 0; i < homes->reply->n_too_old; i++) {
         json_array_append_new(too_old, json_string(homes->reply->too_old[i]));
     }
-    return json_pack("{s:b, s:b, s:o, s:o, s:o, s:o}", "divided", true, "settled",
+    json_t *without_space = json_array();
+    for (size_t i = 0; i < homes->reply->n_without_space; i++) {
+        json_array_append_new(without_space, json_integer(homes->reply->without_space[i]));
+    }
+    return json_pack("{s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "divided", true, "settled",
                      homes->reply->is_settled, "too_old", too_old, "nodes", nodes, "partitions",
-                     partitions, "directory", partition_json(table, table->n_partitions));
+                     partitions, "directory", partition_json(table, table->n_partitions),
+                     "without_space", without_space);
 }
 
 /* --- As text --- */
@@ -141,8 +163,9 @@ static void print_front(const struct cluster_homes *homes, const struct home_fro
     } else {
         printf("never a home");
     }
-    printf("%s%s\n", front->state == FRONT_DRAINING ? "  draining" : "",
-           cluster_homes_keeps_media(homes, node->id) ? ", may keep media" : "");
+    printf("%s%s%s\n", front->state == FRONT_DRAINING ? "  draining" : "",
+           cluster_homes_keeps_media(homes, node->id) ? ", may keep media" : "",
+           is_full(homes, front) ? "  DISK FULL" : "");
 }
 
 /* At the zone's first node; false at its others. */
@@ -189,12 +212,13 @@ static void print_fronts(const struct cluster_homes *homes, bool in_full)
         if (front == NULL) {
             continue;
         }
-        bool is_unusual = !front->front.is_live || front->state != FRONT_ACTIVE;
+        bool is_unusual =
+            !front->front.is_live || front->state != FRONT_ACTIVE || is_full(homes, front);
         if (in_full || (is_unusual && n_unusual++ < LINES_MAX)) {
             print_front(homes, front);
         }
     }
-    print_omitted(n_unusual, "nodes that are down or draining");
+    print_omitted(n_unusual, "nodes that are down, draining or full");
 }
 
 size_t cluster_homes_count_too_old(const struct cluster_homes *homes)
@@ -237,6 +261,11 @@ static void print_table(const struct cluster_homes *homes, bool in_full)
     printf("%u front nodes, %zu down; %u partitions and the directory, %u moving, %u without a "
            "home\n",
            n_fronts, homes->reply->n_down, table->n_partitions, n_moving, n_unserved);
+    if (homes->reply->n_without_space > 0) {
+        printf("NO SPACE: %zu partitions can't store video; delete recordings, or add disk space "
+               "or nodes\n",
+               homes->reply->n_without_space);
+    }
 }
 
 void cluster_homes_print(const struct cluster_homes *homes)

@@ -47,6 +47,7 @@ struct share {
     uint32_t scanned_hash;
     int64_t scanned_offset;
     uint64_t n_missing;
+    uint64_t bytes;          /* that belong on this node */
     unsigned rest_doublings; /* one for each scan in a row that found nothing to do */
 };
 /* Applies changes of the homes, and reports how many partitions are kept. */
@@ -185,6 +186,7 @@ struct round {
     int64_t offset;
     uint64_t n_objects, n_missing, n_made, n_bad;
     uint64_t n_pending; /* of the missing ones, those that may still be fetched */
+    uint64_t bytes;     /* that belong on this node */
     uint64_t page_made; /* n_made at the start of this page */
 };
 /* It rests until round_hurry. WEIR_ENOMEM. */

@@ -42,6 +42,7 @@ static void round_begin(struct round *r)
     r->no_space = false;
     r->started_ns = env_now_ns(c->node->env);
     r->n_objects = r->n_missing = r->n_pending = r->n_made = r->n_bad = 0;
+    r->bytes = 0;
     if (r->kind == ROUND_HANDOVER && late_note_live(r) != 0) {
         r->n_missing++;
     }
@@ -258,6 +259,7 @@ void round_job_done(struct job *j)
     for (unsigned i = 0; i < j->n_pieces; i++) {
         n_missing += j->pieces[i].wanted && j->pieces[i].missing;
         n_lost += j->pieces[i].lost;
+        r->bytes += j->pieces[i].wanted ? j->pieces[i].size : 0;
     }
     if (j->filled || n_missing > 0) {
         r->share->is_in_repair = true;

@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "base/crc32c.h"
 #include "base/logging.h"
+#include "nodes/homes/usage.h"
 #include "nodes/upkeep/copies/copies_priv.h"
 
 #define SECOND_US UINT64_C(1000000)
@@ -184,8 +185,18 @@ struct share *shares_next(struct copies *c, enum round_kind kind)
     return next;
 }
 
-/* --- Results. Each returns the rest before the share's next round. --- */
+/* --- Results --- */
 
+static void report_media(const struct copies *c, uint32_t partition)
+{
+    uint64_t bytes = 0;
+    for (uint32_t p = partition; p < c->n_shares; p += homes_partitions(c->node->homes)) {
+        bytes += c->shares[p].bytes;
+    }
+    homes_report_media(c->node->homes, partition, bytes);
+}
+
+/* This and the next function return the rest before the share's next round. */
 static uint64_t scan_ended(const struct round *r, uint64_t took_us)
 {
     struct copies *c = r->copies;
@@ -198,6 +209,9 @@ static uint64_t scan_ended(const struct round *r, uint64_t took_us)
     s->scanned_hash = s->hash;
     s->scanned_offset = r->offset;
     s->n_missing = r->n_missing;
+    /* A scan that a full disk has ended early has not seen all objects. */
+    s->bytes = r->more ? MAX(s->bytes, r->bytes) : r->bytes;
+    report_media(c, s->partition);
     metric_add(c->scans, 1);
     if (r->n_pending == 0) {
         homes_report_ready(c->node->homes, s->partition, HOME_MEDIA, s->epoch);

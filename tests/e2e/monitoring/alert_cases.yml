@@ -130,6 +130,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirHomesDown",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_homes_without_space{job="bad",instance="n1"}', values: 1+0x130}
+      - {series: 'weir_homes_without_space{job="good",instance="n1"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirHomesFull",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_broker_replicas_failed{job="bad"}', values: 1+0x130}
       - {series: 'weir_broker_replicas_failed{job="good"}', values: 0+0x130}
     promql_expr_test:

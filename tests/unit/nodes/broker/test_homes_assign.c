@@ -16,6 +16,7 @@
 static struct home_table *table;
 static enum front_health health[HOMES_NODES_MAX];
 static struct home_readiness readiness[HOME_INDEXES_MAX];
+static struct assign_usage usage;
 static struct assignment assignment;
 static unsigned n_joined;
 
@@ -25,6 +26,8 @@ static int setup(void **state)
     table = home_table_new();
     memset(health, 0, sizeof(health));
     memset(readiness, 0, sizeof(readiness));
+    memset(&usage, 0, sizeof(usage));
+    usage.copies = 2;
     return table == NULL;
 }
 
@@ -61,7 +64,7 @@ static void apply(void)
 
 static void divide(uint32_t n_partitions)
 {
-    const struct assign_input input = {table, health, readiness};
+    const struct assign_input input = {table, health, readiness, &usage};
     assert_int_equal(assign_first(&input, n_partitions, &assignment), 0);
     apply();
     n_joined = 0;
@@ -70,13 +73,16 @@ static void divide(uint32_t n_partitions)
 /* All homes report these duties, and the controller decides once. */
 static bool step(uint32_t duties)
 {
-    const struct assign_input input = {table, health, readiness};
+    const struct assign_input input = {table, health, readiness, &usage};
     for (uint32_t i = 0; i < home_table_size(table); i++) {
         const struct home_partition *p = &table->partitions[i];
         for (unsigned k = 0; k < HOME_PLACES_MAX; k++) {
             uint32_t id = k < p->n_places ? p->places[k].id : 0;
             readiness[i].of[k] = (struct home_ready){id, duties, p->epoch};
         }
+    }
+    for (uint32_t slot = 0; slot < table->n_slots; slot++) {
+        usage.nodes[slot].version = table->version;
     }
     assert_int_equal(assign_next(&input, &assignment), 0);
     apply();
@@ -178,7 +184,8 @@ static void readiness__of_an_older_epoch_does_not_count(void **state)
     table->fronts[0]->state = FRONT_DRAINING;
     assert_true(step(BOTH));
     readiness[0].of[3] = (struct home_ready){4, BOTH, readiness[0].of[0].epoch};
-    assert_int_equal(assign_next(&(struct assign_input){table, health, readiness}, &assignment), 0);
+    assert_int_equal(
+        assign_next(&(struct assign_input){table, health, readiness, &usage}, &assignment), 0);
     assert_int_equal(assignment.n_changed, 0);
 }
 
@@ -301,6 +308,132 @@ static void drains__of_all_but_one_wait_until_that_is_up(void **state)
     assert_int_equal(count(0, HOME_SERVING) + count(0, HOME_LEAVING), 64);
 }
 
+/* --- Space --- */
+
+/* 0: its disk is full. */
+static void set_spare(uint32_t id, uint32_t spare_mib)
+{
+    usage.nodes[id - 1].reported =
+        (struct home_usage){.is_known = true, .is_full = spare_mib == 0, .spare_mib = spare_mib};
+}
+
+static void set_media(uint32_t media_mib)
+{
+    for (uint32_t i = 0; i < table->n_partitions; i++) {
+        for (unsigned k = 0; k < table->partitions[i].n_places; k++) {
+            usage.partitions[i].of[k] =
+                (struct place_usage){table->partitions[i].places[k].id, {.media_mib = media_mib}};
+        }
+    }
+}
+
+static unsigned count_without_space(void)
+{
+    const struct assign_input input = {table, health, readiness, &usage};
+    unsigned n = 0;
+    for (uint32_t i = 0; i < home_table_size(table); i++) {
+        n += assign_lacks_space(&input, &table->partitions[i]);
+    }
+    return n;
+}
+
+static void partitions_without_space__get_homes_in_one_step(void **state)
+{
+    (void)state;
+    add_nodes(6, 1);
+    divide(256);
+    set_media(1000);
+    for (uint32_t id = 1; id <= 6; id++) {
+        set_spare(id, id <= 3 ? 0 : 1);
+    }
+    assert_true(count_without_space() > ASSIGN_MOVES_MIN);
+    assert_true(step(0));
+    assert_int_equal(count_without_space(), 0);
+    for (uint32_t id = 1; id <= 3; id++) {
+        assert_int_equal(count(id, HOME_JOINING), 0);
+    }
+}
+
+static void full_home__is_replaced_at_once_if_another_is_down(void **state)
+{
+    (void)state;
+    add_nodes(3, 3);
+    divide(1);
+    add_nodes(1, 3); /* in the zone of node 1 */
+    set_spare(2, 0);
+    assert_false(step(BOTH));
+    health[2] = FRONT_SILENT;
+    assert_true(step(0));
+    assert_int_equal(count(4, HOME_JOINING), 1);
+    assert_int_equal(count(2, HOME_LEAVING), 1);
+}
+
+static void full_node__gives_up_one_partition_at_a_time_and_gets_none_back(void **state)
+{
+    (void)state;
+    add_nodes(6, 3);
+    divide(16);
+    set_media(1000);
+    set_spare(1, 0);
+    settle(VIEWS);
+    assert_int_equal(count(1, HOME_LEAVING), 1);
+    usage.nodes[0].keeps_media = true;
+    settle(BOTH);
+    assert_int_equal(count(1, HOME_SERVING), 7);
+    usage.nodes[0].keeps_media = false;
+    set_spare(1, 1500);
+    assert_false(step(BOTH));
+    set_spare(1, 3000);
+    settle(BOTH);
+    assert_int_equal(count(1, HOME_SERVING), 8);
+    set_spare(1, 0);
+    settle(BOTH);
+    assert_int_equal(count(1, HOME_SERVING), 0);
+    assert_in_three_zones();
+}
+
+static void joining_home__is_replaced_when_it_fills(void **state)
+{
+    (void)state;
+    add_nodes(3, 1);
+    divide(1);
+    add_nodes(1, 1);
+    table->fronts[0]->state = FRONT_DRAINING;
+    settle(VIEWS);
+    add_nodes(1, 1);
+    set_spare(4, 0);
+    settle(VIEWS);
+    assert_null(home_partition_place(&table->partitions[0], 4));
+    assert_int_equal(count(5, HOME_JOINING), 1);
+}
+
+static void full_node__gets_only_a_partition_without_any_home(void **state)
+{
+    (void)state;
+    add_nodes(3, 1);
+    divide(8);
+    add_nodes(1, 1);
+    set_spare(4, 0);
+    table->fronts[0]->state = FRONT_DRAINING;
+    health[1] = FRONT_LOST;
+    assert_false(step(BOTH));
+    health[0] = health[2] = FRONT_LOST;
+    settle(BOTH);
+    assert_int_equal(count(4, HOME_SERVING), 8);
+}
+
+static void full_cluster__moves_nothing(void **state)
+{
+    (void)state;
+    add_nodes(6, 3);
+    divide(8);
+    for (uint32_t id = 1; id <= 6; id++) {
+        set_spare(id, 0);
+    }
+    assert_false(step(BOTH));
+    assert_int_equal(count_without_space(), 8);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -319,6 +452,12 @@ int main(void)
         TEST(homes__follow_the_number_of_nodes),
         TEST(drains__of_all_but_one_wait_until_that_is_up),
         TEST(removed_homes__are_not_waited_for),
+        TEST(partitions_without_space__get_homes_in_one_step),
+        TEST(full_home__is_replaced_at_once_if_another_is_down),
+        TEST(full_node__gives_up_one_partition_at_a_time_and_gets_none_back),
+        TEST(joining_home__is_replaced_when_it_fills),
+        TEST(full_node__gets_only_a_partition_without_any_home),
+        TEST(full_cluster__moves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

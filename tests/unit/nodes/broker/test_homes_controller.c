@@ -27,6 +27,7 @@ static struct broker broker;
 static struct conn conn;
 static struct cluster *const cluster = &broker.cluster_view.cluster;
 static unsigned too_old; /* a bit for each member */
+static unsigned full;    /* a bit for each node */
 
 int __wrap_controller_write_homes(struct controller *k, const struct home_records *records);
 int __wrap_controller_write_homes(struct controller *k, const struct home_records *records)
@@ -88,6 +89,7 @@ static int setup(void **state)
     list_init(&broker.conns);
     list_push_back(&broker.conns, &conn.link);
     too_old = 0;
+    full = 0;
     fault_env_advance(broker.env, 100000000);
     return 0;
 }
@@ -108,7 +110,7 @@ static int teardown(void **state)
 struct answer {
     char refusal[ERROR_TEXT_MAX]; /* "": none */
     char undivided[ERROR_TEXT_MAX];
-    size_t n_too_old, n_keeping, n_leaders;
+    size_t n_too_old, n_keeping, n_leaders, n_full, n_without_space;
 };
 
 static struct answer take_answer(void)
@@ -133,6 +135,8 @@ static struct answer take_answer(void)
         (void)snprintf(answer.undivided, sizeof(answer.undivided), "%s", m->undivided);
         answer.n_too_old = m->n_too_old;
         answer.n_keeping = m->n_keeping;
+        answer.n_full = m->n_full;
+        answer.n_without_space = m->n_without_space;
         weir__homes_reply__free_unpacked(m, NULL);
     }
     message_free(head);
@@ -156,6 +160,11 @@ static struct answer ask(const struct home_front *sender)
     }
     bytes_init(&body, 1U << 16);
     message_pack(&body, &m.base);
+    if (sender != NULL && sender->front.node.id > 0 && (full & NODE(sender->front.node.id)) != 0) {
+        home_usage_put(&(struct home_usage){.is_full = true}, &body);
+        home_partition_usage_put(UINT32_MAX, &(struct home_partition_usage){0},
+                                 &body); /* ignored */
+    }
     for (uint32_t i = 0; sender != NULL && i < home_table_size(cluster->homes); i++) {
         if (home_partition_place(&cluster->homes->partitions[i], sender->front.node.id) != NULL) {
             home_ready_put(&cluster->homes->partitions[i], (1U << HOME_DUTIES) - 1, &body);
@@ -393,6 +402,30 @@ static void removed_node__returns_only_if_it_asks_to(void **state)
     assert_true(is_home(4));
 }
 
+/* --- Space --- */
+
+static void full_node__gets_no_home_from_any_controller(void **state)
+{
+    (void)state;
+    full = NODE(4);
+    for (unsigned second = 0; second < 40; second++) {
+        if (second % 10 == 0) {
+            elect();
+        }
+        run(1, ALL);
+        assert_false(is_home(4));
+    }
+    assert_true(is_home(5));
+    assert_int_equal(ask(NULL).n_full, 1);
+    assert_int_equal(ask(NULL).n_without_space, 0);
+    full = ALL;
+    run(1, ALL);
+    assert_int_equal(ask(NULL).n_without_space, cluster->homes->n_partitions);
+    full = 0;
+    run(20, ALL);
+    assert_true(is_home(4));
+}
+
 /* --- Metadata --- */
 
 static size_t push_partitions(void)
@@ -433,6 +466,7 @@ int main(void)
         TEST(down_home__may_start_with_a_cluster_that_was_off),
         TEST(silent_node__may_keep_media_unless_it_has_denied_that),
         TEST(removed_node__returns_only_if_it_asks_to),
+        TEST(full_node__gets_no_home_from_any_controller),
         TEST(push__to_many_clients_has_only_the_changed_partitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,7 @@ weir_test(ingest_feed SOURCES test_feed.c current_view.c
 set(session_wraps ${view_wraps})
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort rtmp_set_pool feed_new feed_free feed_track feed_finish feed_is_watched
-        views_submit lifecycle_live
+        feed_lacks_space views_submit lifecycle_live
         accounts_by_stream_key lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})

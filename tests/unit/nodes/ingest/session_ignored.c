@@ -26,3 +26,10 @@ void __wrap_outputs_tick(void *outputs)
 {
     (void)outputs;
 }
+
+bool __wrap_feed_lacks_space(const struct feed *f);
+bool __wrap_feed_lacks_space(const struct feed *f)
+{
+    (void)f;
+    return false;
+}

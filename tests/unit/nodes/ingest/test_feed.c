@@ -431,6 +431,18 @@ static void feed__replaces_a_worker_whose_paused_sound_has_failed(void **state)
     assert_false(s->closed);
 }
 
+static void feed__remembers_full_disks_beyond_the_end_of_a_worker(void **state)
+{
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    assert_false(feed_lacks_space(w.feed));
+    warn(s, WIRE_WARN_NO_SPACE);
+    virtual_stream_read(s, NULL, 0, WEIR_ECLOSED);
+    assert_true(feed_lacks_space(w.feed));
+    virtual_env_run(&w.env, 11000000);
+    assert_false(feed_lacks_space(w.feed));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -438,6 +450,7 @@ int main(void)
         TEST(feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail),
         TEST(feed__replaces_a_worker_whose_paused_sound_has_failed),
         TEST(feed__leaves_a_node_that_accepts_but_stays_silent),
+        TEST(feed__remembers_full_disks_beyond_the_end_of_a_worker),
         TEST(feed__keeps_a_node_that_sends_heartbeats),
         TEST(feed__leaves_a_node_that_becomes_silent_later),
         TEST(feed__ignores_stalls_of_the_ingest_node_itself),

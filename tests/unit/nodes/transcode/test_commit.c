@@ -30,7 +30,7 @@ static struct {
 } put;
 static struct view_submit *submitted;
 static view_submit_cb submitted_cb;
-static unsigned done, failed;
+static unsigned done, failed, lacked_space;
 static int failed_with;
 
 int __wrap_store_replicate(struct store_cluster *c, const char *channel, const char *object,
@@ -78,15 +78,21 @@ static void on_done(void *data)
     done++;
 }
 
+static void on_lacks_space(void *data)
+{
+    (void)data;
+    lacked_space++;
+}
+
 static int setup(void **state)
 {
     (void)state;
     virtual_env_init(&env);
     node = (struct node){.env = &env.base};
     memset(&put, 0, sizeof(put));
-    done = failed = 0;
+    done = failed = lacked_space = 0;
     submitted = NULL;
-    const struct commits_events events = {NULL, on_failed, on_done, NULL};
+    const struct commits_events events = {NULL, on_failed, on_done, NULL, on_lacks_space};
     return commits_new(&node, "alice", 1, &events, &commits);
 }
 
@@ -146,11 +152,16 @@ static void commit__fails_after_repeatedly_finding_no_nodes(void **state)
     assert_int_equal(put.n, 4);
 }
 
-static void commit__fails_at_once_when_there_is_no_space(void **state)
+static void commit__without_space_says_so_and_waits_for_homes(void **state)
 {
     (void)state;
     add();
-    stored(WEIR_ENOSPC);
+    for (unsigned i = 0; i < 100 && failed == 0; i++) {
+        stored(WEIR_ENOSPC);
+        assert_int_equal(lacked_space, 1);
+        virtual_env_run(&env, SECOND_US);
+    }
+    assert_int_equal(put.n, 16);
     assert_int_equal(failed, 1);
     assert_int_equal(failed_with, WEIR_ENOSPC);
 }
@@ -169,7 +180,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(commit__fails_after_repeatedly_finding_no_nodes, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(commit__fails_at_once_when_there_is_no_space, setup,
+        cmocka_unit_test_setup_teardown(commit__without_space_says_so_and_waits_for_homes, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(commits_free__drops_commits_that_wait_for_a_retry, setup,
                                         teardown),
