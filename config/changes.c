@@ -61,6 +61,7 @@ bool config_option_differs(const struct option_spec *spec, const struct config *
     case OPTION_LEVEL:
     case OPTION_SIGNUP:
     case OPTION_DIVIDE:
+    case OPTION_HOME:
     case OPTION_ENCODE:
     case OPTION_PROCESSES:
         return memcmp(in_a, in_b, sizeof(uint32_t)) != 0;

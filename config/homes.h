@@ -1,4 +1,4 @@
-/* The values of homes.divide. */
+/* The values of homes.divide and node.home. */
 #ifndef CONFIG_HOMES_H
 #define CONFIG_HOMES_H
 
@@ -6,6 +6,12 @@ enum config_divide {
     CONFIG_DIVIDE_NO,
     CONFIG_DIVIDE_YES,
     CONFIG_DIVIDE_AUTO, /* yes, unless the cluster was founded by a version without homes */
+};
+
+enum config_home {
+    CONFIG_HOME_NO,
+    CONFIG_HOME_YES,
+    CONFIG_HOME_IGNORE_LOAD, /* yes, but its load moves no homes */
 };
 
 #endif

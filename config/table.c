@@ -20,8 +20,9 @@ const struct option_spec option_table[] = {
      "What this node does."},
     {"node.zone", OPTION_TEXT, AT(node_zone), 0, CONFIG_NAME_MAX - 1, "",
      "Nodes that can fail together, such as a rack. Empty: the node's host."},
-    {"node.home", OPTION_YES, AT(node_home), 0, 0, "yes",
-     "This node may be a home of channels. Otherwise it forwards all of them."},
+    {"node.home", OPTION_HOME, AT(node_home), 0, 0, "yes",
+     "This node may be a home of channels. Otherwise it forwards all of them. ignore_load: yes, "
+     "but its load moves no homes."},
     {"cluster.secret", OPTION_SECRET, AT(secret), 16, 255, NULL,
      "Secret that all nodes share. It also authorises commands."},
     {"cluster.other_secret", OPTION_SECRET, AT(other_secret), 0, 255, "",

@@ -17,6 +17,7 @@ enum option_type {
     OPTION_LEVEL,     /* error, warn, info, debug */
     OPTION_SIGNUP,    /* closed, invitation, provider, open */
     OPTION_DIVIDE,    /* config/homes.h */
+    OPTION_HOME,      /* the same */
     OPTION_LADDER,    /* config/ladder.h */
     OPTION_ENCODE,    /* always, on_demand */
     OPTION_ENCODER,   /* auto, or the name of an H.264 encoder in FFmpeg */

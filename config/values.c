@@ -182,6 +182,20 @@ static int set_divide(const char *value, uint32_t *ret_divide, struct error *err
     return 0;
 }
 
+static int set_home(const char *value, uint32_t *ret_home, struct error *err)
+{
+    bool on = false;
+    if (strcasecmp(value, "ignore_load") == 0) {
+        *ret_home = CONFIG_HOME_IGNORE_LOAD;
+        return 0;
+    }
+    if (!config_flag_parse(value, &on)) {
+        return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
+    }
+    *ret_home = on ? CONFIG_HOME_YES : CONFIG_HOME_NO;
+    return 0;
+}
+
 static int set_encode(const char *value, uint32_t *ret_encode, struct error *err)
 {
     enum config_encode encode = CONFIG_ENCODE_ALWAYS;
@@ -469,6 +483,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_signup(value, at, err);
     case OPTION_DIVIDE:
         return set_divide(value, at, err);
+    case OPTION_HOME:
+        return set_home(value, at, err);
     case OPTION_PROCESSES:
         return config_processes_parse(value, at, err);
     case OPTION_URL:
@@ -511,6 +527,8 @@ struct option_text option_expects(const struct option_spec *spec)
         return (struct option_text){"closed, invitation, provider or open"};
     case OPTION_DIVIDE:
         return (struct option_text){"auto, yes or no"};
+    case OPTION_HOME:
+        return (struct option_text){"yes, no or ignore_load"};
     case OPTION_PROCESSES:
         (void)snprintf(range.text, sizeof(range.text), "auto, none, or %u to %u", spec->min,
                        spec->max);

@@ -2,7 +2,7 @@
 
 #include <time.h>
 
-static uint64_t thread_time_ns(void)
+uint64_t cpu_thread_time_ns(void)
 {
     struct timespec used = {0};
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
@@ -11,12 +11,13 @@ static uint64_t thread_time_ns(void)
 
 struct cpu_limit cpu_limit_start(struct env *env, uint64_t max_ns)
 {
-    return (struct cpu_limit){
-        .env = env, .end_ns = env_now_ns(env) + max_ns, .cpu_end_ns = thread_time_ns() + max_ns};
+    return (struct cpu_limit){.env = env,
+                              .end_ns = env_now_ns(env) + max_ns,
+                              .cpu_end_ns = cpu_thread_time_ns() + max_ns};
 }
 
 bool cpu_limit_is_reached(const struct cpu_limit *limit)
 {
     return limit != NULL && env_now_ns(limit->env) >= limit->end_ns &&
-           thread_time_ns() >= limit->cpu_end_ns;
+           cpu_thread_time_ns() >= limit->cpu_end_ns;
 }

@@ -11,6 +11,9 @@ struct cpu_limit {
     uint64_t cpu_end_ns; /* by the thread's own clock */
 };
 
+/* The processor time of the calling thread. */
+uint64_t cpu_thread_time_ns(void);
+
 struct cpu_limit cpu_limit_start(struct env *env, uint64_t max_ns);
 /* NULL is no limit. */
 bool cpu_limit_is_reached(const struct cpu_limit *limit);

@@ -11,6 +11,7 @@
 #include "clients/log/controller.h"
 #include "nodes/homes/division.h"
 #include "nodes/homes/members.h"
+#include "nodes/homes/meter.h"
 #include "nodes/homes/table.h"
 
 struct homes_saving;
@@ -37,7 +38,8 @@ struct homes {
     uint64_t left_ns;  /* when that number last fell, or the start */
     uint32_t down_checksum;
     struct home_usage usage;
-    struct home_partition_usage partition_usage[CONFIG_PARTITIONS_MAX];
+    uint32_t media_mib[CONFIG_PARTITIONS_MAX];
+    struct meter meter;
 
     /* members.c */
     struct home_table *derived;

@@ -44,10 +44,13 @@ struct home_usage {
     bool is_known;
     bool is_full;
     uint32_t spare_mib;
+    bool has_cpu;
+    uint32_t cpu_permille;
 };
 
 struct home_partition_usage {
     uint32_t media_mib;
+    uint32_t cpu_permille;
 };
 
 struct home_table {

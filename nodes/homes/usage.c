@@ -3,8 +3,13 @@
 #include <assert.h>
 #include <sys/param.h>
 
+#include "base/metrics.h"
+#include "config/homes.h"
 #include "nodes/homes/priv.h"
 #include "nodes/homes/wire.h"
+
+METRIC_STATIC(gauge, load_gauge, "weir_homes_load_permille",
+              "Processor time of the front loop in about the last minute, in thousandths.");
 
 static uint32_t mib_of(uint64_t bytes)
 {
@@ -28,8 +33,26 @@ void homes_report_media(struct homes *h, uint32_t partition, uint64_t bytes)
 {
     assert(partition < CONFIG_PARTITIONS_MAX);
     if (h != NULL) {
-        h->partition_usage[partition].media_mib = mib_of(bytes);
+        h->media_mib[partition] = mib_of(bytes);
     }
+}
+
+void homes_count_work(struct homes *h, uint32_t partition, uint64_t n)
+{
+    if (h != NULL && partition < h->table->n_partitions) {
+        h->meter.work[partition] += n;
+    }
+}
+
+void homes_report_cpu(struct homes *h, uint64_t cpu_ns)
+{
+    if (h == NULL) {
+        return;
+    }
+    meter_sample(&h->meter, env_now_ns(h->env), cpu_ns, h->table->n_partitions);
+    metric_set(load_gauge, meter_permille(&h->meter));
+    h->usage.has_cpu = h->config->node_home != CONFIG_HOME_IGNORE_LOAD;
+    h->usage.cpu_permille = meter_permille(&h->meter);
 }
 
 void homes_put_usage(const struct homes *h, struct bytes *out)
@@ -40,7 +63,10 @@ void homes_put_usage(const struct homes *h, struct bytes *out)
     home_usage_put(&h->usage, out);
     for (uint32_t i = 0; i < h->table->n_partitions; i++) {
         if (home_partition_place(&h->table->partitions[i], h->self.front.node.id) != NULL) {
-            home_partition_usage_put(i, &h->partition_usage[i], out);
+            const struct home_partition_usage usage = {.media_mib = h->media_mib[i],
+                                                       .cpu_permille =
+                                                           meter_partition_permille(&h->meter, i)};
+            home_partition_usage_put(i, &usage, out);
         }
     }
 }

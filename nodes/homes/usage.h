@@ -12,5 +12,10 @@ struct homes;
 void homes_report_space(struct homes *h, bool is_full, uint64_t spare_bytes);
 /* The media of a partition that belongs on this node. */
 void homes_report_media(struct homes *h, uint32_t partition, uint64_t bytes);
+/* Records or requests that this node has handled for a partition. Those of the directory do not
+ * count. */
+void homes_count_work(struct homes *h, uint32_t partition, uint64_t n);
+/* Every few seconds. `cpu_ns`: the front thread's processor time since its start. */
+void homes_report_cpu(struct homes *h, uint64_t cpu_ns);
 
 #endif

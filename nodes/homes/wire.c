@@ -1,5 +1,7 @@
 #include "nodes/homes/wire.h"
 
+#include <sys/param.h>
+
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "proto/messages.h"
@@ -191,6 +193,8 @@ void home_usage_put(const struct home_usage *usage, struct bytes *out)
     Weir__HomesUsage m = WEIR__HOMES_USAGE__INIT;
     m.is_full = usage->is_full;
     m.spare_mib = usage->spare_mib;
+    m.has_cpu = usage->has_cpu;
+    m.cpu_permille = usage->cpu_permille;
     one.usage = &m;
     message_pack(out, &one.base);
 }
@@ -202,6 +206,7 @@ void home_partition_usage_put(uint32_t index, const struct home_partition_usage 
     Weir__HomesPartitionUsage m = WEIR__HOMES_PARTITION_USAGE__INIT;
     m.index = index;
     m.media_mib = usage->media_mib;
+    m.cpu_permille = usage->cpu_permille;
     one.partition_usage = (Weir__HomesPartitionUsage *[]){&m};
     one.n_partition_usage = 1;
     message_pack(out, &one.base);
@@ -212,8 +217,11 @@ struct home_usage home_usage_from_message(const Weir__HomesUsage *m)
     if (m == NULL) {
         return (struct home_usage){0};
     }
-    return (struct home_usage){
-        .is_known = true, .is_full = m->is_full != 0, .spare_mib = m->spare_mib};
+    return (struct home_usage){.is_known = true,
+                               .is_full = m->is_full != 0,
+                               .spare_mib = m->spare_mib,
+                               .has_cpu = m->has_cpu != 0,
+                               .cpu_permille = MIN(m->cpu_permille, 1000)};
 }
 
 uint32_t home_down_checksum(const uint32_t *ids, size_t n)

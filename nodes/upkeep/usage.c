@@ -2,12 +2,15 @@
 
 #include <sys/param.h>
 
+#include "base/system/cpu_limit.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/disk_space.h"
+#include "nodes/homes/homes.h"
 #include "nodes/homes/usage.h"
 
 /* The store refuses a part that would pass the limit, so a full disk stays just above it. */
 #define PART_BYTES (UINT64_C(16) << 20)
+#define SAMPLE_NS  UINT64_C(5000000000)
 
 uint64_t usage_full_below(uint64_t limit_bytes, bool was_full)
 {
@@ -27,7 +30,45 @@ static void measure_space(struct usage *u, const struct node *node)
     homes_report_space(node->homes, u->is_full, u->is_full ? 0 : disk.free_bytes - full_below);
 }
 
+/* 0: this node does not serve the partition, or still catches up with it. */
+static int64_t sum_offsets(const struct node *node, uint32_t partition)
+{
+    int64_t sum = 0;
+    if (!homes_serves(node->homes, partition)) {
+        return 0;
+    }
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        uint32_t n = views_partitions(node->views, topic);
+        if (!views_topic_is_divided(topic)) {
+            continue;
+        }
+        if (n == 0 || !views_partition_caught_up(node->views, topic, partition % n)) {
+            return 0;
+        }
+        sum += views_offset(node->views, topic, partition % n);
+    }
+    return sum;
+}
+
+static void measure_load(struct usage *u, const struct node *node)
+{
+    uint64_t now_ns = env_now_ns(node->env);
+    if (now_ns < u->sampled_ns + SAMPLE_NS) {
+        return;
+    }
+    u->sampled_ns = now_ns;
+    for (uint32_t p = 0; p < homes_partitions(node->homes); p++) {
+        int64_t sum = sum_offsets(node, p);
+        if (u->offsets[p] > 0 && sum > u->offsets[p]) {
+            homes_count_work(node->homes, p, (uint64_t)(sum - u->offsets[p]));
+        }
+        u->offsets[p] = sum;
+    }
+    homes_report_cpu(node->homes, cpu_thread_time_ns());
+}
+
 void usage_measure(struct usage *u, const struct node *node)
 {
     measure_space(u, node);
+    measure_load(u, node);
 }

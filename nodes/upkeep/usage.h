@@ -7,6 +7,8 @@
 /* Starts zeroed. */
 struct usage {
     bool is_full;
+    uint64_t sampled_ns;                    /* of the load */
+    int64_t offsets[CONFIG_PARTITIONS_MAX]; /* summed over a partition's views; 0: not counted */
 };
 
 /* The free bytes below which a disk counts as too full for video. Pure. */

@@ -20,6 +20,7 @@ add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
 add_test(NAME sim_idle COMMAND sim --seeds 1..4 --idle)
 add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)
+add_test(NAME sim_homes_busy COMMAND sim --seed 1 --fronts 12 --busy)
 add_test(NAME sim_same_seed_same_trace COMMAND sim --seeds 41..42 --twice)
 
 # The simulator must find every fault that is switched on. The first violation ends the test, so

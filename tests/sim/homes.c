@@ -1,5 +1,5 @@
 /* Front nodes in four zones join three real brokers. Then one zone loses power, and the controller
- * with it.
+ * with it. With --busy, the partitions get Zipf loads instead, and the controller crashes once.
  *
  * A zone is one simulated machine. Each of its front nodes sends its own reports, but they share a
  * connection and a copy of the table. */
@@ -10,6 +10,7 @@
 
 #include "light_front.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/homes/assign.h"
 #include "sim.h"
 
 #define NODES       3
@@ -221,6 +222,71 @@ static void count_moves(const struct home_partition *before, unsigned *ret_lost,
     }
 }
 
+/* --- Busy nodes --- */
+
+#define HOTTEST_PERMILLE 650
+#define OLD_EVERY        7
+#define CRASH_AT_S       200
+#define QUIET_FROM_S     2100 /* after the new controller's dwell time, and some moves */
+#define END_S            2500
+
+static uint32_t cpu_permille[CONFIG_PARTITIONS_MAX];
+
+static void start_loads(void)
+{
+    for (uint32_t i = 0; i < n_partitions; i++) {
+        uint32_t other = (uint32_t)sim_below(i + 1);
+        cpu_permille[i] = cpu_permille[other];
+        cpu_permille[other] = HOTTEST_PERMILLE / (i + 1);
+    }
+    for (struct zone *z = zones; z < zones + ZONES; z++) {
+        z->shared.cpu_permille = cpu_permille;
+        for (struct front *front = z->fronts; front < z->fronts + z->n_fronts; front++) {
+            front->light.is_old = front->light.self.front.node.id % OLD_EVERY == 0;
+        }
+    }
+}
+
+/* The sum of what the nodes that report their load have beyond the limit. */
+static uint32_t excess_permille(void)
+{
+    uint32_t sum = 0;
+    for (uint32_t id = LIGHT_FIRST_ID; id < LIGHT_FIRST_ID + sim.options.fronts; id++) {
+        uint32_t load = light_cpu_permille(&zones[ZONES - 1].shared, id);
+        sum += id % OLD_EVERY != 0 ? load - MIN(load, ASSIGN_BUSY_PERMILLE) : 0;
+    }
+    return sum;
+}
+
+static void run_busy(struct census *census)
+{
+    const struct home_table *table = zones[ZONES - 1].shared.table;
+    const uint64_t first_version = table->version;
+    uint64_t version = first_version;
+    start_loads();
+    const uint32_t excess = excess_permille();
+    for (unsigned second = 0; second < END_S && sim.violation == 0; second++) {
+        uint64_t end_ns = sim.now_ns + SIM_S;
+        while (sim.now_ns < end_ns && sim_step()) {}
+        if (second == CRASH_AT_S && find_controller() != NULL) {
+            machine_crash(find_controller(), CRASH_POWER, FOREVER_NS);
+        }
+        take_census(table, census);
+        if (census->n_short > 0) {
+            sim_violate(SIM_ORDER, "%u partitions have lost a zone", census->n_short);
+        }
+        if (table->version != version && second >= QUIET_FROM_S) {
+            sim_violate(SIM_STUCK, "homes still move after %u s", second);
+        }
+        version = table->version;
+    }
+    printf("homes: loads beyond the limit fall from %u to %u thousandths, in %u changes\n", excess,
+           excess_permille(), (unsigned)(version - first_version));
+    if (excess > 0 && excess_permille() >= excess) {
+        sim_violate(SIM_STUCK, "no busy node was relieved");
+    }
+}
+
 void homes_run(void)
 {
     static struct census census;
@@ -231,6 +297,7 @@ void homes_run(void)
     for (n_partitions = 8; n_partitions < MIN(sim.options.fronts / 2, CONFIG_PARTITIONS_MAX);) {
         n_partitions *= 2;
     }
+    n_partitions *= sim.options.busy && n_partitions < CONFIG_PARTITIONS_MAX ? 2 : 1;
     start_machines();
     double seconds = settle(&census, &most_moving);
     printf("homes: %u front nodes in %d zones have %u to %u of %u partitions after %.1f s\n",
@@ -238,6 +305,10 @@ void homes_run(void)
     struct machine *controller = find_controller();
     if (sim.violation != 0 || controller == NULL) {
         sim_violate(SIM_STUCK, "there is no controller");
+        return;
+    }
+    if (sim.options.busy) {
+        run_busy(&census);
         return;
     }
     memcpy(before, zones[ZONES - 1].shared.table->partitions, sizeof(before));

@@ -78,6 +78,36 @@ static void put_readiness(const struct light_front *front, struct bytes *out)
     }
 }
 
+static bool serves(const struct home_partition *p, uint32_t id)
+{
+    const struct home_place *place = home_partition_place(p, id);
+    return place != NULL && place->state != HOME_JOINING;
+}
+
+uint32_t light_cpu_permille(const struct light_table *shared, uint32_t id)
+{
+    uint32_t sum = 0;
+    for (uint32_t i = 0; i < shared->table->n_partitions; i++) {
+        sum += serves(&shared->table->partitions[i], id) ? shared->cpu_permille[i] : 0;
+    }
+    return sum;
+}
+
+static void put_usage(const struct light_front *front, struct bytes *out)
+{
+    const struct light_table *shared = front->shared;
+    uint32_t id = front->self.front.node.id;
+    const struct home_usage usage = {
+        .spare_mib = UINT32_MAX, .has_cpu = true, .cpu_permille = light_cpu_permille(shared, id)};
+    home_usage_put(&usage, out);
+    for (uint32_t i = 0; i < shared->table->n_partitions; i++) {
+        if (serves(&shared->table->partitions[i], id)) {
+            const struct home_partition_usage part = {.cpu_permille = shared->cpu_permille[i]};
+            home_partition_usage_put(i, &part, out);
+        }
+    }
+}
+
 void light_front_report(struct light_front *front, struct broker_link *link)
 {
     Weir__ClusterDescribe head = WEIR__CLUSTER_DESCRIBE__INIT;
@@ -96,6 +126,9 @@ void light_front_report(struct light_front *front, struct broker_link *link)
     bytes_init(&body, REPORT_BYTES_MAX);
     message_pack(&body, &m.base);
     put_readiness(front, &body);
+    if (front->shared->cpu_permille != NULL && !front->is_old) {
+        put_usage(front, &body);
+    }
     front->request.data = front;
     (void)broker_link_request(link, BROKER_CLUSTER_DESCRIBE, &head.base, body.data, body.len,
                               BROKER_CLUSTER, &front->request, on_reply);

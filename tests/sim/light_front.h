@@ -20,6 +20,7 @@ struct light_received {
 struct light_table {
     struct env *env;
     struct home_table *table;
+    const uint32_t *cpu_permille; /* of each partition, at each of its homes; NULL: none */
     uint64_t epochs[HOME_INDEXES_MAX], epoch_ns[HOME_INDEXES_MAX];
     /* Most nodes get the same replies. Each is decoded once. */
     struct light_reply {
@@ -33,11 +34,14 @@ struct light_front {
     struct light_table *shared;
     struct light_received *received;
     struct home_front self;
+    bool is_old; /* it reports no usage, as 0.3 */
     struct broker_request request;
 };
 
 /* Sets `self`. Numbers start at 0, and take the zones in turn. */
 void light_front_describe(struct light_front *front, unsigned number);
+/* The sum over the partitions that the node serves. */
+uint32_t light_cpu_permille(const struct light_table *shared, uint32_t id);
 /* Nothing happens while its last report is unanswered. Invalid replies abort the program. */
 void light_front_report(struct light_front *front, struct broker_link *link);
 

@@ -190,6 +190,9 @@ static void say_options(const struct sim_options *o)
     if (o->clone) {
         printf(" --clone");
     }
+    if (o->busy) {
+        printf(" --busy");
+    }
     if (o->fronts != 0) {
         printf(" --fronts %u", o->fronts);
     }
@@ -279,6 +282,7 @@ static void usage(void)
                     "  --idle           partitions are often idle, as in every eighth seed\n"
                     "  --clone          a second process starts from a copy of a node's disk\n"
                     "  --fronts N       N front nodes, 8 to 4096, lose one of four zones\n"
+                    "  --busy           with --fronts: they get unequal loads instead\n"
                     "  --trouble S      simulated seconds with faults; default: by seed\n"
                     "  --without BITS   disable faults (enum sim_fault in tests/sim/sim.h)\n"
                     "  --twice          run every seed twice and compare the traces\n"
@@ -388,6 +392,9 @@ static void take_option(struct options *o, int c)
     case 'c':
         o->run.clone = true;
         break;
+    case 'U':
+        o->run.busy = true;
+        break;
     case 'H':
         o->run.fronts = (unsigned)whole_number(optarg);
         if (o->run.fronts < 8 || o->run.fronts > 4096) {
@@ -432,6 +439,7 @@ static void parse(int argc, char **argv, struct options *o)
         {"idle", no_argument, NULL, 'I'},
         {"clone", no_argument, NULL, 'c'},
         {"fronts", required_argument, NULL, 'H'},
+        {"busy", no_argument, NULL, 'U'},
         {"trouble", required_argument, NULL, 't'},
         {"without", required_argument, NULL, 'w'},
         {"twice", no_argument, NULL, '2'},

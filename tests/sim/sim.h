@@ -160,6 +160,7 @@ struct sim_options {
     bool trim;
     bool idle;       /* partitions are often left alone; also in every eighth seed */
     unsigned fronts; /* not 0: the run of homes.c, with so many front nodes */
+    bool busy;       /* in that run, they get unequal loads */
     bool verbose;
 };
 

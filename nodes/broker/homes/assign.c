@@ -21,6 +21,8 @@ struct planned_node {
     bool is_freeing_space; /* it leaves a partition, or hands its media over */
     uint64_t media_mib;    /* of the partitions that it serves or joins */
     uint64_t arriving_mib; /* of those that it joins */
+    int64_t cpu_permille;  /* as expected after the running moves */
+    bool is_steady, is_busy;
 };
 
 /* How much a move may ask of the new home's disk. */
@@ -35,6 +37,7 @@ struct plan {
     uint32_t n_partitions;
     struct home_partition partitions[HOME_INDEXES_MAX];
     uint32_t media_mib[HOME_INDEXES_MAX];       /* the most that one home has reported */
+    uint32_t cpu_permille[HOME_INDEXES_MAX];    /* the same */
     struct planned_node nodes[HOMES_NODES_MAX]; /* by slot */
     struct planned_node unknown;
     struct planned_node *candidates[HOMES_NODES_MAX]; /* allowed and up */
@@ -83,6 +86,10 @@ static void count_place(struct plan *plan, const struct home_partition *p,
     if (place->state == HOME_JOINING) {
         node->joins += (unsigned)sign;
         node->arriving_mib += (uint64_t)((int64_t)plan->media_mib[p->index] * sign);
+        node->cpu_permille += (int64_t)plan->cpu_permille[p->index] * sign;
+    }
+    if (place->state != HOME_SERVING) {
+        node->is_steady = false;
     }
     if (place->state == HOME_LEAVING && p->index < plan->n_partitions) {
         node->is_freeing_space = true;
@@ -151,6 +158,13 @@ static bool has_room(const struct plan *plan, const struct home_partition *p,
     return !node->usage.is_known || (!node->usage.is_full && node->usage.spare_mib >= needed_mib);
 }
 
+static bool becomes_busy(const struct plan *plan, const struct home_partition *p,
+                         const struct planned_node *node)
+{
+    return node->usage.has_cpu &&
+           node->cpu_permille + plan->cpu_permille[p->index] > ASSIGN_CALM_PERMILLE;
+}
+
 /* The best further home, in place of `former_id` (0: none). NULL: there is no other node. */
 static struct planned_node *choose(struct plan *plan, const struct home_partition *p,
                                    uint32_t former_id, enum urgency urgency)
@@ -173,6 +187,7 @@ static struct planned_node *choose(struct plan *plan, const struct home_partitio
         uint32_t spread = (node->id * 2654435761U ^ p->index * 2246822519U) * 3266489917U >> 16;
         uint64_t cost = (uint64_t)node->usage.is_full << 56 |
                         (uint64_t)zones_count(&zones, node->zone) << 49 | (uint64_t)is_tight << 48 |
+                        (uint64_t)becomes_busy(plan, p, node) << 46 |
                         (uint64_t)(place == NULL) << 47 | (uint64_t)node->load << 32 |
                         (uint64_t)node->joins << 16 | spread;
         if (cost < best_cost) {
@@ -386,7 +401,7 @@ static void leave_full_disks(struct plan *plan, struct home_partition *p)
     }
 }
 
-/* --- Zones and load --- */
+/* --- Zones and numbers of partitions --- */
 
 static bool is_at_rest(struct plan *plan, const struct home_partition *p)
 {
@@ -396,6 +411,13 @@ static bool is_at_rest(struct plan *plan, const struct home_partition *p)
         }
     }
     return !home_partition_moves(p);
+}
+
+/* The move lowers the higher of the two loads, and the move back would not. */
+static bool is_gain(const struct planned_node *from, const struct planned_node *to,
+                    uint32_t cpu_permille)
+{
+    return to->cpu_permille + cpu_permille + ASSIGN_GAIN_PERMILLE <= from->cpu_permille;
 }
 
 /* True: another node would be better, though the move may have to wait. */
@@ -408,7 +430,9 @@ static bool improve(struct plan *plan, struct home_partition *p, const struct pl
     }
     unsigned shared_before = zones_count(&zones, from->zone);
     unsigned shared_after = zones_count(&zones, to->zone);
-    bool is_more_even = p->index < plan->n_partitions && from->load > to->load + 1;
+    bool is_more_even = p->index < plan->n_partitions && from->load > to->load + 1 &&
+                        (!becomes_busy(plan, p, to) ||
+                         (from->usage.has_cpu && is_gain(from, to, plan->cpu_permille[p->index])));
     if (shared_after > shared_before || (shared_after == shared_before && !is_more_even)) {
         return false;
     }
@@ -484,6 +508,81 @@ static void balance(struct plan *plan, bool was_moving)
     }
 }
 
+/* --- Busy nodes --- */
+
+struct relief {
+    struct home_partition *partition; /* NULL: no move helps */
+    struct planned_node *to;
+    int64_t peak_permille; /* the higher of the two loads after the move */
+};
+
+static void consider_relief(struct plan *plan, struct home_partition *p,
+                            const struct planned_node *from, struct relief *best)
+{
+    const struct zones zones = zones_without(plan, p, from->id);
+    uint32_t moved = plan->cpu_permille[p->index];
+    for (unsigned i = 0; i < plan->n_candidates; i++) {
+        struct planned_node *to = plan->candidates[i];
+        if (!to->is_steady || home_partition_place(p, to->id) != NULL || !has_room(plan, p, to) ||
+            !is_gain(from, to, moved) ||
+            zones_count(&zones, to->zone) > zones_count(&zones, from->zone)) {
+            continue;
+        }
+        int64_t peak = MAX(from->cpu_permille - moved, to->cpu_permille + moved);
+        if (best->partition == NULL || peak < best->peak_permille ||
+            (peak == best->peak_permille && to->cpu_permille < best->to->cpu_permille)) {
+            *best = (struct relief){p, to, peak};
+        }
+    }
+}
+
+static struct relief find_relief(struct plan *plan, const struct planned_node *from)
+{
+    struct relief best = {.partition = NULL};
+    for (uint32_t i = 0; i < plan->n_partitions; i++) {
+        struct home_partition *p = &plan->partitions[i];
+        if (home_partition_place(p, from->id) != NULL &&
+            plan->input->usage->partitions[i].has_dwelt &&
+            plan->cpu_permille[i] >= ASSIGN_PART_PERMILLE && is_at_rest(plan, p)) {
+            consider_relief(plan, p, from, &best);
+        }
+    }
+    return best;
+}
+
+/* NULL: none is left. */
+static struct planned_node *take_busiest(struct plan *plan)
+{
+    struct planned_node *busiest = NULL;
+    for (unsigned i = 0; i < plan->n_candidates; i++) {
+        struct planned_node *node = plan->candidates[i];
+        if (node->is_busy && node->is_steady &&
+            (busiest == NULL || node->cpu_permille > busiest->cpu_permille)) {
+            busiest = node;
+        }
+    }
+    if (busiest != NULL) {
+        busiest->is_busy = false;
+    }
+    return busiest;
+}
+
+/* `n_running`: moves of any kind. */
+static void relieve_busy_nodes(struct plan *plan, unsigned n_running)
+{
+    while (plan->moves_left > 0 && n_running * ASSIGN_NODES_PER_LOAD_MOVE < plan->n_candidates) {
+        const struct planned_node *from = take_busiest(plan);
+        if (from == NULL) {
+            return;
+        }
+        const struct relief relief = find_relief(plan, from);
+        if (relief.partition != NULL && add_home(plan, relief.partition, relief.to)) {
+            set_place(plan, relief.partition, from->id, HOME_LEAVING);
+            n_running++;
+        }
+    }
+}
+
 /* --- Plans --- */
 
 static void take_nodes(struct plan *plan)
@@ -505,6 +604,9 @@ static void take_nodes(struct plan *plan)
                                   .is_allowed = front->may_be_home && front->state == FRONT_ACTIVE};
         const struct node_usage *usage = &plan->input->usage->nodes[slot];
         node->usage = usage->reported;
+        node->cpu_permille = usage->reported.cpu_permille;
+        node->is_steady = usage->reported.has_cpu && usage->is_steady;
+        node->is_busy = usage->is_busy;
         /* With an older table, it may not know yet that it has left a partition. */
         node->is_freeing_space = usage->keeps_media || usage->version < table->version;
         plan->n_staying += stays(node);
@@ -518,12 +620,14 @@ static void take_nodes(struct plan *plan)
     plan->n_zones = zones.n;
 }
 
-static uint32_t most_media_mib(const struct partition_usage *usage, const struct home_partition *p)
+static struct home_partition_usage most_usage(const struct partition_usage *usage,
+                                              const struct home_partition *p)
 {
-    uint32_t most = 0;
+    struct home_partition_usage most = {0};
     for (const struct place_usage *at = usage->of; at < usage->of + HOME_PLACES_MAX; at++) {
         if (home_partition_place(p, at->id) != NULL) {
-            most = MAX(most, at->usage.media_mib);
+            most.media_mib = MAX(most.media_mib, at->usage.media_mib);
+            most.cpu_permille = MAX(most.cpu_permille, at->usage.cpu_permille);
         }
     }
     return most;
@@ -544,7 +648,9 @@ static struct plan *plan_new(const struct assign_input *input, uint32_t n_partit
         *p = input->table->partitions[i];
         p->index = i;
         p->n_partitions = n_partitions;
-        plan->media_mib[i] = most_media_mib(&input->usage->partitions[i], p);
+        const struct home_partition_usage most = most_usage(&input->usage->partitions[i], p);
+        plan->media_mib[i] = most.media_mib;
+        plan->cpu_permille[i] = most.cpu_permille;
         for (unsigned k = 0; k < p->n_places; k++) {
             count_place(plan, p, &p->places[k], 1);
         }
@@ -599,6 +705,7 @@ int assign_next(const struct assign_input *input, struct assignment *ret)
     if (plan == NULL) {
         return WEIR_ENOMEM;
     }
+    unsigned moves_max = plan->moves_left;
     struct home_partition *end = plan->partitions + plan->n_partitions + 1;
     for (struct home_partition *p = plan->partitions; p < end; p++) {
         if (home_partition_moves(p)) {
@@ -618,6 +725,7 @@ int assign_next(const struct assign_input *input, struct assignment *ret)
             spread_zones(plan, p);
         }
     }
+    relieve_busy_nodes(plan, moves_max - plan->moves_left);
     balance(plan, n_copying > 0);
     plan_finish(plan, ret);
     return 0;

@@ -29,6 +29,20 @@ struct front_pending {
     struct home_usage usage;
 };
 
+#define FRONTS_STEADY_NS UINT64_C(300000000000) /* until a load counts */
+#define FRONTS_DWELL_NS  UINT64_C(900000000000) /* until a partition moves for load again */
+
+/* When this controller has last seen something, or else when it began. */
+struct usage_times {
+    struct node_times {
+        uint64_t calm_ns;    /* a load below ASSIGN_BUSY_PERMILLE */
+        uint64_t changed_ns; /* a move of its partitions, or no load */
+    } nodes[HOMES_NODES_MAX];
+    struct partition_times {
+        uint64_t version, changed_ns;
+    } partitions[CONFIG_PARTITIONS_MAX];
+};
+
 struct fronts {
     struct controller *controller;
     const struct cluster *cluster;
@@ -41,6 +55,7 @@ struct fronts {
     enum front_health health[HOMES_NODES_MAX];
     struct home_readiness readiness[HOME_INDEXES_MAX];
     struct assign_usage usage;
+    struct usage_times times;
     uint64_t weighed_ns;            /* when changing figures last caused a plan */
     uint32_t down[HOMES_NODES_MAX]; /* ids */
     uint32_t n_down, down_checksum;

@@ -1,5 +1,8 @@
 /* What front nodes report about their resources. It is in no record: a node gets no partition from
- * a new controller before it has reported to it. */
+ * a new controller before it has reported to it. All waiting times start again there, so an
+ * election delays moves for load, and never hastens them. */
+#include <sys/param.h>
+
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/broker/homes/priv.h"
@@ -39,7 +42,10 @@ static void take_partitions(struct fronts *f, uint32_t id, const Weir__HomesRequ
         }
         struct place_usage *at = entry_of(f, reported->index, id);
         if (at != NULL) {
-            *at = (struct place_usage){.id = id, .usage.media_mib = reported->media_mib};
+            *at =
+                (struct place_usage){.id = id,
+                                     .usage = {.media_mib = reported->media_mib,
+                                               .cpu_permille = MIN(reported->cpu_permille, 1000)}};
         }
     }
 }
@@ -91,6 +97,41 @@ uint32_t fronts_list_without_space(const struct fronts *f, uint32_t ret_indexes[
     return n;
 }
 
+static void note_moves(struct fronts *f, uint64_t now_ns)
+{
+    const struct home_table *table = f->cluster->homes;
+    for (uint32_t i = 0; i < table->n_partitions; i++) {
+        const struct home_partition *p = &table->partitions[i];
+        struct partition_times *times = &f->times.partitions[i];
+        if (times->version != p->version) {
+            *times = (struct partition_times){.version = p->version, .changed_ns = now_ns};
+        }
+        f->usage.partitions[i].has_dwelt = now_ns >= times->changed_ns + FRONTS_DWELL_NS;
+        for (unsigned k = 0; k < p->n_places; k++) {
+            const struct home_front *front = home_table_front(table, p->places[k].id);
+            if (front != NULL && p->places[k].state != HOME_SERVING) {
+                f->times.nodes[front->slot].changed_ns = now_ns;
+            }
+        }
+    }
+}
+
+static void judge_loads(struct fronts *f, uint64_t now_ns)
+{
+    for (uint32_t slot = 0; slot < f->cluster->homes->n_slots; slot++) {
+        struct node_usage *node = &f->usage.nodes[slot];
+        struct node_times *times = &f->times.nodes[slot];
+        if (times->changed_ns == 0 || !node->reported.has_cpu || f->health[slot] != FRONT_UP) {
+            *times = (struct node_times){.calm_ns = now_ns, .changed_ns = now_ns};
+        }
+        if (node->reported.cpu_permille < ASSIGN_BUSY_PERMILLE) {
+            times->calm_ns = now_ns;
+        }
+        node->is_steady = now_ns >= times->changed_ns + FRONTS_STEADY_NS;
+        node->is_busy = now_ns >= times->calm_ns + FRONTS_STEADY_NS;
+    }
+}
+
 void fronts_weigh_usage(struct fronts *f, uint64_t now_ns)
 {
     uint32_t indexes[HOME_INDEXES_MAX];
@@ -100,6 +141,8 @@ void fronts_weigh_usage(struct fronts *f, uint64_t now_ns)
         f->planned_version = 0;
     }
     if (f->planned_version != f->cluster->homes->version) {
+        note_moves(f, now_ns);
+        judge_loads(f, now_ns);
         metric_set(without_space_gauge, fronts_list_without_space(f, indexes));
     }
 }

@@ -10,6 +10,7 @@
 #include "nodes/common/homes/in_node.h"
 #include "nodes/common/homes/serving.h"
 #include "nodes/common/relays/relays.h"
+#include "nodes/homes/usage.h"
 #include "nodes/upstream/confirmation.h"
 #include "nodes/upstream/to_homes.h"
 
@@ -153,9 +154,9 @@ static bool waits_for_views(const struct node *node, struct http_exchange *ex)
 
 /* The cache needs a confirmation. Without one, each viewer of a former home would be forwarded
  * singly, and a crowd would exceed the limit of such requests. */
-static void prepare_to_leave(const struct node *node, const char *channel)
+static void prepare_to_leave(const struct node *node, uint32_t partition)
 {
-    if (homes_state(node->homes, homes_partition(node->homes, channel)) == HOME_LEAVING) {
+    if (homes_state(node->homes, partition) == HOME_LEAVING) {
         (void)relays_node_is_current(node->relays);
     }
 }
@@ -163,7 +164,9 @@ static void prepare_to_leave(const struct node *node, const char *channel)
 bool home_forward_channel(const struct node *node, struct http_exchange *ex, const char *channel)
 {
     if (node_serves_channel(node, channel)) {
-        prepare_to_leave(node, channel);
+        uint32_t partition = homes_partition(node->homes, channel);
+        homes_count_work(node->homes, partition, 1);
+        prepare_to_leave(node, partition);
         return waits_for_views(node, ex);
     }
     if (!name_valid(channel)) {
@@ -183,6 +186,7 @@ void home_forward_to_other(const struct node *node, struct http_exchange *ex, ui
 bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition)
 {
     if (homes_serves(node->homes, partition)) {
+        homes_count_work(node->homes, partition, 1);
         return waits_for_views(node, ex);
     }
     home_forward_to_other(node, ex, partition);

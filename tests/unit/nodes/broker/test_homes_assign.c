@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "nodes/broker/homes/assign.h"
+#include "nodes/homes/meter.h"
 
 #define VIEWS (1U << HOME_VIEWS)
 #define BOTH  (VIEWS | 1U << HOME_MEDIA)
@@ -434,6 +435,165 @@ static void full_cluster__moves_nothing(void **state)
     assert_int_equal(count_without_space(), 8);
 }
 
+/* --- Load --- */
+
+static uint32_t cpu_of_partition[64];
+static unsigned silent_every; /* each such node reports no load; 0: all do */
+
+static uint32_t cpu_of_node(uint32_t id)
+{
+    uint32_t sum = 0;
+    for (uint32_t i = 0; i < table->n_partitions; i++) {
+        const struct home_place *place = home_partition_place(&table->partitions[i], id);
+        sum += place != NULL && place->state != HOME_JOINING ? cpu_of_partition[i] : 0;
+    }
+    return sum;
+}
+
+static bool is_silent(uint32_t id)
+{
+    return silent_every != 0 && id % silent_every == 0;
+}
+
+/* As if all waiting times had passed, so that only the loads can end the moves. */
+static void report_loads(void)
+{
+    for (uint32_t id = 1; id <= table->n_slots; id++) {
+        uint32_t cpu = cpu_of_node(id);
+        usage.nodes[id - 1] = (struct node_usage){
+            .reported = {.has_cpu = !is_silent(id), .cpu_permille = is_silent(id) ? 0 : cpu},
+            .is_steady = true,
+            .is_busy = cpu >= ASSIGN_BUSY_PERMILLE};
+    }
+    for (uint32_t i = 0; i < table->n_partitions; i++) {
+        usage.partitions[i].has_dwelt = true;
+        for (unsigned k = 0; k < table->partitions[i].n_places; k++) {
+            usage.partitions[i].of[k] = (struct place_usage){table->partitions[i].places[k].id,
+                                                             {.cpu_permille = cpu_of_partition[i]}};
+        }
+    }
+}
+
+static void settle_loads(void)
+{
+    report_loads();
+    for (unsigned i = 0; step(BOTH); i++) {
+        assert_true(i < 200);
+        report_loads();
+    }
+}
+
+/* The partition of rank k has 1/k of the first one's load. */
+static void set_zipf_loads(uint32_t seed, uint32_t first_permille)
+{
+    uint64_t random = seed;
+    for (uint32_t i = 0; i < table->n_partitions; i++) {
+        random = random * 6364136223846793005U + 1442695040888963407U;
+        uint32_t other = (uint32_t)(random >> 33) % (i + 1);
+        cpu_of_partition[i] = cpu_of_partition[other];
+        cpu_of_partition[other] = first_permille / (i + 1);
+    }
+}
+
+static uint32_t highest_cpu(void)
+{
+    uint32_t most = 0;
+    for (uint32_t id = 1; id <= table->n_slots; id++) {
+        most = cpu_of_node(id) > most ? cpu_of_node(id) : most;
+    }
+    return most;
+}
+
+static void zipf_loads__settle_below_the_limit_in_three_zones(void **state)
+{
+    unsigned n_relieved = 0;
+    silent_every = 0;
+    for (uint32_t seed = 1; seed <= 40; seed++) {
+        assert_int_equal(teardown(state) + setup(state), 0);
+        add_nodes(24, 3);
+        divide(64);
+        set_zipf_loads(seed, 500);
+        bool was_busy = highest_cpu() >= ASSIGN_BUSY_PERMILLE;
+        settle_loads();
+        assert_in_three_zones();
+        assert_in_range(highest_cpu(), 500, ASSIGN_BUSY_PERMILLE - 1);
+        assert_in_range(n_joined, was_busy, was_busy ? 24 : 0);
+        n_relieved += was_busy;
+    }
+    assert_true(n_relieved >= 5);
+}
+
+static void hot_partition__stays_while_the_others_leave_its_homes(void **state)
+{
+    (void)state;
+    silent_every = 0;
+    add_nodes(12, 3);
+    divide(16);
+    const struct home_partition hot = table->partitions[0];
+    for (uint32_t i = 0; i < 16; i++) {
+        cpu_of_partition[i] = i == 0 ? 800 : 40;
+    }
+    settle_loads();
+    assert_int_equal(table->partitions[0].epoch, hot.epoch);
+    assert_int_equal(highest_cpu(), 800);
+    assert_int_equal(n_joined, 9);
+    assert_in_three_zones();
+}
+
+static void load_moves__wait_for_the_dwell_time_and_for_each_other(void **state)
+{
+    (void)state;
+    silent_every = 0;
+    add_nodes(12, 3);
+    divide(16);
+    for (uint32_t i = 0; i < 16; i++) {
+        cpu_of_partition[i] = i == 0 ? 800 : 40;
+    }
+    report_loads();
+    for (uint32_t i = 0; i < 16; i++) {
+        usage.partitions[i].has_dwelt = false;
+    }
+    assert_false(step(BOTH));
+    report_loads();
+    settle(VIEWS);
+    assert_int_equal(count(0, HOME_JOINING), 1);
+}
+
+static void nodes_without_a_load__neither_give_nor_get_for_load(void **state)
+{
+    (void)state;
+    add_nodes(6, 3);
+    divide(4);
+    for (uint32_t i = 0; i < 4; i++) {
+        cpu_of_partition[i] = home_partition_place(&table->partitions[i], 1) != NULL ? 400 : 0;
+    }
+    silent_every = 1;
+    settle_loads();
+    assert_int_equal(n_joined, 0);
+    silent_every = 4; /* the only other node in the zone of node 1 */
+    settle_loads();
+    assert_int_equal(cpu_of_node(1), 800);
+    silent_every = 0;
+    settle_loads();
+    assert_int_equal(cpu_of_node(1), 400);
+}
+
+static void meter__averages_and_divides_the_load(void **state)
+{
+    static struct meter meter;
+    (void)state;
+    for (uint64_t second = 1; second <= 600; second++) {
+        meter.work[0] += 30;
+        meter.work[2] += 10;
+        meter_sample(&meter, second * 1000000000, second * 800000000, 3);
+        assert_true(second > 30 || meter_permille(&meter) < 400);
+    }
+    assert_in_range(meter_permille(&meter), 795, 800);
+    assert_in_range(meter_partition_permille(&meter, 0), 595, 600);
+    assert_int_equal(meter_partition_permille(&meter, 1), 0);
+    assert_in_range(meter_partition_permille(&meter, 2), 195, 200);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -458,6 +618,11 @@ int main(void)
         TEST(joining_home__is_replaced_when_it_fills),
         TEST(full_node__gets_only_a_partition_without_any_home),
         TEST(full_cluster__moves_nothing),
+        TEST(zipf_loads__settle_below_the_limit_in_three_zones),
+        TEST(hot_partition__stays_while_the_others_leave_its_homes),
+        TEST(load_moves__wait_for_the_dwell_time_and_for_each_other),
+        TEST(nodes_without_a_load__neither_give_nor_get_for_load),
+        TEST(meter__averages_and_divides_the_load),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

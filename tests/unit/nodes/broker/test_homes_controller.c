@@ -26,8 +26,9 @@ static struct config config;
 static struct broker broker;
 static struct conn conn;
 static struct cluster *const cluster = &broker.cluster_view.cluster;
-static unsigned too_old; /* a bit for each member */
-static unsigned full;    /* a bit for each node */
+static unsigned too_old;        /* a bit for each member */
+static unsigned full;           /* a bit for each node */
+static uint32_t first_permille; /* the load of node 1; 0: no node reports one */
 
 int __wrap_controller_write_homes(struct controller *k, const struct home_records *records);
 int __wrap_controller_write_homes(struct controller *k, const struct home_records *records)
@@ -90,6 +91,7 @@ static int setup(void **state)
     list_push_back(&broker.conns, &conn.link);
     too_old = 0;
     full = 0;
+    first_permille = 0;
     fault_env_advance(broker.env, 100000000);
     return 0;
 }
@@ -145,6 +147,15 @@ static struct answer take_answer(void)
     return answer;
 }
 
+static void put_load(uint32_t id, struct bytes *body)
+{
+    const struct home_usage usage = {.has_cpu = true, .cpu_permille = id == 1 ? first_permille : 0};
+    home_usage_put(&usage, body);
+    for (uint32_t i = 0; i < home_table_size(cluster->homes); i++) {
+        home_partition_usage_put(i, &(struct home_partition_usage){.cpu_permille = 100}, body);
+    }
+}
+
 /* `sender` NULL: a command. A node has the newest table, and is ready for all its partitions. */
 static struct answer ask(const struct home_front *sender)
 {
@@ -169,6 +180,9 @@ static struct answer ask(const struct home_front *sender)
         if (home_partition_place(&cluster->homes->partitions[i], sender->front.node.id) != NULL) {
             home_ready_put(&cluster->homes->partitions[i], (1U << HOME_DUTIES) - 1, &body);
         }
+    }
+    if (sender != NULL && first_permille > 0) {
+        put_load(sender->front.node.id, &body);
     }
     const struct frame frame = {.attachment = body.data, .attachment_len = (uint32_t)body.len};
     assert_int_equal(fronts_handle_request(broker.controller.fronts, &conn, &frame, NULL), 0);
@@ -426,6 +440,30 @@ static void full_node__gets_no_home_from_any_controller(void **state)
     assert_true(is_home(4));
 }
 
+/* --- Load --- */
+
+static void busy_node__is_relieved_only_after_the_waiting_times(void **state)
+{
+    (void)state;
+    run(30, ALL);
+    uint64_t version = cluster->homes->version;
+    unsigned had = home_table_places_of(cluster->homes, 1);
+    for (unsigned peak = 0; peak < 5; peak++) {
+        first_permille = 900;
+        run(240, ALL);
+        first_permille = 600;
+        run(20, ALL);
+    }
+    first_permille = 900;
+    elect();
+    run(880, ALL);
+    assert_int_equal(cluster->homes->version, version);
+    run(280, ALL);
+    assert_int_equal(home_table_places_of(cluster->homes, 1), had - 1);
+    run(100, ALL);
+    assert_int_equal(home_table_places_of(cluster->homes, 1), had - 2);
+}
+
 /* --- Metadata --- */
 
 static size_t push_partitions(void)
@@ -467,6 +505,7 @@ int main(void)
         TEST(silent_node__may_keep_media_unless_it_has_denied_that),
         TEST(removed_node__returns_only_if_it_asks_to),
         TEST(full_node__gets_no_home_from_any_controller),
+        TEST(busy_node__is_relieved_only_after_the_waiting_times),
         TEST(push__to_many_clients_has_only_the_changed_partitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
