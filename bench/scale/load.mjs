@@ -74,12 +74,24 @@ export class Chatters {
       if (wait > 0) await sleep(wait);
       if (!this.isWriting) break;
       const chat = this.chats[i % this.chats.length];
-      const id = nonce();
       const turn = Math.floor(i / this.chats.length);
       const room = rooms?.[(turn + (i % this.chats.length)) % rooms.length] ?? chat.room;
-      chat.say({ type: 'send', room, text: `what a great play, ${id}`, nonce: id });
-      this.sent++;
+      this.say(chat, room);
     }
+  }
+
+  /** One message for each entry of `rooms`. A user writes again when all others have. */
+  async writeOnce(perSecond, rooms) {
+    for (const [i, room] of rooms.entries()) {
+      this.say(this.chats[i % this.chats.length], room);
+      await sleep(1000 / perSecond);
+    }
+  }
+
+  say(chat, room) {
+    const id = nonce();
+    chat.say({ type: 'send', room, text: `what a great play, ${id}`, nonce: id });
+    this.sent++;
   }
 
   leave() {

@@ -4,6 +4,7 @@ import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { chatRate } from '../lib/chat_rate.mjs';
 import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
+import { measureFoldShare } from './folds.mjs';
 import { lowRate } from './low_rate.mjs';
 import { measureSearch } from './search.mjs';
 import { LOAD, measureSize } from './sizes.mjs';
@@ -59,7 +60,7 @@ const LINES = {
     await lowRate({ seconds: values.quick ? 5 : 15, other: process.env.WEIR_OTHER });
   },
   async fold_share() {
-    print('scale.fold_share', (await clusterOf(24)).foldShare, 'of the records', 3);
+    print('scale.fold_share', await measureFoldShare(effort.loadSeconds), 'of the records', 3);
   },
   async cpu_ratio() {
     const [few, many] = [await clusterOf(6), await clusterOf(24)];

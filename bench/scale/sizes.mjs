@@ -2,8 +2,7 @@
 import { join } from 'node:path';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { allNodes } from '../../tests/e2e/lib/homes.mjs';
-import { samplesOf } from '../../tests/e2e/lib/metrics.mjs';
-import { film, print, range, sum } from '../lib/run.mjs';
+import { film, print, range } from '../lib/run.mjs';
 import {
   Chatters,
   randomNumbers,
@@ -18,22 +17,6 @@ import { cpuOfNodes, evenChannels, LOG_NODES, movesEnded, totalCpu, withSite } f
 export const LOAD = { streams: 8, viewersEach: 100, chattersEach: 10, messagesPerS: 16 };
 const FILM = ['320x180', 30, '300k'];
 const WARM_UP_MS = 2000;
-const CHANNEL_TOPIC = /topic="(chat|lifecycle|ledger)"/;
-
-/** Records of the channels' topics: how many the log has, and how many each node has folded. */
-async function countRecords(cluster) {
-  const pages = await Promise.all(allNodes(cluster).map(samplesOf));
-  const named = (samples, name) =>
-    samples.filter(({ series }) => series.startsWith(name) && CHANNEL_TOPIC.test(series));
-  const ends = new Map();
-  for (const { series, value } of named(pages.flat(), 'weir_broker_high_watermark')) {
-    ends.set(series, Math.max(value, ends.get(series) ?? 0));
-  }
-  return {
-    logged: sum([...ends.values()], (end) => end),
-    folded: pages.map((page) => sum(named(page, 'weir_views_records_total'), (s) => s.value)),
-  };
-}
 
 /** Everybody enters at a random node, as behind a load balancer. */
 async function startLoad(cluster, channels) {
@@ -55,15 +38,8 @@ async function startLoad(cluster, channels) {
 async function underLoad(cluster, channels, seconds) {
   const audience = await startLoad(cluster, channels);
   await sleep(WARM_UP_MS);
-  const before = await countRecords(cluster);
   const { result, kbit } = await whileServed(audience, () => cpuOfNodes(cluster, seconds));
-  const after = await countRecords(cluster);
-  const folded = after.folded.map((count, i) => count - before.folded[i]);
-  return {
-    busy: totalCpu(result),
-    kbit,
-    foldShare: Math.max(...folded) / (after.logged - before.logged),
-  };
+  return { busy: totalCpu(result), kbit };
 }
 
 /** All `nodes` are front nodes, and three of them also have the log. CPU times are in ms/s. */
