@@ -18,6 +18,13 @@ uint16_t shared_port_of(int fd);
 /* A queue of connections between processes. [0] receives, [1] sends. The caller closes both. */
 int shared_ports_queue_open(int ret_fds[2], struct error *err);
 
+/* For a child that does not run. Each moves one waiting connection to the sending end of another
+ * child's queue: from a listening socket, or from the receiving end of a queue. WEIR_ENOTFOUND:
+ * none waits. WEIR_EBUSY: the queue has no room, and nothing was taken. After other errors, the
+ * connection may be closed. */
+int shared_port_pass_on(int listening_fd, int to_fd);
+int shared_ports_queue_pass_on(int receiving_fd, int to_fd);
+
 /* --- A child --- */
 
 /* From now on, env_listen with this host and the socket's port uses a duplicate of the socket.

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -180,12 +181,8 @@ static void handover_init(struct handover *h, uint16_t port)
                                 .msg_controllen = sizeof(h->control)};
 }
 
-bool shared_ports_give_away(uint16_t port, int fd)
+static bool handover_send(int queue_fd, uint16_t port, int fd)
 {
-    int queue_fd = shared.is_balancing ? shared.balancer.choose(shared.balancer.data) : -1;
-    if (queue_fd < 0) {
-        return false;
-    }
     struct handover h;
     handover_init(&h, port);
     struct cmsghdr *rights = CMSG_FIRSTHDR(&h.header);
@@ -193,7 +190,74 @@ bool shared_ports_give_away(uint16_t port, int fd)
     rights->cmsg_type = SCM_RIGHTS;
     rights->cmsg_len = CMSG_LEN(sizeof(fd));
     memcpy(CMSG_DATA(rights), &fd, sizeof(fd));
-    if (sendmsg(queue_fd, &h.header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0) {
+    return sendmsg(queue_fd, &h.header, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
+}
+
+/* False: the queue is empty. The descriptor is -1 if none was free. */
+static bool handover_receive(int queue_fd, uint16_t *ret_port, int *ret_fd)
+{
+    struct handover h;
+    handover_init(&h, 0);
+    if (recvmsg(queue_fd, &h.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0) {
+        return false;
+    }
+    const struct cmsghdr *rights = CMSG_FIRSTHDR(&h.header);
+    *ret_port = h.port;
+    *ret_fd = -1;
+    if (rights != NULL && rights->cmsg_len == CMSG_LEN(sizeof(*ret_fd))) {
+        memcpy(ret_fd, CMSG_DATA(rights), sizeof(*ret_fd));
+    }
+    return true;
+}
+
+static bool has_room(int queue_fd)
+{
+    struct pollfd queue = {.fd = queue_fd, .events = POLLOUT};
+    return poll(&queue, 1, 0) == 1 && (queue.revents & POLLOUT) != 0;
+}
+
+static int send_and_close(int queue_fd, uint16_t port, int fd)
+{
+    if (fd < 0) {
+        return WEIR_EIO;
+    }
+    bool is_sent = handover_send(queue_fd, port, fd);
+    (void)close(fd);
+    return is_sent ? 0 : WEIR_EIO;
+}
+
+int shared_port_pass_on(int listening_fd, int to_fd)
+{
+    if (!has_room(to_fd)) {
+        return WEIR_EBUSY;
+    }
+    int fd = accept4(listening_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (fd < 0) {
+        return errno == EAGAIN ? WEIR_ENOTFOUND : WEIR_EIO;
+    }
+    return send_and_close(to_fd, shared_port_of(listening_fd), fd);
+}
+
+int shared_ports_queue_pass_on(int receiving_fd, int to_fd)
+{
+    uint16_t port = 0;
+    int fd = -1;
+    if (!has_room(to_fd)) {
+        return WEIR_EBUSY;
+    }
+    if (!handover_receive(receiving_fd, &port, &fd)) {
+        return WEIR_ENOTFOUND;
+    }
+    return send_and_close(to_fd, port, fd);
+}
+
+bool shared_ports_give_away(uint16_t port, int fd)
+{
+    int queue_fd = shared.is_balancing ? shared.balancer.choose(shared.balancer.data) : -1;
+    if (queue_fd < 0) {
+        return false;
+    }
+    if (!handover_send(queue_fd, port, fd)) {
         shared.balancer.refused(shared.balancer.data);
         return false;
     }
@@ -203,17 +267,12 @@ bool shared_ports_give_away(uint16_t port, int fd)
 /* False: the queue is empty. */
 static bool receive_one(void)
 {
-    struct handover h;
+    uint16_t port = 0;
     int fd = -1;
-    handover_init(&h, 0);
-    if (recvmsg(shared.queue_fd, &h.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0) {
+    if (!handover_receive(shared.queue_fd, &port, &fd)) {
         return false;
     }
-    const struct cmsghdr *rights = CMSG_FIRSTHDR(&h.header);
-    if (rights != NULL && rights->cmsg_len == CMSG_LEN(sizeof(fd))) { /* else none was free */
-        memcpy(&fd, CMSG_DATA(rights), sizeof(fd));
-    }
-    const struct inherited *inherited = find(h.port);
+    const struct inherited *inherited = find(port);
     if (fd >= 0 && inherited != NULL && inherited->listener != NULL) {
         net_listener_adopt(inherited->listener, fd);
     } else if (fd >= 0) {

@@ -11,15 +11,20 @@ static uint64_t load_of(const struct shared *shared, unsigned row)
     return (uint64_t)shared->rows[row].n_connections + (uint64_t)MAX(n_in_transit, 0);
 }
 
-unsigned balance_choose(const struct shared *shared, unsigned row, uint64_t now_ns)
+bool balance_is_silent(const struct shared *shared, unsigned index, uint64_t now_ns)
 {
-    uint64_t own = load_of(shared, row);
-    uint64_t least = own - own / TOLERANCE;
-    unsigned chosen = row / 2;
+    int32_t row = shared->slots[index].row;
+    return row != SHARED_NO_ROW && shared->rows[row].alive_ns + SILENT_NS < now_ns;
+}
+
+/* The running process with the lowest load below `least`; else `own`. */
+static unsigned choose_other(const struct shared *shared, unsigned own, uint64_t least,
+                             uint64_t now_ns)
+{
+    unsigned chosen = own;
     for (unsigned index = 0; index < shared->n_processes; index++) {
         int32_t other = shared->slots[index].row;
-        if (index == row / 2 || other == SHARED_NO_ROW ||
-            shared->rows[other].alive_ns + SILENT_NS < now_ns) {
+        if (index == own || other == SHARED_NO_ROW || balance_is_silent(shared, index, now_ns)) {
             continue;
         }
         uint64_t load = load_of(shared, (unsigned)other);
@@ -29,4 +34,15 @@ unsigned balance_choose(const struct shared *shared, unsigned row, uint64_t now_
         }
     }
     return chosen;
+}
+
+unsigned balance_choose(const struct shared *shared, unsigned row, uint64_t now_ns)
+{
+    uint64_t own = load_of(shared, row);
+    return choose_other(shared, row / 2, own - own / TOLERANCE, now_ns);
+}
+
+unsigned balance_substitute(const struct shared *shared, unsigned index, uint64_t now_ns)
+{
+    return choose_other(shared, index, UINT64_MAX, now_ns);
 }

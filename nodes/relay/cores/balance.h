@@ -7,5 +7,9 @@
 
 /* The index that should serve a connection which the process in `row` has accepted. Pure. */
 unsigned balance_choose(const struct shared *shared, unsigned row, uint64_t now_ns);
+/* True when the process of this index has not run for a second. Pure. */
+bool balance_is_silent(const struct shared *shared, unsigned index, uint64_t now_ns);
+/* The index that should serve a connection of a silent one; `index` if no other runs. Pure. */
+unsigned balance_substitute(const struct shared *shared, unsigned index, uint64_t now_ns);
 
 #endif

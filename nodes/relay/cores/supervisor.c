@@ -11,6 +11,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/system/systemd.h"
+#include "nodes/relay/cores/rescue.h"
 #include "nodes/relay/cores/scrape.h"
 #include "nodes/relay/cores/socket_folder.h"
 #include "nodes/relay/cores/sockets.h"
@@ -57,7 +58,7 @@ struct supervisor {
     struct socket_folder folder;
     struct sockets sockets;
     struct scrape *scrape;
-    struct env_timer tick, advance;
+    struct env_timer tick, advance, rescue;
     enum phase phase;
     unsigned replacing; /* the index, in PHASE_REPLACING */
     uint32_t last_serial;
@@ -279,6 +280,13 @@ static void on_tick(struct env_timer *timer)
     }
 }
 
+static void on_rescue(struct env_timer *timer)
+{
+    struct supervisor *s = timer->data;
+    uint64_t next_us = rescue_connections(s->shared, &s->sockets, env_now_ns(s->env));
+    env_timer_start_aligned(timer, next_us, on_rescue);
+}
+
 /* The processes of a node are a relay whose cluster is that node. */
 static void configure_front(struct supervisor *s)
 {
@@ -305,7 +313,8 @@ static int open_all(struct supervisor *s, struct error *err)
         return error_set(err, WEIR_ECONFIG, "more than %d arguments; put the options into a file",
                          ARGUMENTS_MAX);
     }
-    if (env_timer_init(s->env, &s->tick) != 0 || env_timer_init(s->env, &s->advance) != 0) {
+    if (env_timer_init(s->env, &s->tick) != 0 || env_timer_init(s->env, &s->advance) != 0 ||
+        env_timer_init(s->env, &s->rescue) != 0) {
         return error_set(err, WEIR_ENOMEM, "relay.processes: out of memory");
     }
     if (readlink(OWN_PROGRAM, s->program, sizeof(s->program) - 1) < 0) {
@@ -343,6 +352,7 @@ int supervisor_new(struct env *env, const struct supervisor_options *options,
     s->options = *options;
     s->tick.data = s;
     s->advance.data = s;
+    s->rescue.data = s;
     s->restarts = metric_counter("weir_relay_process_restarts_total", "",
                                  "Serving processes that have ended or hung, and were restarted.");
     for (unsigned row = 0; row < 2 * CONFIG_PROCESSES_MAX; row++) {
@@ -370,6 +380,9 @@ const char *supervisor_token(const struct supervisor *s)
 void supervisor_start(struct supervisor *s)
 {
     env_timer_start_aligned(&s->tick, TICK_US, on_tick);
+    if (s->shared->n_processes > 1) {
+        env_timer_start(&s->rescue, 0, on_rescue);
+    }
     advance_soon(s);
 }
 
@@ -405,6 +418,7 @@ void supervisor_stop(struct supervisor *s, void (*cb)(void *data), void *data)
     s->phase = PHASE_STOPPING;
     s->stopped = cb;
     s->stopped_data = data;
+    env_timer_stop(&s->rescue);
     sockets_close(&s->sockets);
     for (unsigned row = 0; row < 2 * s->shared->n_processes; row++) {
         if (s->children[row].state != CHILD_NONE) {
@@ -421,6 +435,7 @@ void supervisor_free(struct supervisor *s)
     }
     env_timer_close(&s->tick);
     env_timer_close(&s->advance);
+    env_timer_close(&s->rescue);
     sockets_close(&s->sockets);
     scrape_free(s->scrape);
     if (s->shared != NULL) {

@@ -234,6 +234,20 @@ test('a new certificate and new processes drop no connection', async () => {
   assert.equal(headers.get('strict-transport-security'), 'max-age=86400');
 });
 
+test('the other process takes the connections of a frozen one', async (t) => {
+  const own = await Relay.start(cluster, { processes: 2 });
+  t.after(() => own.kill('SIGINT'));
+  await until('two processes', () => logged(own, 'relay_process_serving') === 2);
+  // On a busy machine the restart may come first. Then the new process is frozen.
+  const isServedBeforeRestart = async () => {
+    const frozen = pids(own)[1];
+    process.kill(frozen, 'SIGSTOP');
+    const answers = await Promise.all(Array.from({ length: 40 }, () => request(own, '/healthz')));
+    return answers.every(({ status }) => status === 200) && runs(frozen) && frozen;
+  };
+  process.kill(await until('answers while it is frozen', isServedBeforeRestart), 'SIGKILL');
+});
+
 test('a relay gets its certificate from an authority, and keeps it', async () => {
   const name = 'relay.example.test';
   const rented = await Relay.create(cluster, { processes: 2 });

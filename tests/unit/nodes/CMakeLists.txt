@@ -42,6 +42,7 @@ foreach(name eraser migrator)
   weir_two_nodes_test(${name} test_${name}.c weir_nodes_upkeep)
 endforeach()
 weir_test(relay_cores SOURCES test_relay_cores.c ${CMAKE_SOURCE_DIR}/nodes/relay/cores/balance.c
+  ${CMAKE_SOURCE_DIR}/nodes/relay/cores/rescue.c
   ${CMAKE_SOURCE_DIR}/nodes/relay/cores/metrics_sum.c DEPS nodes/upstream net config base
   PKGS jansson libuv LIBS -Wl,--wrap=env_now_ns)
 target_include_directories(test_relay_cores PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)

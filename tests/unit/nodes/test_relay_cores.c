@@ -1,15 +1,19 @@
 /* Serving processes: who gets a connection, who fetches a key, and the sum of their metrics. */
+#include <arpa/inet.h>
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/env_loop.h"
 #include "nodes/relay/cores/balance.h"
 #include "nodes/relay/cores/metrics_sum.h"
+#include "nodes/relay/cores/rescue.h"
 #include "nodes/upstream/siblings.h"
 
 #define N_PROCESSES 4
@@ -35,6 +39,61 @@ static void balance__chooses_the_least_busy_process_that_runs(void **state)
     shared.rows[0].alive_ns = NOW_NS;
     shared.slots[0].row = SHARED_NO_ROW;
     assert_int_equal(balance_choose(&shared, 2, NOW_NS), 1);
+}
+
+static bool has_input(int fd, int timeout_ms)
+{
+    struct pollfd input = {.fd = fd, .events = POLLIN};
+    return poll(&input, 1, timeout_ms) == 1;
+}
+
+/* Returns the client's socket when the connection waits in the listening one. */
+static int connect_to(int listening_fd)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons(shared_port_of(listening_fd)),
+                                        .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_true(fd >= 0);
+    assert_int_equal(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
+    assert_true(has_input(listening_fd, -1));
+    return fd;
+}
+
+static void rescue__passes_on_what_waits_for_a_silent_process(void **state)
+{
+    static struct shared shared = {.n_processes = 2};
+    static struct sockets sockets = {.n_queues = 2, .ports = {{.n = 2}}};
+    int *listening = sockets.ports[0].fds;
+    (void)state;
+    for (size_t i = 0; i < 2; i++) { /* a port for each, so that the test chooses the process */
+        assert_int_equal(shared_port_open("127.0.0.1", 0, 1, &listening[i], NULL), 0);
+        assert_int_equal(shared_ports_queue_open(sockets.queues[i], NULL), 0);
+        shared.slots[i].row = (int32_t)(2 * i);
+        shared.rows[2 * i].alive_ns = NOW_NS;
+    }
+    int client = connect_to(listening[1]);
+    uint64_t usual_us = rescue_connections(&shared, &sockets, NOW_NS);
+    (void)rescue_connections(&shared, &sockets, 2ULL * NOW_NS); /* both are silent */
+    assert_true(has_input(listening[1], 0));
+
+    shared.rows[2].alive_ns = 0;
+    assert_true(rescue_connections(&shared, &sockets, NOW_NS) < usual_us);
+    assert_false(has_input(listening[1], 0));
+    assert_true(has_input(sockets.queues[0][0], 0));
+
+    shared.rows[0].alive_ns = 0;
+    shared.rows[2].alive_ns = NOW_NS;
+    (void)rescue_connections(&shared, &sockets, NOW_NS);
+    assert_false(has_input(sockets.queues[0][0], 0));
+    assert_int_equal(shared.slots[0].n_in_transit, 0);
+    assert_int_equal(shared.slots[1].n_in_transit, 1);
+    assert_false(has_input(client, 0)); /* it is still open */
+    (void)close(client);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(
+            close(listening[i]) | close(sockets.queues[i][0]) | close(sockets.queues[i][1]), 0);
+    }
 }
 
 static void assert_sum(enum metrics_sum_kinds kinds, const char *expected)
@@ -129,6 +188,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(balance__chooses_the_least_busy_process_that_runs),
+        cmocka_unit_test(rescue__passes_on_what_waits_for_a_silent_process),
         cmocka_unit_test(metrics_sum__adds_what_can_be_added),
         cmocka_unit_test(siblings__agree_on_one_process_that_runs),
     };
