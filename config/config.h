@@ -232,7 +232,7 @@ struct config {
     /* relays: config/relay.h */
     char relay_cluster[1024], relay_token[256], relay_ca[CONFIG_PATH_MAX];
     uint32_t relay_processes, relay_cache_mib, relay_children, relay_viewers_each, relay_steering;
-    uint32_t relay_check_address;
+    uint32_t relay_check_address, relay_uplink_mbit, relay_direct_viewers_max;
     char relay_networks[4096], relay_region_header[CONFIG_NAME_MAX];
     /* logging */
     uint32_t log_level; /* 0 error .. 3 debug */

@@ -19,6 +19,8 @@ int config_processes_parse(const char *text, uint32_t *ret_n, struct error *err)
 /* The number of serving processes on this machine; 0: the command's own process serves. */
 unsigned config_processes(const struct config *config);
 
+#define CONFIG_UPLINK_MBIT_MAX 10000000
+
 /* An origin, as the address to connect to. */
 struct config_url {
     struct config_address at;

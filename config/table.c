@@ -305,6 +305,10 @@ const struct option_spec option_table[] = {
      "Nodes check the public address of each relay, and send no viewers to an unreachable one."},
     {"relay.viewers_each", OPTION_U32, AT(relay_viewers_each), 1, 1000000, "2000",
      "Viewers of a channel for which steering uses one more relay. Relays use the nodes' value."},
+    {"relay.uplink_mbit", OPTION_U32, AT(relay_uplink_mbit), 0, CONFIG_UPLINK_MBIT_MAX, "0",
+     "For `weir relay`: what its machine can send, Mbit/s. Steering weighs it. 0: unknown."},
+    {"relay.direct_viewers_max", OPTION_U32, AT(relay_direct_viewers_max), 0, 1000000, "2000",
+     "Viewers whom a node serves itself although a relay could. It sends further ones to relays."},
     {"relay.networks", OPTION_TEXT, AT(relay_networks), 0, 2000, "",
      "Regions of viewers, by network or by the value of relay.region_header: `eu = 192.0.2.0/24 "
      "DE; "

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/address.h"
 #include "base/admission.h"
 #include "base/bytes.h"
 #include "base/descriptors.h"
@@ -14,6 +15,7 @@
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "base/system/shared_ports.h"
+#include "net/http/traffic.h"
 #include "net/ws_origin.h"
 #include "net/ws_wakeup.h"
 
@@ -50,6 +52,7 @@ struct ws_conn {
     uint16_t close_code;
     uint8_t quiet; /* pings since the last input */
     bool open, closing, want_write, receiving, paused, raw;
+    bool is_local;            /* over a Unix socket */
     const char *close_reason; /* static text */
     _Alignas(16) uint8_t user[];
 };
@@ -213,6 +216,9 @@ bool ws_send_raw(struct ws_conn *c, const void *frames, size_t n)
     if (!sent) {
         conn_kill(c);
         return false;
+    }
+    if (!c->is_local) {
+        traffic_count_sent(n);
     }
     count_unsent(c, n);
     return true;
@@ -383,7 +389,9 @@ static int on_established(struct ws_server *s, struct ws_conn *c, struct lws *ws
     list_init(&c->unread);
     list_init(&c->rest);
     list_init(&c->yield);
-    if (s->close_cb != NULL || !admission_enter(&s->admission, &c->admission_entry, ws_peer(c),
+    const char *peer = ws_peer(c);
+    c->is_local = strcmp(peer, ENV_PEER_UNIX) == 0;
+    if (s->close_cb != NULL || !admission_enter(&s->admission, &c->admission_entry, peer,
                                                 (uint32_t)lws_get_socket_fd(wsi), on_evicted)) {
         return -1;
     }
@@ -679,6 +687,18 @@ void ws_server_close_all(struct ws_server *server, uint16_t code, const char *re
     LIST_FOREACH(it, &server->conns)
     {
         ws_close(list_entry(it, struct ws_conn, ping), code, reason);
+    }
+}
+
+void ws_server_each(struct ws_server *server, void (*visit)(void *data, struct ws_conn *c),
+                    void *data)
+{
+    LIST_FOREACH(it, &server->conns)
+    {
+        struct ws_conn *c = list_entry(it, struct ws_conn, ping);
+        if (!c->closing) {
+            visit(data, c);
+        }
     }
 }
 

@@ -55,6 +55,9 @@ const char *ws_note(const struct ws_conn *c);
 bool ws_server_has_room(struct ws_server *server, const char *peer);
 /* ws_close for every connection. The server accepts new ones. */
 void ws_server_close_all(struct ws_server *server, uint16_t code, const char *reason);
+/* Visits the connections that are not closing. `visit` may write to them, and call ws_close. */
+void ws_server_each(struct ws_server *server, void (*visit)(void *data, struct ws_conn *c),
+                    void *data);
 /* Open connections. */
 unsigned ws_server_count(const struct ws_server *server);
 /* NULL: these fields of a GET make a WebSocket handshake that libwebsockets accepts (RFC 6455

@@ -1,4 +1,4 @@
-/* weir relays add|list|trust|distrust|revoke */
+/* weir relays add|list|trust|distrust|drain|undrain|revoke */
 #include <stdio.h>
 
 #include "base/text/strbuf.h"
@@ -85,6 +85,21 @@ const struct cli_command *const cli_relays_commands[] = {
         .doc = "Take protected channels away from a relay.",
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
         ADMIN_REQUEST("DELETE", RELAYS "/$0/trust", .done = "relay {name} is not trusted"),
+    },
+    &(const struct cli_command){
+        .name = "drain",
+        .summary = "move the viewers of a relay to others",
+        .doc = "Send no more viewers to a relay, and move those that it has within about 30 s. It "
+               "stays drained until `weir relays undrain`.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
+        ADMIN_REQUEST("PUT", RELAYS "/$0/drain", .done = "relay {name} is draining"),
+    },
+    &(const struct cli_command){
+        .name = "undrain",
+        .summary = "let a drained relay have viewers again",
+        .doc = "Let a drained relay have viewers again.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), ADMIN_REASON),
+        ADMIN_REQUEST("DELETE", RELAYS "/$0/drain", .done = "relay {name} is not drained"),
     },
     &(const struct cli_command){
         .name = "revoke",

@@ -51,6 +51,7 @@ struct http_conn {
     bool running, paused, eof, close_after, handed_over, used;
     bool has_large_bodies;  /* it has had an aligned one */
     bool secure;            /* over TLS */
+    bool is_local;          /* over a Unix socket */
     bool proxy;             /* forwards requests of others */
     bool is_of_relay;       /* http_exempt_address has run */
     bool serves_credential; /* its last request had `credential`; with HTTP/2, any request */
@@ -245,5 +246,7 @@ void memory_hold_input(struct http_conn *c);
 void memory_release_conn(struct http_conn *c);
 /* Closes slow connections if memory is short. */
 void memory_relieve_soon(struct http_server *server);
+/* Once a tick. Tells net/http/traffic.h whose answers wait. */
+void memory_note_queues(const struct http_server *server);
 
 #endif

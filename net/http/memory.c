@@ -7,8 +7,10 @@
 #include "base/logging.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
+#include "net/http/traffic.h"
 
-#define COMPLAIN_NS 10000000000ull
+#define COMPLAIN_NS  10000000000ull
+#define QUEUED_TICKS 2 /* so at least a second */
 
 /* A slice belongs to the body that it is cut from. */
 static struct http_body *root_of(struct http_body *body)
@@ -71,11 +73,28 @@ void memory_relieve_soon(struct http_server *server)
     }
 }
 
+void memory_note_queues(const struct http_server *server)
+{
+    LIST_FOREACH(it, &server->sending)
+    {
+        const struct http_conn *c = list_entry(it, struct http_conn, sending);
+        if (server->tick - c->sending_since < QUEUED_TICKS) {
+            return;
+        }
+        if (c->stream != NULL) {
+            traffic_note_trouble(env_stream_peer(c->stream));
+        }
+    }
+}
+
 void memory_hold_reply(struct http_conn *c, struct http_reply *reply)
 {
     struct http_server *server = c->server;
     struct http_body *body = reply->body != NULL ? root_of(reply->body) : NULL;
     list_push_back(&c->replies, &reply->link);
+    if (!c->is_local) {
+        traffic_count_sent(reply->head_len + reply->len);
+    }
     if (body != NULL && body->n_sending++ == 0) {
         server->held_bytes += body->len;
     }

@@ -1,7 +1,9 @@
 /* The HTTP server: its ports, its connections, and their limits of time and number. */
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
+#include "base/address.h"
 #include "base/descriptors.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
@@ -54,6 +56,7 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
     c->server = server;
     c->stream = stream;
     c->secure = port->secure;
+    c->is_local = strcmp(env_stream_peer(stream), ENV_PEER_UNIX) == 0;
     c->proxy = proxy;
     c->wait = WAIT_NONE;
     bytes_init(&c->in, IN_MAX);
@@ -85,6 +88,7 @@ static void on_tick(struct env_timer *timer)
             conn_late(c);
         }
     }
+    memory_note_queues(server);
     memory_relieve_soon(server);
     server->ticking = any;
     if (any) {

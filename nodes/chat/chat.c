@@ -11,6 +11,7 @@
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/policy.h"
+#include "nodes/upstream/drain.h"
 
 #define PING_INTERVAL_MS 30000
 #define PATIENCE_S       10                  /* a client that reads nothing for this long is slow */
@@ -95,6 +96,8 @@ static void on_request(void *data, struct http_exchange *ex)
                                : "the subprotocol here is " IRC_PROTOCOL);
     } else if (!chat->source->serves_clients(chat)) {
         http_respond_text(ex, 503, "this relay does not reach the cluster; use another one");
+    } else if (drain_refuses_viewers(chat->node->upstream)) {
+        http_respond_text(ex, 503, "this relay is draining; use another one");
     } else if (chat->stopping || !ws_server_has_room(chat->ws, http_peer(ex))) {
         http_respond_text(ex, 503, "this node has no free chat connections; use another node");
     } else {

@@ -234,6 +234,8 @@ void conn_disconnect(struct conn *conn, uint16_t code, const char *reason);
 int conn_opened(void *data, struct ws_conn *ws, const char *protocol);
 void conn_closed(void *data, struct ws_conn *ws);
 void conn_writable(void *data, struct ws_conn *ws);
+/* On a relay that drains (nodes/upstream/drain.h). `data` is the chat. */
+void conn_leave_if_due(void *data, struct ws_conn *ws);
 /* Queues whole frames; too many unread ones end the connection. */
 void conn_send_frames(struct conn *conn, const void *frames, size_t n);
 /* Appends the text, in a frame unless the format is raw. Errors of both stick in `out`. */

@@ -9,9 +9,11 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/common/cookie.h"
 #include "nodes/common/json/out.h"
+#include "nodes/upstream/drain.h"
 
-#define REST_US      1000000
-#define ANSWER_BYTES 256 /* enough for most */
+#define REST_US       1000000
+#define CLOSE_RESTART 1012
+#define ANSWER_BYTES  256 /* enough for most */
 
 _Static_assert(sizeof(struct conn) <= 256, "what an idle connection may cost us");
 
@@ -51,7 +53,7 @@ int conn_opened(void *data, struct ws_conn *ws, const char *protocol)
     struct chat *chat = data;
     struct conn *c = ws_user(ws);
     char path[sizeof(CHAT_PATH) + 1];
-    if (!chat->source->serves_clients(chat)) {
+    if (!chat->source->serves_clients(chat) || drain_refuses_viewers(chat->node->upstream)) {
         return WEIR_EUNAVAILABLE;
     }
     conn_init(c, chat, ws);
@@ -125,6 +127,20 @@ void conn_disconnect(struct conn *c, uint16_t code, const char *reason)
         remote_close(c, code);
     } else {
         ws_close(c->ws, code, reason);
+    }
+}
+
+void conn_leave_if_due(void *data, struct ws_conn *ws)
+{
+    const struct chat *chat = data;
+    struct conn *c = ws_user(ws);
+    if (!drain_is_due(chat->node->upstream, conn_hash(c))) {
+        return;
+    }
+    if (c->irc != NULL) {
+        irc_send_away(c->irc);
+    } else {
+        ws_close(ws, CLOSE_RESTART, "this relay is draining");
     }
 }
 

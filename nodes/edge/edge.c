@@ -249,6 +249,10 @@ static void serve_hls(void *data, struct http_exchange *ex)
     } else if (path.target == EDGE_INSTANT /* it checks by itself */ ||
                !visibility_protects(&e->visibility, e->node, path.channel, path.broadcast) ||
                admit_watcher(e, ex, &path)) {
+        /* The staff's log-in would not follow. */
+        if (!visibility_hides(&e->visibility, path.channel) && steering_move(e->node, ex, &path)) {
+            return;
+        }
         if (path.target == EDGE_PLAYLIST) {
             viewers_see(e->node, path.channel, ex);
         } else if (path.target == EDGE_VOD_PLAYLIST) {

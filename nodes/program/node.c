@@ -232,7 +232,7 @@ static void on_services_stopped(void *data)
     calls_stop(&p->node);
     p->phase = NODE_STOPPING_HTTP;
     if (p->processes != NULL) {
-        supervisor_stop(p->processes, on_processes_stopped, p);
+        supervisor_stop(p->processes, SIGTERM, on_processes_stopped, p);
     } else {
         on_processes_stopped(p);
     }

@@ -50,6 +50,7 @@ static const struct cli_option options[] = {
     {"--irc", "ADDRESS", "Address to listen on for IRC", SETS("listen.irc")},
     {"--ircs", "ADDRESS", "Address to listen on for IRC with TLS", SETS("listen.ircs")},
     {"--processes", "N", "Serving processes (default: one per core)", SETS("relay.processes")},
+    {"--uplink", "MBIT", "What this machine can send, in Mbit/s", SETS("relay.uplink_mbit")},
     {"--cert", "FILE", "Certificate for viewers, with its chain (PEM)", SETS("https.cert")},
     {"--key", "FILE", "Its private key (PEM)", SETS("https.key")},
     {"--data", "DIR", "Folder for certificates (default: " CONFIG_RELAY_DATA_DEFAULT ")",
@@ -110,8 +111,8 @@ static int run_command(const struct cli_call *call)
 }
 
 const struct cli_command relay_command = {
-    .doc = "Serve the viewers of a site until SIGINT or SIGTERM. SIGHUP reloads the certificate. "
-           "SIGUSR2 replaces the serving processes.",
+    .doc = "Serve the viewers of a site until SIGINT, or until SIGTERM has moved them away. SIGHUP "
+           "reloads the certificate. SIGUSR2 replaces the serving processes.",
     .exits = "Exit status: 0 stopped by a signal, 1 failed, 2 wrong usage or configuration.",
     CLI_OPTIONS(options),
     .hint = "`weir relays` manages the relays of a site",

@@ -6,6 +6,7 @@
 #include "base/descriptors.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
+#include "net/http/traffic.h"
 #include "nodes/program/version.h"
 #include "nodes/upstream/control.h"
 
@@ -15,9 +16,19 @@ static uint64_t gauge(const char *name)
     return (uint64_t)metric_value(metric_gauge(name, "", "Open connections."));
 }
 
-static uint64_t requests(const char *labels)
+static uint64_t requests(const char *name, const char *labels)
 {
-    return (uint64_t)metric_value(metric_counter("weir_relay_requests_total", labels, "Requests."));
+    return (uint64_t)metric_value(metric_counter(name, labels, "Requests."));
+}
+
+static uint64_t hits_of(const char *name)
+{
+    return requests(name, "result=\"hit\"") + requests(name, "result=\"combined\"");
+}
+
+static uint64_t total_of(const char *name)
+{
+    return hits_of(name) + requests(name, "result=\"miss\"");
 }
 
 static uint64_t us_of(struct timeval t)
@@ -31,8 +42,8 @@ static unsigned per_cent(uint64_t n, uint64_t max)
     return max > 0 ? (unsigned)MIN(n * 100 / max, 100) : 0;
 }
 
-/* Refusals would be a later sign, and one address could cause them. A viewer whom instant mode
- * refuses takes LL-HLS, so that limit does not count. */
+/* This warns before connections are refused. A viewer whom instant mode refuses takes LL-HLS, so
+ * that limit does not count. */
 static unsigned fill_of(const struct node *node, uint64_t connections)
 {
     return MAX(per_cent(gauge("weir_chat_connections"), node->config->chat_connections_max),
@@ -45,10 +56,13 @@ static void measure(void *data, struct control_figures *ret)
     struct rusage usage = {0};
     (void)getrusage(RUSAGE_SELF, &usage);
     ret->cpu_us = us_of(usage.ru_utime) + us_of(usage.ru_stime);
-    ret->hits = requests("result=\"hit\"") + requests("result=\"combined\"");
-    ret->requests = ret->hits + requests("result=\"miss\"");
-    ret->connections = http_server_connections(node->http) + gauge("weir_chat_connections") +
-                       gauge("weir_edge_instant_viewers");
+    ret->hits = hits_of("weir_relay_requests_total");
+    ret->requests = total_of("weir_relay_requests_total");
+    ret->downstream_requests = total_of("weir_relay_downstream_requests_total");
+    ret->sent_bytes = traffic_sent_bytes();
+    ret->troubled_addresses = traffic_count_troubled(env_now_ns(node->env));
+    ret->websockets = gauge("weir_chat_connections") + gauge("weir_edge_instant_viewers");
+    ret->connections = http_server_connections(node->http) + ret->websockets;
     ret->fill = fill_of(node, ret->connections);
 }
 

@@ -19,6 +19,7 @@
 #include "nodes/relay/cores/child.h"
 #include "nodes/relay/serve.h"
 #include "nodes/relay/status.h"
+#include "nodes/upstream/drain.h"
 #include "nodes/upstream/siblings.h"
 
 /* Started in this order, and stopped in the opposite one. relay_child is the last. */
@@ -37,7 +38,7 @@ struct process {
     void *states[N_PARTS];
     struct env_timer closing;
     unsigned n_started;
-    bool stopping, down;
+    bool draining, stopping, down;
 };
 
 /* --- Stopping: the parts, their links upstream, then HTTP --- */
@@ -81,17 +82,31 @@ static void begin_stop(struct process *p)
     stop_next(p);
 }
 
+/* A retirement and a drain can overlap. */
+static void on_viewers_gone(void *data)
+{
+    struct process *p = data;
+    if (!p->stopping) {
+        begin_stop(p);
+    }
+}
+
 static void on_signal(void *data, int signum)
 {
     struct process *p = data;
-    if (p->stopping && child_is_open()) {
+    if ((p->stopping || p->draining) && child_is_open()) {
         return; /* a terminal signals all processes, and then the parent does */
     }
     if (p->stopping) {
         _exit(EXIT_FAILURE);
     }
     log_info("relay_stopping", "signal=%s", signum == SIGINT ? "INT" : "TERM");
-    begin_stop(p);
+    if (signum == SIGTERM && !p->draining &&
+        drain_before_stop(p->node.upstream, on_viewers_gone, p)) {
+        p->draining = true;
+    } else {
+        begin_stop(p);
+    }
 }
 
 static void on_hangup(void *data, int signum)
@@ -101,11 +116,6 @@ static void on_hangup(void *data, int signum)
     https_reload(p->https);
 }
 
-static void on_retired(void *data)
-{
-    begin_stop(data);
-}
-
 static void on_restart(void *data, int signum)
 {
     struct process *p = data;
@@ -113,7 +123,7 @@ static void on_restart(void *data, int signum)
     if (!child_is_open()) {
         log_warn("relay_replace_ignored", "reason=" LOG_Q, "relay.processes is none");
     } else if (!p->stopping) {
-        child_retire(on_retired, p);
+        child_retire(on_viewers_gone, p);
     }
 }
 

@@ -28,6 +28,9 @@ struct serve {
  * answered. */
 static bool count_and_steer(struct serve *s, struct http_exchange *ex, const struct edge_path *path)
 {
+    if (steering_move(s->node, ex, path)) {
+        return false;
+    }
     if (path->target == EDGE_PLAYLIST) {
         viewers_see(s->node, path->channel, ex);
     } else if (path->target == EDGE_VOD_PLAYLIST) {

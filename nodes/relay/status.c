@@ -5,6 +5,7 @@
 #include "nodes/program/metrics_page.h"
 #include "nodes/relay/cores/child.h"
 #include "nodes/upstream/control.h"
+#include "nodes/upstream/drain.h"
 #include "nodes/upstream/siblings.h"
 
 static void on_healthz(void *data, struct http_exchange *ex)
@@ -17,7 +18,9 @@ static void on_healthz(void *data, struct http_exchange *ex)
 static void on_readyz(void *data, struct http_exchange *ex)
 {
     const struct node *node = data;
-    if (upstream_is_confirmed(node->upstream)) {
+    if (drain_has_begun(node->upstream)) {
+        http_respond_text(ex, 503, "draining: this relay stops, or needs `weir relays undrain`\n");
+    } else if (upstream_is_confirmed(node->upstream)) {
         static const char ready[] = "ready\n";
         http_respond(ex, 200, "text/plain; charset=utf-8", "Cache-Control: no-store\r\n" HTTP_OPEN,
                      http_body_copy(ready, sizeof(ready) - 1));

@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "base/metrics.h"
 #include "nodes/upstream/control.h"
+#include "nodes/upstream/places.h"
 #include "nodes/upstream/sketch.h"
 
 #define CHANNELS_MAX   65536
@@ -30,8 +31,14 @@ struct relay_audience {
     uint64_t seed; /* of sketch_hash; 0: no node has answered yet */
     struct map channels;
     struct crowds crowds;
+    struct places places;
     struct list by_use; /* the least recently used first */
 };
+
+struct places *relay_audience_places(struct relay_audience *a)
+{
+    return &a->places;
+}
 
 static void channel_free(struct relay_audience *a, struct channel *ch)
 {
@@ -131,6 +138,7 @@ static void on_report_due(struct env_timer *timer)
     }
     send_report(a, channels);
     crowds_end_turn(&a->crowds);
+    places_end_turn(&a->places);
     metric_set(watching, (int64_t)persons);
     control_set_viewers(a->control, persons);
     env_timer_start(timer, AUDIENCE_REPORT_US, on_report_due);
@@ -186,6 +194,7 @@ void relay_audience_free(struct relay_audience *a)
     }
     env_timer_close(&a->timer);
     crowds_close(&a->crowds);
+    places_close(&a->places);
     MAP_FOREACH(it, &a->channels)
     {
         channel_free(a, container_of(it, struct channel, link));

@@ -15,6 +15,7 @@
 #define AUDIENCE_REPORT_US 5000000U
 
 struct control;
+struct places;
 struct relay_audience;
 struct upstream;
 /* NULL after upstream_close. */
@@ -31,5 +32,7 @@ void relay_audience_on_answer(struct relay_audience *audience, const json_t *ans
 void relay_audience_see(struct relay_audience *audience, const char *channel, struct person person);
 /* The channel's viewers in this region. The first call gives 0, and asks with the next report. */
 uint64_t relay_audience_in_region(struct relay_audience *audience, const char *channel);
+/* For a process in front of a node. */
+struct places *relay_audience_places(struct relay_audience *audience);
 
 #endif

@@ -7,14 +7,17 @@
 #include "nodes/upstream/relay_list.h"
 #include "nodes/upstream/upstream.h"
 
+struct config_url;
 struct control;
 struct control *upstream_control(const struct upstream *u);
 
-/* Of this process. The first three are totals since its start. */
+/* Of this process. The first five are totals since its start. */
 struct control_figures {
-    uint64_t cpu_us, requests, hits;
+    uint64_t cpu_us, requests, hits, downstream_requests, sent_bytes;
     uint64_t connections;
-    unsigned fill; /* per cent of the nearest limit on connections */
+    uint64_t websockets;         /* among them; also IRC */
+    unsigned troubled_addresses; /* as in net/http/traffic.h */
+    unsigned fill;               /* per cent of the nearest limit on connections */
 };
 struct control_options {
     const char *version;      /* static */
@@ -38,6 +41,9 @@ bool control_site_time(const struct control *control, int64_t *ret_ms);
 const struct relay_list *control_relays(const struct control *control);
 /* NULL before the first link, and for the processes in front of a node. */
 const struct relay_entry *control_self(const struct control *control);
+
+/* The node that the link leads to, or is tried next. */
+const struct config_url *control_node(const struct control *control);
 
 /* Sets this relay's `announcement` in all lists, from the next link on. It must be the same in all
  * of its processes, and fit link_text. */

@@ -3,27 +3,41 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/relay.h"
 #include "nodes/upstream/link.h"
 
 /* --- Entries --- */
 
+/* NULL leaves the member out. */
+static json_t *flag_json(bool is_set)
+{
+    return is_set ? json_true() : NULL;
+}
+
+/* Relays of 0.3 know no drain, but steer nobody to an unlinked relay. */
 json_t *relay_entry_json(const struct relay_entry *e)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*, s:o*}", "name", e->name,
-                     "region", e->region, "upstream_region", e->upstream_region, "public",
-                     e->public_url, "announcement", e->announcement, "load", e->load, "overloaded",
-                     e->overloaded, "unlinked", e->unlinked ? json_true() : NULL, "unreachable",
-                     e->unreachable ? json_true() : NULL, "trusted",
-                     e->trusted ? json_true() : NULL);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+                     "name", e->name, "region", e->region, "upstream_region", e->upstream_region,
+                     "public", e->public_url, "announcement", e->announcement, "load", e->load,
+                     "overloaded", e->overloaded, "unlinked",
+                     flag_json(e->unlinked || relay_is_draining(e)), "unreachable",
+                     flag_json(e->unreachable), "trusted", flag_json(e->trusted), "drained",
+                     flag_json(e->drained), "stopping", flag_json(e->stopping), "uplink_mbit",
+                     e->uplink_mbit > 0 ? json_integer(e->uplink_mbit) : NULL);
 }
 
 bool relay_entry_parse(const json_t *json, struct relay_entry *ret_entry)
 {
     struct relay_entry e = {.load = (uint8_t)link_number(json, "load", 100),
+                            .uplink_mbit =
+                                (uint32_t)link_number(json, "uplink_mbit", CONFIG_UPLINK_MBIT_MAX),
                             .overloaded = json_is_true(json_object_get(json, "overloaded")),
                             .trusted = json_is_true(json_object_get(json, "trusted")),
-                            .unlinked = json_is_true(json_object_get(json, "unlinked")),
+                            .drained = json_is_true(json_object_get(json, "drained")),
+                            .stopping = json_is_true(json_object_get(json, "stopping")),
                             .unreachable = json_is_true(json_object_get(json, "unreachable"))};
+    e.unlinked = json_is_true(json_object_get(json, "unlinked")) && !relay_is_draining(&e);
     bool valid = link_text(json, "name", e.name, sizeof(e.name)) && e.name[0] != '\0' &&
                  link_text(json, "region", e.region, sizeof(e.region)) &&
                  link_text(json, "upstream_region", e.upstream_region, sizeof(e.upstream_region)) &&
@@ -42,7 +56,9 @@ static bool entry_equal(const struct relay_entry *a, const struct relay_entry *b
            strcmp(a->public_url, b->public_url) == 0 &&
            strcmp(a->announcement, b->announcement) == 0 && a->load == b->load &&
            a->overloaded == b->overloaded && a->unlinked == b->unlinked &&
-           a->unreachable == b->unreachable && a->trusted == b->trusted;
+           a->unreachable == b->unreachable && a->trusted == b->trusted &&
+           a->drained == b->drained && a->stopping == b->stopping &&
+           a->uplink_mbit == b->uplink_mbit;
 }
 
 /* --- Lists --- */

@@ -19,13 +19,21 @@ struct relay_entry {
     char upstream_region[RELAY_NAME_MAX + 1]; /* "": the nodes */
     char public_url[CONFIG_URL_MAX];
     bool trusted; /* it carries protected channels */
+    bool drained; /* it gets no viewers and no children, and sends its viewers away */
     /* The operator sets the members above, and the relay those below. */
     char announcement[RELAY_ANNOUNCEMENT_MAX + 1];
-    uint8_t load; /* per cent, in steps of RELAY_LOAD_STEP */
+    uint8_t load;         /* per cent, in steps of RELAY_LOAD_STEP */
+    uint32_t uplink_mbit; /* 0: unknown */
     bool overloaded;
+    bool stopping;    /* as `drained`, until it ends */
     bool unlinked;    /* it has just lost its links, and may be dead: it gets no new viewers */
     bool unreachable; /* nodes don't find it at `public_url`: it gets no viewers and no children */
 };
+
+static inline bool relay_is_draining(const struct relay_entry *relay)
+{
+    return relay->drained || relay->stopping;
+}
 
 /* A zeroed one is empty. */
 struct relay_list {

@@ -1,22 +1,45 @@
 #include "nodes/upstream/steer.h"
 
+#include <math.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "nodes/upstream/order.h"
 
 #define REGIONS_MAX 64
+/* Of an uplink: a stream of 3 Mbit/s, and the reserve below the mark for overload. */
+#define MBIT_PER_VIEWER 4
 
 static bool is_usable(const struct relay_entry *relay, const struct steer_request *request)
 {
     bool has_tls = strncasecmp(relay->public_url, "https:", strlen("https:")) == 0;
-    return !relay->unlinked && !relay->unreachable && (has_tls || !request->secure) &&
-           (relay->trusted || !request->needs_trust);
+    return !relay->unlinked && !relay->unreachable && !relay_is_draining(relay) &&
+           (has_tls || !request->secure) && (relay->trusted || !request->needs_trust);
 }
 
-/* Leaves the relays that may take the viewer, and returns how many of them the channel uses. When
- * all are overloaded, all share the load: the nodes must not get it. */
-static unsigned keep_usable(struct order *order, const struct steer_request *request)
+/* In viewers. */
+static uint32_t capacity_of(const struct relay_entry *relay, const struct steer_request *request)
+{
+    if (relay->uplink_mbit == 0) {
+        return request->viewers_each;
+    }
+    return MAX(relay->uplink_mbit / MBIT_PER_VIEWER, 1);
+}
+
+/* Weighted rendezvous hashing: a relay has the highest score in proportion to its capacity. Among
+ * equal relays, the order is that of the hashes. */
+static uint64_t weigh(uint64_t hash, uint32_t capacity)
+{
+    const double fraction = ((double)(hash >> 12) + 0.5) / 0x1p52; /* neither 0 nor 1 */
+    const double score = capacity / -log(fraction);
+    uint64_t bits = 0; /* positive numbers sort as their bits do */
+    memcpy(&bits, &score, sizeof(bits));
+    return bits;
+}
+
+/* Leaves the relays that may take the viewer. False: all are overloaded. */
+static bool keep_usable(struct order *order, const struct steer_request *request)
 {
     bool has_room = false;
     for (unsigned i = 0; i < order->n; i++) {
@@ -31,8 +54,36 @@ static unsigned keep_usable(struct order *order, const struct steer_request *req
         }
     }
     order->n = n;
-    uint64_t needed = request->viewers > 0 ? (request->viewers - 1) / request->viewers_each + 1 : 1;
-    return has_room && needed < n ? (unsigned)needed : n;
+    return has_room;
+}
+
+/* So that a larger relay also gets more of the small channels. */
+static void sort_by_capacity(struct order *order, const struct steer_request *request)
+{
+    bool are_equal = true;
+    for (unsigned i = 1; i < order->n && are_equal; i++) {
+        are_equal = order->places[i].relay->uplink_mbit == order->places[0].relay->uplink_mbit;
+    }
+    if (are_equal) {
+        return;
+    }
+    for (unsigned i = 0; i < order->n; i++) {
+        struct order_place *place = &order->places[i];
+        place->score = weigh(place->score, capacity_of(place->relay, request));
+    }
+    order_sort(order);
+}
+
+/* How many of the first relays the channel's viewers fill. */
+static unsigned count_needed(const struct order *order, const struct steer_request *request)
+{
+    uint64_t room = 0;
+    unsigned n = 0;
+    while (n < order->n && room < MAX(request->viewers, 1)) {
+        room += MIN(capacity_of(order->places[n].relay, request), request->viewers_each);
+        n++;
+    }
+    return n;
 }
 
 /* Each viewer has an order of its own among the used relays. One more relay therefore takes the
@@ -41,9 +92,10 @@ static void score_for_viewer(struct order *order, unsigned used,
                              const struct steer_request *request)
 {
     for (unsigned i = 0; i < used; i++) {
-        const char *name = order->places[i].relay->name;
-        bool is_asked = request->asked != NULL && strcmp(name, request->asked) == 0;
-        order->places[i].score = is_asked ? UINT64_MAX : order_hash(request->viewer, name);
+        const struct relay_entry *relay = order->places[i].relay;
+        const uint64_t hash = order_hash(request->viewer, relay->name);
+        bool is_asked = request->asked != NULL && strcmp(relay->name, request->asked) == 0;
+        order->places[i].score = is_asked ? UINT64_MAX : weigh(hash, capacity_of(relay, request));
     }
 }
 
@@ -62,7 +114,10 @@ struct steer_choice steer_choose(const struct relay_list *list, const struct ste
 {
     struct steer_choice choice = {0};
     struct order order = order_of_region(list, request->region, request->channel);
-    unsigned used = keep_usable(&order, request);
+    bool has_room = keep_usable(&order, request);
+    sort_by_capacity(&order, request);
+    /* When all are overloaded, all share the load: the nodes must not get it. */
+    unsigned used = has_room ? count_needed(&order, request) : order.n;
     score_for_viewer(&order, used, request);
     for (unsigned i = 0; i < order.n && i < STEER_CHOICES; i++) {
         if (i < used) {

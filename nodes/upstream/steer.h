@@ -1,5 +1,6 @@
 /* Chooses the relays for a viewer. A channel uses the first relays of its order (order.h) that are
- * not overloaded, one for each `viewers_each` viewers. Pure; any thread. */
+ * not overloaded, one for each `viewers_each` viewers, or for fewer if its uplink is small. Relays
+ * get channels and viewers in proportion to their uplinks. Pure; any thread. */
 #ifndef NODES_UPSTREAM_STEER_H
 #define NODES_UPSTREAM_STEER_H
 

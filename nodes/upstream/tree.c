@@ -9,7 +9,7 @@
 /* A parent sees all that its children fetch. */
 static bool may_be_parent(const struct relay_entry *relay, const struct relay_entry *self)
 {
-    return !relay->unreachable && (relay->trusted || !self->trusted);
+    return !relay->unreachable && !relay_is_draining(relay) && (relay->trusted || !self->trusted);
 }
 
 /* The relays of a region that work and are before `self`, which may be in another region. False:

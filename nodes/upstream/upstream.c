@@ -350,3 +350,14 @@ void upstream_tell_rerouted(struct upstream *u)
         }
     }
 }
+
+void upstream_tell_drain(struct upstream *u)
+{
+    LIST_FOREACH_SAFE(it, next, &u->listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
+        if (l->drain != NULL) {
+            l->drain(l->data);
+        }
+    }
+}

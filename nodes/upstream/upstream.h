@@ -77,6 +77,8 @@ struct upstream_listener {
     void (*lease)(void *data, bool confirmed);
     /* upstream_choose may give other hops now. */
     void (*rerouted)(void *data);
+    /* More viewers may have to leave (drain.h). */
+    void (*drain)(void *data);
 };
 void upstream_listen(struct upstream *u, struct upstream_listener *listener);
 void upstream_unlisten(struct upstream_listener *listener);

@@ -58,6 +58,7 @@ void upstream_reroute(void *upstream);
 void upstream_tell_revoked(struct upstream *u, const struct revocation *revocation);
 void upstream_tell_lease(struct upstream *u, bool confirmed);
 void upstream_tell_rerouted(struct upstream *u);
+void upstream_tell_drain(struct upstream *u);
 
 /* --- health.c */
 /* Before the hops' clients are freed. */

@@ -43,6 +43,10 @@
  *   'Q' relay 00                  be64 1: the relay is trusted
  *   'Y' address                   the channel that has claimed it, without NUL
  *
+ * From rules level 12 on:
+ *
+ *   'D' relay 00                  be64 1: the relay is drained
+ *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
  * order. */
@@ -214,6 +218,7 @@ RECORD_ROW(account_fold_restore_state)
 RECORD_ROW(account_fold_relay_add)
 RECORD_ROW(account_fold_relay_revoke)
 RECORD_ROW(account_fold_relay_trust)
+RECORD_ROW(account_fold_relay_drain)
 RECORD_ROW(account_fold_cache_purge)
 RECORD_ROW(account_fold_subscription_indexed)
 RECORD_ROW(account_fold_partition_indexed)
@@ -244,6 +249,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE, VIEW_RULES_9, account_fold_relay_revoke_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_TRUST, VIEW_RULES_10, account_fold_relay_trust_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RELAY_DRAIN, VIEW_RULES_12, account_fold_relay_drain_row},
     {WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE, VIEW_RULES_9, account_fold_cache_purge_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SUBSCRIPTION_INDEXED, VIEW_RULES_9,
      account_fold_subscription_indexed_row},

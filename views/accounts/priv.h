@@ -89,6 +89,7 @@ int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m);
 int account_fold_cache_purge(struct account_fold *f, const Weir__CachePurge *m);
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m);
 int account_fold_relay_trust(struct account_fold *f, const Weir__RelayTrust *m);
+int account_fold_relay_drain(struct account_fold *f, const Weir__RelayDrain *m);
 
 /* --- subscriptions.c --- */
 int account_fold_subscription_indexed(struct account_fold *f, const Weir__SubscriptionIndexed *m);

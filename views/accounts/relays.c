@@ -13,6 +13,9 @@
 #define TOKEN_PREFIX "wr_"
 #define RANDOM_CHARS 43
 
+/* What operators set for a relay; the values are the kinds of keys. */
+enum mark { MARK_TRUSTED = 'Q', MARK_DRAINED = 'D' };
+
 /* --- Names and tokens --- */
 
 bool account_relay_name_valid(const char *name)
@@ -109,28 +112,38 @@ int account_fold_relay_add(struct account_fold *f, const Weir__RelayAdd *m)
     return value_put(f->txn, &k, &stored.base);
 }
 
-static int put_trust(struct fold_txn *txn, const char *name, bool is_trusted)
+static int put_mark(struct fold_txn *txn, enum mark mark, const char *name, bool is_set)
 {
     struct view_key k;
-    view_key_begin(&k, 'Q', name);
-    return is_trusted ? value_put_number(txn, &k, 1) : fold_delete(txn, k.data, k.len);
+    view_key_begin(&k, (char)mark, name);
+    return is_set ? value_put_number(txn, &k, 1) : fold_delete(txn, k.data, k.len);
 }
 
-int account_fold_relay_trust(struct account_fold *f, const Weir__RelayTrust *m)
+static int fold_mark(struct account_fold *f, enum mark mark, const char *name, bool is_set)
 {
     Weir__RelayAdd *known = NULL;
     struct view_key k;
-    if (!account_relay_name_valid(m->name)) {
+    if (!account_relay_name_valid(name)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    int rc = relay_get(f->txn, m->name, &k, &known);
+    int rc = relay_get(f->txn, name, &k, &known);
     if (rc != 0) {
         return rc;
     }
     if (known->token_hash.len != ACCOUNT_HASH_SIZE) {
         return account_refuse(f, VERDICT_NOT_FOUND);
     }
-    return put_trust(f->txn, m->name, m->trusted);
+    return put_mark(f->txn, mark, name, is_set);
+}
+
+int account_fold_relay_trust(struct account_fold *f, const Weir__RelayTrust *m)
+{
+    return fold_mark(f, MARK_TRUSTED, m->name, m->trusted);
+}
+
+int account_fold_relay_drain(struct account_fold *f, const Weir__RelayDrain *m)
+{
+    return fold_mark(f, MARK_DRAINED, m->name, m->drained);
 }
 
 int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m)
@@ -153,7 +166,10 @@ int account_fold_relay_revoke(struct account_fold *f, const Weir__RelayRevoke *m
         rc = fold_delete(f->txn, k.data, k.len);
     }
     if (rc == 0) {
-        rc = put_trust(f->txn, m->name, false);
+        rc = put_mark(f->txn, MARK_TRUSTED, m->name, false);
+    }
+    if (rc == 0 && fold_rules(f->txn) >= VIEW_RULES_12) {
+        rc = put_mark(f->txn, MARK_DRAINED, m->name, false);
     }
     return rc == 0 ? change_count(f, -1) : rc;
 }
@@ -189,18 +205,28 @@ int accounts_relays(struct views *views, accounts_relay_cb cb, void *data)
     return accounts_scan(views, ACCOUNT_RELAYS_KEY, &all, walk_one, &w);
 }
 
-bool accounts_relay_is_trusted(struct views *views, const char *name)
+static bool has_mark(struct views *views, enum mark mark, const char *name)
 {
     struct fold_txn *txn = NULL;
     struct view_key k;
-    int64_t mark = 0;
+    int64_t value = 0;
     if (views_read_key(views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &txn) != 0) {
         return false;
     }
-    view_key_begin(&k, 'Q', name);
-    int rc = value_get_number(txn, &k, &mark);
+    view_key_begin(&k, (char)mark, name);
+    int rc = value_get_number(txn, &k, &value);
     views_read_end(txn);
-    return rc == 0 && mark == 1;
+    return rc == 0 && value == 1;
+}
+
+bool accounts_relay_is_trusted(struct views *views, const char *name)
+{
+    return has_mark(views, MARK_TRUSTED, name);
+}
+
+bool accounts_relay_is_drained(struct views *views, const char *name)
+{
+    return has_mark(views, MARK_DRAINED, name);
 }
 
 bool accounts_relay_was_revoked(struct views *views, const char *token)

@@ -26,6 +26,8 @@ typedef int (*accounts_relay_cb)(void *data, const Weir__RelayAdd *relay);
 int accounts_relays(struct views *views, accounts_relay_cb cb, void *data);
 /* True for a relay that may carry protected channels. The name must be valid. */
 bool accounts_relay_is_trusted(struct views *views, const char *name);
+/* True for a relay that viewers should leave. The name must be valid. */
+bool accounts_relay_is_drained(struct views *views, const char *name);
 /* True for the token of a relay that was revoked. */
 bool accounts_relay_was_revoked(struct views *views, const char *token);
 

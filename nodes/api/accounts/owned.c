@@ -16,7 +16,7 @@ const char owned_by_nobody[] =
     "accounts/restore_state lifecycle/recording_restore private/backup private/keys "
     "private/site_setting private/site_logo "
     "chat/expire chat/drop_replay accounts/relay_add accounts/relay_revoke accounts/cache_purge "
-    "accounts/relay_trust accounts/partition_indexed private/collected";
+    "accounts/relay_trust accounts/relay_drain accounts/partition_indexed private/collected";
 
 struct owned_walk {
     const struct owned_kind *row; /* the next one; NULL: no table has begun */

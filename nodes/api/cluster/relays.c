@@ -1,4 +1,4 @@
-/* Operators add, list, trust and revoke relays. */
+/* Operators add, list, trust, drain and revoke relays. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -68,7 +68,7 @@ static void submit_trust(struct api_request *req, char *name, bool is_trusted)
                ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
 }
 
-static bool grants_trust(const struct api_request *req)
+static bool is_put(const struct api_request *req)
 {
     return strcmp(req->endpoint->method, "PUT") == 0;
 }
@@ -79,16 +79,41 @@ static void finish_trust(struct api_request *req)
         refuse_unknown(req);
         return;
     }
-    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "trusted", grants_trust(req)));
+    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "trusted", is_put(req)));
     req->tolerant = true;
-    staff_record(req, grants_trust(req) ? "trust_relay" : "distrust_relay", "", "", req->id);
+    staff_record(req, is_put(req) ? "trust_relay" : "distrust_relay", "", "", req->id);
 }
 
 static void set_trust(struct api_request *req)
 {
     if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_10)) {
         API_STEPS(req, finish_trust);
-        submit_trust(req, req->id, grants_trust(req));
+        submit_trust(req, req->id, is_put(req));
+    }
+}
+
+/* --- Draining --- */
+
+static void finish_drain(struct api_request *req)
+{
+    if (req->verdict != VERDICT_OK) {
+        refuse_unknown(req);
+        return;
+    }
+    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, "drained", is_put(req)));
+    req->tolerant = true;
+    staff_record(req, is_put(req) ? "drain_relay" : "undrain_relay", "", "", req->id);
+}
+
+static void set_drain(struct api_request *req)
+{
+    Weir__RelayDrain m = WEIR__RELAY_DRAIN__INIT;
+    m.name = req->id;
+    m.drained = is_put(req);
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_12)) {
+        API_STEPS(req, finish_drain);
+        api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                   ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
     }
 }
 
@@ -330,5 +355,9 @@ const struct endpoint api_relays[] = {
             "reason?", "{name, trusted: bool}", "lets that relay carry protected channels"),
     API_ROW("DELETE", "/api/admin/relays/ID/trust", API_OPERATOR, AT_ANY, NO_PURGE, set_trust,
             "reason?", "{name, trusted: bool}", "ends that"),
+    API_ROW("PUT", "/api/admin/relays/ID/drain", API_OPERATOR, AT_ANY, NO_PURGE, set_drain,
+            "reason?", "{name, drained: bool}", "moves the viewers of that relay to others"),
+    API_ROW("DELETE", "/api/admin/relays/ID/drain", API_OPERATOR, AT_ANY, NO_PURGE, set_drain,
+            "reason?", "{name, drained: bool}", "lets it have viewers again"),
     {0},
 };

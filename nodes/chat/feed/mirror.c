@@ -629,6 +629,12 @@ static void on_lease(void *data, bool confirmed)
     }
 }
 
+static void on_drain(void *data)
+{
+    struct mirrors *mirrors = data;
+    ws_server_each(mirrors->chat->ws, conn_leave_if_due, mirrors->chat);
+}
+
 /* Relays further below follow: they get FEED_OUTDATED, and FEED_LOST after a false position. */
 static void on_revoked(void *data, const struct revocation *revocation)
 {
@@ -665,8 +671,11 @@ int mirrors_start(struct chat *chat, struct error *err)
                                         .behind = on_parent_behind,
                                         .ended = on_parent_ended};
     list_init(&mirrors->parents.all);
-    mirrors->listener = (struct upstream_listener){
-        .data = mirrors, .revoked = on_revoked, .lease = on_lease, .rerouted = on_rerouted};
+    mirrors->listener = (struct upstream_listener){.data = mirrors,
+                                                   .revoked = on_revoked,
+                                                   .lease = on_lease,
+                                                   .rerouted = on_rerouted,
+                                                   .drain = on_drain};
     upstream_listen(chat_upstream(chat), &mirrors->listener);
     chat->mirrors = mirrors;
     return 0;

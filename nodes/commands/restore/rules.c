@@ -487,6 +487,7 @@ static const struct {
     {VIEW_ACCOUNTS, "relay_add", undo},
     {VIEW_ACCOUNTS, "relay_revoke", keep},
     {VIEW_ACCOUNTS, "relay_trust", relay_trust},
+    {VIEW_ACCOUNTS, "relay_drain", keep}, /* it is about the machine as it is now */
     {VIEW_ACCOUNTS, "cache_purge", undo},
     {VIEW_ACCOUNTS, "subscription_indexed", keep}, /* as the ledger */
     {VIEW_ACCOUNTS, "partition_indexed", undo},

@@ -139,6 +139,7 @@ static void on_hello(struct relay_conn *conn, const json_t *hello)
     (void)link_text(hello, "version", f->version, sizeof(f->version));
     (void)link_text(hello, "announcement", f->announcement, sizeof(f->announcement));
     conn->purges_files = json_is_true(json_object_get(hello, "files"));
+    f->uplink_mbit = link_number(hello, "uplink_mbit", CONFIG_UPLINK_MBIT_MAX);
     f->processes = 1;
     if (relay != NULL && !presence_runs(r, relay)) {
         presence_update(r); /* so that its first list has itself */
@@ -194,6 +195,7 @@ static void on_report(struct relay_conn *conn, const json_t *report)
     figures_parse(report, &conn->figures);
     conn->figures.load = MIN(conn->figures.load, 100);
     conn->figures.overloaded = json_is_true(json_object_get(report, "overloaded"));
+    conn->figures.stopping = json_is_true(json_object_get(report, "stopping"));
 }
 
 static void on_viewers(const struct relay_conn *conn, const json_t *report)

@@ -30,6 +30,8 @@ void figures_add(struct relay_figures *sum, const struct relay_figures *f)
 {
     sum->processes += f->processes;
     sum->overloaded += f->overloaded;
+    sum->stopping += f->stopping;
+    sum->uplink_mbit = MAX(sum->uplink_mbit, f->uplink_mbit);
     sum->n_reached += f->n_reached;
     sum->n_unreached += f->n_unreached;
     sum->load += f->load;
@@ -82,6 +84,8 @@ static void set_figures(struct relay *relay, const struct relay_figures *f)
     relay->figures = *f;
     memcpy(e->announcement, f->announcement, sizeof(e->announcement));
     e->overloaded = 2 * f->overloaded >= f->processes;
+    e->stopping = 2 * f->stopping > f->processes;
+    e->uplink_mbit = (uint32_t)f->uplink_mbit;
     if (f->n_reached + f->n_unreached > 0) { /* else the last result holds */
         e->unreachable = f->n_reached == 0;
     }

@@ -23,15 +23,18 @@
 
 static void figures_read(const Weir__RelayFigures *m, struct relay_figures *ret)
 {
-    *ret = (struct relay_figures){.processes = (int64_t)MIN(m->processes, FIGURE_MAX),
-                                  .overloaded = (int64_t)MIN(m->overloaded, FIGURE_MAX),
-                                  .load = (int64_t)MIN(m->load, FIGURE_MAX),
-                                  .connections = (int64_t)MIN(m->connections, FIGURE_MAX),
-                                  .viewers = (int64_t)MIN(m->viewers, FIGURE_MAX),
-                                  .n_reached = (int64_t)MIN(m->reached, FIGURE_MAX),
-                                  .n_unreached = (int64_t)MIN(m->unreached, FIGURE_MAX),
-                                  .requests = figures_rate(m->requests),
-                                  .hits = figures_rate(m->hits)};
+    *ret =
+        (struct relay_figures){.processes = (int64_t)MIN(m->processes, FIGURE_MAX),
+                               .overloaded = (int64_t)MIN(m->overloaded, FIGURE_MAX),
+                               .stopping = (int64_t)MIN(m->stopping, FIGURE_MAX),
+                               .uplink_mbit = (int64_t)MIN(m->uplink_mbit, CONFIG_UPLINK_MBIT_MAX),
+                               .load = (int64_t)MIN(m->load, FIGURE_MAX),
+                               .connections = (int64_t)MIN(m->connections, FIGURE_MAX),
+                               .viewers = (int64_t)MIN(m->viewers, FIGURE_MAX),
+                               .n_reached = (int64_t)MIN(m->reached, FIGURE_MAX),
+                               .n_unreached = (int64_t)MIN(m->unreached, FIGURE_MAX),
+                               .requests = figures_rate(m->requests),
+                               .hits = figures_rate(m->hits)};
     if (!str_copy(ret->version, sizeof(ret->version), m->version) ||
         !str_copy(ret->announcement, sizeof(ret->announcement), m->announcement)) {
         ret->version[0] = ret->announcement[0] = '\0';
@@ -132,6 +135,8 @@ void figures_write(const struct relay_figures *f, Weir__RelayFigures *ret)
     weir__relay_figures__init(ret);
     ret->processes = (uint64_t)f->processes;
     ret->overloaded = (uint64_t)f->overloaded;
+    ret->stopping = (uint64_t)f->stopping;
+    ret->uplink_mbit = (uint64_t)f->uplink_mbit;
     ret->load = (uint64_t)f->load;
     ret->connections = (uint64_t)f->connections;
     ret->viewers = (uint64_t)f->viewers;

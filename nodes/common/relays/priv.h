@@ -15,7 +15,8 @@
 
 /* Of one process, or the sums of several. */
 struct relay_figures {
-    int64_t processes, overloaded, load, connections, viewers;
+    int64_t processes, overloaded, stopping, load, connections, viewers;
+    int64_t uplink_mbit;            /* of the machine, so not a sum */
     int64_t n_reached, n_unreached; /* nodes that have checked its public address */
     double requests, hits;          /* of about the last minute */
     char version[RELAY_VERSION_MAX + 1], announcement[RELAY_ANNOUNCEMENT_MAX + 1];

@@ -208,6 +208,7 @@ static void on_account(void *data, const struct view_event *event)
     }
     if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD ||
         record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_TRUST ||
+        record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_DRAIN ||
         record->body_case == WEIR__ACCOUNTS_RECORD__BODY_RELAY_REVOKE) {
         reload_relays(r);
     } else if (record->body_case == WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE) {

@@ -57,6 +57,9 @@ static const char *state_of(const struct node_relays *r, const struct relay *rel
     if (relay->entry.unreachable) {
         return "unreachable";
     }
+    if (relay_is_draining(&relay->entry)) {
+        return "draining";
+    }
     return relay->entry.overloaded ? "overloaded" : "up";
 }
 
@@ -69,13 +72,14 @@ static json_t *relay_json(const struct node_relays *r, const struct relay *relay
         values[GAUGE_HIT_RATIO] >= 0 ? json_real(values[GAUGE_HIT_RATIO]) : json_null();
     const struct relay_figures *f = operator_figures_of(r, relay);
     json_int_t processes = presence_runs(r, relay) ? f->processes : 0;
-    return json_pack(
-        "{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:b}", "name", e->name,
-        "state", state_of(r, relay), "public", e->public_url, "region", e->region,
-        "upstream_region", e->upstream_region, "added_ms", (json_int_t)relay->added_ms, "version",
-        f->version, "processes", processes, "load_percent", (json_int_t)(100 * values[GAUGE_LOAD]),
-        "connections", (json_int_t)values[GAUGE_CONNECTIONS], "viewers",
-        (json_int_t)values[GAUGE_VIEWERS], "hit_ratio", hit_ratio, "trusted", e->trusted);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:b, s:b, s:I}",
+                     "name", e->name, "state", state_of(r, relay), "public", e->public_url,
+                     "region", e->region, "upstream_region", e->upstream_region, "added_ms",
+                     (json_int_t)relay->added_ms, "version", f->version, "processes", processes,
+                     "load_percent", (json_int_t)(100 * values[GAUGE_LOAD]), "connections",
+                     (json_int_t)values[GAUGE_CONNECTIONS], "viewers",
+                     (json_int_t)values[GAUGE_VIEWERS], "hit_ratio", hit_ratio, "trusted",
+                     e->trusted, "drained", e->drained, "uplink_mbit", (json_int_t)e->uplink_mbit);
 }
 
 json_t *relays_json(struct node_relays *r)

@@ -73,7 +73,9 @@ void tokens_refresh(struct node_relays *r)
         return;
     }
     for (size_t i = 0; i < l.n; i++) {
-        l.all[i].entry.trusted = accounts_relay_is_trusted(r->node->views, l.all[i].entry.name);
+        struct relay_entry *e = &l.all[i].entry;
+        e->trusted = accounts_relay_is_trusted(r->node->views, e->name);
+        e->drained = accounts_relay_is_drained(r->node->views, e->name);
     }
     struct relay *before = r->all;
     size_t n_before = r->n;

@@ -4,7 +4,12 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/address.h"
 #include "base/metrics.h"
+#include "base/text/strbuf.h"
+#include "base/text/url.h"
+#include "net/http/parse.h"
+#include "net/http/streamed.h"
 #include "nodes/common/audience/right.h"
 #include "nodes/common/cookie.h"
 #include "nodes/common/relays/relays.h"
@@ -12,18 +17,26 @@
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/upstream/audience.h"
 #include "nodes/upstream/control.h"
+#include "nodes/upstream/drain.h"
 #include "nodes/upstream/parents.h"
 #include "nodes/upstream/regions.h"
+#include "nodes/upstream/siblings.h"
 #include "nodes/upstream/steer.h"
 #include "nodes/upstream/ticket.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/audience.h"
 
 #define HEADERS_MAX 640
-#define TICKET_ROOT "/hls/~"
-#define BASE64URL   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+/* Names the first relay that has moved a request. That one serves it, should it come back. */
+#define MOVED_PARAMETER   "moved"
+#define MOVED_HEADERS_MAX 2048
+#define TICKET_ROOT       "/hls/~"
+#define BASE64URL         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 METRIC_STATIC(counter, redirects, "weir_relay_redirects_total",
               "Master playlists that were redirected to a relay.");
+METRIC_STATIC(counter, moves, "weir_relay_moved_requests_total",
+              "Requests for video that were redirected by a draining relay or a full node.");
 
 static bool is_https(const char *url)
 {
@@ -101,7 +114,8 @@ static struct steer_choice choose(const struct node *node, const struct http_exc
         choice = choose_in(node, list, &request, region);
     }
     /* A viewer at a relay stays in its region, unless that relay can't serve the channel. */
-    if (choice.n == 0 && (asked == NULL || (needs_trust && !asked->trusted))) {
+    if (choice.n == 0 && (asked == NULL || relay_is_draining(asked) ||
+                          drain_has_begun(node->upstream) || (needs_trust && !asked->trusted))) {
         choice = choose_in(node, list, &request, steer_largest_region(list, &request));
     }
     return choice;
@@ -116,23 +130,36 @@ static const struct relay_entry *redirect_target(const struct node *node,
     const struct steer_choice choice = choose(node, ex, channel, needs_trust, true, &self);
     for (unsigned i = 0; i < choice.n; i++) {
         const struct relay_entry *relay = choice.relays[i];
-        if (self != NULL && strcmp(relay->name, self->name) == 0) {
+        /* The list of a node of 0.3 may offer a relay that stops. */
+        bool is_self = self != NULL && strcmp(relay->name, self->name) == 0;
+        if (is_self && !drain_has_begun(node->upstream)) {
             return NULL;
         }
-        if (node->upstream == NULL || !upstream_relay_has_failed(node->upstream, relay)) {
+        if (!is_self &&
+            (node->upstream == NULL || !upstream_relay_has_failed(node->upstream, relay))) {
             return relay;
         }
     }
     return NULL;
 }
 
-/* A log-in would not follow the redirect. Any ticket is enough, as in viewers_see. */
-static bool may_redirect(const struct node *node, struct http_exchange *ex)
+/* Any ticket of a relay is enough, as in viewers_see. */
+static bool is_of_viewer(const struct node *node, const struct http_exchange *ex)
+{
+    return viewers_is_viewer(node, ex) && http_header(ex, TICKET_HEADER) == NULL;
+}
+
+/* It would not follow a redirect. */
+static bool has_login(const struct http_exchange *ex)
 {
     char token[ACCOUNT_SECRET_MAX];
-    return viewers_is_viewer(node, ex) && http_header(ex, TICKET_HEADER) == NULL &&
-           http_query(ex, STEERING_PARAMETER) == NULL && http_header(ex, "authorization") == NULL &&
-           cookie_login(http_header(ex, "cookie"), false, token) == COOKIE_NONE;
+    return http_header(ex, "authorization") != NULL ||
+           cookie_login(http_header(ex, "cookie"), false, token) != COOKIE_NONE;
+}
+
+static bool may_redirect(const struct node *node, struct http_exchange *ex)
+{
+    return is_of_viewer(node, ex) && http_query(ex, STEERING_PARAMETER) == NULL && !has_login(ex);
 }
 
 /* Only a node knows it. */
@@ -177,6 +204,146 @@ bool steering_redirect(const struct node *node, struct http_exchange *ex, const 
     return true;
 }
 
+/* --- Players that must leave --- */
+
+/* NULL: this process admits every viewer. */
+static struct places *places_of(const struct node *node)
+{
+    if (node->upstream == NULL) {
+        bool has_relays = node->relays != NULL && relays_running(node->relays)->n > 0;
+        return has_relays && node->viewers != NULL ? viewers_places(node->viewers) : NULL;
+    }
+    struct relay_audience *audience = upstream_audience(node->upstream);
+    return upstream_process()->is_front && audience != NULL ? relay_audience_places(audience)
+                                                            : NULL;
+}
+
+void steering_keep_place(const struct node *node, struct person person)
+{
+    struct places *places = places_of(node);
+    if (places != NULL) {
+        (void)places_take(places, person.number, node->config->relay_direct_viewers_max);
+    }
+}
+
+/* Takes a place if one is free. */
+static bool finds_no_place(const struct node *node, struct http_exchange *ex)
+{
+    struct places *places = places_of(node);
+    return places != NULL && is_of_viewer(node, ex) &&
+           !places_take(places, person_of_request(ex).number,
+                        node->config->relay_direct_viewers_max);
+}
+
+static bool is_drained_away(const struct node *node, struct http_exchange *ex)
+{
+    if (!drain_refuses_viewers(node->upstream) || !node->config->relay_steering ||
+        !is_of_viewer(node, ex)) {
+        return false;
+    }
+    const char *moved_by = http_query(ex, MOVED_PARAMETER);
+    const struct relay_entry *self = control_self(upstream_control(node->upstream));
+    return (moved_by == NULL || strcmp(moved_by, self->name) != 0) &&
+           drain_is_due(node->upstream, (uint32_t)person_of_request(ex).number);
+}
+
+/* A relay never knows it. Only a home knows which audience a past broadcast has. */
+static bool knows_audience(const struct node *node, const char *channel, uint64_t broadcast)
+{
+    struct account_audience audience;
+    if (node->views == NULL) {
+        return false;
+    }
+    return broadcast == WATCH_LIVE || node_serves_channel(node, channel) ||
+           (accounts_audience(node->views, channel, &audience) == 0 &&
+            !audience.has_broadcast_audiences);
+}
+
+/* Only a ticket in the path follows a redirect. */
+static bool works_elsewhere(const struct node *node, struct http_exchange *ex, const char *channel,
+                            uint64_t broadcast)
+{
+    if (ticket_len_of(ex) > 0) {
+        return true;
+    }
+    if (knows_audience(node, channel, broadcast)) {
+        return !watch_broadcast_is_protected(node->views, channel, broadcast);
+    }
+    return !has_login(ex) && http_query(ex, WATCH_TICKET_PARAMETER) == NULL;
+}
+
+bool steering_turns_away(const struct node *node, struct http_exchange *ex, const char *channel)
+{
+    return finds_no_place(node, ex) && works_elsewhere(node, ex, channel, WATCH_LIVE) &&
+           redirect_target(node, ex, channel, ticket_len_of(ex) > 0) != NULL;
+}
+
+static bool is_playback(enum edge_target target)
+{
+    return target == EDGE_PLAYLIST || target == EDGE_VOD_PLAYLIST || target == EDGE_INIT ||
+           target == EDGE_SEGMENT || target == EDGE_PART;
+}
+
+/* For a relay whose viewers find no other one. False: the viewer would lose TLS. */
+static bool put_cluster_origin(const struct node *node, const struct http_exchange *ex,
+                               struct strbuf *out)
+{
+    const struct config_url *url = control_node(upstream_control(node->upstream));
+    const char *site_url = node->config->site_url;
+    if (site_url[0] != '\0') {
+        strbuf_printf(out, "%s", site_url);
+        return is_https(site_url) || !http_is_secure(ex);
+    }
+    strbuf_printf(out, "%s://%s", url->secure ? "https" : "http",
+                  ADDRESS_TEXT(url->at.host, url->at.port));
+    return url->secure || !http_is_secure(ex);
+}
+
+static void put_path_and_query(const struct node *node, struct http_exchange *ex,
+                               struct strbuf *out)
+{
+    const struct http_head *head = http_request_head(ex);
+    const char *query = head->query != 0 ? head->text + head->query : "";
+    bool has_query = query[0] != '\0';
+    url_encode(out, http_path(ex), "/");
+    strbuf_printf(out, "%s%s", has_query ? "?" : "", query);
+    if (drain_has_begun(node->upstream) && http_query(ex, MOVED_PARAMETER) == NULL) {
+        strbuf_printf(out, "%s" MOVED_PARAMETER "=%s", has_query ? "&" : "?",
+                      control_self(upstream_control(node->upstream))->name);
+    }
+}
+
+bool steering_move(const struct node *node, struct http_exchange *ex, const struct edge_path *path)
+{
+    if (!is_playback(path->target)) {
+        return false;
+    }
+    bool is_drained = is_drained_away(node, ex);
+    if ((!is_drained && !finds_no_place(node, ex)) ||
+        !works_elsewhere(node, ex, path->channel, path->broadcast)) {
+        return false;
+    }
+    char headers[MOVED_HEADERS_MAX];
+    struct strbuf out = strbuf_over(headers, sizeof(headers));
+    const struct relay_entry *to = redirect_target(node, ex, path->channel, ticket_len_of(ex) > 0);
+    strbuf_printf(&out, "Location: ");
+    if (to != NULL) {
+        strbuf_printf(&out, "%s", to->public_url);
+    } else if (!is_drained || !put_cluster_origin(node, ex, &out)) {
+        return false;
+    }
+    put_path_and_query(node, ex, &out);
+    strbuf_printf(&out, "\r\nCache-Control: no-store\r\n" HTTP_OPEN);
+    if (!strbuf_fits(&out)) {
+        return false;
+    }
+    metric_add(moves, 1);
+    http_respond(ex, 302, "text/plain; charset=utf-8", headers, NULL);
+    return true;
+}
+
+/* --- Pages --- */
+
 /* A page finds out from the list that it was loaded from a relay, and whether that is trusted. */
 static void include_asked(struct steer_choice *choice, const struct relay_entry *asked)
 {
@@ -187,6 +354,8 @@ static void include_asked(struct steer_choice *choice, const struct relay_entry 
     }
     if (choice->n == STEER_CHOICES) {
         choice->relays[STEER_CHOICES - 1] = asked;
+    } else if (choice->n > 0 && relay_is_draining(asked)) {
+        choice->relays[choice->n++] = asked;
     }
 }
 

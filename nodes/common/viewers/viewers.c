@@ -64,6 +64,7 @@ struct viewers {
     bool has_earlier[CONFIG_PARTITIONS_MAX], finds_earlier[CONFIG_PARTITIONS_MAX];
     struct away_viewers *away;
     struct crowds crowds;
+    struct places places;
     unsigned turn;
     struct metric *served;
     uint64_t seed; /* the same on all nodes: from the cluster's secret */
@@ -301,6 +302,11 @@ void viewers_see_recording(const struct node *node, const char *name, uint64_t b
     } else if (is_live(node, name, broadcast)) {
         viewers_see(node, name, ex);
     }
+}
+
+struct places *viewers_places(struct viewers *v)
+{
+    return &v->places;
 }
 
 uint64_t viewers_seed(const struct viewers *v)
@@ -600,6 +606,7 @@ static void on_timer(struct env_timer *timer)
     struct viewers *v = timer->data;
     v->turn++;
     crowds_end_turn(&v->crowds);
+    places_end_turn(&v->places);
     if (v->turn % WRITE_TURN == 0) {
         (void)lifecycle_live_each(v->node->views, note_written, v);
     }
@@ -667,6 +674,7 @@ void viewers_free(struct viewers *v)
     fanout_cancel(&v->poll);
     away_viewers_free(v->away);
     crowds_close(&v->crowds);
+    places_close(&v->places);
     MAP_FOREACH(it, &v->channels)
     {
         channel_free(v, container_of(it, struct channel, link));

@@ -10,6 +10,7 @@
 
 #include "nodes/common/role.h"
 #include "nodes/upstream/crowds.h"
+#include "nodes/upstream/places.h"
 #include "nodes/upstream/sketch.h"
 
 #define VIEWERS_POLL_US 5000000u
@@ -34,6 +35,7 @@ void viewers_free(struct viewers *viewers); /* may be NULL */
 uint64_t viewers_count(const struct viewers *viewers, const char *channel);
 /* Those at the relays of a region. Other nodes' share is missing while one relay is enough. */
 uint64_t viewers_in_region(const struct viewers *viewers, const char *channel, const char *region);
+struct places *viewers_places(struct viewers *viewers);
 
 /* --- For reports.c --- */
 

@@ -5,7 +5,9 @@
 #include <sys/param.h>
 
 #include "base/metrics.h"
+#include "net/http/traffic.h"
 #include "nodes/common/audience/watcher.h"
+#include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/instant/audience_priv.h"
 #include "nodes/edge/instant/protocol.h"
@@ -417,6 +419,10 @@ static void count_viewers(struct audience *a, int64_t now_ms)
     {
         const struct audience_member *m = list_entry(it, struct audience_member, link);
         viewers_see_person(a->all->node, a->source->channel, m->person);
+        steering_keep_place(a->all->node, m->person);
+        if (m->pace.is_lagging) {
+            traffic_note_trouble(ws_peer(m->conn));
+        }
         a->patience_ms = MAX(a->patience_ms, m->patience_ms);
     }
 }

@@ -5,11 +5,13 @@
 #include <stdlib.h>
 
 #include "nodes/common/viewers/person.h"
+#include "nodes/common/viewers/steering.h"
 #include "nodes/common/viewers/viewers.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/audience.h"
 #include "nodes/edge/instant/door.h"
 #include "nodes/edge/instant/protocol.h"
+#include "nodes/upstream/drain.h"
 #include "nodes/upstream/ticket.h"
 
 #define UNREAD_MAX       (256u << 20)
@@ -131,6 +133,22 @@ static void on_stream(void *data, struct env_stream *stream, const uint8_t *head
     struct server *server = data;
     /* After a failure, the page uses LL-HLS. */
     (void)ws_server_adopt_noted(server->ws, stream, server->peer, server->note, head, n, NULL);
+}
+
+static void dismiss_if_due(void *data, struct ws_conn *c)
+{
+    const struct instant *in = data;
+    const uintptr_t key = (uintptr_t)c;
+    if (drain_is_due(in->audiences.node->upstream, map_hash(&key, sizeof(key)))) {
+        ws_close(c, INSTANT_CLOSE_DRAINING, "this relay is draining");
+    }
+}
+
+void instant_dismiss_due(struct instant *in)
+{
+    if (in->viewers.ws != NULL) {
+        ws_server_each(in->viewers.ws, dismiss_if_due, in);
+    }
 }
 
 /* --- Requests --- */
@@ -272,6 +290,10 @@ void instant_request(struct instant *in, struct http_exchange *ex, const struct 
     } else if (http_header(ex, TICKET_HEADER) != NULL) {
         /* A new child would stay a viewer for as long as its connection lasts. */
         edge_error(ex, 503, "this ticket names no relay that is known here\n");
+    } else if (drain_refuses_viewers(in->audiences.node->upstream)) {
+        edge_error(ex, 503, "this relay is draining; try another one\n");
+    } else if (steering_turns_away(in->audiences.node, ex, path->channel)) {
+        edge_error(ex, 503, "this node has enough viewers; use a relay from /api/nodes\n");
     } else {
         audience_await(a, ex);
     }

@@ -14,6 +14,8 @@ struct instant;
 struct instant *instant_new(struct node *node);
 /* The caller has checked that the channel is not hidden. The right to watch is checked here. */
 void instant_request(struct instant *in, struct http_exchange *ex, const struct edge_path *path);
+/* On a relay that drains (nodes/upstream/drain.h). */
+void instant_dismiss_due(struct instant *in);
 /* Closes all connections, then calls cb. May be NULL. */
 void instant_free(struct instant *in, void (*cb)(void *data), void *data);
 

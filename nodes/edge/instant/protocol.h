@@ -36,6 +36,7 @@ enum instant_close_code {
     INSTANT_CLOSE_ENDED = 1000,
     INSTANT_CLOSE_UNSUPPORTED = 1003,
     INSTANT_CLOSE_UNREAD = 1008,
+    INSTANT_CLOSE_DRAINING = 1012,  /* "service restart" */
     INSTANT_CLOSE_ELSEWHERE = 1013, /* "try again later" in the registry of RFC 6455 */
     INSTANT_CLOSE_OFF = 4000,       /* other hops would refuse it, too */
     INSTANT_CLOSE_NO_RIGHT = 4003

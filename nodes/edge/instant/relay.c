@@ -9,6 +9,7 @@
 struct part {
     struct node *node;
     struct instant *instant;
+    struct upstream_listener listener;
 };
 
 static void serve(void *data, struct http_exchange *ex)
@@ -22,6 +23,11 @@ static void serve(void *data, struct http_exchange *ex)
     } else {
         instant_request(p->instant, ex, &path);
     }
+}
+
+static void on_drain(void *instant)
+{
+    instant_dismiss_due(instant);
 }
 
 static int start(struct node *node, void **ret_state, struct error *err)
@@ -42,6 +48,8 @@ static int start(struct node *node, void **ret_state, struct error *err)
         free(p); /* the relay ends before it serves a request */
         return error_set(err, WEIR_ENOMEM, "instant mode: out of memory");
     }
+    p->listener = (struct upstream_listener){.data = p->instant, .drain = on_drain};
+    upstream_listen(node->upstream, &p->listener);
     admission_add_metrics(INSTANT_PORT);
     *ret_state = p;
     return 0;
@@ -51,6 +59,7 @@ static void stop(void *state, void (*cb)(void *data), void *data)
 {
     struct part *p = state;
     struct instant *instant = p->instant;
+    upstream_unlisten(&p->listener);
     free(p);
     instant_free(instant, cb, data);
 }

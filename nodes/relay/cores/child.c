@@ -123,10 +123,10 @@ bool child_copy_config(struct config *ret_config)
 
 static void divide_limits(struct config *config)
 {
-    static const char *const divided[] = {"relay.cache_mib",        "limits.http_mib",
-                                          "limits.chat_mib",        "media.instant_max",
-                                          "chat.connections_max",   "limits.http_per_address",
-                                          "limits.chat_per_address"};
+    static const char *const divided[] = {"relay.cache_mib",         "limits.http_mib",
+                                          "limits.chat_mib",         "media.instant_max",
+                                          "chat.connections_max",    "limits.http_per_address",
+                                          "limits.chat_per_address", "relay.direct_viewers_max"};
     uint32_t n = child.shared->n_processes;
     assert(n > 0);
     uint32_t least_cache_mib = MIN(config->relay_cache_mib, CACHE_MIB_MIN);

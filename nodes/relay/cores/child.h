@@ -1,7 +1,7 @@
 /* A serving process's side of relay.processes. The state belongs to the process. Loop thread.
  *
  * The parent sends SIGHUP for a new certificate, SIGUSR2 when a successor accepts connections, and
- * SIGTERM. The process ends at once when its parent does. */
+ * SIGINT or SIGTERM. The process ends at once when its parent does. */
 #ifndef NODES_RELAY_CORES_CHILD_H
 #define NODES_RELAY_CORES_CHILD_H
 

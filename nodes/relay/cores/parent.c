@@ -34,11 +34,11 @@ static void on_stopped(void *data)
     }
 }
 
-static void begin_stop(struct parent *p)
+static void begin_stop(struct parent *p, int signum)
 {
     p->stopping = true;
     if (p->supervisor != NULL) {
-        supervisor_stop(p->supervisor, on_stopped, p);
+        supervisor_stop(p->supervisor, signum, on_stopped, p);
     } else {
         on_stopped(p);
     }
@@ -49,7 +49,7 @@ static void on_failed(void *data, const char *reason)
     struct parent *p = data;
     log_error("relay_failed", "reason=" LOG_Q, reason);
     p->failed = true;
-    begin_stop(p);
+    begin_stop(p, SIGTERM);
 }
 
 static void on_signal(void *data, int signum)
@@ -63,7 +63,7 @@ static void on_signal(void *data, int signum)
         _exit(EXIT_FAILURE);
     } else {
         log_info("relay_stopping", "signal=%s", signum == SIGINT ? "INT" : "TERM");
-        begin_stop(p);
+        begin_stop(p, signum);
     }
 }
 

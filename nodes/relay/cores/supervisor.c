@@ -413,7 +413,7 @@ void supervisor_respond_metrics(struct supervisor *s, struct http_exchange *ex)
     scrape_respond(s->scrape, ex);
 }
 
-void supervisor_stop(struct supervisor *s, void (*cb)(void *data), void *data)
+void supervisor_stop(struct supervisor *s, int signum, void (*cb)(void *data), void *data)
 {
     s->phase = PHASE_STOPPING;
     s->stopped = cb;
@@ -422,7 +422,7 @@ void supervisor_stop(struct supervisor *s, void (*cb)(void *data), void *data)
     sockets_close(&s->sockets);
     for (unsigned row = 0; row < 2 * s->shared->n_processes; row++) {
         if (s->children[row].state != CHILD_NONE) {
-            child_end(&s->children[row], SIGTERM, STOP_TICKS);
+            child_end(&s->children[row], signum, STOP_TICKS);
         }
     }
     advance_soon(s);

@@ -35,8 +35,8 @@ void supervisor_reload(struct supervisor *s);
 void supervisor_replace(struct supervisor *s);
 /* Answers with the sum of the metrics of the parent and of all processes. */
 void supervisor_respond_metrics(struct supervisor *s, struct http_exchange *ex);
-/* Closes the ports, and calls cb when all processes have ended. */
-void supervisor_stop(struct supervisor *s, void (*cb)(void *data), void *data);
+/* Closes the ports, sends the signal to all processes, and calls cb when they have ended. */
+void supervisor_stop(struct supervisor *s, int signum, void (*cb)(void *data), void *data);
 /* After supervisor_stop's callback, and after the parent has closed its socket. May be NULL. */
 void supervisor_free(struct supervisor *s);
 

@@ -57,11 +57,11 @@ int control_start(struct control *c, const struct control_options *options, stru
     struct env *env = c->upstream->env;
     if (confirmation_init(&c->confirmation, env, control_renew_now, c) != 0 ||
         env_timer_init(env, &c->timer) != 0 || env_timer_init(env, &c->expiry) != 0 ||
-        env_timer_init(env, &c->reporter) != 0 ||
+        env_timer_init(env, &c->reporter) != 0 || env_timer_init(env, &c->drain.timer) != 0 ||
         hop_link_init(&c->link, env, c->upstream, &control_link, c) != 0) {
         return error_set(err, WEIR_ENOMEM, "relay: out of memory");
     }
-    c->timer.data = c->expiry.data = c->reporter.data = c;
+    c->timer.data = c->expiry.data = c->reporter.data = c->drain.timer.data = c;
     c->options = *options;
     http_server_set_gate(options->http, &(struct http_gate){.data = c, .admit = admit});
     (void)snprintf(c->trouble, sizeof(c->trouble), "no node has confirmed this relay yet");
@@ -83,7 +83,8 @@ void control_stop(struct control *c)
     env_timer_close(&c->timer);
     env_timer_close(&c->expiry);
     env_timer_close(&c->reporter);
-    c->timer = c->expiry = c->reporter = (struct env_timer){0};
+    env_timer_close(&c->drain.timer);
+    c->timer = c->expiry = c->reporter = c->drain.timer = (struct env_timer){0};
 }
 
 void control_free(struct control *c)
@@ -117,6 +118,11 @@ bool control_awaits_list(const struct control *c)
 const struct relay_entry *control_self(const struct control *c)
 {
     return c->self.name[0] != '\0' ? &c->self : NULL;
+}
+
+const struct config_url *control_node(const struct control *c)
+{
+    return &c->upstream->nodes[c->node % c->upstream->n_nodes].url;
 }
 
 void control_announce(struct control *c, const char *text)
@@ -153,9 +159,11 @@ int control_welcome(struct control *c, const json_t *welcome)
     if (self != NULL && !relay_entry_parse(self, &c->self)) {
         return WEIR_EPROTO;
     }
+    c->self.stopping = false; /* that would be left from its predecessor */
     site_settings_apply(json_object_get(welcome, "settings"), c->options.config);
     learn_nodes(c, json_object_get(welcome, "nodes"));
     lease_catch_up(c, welcome);
+    drain_follow_operator(c);
     control_report(c);
     relay_audience_on_linked(c->upstream->audience);
     return 0;
@@ -183,6 +191,8 @@ static int change_relays(struct control *c, const json_t *changes)
     const struct relay_entry *self = relay_list_find(&c->relays, c->self.name);
     if (self != NULL) {
         c->self.trusted = self->trusted;
+        c->self.drained = self->drained;
+        drain_follow_operator(c);
     }
     if (parents_drop_old_tickets(c->upstream->parents)) {
         http_server_check_relays(c->options.http, standing_of, c);

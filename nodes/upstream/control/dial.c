@@ -205,8 +205,9 @@ static void on_opened(struct hop_link *link)
     struct control *c = link->data;
     enter(c, CONTROL_GREETING, timeout_us(c));
     link_send(link->stream, LINK_HELLO,
-              json_pack("{s:s, s:s, s:b}", "version", c->options.version, "announcement",
-                        c->announcement, "files", true));
+              json_pack("{s:s, s:s, s:b, s:I}", "version", c->options.version, "announcement",
+                        c->announcement, "files", true, "uplink_mbit",
+                        (json_int_t)c->options.config->relay_uplink_mbit));
 }
 
 static bool route(struct hop_link *link, struct hop_dial *ret_dial)

@@ -15,6 +15,19 @@ enum control_state {
     CONTROL_RENEWING,
 };
 
+/* Drawn in nodes/upstream/drain.h. */
+enum drain_state { DRAIN_SERVING, DRAIN_WAITING, DRAIN_MOVING, DRAIN_EMPTY };
+
+struct drain {
+    enum drain_state state;
+    struct env_timer timer;
+    unsigned ticks_left; /* of the state */
+    uint64_t due_turns;  /* viewers with a lower hash must leave */
+    bool is_stopping;
+    void (*stopped)(void *data);
+    void *stopped_data;
+};
+
 struct control {
     struct upstream *upstream;
     struct control_options options;
@@ -50,11 +63,14 @@ struct control {
     /* report.c */
     struct env_timer reporter;
     struct control_figures measured;
-    int64_t measured_us;
+    int64_t measured_us, used_us; /* the latter: when it last had viewers or children */
+    double sent_mbit;             /* a second, smoothed */
     double recent_requests, recent_hits;
     uint64_t viewers;
     unsigned load;
     bool busy;
+
+    struct drain drain;
 };
 
 /* --- control.c */
@@ -71,6 +87,11 @@ extern const struct hop_link_kind control_link;
 /* Asks for a lease that is newer than this moment. */
 void control_renew_now(void *control);
 
+/* --- drain.c */
+/* After a change of `self`. */
+void drain_follow_operator(struct control *c);
+void drain_on_tick(struct env_timer *timer);
+
 /* --- lease.c */
 void lease_extend(struct control *c, int64_t confirmed_us);
 void lease_end(struct control *c);
@@ -83,6 +104,9 @@ void lease_catch_up(struct control *c, const json_t *welcome);
 
 /* --- report.c */
 void control_report_start(struct control *c);
+/* Once a second. */
+void control_measure(struct control *c);
 void control_report(struct control *c);
+bool control_was_used_within(const struct control *c, int64_t time_us);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "base/metrics.h"
 #include "net/http/relayed.h"
+#include "net/http/traffic.h"
 #include "nodes/upstream/forward/headers.h"
 #include "nodes/upstream/forward/tunnel.h"
 
@@ -101,6 +102,7 @@ void forward_refuse_failed(struct http_exchange *ex, int code)
                        is_node ? "the home of this request has not answered in time"
                                : "the cluster has not answered this relay in time");
     } else if (code == WEIR_EBUSY || code == WEIR_ENOMEM) {
+        traffic_note_trouble(http_peer(ex));
         forward_refuse(ex, 503, is_node ? "this node is busy; try again" : BUSY);
     } else {
         forward_refuse(ex, 503,

@@ -336,6 +336,18 @@ for (const [name, answer, isTrusted] of [
   });
 }
 
+for (const [name, answer, isDrained] of [
+  ['drain', 'is draining', true],
+  ['undrain', 'is not drained', false],
+]) {
+  command(`relays ${name}`, async (run) => {
+    assert.equal(await run('fra-1'), `relay fra-1 ${answer}\n`);
+    assert.equal((await newest()).action, `${name}_relay`);
+    const [{ drained }] = (await get('/api/admin/relays')).relays;
+    assert.equal(drained, isDrained);
+  });
+}
+
 command('relays revoke', async (run) => {
   assert.equal(await run('FRA-1', '--reason', 'Too far'), 'relay fra-1 revoked\n');
   const { action, target, reason } = await newest();

@@ -381,7 +381,8 @@ export class Cluster {
   /** `before` runs after all processes have ended, before their folders are deleted. */
   async stop(before = () => {}) {
     const all = [...this.relays, ...this.fronts, ...this.nodes];
-    for (const n of all) n.process?.kill('SIGTERM');
+    // After SIGTERM, a relay would first move its viewers.
+    for (const n of all) n.process?.kill(this.relays.includes(n) ? 'SIGINT' : 'SIGTERM');
     const patience = setTimeout(() => all.forEach((n) => n.process?.kill('SIGKILL')), 10_000);
     await Promise.all(all.map((n) => n.exited));
     clearTimeout(patience);

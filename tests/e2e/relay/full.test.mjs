@@ -31,3 +31,16 @@ test('a relay is overloaded near its limit of connections, until many have left'
   await until('the first choice again', async () => (await offered())[0] === first);
   await Promise.all(chats.map((chat) => chat.close()));
 });
+
+test('a relay is overloaded when its uplink is nearly full', async (t) => {
+  const cluster = await Cluster.start('', undefined, 1, { plain: 'it has one node', direct: true });
+  t.after(() => cluster.stop());
+  const relay = await Relay.start(cluster, { config: 'relay.uplink_mbit = 1' });
+  const listed = async () => (await cluster.admin('GET', '/api/admin/relays')).relays[0];
+  await until('its uplink', async () => (await listed()).uplink_mbit === 1);
+  await until('overload', async () => {
+    const headers = { 'Accept-Encoding': 'identity' };
+    await (await relay.fetch('/api/openapi.json', { headers })).arrayBuffer();
+    return (await listed()).state === 'overloaded';
+  });
+});

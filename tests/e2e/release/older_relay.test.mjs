@@ -28,3 +28,17 @@ test('it purges for a removed emote, but not for uploads', async (t) => {
   await until('its end', async () => (await statusOf(relay, EMOTE)) === 404);
   assert.equal(await purges(), before + 1);
 });
+
+test('it steers nobody to itself when it is drained', async (t) => {
+  const cluster = await Cluster.start('', undefined, 1, { plain: 'it has one node', direct: true });
+  t.after(() => cluster.stop());
+  const older = Object.assign(await Relay.create(cluster), { program: releasedProgram() });
+  older.start();
+  const newer = await Relay.start(cluster);
+  const offered = async () => (await older.json('/api/relay/steer?channel=river')).relays;
+  await until('both relays', async () => (await offered()).length === 2);
+  await cluster.admin('PUT', `/api/admin/relays/${older.name}/drain`);
+  await until('only the other one', async () => {
+    return (await offered()).map(({ name }) => name).join() === newer.name;
+  });
+});

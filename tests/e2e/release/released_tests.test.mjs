@@ -32,9 +32,11 @@ const DIFFERENCES = [
   },
   {
     file: 'cluster/commands',
-    reason: 'the help lists two new commands',
+    reason: 'the help lists four new commands',
     released: 'const all = commands();',
-    now: "const all = commands(); covered.push('relays trust', 'relays distrust');",
+    now:
+      "const all = commands(); covered.push('relays trust', 'relays distrust', " +
+      "'relays drain', 'relays undrain');",
   },
   {
     file: 'cluster/commands',

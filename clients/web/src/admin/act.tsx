@@ -26,6 +26,8 @@ const ACTIONS = {
   erase_channel: ['DELETE', 'trash/channels/NAME'],
   trust_relay: ['PUT', 'relays/NAME/trust'],
   distrust_relay: ['DELETE', 'relays/NAME/trust'],
+  drain_relay: ['PUT', 'relays/NAME/drain'],
+  undrain_relay: ['DELETE', 'relays/NAME/drain'],
   revoke_relay: ['DELETE', 'relays/NAME'],
 } as const;
 

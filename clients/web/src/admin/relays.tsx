@@ -1,4 +1,4 @@
-// The relays with their load and hit ratio. Operators add, trust and revoke them here.
+// The relays with their load and hit ratio. Operators add, trust, drain and revoke them here.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { number } from '../app/format';
@@ -17,8 +17,8 @@ const PATH = '/api/admin/relays';
 const REFRESH_MS = 5000;
 const SHOWN_MAX = 60;
 /** Relays that need attention come first. */
-const ORDER = ['down', 'unreachable', 'overloaded', 'up'];
-const LOOKS = { up: 'good', overloaded: 'warm', unreachable: 'bad', down: 'bad' };
+const ORDER = ['down', 'unreachable', 'overloaded', 'draining', 'up'];
+const LOOKS = { up: 'good', overloaded: 'warm', draining: 'warm', unreachable: 'bad', down: 'bad' };
 
 function Card({ relay, children }: { relay: Relay; children: ComponentChildren }) {
   const look = LOOKS[relay.state];
@@ -117,6 +117,7 @@ export function Relays() {
         {matching.slice(0, SHOWN_MAX).map((relay) => (
           <Card key={relay.name} relay={relay}>
             {button(relay.trusted ? 'distrust_relay' : 'trust_relay', relay.name, '', 'btn')}
+            {button(relay.drained ? 'undrain_relay' : 'drain_relay', relay.name, '', 'btn')}
             {button('revoke_relay', relay.name, '', 'btn')}
           </Card>
         ))}

@@ -5,9 +5,11 @@
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 
+#include "base/address.h"
 #include "net/http/internal.h"
 #include "net/http/send_buffer.h"
 #include "net/http/streamed.h"
+#include "net/http/traffic.h"
 
 #define LARGE      (64u << 20) /* more than the loopback buffers hold */
 #define WINDOW     (16 << 10)
@@ -61,6 +63,21 @@ static void reader__stays_while_the_kernel_sends(void **state)
     (void)close(reader);
 }
 
+static void traffic__counts_the_bytes_and_the_address_of_a_waiting_answer(void **state)
+{
+    struct http_exchange *ex = reader_open();
+    const uint64_t sent_before = traffic_sent_bytes();
+    (void)state;
+    http_respond(ex, 200, "video/mp4", "", http_body_new(calloc(1, LARGE), LARGE));
+    assert_in_range(traffic_sent_bytes() - sent_before, LARGE, LARGE + 1000);
+    RUN_UNTIL(traffic_count_troubled(0) == 1);
+    (void)close(reader);
+    traffic_note_trouble("127.0.0.1:1");
+    traffic_note_trouble(ENV_PEER_UNIX);
+    assert_int_equal(traffic_count_troubled(TRAFFIC_PERIOD_NS), 1);
+    assert_int_equal(traffic_count_troubled(2 * TRAFFIC_PERIOD_NS), 0);
+}
+
 static void on_more(void *data, uint64_t position)
 {
     (void)data;
@@ -97,6 +114,8 @@ static void proxy__keeps_little_of_a_download_in_the_kernel(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            traffic__counts_the_bytes_and_the_address_of_a_waiting_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(reader__stays_while_the_kernel_sends, setup, teardown),
         cmocka_unit_test_setup_teardown(proxy__keeps_little_of_a_download_in_the_kernel, setup,
                                         teardown),

@@ -13,13 +13,13 @@ weir_test(chat_costs SOURCES test_costs.c gateway.c records.c DEPS ${chat_deps} 
 weir_fuzz(irc SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/irc.c DEPS ${chat_deps})
 weir_fuzz(chat_link SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_link.c DEPS nodes/chat proto base)
 set(wrapped views_submit views_catch_up map_find map_next upstream_choose upstream_failed
-  health_hold_down health_is_held_down
+  health_hold_down health_is_held_down drain_refuses_viewers drain_is_due
   upstream_is_confirmed upstream_is_downstream upstream_listen
   relays_identify_link relays_still_valid relays_node_is_current relays_node_is_fresh)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
 weir_test(chat_feed SOURCES test_feed.c next_hop.c gateway.c records.c DEPS ${chat_deps} media
   PKGS libuv jansson libprotobuf-c LIBS ${wrapped})
-list(FILTER wrapped EXCLUDE REGEX "upstream_|health_")
+list(FILTER wrapped EXCLUDE REGEX "upstream_|health_|drain_")
 weir_test(chat_link SOURCES test_link.c gateway.c records.c DEPS ${chat_deps} media
   PKGS libuv jansson libprotobuf-c LIBS ${wrapped})
 weir_fuzz(chat_feed SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/chat_feed.c DEPS ${chat_deps})

@@ -7,6 +7,8 @@ __typeof__(upstream_failed) __wrap_upstream_failed;
 __typeof__(upstream_is_confirmed) __wrap_upstream_is_confirmed;
 __typeof__(upstream_is_downstream) __wrap_upstream_is_downstream;
 __typeof__(upstream_listen) __wrap_upstream_listen;
+__typeof__(drain_refuses_viewers) __wrap_drain_refuses_viewers;
+__typeof__(drain_is_due) __wrap_drain_is_due;
 
 int __wrap_upstream_choose(struct upstream *u, const char *key, struct upstream_hop *ret_hop)
 {
@@ -54,4 +56,15 @@ bool __wrap_upstream_is_downstream(struct upstream *u, const struct http_exchang
 void __wrap_upstream_listen(struct upstream *u, struct upstream_listener *listener)
 {
     list_push_back(&u->listeners, &listener->link);
+}
+
+bool __wrap_drain_refuses_viewers(const struct upstream *u)
+{
+    return u != NULL && u->is_drained;
+}
+
+bool __wrap_drain_is_due(const struct upstream *u, uint32_t hash)
+{
+    (void)hash;
+    return u->is_drained;
 }

@@ -487,6 +487,25 @@ static void relay__without_a_lease_closes_its_connections_and_accepts_none(void 
     client_free(below);
 }
 
+static void relay__that_drains_closes_its_viewers_but_feeds_its_children(void **state)
+{
+    (void)state;
+    struct client *c = reader_at(&upper);
+    struct client *below = reader_at(&lower);
+    upper.upstream.is_drained = true;
+    LIST_FOREACH(it, &upper.upstream.listeners)
+    {
+        const struct upstream_listener *l = list_entry(it, struct upstream_listener, link);
+        if (l->drain != NULL) {
+            l->drain(l->data);
+        }
+    }
+    RUN_UNTIL(c->closed);
+    client_free(c);
+    expect_messages(below, feed_messages(2));
+    client_free(below);
+}
+
 static void room__with_a_malformed_name_does_not_exist(void **state)
 {
     (void)state;
@@ -764,6 +783,7 @@ int main(void)
         RELAY_TEST(history__loses_the_events_of_a_revoked_relay_two_levels_below),
         RELAY_TEST(room__recovers_from_a_false_position_of_a_revoked_relay),
         RELAY_TEST(relay__without_a_lease_closes_its_connections_and_accepts_none),
+        RELAY_TEST(relay__that_drains_closes_its_viewers_but_feeds_its_children),
         RELAY_TEST(room__with_a_malformed_name_does_not_exist),
         RELAY_TEST(room__that_waits_holds_up_only_its_own_requests),
         RELAY_TEST(relay__keeps_a_parent_whose_room_has_no_home),

@@ -257,6 +257,10 @@ static void relay__leaves_and_returns(void **state)
     links[7].figures.overloaded = 1;
     assert_int_equal(tick(), 1);
     assert_lists_agree();
+    links[7].figures.stopping = 1;
+    links[8].figures.uplink_mbit = 1000;
+    assert_int_equal(tick(), 2);
+    assert_lists_agree();
 }
 
 /* The node's view still has the name, as it would after the name was added again. */

@@ -5,6 +5,7 @@
 #include "base/env_pair.h"
 #include "base/logging.h"
 #include "nodes/upstream/control/priv.h"
+#include "nodes/upstream/drain.h"
 #include "nodes/upstream/health.h"
 #include "nodes/upstream/revocation.h"
 
@@ -16,6 +17,7 @@ static struct upstream *upstream;
 static struct control *control;
 static struct upstream_listener listener;
 static char events[256];
+static struct control_figures figures;
 
 // NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name
 uint64_t __wrap_env_now_ns(struct env *e);
@@ -53,7 +55,7 @@ static void on_lease(void *data, bool confirmed)
 static void measure(void *data, struct control_figures *ret_figures)
 {
     (void)data;
-    *ret_figures = (struct control_figures){0};
+    *ret_figures = figures;
 }
 
 /* Its node is the test's server, which knows no relays. */
@@ -61,6 +63,7 @@ static int start(void **state)
 {
     now_us = 100 * SECOND_US;
     events[0] = '\0';
+    figures = (struct control_figures){0};
     (void)setup(state);
     (void)snprintf(config.relay_cluster, sizeof(config.relay_cluster), "http://127.0.0.1:%u",
                    http_server_port(server));
@@ -463,6 +466,135 @@ static void link__ends_at_damage_and_when_nobody_reads(void **state)
     json_decref(head);
 }
 
+/* --- Drains --- */
+
+static void welcome_as(bool is_drained)
+{
+    const struct relay_entry self = {.name = "r1", .drained = is_drained};
+    json_t *json = json_pack("{s:o}", "relay", relay_entry_json(&self));
+    assert_int_equal(control_welcome(control, json), 0);
+    json_decref(json);
+}
+
+/* Returns how many of 100 viewers must have left. */
+static unsigned tick_drain(unsigned ticks)
+{
+    unsigned n_due = 0;
+    for (unsigned i = 0; i < ticks; i++) {
+        drain_on_tick(&control->drain.timer);
+    }
+    for (uint32_t i = 0; i < 100; i++) {
+        n_due += drain_is_due(upstream, UINT32_MAX - i * (UINT32_MAX / 100));
+    }
+    return n_due;
+}
+
+static void drain__waits_for_steering_and_then_moves_viewers_evenly(void **state)
+{
+    (void)state;
+    figures.connections = 100000;
+    control_measure(control);
+    welcome_as(true);
+    assert_true(drain_has_begun(upstream));
+    assert_int_equal(tick_drain(3), 0);
+    assert_false(drain_refuses_viewers(upstream));
+    assert_int_equal(tick_drain(1), 0);
+    assert_true(drain_refuses_viewers(upstream));
+    assert_in_range(tick_drain(30), 24, 26);
+    welcome_as(true); /* at another node */
+    assert_in_range(tick_drain(60), 74, 76);
+    assert_int_equal(tick_drain(30), 100);
+    welcome_as(false);
+    assert_false(drain_has_begun(upstream));
+    assert_int_equal(tick_drain(0), 0);
+}
+
+static void on_drained(void *has_stopped)
+{
+    *(bool *)has_stopped = true;
+}
+
+static void stop__drains_only_a_relay_in_use_and_shortens_a_long_drain(void **state)
+{
+    bool has_stopped = false;
+    (void)state;
+    lease_extend(control, now_us);
+    welcome_as(false);
+    assert_false(drain_before_stop(upstream, on_drained, &has_stopped));
+    figures = (struct control_figures){.connections = 100000, .websockets = 1};
+    control_measure(control);
+    welcome_as(true);
+    assert_in_range(tick_drain(4 + 24), 19, 21);
+    assert_true(drain_before_stop(upstream, on_drained, &has_stopped));
+    welcome_as(false);
+    assert_in_range(tick_drain(6), 59, 61);
+    assert_int_equal(tick_drain(6), 100);
+    assert_false(has_stopped);
+    (void)tick_drain(2);
+    assert_true(has_stopped);
+}
+
+static void entry__of_a_draining_relay_is_unlinked_for_older_relays(void **state)
+{
+    const struct relay_entry sent = {.name = "r1", .stopping = true, .uplink_mbit = 1000};
+    struct relay_entry got;
+    json_t *json = relay_entry_json(&sent);
+    (void)state;
+    assert_true(json_is_true(json_object_get(json, "unlinked")));
+    assert_true(relay_entry_parse(json, &got));
+    assert_true(got.stopping && !got.drained && !got.unlinked);
+    assert_int_equal(got.uplink_mbit, 1000);
+    json_decref(json);
+}
+
+/* --- Overload --- */
+
+/* Sends at both rates in turn. Returns how often the verdict has changed. */
+static unsigned send_for(unsigned seconds, uint64_t mbit, uint64_t other_mbit)
+{
+    unsigned n_changes = 0;
+    for (unsigned i = 0; i < seconds; i++) {
+        bool was_busy = control->busy;
+        now_us += SECOND_US;
+        figures.sent_bytes += (i % 2 == 0 ? mbit : other_mbit) * 1000000 / 8;
+        control_measure(control);
+        n_changes += control->busy != was_busy;
+    }
+    return n_changes;
+}
+
+static void uplink__is_overloaded_when_nearly_full_and_does_not_flap(void **state)
+{
+    (void)state;
+    config.relay_uplink_mbit = 1000;
+    assert_int_equal(send_for(60, 1000, 400), 0);
+    assert_int_equal(send_for(60, 1000, 650), 1);
+    assert_true(control->busy);
+    assert_int_equal(send_for(60, 400, 950), 0);
+    assert_int_equal(send_for(60, 300, 800), 1);
+    config.relay_uplink_mbit = 0;
+    assert_int_equal(send_for(60, 5000, 5000), 0);
+}
+
+static bool is_busy_with(uint64_t connections, unsigned troubled_addresses)
+{
+    figures.connections = connections;
+    figures.troubled_addresses = troubled_addresses;
+    now_us += SECOND_US;
+    control_measure(control);
+    return control->busy;
+}
+
+static void trouble__of_many_viewers_is_overload(void **state)
+{
+    (void)state;
+    assert_false(is_busy_with(10, 10));
+    assert_false(is_busy_with(1000, 170));
+    assert_true(is_busy_with(1000, 210));
+    assert_true(is_busy_with(1000, 170));
+    assert_false(is_busy_with(1000, 100));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -481,6 +613,11 @@ int main(void)
         TEST(revocation__that_was_missed_suspends_the_old_list),
         cmocka_unit_test(list__sends_only_its_changes),
         TEST(link__ends_at_damage_and_when_nobody_reads),
+        TEST(drain__waits_for_steering_and_then_moves_viewers_evenly),
+        TEST(stop__drains_only_a_relay_in_use_and_shortens_a_long_drain),
+        TEST(entry__of_a_draining_relay_is_unlinked_for_older_relays),
+        TEST(uplink__is_overloaded_when_nearly_full_and_does_not_flap),
+        TEST(trouble__of_many_viewers_is_overload),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);

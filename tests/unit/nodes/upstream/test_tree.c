@@ -11,6 +11,7 @@
 #include "base/murmur2.h"
 #include "nodes/upstream/home_table.h"
 #include "nodes/upstream/order.h"
+#include "nodes/upstream/places.h"
 #include "nodes/upstream/regions.h"
 #include "nodes/upstream/steer.h"
 #include "nodes/upstream/ticket.h"
@@ -250,6 +251,71 @@ static void unreachable__gets_no_viewers_and_no_children(void **state)
     assert_int_equal(parent_of(&list, at_place(&list, "a", TREE_FAILED_MAX + 1), 2, NULL), root);
 }
 
+static void draining__gets_no_viewers_and_no_children_but_keeps_its_parent(void **state)
+{
+    (void)state;
+    const struct relay_list list = list_of(4, "a");
+    entries[at_place(&list, "a", 0)].drained = true;
+    entries[at_place(&list, "a", 2)].stopping = true;
+    int root = at_place(&list, "a", 1);
+    assert_int_equal(steered(&list, 1, 7), root);
+    assert_int_equal(parent_of(&list, root, 1, NULL), NODE);
+    assert_int_equal(parent_of(&list, at_place(&list, "a", 2), 1, NULL), root);
+    assert_int_equal(parent_of(&list, at_place(&list, "a", 3), 1, NULL), root);
+}
+
+static void steer__uses_more_relays_with_small_uplinks(void **state)
+{
+    (void)state;
+    const struct relay_list list = list_of(8, "a");
+    unsigned got[8] = {0};
+    for (unsigned i = 0; i < list.n; i++) {
+        entries[i].uplink_mbit = 1000;
+    }
+    for (uint64_t viewer = 0; viewer < 400; viewer++) {
+        assert_int_equal(steered(&list, 250, viewer), at_place(&list, "a", 0));
+        got[steered(&list, 1000, viewer)]++;
+    }
+    assert_in_range(got[at_place(&list, "a", 3)], 70, 130);
+    assert_int_equal(got[at_place(&list, "a", 4)], 0);
+}
+
+static void steer__divides_viewers_and_channels_by_uplink(void **state)
+{
+    (void)state;
+    const struct relay_list list = list_of(2, "a");
+    unsigned viewers[2] = {0};
+    unsigned channels[2] = {0};
+    entries[0].uplink_mbit = 1000;
+    entries[1].uplink_mbit = 9000;
+    for (unsigned i = 0; i < 2000; i++) {
+        char channel[16];
+        (void)snprintf(channel, sizeof(channel), "c%u", i);
+        const struct steer_request request = {channel, "a", 1, 2000, 7, true, NULL, false};
+        channels[number_of(steer_choose(&list, &request).relays[0])]++;
+        viewers[steered(&list, 2200, i)]++;
+    }
+    assert_in_range(viewers[0], 150, 250);
+    assert_in_range(channels[0], 150, 250);
+}
+
+static void places__stay_with_those_who_watch(void **state)
+{
+    struct places places = {0};
+    (void)state;
+    assert_false(places_take(&places, 1, 0));
+    assert_true(places_take(&places, 1, 2) && places_take(&places, 2, 2));
+    for (unsigned turn = 0; turn < PLACE_IDLE_TURNS; turn++) {
+        assert_false(places_take(&places, 3, 2));
+        assert_true(places_take(&places, 1, 2));
+        places_end_turn(&places);
+    }
+    assert_true(places_take(&places, 3, 2));
+    assert_false(places_take(&places, 2, 2));
+    assert_true(places_take(&places, 1, 2));
+    places_close(&places);
+}
+
 static void steer__keeps_a_viewer_at_a_used_relay(void **state)
 {
     (void)state;
@@ -389,6 +455,10 @@ int main(void)
         cmocka_unit_test(steer__uses_one_relay_for_each_share),
         cmocka_unit_test(steer__skips_overloaded_and_unencrypted_relays),
         cmocka_unit_test(unreachable__gets_no_viewers_and_no_children),
+        cmocka_unit_test(draining__gets_no_viewers_and_no_children_but_keeps_its_parent),
+        cmocka_unit_test(steer__uses_more_relays_with_small_uplinks),
+        cmocka_unit_test(steer__divides_viewers_and_channels_by_uplink),
+        cmocka_unit_test(places__stay_with_those_who_watch),
         cmocka_unit_test(steer__keeps_a_viewer_at_a_used_relay),
         cmocka_unit_test(steer__finds_the_largest_region),
         cmocka_unit_test(trusted__have_only_trusted_parents_and_get_protected_viewers),

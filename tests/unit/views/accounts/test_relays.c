@@ -126,6 +126,40 @@ static void relays__trust_ends_with_the_token(void **state)
     feed_close(&f);
 }
 
+static enum verdict drain(struct feed *f, const char *name, bool is_drained)
+{
+    Weir__RelayDrain m = WEIR__RELAY_DRAIN__INIT;
+    m.name = message_text(name);
+    m.drained = is_drained;
+    return feed_body(f, &m.base);
+}
+
+static void relays__a_drain_needs_its_level_and_ends_with_the_token(void **state)
+{
+    struct feed f;
+    char token[ACCOUNT_RELAY_TOKEN_SIZE];
+    (void)state;
+    feed_open(&f);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_11);
+    assert_int_equal(add(&f, "fra", 1, token), VERDICT_OK);
+    assert_int_not_equal(drain(&f, "fra", true), VERDICT_OK);
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_12);
+    assert_false(accounts_relay_is_drained(f.views, "fra"));
+    assert_int_equal(drain(&f, "ams", true), VERDICT_NOT_FOUND);
+    assert_int_equal(drain(&f, "Fra", true), VERDICT_MALFORMED);
+    assert_int_equal(drain(&f, "fra", true), VERDICT_OK);
+    assert_true(accounts_relay_is_drained(f.views, "fra"));
+    assert_false(accounts_relay_is_trusted(f.views, "fra"));
+    assert_int_equal(drain(&f, "fra", false), VERDICT_OK);
+    assert_false(accounts_relay_is_drained(f.views, "fra"));
+
+    assert_int_equal(drain(&f, "fra", true), VERDICT_OK);
+    assert_int_equal(revoke_relay(&f, "fra"), VERDICT_OK);
+    assert_int_equal(add(&f, "fra", 2, token), VERDICT_OK);
+    assert_false(accounts_relay_is_drained(f.views, "fra"));
+    feed_close(&f);
+}
+
 static void tokens__name_their_relay(void **state)
 {
     static const char *const names[] = {"a", "fra_1.example-org",
@@ -154,6 +188,7 @@ int main(void)
         cmocka_unit_test(relays__a_revoked_token_stays_revoked_when_its_name_returns),
         cmocka_unit_test(relays__have_a_limit_that_a_revocation_frees),
         cmocka_unit_test(relays__trust_ends_with_the_token),
+        cmocka_unit_test(relays__a_drain_needs_its_level_and_ends_with_the_token),
         cmocka_unit_test(tokens__name_their_relay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,52 @@
+#include "nodes/upstream/places.h"
+
+#include <stdlib.h>
+
+struct place {
+    struct map_link link;
+    uint64_t person;
+    uint32_t turn; /* of the last use */
+};
+
+bool places_take(struct places *places, uint64_t person, uint32_t max)
+{
+    const uint32_t hash = map_hash(&person, sizeof(person));
+    MAP_FIND(it, &places->all, hash)
+    {
+        struct place *place = container_of(it, struct place, link);
+        if (place->person == person) {
+            place->turn = places->turn;
+            return true;
+        }
+    }
+    struct place *place = places->all.n < max ? malloc(sizeof(*place)) : NULL;
+    if (place == NULL) {
+        return false;
+    }
+    *place = (struct place){.person = person, .turn = places->turn};
+    map_add(&places->all, &place->link, hash);
+    return true;
+}
+
+static void free_idle(struct places *places, uint32_t idle_turns)
+{
+    MAP_FOREACH(it, &places->all)
+    {
+        struct place *place = container_of(it, struct place, link);
+        if (places->turn - place->turn >= idle_turns) {
+            map_remove(&places->all, it);
+            free(place);
+        }
+    }
+}
+
+void places_end_turn(struct places *places)
+{
+    places->turn++;
+    free_idle(places, PLACE_IDLE_TURNS);
+}
+
+void places_close(struct places *places)
+{
+    free_idle(places, 0);
+}

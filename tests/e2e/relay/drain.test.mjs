@@ -1,0 +1,159 @@
+// Viewers leave a relay that is drained or stops, and a node that has enough of them.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { launch, playerState, withoutInstantMode } from '../lib/browser.mjs';
+import { Chat } from '../lib/chat.mjs';
+import { Child } from '../lib/child.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { instantUrl, watchInstant } from '../lib/instant.mjs';
+import { openIrc } from '../lib/irc.mjs';
+import { offers } from '../lib/media.mjs';
+import { SMALL } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+import { publish } from '../lib/stream.mjs';
+
+const PLAYLIST = '/hls/river/source.m3u8';
+let cluster, node, owner, encoder, first, second;
+
+const offered = async () =>
+  String((await node.json('/api/nodes?channel=river')).relays?.map(({ name }) => name) ?? '');
+const offersOnly = (...relays) =>
+  until('steering', async () => (await offered()) === String(relays.map(({ name }) => name)));
+const stateOf = async ({ name }) =>
+  (await cluster.admin('GET', '/api/admin/relays')).relays.find((r) => r.name === name).state;
+const drain = (method, { name }) => cluster.admin(method, `/api/admin/relays/${name}/drain`);
+
+/** The address to which the request is redirected, else its status. */
+async function outcome(server, path, headers) {
+  const answer = await server.fetch(path, { redirect: 'manual', headers });
+  await answer.arrayBuffer();
+  return answer.headers.get('location') ?? answer.status;
+}
+const becomes = (expected, ...request) =>
+  until(`${expected}`, async () => (await outcome(...request)) === expected);
+
+/** On a busy machine, a server may answer 503 at first. */
+function watch(server, query = '') {
+  return until(`pictures at ${server.name}`, () => {
+    const viewer = watchInstant(instantUrl(server, 'river', 'source') + query);
+    const begun = new Promise((done) => viewer.socket.once('message', () => done(viewer)));
+    return Promise.race([begun, viewer.closed.then(() => false)]);
+  });
+}
+
+function refusesInstant(server) {
+  return until('a refusal', async () => {
+    const viewer = watchInstant(instantUrl(server, 'river', 'source'));
+    viewer.socket.on('open', () => viewer.socket.close());
+    await viewer.closed;
+    return viewer.error?.includes(503);
+  });
+}
+
+/** Returns a function that waits until all were told to leave. */
+async function connectClients(relay) {
+  const chat = await until('chat', () => Chat.open(relay.ws, { room: 'river' }));
+  const viewer = await watch(relay);
+  const irc = openIrc(relay.ports.irc, owner.token);
+  await irc.sees(/ 001 river /);
+  return async () => {
+    await until('the end of the chat', () => chat.code);
+    await Promise.all([viewer.closed, irc.closed]);
+    assert.match(irc.text, /RECONNECT/);
+    // A relay of a busy machine may have lost its lease first.
+    for (const code of [chat.code, await viewer.closed]) assert.ok([1012, 1013].includes(code));
+  };
+}
+
+before(async () => {
+  const config = `${SMALL}media.rung_height = 0\nrelay.direct_viewers_max = 1`;
+  cluster = await Cluster.start(config, undefined, 1, { plain: 'it has one node', direct: true });
+  [node] = cluster.nodes;
+  const channel = await cluster.channel('river');
+  ({ owner } = channel);
+  encoder = publish(`${node.rtmp}/${channel.key}`, 0, 'testsrc2=size=160x90:rate=30');
+  await offers(node, 'river', ['source']);
+});
+after(async () => {
+  await encoder?.stop();
+  await cluster?.stop();
+});
+
+test('a node admits its direct viewers, and all while no relay can serve them', async () => {
+  for (const name of ['ann', 'bob']) await becomes(200, node, `${PLAYLIST}?viewer=${name}`);
+  const relays = [await Relay.start(cluster), await Relay.start(cluster, { processes: 2 })];
+  await until('both relays', async () => (await offered()).includes(','));
+  [first, second] = (await offered()).startsWith(relays[0].name) ? relays : relays.reverse();
+
+  const direct = await watch(node, '?viewer=ann');
+  await becomes(`${first.http}${PLAYLIST}?viewer=bob`, node, `${PLAYLIST}?viewer=bob`);
+  await becomes(200, node, `${PLAYLIST}?viewer=ann`);
+  await refusesInstant(node);
+  direct.socket.close();
+});
+
+test('a drained relay sends all kinds of viewers to another one', async (t) => {
+  const browser = await launch();
+  t.after(() => browser.close());
+  const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
+  let playsAt;
+  page.on('response', (answer) => {
+    if (answer.ok() && answer.url().includes('.m4s')) playsAt = new URL(answer.url()).origin;
+  });
+  await withoutInstantMode(page);
+  await page.goto(`${node.http}/river`);
+  await until('the page plays', async () => playsAt && (await playerState(page)).frames > 0);
+  const words = ['-nostdin', '-i', first.http + PLAYLIST, '-c', 'copy', '-f', 'null', '-'];
+  let player;
+  t.after(() => player?.kill());
+  // ffmpeg ends at its first 503, which a busy machine can cause.
+  const ffmpegPlaysAt = ({ http }) =>
+    until(`ffmpeg at ${http}`, () => {
+      if (player?.process.exitCode !== null) player = new Child('ffmpeg', words);
+      return new RegExp(`Opening '${http}/\\S+\\.m4s`).test(player.err);
+    });
+  await ffmpegPlaysAt(first);
+  const haveLeft = await connectClients(first);
+
+  await drain('PUT', first);
+  await offersOnly(second);
+  await until('its state', async () => (await stateOf(first)) === 'draining');
+  await haveLeft();
+  const reload = `${PLAYLIST}?_HLS_msn=0`;
+  await becomes(`${second.http}${reload}&moved=${first.name}`, first, reload);
+  await becomes(200, first, `${PLAYLIST}?moved=${first.name}`);
+  await becomes(200, first, PLAYLIST, { Authorization: `Bearer ${owner.token}` });
+  await refusesInstant(first);
+  await assert.rejects(Chat.open(first.ws));
+  await until('the page has moved', () => playsAt === second.http);
+  const { frames } = await playerState(page);
+  await until('more pictures', async () => (await playerState(page)).frames !== frames);
+  await ffmpegPlaysAt(second);
+});
+
+test('SIGTERM moves the viewers first', async () => {
+  const haveLeft = await connectClients(second);
+  await second.kill('SIGTERM');
+  await haveLeft();
+  assert.equal(second.ended.code, 0);
+  second.start();
+  await offersOnly(second);
+});
+
+test('a drain outlasts restarts, and ends with its undoing', async () => {
+  await Promise.all([first.kill(), node.kill()]);
+  node.start();
+  first.start();
+  await until('its state', async () => (await stateOf(first)) === 'draining');
+  await offersOnly(second);
+  await until('its answer', async () =>
+    /draining/.test(await (await first.fetch('/readyz')).text()),
+  );
+
+  await drain('PUT', second);
+  await offersOnly();
+  await becomes(`${node.inner}${PLAYLIST}?moved=${first.name}`, first, PLAYLIST);
+  await Promise.all([drain('DELETE', first), drain('DELETE', second)]);
+  await offersOnly(first, second);
+  await Promise.all([first.ready(), second.ready()]);
+});
