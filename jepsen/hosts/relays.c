@@ -7,7 +7,7 @@
 
 #define PATH_SIZE 256
 #define LINE_SIZE 1024
-#define ADD_S     60
+#define WAIT_S    60
 #define RETRY_MS  300
 
 /* A new cluster refuses relays until it has raised its level of fold rules. */
@@ -18,10 +18,10 @@ static int write_token(const struct hosts *h, const struct host *relay, struct e
                    "'%s' relays add %s --public http://%s:%d --config '%s/client.conf' >'%s/token'",
                    relay->program, relay->name, relay->address, HOST_PORT_HTTP, h->work,
                    relay->dir);
-    time_t end = time(NULL) + ADD_S;
+    time_t end = time(NULL) + WAIT_S;
     while (hosts_run(h, (const char *const[]){"sh", "-c", line, NULL}) != 0) {
         if (time(NULL) >= end) {
-            return error_set(err, WEIR_ETIMEOUT, "%s: no token within %d s", relay->name, ADD_S);
+            return error_set(err, WEIR_ETIMEOUT, "%s: no token within %d s", relay->name, WAIT_S);
         }
         hosts_pause_ms(RETRY_MS);
         /* Only the answer may have been lost, and a token is shown once. */
@@ -70,4 +70,19 @@ int relays_start(struct hosts *h, struct error *err)
         rv = host_start(h, &h->relays[i], err);
     }
     return rv;
+}
+
+int relays_command(const struct hosts *h, const char *verb, const struct host *relay,
+                   struct error *err)
+{
+    time_t end = time(NULL) + WAIT_S;
+    while (hosts_runf(h, "%s relays %s %s --config %s/client.conf", relay->program, verb,
+                      relay->name, h->work) != 0) {
+        if (time(NULL) >= end) {
+            return error_set(err, WEIR_ETIMEOUT, "%s: no %s within %d s", relay->name, verb,
+                             WAIT_S);
+        }
+        hosts_pause_ms(RETRY_MS);
+    }
+    return 0;
 }

@@ -9,5 +9,8 @@
 int relays_add(struct hosts *h, struct error *err);
 /* Starts every relay that is down. */
 int relays_start(struct hosts *h, struct error *err);
+/* Repeats `weir relays VERB NAME` until it succeeds. WEIR_ETIMEOUT. */
+int relays_command(const struct hosts *h, const char *verb, const struct host *relay,
+                   struct error *err);
 
 #endif

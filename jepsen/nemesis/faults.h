@@ -79,6 +79,8 @@ FAULT(relay_kill_one);
 FAULT(relay_kill_all);
 FAULT(relay_pause);
 FAULT(relay_restore);
+FAULT(relay_drain);
+FAULT(relay_undrain);
 FAULT(relay_isolate);
 FAULT(relay_cut_from_relays);
 FAULT(relay_cut_from_nodes);

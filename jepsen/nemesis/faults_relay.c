@@ -8,7 +8,8 @@
 #include "jepsen/hosts/relays.h"
 #include "jepsen/nemesis/faults.h"
 
-#define LONG_MS 22000 /* longer than a lease, and than the checker's margin (check/probes.c) */
+#define LONG_MS  22000 /* longer than a lease, and than the checker's margin (check/probes.c) */
+#define DRAIN_MS 4500  /* until a relay with few viewers has moved them all */
 
 static struct host *choose(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX])
 {
@@ -51,6 +52,27 @@ int relay_restore(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct e
     (void)snprintf(what, NEMESIS_WHAT_MAX, ":all");
     signal_all(w, SIGCONT);
     return relays_start(w->hosts, err);
+}
+
+/* --- Drains --- */
+
+int relay_drain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = relays_command(w->hosts, "drain", choose(w, what), err);
+    if (rv == 0) {
+        hosts_pause_ms(DRAIN_MS);
+    }
+    return rv;
+}
+
+int relay_undrain(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    int rv = 0;
+    (void)snprintf(what, NEMESIS_WHAT_MAX, ":all");
+    for (unsigned i = 0; rv == 0 && i < w->hosts->n_relays; i++) {
+        rv = relays_command(w->hosts, "undrain", &w->hosts->relays[i], err);
+    }
+    return rv;
 }
 
 /* --- Partitions --- */
