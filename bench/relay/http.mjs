@@ -13,9 +13,11 @@ const HEADERS = {
   'accept-encoding': 'gzip, deflate, br',
   'accept-language': 'en-US,en;q=0.9',
 };
-const HEADER_LINES = Object.entries(HEADERS)
-  .map(([name, value]) => `${name}: ${value}\r\n`)
-  .join('');
+const linesOf = (headers) =>
+  Object.entries(headers)
+    .map(([name, value]) => `${name}: ${value}\r\n`)
+    .join('');
+const HEADER_LINES = linesOf(HEADERS);
 const BROKEN = { status: 0 };
 const HEAD_END = '\r\n\r\n';
 const scratch = Buffer.alloc(1 << 18);
@@ -63,10 +65,12 @@ class PlainSocket {
     return this.done === undefined && !this.socket.destroyed;
   }
 
-  request(path, done) {
+  request(path, { method = 'GET', headers = {}, body = '' }, done) {
+    const all = { ...headers, ...(method !== 'GET' && { 'content-length': body.length }) };
+    const line = `${method} ${path} HTTP/1.1\r\nhost: ${this.host}\r\n`;
     this.done = done;
     this.received = Buffer.alloc(0);
-    this.socket.write(`GET ${path} HTTP/1.1\r\nhost: ${this.host}\r\n${HEADER_LINES}\r\n`);
+    this.socket.write(`${line}${HEADER_LINES}${linesOf(all)}\r\n${body}`);
   }
 
   take(bytes) {
@@ -84,13 +88,13 @@ class PlainSocket {
 function connectPlain(port, localAddress) {
   const sockets = [];
   let isClosed = false;
-  const request = (path, done) => {
+  const request = (path, options, done) => {
     if (isClosed) {
       done(BROKEN);
       return;
     }
     if (!sockets.some((each) => each.isIdle())) sockets.push(new PlainSocket(port, localAddress));
-    sockets.find((each) => each.isIdle()).request(path, done);
+    sockets.find((each) => each.isIdle()).request(path, options, done);
   };
   const close = () => {
     isClosed = true;
@@ -114,24 +118,27 @@ function connectHttp2(origin, port, localAddress) {
   });
   session.on('connect', () => session.setLocalWindowSize(CONNECTION_WINDOW));
   session.on('error', () => undefined); // its requests fail
-  const request = (path, done) => {
+  const request = (path, { method = 'GET', headers: more, body }, done) => {
     if (session.closed || session.destroyed) {
       done(BROKEN);
       return;
     }
-    const stream = session.request({ ':path': path, ...HEADERS });
+    const stream = session.request({ ':method': method, ':path': path, ...HEADERS, ...more });
+    if (method !== 'GET') stream.end(body);
     stream.on('response', (headers) => read(stream, headers[':status'], headers, done));
     stream.on('error', () => done(BROKEN)).on('close', () => done(BROKEN));
   };
   return { request, close: () => session.destroy() };
 }
 
-/** HTTPS uses HTTP/2. `get` never rejects: a broken request has the status 0. */
+/** HTTPS uses HTTP/2. A request never rejects: a broken one has the status 0. Its options are
+ * `method`, `headers`, and a `body` in ASCII. */
 export function connect(origin, localAddress) {
   const { protocol, port } = new URL(origin);
   const { request, close } =
     protocol === 'https:'
       ? connectHttp2(origin, Number(port), localAddress)
       : connectPlain(Number(port), localAddress);
-  return { get: (path) => new Promise((done) => request(path, done)), close };
+  const send = (path, options = {}) => new Promise((done) => request(path, options, done));
+  return { get: (path) => send(path), request: send, close };
 }

@@ -4,6 +4,7 @@ import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { chatRate } from '../lib/chat_rate.mjs';
 import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
+import { audienceRatio } from './audience.mjs';
 import { measureFoldShare } from './folds.mjs';
 import { lowRate } from './low_rate.mjs';
 import { measureSearch } from './search.mjs';
@@ -81,6 +82,9 @@ const LINES = {
       errors.push(Math.abs(predicted - busy) / busy);
     }
     print('scale.plan_error', 100 * Math.max(...errors), '%', 1);
+  },
+  async audience_ratio() {
+    print('scale.audience_ratio', await audienceRatio({ seconds: values.quick ? 15 : 60 }), 'x', 2);
   },
   async search_ms() {
     print('scale.search_ms', (await searchFigures()).slowestMs, 'ms', 1);
