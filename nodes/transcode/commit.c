@@ -28,7 +28,7 @@ struct commit {
     Weir__LifecycleRecord *record; /* owned */
     struct http_body *body;        /* until it is stored */
     uint64_t position;
-    unsigned tries;
+    unsigned n_unavailable, n_without_space; /* failed tries */
     char object[COMMIT_OBJECT_MAX];
     /* To detect after a lost acknowledgement that the record was folded. */
     uint32_t rendition, part;
@@ -251,7 +251,6 @@ static int store(struct commit *m, struct error *err)
     int rc = store_replicate(c->node->store_cluster, c->channel, m->object, m->position, m->body,
                              on_stored, m, err);
     c->in_flight += rc == 0;
-    m->tries++;
     return rc;
 }
 
@@ -298,8 +297,8 @@ static void on_stored(void *data, int status, const char *const *nodes, unsigned
         c->has_lacked_space = true;
         c->events.lacks_space(c->events.data);
     }
-    if ((status == WEIR_EUNAVAILABLE && m->tries < STORE_TRIES) ||
-        (status == WEIR_ENOSPC && m->tries < NO_SPACE_TRIES)) {
+    if ((status == WEIR_EUNAVAILABLE && ++m->n_unavailable < STORE_TRIES) ||
+        (status == WEIR_ENOSPC && ++m->n_without_space < NO_SPACE_TRIES)) {
         store_again(m);
         return;
     }

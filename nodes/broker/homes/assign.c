@@ -149,10 +149,19 @@ static unsigned zones_count(const struct zones *zones, uint32_t zone)
     return n;
 }
 
+/* The directory has no media. */
+static bool is_full_for(const struct home_partition *p, const struct planned_node *node)
+{
+    return node->usage.is_full && p->index < p->n_partitions;
+}
+
 /* The reserve keeps a node that was full from getting back the media that it has just given up. */
 static bool has_room(const struct plan *plan, const struct home_partition *p,
                      const struct planned_node *node)
 {
+    if (p->index == plan->n_partitions) {
+        return true;
+    }
     uint64_t added_mib = plan->media_mib[p->index];
     uint64_t needed_mib = node->arriving_mib + added_mib + (node->media_mib + added_mib) / 4;
     return !node->usage.is_known || (!node->usage.is_full && node->usage.spare_mib >= needed_mib);
@@ -170,17 +179,20 @@ static struct planned_node *choose(struct plan *plan, const struct home_partitio
                                    uint32_t former_id, enum urgency urgency)
 {
     const struct zones zones = zones_without(plan, p, former_id);
+    const struct home_place *former = home_partition_place(p, former_id);
+    bool has_free_place =
+        p->n_places < HOME_PLACES_MAX || (former != NULL && former->state == HOME_JOINING);
     struct planned_node *best = NULL;
     uint64_t best_cost = UINT64_MAX;
     for (unsigned i = 0; i < plan->n_candidates; i++) {
         struct planned_node *node = plan->candidates[i];
         const struct home_place *place = home_partition_place(p, node->id);
-        if (place != NULL ? is_target(place) : p->n_places == HOME_PLACES_MAX) {
+        if (place != NULL ? is_target(place) : !has_free_place) {
             continue;
         }
         bool is_tight = !has_room(plan, p, node);
         if ((urgency == MOVE_OPTIONAL && is_tight) ||
-            (urgency == MOVE_NEEDED && node->usage.is_full)) {
+            (urgency == MOVE_NEEDED && is_full_for(p, node))) {
             continue;
         }
         /* The last term keeps partitions from sharing all their homes. */
@@ -359,9 +371,10 @@ bool assign_lacks_space(const struct assign_input *input, const struct home_part
 }
 
 /* A joining home takes new parts at once, so a broadcast does not wait for the older media. */
-static void replace_at_once(struct plan *plan, struct home_partition *p, uint32_t id)
+static void replace_at_once(struct plan *plan, struct home_partition *p, uint32_t id,
+                            enum urgency urgency)
 {
-    const struct planned_node *to = choose(plan, p, id, MOVE_NEEDED);
+    const struct planned_node *to = choose(plan, p, id, urgency);
     if (to == NULL) {
         return;
     }
@@ -370,8 +383,8 @@ static void replace_at_once(struct plan *plan, struct home_partition *p, uint32_
     if (!home_partition_moves(p) && plan->moves_left > 0) {
         plan->moves_left--;
     }
+    set_place(plan, p, id, was_joining ? HOME_NONE : HOME_LEAVING); /* first: it may free a place */
     set_place(plan, p, to->id, returns ? HOME_SERVING : HOME_JOINING);
-    set_place(plan, p, id, was_joining ? HOME_NONE : HOME_LEAVING);
 }
 
 /* The other homes store the video meanwhile, so this move gives up no zone. */
@@ -393,8 +406,10 @@ static void leave_full_disks(struct plan *plan, struct home_partition *p)
         if (!is_target(&p->places[i]) || !node->usage.is_full || node->health != FRONT_UP) {
             continue;
         }
-        if (home_partition_moves(p) || assign_lacks_space(plan->input, p)) {
-            replace_at_once(plan, p, node->id);
+        if (assign_lacks_space(plan->input, p)) {
+            replace_at_once(plan, p, node->id, MOVE_NEEDED);
+        } else if (home_partition_moves(p)) {
+            replace_at_once(plan, p, node->id, MOVE_OPTIONAL);
         } else if (!node->is_freeing_space && plan->moves_left > 0) {
             free_space(plan, p, node);
         }
@@ -687,12 +702,14 @@ int assign_first(const struct assign_input *input, uint32_t n_partitions, struct
     return 0;
 }
 
-/* A move that waits for a node that is down takes no resources. */
+/* A move that waits for a node that is down or full takes no resources. */
 static bool is_copying(struct plan *plan, const struct home_partition *p)
 {
     for (unsigned i = 0; i < p->n_places; i++) {
-        if (p->places[i].state == HOME_JOINING) {
-            return node_of(plan, p->places[i].id)->health == FRONT_UP;
+        const struct planned_node *node = node_of(plan, p->places[i].id);
+        if (p->places[i].state == HOME_JOINING && node->health == FRONT_UP &&
+            !is_full_for(p, node)) {
+            return true;
         }
     }
     return false;

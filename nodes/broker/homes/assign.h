@@ -12,8 +12,8 @@
  *             So a partition that is too hot for any node stays, and the others leave its homes
  *   balance   another node has at least two partitions fewer, and would not become busy
  *
- * A full node gets only a partition that has lost all homes. Moves that can wait go only to a node
- * with room for the partition's media, and for a quarter more media than it then has.
+ * A full node gets only the directory, or a partition that has lost all homes. Moves that can wait
+ * go only to a node with room for the partition's media, and for a quarter more than it then has.
  *
  * The new home joins, and serves once it is ready. The old one leaves when all others are ready. */
 #ifndef NODES_BROKER_HOMES_ASSIGN_H

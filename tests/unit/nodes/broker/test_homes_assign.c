@@ -417,10 +417,68 @@ static void full_node__gets_only_a_partition_without_any_home(void **state)
     set_spare(4, 0);
     table->fronts[0]->state = FRONT_DRAINING;
     health[1] = FRONT_LOST;
-    assert_false(step(BOTH));
+    settle(BOTH);
+    assert_int_equal(count(4, HOME_SERVING), 0);
+    assert_non_null(home_partition_place(&table->partitions[8], 4)); /* the directory */
     health[0] = health[2] = FRONT_LOST;
     settle(BOTH);
     assert_int_equal(count(4, HOME_SERVING), 8);
+}
+
+static void full_joiners__give_their_places_to_nodes_with_space(void **state)
+{
+    (void)state;
+    add_nodes(3, 1);
+    divide(1);
+    add_nodes(3, 1);
+    for (uint32_t id = 1; id <= 3; id++) {
+        set_spare(id, 0);
+    }
+    settle(VIEWS);
+    assert_int_equal(table->partitions[0].n_places, HOME_PLACES_MAX);
+    set_spare(4, 0);
+    set_spare(5, 0);
+    add_nodes(1, 1);
+    settle(VIEWS);
+    assert_int_equal(count(7, HOME_JOINING), 1);
+    assert_int_equal(count_without_space(), 0);
+}
+
+static void full_joiner__fills_no_other_node_while_video_is_stored(void **state)
+{
+    (void)state;
+    add_nodes(3, 1);
+    divide(1);
+    set_media(1000);
+    add_nodes(1, 1);
+    table->fronts[0]->state = FRONT_DRAINING;
+    settle(VIEWS);
+    add_nodes(1, 1);
+    set_spare(4, 0);
+    set_spare(5, 500);
+    settle(VIEWS);
+    assert_int_equal(count(5, HOME_JOINING), 0);
+    set_spare(5, 1250);
+    settle(VIEWS);
+    assert_int_equal(count(5, HOME_JOINING), 1);
+}
+
+static void full_joiners__hold_up_no_repair(void **state)
+{
+    (void)state;
+    add_nodes(3, 1);
+    divide(16);
+    set_media(1000);
+    add_nodes(2, 1);
+    table->fronts[0]->state = FRONT_DRAINING;
+    settle(VIEWS);
+    assert_int_equal(count(0, HOME_JOINING), ASSIGN_MOVES_MIN);
+    set_spare(4, 0);
+    set_spare(5, 0);
+    add_nodes(1, 1);
+    set_spare(6, 500);
+    settle(VIEWS);
+    assert_int_equal(count(6, HOME_JOINING), ASSIGN_JOINS_MAX);
 }
 
 static void full_cluster__moves_nothing(void **state)
@@ -617,6 +675,9 @@ int main(void)
         TEST(full_node__gives_up_one_partition_at_a_time_and_gets_none_back),
         TEST(joining_home__is_replaced_when_it_fills),
         TEST(full_node__gets_only_a_partition_without_any_home),
+        TEST(full_joiners__give_their_places_to_nodes_with_space),
+        TEST(full_joiner__fills_no_other_node_while_video_is_stored),
+        TEST(full_joiners__hold_up_no_repair),
         TEST(full_cluster__moves_nothing),
         TEST(zipf_loads__settle_below_the_limit_in_three_zones),
         TEST(hot_partition__stays_while_the_others_leave_its_homes),

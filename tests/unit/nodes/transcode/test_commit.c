@@ -157,11 +157,11 @@ static void commit__without_space_says_so_and_waits_for_homes(void **state)
     (void)state;
     add();
     for (unsigned i = 0; i < 100 && failed == 0; i++) {
-        stored(WEIR_ENOSPC);
+        stored(i == 10 ? WEIR_EUNAVAILABLE : WEIR_ENOSPC); /* as while new homes join */
         assert_int_equal(lacked_space, 1);
         virtual_env_run(&env, SECOND_US);
     }
-    assert_int_equal(put.n, 16);
+    assert_int_equal(put.n, 17);
     assert_int_equal(failed, 1);
     assert_int_equal(failed_with, WEIR_ENOSPC);
 }
