@@ -496,6 +496,7 @@ static void send_answer(struct http_exchange *ex, const struct http_answer *a)
         exchange_free(ex);
         return;
     }
+    conn->sends_download = a->len >= DOWNLOAD_BYTES;
     if (ex->stream != NULL) {
         http2_answer(ex, a);
         return;

@@ -38,6 +38,9 @@ struct route {
 struct http2;
 struct http2_stream;
 
+/* A slow reader is normal for an answer of this size. */
+#define DOWNLOAD_BYTES (1u << 20)
+
 struct http_conn {
     struct http_server *server;
     struct http2 *h2;          /* NULL: HTTP/1.1 */
@@ -50,6 +53,7 @@ struct http_conn {
     uint8_t state, wait;
     bool running, paused, eof, close_after, handed_over, used;
     bool has_large_bodies;  /* it has had an aligned one */
+    bool sends_download;    /* its last answer had DOWNLOAD_BYTES or more */
     bool secure;            /* over TLS */
     bool is_local;          /* over a Unix socket */
     bool proxy;             /* forwards requests of others */

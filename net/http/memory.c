@@ -81,7 +81,7 @@ void memory_note_queues(const struct http_server *server)
         if (server->tick - c->sending_since < QUEUED_TICKS) {
             return;
         }
-        if (c->stream != NULL) {
+        if (c->stream != NULL && !c->sends_download) {
             traffic_note_trouble(env_stream_peer(c->stream));
         }
     }

@@ -6,8 +6,6 @@
 #include "net/http/internal.h"
 #include "net/http/send_buffer.h"
 
-#define DOWNLOAD_BYTES (1u << 20)
-
 bool http_method_is_safe(const char *method)
 {
     return strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||

@@ -24,11 +24,6 @@ static int compare(const void *left, const void *right)
     return strcmp(a->relay->name, b->relay->name);
 }
 
-void order_sort(struct order *order)
-{
-    qsort(order->places, order->n, sizeof(*order->places), compare);
-}
-
 struct order order_of_region(const struct relay_list *list, const char *region, const char *channel)
 {
     struct order order = {.places = malloc((list->n + 1) * sizeof(*order.places))};
@@ -42,7 +37,7 @@ struct order order_of_region(const struct relay_list *list, const char *region, 
             order.places[order.n++] = (struct order_place){order_hash(key, relay->name), relay};
         }
     }
-    order_sort(&order);
+    qsort(order.places, order.n, sizeof(*order.places), compare);
     return order;
 }
 

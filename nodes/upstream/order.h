@@ -25,8 +25,6 @@ struct order {
 /* Without memory the order is empty. */
 struct order order_of_region(const struct relay_list *list, const char *region,
                              const char *channel);
-/* After a change of the scores. */
-void order_sort(struct order *order);
 void order_close(struct order *order);
 /* For two relays of one region. */
 bool order_is_before(const struct relay_entry *a, const struct relay_entry *b, const char *channel);

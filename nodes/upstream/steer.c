@@ -19,10 +19,10 @@ static bool is_usable(const struct relay_entry *relay, const struct steer_reques
 }
 
 /* In viewers. */
-static uint32_t capacity_of(const struct relay_entry *relay, const struct steer_request *request)
+static uint32_t capacity_of(const struct relay_entry *relay, uint32_t viewers_each)
 {
     if (relay->uplink_mbit == 0) {
-        return request->viewers_each;
+        return viewers_each;
     }
     return MAX(relay->uplink_mbit / MBIT_PER_VIEWER, 1);
 }
@@ -57,30 +57,14 @@ static bool keep_usable(struct order *order, const struct steer_request *request
     return has_room;
 }
 
-/* So that a larger relay also gets more of the small channels. */
-static void sort_by_capacity(struct order *order, const struct steer_request *request)
-{
-    bool are_equal = true;
-    for (unsigned i = 1; i < order->n && are_equal; i++) {
-        are_equal = order->places[i].relay->uplink_mbit == order->places[0].relay->uplink_mbit;
-    }
-    if (are_equal) {
-        return;
-    }
-    for (unsigned i = 0; i < order->n; i++) {
-        struct order_place *place = &order->places[i];
-        place->score = weigh(place->score, capacity_of(place->relay, request));
-    }
-    order_sort(order);
-}
-
 /* How many of the first relays the channel's viewers fill. */
 static unsigned count_needed(const struct order *order, const struct steer_request *request)
 {
     uint64_t room = 0;
     unsigned n = 0;
     while (n < order->n && room < MAX(request->viewers, 1)) {
-        room += MIN(capacity_of(order->places[n].relay, request), request->viewers_each);
+        room +=
+            MIN(capacity_of(order->places[n].relay, request->viewers_each), request->viewers_each);
         n++;
     }
     return n;
@@ -95,7 +79,8 @@ static void score_for_viewer(struct order *order, unsigned used,
         const struct relay_entry *relay = order->places[i].relay;
         const uint64_t hash = order_hash(request->viewer, relay->name);
         bool is_asked = request->asked != NULL && strcmp(relay->name, request->asked) == 0;
-        order->places[i].score = is_asked ? UINT64_MAX : weigh(hash, capacity_of(relay, request));
+        order->places[i].score =
+            is_asked ? UINT64_MAX : weigh(hash, capacity_of(relay, request->viewers_each));
     }
 }
 
@@ -115,7 +100,6 @@ struct steer_choice steer_choose(const struct relay_list *list, const struct ste
     struct steer_choice choice = {0};
     struct order order = order_of_region(list, request->region, request->channel);
     bool has_room = keep_usable(&order, request);
-    sort_by_capacity(&order, request);
     /* When all are overloaded, all share the load: the nodes must not get it. */
     unsigned used = has_room ? count_needed(&order, request) : order.n;
     score_for_viewer(&order, used, request);
@@ -127,6 +111,15 @@ struct steer_choice steer_choose(const struct relay_list *list, const struct ste
     }
     order_close(&order);
     return choice;
+}
+
+uint32_t steer_viewers_of_one_relay(const struct relay_list *list, uint32_t viewers_each)
+{
+    uint32_t least = viewers_each;
+    for (unsigned i = 0; i < list->n; i++) {
+        least = MIN(least, capacity_of(&list->entries[i], viewers_each));
+    }
+    return least;
 }
 
 const char *steer_largest_region(const struct relay_list *list, const struct steer_request *request)

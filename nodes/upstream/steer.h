@@ -1,6 +1,7 @@
 /* Chooses the relays for a viewer. A channel uses the first relays of its order (order.h) that are
- * not overloaded, one for each `viewers_each` viewers, or for fewer if its uplink is small. Relays
- * get channels and viewers in proportion to their uplinks. Pure; any thread. */
+ * not overloaded, one for each `viewers_each` viewers, or for fewer if its uplink is small. These
+ * share its viewers in proportion to their uplinks. The order ignores uplinks, as the tree's does:
+ * otherwise video would pass through relays without viewers of it. Pure; any thread. */
 #ifndef NODES_UPSTREAM_STEER_H
 #define NODES_UPSTREAM_STEER_H
 
@@ -29,6 +30,9 @@ struct steer_choice {
 
 struct steer_choice steer_choose(const struct relay_list *list,
                                  const struct steer_request *request);
+
+/* Up to so many viewers, every channel uses one relay in a region. */
+uint32_t steer_viewers_of_one_relay(const struct relay_list *list, uint32_t viewers_each);
 
 /* The region with the most relays that a viewer can use; "" without any. Of the request, only
  * `secure` and `needs_trust` count. */

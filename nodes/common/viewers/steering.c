@@ -329,7 +329,8 @@ bool steering_move(const struct node *node, struct http_exchange *ex, const stru
     strbuf_printf(&out, "Location: ");
     if (to != NULL) {
         strbuf_printf(&out, "%s", to->public_url);
-    } else if (!is_drained || !put_cluster_origin(node, ex, &out)) {
+    } else if (!is_drained || http_query(ex, MOVED_PARAMETER) != NULL ||
+               !put_cluster_origin(node, ex, &out)) {
         return false;
     }
     put_path_and_query(node, ex, &out);

@@ -5,18 +5,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/map.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/relays/relays.h"
 #include "nodes/common/viewers/away.h"
 #include "nodes/common/viewers/groups.h"
 #include "nodes/common/viewers/person.h"
 #include "nodes/common/viewers/persons.h"
 #include "nodes/common/viewers/reports.h"
 #include "nodes/upstream/audience.h"
+#include "nodes/upstream/steer.h"
 #include "nodes/upstream/ticket.h"
 #include "nodes/upstream/upstream.h"
 #include "proto/accounts.pb-c.h"
@@ -376,11 +379,19 @@ static void put_recent(struct viewer_groups *all, const char *key, const struct 
 }
 
 /* Regions matter only when the channel needs several relays, or relays report samples. */
-static void put_channel(const struct viewers *v, struct viewer_groups *all,
-                        const struct channel *ch)
+static uint64_t viewers_without_regions(const struct node *node)
+{
+    uint32_t n = node->config->relay_viewers_each;
+    if (node->relays != NULL) {
+        n = steer_viewers_of_one_relay(relays_running(node->relays), n);
+    }
+    return MIN(n, SKETCH_SAMPLE);
+}
+
+static void put_channel(struct viewer_groups *all, const struct channel *ch, bool with_regions)
 {
     put_recent(all, ch->name, &ch->recent);
-    if (ch->now <= v->node->config->relay_viewers_each && ch->now <= SKETCH_SAMPLE) {
+    if (!with_regions) {
         return;
     }
     for (const struct region *region = ch->regions; region != NULL; region = region->next) {
@@ -411,6 +422,7 @@ static void on_call(void *data, struct incoming *in, const void *request)
     const struct viewers *v = data;
     const struct homes *homes = v->node->homes;
     uint32_t caller = ((const Weir__ViewersRequest *)request)->node;
+    const uint64_t without_regions = viewers_without_regions(v->node);
     Weir__ViewersReply reply = WEIR__VIEWERS_REPLY__INIT;
     struct viewer_groups all = {0};
     MAP_FOREACH(it, &v->channels)
@@ -421,7 +433,7 @@ static void on_call(void *data, struct incoming *in, const void *request)
             continue; /* the caller would count them for the next stream */
         }
         if (caller == 0 || home_is_at(v->node, caller, homes_partition(homes, ch->name))) {
-            put_channel(v, &all, ch);
+            put_channel(&all, ch, ch->now > without_regions);
         }
     }
     reply.groups = all.at;

@@ -153,6 +153,7 @@ test('a drain outlasts restarts, and ends with its undoing', async () => {
   await drain('PUT', second);
   await offersOnly();
   await becomes(`${node.inner}${PLAYLIST}?moved=${first.name}`, first, PLAYLIST);
+  await becomes(200, first, `${PLAYLIST}?moved=${second.name}`);
   await Promise.all([drain('DELETE', first), drain('DELETE', second)]);
   await offersOnly(first, second);
   await Promise.all([first.ready(), second.ready()]);

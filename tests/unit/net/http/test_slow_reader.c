@@ -67,15 +67,30 @@ static void traffic__counts_the_bytes_and_the_address_of_a_waiting_answer(void *
 {
     struct http_exchange *ex = reader_open();
     const uint64_t sent_before = traffic_sent_bytes();
+    const size_t size = DOWNLOAD_BYTES - 1;
     (void)state;
-    http_respond(ex, 200, "video/mp4", "", http_body_new(calloc(1, LARGE), LARGE));
-    assert_in_range(traffic_sent_bytes() - sent_before, LARGE, LARGE + 1000);
+    send_buffer_limit(ex->conn->stream);
+    http_respond(ex, 200, "video/mp4", "", http_body_new(calloc(1, size), size));
+    assert_in_range(traffic_sent_bytes() - sent_before, size, size + 1000);
     RUN_UNTIL(traffic_count_troubled(0) == 1);
     (void)close(reader);
     traffic_note_trouble("127.0.0.1:1");
     traffic_note_trouble(ENV_PEER_UNIX);
     assert_int_equal(traffic_count_troubled(TRAFFIC_PERIOD_NS), 1);
     assert_int_equal(traffic_count_troubled(2 * TRAFFIC_PERIOD_NS), 0);
+}
+
+static void traffic__ignores_a_slow_download(void **state)
+{
+    struct http_exchange *ex = reader_open();
+    const struct http_conn *c = ex->conn;
+    (void)state;
+    http_respond(ex, 200, "video/mp4", "", http_body_new(calloc(1, LARGE), LARGE));
+    RUN_UNTIL(is_blocked(c));
+    server->tick += 10;
+    memory_note_queues(server);
+    assert_int_equal(traffic_count_troubled(2 * TRAFFIC_PERIOD_NS), 0);
+    (void)close(reader);
 }
 
 static void on_more(void *data, uint64_t position)
@@ -116,6 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             traffic__counts_the_bytes_and_the_address_of_a_waiting_answer, setup, teardown),
+        cmocka_unit_test_setup_teardown(traffic__ignores_a_slow_download, setup, teardown),
         cmocka_unit_test_setup_teardown(reader__stays_while_the_kernel_sends, setup, teardown),
         cmocka_unit_test_setup_teardown(proxy__keeps_little_of_a_download_in_the_kernel, setup,
                                         teardown),

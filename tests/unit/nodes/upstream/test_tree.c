@@ -280,23 +280,24 @@ static void steer__uses_more_relays_with_small_uplinks(void **state)
     assert_int_equal(got[at_place(&list, "a", 4)], 0);
 }
 
-static void steer__divides_viewers_and_channels_by_uplink(void **state)
+static void steer__divides_viewers_by_uplink_and_begins_at_the_root(void **state)
 {
     (void)state;
     const struct relay_list list = list_of(2, "a");
     unsigned viewers[2] = {0};
-    unsigned channels[2] = {0};
     entries[0].uplink_mbit = 1000;
     entries[1].uplink_mbit = 9000;
     for (unsigned i = 0; i < 2000; i++) {
         char channel[16];
         (void)snprintf(channel, sizeof(channel), "c%u", i);
         const struct steer_request request = {channel, "a", 1, 2000, 7, true, NULL, false};
-        channels[number_of(steer_choose(&list, &request).relays[0])]++;
+        const struct relay_entry *first = steer_choose(&list, &request).relays[0];
+        assert_true(order_is_before(first, &entries[1 - number_of(first)], channel));
         viewers[steered(&list, 2200, i)]++;
     }
     assert_in_range(viewers[0], 150, 250);
-    assert_in_range(channels[0], 150, 250);
+    assert_int_equal(steer_viewers_of_one_relay(&list, 2000), 250);
+    assert_int_equal(steer_viewers_of_one_relay(&list, 100), 100);
 }
 
 static void places__stay_with_those_who_watch(void **state)
@@ -457,7 +458,7 @@ int main(void)
         cmocka_unit_test(unreachable__gets_no_viewers_and_no_children),
         cmocka_unit_test(draining__gets_no_viewers_and_no_children_but_keeps_its_parent),
         cmocka_unit_test(steer__uses_more_relays_with_small_uplinks),
-        cmocka_unit_test(steer__divides_viewers_and_channels_by_uplink),
+        cmocka_unit_test(steer__divides_viewers_by_uplink_and_begins_at_the_root),
         cmocka_unit_test(places__stay_with_those_who_watch),
         cmocka_unit_test(steer__keeps_a_viewer_at_a_used_relay),
         cmocka_unit_test(steer__finds_the_largest_region),
