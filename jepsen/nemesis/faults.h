@@ -90,6 +90,7 @@ FAULT(relay_heal_late);
 /* faults_homes.c */
 FAULT(homes_drain);
 FAULT(homes_undrain);
+FAULT(homes_add_partitions);
 FAULT(homes_leave);
 FAULT(homes_stay_away);
 FAULT(homes_kill);

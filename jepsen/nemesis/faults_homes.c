@@ -13,6 +13,9 @@
 #define LINE_SIZE  256
 #define FORMER_MS  12000 /* a former home keeps its views for 10 s (nodes/upkeep/holding.c) */
 
+#define FIRST_PARTITIONS 8U
+#define DOUBLINGS_MAX    3 /* a drain of more partitions would take too long */
+
 static struct host *target(const struct nemesis_world *w)
 {
     unsigned i = 0;
@@ -145,6 +148,24 @@ int homes_stay_away(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct
     int rv = await_move(w, NULL, err);
     hosts_pause_ms(rv == 0 ? FORMER_MS : 0);
     return rv;
+}
+
+/* --- More partitions --- */
+
+static int double_partitions(struct nemesis_world *w, struct error *err)
+{
+    char number[LINE_SIZE];
+    w->doublings += w->doublings < DOUBLINGS_MAX;
+    (void)snprintf(number, sizeof(number), "%u", FIRST_PARTITIONS << w->doublings);
+    return change(w, "partitions", number, err);
+}
+
+int homes_add_partitions(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)
+{
+    bool is_during_move = nemesis_random(w, 2) == 0;
+    int rv = is_during_move ? 0 : double_partitions(w, err);
+    rv = rv == 0 ? homes_drain(w, what, err) : rv;
+    return rv == 0 && is_during_move ? double_partitions(w, err) : rv;
 }
 
 /* --- Lost homes --- */

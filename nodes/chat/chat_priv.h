@@ -166,8 +166,9 @@ struct chat {
     struct list trials, ircs;
     struct forwarder *forwarder; /* on a relay (link/forward.h); else NULL */
     struct forwarder *home_links[CONFIG_PARTITIONS_MAX]; /* on a node, once they are needed */
-    struct map forwards, echoes;                         /* of all forwarders */
-    struct map lookups;                                  /* other_room.h */
+    uint32_t n_home_links;       /* partitions of the homes, at their last change */
+    struct map forwards, echoes; /* of all forwarders */
+    struct map lookups;          /* other_room.h */
     struct shared_ban_slot shared_bans[CHAT_SHARED_BAN_SLOTS];
     struct homes_listener homes;
     struct list remote_links; /* on a node (link/remote.h) */

@@ -101,6 +101,8 @@ void source_node_settle(struct chat *chat)
 static void on_homes_changed(void *data)
 {
     struct chat *chat = data;
+    const bool has_new_links = chat->n_home_links != homes_partitions(chat->node->homes);
+    chat->n_home_links = homes_partitions(chat->node->homes);
     MAP_FOREACH(it, &chat->rooms)
     {
         struct room *room = container_of(it, struct room, link);
@@ -110,7 +112,8 @@ static void on_homes_changed(void *data)
         if (!was_served && !room->is_away) {
             policy_contested(chat, room->name);
         }
-        for (uint32_t i = 0; was_served && room->is_away && i < room->n_subs; i++) {
+        bool needs_link = room->is_away && (was_served || has_new_links);
+        for (uint32_t i = 0; needs_link && i < room->n_subs; i++) {
             forward_wants(room->subs[i]->conn, room->name);
             forward_presence(room->subs[i]->conn, room->name);
         }

@@ -74,6 +74,9 @@ void homes_report_stop(struct homes *h);
 /* usage.c. Appends to a packed HomesRequest. */
 void homes_put_usage(const struct homes *h, struct bytes *out);
 
+/* After the table has changed from `n_before` partitions. */
+void homes_inherit_usage(struct homes *h, uint32_t n_before);
+
 /* stored.c. False: there is no usable file. */
 bool homes_load(struct homes *h);
 /* The node has run in this data folder before. */

@@ -50,7 +50,9 @@ static void take_changes(struct homes *h, const Weir__HomesChanges *m)
         memset(h->ready_epochs, 0, sizeof(h->ready_epochs));
         h->down_checksum = 0;
     }
+    const uint32_t n_before = h->table->n_partitions;
     int rc = home_changes_apply(h->table, m);
+    homes_inherit_usage(h, n_before);
     if (rc != 0) {
         log_error("homes_not_applied", "reason=\"%s\"", error_name(rc));
     }

@@ -10,6 +10,9 @@
 #define HOME_INDEXES_MAX (CONFIG_PARTITIONS_MAX + 1) /* the partitions, then the directory */
 #define HOME_PLACES_MAX  (2 * HOMES_EACH)            /* in a record, during a move */
 
+/* Programs with this level of fold rules accept a table that gains partitions. */
+#define HOME_RULES_MORE_PARTITIONS 12u
+
 #define HOME_ROLES (CONFIG_ROLE_INGEST | CONFIG_ROLE_EDGE | CONFIG_ROLE_CHAT | CONFIG_ROLE_API)
 
 /* The numbers of MetaNodeState. */

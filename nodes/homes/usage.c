@@ -37,6 +37,14 @@ void homes_report_media(struct homes *h, uint32_t partition, uint64_t bytes)
     }
 }
 
+/* An upper limit, until the next scans. */
+void homes_inherit_usage(struct homes *h, uint32_t n_before)
+{
+    for (uint32_t i = n_before; n_before > 0 && i < h->table->n_partitions; i++) {
+        h->media_mib[i] = h->media_mib[i % n_before];
+    }
+}
+
 void homes_count_work(struct homes *h, uint32_t partition, uint64_t n)
 {
     if (h != NULL && partition < h->table->n_partitions) {

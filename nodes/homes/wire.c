@@ -103,7 +103,7 @@ int home_fold_partition(struct home_table *table, const Weir__HomesPartition *m)
         .index = m->index, .n_partitions = m->partitions, .version = m->version, .epoch = m->epoch};
     if (m->version == 0 || m->partitions == 0 || m->partitions > CONFIG_PARTITIONS_MAX ||
         m->index > m->partitions || m->n_places > HOME_PLACES_MAX ||
-        (table->n_partitions != 0 && table->n_partitions != m->partitions)) {
+        (table->n_partitions != 0 && m->partitions % table->n_partitions != 0)) {
         return WEIR_EINVAL;
     }
     for (size_t i = 0; i < m->n_places; i++) {

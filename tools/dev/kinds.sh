@@ -208,6 +208,7 @@ declare -A JEPSEN_RUNS=(
     [log]="--workload log --nodes 3 --time 10 --nemesis kill-one,partition-one $BRIEF"
     [slice]='--slice --nodes 3 --time 15 --seed 1'
     [homes]="--workload chat --nodes 7 --time 8 --nemesis homes-drain,kill-one $BRIEF"
+    [partitions]="--workload chat --nodes 7 --time 8 --nemesis homes-partitions,kill-one $BRIEF"
     [relays]="--workload chat --relays 2 --nodes 3 --time 7
         --nemesis kill-relay,partition-relay $BRIEF"
     [kafka]="--workload log-kafka --nodes 3 --time 6 --nemesis power-one $BRIEF"

@@ -307,6 +307,25 @@ static int plan_record(const struct broker *b, const Weir__ClusterChange *m,
     return rv;
 }
 
+static void reply_at_once(struct conn *c, uint64_t correlation)
+{
+    Weir__ClusterChanged reply = WEIR__CLUSTER_CHANGED__INIT;
+    broker_conn_reply(c, BROKER_CLUSTER_CHANGED, correlation, &reply.base);
+}
+
+static void add_partitions(struct conn *c, uint64_t correlation, uint32_t n)
+{
+    struct broker *b = c->broker;
+    const struct controller_reply reply = {.conn = c, .correlation = correlation};
+    struct error why = {0};
+    int rv = fronts_add_partitions(b->controller.fronts, n, &reply, &why);
+    if (rv == FRONTS_UNCHANGED) {
+        reply_at_once(c, correlation);
+    } else if (rv != 0) {
+        broker_conn_reply_error(c, correlation, rv, why.text, b->cluster_view.meta);
+    }
+}
+
 int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
                                  const ProtobufCMessage *head, struct error *err)
 {
@@ -319,9 +338,12 @@ int broker_handle_cluster_change(struct conn *c, const struct frame *frame,
         return 0;
     }
     if (m->action == WEIR__CLUSTER_CHANGE__ACTION__BALANCE) {
-        Weir__ClusterChanged reply = WEIR__CLUSTER_CHANGED__INIT;
         controller_balance_now(&b->controller);
-        broker_conn_reply(c, BROKER_CLUSTER_CHANGED, frame->correlation, &reply.base);
+        reply_at_once(c, frame->correlation);
+        return 0;
+    }
+    if (m->action == WEIR__CLUSTER_CHANGE__ACTION__PARTITIONS) {
+        add_partitions(c, frame->correlation, m->partitions);
         return 0;
     }
     int rv = plan_record(b, m, &node, &b->controller.record, &why);

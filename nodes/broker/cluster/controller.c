@@ -102,6 +102,7 @@ void controller_take(struct controller *k, uint32_t node_id, uint32_t shard, con
     n->knows_private = m->knows_private != 0;
     n->knows_snapshots = m->knows_snapshots != 0;
     n->knows_homes = m->knows_homes != 0;
+    n->knows_more_partitions = m->knows_more_partitions != 0;
     n->has_front = m->has_front != 0;
     if (shard == 0) {
         n->lines = m->lines;
@@ -303,6 +304,17 @@ int controller_batch_propose(struct controller *k)
     return rv;
 }
 
+/* `reply` may be NULL. */
+static int propose_for(struct controller *k, const struct controller_reply *reply)
+{
+    int rv = controller_batch_propose(k);
+    if (rv == 0 && reply != NULL) {
+        k->reply = *reply;
+        k->reply.conn->n_reads++;
+    }
+    return rv;
+}
+
 int controller_write(struct controller *k, const struct cluster_record *record,
                      const struct controller_reply *reply)
 {
@@ -314,12 +326,7 @@ int controller_write(struct controller *k, const struct cluster_record *record,
     }
     controller_batch_begin(k);
     controller_batch_put(k, record);
-    int rv = controller_batch_propose(k);
-    if (rv == 0 && reply != NULL) {
-        k->reply = *reply;
-        k->reply.conn->n_reads++;
-    }
-    return rv;
+    return propose_for(k, reply);
 }
 
 int controller_write_nodes(struct controller *k, const struct cluster_node *nodes, unsigned n)
@@ -355,7 +362,7 @@ int controller_write_homes(struct controller *k, const struct home_records *reco
         cluster_put_homes(&k->record, &records->partitions[i]);
         controller_batch_put(k, &k->record);
     }
-    return controller_batch_propose(k);
+    return propose_for(k, records->reply);
 }
 
 /* --- Bootstrap --- */

@@ -38,7 +38,7 @@ struct node_seen {
     uint64_t disk_free_bytes;
     uint32_t disk_bad, disk_full; /* a bit for each shard */
     uint32_t n_behind[SHARDS_MAX];
-    bool knows_private, knows_snapshots, knows_homes, has_front;
+    bool knows_private, knows_snapshots, knows_homes, knows_more_partitions, has_front;
     uint32_t level; /* that it knows */
     uint32_t lines; /* own_line.h */
     bool displaced;

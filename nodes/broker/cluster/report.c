@@ -139,6 +139,7 @@ static void report(struct broker *b, uint32_t to, struct part_memory *memory,
     m.knows_private = true;
     m.knows_snapshots = true;
     m.knows_homes = true;
+    m.knows_more_partitions = true;
     m.has_front = b->config->roles != CONFIG_ROLE_LOG;
     m.partitions = list;
     (void)env_dir_free_bytes(b->env, b->config->data_dir, &m.disk_free_bytes, NULL);

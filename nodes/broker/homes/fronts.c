@@ -61,13 +61,6 @@ const struct cluster_node *fronts_member(const struct fronts *f, uint32_t id)
     return member != NULL && member->state != CLUSTER_REMOVED ? member : NULL;
 }
 
-bool fronts_is_too_old(const struct fronts *f, uint32_t id)
-{
-    const struct node_seen *broker =
-        fronts_are_divided(f) ? controller_node(f->controller, id) : NULL;
-    return broker != NULL && !broker->knows_homes && fronts_member(f, id) != NULL;
-}
-
 const struct front_seen *fronts_seen(const struct fronts *f, const struct home_front *front)
 {
     const struct front_seen *seen = &f->seen[front->slot];
@@ -93,7 +86,7 @@ struct assign_input fronts_input(const struct fronts *f)
 static bool write_batch(struct fronts *f, const struct homes_batch *batch)
 {
     const struct home_records records = {batch->fronts, batch->n_fronts, batch->assignment.changed,
-                                         batch->assignment.n_changed};
+                                         batch->assignment.n_changed, NULL};
     return records.n_fronts + records.n_partitions > 0 &&
            controller_write_homes(f->controller, &records) == 0;
 }
@@ -116,6 +109,16 @@ static uint32_t count_partitions(const struct cluster *cluster)
     }
     bool divide = most % counts[0] == 0 && most % counts[1] == 0 && most % counts[2] == 0;
     return divide && most <= CONFIG_PARTITIONS_MAX ? most : 0;
+}
+
+bool fronts_is_too_old(const struct fronts *f, uint32_t id)
+{
+    const struct node_seen *broker =
+        fronts_are_divided(f) ? controller_node(f->controller, id) : NULL;
+    if (broker == NULL || broker->knows_more_partitions || fronts_member(f, id) == NULL) {
+        return false;
+    }
+    return !broker->knows_homes || f->cluster->homes->n_partitions > count_partitions(f->cluster);
 }
 
 const char *fronts_obstacle(const struct fronts *f)

@@ -2,11 +2,12 @@
  * of `meta`. Which nodes are up and ready is known only here, and the next controller collects it
  * again. Loop thread.
  *
- *   reports.c   answers front nodes and commands
- *   fronts.c    divides the cluster, and writes the changes of nodes and homes
- *   changes.c   checks drains and removals
- *   usage.c     keeps what nodes report about their resources
- *   assign.c    decides the homes */
+ *   reports.c     answers front nodes and commands
+ *   fronts.c      divides the cluster, and writes the changes of nodes and homes
+ *   changes.c     checks drains and removals
+ *   partitions.c  adds partitions
+ *   usage.c       keeps what nodes report about their resources
+ *   assign.c      decides the homes */
 #ifndef NODES_BROKER_HOMES_FRONTS_H
 #define NODES_BROKER_HOMES_FRONTS_H
 
@@ -15,6 +16,7 @@
 
 struct conn;
 struct controller;
+struct controller_reply;
 struct fronts;
 
 /* The records of one batch. */
@@ -23,6 +25,7 @@ struct home_records {
     unsigned n_fronts;
     const struct home_partition *partitions;
     unsigned n_partitions;
+    const struct controller_reply *reply; /* answered when they are committed; may be NULL */
 };
 
 /* NULL: no memory. */
@@ -35,8 +38,13 @@ bool fronts_tick(struct fronts *f, uint64_t now_ns);
 int fronts_handle_request(struct fronts *f, struct conn *c, const struct frame *frame,
                           struct error *err);
 
-/* The cluster is divided, and this member runs a version without homes. */
+/* The cluster is divided, and this member runs a version that can't read its homes. */
 bool fronts_is_too_old(const struct fronts *f, uint32_t id);
+
+/* Raises the number of partitions to `n`. 0: `reply` is answered later. */
+#define FRONTS_UNCHANGED 1
+int fronts_add_partitions(struct fronts *f, uint32_t n, const struct controller_reply *reply,
+                          struct error *err);
 
 /* The change is about a front node that is no member of the log. */
 bool fronts_is_own_change(const struct fronts *f, const Weir__ClusterChange *m);

@@ -56,6 +56,7 @@ struct fronts {
     struct home_readiness readiness[HOME_INDEXES_MAX];
     struct assign_usage usage;
     struct usage_times times;
+    uint32_t usage_partitions;      /* the number that `usage` counts with */
     uint64_t weighed_ns;            /* when changing figures last caused a plan */
     uint32_t down[HOMES_NODES_MAX]; /* ids */
     uint32_t n_down, down_checksum;

@@ -33,8 +33,20 @@ static struct place_usage *entry_of(struct fronts *f, uint32_t index, uint32_t i
     return unused;
 }
 
+/* One channel may have all the media. So a new partition counts with the size of the old one, until
+ * its homes have measured it. */
+static void follow_partition_count(struct fronts *f)
+{
+    const uint32_t before = f->usage_partitions;
+    f->usage_partitions = f->cluster->homes->n_partitions;
+    for (uint32_t i = before; before > 0 && i < f->usage_partitions; i++) {
+        f->usage.partitions[i] = f->usage.partitions[i % before];
+    }
+}
+
 static void take_partitions(struct fronts *f, uint32_t id, const Weir__HomesRequest *m)
 {
+    follow_partition_count(f);
     for (size_t i = 0; i < m->n_partition_usage; i++) {
         const Weir__HomesPartitionUsage *reported = m->partition_usage[i];
         if (reported->index >= f->cluster->homes->n_partitions) {
@@ -136,6 +148,7 @@ void fronts_weigh_usage(struct fronts *f, uint64_t now_ns)
 {
     uint32_t indexes[HOME_INDEXES_MAX];
     f->usage.copies = f->config->media_replicas;
+    follow_partition_count(f);
     if (now_ns >= f->weighed_ns + WEIGH_NS) {
         f->weighed_ns = now_ns;
         f->planned_version = 0;

@@ -64,11 +64,37 @@ static struct forward *next_of(const struct conn *c, const struct forward *previ
     return NULL;
 }
 
-/* False: it belongs to an earlier log-in at this node, and only waits for its answers. */
-static bool is_current(const struct forward *f)
+/* The homes have gained partitions, so its rooms may belong to other links. */
+static bool is_outgrown(const struct forward *f)
+{
+    return f->n_partitions != homes_partitions(f->conn->chat->node->homes);
+}
+
+static bool awaits_outgrown(const struct conn *c)
+{
+    const struct forward *f = next_of(c, NULL);
+    while (f != NULL && !(is_outgrown(f) && !list_empty(&f->pendings))) {
+        f = next_of(c, f);
+    }
+    return f != NULL;
+}
+
+bool forward_must_wait(const struct forward *f)
+{
+    return conn_submits_to(f->conn, f->forwarder->uplink.partition) ||
+           (!is_outgrown(f) && awaits_outgrown(f->conn));
+}
+
+static bool has_present_log_in(const struct forward *f)
 {
     return !is_on_node(f) ||
            (f->token != NULL && f->conn->user[0] != '\0' && strcmp(f->token, f->conn->token) == 0);
+}
+
+/* False: it only waits for its answers. */
+static bool is_current(const struct forward *f)
+{
+    return has_present_log_in(f) && !is_outgrown(f);
 }
 
 /* This node has become a home of its rooms. */
@@ -107,6 +133,7 @@ static struct forward *forward_new(struct conn *c, struct forwarder *fw)
     } while (f->id == 0 || find(fw, f->id) != NULL);
     f->conn = c;
     f->forwarder = fw;
+    f->n_partitions = homes_partitions(c->chat->node->homes);
     list_init(&f->turn);
     list_init(&f->pendings);
     list_init(&f->echoes);
@@ -146,7 +173,7 @@ static void forget_token(struct forward *f)
 
 static void log_out(struct forward *f)
 {
-    if (is_current(f)) {
+    if (has_present_log_in(f)) {
         f->conn->user[0] = '\0';
     }
     forget_token(f);
@@ -183,8 +210,14 @@ void forward_forget(struct conn *c)
 
 void forward_release(struct forward *f)
 {
-    if (list_empty(&f->pendings) && (f->token == NULL || !is_current(f) || is_served_here(f))) {
-        forward_delete(f);
+    if (!list_empty(&f->pendings) || (f->token != NULL && is_current(f) && !is_served_here(f))) {
+        return;
+    }
+    struct conn *c = f->conn;
+    bool held_others = is_outgrown(f);
+    forward_delete(f);
+    if (held_others) {
+        forward_continue(c);
     }
 }
 
@@ -307,7 +340,7 @@ static void on_restored(struct forward *f, const struct chat_link_message *m)
         forward_delete(f);
         return;
     }
-    bool was_current = is_current(f);
+    bool was_current = has_present_log_in(f);
     log_out(f);
     if (was_current) {
         deliver(f->conn, &m->json);
@@ -559,7 +592,7 @@ static const char *room_at_home(const struct conn *c, const struct request *r)
         return room;
     }
     const struct forward *f = forward_of(c, room); /* from before the move: nothing overtakes it */
-    return f != NULL && !list_empty(&f->pendings) ? room : NULL;
+    return (f != NULL && !list_empty(&f->pendings)) || awaits_outgrown(c) ? room : NULL;
 }
 
 void forward_wants(struct conn *c, const char *room)

@@ -22,6 +22,7 @@ struct forward {
     struct map_link of_conn; /* in chat->forwards */
     struct list turn;        /* in forwarder->to_restore or ->to_retry */
     uint32_t id;
+    uint32_t n_partitions; /* of the homes, when it began */
     enum forward_state state;
     uint32_t last_request;
     uint32_t restore_request;
@@ -80,6 +81,8 @@ void forward_log_in(struct forward *f, const json_t *request, const json_t *auth
 void forward_deliver(struct forward *f, const struct chat_link_message *m);
 /* Frees it if it is not logged in and waits for nothing. */
 void forward_release(struct forward *f);
+/* Earlier requests of its connection must be answered first. forward_continue follows. */
+bool forward_must_wait(const struct forward *f);
 
 /* --- forwarded.c. Functions that answer a request free it, and may free its viewer's forward. */
 /* False: the client got an error. */

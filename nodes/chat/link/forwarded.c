@@ -129,8 +129,8 @@ bool forwarded_add(struct forward *f, const struct request *r)
 
 void forwarded_send_all(struct forward *f)
 {
-    if (conn_submits_to(f->conn, f->forwarder->uplink.partition)) {
-        return; /* see forward_continue */
+    if (forward_must_wait(f)) {
+        return;
     }
     LIST_FOREACH(it, &f->pendings)
     {

@@ -1,5 +1,5 @@
-/* weir cluster add, drain, remove, balance: one request to the controller (the leader of `meta`).
- * With --wait the controller is polled until the change is complete. */
+/* weir cluster add, drain, remove, balance, partitions: one request to the controller (the leader
+ * of `meta`). With --wait the controller is polled until the change is complete. */
 #include "nodes/commands/cluster/cluster.h"
 
 #include <string.h>
@@ -20,6 +20,7 @@
 #define POLLS_DONE    2
 #define POLLS_DONE_V1 8
 
+#define UNKNOWN_CHANGE   "unknown cluster change" /* from an older controller */
 #define JOIN_PROGRESS_NS UINT64_C(5000000000)
 
 struct change_args {
@@ -83,6 +84,17 @@ static void check_fields(struct cli_parser *p)
     }
 }
 
+static void take_partitions(struct cli_parser *p, char *arg)
+{
+    struct change_args *a = p->args;
+    uint64_t n = 0;
+    if (!cli_parse_u64(arg, 1, CONFIG_PARTITIONS_MAX, &n)) {
+        cli_refuse(p, "'%s': expected a number of partitions, up to %d", arg,
+                   CONFIG_PARTITIONS_MAX);
+    }
+    a->change.partitions = (uint32_t)n;
+}
+
 struct change_kind {
     Weir__ClusterChange__Action action;
     const char *verb;
@@ -94,7 +106,8 @@ static void init_arguments(const struct cli_call *call)
     const struct change_kind *kind = call->command->data;
     weir__cluster_change__init(&a->change);
     a->change.action = kind->action;
-    a->by_name = kind->action != WEIR__CLUSTER_CHANGE__ACTION__BALANCE;
+    a->by_name = kind->action != WEIR__CLUSTER_CHANGE__ACTION__BALANCE &&
+                 kind->action != WEIR__CLUSTER_CHANGE__ACTION__PARTITIONS;
 }
 
 #define CLI_ARGS struct change_args
@@ -126,6 +139,12 @@ static const struct cli_option remove_options[] = {
     {"--dead", NULL, "The node is permanently gone: other nodes take over its replicas",
      CLI_FLAG(is_dead)},
     {"--shrink", NULL, "Allow fewer nodes with the log than log.replicas", CLI_FLAG(shrinks)},
+    {.table = wait_options},
+    {0},
+};
+
+static const struct cli_option partitions_options[] = {
+    {"NUMBER", .take = take_partitions, .min = 1},
     {.table = wait_options},
     {0},
 };
@@ -304,6 +323,8 @@ static bool is_done(const struct change_args *a, const Weir__ClusterDescription 
     case WEIR__CLUSTER_CHANGE__ACTION__REMOVE:
         return known && n != NULL && n->placed + n->leaving + n->member == 0 && d->moving == 0 &&
                d->misplaced == 0;
+    case WEIR__CLUSTER_CHANGE__ACTION__PARTITIONS:
+        return true; /* the log does not change */
     default:
         return known && balanced(d) && first_failing(d, in_step) == NULL;
     }
@@ -315,8 +336,8 @@ static void print_progress(const struct change_args *a, const Weir__ClusterDescr
     char line[256];
     const Weir__ClusterNode *n = a->by_name ? node_named(d, a->change.name) : NULL;
     const Weir__ClusterNode *down = first_failing(d, is_up), *behind = first_failing(d, in_step);
-    if (a->by_name && n == NULL) {
-        return; /* a front node without the log */
+    if ((a->by_name && n == NULL) || a->change.partitions != 0) {
+        return; /* it concerns only the homes */
     }
     if (d->complete && !d->settled) {
         return; /* a new controller lacks reports from some nodes */
@@ -569,6 +590,11 @@ static enum cli_exit request(struct change_args *a, struct ask *ask)
             return cli_fail(CLI_FAILED, "the controller runs an older version: use weir cluster "
                                         "add, with the words of the node's cluster.node line");
         }
+        if (status == WEIR_EINVAL && a->change.partitions != 0 &&
+            strcmp(node->text, UNKNOWN_CHANGE) == 0) {
+            return cli_fail(CLI_FAILED, "node %s runs a version before 0.4: upgrade it first",
+                            node->name);
+        }
         if (status != 0 && status != WEIR_ENOTLEADER && status != WEIR_EUNKNOWN &&
             strcmp(node->text, error_name(WEIR_EBUSY)) != 0) {
             return cli_fail(cli_exit_of(status), "%s", node->text);
@@ -716,6 +742,19 @@ const struct cli_command cluster_balance_command = {
            "behind: then the next node may be restarted.",
     CLI_OPTIONS(wait_options),
     .data = &(const struct change_kind){WEIR__CLUSTER_CHANGE__ACTION__BALANCE, "balanced"},
+    .init = init_arguments,
+    .run = run,
+};
+
+const struct cli_command cluster_partitions_command = {
+    .name = "partitions",
+    .summary = "give the homes more partitions",
+    .doc = "Give the homes more partitions, so that more nodes share the channels. The number is a "
+           "multiple of the present one, and can't be lowered again. The site keeps running. "
+           "--wait waits until the homes have spread.",
+    CLI_OPTIONS(partitions_options),
+    .data =
+        &(const struct change_kind){WEIR__CLUSTER_CHANGE__ACTION__PARTITIONS, "partitions added"},
     .init = init_arguments,
     .run = run,
 };

@@ -344,15 +344,8 @@ static const struct cli_command cluster_status_command = {
 };
 
 const struct cli_command *const cli_cluster_commands[] = {
-    &cluster_status_command,
-    &cluster_homes_command,
-    &cluster_invite_command,
-    &cluster_add_command,
-    &cluster_drain_command,
-    &cluster_remove_command,
-    &cluster_balance_command,
-    &cluster_keys_command,
-    &cluster_recover_command,
-    &cluster_certs_command,
-    NULL,
+    &cluster_status_command,  &cluster_homes_command,      &cluster_invite_command,
+    &cluster_add_command,     &cluster_drain_command,      &cluster_remove_command,
+    &cluster_balance_command, &cluster_partitions_command, &cluster_keys_command,
+    &cluster_recover_command, &cluster_certs_command,      NULL,
 };

@@ -9,9 +9,9 @@ extern const struct cli_command cluster_certs_command, cluster_invite_command, c
 enum cli_exit cluster_make_certs(const char *dir, const struct config *config, FILE *out);
 extern const struct cli_command cluster_recover_command;
 
-/* change.c: add, drain, remove, balance. */
+/* change.c: add, drain, remove, balance, partitions. */
 extern const struct cli_command cluster_add_command, cluster_drain_command, cluster_remove_command,
-    cluster_balance_command;
+    cluster_balance_command, cluster_partitions_command;
 /* Refuses a name or an id that a member at another address has, and sets *ret_is_taken then. */
 enum cli_exit cluster_check_new_node(const struct cli_cluster *cluster,
                                      const struct config_node *node, bool *ret_is_taken);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/metrics.h"
 #include "nodes/common/calls/calls.h"
@@ -38,9 +39,22 @@ struct purge_copies {
     bool is_answer_void; /* records were left out after the question */
 };
 
+/* Its channels may be in several partitions of the homes. */
+static bool is_served_everywhere(const struct node *node, uint32_t partition)
+{
+    const uint32_t n = homes_partitions(node->homes);
+    const uint32_t step = MAX(views_partitions(node->views, VIEW_LIFECYCLE), 1);
+    for (uint32_t p = partition % n; p < n; p += step) {
+        if (!home_is_everywhere(node, p)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool purge_copies_are_needed(const struct purge_copies *c, uint32_t partition)
 {
-    return !home_is_everywhere(c->node, partition % homes_partitions(c->node->homes)) &&
+    return !is_served_everywhere(c->node, partition) &&
            views_support_all(c->node->views, VIEW_ACCOUNTS, VIEW_RULES_9);
 }
 

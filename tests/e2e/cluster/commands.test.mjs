@@ -773,6 +773,15 @@ command('log dump', async (run) => {
   assert.match(output, /^[1-9]\d* entries, 0 damaged places$/m);
 });
 
+command('cluster partitions', async (run, t) => {
+  await assert.rejects(cluster.cli('cluster', 'partitions', '2'), /not divided: .*homes.divide/);
+  const divided = await Cluster.start(SMALL, undefined, 1, { fronts: 1, direct: 'no viewers' });
+  t.after(() => divided.stop());
+  const config = ['--config', divided.nodes[0].config];
+  assert.equal(await run('2', '--wait', { config }), 'partitions added\n');
+  assert.match(await divided.cli('cluster', 'homes'), /2 partitions/);
+});
+
 command('cluster recover', async (run) => {
   for (const node of cluster.nodes) await node.kill('SIGTERM');
   assert.match(await run({ input: 'yes\n' }), /^notes-0 +3 [^]*^Recovered as cluster/m);

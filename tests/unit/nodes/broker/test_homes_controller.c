@@ -12,7 +12,7 @@
 #include "config/homes.h"
 #include "fault_env.h"
 #include "nodes/broker/broker_priv.h"
-#include "nodes/broker/homes/fronts.h"
+#include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
 
 #define MEMBERS  3
@@ -27,6 +27,7 @@ static struct broker broker;
 static struct conn conn;
 static struct cluster *const cluster = &broker.cluster_view.cluster;
 static unsigned too_old;        /* a bit for each member */
+static unsigned of_0_3;         /* a bit for each node */
 static unsigned full;           /* a bit for each node */
 static uint32_t first_permille; /* the load of node 1; 0: no node reports one */
 
@@ -43,7 +44,9 @@ int __wrap_controller_write_homes(struct controller *k, const struct home_record
         assert_int_equal(home_fold_front(cluster->homes, &m.front), 0);
     }
     for (unsigned i = 0; i < records->n_partitions; i++) {
-        home_table_set_partition(cluster->homes, &records->partitions[i]);
+        struct home_partition_message m;
+        home_partition_to_message(&records->partitions[i], &m);
+        assert_int_equal(home_fold_partition(cluster->homes, &m.partition), 0);
     }
     return 0;
 }
@@ -90,6 +93,7 @@ static int setup(void **state)
     list_init(&broker.conns);
     list_push_back(&broker.conns, &conn.link);
     too_old = 0;
+    of_0_3 = 0;
     full = 0;
     first_permille = 0;
     fault_env_advance(broker.env, 100000000);
@@ -194,6 +198,7 @@ static struct home_front node(uint32_t id)
 {
     struct home_front front = {.front = {.node = {.id = id, .http.port = 80}, .roles = HOME_ROLES},
                                .may_be_home = true};
+    front.rules = (of_0_3 & NODE(id)) != 0 ? 9 : HOME_RULES_MORE_PARTITIONS;
     front.front.roles |= id <= MEMBERS ? CONFIG_ROLE_LOG : 0;
     (void)snprintf(front.front.node.name, CONFIG_NAME_MAX, "n%u", id);
     (void)snprintf(front.front.node.http.host, sizeof(front.front.node.http.host), "h%u", id);
@@ -208,6 +213,7 @@ static void run(unsigned seconds, unsigned reporting)
             const struct home_front front = node(id);
             Weir__Report report = WEIR__REPORT__INIT;
             report.knows_homes = (too_old & NODE(id)) == 0;
+            report.knows_more_partitions = ((too_old | of_0_3) & NODE(id)) == 0;
             report.has_front = true;
             if (id <= MEMBERS) {
                 controller_take(&broker.controller, id, 0, &report);
@@ -290,6 +296,79 @@ static void older_member__delays_the_division_and_is_named_after_it(void **state
     assert_int_equal(ask(NULL).n_too_old, 0);
     too_old = NODE(2);
     run(1, ALL);
+    assert_int_equal(ask(NULL).n_too_old, 1);
+}
+
+/* --- More partitions --- */
+
+static void assert_not_added(uint32_t n, const char *reason)
+{
+    struct error err = {0};
+    assert_int_equal(fronts_add_partitions(broker.controller.fronts, n, NULL, &err), WEIR_EINVAL);
+    assert_non_null(strstr(err.text, reason));
+}
+
+static void partitions__start_at_the_homes_of_their_channels_and_spread(void **state)
+{
+    static struct home_partition before[9];
+    (void)state;
+    run(30, FOUNDERS | NODE(4));
+    (void)fronts_tick(broker.controller.fronts, env_now_ns(broker.env));
+    memcpy(before, cluster->homes->partitions, sizeof(before));
+    assert_int_equal(fronts_add_partitions(broker.controller.fronts, 24, NULL, NULL), 0);
+    assert_int_equal(home_table_size(cluster->homes), 25);
+    for (uint32_t i = 0; i <= 24; i++) {
+        const struct home_partition *p = &cluster->homes->partitions[i];
+        const struct home_partition *former = &before[i < 24 ? i % 8 : 8];
+        assert_int_equal(p->n_places, 3);
+        assert_true(p->epoch > former->epoch);
+        for (unsigned k = 0; k < 3; k++) {
+            assert_int_equal(p->places[k].id, former->places[k].id);
+        }
+    }
+    assert_int_equal(fronts_add_partitions(broker.controller.fronts, 24, NULL, NULL),
+                     FRONTS_UNCHANGED);
+    run(30, ALL);
+    assert_in_range(home_table_places_of(cluster->homes, 5), 14, 16);
+    struct home_partition_message older;
+    home_partition_to_message(&before[0], &older);
+    assert_int_equal(home_fold_partition(cluster->homes, &older.partition), WEIR_EINVAL);
+}
+
+static void partitions__count_with_the_former_size_until_they_are_measured(void **state)
+{
+    (void)state;
+    run(30, FOUNDERS | NODE(4));
+    struct fronts *f = broker.controller.fronts;
+    f->usage.partitions[3].of[0].usage.media_mib = 900;
+    assert_int_equal(fronts_add_partitions(f, 16, NULL, NULL), 0);
+    run(1, 0);
+    assert_int_equal(f->usage.partitions[11].of[0].usage.media_mib, 900);
+}
+
+static void partitions__need_a_multiple_and_new_versions(void **state)
+{
+    (void)state;
+    assert_not_added(16, "not divided");
+    run(30, ALL);
+    assert_not_added(0, "a multiple");
+    assert_not_added(4, "a multiple");
+    assert_not_added(12, "a multiple");
+    assert_not_added(2048, "up to 1024");
+    of_0_3 = NODE(5);
+    run(2, ALL);
+    assert_not_added(16, "n5 runs a version before");
+    of_0_3 = NODE(2);
+    run(2, NODE(5));
+    assert_not_added(16, "n2 runs a version before");
+    assert_int_equal(ask(NULL).n_too_old, 0);
+    fault_env_advance(broker.env, 60000000);
+    assert_not_added(16, "n1 is down");
+    of_0_3 = 0;
+    run(2, ALL);
+    assert_int_equal(fronts_add_partitions(broker.controller.fronts, 1024, NULL, NULL), 0);
+    of_0_3 = NODE(2);
+    run(1, 0);
     assert_int_equal(ask(NULL).n_too_old, 1);
 }
 
@@ -497,6 +576,9 @@ int main(void)
         TEST(division__does_not_come_with_the_removal_of_a_member),
         TEST(division__can_be_forbidden),
         TEST(older_member__delays_the_division_and_is_named_after_it),
+        TEST(partitions__start_at_the_homes_of_their_channels_and_spread),
+        TEST(partitions__count_with_the_former_size_until_they_are_measured),
+        TEST(partitions__need_a_multiple_and_new_versions),
         TEST(report__is_refused_with_its_cause),
         TEST(report__of_a_member_is_not_refused_before_the_division),
         TEST(lost_home__is_replaced_despite_elections),

@@ -27,7 +27,7 @@ weir_test(chat_uplink SOURCES test_uplink.c ${PROJECT_SOURCE_DIR}/nodes/chat/lin
   ${PROJECT_SOURCE_DIR}/nodes/upstream/links/hop_link.c
   DEPS net base PKGS libuv jansson LIBS -Wl,--wrap=env_now_ns,--wrap=http_dial_upgrade)
 target_include_directories(test_chat_uplink PRIVATE ${PROJECT_SOURCE_DIR})
-set(wrapped views_submit views_catch_up map_find map_next homes_partition
+set(wrapped views_submit views_catch_up map_find map_next homes_partition homes_partitions
   homes_serves chat_is_away lifecycle_live uplink_connect uplink_tick chat_link_put
   frame_stream_unsent)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)

@@ -11,12 +11,20 @@ static bool has_homes, has_moved;
 static struct uplink *uplink;
 static struct chat_link_message last_request;
 static unsigned n_requests;
+static uint32_t n_partitions;
 
 __typeof__(homes_partition) __wrap_homes_partition;
 uint32_t __wrap_homes_partition(const struct homes *homes, const char *channel)
 {
     (void)homes;
-    return strcmp(channel, "far") == 0;
+    return strcmp(channel, "far") == 0 ? n_partitions - 1 : 0;
+}
+
+__typeof__(homes_partitions) __wrap_homes_partitions;
+uint32_t __wrap_homes_partitions(const struct homes *homes)
+{
+    (void)homes;
+    return n_partitions;
 }
 
 __typeof__(homes_serves) __wrap_homes_serves;
@@ -114,6 +122,7 @@ static int setup(void **state)
 {
     has_homes = has_moved = false;
     uplink = NULL;
+    n_partitions = 2;
     n_requests = 0;
     int rc = gateway_setup(state);
     feed_rules(VIEW_CHAT, VIEW_RULES_9);
@@ -168,6 +177,30 @@ static void request__follows_the_watch_time_of_a_moved_room_which_is_sent_at_onc
     assert_int_equal(n_requests, 1);
 }
 
+static void request__follows_those_on_the_link_from_before_more_partitions(void **state)
+{
+    (void)state;
+    say(alice, "{\"type\":\"send\",\"room\":\"far\",\"text\":\"first\"}");
+    accept_link();
+    struct uplink *former = uplink;
+    const struct chat_link_message answer = {.type = CHAT_LINK_OUTPUT,
+                                             .viewer = last_request.viewer,
+                                             .request = last_request.request,
+                                             .number = CHAT_LINK_IS_LOGGED_IN,
+                                             .json = {(const uint8_t *)"{}", 2}};
+    uplink = NULL;
+    n_requests = 0;
+    n_partitions = 4;
+    say(alice, "{\"type\":\"send\",\"room\":\"far\",\"text\":\"second\"}");
+    accept_link();
+    assert_int_equal(uplink->partition, 3);
+    assert_int_equal(n_requests, 0);
+    former->events.message(former->events.data, &answer);
+    assert_int_equal(n_requests, 1);
+    RUN_UNTIL(n_pending == 2);
+    pending_fold(&pending[1]);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -176,6 +209,7 @@ int main(void)
         TEST(request__does_not_wait_for_a_submission_to_another_partition),
         TEST(holders__are_read_at_the_home_that_gives_roles),
         TEST(request__follows_the_watch_time_of_a_moved_room_which_is_sent_at_once),
+        TEST(request__follows_those_on_the_link_from_before_more_partitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
