@@ -171,7 +171,7 @@ static void serve(void *api, struct incoming *in, const void *message)
     api_request_start(req, begin);
 }
 
-/* After 503, the caller tries the next home. A later refusal must not hide an unknown outcome. */
+/* After 421 or 503, the caller tries the next home. A later refusal must not hide an unknown outcome. */
 void api_end_call(struct api_request *req, int status, struct http_body *body)
 {
     Weir__ApiStepReply reply = WEIR__API_STEP_REPLY__INIT;
@@ -183,7 +183,7 @@ void api_end_call(struct api_request *req, int status, struct http_body *body)
     }
     reply.is_fallback = status == 503 && !req->home_step->calls_provider;
     if (status == API_MISDIRECTED) {
-        call_fail(in, CALL_NOT_SERVED);
+        call_fail(in, req->may_have_stored ? WEIR_EUNAVAILABLE : CALL_NOT_SERVED);
     } else if (body == NULL || (reply.is_fallback && req->may_have_stored)) {
         call_fail(in, WEIR_EUNAVAILABLE);
     } else {

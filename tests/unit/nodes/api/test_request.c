@@ -9,6 +9,9 @@
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
+#include "nodes/common/calls/calls.h"
+#include "nodes/homes/homes.h"
+#include "proto/calls/api.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -182,6 +185,46 @@ static void too_many_waiting__are_refused(void **state)
     assert_string_equal(trace, "w21");
 }
 
+/* --- Steps at a home --- */
+
+static void step_as_former_home(void *has_stored, struct incoming *in, const void *message)
+{
+    struct api_request req = {
+        .incoming = in, .home_step = &home_reach, .may_have_stored = *(bool *)has_stored};
+    (void)message;
+    api_end_call(&req, API_MISDIRECTED, NULL);
+}
+
+static void on_step_reply(void *data, int rc, const void *reply)
+{
+    (void)data;
+    (void)reply;
+    status = rc;
+}
+
+static int result_at_former_home(bool has_stored)
+{
+    Weir__ApiStepRequest request = WEIR__API_STEP_REQUEST__INIT;
+    request.topic_partitions = 1;
+    status = 0;
+    call_serve(&nodes[0], &weir__api_step_request__descriptor, step_as_former_home, &has_stored);
+    assert_int_equal(call_home(&nodes[0], &request.base, on_step_reply, NULL, NULL), 0);
+    RUN_UNTIL(status != 0);
+    return status;
+}
+
+static void former_home__does_not_deny_what_it_has_stored(void **state)
+{
+    static struct config alone;
+    (void)state;
+    alone = *nodes[0].config;
+    alone.n_nodes = 1;
+    homes_free(nodes[0].homes);
+    nodes[0].homes = homes_new_detached(nodes[0].env, &alone, nodes[0].self);
+    assert_int_equal(result_at_former_home(false), WEIR_EUNAVAILABLE);
+    assert_int_equal(result_at_former_home(true), WEIR_EUNKNOWN);
+}
+
 /* --- Slices --- */
 
 static struct env_defer other_work;
@@ -336,6 +379,7 @@ int main(void)
         TEST(disconnect__lets_a_change_complete),
         TEST(disconnect__ends_a_sleep),
         TEST(too_many_waiting__are_refused),
+        TEST(former_home__does_not_deny_what_it_has_stored),
         TEST(slices__let_other_work_run_and_end_with_their_client),
         TEST(large_answer__is_the_same_json_with_escapes),
         TEST(export__has_each_item_of_long_lists_once),
