@@ -59,6 +59,15 @@ bool hosts_homes_of(const struct hosts *h, const char *program, const char *chan
     return is_known;
 }
 
+unsigned hosts_partitions(const struct hosts *h, const char *program)
+{
+    json_t *answer = NULL;
+    (void)hosts_ask(h, program, "cluster homes", &answer);
+    size_t n = json_array_size(json_object_get(answer, "partitions"));
+    json_decref(answer);
+    return (unsigned)n;
+}
+
 const struct host *hosts_controller(const struct hosts *h, const char *program)
 {
     const struct host *controller = NULL;

@@ -17,6 +17,8 @@ int hosts_ask(const struct hosts *h, const char *program, const char *words, jso
 /* False: no controller has answered, or the cluster is not divided. `channel` need not exist. */
 bool hosts_homes_of(const struct hosts *h, const char *program, const char *channel,
                     struct hosts_homes *ret_homes);
+/* Of the homes. 0: no controller has answered, or the cluster is not divided. */
+unsigned hosts_partitions(const struct hosts *h, const char *program);
 /* NULL: there is none now. */
 const struct host *hosts_controller(const struct hosts *h, const char *program);
 

@@ -13,8 +13,7 @@
 #define LINE_SIZE  256
 #define FORMER_MS  12000 /* a former home keeps its views for 10 s (nodes/upkeep/holding.c) */
 
-#define FIRST_PARTITIONS 8U
-#define DOUBLINGS_MAX    3 /* a drain of more partitions would take too long */
+#define PARTITIONS_MAX 32U /* a drain of more would take too long */
 
 static struct host *target(const struct nemesis_world *w)
 {
@@ -155,9 +154,14 @@ int homes_stay_away(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct
 static int double_partitions(struct nemesis_world *w, struct error *err)
 {
     char number[LINE_SIZE];
-    w->doublings += w->doublings < DOUBLINGS_MAX;
-    (void)snprintf(number, sizeof(number), "%u", FIRST_PARTITIONS << w->doublings);
-    return change(w, "partitions", number, err);
+    for (time_t end = time(NULL) + PATIENCE_S; time(NULL) < end; hosts_pause_ms(POLL_MS)) {
+        unsigned n = hosts_partitions(w->hosts, w->program);
+        if (n > 0) {
+            (void)snprintf(number, sizeof(number), "%u", 2 * n <= PARTITIONS_MAX ? 2 * n : n);
+            return change(w, "partitions", number, err);
+        }
+    }
+    return error_set(err, WEIR_ETIMEOUT, "no controller for %d s (see commands)", PATIENCE_S);
 }
 
 int homes_add_partitions(struct nemesis_world *w, char what[NEMESIS_WHAT_MAX], struct error *err)

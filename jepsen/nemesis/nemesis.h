@@ -33,7 +33,6 @@ struct nemesis_world {
     unsigned n_channels;
     char moved[16];             /* the channel whose home the present fault moves */
     unsigned moves;             /* completed ones, so far */
-    unsigned doublings;         /* of the partitions, by homes-partitions */
     const struct host *drained; /* by homes-leave; may be NULL */
     char missed[160];           /* nemesis_missed; "": the present fault takes effect */
     bool alone;                 /* no other fault is active, except a drain */
