@@ -2,7 +2,7 @@
 // start sees exactly the newest value of each key, the disks hold less, all replicas are equal (and
 // never seemed to differ), and a joining node gets the same.
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readdirSync, readSync, statSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readdirSync, readSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Child } from '../lib/child.mjs';
@@ -125,6 +125,7 @@ test('tombstones are removed eventually, and their keys stay deleted', async () 
   }
 });
 
+/** Returns a function that tells whether the damaged file is still a segment. */
 function flipInSegment(node, at) {
   const name = segmentsOf(node).find((n) => statSync(join(dirOf(node), n)).size > 50_000);
   const fd = openSync(join(dirOf(node), name), 'r+');
@@ -132,22 +133,21 @@ function flipInSegment(node, at) {
   readSync(fd, byte, 0, 1, at);
   byte[0] ^= 4;
   writeSync(fd, byte, 0, 1, at);
-  closeSync(fd);
+  return () => {
+    const isLinked = fstatSync(fd).nlink > 0;
+    closeSync(fd);
+    return isLinked;
+  };
 }
 
 test('a flipped bit in a compacted segment is detected and repaired', async () => {
-  const marks = async () => {
-    const own = (await replicas()).find((r) => r.node === 'n1');
-    return !own.compacting && `${own.compacted_offset} ${own.tombstones_ms}`;
-  };
   let at = 40_000;
   let isFound;
   await until('damage that no compaction has replaced', async () => {
-    const before = await marks();
-    if (!before) return false;
-    flipInSegment(cluster.nodes[0], at++);
+    if ((await replicas()).find((r) => r.node === 'n1').compacting) return false;
+    const isInPlace = flipInSegment(cluster.nodes[0], at++);
     isFound = (await verify()).some((r) => r.node === 'n1' && r.result === 'corrupt');
-    return isFound || (await marks()) === before;
+    return isInPlace() || isFound;
   });
   assert.ok(isFound);
   await until('repaired and equal', () => cluster.cli('log', 'verify').then(() => true), 60_000, 500);
