@@ -171,7 +171,8 @@ static void serve(void *api, struct incoming *in, const void *message)
     api_request_start(req, begin);
 }
 
-/* After 421 or 503, the caller tries the next home. A later refusal must not hide an unknown outcome. */
+/* After 421 or 503, the caller tries the next home. A later refusal must not hide an unknown
+ * outcome. */
 void api_end_call(struct api_request *req, int status, struct http_body *body)
 {
     Weir__ApiStepReply reply = WEIR__API_STEP_REPLY__INIT;

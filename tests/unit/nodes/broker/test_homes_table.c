@@ -109,9 +109,11 @@ static void invalid_records__are_rejected(void **state)
     assert_false(fold_front(2, 0, FRONT_ACTIVE, 4));
     assert_false(fold_front(2, 9, 0, 4));
     assert_false(fold_homes(2, 1, 8, 4));
-    assert_false(fold_homes(0, 2, 8, 4));
     assert_false(fold_homes(0, 1, 7, 4));
     assert_int_equal(cluster.homes->version, 3);
+    assert_true(fold_homes(0, 2, 8, 4)); /* the count may only grow to a multiple */
+    assert_false(fold_homes(0, 1, 8, 5));
+    assert_false(fold_homes(0, 3, 8, 5));
 }
 
 static void used_slot__forgets_its_former_node(void **state)
