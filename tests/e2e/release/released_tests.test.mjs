@@ -32,11 +32,11 @@ const DIFFERENCES = [
   },
   {
     file: 'cluster/commands',
-    reason: 'the help lists four new commands',
+    reason: 'the help lists five new commands',
     released: 'const all = commands();',
     now:
       "const all = commands(); covered.push('relays trust', 'relays distrust', " +
-      "'relays drain', 'relays undrain');",
+      "'relays drain', 'relays undrain', 'cluster partitions');",
   },
   {
     file: 'cluster/commands',
