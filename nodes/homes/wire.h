@@ -20,7 +20,9 @@
 #define HOME_FILE_VERSION    1
 #define HOME_TABLE_BYTES_MAX (8u << 20)
 
-#define HOME_TOO_OLD "it runs a version without homes, but the cluster is divided; upgrade it"
+#define HOME_TOO_OLD                                                                               \
+    "it runs a version without homes, or without added partitions, which this cluster needs; "     \
+    "upgrade it"
 
 /* A message and its memory. It borrows from what it was made of. */
 struct home_front_message {
