@@ -1,6 +1,7 @@
 #include "base/env_call.h"
 
 #include <assert.h>
+#include <errno.h>
 
 #include "base/env_ops.h"
 #include "base/system/blocks.h"
@@ -26,6 +27,12 @@ void env_file_uncache(struct env_file *file, uint64_t end)
     if (file->env->ops->file_uncache != NULL) {
         file->env->ops->file_uncache(file, end);
     }
+}
+
+int env_file_punch(struct env_file *file, uint64_t offset, uint64_t n)
+{
+    const struct env_ops *ops = file->env->ops;
+    return ops->file_punch != NULL ? ops->file_punch(file, offset, n) : -EOPNOTSUPP;
 }
 
 ssize_t env_file_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset)

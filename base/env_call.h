@@ -22,5 +22,8 @@ void env_call_start(struct env *env, uint64_t key, struct env_call *call, env_ca
 
 /* After a sync: the kernel need not keep the file up to `end` in memory. */
 void env_file_uncache(struct env_file *file, uint64_t end);
+/* Frees the blocks of a range, which then reads as zeros. The file keeps its size. Not durable
+ * before env_file_sync. -EOPNOTSUPP: the file system can't. */
+int env_file_punch(struct env_file *file, uint64_t offset, uint64_t n);
 
 #endif

@@ -69,9 +69,10 @@ struct env_ops {
     void (*io_start)(struct env *env, struct env_file *file, const char *path, struct env_io *io,
                      enum env_io_kind kind);
     void (*file_wait)(struct env_file *file);
-    /* base/env_call.h; both may be NULL. io->data is the call. */
+    /* base/env_call.h; all three may be NULL. io->data is the call. */
     void (*call_start)(struct env *env, uint64_t key, struct env_io *io);
     void (*file_uncache)(struct env_file *file, uint64_t end);
+    int (*file_punch)(struct env_file *file, uint64_t offset, uint64_t n);
     /* May be NULL. */
     ssize_t (*file_write_blocks)(struct env_file *file, const void *buf, size_t n, uint64_t offset);
 

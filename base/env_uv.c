@@ -236,6 +236,7 @@ static const struct env_ops uv_ops = {
     .file_wait = io_pool_wait,
     .call_start = io_pool_call,
     .file_uncache = disk_uncache,
+    .file_punch = disk_punch,
     .file_write_blocks = disk_write_blocks,
     .dir_make = disk_dir_make,
     .dir_sync = disk_dir_sync,

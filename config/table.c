@@ -162,6 +162,10 @@ const struct option_spec option_table[] = {
      "Bandwidth for re-replicating media to this node, MiB/s. 0: unlimited."},
     {"media.scrub_mib_s", OPTION_U32, AT(media_scrub_mib_s), 0, 4096, "8",
      "Disk bandwidth for checking media in the background, MiB/s. 0: never."},
+    {"media.pack_after_ms", OPTION_U32, AT(media_pack_after_ms), 0, 3888000000, "3600000",
+     "Time from the end of a broadcast until its files are packed, ms."},
+    {"media.pack_mib_s", OPTION_U32, AT(media_pack_mib_s), 0, 4096, "64",
+     "Disk bandwidth for packing recordings into few files, MiB/s. 0: never."},
     {"media.free_mib_min", OPTION_U32, AT(media_free_mib_min), 0, 1048576, "0",
      "Free disk space below which this node stores no more video, MiB. 0: four times "
      "log.free_mib_min."},

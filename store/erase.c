@@ -28,21 +28,3 @@ int store_erase_start(struct store *s, const char *broadcast, struct store_erase
     env_dir_empty_start(store_hold(s), e->path, FILES_AT_ONCE, &e->io, on_some_removed);
     return 0;
 }
-
-static void on_listed(struct env_io *io, int status)
-{
-    struct store_erase *list = io->data;
-    struct store *s = list->store;
-    list->cb(list, status);
-    store_release(s);
-}
-
-void store_list_start(struct store *s, const char *broadcast, struct bytes *names,
-                      struct store_erase *list, void (*cb)(struct store_erase *list, int status))
-{
-    store_folder(s, broadcast, list->path);
-    list->store = s;
-    list->cb = cb;
-    list->io = (struct env_io){.data = list};
-    env_dir_list_start(store_hold(s), list->path, names, &list->io, on_listed);
-}

@@ -4,6 +4,7 @@
 
 #include "base/env_call.h"
 #include "base/system/blocks.h"
+#include "store/pack.h"
 
 #define SUSPECT "~"
 
@@ -82,45 +83,102 @@ int store_file_trust(struct store_file *f)
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-int store_file_remove(struct store_file *f)
+/* WEIR_ENOTFOUND: the object is in no pack. */
+static int open_packed(const struct store_file *f, struct media_pack *ret_pack)
+{
+    int rc = media_pack_open(f->env, f->dir, f->name, PACK_EXISTING, ret_pack);
+    if (rc == 0 && media_pack_object_size(ret_pack) == 0) {
+        media_pack_close(ret_pack);
+        return WEIR_ENOTFOUND;
+    }
+    return rc;
+}
+
+static int remove_packed(const struct store_file *f, bool may_return)
+{
+    struct media_pack pack;
+    int rc = media_pack_open(f->env, f->dir, f->name, PACK_EXISTING, &pack);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = media_pack_remove(&pack, may_return);
+    media_pack_close(&pack);
+    return rc;
+}
+
+static int remove_own_file(struct store_file *f)
 {
     char path[STORE_PATH_MAX];
     store_file_close(f);
     path_of(f, "", path);
-    int rc = env_unlink(f->env, path, NULL);
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        return rc;
+    return env_unlink(f->env, path, NULL);
+}
+
+/* After a crash, an object can be in both places. Its file goes last, because that may be the only
+ * sign of an unfinished copy in the pack. */
+int store_file_remove(struct store_file *f, bool may_return)
+{
+    int packed = remove_packed(f, may_return);
+    if (packed != 0 && packed != WEIR_ENOTFOUND) {
+        return packed;
     }
-    int trusted = store_file_trust(f);
-    return trusted != 0 ? trusted : rc;
+    int own = remove_own_file(f);
+    if (own != 0 && own != WEIR_ENOTFOUND) {
+        return own;
+    }
+    int rc = store_file_trust(f);
+    return rc == 0 && packed != 0 && own != 0 ? WEIR_ENOTFOUND : rc;
 }
 
 int store_file_size(struct store_file *f, uint64_t *ret_size)
 {
+    struct media_pack pack;
     int rc = open_existing(f);
-    return rc == 0 ? env_file_size(f->handle, ret_size, NULL) : rc;
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? env_file_size(f->handle, ret_size, NULL) : rc;
+    }
+    rc = open_packed(f, &pack);
+    if (rc == 0) {
+        *ret_size = media_pack_object_size(&pack);
+        media_pack_close(&pack);
+    }
+    return rc;
+}
+
+static int read_packed(const struct store_file *f, uint64_t position, void *buf, size_t n)
+{
+    struct media_pack pack;
+    int rc = open_packed(f, &pack);
+    if (rc == 0) {
+        rc = media_pack_read(&pack, position, buf, n);
+        media_pack_close(&pack);
+    }
+    return rc;
 }
 
 int store_file_read(struct store_file *f, uint64_t position, void *buf, size_t n)
 {
     size_t got = 0;
     int rc = open_existing(f);
+    if (rc == WEIR_ENOTFOUND) {
+        return read_packed(f, position, buf, n);
+    }
     rc = rc == 0 ? env_file_pread(f->handle, buf, n, position, &got, NULL) : rc;
     return rc == 0 && got < n ? WEIR_ENOTFOUND : rc;
 }
 
-/* The mark of a gap becomes durable with the write. */
-static int prepare_write(struct store_file *f, struct store_change *change, uint64_t position,
-                         size_t n)
+static int check_space(const struct store_file *f, uint64_t bytes)
 {
-    uint64_t free_bytes = 0, end = 0;
+    uint64_t free_bytes = 0;
     int rc = env_dir_free_bytes(f->env, f->dir, &free_bytes, NULL);
-    if (rc == 0 && free_bytes < change->free_bytes_min + n) {
-        return WEIR_ENOSPC;
-    }
-    if (rc == 0 && f->handle == NULL) {
-        rc = create(f, change, "", &f->handle);
-    }
+    return rc == 0 && free_bytes < bytes ? WEIR_ENOSPC : rc;
+}
+
+/* The mark of a gap becomes durable with the write. */
+static int prepare_write(struct store_file *f, struct store_change *change, uint64_t position)
+{
+    uint64_t end = 0;
+    int rc = f->handle == NULL ? create(f, change, "", &f->handle) : 0;
     if (rc == 0 && position > 0) {
         rc = env_file_size(f->handle, &end, NULL);
     }
@@ -140,11 +198,11 @@ static int write_bytes(struct store_file *f, uint64_t position, const struct htt
     return env_file_pwrite(f->handle, bytes->data + done, bytes->len - done, position + done, NULL);
 }
 
-int store_file_write(struct store_file *f, struct store_change *change, uint64_t position,
-                     const struct http_body *bytes)
+static int write_own_file(struct store_file *f, struct store_change *change, uint64_t position,
+                          const struct http_body *bytes)
 {
     char folder[STORE_PATH_MAX];
-    int rc = prepare_write(f, change, position, bytes->len);
+    int rc = prepare_write(f, change, position);
     if (rc != 0) {
         return rc;
     }
@@ -162,4 +220,97 @@ int store_file_write(struct store_file *f, struct store_change *change, uint64_t
     f->entry_synced = true;
     env_file_uncache(f->handle, position + bytes->len); /* viewers are served from our own cache */
     return 0;
+}
+
+static int write_packed(struct store_file *f, struct store_change *change, struct media_pack *pack,
+                        uint64_t position, const struct http_body *bytes)
+{
+    int rc = position > media_pack_object_size(pack) ? store_file_suspect(f, change) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = media_pack_write(pack, position, bytes->data, bytes->len);
+    if (rc != 0) {
+        (void)store_file_suspect(f, change);
+    }
+    return rc;
+}
+
+int store_file_write(struct store_file *f, struct store_change *change, uint64_t position,
+                     const struct http_body *bytes)
+{
+    struct media_pack pack;
+    int rc = check_space(f, change->free_bytes_min + bytes->len);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = open_existing(f);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? write_own_file(f, change, position, bytes) : rc;
+    }
+    rc = open_packed(f, &pack);
+    /* The objects of a pack with unreadable tables are repaired into files, from their start. */
+    if (rc == WEIR_ENOTFOUND || (rc == WEIR_ECORRUPT && position == 0)) {
+        return write_own_file(f, change, position, bytes);
+    }
+    if (rc == 0) {
+        rc = write_packed(f, change, &pack, position, bytes);
+        media_pack_close(&pack);
+    }
+    return rc;
+}
+
+/* WEIR_EBUSY: the object is suspect. */
+static int check_trusted(const struct store_file *f)
+{
+    char path[STORE_PATH_MAX];
+    struct env_file *mark = NULL;
+    path_of(f, SUSPECT, path);
+    int rc = env_file_open(f->env, path, ENV_OPEN_READ, &mark, NULL);
+    env_file_close(mark);
+    if (rc == 0) {
+        return WEIR_EBUSY;
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int check_packable(struct store_file *f, const struct store_change *change,
+                          uint64_t *ret_size)
+{
+    int rc = open_existing(f);
+    if (rc == 0) {
+        rc = env_file_size(f->handle, ret_size, NULL);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    if (*ret_size == 0 || *ret_size > STORE_PACKED_MAX) {
+        return *ret_size == 0 ? WEIR_ENOTFOUND : WEIR_ETOOBIG;
+    }
+    rc = check_trusted(f);
+    /* The space returns at once. And a disk that lacks inodes needs packing most. */
+    return rc == 0 ? check_space(f, change->free_bytes_min / 2 + *ret_size) : rc;
+}
+
+int store_file_pack(struct store_file *f, struct store_change *change, uint64_t *ret_bytes)
+{
+    struct media_pack pack;
+    uint64_t size = 0;
+    int rc = check_packable(f, change, &size);
+    if (rc == 0) {
+        rc = media_pack_open(f->env, f->dir, f->name, PACK_CREATE, &pack);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    change->created = true;
+    rc = media_pack_add(&pack, f->handle, (uint32_t)size);
+    media_pack_close(&pack);
+    if (rc == 0) {
+        rc = remove_own_file(f);
+    }
+    if (rc == 0) {
+        *ret_bytes = size;
+    }
+    return rc;
 }

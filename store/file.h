@@ -1,5 +1,5 @@
-/* The disk's side of one object (store.h). Every function waits for the disk: call them on an io
- * thread, one at a time for each object. */
+/* The disk's side of one object (store.h). It is in a file of its own, or else in its pack. Every
+ * function waits for the disk: call them on an io thread, with store_queue_key. */
 #ifndef STORE_FILE_H
 #define STORE_FILE_H
 
@@ -8,7 +8,7 @@
 struct store_file {
     struct env *env;
     const char *dir;         /* of the store */
-    struct env_file *handle; /* NULL: closed */
+    struct env_file *handle; /* of its own file; NULL: closed */
     bool entry_synced;       /* a write only counts once the folder's entry is durable, too */
     char name[STORE_OBJECT_NAME_MAX + 1];
 };
@@ -28,8 +28,11 @@ int store_file_read(struct store_file *f, uint64_t position, void *buf, size_t n
 int store_file_size(struct store_file *f, uint64_t *ret_size);
 int store_file_suspect(struct store_file *f, struct store_change *change);
 int store_file_trust(struct store_file *f);
-/* Also removes the suspect mark of an absent object. WEIR_ENOTFOUND. */
-int store_file_remove(struct store_file *f);
+/* Also removes the suspect mark of an absent object. `may_return` as for media_pack_remove.
+ * WEIR_ENOTFOUND. */
+int store_file_remove(struct store_file *f, bool may_return);
+/* As store_pack. */
+int store_file_pack(struct store_file *f, struct store_change *change, uint64_t *ret_bytes);
 void store_file_close(struct store_file *f);
 
 #endif

@@ -9,6 +9,12 @@
 int store_forget(struct store *store, const char *broadcast, char *ret_path, size_t size);
 #define STORE_PATH_MAX 1024
 void store_folder(const struct store *store, const char *broadcast, char ret_path[STORE_PATH_MAX]);
+/* These two on any thread. */
+struct env *store_env(const struct store *store);
+const char *store_dir(const struct store *store);
+bool store_is_closing(const struct store *store);
+/* For env_call_start. All objects of a pack share it, so a pack needs no lock. */
+uint64_t store_queue_key(const char *object);
 /* Keeps the store open until store_release. */
 struct env *store_hold(struct store *store);
 void store_release(struct store *store);

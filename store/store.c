@@ -11,6 +11,7 @@
 #include "base/metrics.h"
 #include "store/cache.h"
 #include "store/file.h"
+#include "store/pack.h"
 
 #define BROADCAST_HEX  16
 #define NAME_MAX_BYTES 64
@@ -40,7 +41,8 @@ struct request {
     uint8_t *buf;
     struct http_body *body;
     bool quiet;
-    store_put_cb cb; /* or, of a get: */
+    uint64_t *ret_bytes; /* of store_pack */
+    store_put_cb cb;     /* or, of a get: */
     store_get_cb get_cb;
     void *data;
 };
@@ -73,7 +75,21 @@ bool store_object_valid(const char *object)
     }
     const char *name = object + i + 1;
     size_t n = strspn(name, NAME_CHARS);
-    return n > 0 && n <= NAME_MAX_BYTES && name[n] == 0;
+    return n > 0 && n <= NAME_MAX_BYTES && name[n] == 0 && !media_pack_is_file_name(name);
+}
+
+bool store_can_pack(const char *object)
+{
+    struct media_pack_name pack;
+    unsigned slot = 0;
+    return store_object_valid(object) && media_pack_name_of(object, &pack, &slot);
+}
+
+uint64_t store_queue_key(const char *object)
+{
+    struct media_pack_name pack;
+    unsigned slot = 0;
+    return map_hash_text(media_pack_name_of(object, &pack, &slot) ? pack.first : object);
 }
 
 static void store_metrics(struct store *s)
@@ -90,7 +106,7 @@ int store_open(struct env *env, const struct store_options *options, struct stor
                struct error *err)
 {
     size_t n = strlen(options->dir);
-    if (n == 0 || n + STORE_OBJECT_NAME_MAX + 8 > STORE_PATH_MAX) {
+    if (n == 0 || n > STORE_DIR_MAX) {
         return error_set(err, WEIR_EINVAL, "store folder: name too long");
     }
     int rc = env_dir_make(env, options->dir, err);
@@ -193,7 +209,7 @@ static void close_idle(struct file *f)
     s->n_idle--;
     map_remove(&s->files, &f->link);
     f->closing.data = f;
-    env_call_start(store_hold(s), map_hash_text(f->disk.name), &f->closing, run_close, on_closed);
+    env_call_start(store_hold(s), store_queue_key(f->disk.name), &f->closing, run_close, on_closed);
 }
 
 /* Counts one more request for the object. NULL: out of memory. */
@@ -306,7 +322,7 @@ static int request_start(struct request *r, const char *object, env_call_fn run,
         request_free(r);
         return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
     }
-    env_call_start(store_hold(r->store), map_hash_text(object), &r->call, run, end);
+    env_call_start(store_hold(r->store), store_queue_key(object), &r->call, run, end);
     return 0;
 }
 
@@ -524,47 +540,14 @@ int store_trust(struct store *s, const char *object, store_put_cb cb, void *data
     return change_start(s, object, run_trust, request_end, cb, data);
 }
 
-static void scanned_object(struct env_io *io, int status)
-{
-    struct store_scan *scan = io->data;
-    struct store *s = scan->store;
-    scan->size = status == 0 ? io->offset : 0;
-    s->n_inflight--;
-    scan->cb(scan, status);
-    close_when_done(s);
-}
-
-static void scanned_for_suspects(struct env_io *io, int status)
-{
-    struct store_scan *scan = io->data;
-    scan->suspect = status == 0;
-    if (status != 0 && status != WEIR_ENOTFOUND) {
-        scanned_object(io, status);
-        return;
-    }
-    scan->path[strlen(scan->path) - 1] = 0;
-    env_path_size_start(scan->store->env, scan->path, &scan->io, scanned_object);
-}
-
-int store_scan_start(struct store *s, const char *object, struct store_scan *scan,
-                     void (*cb)(struct store_scan *scan, int status))
-{
-    static_assert(sizeof(scan->path) == STORE_PATH_MAX, "store.h");
-    if (s->closing || !store_object_valid(object)) {
-        return s->closing ? WEIR_ECLOSED : WEIR_EINVAL;
-    }
-    scan->store = s;
-    scan->cb = cb;
-    scan->io = (struct env_io){.data = scan};
-    (void)snprintf(scan->path, STORE_PATH_MAX, "%s/%.2s/%s~", s->dir, object, object);
-    s->n_inflight++;
-    env_path_size_start(s->env, scan->path, &scan->io, scanned_for_suspects);
-    return 0;
-}
-
 static int run_remove(struct env_call *call)
 {
-    return store_file_remove(&((struct request *)call->data)->file->disk);
+    return store_file_remove(&((struct request *)call->data)->file->disk, true);
+}
+
+static int run_discard(struct env_call *call)
+{
+    return store_file_remove(&((struct request *)call->data)->file->disk, false);
 }
 
 /* Earlier reads have ended by now, and can't bring it back into memory. */
@@ -575,16 +558,72 @@ static void remove_end(struct env_call *call, int status)
     request_end(call, status);
 }
 
-int store_remove(struct store *s, const char *object, store_put_cb cb, void *data)
+static int remove_start(struct store *s, const char *object, env_call_fn run, store_put_cb cb,
+                        void *data)
 {
     const struct file *f = file_find(s, object);
     if (f != NULL && !list_empty(&f->puts)) {
         return WEIR_EBUSY;
     }
-    return change_start(s, object, run_remove, remove_end, cb, data);
+    return change_start(s, object, run, remove_end, cb, data);
 }
 
-/* --- For erase.c --- */
+int store_remove(struct store *s, const char *object, store_put_cb cb, void *data)
+{
+    return remove_start(s, object, run_remove, cb, data);
+}
+
+int store_discard(struct store *s, const char *object, store_put_cb cb, void *data)
+{
+    return remove_start(s, object, run_discard, cb, data);
+}
+
+/* --- Packs --- */
+
+static int run_pack(struct env_call *call)
+{
+    struct request *r = call->data;
+    return store_file_pack(&r->file->disk, &r->change, &r->size);
+}
+
+static void pack_end(struct env_call *call, int status)
+{
+    const struct request *r = call->data;
+    if (status == 0) {
+        *r->ret_bytes = r->size;
+    }
+    request_end(call, status);
+}
+
+int store_pack(struct store *s, const char *object, uint64_t *ret_bytes, store_put_cb cb,
+               void *data)
+{
+    struct request *r = NULL;
+    int rc = store_can_pack(object) ? request_new(s, object, data, &r, NULL) : WEIR_EINVAL;
+    if (r == NULL) {
+        return rc;
+    }
+    r->cb = cb;
+    r->ret_bytes = ret_bytes;
+    return request_start(r, object, run_pack, pack_end, NULL);
+}
+
+/* --- For the store's other files --- */
+
+struct env *store_env(const struct store *s)
+{
+    return s->env;
+}
+
+const char *store_dir(const struct store *s)
+{
+    return s->dir;
+}
+
+bool store_is_closing(const struct store *s)
+{
+    return s->closing;
+}
 
 int store_forget(struct store *s, const char *broadcast, char *ret_path, size_t size)
 {

@@ -4,8 +4,10 @@
  *
  *   <data>/store/<first 2 hex of broadcast>/<broadcast>/<name>    plain bytes; CRC in the log
  *   <data>/store/<first 2 hex of broadcast>/<broadcast>/<name>~   empty: <name> must be checked
+ *   <data>/store/<first 2 hex of broadcast>/<broadcast>/<name>.pack    store/pack_format.h
  *
- * Object names: "<16 hex broadcast>/<name>", name [a-z0-9_-][a-z0-9._-]{0,63}. The newest bytes are
+ * Object names: "<16 hex broadcast>/<name>", name [a-z0-9_-][a-z0-9._-]{0,63} without ".pack" at
+ * its end. An object behaves the same in a file of its own and in a pack. The newest bytes are
  * kept in memory (bounded) for readers. Readers see the bytes of a put only once they are durable.
  * Other nodes access the store at /internal/store/<object> (nodes/common/store_routes.h). Loop
  * thread only. Only store_open waits for the disk; all other work on it happens on env's io
@@ -13,7 +15,7 @@
 #ifndef STORE_H
 #define STORE_H
 
-#include "base/env.h"
+#include "base/env_call.h"
 #include "net/http.h"
 
 #define STORE_OBJECT_NAME_MAX 81
@@ -44,7 +46,7 @@ int store_put(struct store *store, const char *object, uint64_t position, struct
               store_put_cb cb, void *data, struct error *err);
 /* Bytes [position, position + size) (size 0: to the end), from memory or disk. status 0 with a
  * borrowed body, WEIR_ENOTFOUND (also when the object is shorter, or being written there),
- * WEIR_EIO. Refused now: WEIR_EINVAL, WEIR_ETOOBIG, WEIR_EBUSY, WEIR_ENOMEM. */
+ * WEIR_EIO, or an error of its pack. Refused now: WEIR_EINVAL, WEIR_ETOOBIG, WEIR_EBUSY, WEIR_ENOMEM. */
 typedef void (*store_get_cb)(void *data, int status, struct http_body *body);
 int store_get(struct store *store, const char *object, uint64_t position, uint64_t size,
               store_get_cb cb, void *data, struct error *err);
@@ -68,10 +70,13 @@ struct store_scan {
     bool suspect;  /* out */
     struct store *store;
     struct env_io io;
+    struct env_call call;
+    char object[STORE_OBJECT_NAME_MAX + 1];
     char path[1024];
 };
-/* Gets the size of an object, without opening it, off the loop. cb's status: 0, WEIR_ENOTFOUND
- * (`suspect` is valid then, too), WEIR_EIO. Refused now: WEIR_ECLOSED, WEIR_EINVAL. */
+/* Gets the size of an object, without reading it, off the loop. It also mends the table of the
+ * object's pack. cb's status: 0, WEIR_ENOTFOUND (`suspect` is valid then, too), or an error of the
+ * disk. Refused now: WEIR_ECLOSED, WEIR_EINVAL. */
 int store_scan_start(struct store *store, const char *object, struct store_scan *scan,
                      void (*cb)(struct store_scan *scan, int status));
 /* Not durable by itself: the object's next put makes the mark durable. Refused now, as is
@@ -86,6 +91,22 @@ int store_get_quiet(struct store *store, const char *object, uint64_t position, 
 /* Removes the object and its mark from memory and disk. WEIR_EBUSY: it is being written. cb's
  * status: 0, WEIR_ENOTFOUND, or an error of the disk. */
 int store_remove(struct store *store, const char *object, store_put_cb cb, void *data);
+/* The same for an object that is never needed again. That saves a sync in a pack. After a power
+ * failure, the object may be listed again, with any bytes. */
+int store_discard(struct store *store, const char *object, store_put_cb cb, void *data);
+
+/* --- Packs --- */
+
+#define STORE_PACKED_MAX (32u << 20) /* bytes; a larger object would hold up an io thread */
+bool store_can_pack(const char *object);
+/* Moves an object from its own file into its pack. cb's status: 0, with its size in *ret_bytes;
+ * WEIR_ENOTFOUND (it has no such file); WEIR_EBUSY (it is suspect); WEIR_ETOOBIG; WEIR_ENOSPC,
+ * WEIR_ENOMEM or an error of the disk. It stays readable in any case. Refused now as
+ * store_remove. */
+int store_pack(struct store *store, const char *object, uint64_t *ret_bytes, store_put_cb cb,
+               void *data);
+
+/* --- Broadcasts --- */
 
 /* Removes all objects of a broadcast (16 hex digits) from memory and disk, some files at a time.
  * cb's status: 0, or an error of the disk; the next call then removes the rest. Refused now:
@@ -101,10 +122,28 @@ struct store_erase {
 int store_erase_start(struct store *store, const char *broadcast, struct store_erase *erase,
                       void (*cb)(struct store_erase *erase, int status));
 
-/* The names of a broadcast's files, as env_dir_list_start. `list` as above. */
-void store_list_start(struct store *store, const char *broadcast, struct bytes *names,
-                      struct store_erase *list, void (*cb)(struct store_erase *list, int status));
-/* cb runs after a file was created, and must not use the store; NULL: none. */
+/* Appends names to `names`, each with its NUL. `list` is the caller's until cb. */
+enum store_listing {
+    STORE_LIST_FILES, /* of the broadcast's folder */
+    STORE_LIST_ALL,   /* then also the objects of which its packs may have bytes */
+};
+struct store_list {
+    void *data;
+    void (*cb)(struct store_list *list, int status);
+    struct store *store;
+    struct bytes *names;
+    enum store_listing listing;
+    size_t at; /* the next name that may be a pack */
+    struct env_io io;
+    struct env_call call;
+    char object[STORE_OBJECT_NAME_MAX + 1]; /* the first one of that pack */
+    char path[1024];
+};
+void store_list_start(struct store *store, const char *broadcast, enum store_listing listing,
+                      struct bytes *names, struct store_list *list,
+                      void (*cb)(struct store_list *list, int status));
+/* cb runs after an object was created or packed, which a running listing may have missed. It must
+ * not use the store. NULL: none. */
 void store_watch(struct store *store, void (*cb)(void *data, const char *object), void *data);
 
 /* Cluster-wide puts: on `media.replicas` of the channel's homes (store/homes.h), over PUT

@@ -173,6 +173,17 @@ int disk_allocate(struct env_file *file, uint64_t size, struct error *err)
     return 0;
 }
 
+int disk_punch(struct env_file *file, uint64_t offset, uint64_t n)
+{
+    const int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+    int rc;
+    changed(file);
+    do {
+        rc = fallocate(fd_of(file), mode, (off_t)offset, (off_t)n);
+    } while (rc != 0 && errno == EINTR);
+    return rc == 0 ? 0 : error_from_errno(errno);
+}
+
 int disk_dir_sync(struct env *env, const char *path, struct error *err)
 {
     (void)env;

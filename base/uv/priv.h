@@ -91,6 +91,7 @@ int disk_sync(struct env_file *file, struct error *err);
 int disk_truncate(struct env_file *file, uint64_t size, struct error *err);
 int disk_allocate(struct env_file *file, uint64_t size, struct error *err);
 void disk_uncache(struct env_file *file, uint64_t end);
+int disk_punch(struct env_file *file, uint64_t offset, uint64_t n);
 ssize_t disk_write_blocks(struct env_file *file, const void *buf, size_t n, uint64_t offset);
 int disk_dir_make(struct env *env, const char *path, struct error *err);
 int disk_dir_sync(struct env *env, const char *path, struct error *err);

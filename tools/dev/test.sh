@@ -9,7 +9,7 @@
 # The CTest tests that `quick` omits: campaigns, real clusters, and sweeps over every failure.
 LONG_TESTS='sim.*|raft_fuzz.*|group|group_.*|transport|vote_log|commands|topics|broker|recording'
 LONG_TESTS+='|client(_group|_once)?|ws(_tls)?|http(_tls)?|compact|lifecycle_nomem'
-LONG_TESTS+='|kafka_(produce|fetch)'
+LONG_TESTS+='|kafka_(produce|fetch)|store_pack_faults'
 LONG_TESTS+='|partition_(damage|faults|random|repair)'
 
 # matching PATTERN...: prints the tests that match one of them, and fails if there are none.

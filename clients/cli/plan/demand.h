@@ -9,7 +9,7 @@
 #define PLAN_HOMES        3 /* of a channel */
 #define PLAN_REPLICAS     3 /* of a partition */
 #define PLAN_MEDIA_COPIES 2 /* the default of media.replicas */
-#define PLAN_SEGMENT_S    2 /* of the video in one file */
+#define PLAN_SEGMENT_S    2 /* of the video in one unpacked file */
 
 /* Counts are real numbers, because they are multiplied in the search for a limit. */
 struct plan_site {

@@ -18,6 +18,8 @@
 #define DAY_S          86400.0
 #define MB             1e6
 #define RESERVED_BYTES (4 << 20) /* of a replica */
+#define PACK_SEGMENTS  256
+#define UNPACKED_S     10800.0 /* half a broadcast of 4 hours, and media.pack_after_ms */
 
 static double partitions_for(const struct plan_site *site, double fronts)
 {
@@ -28,6 +30,18 @@ static double partitions_for(const struct plan_site *site, double fronts)
     return fmin(fmax(wanted, PARTITIONS_MIN), CONFIG_PARTITIONS_MAX);
 }
 
+/* Each home has its own packs, with its share of the segments: one series for each quality, and
+ * one for the pictures. */
+static double count_files(const struct plan_site *site, const struct plan_demand *d, double homes)
+{
+    double renditions = site->streams + d->encoded_qualities;
+    double unpacked_s = fmin(DAY_S * site->days, UNPACKED_S);
+    double packed_s = DAY_S * site->days - unpacked_s;
+    double segments = renditions * fmin(homes, PLAN_MEDIA_COPIES) * unpacked_s / PLAN_SEGMENT_S;
+    double packs = (renditions + site->streams) * homes * packed_s / PLAN_SEGMENT_S / PACK_SEGMENTS;
+    return segments + packs;
+}
+
 static void size_disks(const struct plan_site *site, const double *cost, struct site_plan *p)
 {
     const struct plan_demand *d = &p->demand;
@@ -36,7 +50,7 @@ static void size_disks(const struct plan_site *site, const double *cost, struct 
     double messages = site->chat_per_minute / 60 * DAY_S * fmax(site->days, 1);
     double kept_s = DAY_S * site->days * fmin(homes, PLAN_MEDIA_COPIES);
     p->disks.recordings = d->stored_bits / 8 * kept_s;
-    p->disks.files = (site->streams + d->encoded_qualities) * kept_s / PLAN_SEGMENT_S;
+    p->disks.files = count_files(site, d, homes);
     p->disks.log = d->records * cost[COST_RECORD_BYTES] * DAY_S * LOG_DAYS * replicas +
                    plan_replicas(&p->layout) * RESERVED_BYTES;
     p->disks.accounts = site->users * cost[COST_USER_BYTES];

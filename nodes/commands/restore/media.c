@@ -2,6 +2,7 @@
  * nodes fetch their replicas from there. Files of cuts and deletions are never written.
  *
  * A damaged or missing file does not stop the restore. It is named, and its video is cut out. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,7 @@
 #include "nodes/commands/restore/files.h"
 #include "nodes/commands/restore/restore.h"
 #include "proto/messages.h"
-#include "store/store.h"
+#include "store/pack.h"
 #include "views/recording/recording.h"
 #include "views/recording/stored.h"
 
@@ -51,11 +52,26 @@ static const char *path_of(const struct copying *c, const char *object, char pat
     return path;
 }
 
+/* The store may be on a disk of its own, which has outlived its node. */
+static bool is_packed(const struct copying *c, const char *object)
+{
+    char dir[PATH_SIZE];
+    struct media_pack pack;
+    static_assert(PATH_SIZE <= STORE_DIR_MAX, "store/pack.h");
+    (void)snprintf(dir, sizeof(dir), "%s/store", c->restore->config->data_dir);
+    if (media_pack_open(c->restore->env, dir, object, PACK_EXISTING, &pack) != 0) {
+        return false;
+    }
+    bool is_there = media_pack_object_size(&pack) > 0;
+    media_pack_close(&pack);
+    return is_there;
+}
+
 static bool is_stored(const struct copying *c, const char *object)
 {
     char path[PATH_SIZE];
     struct stat st;
-    return stat(path_of(c, object, path), &st) == 0;
+    return stat(path_of(c, object, path), &st) == 0 || is_packed(c, object);
 }
 
 /* --- Recordings --- */

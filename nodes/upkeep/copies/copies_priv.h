@@ -142,7 +142,7 @@ struct late {
     } *broadcasts;
     size_t n, cap;
     struct bytes names;
-    struct store_erase list;
+    struct store_list list;
 };
 /* Before the walk of a handover: notes the share's live broadcasts. WEIR_ENOMEM. */
 int late_note_live(struct round *r);

@@ -67,7 +67,7 @@ static bool needs_files(struct views *views, const struct late_broadcast *b,
     return needs;
 }
 
-static void on_listed(struct store_erase *list, int status)
+static void on_listed(struct store_list *list, int status)
 {
     struct round *r = list->data;
     struct copies *c = r->copies;
@@ -99,5 +99,5 @@ void late_check(struct round *r)
     bytes_init(&l->names, NAMES_MAX);
     l->list.data = r;
     r->n_running++;
-    store_list_start(r->copies->node->store, id, &l->names, &l->list, on_listed);
+    store_list_start(r->copies->node->store, id, STORE_LIST_ALL, &l->names, &l->list, on_listed);
 }

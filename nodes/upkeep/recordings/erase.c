@@ -130,9 +130,8 @@ static void note(struct erase *e, int status)
     }
 }
 
-static void on_disk(struct store_erase *store, int status)
+static void on_disk(struct erase *e, int status)
 {
-    struct erase *e = store->data;
     e->running = false;
     note(e, status == WEIR_ENOTFOUND ? 0 : status);
     if (e->recordings->stopping) {
@@ -140,6 +139,16 @@ static void on_disk(struct store_erase *store, int status)
     } else {
         work_start(&e->work, 0, on_slice);
     }
+}
+
+static void on_erased(struct store_erase *store, int status)
+{
+    on_disk(store->data, status);
+}
+
+static void on_listed(struct store_list *list, int status)
+{
+    on_disk(list->data, status);
 }
 
 static int is_this(void *data, const char *channel, uint64_t broadcast, bool more)
@@ -163,9 +172,9 @@ static void folder_begin(struct erase *e)
         lifecycle_deleted(node->views, views_partition(node->views, VIEW_LIFECYCLE, f->channel),
                           f->broadcast - 1, is_this, &f->broadcast);
     if (rc != 1) {
-        store_list_start(node->store, id, &e->names, &e->store, on_disk);
-    } else if ((rc = store_erase_start(node->store, id, &e->store, on_disk)) != 0) {
-        on_disk(&e->store, rc);
+        store_list_start(node->store, id, STORE_LIST_ALL, &e->names, &e->list, on_listed);
+    } else if ((rc = store_erase_start(node->store, id, &e->store, on_erased)) != 0) {
+        on_disk(e, rc);
     }
 }
 
@@ -174,7 +183,7 @@ static void on_removed(void *data, int status)
     struct erase *e = data;
     note(e, status == WEIR_ENOTFOUND ? 0 : status);
     if (--e->n_removing == 0) {
-        on_disk(&e->store, 0);
+        on_disk(e, 0);
     }
 }
 
@@ -189,7 +198,7 @@ static int check_file(struct erase *e, struct recording *r, const char *name)
                                       strchr(object, '/') + 1, false)
                  : 0;
     if (rc == 1) {
-        rc = store_remove(node->store, object, on_removed, e);
+        rc = store_discard(node->store, object, on_removed, e);
         e->n_removing += rc == 0;
     }
     return rc;
@@ -248,7 +257,7 @@ int erase_open(struct recordings *r, struct error *err)
     if (work_init(r->node->env, &e->work) != 0) {
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
-    e->work.data = e->store.data = e;
+    e->work.data = e->store.data = e->list.data = e;
     e->pending = metric_gauge("weir_erasure_pending", "",
                               "1 while this node's disk may hold cut or deleted video.");
     metric_set(e->pending, 1);

@@ -54,6 +54,7 @@ int recordings_start(struct node *node, void **ret_state, struct error *err)
     views_listen(node->views, VIEW_LIFECYCLE, &r->listener);
     int rc = erase_open(r, err);
     rc = rc == 0 ? retention_open(r, err) : rc;
+    rc = rc == 0 ? packer_open(r, err) : rc;
     rc = rc == 0 ? space_open(r, err) : rc;
     rc = rc == 0 ? task_queue_new(node, &export_work, r, &r->exports, err) : rc;
     rc = rc == 0 ? task_queue_new(node, &move_work, r, &r->moves, err) : rc;
@@ -70,10 +71,11 @@ void recordings_maybe_stopped(struct recordings *r)
 {
     void (*cb)(void *data) = r->stop_cb;
     void *data = r->stop_data;
-    if (r->erase.running || r->n_closing > 0) {
+    if (r->erase.running || r->packer.running || r->n_closing > 0) {
         return;
     }
     erase_free(r);
+    packer_free(r);
     free(r);
     if (cb != NULL) {
         cb(data);
@@ -98,6 +100,7 @@ void recordings_stop(void *state, void (*cb)(void *data), void *data)
     views_unlisten(&r->listener);
     bucket_abort(r->node->bucket);
     erase_close(r);
+    packer_close(r);
     retention_close(r);
     space_close(r);
     r->n_closing = n;

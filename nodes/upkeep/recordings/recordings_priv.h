@@ -2,6 +2,8 @@
 #ifndef NODES_UPKEEP_RECORDINGS_PRIV_H
 #define NODES_UPKEEP_RECORDINGS_PRIV_H
 
+#include "base/bandwidth.h"
+#include "base/logging.h"
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "nodes/common/task_queue.h"
@@ -18,6 +20,7 @@ struct erase {
     struct recordings *recordings;
     struct work work;
     struct store_erase store;
+    struct store_list list;
     void *folders;      /* tree of all that have had such media */
     struct list queue;  /* those to look at */
     struct folder *now; /* NULL: none */
@@ -34,6 +37,30 @@ void erase_reload(struct recordings *r);
 void erase_close(struct recordings *r);
 /* Once it does not run. */
 void erase_free(struct recordings *r);
+
+/* --- packer.c: packs the files of finished recordings on this node --- */
+
+struct packer {
+    struct recordings *recordings;
+    struct work work;
+    struct lifecycle_place place; /* of the next recording */
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t broadcast; /* the one that is being packed; 0: none */
+    struct store_list list;
+    struct bytes names; /* its files */
+    size_t at;
+    uint64_t n_packed; /* of these */
+    char object[STORE_OBJECT_NAME_MAX + 2];
+    uint64_t object_bytes, started_ns;
+    bool running; /* the store has a request */
+    struct bandwidth pace;
+    struct log_throttle complaints;
+    struct metric *files, *bytes, *errors, *rounds;
+};
+int packer_open(struct recordings *r, struct error *err);
+void packer_close(struct recordings *r);
+/* Once it does not run. */
+void packer_free(struct recordings *r);
 
 /* --- export.c, move.c --- */
 
@@ -136,6 +163,7 @@ struct recordings {
     struct space space;
     struct view_listener listener;
     struct erase erase;
+    struct packer packer;
     struct retention retention;
     struct task_queue *exports, *moves, *erasures;
     unsigned n_closing; /* queues */

@@ -418,7 +418,13 @@ static void limits__include_searches_and_the_backup(void **state)
     plan_limits_of(&site, &costs, &limits);
     assert_int_equal(limits.first, LIMIT_BACKUP);
     assert_near(limits.growth, 4);
-    assert_near(plan_of(site).disks.files, (300 + 30 * 5) * 7 * 86400.0);
+
+    /* Two copies of 3 hours of segments, and the packs of three homes. */
+    double renditions = 300 + 30 * 5;
+    assert_near(plan_of(site).disks.files,
+                renditions * 10800 + (renditions + 300) * 3 * (7 * 86400.0 - 10800) / 512);
+    site.days = 0.125;
+    assert_near(plan_of(site).disks.files, renditions * 10800);
 }
 
 static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **state)

@@ -32,6 +32,7 @@ static bool done;
 static struct env_defer defer;
 static struct view_submit *submitted;
 static enum verdict verdict;
+static bool log_is_down;
 
 static void on_folded(struct env_defer *d)
 {
@@ -47,6 +48,9 @@ int __wrap_views_submit(struct views *views, enum view_topic topic, const char *
     (void)views;
     (void)key;
     assert_int_equal(topic, VIEW_LIFECYCLE);
+    if (log_is_down) {
+        return WEIR_EUNAVAILABLE;
+    }
     verdict = feed_raw(&feed, value, len);
     req->cb = cb;
     submitted = req;
@@ -70,6 +74,7 @@ static int setup(void **state)
     feed_open(&feed);
     memset(&config, 0, sizeof(config));
     config.n_nodes = 1;
+    log_is_down = false;
     const struct store_options options = {.dir = dir};
     node =
         (struct node){.config = &config, .self = &config.nodes[0], .env = env, .views = feed.views};
@@ -205,6 +210,77 @@ static void site_limit__refuses_recordings_of_another_partition(void **state)
     free(s.list);
 }
 
+/* --- Packing --- */
+
+#define INIT_FILE "/00/" FOLDER "/init-5.mp4"
+
+static bool has_file(const char *name)
+{
+    char path[128];
+    struct stat st;
+    (void)snprintf(path, sizeof(path), "%s%s", dir, name);
+    return stat(path, &st) == 0;
+}
+
+/* With a file in the broadcast's folder. */
+static void start_packing(uint32_t after_ms)
+{
+    char path[128];
+    (void)snprintf(path, sizeof(path), "%s" INIT_FILE, dir);
+    FILE *f = fopen(path, "we");
+    assert_non_null(f);
+    assert_true(fputs("video", f) >= 0);
+    assert_int_equal(fclose(f), 0);
+    log_is_down = true; /* packing needs no records */
+    config.media_pack_mib_s = 64;
+    start();
+    config.media_pack_after_ms = after_ms; /* the first round is planned without it */
+    int64_t rounds = metric_value(recordings->packer.rounds);
+    RUN_UNTIL(metric_value(recordings->packer.rounds) > rounds);
+}
+
+static void packing__waits_until_all_nodes_can_read_packs(void **state)
+{
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_9);
+    start_packing(0);
+    assert_true(has_file(INIT_FILE));
+    feed_rules(&feed, VIEW_RULES_10);
+    RUN_UNTIL(!has_file(INIT_FILE));
+    assert_true(has_file("/00/" FOLDER "/init-0.mp4.pack"));
+}
+
+/* Ends another broadcast in the same folder at that time, or leaves it running. */
+static void replace_broadcast(int64_t ended_ms)
+{
+    feed_close(&feed);
+    feed_open(&feed);
+    node.views = feed.views;
+    feed_rules(&feed, VIEW_RULES_10);
+    feed_live(&feed);
+    feed_segments(&feed, 0, 0, 2);
+    if (ended_ms != 0) {
+        feed.now_ms = ended_ms;
+        assert_int_equal(feed_end(&feed, feed.session), VERDICT_OK);
+    }
+}
+
+static void packing__leaves_a_running_broadcast(void **state)
+{
+    (void)state;
+    replace_broadcast(0);
+    start_packing(0);
+    assert_true(has_file(INIT_FILE));
+}
+
+static void packing__leaves_a_recent_recording(void **state)
+{
+    (void)state;
+    replace_broadcast(env_wall_ms(env));
+    start_packing(86400000);
+    assert_true(has_file(INIT_FILE));
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -216,6 +292,9 @@ int main(void)
         T(retention__ignores_a_limit_that_only_this_node_is_known_to_have),
         T(site_limit__counts_a_stream_only_up_to_its_quota),
         T(site_limit__refuses_recordings_of_another_partition),
+        T(packing__waits_until_all_nodes_can_read_packs),
+        T(packing__leaves_a_running_broadcast),
+        T(packing__leaves_a_recent_recording),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,297 @@
+/* Each change of a pack meets each fault at each of its steps. No object is lost, and a later
+ * removal leaves none of its bytes. */
+#include <errno.h>
+
+#include "../nomem_countdown.h"
+#include "base/logging.h"
+#include "pack_fixture.h"
+
+#define TARGET 1 /* the object that is changed; its neighbours are 0 and 2 */
+#define GROWN  9000u
+
+/* --- A disk that fails, and remembers what is durable --- */
+
+static struct disk {
+    unsigned steps_left; /* until the fault; 0: none */
+    int error;
+    bool stays_failed; /* the process has died */
+    bool has_failed;
+    bool lacks_holes;
+    size_t unreadable_bytes;  /* from the start of every file */
+    bool own_file_may_return; /* its removal is not durable */
+    bool is_pack_name_durable;
+    size_t durable_size;
+    uint8_t durable[FILE_MAX]; /* of the pack */
+} disk;
+
+static int step(void)
+{
+    if (disk.steps_left > 0 && --disk.steps_left == 0) {
+        disk.has_failed = true;
+        return disk.error;
+    }
+    return disk.has_failed && disk.stays_failed ? disk.error : 0;
+}
+
+#define WRAP(name, ...)                                                                            \
+    int __real_##name(__VA_ARGS__);                                                                \
+    int __wrap_##name(__VA_ARGS__);                                                                \
+    int __wrap_##name(__VA_ARGS__)
+
+WRAP(env_file_open, struct env *e, const char *path, int flags, struct env_file **ret_file,
+     struct error *err)
+{
+    int rc = step();
+    return rc != 0 ? rc : __real_env_file_open(e, path, flags, ret_file, err);
+}
+
+WRAP(env_file_pread, struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_n,
+     struct error *err)
+{
+    int rc = offset < disk.unreadable_bytes ? WEIR_EIO : step();
+    return rc != 0 ? rc : __real_env_file_pread(file, buf, n, offset, ret_n, err);
+}
+
+/* The write that fails is torn. */
+WRAP(env_file_pwrite, struct env_file *file, const void *buf, size_t n, uint64_t offset,
+     struct error *err)
+{
+    bool had_failed = disk.has_failed;
+    int rc = step();
+    if (rc != 0 && !had_failed) {
+        (void)__real_env_file_pwrite(file, buf, n / 2, offset, err);
+    }
+    return rc != 0 ? rc : __real_env_file_pwrite(file, buf, n, offset, err);
+}
+
+WRAP(env_file_truncate, struct env_file *file, uint64_t size, struct error *err)
+{
+    int rc = step();
+    return rc != 0 ? rc : __real_env_file_truncate(file, size, err);
+}
+
+WRAP(env_file_punch, struct env_file *file, uint64_t offset, uint64_t n)
+{
+    int rc = disk.lacks_holes ? -EOPNOTSUPP : step();
+    return rc != 0 ? rc : __real_env_file_punch(file, offset, n);
+}
+
+WRAP(env_file_sync, struct env_file *file, struct error *err)
+{
+    (void)file;
+    (void)err;
+    int rc = step();
+    if (rc == 0) {
+        disk.durable_size = read_file(path_of(FIRST_PACK).text, disk.durable);
+    }
+    return rc;
+}
+
+WRAP(env_dir_sync, struct env *e, const char *path, struct error *err)
+{
+    (void)e;
+    (void)path;
+    (void)err;
+    int rc = step();
+    if (rc == 0) {
+        disk.own_file_may_return = false;
+        disk.is_pack_name_durable = access(path_of(FIRST_PACK).text, F_OK) == 0;
+    }
+    return rc;
+}
+
+WRAP(env_unlink, struct env *e, const char *path, struct error *err)
+{
+    int rc = step();
+    if (rc == 0) {
+        rc = __real_env_unlink(e, path, err);
+    }
+    disk.own_file_may_return |= rc == 0 && strcmp(path, own_path_of(TARGET).text) == 0;
+    return rc;
+}
+
+/* Which of the changes that are not durable a power failure undoes. */
+enum { LOSE_TABLE_1 = 1, LOSE_TABLE_2 = 2, LOSE_BYTES = 4, LOSE_CREATION = 8, LOSE_UNLINK = 16 };
+#define LOSSES 32u
+
+static void cut_power(unsigned losses)
+{
+    static uint8_t bytes[FILE_MAX];
+    const struct text path = path_of(FIRST_PACK);
+    if ((losses & LOSE_UNLINK) != 0 && disk.own_file_may_return) {
+        write_file(own_path_of(TARGET).text, bytes_of(TARGET, SIZE), SIZE);
+    }
+    if ((losses & LOSE_CREATION) != 0 && !disk.is_pack_name_durable) {
+        (void)unlink(path.text);
+    }
+    size_t size = read_file(path.text, bytes);
+    if (size == 0) {
+        return;
+    }
+    if (disk.durable_size == 0) {
+        memset(disk.durable, 0, PACK_HEAD_BYTES);
+    }
+    if ((losses & LOSE_TABLE_1) != 0) {
+        memcpy(bytes, disk.durable, PACK_BLOCK_BYTES);
+    }
+    if ((losses & LOSE_TABLE_2) != 0) {
+        memcpy(bytes + PACK_BLOCK_BYTES, disk.durable + PACK_BLOCK_BYTES, PACK_BLOCK_BYTES);
+    }
+    if ((losses & LOSE_BYTES) != 0) {
+        /* A file that has grown keeps its new size, with zeros. */
+        size = size > disk.durable_size ? size : disk.durable_size;
+        for (size_t at = PACK_HEAD_BYTES; at < size; at++) {
+            bytes[at] = at < disk.durable_size ? disk.durable[at] : 0;
+        }
+    }
+    write_file(path.text, bytes, size);
+}
+
+/* --- The changes --- */
+
+enum change_kind { CREATE, APPEND, GROW, REMOVE, DISCARD };
+
+static void prepare(enum change_kind kind)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        (void)discard(i);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(put_range(i, 0, SIZE), 0);
+    }
+    for (unsigned i = 0; i < 3 && kind != CREATE; i++) {
+        assert_int_equal(i == TARGET && kind == APPEND ? 0 : pack(i), 0);
+    }
+}
+
+static int run(enum change_kind kind)
+{
+    switch (kind) {
+    case GROW:
+        return put_range(TARGET, SIZE, GROWN);
+    case REMOVE:
+        return change(store_remove, object_of(TARGET).text);
+    case DISCARD:
+        return discard(TARGET);
+    default:
+        return pack(TARGET);
+    }
+}
+
+static void check(enum change_kind kind, int status)
+{
+    int64_t size = scan(TARGET);
+    if (kind == GROW) {
+        assert_true(size == GROWN || (size == SIZE && status != 0));
+        assert_range(TARGET, 0, (size_t)size);
+    } else if (kind == CREATE || kind == APPEND || (kind == REMOVE && size > 0)) {
+        assert_whole(TARGET, SIZE);
+    }
+    /* As the erasure after a start. */
+    if (is_listed(TARGET)) {
+        int rc = discard(TARGET);
+        assert_true(rc == 0 || rc == WEIR_ENOTFOUND);
+    }
+    assert_false(is_on_disk(TARGET));
+    for (unsigned i = 0; i < 3; i += 2) {
+        int rc = pack(i);
+        assert_true(rc == 0 || rc == WEIR_ENOTFOUND);
+        assert_whole(i, SIZE);
+    }
+}
+
+/* Up to the first run that ends before its fault. */
+static void fail_each_step(enum change_kind kind, int error, bool stays_failed, unsigned losses)
+{
+    unsigned at = 0;
+    for (bool has_failed = true; has_failed;) {
+        prepare(kind);
+        disk.steps_left = ++at;
+        disk.error = error;
+        disk.stays_failed = stays_failed;
+        int status = run(kind);
+        has_failed = disk.has_failed;
+        disk.steps_left = 0;
+        disk.has_failed = false;
+        assert_true(status == 0 || (has_failed && status == error));
+        close_store();
+        cut_power(losses);
+        open_store(FILE_MAX, 0);
+        check(kind, status);
+    }
+    assert_true(at > 5);
+}
+
+static void change__survives_an_error_of_the_disk_at_every_step(void **state)
+{
+    (void)state;
+    for (enum change_kind kind = CREATE; kind <= DISCARD; kind++) {
+        fail_each_step(kind, WEIR_EIO, false, 0);
+        fail_each_step(kind, WEIR_ENOSPC, false, 0);
+    }
+}
+
+static void change__survives_a_crash_or_a_power_failure_at_every_step(void **state)
+{
+    (void)state;
+    for (enum change_kind kind = CREATE; kind <= DISCARD; kind++) {
+        for (unsigned losses = 0; losses < LOSSES; losses++) {
+            if (kind == CREATE || (losses & LOSE_CREATION) == 0) {
+                fail_each_step(kind, -ENODEV, true, losses);
+            }
+        }
+    }
+}
+
+static void change__survives_every_failed_allocation(void **state)
+{
+    (void)state;
+    disk.lacks_holes = true; /* zeros need memory */
+    for (enum change_kind kind = CREATE; kind <= DISCARD; kind++) {
+        unsigned at = 0;
+        for (bool has_failed = true; has_failed;) {
+            prepare(kind);
+            countdown = ++at;
+            int status = run(kind);
+            has_failed = countdown == 0;
+            countdown = 0;
+            assert_true(status == 0 || status == WEIR_ENOMEM);
+            check(kind, status);
+        }
+        assert_true(at > 3);
+    }
+    disk.lacks_holes = false;
+}
+
+static void tables__that_are_unreadable_are_never_replaced(void **state)
+{
+    (void)state;
+    prepare(DISCARD);
+    disk.unreadable_bytes = PACK_BLOCK_BYTES;
+    assert_whole(TARGET, SIZE);
+    disk.unreadable_bytes = PACK_HEAD_BYTES;
+    assert_int_equal(get(TARGET, 0, 1).status, WEIR_ECORRUPT);
+    assert_int_equal(discard(0), WEIR_ECORRUPT);
+    assert_true(is_listed(0));
+    assert_int_equal(scan(TARGET), WEIR_ENOTFOUND);
+    assert_int_equal(put_range(TARGET, 100, SIZE), WEIR_ECORRUPT);
+    assert_int_equal(put_range(TARGET, 0, SIZE), 0); /* its repair */
+    assert_int_equal(scan(TARGET), SIZE);
+    assert_int_equal(pack(TARGET), WEIR_ECORRUPT);
+    disk.unreadable_bytes = 0;
+    assert_int_equal(pack(TARGET), 0);
+    check(APPEND, 0);
+}
+
+int main(void)
+{
+#define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        T(change__survives_an_error_of_the_disk_at_every_step),
+        T(change__survives_a_crash_or_a_power_failure_at_every_step),
+        T(change__survives_every_failed_allocation),
+        T(tables__that_are_unreadable_are_never_replaced),
+    };
+    log_set_level(LOG_ERROR);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
