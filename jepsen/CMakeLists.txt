@@ -14,7 +14,7 @@ weir_layer(jepsen/nemesis SOURCES nemesis/nemesis.c nemesis/faults.c nemesis/fau
   DEPS jepsen/hosts jepsen/history base PKGS jansson)
 weir_layer(jepsen/workloads SOURCES workloads/clients.c workloads/near.c workloads/log.c workloads/log_weir.c workloads/registers.c workloads/web.c workloads/ledger.c workloads/chat.c workloads/chat_wire.c workloads/sessions.c
   workloads/hls.c workloads/encoder.c workloads/stage.c workloads/publisher.c workloads/reader.c workloads/archive.c workloads/copies.c workloads/editor.c workloads/lifecycle.c workloads/player.c workloads/prober.c workloads/broadcast.c
-  DEPS jepsen/hosts jepsen/history clients/log log net proto config base PKGS jansson libsodium)
+  DEPS jepsen/hosts jepsen/history clients/log log store net proto config base PKGS jansson libsodium)
 weir_layer(jepsen/control SOURCES control/diagnosis.c control/result.c control/summary.c
   DEPS jepsen/workloads jepsen/nemesis jepsen/hosts jepsen/history base)
 add_executable(weir-jepsen control/audit.c control/division.c control/main.c control/matrix.c control/proof.c control/run.c)

@@ -6,8 +6,6 @@
 #include "base/system/blocks.h"
 #include "store/pack.h"
 
-#define SUSPECT "~"
-
 static void path_of(const struct store_file *f, const char *end, char ret_path[STORE_PATH_MAX])
 {
     (void)snprintf(ret_path, STORE_PATH_MAX, "%s/%.2s/%s%s", f->dir, f->name, f->name, end);
@@ -70,7 +68,7 @@ void store_file_close(struct store_file *f)
 int store_file_suspect(struct store_file *f, struct store_change *change)
 {
     struct env_file *mark = NULL;
-    int rc = create(f, change, SUSPECT, &mark);
+    int rc = create(f, change, STORE_SUSPECT_SUFFIX, &mark);
     env_file_close(mark);
     return rc;
 }
@@ -78,15 +76,28 @@ int store_file_suspect(struct store_file *f, struct store_change *change)
 int store_file_trust(struct store_file *f)
 {
     char path[STORE_PATH_MAX];
-    path_of(f, SUSPECT, path);
+    path_of(f, STORE_SUSPECT_SUFFIX, path);
     int rc = env_unlink(f->env, path, NULL);
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-/* WEIR_ENOTFOUND: the object is in no pack. */
-static int open_packed(const struct store_file *f, struct media_pack *ret_pack)
+/* A running broadcast has no packs, so its requests never leave their own queues. */
+static int open_pack(struct store_file *f, enum media_pack_mode mode, struct media_pack *ret_pack)
 {
-    int rc = media_pack_open(f->env, f->dir, f->name, PACK_EXISTING, ret_pack);
+    if (f->uses_pack) {
+        return media_pack_open(f->env, f->dir, f->name, mode, ret_pack);
+    }
+    if (mode == PACK_EXISTING && !media_pack_may_exist(f->env, f->dir, f->name)) {
+        return WEIR_ENOTFOUND;
+    }
+    f->uses_pack = true;
+    return STORE_FILE_USES_PACK;
+}
+
+/* WEIR_ENOTFOUND: the object is in no pack. */
+static int open_packed(struct store_file *f, struct media_pack *ret_pack)
+{
+    int rc = open_pack(f, PACK_EXISTING, ret_pack);
     if (rc == 0 && media_pack_object_size(ret_pack) == 0) {
         media_pack_close(ret_pack);
         return WEIR_ENOTFOUND;
@@ -94,14 +105,17 @@ static int open_packed(const struct store_file *f, struct media_pack *ret_pack)
     return rc;
 }
 
-static int remove_packed(const struct store_file *f, bool may_return)
+static int remove_packed(struct store_file *f)
 {
     struct media_pack pack;
-    int rc = media_pack_open(f->env, f->dir, f->name, PACK_EXISTING, &pack);
+    int rc = open_pack(f, PACK_EXISTING, &pack);
     if (rc != 0) {
         return rc;
     }
-    rc = media_pack_remove(&pack, may_return);
+    if (pack.table.n_lost > 0 && open_existing(f) == 0) {
+        media_pack_reclaim(&pack); /* it needs this file, which is about to go */
+    }
+    rc = media_pack_remove(&pack);
     media_pack_close(&pack);
     return rc;
 }
@@ -114,15 +128,18 @@ static int remove_own_file(struct store_file *f)
     return env_unlink(f->env, path, NULL);
 }
 
-/* After a crash, an object can be in both places. Its file goes last, because that may be the only
- * sign of an unfinished copy in the pack. */
-int store_file_remove(struct store_file *f, bool may_return)
+/* After a crash or a repair, an object can be in both places. */
+int store_file_remove(struct store_file *f, struct store_change *change)
 {
-    int packed = remove_packed(f, may_return);
-    if (packed != 0 && packed != WEIR_ENOTFOUND) {
+    int packed = remove_packed(f);
+    if (packed == STORE_FILE_USES_PACK) {
         return packed;
     }
     int own = remove_own_file(f);
+    if (packed != 0 && packed != WEIR_ENOTFOUND) {
+        change->pack_failed = true;
+        return packed; /* the mark stays, for the copy in the pack */
+    }
     if (own != 0 && own != WEIR_ENOTFOUND) {
         return own;
     }
@@ -145,7 +162,7 @@ int store_file_size(struct store_file *f, uint64_t *ret_size)
     return rc;
 }
 
-static int read_packed(const struct store_file *f, uint64_t position, void *buf, size_t n)
+static int read_packed(struct store_file *f, uint64_t position, void *buf, size_t n)
 {
     struct media_pack pack;
     int rc = open_packed(f, &pack);
@@ -265,7 +282,7 @@ static int check_trusted(const struct store_file *f)
 {
     char path[STORE_PATH_MAX];
     struct env_file *mark = NULL;
-    path_of(f, SUSPECT, path);
+    path_of(f, STORE_SUSPECT_SUFFIX, path);
     int rc = env_file_open(f->env, path, ENV_OPEN_READ, &mark, NULL);
     env_file_close(mark);
     if (rc == 0) {
@@ -298,12 +315,13 @@ int store_file_pack(struct store_file *f, struct store_change *change, uint64_t 
     uint64_t size = 0;
     int rc = check_packable(f, change, &size);
     if (rc == 0) {
-        rc = media_pack_open(f->env, f->dir, f->name, PACK_CREATE, &pack);
+        rc = open_pack(f, PACK_CREATE, &pack);
     }
     if (rc != 0) {
         return rc;
     }
     change->created = true;
+    media_pack_reclaim(&pack);
     rc = media_pack_add(&pack, f->handle, (uint32_t)size);
     media_pack_close(&pack);
     if (rc == 0) {

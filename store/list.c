@@ -26,7 +26,7 @@ static int run_pack(struct env_call *call)
     (void)media_pack_name_of(list->object, &name, &first);
     for (unsigned i = 0; i < PACK_SLOTS; i++) {
         char object[STORE_OBJECT_NAME_MAX + 1];
-        if (rc == 0 && pack.table.slots[i].state == PACK_EMPTY) {
+        if (rc == 0 && !media_pack_may_have(&pack, i)) {
             continue;
         }
         media_pack_name_object(&name, i, object);
@@ -63,7 +63,7 @@ static void list_next_pack(struct store_list *list, int status)
 {
     struct store *s = list->store;
     if (status == 0 && list->listing == STORE_LIST_ALL && find_pack(list)) {
-        env_call_start(store_env(s), store_queue_key(list->object), &list->call, run_pack,
+        env_call_start(store_env(s), store_pack_key(list->object), &list->call, run_pack,
                        on_pack_listed);
         return;
     }

@@ -17,29 +17,69 @@
 static int read_table(struct media_pack *p)
 {
     bool is_unreadable = false;
-    for (size_t at = 0; at < PACK_HEAD_BYTES; at += PACK_BLOCK_BYTES) {
+    for (size_t i = 0; i < 2; i++) {
+        uint8_t *table = p->head + i * PACK_BLOCK_BYTES;
         size_t n = 0;
-        int rc = env_file_pread(p->handle, p->head + at, PACK_BLOCK_BYTES, at, &n, NULL);
+        int rc =
+            env_file_pread(p->handle, table, PACK_BLOCK_BYTES, i * PACK_SECOND_TABLE_AT, &n, NULL);
         if (rc != 0 && rc != WEIR_EIO) {
             return rc;
         }
         is_unreadable = is_unreadable || rc != 0;
-        memset(p->head + at + n, 0, PACK_BLOCK_BYTES - n);
+        memset(table + n, 0, PACK_BLOCK_BYTES - n);
     }
     int rc = media_pack_table_decode(&p->name, p->head, p->file_bytes, &p->table);
     return rc == 0 && is_unreadable && p->table.n_lost > 0 ? WEIR_ECORRUPT : rc;
 }
 
-static int write_table(struct media_pack *p)
+static int write_durably(struct media_pack *p, uint64_t offset, const void *buf, size_t n)
 {
-    media_pack_table_encode(&p->name, &p->table, p->head);
-    return env_file_pwrite(p->handle, p->head, PACK_HEAD_BYTES, 0, NULL);
+    int rc = env_file_pwrite(p->handle, buf, n, offset, NULL);
+    return rc == 0 ? env_file_sync(p->handle, NULL) : rc;
 }
 
+/* One copy at a time, so that a failing write can't take both. The first one has precedence, and
+ * goes last: by then, all that was written before is durable. */
 static int commit_table(struct media_pack *p)
 {
-    int rc = write_table(p);
-    return rc == 0 ? env_file_sync(p->handle, NULL) : rc;
+    media_pack_table_encode(&p->name, &p->table, p->head);
+    int rc = write_durably(p, PACK_SECOND_TABLE_AT, p->head + PACK_BLOCK_BYTES, PACK_BLOCK_BYTES);
+    return rc == 0 ? write_durably(p, 0, p->head, PACK_BLOCK_BYTES) : rc;
+}
+
+static bool are_tables_current(const struct media_pack *p)
+{
+    uint8_t head[PACK_TABLES_BYTES];
+    media_pack_table_encode(&p->name, &p->table, head);
+    return memcmp(head, p->head, sizeof(head)) == 0;
+}
+
+static bool is_set_aside(const struct media_pack *p)
+{
+    return p->table.n_lost > 0;
+}
+
+bool media_pack_path(const char *dir, const char *object, char ret_path[STORE_PATH_MAX])
+{
+    struct media_pack_name name;
+    unsigned slot = 0;
+    if (!media_pack_name_of(object, &name, &slot)) {
+        return false;
+    }
+    (void)snprintf(ret_path, STORE_PATH_MAX, "%s/%.2s/%s" PACK_SUFFIX, dir, object, name.first);
+    return true;
+}
+
+bool media_pack_may_exist(struct env *env, const char *dir, const char *object)
+{
+    char path[STORE_PATH_MAX];
+    struct env_file *file = NULL;
+    if (!media_pack_path(dir, object, path)) {
+        return false;
+    }
+    int rc = env_file_open(env, path, ENV_OPEN_READ, &file, NULL);
+    env_file_close(file);
+    return rc != WEIR_ENOTFOUND;
 }
 
 int media_pack_open(struct env *env, const char *dir, const char *object, enum media_pack_mode mode,
@@ -52,12 +92,13 @@ int media_pack_open(struct env *env, const char *dir, const char *object, enum m
     }
     p->env = env;
     (void)snprintf(p->folder, sizeof(p->folder), "%s/%.2s/%.16s", dir, object, object);
-    (void)snprintf(p->path, sizeof(p->path), "%s/%.2s/%s" PACK_SUFFIX, dir, object, p->name.first);
+    (void)media_pack_path(dir, object, p->path);
     int rc = env_file_open(env, p->path, flags, &p->handle, NULL);
     if (rc != 0) {
         return rc;
     }
     p->table = (struct media_pack_table){0};
+    memset(p->head, 0, sizeof(p->head));
     rc = env_file_size(p->handle, &p->file_bytes, NULL);
     if (rc == 0 && p->file_bytes > 0) {
         rc = read_table(p);
@@ -76,15 +117,13 @@ void media_pack_close(struct media_pack *p)
 
 int media_pack_mend(struct media_pack *p)
 {
-    uint8_t head[PACK_HEAD_BYTES];
-    media_pack_table_encode(&p->name, &p->table, head);
-    if (p->file_bytes == 0 || memcmp(head, p->head, sizeof(head)) == 0) {
+    if (p->file_bytes == 0 || are_tables_current(p)) {
         return 0;
     }
+    media_pack_reclaim(p);
     int rc = commit_table(p);
     if (rc == 0) {
-        log_warn("store_pack_mended", "pack=%s" PACK_SUFFIX " slots_lost=%u", p->name.first,
-                 p->table.n_lost);
+        log_warn("store_pack_mended", "path=" LOG_Q " slots_lost=%u", p->path, p->table.n_lost);
     }
     return rc;
 }
@@ -99,23 +138,38 @@ static uint64_t objects_end(const struct media_pack *p)
     return end;
 }
 
+/* An interrupted media_pack_add leaves its bytes behind the last object, and no slot says whose
+ * they are. */
+bool media_pack_may_have(const struct media_pack *p, unsigned slot)
+{
+    return p->table.slots[slot].state != PACK_EMPTY ||
+           p->file_bytes > MAX(objects_end(p), PACK_HEAD_BYTES);
+}
+
 /* --- Clearing bytes that belong to no object --- */
 
+/* It skips blocks of zeros. They may be holes, which a full disk can't fill. */
 static int write_zeros(struct media_pack *p, uint64_t from, uint64_t to)
 {
-    uint8_t *zeros = calloc(1, CHUNK_BYTES);
-    int rc = zeros != NULL ? 0 : WEIR_ENOMEM;
-    for (uint64_t at = from; rc == 0 && at < to; at += CHUNK_BYTES) {
-        rc = env_file_pwrite(p->handle, zeros, MIN(CHUNK_BYTES, to - at), at, NULL);
+    static const uint8_t zeros[PACK_BLOCK_BYTES];
+    int rc = 0;
+    for (uint64_t at = from; rc == 0 && at < to;) {
+        uint8_t block[PACK_BLOCK_BYTES];
+        size_t n = MIN(PACK_BLOCK_BYTES - at % PACK_BLOCK_BYTES, to - at), got = 0;
+        if (env_file_pread(p->handle, block, n, at, &got, NULL) != 0 ||
+            memcmp(block, zeros, got) != 0) {
+            rc = env_file_pwrite(p->handle, zeros, n, at, NULL);
+        }
+        at += n;
     }
-    free(zeros);
     return rc;
 }
 
+/* A hole splits an extent, for which a file system may need space. */
 static int clear_range(struct media_pack *p, uint64_t from, uint64_t to)
 {
     int rc = env_file_punch(p->handle, from, to - from);
-    return rc == -EOPNOTSUPP ? write_zeros(p, from, to) : rc;
+    return rc == -EOPNOTSUPP || rc == WEIR_ENOSPC ? write_zeros(p, from, to) : rc;
 }
 
 /* Of the objects that end behind `at`, the one that begins first. After a crash, they can
@@ -133,8 +187,8 @@ static const struct media_pack_slot *next_object(const struct media_pack *p, uin
 
 static int cut_tail(struct media_pack *p)
 {
-    uint64_t end = objects_end(p);
-    if (p->file_bytes <= end) {
+    uint64_t end = MAX(objects_end(p), PACK_HEAD_BYTES);
+    if (p->file_bytes <= end || is_set_aside(p)) {
         return 0;
     }
     int rc = env_file_truncate(p->handle, end, NULL);
@@ -159,9 +213,11 @@ static int clear_gaps(struct media_pack *p, uint64_t from, uint64_t to)
     return cut_tail(p);
 }
 
-/* Clears all gaps, durably. Only then may the slots stop saying that bytes may be left. */
+/* Clears all gaps, durably. Only then may the slots stop saying that bytes may be left. The table
+ * must be durable, unless it has no object. */
 static int sweep(struct media_pack *p)
 {
+    assert(!is_set_aside(p));
     if (objects_end(p) == 0) {
         int rc = env_unlink(p->env, p->path, NULL);
         return rc == 0 ? env_dir_sync(p->env, p->folder, NULL) : rc;
@@ -176,19 +232,23 @@ static int sweep(struct media_pack *p)
     for (struct media_pack_slot *s = p->table.slots; s < p->table.slots + PACK_SLOTS; s++) {
         s->state = media_pack_slot_has_object(s) ? PACK_PRESENT : PACK_EMPTY;
     }
-    return write_table(p);
+    return commit_table(p);
 }
 
-static int remove_present(struct media_pack *p, bool may_return)
+static int remove_present(struct media_pack *p)
 {
     const struct media_pack_slot old = p->table.slots[p->slot];
     p->table.slots[p->slot] = (struct media_pack_slot){.state = PACK_REMOVED};
-    if (objects_end(p) == 0) {
+    if (objects_end(p) == 0 && !is_set_aside(p)) {
         return env_unlink(p->env, p->path, NULL);
     }
-    int rc = may_return ? commit_table(p) : write_table(p);
+    int rc = commit_table(p);
     if (rc != 0) {
         return rc;
+    }
+    if (is_set_aside(p)) {
+        rc = clear_range(p, old.offset, old.offset + old.size);
+        return rc == 0 && old.state == PACK_REPLACED ? WEIR_ECORRUPT : rc;
     }
     if (old.state == PACK_REPLACED) {
         return sweep(p);
@@ -196,16 +256,28 @@ static int remove_present(struct media_pack *p, bool may_return)
     return clear_gaps(p, old.offset, roundup(old.offset + old.size, PACK_BLOCK_BYTES));
 }
 
-int media_pack_remove(struct media_pack *p, bool may_return)
+static int remove_leftovers(struct media_pack *p)
 {
-    const struct media_pack_slot *slot = &p->table.slots[p->slot];
-    if (media_pack_slot_has_object(slot)) {
-        return remove_present(p, may_return);
+    if (is_set_aside(p)) {
+        return WEIR_ECORRUPT;
     }
-    /* An interrupted media_pack_add leaves its bytes behind the last object. */
-    uint64_t end = objects_end(p);
-    bool may_have_bytes = slot->state == PACK_REMOVED || end == 0 || p->file_bytes > end;
-    int rc = may_have_bytes ? sweep(p) : 0;
+    /* An interrupted removal may have written the table without its sync. */
+    int rc = objects_end(p) > 0 ? commit_table(p) : 0;
+    return rc == 0 ? sweep(p) : rc;
+}
+
+int media_pack_remove(struct media_pack *p)
+{
+    int rc = is_set_aside(p) ? media_pack_mend(p) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    if (media_pack_slot_has_object(&p->table.slots[p->slot])) {
+        return remove_present(p);
+    }
+    if (objects_end(p) == 0 || media_pack_may_have(p, p->slot)) {
+        rc = remove_leftovers(p);
+    }
     return rc == 0 ? WEIR_ENOTFOUND : rc;
 }
 
@@ -247,11 +319,16 @@ static int copy(struct media_pack *p, struct env_file *source, uint64_t from, ui
  * it can't damage one. */
 static int begin_copy(struct media_pack *p, uint32_t size, struct media_pack_slot *ret_slot)
 {
-    int rc = cut_tail(p);
+    /* No table on the disk may name the place. And bytes behind no table would count as lost. */
+    bool is_tidy = p->file_bytes == objects_end(p) && are_tables_current(p);
+    int rc = is_tidy ? 0 : commit_table(p);
+    if (rc == 0) {
+        rc = cut_tail(p);
+    }
     if (rc != 0) {
         return rc;
     }
-    uint64_t offset = MAX(roundup(objects_end(p), PACK_BLOCK_BYTES), PACK_HEAD_BYTES);
+    uint64_t offset = MAX(roundup(p->file_bytes, PACK_BLOCK_BYTES), PACK_HEAD_BYTES);
     if (offset / PACK_BLOCK_BYTES > UINT32_MAX) {
         return WEIR_ETOOBIG;
     }
@@ -280,32 +357,30 @@ static int commit_copy(struct media_pack *p, const struct media_pack_slot *slot)
         return rc;
     }
     env_file_uncache(p->handle, p->file_bytes);
-    return slot->state == PACK_REPLACED ? sweep(p) : 0;
+    return slot->state == PACK_REPLACED && !is_set_aside(p) ? sweep(p) : 0;
 }
 
 int media_pack_add(struct media_pack *p, struct env_file *source, uint32_t size)
 {
     struct media_pack_slot slot = {0};
     assert(size > 0);
+    if (is_set_aside(p)) {
+        return WEIR_ECORRUPT;
+    }
     /* So the name of every pack with an object is durable, whichever process has created it. */
     int rc = objects_end(p) == 0 ? env_dir_sync(p->env, p->folder, NULL) : 0;
     if (rc == 0) {
         rc = begin_copy(p, size, &slot);
     }
-    if (rc == 0) {
-        rc = copy(p, source, 0, slot.offset, size);
+    if (rc != 0) {
+        return rc;
     }
+    rc = copy(p, source, 0, slot.offset, size);
     if (rc != 0) {
         abandon_copy(p);
         return rc;
     }
     return commit_copy(p, &slot);
-}
-
-static int write_durably(struct media_pack *p, uint64_t offset, const void *buf, size_t n)
-{
-    int rc = env_file_pwrite(p->handle, buf, n, offset, NULL);
-    return rc == 0 ? env_file_sync(p->handle, NULL) : rc;
 }
 
 /* The object has no file to fall back on. So the new copy is durable before the slot names it. */
@@ -314,9 +389,10 @@ static int grow_object(struct media_pack *p, uint64_t position, const void *buf,
     const struct media_pack_slot old = p->table.slots[p->slot];
     struct media_pack_slot slot = {0};
     int rc = begin_copy(p, (uint32_t)(position + n), &slot);
-    if (rc == 0) {
-        rc = copy(p, p->handle, old.offset, slot.offset, (uint32_t)MIN(old.size, position));
+    if (rc != 0) {
+        return rc;
     }
+    rc = copy(p, p->handle, old.offset, slot.offset, (uint32_t)MIN(old.size, position));
     if (rc == 0) {
         rc = write_durably(p, slot.offset + position, buf, n);
     }

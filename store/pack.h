@@ -1,8 +1,12 @@
 /* The disk's side of a media pack (pack_format.h). A pack is changed in place: objects are
  * appended, and removed ones become holes. So no change needs space for a second pack.
  *
- * A crash can leave bytes that no slot covers. Their object then still has its own file, or a slot
- * that is not PACK_EMPTY. So it is listed, and its removal clears them.
+ * A slot never names bytes that are not durable, and bytes are cleared only after both tables have
+ * durably given them up. So a crash can only leave bytes that no slot covers. Their object is then
+ * listed (media_pack_may_have), and its removal clears them.
+ *
+ * A pack with lost slots is set aside: such bytes may be the only copy of an object, so they stay.
+ * It takes no new objects until media_pack_reclaim succeeds.
  *
  * Every function waits for the disk: call them on an io thread, one at a time for each pack. */
 #ifndef STORE_PACK_H
@@ -22,30 +26,43 @@ struct media_pack {
     unsigned slot; /* of the object */
     uint64_t file_bytes;
     struct media_pack_table table;
-    uint8_t head[PACK_HEAD_BYTES]; /* as it was read */
+    uint8_t head[PACK_TABLES_BYTES]; /* as it was last read or written */
     char folder[STORE_PATH_MAX], path[STORE_PATH_MAX];
 };
 
-/* `dir` is the store's. WEIR_ENOTFOUND: there is no such pack. WEIR_ECORRUPT: the state of a slot
+/* `dir` is the store's. False: the object can't have a pack. */
+bool media_pack_path(const char *dir, const char *object, char ret_path[STORE_PATH_MAX]);
+/* False only if the object certainly has no pack. It may run beside the pack's other calls. */
+bool media_pack_may_exist(struct env *env, const char *dir, const char *object);
+
+/* WEIR_ENOTFOUND: there is no such pack. WEIR_ECORRUPT: the state of a slot
  * is unknown, because a table is unreadable. WEIR_EVERSION. */
 enum media_pack_mode { PACK_EXISTING, PACK_CREATE };
 int media_pack_open(struct env *env, const char *dir, const char *object, enum media_pack_mode mode,
                     struct media_pack *ret_pack);
 void media_pack_close(struct media_pack *p);
 
+/* The file may have bytes of that slot's object. */
+bool media_pack_may_have(const struct media_pack *p, unsigned slot);
 /* Of the object; 0: it is absent. */
 uint32_t media_pack_object_size(const struct media_pack *p);
 /* WEIR_ENOTFOUND: the object is absent, or shorter. */
 int media_pack_read(const struct media_pack *p, uint64_t position, void *buf, size_t n);
 /* Changes an object that is present. Durable. */
 int media_pack_write(struct media_pack *p, uint64_t position, const void *buf, size_t n);
-/* Copies the first `size` bytes of `source` as the object. Durable. Until then its slot may be
- * wrong, so `source` must stay, and have precedence. */
+/* Copies the first `size` bytes of `source` as the object. Durable. WEIR_ECORRUPT: the pack is set
+ * aside. */
 int media_pack_add(struct media_pack *p, struct env_file *source, uint32_t size);
-/* Clears the object's bytes; the last object takes the file with it. Without `may_return`, a power
- * failure can leave the object present, with zeros. WEIR_ENOTFOUND: it was absent. */
-int media_pack_remove(struct media_pack *p, bool may_return);
+/* Clears the object's bytes; the last object takes the file with it. After a power failure, the
+ * object is whole or absent. WEIR_ENOTFOUND: it was absent. WEIR_ECORRUPT: its bytes may be left,
+ * because the pack is set aside. */
+int media_pack_remove(struct media_pack *p);
 /* Writes the tables again if one of them is damaged or outdated. */
 int media_pack_mend(struct media_pack *p);
+
+/* --- pack_lost.c --- */
+
+/* Gives up the lost slots, in memory, if all their objects are in files of their own again. */
+void media_pack_reclaim(struct media_pack *p);
 
 #endif

@@ -71,7 +71,7 @@ static uint32_t slot_crc(uint32_t name_crc, unsigned number, const uint8_t *byte
 
 void media_pack_table_encode(const struct media_pack_name *name,
                              const struct media_pack_table *table,
-                             uint8_t ret_head[PACK_HEAD_BYTES])
+                             uint8_t ret_head[PACK_TABLES_BYTES])
 {
     uint32_t name_crc = crc32c(0, name->first, strlen(name->first));
     for (unsigned i = 0; i < PACK_SLOTS; i++) {
@@ -100,7 +100,7 @@ static int slot_decode(uint32_t name_crc, unsigned number, const uint8_t *table,
     if (bytes[2] != VERSION) {
         return WEIR_EVERSION;
     }
-    if (bytes[3] > PACK_REMOVED) {
+    if (bytes[3] > PACK_LOST) {
         return WEIR_ECORRUPT;
     }
     const struct media_pack_slot slot = {.state = (enum media_pack_state)bytes[3],
@@ -121,6 +121,9 @@ static int slot_decode(uint32_t name_crc, unsigned number, const uint8_t *table,
 /* When a truncated file grows again, the missing bytes must not come back as zeros. */
 static void slot_clip(struct media_pack_slot *slot, uint64_t file_bytes)
 {
+    if (slot->state == PACK_LOST && file_bytes <= PACK_HEAD_BYTES) {
+        slot->state = PACK_REMOVED; /* there are no bytes to keep */
+    }
     if (!media_pack_slot_has_object(slot)) {
         return;
     }
@@ -131,8 +134,9 @@ static void slot_clip(struct media_pack_slot *slot, uint64_t file_bytes)
     }
 }
 
-int media_pack_table_decode(const struct media_pack_name *name, const uint8_t head[PACK_HEAD_BYTES],
-                            uint64_t file_bytes, struct media_pack_table *ret_table)
+int media_pack_table_decode(const struct media_pack_name *name,
+                            const uint8_t head[PACK_TABLES_BYTES], uint64_t file_bytes,
+                            struct media_pack_table *ret_table)
 {
     uint32_t name_crc = crc32c(0, name->first, strlen(name->first));
     struct media_pack_table table = {0};
@@ -146,10 +150,10 @@ int media_pack_table_decode(const struct media_pack_name *name, const uint8_t he
             return rc;
         }
         if (rc != 0) {
-            slot->state = PACK_REMOVED;
-            table.n_lost++;
+            slot->state = PACK_LOST;
         }
         slot_clip(slot, file_bytes);
+        table.n_lost += slot->state == PACK_LOST;
     }
     *ret_table = table;
     return 0;

@@ -5,8 +5,9 @@
  *
  *   offset  bytes
  *        0   4096  table: 256 slots
- *     4096   4096  a second copy of the table
- *     8192         objects in any order, each at a multiple of 4096; zeros or holes between them
+ *     4096         a hole, so that one fault of the disk does not hit both tables
+ *   131072   4096  a second copy of the table
+ *   135168         objects in any order, each at a multiple of 4096; zeros or holes between them
  *
  * A slot, little endian:
  *
@@ -25,10 +26,12 @@
 
 #include "store/store.h"
 
-#define PACK_SUFFIX      ".pack"
-#define PACK_SLOTS       256
-#define PACK_BLOCK_BYTES 4096u /* also of one table */
-#define PACK_HEAD_BYTES  8192u /* both tables */
+#define PACK_SUFFIX          ".pack"
+#define PACK_SLOTS           256
+#define PACK_BLOCK_BYTES     4096u /* also of one table */
+#define PACK_TABLES_BYTES    8192u /* both tables, joined in memory */
+#define PACK_SECOND_TABLE_AT (128u << 10)
+#define PACK_HEAD_BYTES      (PACK_SECOND_TABLE_AT + PACK_BLOCK_BYTES) /* before the first object */
 
 struct media_pack_name {
     char first[STORE_OBJECT_NAME_MAX + 1]; /* the object of slot 0 */
@@ -46,6 +49,7 @@ enum media_pack_state {
     PACK_PRESENT,
     PACK_REPLACED, /* present, and the file may still have an earlier copy */
     PACK_REMOVED,  /* absent, but the file may still have its bytes */
+    PACK_LOST,     /* was damaged in both tables: any bytes that no slot covers may be its object */
 };
 struct media_pack_slot {
     enum media_pack_state state;
@@ -54,7 +58,7 @@ struct media_pack_slot {
 };
 struct media_pack_table {
     struct media_pack_slot slots[PACK_SLOTS];
-    unsigned n_lost; /* slots that were damaged in both copies; they count as PACK_REMOVED */
+    unsigned n_lost; /* slots that are PACK_LOST */
 };
 
 static inline bool media_pack_slot_has_object(const struct media_pack_slot *slot)
@@ -64,10 +68,11 @@ static inline bool media_pack_slot_has_object(const struct media_pack_slot *slot
 
 void media_pack_table_encode(const struct media_pack_name *name,
                              const struct media_pack_table *table,
-                             uint8_t ret_head[PACK_HEAD_BYTES]);
+                             uint8_t ret_head[PACK_TABLES_BYTES]);
 /* Takes each slot from the first copy in which it is intact. Objects end with the file at the
  * latest. WEIR_EVERSION. */
-int media_pack_table_decode(const struct media_pack_name *name, const uint8_t head[PACK_HEAD_BYTES],
-                            uint64_t file_bytes, struct media_pack_table *ret_table);
+int media_pack_table_decode(const struct media_pack_name *name,
+                            const uint8_t head[PACK_TABLES_BYTES], uint64_t file_bytes,
+                            struct media_pack_table *ret_table);
 
 #endif

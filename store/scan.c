@@ -40,7 +40,7 @@ static void on_file(struct env_io *io, int status)
 {
     struct store_scan *scan = io->data;
     if (status == WEIR_ENOTFOUND && store_can_pack(scan->object)) {
-        env_call_start(store_env(scan->store), store_queue_key(scan->object), &scan->call, run_pack,
+        env_call_start(store_env(scan->store), store_pack_key(scan->object), &scan->call, run_pack,
                        on_pack);
         return;
     }
@@ -76,7 +76,8 @@ int store_scan_start(struct store *s, const char *object, struct store_scan *sca
     scan->io = (struct env_io){.data = scan};
     scan->call = (struct env_call){.data = scan};
     memcpy(scan->object, object, strlen(object) + 1);
-    (void)snprintf(scan->path, STORE_PATH_MAX, "%s/%.2s/%s~", store_dir(s), object, object);
+    (void)snprintf(scan->path, STORE_PATH_MAX, "%s/%.2s/%s" STORE_SUSPECT_SUFFIX, store_dir(s),
+                   object, object);
     env_path_size_start(store_hold(s), scan->path, &scan->io, on_mark);
     return 0;
 }

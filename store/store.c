@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "base/env_call.h"
+#include "base/logging.h"
 #include "base/map.h"
 #include "base/metrics.h"
+#include "base/system/call_keys.h"
 #include "store/cache.h"
 #include "store/file.h"
 #include "store/pack.h"
@@ -18,6 +20,7 @@
 #define NAME_CHARS     "0123456789abcdefghijklmnopqrstuvwxyz._-"
 #define HEX_DIGITS     "0123456789abcdef"
 #define PREPARED       1024 /* broadcasts written at a time, roughly */
+#define COMPLAINTS_NS  UINT64_C(60000000000)
 
 /* An object with requests or a descriptor. Idle ones are closed, oldest first. */
 struct file {
@@ -32,6 +35,8 @@ struct file {
 
 struct request {
     struct env_call call;
+    env_call_fn run;
+    env_call_cb end;
     struct env_defer defer; /* of a get that needs no disk */
     struct list link;       /* of a put, in its file */
     struct store *store;
@@ -61,6 +66,7 @@ struct store {
     void (*watch)(void *data, const char *object);
     void *watch_data;
     bool closing;
+    struct log_throttle complaints;
     struct metric *put_bytes, *put_errors, *cache_hits, *disk_reads;
     struct metric_histogram *put_us;
     char dir[];
@@ -85,11 +91,13 @@ bool store_can_pack(const char *object)
     return store_object_valid(object) && media_pack_name_of(object, &pack, &slot);
 }
 
-uint64_t store_queue_key(const char *object)
+uint64_t store_pack_key(const char *object)
 {
     struct media_pack_name pack;
     unsigned slot = 0;
-    return map_hash_text(media_pack_name_of(object, &pack, &slot) ? pack.first : object);
+    bool has_pack = media_pack_name_of(object, &pack, &slot);
+    assert(has_pack);
+    return call_key_slow(map_hash_text(pack.first));
 }
 
 static void store_metrics(struct store *s)
@@ -209,7 +217,7 @@ static void close_idle(struct file *f)
     s->n_idle--;
     map_remove(&s->files, &f->link);
     f->closing.data = f;
-    env_call_start(store_hold(s), store_queue_key(f->disk.name), &f->closing, run_close, on_closed);
+    env_call_start(store_hold(s), map_hash_text(f->disk.name), &f->closing, run_close, on_closed);
 }
 
 /* Counts one more request for the object. NULL: out of memory. */
@@ -242,6 +250,7 @@ static void file_release(struct file *f)
     if (--f->n_inflight > 0) {
         return;
     }
+    f->disk.uses_pack = false;
     if (f->disk.handle == NULL) {
         map_remove(&s->files, &f->link);
         free(f);
@@ -313,6 +322,23 @@ static void request_end(struct env_call *call, int status)
     close_when_done(s);
 }
 
+/* Once a request has moved to the pack's queue, all later ones follow, and keep their order. */
+static int run_on_own_queue(struct env_call *call)
+{
+    struct request *r = call->data;
+    return r->file->disk.uses_pack ? STORE_FILE_USES_PACK : r->run(call);
+}
+
+static void on_own_queue_done(struct env_call *call, int status)
+{
+    struct request *r = call->data;
+    if (status == STORE_FILE_USES_PACK) {
+        env_call_start(r->store->env, store_pack_key(r->file->disk.name), call, r->run, r->end);
+    } else {
+        r->end(call, status);
+    }
+}
+
 /* The requests for one object run in order. After a failure, `r` is gone. */
 static int request_start(struct request *r, const char *object, env_call_fn run, env_call_cb end,
                          struct error *err)
@@ -322,7 +348,10 @@ static int request_start(struct request *r, const char *object, env_call_fn run,
         request_free(r);
         return error_set(err, WEIR_ENOMEM, "object %s: out of memory", object);
     }
-    env_call_start(store_hold(r->store), store_queue_key(object), &r->call, run, end);
+    r->run = run;
+    r->end = end;
+    env_call_start(store_hold(r->store), map_hash_text(object), &r->call, run_on_own_queue,
+                   on_own_queue_done);
     return 0;
 }
 
@@ -542,40 +571,43 @@ int store_trust(struct store *s, const char *object, store_put_cb cb, void *data
 
 static int run_remove(struct env_call *call)
 {
-    return store_file_remove(&((struct request *)call->data)->file->disk, true);
+    struct request *r = call->data;
+    return store_file_remove(&r->file->disk, &r->change);
 }
 
-static int run_discard(struct env_call *call)
+static void complain_of_pack(struct store *s, const char *object, int status)
 {
-    return store_file_remove(&((struct request *)call->data)->file->disk, false);
+    char path[STORE_PATH_MAX];
+    if (media_pack_path(s->dir, object, path) &&
+        log_throttle_pass(&s->complaints, env_now_ns(s->env), COMPLAINTS_NS)) {
+        log_warn("store_pack_not_cleared", "path=" LOG_Q " error=" LOG_Q, path, error_name(status));
+    }
 }
 
 /* Earlier reads have ended by now, and can't bring it back into memory. */
 static void remove_end(struct env_call *call, int status)
 {
     const struct request *r = call->data;
+    if (r->change.pack_failed) {
+        complain_of_pack(r->store, r->file->disk.name, status);
+    }
     store_cache_forget(r->store->cache, r->file->disk.name);
     request_end(call, status);
 }
 
-static int remove_start(struct store *s, const char *object, env_call_fn run, store_put_cb cb,
-                        void *data)
+int store_remove(struct store *s, const char *object, store_put_cb cb, void *data)
 {
     const struct file *f = file_find(s, object);
     if (f != NULL && !list_empty(&f->puts)) {
         return WEIR_EBUSY;
     }
-    return change_start(s, object, run, remove_end, cb, data);
+    return change_start(s, object, run_remove, remove_end, cb, data);
 }
 
-int store_remove(struct store *s, const char *object, store_put_cb cb, void *data)
-{
-    return remove_start(s, object, run_remove, cb, data);
-}
-
+/* It can't save a sync: a restore may need the object again, and would take a hole for it. */
 int store_discard(struct store *s, const char *object, store_put_cb cb, void *data)
 {
-    return remove_start(s, object, run_discard, cb, data);
+    return store_remove(s, object, cb, data);
 }
 
 /* --- Packs --- */

@@ -30,7 +30,7 @@ void io_pool_init(struct io_pool *pool)
     list_init(&pool->done);
     queue_init(pool, &pool->dirs);
     queue_init(pool, &pool->names);
-    for (unsigned i = 0; i < IO_CALL_QUEUES; i++) {
+    for (unsigned i = 0; i < IO_CALL_QUEUES + CALL_KEYS_SLOW; i++) {
         queue_init(pool, &pool->calls[i]);
         pool->calls[i].has_calls = true;
     }
@@ -146,7 +146,9 @@ void io_pool_start(struct env *env, struct env_file *file, const char *path, str
 void io_pool_call(struct env *env, uint64_t key, struct env_io *io)
 {
     struct io_pool *pool = &env_uv_of(env)->pool;
-    enqueue(pool, &pool->calls[key % IO_CALL_QUEUES], io);
+    bool is_slow = key >= CALL_KEY_SLOW_FIRST;
+    uint64_t queue = is_slow ? IO_CALL_QUEUES + (key - CALL_KEY_SLOW_FIRST) : key % IO_CALL_QUEUES;
+    enqueue(pool, &pool->calls[queue], io);
 }
 
 void io_pool_wait(struct env_file *file)

@@ -9,6 +9,7 @@
 
 #include "base/env_ops.h"
 #include "base/env_uv.h"
+#include "base/system/call_keys.h"
 #include "base/uv/direct.h"
 #include "base/uv/resolver.h"
 
@@ -40,7 +41,7 @@ struct io_pool {
     struct list done;         /* env_io */
     struct env_uv_file dirs;  /* queue of all directory syncs */
     struct env_uv_file names; /* queue of requests by name, which must not delay those */
-    struct env_uv_file calls[IO_CALL_QUEUES];
+    struct env_uv_file calls[IO_CALL_QUEUES + CALL_KEYS_SLOW];
     struct io_thread *sleeping[IO_THREADS]; /* a stack */
     unsigned n_sleeping;
     struct io_thread threads[IO_THREADS];

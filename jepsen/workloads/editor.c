@@ -14,7 +14,7 @@
 #define CLEARS       8 /* attempts to delete after the final reads */
 #define SAMPLES_MAX  4096
 #define SAMPLE_BYTES 256 /* a segment's start has its times and the sizes of its frames */
-#define FILE_MAX     (1u << 20)
+#define CHUNK_BYTES  (1u << 20)
 
 struct sample {
     struct editor_removal of;
@@ -192,10 +192,25 @@ bool editor_next(struct editor *e, struct process *p)
 
 /* --- The disks --- */
 
+/* Chunks overlap, so that a sample on their border is found. */
+static bool contains(FILE *f, const struct sample *s)
+{
+    static uint8_t chunk[CHUNK_BYTES];
+    for (off_t at = 0; fseeko(f, at, SEEK_SET) == 0; at += CHUNK_BYTES - SAMPLE_BYTES) {
+        size_t n = fread(chunk, 1, CHUNK_BYTES, f);
+        if (memmem(chunk, n, s->bytes, SAMPLE_BYTES) != NULL) {
+            return true;
+        }
+        if (n < CHUNK_BYTES) {
+            break;
+        }
+    }
+    return false;
+}
+
 /* Only in its broadcast's folder: all broadcasts show the same picture. */
 static unsigned files_with(const struct host *host, const struct sample *s)
 {
-    static uint8_t content[FILE_MAX];
     char folder[256], path[512];
     unsigned found = 0;
     (void)snprintf(folder, sizeof(folder), "%s/data/store/%.2s/%s", host->disk, s->of.broadcast,
@@ -205,8 +220,7 @@ static unsigned files_with(const struct host *host, const struct sample *s)
         (void)snprintf(path, sizeof(path), "%s/%s", folder, entry->d_name);
         FILE *f = fopen(path, "re");
         if (f != NULL) {
-            found +=
-                memmem(content, fread(content, 1, FILE_MAX, f), s->bytes, SAMPLE_BYTES) != NULL;
+            found += contains(f, s);
             (void)fclose(f);
         }
     }

@@ -20,7 +20,7 @@
 #define STAGE_GRACE_MS   60000 /* media.grace_ms of these workloads */
 #define STAGE_CONFIG                                                                               \
     "log.segment_mib = 4\nlog.free_mib_min = 32\nmedia.rung_height = 72\n"                         \
-    "media.grace_ms = 60000\nmedia.window_segments = 12"
+    "media.grace_ms = 60000\nmedia.window_segments = 12\nmedia.pack_after_ms = 2000"
 
 struct reader;
 struct publisher;

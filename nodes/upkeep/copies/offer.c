@@ -111,11 +111,12 @@ static bool may_remove(const struct job *j)
     return !awaits_record && !round_is_stale(r);
 }
 
+/* What stays is erased with its folder (sweep.c), which also works for a pack that fails. */
 static void on_removed(void *data, int status)
 {
     struct job *j = data;
     metric_add(j->round->copies->removed, status == 0);
-    job_end_later(j, status != 0 && status != WEIR_ENOTFOUND);
+    job_end_later(j, false);
 }
 
 static bool is_offered(const struct job *j)

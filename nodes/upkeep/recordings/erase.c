@@ -198,7 +198,7 @@ static int check_file(struct erase *e, struct recording *r, const char *name)
                                       strchr(object, '/') + 1, false)
                  : 0;
     if (rc == 1) {
-        rc = store_discard(node->store, object, on_removed, e);
+        rc = store_remove(node->store, object, on_removed, e);
         e->n_removing += rc == 0;
     }
     return rc;

@@ -33,13 +33,13 @@ static void check_name(const uint8_t *data, size_t size)
 static void check_tables(const struct media_pack_name *name, const uint8_t *head)
 {
     static struct media_pack_table table, again;
-    static uint8_t written[PACK_HEAD_BYTES];
+    static uint8_t written[PACK_TABLES_BYTES];
     if (media_pack_table_decode(name, head, FILE_BYTES, &table) != 0) {
         return;
     }
     media_pack_table_encode(name, &table, written);
     int rc = media_pack_table_decode(name, written, FILE_BYTES, &again);
-    assert(rc == 0 && again.n_lost == 0);
+    assert(rc == 0 && again.n_lost == table.n_lost);
     for (unsigned i = 0; i < PACK_SLOTS; i++) {
         const struct media_pack_slot *a = &table.slots[i], *b = &again.slots[i];
         assert(a->state == b->state && a->offset == b->offset && a->size == b->size);
@@ -50,7 +50,7 @@ static void check_tables(const struct media_pack_name *name, const uint8_t *head
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static uint8_t head[PACK_HEAD_BYTES];
+    static uint8_t head[PACK_TABLES_BYTES];
     struct media_pack_name name;
     unsigned slot = 0;
     if (size == 0 || !media_pack_name_of(OBJECT, &name, &slot)) {

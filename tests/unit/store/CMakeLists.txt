@@ -17,4 +17,7 @@ weir_test(store_pack_faults SOURCES test_store_pack_faults.c
     -Wl,--wrap=env_file_truncate,--wrap=env_file_punch,--wrap=env_dir_sync,--wrap=env_unlink
     -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
   DEPS store media net config base PKGS libuv)
+weir_test(store_pack_queues SOURCES test_store_pack_queues.c
+  LIBS -Wl,--wrap=env_file_pread,--wrap=env_file_sync,--wrap=env_dir_sync
+  DEPS store media net config base PKGS libuv)
 weir_fuzz(media_pack SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/store/media_pack.c DEPS store net base)

@@ -61,12 +61,20 @@ static inline size_t read_file(const char *path, uint8_t ret_bytes[FILE_MAX])
     return n;
 }
 
+/* Zeros become holes, which spares the disk. */
 static inline void write_file(const char *path, const uint8_t *bytes, size_t n)
 {
+    static const uint8_t zeros[PACK_BLOCK_BYTES];
     (void)unlink(path); /* a file system may flush a file that is truncated and written again */
     FILE *f = fopen(path, "we");
     assert_non_null(f);
-    assert_int_equal(fwrite(bytes, 1, n, f), n);
+    assert_int_equal(ftruncate(fileno(f), (off_t)n), 0);
+    for (size_t at = 0; at < n; at += PACK_BLOCK_BYTES) {
+        size_t len = n - at < PACK_BLOCK_BYTES ? n - at : PACK_BLOCK_BYTES;
+        if (memcmp(bytes + at, zeros, len) != 0) {
+            assert_int_equal(pwrite(fileno(f), bytes + at, len, (off_t)at), len);
+        }
+    }
     assert_int_equal(fclose(f), 0);
 }
 
@@ -205,7 +213,7 @@ static inline bool is_listed(unsigned number)
 
 static inline int discard(unsigned number)
 {
-    return change(store_discard, object_of(number).text);
+    return change(store_remove, object_of(number).text);
 }
 
 static inline int setup(void **state)

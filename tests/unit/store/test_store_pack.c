@@ -138,8 +138,8 @@ static void scan__mends_each_table_from_the_other(void **state)
     (void)state;
     put_three();
     size_t size = read_file(path_of(FIRST_PACK).text, before);
-    damage(0, 20);                       /* slots 0 and 1 */
-    damage(PACK_BLOCK_BYTES + 32, 4000); /* from slot 2 on */
+    damage(0, 20);                           /* slots 0 and 1 */
+    damage(PACK_SECOND_TABLE_AT + 32, 4000); /* from slot 2 on */
     for (unsigned i = 0; i < 3; i++) {
         assert_range(i, 0, SIZE);
     }
@@ -148,18 +148,86 @@ static void scan__mends_each_table_from_the_other(void **state)
     assert_memory_equal(before, after, size);
 }
 
+static void tables__survive_one_fault_of_many_blocks(void **state)
+{
+    (void)state;
+    put_three();
+    damage(0, 64 << 10);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_whole(i, SIZE);
+    }
+}
+
+static void lose_slot(size_t slot)
+{
+    damage(16 * slot, 1);
+    damage(PACK_SECOND_TABLE_AT + 16 * slot, 1);
+}
+
 static void slot__that_is_lost_hides_no_bytes_from_a_removal(void **state)
 {
     (void)state;
     put_three();
-    damage(16, 1);
-    damage(PACK_BLOCK_BYTES + 16, 1);
+    lose_slot(1);
     assert_int_equal(scan(1), WEIR_ENOTFOUND);
-    assert_true(is_listed(1) && is_on_disk(1));
-    assert_int_equal(discard(1), WEIR_ENOTFOUND);
+    assert_true(is_listed(1));
+    assert_int_equal(discard(1), WEIR_ECORRUPT);
+    assert_int_equal(put_range(1, 0, SIZE), 0); /* its repair */
+    assert_int_equal(discard(1), 0);
     assert_false(is_on_disk(1));
     assert_whole(0, SIZE);
     assert_whole(2, SIZE);
+}
+
+static void slot__that_is_lost_keeps_its_bytes_while_its_neighbours_change(void **state)
+{
+    (void)state;
+    put_three();
+    lose_slot(2);
+    assert_int_equal(discard(0), 0);
+    assert_false(is_on_disk(0));
+    assert_int_equal(put_range(1, SIZE, 9000), 0);
+    assert_whole(1, 9000);
+    assert_int_equal(discard(1), WEIR_ECORRUPT); /* its former copy is left */
+    assert_true(is_on_disk(2));
+}
+
+static void slot__that_is_lost_and_had_no_object_is_mended(void **state)
+{
+    (void)state;
+    put_three();
+    lose_slot(9);
+    assert_whole(0, SIZE);
+    put_packed(3, SIZE);
+    assert_int_equal(discard(9), WEIR_ENOTFOUND);
+}
+
+static void pack__without_tables_is_kept_until_all_its_objects_are_back(void **state)
+{
+    (void)state;
+    put_three();
+    damage(0, PACK_HEAD_BYTES);
+    size_t size = read_file(path_of(FIRST_PACK).text, before);
+    assert_int_equal(scan(0), WEIR_ENOTFOUND);
+    assert_int_equal(discard(9), WEIR_ECORRUPT);
+    assert_int_equal(put_range(0, 0, SIZE), 0);
+    assert_int_equal(put_range(1, 0, SIZE), 0);
+    assert_int_equal(pack(0), WEIR_ECORRUPT);
+    assert_int_equal(put_range(2, 0, SIZE - 1), 0);
+    assert_int_equal(pack(0), WEIR_ECORRUPT);
+    assert_int_equal(put_range(2, SIZE - 1, SIZE), 0);
+    assert_int_equal(change(store_suspect, object_of(2).text), 0);
+    assert_int_equal(pack(0), WEIR_ECORRUPT);
+    assert_int_equal(read_file(path_of(FIRST_PACK).text, after), size);
+    assert_memory_equal(before + PACK_HEAD_BYTES, after + PACK_HEAD_BYTES, size - PACK_HEAD_BYTES);
+
+    assert_int_equal(change(store_trust, object_of(2).text), 0);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(pack(i), 0);
+        assert_whole(i, SIZE);
+    }
+    assert_int_equal(count_files(NULL), 1);
+    assert_int_equal(read_file(path_of(FIRST_PACK).text, after), size);
 }
 
 static void truncation__shortens_objects_also_when_the_pack_grows_again(void **state)
@@ -228,7 +296,11 @@ int main(void)
         T(put__repairs_and_extends_a_packed_object),
         T(remove__clears_only_that_object_and_at_last_the_pack),
         T(scan__mends_each_table_from_the_other),
+        T(tables__survive_one_fault_of_many_blocks),
         T(slot__that_is_lost_hides_no_bytes_from_a_removal),
+        T(slot__that_is_lost_keeps_its_bytes_while_its_neighbours_change),
+        T(slot__that_is_lost_and_had_no_object_is_mended),
+        T(pack__without_tables_is_kept_until_all_its_objects_are_back),
         T(truncation__shortens_objects_also_when_the_pack_grows_again),
         T(format__of_a_later_version_is_left_alone),
         T(format__is_that_of_the_golden_file),

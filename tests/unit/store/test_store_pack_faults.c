@@ -11,12 +11,19 @@
 
 /* --- A disk that fails, and remembers what is durable --- */
 
+/* Which of the changes that are not durable a power failure undoes. */
+enum { LOSE_TABLE_1 = 1, LOSE_TABLE_2 = 2, LOSE_BYTES = 4, LOSE_CREATION = 8, LOSE_UNLINK = 16 };
+#define LOSSES 32u
+
 static struct disk {
     unsigned steps_left; /* until the fault; 0: none */
     int error;
     bool stays_failed; /* the process has died */
     bool has_failed;
-    bool lacks_holes;
+    int punch_error;
+    bool is_full;          /* writes into blocks of zeros fail, as they do into holes */
+    unsigned dirty_tables; /* LOSE_TABLE_x: written since the last sync */
+    bool had_both_tables_dirty;
     size_t unreadable_bytes;  /* from the start of every file */
     bool own_file_may_return; /* its removal is not durable */
     bool is_pack_name_durable;
@@ -52,10 +59,32 @@ WRAP(env_file_pread, struct env_file *file, void *buf, size_t n, uint64_t offset
     return rc != 0 ? rc : __real_env_file_pread(file, buf, n, offset, ret_n, err);
 }
 
+static bool hits_hole(struct env_file *file, uint64_t offset, size_t n)
+{
+    static const uint8_t zeros[PACK_BLOCK_BYTES];
+    for (uint64_t at = offset - offset % PACK_BLOCK_BYTES; at < offset + n;
+         at += PACK_BLOCK_BYTES) {
+        uint8_t block[PACK_BLOCK_BYTES];
+        size_t got = 0;
+        if (__real_env_file_pread(file, block, sizeof(block), at, &got, NULL) == 0 &&
+            memcmp(block, zeros, got) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The write that fails is torn. */
 WRAP(env_file_pwrite, struct env_file *file, const void *buf, size_t n, uint64_t offset,
      struct error *err)
 {
+    if (disk.is_full && hits_hole(file, offset, n)) {
+        return WEIR_ENOSPC;
+    }
+    disk.dirty_tables |= offset < PACK_BLOCK_BYTES ? LOSE_TABLE_1 : 0;
+    disk.dirty_tables |=
+        offset < PACK_HEAD_BYTES && offset + n > PACK_SECOND_TABLE_AT ? LOSE_TABLE_2 : 0;
+    disk.had_both_tables_dirty |= disk.dirty_tables == (LOSE_TABLE_1 | LOSE_TABLE_2);
     bool had_failed = disk.has_failed;
     int rc = step();
     if (rc != 0 && !had_failed) {
@@ -72,7 +101,7 @@ WRAP(env_file_truncate, struct env_file *file, uint64_t size, struct error *err)
 
 WRAP(env_file_punch, struct env_file *file, uint64_t offset, uint64_t n)
 {
-    int rc = disk.lacks_holes ? -EOPNOTSUPP : step();
+    int rc = disk.punch_error != 0 ? disk.punch_error : step();
     return rc != 0 ? rc : __real_env_file_punch(file, offset, n);
 }
 
@@ -82,6 +111,7 @@ WRAP(env_file_sync, struct env_file *file, struct error *err)
     (void)err;
     int rc = step();
     if (rc == 0) {
+        disk.dirty_tables = 0;
         disk.durable_size = read_file(path_of(FIRST_PACK).text, disk.durable);
     }
     return rc;
@@ -110,10 +140,6 @@ WRAP(env_unlink, struct env *e, const char *path, struct error *err)
     return rc;
 }
 
-/* Which of the changes that are not durable a power failure undoes. */
-enum { LOSE_TABLE_1 = 1, LOSE_TABLE_2 = 2, LOSE_BYTES = 4, LOSE_CREATION = 8, LOSE_UNLINK = 16 };
-#define LOSSES 32u
-
 static void cut_power(unsigned losses)
 {
     static uint8_t bytes[FILE_MAX];
@@ -135,7 +161,7 @@ static void cut_power(unsigned losses)
         memcpy(bytes, disk.durable, PACK_BLOCK_BYTES);
     }
     if ((losses & LOSE_TABLE_2) != 0) {
-        memcpy(bytes + PACK_BLOCK_BYTES, disk.durable + PACK_BLOCK_BYTES, PACK_BLOCK_BYTES);
+        memcpy(bytes + PACK_SECOND_TABLE_AT, disk.durable + PACK_SECOND_TABLE_AT, PACK_BLOCK_BYTES);
     }
     if ((losses & LOSE_BYTES) != 0) {
         /* A file that has grown keeps its new size, with zeros. */
@@ -149,7 +175,7 @@ static void cut_power(unsigned losses)
 
 /* --- The changes --- */
 
-enum change_kind { CREATE, APPEND, GROW, REMOVE, DISCARD };
+enum change_kind { CREATE, APPEND, GROW, REMOVE };
 
 static void prepare(enum change_kind kind)
 {
@@ -170,8 +196,6 @@ static int run(enum change_kind kind)
     case GROW:
         return put_range(TARGET, SIZE, GROWN);
     case REMOVE:
-        return change(store_remove, object_of(TARGET).text);
-    case DISCARD:
         return discard(TARGET);
     default:
         return pack(TARGET);
@@ -225,7 +249,7 @@ static void fail_each_step(enum change_kind kind, int error, bool stays_failed, 
 static void change__survives_an_error_of_the_disk_at_every_step(void **state)
 {
     (void)state;
-    for (enum change_kind kind = CREATE; kind <= DISCARD; kind++) {
+    for (enum change_kind kind = CREATE; kind <= REMOVE; kind++) {
         fail_each_step(kind, WEIR_EIO, false, 0);
         fail_each_step(kind, WEIR_ENOSPC, false, 0);
     }
@@ -234,7 +258,7 @@ static void change__survives_an_error_of_the_disk_at_every_step(void **state)
 static void change__survives_a_crash_or_a_power_failure_at_every_step(void **state)
 {
     (void)state;
-    for (enum change_kind kind = CREATE; kind <= DISCARD; kind++) {
+    for (enum change_kind kind = CREATE; kind <= REMOVE; kind++) {
         for (unsigned losses = 0; losses < LOSSES; losses++) {
             if (kind == CREATE || (losses & LOSE_CREATION) == 0) {
                 fail_each_step(kind, -ENODEV, true, losses);
@@ -246,8 +270,8 @@ static void change__survives_a_crash_or_a_power_failure_at_every_step(void **sta
 static void change__survives_every_failed_allocation(void **state)
 {
     (void)state;
-    disk.lacks_holes = true; /* zeros need memory */
-    for (enum change_kind kind = CREATE; kind <= DISCARD; kind++) {
+    disk.punch_error = -EOPNOTSUPP;
+    for (enum change_kind kind = CREATE; kind <= REMOVE; kind++) {
         unsigned at = 0;
         for (bool has_failed = true; has_failed;) {
             prepare(kind);
@@ -260,13 +284,13 @@ static void change__survives_every_failed_allocation(void **state)
         }
         assert_true(at > 3);
     }
-    disk.lacks_holes = false;
+    disk.punch_error = 0;
 }
 
 static void tables__that_are_unreadable_are_never_replaced(void **state)
 {
     (void)state;
-    prepare(DISCARD);
+    prepare(REMOVE);
     disk.unreadable_bytes = PACK_BLOCK_BYTES;
     assert_whole(TARGET, SIZE);
     disk.unreadable_bytes = PACK_HEAD_BYTES;
@@ -278,9 +302,79 @@ static void tables__that_are_unreadable_are_never_replaced(void **state)
     assert_int_equal(put_range(TARGET, 0, SIZE), 0); /* its repair */
     assert_int_equal(scan(TARGET), SIZE);
     assert_int_equal(pack(TARGET), WEIR_ECORRUPT);
+    assert_int_equal(discard(TARGET), WEIR_ECORRUPT);
+    assert_int_not_equal(access(own_path_of(TARGET).text, F_OK), 0);
+    assert_int_equal(put_range(TARGET, 0, SIZE), 0);
     disk.unreadable_bytes = 0;
     assert_int_equal(pack(TARGET), 0);
     check(APPEND, 0);
+}
+
+/* The unfinished copy has no slot, and the failed removal takes its file. */
+static void removal__that_fails_leaves_an_unfinished_copy_listed(void **state)
+{
+    (void)state;
+    prepare(APPEND);
+    FILE *f = fopen(path_of(FIRST_PACK).text, "ae");
+    assert_non_null(f);
+    assert_int_equal(fwrite(bytes_of(TARGET, SIZE), 1, SIZE, f), SIZE);
+    assert_int_equal(fclose(f), 0);
+    disk.unreadable_bytes = PACK_HEAD_BYTES;
+    assert_int_equal(discard(TARGET), WEIR_ECORRUPT);
+    disk.unreadable_bytes = 0;
+    assert_int_not_equal(access(own_path_of(TARGET).text, F_OK), 0);
+    check(REMOVE, 0);
+}
+
+/* A restore takes an object that is present for whole. */
+static void removal__leaves_no_slot_over_a_hole_when_it_is_repeated(void **state)
+{
+    (void)state;
+    unsigned at = 0;
+    for (bool has_failed = true; has_failed;) {
+        prepare(REMOVE);
+        disk.steps_left = ++at;
+        disk.error = WEIR_EIO;
+        disk.stays_failed = false;
+        int rc = change(store_discard, object_of(TARGET).text);
+        has_failed = disk.has_failed;
+        disk.steps_left = 0;
+        disk.has_failed = false;
+        if (rc != 0) {
+            (void)discard(TARGET);
+        }
+        cut_power(LOSE_TABLE_1 | LOSE_TABLE_2);
+        assert_int_equal(scan(TARGET), WEIR_ENOTFOUND);
+    }
+}
+
+static void removal__works_on_a_disk_that_is_too_full_for_a_hole(void **state)
+{
+    (void)state;
+    prepare(REMOVE);
+    assert_int_equal(discard(0), 0);
+    disk.punch_error = WEIR_ENOSPC;
+    disk.is_full = true;
+    int removed = discard(TARGET);
+    int swept = discard(TARGET); /* that passes the hole of object 0 */
+    disk.punch_error = 0;
+    disk.is_full = false;
+    assert_int_equal(removed, 0);
+    assert_int_equal(swept, WEIR_ENOTFOUND);
+    assert_false(is_on_disk(TARGET));
+    assert_whole(2, SIZE);
+}
+
+static void tables__are_never_written_at_the_same_time(void **state)
+{
+    (void)state;
+    disk.dirty_tables = 0;
+    disk.had_both_tables_dirty = false;
+    for (enum change_kind kind = CREATE; kind <= REMOVE; kind++) {
+        prepare(kind);
+        assert_int_equal(run(kind), 0);
+    }
+    assert_false(disk.had_both_tables_dirty);
 }
 
 int main(void)
@@ -291,6 +385,10 @@ int main(void)
         T(change__survives_a_crash_or_a_power_failure_at_every_step),
         T(change__survives_every_failed_allocation),
         T(tables__that_are_unreadable_are_never_replaced),
+        T(removal__that_fails_leaves_an_unfinished_copy_listed),
+        T(removal__leaves_no_slot_over_a_hole_when_it_is_repeated),
+        T(removal__works_on_a_disk_that_is_too_full_for_a_hole),
+        T(tables__are_never_written_at_the_same_time),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);

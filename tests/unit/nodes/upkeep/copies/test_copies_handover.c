@@ -71,8 +71,7 @@ static void on_put(void *data, int status)
     *(bool *)data = true;
 }
 
-/* Stores `object`, and starts as a former home. */
-static void start_with_object(void)
+static void put_object(void)
 {
     bool done = false;
     (void)snprintf(path, sizeof(path), "%s/00/%s", config.data_dir, object);
@@ -80,9 +79,19 @@ static void start_with_object(void)
     assert_int_equal(store_put(node.store, object, 0, bytes, on_put, &done, NULL), 0);
     http_body_unref(bytes);
     RUN_UNTIL(done);
+}
+
+static void start_as_former_home(void)
+{
     own_state = HOME_NONE;
     holds_view = true;
     start();
+}
+
+static void start_with_object(void)
+{
+    put_object();
+    start_as_former_home();
 }
 
 /* The first part of the present worker. */
@@ -197,6 +206,21 @@ static void a_thumbnail__goes_when_a_later_one_commits(void **state)
     assert_int_not_equal(access(path, F_OK), 0);
 }
 
+static void a_pack__that_fails_goes_with_its_folder(void **state)
+{
+    char pack[sizeof(path) + 8];
+    (void)state;
+    commit_thumbnail(0);
+    assert_int_equal(feed_end(&feed, feed.session), VERDICT_OK);
+    put_object();
+    (void)snprintf(pack, sizeof(pack), "%s.pack", path);
+    assert_int_equal(symlink(pack, pack), 0); /* it can't be opened */
+    start_as_former_home();
+    RUN_UNTIL(has_tried(n_catch_ups));
+    assert_int_not_equal(access(path, F_OK), 0);
+    assert_int_not_equal(unlink(pack), 0);
+}
+
 /* Routes can't be added twice. */
 static void restart(void)
 {
@@ -235,6 +259,7 @@ int main(void)
         TEST(a_part__goes_when_its_worker_is_replaced),
         TEST(a_thumbnail__stays_until_its_late_record_commits),
         TEST(a_thumbnail__goes_when_a_later_one_commits),
+        TEST(a_pack__that_fails_goes_with_its_folder),
         TEST(a_former_home__knows_of_its_media_without_a_view),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
