@@ -1,4 +1,4 @@
-// The share of the channels' records that the busiest node folds, under an unequal load.
+// The share of the records that the busiest node folds, under an unequal load of chat or follows.
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { allNodes } from '../../tests/e2e/lib/homes.mjs';
 import { samplesOf } from '../../tests/e2e/lib/metrics.mjs';
@@ -13,13 +13,16 @@ const CHATTERS = 200;
 const MESSAGES_PER_S = 100;
 const AT_ONCE = 50;
 const SETTLE_MS = 1000; // until all homes have folded the last message
-const CHANNEL_TOPIC = /topic="(chat|lifecycle|ledger)"/;
+const FANS = 300;
+const FOLLOWS_PER_S = 100; // of the run's nominal length
+const CHANNEL_TOPICS = /topic="(chat|lifecycle|ledger)"/;
+const FOLDED_TOPICS = /topic="(chat|lifecycle|ledger|accounts|private)"/;
 
-/** Records of the channels' topics: how many the log has, and how many each node has folded. */
-async function countRecords(cluster) {
+/** Records of these topics: how many the log has, and how many each node has folded. */
+async function countRecords(cluster, topics) {
   const pages = await Promise.all(allNodes(cluster).map(samplesOf));
   const named = (samples, name) =>
-    samples.filter(({ series }) => series.startsWith(name) && CHANNEL_TOPIC.test(series));
+    samples.filter(({ series }) => series.startsWith(name) && topics.test(series));
   const ends = new Map();
   for (const { series, value } of named(pages.flat(), 'weir_broker_high_watermark')) {
     ends.set(series, Math.max(value, ends.get(series) ?? 0));
@@ -56,27 +59,81 @@ async function createRooms(cluster, names) {
   }
 }
 
-export function measureFoldShare(seconds) {
+/** The largest share of the records of `load` that one node folds. It prints the mean. */
+async function largestShare(line, cluster, topics, load) {
+  const before = await countRecords(cluster, topics);
+  await load();
+  await sleep(SETTLE_MS);
+  const after = await countRecords(cluster, topics);
+  const folded = after.folded.map((count, i) => count - before.folded[i]);
+  const logged = after.logged - before.logged;
+  print(`${line}.mean`, sum(folded, (n) => n) / NODES / logged, 'of the records', 3);
+  return Math.max(...folded) / logged;
+}
+
+/** Runs `measure(cluster, rooms)` with a Zipf list of so many rooms. */
+function withRooms(length, measure) {
   return withSite({ fronts: NODES - LOG_NODES, partitions: PARTITIONS }, async (cluster) => {
-    const rooms = zipfList(randomNames(ROOMS), seconds * MESSAGES_PER_S);
+    const rooms = zipfList(randomNames(ROOMS), length);
     await createRooms(cluster, [...new Set(rooms)]);
     await movesEnded(cluster, PARTITIONS);
+    return measure(cluster, rooms);
+  });
+}
+
+export function measureFoldShare(seconds) {
+  return withRooms(seconds * MESSAGES_PER_S, async (cluster, rooms) => {
     const nodes = allNodes(cluster);
     const seats = range(CHATTERS).map((i) => ({ node: nodes[i % nodes.length] }));
     const chatters = await Chatters.join(cluster, seats);
-    const before = await countRecords(cluster);
-    await whileServed({ chatters }, async () => {
+    const chat = async () => {
       await chatters.writeOnce(MESSAGES_PER_S, rooms);
       await until(
         'all acknowledgements',
         () => chatters.error || chatters.acknowledged >= chatters.sent,
       );
-    });
-    await sleep(SETTLE_MS);
-    const after = await countRecords(cluster);
-    const folded = after.folded.map((count, i) => count - before.folded[i]);
-    const logged = after.logged - before.logged;
-    print('scale.fold_share.mean', sum(folded, (n) => n) / NODES / logged, 'of the records', 3);
-    return Math.max(...folded) / logged;
+    };
+    const load = () => whileServed({ chatters }, chat);
+    return largestShare('scale.fold_share', cluster, CHANNEL_TOPICS, load);
+  });
+}
+
+/** Each room gets its fans in turn, from a random one on. So no follow is repeated. */
+function chooseFans(rooms) {
+  const random = randomNumbers();
+  const next = new Map();
+  return rooms.map((room) => {
+    const fan = next.get(room) ?? Math.floor(FANS * random());
+    next.set(room, (fan + 1) % FANS);
+    return { room, fan };
+  });
+}
+
+async function checkFollowers(node, rooms) {
+  const expected = Math.min(FANS, rooms.filter((room) => room === rooms[0]).length);
+  const { followers } = await node.json(`/api/channels/${rooms[0]}`);
+  if (followers !== expected) throw new Error(`${followers} followers instead of ${expected}`);
+}
+
+export function measureFollowShare(seconds) {
+  return withRooms(seconds * FOLLOWS_PER_S, async (cluster, rooms) => {
+    const nodes = allNodes(cluster);
+    const names = randomNames(ROOMS + FANS).slice(ROOMS);
+    const fans = [];
+    for (let at = 0; at < FANS; at += AT_ONCE) {
+      fans.push(...(await Promise.all(names.slice(at, at + AT_ONCE).map((n) => cluster.user(n)))));
+    }
+    const follows = chooseFans(rooms).values();
+    const followAt = async (node) => {
+      for (const { room, fan } of follows) {
+        const request = { method: 'PUT', headers: { authorization: `Bearer ${fans[fan].token}` } };
+        const path = `/api/channels/${room}/follow`;
+        await until('a follow', async () => (await node.fetch(path, request)).ok);
+      }
+    };
+    const load = () => Promise.all(nodes.map(followAt));
+    const share = await largestShare('scale.follow_share', cluster, FOLDED_TOPICS, load);
+    await checkFollowers(nodes[0], rooms);
+    return share;
   });
 }

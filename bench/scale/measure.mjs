@@ -5,7 +5,7 @@ import { chatRate } from '../lib/chat_rate.mjs';
 import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
 import { audienceRatio } from './audience.mjs';
-import { measureFoldShare } from './folds.mjs';
+import { measureFoldShare, measureFollowShare } from './folds.mjs';
 import { lowRate } from './low_rate.mjs';
 import { measureSearch } from './search.mjs';
 import { LOAD, measureSize } from './sizes.mjs';
@@ -62,6 +62,9 @@ const LINES = {
   },
   async fold_share() {
     print('scale.fold_share', await measureFoldShare(effort.loadSeconds), 'of the records', 3);
+  },
+  async follow_share() {
+    print('scale.follow_share', await measureFollowShare(effort.loadSeconds), 'of the records', 3);
   },
   async cpu_ratio() {
     const [few, many] = [await clusterOf(6), await clusterOf(24)];

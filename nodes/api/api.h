@@ -21,6 +21,7 @@ struct api {
     struct transfer_lane *login_provider, *payment_provider;
     struct backup_gauge *backup_gauge;
     struct bridge *bridge;
+    struct follows_mover *follows_mover;
     struct hasher *hasher;
     struct mailbox_filler *mailboxes;
     struct mailer *mailer;             /* NULL: no mail.server */

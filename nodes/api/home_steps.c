@@ -20,7 +20,8 @@ static const struct api_home_step *const steps[] = {
     &home_paid,           &home_reset_user,    &home_end_plans,
     &home_stop_plans,     &home_stripe_event,  &home_restored_event,
     &home_test_payment,   &home_copy_event,    &home_shared_ban,
-    &home_message_index,  &home_purchases,
+    &home_message_index,  &home_purchases,     &home_follows,
+    &home_erase_follows,
 };
 
 static const struct endpoint at_home = {

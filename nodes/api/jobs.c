@@ -5,8 +5,9 @@
 
 #define AT_ONCE 2 /* of each kind */
 
-static const struct api_job *const all[] = {&job_delete_user, &job_refund_trial, &job_erase_channel,
-                                            &job_stop_plans_of_user, &job_fetch_payments};
+static const struct api_job *const all[] = {&job_delete_user,    &job_refund_trial,
+                                            &job_erase_channel,  &job_stop_plans_of_user,
+                                            &job_fetch_payments, &job_deliver_follows};
 #define N_JOBS (sizeof(all) / sizeof(all[0]))
 
 const struct endpoint api_no_route = {.method = "", .path = "", .right = API_OPERATOR, .takes = ""};
@@ -21,6 +22,7 @@ struct job_queue {
 struct api_jobs {
     struct api *api;
     struct job_queue queues[N_JOBS];
+    struct view_listener listener;
 };
 
 struct run {
@@ -98,6 +100,21 @@ static bool is_wanted(const struct task *t)
     return q->job->is_needed != NULL ? q->job->is_needed(q->jobs->api, t) : t->stored.exists;
 }
 
+static void on_record(void *data, const struct view_event *event)
+{
+    struct api_jobs *jobs = data;
+    const Weir__LifecycleRecord *record = event->record;
+    if (event->verdict != VERDICT_OK || !views_ready(jobs->api->node->views)) {
+        return; /* the queues load their tasks when the views are ready */
+    }
+    for (size_t i = 0; i < N_JOBS; i++) {
+        uint64_t id = all[i]->task_of_record != NULL ? all[i]->task_of_record(record) : 0;
+        if (id != 0) {
+            (void)task_offer(jobs->queues[i].queue, record->channel, id);
+        }
+    }
+}
+
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
 {
     struct api_jobs *jobs = calloc(1, sizeof(*jobs));
@@ -105,6 +122,8 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
     jobs->api = api;
+    jobs->listener = (struct view_listener){.data = jobs, .event = on_record};
+    views_listen(api->node->views, VIEW_LIFECYCLE, &jobs->listener);
     *ret_jobs = jobs;
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < N_JOBS; i++) {
@@ -126,7 +145,11 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
 
 void api_jobs_stop(struct api_jobs *jobs)
 {
-    for (size_t i = 0; jobs != NULL && i < N_JOBS; i++) {
+    if (jobs == NULL) {
+        return;
+    }
+    views_unlisten(&jobs->listener);
+    for (size_t i = 0; i < N_JOBS; i++) {
         api_stop_queue(jobs->api, jobs->queues[i].queue);
     }
 }

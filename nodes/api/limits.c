@@ -3,9 +3,10 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/admission.h"
-#include "views/accounts/limits.h"
+#include "views/limits/reservations.h"
 
 #define HOUR_S    3600
 #define VISIBLE_S 60 /* by then, every node that answers knows a new thing */
@@ -56,10 +57,18 @@ static const struct {
                                 "new webhooks, tests and repeats in ten minutes"},
 };
 
+/* Rates that only the homes of their subject count. */
+static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
+    [LIMIT_FOLLOWS] = true,
+};
+
 struct reservation {
     struct view_submit submit;
     enum api_limit limit;
-    uint32_t max;
+    enum view_topic topic;
+    Weir__Reservation m; /* its list `present` is valid only during the first submission */
+    char subject[SEAL_HASH_SIZE];
+    char item[];
 };
 
 static void refuse(struct api_request *req, enum api_limit limit, uint32_t max, int64_t wait_ms)
@@ -76,16 +85,43 @@ static void refuse(struct api_request *req, enum api_limit limit, uint32_t max, 
     }
 }
 
+static void submit_reservation(struct reservation *r);
+
+/* If the subject's homes can't decide, `accounts` does. Their failure then stops no request. */
 static void on_reserved(struct view_submit *submit, int status, enum verdict verdict)
 {
-    const struct reservation *r = container_of(submit, struct reservation, submit);
+    struct reservation *r = container_of(submit, struct reservation, submit);
     struct api_request *req = submit->data;
+    if (r->topic != VIEW_ACCOUNTS && !req->api->stopping &&
+        (status != 0 || verdict == VERDICT_MALFORMED)) {
+        r->topic = VIEW_ACCOUNTS;
+        submit_reservation(r);
+        return;
+    }
     if (status != 0 && req->tolerant) {
         req->over_limit = true;
     } else if (api_check(req, status, "log") && verdict != VERDICT_OK) {
-        refuse(req, r->limit, r->max, submit->detail);
+        refuse(req, r->limit, r->m.max, submit->detail);
     }
     api_resume(req);
+}
+
+static void submit_reservation(struct reservation *r)
+{
+    const struct api_request *req = r->submit.data;
+    int rc =
+        views_submit_message(req->views, r->topic, r->subject, &r->m.base, &r->submit, on_reserved);
+    if (rc != 0) {
+        on_reserved(&r->submit, rc, VERDICT_OK);
+    }
+}
+
+static enum view_topic topic_of(const struct api_request *req, enum api_limit limit,
+                                const char *hash)
+{
+    bool is_divided = divided[limit] &&
+                      views_support(req->views, VIEW_LIFECYCLE, hash, RESERVATION_DIVIDED_RULES);
+    return is_divided ? VIEW_LIFECYCLE : VIEW_ACCOUNTS;
 }
 
 /* What this node can refuse by itself leaves no record. */
@@ -94,6 +130,7 @@ static void reserve(struct api_request *req, enum api_limit limit, const char *s
 {
     char hash[SEAL_HASH_SIZE];
     bool has_secret = req->who.role == ACCOUNT_OPERATOR && req->who.user[0] == '\0';
+    assert(!divided[limit] || m.n_present == 0);
     seal_hash(&req->api->seal, "limit", subject, hash);
     m.subject = hash;
     m.kind = message_text(limits[limit].kind);
@@ -101,21 +138,20 @@ static void reserve(struct api_request *req, enum api_limit limit, const char *s
         !views_support(req->views, VIEW_ACCOUNTS, hash, RESERVATION_RULES)) {
         return;
     }
-    int64_t wait_ms = accounts_reservation_wait_ms(req->views, &m, api_now_ms(req));
+    enum view_topic topic = topic_of(req, limit, hash);
+    int64_t wait_ms = reservation_wait_ms(req->views, topic, &m, api_now_ms(req));
     if (wait_ms > 0 && limits[limit].code == NULL) {
         refuse(req, limit, m.max, wait_ms);
         return;
     }
-    struct reservation *r = api_alloc(req, sizeof(*r));
+    struct reservation *r = api_alloc(req, sizeof(*r) + strlen(m.item) + 1);
     if (r == NULL || !api_wait(req)) {
         return;
     }
-    *r = (struct reservation){.submit.data = req, .limit = limit, .max = m.max};
-    int rc =
-        views_submit_message(req->views, VIEW_ACCOUNTS, hash, &m.base, &r->submit, on_reserved);
-    if (rc != 0) {
-        on_reserved(&r->submit, rc, VERDICT_OK);
-    }
+    *r = (struct reservation){.submit.data = req, .limit = limit, .topic = topic, .m = m};
+    r->m.subject = memcpy(r->subject, hash, sizeof(hash));
+    r->m.item = memcpy(r->item, m.item, strlen(m.item) + 1);
+    submit_reservation(r);
 }
 
 void api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,

@@ -3,10 +3,10 @@
  * An endpoint is a list of steps. A step may answer, start waits, and put more steps in front of
  * the remaining ones. The next step runs when all waits are over:
  *
- *     static void put_follow(struct api_request *req)
+ *     static void post_channel(struct api_request *req)
  *     {
- *         API_STEPS(req, reply_followers);
- *         api_submit(req, "follow", VIEW_ACCOUNTS, req->who.user, &follow.base, ACCEPT(DUPLICATE));
+ *         API_STEPS(req, reply_channel);
+ *         api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &update.base, 0);
  *     }
  *
  * The first answer counts, and ends the request: no step runs after it, and waits are refused. So a

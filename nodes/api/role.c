@@ -11,6 +11,8 @@
 #include "nodes/api/channels/supporters.h"
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/cluster/state.h"
+#include "nodes/api/follows/follows.h"
+#include "nodes/api/follows/mover.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/keys/rotation.h"
@@ -48,6 +50,7 @@ static const struct endpoint *const tables[] = {api_site,
                                                 api_language,
                                                 api_factor,
                                                 api_roles,
+                                                api_follows_list,
                                                 api_follow,
                                                 api_audience,
                                                 api_tickets,
@@ -111,6 +114,7 @@ static void on_stopped(struct env_defer *defer)
     free(api->plan_stopper);
     free(api->reminders);
     free(api->jobs);
+    free(api->follows_mover);
     free(api->routes);
     free(api);
     if (cb != NULL) {
@@ -155,6 +159,7 @@ static void api_stop(void *state, void (*cb)(void *data), void *data)
     mailer_stop(api->mailer);
     plan_stopper_stop(api->plan_stopper);
     api_jobs_stop(api->jobs);
+    follows_mover_stop(api->follows_mover);
     hasher_free(api->hasher);
     mailbox_filler_free(api->mailboxes);
     setup_announcer_free(api->setup_announcer);
@@ -176,6 +181,7 @@ static int start_parts(struct api *api, struct error *err)
     rc = rc == 0 ? payments_new(node->config, &api->payments, err) : rc;
     rc = rc == 0 ? plan_stopper_new(api, &api->plan_stopper, err) : rc;
     rc = rc == 0 ? api_jobs_new(api, &api->jobs, err) : rc;
+    rc = rc == 0 ? follows_mover_new(api, &api->follows_mover, err) : rc;
     rc = rc == 0 ? api_lists_new(api, &api->lists, err) : rc;
     rc = rc == 0 ? backup_gauge_new(node, &api->backup_gauge, err) : rc;
     rc = rc == 0 ? hasher_new(node->env, &api->hasher, err) : rc;

@@ -137,8 +137,8 @@ struct shared_ban_slot {
 /* checks.h */
 struct checks {
     struct map senders, channels;
-    struct view_listener accounts, preferences;
-    uint64_t resets; /* of the two views, when the maps were last emptied for that */
+    struct view_listener accounts, preferences, follows;
+    uint64_t resets; /* of the three views, when the maps were last emptied for that */
 };
 
 struct chat {

@@ -4,7 +4,9 @@
 
 #include "nodes/common/audience/watcher.h"
 #include "proto/accounts.pb-c.h"
+#include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/follows/follows.h"
 
 #define MEMBERSHIPS_MAX 64 /* of a sender; further ones replace the oldest */
 
@@ -56,8 +58,9 @@ static void forget_all(struct checks *checks)
 
 static void forget_after_reset(struct chat *chat)
 {
-    uint64_t resets =
-        views_resets(chat->views, VIEW_ACCOUNTS) + views_resets(chat->views, VIEW_PRIVATE);
+    uint64_t resets = views_resets(chat->views, VIEW_ACCOUNTS) +
+                      views_resets(chat->views, VIEW_PRIVATE) +
+                      views_resets(chat->views, VIEW_LIFECYCLE);
     if (resets != chat->checks.resets) {
         chat->checks.resets = resets;
         forget_all(&chat->checks);
@@ -105,6 +108,7 @@ static const char *affected_user(const Weir__AccountsRecord *m)
     case WEIR__ACCOUNTS_RECORD__BODY_ADDRESS_CLAIM:
     case WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE:
     case WEIR__ACCOUNTS_RECORD__BODY_SUBSCRIPTION_INDEXED:
+    case WEIR__ACCOUNTS_RECORD__BODY_FOLLOWS_DROP:
         return "";
     case WEIR__ACCOUNTS_RECORD__BODY_TOKEN_ISSUE: /* it may replace the oldest log-in */
         return m->token_issue->user;
@@ -143,10 +147,21 @@ static void on_private(void *data, const struct view_event *event)
     }
 }
 
+static void on_lifecycle(void *data, const struct view_event *event)
+{
+    const Weir__LifecycleRecord *r = event->record;
+    if (event->verdict == VERDICT_OK &&
+        r->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE) {
+        forget_user(data, r->follower_change->user, strlen(r->follower_change->user));
+    }
+}
+
 void checks_start(struct chat *chat)
 {
     chat->checks.accounts = (struct view_listener){.data = chat, .event = on_account};
     chat->checks.preferences = (struct view_listener){.data = chat, .event = on_private};
+    chat->checks.follows = (struct view_listener){.data = chat, .event = on_lifecycle};
+    views_listen(chat->views, VIEW_LIFECYCLE, &chat->checks.follows);
     views_listen(chat->views, VIEW_ACCOUNTS, &chat->checks.accounts);
     views_listen(chat->views, VIEW_PRIVATE, &chat->checks.preferences);
 }
@@ -155,6 +170,7 @@ void checks_stop(struct chat *chat)
 {
     views_unlisten(&chat->checks.accounts);
     views_unlisten(&chat->checks.preferences);
+    views_unlisten(&chat->checks.follows);
     forget_all(&chat->checks);
 }
 
@@ -259,7 +275,7 @@ void checks_membership(struct conn *c, struct request *r)
     }
     const struct gate_request gate = conn_gate(c, r->room);
     r->follows_ms = 0;
-    int rc = accounts_follow(gate.views, c->user, r->room, &r->follows_ms);
+    int rc = follows_since(gate.views, FOLLOWS_OF_CHANNEL, r->room, c->user, &r->follows_ms);
     if (accounts_role(gate.views, r->room, c->user, &r->role) != 0 || r->role != ACCOUNT_NONE) {
         (void)gate_role(&gate, &r->role);
     } else if (s != NULL && channel != NULL && (rc == 0 || rc == WEIR_ENOTFOUND)) {

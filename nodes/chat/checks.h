@@ -1,4 +1,4 @@
-/* What requests need from the views `accounts` and `private`, kept until a record changes it.
+/* What requests need from the accounts and the follows, kept until a record changes it.
  *
  * Each query answers as the view would now. Only successful reads are kept, and without memory
  * nothing is. Bans, a room's settings and the right to a protected room are never kept. Only nodes

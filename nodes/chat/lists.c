@@ -1,6 +1,7 @@
 /* What moderators look up: bans, held messages, the log, filters, and a user's card. */
 #include "nodes/chat/command.h"
 #include "nodes/chat/policy.h"
+#include "views/follows/follows.h"
 
 #define PAGE_BYTES (CHAT_OUT_MAX / 8)
 
@@ -165,8 +166,8 @@ static void do_card(struct conn *c, struct request *r)
     json_put_member(&p.json, "looks_like", other);
     json_put_number(&p.json, "created",
                     accounts_user(p.views, name, &user) == 0 ? user.created_ms : 0);
-    json_put_number(&p.json, "follows",
-                    accounts_follow(p.views, name, r->room, &follows_ms) == 0 ? follows_ms : 0);
+    (void)follows_since(p.views, FOLLOWS_OF_CHANNEL, r->room, name, &follows_ms);
+    json_put_number(&p.json, "follows", follows_ms);
     if (chat_ban_of(p.views, r->room, name, now_ms, &ban) == 0) {
         bytes_printf(&p.json, ",\"ban\":");
         put_ban(&p.json, &ban);

@@ -284,7 +284,7 @@ static void on_event(void *data, const struct view_event *event)
         e->n_removals++;
         edge_timelines_forget(e->timelines, o->broadcast);
     }
-    if (event->verdict == VERDICT_OK) {
+    if (event->verdict == VERDICT_OK && !o->is_of_people) {
         edge_live_event(data, event->outcome);
     }
 }

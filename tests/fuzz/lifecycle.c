@@ -10,6 +10,8 @@
 #include "base/bytes.h"
 #include "event_check.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/follows/follows.h"
+#include "views/record.h"
 #include "views/recording/recording.h"
 #include "views/statistics/priv.h"
 
@@ -35,7 +37,7 @@ static void finish(void)
 
 static void start(void)
 {
-    static const uint32_t partitions[VIEW_TOPICS] = {[VIEW_LIFECYCLE] = 1};
+    static const uint32_t partitions[VIEW_TOPICS] = {[VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 1};
     struct error err;
     if (mkdtemp(dir) == NULL || views_open_detached(NULL, dir, partitions, &views, &err) != 0) {
         abort();
@@ -242,6 +244,51 @@ static void feed_playback(uint64_t broadcast, unsigned op, unsigned bits)
     feed_message(&m);
 }
 
+static int count_follow(void *n, const char *other, int64_t since_ms)
+{
+    (void)other;
+    (void)since_ms;
+    ++*(uint64_t *)n;
+    return 0;
+}
+
+/* After any record of follows, a side's count is the length of its list. */
+static void feed_follow(unsigned op, unsigned bits)
+{
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__FollowChange change = WEIR__FOLLOW_CHANGE__INIT;
+    Weir__FollowerChange follower = WEIR__FOLLOWER_CHANGE__INIT;
+    Weir__FollowsConfirm confirm = WEIR__FOLLOWS_CONFIRM__INIT;
+    Weir__FollowsErase erase = WEIR__FOLLOWS_ERASE__INIT;
+    Weir__FollowsImport import = WEIR__FOLLOWS_IMPORT__INIT;
+    const ProtobufCMessage *const bodies[] = {&change.base, &follower.base, &confirm.base,
+                                              &erase.base, &import.base};
+    char name[] = {'n', (char)('a' + bits % 4), '\0'};
+    int64_t offset = views_offset(views, VIEW_LIFECYCLE, 0);
+    change.channel = follower.user = name;
+    change.follow = import.of_channel = (bits & 4) != 0;
+    change.earlier_ms = follower.earlier_ms = bits & 8;
+    change.account_ms = erase.account_ms = import.account_ms = offset / 16 + (bits >> 7);
+    follower.since_ms = bits & 0x14;
+    follower.version = confirm.version = follows_version(offset) - (bits >> 4);
+    confirm.channels = import.names = &change.channel;
+    import.since_ms = &change.earlier_ms;
+    confirm.n_channels = import.n_names = import.n_since_ms = 1;
+    record_set_body(&m.base, bodies[op % 5]);
+    feed_message(&m);
+    for (enum follow_side side = FOLLOWS_OF_USER; side <= FOLLOWS_OF_CHANNEL; side++) {
+        char after[NAME_LEN_MAX + 1] = "";
+        uint64_t counted = 0, listed = 0;
+        int rc = 1;
+        while (rc == 1) {
+            rc = follows_slice(views, side, text_demo, after, 2, count_follow, &listed);
+        }
+        if (rc != 0 || follows_count(views, side, text_demo, &counted) != 0 || counted != listed) {
+            abort();
+        }
+    }
+}
+
 /* Nearly valid: the current epochs and numbers, sometimes one off. */
 static void feed_step(unsigned op, unsigned bits)
 {
@@ -265,6 +312,10 @@ static void feed_step(unsigned op, unsigned bits)
     }
     if (op >= 144) {
         feed_playback(newest, op, bits);
+        return;
+    }
+    if (op >= 136) {
+        feed_follow(op, bits);
         return;
     }
     switch (op % 8) {

@@ -47,6 +47,8 @@
  *
  *   'D' relay 00                  be64 1: the relay is drained
  *
+ * From rules level 14 on, 'f', 'F', 'n' and 'w' only shrink (views/follows/follows.h).
+ *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
  * order. */
@@ -61,6 +63,7 @@
 
 #include "views/accounts/priv.h"
 #include "views/accounts/standing.h"
+#include "views/limits/reservations.h"
 #include "views/text.h"
 
 #define RANDOM_CHARS 43
@@ -193,11 +196,18 @@ static int fold_user_delete(struct account_fold *f, const Weir__UserDelete *m)
     return rc == 0 ? fold_put(f->txn, gone.data, gone.len, &hidden, len) : rc;
 }
 
+static int fold_reservation(struct account_fold *f, const Weir__Reservation *m)
+{
+    int rc = reservation_fold(f->txn, VIEW_ACCOUNTS, m, f->record->append_ms, &f->detail);
+    return rc > 0 ? account_refuse(f, (enum verdict)rc) : rc;
+}
+
 RECORD_ROW(fold_user_create)
 RECORD_ROW(fold_user_delete)
 RECORD_ROW(account_fold_sessions_end)
 RECORD_ROW(account_fold_role_set)
 RECORD_ROW(account_fold_follow_set)
+RECORD_ROW(account_fold_follows_drop)
 RECORD_ROW(account_fold_invite_create)
 RECORD_ROW(account_fold_invite_use)
 RECORD_ROW(account_fold_channel_create)
@@ -212,7 +222,7 @@ RECORD_ROW(account_fold_channel_trash)
 RECORD_ROW(account_fold_audience_set)
 RECORD_ROW(account_fold_address_claim)
 RECORD_ROW(account_fold_staff_action)
-RECORD_ROW(account_fold_reservation)
+RECORD_ROW(fold_reservation)
 RECORD_ROW(account_fold_site_limits)
 RECORD_ROW(account_fold_restore_state)
 RECORD_ROW(account_fold_relay_add)
@@ -233,6 +243,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_SESSIONS_END, VIEW_RULES_3, account_fold_sessions_end_row},
     {WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET, VIEW_RULES_3, account_fold_role_set_row},
     {WEIR__ACCOUNTS_RECORD__BODY_FOLLOW_SET, VIEW_RULES_3, account_fold_follow_set_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_FOLLOWS_DROP, VIEW_RULES_14, account_fold_follows_drop_row},
     {WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE, VIEW_RULES_3, fold_user_delete_row},
     {WEIR__ACCOUNTS_RECORD__BODY_INVITE_CREATE, VIEW_RULES_3, account_fold_invite_create_row},
     {WEIR__ACCOUNTS_RECORD__BODY_INVITE_USE, VIEW_RULES_3, account_fold_invite_use_row},
@@ -243,7 +254,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET, VIEW_RULES_10, account_fold_audience_set_row},
     {WEIR__ACCOUNTS_RECORD__BODY_ADDRESS_CLAIM, VIEW_RULES_10, account_fold_address_claim_row},
     {WEIR__ACCOUNTS_RECORD__BODY_STAFF_ACTION, VIEW_RULES_8, account_fold_staff_action_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, account_fold_reservation_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_RESERVATION, VIEW_RULES_8, fold_reservation_row},
     {WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS, VIEW_RULES_8, account_fold_site_limits_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RESTORE_STATE, VIEW_RULES_9, account_fold_restore_state_row},
     {WEIR__ACCOUNTS_RECORD__BODY_RELAY_ADD, VIEW_RULES_9, account_fold_relay_add_row},

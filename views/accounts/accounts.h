@@ -153,7 +153,10 @@ bool account_role_parse(const char *name, bool cluster, enum account_role *ret_r
 /* The key to produce a RoleSet under. Pure. */
 const char *account_role_key(const char *channel);
 
+/* The follows from before rules level 14. views/follows/follows.h has the queries for all. */
+#define ACCOUNT_FOLLOWS_DROPPED 250 /* by one FollowsDrop */
 int accounts_followers(struct views *views, const char *channel, uint64_t *ret_n);
+int accounts_follows_count(struct views *views, const char *user, uint64_t *ret_n);
 /* True once followers can be listed by channel. */
 bool accounts_followers_indexed(struct views *views);
 /* The next followers, at most `max`, in the same order on all nodes. `place` and the result are as
@@ -164,8 +167,16 @@ struct user_place {
 };
 int accounts_followers_slice(struct views *views, const char *channel, struct user_place *place,
                              unsigned max, accounts_name_cb cb, void *data);
-typedef int (*accounts_follow_cb)(void *data, const char *channel, int64_t since_ms);
-int accounts_follows(struct views *views, const char *user, accounts_follow_cb cb, void *data);
+/* Ordered by `owner` and then by `other`: the user and the channel, or the reverse. */
+struct follow_names {
+    char owner[NAME_LEN_MAX + 1], other[NAME_LEN_MAX + 1];
+};
+enum follow_side { FOLLOWS_OF_USER, FOLLOWS_OF_CHANNEL };
+/* The follows of a partition behind `after`, whose names may be empty. A non-zero result of cb ends
+ * the walk and is returned. WEIR_EUNAVAILABLE: those of channels are not indexed yet. */
+typedef int (*accounts_follow_cb)(void *data, const struct follow_names *names, int64_t since_ms);
+int accounts_follows_after(struct views *views, enum follow_side side, uint32_t partition,
+                           const struct follow_names *after, accounts_follow_cb cb, void *data);
 /* WEIR_ENOTFOUND: the user does not follow the channel. */
 int accounts_follow(struct views *views, const char *user, const char *channel,
                     int64_t *ret_since_ms);

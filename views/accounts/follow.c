@@ -1,6 +1,7 @@
-/* Who follows which channel. A partition has the channels of its users, and counts its followers of
- * every channel. */
+/* The follows from before rules level 14. A partition has the channels of its users, and counts its
+ * followers of every channel. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "views/accounts/priv.h"
 #include "views/outbox.h"
@@ -34,18 +35,29 @@ static int index_follower(struct fold_txn *txn, const char *user, const char *ch
     return follow ? fold_put(txn, k.data, k.len, "", 0) : fold_delete(txn, k.data, k.len);
 }
 
+/* Of a key 'f' or 'w', from a scan of that letter. Only in 'w' does a NUL follow the second name. */
+static bool take_names(const struct stored_key *s, struct follow_names *ret_names)
+{
+    *ret_names = (struct follow_names){0};
+    struct cursor c = stored_key_rest(s);
+    text_take(&c, ret_names->owner, sizeof(ret_names->owner));
+    const char *other = (const char *)s->key + s->key_len - cursor_left(&c);
+    size_t n = strnlen(other, cursor_left(&c));
+    if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
+        return false;
+    }
+    memcpy(ret_names->other, other, n);
+    return true;
+}
+
 static int index_old_follow(const struct view_migration *migration, const struct stored_key *s)
 {
-    char user[NAME_LEN_MAX + 1], channel[NAME_LEN_MAX + 1] = "";
+    struct follow_names names;
     (void)migration;
-    struct cursor c = stored_key_rest(s);
-    text_take(&c, user, sizeof(user));
-    size_t n = cursor_left(&c);
-    if (!cursor_ok(&c) || n > NAME_LEN_MAX) {
+    if (!take_names(s, &names)) {
         return WEIR_ECORRUPT;
     }
-    memcpy(channel, s->key + s->key_len - n, n);
-    return index_follower(s->txn, user, channel, true);
+    return index_follower(s->txn, names.owner, names.other, true);
 }
 
 const struct view_migration account_followers_migration = {MIGRATION_FOLLOWERS, VIEW_RULES_9, "f",
@@ -89,6 +101,9 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
     uint64_t n = 0;
     if (!name_valid(m->channel)) {
         return account_refuse(f, VERDICT_MALFORMED);
+    }
+    if (fold_rules(f->txn) >= VIEW_RULES_14) {
+        return account_refuse(f, VERDICT_FENCED);
     }
     int rc = account_user_require(f, m->user, &u);
     if (rc != 0 || f->verdict != VERDICT_OK) {
@@ -139,7 +154,48 @@ int account_unfollow_all(struct account_fold *f, const char *user)
     return fold_scan(f->txn, prefix.data, prefix.len, false, unfollow_one, &u);
 }
 
+struct drop {
+    struct account_fold *fold;
+    unsigned left;
+};
+
+static int drop_one(void *data, const struct stored_key *kv)
+{
+    struct drop *d = data;
+    struct follow_names names;
+    if (d->left == 0) {
+        return 1;
+    }
+    d->left--;
+    if (!take_names(kv, &names)) {
+        return WEIR_ECORRUPT;
+    }
+    return set_follow(d->fold, names.owner, names.other, false);
+}
+
+int account_fold_follows_drop(struct account_fold *f, const Weir__FollowsDrop *m)
+{
+    struct drop d = {f, ACCOUNT_FOLLOWS_DROPPED};
+    if (!name_valid(m->user)) {
+        return account_refuse(f, VERDICT_MALFORMED);
+    }
+    const struct view_key from = follow_key(m->user, "");
+    int rc = fold_scan_from(f->txn, from.data, 1, from.data, from.len, false, drop_one, &d);
+    return MIN(rc, 0);
+}
+
 /* --- Queries --- */
+
+int accounts_follows_count(struct views *views, const char *user, uint64_t *ret_n)
+{
+    struct fold_txn *txn = NULL;
+    int rc = views_read_name(views, VIEW_ACCOUNTS, user, &txn);
+    if (rc == 0) {
+        rc = count_read(txn, 'n', user, ret_n);
+        views_read_end(txn);
+    }
+    return rc;
+}
 
 int accounts_followers(struct views *views, const char *channel, uint64_t *ret_n)
 {
@@ -208,7 +264,20 @@ int accounts_followers_slice(struct views *views, const char *channel, struct us
     return 0;
 }
 
+static int since_read(struct fold_txn *txn, const char *user, const char *channel,
+                      int64_t *ret_since_ms)
+{
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    const struct view_key k = follow_key(user, channel);
+    int rc = fold_read(txn, k.data, k.len, &value, &len);
+    rc = rc == 0 && len != 8 ? WEIR_ECORRUPT : rc;
+    *ret_since_ms = rc == 0 ? (int64_t)load_be64(value) : 0;
+    return rc;
+}
+
 struct follow_walk {
+    enum follow_side side;
     accounts_follow_cb cb;
     void *data;
 };
@@ -216,38 +285,39 @@ struct follow_walk {
 static int walk_one(void *data, const struct stored_key *kv)
 {
     const struct follow_walk *w = data;
-    char channel[NAME_LEN_MAX + 1] = "";
-    if (kv->value_len != 8 || !stored_key_name(kv, channel)) {
+    struct follow_names names;
+    int64_t since_ms = 0;
+    if (!take_names(kv, &names)) {
         return WEIR_ECORRUPT;
     }
-    return w->cb(w->data, channel, (int64_t)load_be64(kv->value));
+    int rc = w->side == FOLLOWS_OF_USER ? since_read(kv->txn, names.owner, names.other, &since_ms)
+                                        : since_read(kv->txn, names.other, names.owner, &since_ms);
+    return rc == 0 ? w->cb(w->data, &names, since_ms) : rc;
 }
 
-int accounts_follows(struct views *views, const char *user, accounts_follow_cb cb, void *data)
+int accounts_follows_after(struct views *views, enum follow_side side, uint32_t partition,
+                           const struct follow_names *after, accounts_follow_cb cb, void *data)
 {
-    if (!name_valid(user)) {
-        return WEIR_ENOTFOUND;
+    struct follow_walk w = {side, cb, data};
+    if (side == FOLLOWS_OF_CHANNEL && !accounts_followers_indexed(views)) {
+        return WEIR_EUNAVAILABLE;
     }
-    struct view_key prefix = follow_key(user, "");
-    struct follow_walk w = {cb, data};
-    return accounts_scan(views, user, &prefix, walk_one, &w);
+    struct view_key from = side == FOLLOWS_OF_USER ? follow_key(after->owner, after->other)
+                                                   : follower_key(after->owner, after->other);
+    view_key_u8(&from, 0); /* the lowest key above it */
+    return views_scan(views, VIEW_ACCOUNTS, partition, &from, 1, false, walk_one, &w);
 }
 
 int accounts_follow(struct views *views, const char *user, const char *channel,
                     int64_t *ret_since_ms)
 {
     struct fold_txn *txn = NULL;
-    const uint8_t *value = NULL;
-    size_t len = 0;
     if (!name_valid(user) || !name_valid(channel)) {
         return WEIR_ENOTFOUND;
     }
-    struct view_key k = follow_key(user, channel);
     int rc = views_read_key(views, VIEW_ACCOUNTS, user, &txn);
     if (rc == 0) {
-        rc = fold_read(txn, k.data, k.len, &value, &len);
-        rc = rc == 0 && len != 8 ? WEIR_ECORRUPT : rc;
-        *ret_since_ms = rc == 0 ? (int64_t)load_be64(value) : 0;
+        rc = since_read(txn, user, channel, ret_since_ms);
         views_read_end(txn);
     }
     return rc;

@@ -55,13 +55,12 @@ int account_fold_channel_close(struct account_fold *f, const Weir__ChannelClose 
 int account_fold_channel_transfer(struct account_fold *f, const Weir__ChannelTransfer *m);
 extern const struct user_index account_channels_index;
 
-/* --- standing.c, limits.c --- */
+/* --- standing.c --- */
 
 /* WEIR_ENOTFOUND: no user of this name was ever deleted. */
 int account_was_deleted(struct fold_txn *txn, const char *name);
 int account_fold_suspension(struct account_fold *f, const Weir__Suspension *m);
 int account_fold_staff_action(struct account_fold *f, const Weir__StaffAction *m);
-int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m);
 
 /* --- audience.c --- */
 int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m);
@@ -109,6 +108,7 @@ int account_roles_remove(struct fold_txn *txn, const char *channel, const char *
 extern const struct user_index account_roles_index;
 extern const struct view_migration account_followers_migration;
 int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m);
+int account_fold_follows_drop(struct account_fold *f, const Weir__FollowsDrop *m);
 int account_unfollow_all(struct account_fold *f, const char *user);
 int account_fold_invite_create(struct account_fold *f, const Weir__InviteCreate *m);
 int account_fold_invite_use(struct account_fold *f, const Weir__InviteUse *m);

@@ -9,6 +9,8 @@
 
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/follows/priv.h"
+#include "views/limits/reservations.h"
 #include "views/outbox.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
@@ -593,6 +595,15 @@ static int fold_divide(struct lifecycle_fold *f, const Weir__BroadcastDivide *m)
     return rc == 0 ? continue_stream(f, m->broadcast_id) : rc;
 }
 
+/* A split finds the partition of the places by their subject. */
+static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m)
+{
+    if (strcmp(m->subject, f->name) != 0) {
+        return VERDICT_MALFORMED;
+    }
+    return reservation_fold(f->txn, VIEW_LIFECYCLE, m, f->record->append_ms, &f->detail);
+}
+
 RECORD_ROW(fold_claim)
 RECORD_ROW(fold_assign)
 RECORD_ROW(fold_start)
@@ -611,6 +622,12 @@ RECORD_ROW(recording_fold_limits)
 RECORD_ROW(task_fold)
 RECORD_ROW(recording_fold_restore)
 RECORD_ROW(recording_fold_trash)
+RECORD_ROW(follows_fold_change)
+RECORD_ROW(follows_fold_follower)
+RECORD_ROW(follows_fold_confirm)
+RECORD_ROW(follows_fold_erase)
+RECORD_ROW(follows_fold_import)
+RECORD_ROW(fold_reservation)
 
 static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM, VIEW_RULES_1, fold_claim_row},
@@ -631,6 +648,12 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, task_fold_row},
     {WEIR__LIFECYCLE_RECORD__BODY_RECORDING_RESTORE, VIEW_RULES_9, recording_fold_restore_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH, VIEW_RULES_9, recording_fold_trash_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE, VIEW_RULES_14, follows_fold_change_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE, VIEW_RULES_14, follows_fold_follower_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_CONFIRM, VIEW_RULES_14, follows_fold_confirm_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_ERASE, VIEW_RULES_14, follows_fold_erase_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_IMPORT, VIEW_RULES_14, follows_fold_import_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_RESERVATION, VIEW_RULES_14, fold_reservation_row},
 };
 
 static int tell_room(struct lifecycle_fold *f, const char *kind, uint64_t broadcast)
@@ -662,6 +685,8 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     }
     f->name = f->outcome->channel = m->channel;
     f->channel = lifecycle_find(f->state, f->record->partition, m->channel);
+    f->outcome->is_of_people = type->body >= WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE &&
+                               type->body <= WEIR__LIFECYCLE_RECORD__BODY_RESERVATION;
     if (type->body >= WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE) {
         return fold_for_any_broadcast(f);
     }
@@ -697,6 +722,7 @@ static int lifecycle_fold(void *state, struct fold_txn *txn, const struct fold_r
                          error_name(rc));
     }
     ret_event->verdict = (enum verdict)rc;
+    ret_event->detail = f.detail;
     ret_event->outcome = rc == VERDICT_OK ? f.outcome : NULL;
     return 0;
 }

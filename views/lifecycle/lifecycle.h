@@ -173,6 +173,7 @@ struct lifecycle_outcome {
     bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
+    bool is_of_people; /* a follow or a rate: no broadcast has changed */
 };
 
 struct lifecycle_info {

@@ -12,7 +12,12 @@
  *   'i' channel broadcast8                    title and viewers of a broadcast (info.c)
  *   't' channel rendition1 msn8               a segment from before the last division (divide.c)
  *
- * More keys are in views/recording/priv.h and views/statistics/priv.h.
+ * From rules level 14 on (views/limits/reservations.h):
+ *
+ *   'L' subject kind                          Reservations
+ *   'E' ms8 subject kind                      (empty) when its last reservation ends
+ *
+ * More keys are in views/recording/priv.h, views/statistics/priv.h and views/follows/priv.h.
  *
  * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
  * state.c. */
@@ -51,6 +56,7 @@ struct lifecycle_fold {
     const char *name;
     struct lifecycle_channel *channel; /* NULL: not live */
     struct lifecycle_outcome *outcome;
+    int64_t detail; /* view_event.detail */
 };
 
 bool lifecycle_nodes_valid(size_t n, char *const *nodes);

@@ -31,6 +31,8 @@ static const struct {
     [TASK_COLLECT] = {VIEW_RULES_10, 2000},
     [TASK_WEBHOOK] = {VIEW_RULES_10, 6000},
     [TASK_FETCH_PAYMENTS] = {VIEW_RULES_10, 10000},
+    [TASK_DELIVER_FOLLOWS] = {VIEW_RULES_14, 10000},
+    [TASK_MOVE_FOLLOWS] = {VIEW_RULES_14, 10000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)
@@ -138,7 +140,7 @@ static int fold_step(struct lifecycle_fold *f, const Weir__TaskStep *m)
     } else if (task_advance(t, m, f->record) != VERDICT_OK) {
         return VERDICT_FENCED;
     }
-    if (m->step == TASK_DONE || m->step == TASK_REFUSED) {
+    if ((m->step == TASK_DONE && !t->again) || m->step == TASK_REFUSED) {
         return task_delete(f->txn, m->kind, t);
     }
     t->due_ms = MAX(t->due_ms, f->record->append_ms + m->wait_ms);

@@ -39,6 +39,9 @@ enum task_kind {
     TASK_WEBHOOK, /* the deliveries of one webhook */
     /* The provider's events. Channel "payments"; id: from which time on. */
     TASK_FETCH_PAYMENTS,
+    /* From rules level 14 on. */
+    TASK_DELIVER_FOLLOWS, /* channel: the user; id: FOLLOWS_TASK_ID */
+    TASK_MOVE_FOLLOWS,    /* channel "follows" */
     TASK_KINDS
 };
 enum task_step {

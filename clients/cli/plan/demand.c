@@ -16,6 +16,7 @@
 /* The loads of ./dev bench costs. */
 #define SLOW_PER_S          32.0
 #define FAST_PER_S          2000.0
+#define FOLLOW_RECORDS      5 /* its rate, change, delivery, confirmation and notice */
 #define MEASURED_PARTITIONS 8
 
 struct model {
@@ -370,6 +371,19 @@ static void add_accounts(const struct model *m, struct plan_demand *d)
     d->log_bits += 8 * m->cost[COST_RECORD_BYTES] * changes * fronts;
 }
 
+/* Only homes fold a follow's records, each like a change of an account. */
+static void add_follows(const struct model *m, struct plan_demand *d)
+{
+    double records = FOLLOW_RECORDS * m->site->viewers * m->cost[COST_FOLLOW_CHANGES] / 3600;
+    struct work w = {0};
+    add_records(m, records, &w);
+    d->records += w.records;
+    d->syncs += w.syncs;
+    d->log_cores += w.log * US;
+    d->front_cores += m->homes * records * m->cost[COST_ACCOUNT_FOLD] * US;
+    d->log_bits += 8 * m->cost[COST_RECORD_BYTES] * records * m->homes;
+}
+
 /* The cost of an idle front node includes its links to three shards. */
 static void add_idle(const struct model *m, struct plan_demand *d)
 {
@@ -438,6 +452,7 @@ void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs
     add_channels(&m, &d);
     double io_cores = d.log_cores * fmin(costs->of[COST_LOG_IO_SHARE], 1);
     add_accounts(&m, &d);
+    add_follows(&m, &d);
     add_idle(&m, &d);
     d.shard_cores = d.log_cores - io_cores;
     add_command_links(&m, &d);

@@ -54,8 +54,9 @@ static void size_disks(const struct plan_site *site, const double *cost, struct 
     p->disks.log = d->records * cost[COST_RECORD_BYTES] * DAY_S * LOG_DAYS * replicas +
                    plan_replicas(&p->layout) * RESERVED_BYTES;
     p->disks.accounts = site->users * cost[COST_USER_BYTES];
-    p->disks.views =
-        p->layout.fronts * p->disks.accounts + homes * messages * cost[COST_MESSAGE_BYTES];
+    double follows = site->users * cost[COST_USER_FOLLOWS];
+    double divided = messages * cost[COST_MESSAGE_BYTES] + follows * cost[COST_FOLLOW_BYTES];
+    p->disks.views = p->layout.fronts * p->disks.accounts + homes * divided;
 }
 
 /* The needs of all machines of a kind together. */

@@ -13,7 +13,8 @@
 
 const char owned_by_nobody[] =
     "accounts/invite_create accounts/reservation accounts/site_limits lifecycle/task_step "
-    "accounts/restore_state lifecycle/recording_restore private/backup private/keys "
+    "lifecycle/reservation accounts/restore_state lifecycle/recording_restore private/backup "
+    "private/keys "
     "private/site_setting private/site_logo "
     "chat/expire chat/drop_replay accounts/relay_add accounts/relay_revoke accounts/cache_purge "
     "accounts/relay_trust accounts/relay_drain accounts/partition_indexed private/collected";
@@ -151,11 +152,34 @@ static void ask_next_channel(struct api_request *req)
     }
 }
 
+static void fetch_next_row(struct api_request *req);
+
+static void add_fetched(struct api_request *req)
+{
+    struct owned_walk *w = req->owned;
+    if (set_member(req, w->answer, json_incref(json_object_get(req->remote, w->row->name)))) {
+        w->row++;
+        API_STEPS(req, fetch_next_row);
+    }
+}
+
+static void fetch_next_row(struct api_request *req)
+{
+    struct owned_walk *w = req->owned;
+    while (w->row->name != NULL && w->row->fetch == NULL) {
+        w->row++;
+    }
+    if (w->row->name != NULL) {
+        API_STEPS(req, w->row->fetch, add_fetched);
+    }
+}
+
 static void ask_homes(struct api_request *req)
 {
     req->owned->channels = api_own_json(req, json_array());
     channels_owned(req, req->owned->channels);
-    API_STEPS(req, join_partitions, ask_next_channel);
+    req->owned->row = owned_by_user;
+    API_STEPS(req, join_partitions, fetch_next_row, ask_next_channel);
     (void)api_ask_partitions(req, &home_export_user);
 }
 

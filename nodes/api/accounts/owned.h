@@ -37,6 +37,8 @@ struct owned_kind {
     int (*export_slice)(struct owned_list *list);
     size_t exported_max;                    /* items, if the API has all of them in pages; 0: all */
     Weir__PrivateRecord__BodyCase personal; /* in place of `erase`: this one record is erased */
+    /* Of a user, in place of `export`: the next step finds the row's member in req->remote. */
+    api_step fetch;
 };
 /* In the order of their erasure; each ends with an empty row. */
 extern const struct owned_kind owned_by_user[], owned_by_channel[];

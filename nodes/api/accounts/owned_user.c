@@ -7,6 +7,7 @@
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/follows/follows.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/notify/user.h"
@@ -23,11 +24,6 @@
 static json_t *picture_json(struct api_request *req)
 {
     return json_sprintf("/api/users/%s/picture", req->user.name);
-}
-
-static json_t *follows_json(struct api_request *req)
-{
-    return channels_followed(req, "export", req->user.name);
 }
 
 static int add_sub(void *data, const struct ledger_sub *s)
@@ -238,7 +234,6 @@ const struct owned_kind owned_by_user[] = {
     {"roles", "accounts/role_set", owned_roles_json, .erase = end_roles},
     {"secrets", "private/password private/factor", .erase = erase_secrets,
      .exception = "they are secret"},
-    {"follows", "accounts/follow_set", follows_json, .exception = WITH_ACCOUNT},
     {"log_ins_and_tokens", "accounts/token_issue accounts/token_revoke accounts/sessions_end",
      tokens_json, .exception = WITH_ACCOUNT},
     {"staff_actions", "accounts/suspension accounts/staff_action accounts/invite_use",
@@ -251,5 +246,9 @@ const struct owned_kind owned_by_user[] = {
      .erase = owned_erase_messages, .exception = "they are not exported"},
     {"late_subscriptions", "", .erase = plans_end_of_user,
      .exception = "they were paid during the deletion"},
+    {"follows",
+     "accounts/follow_set accounts/follows_drop lifecycle/follow_change lifecycle/follower_change "
+     "lifecycle/follows_confirm lifecycle/follows_erase lifecycle/follows_import",
+     .fetch = follows_fetch, .erase = follows_erase},
     {0},
 };

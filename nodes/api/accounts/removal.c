@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "nodes/api/follows/follows.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/moderation/staff.h"
 #include "views/accounts/standing.h"
@@ -83,14 +84,20 @@ static void delete_user(struct api_request *req)
     staff_record(req, "delete_user", req->name, "", "");
 }
 
-/* The name may belong to another person by now. */
+/* The name may belong to another person by now. The follows end after the account. */
 static void finish_deletion(struct api_request *req)
 {
     int rc = accounts_user(req->views, req->name, &req->user);
-    if (rc != WEIR_ENOTFOUND && api_check(req, rc, "user") &&
-        (uint64_t)req->user.created_ms == req->task->id) {
-        owned_erase_user(req);
+    if (rc != WEIR_ENOTFOUND && !api_check(req, rc, "user")) {
+        return;
     }
+    if (rc == 0 && (uint64_t)req->user.created_ms == req->task->id) {
+        owned_erase_user(req);
+        return;
+    }
+    req->user = (struct account_user){.created_ms = (int64_t)req->task->id};
+    text_copy(req->user.name, sizeof(req->user.name), req->name);
+    follows_erase(req);
 }
 
 static void run_deletion(struct api_request *req)

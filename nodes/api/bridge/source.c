@@ -315,5 +315,6 @@ bool bridge_source_changed(const struct view_event *event)
     Weir__LifecycleRecord__BodyCase body =
         ((const Weir__LifecycleRecord *)event->record)->body_case;
     return body == WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM ||
-           body == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END;
+           body == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_END ||
+           body == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE;
 }

@@ -29,6 +29,9 @@ void activity_add_event(struct activity *a, const struct activity_event *e)
     if (e->at_ms < a->since_ms || i == ACTIVITY_KEPT) {
         return;
     }
+    if (e->kind == ACTIVITY_FOLLOW && i > 0 && !is_before(&a->events[i - 1], e)) {
+        return; /* an imported follow is also in the log of `accounts` */
+    }
     a->n += a->n < ACTIVITY_KEPT;
     memmove(&a->events[i + 1], &a->events[i], (a->n - i - 1) * sizeof(a->events[0]));
     a->events[i] = *e;

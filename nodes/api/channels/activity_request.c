@@ -6,6 +6,7 @@
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/channels.h"
 #include "views/accounts/standing.h"
+#include "views/follows/follows.h"
 
 /* Newest records of each partition of `accounts` that are searched: about a megabyte. Log-ins are
  * among them. */
@@ -30,9 +31,9 @@ struct search {
 static bool is_current(const struct search *s, const struct activity_event *e)
 {
     int64_t since_ms = 0;
-    return e->kind != ACTIVITY_FOLLOW ||
-           (accounts_follow(s->req->views, e->user, s->channel.name, &since_ms) == 0 &&
-            since_ms == e->at_ms);
+    return e->kind != ACTIVITY_FOLLOW || (follows_since(s->req->views, FOLLOWS_OF_CHANNEL,
+                                                        s->channel.name, e->user, &since_ms) == 0 &&
+                                          since_ms == e->at_ms);
 }
 
 static json_t *purchase_json(const struct activity_event *e)

@@ -4,6 +4,7 @@
 #include "nodes/api/channels/activity_request.h"
 #include "proto/chat.pb-c.h"
 #include "views/chat/chat.h"
+#include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
 #include "views/lifecycle/lifecycle.h"
 
@@ -17,7 +18,7 @@ struct walk {
     struct views *views;
     const struct account_channel *channel;
     struct activity *activity;
-    unsigned n, n_entries;
+    unsigned n, n_entries, n_follows;
 };
 
 static int add_ban(void *data, const struct chat_item *item)
@@ -45,6 +46,16 @@ static int add_start(void *data, const struct lifecycle_broadcast *b)
     bool running = b->ended_ms == 0 && info.title[0] == '\0';
     activity_add(w->activity, ACTIVITY_START, b->started_ms, w->channel->owner,
                  running ? w->channel->title : info.title);
+    return 0;
+}
+
+static int add_follow(void *data, const char *user, int64_t since_ms)
+{
+    struct walk *w = data;
+    if (since_ms < w->activity->since_ms || w->n_follows++ == ACTIVITY_MAX) {
+        return 1;
+    }
+    activity_add(w->activity, ACTIVITY_FOLLOW, since_ms, user, "");
     return 0;
 }
 
@@ -96,6 +107,7 @@ int activity_from_views(struct views *views, const struct account_channel *chann
     struct walk w = {.views = views, .channel = channel, .activity = a};
     int rc = chat_before(views, channel->name, INT64_MAX, CHAT_SEARCHED, add_ban, &w);
     rc = rc < 0 ? rc : lifecycle_broadcasts(views, channel->name, add_start, &w);
+    rc = rc < 0 ? rc : follows_newest(views, channel->name, add_follow, &w);
     rc = rc < 0 ? rc : ledger_entries_newest(views, channel->name, add_purchase, &w);
     return rc < 0 ? rc : 0;
 }

@@ -14,6 +14,7 @@
 #include "nodes/common/channel_look.h"
 #include "nodes/common/channel_settings.h"
 #include "views/accounts/addresses.h"
+#include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
 
 json_t *channel_json(const struct account_channel *ch)
@@ -291,7 +292,7 @@ static void get_channel(struct api_request *req)
     }
     int rc = ledger_subs_running(req->views, ch.name, api_now_ms(req), &subscribers);
     int owner_rc = accounts_user(req->views, ch.owner, &req->user);
-    (void)accounts_followers(req->views, ch.name, &followers);
+    (void)follows_count(req->views, FOLLOWS_OF_CHANNEL, ch.name, &followers);
     json_t *json = channel_json(&ch);
     (void)json_object_update_new(
         json, json_pack("{s:s, s:b, s:I, s:I, s:o}", "owner_display_name",

@@ -11,8 +11,6 @@ void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MA
 void channels_owned(struct api_request *req, json_t *list);
 /* The same without those in the trash. */
 void channels_in_use(struct api_request *req, json_t *list);
-/* The channels that a user follows; `what` names them in an error. */
-json_t *channels_followed(struct api_request *req, const char *what, const char *user);
 /* Also one in the trash; all zeros if there is none. Negative: an error of the view. */
 struct lifecycle_broadcast;
 int channel_newest_broadcast(const struct api_request *req, struct lifecycle_broadcast *ret);

@@ -141,6 +141,7 @@ const struct endpoint api_health[] = {
             "broadcast?", "Viewers", "people watching over the time of a broadcast"),
     API_ROW("GET", "/api/channels/NAME/activity", API_MODERATOR, AT_HOME, UNCACHED, activity_get,
             "", "ActivityList",
-            "the newest events of the last day; a purchase is one `sub`, `gifts` or `tip`"),
+            "the newest events of the last day; a purchase is one `sub`, `gifts` or `tip`",
+            .catch_up = WITH_LIFECYCLE),
     {0},
 };

@@ -7,6 +7,7 @@
 #include "nodes/api/list.h"
 #include "nodes/common/shown_name.h"
 #include "views/accounts/standing.h"
+#include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
 
 #define SLICE_FOLLOWERS 32
@@ -34,29 +35,24 @@ static int add_person(struct api_list *l, const char *user, json_t *row)
 
 /* --- Followers --- */
 
-static int add_follower(void *data, const char *user)
+static int add_follower(void *data, const char *user, int64_t since_ms)
 {
     struct api_list *l = data;
-    int64_t since_ms = 0;
     if (accounts_user_state(l->views, user) != ACCOUNT_ACTIVE) {
         return api_list_skip(l, user);
     }
-    (void)accounts_follow(l->views, user, l->channel, &since_ms);
     return add_person(l, user,
                       json_pack("{s:s, s:I}", "user", user, "since_ms", (json_int_t)since_ms));
 }
 
-/* A follow is in the partition of its user, so the name is the whole position. */
 static int followers_step(struct api_list *l)
 {
-    struct user_place place = {0};
-    if (l->cursor[0] != '\0') {
-        if (!str_copy(place.user, sizeof(place.user), l->cursor)) {
-            return WEIR_EINVAL;
-        }
-        place.partition = views_partition(l->views, VIEW_ACCOUNTS, place.user);
+    char after[NAME_LEN_MAX + 1];
+    if (!str_copy(after, sizeof(after), l->cursor)) {
+        return WEIR_EINVAL;
     }
-    return accounts_followers_slice(l->views, l->channel, &place, SLICE_FOLLOWERS, add_follower, l);
+    return follows_slice(l->views, FOLLOWS_OF_CHANNEL, l->channel, after, SLICE_FOLLOWERS,
+                         add_follower, l);
 }
 
 static void get_followers(struct api_request *req)
@@ -94,7 +90,8 @@ static void get_subscribers(struct api_request *req)
 
 const struct endpoint api_supporters[] = {
     API_ROW("GET", "/api/channels/NAME/followers", API_OWNER, AT_HOME, UNCACHED, get_followers,
-            "limit?, after?", "Paged & {followers: Follower[]}", "who follows the channel"),
+            "limit?, after?", "Paged & {followers: Follower[]}", "who follows the channel",
+            .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/channels/NAME/subscribers", API_OWNER, AT_HOME, UNCACHED, get_subscribers,
             "limit?, after?", "Paged & {subscribers: Subscriber[]}", "who subscribes to it now"),
     {0},

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "nodes/api/follows/follows.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/notify/notifier.h"
@@ -128,12 +129,10 @@ struct news {
     json_t *follows; /* NULL: not wanted */
 };
 
-static int add_follow(void *data, const char *channel, int64_t since_ms)
+static int add_follow(struct news *n, const char *channel)
 {
-    struct news *n = data;
     const struct live_channel *live =
         live_set_find(directory_live_set(n->node->live_channels), channel);
-    (void)since_ms;
     if (n->n < ACCOUNT_FOLLOWS_MAX && live != NULL &&
         accounts_live_is_listed(n->node->views, channel)) {
         n->live[n->n++] = live;
@@ -164,11 +163,9 @@ static json_t *news_json(struct api *api, const struct live_channel *live)
 }
 
 /* One walk over the user's follows; live channels are in memory. */
-static void get_news(struct api_request *req)
+static void reply_news(struct api_request *req)
 {
-    if (!directory_has_live_copy(req->node->live_channels) && api_hand_to_directory(req)) {
-        return;
-    }
+    const json_t *followed = json_object_get(req->remote, "follows");
     struct news *n = api_alloc(req, sizeof(*n));
     if (n == NULL) {
         return;
@@ -177,12 +174,26 @@ static void get_news(struct api_request *req)
     json_t *list = json_array();
     n->node = req->node;
     n->follows = follows != NULL && strcmp(follows, "1") == 0 ? json_array() : NULL;
-    int rc = accounts_follows(req->views, req->who.user, add_follow, n);
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < json_array_size(followed); i++) {
+        const json_t *channel = json_object_get(json_array_get(followed, i), "channel");
+        rc = json_is_string(channel) ? add_follow(n, json_string_value(channel)) : WEIR_EPROTO;
+    }
     qsort((void *)n->live, n->n, sizeof(struct live_channel *), by_start);
     for (size_t i = 0; rc == 0 && i < n->n; i++) {
         rc = json_array_append_new(list, news_json(req->api, n->live[i])) == 0 ? 0 : WEIR_ENOMEM;
     }
     api_reply_query(req, rc, "news", json_pack("{s:o, s:o*}", "news", list, "follows", n->follows));
+}
+
+static void get_news(struct api_request *req)
+{
+    if (!directory_has_live_copy(req->node->live_channels) && api_hand_to_directory(req)) {
+        return;
+    }
+    if (api_find_self(req)) {
+        API_STEPS(req, follows_fetch, reply_news);
+    }
 }
 
 const struct endpoint api_notifications[] = {

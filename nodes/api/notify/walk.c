@@ -12,6 +12,7 @@
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/common/audience/right.h"
+#include "views/follows/follows.h"
 
 #define WALKS_MAX     256
 #define OPEN_MAX      256 /* recipients in memory, and in the record */
@@ -20,7 +21,8 @@
 #define SAVE_US       100000
 #define BEAT_US       5000000 /* nodes of data format 2 take over after 20 s without a record */
 #define UNCLAIMED_MS  20000
-#define LATE_MS       1800000 /* later, nobody is notified of a broadcast any more */
+#define BY_NAME       UINT32_MAX /* as the partition of a place: all followers have one order */
+#define LATE_MS       1800000    /* later, nobody is notified of a broadcast any more */
 
 /* Pushes come before mails, which are slower. Until followers are indexed, the walk visits all
  * devices and all settings instead. Stored: never renumber. */
@@ -125,7 +127,7 @@ static int visit(void *data, const Weir__PrivateRecord *record)
     if (notify_split(record->name, user)[0] == '\0' && is_device) {
         return 0; /* it names the user of a browser */
     }
-    int rc = accounts_follow(t->node->views, user, t->channel, &since_ms);
+    int rc = follows_since(t->node->views, FOLLOWS_OF_CHANNEL, t->channel, user, &since_ms);
     if (rc == 0) {
         rc = notify_settings(t->node->views, user, &wants);
     }
@@ -164,6 +166,28 @@ static int visit_follower(void *data, const char *user)
     return rc;
 }
 
+static int visit_by_name(void *task, const char *user, int64_t since_ms)
+{
+    (void)since_ms;
+    return visit_follower(task, user);
+}
+
+/* An older node may continue the walk, and it goes by the partitions of `accounts`. Once there is no
+ * such node, a pass that has begun in another order than by name starts again. */
+static int visit_followers(struct task *t, struct user_place *place)
+{
+    struct views *views = t->node->views;
+    if (place->partition != BY_NAME && !follows_are_divided(views, t->channel)) {
+        return accounts_followers_slice(views, t->channel, place, SLICE_RECORDS, visit_follower, t);
+    }
+    if (place->partition != BY_NAME && views_partitions(views, VIEW_ACCOUNTS) > 1) {
+        place->user[0] = '\0';
+    }
+    place->partition = BY_NAME;
+    return follows_slice(views, FOLLOWS_OF_CHANNEL, t->channel, place->user, SLICE_RECORDS,
+                         visit_by_name, t);
+}
+
 /* Results as private_slice. */
 static int visit_slice(struct task *t)
 {
@@ -177,7 +201,7 @@ static int visit_slice(struct task *t)
     }
     struct user_place place = {.partition = w->place.partition};
     memcpy(place.user, w->place.name, NAME_LEN_MAX);
-    int rc = accounts_followers_slice(views, t->channel, &place, SLICE_RECORDS, visit_follower, t);
+    int rc = visit_followers(t, &place);
     w->place.partition = place.partition;
     memcpy(w->place.name, place.user, sizeof(place.user));
     return rc;

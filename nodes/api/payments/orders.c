@@ -484,7 +484,7 @@ const struct endpoint api_payments[] = {
             .guard = GUARD_BUYERS, .pass = true, .limit = LIMIT_PURCHASES),
     API_ROW("POST", "/api/channels/NAME/tip", API_USER, AT_HOME, NO_PURGE, post_tip,
             "minor, key, currency?, text?, anonymous?, page?", "Redirect", "the same for a tip",
-            .pass = true, .limit = LIMIT_PURCHASES),
+            .pass = true, .limit = LIMIT_PURCHASES, .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/me/subscriptions", API_USER, AT_CHOSEN, UNCACHED, get_subs, "channel?",
             "SubscriptionList", "the user's subscriptions, and whether they renew themselves"),
     API_ROW("PUT", "/api/me/subscriptions/NAME", API_USER, AT_HOME, NO_PURGE, put_sub,

@@ -130,7 +130,8 @@ const struct api_home_step home_erase_clips = {
 const struct endpoint api_clips[] = {
     API_ROW("POST", "/api/channels/NAME/clips", API_USER, AT_HOME, NO_PURGE, post_clip,
             "title, broadcast?, seconds?, from_ms?, to_ms?", "201 Clip",
-            "makes a clip; by default of the last 30 seconds", .pass = true),
+            "makes a clip; by default of the last 30 seconds", .pass = true,
+            .catch_up = WITH_LIFECYCLE),
     API_ROW("DELETE", "/api/me/clips/NAME/ID", API_USER, AT_HOME, PURGES, delete_clip, "", "Purge",
             "deletes a clip that the user made of this channel", .pass = true),
     API_ROW("DELETE", "/api/channels/NAME/clips/ID", API_EDITOR, AT_HOME, PURGES, delete_clip, "",

@@ -20,12 +20,12 @@ typedef int (*statistics_stage)(struct statistics_page *page);
 
 struct statistics_page {
     struct api_list *list;
-    const statistics_stage *stage; /* the current one; they end with NULL */
-    int64_t next;                  /* where the search for periods continues */
-    uint32_t first_month;          /* of the channel */
-    struct user_place follower;
-    size_t n_paid;                  /* periods whose income is complete */
-    int64_t entry_ms, entry_offset; /* the next one's next entry of the ledger; 0: its first */
+    const statistics_stage *stage;   /* the current one; they end with NULL */
+    int64_t next;                    /* where the search for periods continues */
+    uint32_t first_month;            /* of the channel */
+    char follower[NAME_LEN_MAX + 1]; /* the last one that was counted */
+    size_t n_paid;                   /* periods whose income is complete */
+    int64_t entry_ms, entry_offset;  /* the next one's next entry of the ledger; 0: its first */
     size_t n;
     struct period periods[]; /* newest first; one more than the limit shows that more follow */
 };

@@ -103,9 +103,10 @@ static void get_months(struct api_request *req)
 const struct endpoint api_statistics[] = {
     API_ROW("GET", "/api/channels/NAME/statistics/broadcasts", API_OWNER, AT_HOME, UNCACHED,
             get_broadcasts, "limit?, after?", "Paged & {broadcasts: BroadcastFigures[]}",
-            "watch time, viewers, follows and income of each broadcast"),
+            "watch time, viewers, follows and income of each broadcast",
+            .catch_up = WITH_LIFECYCLE),
     API_ROW("GET", "/api/channels/NAME/statistics/months", API_OWNER, AT_HOME, UNCACHED, get_months,
             "limit?, after?", "Paged & {months: MonthFigures[]}",
-            "watch time, viewers, follows and income of each month"),
+            "watch time, viewers, follows and income of each month", .catch_up = WITH_LIFECYCLE),
     {0},
 };

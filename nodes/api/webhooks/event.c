@@ -130,6 +130,9 @@ static void take_lifecycle(struct webhook_event *e, const struct view_event *rec
         e->type = WEBHOOK_STREAM_END;
     } else if (r->body_case == WEIR__LIFECYCLE_RECORD__BODY_CLIP_CREATE) {
         e->type = WEBHOOK_CLIP;
+    } else if (r->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE &&
+               r->follower_change->since_ms != 0) {
+        e->type = WEBHOOK_FOLLOW;
     } else {
         return;
     }

@@ -10,6 +10,7 @@
 #include "views/accounts/private.h"
 #include "views/chat/chat.h"
 #include "views/chat/room.h"
+#include "views/follows/follows.h"
 #include "views/record.h"
 #include "views/recording/recording.h"
 
@@ -254,6 +255,24 @@ static int clip_delete(const struct later_record *l)
     return rc == 0 ? RESTORE_UNDO : rc;
 }
 
+/* The name may have got another account after T. */
+static int follow_change(const struct later_record *l)
+{
+    const Weir__FollowChange *m = l->body;
+    struct account_user user = {0};
+    int64_t since_ms = 0;
+    int rc = accounts_user(l->then, channel_of(l), &user);
+    if (rc == 0) {
+        rc = follows_since(l->then, FOLLOWS_OF_USER, user.name, m->channel, &since_ms);
+    }
+    return keep_if_found(rc, user.created_ms == m->account_ms);
+}
+
+static int follows_erase(const struct later_record *l)
+{
+    return keep_if(!is_undeleted_user(l, channel_of(l)));
+}
+
 /* Moves to the bucket have happened, and deletions must be completed. Other work is done again
  * where it is still needed. */
 static int task_step(const struct later_record *l)
@@ -272,6 +291,8 @@ static int task_step(const struct later_record *l)
     case TASK_COLLECT:
     case TASK_WEBHOOK:
     case TASK_FETCH_PAYMENTS:
+    case TASK_DELIVER_FOLLOWS:
+    case TASK_MOVE_FOLLOWS:
         return RESTORE_UNDO;
     default:
         return keep_if(!is_undeleted_user(l, channel_of(l)) &&
@@ -471,6 +492,7 @@ static const struct {
     {VIEW_ACCOUNTS, "sessions_end", keep},
     {VIEW_ACCOUNTS, "role_set", role_set},
     {VIEW_ACCOUNTS, "follow_set", follow_set},
+    {VIEW_ACCOUNTS, "follows_drop", undo}, /* as the imports; the nodes move them again */
     {VIEW_ACCOUNTS, "user_delete", user_delete},
     {VIEW_ACCOUNTS, "invite_create", undo},
     {VIEW_ACCOUNTS, "invite_use", keep},
@@ -510,6 +532,12 @@ static const struct {
     {VIEW_LIFECYCLE, "channel_limits", undo},
     {VIEW_LIFECYCLE, "task_step", task_step},
     {VIEW_LIFECYCLE, "recording_restore", keep},
+    {VIEW_LIFECYCLE, "follow_change", follow_change},
+    {VIEW_LIFECYCLE, "follower_change", undo}, /* the changes that remain are delivered again */
+    {VIEW_LIFECYCLE, "follows_confirm", undo},
+    {VIEW_LIFECYCLE, "follows_erase", follows_erase},
+    {VIEW_LIFECYCLE, "follows_import", undo},
+    {VIEW_LIFECYCLE, "reservation", reservation},
 
     {VIEW_CHAT, "message", undo},
     {VIEW_CHAT, "ban", keep},

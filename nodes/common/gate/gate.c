@@ -12,6 +12,7 @@
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/chat/settings.h"
+#include "views/follows/follows.h"
 
 #define FREE_NS 500000 /* of word filters, before the sender is charged for the time */
 
@@ -183,7 +184,7 @@ static int check_modes(const struct gate_request *r, enum gate_kind kind, Weir__
         settings[CHAT_SUBSCRIBERS] = settings[CHAT_FOLLOWERS] = 0;
     }
     m->user = message_text(r->user);
-    (void)accounts_follow(r->views, r->user, r->channel, &m->follows_ms);
+    (void)follows_since(r->views, FOLLOWS_OF_CHANNEL, r->channel, r->user, &m->follows_ms);
     rc = chat_judge_modes(r->views, r->channel, settings, m, env_wall_ms(r->env), &verdict);
     if (verdict != VERDICT_OK) {
         refuse(answer, verdict, "%s in %s", chat_settings_reason(verdict), r->channel);

@@ -12,6 +12,7 @@
 #include "nodes/edge/listings/profiles.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
+#include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
 
 struct http_body *edge_json_body(json_t *value)
@@ -73,7 +74,7 @@ json_t *edge_channel_json(const struct edge *e, const struct account_channel *a)
     uint64_t subscribers = 0, followers = 0;
     bool closed = accounts_channel_state(views, a) == ACCOUNT_CLOSED;
     edge_display_name(views, a->owner, owner);
-    (void)accounts_followers(views, a->name, &followers);
+    (void)follows_count(views, FOLLOWS_OF_CHANNEL, a->name, &followers);
     (void)ledger_subs_running(views, a->name, env_wall_ms(e->node->env), &subscribers);
     json_t *json =
         json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I, s:s, s:I, s:I, s:b, s:o}", "name",

@@ -8,6 +8,7 @@
 #include "nodes/common/audience/embedding.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
+#include "proto/lifecycle.pb-c.h"
 
 #define FILE_NS   1000000000u /* index.html is read again after this time */
 #define KEPT_NS   1000000000u /* numbers of viewers are at most this old */
@@ -28,7 +29,7 @@
 struct edge_pages {
     struct edge *edge;
     struct view_listener accounts, lifecycle, private;
-    uint64_t changes; /* of accounts and of the site, and ends of broadcasts */
+    uint64_t changes; /* of accounts, followers and the site, and ends of broadcasts */
     struct http_body *file;
     uint64_t file_until_ns;
     unsigned n_reading;
@@ -62,8 +63,10 @@ static void on_lifecycle(void *data, const struct view_event *event)
 {
     struct edge_pages *p = data;
     const struct lifecycle_outcome *o = event->outcome;
-    p->changes +=
-        event->verdict == VERDICT_OK && (o->ended || o->divided != 0 || o->deleted || o->removed);
+    const Weir__LifecycleRecord *r = event->record;
+    p->changes += event->verdict == VERDICT_OK &&
+                  (o->ended || o->divided != 0 || o->deleted || o->removed ||
+                   r->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE);
 }
 
 static void on_private(void *data, const struct view_event *event)

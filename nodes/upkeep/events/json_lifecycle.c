@@ -94,6 +94,13 @@ static const struct event_type types[] = {
     {BODY(CHANNEL_LIMITS), .gives = EVENT_NONE},
     {BODY(BROADCAST_PLAYBACK), .gives = EVENT_NONE},
     {BODY(STATISTICS_ERASE), .gives = EVENT_NONE},
+    /* About users. The room has the event of a follow. */
+    {BODY(FOLLOW_CHANGE), .gives = EVENT_NONE},
+    {BODY(FOLLOWER_CHANGE), .gives = EVENT_NONE},
+    {BODY(FOLLOWS_CONFIRM), .gives = EVENT_NONE},
+    {BODY(FOLLOWS_ERASE), .gives = EVENT_NONE},
+    {BODY(FOLLOWS_IMPORT), .gives = EVENT_NONE},
+    {BODY(RESERVATION), .gives = EVENT_NONE},
 };
 
 const struct event_source lifecycle_events = {

@@ -241,10 +241,15 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   const room = await kept.chat(t, kept.name, survivor);
   await otto.must('PUT', `/api/channels/${kept.name}/follow`);
   await room.sees('follow', { user: 'otto' });
+  // A channel gets a follower whose own homes are down.
+  assert.equal((await lost.must('PUT', `/api/channels/${kept.name}/follow`)).followers, 2);
+  await assert.rejects(lost.must('GET', '/api/me/follows'), unreached);
 
   for (const home of lost.homes) home.start();
   for (const home of lost.homes) await until(`${home.name} ready`, () => home.get('/readyz'));
   await homesSettled(cluster);
+  const { follows } = await until('the follows', () => lost.must('GET', '/api/me/follows'));
+  assert.deepEqual(channelsOf(follows), [kept.name]);
   await stripe.deliver(cluster.nodes);
   assert.equal(await received(), 4 * 500 + 700 - 300 + 1100);
 });

@@ -8,7 +8,9 @@ import { makeClip, send } from '../lib/inputs.mjs';
 import { releasedProgram } from '../lib/released.mjs';
 
 const API = '/api/channels/pottery';
-let cluster, channel, encoder, last;
+const FANS = ['ann', 'bea', 'cleo', 'dora', 'eli', 'finn'];
+let cluster, channel, encoder, last, earlierFollows;
+const tokens = {};
 
 const search = (node, q) => until('a search', () => node.json(`/api/search?q=${q}`));
 const finds = (node, q, list) =>
@@ -29,6 +31,33 @@ async function enter(t, node) {
   return chat;
 }
 
+function askAs(name, node, method, path) {
+  const headers = { authorization: `Bearer ${tokens[name]}` };
+  return until(`${method} ${path} at ${node.name}`, async () => {
+    const answer = await node.fetch(path, { method, headers });
+    return answer.ok && answer.json();
+  });
+}
+
+const followsOf = async (name, node) => (await askAs(name, node, 'GET', '/api/me/follows')).follows;
+
+/** Every node shows the change to its user at once. */
+async function setFollow(name, node, method, followers) {
+  assert.equal((await askAs(name, node, method, `${API}/follow`)).followers, followers);
+  for (const other of allNodes(cluster)) {
+    assert.equal((await followsOf(name, other)).length, method === 'PUT' ? 1 : 0, other.name);
+  }
+}
+
+async function expectFollowers(names) {
+  for (const node of allNodes(cluster)) {
+    const { followers } = await askAs('pottery', node, 'GET', `${API}/followers`);
+    assert.deepEqual(followers.map(({ user }) => user).sort(), names, node.name);
+    await until('their number', async () => (await node.json(API)).followers === names.length);
+    assert.deepEqual(await followsOf('ann', node), earlierFollows);
+  }
+}
+
 before(async () => {
   const prepare = (node) => Object.assign(node, { program: releasedProgram() });
   const options = { fronts: 1, prepare, direct: 'it chooses the nodes' };
@@ -42,6 +71,10 @@ before(async () => {
   encoder.kill('SIGKILL');
   await finds(node, 'porcelain', 'broadcasts');
   last = await nonHomeOf(cluster, 'pottery');
+  tokens.pottery = channel.owner.token;
+  for (const name of FANS) tokens[name] = (await cluster.user(name)).token;
+  for (const name of ['ann', 'bea', 'cleo']) await askAs(name, node, 'PUT', `${API}/follow`);
+  earlierFollows = await followsOf('ann', node);
 });
 after(async () => {
   encoder?.kill('SIGKILL');
@@ -64,8 +97,33 @@ test('a released node gets no clips and no test alerts, and is named in the log'
   await until('the name of the released node', () => waiting.test(allLogs(cluster)), 120_000);
 });
 
-test('both work after the last upgrade', async (t) => {
+test('follows change at both versions', async () => {
+  const upgraded = allNodes(cluster).find((node) => node !== last);
+  await setFollow('dora', upgraded, 'PUT', 4);
+  await expectFollowers(['ann', 'bea', 'cleo', 'dora']);
+  await setFollow('eli', last, 'PUT', 5);
+  await expectFollowers(['ann', 'bea', 'cleo', 'dora', 'eli']);
+});
+
+test('follows change during their move, which outlasts a crash', async () => {
   await upgrade(last);
+  await setFollow('bea', last, 'DELETE', 4);
+  await until('the import', () => /follows_imported/.test(allLogs(cluster)), 120_000);
+  for (const node of allNodes(cluster)) await node.kill();
+  for (const node of allNodes(cluster)) node.start();
+  for (const node of allNodes(cluster)) await until('a restart', () => node.get('/readyz'));
+  await setFollow('finn', await nonHomeOf(cluster, 'finn'), 'PUT', 5);
+  await expectFollowers(['ann', 'cleo', 'dora', 'eli', 'finn']);
+  await until('the end of the move', () => /follows_moved/.test(allLogs(cluster)), 120_000);
+  await setFollow('cleo', last, 'DELETE', 4);
+  await cluster.admin('DELETE', '/api/admin/users/dora', {});
+  await expectFollowers(['ann', 'eli', 'finn']);
+  const exported = await askAs('ann', await nonHomeOf(cluster, 'ann'), 'GET', '/api/me/export');
+  assert.deepEqual(exported.follows, earlierFollows);
+  await cluster.cli('replay', '--verify');
+});
+
+test('clips and test alerts work after the last upgrade', async (t) => {
   for (const node of allNodes(cluster)) await finds(node, 'wobbly', 'clips');
   const chat = await enter(t, last);
   await chat.must('test_alert');

@@ -14,6 +14,7 @@ weir_test(views_accounts SOURCES accounts/test_accounts.c feed.c DEPS ${views_de
 weir_test(views_relays SOURCES accounts/test_relays.c feed.c DEPS ${views_deps})
 weir_test(views_restored SOURCES accounts/test_restored.c feed.c DEPS ${views_deps})
 weir_test(views_people SOURCES accounts/test_people.c feed.c DEPS ${views_deps})
+weir_test(views_follows SOURCES follows/test_follows.c feed.c DEPS ${views_deps})
 weir_test(views_chat SOURCES chat/test_chat.c feed.c DEPS ${views_deps})
 weir_test(views_ledger SOURCES ledger/test_ledger.c feed.c DEPS ${views_deps})
 weir_test(views_plans SOURCES ledger/test_plans.c feed.c DEPS ${views_deps})

@@ -177,6 +177,24 @@ static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **st
     assert_near(costs.of[COST_VIEWER], 10);
 }
 
+static void follows__cost_only_their_homes(void **state)
+{
+    struct plan_site site = site_of(1000, 3600000);
+    struct plan_costs costs = only(COST_FOLLOW_CHANGES, 1);
+    struct site_plan plan;
+    (void)state;
+    costs.of[COST_ACCOUNT_FOLD] = 100;
+    costs.of[COST_USER_FOLLOWS] = 10;
+    costs.of[COST_FOLLOW_BYTES] = 100;
+    for (unsigned nodes = 24; nodes <= 240; nodes *= 10) {
+        site.nodes = nodes;
+        site_plan_make(&site, &costs, &plan);
+        assert_near(plan.demand.front_cores, 1000 * 5 * PLAN_HOMES * 100e-6);
+        assert_near(plan.disks.views, site.users * 10 * 100 * PLAN_HOMES);
+        assert_true(plan.disks.accounts == 0 && plan.demand.account_fold_cores == 0);
+    }
+}
+
 static void probe__takes_cpu_time(void **state)
 {
     double us = 0;
@@ -456,6 +474,7 @@ int main(void)
         cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
         cmocka_unit_test(costs__of_cpu_time_follow_the_speed_unless_a_file_has_them),
+        cmocka_unit_test(follows__cost_only_their_homes),
         cmocka_unit_test(probe__takes_cpu_time),
         cmocka_unit_test(demand__gives_the_top_stream_its_stated_audience),
         cmocka_unit_test(demand__of_pages_reaches_nodes_unless_relays_answer),

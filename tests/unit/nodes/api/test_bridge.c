@@ -154,7 +154,7 @@ static int setup(void **state)
 {
     Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
     (void)state;
-    two_nodes_open(VIEW_RULES_NEWEST);
+    two_nodes_open(VIEW_RULES_12); /* follows are in the outbox of `accounts` */
     api = (struct api){.node = node};
     list_init(&api.waiting);
     assert_int_equal(http_server_new(node->env, "127.0.0.1", 0, &node->http, NULL), 0);

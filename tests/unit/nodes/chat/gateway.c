@@ -253,7 +253,7 @@ int gateway_setup(void **state)
 {
     (void)state;
     static const uint32_t partitions[VIEW_TOPICS] = {
-        [VIEW_ACCOUNTS] = 1, [VIEW_CHAT] = 1, [VIEW_PRIVATE] = 1};
+        [VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 1, [VIEW_CHAT] = 1, [VIEW_PRIVATE] = 1};
     config = (struct config){.node_name = "n1",
                              .chat_rate_ms = 3600000,
                              .chat_ring_messages = 64,

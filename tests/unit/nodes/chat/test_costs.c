@@ -5,6 +5,7 @@
 #include "nodes/common/json/load.h"
 #include "nodes/common/json/out.h"
 #include "proto/accounts.pb-c.h"
+#include "proto/lifecycle.pb-c.h"
 #include "records.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/private.h"
@@ -27,7 +28,7 @@ __typeof__(env_now_ns) __real_env_now_ns, __wrap_env_now_ns;
 int __wrap_views_read_begin(struct views *views, enum view_topic topic, uint32_t partition,
                             struct fold_txn **ret_txn)
 {
-    n_reads += topic == VIEW_ACCOUNTS;
+    n_reads += topic == VIEW_ACCOUNTS || topic == VIEW_LIFECYCLE;
     return __real_views_read_begin(views, topic, partition, ret_txn);
 }
 
@@ -79,6 +80,7 @@ static int setup(void **state)
     config.chat_rate_ms = 0;
     feed_rules(VIEW_ACCOUNTS, VIEW_RULES_NEWEST);
     feed_rules(VIEW_PRIVATE, VIEW_RULES_NEWEST);
+    feed_rules(VIEW_LIFECYCLE, VIEW_RULES_NEWEST);
     alice = client_auth(ALICE);
     (void)next_message();
     return 0;
@@ -95,11 +97,12 @@ static int teardown(void **state)
 
 static void follow(const char *user, bool on)
 {
-    Weir__FollowSet m = WEIR__FOLLOW_SET__INIT;
+    static int64_t version;
+    Weir__FollowerChange m = WEIR__FOLLOWER_CHANGE__INIT;
     m.user = mutable(user);
-    m.channel = mutable("room");
-    m.follow = on;
-    feed_body(VIEW_ACCOUNTS, user, &m.base);
+    m.since_ms = on ? now_ms : 0;
+    m.version = version += 2;
+    feed_body(VIEW_LIFECYCLE, "room", &m.base);
 }
 
 static void suspend(const char *name, bool of_channel, bool on)

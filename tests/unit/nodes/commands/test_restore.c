@@ -9,6 +9,7 @@
 #include "nodes/commands/restore/place.h"
 #include "nodes/commands/restore/rules.h"
 #include "nodes/commands/restore/when.h"
+#include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
 #include "views/priv.h"
 #include "views/record.h"
@@ -112,6 +113,35 @@ static void role__can_fall_and_return_but_not_rise(void **state)
     m.channel = message_text("");
     m.role = message_text("staff");
     assert_int_equal(later(VIEW_ACCOUNTS, "*", &m.base), RESTORE_UNDO);
+}
+
+/* The views of `then` lack `lifecycle`, so the follow is one from before its move. */
+static void follow__can_end_and_return_but_not_begin(void **state)
+{
+    Weir__FollowSet set = WEIR__FOLLOW_SET__INIT;
+    Weir__FollowChange m = WEIR__FOLLOW_CHANGE__INIT;
+    Weir__FollowsErase erase = WEIR__FOLLOWS_ERASE__INIT;
+    (void)state;
+    feed_close(&then);
+    feed_open(&then);
+    feed_rules(&then, VIEW_ACCOUNTS, VIEW_RULES_12);
+    create("teo");
+    set.user = message_text("teo");
+    set.channel = m.channel = message_text("mara");
+    set.follow = true;
+    earlier(VIEW_ACCOUNTS, "teo", &set.base);
+    m.account_ms = then.now_ms;
+    assert_int_equal(later(VIEW_LIFECYCLE, "teo", &m.base), RESTORE_KEEP);
+    m.follow = true;
+    assert_int_equal(later(VIEW_LIFECYCLE, "teo", &m.base), RESTORE_KEEP);
+    m.account_ms++;
+    assert_int_equal(later(VIEW_LIFECYCLE, "teo", &m.base), RESTORE_UNDO);
+    m.account_ms--;
+    m.channel = message_text("ines");
+    assert_int_equal(later(VIEW_LIFECYCLE, "teo", &m.base), RESTORE_UNDO);
+    assert_int_equal(later(VIEW_LIFECYCLE, "teo", &erase.base), RESTORE_KEEP);
+    assert_int_equal(names_put(&facts.undeleted_users, "teo", 0), 0);
+    assert_int_equal(later(VIEW_LIFECYCLE, "teo", &erase.base), RESTORE_UNDO);
 }
 
 static void exempt_user__regains_only_the_roles_that_the_deletion_took(void **state)
@@ -446,6 +476,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_record_type__has_a_rule),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
+        WITH_VIEWS(follow__can_end_and_return_but_not_begin),
         WITH_VIEWS(exempt_user__regains_only_the_roles_that_the_deletion_took),
         WITH_VIEWS(lifted_measure__stays_if_it_was_in_force_at_the_time),
         WITH_VIEWS(personal_data__is_erased_but_not_added),

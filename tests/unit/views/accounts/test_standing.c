@@ -3,9 +3,9 @@
 
 #include "../feed.h"
 #include "proto/messages.h"
-#include "views/accounts/limits.h"
 #include "views/accounts/standing.h"
 #include "views/chat/chat.h"
+#include "views/limits/reservations.h"
 #include "views/record.h"
 #include "views/user_slices.h"
 
@@ -132,7 +132,7 @@ static enum verdict reserve(const char *item, uint32_t seconds, char *present)
     m.seconds = seconds;
     m.present = &present;
     m.n_present = present != NULL;
-    bool refused = accounts_reservation_wait_ms(f.views, &m, f.now_ms) > 0;
+    bool refused = reservation_wait_ms(f.views, VIEW_ACCOUNTS, &m, f.now_ms) > 0;
     enum verdict verdict = put(VIEW_ACCOUNTS, &m.base);
     assert_int_equal(refused, verdict == VERDICT_LIMIT);
     return verdict;

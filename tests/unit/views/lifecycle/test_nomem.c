@@ -12,6 +12,7 @@
 #include "../../nomem_countdown.h"
 #include "lifecycle_feed.h"
 #include "views/priv.h"
+#include "views/record.h"
 
 #define ALLOCATIONS_MAX 400
 
@@ -42,6 +43,33 @@ int __wrap_views_feed(struct views *views, enum view_topic topic, uint32_t parti
     return __real_views_feed(views, topic, partition, records, n, err);
 }
 
+static void feed_body(struct lifecycle_feed *f, const ProtobufCMessage *body)
+{
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    r.channel = message_text(FEED_CHANNEL);
+    record_set_body(&r.base, body);
+    assert_int_equal(feed_record(f, &r), VERDICT_OK);
+}
+
+static void follows(struct lifecycle_feed *f)
+{
+    Weir__FollowChange change = WEIR__FOLLOW_CHANGE__INIT;
+    Weir__FollowerChange follower = WEIR__FOLLOWER_CHANGE__INIT;
+    Weir__FollowsConfirm confirm = WEIR__FOLLOWS_CONFIRM__INIT;
+    Weir__FollowsErase erase = WEIR__FOLLOWS_ERASE__INIT;
+    change.channel = follower.user = message_text("mara");
+    change.follow = true;
+    change.account_ms = erase.account_ms = follower.earlier_ms = 1;
+    follower.since_ms = follower.version = confirm.version = 1000;
+    confirm.channels = &change.channel;
+    confirm.n_channels = 1;
+    feed_rules(f, VIEW_RULES_14);
+    feed_body(f, &change.base);
+    feed_body(f, &follower.base);
+    feed_body(f, &confirm.base);
+    feed_body(f, &erase.base);
+}
+
 static void broadcast(struct lifecycle_feed *f)
 {
     feed_rules(f, VIEW_RULES_7);
@@ -70,11 +98,13 @@ static void fold__repeats_a_record_that_ran_out_of_memory(void **state)
     uint8_t x[32], y[32];
     feed_open(&calm);
     broadcast(&calm);
+    follows(&calm);
     feed_hash(&calm, x);
     feed_close(&calm);
     feed_open(&short_of_memory);
     armed = true;
     broadcast(&short_of_memory);
+    follows(&short_of_memory);
     armed = false;
     feed_hash(&short_of_memory, y);
     feed_close(&short_of_memory);

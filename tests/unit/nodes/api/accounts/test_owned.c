@@ -59,7 +59,8 @@ static void every_row__is_exported_and_erased_or_says_why_not(void **state)
     (void)state;
     for (size_t i = 0; i < N_TABLES; i++) {
         for (const struct owned_kind *row = tables[i]; row->name != NULL; row++) {
-            bool is_exported = row->export != NULL || row->export_slice != NULL;
+            bool is_exported =
+                row->export != NULL || row->export_slice != NULL || row->fetch != NULL;
             bool is_erased = row->erase != NULL || row->personal != 0;
             if ((!is_exported || !is_erased) && row->exception == NULL) {
                 fail_msg("%s", row->name);

@@ -7,6 +7,7 @@
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/private.h"
+#include "views/follows/follows.h"
 #include "views/store.h"
 
 #define FANS      3
@@ -62,12 +63,19 @@ static void put_fan(const char *name)
     char key[PRIVATE_NAME_MAX + 1];
     uint8_t content[] = "only read for a delivery";
     Weir__FollowSet follow = WEIR__FOLLOW_SET__INIT;
+    Weir__FollowerChange follower = WEIR__FOLLOWER_CHANGE__INIT;
     Weir__PrivateDevice device = WEIR__PRIVATE_DEVICE__INIT;
     put_user(name);
     follow.user = message_text(name);
     follow.channel = live.name;
     follow.follow = true;
-    assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, name, &follow.base), VERDICT_OK);
+    follower.user = follow.user;
+    follower.since_ms = follower.version = 1;
+    if (follows_are_divided(nodes[0].views, name)) {
+        assert_int_equal(two_nodes_submit(VIEW_LIFECYCLE, live.name, &follower.base), VERDICT_OK);
+    } else {
+        assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, name, &follow.base), VERDICT_OK);
+    }
     (void)snprintf(key, sizeof(key), "%s.0123456789abcdef", name);
     device.content = (ProtobufCBinaryData){sizeof(content), content};
     assert_int_equal(two_nodes_submit(VIEW_PRIVATE, key, &device.base), VERDICT_OK);
@@ -233,6 +241,7 @@ static void followers__without_the_right_to_watch_are_not_notified(void **state)
 }
 
 static uint32_t unindexed = VIEW_RULES_8, indexed = VIEW_RULES_9, with_audiences = VIEW_RULES_10;
+static uint32_t divided = FOLLOWS_RULES;
 #define TEST(name, level) cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, &(level))
 
 int main(void)
@@ -240,6 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(followers__are_notified_by_one_of_two_nodes, unindexed),
         TEST(followers__are_notified_by_one_of_two_nodes, indexed),
+        TEST(followers__are_notified_by_one_of_two_nodes, divided),
         TEST(failing_service__delays_only_its_recipient, indexed),
         TEST(next_node__continues_with_those_who_were_not_notified, indexed),
         TEST(devices_of_others__are_not_visited, indexed),

@@ -1,17 +1,34 @@
-#include "views/accounts/limits.h"
+#include "views/limits/reservations.h"
 
+#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "views/accounts/priv.h"
 #include "views/text.h"
+#include "views/values.h"
 
 #define EXPIRED_PER_RECORD 2 /* more than one, so that they become fewer */
 #define END_KEY_PREFIX     (1 + 8)
 
-static void places_key(struct view_key *k, const Weir__Reservation *m)
+/* The reservations of one partition, at one time. */
+struct book {
+    struct fold_txn *txn;
+    char places_kind, ends_kind; /* of its keys */
+    int64_t now_ms;
+};
+
+static struct book book_of(struct fold_txn *txn, enum view_topic topic, int64_t now_ms)
 {
-    view_key_begin(k, 'l', m->subject);
+    if (topic == VIEW_ACCOUNTS) {
+        return (struct book){txn, 'l', 'e', now_ms};
+    }
+    assert(topic == VIEW_LIFECYCLE);
+    return (struct book){txn, 'L', 'E', now_ms};
+}
+
+static void places_key(struct view_key *k, const struct book *b, const Weir__Reservation *m)
+{
+    view_key_begin(k, b->places_kind, m->subject);
     view_key_text(k, m->kind);
 }
 
@@ -24,10 +41,10 @@ static int64_t last_end_ms(const Weir__Reservations *places)
     return last_ms;
 }
 
-static void end_key(struct view_key *k, const Weir__Reservation *m,
+static void end_key(struct view_key *k, const struct book *b, const Weir__Reservation *m,
                     const Weir__Reservations *places)
 {
-    view_key_init(k, 'e');
+    view_key_init(k, b->ends_kind);
     view_key_number(k, last_end_ms(places));
     view_key_text(k, m->subject);
     view_key_text(k, m->kind);
@@ -72,93 +89,97 @@ static bool is_valid(const Weir__Reservation *m)
            m->n_present <= RESERVATIONS_MAX;
 }
 
-static int places_get(struct fold_txn *txn, const Weir__Reservation *m,
+static int places_get(const struct book *b, const Weir__Reservation *m,
                       Weir__Reservations **ret_places)
 {
     struct view_key k;
-    places_key(&k, m);
-    int rc = value_get(txn, &k, &weir__reservations__descriptor, ret_places);
+    places_key(&k, b, m);
+    int rc = value_get(b->txn, &k, &weir__reservations__descriptor, ret_places);
     return rc == 0 && (*ret_places)->n_items != (*ret_places)->n_ends_ms ? WEIR_ECORRUPT : rc;
 }
 
 /* --- The fold --- */
 
 struct expiry {
-    struct account_fold *fold;
+    const struct book *book;
     unsigned left;
 };
 
 static int drop_expired(void *data, const struct stored_key *kv)
 {
     struct expiry *e = data;
-    if (e->left-- == 0 || (int64_t)load_be64(kv->key + 1) > e->fold->record->append_ms) {
+    if (e->left-- == 0 || (int64_t)load_be64(kv->key + 1) > e->book->now_ms) {
         return 1;
     }
     struct view_key places =
-        view_key_of('l', kv->key + END_KEY_PREFIX, kv->key_len - END_KEY_PREFIX);
-    int rc = fold_delete(e->fold->txn, places.data, places.len);
-    return rc == 0 ? fold_delete(e->fold->txn, kv->key, kv->key_len) : rc;
+        view_key_of(e->book->places_kind, kv->key + END_KEY_PREFIX, kv->key_len - END_KEY_PREFIX);
+    int rc = fold_delete(kv->txn, places.data, places.len);
+    return rc == 0 ? fold_delete(kv->txn, kv->key, kv->key_len) : rc;
 }
 
 /* Keeps the places that are still taken, and sets the record's own one. */
-static int store(struct account_fold *f, const Weir__Reservation *m, const Weir__Reservations *old)
+static int store(const struct book *b, const Weir__Reservation *m, const Weir__Reservations *old)
 {
     Weir__Reservations now = WEIR__RESERVATIONS__INIT;
     struct view_key k;
-    now.items = fold_alloc(f->txn, (old->n_items + 1) * sizeof(char *));
-    now.ends_ms = fold_alloc(f->txn, (old->n_items + 1) * sizeof(int64_t));
+    now.items = fold_alloc(b->txn, (old->n_items + 1) * sizeof(char *));
+    now.ends_ms = fold_alloc(b->txn, (old->n_items + 1) * sizeof(int64_t));
     if (now.items == NULL || now.ends_ms == NULL) {
         return WEIR_ENOMEM;
     }
     for (size_t i = 0; i < old->n_items; i++) {
-        if (old->ends_ms[i] > f->record->append_ms && strcmp(old->items[i], m->item) != 0) {
+        if (old->ends_ms[i] > b->now_ms && strcmp(old->items[i], m->item) != 0) {
             now.items[now.n_items++] = old->items[i];
             now.ends_ms[now.n_ends_ms++] = old->ends_ms[i];
         }
     }
     if (m->seconds > 0) {
         now.items[now.n_items++] = m->item;
-        now.ends_ms[now.n_ends_ms++] = f->record->append_ms + m->seconds * 1000ll;
+        now.ends_ms[now.n_ends_ms++] = b->now_ms + m->seconds * 1000ll;
     }
-    end_key(&k, m, old);
-    int rc = fold_delete(f->txn, k.data, k.len);
-    end_key(&k, m, &now);
-    rc = rc == 0 ? fold_put(f->txn, k.data, k.len, "", 0) : rc;
-    places_key(&k, m);
-    return rc == 0 ? value_put(f->txn, &k, &now.base) : rc;
+    end_key(&k, b, m, old);
+    int rc = fold_delete(b->txn, k.data, k.len);
+    end_key(&k, b, m, &now);
+    rc = rc == 0 ? fold_put(b->txn, k.data, k.len, "", 0) : rc;
+    places_key(&k, b, m);
+    return rc == 0 ? value_put(b->txn, &k, &now.base) : rc;
 }
 
-int account_fold_reservation(struct account_fold *f, const Weir__Reservation *m)
+int reservation_fold(struct fold_txn *txn, enum view_topic topic, const Weir__Reservation *m,
+                     int64_t now_ms, int64_t *ret_wait_ms)
 {
+    const struct book b = book_of(txn, topic, now_ms);
     Weir__Reservations *places = NULL;
     if (!is_valid(m)) {
-        return account_refuse(f, VERDICT_MALFORMED);
+        return VERDICT_MALFORMED;
     }
-    int rc = places_get(f->txn, m, &places);
+    int rc = places_get(&b, m, &places);
     if (rc != 0) {
         return rc;
     }
-    f->detail = wait_ms_of(m, places, f->record->append_ms);
-    if (f->detail != 0) {
-        return account_refuse(f, VERDICT_LIMIT);
+    *ret_wait_ms = wait_ms_of(m, places, now_ms);
+    if (*ret_wait_ms != 0) {
+        return VERDICT_LIMIT;
     }
-    rc = store(f, m, places);
-    if (rc == 0) {
-        rc =
-            fold_scan(f->txn, "e", 1, false, drop_expired, &(struct expiry){f, EXPIRED_PER_RECORD});
+    rc = store(&b, m, places);
+    if (rc != 0) {
+        return rc;
     }
+    struct expiry expiry = {&b, EXPIRED_PER_RECORD};
+    rc = fold_scan(txn, &b.ends_kind, 1, false, drop_expired, &expiry);
     return MIN(rc, 0);
 }
 
-int64_t accounts_reservation_wait_ms(struct views *views, const Weir__Reservation *m,
-                                     int64_t now_ms)
+int64_t reservation_wait_ms(struct views *views, enum view_topic topic, const Weir__Reservation *m,
+                            int64_t now_ms)
 {
     struct fold_txn *txn = NULL;
     Weir__Reservations *places = NULL;
-    if (!is_valid(m) || views_read_key(views, VIEW_ACCOUNTS, m->subject, &txn) != 0) {
+    if (!is_valid(m) || views_read_key(views, topic, m->subject, &txn) != 0) {
         return 0;
     }
-    int64_t wait_ms = places_get(txn, m, &places) == 0 ? wait_ms_of(m, places, now_ms) : 0;
+    const struct book b = book_of(txn, topic, now_ms);
+    int64_t wait_ms = places_get(&b, m, &places) == 0 ? wait_ms_of(m, places, now_ms) : 0;
     views_read_end(txn);
     return wait_ms;
 }

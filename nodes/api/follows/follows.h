@@ -1,0 +1,21 @@
+/* What other endpoints need of follows (views/follows/follows.h). Loop thread. */
+#ifndef NODES_API_FOLLOWS_FOLLOWS_H
+#define NODES_API_FOLLOWS_FOLLOWS_H
+
+#include "nodes/api/request.h"
+
+/* --- list.c --- */
+
+/* A step, for req->user. The next one finds {"follows": [{channel, since_ms}]} in req->remote. */
+void follows_fetch(struct api_request *req);
+extern const struct endpoint api_follows_list[];
+
+/* --- delivery.c --- */
+
+/* Submits a change that the user's side has decided to the channel's side. */
+void follows_deliver(struct api_request *req, const char *user, const char *channel,
+                     int64_t since_ms, int64_t version);
+/* A step, after req->user was deleted: ends the follows of that account on both sides. */
+void follows_erase(struct api_request *req);
+
+#endif

@@ -1,0 +1,70 @@
+/* Shared by the files of follows. Keys in `lifecycle`; names end with NUL:
+ *
+ *   of a user          of a channel
+ *   'f' user channel   'v' channel user       FollowState of a present follow
+ *   'a' user channel   'y' channel user       be64 version that ended it; counts without the above
+ *   'U' user           'F' channel            FollowTotals
+ *   'q' user channel                          FollowState that is undelivered
+ *                      'z' channel ms8 user   (empty) index of 'v' by time
+ *
+ * An ended follow leaves a key, so that a late record can't bring it back. On the user's side, only
+ * an import can be late, so only imported follows leave one. */
+#ifndef VIEWS_FOLLOWS_PRIV_H
+#define VIEWS_FOLLOWS_PRIV_H
+
+#include "proto/lifecycle.pb-c.h"
+#include "views/follows/follows.h"
+#include "views/lifecycle/priv.h"
+
+/* --- state.c: 0, or an error of the store --- */
+
+enum follow_key { FOLLOW_PRESENT, FOLLOW_ENDED, FOLLOW_TOTALS };
+/* With `other` NULL: the key of the totals, or the prefix of the owner's keys. */
+struct view_key follow_key_of(enum follow_side side, enum follow_key what, const char *owner,
+                              const char *other);
+/* The same for the user's undelivered changes. */
+struct view_key follow_undelivered_key(const char *user, const char *channel);
+struct view_key follow_times_prefix(const char *channel);
+/* Decodes a FollowState that a scan of such a prefix has found. */
+int follow_stored_take(const struct stored_key *kv, char ret_other[NAME_LEN_MAX + 1],
+                       Weir__FollowState **ret_state);
+
+/* True for the names of one record. */
+bool follows_names_valid(char *const *names, size_t n);
+
+/* One follow on one side. The caller sets the first four members. */
+struct follow {
+    struct fold_txn *txn;
+    enum follow_side side;
+    const char *owner, *other;
+    bool is_known;    /* this side has a state for it */
+    int64_t since_ms; /* 0: it is not present */
+    int64_t version;
+};
+int follow_load(struct follow *follow);
+int follow_store(struct follow *follow, int64_t since_ms, int64_t version);
+/* Does nothing if the follow is known, or `earlier_ms` is 0. */
+int follow_import(struct follow *follow, int64_t earlier_ms);
+
+int follow_totals_get(struct fold_txn *txn, enum follow_side side, const char *owner,
+                      Weir__FollowTotals **ret_totals);
+int follow_totals_put(struct fold_txn *txn, enum follow_side side, const char *owner,
+                      const Weir__FollowTotals *totals);
+/* The present follows, with those of `accounts` that are not imported yet. */
+uint64_t follow_totals_count(const Weir__FollowTotals *totals, uint64_t n_earlier);
+
+/* --- Folds: a verdict, or an error of the store --- */
+
+/* user.c. The event's detail is the resulting since_ms, also with VERDICT_DUPLICATE. A follow
+ * above ACCOUNT_FOLLOWS_MAX is accepted, with the detail 0. */
+int follows_fold_change(struct lifecycle_fold *f, const Weir__FollowChange *m);
+int follows_fold_confirm(struct lifecycle_fold *f, const Weir__FollowsConfirm *m);
+int follows_fold_erase(struct lifecycle_fold *f, const Weir__FollowsErase *m);
+/* Lets the user's side belong to this account. VERDICT_NOT_FOUND: it is deleted. */
+int follows_enter_account(struct lifecycle_fold *f, int64_t account_ms);
+/* channel.c */
+int follows_fold_follower(struct lifecycle_fold *f, const Weir__FollowerChange *m);
+/* import.c */
+int follows_fold_import(struct lifecycle_fold *f, const Weir__FollowsImport *m);
+
+#endif

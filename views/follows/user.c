@@ -1,0 +1,201 @@
+/* The fold of a user's side. It decides each change, and keeps it until it is delivered. */
+#include <sys/param.h>
+
+#include "views/follows/priv.h"
+#include "views/lifecycle/task.h"
+
+/* --- Deliveries --- */
+
+static int request_delivery(struct lifecycle_fold *f)
+{
+    Weir__Task *task = NULL;
+    int rc = task_get(f->txn, TASK_DELIVER_FOLLOWS, f->name, FOLLOWS_TASK_ID, &task);
+    if (rc == WEIR_ENOTFOUND) {
+        task->due_ms = f->record->append_ms + FOLLOWS_DELIVERY_MS;
+    } else if (rc == 0) {
+        task->again = task->epoch != 0; /* its holder may have looked already */
+    } else {
+        return rc;
+    }
+    return task_put(f->txn, TASK_DELIVER_FOLLOWS, task);
+}
+
+static int keep_undelivered(struct lifecycle_fold *f, const char *channel, int64_t since_ms)
+{
+    Weir__FollowState state = WEIR__FOLLOW_STATE__INIT;
+    const struct view_key k = follow_undelivered_key(f->name, channel);
+    state.since_ms = since_ms;
+    state.version = follows_version(f->record->offset);
+    return value_put(f->txn, &k, &state.base);
+}
+
+static int stop_at_first(void *data, const struct stored_key *kv)
+{
+    (void)data;
+    (void)kv;
+    return 1;
+}
+
+/* A task that has a holder is left to it. */
+static int cancel_needless_delivery(struct lifecycle_fold *f)
+{
+    Weir__Task *task = NULL;
+    const struct view_key all = follow_undelivered_key(f->name, NULL);
+    int rc = fold_scan(f->txn, all.data, all.len, false, stop_at_first, NULL);
+    if (rc != 0) {
+        return MIN(rc, 0);
+    }
+    rc = task_get(f->txn, TASK_DELIVER_FOLLOWS, f->name, FOLLOWS_TASK_ID, &task);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return task->epoch == 0 ? task_delete(f->txn, TASK_DELIVER_FOLLOWS, task) : 0;
+}
+
+static int confirm_one(struct lifecycle_fold *f, const char *channel, int64_t version)
+{
+    Weir__FollowState *state = NULL;
+    const struct view_key k = follow_undelivered_key(f->name, channel);
+    int rc = value_get(f->txn, &k, &weir__follow_state__descriptor, &state);
+    if (rc != 0 || state->version > version) {
+        return rc;
+    }
+    return fold_delete(f->txn, k.data, k.len);
+}
+
+int follows_fold_confirm(struct lifecycle_fold *f, const Weir__FollowsConfirm *m)
+{
+    if (!follows_names_valid(m->channels, m->n_channels)) {
+        return VERDICT_MALFORMED;
+    }
+    for (size_t i = 0; i < m->n_channels; i++) {
+        int rc = confirm_one(f, m->channels[i], m->version);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return cancel_needless_delivery(f);
+}
+
+/* --- Accounts --- */
+
+static int end_one(void *fold, const struct stored_key *kv)
+{
+    char channel[NAME_LEN_MAX + 1];
+    Weir__FollowState *state = NULL;
+    int rc = follow_stored_take(kv, channel, &state);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = keep_undelivered(fold, channel, 0);
+    return rc != 0 ? rc : fold_delete(kv->txn, kv->key, kv->key_len);
+}
+
+/* Ends all follows of the name, which then belongs to this account. */
+static int begin_anew(struct lifecycle_fold *f, const Weir__FollowTotals *old, int64_t account_ms,
+                      bool is_erased)
+{
+    Weir__FollowTotals totals = WEIR__FOLLOW_TOTALS__INIT;
+    totals.account_ms = account_ms;
+    totals.erased = is_erased;
+    int rc = follow_totals_put(f->txn, FOLLOWS_OF_USER, f->name, &totals);
+    if (rc != 0 || old->account_ms == 0) {
+        return rc;
+    }
+    struct view_key all = follow_key_of(FOLLOWS_OF_USER, FOLLOW_ENDED, f->name, NULL);
+    rc = value_delete_all(f->txn, &all);
+    if (rc != 0 || old->present == 0) {
+        return rc;
+    }
+    all = follow_key_of(FOLLOWS_OF_USER, FOLLOW_PRESENT, f->name, NULL);
+    rc = fold_scan(f->txn, all.data, all.len, false, end_one, f);
+    return rc != 0 ? rc : request_delivery(f);
+}
+
+static int check_account(struct lifecycle_fold *f, int64_t account_ms,
+                         Weir__FollowTotals **ret_totals)
+{
+    if (account_ms <= 0) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = follow_totals_get(f->txn, FOLLOWS_OF_USER, f->name, ret_totals);
+    if (rc != 0) {
+        return rc;
+    }
+    const Weir__FollowTotals *t = *ret_totals;
+    bool is_deleted = account_ms < t->account_ms || (account_ms == t->account_ms && t->erased);
+    return is_deleted ? VERDICT_NOT_FOUND : 0;
+}
+
+int follows_enter_account(struct lifecycle_fold *f, int64_t account_ms)
+{
+    Weir__FollowTotals *totals = NULL;
+    int rc = check_account(f, account_ms, &totals);
+    if (rc != 0 || totals->account_ms == account_ms) {
+        return rc;
+    }
+    return begin_anew(f, totals, account_ms, false);
+}
+
+int follows_fold_erase(struct lifecycle_fold *f, const Weir__FollowsErase *m)
+{
+    Weir__FollowTotals *totals = NULL;
+    int rc = check_account(f, m->account_ms, &totals);
+    return rc != 0 ? rc : begin_anew(f, totals, m->account_ms, true);
+}
+
+/* --- Changes --- */
+
+/* Sets the detail, and changes nothing. What an earlier account of the name has left does not
+ * count. */
+static int decide(struct lifecycle_fold *f, const Weir__FollowChange *m, struct follow *follow)
+{
+    static const Weir__FollowTotals none = WEIR__FOLLOW_TOTALS__INIT;
+    Weir__FollowTotals *totals = NULL;
+    int rc = check_account(f, m->account_ms, &totals);
+    if (rc != 0) {
+        return rc;
+    }
+    bool is_new = totals->account_ms != m->account_ms;
+    rc = is_new ? 0 : follow_load(follow);
+    if (rc != 0) {
+        return rc;
+    }
+    f->detail = follow->is_known ? follow->since_ms : m->earlier_ms;
+    if ((f->detail != 0) == (m->follow != 0)) {
+        return VERDICT_DUPLICATE;
+    }
+    uint64_t n = follow_totals_count(is_new ? &none : totals, m->earlier_count);
+    f->detail = m->follow && n < ACCOUNT_FOLLOWS_MAX ? MAX(f->record->append_ms, 1) : 0;
+    return 0;
+}
+
+static int apply(struct lifecycle_fold *f, const Weir__FollowChange *m, struct follow *follow)
+{
+    int rc = follows_enter_account(f, m->account_ms);
+    if (rc != 0 || (m->follow && f->detail == 0)) {
+        return rc;
+    }
+    rc = follow_import(follow, m->earlier_ms);
+    return rc != 0 ? rc : follow_store(follow, f->detail, follows_version(f->record->offset));
+}
+
+/* A follow above the limit is delivered as an ended one, because it may have been provisional. */
+int follows_fold_change(struct lifecycle_fold *f, const Weir__FollowChange *m)
+{
+    struct follow follow = {
+        .txn = f->txn, .side = FOLLOWS_OF_USER, .owner = f->name, .other = m->channel};
+    if (!name_valid(m->channel) || m->earlier_ms < 0) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = decide(f, m, &follow);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = apply(f, m, &follow);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = keep_undelivered(f, m->channel, f->detail);
+    return rc != 0 ? rc : request_delivery(f);
+}
