@@ -98,6 +98,19 @@ export function measureFoldShare(seconds) {
   });
 }
 
+/** Returns their tokens. */
+async function createFans(cluster, names) {
+  const create = async (name) => {
+    await cluster.create('/api/admin/users', { name });
+    return (await cluster.create(`/api/admin/users/${name}/tokens`, { scopes: ['account'] })).token;
+  };
+  const tokens = [];
+  for (let at = 0; at < names.length; at += AT_ONCE) {
+    tokens.push(...(await Promise.all(names.slice(at, at + AT_ONCE).map(create))));
+  }
+  return tokens;
+}
+
 /** Each room gets its fans in turn, from a random one on. So no follow is repeated. */
 function chooseFans(rooms) {
   const random = randomNumbers();
@@ -119,14 +132,11 @@ export function measureFollowShare(seconds) {
   return withRooms(seconds * FOLLOWS_PER_S, async (cluster, rooms) => {
     const nodes = allNodes(cluster);
     const names = randomNames(ROOMS + FANS).slice(ROOMS);
-    const fans = [];
-    for (let at = 0; at < FANS; at += AT_ONCE) {
-      fans.push(...(await Promise.all(names.slice(at, at + AT_ONCE).map((n) => cluster.user(n)))));
-    }
+    const tokens = await createFans(cluster, names);
     const follows = chooseFans(rooms).values();
     const followAt = async (node) => {
       for (const { room, fan } of follows) {
-        const request = { method: 'PUT', headers: { authorization: `Bearer ${fans[fan].token}` } };
+        const request = { method: 'PUT', headers: { authorization: `Bearer ${tokens[fan]}` } };
         const path = `/api/channels/${room}/follow`;
         await until('a follow', async () => (await node.fetch(path, request)).ok);
       }

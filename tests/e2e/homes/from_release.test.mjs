@@ -71,8 +71,11 @@ before(async () => {
   encoder.kill('SIGKILL');
   await finds(node, 'porcelain', 'broadcasts');
   last = await nonHomeOf(cluster, 'pottery');
-  tokens.pottery = channel.owner.token;
-  for (const name of FANS) tokens[name] = (await cluster.user(name)).token;
+  for (const name of FANS) await cluster.create('/api/admin/users', { name });
+  for (const name of ['pottery', ...FANS]) {
+    const path = `/api/admin/users/${name}/tokens`;
+    tokens[name] = (await cluster.create(path, { scopes: ['session'] })).token;
+  }
   for (const name of ['ann', 'bea', 'cleo']) await askAs(name, node, 'PUT', `${API}/follow`);
   earlierFollows = await followsOf('ann', node);
 });
