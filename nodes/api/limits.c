@@ -57,9 +57,13 @@ static const struct {
                                 "new webhooks, tests and repeats in ten minutes"},
 };
 
-/* Rates that only the homes of their subject count. */
+/* The rates of a user, which only the homes of their subject count. That can double one during a
+ * failure, so the guesses of a second factor are not among them. */
 static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
-    [LIMIT_FOLLOWS] = true,
+    [LIMIT_REPORTS] = true,  [LIMIT_CONFIRMATIONS] = true, [LIMIT_PURCHASES] = true,
+    [LIMIT_PICTURES] = true, [LIMIT_SHOWN_NAMES] = true,   [LIMIT_CHANNEL_CHANGES] = true,
+    [LIMIT_FOLLOWS] = true,  [LIMIT_RIGHTS] = true,        [LIMIT_NEW_REMINDERS] = true,
+    [LIMIT_EXPORTS] = true,  [LIMIT_PAID_LISTS] = true,    [LIMIT_WEBHOOK_REQUESTS] = true,
 };
 
 struct reservation {

@@ -13,6 +13,7 @@ weir_test(payments SOURCES payments/test_payments.c
 weir_two_nodes_test(api_request test_request.c)
 weir_two_nodes_test(bridge test_bridge.c -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
 weir_two_nodes_test(api_follows test_follows.c -Wl,--wrap=env_wall_ms)
+weir_two_nodes_test(api_limits test_limits.c -Wl,--wrap=views_submit)
 weir_test(owned SOURCES accounts/test_owned.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libprotobuf-c)
