@@ -49,10 +49,13 @@ async function setFollow(name, node, method, followers) {
   }
 }
 
+/** The released program has no list of followers. */
 async function expectFollowers(names) {
   for (const node of allNodes(cluster)) {
-    const { followers } = await askAs('pottery', node, 'GET', `${API}/followers`);
-    assert.deepEqual(followers.map(({ user }) => user).sort(), names, node.name);
+    if (node.program === weir) {
+      const { followers } = await askAs('pottery', node, 'GET', `${API}/followers`);
+      assert.deepEqual(followers.map(({ user }) => user).sort(), names, node.name);
+    }
     await until('their number', async () => (await node.json(API)).followers === names.length);
     assert.deepEqual(await followsOf('ann', node), earlierFollows);
   }

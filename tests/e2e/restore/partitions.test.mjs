@@ -49,6 +49,7 @@ async function fillRoom(room, next) {
   await asOwner(room, 'ban', { user: 'troll', reason: room });
   await asOwner(room, 'raid', { channel: next });
   await grant(room);
+  await until('the follow', async () => (await vera.api('PUT', `/api/channels/${room}/follow`)).ok);
 }
 
 async function ofChannel(name) {
@@ -60,13 +61,23 @@ async function ofChannel(name) {
     state: (await asOwner(name, 'state')).items,
     broadcasts: await get('/broadcasts'),
     clips: await get('/clips'),
+    followers: await get('/followers'),
     storage: await get('/storage'),
   };
+}
+
+async function followsOfVera() {
+  const headers = { authorization: `Bearer ${vera.token}` };
+  const ask = async () => (await site.nodes[0].fetch('/api/me/follows', { headers })).json();
+  const follows = await until('the follows', async () => (await ask()).follows);
+  assert.equal(follows.length, CHANNELS.length);
+  return follows;
 }
 
 async function everything() {
   const all = {
     subs: await site.admin('GET', '/api/admin/subs'),
+    follows: await followsOfVera(),
     balances: await site.admin('GET', '/api/admin/ledger/balances'),
     timeline: await site.admin('GET', `/api/channels/mara/broadcasts/${video.broadcast}/timeline`),
   };
@@ -91,6 +102,7 @@ before(async () => {
   for (const name of CHANNELS) {
     await until('the raid', () => count(name, 'raided'));
     await until('the notice', () => count(name, 'notice'));
+    await until('the follower', () => count(name, 'follow'));
   }
   await readUntil(() => consumeEvents(site, 'weir.chat'), { type: 'stream_end' });
   backup = await Backup.make(site, folder);
@@ -151,7 +163,7 @@ test('rooms resume, broadcasts go on, and no event or payment counts twice', asy
   await until('the third end', async () => (await count('mara', 'stream_end')) >= 3);
   assert.equal(await count('mara', 'stream_start'), 3);
   for (const room of CHANNELS) {
-    assert.deepEqual([await count(room, 'raided'), await count(room, 'notice')], [1, 1]);
+    for (const type of ['raided', 'notice', 'follow']) assert.equal(await count(room, type), 1);
   }
   assert.deepEqual(await site.admin('GET', '/api/admin/ledger/balances'), shown.balances);
   await site.cli('ledger', 'verify');
