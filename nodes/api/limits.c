@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/admission.h"
+#include "nodes/common/homes/forward.h"
+#include "nodes/homes/homes.h"
 #include "views/limits/reservations.h"
 
 #define HOUR_S    3600
@@ -120,11 +122,13 @@ static void submit_reservation(struct reservation *r)
     }
 }
 
+/* A verdict of homes that are down would be awaited for seconds. */
 static enum view_topic topic_of(const struct api_request *req, enum api_limit limit,
                                 const char *hash)
 {
     bool is_divided = divided[limit] &&
-                      views_support(req->views, VIEW_LIFECYCLE, hash, RESERVATION_DIVIDED_RULES);
+                      views_support(req->views, VIEW_LIFECYCLE, hash, RESERVATION_DIVIDED_RULES) &&
+                      home_is_running(req->node, homes_partition(req->node->homes, hash));
     return is_divided ? VIEW_LIFECYCLE : VIEW_ACCOUNTS;
 }
 
