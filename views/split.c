@@ -58,9 +58,9 @@ static const struct key_kind chat_kinds[] = {
 /* views/lifecycle/priv.h, views/recording/priv.h */
 static const struct key_kind lifecycle_kinds[] = {
     {"bcdehijklmnoprsu", NULL, TO_CHANNEL_IN_KEY, 1},
-    {"MS", NULL, TO_CHANNEL_IN_KEY, 1},       /* views/statistics/priv.h */
-    {"afqvyzFU", NULL, TO_CHANNEL_IN_KEY, 1}, /* views/follows/priv.h; a user counts as a channel */
-    {"L", NULL, TO_CHANNEL_IN_KEY, 1},        /* and so does the subject of a reservation */
+    {"MS", NULL, TO_CHANNEL_IN_KEY, 1},        /* views/statistics/priv.h */
+    {"afqvyzFGU", NULL, TO_CHANNEL_IN_KEY, 1}, /* views/follows/priv.h; a user is like a channel */
+    {"L", NULL, TO_CHANNEL_IN_KEY, 1},         /* and so does the subject of a reservation */
     {"E", NULL, TO_CHANNEL_IN_KEY, 1 + NUMBER_SIZE},
     {"g", NULL, TO_CHANNEL_IN_KEY, 2 + 2 * NUMBER_SIZE},
     {"w", NULL, TO_CHANNEL_OF_TASK, 2 + NUMBER_SIZE},

@@ -6,6 +6,7 @@
 #ifndef NODES_API_API_H
 #define NODES_API_API_H
 
+#include "nodes/api/memo.h"
 #include "nodes/common/endpoint.h"
 #include "nodes/common/seal.h"
 #include "proto/messages.h"
@@ -37,6 +38,8 @@ struct api {
     struct setup_announcer *setup_announcer;
     struct api_lists *lists;
     struct webhooks *webhooks;
+    struct memo follow_lists;     /* follows/list.c */
+    struct memo refusals;         /* limits.c */
     unsigned n_pictures;          /* being converted */
     int64_t reset_ms[API_RESETS]; /* accounts/password.c */
     uint64_t rules_wait_end_ns;   /* api_await_rules; 0: no request has waited */

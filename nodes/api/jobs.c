@@ -5,9 +5,10 @@
 
 #define AT_ONCE 2 /* of each kind */
 
-static const struct api_job *const all[] = {&job_delete_user,    &job_refund_trial,
-                                            &job_erase_channel,  &job_stop_plans_of_user,
-                                            &job_fetch_payments, &job_deliver_follows};
+static const struct api_job *const all[] = {
+    &job_delete_user,        &job_refund_trial,   &job_erase_channel,
+    &job_stop_plans_of_user, &job_fetch_payments, &job_deliver_follows,
+    &job_check_follower,     &job_sweep_follows,  &job_forget_follows};
 #define N_JOBS (sizeof(all) / sizeof(all[0]))
 
 const struct endpoint api_no_route = {.method = "", .path = "", .right = API_OPERATOR, .takes = ""};
@@ -108,7 +109,7 @@ static void on_record(void *data, const struct view_event *event)
         return; /* the queues load their tasks when the views are ready */
     }
     for (size_t i = 0; i < N_JOBS; i++) {
-        uint64_t id = all[i]->task_of_record != NULL ? all[i]->task_of_record(record) : 0;
+        uint64_t id = all[i]->task_of_event != NULL ? all[i]->task_of_event(event) : 0;
         if (id != 0) {
             (void)task_offer(jobs->queues[i].queue, record->channel, id);
         }

@@ -15,10 +15,11 @@ struct api_job {
     int (*offer)(struct api *api, struct task_queue *queue);
     bool (*is_needed)(struct api *api, const struct task *task);
     /* For a job that a fold requests: its id under the record's name, or 0. May be NULL. */
-    uint64_t (*task_of_record)(const Weir__LifecycleRecord *record);
+    uint64_t (*task_of_event)(const struct view_event *event);
 };
 extern const struct api_job job_delete_user, job_refund_trial, job_erase_channel,
-    job_stop_plans_of_user, job_fetch_payments, job_deliver_follows;
+    job_stop_plans_of_user, job_fetch_payments, job_deliver_follows, job_check_follower,
+    job_sweep_follows, job_forget_follows;
 
 int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err);
 void api_jobs_stop(struct api_jobs *jobs); /* may be NULL; the role frees it later */

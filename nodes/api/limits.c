@@ -12,6 +12,7 @@
 
 #define HOUR_S    3600
 #define VISIBLE_S 60 /* by then, every node that answers knows a new thing */
+#define KEY_SIZE  (2 * (RESERVATION_WORD_MAX + 1))
 
 static const struct {
     const char *kind;      /* stored */
@@ -42,6 +43,7 @@ static const struct {
     [LIMIT_CHANNEL_CHANGES] = {"channel_changes", 120, HOUR_S / 6, NULL,
                                "changes of channels in ten minutes"},
     [LIMIT_FOLLOWS] = {"follows", 240, HOUR_S / 6, NULL, "new follows in ten minutes"},
+    [LIMIT_UNFOLLOWS] = {"unfollows", 240, HOUR_S / 6, NULL, "unfollows in ten minutes"},
     [LIMIT_RIGHTS] = {"rights", 240, HOUR_S / 6, NULL, "new tokens and roles in ten minutes"},
     [LIMIT_WATCH_PASSWORDS] = {"watch_passwords", 250, HOUR_S / 6, NULL,
                                "passwords in ten minutes from one network address"},
@@ -62,10 +64,11 @@ static const struct {
 /* The rates of a user, which only the homes of their subject count. That can double one during a
  * failure, so the guesses of a second factor are not among them. */
 static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
-    [LIMIT_REPORTS] = true,  [LIMIT_CONFIRMATIONS] = true, [LIMIT_PURCHASES] = true,
-    [LIMIT_PICTURES] = true, [LIMIT_SHOWN_NAMES] = true,   [LIMIT_CHANNEL_CHANGES] = true,
-    [LIMIT_FOLLOWS] = true,  [LIMIT_RIGHTS] = true,        [LIMIT_NEW_REMINDERS] = true,
-    [LIMIT_EXPORTS] = true,  [LIMIT_PAID_LISTS] = true,    [LIMIT_WEBHOOK_REQUESTS] = true,
+    [LIMIT_REPORTS] = true,   [LIMIT_CONFIRMATIONS] = true, [LIMIT_PURCHASES] = true,
+    [LIMIT_PICTURES] = true,  [LIMIT_SHOWN_NAMES] = true,   [LIMIT_CHANNEL_CHANGES] = true,
+    [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,        [LIMIT_NEW_REMINDERS] = true,
+    [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,    [LIMIT_WEBHOOK_REQUESTS] = true,
+    [LIMIT_UNFOLLOWS] = true,
 };
 
 struct reservation {
@@ -91,6 +94,38 @@ static void refuse(struct api_request *req, enum api_limit limit, uint32_t max, 
     }
 }
 
+/* --- Most nodes lack the places of a divided rate, so they remember its refusals --- */
+
+static const char *refusal_key(const Weir__Reservation *m, char ret_key[KEY_SIZE])
+{
+    (void)snprintf(ret_key, KEY_SIZE, "%s %s", m->subject, m->kind);
+    return ret_key;
+}
+
+static uint64_t steady_ms(const struct api_request *req)
+{
+    return env_now_ns(req->node->env) / 1000000;
+}
+
+static void remember_refusal(struct api_request *req, const Weir__Reservation *m, int64_t wait_ms)
+{
+    char key[KEY_SIZE];
+    memo_put(&req->api->refusals, refusal_key(m, key), "", steady_ms(req), (uint64_t)wait_ms);
+}
+
+static int64_t known_wait_ms(const struct api_request *req, enum view_topic topic,
+                             const Weir__Reservation *m)
+{
+    char key[KEY_SIZE];
+    uint64_t wait_ms = 0;
+    if (memo_get(&req->api->refusals, refusal_key(m, key), steady_ms(req), &wait_ms) != NULL) {
+        return (int64_t)wait_ms;
+    }
+    return reservation_wait_ms(req->views, topic, m, api_now_ms(req));
+}
+
+/* --- Reserving --- */
+
 static void submit_reservation(struct reservation *r);
 
 /* If the subject's homes can't decide, `accounts` does. Their failure then stops no request. */
@@ -103,6 +138,9 @@ static void on_reserved(struct view_submit *submit, int status, enum verdict ver
         r->topic = VIEW_ACCOUNTS;
         submit_reservation(r);
         return;
+    }
+    if (status == 0 && verdict == VERDICT_LIMIT && divided[r->limit]) {
+        remember_refusal(req, &r->m, submit->detail);
     }
     if (status != 0 && req->tolerant) {
         req->over_limit = true;
@@ -147,7 +185,7 @@ static void reserve(struct api_request *req, enum api_limit limit, const char *s
         return;
     }
     enum view_topic topic = topic_of(req, limit, hash);
-    int64_t wait_ms = reservation_wait_ms(req->views, topic, &m, api_now_ms(req));
+    int64_t wait_ms = known_wait_ms(req, topic, &m);
     if (wait_ms > 0 && limits[limit].code == NULL) {
         refuse(req, limit, m.max, wait_ms);
         return;

@@ -171,17 +171,34 @@ static void on_caught_up(struct view_catch_up *catch_up, int status)
     api_resume(req);
 }
 
-void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
+static void on_tried(struct view_catch_up *catch_up, int status)
+{
+    (void)status;
+    api_resume(catch_up->data);
+}
+
+static void start_catch_up(struct api_request *req, enum view_topic topic, uint32_t partition,
+                           view_catch_up_cb cb)
 {
     struct view_catch_up *catch_up = api_alloc(req, sizeof(*catch_up));
     if (catch_up == NULL || !api_wait(req)) {
         return;
     }
     *catch_up = (struct view_catch_up){.data = req, .patience_ms = CATCH_UP_MS};
-    int rc = views_catch_up_partition(req->views, topic, partition, catch_up, on_caught_up);
+    int rc = views_catch_up_partition(req->views, topic, partition, catch_up, cb);
     if (rc != 0) {
-        on_caught_up(catch_up, rc);
+        cb(catch_up, rc);
     }
+}
+
+void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition)
+{
+    start_catch_up(req, topic, partition, on_caught_up);
+}
+
+void api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
+{
+    start_catch_up(req, topic, views_partition(req->views, topic, key), on_tried);
 }
 
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key)

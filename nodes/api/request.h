@@ -234,6 +234,8 @@ void api_submit_optional(struct api_request *req, const char *what, enum view_to
  * as far as this node serves it, or the partition of a home's request. */
 void api_catch_up(struct api_request *req, enum view_topic topic, const char *key);
 void api_catch_up_partition(struct api_request *req, enum view_topic topic, uint32_t partition);
+/* The same for a key. After a failure, the request goes on with what this node has. */
+void api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key);
 
 /* The personal data of req->user. The record belongs to the request; NULL: none, or it was
  * answered. */

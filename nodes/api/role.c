@@ -110,6 +110,8 @@ static void on_stopped(struct env_defer *defer)
     zones_free(api->zones);
     oidc_free(api->oidc);
     payments_free(api->payments);
+    memo_close(&api->follow_lists);
+    memo_close(&api->refusals);
     free(api->mailer);
     free(api->plan_stopper);
     free(api->reminders);

@@ -261,20 +261,24 @@ static void feed_follow(unsigned op, unsigned bits)
     Weir__FollowsConfirm confirm = WEIR__FOLLOWS_CONFIRM__INIT;
     Weir__FollowsErase erase = WEIR__FOLLOWS_ERASE__INIT;
     Weir__FollowsImport import = WEIR__FOLLOWS_IMPORT__INIT;
+    Weir__FollowCheck check = WEIR__FOLLOW_CHECK__INIT;
+    Weir__FollowsForget forget = WEIR__FOLLOWS_FORGET__INIT;
+    Weir__FollowsSweep sweep = WEIR__FOLLOWS_SWEEP__INIT;
     const ProtobufCMessage *const bodies[] = {&change.base, &follower.base, &confirm.base,
-                                              &erase.base, &import.base};
+                                              &erase.base,  &import.base,   &check.base,
+                                              &forget.base, &sweep.base};
     char name[] = {'n', (char)('a' + bits % 4), '\0'};
     int64_t offset = views_offset(views, VIEW_LIFECYCLE, 0);
-    change.channel = follower.user = name;
-    change.follow = import.of_channel = (bits & 4) != 0;
-    change.earlier_ms = follower.earlier_ms = bits & 8;
+    change.channel = follower.user = check.channel = sweep.owner = name;
+    change.follow = import.of_channel = forget.of_channel = (bits & 4) != 0;
+    change.earlier_ms = follower.earlier_ms = check.earlier_ms = sweep.era = bits & 8;
     change.account_ms = erase.account_ms = import.account_ms = offset / 16 + (bits >> 7);
     follower.since_ms = bits & 0x14;
     follower.version = confirm.version = follows_version(offset) - (bits >> 4);
-    confirm.channels = import.names = &change.channel;
+    confirm.channels = import.names = forget.names = &change.channel;
     import.since_ms = &change.earlier_ms;
-    confirm.n_channels = import.n_names = import.n_since_ms = 1;
-    record_set_body(&m.base, bodies[op % 5]);
+    confirm.n_channels = import.n_names = import.n_since_ms = forget.n_names = 1;
+    record_set_body(&m.base, bodies[op % 8]);
     feed_message(&m);
     for (enum follow_side side = FOLLOWS_OF_USER; side <= FOLLOWS_OF_CHANNEL; side++) {
         char after[NAME_LEN_MAX + 1] = "";

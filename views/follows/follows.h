@@ -12,6 +12,9 @@
  * If the user's homes don't answer, the request delivers the change that it expects, with a
  * provisional version. The task replaces that with their decision when they are back.
  *
+ * FollowCheck makes the user's side deliver a follow again, whatever its state. Tasks write it
+ * where the sides may differ: for a provisional version, and for all follows in a new era.
+ *
  * `accounts` has the earlier follows, and takes no new ones. nodes/api/follows/mover.h imports them
  * on both sides, and then drops them. Until then, an earlier follow counts on a side that has no
  * state of its own for it. Each change names the earlier follow, and imports it first.
@@ -21,13 +24,16 @@
 #ifndef VIEWS_FOLLOWS_FOLLOWS_H
 #define VIEWS_FOLLOWS_FOLLOWS_H
 
+#include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 
 #define FOLLOWS_RULES       VIEW_RULES_14
 #define FOLLOWS_TASK_ID     1
 #define FOLLOWS_DELIVERY_MS 5000
-#define FOLLOWS_RECORD_MAX  256 /* names in a FollowsImport or a FollowsConfirm */
+#define FOLLOWS_RECORD_MAX  256 /* names in one record */
 #define FOLLOWS_SLICE_MAX   128
+#define FOLLOWS_DAY_MS      INT64_C(86400000) /* an ended follow is kept for at least that long */
+#define FOLLOWS_ERA_OFFSETS (INT64_C(1) << 32)
 
 /* For the record of the user's side at this offset. Pure. */
 static inline int64_t follows_provisional_version(int64_t offset)
@@ -37,6 +43,16 @@ static inline int64_t follows_provisional_version(int64_t offset)
 static inline int64_t follows_version(int64_t offset)
 {
     return follows_provisional_version(offset) + 1;
+}
+
+static inline bool follows_is_provisional(int64_t version)
+{
+    return version > 0 && version % 2 == 0;
+}
+/* The number of a time's day, from 1 on. Pure. */
+static inline int64_t follows_day(int64_t ms)
+{
+    return ms > 0 ? ms / FOLLOWS_DAY_MS + 1 : 1;
 }
 
 /* True once `accounts` refuses this user's follows. */
@@ -64,5 +80,26 @@ int follows_newest(struct views *views, const char *channel, follows_cb cb, void
 typedef int (*follows_change_cb)(void *data, const char *channel, int64_t since_ms,
                                  int64_t version);
 int follows_undelivered(struct views *views, const char *user, follows_change_cb cb, void *data);
+/* The ended follows that this side still keeps, by name, behind `after`. The time is their end. */
+int follows_ended(struct views *views, enum follow_side side, const char *owner, const char *after,
+                  follows_cb cb, void *data);
+
+/* --- Sweeps of a partition (sweep.c) --- */
+
+/* A restore or a recovery skips offsets, and so begins a new era. The first one is 0. */
+int64_t follows_era(const struct views *views, uint32_t partition);
+
+struct follows_sweep {
+    int64_t era;
+    enum follow_side side;
+    struct follow_names after;
+    bool is_done;
+};
+/* The last FollowsSweep under this name; zeroes without one. */
+int follows_sweep_get(struct views *views, const char *name, struct follows_sweep *ret_sweep);
+/* The present follows behind the sweep's place, on its side. `account_ms` is 0 on a channel's. */
+typedef int (*follows_sweep_cb)(void *data, const struct follow_names *names, int64_t account_ms);
+int follows_sweep_next(struct views *views, uint32_t partition, const struct follows_sweep *sweep,
+                       follows_sweep_cb cb, void *data);
 
 #endif

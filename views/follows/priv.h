@@ -2,13 +2,15 @@
  *
  *   of a user          of a channel
  *   'f' user channel   'v' channel user       FollowState of a present follow
- *   'a' user channel   'y' channel user       be64 version that ended it; counts without the above
+ *   'a' user channel   'y' channel user       FollowState of an ended one; counts without the above
  *   'U' user           'F' channel            FollowTotals
  *   'q' user channel                          FollowState that is undelivered
  *                      'z' channel ms8 user   (empty) index of 'v' by time
  *
+ *   'G' name                                  FollowsSweep of the partition
+ *
  * An ended follow leaves a key, so that a late record can't bring it back. On the user's side, only
- * an import can be late, so only imported follows leave one. */
+ * an import can be late, so only imported follows leave one. TASK_FORGET_FOLLOWS deletes them. */
 #ifndef VIEWS_FOLLOWS_PRIV_H
 #define VIEWS_FOLLOWS_PRIV_H
 
@@ -32,11 +34,12 @@ int follow_stored_take(const struct stored_key *kv, char ret_other[NAME_LEN_MAX 
 /* True for the names of one record. */
 bool follows_names_valid(char *const *names, size_t n);
 
-/* One follow on one side. The caller sets the first four members. */
+/* One follow on one side. The caller sets the first five members. */
 struct follow {
     struct fold_txn *txn;
     enum follow_side side;
     const char *owner, *other;
+    int64_t now_ms;   /* only for a change */
     bool is_known;    /* this side has a state for it */
     int64_t since_ms; /* 0: it is not present */
     int64_t version;
@@ -59,6 +62,7 @@ uint64_t follow_totals_count(const Weir__FollowTotals *totals, uint64_t n_earlie
  * above ACCOUNT_FOLLOWS_MAX is accepted, with the detail 0. */
 int follows_fold_change(struct lifecycle_fold *f, const Weir__FollowChange *m);
 int follows_fold_confirm(struct lifecycle_fold *f, const Weir__FollowsConfirm *m);
+int follows_fold_check(struct lifecycle_fold *f, const Weir__FollowCheck *m);
 int follows_fold_erase(struct lifecycle_fold *f, const Weir__FollowsErase *m);
 /* Lets the user's side belong to this account. VERDICT_NOT_FOUND: it is deleted. */
 int follows_enter_account(struct lifecycle_fold *f, int64_t account_ms);
@@ -66,5 +70,11 @@ int follows_enter_account(struct lifecycle_fold *f, int64_t account_ms);
 int follows_fold_follower(struct lifecycle_fold *f, const Weir__FollowerChange *m);
 /* import.c */
 int follows_fold_import(struct lifecycle_fold *f, const Weir__FollowsImport *m);
+/* ended.c */
+int follows_fold_forget(struct lifecycle_fold *f, const Weir__FollowsForget *m);
+/* Keeps the key of an ended follow, until a task deletes it. */
+int follow_keep_ended(const struct follow *follow, int64_t version);
+/* sweep.c */
+int follows_fold_sweep(struct lifecycle_fold *f, const Weir__FollowsSweep *m);
 
 #endif

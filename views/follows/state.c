@@ -89,17 +89,17 @@ int follow_load(struct follow *follow)
     Weir__FollowState *state = NULL;
     struct view_key k = key_for(follow, FOLLOW_PRESENT);
     int rc = value_get(follow->txn, &k, &weir__follow_state__descriptor, &state);
+    if (rc == 0 && state->since_ms == 0) {
+        k = key_for(follow, FOLLOW_ENDED);
+        rc = value_get(follow->txn, &k, &weir__follow_state__descriptor, &state);
+    }
     if (rc != 0) {
         return rc;
     }
+    follow->is_known = state->since_ms != 0 || state->ended_ms != 0;
     follow->since_ms = state->since_ms;
-    follow->version = state->version;
-    if (state->since_ms == 0) {
-        k = key_for(follow, FOLLOW_ENDED);
-        rc = value_get_number(follow->txn, &k, &follow->version);
-    }
-    follow->is_known = follow->version >= 0;
-    return rc;
+    follow->version = follow->is_known ? state->version : -1;
+    return 0;
 }
 
 static struct view_key time_key(const struct follow *follow, int64_t since_ms)
@@ -126,7 +126,7 @@ static int index_by_time(const struct follow *follow, int64_t since_ms)
 
 static int put_state(const struct follow *follow, int64_t since_ms, int64_t version)
 {
-    struct view_key k = key_for(follow, FOLLOW_PRESENT);
+    const struct view_key k = key_for(follow, FOLLOW_PRESENT);
     if (since_ms != 0) {
         Weir__FollowState state = WEIR__FOLLOW_STATE__INIT;
         state.since_ms = since_ms;
@@ -137,8 +137,7 @@ static int put_state(const struct follow *follow, int64_t since_ms, int64_t vers
     if (rc != 0 || (follow->side == FOLLOWS_OF_USER && follow->version != 0)) {
         return rc;
     }
-    k = key_for(follow, FOLLOW_ENDED);
-    return value_put_number(follow->txn, &k, version);
+    return follow_keep_ended(follow, version);
 }
 
 /* Version 0 is an import. */

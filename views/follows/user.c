@@ -146,6 +146,15 @@ int follows_fold_erase(struct lifecycle_fold *f, const Weir__FollowsErase *m)
 
 /* --- Changes --- */
 
+static struct follow follow_of(const struct lifecycle_fold *f, const char *channel)
+{
+    return (struct follow){.txn = f->txn,
+                           .side = FOLLOWS_OF_USER,
+                           .owner = f->name,
+                           .other = channel,
+                           .now_ms = f->record->append_ms};
+}
+
 /* Sets the detail, and changes nothing. What an earlier account of the name has left does not
  * count. */
 static int decide(struct lifecycle_fold *f, const Weir__FollowChange *m, struct follow *follow)
@@ -183,8 +192,7 @@ static int apply(struct lifecycle_fold *f, const Weir__FollowChange *m, struct f
 /* A follow above the limit is delivered as an ended one, because it may have been provisional. */
 int follows_fold_change(struct lifecycle_fold *f, const Weir__FollowChange *m)
 {
-    struct follow follow = {
-        .txn = f->txn, .side = FOLLOWS_OF_USER, .owner = f->name, .other = m->channel};
+    struct follow follow = follow_of(f, m->channel);
     if (!name_valid(m->channel) || m->earlier_ms < 0) {
         return VERDICT_MALFORMED;
     }
@@ -197,5 +205,26 @@ int follows_fold_change(struct lifecycle_fold *f, const Weir__FollowChange *m)
         return rc;
     }
     rc = keep_undelivered(f, m->channel, f->detail);
+    return rc != 0 ? rc : request_delivery(f);
+}
+
+/* The writer may not have seen a deletion yet, and then names an earlier follow that is gone. */
+int follows_fold_check(struct lifecycle_fold *f, const Weir__FollowCheck *m)
+{
+    struct follow follow = follow_of(f, m->channel);
+    Weir__FollowTotals *totals = NULL;
+    if (!name_valid(m->channel) || m->earlier_ms < 0) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = follow_totals_get(f->txn, FOLLOWS_OF_USER, f->name, &totals);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = follow_load(&follow);
+    if (rc != 0) {
+        return rc;
+    }
+    bool is_earlier = !follow.is_known && !totals->erased;
+    rc = keep_undelivered(f, m->channel, is_earlier ? m->earlier_ms : follow.since_ms);
     return rc != 0 ? rc : request_delivery(f);
 }

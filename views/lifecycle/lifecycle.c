@@ -628,6 +628,9 @@ RECORD_ROW(follows_fold_confirm)
 RECORD_ROW(follows_fold_erase)
 RECORD_ROW(follows_fold_import)
 RECORD_ROW(fold_reservation)
+RECORD_ROW(follows_fold_check)
+RECORD_ROW(follows_fold_forget)
+RECORD_ROW(follows_fold_sweep)
 
 static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM, VIEW_RULES_1, fold_claim_row},
@@ -654,6 +657,9 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_ERASE, VIEW_RULES_14, follows_fold_erase_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_IMPORT, VIEW_RULES_14, follows_fold_import_row},
     {WEIR__LIFECYCLE_RECORD__BODY_RESERVATION, VIEW_RULES_14, fold_reservation_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHECK, VIEW_RULES_14, follows_fold_check_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_FORGET, VIEW_RULES_14, follows_fold_forget_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_SWEEP, VIEW_RULES_14, follows_fold_sweep_row},
 };
 
 static int tell_room(struct lifecycle_fold *f, const char *kind, uint64_t broadcast)
@@ -686,7 +692,7 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
     f->name = f->outcome->channel = m->channel;
     f->channel = lifecycle_find(f->state, f->record->partition, m->channel);
     f->outcome->is_of_people = type->body >= WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE &&
-                               type->body <= WEIR__LIFECYCLE_RECORD__BODY_RESERVATION;
+                               type->body <= WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_SWEEP;
     if (type->body >= WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE) {
         return fold_for_any_broadcast(f);
     }

@@ -42,6 +42,9 @@ enum task_kind {
     /* From rules level 14 on. */
     TASK_DELIVER_FOLLOWS, /* channel: the user; id: FOLLOWS_TASK_ID */
     TASK_MOVE_FOLLOWS,    /* channel "follows" */
+    TASK_CHECK_FOLLOWER,  /* id: the offset of a provisional change; subject: its user */
+    TASK_SWEEP_FOLLOWS,   /* channel: a name in the partition; id: FOLLOWS_TASK_ID */
+    TASK_FORGET_FOLLOWS,  /* channel: a user or a channel; id: follows_day of their end */
     TASK_KINDS
 };
 enum task_step {

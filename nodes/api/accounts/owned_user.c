@@ -248,7 +248,8 @@ const struct owned_kind owned_by_user[] = {
      .exception = "they were paid during the deletion"},
     {"follows",
      "accounts/follow_set accounts/follows_drop lifecycle/follow_change lifecycle/follower_change "
-     "lifecycle/follows_confirm lifecycle/follows_erase lifecycle/follows_import",
+     "lifecycle/follows_confirm lifecycle/follows_erase lifecycle/follows_import "
+     "lifecycle/follow_check lifecycle/follows_forget lifecycle/follows_sweep",
      .fetch = follows_fetch, .erase = follows_erase},
     {0},
 };

@@ -81,9 +81,11 @@ static void deliver_all(struct api_request *req)
     }
 }
 
-static uint64_t task_of_record(const Weir__LifecycleRecord *record)
+static uint64_t task_of_event(const struct view_event *event)
 {
+    const Weir__LifecycleRecord *record = event->record;
     bool may_request = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE ||
+                       record->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHECK ||
                        record->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_ERASE ||
                        (record->body_case == WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_IMPORT &&
                         !record->follows_import->of_channel);
@@ -91,7 +93,7 @@ static uint64_t task_of_record(const Weir__LifecycleRecord *record)
 }
 
 const struct api_job job_deliver_follows = {
-    .kind = TASK_DELIVER_FOLLOWS, .run = deliver_all, .task_of_record = task_of_record};
+    .kind = TASK_DELIVER_FOLLOWS, .run = deliver_all, .task_of_event = task_of_event};
 
 /* --- Deleted accounts --- */
 

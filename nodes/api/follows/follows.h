@@ -8,6 +8,8 @@
 
 /* A step, for req->user. The next one finds {"follows": [{channel, since_ms}]} in req->remote. */
 void follows_fetch(struct api_request *req);
+/* The same for a poll: a list that another node has sent in the last minute will do. */
+void follows_fetch_recent(struct api_request *req);
 extern const struct endpoint api_follows_list[];
 
 /* --- delivery.c --- */

@@ -1,7 +1,14 @@
 /* The channels that a user follows. The homes of the user's name have them. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/homes.h"
 #include "views/follows/follows.h"
+
+#define RECENT_MS 60000
+#define KEY_SIZE  (NAME_LEN_MAX + sizeof(" -9223372036854775808"))
 
 static int add_follow(void *list, const char *channel, int64_t since_ms)
 {
@@ -20,34 +27,69 @@ static void read_list(struct api_request *req)
     }
 }
 
-/* Another home may have decided the user's last change. */
-static void read_current_list(struct api_request *req)
-{
-    API_STEPS(req, read_list);
-    api_catch_up(req, VIEW_LIFECYCLE, req->user.name);
-}
-
 static void prepare_list(struct api_request *req)
 {
     api_prepare(req, 200, json_incref(req->remote));
 }
 
+/* Another home may have decided the user's last change. */
 static void list_at_home(struct api_request *req)
 {
-    API_STEPS(req, read_current_list, prepare_list);
+    API_STEPS(req, read_list, prepare_list);
+    api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
 }
 
 const struct api_home_step home_follows = {.name = "follows", .run = list_at_home};
 
+/* The next account of the name has another key. */
+static const char *key_of(const struct api_request *req, char ret_key[KEY_SIZE])
+{
+    (void)snprintf(ret_key, KEY_SIZE, "%s %" PRId64, req->user.name, req->user.created_ms);
+    return ret_key;
+}
+
+static uint64_t steady_ms(const struct api_request *req)
+{
+    return env_now_ns(req->node->env) / 1000000;
+}
+
+static void remember_list(struct api_request *req)
+{
+    char key[KEY_SIZE];
+    char *text = json_dumps(req->remote, JSON_COMPACT);
+    if (api_check(req, text != NULL ? 0 : WEIR_ENOMEM, "follows")) {
+        memo_put(&req->api->follow_lists, key_of(req, key), text, steady_ms(req), RECENT_MS);
+    }
+    free(text);
+}
+
+/* Such a node has folded each change that it has answered, also one that it has forwarded. */
+static bool has_list(const struct api_request *req)
+{
+    return !follows_are_divided(req->views, req->user.name) ||
+           node_serves_channel(req->node, req->user.name);
+}
+
 void follows_fetch(struct api_request *req)
 {
-    if (!follows_are_divided(req->views, req->user.name)) {
+    if (has_list(req)) {
         read_list(req);
-    } else if (node_serves_channel(req->node, req->user.name)) {
-        read_current_list(req);
-    } else {
-        api_ask_home(req, &home_follows, req->user.name);
+        return;
     }
+    API_STEPS(req, remember_list);
+    api_ask_home(req, &home_follows, req->user.name);
+}
+
+void follows_fetch_recent(struct api_request *req)
+{
+    char key[KEY_SIZE];
+    const char *text = memo_get(&req->api->follow_lists, key_of(req, key), steady_ms(req), NULL);
+    if (text == NULL || has_list(req)) {
+        follows_fetch(req);
+        return;
+    }
+    req->remote = api_own_json(req, json_loads(text, 0, NULL));
+    (void)api_check(req, req->remote != NULL ? 0 : WEIR_ENOMEM, "follows");
 }
 
 static void reply_list(struct api_request *req)

@@ -162,6 +162,13 @@ static json_t *news_json(struct api *api, const struct live_channel *live)
                      "started_ms", (json_int_t)live->started_ms);
 }
 
+/* A page asks so when it loads, and after its user's follows have changed. */
+static bool wants_follows(struct api_request *req)
+{
+    const char *follows = api_query(req, "follows");
+    return follows != NULL && strcmp(follows, "1") == 0;
+}
+
 /* One walk over the user's follows; live channels are in memory. */
 static void reply_news(struct api_request *req)
 {
@@ -170,10 +177,9 @@ static void reply_news(struct api_request *req)
     if (n == NULL) {
         return;
     }
-    const char *follows = api_query(req, "follows");
     json_t *list = json_array();
     n->node = req->node;
-    n->follows = follows != NULL && strcmp(follows, "1") == 0 ? json_array() : NULL;
+    n->follows = wants_follows(req) ? json_array() : NULL;
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < json_array_size(followed); i++) {
         const json_t *channel = json_object_get(json_array_get(followed, i), "channel");
@@ -192,7 +198,7 @@ static void get_news(struct api_request *req)
         return;
     }
     if (api_find_self(req)) {
-        API_STEPS(req, follows_fetch, reply_news);
+        API_STEPS(req, wants_follows(req) ? follows_fetch : follows_fetch_recent, reply_news);
     }
 }
 

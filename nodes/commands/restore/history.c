@@ -14,11 +14,19 @@
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/follows/follows.h"
 #include "views/lifecycle/task.h"
 #include "views/record.h"
 #include "views/rules.h"
 
 #define STOP 1 /* ends a walk over the backup */
+
+_Static_assert(FOUNDING_OFFSET_GAP >= FOLLOWS_ERA_OFFSETS, "the gap must begin an era of follows");
+
+struct judgement {
+    int action;
+    struct bytes rewritten;
+};
 
 /* A walk over the records of the backup. */
 struct pass {
@@ -28,7 +36,7 @@ struct pass {
     /* While the original view folds `records` */
     const struct batch_record *records;
     unsigned at;
-    uint8_t *actions;
+    struct judgement *judgements;
     int failure;
 };
 
@@ -162,11 +170,12 @@ static void on_event(void *data, const struct view_event *event)
     while (p->records[p->at].offset.v < event->offset) {
         p->at++;
     }
+    later.rewritten = &p->judgements[p->at].rewritten;
     int action = counts && p->failure == 0 ? restore_judge(&later) : RESTORE_UNDO;
     if (action < 0) {
         p->failure = fail(p, action, event->offset);
     } else {
-        p->actions[p->at] = (uint8_t)action;
+        p->judgements[p->at].action = action;
     }
 }
 
@@ -183,18 +192,24 @@ static bool raises_rules(struct history *h, const struct batch_record *record)
     return raises;
 }
 
-static void spool_record(struct history *h, const struct batch_record *record, int action)
+static void spool_record(struct history *h, const struct batch_record *record,
+                         const struct judgement *j)
 {
     struct restore_totals *totals = &h->restore->totals;
     if (rules_is_record(record)) {
         if (raises_rules(h, record)) {
             history_spool(&h->kept, record);
         }
-    } else if (action == RESTORE_UNDO) {
+    } else if (j->action == RESTORE_UNDO) {
         totals->undone++;
     } else {
+        struct batch_record kept = *record;
+        if (j->rewritten.len > 0) {
+            kept.value = j->rewritten.data;
+            kept.value_len = (int32_t)j->rewritten.len;
+        }
         totals->kept++;
-        history_spool(action == RESTORE_KEEP ? &h->kept : &h->kept_last, record);
+        history_spool(j->action == RESTORE_KEEP ? &h->kept : &h->kept_last, &kept);
     }
 }
 
@@ -204,17 +219,23 @@ static int judge_later(void *data, const struct batch_record *records, unsigned 
     struct history *h = p->h;
     p->records = records;
     p->at = 0;
-    p->actions = calloc(n, sizeof(*p->actions));
-    if (p->actions == NULL) {
+    p->judgements = calloc(n, sizeof(*p->judgements));
+    if (p->judgements == NULL) {
         return fail(p, WEIR_ENOMEM, records[0].offset.v);
+    }
+    for (unsigned i = 0; i < n; i++) {
+        bytes_init(&p->judgements[i].rewritten, RECORD_BYTES_MAX);
     }
     restore_progress(h->restore, h->source);
     int rc = views_feed(h->restore->original, h->topic, h->source->partition, records, n, p->err);
     rc = rc == 0 ? p->failure : rc;
     for (unsigned i = 0; rc == 0 && i < n; i++) {
-        spool_record(h, &records[i], p->actions[i]);
+        spool_record(h, &records[i], &p->judgements[i]);
     }
-    free(p->actions);
+    for (unsigned i = 0; i < n; i++) {
+        bytes_close(&p->judgements[i].rewritten);
+    }
+    free(p->judgements);
     if (rc == 0 && (bytes_error(&h->kept) != 0 || bytes_error(&h->kept_last) != 0)) {
         return fail(p, WEIR_ENOMEM, records[0].offset.v);
     }

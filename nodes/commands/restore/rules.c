@@ -255,6 +255,20 @@ static int clip_delete(const struct later_record *l)
     return rc == 0 ? RESTORE_UNDO : rc;
 }
 
+/* After the move, an unfollow names no earlier follow. The restore brings back those of T, and the
+ * record must end that one. */
+static int keep_unfollow(const struct later_record *l)
+{
+    Weir__FollowChange m = *(const Weir__FollowChange *)l->body;
+    char key[RECORD_KEY_MAX];
+    int rc = accounts_follow(l->then, channel_of(l), m.channel, &m.earlier_ms);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? RESTORE_KEEP : rc;
+    }
+    record_pack(VIEW_LIFECYCLE, channel_of(l), &m.base, l->rewritten, key);
+    return bytes_error(l->rewritten) != 0 ? bytes_error(l->rewritten) : RESTORE_KEEP;
+}
+
 /* The name may have got another account after T. */
 static int follow_change(const struct later_record *l)
 {
@@ -265,7 +279,8 @@ static int follow_change(const struct later_record *l)
     if (rc == 0) {
         rc = follows_since(l->then, FOLLOWS_OF_USER, user.name, m->channel, &since_ms);
     }
-    return keep_if_found(rc, user.created_ms == m->account_ms);
+    int action = keep_if_found(rc, user.created_ms == m->account_ms);
+    return action == RESTORE_KEEP && !m->follow ? keep_unfollow(l) : action;
 }
 
 static int follows_erase(const struct later_record *l)
@@ -293,6 +308,9 @@ static int task_step(const struct later_record *l)
     case TASK_FETCH_PAYMENTS:
     case TASK_DELIVER_FOLLOWS:
     case TASK_MOVE_FOLLOWS:
+    case TASK_CHECK_FOLLOWER:
+    case TASK_SWEEP_FOLLOWS:
+    case TASK_FORGET_FOLLOWS:
         return RESTORE_UNDO;
     default:
         return keep_if(!is_undeleted_user(l, channel_of(l)) &&
@@ -537,6 +555,9 @@ static const struct {
     {VIEW_LIFECYCLE, "follows_confirm", undo},
     {VIEW_LIFECYCLE, "follows_erase", follows_erase},
     {VIEW_LIFECYCLE, "follows_import", undo},
+    {VIEW_LIFECYCLE, "follow_check", undo},
+    {VIEW_LIFECYCLE, "follows_forget", undo}, /* its task runs again */
+    {VIEW_LIFECYCLE, "follows_sweep", undo},
     {VIEW_LIFECYCLE, "reservation", reservation},
 
     {VIEW_CHAT, "message", undo},

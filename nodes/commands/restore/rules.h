@@ -6,6 +6,7 @@
 #ifndef NODES_COMMANDS_RESTORE_RULES_H
 #define NODES_COMMANDS_RESTORE_RULES_H
 
+#include "base/bytes.h"
 #include "nodes/commands/restore/names.h"
 #include "views/views.h"
 
@@ -36,7 +37,8 @@ struct later_record {
     struct restore_facts *facts;
     struct views *then; /* has the record's partition as it was at T */
     const struct view_event *event;
-    const void *body; /* the message in the record's oneof; restore_judge sets it */
+    const void *body;        /* the message in the record's oneof; restore_judge sets it */
+    struct bytes *rewritten; /* empty; a rule may pack a value that replaces the kept record's */
 };
 
 /* Returns an action, or an error. */

@@ -100,6 +100,9 @@ static const struct event_type types[] = {
     {BODY(FOLLOWS_CONFIRM), .gives = EVENT_NONE},
     {BODY(FOLLOWS_ERASE), .gives = EVENT_NONE},
     {BODY(FOLLOWS_IMPORT), .gives = EVENT_NONE},
+    {BODY(FOLLOW_CHECK), .gives = EVENT_NONE},
+    {BODY(FOLLOWS_FORGET), .gives = EVENT_NONE},
+    {BODY(FOLLOWS_SWEEP), .gives = EVENT_NONE},
     {BODY(RESERVATION), .gives = EVENT_NONE},
 };
 

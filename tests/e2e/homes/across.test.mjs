@@ -248,7 +248,10 @@ test('without the homes of a partition, the rest works, and nothing is lost', as
   for (const home of lost.homes) home.start();
   for (const home of lost.homes) await until(`${home.name} ready`, () => home.get('/readyz'));
   await homesSettled(cluster);
-  const { follows } = await until('the follows', () => lost.must('GET', '/api/me/follows'));
+  const follows = await until('the follows', async () => {
+    const answer = await lost.must('GET', '/api/me/follows');
+    return answer.follows.length > 0 && answer.follows;
+  });
   assert.deepEqual(channelsOf(follows), [kept.name]);
   await stripe.deliver(cluster.nodes);
   assert.equal(await received(), 4 * 500 + 700 - 300 + 1100);

@@ -1,6 +1,7 @@
 // A divided cluster of the released program is upgraded node by node.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { Chat, nonce } from '../lib/chat.mjs';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { allLogs, allNodes, homesSettled, nonHomeOf } from '../lib/homes.mjs';
@@ -41,11 +42,13 @@ function askAs(name, node, method, path) {
 
 const followsOf = async (name, node) => (await askAs(name, node, 'GET', '/api/me/follows')).follows;
 
-/** Every node shows the change to its user at once. */
+/** Every node shows the change to its user, once it has folded it. */
 async function setFollow(name, node, method, followers) {
   assert.equal((await askAs(name, node, method, `${API}/follow`)).followers, followers);
+  const expected = method === 'PUT' ? 1 : 0;
   for (const other of allNodes(cluster)) {
-    assert.equal((await followsOf(name, other)).length, method === 'PUT' ? 1 : 0, other.name);
+    const shows = async () => (await followsOf(name, other)).length === expected;
+    await until(`the follows of ${name} at ${other.name}`, shows);
   }
 }
 
@@ -53,8 +56,10 @@ async function setFollow(name, node, method, followers) {
 async function expectFollowers(names) {
   for (const node of allNodes(cluster)) {
     if (node.program === weir) {
-      const { followers } = await askAs('pottery', node, 'GET', `${API}/followers`);
-      assert.deepEqual(followers.map(({ user }) => user).sort(), names, node.name);
+      await until(`the followers ${names} at ${node.name}`, async () => {
+        const { followers } = await askAs('pottery', node, 'GET', `${API}/followers`);
+        return isDeepStrictEqual(followers.map(({ user }) => user).sort(), names);
+      });
     }
     await until('their number', async () => (await node.json(API)).followers === names.length);
     assert.deepEqual(await followsOf('ann', node), earlierFollows);

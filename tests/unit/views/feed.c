@@ -42,10 +42,8 @@ static void feed_event(void *data, const struct view_event *event)
 
 static void feed_start(struct feed *f)
 {
-    static const uint32_t partitions[VIEW_TOPICS] = {
-        [VIEW_ACCOUNTS] = 1, [VIEW_CHAT] = 1, [VIEW_LEDGER] = 1};
     struct error err;
-    int rc = views_open_detached(NULL, f->dir, partitions, &f->views, &err);
+    int rc = views_open_detached(NULL, f->dir, f->partitions, &f->views, &err);
     if (rc != 0) {
         fail_msg("%s", err.text);
     }
@@ -59,7 +57,15 @@ static void feed_start(struct feed *f)
 
 void feed_open(struct feed *f)
 {
+    static const uint32_t partitions[VIEW_TOPICS] = {
+        [VIEW_ACCOUNTS] = 1, [VIEW_CHAT] = 1, [VIEW_LEDGER] = 1};
+    feed_open_topics(f, partitions);
+}
+
+void feed_open_topics(struct feed *f, const uint32_t partitions[VIEW_TOPICS])
+{
     memset(f, 0, sizeof(*f));
+    memcpy(f->partitions, partitions, sizeof(f->partitions));
     f->now_ms = 1700000000000;
     make_folder(f->dir);
     feed_start(f);

@@ -27,10 +27,12 @@ struct feed {
     void *data;
     int64_t next[VIEW_TOPICS];
     int64_t now_ms;
+    uint32_t partitions[VIEW_TOPICS];
 };
 
 /* One partition of each topic but lifecycle. */
 void feed_open(struct feed *f);
+void feed_open_topics(struct feed *f, const uint32_t partitions[VIEW_TOPICS]);
 void feed_close(struct feed *f); /* and removes the folder */
 /* Closes and opens again, like a process that ended cleanly. */
 void feed_reopen(struct feed *f);

@@ -12,8 +12,12 @@ weir_test(payments SOURCES payments/test_payments.c
   PKGS jansson libsodium)
 weir_two_nodes_test(api_request test_request.c)
 weir_two_nodes_test(bridge test_bridge.c -Wl,--wrap=outbox_from,--wrap=ledger_entry_from)
-weir_two_nodes_test(api_follows test_follows.c -Wl,--wrap=env_wall_ms)
-weir_two_nodes_test(api_limits test_limits.c -Wl,--wrap=views_submit)
+weir_two_nodes_test(api_follows test_follows.c -Wl,--wrap=env_wall_ms,--wrap=follows_era)
+weir_two_nodes_test(api_follow_lists test_follow_lists.c
+  -Wl,--wrap=node_serves_channel,--wrap=api_ask_home)
+weir_two_nodes_test(api_limits test_limits.c -Wl,--wrap=views_submit,--wrap=reservation_wait_ms)
+weir_test(api_memo SOURCES test_memo.c ${CMAKE_SOURCE_DIR}/nodes/api/memo.c DEPS base)
+target_include_directories(test_api_memo PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_api)
 weir_test(owned SOURCES accounts/test_owned.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libprotobuf-c)

@@ -1,4 +1,4 @@
-/* The tasks of follows: the move out of `accounts`, and deliveries that a request has left. */
+/* The tasks of follows: the move out of `accounts`, deliveries, checks and forgetting. */
 #include "../two_nodes.h"
 #include "nodes/api/follows/mover.h"
 #include "nodes/api/homes.h"
@@ -12,7 +12,15 @@
 
 static struct node *const node = &nodes[0];
 static struct api api;
-static int64_t ahead_ms;
+static int64_t ahead_ms, era;
+
+__typeof__(follows_era) __wrap_follows_era;
+int64_t __wrap_follows_era(const struct views *views, uint32_t partition)
+{
+    (void)views;
+    (void)partition;
+    return era;
+}
 
 __typeof__(env_wall_ms) __real_env_wall_ms, __wrap_env_wall_ms;
 int64_t __wrap_env_wall_ms(struct env *env)
@@ -52,6 +60,7 @@ static void raise_rules(void)
 static int setup(void **state)
 {
     (void)state;
+    era = 0;
     two_nodes_open(VIEW_RULES_12);
     api = (struct api){.node = node};
     list_init(&api.waiting);
@@ -178,12 +187,32 @@ static void restore__makes_the_import_run_again(void **state)
 
 /* --- Deliveries --- */
 
+static void start_jobs(void)
+{
+    ahead_ms += LATER_MS;
+    assert_int_equal(api_jobs_new(&api, &api.jobs, NULL), 0);
+}
+
+static void stop_jobs(void)
+{
+    api_jobs_stop(api.jobs);
+    RUN_UNTIL(api.n_holds == 0);
+    free(api.jobs);
+}
+
+static int64_t account_ms(const char *name)
+{
+    struct account_user user;
+    assert_int_equal(accounts_user(node->views, name, &user), 0);
+    return user.created_ms;
+}
+
 static void change(const char *channel, bool follow)
 {
     Weir__FollowChange m = WEIR__FOLLOW_CHANGE__INIT;
     m.channel = message_text(channel);
     m.follow = follow;
-    m.account_ms = 1;
+    m.account_ms = account_ms("fan0");
     (void)accounts_follow(node->views, "fan0", channel, &m.earlier_ms);
     submit(VIEW_LIFECYCLE, "fan0", &m.base);
 }
@@ -192,7 +221,7 @@ static void changes_without_their_request__are_delivered(void **state)
 {
     (void)state;
     raise_rules();
-    assert_int_equal(api_jobs_new(&api, &api.jobs, NULL), 0);
+    start_jobs();
     change("channel0", false);
     for (unsigned i = 1; i <= 70; i++) {
         char channel[16];
@@ -203,9 +232,136 @@ static void changes_without_their_request__are_delivered(void **state)
     assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel0"), FANS - 1);
     assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel1"), 1);
     assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel9"), 1);
-    api_jobs_stop(api.jobs);
-    RUN_UNTIL(api.n_holds == 0);
-    free(api.jobs);
+    stop_jobs();
+}
+
+/* --- Checks --- */
+
+static void deliver(const char *user, const char *channel, int64_t since_ms, int64_t version)
+{
+    Weir__FollowerChange m = WEIR__FOLLOWER_CHANGE__INIT;
+    m.user = message_text(user);
+    m.since_ms = since_ms;
+    m.version = version;
+    submit(VIEW_LIFECYCLE, channel, &m.base);
+}
+
+static void provisional_follow__ends_without_a_decision(void **state)
+{
+    (void)state;
+    raise_rules();
+    start_jobs();
+    deliver("fan1", "mara", 100, follows_provisional_version(1));
+    ahead_ms += LATER_MS;
+    RUN_UNTIL(task_id(TASK_CHECK_FOLLOWER) == 0 && task_id(TASK_DELIVER_FOLLOWS) == 0);
+    stop_jobs();
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, "mara"), 0);
+}
+
+/* An import leaves a follow on the user's side only, without a delivery. */
+static void import(const char *user, int64_t of_account_ms, char *channel)
+{
+    Weir__FollowsImport m = WEIR__FOLLOWS_IMPORT__INIT;
+    int64_t since_ms = 100;
+    m.account_ms = of_account_ms;
+    m.names = &channel;
+    m.since_ms = &since_ms;
+    m.n_names = m.n_since_ms = 1;
+    submit(VIEW_LIFECYCLE, user, &m.base);
+}
+
+static bool is_swept(void)
+{
+    struct follows_sweep sweep;
+    assert_int_equal(follows_sweep_get(node->views, "follows_0", &sweep), 0);
+    return sweep.era == era && sweep.is_done && task_id(TASK_SWEEP_FOLLOWS) == 0;
+}
+
+static void sweep_in_next_era(void)
+{
+    era++;
+    start_jobs();
+    RUN_UNTIL(is_swept() && task_id(TASK_DELIVER_FOLLOWS) == 0);
+    stop_jobs();
+}
+
+static void new_era__makes_both_sides_agree(void **state)
+{
+    char channel[16];
+    (void)state;
+    raise_rules();
+    for (unsigned i = 1; i <= 70; i++) {
+        (void)snprintf(channel, sizeof(channel), "channel%u", i);
+        import("fan0", account_ms("fan0"), channel);
+    }
+    import("deleted", 1, channel);
+    deliver("deleted", channel, 100, follows_version(1));
+    sweep_in_next_era();
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel0"), FANS);
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel1"), 1);
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel9"), 1);
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, channel), 1);
+    assert_int_equal(count(FOLLOWS_OF_USER, "deleted"), 0);
+    deliver("fan1", "mara", 100, follows_version(1));
+    sweep_in_next_era();
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, "mara"), 0);
+}
+
+/* --- Ended follows --- */
+
+static int count_one(void *n, const char *other, int64_t ended_ms)
+{
+    (void)other;
+    (void)ended_ms;
+    ++*(unsigned *)n;
+    return 0;
+}
+
+static unsigned count_ended(enum follow_side side, const char *owner)
+{
+    unsigned n = 0;
+    assert_int_equal(follows_ended(node->views, side, owner, "", count_one, &n), 0);
+    return n;
+}
+
+static int is_untried(void *data, const Weir__Task *task)
+{
+    (void)data;
+    return task->failures == 0;
+}
+
+static void ended_follows__are_forgotten_once_accounts_has_dropped_them(void **state)
+{
+    Weir__FollowsDrop drop = WEIR__FOLLOWS_DROP__INIT;
+    (void)state;
+    raise_rules();
+    change("channel0", false);
+    for (unsigned i = 0; i <= FOLLOWS_RECORD_MAX; i++) {
+        char user[16];
+        (void)snprintf(user, sizeof(user), "deleted%u", i);
+        deliver(user, "mara", 0, follows_version(1));
+    }
+    start_jobs();
+    RUN_UNTIL(task_id(TASK_DELIVER_FOLLOWS) == 0);
+    stop_jobs();
+    assert_int_equal(count_ended(FOLLOWS_OF_CHANNEL, "mara"), FOLLOWS_RECORD_MAX + 1);
+
+    ahead_ms += 2 * FOLLOWS_DAY_MS;
+    start_jobs();
+    RUN_UNTIL(tasks_each(node->views, TASK_FORGET_FOLLOWS, is_untried, NULL) == 0);
+    stop_jobs();
+    assert_int_equal(count_ended(FOLLOWS_OF_CHANNEL, "mara"), 0);
+    assert_int_equal(count(FOLLOWS_OF_CHANNEL, "channel0"), FANS - 1);
+    assert_int_equal(count_ended(FOLLOWS_OF_CHANNEL, "channel0"), 1);
+    assert_int_equal(count_ended(FOLLOWS_OF_USER, "fan0"), 1);
+
+    drop.user = message_text("fan0");
+    submit(VIEW_ACCOUNTS, drop.user, &drop.base);
+    start_jobs();
+    RUN_UNTIL(task_id(TASK_FORGET_FOLLOWS) == 0);
+    stop_jobs();
+    assert_int_equal(count_ended(FOLLOWS_OF_CHANNEL, "channel0"), 0);
+    assert_int_equal(count_ended(FOLLOWS_OF_USER, "fan0"), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -216,6 +372,9 @@ int main(void)
         TEST(move__survives_the_end_of_its_node_at_any_step),
         TEST(restore__makes_the_import_run_again),
         TEST(changes_without_their_request__are_delivered),
+        TEST(provisional_follow__ends_without_a_decision),
+        TEST(new_era__makes_both_sides_agree),
+        TEST(ended_follows__are_forgotten_once_accounts_has_dropped_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "nodes/commands/restore/when.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/follows/follows.h"
 #include "views/priv.h"
 #include "views/record.h"
 
@@ -66,19 +67,38 @@ static void earlier(enum view_topic topic, const char *name, const ProtobufCMess
     bytes_close(&packed);
 }
 
-static int later(enum view_topic topic, const char *name, const ProtobufCMessage *body)
+/* With `restored`, a kept record is folded there as the restore would write it. */
+static int judge(enum view_topic topic, const char *name, const ProtobufCMessage *body,
+                 struct views *restored)
 {
     char key[RECORD_KEY_MAX];
-    struct bytes packed;
+    struct bytes packed, rewritten;
+    bytes_init(&rewritten, RECORD_BYTES_MAX);
     bytes_init(&packed, RECORD_BYTES_MAX);
     record_pack(topic, name, body, &packed, key);
     ProtobufCMessage *m =
         protobuf_c_message_unpack(view_ops_all[topic]->message, NULL, packed.len, packed.data);
     const struct view_event event = {.topic = topic, .append_ms = then.now_ms, .record = m};
-    int action = restore_judge(&(struct later_record){&facts, then.views, .event = &event});
+    int action = restore_judge(
+        &(struct later_record){&facts, then.views, .event = &event, .rewritten = &rewritten});
+    if (restored != NULL && action == RESTORE_KEEP) {
+        const struct bytes *value = rewritten.len > 0 ? &rewritten : &packed;
+        const struct batch_record kept = {.offset = LOG_OFFSET(views_offset(restored, topic, 0)),
+                                          .timestamp_ms = then.now_ms,
+                                          .key_len = -1,
+                                          .value = value->data,
+                                          .value_len = (int32_t)value->len};
+        assert_int_equal(views_feed(restored, topic, 0, &kept, 1, NULL), 0);
+    }
     protobuf_c_message_free_unpacked(m, NULL);
     bytes_close(&packed);
+    bytes_close(&rewritten);
     return action;
+}
+
+static int later(enum view_topic topic, const char *name, const ProtobufCMessage *body)
+{
+    return judge(topic, name, body, NULL);
 }
 
 static void create(const char *name)
@@ -142,6 +162,34 @@ static void follow__can_end_and_return_but_not_begin(void **state)
     assert_int_equal(later(VIEW_LIFECYCLE, "teo", &erase.base), RESTORE_KEEP);
     assert_int_equal(names_put(&facts.undeleted_users, "teo", 0), 0);
     assert_int_equal(later(VIEW_LIFECYCLE, "teo", &erase.base), RESTORE_UNDO);
+}
+
+static void unfollow_after_the_move__outlasts_the_next_import(void **state)
+{
+    static const uint32_t partitions[VIEW_TOPICS] = {[VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 1};
+    Weir__FollowSet set = WEIR__FOLLOW_SET__INIT;
+    Weir__FollowChange m = WEIR__FOLLOW_CHANGE__INIT;
+    Weir__FollowsImport import = WEIR__FOLLOWS_IMPORT__INIT;
+    uint64_t n = 0;
+    (void)state;
+    feed_close(&then);
+    feed_open_topics(&then, partitions);
+    feed_rules(&then, VIEW_ACCOUNTS, VIEW_RULES_12);
+    create("teo");
+    set.user = message_text("teo");
+    set.channel = m.channel = message_text("mara");
+    set.follow = true;
+    earlier(VIEW_ACCOUNTS, "teo", &set.base);
+    feed_rules(&then, VIEW_LIFECYCLE, FOLLOWS_RULES);
+    m.account_ms = import.account_ms = then.now_ms;
+    assert_int_equal(judge(VIEW_LIFECYCLE, "teo", &m.base, then.views), RESTORE_KEEP);
+    then.next[VIEW_LIFECYCLE]++;
+    import.names = &set.channel;
+    import.since_ms = &then.now_ms;
+    import.n_names = import.n_since_ms = 1;
+    earlier(VIEW_LIFECYCLE, "teo", &import.base);
+    assert_int_equal(follows_count(then.views, FOLLOWS_OF_USER, "teo", &n), 0);
+    assert_int_equal(n, 0);
 }
 
 static void exempt_user__regains_only_the_roles_that_the_deletion_took(void **state)
@@ -477,6 +525,7 @@ int main(void)
         cmocka_unit_test(every_record_type__has_a_rule),
         WITH_VIEWS(role__can_fall_and_return_but_not_rise),
         WITH_VIEWS(follow__can_end_and_return_but_not_begin),
+        WITH_VIEWS(unfollow_after_the_move__outlasts_the_next_import),
         WITH_VIEWS(exempt_user__regains_only_the_roles_that_the_deletion_took),
         WITH_VIEWS(lifted_measure__stays_if_it_was_in_force_at_the_time),
         WITH_VIEWS(personal_data__is_erased_but_not_added),

@@ -183,6 +183,24 @@ static enum verdict erase(const char *user)
     return feed(VIEW_LIFECYCLE, user, &m.base);
 }
 
+static enum verdict check(const char *user, const char *channel, int64_t earlier)
+{
+    Weir__FollowCheck m = WEIR__FOLLOW_CHECK__INIT;
+    m.channel = message_text(channel);
+    m.earlier_ms = earlier;
+    return feed(VIEW_LIFECYCLE, user, &m.base);
+}
+
+static enum verdict forget_follower(const char *channel, const char *user)
+{
+    Weir__FollowsForget m = WEIR__FOLLOWS_FORGET__INIT;
+    char *name = message_text(user);
+    m.of_channel = true;
+    m.names = &name;
+    m.n_names = 1;
+    return feed(VIEW_LIFECYCLE, channel, &m.base);
+}
+
 static void step_task(const char *user, enum task_step step, int64_t epoch)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
@@ -411,6 +429,62 @@ static void next_account__inherits_nothing_before_the_erasure(void **state)
     expect_undelivered("ann", "-ines mara ");
 }
 
+static void check__delivers_any_state_again(void **state)
+{
+    (void)state;
+    follow("ann", "mara", true);
+    assert_int_equal(import(FOLLOWS_OF_USER, "ann", "noor", 5), VERDICT_OK);
+    follow("ann", "noor", false);
+    assert_int_equal(check("ann", "ines", 0), VERDICT_OK);
+    assert_int_equal(check("ann", "lea", 5), VERDICT_OK);
+    assert_int_equal(check("ann", "mara", 0), VERDICT_OK);
+    assert_int_equal(check("ann", "noor", 5), VERDICT_OK);
+    expect_undelivered("ann", "-ines lea mara -noor ");
+    assert_int_equal(erase("vera"), VERDICT_OK);
+    assert_int_equal(check("vera", "mara", 5), VERDICT_OK);
+    expect_undelivered("vera", "-mara ");
+}
+
+static void check_of_a_provisional_follow__causes_no_second_event(void **state)
+{
+    (void)state;
+    assert_int_equal(deliver("ann", "mara", 105, follows_provisional_version(1)), VERDICT_OK);
+    assert_int_equal(deliver("ann", "mara", 100, follows_version(2)), VERDICT_OK);
+    assert_int_equal(count_events("mara"), 1);
+}
+
+static void expect_ended(const char *channel, const char *expected)
+{
+    char names[NAMES_SIZE] = "";
+    assert_int_equal(follows_ended(views, FOLLOWS_OF_CHANNEL, channel, "", add_name, names), 0);
+    assert_string_equal(names, expected);
+}
+
+static void ended_follow__is_forgotten_only_after_a_day(void **state)
+{
+    (void)state;
+    follow("ann", "mara", true);
+    follow("ann", "mara", false);
+    assert_int_equal(forget_follower("mara", "ann"), VERDICT_OK);
+    expect_ended("mara", "ann ");
+    now_ms += FOLLOWS_DAY_MS;
+    assert_int_equal(forget_follower("mara", "ann"), VERDICT_OK);
+    expect_ended("mara", "");
+    expect(FOLLOWS_OF_CHANNEL, "mara", "");
+}
+
+static void gap_in_the_offsets__begins_an_era(void **state)
+{
+    const struct batch_record behind_gap = {.offset = LOG_OFFSET(FOLLOWS_ERA_OFFSETS + 1),
+                                            .timestamp_ms = now_ms,
+                                            .key_len = -1,
+                                            .value = (const uint8_t *)""};
+    (void)state;
+    assert_int_equal(follows_era(views, 0), 0);
+    assert_int_equal(views_feed(views, VIEW_LIFECYCLE, 0, &behind_gap, 1, NULL), 0);
+    assert_int_equal(follows_era(views, 0), 1);
+}
+
 static void expect_after_changes(void)
 {
     expect(FOLLOWS_OF_CHANNEL, "mara", "ann dora eli otto vera ");
@@ -470,6 +544,9 @@ static void malformed_records__are_rejected(void **state)
     assert_int_equal(deliver("ann", "mara", -1, 1), VERDICT_MALFORMED);
     assert_int_equal(import(FOLLOWS_OF_CHANNEL, "mara", "No Name", 1), VERDICT_MALFORMED);
     assert_int_equal(import(FOLLOWS_OF_CHANNEL, "mara", "ann", -1), VERDICT_MALFORMED);
+    assert_int_equal(check("ann", "No Name", 0), VERDICT_MALFORMED);
+    assert_int_equal(check("ann", "mara", -1), VERDICT_MALFORMED);
+    assert_int_equal(forget_follower("mara", "No Name"), VERDICT_MALFORMED);
 }
 
 static Weir__Reservation one_an_hour(const char *item)
@@ -501,6 +578,7 @@ static void split__keeps_both_sides_and_the_rates(void **state)
 {
     static const uint32_t more[VIEW_TOPICS] = {[VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 8};
     const Weir__Reservation first = one_an_hour("first"), second = one_an_hour("second");
+    Weir__FollowsSweep sweep = WEIR__FOLLOWS_SWEEP__INIT;
     struct views *whole = views;
     char other_dir[64];
     (void)state;
@@ -510,6 +588,8 @@ static void split__keeps_both_sides_and_the_rates(void **state)
     follow("ann", "ines", false);
     assert_int_equal(change("vera", "ines", true), VERDICT_OK);
     assert_int_equal(feed(VIEW_LIFECYCLE, first.subject, &first.base), VERDICT_OK);
+    sweep.era = 1;
+    assert_int_equal(feed(VIEW_LIFECYCLE, "follows_0", &sweep.base), VERDICT_OK);
     make_folder(other_dir);
     assert_int_equal(views_open_detached(NULL, other_dir, more, &views, NULL), 0);
     assert_int_equal(views_split(whole, views, VIEW_LIFECYCLE, 1000, NULL), 0);
@@ -535,6 +615,10 @@ int main(void)
         TEST(limit__includes_the_earlier_follows, setup_earlier),
         TEST(erasure__ends_the_follows_of_one_account_of_the_name, setup),
         TEST(next_account__inherits_nothing_before_the_erasure, setup),
+        TEST(check__delivers_any_state_again, setup),
+        TEST(check_of_a_provisional_follow__causes_no_second_event, setup),
+        TEST(ended_follow__is_forgotten_only_after_a_day, setup),
+        TEST(gap_in_the_offsets__begins_an_era, setup),
         TEST(earlier_follows__count_once_at_every_step_of_their_move, setup_earlier),
         TEST(malformed_records__are_rejected, setup),
         TEST(rate__is_counted_under_its_subject, setup_earlier),

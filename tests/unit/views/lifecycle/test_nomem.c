@@ -57,17 +57,27 @@ static void follows(struct lifecycle_feed *f)
     Weir__FollowerChange follower = WEIR__FOLLOWER_CHANGE__INIT;
     Weir__FollowsConfirm confirm = WEIR__FOLLOWS_CONFIRM__INIT;
     Weir__FollowsErase erase = WEIR__FOLLOWS_ERASE__INIT;
-    change.channel = follower.user = message_text("mara");
+    Weir__FollowCheck check = WEIR__FOLLOW_CHECK__INIT;
+    Weir__FollowsForget forget = WEIR__FOLLOWS_FORGET__INIT;
+    Weir__FollowsSweep sweep = WEIR__FOLLOWS_SWEEP__INIT;
+    change.channel = follower.user = check.channel = message_text("mara");
     change.follow = true;
-    change.account_ms = erase.account_ms = follower.earlier_ms = 1;
+    change.account_ms = erase.account_ms = follower.earlier_ms = sweep.era = 1;
     follower.since_ms = follower.version = confirm.version = 1000;
-    confirm.channels = &change.channel;
-    confirm.n_channels = 1;
+    confirm.channels = forget.names = &change.channel;
+    confirm.n_channels = forget.n_names = 1;
+    forget.of_channel = true;
     feed_rules(f, VIEW_RULES_14);
     feed_body(f, &change.base);
     feed_body(f, &follower.base);
     feed_body(f, &confirm.base);
+    feed_body(f, &check.base);
+    feed_body(f, &sweep.base);
     feed_body(f, &erase.base);
+    follower.since_ms = 0;
+    follower.version++;
+    feed_body(f, &follower.base);
+    feed_body(f, &forget.base);
 }
 
 static void broadcast(struct lifecycle_feed *f)
