@@ -47,7 +47,7 @@
  *
  *   'D' relay 00                  be64 1: the relay is drained
  *
- * From rules level 14 on, 'f', 'F', 'n' and 'w' only shrink (views/follows/follows.h).
+ * From rules level 13 on, 'f', 'F', 'n' and 'w' only shrink (views/follows/follows.h).
  *
  * Users and channels are in the partition of their name, a token in its user's. The producer of a
  * channel's record checks that the owner exists: the owner may be in another partition, in another
@@ -243,7 +243,7 @@ static const struct record_type types[] = {
     {WEIR__ACCOUNTS_RECORD__BODY_SESSIONS_END, VIEW_RULES_3, account_fold_sessions_end_row},
     {WEIR__ACCOUNTS_RECORD__BODY_ROLE_SET, VIEW_RULES_3, account_fold_role_set_row},
     {WEIR__ACCOUNTS_RECORD__BODY_FOLLOW_SET, VIEW_RULES_3, account_fold_follow_set_row},
-    {WEIR__ACCOUNTS_RECORD__BODY_FOLLOWS_DROP, VIEW_RULES_14, account_fold_follows_drop_row},
+    {WEIR__ACCOUNTS_RECORD__BODY_FOLLOWS_DROP, VIEW_RULES_13, account_fold_follows_drop_row},
     {WEIR__ACCOUNTS_RECORD__BODY_USER_DELETE, VIEW_RULES_3, fold_user_delete_row},
     {WEIR__ACCOUNTS_RECORD__BODY_INVITE_CREATE, VIEW_RULES_3, account_fold_invite_create_row},
     {WEIR__ACCOUNTS_RECORD__BODY_INVITE_USE, VIEW_RULES_3, account_fold_invite_use_row},

@@ -153,7 +153,7 @@ bool account_role_parse(const char *name, bool cluster, enum account_role *ret_r
 /* The key to produce a RoleSet under. Pure. */
 const char *account_role_key(const char *channel);
 
-/* The follows from before rules level 14. views/follows/follows.h has the queries for all. */
+/* The follows from before rules level 13. views/follows/follows.h has the queries for all. */
 #define ACCOUNT_FOLLOWS_DROPPED 250 /* by one FollowsDrop */
 int accounts_followers(struct views *views, const char *channel, uint64_t *ret_n);
 int accounts_follows_count(struct views *views, const char *user, uint64_t *ret_n);

@@ -1,4 +1,4 @@
-/* The follows from before rules level 14. A partition has the channels of its users, and counts its
+/* The follows from before rules level 13. A partition has the channels of its users, and counts its
  * followers of every channel. */
 #include <string.h>
 #include <sys/param.h>
@@ -102,7 +102,7 @@ int account_fold_follow_set(struct account_fold *f, const Weir__FollowSet *m)
     if (!name_valid(m->channel)) {
         return account_refuse(f, VERDICT_MALFORMED);
     }
-    if (fold_rules(f->txn) >= VIEW_RULES_14) {
+    if (fold_rules(f->txn) >= VIEW_RULES_13) {
         return account_refuse(f, VERDICT_FENCED);
     }
     int rc = account_user_require(f, m->user, &u);

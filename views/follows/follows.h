@@ -1,4 +1,4 @@
-/* Who follows which channel. From rules level 14 on, `lifecycle` has each follow twice: in the
+/* Who follows which channel. From rules level 13 on, `lifecycle` has each follow twice: in the
  * partition of the user's name, and in that of the channel. Only their homes can read them.
  *
  *     the user's partition                       the channel's partition
@@ -27,7 +27,7 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 
-#define FOLLOWS_RULES       VIEW_RULES_14
+#define FOLLOWS_RULES       VIEW_RULES_13
 #define FOLLOWS_TASK_ID     1
 #define FOLLOWS_DELIVERY_MS 5000
 #define FOLLOWS_RECORD_MAX  256 /* names in one record */

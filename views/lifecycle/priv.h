@@ -12,7 +12,7 @@
  *   'i' channel broadcast8                    title and viewers of a broadcast (info.c)
  *   't' channel rendition1 msn8               a segment from before the last division (divide.c)
  *
- * From rules level 14 on (views/limits/reservations.h):
+ * From rules level 13 on (views/limits/reservations.h):
  *
  *   'L' subject kind                          Reservations
  *   'E' ms8 subject kind                      (empty) when its last reservation ends

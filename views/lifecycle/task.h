@@ -39,7 +39,7 @@ enum task_kind {
     TASK_WEBHOOK, /* the deliveries of one webhook */
     /* The provider's events. Channel "payments"; id: from which time on. */
     TASK_FETCH_PAYMENTS,
-    /* From rules level 14 on. */
+    /* From rules level 13 on. */
     TASK_DELIVER_FOLLOWS, /* channel: the user; id: FOLLOWS_TASK_ID */
     TASK_MOVE_FOLLOWS,    /* channel "follows" */
     TASK_CHECK_FOLLOWER,  /* id: the offset of a provisional change; subject: its user */

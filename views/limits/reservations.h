@@ -13,7 +13,7 @@
 #include "views/views.h"
 
 #define RESERVATION_RULES         VIEW_RULES_8
-#define RESERVATION_DIVIDED_RULES VIEW_RULES_14 /* in `lifecycle` */
+#define RESERVATION_DIVIDED_RULES VIEW_RULES_13 /* in `lifecycle` */
 #define RESERVATIONS_MAX          256           /* of one subject and kind */
 #define RESERVATION_WORD_MAX      40
 

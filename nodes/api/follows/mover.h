@@ -1,4 +1,4 @@
-/* Moves the follows from before rules level 14 out of `accounts` (views/follows/follows.h). Two
+/* Moves the follows from before rules level 13 out of `accounts` (views/follows/follows.h). Two
  * tasks do that for the whole site:
  *
  *     import: all users' sides, then all channels' sides --- VIEWS_BEHIND_MS ---> drop

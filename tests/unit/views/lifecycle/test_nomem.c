@@ -67,7 +67,7 @@ static void follows(struct lifecycle_feed *f)
     confirm.channels = forget.names = &change.channel;
     confirm.n_channels = forget.n_names = 1;
     forget.of_channel = true;
-    feed_rules(f, VIEW_RULES_14);
+    feed_rules(f, VIEW_RULES_13);
     feed_body(f, &change.base);
     feed_body(f, &follower.base);
     feed_body(f, &confirm.base);
