@@ -604,12 +604,6 @@ int store_remove(struct store *s, const char *object, store_put_cb cb, void *dat
     return change_start(s, object, run_remove, remove_end, cb, data);
 }
 
-/* It can't save a sync: a restore may need the object again, and would take a hole for it. */
-int store_discard(struct store *s, const char *object, store_put_cb cb, void *data)
-{
-    return store_remove(s, object, cb, data);
-}
-
 /* --- Packs --- */
 
 static int run_pack(struct env_call *call)

@@ -91,9 +91,6 @@ int store_get_quiet(struct store *store, const char *object, uint64_t position, 
 /* Removes the object and its mark from memory and disk. WEIR_EBUSY: it is being written. cb's
  * status: 0, WEIR_ENOTFOUND, or an error of the disk. */
 int store_remove(struct store *store, const char *object, store_put_cb cb, void *data);
-/* The same for an object that is never needed again. That saves a sync in a pack. After a power
- * failure, the object may be listed again, with any bytes. */
-int store_discard(struct store *store, const char *object, store_put_cb cb, void *data);
 
 /* --- Packs --- */
 

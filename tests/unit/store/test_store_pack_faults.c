@@ -336,7 +336,7 @@ static void removal__leaves_no_slot_over_a_hole_when_it_is_repeated(void **state
         disk.steps_left = ++at;
         disk.error = WEIR_EIO;
         disk.stays_failed = false;
-        int rc = change(store_discard, object_of(TARGET).text);
+        int rc = change(store_remove, object_of(TARGET).text);
         has_failed = disk.has_failed;
         disk.steps_left = 0;
         disk.has_failed = false;
