@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/text/strbuf.h"
+
 #define HTTP_DECIMAL_MAX 20
 #define HTTP_HEX_DIGITS  16
 
@@ -19,6 +21,12 @@ static inline size_t http_decimal(uint64_t number, char ret_digits[HTTP_DECIMAL_
         ret_digits[i - 1] = (char)('0' + number % 10);
     }
     return n;
+}
+
+static inline void http_put_decimal(struct strbuf *out, uint64_t number)
+{
+    char digits[HTTP_DECIMAL_MAX];
+    strbuf_put_n(out, digits, http_decimal(number, digits));
 }
 
 /* Lower case, with leading zeros. Writes no NUL. */

@@ -11,6 +11,7 @@
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "net/http/caching.h"
+#include "net/http/digits.h"
 #include "net/http/http2.h"
 #include "net/http/in_place.h"
 #include "net/http/internal.h"
@@ -352,6 +353,20 @@ static const char *http_reason(int status)
     return "Other";
 }
 
+static void put_field(struct strbuf *head, const char *start, const char *value)
+{
+    strbuf_put(head, start);
+    strbuf_put(head, value);
+    strbuf_put(head, "\r\n");
+}
+
+static void put_status_line(struct strbuf *head, int status)
+{
+    strbuf_put(head, "HTTP/1.1 ");
+    http_put_decimal(head, (uint64_t)status);
+    put_field(head, " ", http_reason(status));
+}
+
 static struct http_reply *reply_new(struct http_conn *conn, const struct http_answer *a, bool close)
 {
     const char *secure = conn->secure ? conn->server->secure_headers : "";
@@ -364,13 +379,15 @@ static struct http_reply *reply_new(struct http_conn *conn, const struct http_an
     }
     *reply = (struct http_reply){0};
     struct strbuf head = strbuf_over(reply->head, cap);
-    strbuf_printf(&head, "HTTP/1.1 %d %s\r\nDate: %s\r\n", status, http_reason(status),
-                  server_date(conn->server));
+    put_status_line(&head, status);
+    put_field(&head, "Date: ", server_date(conn->server));
     if (status != 204 && status != 304 && status >= 200) {
-        strbuf_printf(&head, "Content-Length: %zu\r\n", a->len);
+        strbuf_put(&head, "Content-Length: ");
+        http_put_decimal(&head, a->len);
+        strbuf_put(&head, "\r\n");
     }
     if (a->content_type[0] != '\0' && status != 304) {
-        strbuf_printf(&head, "Content-Type: %s\r\n", a->content_type);
+        put_field(&head, "Content-Type: ", a->content_type);
     }
     strbuf_put(&head, a->headers);
     strbuf_put(&head, a->more);

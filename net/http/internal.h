@@ -96,8 +96,8 @@ struct http_server {
     const char *secure_headers;
     struct bytes out; /* scratch memory of net/http/http2.c */
     struct route *routes;
-    /* For each route, the letter behind the slash of all paths that it matches; NUL: they differ.
-     * A search reads these few cache lines instead of one for each route. */
+    /* For each route, the letter behind the slash of all paths that it matches; '*': they differ.
+     * A search reads this string instead of a cache line for each route. */
     char *route_initials;
     unsigned n_routes;
     unsigned n_conns;

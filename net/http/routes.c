@@ -8,12 +8,24 @@
 #include "net/http/internal.h"
 #include "net/http/preflight.h"
 
+#define ANY_INITIAL '*'
+
 static char initial_of(const char *path)
 {
-    if (path[0] != '/' || path[1] == '*') {
-        return '\0';
+    if (path[0] != '/' || path[1] == '\0') {
+        return ANY_INITIAL;
     }
     return path[1];
+}
+
+/* The first route from `from` on that may match a path with this initial; n_routes: none. */
+static unsigned next_candidate(const struct http_server *server, unsigned from, char initial)
+{
+    const char wanted[] = {initial, ANY_INITIAL, '\0'};
+    if (from == server->n_routes) {
+        return from;
+    }
+    return from + (unsigned)strcspn(server->route_initials + from, wanted);
 }
 
 int http_server_route(struct http_server *server, const struct http_route *route)
@@ -31,7 +43,7 @@ int http_server_route(struct http_server *server, const struct http_route *route
         return WEIR_ENOMEM;
     }
     server->routes = routes;
-    char *initials = realloc(server->route_initials, server->n_routes + 1);
+    char *initials = realloc(server->route_initials, server->n_routes + 2);
     if (initials == NULL) {
         return WEIR_ENOMEM;
     }
@@ -43,6 +55,7 @@ int http_server_route(struct http_server *server, const struct http_route *route
         return WEIR_ENOMEM;
     }
     initials[server->n_routes] = initial_of(path);
+    initials[server->n_routes + 1] = '\0';
     struct route *r = &routes[server->n_routes++];
     *r = (struct route){.r = *route, .path_len = strlen(path)};
     r->r.method = method;
@@ -91,11 +104,9 @@ const struct http_route *route_find(const struct http_server *server, const stru
     const char *path = head->text + head->path, *method = head->text + head->method;
     const char *want = strcmp(method, "HEAD") == 0 ? "GET" : method;
     const struct route *best = NULL, *any = NULL;
-    const char *initials = server->route_initials, initial = initial_of(path);
-    for (unsigned i = 0; i < server->n_routes; i++) {
-        if (initials[i] != initial && initials[i] != '\0') {
-            continue;
-        }
+    const char initial = initial_of(path);
+    for (unsigned i = next_candidate(server, 0, initial); i < server->n_routes;
+         i = next_candidate(server, i + 1, initial)) {
         const struct route *r = &server->routes[i];
         if (!route_matches(r, path) || (r->r.websocket && !is_websocket(head))) {
             continue;

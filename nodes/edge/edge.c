@@ -1,5 +1,6 @@
 #include "nodes/edge/edge.h"
 #include "base/text/strbuf.h"
+#include "net/http/digits.h"
 #include "net/http/relayed.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/pass.h"
@@ -12,7 +13,6 @@
 #include "nodes/edge/listings/streams.h"
 #include "nodes/edge/site/page.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,9 +54,10 @@ void edge_fail(struct http_exchange *ex, int code, const char *what)
 void edge_send_playlist(struct http_exchange *ex, struct http_body *body, uint32_t age_s)
 {
     char headers[HEADERS_BYTES];
-    (void)snprintf(headers, sizeof(headers),
-                   "Cache-Control: public, max-age=%" PRIu32 ", " EDGE_FRESH "\r\n" EDGE_CORS,
-                   age_s);
+    struct strbuf out = strbuf_over(headers, sizeof(headers));
+    strbuf_put(&out, "Cache-Control: public, max-age=");
+    http_put_decimal(&out, age_s);
+    strbuf_put(&out, ", " EDGE_FRESH "\r\n" EDGE_CORS);
     const struct http_entity entity = {.body = http_body_ref(body),
                                        .content_type = EDGE_M3U8,
                                        .headers = headers,

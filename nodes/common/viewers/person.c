@@ -1,9 +1,9 @@
 #include "nodes/common/viewers/person.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "net/http/budget.h"
 #include "nodes/common/cookie.h"
 #include "nodes/common/role.h"
@@ -31,8 +31,7 @@ static uint64_t number_of(const struct person_fields *fields)
         return order_hash(SEED_ACCOUNT, name);
     }
     char address[ADDRESS_TEXT_MAX];
-    (void)snprintf(address, sizeof(address), "%s", fields->peer);
-    char *port = strrchr(address, ':');
+    char *port = str_copy(address, sizeof(address), fields->peer) ? strrchr(address, ':') : NULL;
     if (port != NULL) {
         *port = '\0';
     }
