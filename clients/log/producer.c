@@ -312,7 +312,7 @@ static struct batch *take_next(struct client_partition *p, uint64_t now_ns)
         (p->n_inflight > 0 && p->open->data.len < PIPELINE_BYTES)) {
         return NULL;
     }
-    if (now_ns < p->open_due_ns) {
+    if (now_ns < p->open_due_ns && p->open->n_records < LINGER_ENOUGH_RECORDS) {
         client_tick_within(client_of(p), (p->open_due_ns - now_ns) / 1000u + 1);
         return NULL;
     }

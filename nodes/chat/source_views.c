@@ -300,7 +300,7 @@ static int read_state(struct chat *chat, const char *name, struct conn *conn,
 
 #define TICK_US     500000
 #define SWEEP_TICKS 120
-#define LINGER_MS   25
+#define LINGER_MS   50
 
 static void on_tick(struct env_timer *timer)
 {

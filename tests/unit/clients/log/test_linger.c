@@ -60,6 +60,39 @@ static void weir_produce__holds_the_open_batch_of_a_busy_partition(void **state)
     harness_close(&h);
 }
 
+static void count_stored(struct weir_produce *req, int status)
+{
+    unsigned *n_stored = req->data;
+    assert_int_equal(status, 0);
+    is_stored = ++*n_stored == LINGER_ENOUGH_RECORDS;
+}
+
+static void weir_produce__sends_a_held_batch_that_has_enough_records(void **state)
+{
+    struct weir_produce requests[LINGER_ENOUGH_RECORDS];
+    unsigned n_stored = 0;
+    struct harness h;
+    (void)state;
+    harness_open(&h, "");
+    struct weir_client *client = harness_client(&h, &(struct weir_client_options){0});
+    linger_enable(client, "one", UINT32_MAX);
+    send_record(client);
+    harness_run_until(&h, &is_stored);
+    is_stored = false;
+    struct client_partition *p = client_topic_get(client, "one")->partitions[0];
+    p->linger.n_before = LINGER_BUSY_RECORDS;
+    for (unsigned i = 0; i < LINGER_ENOUGH_RECORDS; i++) {
+        requests[i] = (struct weir_produce){.data = &n_stored};
+        assert_int_equal(
+            weir_produce(client, "one", 0, NULL, 0, "x", 1, &requests[i], count_stored), 0);
+        producer_flush(client);
+        assert_int_equal(p->open == NULL, i + 1 == LINGER_ENOUGH_RECORDS);
+    }
+    harness_run_until(&h, &is_stored);
+    harness_free_client(&h, client);
+    harness_close(&h);
+}
+
 static void together_with_last__needs_an_open_batch_with_room(void **state)
 {
     struct harness h;
@@ -82,6 +115,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(linger__lasts_to_the_end_of_a_period_that_follows_a_busy_one),
         cmocka_unit_test(weir_produce__holds_the_open_batch_of_a_busy_partition),
+        cmocka_unit_test(weir_produce__sends_a_held_batch_that_has_enough_records),
         cmocka_unit_test(together_with_last__needs_an_open_batch_with_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
