@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster, freePorts, sleep, until } from '../../tests/e2e/lib/cluster.mjs';
-import { cpuMs, percentile } from '../lib/run.mjs';
+import { cpuMs, percentile, print, words } from '../lib/run.mjs';
 
 const seconds = Number(process.argv[2] ?? 3);
 if (!(seconds >= 1 && seconds <= 600)) {
@@ -76,53 +76,87 @@ async function startNginx(dir, certificate) {
   return { pid: Number(worker), base: { http: `http://127.0.0.1:${http}`, https: `https://127.0.0.1:${https}` }, stop: () => child.kill('SIGTERM') };
 }
 
-const protocols = [{ name: 'http', port: 'http', load: wrk }, { name: 'https', port: 'https', load: wrk }, { name: 'http2', port: 'https', load: h2load }];
+const PLAYLIST = '/hls/bench/source.m3u8';
+const ENCODER = words(`-hide_banner -loglevel error -nostdin
+  -re -f lavfi -i testsrc2=size=640x360:rate=30 -re -f lavfi -i sine=sample_rate=48000
+  -c:v libx264 -preset ultrafast -tune zerolatency -b:v 800k -g 30 -pix_fmt yuv420p
+  -c:a aac -b:a 64k -f flv`);
+const PROTOCOLS = [
+  { name: 'http', port: 'http', load: wrk },
+  { name: 'https', port: 'https', load: wrk },
+  { name: 'http2', port: 'https', load: h2load },
+];
 const dir = mkdtempSync(join(tmpdir(), 'weir-bench-edge-'));
-const cluster = await Cluster.startPlain('limits.request_ms_per_address = 0', dir, 1, { https: true });
-const [node] = cluster.nodes;
-const { key } = await cluster.channel('bench');
-const stream = spawn('ffmpeg', ['-hide_banner', '-loglevel', 'error', '-nostdin', '-re', '-f', 'lavfi', '-i', 'testsrc2=size=640x360:rate=30',
-  '-re', '-f', 'lavfi', '-i', 'sine=sample_rate=48000', '-c:v', 'libx264', '-preset', 'ultrafast', '-tune', 'zerolatency', '-b:v', '800k',
-  '-g', '30', '-pix_fmt', 'yuv420p', '-c:a', 'aac', '-b:a', '64k', '-f', 'flv', `${node.rtmp}/${key}`], { stdio: 'inherit' });
-let nginx;
-try {
-  const playlist = '/hls/bench/source.m3u8';
+const started = [];
+
+/** One node with a live stream. */
+async function startWeir(name, program) {
+  const options = { https: true, prepare: (node) => Object.assign(node, { program }) };
+  const config = 'limits.request_ms_per_address = 0';
+  const cluster = await Cluster.startPlain(config, mkdtempSync(join(dir, name)), 1, options);
+  started.push(cluster);
+  const [node] = cluster.nodes;
+  const { key } = await cluster.channel('bench');
+  const stream = spawn('ffmpeg', [...ENCODER, `${node.rtmp}/${key}`], { stdio: 'inherit' });
+  started.push({ stop: () => stream.kill('SIGTERM') });
   const text = await until('parts', async () => {
-    const answer = await (await node.get(playlist)).text();
+    const answer = await (await node.get(PLAYLIST)).text();
     return (answer.match(/#EXTINF/g) ?? []).length >= 6 && answer;
   });
-  const name = (kind) => `/hls/bench/${text.match(new RegExp(`[^\\s"]*${kind}-[0-9.]*m4s`, 'g')).at(-2)}`;
-  const objects = { playlist, part: name('part'), segment: name('seg') };
+  const recent = (kind) =>
+    `/hls/bench/${text.match(new RegExp(`[^\\s"]*${kind}-[0-9.]*m4s`, 'g')).at(-2)}`;
+  const paths = { playlist: PLAYLIST, part: recent('part'), segment: recent('seg') };
+  return { name, node, paths, pid: node.process.pid, base: { http: node.http, https: node.https } };
+}
+
+/** nginx with copies of the node's objects. */
+async function startMirror({ node, paths }) {
   mkdirSync(join(dir, 'www'));
-  for (const [what, path] of Object.entries(objects)) {
+  for (const [what, path] of Object.entries(paths)) {
     writeFileSync(join(dir, 'www', what), Buffer.from(await (await node.get(path)).arrayBuffer()));
   }
-  nginx = await startNginx(dir, join(node.dir, 'data/https/self-signed'));
-  const weir = { pid: node.process.pid, base: { http: node.http, https: node.https } };
-  await expectSameTls([weir, nginx]);
-  for (const server of [weir, nginx]) {
-    await run('taskset', ['-a', '-p', '-c', '0', String(server.pid)]); // the clients have the other core
+  const nginx = await startNginx(dir, join(node.dir, 'data/https/self-signed'));
+  started.push(nginx);
+  const files = Object.fromEntries(Object.keys(paths).map((what) => [what, `/${what}`]));
+  return { ...nginx, name: 'nginx', paths: files };
+}
+
+/** Both streams start together, so that their playlists are equally long. */
+async function startServers(other) {
+  if (other !== undefined) return Promise.all([startWeir('weir'), startWeir('other', other)]);
+  const weir = await startWeir('weir');
+  return [weir, await startMirror(weir)];
+}
+
+async function compare(servers, protocol, what) {
+  const costs = servers.map(() => []);
+  const end = Date.now() + 2 * ROUNDS * seconds * 1000;
+  while (Date.now() < end) {
+    for (const [i, server] of servers.entries()) {
+      costs[i].push(await cost(server, server.base[protocol.port] + server.paths[what], protocol));
+    }
+  }
+  const line = `edge.${protocol.name}.${what}`;
+  servers.forEach(({ name }, i) => print(`${line}.${name}`, percentile(costs[i], 50), 'us', 1));
+  const ratios = costs[0].map((us, i) => us / costs[1][i]);
+  print(`${line}.ratio`, percentile(ratios, 50), 'x', 2);
+}
+
+const isChosen = (name, argument) => argument === undefined || name === argument;
+try {
+  const servers = await startServers(process.env.WEIR_OTHER);
+  await expectSameTls(servers);
+  for (const server of servers) {
+    // The clients have the other core.
+    await run('taskset', ['-a', '-p', '-c', '0', String(server.pid)]);
     server.idle = await idleUs(server);
   }
-  for (const protocol of protocols.filter((p) => !process.argv[3] || p.name === process.argv[3])) {
-    for (const [what, path] of Object.entries(objects).filter(([name]) => !process.argv[4] || name === process.argv[4])) {
-      const own = [];
-      const peer = [];
-      const end = Date.now() + 2 * ROUNDS * seconds * 1000;
-      while (Date.now() < end) {
-        own.push(await cost(weir, weir.base[protocol.port] + path, protocol));
-        peer.push(await cost(nginx, `${nginx.base[protocol.port]}/${what}`, protocol));
-      }
-      const [a, b] = [percentile(own, 50), percentile(peer, 50)];
-      const ratio = percentile(own.map((us, i) => us / peer[i]), 50);
-      console.log(`edge.${protocol.name}.${what}.weir ${a.toFixed(1)} us\n` +
-        `edge.${protocol.name}.${what}.nginx ${b.toFixed(1)} us\n` +
-        `edge.${protocol.name}.${what}.ratio ${ratio.toFixed(2)} x`);
+  for (const protocol of PROTOCOLS.filter(({ name }) => isChosen(name, process.argv[3]))) {
+    for (const what of Object.keys(servers[0].paths)) {
+      if (isChosen(what, process.argv[4])) await compare(servers, protocol, what);
     }
   }
 } finally {
-  nginx?.stop();
-  stream.kill('SIGTERM');
-  await cluster.stop();
+  for (const part of started.reverse()) await part.stop();
   rmSync(dir, { recursive: true, force: true });
 }
