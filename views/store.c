@@ -1,6 +1,7 @@
 #include "views/store.h"
 
 #include <assert.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -22,8 +23,8 @@
 #define BUFFER_MEMTABLES   4
 #define FILTERS_MEMTABLES  2
 #define FILTER_DELETED_MAX 65536 /* passing over so many keys takes about 20 ms */
-/* Limits of view_store_congested. */
-#define CONGESTED_MEMTABLES     11
+/* Limits of view_store_congested. A whole buffer may arrive just as a flush begins. */
+#define CONGESTED_MEMTABLES     (MEMTABLES_MERGED + BUFFER_MEMTABLES + 1)
 #define CONGESTED_LEVEL_0_FILES 30
 #define CONGESTED_BACKLOG_BYTES (64ull << 30) /* of compactions */
 #define CONGESTION_CHECK_BYTES  (256u << 10)
@@ -192,6 +193,12 @@ static void store_free(struct view_store *s)
     free(s);
 }
 
+/* Replicas fold the same records. With equal buffers, all would write and flush at once. */
+static size_t random_buffer_bytes(size_t memtable)
+{
+    return BUFFER_MEMTABLES * memtable - randombytes_uniform((uint32_t)memtable);
+}
+
 static struct view_store *store_new(void)
 {
     struct view_store *s = calloc(1, sizeof(*s));
@@ -199,9 +206,9 @@ static struct view_store *store_new(void)
         return NULL;
     }
     rocksdb_set_perf_level(rocksdb_disable); /* of this thread: it would count every comparison */
-    compaction_thread_start();
+    background_threads_start();
     size_t memtable = memtable_bytes();
-    s->buffer_bytes_max = BUFFER_MEMTABLES * memtable;
+    s->buffer_bytes_max = random_buffer_bytes(memtable);
     s->filters.bytes_max = FILTERS_MEMTABLES * memtable;
     s->filters.deleted_max = FILTER_DELETED_MAX;
     s->options = store_options(memtable);

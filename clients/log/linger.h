@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #define LINGER_BUSY_RECORDS   3
-#define LINGER_ENOUGH_RECORDS 96
+#define LINGER_ENOUGH_RECORDS 32
 
 struct weir_client;
 

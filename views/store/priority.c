@@ -8,9 +8,10 @@
 static void *start_with_lower_priority(void *data)
 {
     (void)data;
-    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + COMPACTION_NICE);
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + BACKGROUND_STORE_NICE);
     rocksdb_env_t *env = rocksdb_create_default_env();
     rocksdb_env_set_background_threads(env, 1);
+    rocksdb_env_set_high_priority_background_threads(env, 1);
     rocksdb_env_destroy(env);
     return NULL;
 }
@@ -23,7 +24,7 @@ static void start(void)
     }
 }
 
-void compaction_thread_start(void)
+void background_threads_start(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, start);

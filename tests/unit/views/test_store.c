@@ -16,6 +16,7 @@
 
 #include "views/store.h"
 #include "views/store/priority.h"
+#include "views/store/priv.h"
 
 #define NICE_MAX 19
 
@@ -127,7 +128,7 @@ static id_t thread_named(const char *name)
     return found;
 }
 
-static void open__gives_only_compactions_a_lower_priority(void **state)
+static void open__gives_flushes_and_compactions_a_lower_priority(void **state)
 {
     char dir[] = "/tmp/weir-store-XXXXXX", command[64];
     struct view_store *s = NULL;
@@ -135,11 +136,28 @@ static void open__gives_only_compactions_a_lower_priority(void **state)
     assert_non_null(mkdtemp(dir));
     assert_int_equal(view_store_open(dir, &s, NULL, NULL), 0);
     id_t compacting = thread_named("rocksdb:low"), flushing = thread_named("rocksdb:high");
-    int own = getpriority(PRIO_PROCESS, 0);
+    int lower = MIN(getpriority(PRIO_PROCESS, 0) + BACKGROUND_STORE_NICE, NICE_MAX);
     assert_true(compacting != 0 && flushing != 0);
-    assert_int_equal(getpriority(PRIO_PROCESS, compacting), MIN(own + COMPACTION_NICE, NICE_MAX));
-    assert_int_equal(getpriority(PRIO_PROCESS, flushing), own);
+    assert_int_equal(getpriority(PRIO_PROCESS, compacting), lower);
+    assert_int_equal(getpriority(PRIO_PROCESS, flushing), lower);
     view_store_close(s);
+    (void)snprintf(command, sizeof(command), "rm -r %s", dir);
+    assert_int_equal(system(command), 0);
+}
+
+static void open__gives_buffers_a_random_size(void **state)
+{
+    char dir[] = "/tmp/weir-store-XXXXXX", command[64];
+    size_t sizes[3];
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    for (unsigned i = 0; i < 3; i++) {
+        struct view_store *s = NULL;
+        assert_int_equal(view_store_open(dir, &s, NULL, NULL), 0);
+        sizes[i] = s->buffer_bytes_max;
+        view_store_close(s);
+    }
+    assert_true(sizes[0] != sizes[1] || sizes[1] != sizes[2]);
     (void)snprintf(command, sizeof(command), "rm -r %s", dir);
     assert_int_equal(system(command), 0);
 }
@@ -148,7 +166,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(copy__agrees_with_the_database_after_any_change),
-        cmocka_unit_test(open__gives_only_compactions_a_lower_priority),
+        cmocka_unit_test(open__gives_flushes_and_compactions_a_lower_priority),
+        cmocka_unit_test(open__gives_buffers_a_random_size),
         cmocka_unit_test(erase__removes_deleted_values_from_the_disk)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
