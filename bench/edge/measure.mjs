@@ -98,7 +98,7 @@ async function startWeir(name, program) {
   const [node] = cluster.nodes;
   const { key } = await cluster.channel('bench');
   const stream = spawn('ffmpeg', [...ENCODER, `${node.rtmp}/${key}`], { stdio: 'inherit' });
-  started.push({ stop: () => stream.kill('SIGTERM') });
+  started.push({ stop: () => stream.kill('SIGKILL') });
   const text = await until('parts', async () => {
     const answer = await (await node.get(PLAYLIST)).text();
     return (answer.match(/#EXTINF/g) ?? []).length >= 6 && answer;
@@ -123,9 +123,13 @@ async function startMirror({ node, paths }) {
 
 /** Both streams start together, so that their playlists are equally long. */
 async function startServers(other) {
-  if (other !== undefined) return Promise.all([startWeir('weir'), startWeir('other', other)]);
-  const weir = await startWeir('weir');
-  return [weir, await startMirror(weir)];
+  if (other === undefined) {
+    const weir = await startWeir('weir');
+    return [weir, await startMirror(weir)];
+  }
+  const both = [startWeir('weir'), startWeir('other', other)];
+  await Promise.allSettled(both); // after a failure, the other one must be stopped too
+  return Promise.all(both);
 }
 
 async function compare(servers, protocol, what) {

@@ -4,8 +4,8 @@
  * Time is divided into periods of the wall clock. A partition is busy if it got LINGER_BUSY_RECORDS
  * in the last period. Its open batch then waits for the end of the present one. So the batches of
  * all partitions and producers leave together, and share writes and syncs. Full batches and those
- * of quiet partitions never wait. Nor does one with LINGER_ENOUGH_RECORDS: it would save little, and
- * hold up senders that wait for their answers. Not part of the installed client. */
+ * of quiet partitions never wait. Nor does one with LINGER_ENOUGH_RECORDS: that would save little,
+ * and hold up senders that wait for their answers. Not part of the installed client. */
 #ifndef CLIENTS_LOG_LINGER_H
 #define CLIENTS_LOG_LINGER_H
 
