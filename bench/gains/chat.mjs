@@ -26,7 +26,8 @@ async function run(side, load) {
   const before = await askReaders(side.readers);
   const result = await offer(side, load);
   if (result.fault !== undefined) {
-    if (side.name !== 'released') throw new Error(`${side.name}: ${result.fault}`);
+    const isOnlyLate = result.refused === 0 && result.unfinished === 0;
+    if (side.name !== 'released' || !isOnlyLate) throw new Error(`${side.name}: ${result.fault}`);
     console.log(`# released: ${result.fault}`);
   }
   let latenciesMs = [];
