@@ -1,6 +1,6 @@
 /* What a user may create or trigger, as rows of one table. The fold enforces them
- * (views/limits/reservations.h), so they hold for parallel requests on all nodes. They begin with rules
- * level 8. Requests with the cluster secret have none.
+ * (views/limits/reservations.h), so they hold for parallel requests on all nodes. They begin with
+ * rules level 8. Requests with the cluster secret have none.
  *
  * The request waits for each of these functions. Above a limit it is answered; a tolerant one gets
  * `over_limit` instead. */

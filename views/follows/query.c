@@ -127,7 +127,10 @@ static int add_earlier(void *slice, const struct follow_names *names, int64_t si
         return 1;
     }
     int rc = s->txn != NULL ? follow_load(&follow) : 0;
-    return rc != 0 ? rc : slice_add(s, names->other, follow.is_known ? follow.since_ms : since_ms);
+    if (rc != 0) {
+        return rc;
+    }
+    return slice_add(s, names->other, follow.is_known ? follow.since_ms : since_ms);
 }
 
 static int fill_with_present(struct slice *s, const char *after)

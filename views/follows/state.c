@@ -71,7 +71,8 @@ int follow_totals_put(struct fold_txn *txn, enum follow_side side, const char *o
     return value_put(txn, &k, &totals->base);
 }
 
-/* Earlier follows are dropped only when all are imported. `n_earlier` then falls below `imported`. */
+/* Earlier follows are dropped only when all are imported. `n_earlier` then falls below
+ * `imported`. */
 uint64_t follow_totals_count(const Weir__FollowTotals *totals, uint64_t n_earlier)
 {
     return totals->present + (n_earlier > totals->imported ? n_earlier - totals->imported : 0);

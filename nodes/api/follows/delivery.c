@@ -1,5 +1,5 @@
-/* Brings a user's changes to the sides of their channels. The steps run at a home of the user, whose
- * name is req->name. */
+/* Brings a user's changes to the sides of their channels. The steps run at a home of the user,
+ * whose name is req->name. */
 #include <sys/param.h>
 
 #include "nodes/api/follows/follows.h"

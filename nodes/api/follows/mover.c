@@ -35,8 +35,8 @@ struct move {
     struct task_record records[BATCH_RECORDS];
 };
 
-/* A backup may have the request to drop, but lack the last imports in other partitions. So a restore
- * changes the id, and the import runs again. 0: unknown. */
+/* A backup may have the request to drop, but lack the last imports in other partitions. So a
+ * restore changes the id, and the import runs again. 0: unknown. */
 static uint64_t drop_id(struct views *views)
 {
     Weir__RestoreState restore = WEIR__RESTORE_STATE__INIT;
@@ -53,7 +53,7 @@ static int take_first(void *names, const struct follow_names *first, int64_t sin
     return 1;
 }
 
-/* Advances to the first follow of the place's user, or of a later one. 1: found; 0: none is left. */
+/* Advances to the first follow of the place's user, or of a later one. 1: found; 0: none. */
 static int find_follow(struct views *views, uint32_t *partition, struct follow_names *place)
 {
     for (; *partition < views_partitions(views, VIEW_ACCOUNTS); ++*partition) {

@@ -172,8 +172,8 @@ static int visit_by_name(void *task, const char *user, int64_t since_ms)
     return visit_follower(task, user);
 }
 
-/* An older node may continue the walk, and it goes by the partitions of `accounts`. Once there is no
- * such node, a pass that has begun in another order than by name starts again. */
+/* An older node may continue the walk, and it goes by the partitions of `accounts`. Once there is
+ * no such node, a pass that has begun in another order than by name starts again. */
 static int visit_followers(struct task *t, struct user_place *place)
 {
     struct views *views = t->node->views;
