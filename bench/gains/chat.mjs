@@ -20,16 +20,11 @@ const READERS_P99_MAX_MS = 250;
 const unlimited = (plan) => ({ rate: plan.rateMax, window: IN_FLIGHT });
 const mean = (runs, what) => sum(runs, (run) => run[what]) / runs.length;
 
-/** Fails unless this build has kept up, and the readers have got the messages. The release may fall
- * behind during a flush. Its batches then grow, which only makes its messages cheaper. */
+/** Fails unless the nodes have kept up, and the readers have got the messages. */
 async function run(side, load) {
   const before = await askReaders(side.readers);
   const result = await offer(side, load);
-  if (result.fault !== undefined) {
-    const isOnlyLate = result.refused === 0 && result.unfinished === 0;
-    if (side.name !== 'released' || !isOnlyLate) throw new Error(`${side.name}: ${result.fault}`);
-    console.log(`# released: ${result.fault}`);
-  }
+  if (result.fault !== undefined) throw new Error(`${side.name}: ${result.fault}`);
   let latenciesMs = [];
   await until(`the readers of ${side.name} have all messages`, async () => {
     const now = await askReaders(side.readers);

@@ -100,7 +100,6 @@ export async function offer(load, { rate, seconds, window = 0 }) {
     memoryMb,
     acknowledged: ((end.acked - first.acked) * 1000) / (end.ms - samples[0].ms),
     refused: last.refused - first.refused,
-    unfinished: Math.max(backlogOf(last, first), 0),
     backlog: { first_quarter: early, last_quarter: late, highest: Math.max(...backlogs) },
     fault: faultOf({ growth: late - early, rate, last, first }),
   };
