@@ -100,6 +100,7 @@ struct client_partition {
     struct list busy_link;  /* client.busy: has a batch anywhere */
     struct list dirty_link; /* client.dirty: processed at the end of this turn */
     struct broker_request trim;
+    uint64_t period_end_ns; /* of the open batch's period; it is due then at the latest */
     struct linger_counts linger;
     uint64_t open_due_ns; /* the open batch is not sent before */
 };

@@ -4,8 +4,10 @@
  * Time is divided into periods of the wall clock. A partition is busy if it got LINGER_BUSY_RECORDS
  * in the last period. Its open batch then waits for the end of the present one. So the batches of
  * all partitions and producers leave together, and share writes and syncs. Full batches and those
- * of quiet partitions never wait. Nor does one with LINGER_ENOUGH_RECORDS: that would save little,
- * and hold up senders that wait for their answers. Not part of the installed client. */
+ * of quiet partitions never wait.
+ *
+ * A batch with LINGER_ENOUGH_RECORDS leaves early if it has not grown for LINGER_PAUSE_NS. Its
+ * senders then probably wait for their answers. Not part of the installed client. */
 #ifndef CLIENTS_LOG_LINGER_H
 #define CLIENTS_LOG_LINGER_H
 
@@ -13,6 +15,7 @@
 
 #define LINGER_BUSY_RECORDS   3
 #define LINGER_ENOUGH_RECORDS 32
+#define LINGER_PAUSE_NS       8000000u
 
 struct weir_client;
 

@@ -11,6 +11,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/backoff.h"
 #include "clients/log/client_priv.h"
@@ -312,7 +313,7 @@ static struct batch *take_next(struct client_partition *p, uint64_t now_ns)
         (p->n_inflight > 0 && p->open->data.len < PIPELINE_BYTES)) {
         return NULL;
     }
-    if (now_ns < p->open_due_ns && p->open->n_records < LINGER_ENOUGH_RECORDS) {
+    if (now_ns < p->open_due_ns) {
         client_tick_within(client_of(p), (p->open_due_ns - now_ns) / 1000u + 1);
         return NULL;
     }
@@ -498,7 +499,7 @@ static int add_record(struct client_partition *p, const struct weir_record *r, u
     uint64_t wait_ms = period_ms > 0 ? linger_count(&p->linger, period_ms, env_wall_ms(c->env)) : 0;
     if (p->open == NULL) {
         p->open = b;
-        p->open_due_ns = b->created_ns + wait_ms * 1000000u;
+        p->open_due_ns = p->period_end_ns = b->created_ns + wait_ms * 1000000u;
         b->created_ns = created_ns != 0 ? created_ns : b->created_ns;
         if (list_empty(&p->busy_link)) {
             list_push_back(&c->busy, &p->busy_link);
@@ -508,6 +509,9 @@ static int add_record(struct client_partition *p, const struct weir_record *r, u
     encode_record(b, r);
     b->records[b->n_records++] = req;
     b->bytes += room;
+    if (wait_ms > 0 && b->n_records >= LINGER_ENOUGH_RECORDS) {
+        p->open_due_ns = MIN(p->period_end_ns, env_now_ns(c->env) + LINGER_PAUSE_NS);
+    }
     p->order++;
     mark_dirty(p);
     return 0;

@@ -9,6 +9,8 @@
 #include "clients/log/together.h"
 #include "harness.h"
 
+#define LARGE (LINGER_ENOUGH_RECORDS + 2)
+
 static bool is_stored;
 
 static void on_produced(struct weir_produce *req, int status)
@@ -64,12 +66,12 @@ static void count_stored(struct weir_produce *req, int status)
 {
     unsigned *n_stored = req->data;
     assert_int_equal(status, 0);
-    is_stored = ++*n_stored == LINGER_ENOUGH_RECORDS;
+    is_stored = ++*n_stored == LARGE;
 }
 
-static void weir_produce__sends_a_held_batch_that_has_enough_records(void **state)
+static void weir_produce__holds_a_large_batch_only_while_it_grows(void **state)
 {
-    struct weir_produce requests[LINGER_ENOUGH_RECORDS];
+    struct weir_produce requests[LARGE];
     unsigned n_stored = 0;
     struct harness h;
     (void)state;
@@ -81,12 +83,16 @@ static void weir_produce__sends_a_held_batch_that_has_enough_records(void **stat
     is_stored = false;
     struct client_partition *p = client_topic_get(client, "one")->partitions[0];
     p->linger.n_before = LINGER_BUSY_RECORDS;
-    for (unsigned i = 0; i < LINGER_ENOUGH_RECORDS; i++) {
+    for (unsigned i = 0; i < LARGE; i++) {
+        uint64_t before_ns = env_now_ns(h.env);
         requests[i] = (struct weir_produce){.data = &n_stored};
         assert_int_equal(
             weir_produce(client, "one", 0, NULL, 0, "x", 1, &requests[i], count_stored), 0);
-        producer_flush(client);
-        assert_int_equal(p->open == NULL, i + 1 == LINGER_ENOUGH_RECORDS);
+        if (i + 1 < LINGER_ENOUGH_RECORDS) {
+            assert_int_equal(p->open_due_ns, p->period_end_ns);
+        } else {
+            assert_in_range(p->open_due_ns - LINGER_PAUSE_NS, before_ns, env_now_ns(h.env));
+        }
     }
     harness_run_until(&h, &is_stored);
     harness_free_client(&h, client);
@@ -115,7 +121,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(linger__lasts_to_the_end_of_a_period_that_follows_a_busy_one),
         cmocka_unit_test(weir_produce__holds_the_open_batch_of_a_busy_partition),
-        cmocka_unit_test(weir_produce__sends_a_held_batch_that_has_enough_records),
+        cmocka_unit_test(weir_produce__holds_a_large_batch_only_while_it_grows),
         cmocka_unit_test(together_with_last__needs_an_open_batch_with_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
