@@ -2,10 +2,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/map.h"
 
 #define WATCH_NS (CHAT_COMBINED_WATCH_MS * UINT64_C(1000000))
+#define BURST_NS UINT64_C(20000000) /* relays send many claims of watch time at once */
 
 struct entry {
     struct view_submit *req;
@@ -50,7 +52,7 @@ struct combiner {
     struct map queues;
 };
 
-static void send_if_due(struct queue *q);
+static void send_if_due(struct queue *q, uint64_t now_ns);
 
 static struct queue *queue_find(const struct combiner *c, uint32_t partition)
 {
@@ -127,7 +129,7 @@ static void on_submitted(struct view_submit *submit, int status, enum verdict ve
         list_remove(&g->link);
         q->n_in_flight--;
         q->n_with_votes -= g->has_vote;
-        send_if_due(q);
+        send_if_due(q, env_now_ns(q->combiner->env));
     }
     for (unsigned i = 0; i < g->n; i++) {
         complete_entry(g, i, status, verdict);
@@ -175,16 +177,15 @@ static void send_waiting(struct queue *q)
 
 static void on_timer(struct env_timer *timer)
 {
-    send_if_due(timer->data);
+    send_if_due(timer->data, env_now_ns(timer->env));
 }
 
-static void send_if_due(struct queue *q)
+static void send_if_due(struct queue *q, uint64_t now_ns)
 {
     const struct group *g = q->waiting;
     if (g == NULL || q->n_in_flight >= CHAT_COMBINED_IN_FLIGHT_MAX) {
         return;
     }
-    uint64_t now_ns = env_now_ns(q->combiner->env);
     bool is_due = g->has_vote ? q->n_with_votes == 0 : now_ns >= q->watch_due_ns;
     if (is_due || g->n == CHAT_COMBINED_MAX) {
         send_waiting(q);
@@ -254,7 +255,11 @@ int combiner_submit(struct combiner *c, const Weir__ChatRecord *r, struct view_s
     }
     req->cb = cb;
     group_add(q->waiting, r, req);
-    send_if_due(q);
+    uint64_t now_ns = env_now_ns(c->env);
+    if (q->waiting->n == 1) {
+        q->watch_due_ns = MAX(q->watch_due_ns, now_ns + BURST_NS);
+    }
+    send_if_due(q, now_ns);
     return 0;
 }
 

@@ -6,7 +6,7 @@
  *   watch time    with the next vote, or CHAT_COMBINED_WATCH_MS after the previous record
  *   any entry     when there are CHAT_COMBINED_MAX
  *
- * So an entry in a quiet partition never waits. */
+ * In a quiet partition, a vote never waits, and watch time only for the rest of a burst. */
 #ifndef VIEWS_CHAT_COMBINER_H
 #define VIEWS_CHAT_COMBINER_H
 

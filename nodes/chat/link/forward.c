@@ -183,6 +183,7 @@ static void forward_delete(struct forward *f)
 {
     struct conn *c = f->conn;
     if (f->state != FORWARD_UNKNOWN && !c->chat->stopping) {
+        claims_send_own(f);
         forward_put(f, &(struct chat_link_message){.type = CHAT_LINK_CLOSE});
     }
     set_state(f, FORWARD_UNKNOWN);
@@ -520,6 +521,7 @@ static void on_tick(struct env_timer *timer)
         sweep(fw);
     }
     restore_more(fw);
+    claims_send_due(fw);
     env_timer_start_aligned(timer, (uint64_t)UPLINK_TICK_MS * 1000, on_tick);
 }
 
@@ -540,6 +542,7 @@ static struct forwarder *forwarder_new(struct chat *chat, uint32_t partition)
     fw->tick.data = fw;
     list_init(&fw->to_restore);
     list_init(&fw->to_retry);
+    list_init(&fw->to_claim);
     list_init(&fw->joins);
     list_init(&fw->requests);
     return fw;
@@ -624,6 +627,7 @@ void forward_presence(struct conn *c, const char *room)
     }
     struct forward *f = forward_of(c, room);
     if (f != NULL && f->tells_rooms) {
+        claims_send_own(f);
         tell_room(f, room, 0);
     }
     if (f != NULL || !may_use_homes(c) || !chat_is_away(c->chat, room) ||
@@ -666,7 +670,9 @@ static void send_request(struct conn *c, const struct request *r, const char *ro
     }
     struct forwarder *fw = f->forwarder;
     if (forwarded_add(f, r)) {
-        advance(f);
+        if (!claims_gather(f, r)) {
+            advance(f);
+        }
     } else if ((f = forward_of(c, room)) != NULL) {
         forward_release(f);
     }

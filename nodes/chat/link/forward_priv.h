@@ -1,4 +1,4 @@
-/* Shared by forward.c, forwarded.c, echo.c and tickets.c. */
+/* Shared by forward.c, forwarded.c, claims.c, echo.c and tickets.c. */
 #ifndef NODES_CHAT_LINK_FORWARD_PRIV_H
 #define NODES_CHAT_LINK_FORWARD_PRIV_H
 
@@ -20,7 +20,7 @@ struct forward {
     struct forwarder *forwarder;
     struct map_link link;
     struct map_link of_conn; /* in chat->forwards */
-    struct list turn;        /* in forwarder->to_restore or ->to_retry */
+    struct list turn;        /* in forwarder->to_restore, ->to_retry or ->to_claim */
     uint32_t id;
     uint32_t n_partitions; /* of the homes, when it began */
     enum forward_state state;
@@ -69,6 +69,9 @@ struct forwarder {
     uint32_t last_id;
     struct list to_restore, to_retry;
     unsigned n_restoring;
+    struct list to_claim; /* ready viewers with a claim of watch time that is not sent yet */
+    unsigned n_claims;    /* gathered since the last ones were sent */
+    uint64_t claims_due_ns;
     struct list joins, requests; /* struct forwarded, by age */
     size_t pending_bytes;
 };
@@ -96,6 +99,13 @@ void forwarded_free(struct forwarded *p);
 void forwarded_recall(struct forwarder *fw);
 /* Answers those that expire before this time. */
 void forwarded_expire(struct forwarder *fw, uint64_t before_ns);
+
+/* --- claims.c */
+/* After forwarded_add. False: the caller sends the request. */
+bool claims_gather(struct forward *f, const struct request *r);
+void claims_send_due(struct forwarder *fw);
+/* Before a message that must not overtake the viewer's claim. */
+void claims_send_own(struct forward *f);
 
 /* --- echo.c */
 void echo_expect(struct forward *f, const char *room, const char *nonce);

@@ -31,5 +31,10 @@ set(wrapped views_submit views_catch_up map_find map_next homes_partition homes_
   homes_serves chat_is_away lifecycle_live uplink_connect uplink_tick chat_link_put
   frame_stream_unsent)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
-weir_test(chat_forward SOURCES test_forward.c gateway.c records.c DEPS ${chat_deps} media
+weir_test(chat_forward SOURCES test_forward.c far_end.c gateway.c records.c DEPS ${chat_deps} media
+  PKGS libuv jansson libprotobuf-c LIBS ${wrapped})
+set(wrapped views_submit views_catch_up map_find map_next uplink_connect uplink_tick chat_link_put
+  frame_stream_unsent)
+list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
+weir_test(chat_claims SOURCES test_claims.c far_end.c gateway.c records.c DEPS ${chat_deps} media
   PKGS libuv jansson libprotobuf-c LIBS ${wrapped})

@@ -1,6 +1,7 @@
 /* A node of a divided cluster that serves "room", but not "far". The test is their other homes. */
 #include <string.h>
 
+#include "far_end.h"
 #include "gateway.h"
 #include "nodes/chat/link/forward_priv.h"
 #include "nodes/homes/homes.h"
@@ -8,9 +9,6 @@
 #include "views/lifecycle/lifecycle.h"
 
 static bool has_homes, has_moved;
-static struct uplink *uplink;
-static struct chat_link_message last_request;
-static unsigned n_requests;
 static uint32_t n_partitions;
 
 __typeof__(homes_partition) __wrap_homes_partition;
@@ -50,53 +48,13 @@ const struct lifecycle_channel *__wrap_lifecycle_live(struct views *views, const
     return has_homes ? &live : NULL;
 }
 
-/* --- The link --- */
-
-__typeof__(uplink_connect) __wrap_uplink_connect;
-void __wrap_uplink_connect(struct uplink *u)
-{
-    uplink = u;
-}
-
-__typeof__(uplink_tick) __wrap_uplink_tick;
-void __wrap_uplink_tick(struct uplink *u, bool has_requests)
-{
-    (void)u;
-    (void)has_requests;
-}
-
-__typeof__(frame_stream_unsent) __wrap_frame_stream_unsent;
-size_t __wrap_frame_stream_unsent(const struct frame_stream *link)
-{
-    (void)link;
-    return 0;
-}
-
-__typeof__(chat_link_put) __wrap_chat_link_put;
-void __wrap_chat_link_put(struct frame_stream *link, const struct chat_link_message *m)
-{
-    (void)link;
-    if (m->type == CHAT_LINK_REQUEST) {
-        last_request = *m;
-        n_requests++;
-    }
-}
-
 /* Accepts the link, and the log-in that comes first on it. */
 static void accept_link(void)
 {
-    static uint64_t stream;
-    RUN_UNTIL(uplink != NULL);
-    uplink->stream = (struct frame_stream *)&stream;
-    uplink->events.connected(uplink->events.data);
+    far_end_accept();
     assert_int_equal(n_requests, 1);
     n_requests = 0;
-    const struct chat_link_message authed = {.type = CHAT_LINK_OUTPUT,
-                                             .viewer = last_request.viewer,
-                                             .request = last_request.request,
-                                             .number = CHAT_LINK_IS_LOGGED_IN,
-                                             .json = {(const uint8_t *)"{}", 2}};
-    uplink->events.message(uplink->events.data, &authed);
+    far_end_answer("{}");
 }
 
 /* --- Tests --- */
@@ -117,7 +75,7 @@ static void report_watch_time(struct client *c)
     expect_no_message(c);
 }
 
-/* The first report is submitted at once. That of Alice waits for others. */
+/* The first report is submitted soon. That of Alice waits for others. */
 static int setup(void **state)
 {
     has_homes = has_moved = false;
@@ -130,6 +88,7 @@ static int setup(void **state)
     bob = enter(2);
     has_homes = hold = true;
     report_watch_time(bob);
+    RUN_UNTIL(n_pending == 1);
     pending_fold(&pending[0]);
     report_watch_time(alice);
     return rc;

@@ -234,6 +234,7 @@ static void watch_time__delays_no_vote_and_is_sent_without_one(void **state)
 {
     (void)state;
     (void)watch(ROOM, "ann");
+    combiner_flush(combiner, ROOM);
     assert_int_equal(fake_log.n_produced, 1);
     (void)vote("ann", 0);
     assert_int_equal(fake_log.n_produced, 2);
@@ -241,6 +242,18 @@ static void watch_time__delays_no_vote_and_is_sent_without_one(void **state)
     const struct answer *last = watch(ROOM, "bob");
     await_all();
     expect(last, VERDICT_OK);
+}
+
+static void watch_time__waits_for_the_rest_of_a_burst(void **state)
+{
+    (void)state;
+    const struct answer *first = watch(ROOM, "ann");
+    assert_int_equal(fake_log.n_produced, 0);
+    const struct answer *second = watch(ROOM, "bob");
+    await_all();
+    expect(first, VERDICT_OK);
+    expect(second, VERDICT_OK);
+    assert_int_equal(fake_log.n_produced, 1);
 }
 
 static void a_record_that_is_stored_twice__counts_once(void **state)
@@ -352,6 +365,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(votes__behind_one_in_flight_share_a_record_but_not_a_verdict),
         T(watch_time__of_several_rooms_shares_a_record),
+        T(watch_time__waits_for_the_rest_of_a_burst),
         T(watch_time__delays_no_vote_and_is_sent_without_one),
         T(a_record_that_is_stored_twice__counts_once),
         T(a_retry_after_an_unknown_outcome__counts_once),
