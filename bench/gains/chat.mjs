@@ -1,8 +1,9 @@
 // The cost and the highest rate of chat messages in full rooms. Each program has a cluster, and
 // they get the load in turns.
 //
-// For the highest rate, the writers send as fast as the nodes answer, with a fixed number of
-// messages in flight. For the CPU time, both get a share of the release's highest rate.
+// For the highest rate, the writers send as fast as the nodes answer. The messages in flight
+// follow each program's rate, so both have the same mean delay on any machine. For the CPU time,
+// both get a share of the release's highest rate: the first with which the release keeps up.
 import { until } from '../../tests/e2e/lib/cluster.mjs';
 import { AUDIENCE, offer, withChatLoad } from '../lib/chat_rate.mjs';
 import { askReaders } from '../lib/crowd.mjs';
@@ -12,19 +13,26 @@ import { percentile, print, range, sum } from '../lib/run.mjs';
 // 200 rooms gets 1 of 250. Fewer rooms are full sooner, but the rate rule then limits the writers:
 // `rateMax` is just below that limit, and below that of a connection's commands.
 const FULL = { ...AUDIENCE, rateMax: 58_000, fill: 2_750_000, rounds: 4, seconds: 15 };
-const QUICK = { ...AUDIENCE, rooms: 25, rateMax: 37_000, fill: 275_000, rounds: 4, seconds: 3 };
-const IN_FLIGHT = 2000;
-const SHARE_OF_HIGHEST = 0.75;
+const QUICK = { ...AUDIENCE, rooms: 40, rateMax: 58_000, fill: 460_000, rounds: 4, seconds: 3 };
+const IN_FLIGHT_S = 0.08;
+const FIRST_GUESS = 20_000; // messages a second
+const SHARES_OF_HIGHEST = [0.75, 0.6, 0.45];
 const READERS_P99_MAX_MS = 250;
 
-const unlimited = (plan) => ({ rate: plan.rateMax, window: IN_FLIGHT });
+class FellBehind extends Error {
+  constructor(side, fault) {
+    super(`${side.name}: ${fault}`);
+    this.side = side;
+  }
+}
+
 const mean = (runs, what) => sum(runs, (run) => run[what]) / runs.length;
 
 /** Fails unless the nodes have kept up, and the readers have got the messages. */
 async function run(side, load) {
   const before = await askReaders(side.readers);
   const result = await offer(side, load);
-  if (result.fault !== undefined) throw new Error(`${side.name}: ${result.fault}`);
+  if (result.fault !== undefined) throw new FellBehind(side, result.fault);
   let latenciesMs = [];
   await until(`the readers of ${side.name} have all messages`, async () => {
     const now = await askReaders(side.readers);
@@ -35,9 +43,17 @@ async function run(side, load) {
   return { ...result, latenciesMs };
 }
 
+/** The best rate so far sets the window, so that one slow run does not slow the next. */
+async function runUnlimited(side, { rateMax, seconds }) {
+  const window = IN_FLIGHT_S * (side.bestRate ?? FIRST_GUESS);
+  const result = await run(side, { rate: rateMax, window, seconds });
+  side.bestRate = Math.max(side.bestRate ?? 0, result.acknowledged);
+  return result;
+}
+
 async function fill(side, plan) {
   for (let stored = 0; stored < plan.fill;) {
-    const step = await run(side, { ...unlimited(plan), seconds: plan.seconds });
+    const step = await runUnlimited(side, plan);
     stored += step.messages;
     const speed = `${step.acknowledged.toFixed(0)} a second, ${step.nodesCpu.toFixed(0)} us each`;
     console.log(`# filling ${side.name}: ${stored} messages, ${speed}`);
@@ -58,11 +74,11 @@ function summarise(name, runs) {
 }
 
 /** Prints and returns the figures of both sides. */
-async function alternate(sides, { rounds, seconds }, phase, load) {
+async function alternate(sides, { rounds }, phase, runOnce) {
   const runs = [[], []];
   for (const round of range(rounds)) {
     for (const i of round % 2 === 0 ? [0, 1] : [1, 0]) {
-      runs[i].push(await run(sides[i], { ...load, seconds }));
+      runs[i].push(await runOnce(sides[i]));
     }
   }
   const [released, current] = sides.map(({ name }, i) =>
@@ -71,12 +87,25 @@ async function alternate(sides, { rounds, seconds }, phase, load) {
   return { released, current };
 }
 
+/** The release's compactions can make it fall behind. All rounds of that rate are discarded. */
+async function alternateAtSameRate(sides, plan, highestRate) {
+  for (const share of SHARES_OF_HIGHEST) {
+    const load = { rate: share * highestRate, seconds: plan.seconds };
+    try {
+      return await alternate(sides, plan, 'same_rate', (side) => run(side, load));
+    } catch (error) {
+      if (error.side !== sides[0]) throw error;
+      console.log(`# discarded, at ${load.rate.toFixed(0)} a second: ${error.message}`);
+    }
+  }
+  throw new Error('the release fell behind at every rate');
+}
+
 async function compare(sides, plan) {
   for (const side of sides) await fill(side, plan);
-  const highest = await alternate(sides, plan, 'highest', unlimited(plan));
+  const highest = await alternate(sides, plan, 'highest', (side) => runUnlimited(side, plan));
   print('gains.chat_rate_ratio', highest.current.rate / highest.released.rate, 'x', 2);
-  const rate = SHARE_OF_HIGHEST * highest.released.rate;
-  const same = await alternate(sides, plan, 'same_rate', { rate });
+  const same = await alternateAtSameRate(sides, plan, highest.released.rate);
   print('gains.chat_cpu_ratio', same.current.cpu / same.released.cpu, 'x', 2);
   if (Math.max(highest.current.p99, same.current.p99) > READERS_P99_MAX_MS) {
     throw new Error(`the readers' p99 is above ${READERS_P99_MAX_MS} ms`);

@@ -65,9 +65,8 @@ function faultOf({ growth, rate, last, first }) {
   if (backlogOf(last, first) > 0) {
     return `${backlogOf(last, first)} messages were not acknowledged, or not folded by all nodes`;
   }
-  if (last.refused > REFUSED_MAX * last.sent) {
-    return `${last.refused} of ${last.sent} messages were refused`;
-  }
+  const [refused, sent] = ['refused', 'sent'].map((what) => last[what] - first[what]);
+  if (refused > REFUSED_MAX * sent) return `${refused} of ${sent} messages were refused`;
   return undefined;
 }
 
