@@ -18,31 +18,32 @@ function titleRecord(i) {
 }
 
 /** From the start of its process until /readyz. */
-async function joinOnce(cluster, node) {
+async function joinOnce(cluster, node, users) {
   const words = [node.name, `id=${node.id}`, ...node.addresses()];
   const began = performance.now();
   node.start();
   await until('its broker', () => cluster.cli('cluster', 'add', ...words), 60_000, 20);
   await until('the new node', () => node.get('/readyz'), 600_000, 20);
   const ms = performance.now() - began;
-  await cluster.admin('GET', `/api/admin/users/${nameOf('u', USERS - 1)}/tokens`, undefined, node);
+  await cluster.admin('GET', `/api/admin/users/${nameOf('u', users - 1)}/tokens`, undefined, node);
   return ms;
 }
 
 /** The median of some new nodes, after `records` that leave the state as it was. */
-async function joinMs(records, program) {
+async function joinMs(records, program, users = USERS) {
   const config = program ? '' : `${trimming(4000)}\nhomes.divide = no`;
   const prepare = (node) => Object.assign(node, { program });
   const cluster = await Cluster.startPlain(config, undefined, 3, { prepare });
   try {
     await cluster.channel('star');
-    await fill(cluster, 'accounts', USERS, userRecord);
+    await fill(cluster, 'accounts', users, userRecord);
     await fill(cluster, 'accounts', records, titleRecord);
     const start = async () => (await replicas(cluster, 'accounts'))[0].start_offset;
-    if (!program) await until('the trimming', async () => (await start()) > USERS + records);
+    if (!program) await until('the trimming', async () => (await start()) > users + records);
     const times = [];
     for (let i = 0; i < JOINS; i++) {
-      times.push(await joinOnce(cluster, prepare(await cluster.newNode(`new${i}`, config))));
+      const node = prepare(await cluster.newNode(`new${i}`, config));
+      times.push(await joinOnce(cluster, node, users));
     }
     return times.sort((a, b) => a - b)[Math.floor(JOINS / 2)];
   } finally {
@@ -55,6 +56,8 @@ async function joinRatio(records, program, suffix) {
   const long = await joinMs(10 * records, program);
   print(`years.join_ms${suffix}`, long, 'ms', 0);
   print(`years.join_ratio${suffix}`, long / short, 'x', 2);
+  const large = await joinMs(records, program, 10 * USERS);
+  print(`years.join_state_ratio${suffix}`, large / short, 'x', 2);
 }
 
 // --- The log's size ---

@@ -19,6 +19,12 @@ function deviceRecord(i) {
   return [`device/${name}`, field(1, name) + field(9, field(1, DEVICE))];
 }
 
+/** A FollowerChange: the channel's side of a follow, which notifications read. */
+function followerRecord(i) {
+  const change = [field(1, nameOf('u', i)), field(2, Date.now()), field(3, 1)];
+  return ['sun', field(1, 'sun') + field(101, ...change)];
+}
+
 async function meMs(cluster, requests) {
   const [node] = cluster.nodes;
   const scopes = ['account'];
@@ -39,13 +45,14 @@ function notified(node, channel) {
 
 /** SessionClaim, TranscodeAssign, RenditionStart and PartCommitted, from this offset on. */
 function startRecords(channel, session) {
-  const folder = '61'.repeat(8);
+  const id = channel.padEnd(8, '_');
+  const folder = Buffer.from(id).reverse().toString('hex');
   const worker = field(1, session + 1);
   const picture = [field(3, 'source'), field(4, 'avc1.64001f'), field(5, 160), field(6, 90)];
   const init = [field(9, `${folder}/init.mp4`), field(10, 1000), field(11, 'n1')];
   const part = [field(5, 500_000), field(7, 1000), field(9, 1), field(11, `${folder}/0.m4s`)];
   return [
-    field(2, field(1, 'n1'), fixed64(2, 'a'.repeat(8))),
+    field(2, field(1, 'n1'), fixed64(2, id)),
     field(3, field(1, session), field(2, 'n1')),
     field(4, worker, ...picture, field(8, 100_000), ...init, field(14, 500), field(15, 2000)),
     field(5, worker, ...part, field(13, 'n1'), field(14, Date.now())),
@@ -76,6 +83,16 @@ async function encoderStartMs(cluster, { name, key }) {
   }
 }
 
+async function followedStartMs(cluster) {
+  const [node] = cluster.nodes;
+  await cluster.channel('sun');
+  await fill(cluster, 'lifecycle', OTHERS, followerRecord);
+  const { followers } = await node.json('/api/channels/sun');
+  if (followers !== OTHERS) throw new Error(`${followers} followers instead of ${OTHERS}`);
+  await idle(node);
+  return startMs(cluster, 'sun');
+}
+
 async function measure(program, suffix, requests) {
   const prepare = (node) => Object.assign(node, { program });
   const config = `media.ladder = none
@@ -92,6 +109,7 @@ async function measure(program, suffix, requests) {
     await idle(cluster.nodes[0]);
     print(`years.me_ms${suffix}`, await meMs(cluster, requests), 'ms', 2);
     print(`years.start_ms${suffix}`, await startMs(cluster, 'moon'), 'ms', 1);
+    if (!program) print('years.followed_start_ms', await followedStartMs(cluster), 'ms');
     print(`years.encoder_start_ms${suffix}`, await encoderStartMs(cluster, star), 'ms', 1);
   } finally {
     await cluster.stop();
