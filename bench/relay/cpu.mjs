@@ -1,21 +1,12 @@
-// CPU time of a relay, of its processes, and of the cluster behind relays.
+// CPU time of a relay, and of its processes.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts, sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { publicCertificate, publicName } from '../../tests/e2e/lib/names.mjs';
 import { Relay } from '../../tests/e2e/lib/relay.mjs';
 import { percentile, print, start, sum } from '../lib/run.mjs';
-import {
-  broadcast,
-  chatter,
-  childrenOf,
-  cpuDuring,
-  LARGE,
-  SMALL,
-  startRelays,
-  WARM_UP_MS,
-} from './site.mjs';
-import { ChatViewer, expectNoFailures, HlsViewer, InstantViewer, watch } from './viewers.mjs';
+import { broadcast, childrenOf, cpuDuring, LARGE, SMALL, WARM_UP_MS } from './site.mjs';
+import { expectNoFailures, HlsViewer, watch } from './viewers.mjs';
 
 /** A cache in front of the node, with one worker, and the relay's certificate and protocols. */
 async function startNginx(dir, node) {
@@ -86,39 +77,4 @@ export async function share(cluster, { seconds }) {
   const [a, b] = await cpuDuring(seconds, processes);
   expectNoFailures(viewers);
   print('relay.share', (100 * Math.max(a, b)) / (a + b), '%', 1);
-}
-
-/** `each` people at every relay. All read the chat, and half of them use instant mode. */
-async function audience(relays, each) {
-  return [
-    ...(await watch(HlsViewer, relays, each / 2)),
-    ...(await watch(InstantViewer, relays, each / 2)),
-    ...(await watch(ChatViewer, relays, each)),
-  ];
-}
-
-/** The worker is left out: its CPU time does not depend on viewers, and would hide a growth. */
-export async function homeCpu(cluster, { seconds, rounds }) {
-  const EACH = 10;
-  const [relays] = await Promise.all([startRelays(cluster, 3), broadcast(cluster, SMALL)]);
-  const nodes = cluster.nodes.map((node) => node.process.pid);
-  const measure = async () => {
-    await sleep(WARM_UP_MS);
-    return (await cpuDuring(seconds, [nodes]))[0];
-  };
-  await chatter(cluster, 5);
-  const first = await audience(relays, EACH);
-  const results = [];
-  while (results.length < rounds) {
-    const few = await measure();
-    const more = await audience(relays, 9 * EACH);
-    results.push({ few, many: await measure() });
-    expectNoFailures([...first, ...more]);
-    more.forEach((viewer) => viewer.stop());
-  }
-  const median = (of) => percentile(results.map(of), 50);
-  const [few, many] = [median((r) => r.few), median((r) => r.many)];
-  print(`relay.home.cpu_${EACH * relays.length}_viewers`, few, 'ms/s', 1);
-  print(`relay.home.cpu_${10 * EACH * relays.length}_viewers`, many, 'ms/s', 1);
-  print('relay.home_cpu_ratio', many / few, 'x', 2);
 }

@@ -2,11 +2,12 @@
 import { UNCHECKED } from '../../tests/e2e/lib/relay.mjs';
 import { withCluster } from '../lib/run.mjs';
 import { apply } from './apply.mjs';
-import { cpuVersusNginx, homeCpu, share } from './cpu.mjs';
+import { cpuVersusNginx, share } from './cpu.mjs';
 import { farWithBbr, farWithCubic } from './far.mjs';
+import { FRONT_NODES, homeCpu } from './homes.mjs';
 import { protectedCpu } from './protected.mjs';
 import { room } from './room.mjs';
-import { hop, kill, originFetches } from './tree.mjs';
+import { freeze, hop, kill, originFetches } from './tree.mjs';
 
 const PART_LIMIT_MS = 300_000;
 const CONFIG = `media.ladder = none\nchat.rate_ms = 0\nlog.segment_mib = 64\n${UNCHECKED}`;
@@ -15,6 +16,7 @@ const CHILDREN = new Map([
   [originFetches, 3],
   [hop, 1],
   [kill, 2],
+  [freeze, 2],
   [apply, 1],
 ]);
 const QUICK_LINES = {
@@ -25,9 +27,11 @@ const QUICK_LINES = {
   kill_stall_ms: kill,
   share,
   home_cpu_ratio: homeCpu,
+  page_hit_ratio: homeCpu,
 };
 const LINES = {
   ...QUICK_LINES,
+  freeze_stall_ms: freeze,
   apply,
   far_bbr: farWithBbr,
   far_cubic: farWithCubic,
@@ -60,7 +64,9 @@ let status = 0;
 for (const part of chosenParts(names, isQuick)) {
   try {
     const children = CHILDREN.has(part) ? `relay.children = ${CHILDREN.get(part)}` : '';
-    await withCluster(`${CONFIG}\n${children}`, (cluster) => withinLimit(part(cluster, effort)));
+    const measure = (cluster) => withinLimit(part(cluster, effort));
+    const fronts = part === homeCpu ? FRONT_NODES : 0;
+    await withCluster(`${CONFIG}\n${children}`, measure, 3, { fronts });
   } catch (e) {
     console.error(`${part.name} has failed:`, e);
     status = 1;

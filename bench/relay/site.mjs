@@ -40,6 +40,10 @@ export async function startRelays(cluster, n) {
   return relays;
 }
 
+export async function total(sites, metric) {
+  return sum(await Promise.all(sites.map((site) => site.metric(metric))), (n) => n);
+}
+
 export function childrenOf(pid) {
   const text = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
   return text.split(' ').filter(Boolean).map(Number);

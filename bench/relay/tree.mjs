@@ -1,7 +1,16 @@
 // What a tree of relays asks of the cluster, what it adds to latency, and what a failure costs.
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { percentile, print, range, sum } from '../lib/run.mjs';
-import { broadcast, chatter, levelOf, parentsOf, SMALL, startRelays, WARM_UP_MS } from './site.mjs';
+import {
+  broadcast,
+  chatter,
+  levelOf,
+  parentsOf,
+  SMALL,
+  startRelays,
+  total,
+  WARM_UP_MS,
+} from './site.mjs';
 import {
   ChatViewer,
   delays,
@@ -17,10 +26,6 @@ const MESSAGES_PER_S = 20;
 const HALF_PART_MS = 200;
 const DOWN_MS = 4000; // longer than a dead relay stays in the lists
 const BACK_MS = 2000;
-
-async function total(sites, metric) {
-  return sum(await Promise.all(sites.map((site) => site.metric(metric))), (n) => n);
-}
 
 function printShape(parents) {
   const sources = [...parents.values()];
@@ -122,8 +127,26 @@ function relayInRole(parents, role) {
   return relay;
 }
 
-/** A killed relay starts again, and the change of the tree at its return counts too. */
-export async function kill(cluster, { rounds }) {
+const FAULTS = {
+  async kill(victim) {
+    await victim.kill();
+    await sleep(DOWN_MS);
+    victim.start();
+  },
+  /** Its sockets stay open. These viewers have no timeouts, so its own are sent away. */
+  async freeze(victim, viewers) {
+    victim.process.kill('SIGSTOP');
+    for (const viewer of viewers.filter((v) => v.site() === victim)) viewer.close();
+    await sleep(DOWN_MS);
+    victim.process.kill('SIGCONT');
+  },
+};
+
+export const kill = (cluster, effort) => stallsAfter('kill', cluster, effort);
+export const freeze = (cluster, effort) => stallsAfter('freeze', cluster, effort);
+
+/** The relay comes back, and the change of the tree at its return counts too. */
+async function stallsAfter(fault, cluster, { rounds }) {
   const [relays] = await Promise.all([startRelays(cluster, 5), broadcast(cluster, SMALL)]);
   const [reference] = await watch(ChatViewer, cluster.nodes.slice(0, 1), 1);
   const audience = { hls: [], instant: [], chat: [] };
@@ -135,9 +158,7 @@ export async function kill(cluster, { rounds }) {
     const victim = relayInRole(await parentsOf(cluster, relays), role);
     takeStalls([...audience.hls, ...audience.instant]);
     const since = performance.now();
-    await victim.kill();
-    await sleep(DOWN_MS);
-    victim.start();
+    await FAULTS[fault](victim, Object.values(audience).flat());
     await victim.ready();
     await sleep(BACK_MS);
     const stalls = {
@@ -146,7 +167,7 @@ export async function kill(cluster, { rounds }) {
       chat: audience.chat.flatMap((viewer) => delays(reference, viewer, since)),
     };
     for (const [mode, all] of Object.entries(stalls)) {
-      print(`relay.kill.${role}.${mode}`, Math.max(0, ...all), 'ms');
+      print(`relay.${fault}.${role}.${mode}`, Math.max(0, ...all), 'ms');
       longest = Math.max(longest, ...all);
     }
     await fill(audience, victim, relays);
@@ -155,12 +176,12 @@ export async function kill(cluster, { rounds }) {
   await sleep(WARM_UP_MS);
   const offsets = [...reference.arrivals.keys()];
   const lost = (viewer) => offsets.filter((o) => o > viewer.joinedAt && !viewer.arrivals.has(o));
-  print('relay.kill.chat_messages', offsets.length, 'messages');
-  print('relay.kill.chat_lost', audience.chat.flatMap(lost).length, 'messages');
+  print(`relay.${fault}.chat_messages`, offsets.length, 'messages');
+  print(`relay.${fault}.chat_lost`, audience.chat.flatMap(lost).length, 'messages');
   print(
-    'relay.kill.chat_repeated',
+    `relay.${fault}.chat_repeated`,
     sum(audience.chat, (viewer) => viewer.repeats),
     'messages',
   );
-  print('relay.kill_stall_ms', longest, 'ms');
+  print(`relay.${fault}_stall_ms`, longest, 'ms');
 }

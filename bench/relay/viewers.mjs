@@ -26,10 +26,14 @@ class Viewer {
     this.isOver = false;
   }
 
+  site() {
+    return this.sites[this.failures % this.sites.length];
+  }
+
   async run() {
     while (!this.isOver) {
       try {
-        await this.watch(this.sites[this.failures % this.sites.length]);
+        await this.watch(this.site());
       } catch (e) {
         this.error = e;
       }

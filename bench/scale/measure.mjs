@@ -6,11 +6,13 @@ import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
 import { audienceRatio } from './audience.mjs';
 import { measureFoldShare, measureFollowShare } from './folds.mjs';
+import { hotRoom } from './hot_room.mjs';
 import { lowRate } from './low_rate.mjs';
 import { measureSearch } from './search.mjs';
 import { LOAD, measureSize } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
+const PARTITIONS_OF_LARGEST = 86; // each node is a home of four, as with 6 nodes
 const USAGE = './dev bench scale [--quick] [--costs FILE] [LINE...]';
 const OPTIONS = { quick: { type: 'boolean' }, costs: { type: 'string' } };
 
@@ -27,8 +29,8 @@ function searchFigures() {
 }
 
 function clusterOf(nodes) {
-  const loadSeconds = nodes === LARGEST ? 0 : effort.loadSeconds;
-  if (!measured.has(nodes)) measured.set(nodes, measureSize(nodes, { ...effort, loadSeconds }));
+  const own = nodes === LARGEST ? { loadSeconds: 0, partitions: PARTITIONS_OF_LARGEST } : {};
+  if (!measured.has(nodes)) measured.set(nodes, measureSize(nodes, { ...effort, ...own }));
   return measured.get(nodes);
 }
 
@@ -94,6 +96,9 @@ const LINES = {
   },
   async start_ratio() {
     print('scale.start_ratio', (await searchFigures()).startRatio, 'x', 2);
+  },
+  async hot_room() {
+    await hotRoom(effort.loadSeconds);
   },
   async chat_rate() {
     if ((await chatRate({ quick: values.quick })) === 0) throw new Error('the nodes fell behind');

@@ -1,5 +1,6 @@
 // An open page of a live channel, without a browser. It replays page_requests.mjs.
 import { Chat, nonce } from '../../tests/e2e/lib/chat.mjs';
+import { range } from '../lib/run.mjs';
 import { connect } from '../relay/http.mjs';
 import { requestsOfPage } from './page_requests.mjs';
 
@@ -7,15 +8,47 @@ import { requestsOfPage } from './page_requests.mjs';
 const PLAYLIST = { what: 'GET /hls/NAME/source.m3u8?viewer=VIEWER', to: 'relay', everyS: 5 };
 const REPORTERS_MAX = 1000; // as in clients/web/src/player/quality/reporter.ts
 const GOLDEN_RATIO = 0.618033988749895; // its multiples are spread evenly
+const AT_ONCE = 100;
+
+export async function inGroups(items, each) {
+  const results = [];
+  for (let at = 0; at < items.length; at += AT_ONCE) {
+    results.push(...(await Promise.all(items.slice(at, at + AT_ONCE).map(each))));
+  }
+  return results;
+}
+
+export function createUsers(cluster, n) {
+  return inGroups(range(n), async (i) => {
+    const name = `user${i}`;
+    await cluster.create('/api/admin/users', { name });
+    const logIn = { scopes: ['session'] };
+    const { token } = await cluster.create(`/api/admin/users/${name}/tokens`, logIn);
+    return { name, token };
+  });
+}
+
+/** What the page of a live channel knows. */
+export async function sceneOf(cluster, channel) {
+  const { streams } = await cluster.nodes[0].json(`/api/streams?channel=${channel}`);
+  return { channel, broadcast: streams[0].broadcast, viewers: streams[0].viewers };
+}
+
+export function expectNoFailedPages(pages) {
+  const failure = pages.find((page) => page.failure)?.failure;
+  if (failure) throw new Error(`a page has failed: ${failure}`);
+}
 
 export class OpenPage {
+  requests = 0; // over HTTP
+  requestsAtNodes = 0;
   sent = 0;
   answered = 0;
   timers = [];
 
   /** `scene` has the `channel`, its `broadcast` and the number of `viewers`. `user` is optional. */
-  constructor(scene, number, { relay, node, user }) {
-    Object.assign(this, { scene, relay, node, user });
+  constructor(scene, number, { relay, node, user, hasPlayer = false }) {
+    Object.assign(this, { scene, relay, node, user, hasPlayer });
     this.address = `127.2.${Math.floor(number / 250)}.${1 + (number % 250)}`;
     this.viewer = user?.name ?? nonce();
     this.lot = (number * GOLDEN_RATIO) % 1;
@@ -27,9 +60,8 @@ export class OpenPage {
     this.chat.socket.on('message', () => this.take(this.chat.received.pop()));
     this.chat.socket.on('close', () => (this.failure ??= 'the chat was closed'));
     this.connection = connect(this.relay.http, this.address);
-    for (const request of [PLAYLIST, ...requestsOfPage(this.user !== undefined)]) {
-      this.repeat(request);
-    }
+    if (!this.hasPlayer) this.repeat(PLAYLIST);
+    for (const request of requestsOfPage(this.user !== undefined)) this.repeat(request);
   }
 
   close() {
@@ -78,6 +110,7 @@ export class OpenPage {
       });
       return;
     }
+    this.requests++;
     const values = { NAME: channel, ID: broadcast, VIEWER: this.viewer };
     const path = pattern.replace(/NAME|ID|VIEWER/g, (word) => values[word]);
     const { status } = await (to === 'relay'
@@ -89,6 +122,7 @@ export class OpenPage {
 
   /** The connection of the last request has long been closed. */
   async askNode(method, path) {
+    this.requestsAtNodes++;
     const connection = connect(this.node.http, this.address);
     const headers = this.user && { authorization: `Bearer ${this.user.token}` };
     const answer = await connection.request(path, { method, headers });

@@ -43,8 +43,8 @@ async function underLoad(cluster, channels, seconds) {
 }
 
 /** All `nodes` are front nodes, and three of them also have the log. CPU times are in ms/s. */
-export function measureSize(nodes, { idleSeconds, loadSeconds }) {
-  const site = { fronts: nodes - LOG_NODES, partitions: LOAD.streams };
+export function measureSize(nodes, { idleSeconds, loadSeconds, partitions = LOAD.streams }) {
+  const site = { fronts: nodes - LOG_NODES, partitions };
   return withSite(site, async (cluster) => {
     const channels = loadSeconds > 0 && (await evenChannels(cluster, site.partitions));
     await movesEnded(cluster, site.partitions);
