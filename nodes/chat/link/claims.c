@@ -25,12 +25,19 @@ void claims_send_due(struct forwarder *fw)
     }
 }
 
+/* A client in several rooms spaces its claims, as the node's rate rule demands. */
+static bool may_wait(const struct forward *f)
+{
+    bool is_in_one_room = f->conn->subs != NULL && f->conn->subs->next == NULL;
+    bool has_one_request = f->pendings.next == f->pendings.prev;
+    return f->state == FORWARD_READY && is_in_one_room && has_one_request;
+}
+
 bool claims_gather(struct forward *f, const struct request *r)
 {
     struct forwarder *fw = f->forwarder;
     bool is_claim = r->command != NULL && strcmp(r->command->name, "watch") == 0;
-    bool is_only_request = f->pendings.next == f->pendings.prev;
-    if (fw != fw->chat->forwarder || !is_claim || !is_only_request || f->state != FORWARD_READY) {
+    if (fw != fw->chat->forwarder || !is_claim || !may_wait(f)) {
         return false;
     }
     list_remove(&f->turn);
@@ -40,9 +47,14 @@ bool claims_gather(struct forward *f, const struct request *r)
     return true;
 }
 
+bool claims_has_own(const struct forward *f)
+{
+    return f->state == FORWARD_READY && !list_empty(&f->turn);
+}
+
 void claims_send_own(struct forward *f)
 {
-    if (f->state == FORWARD_READY && !list_empty(&f->turn)) {
+    if (claims_has_own(f)) {
         list_remove(&f->turn);
         forwarded_send_all(f);
     }

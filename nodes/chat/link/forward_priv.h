@@ -104,6 +104,8 @@ void forwarded_expire(struct forwarder *fw, uint64_t before_ns);
 /* After forwarded_add. False: the caller sends the request. */
 bool claims_gather(struct forward *f, const struct request *r);
 void claims_send_due(struct forwarder *fw);
+/* True while the viewer's only request is a gathered claim. */
+bool claims_has_own(const struct forward *f);
 /* Before a message that must not overtake the viewer's claim. */
 void claims_send_own(struct forward *f);
 

@@ -54,7 +54,7 @@ static bool has_room(const struct forward *f, size_t size)
     const struct forwarder *fw = f->forwarder;
     size_t unsent = fw->uplink.stream != NULL ? frame_stream_unsent(fw->uplink.stream) : 0;
     bool is_congested = unsent > CONGESTED_BYTES || fw->pending_bytes > FORWARD_BYTES_MAX / 2;
-    if (is_congested && !list_empty(&f->pendings)) {
+    if (is_congested && !list_empty(&f->pendings) && !claims_has_own(f)) {
         return false;
     }
     return unsent <= UNSENT_MAX && fw->pending_bytes + size <= FORWARD_BYTES_MAX &&

@@ -3,6 +3,7 @@
 #include "gateway.h"
 #include "next_hop.h"
 #include "nodes/chat/link/forward_priv.h"
+#include "records.h"
 
 #define AUTHED "{\"type\":\"authed\",\"user\":\"alice\",\"display_name\":\"Alice\"}"
 
@@ -86,6 +87,7 @@ static void claim__delays_no_message_of_its_viewer(void **state)
 {
     (void)state;
     claim(viewers[2]);
+    forwarder->pending_bytes += FORWARD_BYTES_MAX / 2; /* the link is congested */
     say(viewers[1], "{\"type\":\"send\",\"room\":\"room\",\"text\":\"hello\"}");
     expect_no_message(viewers[1]);
     assert_int_equal(n_requests, 2);
@@ -97,6 +99,24 @@ static void claim__is_sent_before_its_viewer_leaves(void **state)
     say(viewers[1], "{\"type\":\"leave\",\"room\":\"room\"}");
     (void)expect_message(viewers[1], "left");
     assert_int_equal(n_requests_before_leave, 1);
+}
+
+static void claim__is_sent_when_its_viewer_disconnects(void **state)
+{
+    (void)state;
+    client_free(viewers[1]);
+    viewers[1] = client_open();
+    RUN_UNTIL(n_requests == 1);
+}
+
+static void claim__of_a_client_in_two_rooms_does_not_wait(void **state)
+{
+    (void)state;
+    feed_channel("other", "owner");
+    say(viewers[2], "{\"type\":\"join\",\"room\":\"other\"}");
+    (void)expect_message(viewers[2], "joined");
+    claim(viewers[2]);
+    assert_int_equal(n_requests, 1);
 }
 
 static void claim__outlives_the_link(void **state)
@@ -123,6 +143,8 @@ int main(void)
         TEST(claims__leave_when_they_fill_a_record),
         TEST(claim__delays_no_message_of_its_viewer),
         TEST(claim__is_sent_before_its_viewer_leaves),
+        TEST(claim__is_sent_when_its_viewer_disconnects),
+        TEST(claim__of_a_client_in_two_rooms_does_not_wait),
         TEST(claim__outlives_the_link),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
