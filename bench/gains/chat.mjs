@@ -1,9 +1,9 @@
 // The cost and the highest rate of chat messages in full rooms. Each program has a cluster, and
 // they get the load in turns.
 //
-// For the highest rate, the writers send as fast as the nodes answer. The messages in flight
-// follow each program's rate, so both have the same mean delay on any machine. For the CPU time,
-// both get a share of the release's highest rate: the first with which the release keeps up.
+// For the highest rate, the writers send as fast as the nodes answer. Both have as many messages in
+// flight, and that number follows the machine's speed. For the CPU time, both get a share of the
+// release's highest rate: the first with which the release keeps up.
 import { until } from '../../tests/e2e/lib/cluster.mjs';
 import { AUDIENCE, offer, withChatLoad } from '../lib/chat_rate.mjs';
 import { askReaders } from '../lib/crowd.mjs';
@@ -14,7 +14,7 @@ import { percentile, print, range, sum } from '../lib/run.mjs';
 // `rateMax` is just below that limit, and below that of a connection's commands.
 const FULL = { ...AUDIENCE, rateMax: 58_000, fill: 2_750_000, rounds: 4, seconds: 15 };
 const QUICK = { ...AUDIENCE, rooms: 40, rateMax: 58_000, fill: 460_000, rounds: 4, seconds: 3 };
-const IN_FLIGHT_S = 0.08;
+const IN_FLIGHT_S = 0.07;
 const FIRST_GUESS = 20_000; // messages a second
 const SHARES_OF_HIGHEST = [0.75, 0.6, 0.45];
 const READERS_P99_MAX_MS = 250;
@@ -43,21 +43,21 @@ async function run(side, load) {
   return { ...result, latenciesMs };
 }
 
-/** The best rate so far sets the window, so that one slow run does not slow the next. */
-async function runUnlimited(side, { rateMax, seconds }) {
-  const window = IN_FLIGHT_S * (side.bestRate ?? FIRST_GUESS);
-  const result = await run(side, { rate: rateMax, window, seconds });
-  side.bestRate = Math.max(side.bestRate ?? 0, result.acknowledged);
-  return result;
+function runUnlimited(side, { rateMax, seconds }, expectedRate) {
+  return run(side, { rate: rateMax, window: IN_FLIGHT_S * expectedRate, seconds });
 }
 
+/** Returns the best rate of its steps. */
 async function fill(side, plan) {
+  let best = 0;
   for (let stored = 0; stored < plan.fill;) {
-    const step = await runUnlimited(side, plan);
+    const step = await runUnlimited(side, plan, best || FIRST_GUESS);
+    best = Math.max(best, step.acknowledged);
     stored += step.messages;
     const speed = `${step.acknowledged.toFixed(0)} a second, ${step.nodesCpu.toFixed(0)} us each`;
     console.log(`# filling ${side.name}: ${stored} messages, ${speed}`);
   }
+  return best;
 }
 
 function summarise(name, runs) {
@@ -102,8 +102,8 @@ async function alternateAtSameRate(sides, plan, highestRate) {
 }
 
 async function compare(sides, plan) {
-  for (const side of sides) await fill(side, plan);
-  const highest = await alternate(sides, plan, 'highest', (side) => runUnlimited(side, plan));
+  const best = Math.max(await fill(sides[0], plan), await fill(sides[1], plan));
+  const highest = await alternate(sides, plan, 'highest', (side) => runUnlimited(side, plan, best));
   print('gains.chat_rate_ratio', highest.current.rate / highest.released.rate, 'x', 2);
   const same = await alternateAtSameRate(sides, plan, highest.released.rate);
   print('gains.chat_cpu_ratio', same.current.cpu / same.released.cpu, 'x', 2);

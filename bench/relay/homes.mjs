@@ -47,7 +47,8 @@ async function measure({ nodes, relays }, people, seconds) {
     requests: sum(people, ({ page, player }) => page.requests + (player.requests ?? 0)),
     passed:
       sum(people, ({ page }) => page.requestsAtNodes) +
-      (await total(relays, 'weir_relay_requests_total{result="miss"}')),
+      (await total(relays, 'weir_relay_fetches_total{to="node"}')) +
+      (await total(relays, 'weir_relay_forwarded_total')),
   });
   await sleep(WARM_UP_MS);
   const before = await count();

@@ -7,9 +7,11 @@ import { CHANNEL } from '../relay/viewers.mjs';
 import { createUsers } from './page.mjs';
 import { cpuOfNodes, movesEnded, totalCpu, withSite } from './site.mjs';
 
+const SAMPLE_PER_S = 20; // the default of chat.sample_per_s
+const READ_MIN = 0.9;
 const SITE = { fronts: 3, partitions: 8, linesOf: () => 'limits.request_ms_per_address = 0' };
 const RELAYS = 3;
-const RATE_EACH = 560; // together one message a minute for ten of a million viewers
+const RATE_EACH = 560; // together one message a minute from a tenth of a million viewers
 const WRITERS_EACH = 800; // a room takes one message a second from a user
 const READERS_EACH = 300; // they get samples, as pages do
 
@@ -39,7 +41,7 @@ export function hotRoom(seconds) {
     const { writers, readers } = await connect(cluster);
     await write(writers, RATE_EACH);
     await sleep(WARM_UP_MS);
-    await askReaders(readers);
+    const readBefore = (await askReaders(readers)).total('messages');
     const first = await write(writers, RATE_EACH);
     const usage = await cpuOfNodes(cluster, seconds);
     const last = await write(writers, 0);
@@ -47,9 +49,12 @@ export function hotRoom(seconds) {
       const now = await write(writers, 0);
       return now.acked + now.errors >= now.sent && now;
     });
-    const { latenciesMs } = await askReaders(readers);
+    const { latenciesMs, total } = await askReaders(readers);
     if (errors > 0) throw new Error(`${errors} messages were refused`);
-    if (latenciesMs.length === 0) throw new Error('the readers got no message');
+    const readEach = (total('messages') - readBefore) / (RELAYS * READERS_EACH);
+    if (readEach < READ_MIN * SAMPLE_PER_S * seconds || total('moved') + total('errors') > 0) {
+      throw new Error(`readers have failed, or got only ${readEach.toFixed(0)} messages each`);
+    }
     const rate = (1000 * (last.acked - first.acked)) / (last.ms - first.ms);
     const busiest = Math.max(...[...usage.values()].map(({ all }) => all));
     print('scale.hot_room.nodes_cpu', (1000 * totalCpu(usage)) / rate, 'us/message', 1);
