@@ -426,6 +426,7 @@ int views_open(struct env *env, struct weir_client *client, const char *dir,
     }
     views->env = env;
     views->client = client;
+    views->has_picture_refs = true;
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         views->view[t].ops = view_ops_all[t];
     }

@@ -95,6 +95,7 @@ struct views {
     struct view_event *events; /* VIEW_BATCH_RECORDS_MAX */
     unsigned n_events;
     bool folding, dirty;
+    bool has_picture_refs; /* views/accounts/pictures.h */
     uint64_t migration_steps;
     struct {
         int64_t retain_ms;     /* 0: the default */

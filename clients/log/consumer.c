@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "base/system/period.h"
+#include "clients/log/by_batch.h"
 #include "clients/log/client_priv.h"
 #include "clients/log/copying.h"
 
@@ -35,7 +36,7 @@ struct weir_consumer {
     int64_t next;   /* next offset to deliver; negative: WEIR_OFFSET_x, not resolved yet */
     int64_t asked;  /* `next` when the bounds were requested; fetches continue */
     int64_t target; /* the leader's high watermark at the start; -1: unknown */
-    bool caught_up;
+    bool caught_up, is_by_batch;
     bool at_end;             /* the last answer was small, and reached the high watermark */
     bool is_idle;            /* the last answer was empty */
     uint32_t wait_ms;        /* of the last fetch */
@@ -452,7 +453,7 @@ static void consumer_step(struct weir_consumer *c)
     m.topic = c->topic;
     m.partition = c->partition;
     m.offset = c->next;
-    m.bytes_max = FETCH_BYTES;
+    m.bytes_max = c->is_by_batch ? 1 : FETCH_BYTES; /* an answer has at least one batch */
     m.wait_ms_max = c->wait_ms = fetch_wait_ms(c, p, broker);
     m.form =
         c->batch_cb != NULL ? WEIR__BROKER_FETCH__FORM__ENTRIES : WEIR__BROKER_FETCH__FORM__BATCHES;
@@ -491,6 +492,17 @@ int weir_consume(struct weir_client *client, const char *topic, uint32_t partiti
     client_flush_soon(client);
     *ret_consumer = c;
     return 0;
+}
+
+int consume_by_batch(struct weir_client *client, const char *topic, uint32_t partition,
+                     int64_t from, const struct weir_consumer_events *events,
+                     struct weir_consumer **ret_consumer)
+{
+    int rc = weir_consume(client, topic, partition, from, events, ret_consumer, NULL);
+    if (rc == 0) {
+        (*ret_consumer)->is_by_batch = true;
+    }
+    return rc;
 }
 
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb)

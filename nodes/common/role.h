@@ -21,6 +21,7 @@ struct homes;
 struct node_directory;
 struct node_forwarding;
 struct node_relays;
+struct pictures;
 struct role;
 struct upstream;
 struct viewers;
@@ -54,6 +55,7 @@ struct node {
     struct viewers *viewers;              /* NULL: this process counts none */
     struct store *store;
     struct store_cluster *store_cluster;
+    struct pictures *pictures;
     struct bucket *bucket;               /* NULL: no s3.url */
     struct http_server *http;            /* public */
     struct http_server *internal;        /* for other nodes, over TLS; NULL without tls.* */

@@ -11,6 +11,7 @@
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/in_node.h"
 #include "nodes/common/homes/media.h"
+#include "nodes/common/pictures/pictures.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/store_routes.h"
 #include "nodes/homes/members.h"
@@ -265,6 +266,7 @@ static const struct service shared[] = {
     {"relays", FRONT, relays_start, .close = relays_stop},
     {"forwarding", FRONT, in_node_start, .close = in_node_stop},
     {"directory", CONFIG_ROLE_EDGE | CONFIG_ROLE_API, directory_start, .close = directory_stop},
+    {"pictures", FRONT, pictures_start, .stop = pictures_stop},
     {"probes", FRONT, probes_start, .close = probes_stop},
     {"rules", FRONT, rules_start, .close = rules_stop},
     {"migrator", FRONT, migrator_start, .close = migrator_stop},

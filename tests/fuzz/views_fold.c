@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "event_check.h"
 #include "views/accounts/accounts.h"
-#include "views/accounts/private.h"
+#include "views/accounts/pictures.h"
 #include "views/chat/settings.h"
 #include "views/ledger/ledger.h"
 
@@ -47,6 +47,8 @@ static void start(void)
         views_open_detached(NULL, dirs[1], partitions, &all, &err) != 0) {
         abort();
     }
+    picture_refs_enable(one);
+    picture_refs_enable(all);
 #ifdef FUZZ_LEVEL
     const uint8_t level[] = {8, FUZZ_LEVEL};
     const struct batch_record rules = {.key = (const uint8_t *)VIEW_RULES_KEY,
@@ -117,6 +119,14 @@ static int see_private(void *data, const Weir__PrivateRecord *record)
     return rc;
 }
 
+static int see_picture(void *data, const Weir__PrivateRecord *record)
+{
+    struct picture_ref ref;
+    (void)data;
+    must(picture_ref_get(one, record->body_case, record->name, &ref));
+    return ref.size == 0 || ref.offset >= views_offset(one, VIEW_PRIVATE, 0);
+}
+
 static void read_back(void)
 {
     uint64_t entries = 0;
@@ -139,6 +149,9 @@ static void read_back(void)
     } else if (FUZZ_TOPIC == VIEW_PRIVATE) {
         must(private_each(one, WEIR__PRIVATE_RECORD__BODY_PASSWORD, see_private, NULL));
         must(private_each(one, WEIR__PRIVATE_RECORD__BODY_MAIL, see_private, NULL));
+        must(private_each(one, PRIVATE_BODY(PICTURE), see_picture, NULL));
+        must(private_each(one, PRIVATE_BODY(ARTWORK), see_picture, NULL));
+        must(private_each(one, PRIVATE_BODY(EMOTE), see_picture, NULL));
     } else {
         must(ledger_recompute(one, 0, &entries, &err));
     }

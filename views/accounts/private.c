@@ -1,11 +1,13 @@
-/* Keys of a partition: 'k' u8 kind, name -> the record. The fold depends on nothing but the newest
- * record of a key: compaction may have removed the others. */
+/* Keys of a partition: 'k' u8 kind, name -> the record, with a reference for a picture's bytes
+ * (pictures.h). The fold depends on nothing but the newest record of a key: compaction may have
+ * removed the others. */
 #include "views/accounts/private.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "views/accounts/pictures.h"
 #include "views/fold.h"
 #include "views/text.h"
 #include "views/values.h"
@@ -149,8 +151,13 @@ static int fold_any(struct private_fold *f, const void *body)
         return 0;
     }
     struct view_key k = state_key(r->body_case, r->name);
-    return private_is_erased(r) ? fold_delete(f->txn, k.data, k.len)
-                                : fold_put(f->txn, k.data, k.len, f->record->value, f->record->len);
+    if (private_is_erased(r)) {
+        return fold_delete(f->txn, k.data, k.len);
+    }
+    const uint8_t *value = NULL;
+    size_t len = 0;
+    int rc = picture_ref_substitute(f->txn, f->record, &value, &len);
+    return rc == 0 ? fold_put(f->txn, k.data, k.len, value, len) : rc;
 }
 
 RECORD_ROW(fold_any)
@@ -215,7 +222,7 @@ static int private_fold(void *state, struct fold_txn *txn, const struct fold_rec
 
 const struct view_ops private_view = {
     .topic = VIEW_PRIVATE,
-    .version = 4, /* nodes that did not know the newer types fold again */
+    .version = 5, /* this log is never trimmed, so an older state is folded again */
     .message = &weir__private_record__descriptor,
     .bytes_max = 65536,
     .types = types,

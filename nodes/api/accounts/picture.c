@@ -2,8 +2,10 @@
  * data. */
 #include "media/image/picture.h"
 #include "nodes/api/channels/conversion.h"
+#include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/common/homes/forward.h"
 
 static void store_picture(struct api_request *req)
 {
@@ -53,10 +55,27 @@ static void reply_no_picture(struct api_request *req)
     }
 }
 
+/* Without a running home, this node reads the log. */
+static void serve_picture(struct api_request *req)
+{
+    char name[ACCOUNT_PRIVATE_NAME];
+    if (req->ex != NULL && !node_serves_channel(req->node, req->name) &&
+        home_is_running(req->node, homes_partition(req->node->homes, req->name))) {
+        (void)home_forward_channel(req->node, api_take_exchange(req), req->name);
+        return;
+    }
+    account_private_name(req->user.name, req->user.credential, name);
+    picture_reply(req, "image/jpeg", PRIVATE_BODY(PICTURE), name);
+}
+
+/* Every node knows who has no picture, and answers that itself. */
 static void get_picture(struct api_request *req)
 {
     const Weir__PrivateRecord *r = NULL;
     bool is_optional = api_query(req, "optional") != NULL;
+    if (!picture_require_view(req)) {
+        return;
+    }
     if (is_optional && accounts_user(req->views, req->name, &req->user) == WEIR_ENOTFOUND) {
         reply_no_picture(req);
         return;
@@ -64,15 +83,17 @@ static void get_picture(struct api_request *req)
     if (api_find_user(req, req->name) && !req->user.suspended) {
         r = api_personal(req, PRIVATE_BODY(PICTURE));
     }
-    if (is_optional && r == NULL) {
+    if (r != NULL) {
+        serve_picture(req);
+    } else if (is_optional) {
         reply_no_picture(req);
     } else {
-        conversion_serve(req, "image/jpeg", r != NULL ? &r->picture->jpeg : NULL);
+        (void)api_check(req, WEIR_ENOTFOUND, "picture");
     }
 }
 
 const struct endpoint api_picture[] = {
-    API_ROW("GET", "/api/users/NAME/picture", API_ANYONE, AT_ANY, CACHED_FILE, get_picture,
+    API_ROW("GET", "/api/users/NAME/picture", API_ANYONE, AT_CHOSEN, CACHED_FILE, get_picture,
             "optional?", "image/jpeg; 204",
             "a square JPEG; with `optional`, 204 instead of 404 if there is none",
             .cache_by = "optional v"),

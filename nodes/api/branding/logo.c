@@ -4,6 +4,7 @@
 #include "media/image/logo.h"
 #include "nodes/api/branding/branding.h"
 #include "nodes/api/channels/conversion.h"
+#include "nodes/api/channels/picture_reply.h"
 #include "nodes/common/site/branding.h"
 
 static void reply_path(struct api_request *req)
@@ -44,7 +45,7 @@ static void delete_logo(struct api_request *req)
 static void serve_logo(struct api_request *req)
 {
     const Weir__PrivateRecord *r = api_private(req, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD);
-    conversion_serve(req, "image/webp", r != NULL ? &r->site_logo->webp : NULL);
+    picture_reply_bytes(req, "image/webp", r != NULL ? &r->site_logo->webp : NULL);
 }
 
 /* Another node may have named a logo that this one has not folded yet. Browsers would keep the old

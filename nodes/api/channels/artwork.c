@@ -6,6 +6,7 @@
 
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/channels/look.h"
+#include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/common/channel_look.h"
@@ -100,8 +101,7 @@ static void get_picture(struct api_request *req)
     char name[PRIVATE_NAME_MAX + 1];
     if (find_kind(req) != NULL) {
         channel_artwork_name(req->name, req->id, name);
-        const Weir__PrivateRecord *r = api_private(req, PRIVATE_BODY(ARTWORK), name);
-        conversion_serve(req, "image/webp", r != NULL ? &r->artwork->webp : NULL);
+        picture_reply(req, "image/webp", PRIVATE_BODY(ARTWORK), name);
     }
 }
 

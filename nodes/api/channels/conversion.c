@@ -89,17 +89,3 @@ void conversion_start(struct api_request *req, const struct conversion_kind *kin
     API_STEPS(req, read_result);
     api_sleep(req, TIMEOUT_US);
 }
-
-void conversion_serve(struct api_request *req, const char *type, const ProtobufCBinaryData *picture)
-{
-    if (!api_check(req, picture != NULL ? 0 : WEIR_ENOTFOUND, "picture")) {
-        return;
-    }
-    const struct http_entity entity = {
-        .body = http_body_copy(picture->data, picture->len),
-        .content_type = type,
-        .headers = "Cache-Control: max-age=300\r\nX-Content-Type-Options: nosniff\r\n" HTTP_OPEN};
-    if (api_check(req, entity.body != NULL ? 0 : WEIR_ENOMEM, "picture")) {
-        http_respond_entity(api_take_exchange(req), &entity);
-    }
-}

@@ -26,8 +26,4 @@ struct conversion {
 /* Converts the request's body. For the next steps, req->state is the conversion. */
 void conversion_start(struct api_request *req, const struct conversion_kind *kind);
 
-/* Answers with a stored result; NULL: 404. */
-void conversion_serve(struct api_request *req, const char *type,
-                      const ProtobufCBinaryData *picture);
-
 #endif

@@ -6,6 +6,7 @@
 #include "media/image/emote.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/conversion.h"
+#include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "views/chat/record.h"
@@ -129,8 +130,7 @@ static void get_emote(struct api_request *req)
 {
     char name[PRIVATE_NAME_MAX + 1];
     picture_name(req, name);
-    const Weir__PrivateRecord *r = api_private(req, PRIVATE_BODY(EMOTE), name);
-    conversion_serve(req, "image/webp", r != NULL ? &r->emote->webp : NULL);
+    picture_reply(req, "image/webp", PRIVATE_BODY(EMOTE), name);
 }
 
 const struct endpoint api_emotes[] = {

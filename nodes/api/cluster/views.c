@@ -55,8 +55,8 @@ static void reply_offsets(struct api_request *req)
                                 node_serves(req->node, (enum view_topic)t, i)));
         }
     }
-    json_t *answer = json_pack("{s:s, s:b, s:o}", "node", req->node->self->name, "ready",
-                               views_ready(req->views), "views", list);
+    json_t *answer = json_pack("{s:s, s:b, s:b, s:o}", "node", req->node->self->name, "ready",
+                               views_ready(req->views), "picture_refs", true, "views", list);
     legacy_describe_views(req->node->homes, answer);
     api_reply(req, 200, answer);
 }

@@ -1,11 +1,13 @@
 /* Folds each partition into new views, and hashes them at the offsets of its targets. The fold
  * starts at offset 0. In a trimmed log it starts at the older snapshot. */
 #include <sodium.h>
+#include <stdio.h>
 
 #include "base/address.h"
 #include "clients/blocking/log.h"
 #include "clients/cli/log/log.h"
 #include "nodes/commands/replay/replay.h"
+#include "views/accounts/pictures.h"
 #include "views/snapshot/fetch.h"
 #include "views/snapshot/load.h"
 
@@ -281,19 +283,40 @@ static enum cli_exit check_partition(struct fold *f, struct replay_check *c)
 
 /* --- All partitions --- */
 
+/* Does the checks with one form of pictures, in views of their own. */
+static enum cli_exit check_all(struct fold *f, const char *dir, bool has_whole_pictures)
+{
+    struct replay *r = f->r;
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof(path), "%s/%s", dir, has_whole_pictures ? "whole" : "references");
+    if (views_open_detached(NULL, path, r->partitions, &f->views, &f->error) != 0) {
+        return cli_fail(CLI_FAILED, "%s", f->error.text);
+    }
+    if (!has_whole_pictures) {
+        picture_refs_enable(f->views);
+    }
+    enum cli_exit rv = CLI_OK;
+    for (size_t i = 0; i < r->n_checks && rv == CLI_OK; i++) {
+        if (r->checks[i].has_whole_pictures == has_whole_pictures) {
+            rv = check_partition(f, &r->checks[i]);
+        }
+    }
+    views_close(f->views, NULL, NULL);
+    return rv;
+}
+
 enum cli_exit replay_fold(struct replay *r, const char *dir)
 {
     struct fold f = {.r = r, .catalog_next = WEIR_OFFSET_BEGIN};
     const struct weir_client_options options = {.name = "weir replay"};
-    if (views_open_detached(NULL, dir, r->partitions, &f.views, &f.error) != 0) {
-        return cli_fail(CLI_FAILED, "%s", f.error.text);
-    }
     enum cli_exit rv = log_client_open(&r->cluster, &options, &f.client);
-    for (size_t i = 0; i < r->n_checks && rv == CLI_OK; i++) {
-        rv = check_partition(&f, &r->checks[i]);
+    if (rv == CLI_OK) {
+        rv = check_all(&f, dir, false);
+    }
+    if (rv == CLI_OK) {
+        rv = check_all(&f, dir, true);
     }
     blocking_log_close(f.client);
-    views_close(f.views, NULL, NULL);
     snapshot_catalog_close(&f.catalog);
     return rv;
 }

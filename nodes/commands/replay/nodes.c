@@ -26,10 +26,13 @@ void replay_add_target(struct replay_check *c, unsigned node, int64_t offset, co
 }
 
 /* NULL: out of memory. */
-static struct replay_check *check_of(struct replay *r, enum view_topic topic, uint32_t partition)
+static struct replay_check *check_of(struct replay *r, unsigned node, enum view_topic topic,
+                                     uint32_t partition)
 {
+    bool has_whole_pictures = topic == VIEW_PRIVATE && !r->nodes[node].has_picture_refs;
     for (size_t i = 0; i < r->n_checks; i++) {
-        if (r->checks[i].topic == topic && r->checks[i].partition == partition) {
+        if (r->checks[i].topic == topic && r->checks[i].partition == partition &&
+            r->checks[i].has_whole_pictures == has_whole_pictures) {
             return &r->checks[i];
         }
     }
@@ -38,7 +41,8 @@ static struct replay_check *check_of(struct replay *r, enum view_topic topic, ui
         return NULL;
     }
     r->checks = checks;
-    checks[r->n_checks] = (struct replay_check){.topic = topic, .partition = partition};
+    checks[r->n_checks] = (struct replay_check){
+        .topic = topic, .partition = partition, .has_whole_pictures = has_whole_pictures};
     if (r->partitions[topic] <= partition) {
         r->partitions[topic] = partition + 1;
     }
@@ -54,7 +58,7 @@ static enum cli_exit add_view(struct replay *r, unsigned node, const json_t *vie
         (r->topic != NULL && strcmp(name, r->topic) != 0)) {
         return CLI_OK;
     }
-    struct replay_check *c = check_of(r, topic, (uint32_t)partition);
+    struct replay_check *c = check_of(r, node, topic, (uint32_t)partition);
     if (c == NULL) {
         return cli_fail(CLI_FAILED, "out of memory");
     }
@@ -100,6 +104,7 @@ static enum cli_exit list_node(struct replay *r, const struct config_address *ht
     if (rv != CLI_OK) {
         return rv == CLI_FAILED ? rv : CLI_OK;
     }
+    nodes[node].has_picture_refs = json_is_true(json_object_get(answer, "picture_refs"));
     const json_t *views = json_object_get(answer, "views");
     for (size_t i = 0; i < json_array_size(views) && rv == CLI_OK; i++) {
         rv = add_view(r, node, json_array_get(views, i));

@@ -11,7 +11,8 @@
 
 struct replay_node {
     struct config_address http, internal;
-    bool answers; /* it has answered every question */
+    bool has_picture_refs; /* false before 0.4 (views/accounts/pictures.h) */
+    bool answers;          /* it has answered every question */
 };
 /* The state of one partition on one node, or in one snapshot. */
 struct replay_target {
@@ -23,7 +24,8 @@ struct replay_target {
 struct replay_check {
     enum view_topic topic;
     uint32_t partition;
-    unsigned *nodes; /* those that serve it, as indexes */
+    bool has_whole_pictures; /* `private` has a check of its own for nodes without references */
+    unsigned *nodes;         /* those that serve it, as indexes */
     size_t n_nodes, nodes_cap;
     bool has_snapshots;            /* by its level of fold rules */
     int64_t from;                  /* offset of the snapshot that the fold began with, or 0 */

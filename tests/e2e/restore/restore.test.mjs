@@ -125,7 +125,7 @@ async function beforeTheTime() {
   await setRole('oops', 'vip');
   for (const name of ['cut', 'deleted', 'mistake']) await record(name);
   const onNode = () => filesIn(join(original.nodes[0].dir, 'data/store'));
-  await until('the move to the bucket', () => onNode().length === 0);
+  await until('the move to the bucket', () => onNode().every((file) => file.includes('/p-gone')));
   await mara.must('PUT', `/trash/${video.mistake.broadcast}`);
   await moderate('send', { text: 'kept' });
   video.regret = await moderate('send', { text: 'regretted' });

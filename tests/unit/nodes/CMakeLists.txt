@@ -27,6 +27,10 @@ target_include_directories(test_ready PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/program/topics.c DEPS nodes/broker log proto config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_two_nodes_test(task_queue common/test_task_queue.c)
+weir_two_nodes_test(pictures common/test_pictures.c
+  -Wl,--wrap=consume_by_batch,--wrap=homes_serves,--wrap=homes_serves_channel
+  -Wl,--wrap=env_file_pwrite,--wrap=env_file_pread,--wrap=env_unlink
+  -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_test(crowds SOURCES common/test_crowds.c
   DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
   PKGS jansson)

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "clients/log/binding.h"
+#include "clients/log/by_batch.h"
 #include "clients/log/together.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
@@ -18,6 +19,7 @@
 #define TOPICS_MAX  5
 #define RECORDS_MAX 2048
 #define WAITING_MAX 64
+#define READERS_MAX 32
 
 struct stored {
     uint8_t *value;
@@ -33,8 +35,15 @@ struct topic {
     struct weir_consumer_events events;
     bool consuming;
 };
+/* Of consume_by_batch. It must be closed at its first record. */
+struct reader {
+    const struct topic *topic; /* NULL: unused */
+    int64_t offset;
+    struct weir_consumer_events events;
+};
 
 struct fake_log fake_log;
+static struct reader readers[READERS_MAX];
 static struct topic topics[TOPICS_MAX];
 static struct weir_produce *acks[WAITING_MAX];
 static unsigned n_acks;
@@ -98,6 +107,19 @@ static void deliver_records(struct topic *t)
     }
 }
 
+static void deliver_to_readers(void)
+{
+    for (struct reader *r = readers; r < readers + READERS_MAX; r++) {
+        if (r->topic != NULL && r->offset < r->topic->n) {
+            const struct stored *stored = &r->topic->records[r->offset];
+            const struct batch_record record = {.offset = LOG_OFFSET(r->offset),
+                                                .value = stored->value,
+                                                .value_len = (int32_t)stored->len};
+            r->events.records(r->events.data, (void *)r, &record, 1, r->topic->n);
+        }
+    }
+}
+
 static void deliver_ends(void)
 {
     while (n_ends > 0 && !fake_log.hold_offsets) {
@@ -132,6 +154,7 @@ static void run(struct env_defer *d)
     }
     deliver_acks();
     deliver_ends();
+    deliver_to_readers();
 }
 
 static void kick(struct env_timer *tm)
@@ -286,6 +309,25 @@ int __wrap_weir_consume(struct weir_client *client, const char *topic, uint32_t 
     return 0;
 }
 
+__typeof__(consume_by_batch) __wrap_consume_by_batch;
+int __wrap_consume_by_batch(struct weir_client *client, const char *topic, uint32_t partition,
+                            int64_t from, const struct weir_consumer_events *events,
+                            struct weir_consumer **ret_consumer)
+{
+    struct reader *r = readers;
+    (void)client;
+    assert_int_equal(partition, 0);
+    while (r->topic != NULL) {
+        r++;
+        assert_true(r < readers + READERS_MAX);
+    }
+    *r = (struct reader){topic_of(topic), from, *events};
+    fake_log.n_batch_reads++;
+    *ret_consumer = (void *)r;
+    schedule();
+    return 0;
+}
+
 void __wrap_weir_consumer_pause(struct weir_consumer *c);
 void __wrap_weir_consumer_pause(struct weir_consumer *c)
 {
@@ -295,6 +337,12 @@ void __wrap_weir_consumer_pause(struct weir_consumer *c)
 void __wrap_weir_consumer_close(struct weir_consumer *c);
 void __wrap_weir_consumer_close(struct weir_consumer *c)
 {
+    for (struct reader *r = readers; r < readers + READERS_MAX; r++) {
+        if ((void *)r == c) {
+            r->topic = NULL;
+            return;
+        }
+    }
     struct topic *t = (struct topic *)(void *)c;
     assert_true(t->consuming);
     t->consuming = false;

@@ -18,6 +18,7 @@ struct fake_log {
     bool full_batches;            /* no record joins the batch of the last one */
     int offsets_status;           /* its answer */
     int produce_status;           /* of acknowledgements */
+    unsigned n_batch_reads;       /* calls of consume_by_batch */
     unsigned n_produced, n_consumers, n_offsets; /* the last: answered requests */
 };
 extern struct fake_log fake_log;
