@@ -26,7 +26,11 @@ const bytesAt = async (node, path) => Buffer.from(await (await node.get(path)).a
 function change(node, method, path, body) {
   const options = { method, body, headers: { authorization: `Bearer ${token}` } };
   const target = path === FACE ? '/api/me/picture' : path;
-  return until(`${method} ${target}`, async () => (await node.fetch(target, options)).ok);
+  return until(`${method} ${target}`, async () => {
+    const answer = await node.fetch(target, options);
+    assert.equal(answer.status, 200, await answer.text());
+    return true;
+  });
 }
 
 async function replace(node, path) {
@@ -80,7 +84,7 @@ before(async () => {
   });
   await cluster.channel('ann');
   ({ token } = await cluster.create('/api/admin/users/ann/tokens', { scopes: ['session'] }));
-  for (const path of PATHS) await replace(cluster.nodes[0], path);
+  for (const path of [FACE, EMOTE]) await replace(cluster.nodes[0], path); // 0.3 has no artwork
 });
 after(() => cluster?.stop());
 
