@@ -37,7 +37,11 @@ static void preferences_submit(struct conn *c, const struct request *r, struct p
     record.name = p->name;
     record_set_body(&record.base, &p->values.base);
     private_key(record.body_case, record.name, key);
-    (void)request_submit_to(c, r, VIEW_PRIVATE, key, &record.base);
+    /* A view that is being folded again may lack the preferences that this record replaces. */
+    bool is_complete = views_caught_up(c->chat->views, VIEW_PRIVATE, key);
+    if (request_read(c, r, is_complete ? 0 : WEIR_EUNAVAILABLE)) {
+        (void)request_submit_to(c, r, VIEW_PRIVATE, key, &record.base);
+    }
 }
 
 int person_color(struct views *views, const struct account_user *user,

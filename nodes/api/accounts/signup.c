@@ -245,6 +245,9 @@ static void post_signup(struct api_request *req)
     if (api_has(req, "setup_code")) {
         api_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
     }
+    if (!views_ready(req->views)) { /* the site's policy may not be folded yet */
+        api_catch_up(req, VIEW_PRIVATE, NULL);
+    }
 }
 
 /* --- Invitations --- */

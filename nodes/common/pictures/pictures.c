@@ -12,6 +12,9 @@ static void on_record(void *data, const struct view_event *event)
         return;
     }
     picture_sweep_folder(p, picture_folder_of(record->name));
+    if (!views_partition_caught_up(p->node->views, VIEW_PRIVATE, event->partition)) {
+        return; /* a later record may have erased it */
+    }
     struct picture_ref ref;
     if (picture_ref_get(p->node->views, record->body_case, record->name, &ref) == 0 &&
         ref.partition == event->partition && ref.offset == event->offset) {
@@ -52,7 +55,8 @@ int pictures_start(struct node *node, void **ret_state, struct error *err)
     }
     p->node = node;
     p->sweep.work.data = p->sweep.list.data = p->start_reads.data = p;
-    list_init(&p->waiting_reads);
+    list_init(&p->of_files.waiting);
+    list_init(&p->of_log.waiting);
     p->records = (struct view_listener){.data = p, .event = on_record, .skipped = on_skipped};
     p->homes = (struct homes_listener){.data = p, .changed = on_homes_changed};
     views_listen(node->views, VIEW_PRIVATE, &p->records);

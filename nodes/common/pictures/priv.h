@@ -25,6 +25,11 @@ struct picture_sweep {
     struct log_throttle complaints;
 };
 
+struct picture_lane {
+    struct list waiting;
+    unsigned n_running;
+};
+
 struct pictures {
     const struct node *node;
     struct view_listener records;
@@ -32,9 +37,9 @@ struct pictures {
     bool serves[CONFIG_PARTITIONS_MAX];
     struct picture_sweep sweep;
     struct map reads;
-    struct list waiting_reads;
+    struct picture_lane of_files, of_log; /* a silent log must not hold up files */
     struct env_defer start_reads;
-    unsigned n_running_reads, n_writes;
+    unsigned n_writes;
     unsigned n_in_store;         /* requests; they keep this memory alive */
     void (*stop_cb)(void *data); /* not NULL: it is stopping */
     void *stop_data;

@@ -1,6 +1,6 @@
 /* Reads one picture for all its requests.
  *
- *   WAITING -> IN_STORE -> IN_LOG, if the file is missing or damaged -> ENDED
+ *   WAITING -> IN_STORE -> WAITING -> IN_LOG, if the file is missing or damaged -> ENDED
  *
  * The timeout ends any state. A request to the store can't be cancelled, so it outlasts that. */
 #include <stdlib.h>
@@ -26,10 +26,16 @@ struct shared_read {
 
 static void start_waiting_reads(struct env_defer *defer);
 
-static void release_place(struct pictures *p)
+static void release_place(struct pictures *p, struct picture_lane *lane)
 {
-    p->n_running_reads--;
+    lane->n_running--;
     env_defer(p->node->env, &p->start_reads, start_waiting_reads);
+}
+
+static void wait_in(struct shared_read *r, struct picture_lane *lane)
+{
+    list_push_back(&lane->waiting, &r->waiting);
+    env_defer(r->pictures->node->env, &r->pictures->start_reads, start_waiting_reads);
 }
 
 static void read_end(struct shared_read *r, int status, struct http_body *body)
@@ -39,7 +45,7 @@ static void read_end(struct shared_read *r, int status, struct http_body *body)
     env_timer_close(&r->timeout);
     if (r->state == READ_IN_LOG) {
         weir_consumer_close(r->consumer);
-        release_place(r->pictures);
+        release_place(r->pictures, &r->pictures->of_log);
     }
     for (struct list *it = list_pop(&r->requests); it != NULL; it = list_pop(&r->requests)) {
         const struct picture_request *req = list_entry(it, struct picture_request, link);
@@ -102,7 +108,7 @@ static void read_log(struct shared_read *r)
         return;
     }
     r->state = READ_IN_LOG;
-    r->pictures->n_running_reads++;
+    r->pictures->of_log.n_running++;
 }
 
 /* --- The store --- */
@@ -115,14 +121,14 @@ static void on_file(void *data, int status, struct http_body *body)
         free(r);
         return;
     }
-    release_place(p);
+    release_place(p, &p->of_files);
     if (r->state == READ_ENDED) {
         free(r);
         return;
     }
     r->state = READ_WAITING;
     if (status != 0 || !picture_ref_matches(&r->ref, body->data, body->len)) {
-        read_log(r);
+        wait_in(r, &p->of_log);
         return;
     }
     /* The removal of the file drops it from memory too. */
@@ -134,22 +140,28 @@ static void read_file(struct shared_read *r)
 {
     struct pictures *p = r->pictures;
     if (store_get_quiet(p->node->store, r->object, 0, r->ref.size, on_file, r, NULL) != 0) {
-        read_log(r);
+        wait_in(r, &p->of_log);
         return;
     }
     r->state = READ_IN_STORE;
-    p->n_running_reads++;
+    p->of_files.n_running++;
     p->n_in_store++;
 }
 
 /* --- Requests --- */
 
+static void fill_lane(struct picture_lane *lane, void (*start)(struct shared_read *r))
+{
+    while (lane->n_running < PICTURE_READS_RUNNING_MAX && !list_empty(&lane->waiting)) {
+        start(list_entry(list_pop(&lane->waiting), struct shared_read, waiting));
+    }
+}
+
 static void start_waiting_reads(struct env_defer *defer)
 {
     struct pictures *p = defer->data;
-    while (p->n_running_reads < PICTURE_READS_RUNNING_MAX && !list_empty(&p->waiting_reads)) {
-        read_file(list_entry(list_pop(&p->waiting_reads), struct shared_read, waiting));
-    }
+    fill_lane(&p->of_files, read_file);
+    fill_lane(&p->of_log, read_log);
 }
 
 static void on_timeout(struct env_timer *timer)
@@ -170,9 +182,8 @@ static struct shared_read *read_new(struct pictures *p, const struct picture_ref
     picture_object(ref, r->object);
     list_init(&r->requests);
     map_add(&p->reads, &r->link, map_hash_text(r->object));
-    list_push_back(&p->waiting_reads, &r->waiting);
     env_timer_start(&r->timeout, PICTURE_READ_TIMEOUT_US, on_timeout);
-    env_defer(p->node->env, &p->start_reads, start_waiting_reads);
+    wait_in(r, &p->of_files);
     return r;
 }
 

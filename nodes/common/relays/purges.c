@@ -225,10 +225,19 @@ static void on_account(void *data, const struct view_event *event)
     }
 }
 
+/* A starting node may fold all of `private` again. Caches have long dropped those pictures. */
+static bool is_history(const struct node *node, const struct view_event *event)
+{
+    const int64_t hour_ms = 3600000;
+    return !views_partition_caught_up(node->views, event->topic, event->partition) &&
+           env_wall_ms(node->env) - event->append_ms > hour_ms;
+}
+
 static void on_private(void *data, const struct view_event *event)
 {
+    const struct node_relays *r = data;
     const Weir__PrivateRecord *record = event->record;
-    if (event->verdict != VERDICT_OK) {
+    if (event->verdict != VERDICT_OK || is_history(r->node, event)) {
         return;
     }
     switch (record->body_case) {

@@ -32,6 +32,15 @@ int __wrap_views_read_begin(struct views *views, enum view_topic topic, uint32_t
     return __real_views_read_begin(views, topic, partition, ret_txn);
 }
 
+static bool is_folding_private;
+
+__typeof__(views_caught_up) __real_views_caught_up, __wrap_views_caught_up;
+bool __wrap_views_caught_up(const struct views *views, enum view_topic topic, const char *key)
+{
+    bool is_behind = is_folding_private && topic == VIEW_PRIVATE;
+    return !is_behind && __real_views_caught_up(views, topic, key);
+}
+
 int64_t __wrap_env_wall_ms(struct env *of)
 {
     return __real_env_wall_ms(of) + ahead_ms;
@@ -236,6 +245,15 @@ static void roles_and_colours__alter_the_next_message(void **state)
     assert_string_equal(next_message()->color, "#112233");
 }
 
+static void preferences__are_not_replaced_from_an_incomplete_view(void **state)
+{
+    (void)state;
+    is_folding_private = true;
+    say(alice, "{\"type\":\"mute\",\"user\":\"bob\"}");
+    expect_error(alice, "unavailable");
+    is_folding_private = false;
+}
+
 static bool is_sent_at_once(const struct room *room, uint64_t after_ms)
 {
     frozen_ns += after_ms * 1000000;
@@ -320,6 +338,7 @@ int main(void)
         TEST(ban__stops_the_next_message),
         TEST(audience__stops_the_next_message),
         TEST(roles_and_colours__alter_the_next_message),
+        TEST(preferences__are_not_replaced_from_an_incomplete_view),
         TEST(room__waits_for_a_tick_only_while_it_is_busy),
         cmocka_unit_test(request__is_parsed_as_by_jansson_with_any_byte_changed),
         cmocka_unit_test(numbers__are_written_up_to_their_limits),

@@ -98,7 +98,7 @@ static int teardown(void **state)
 {
     bool closed = false;
     (void)state;
-    assert_int_equal(pictures->n_running_reads, 0);
+    assert_int_equal(pictures->of_files.n_running + pictures->of_log.n_running, 0);
     stop();
     store_close(nodes[0].store, set_flag, &closed);
     RUN_UNTIL(closed);
@@ -335,6 +335,27 @@ static void silent_log__bounds_the_reads_and_ends_them(void **state)
     }
 }
 
+static void silent_log__holds_up_no_file(void **state)
+{
+    struct reading r[PICTURE_READS_RUNNING_MAX], of_file;
+    (void)state;
+    const struct picture_ref stored = put("ann.hi", "hi");
+    struct picture_ref ref = stored;
+    assert_true(has_file(&stored));
+    for (unsigned i = 0; i < PICTURE_READS_RUNNING_MAX; i++) {
+        ref.offset++;
+        begin(&ref, &r[i]);
+    }
+    RUN_UNTIL(pictures->of_log.n_running == PICTURE_READS_RUNNING_MAX);
+    begin(&stored, &of_file);
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
+    assert_true(list_empty(&pictures->of_files.waiting));
+    RUN_UNTIL(of_file.done);
+    assert_string_equal(of_file.text, "hi");
+    stop();
+    start();
+}
+
 static void stop__ends_a_read_in_each_state(void **state)
 {
     (void)state;
@@ -392,6 +413,7 @@ int main(void)
         TEST(requests__share_a_read),
         TEST(other_record__is_never_served),
         TEST(silent_log__bounds_the_reads_and_ends_them),
+        TEST(silent_log__holds_up_no_file),
         TEST(stop__ends_a_read_in_each_state),
         TEST(failed_allocations__lose_nothing_and_leave_nothing),
     };
