@@ -153,7 +153,8 @@ static int collect(struct writer *w, struct error *err)
 static int store_index(struct writer *w, struct bytes *bytes, struct error *err)
 {
     manifest_encode_index(&w->m, bytes);
-    if (w->m.n_streams == 0 ||
+    bool is_new = w->m.n_streams == 0 && w->m.n_recordings == 0 && w->m.index.file == 0;
+    if (is_new ||
         (bytes_error(bytes) == 0 && files_extent_matches(&w->m.index, bytes->data, bytes->len))) {
         return 0;
     }
@@ -247,22 +248,32 @@ static int delete_earlier_manifests(struct writer *w, struct error *err)
     return rc == 0 ? target_delete(w->o.target, MANIFEST_NAME, err) : rc;
 }
 
-static int check_owner(struct writer *w, uint64_t cluster_id, struct error *err)
+int writer_check_owner(const struct writer_options *o, const char *name,
+                       const struct summary *found, uint64_t cluster_id, struct error *err)
 {
-    const char *path =
-        target_path(w->o.target, files_manifest_name(w->m.numbered, w->m.sequence).text);
-    if (w->m.cluster_id != cluster_id) {
+    const char *path = target_path(o->target, name);
+    if (found->cluster_id != cluster_id) {
         return error_set(err, WEIR_ECONFIG,
                          "%s is of another cluster (%016" PRIx64 ", not %016" PRIx64
                          "); choose an empty target",
-                         path, w->m.cluster_id, cluster_id);
+                         path, found->cluster_id, cluster_id);
     }
-    if (memcmp(w->m.public_key, w->o.public_key, BACKUP_KEY_BYTES) != 0) {
+    if (memcmp(found->public_key, o->public_key, BACKUP_KEY_BYTES) != 0) {
         return error_set(err, WEIR_ECONFIG,
                          "%s is encrypted to another key; use that one, or choose an empty target",
                          path);
     }
     return 0;
+}
+
+static int check_owner(struct writer *w, uint64_t cluster_id, struct error *err)
+{
+    const struct summary found = manifest_summary(&w->m);
+    const struct file_name name = files_manifest_name(w->m.numbered, w->m.sequence);
+    int rc = w->o.records != NULL
+                 ? files_check_share(w->o.target, &w->m, w->o.records->id, w->o.share, err)
+                 : files_check_share(w->o.target, &w->m, 0, SHARE_NONE, err);
+    return rc == 0 ? writer_check_owner(&w->o, name.text, &found, cluster_id, err) : rc;
 }
 
 static int load_or_start(struct writer *w, uint64_t cluster_id, struct error *err)
@@ -275,7 +286,13 @@ static int load_or_start(struct writer *w, uint64_t cluster_id, struct error *er
     if (rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    w->m.id = new_file(w);
+    if (w->o.records != NULL) {
+        w->m.id = w->o.records->id;
+        w->m.n_shares = w->o.records->n_shares;
+        w->m.share = w->o.share;
+    } else {
+        w->m.id = new_file(w);
+    }
     w->m.cluster_id = cluster_id;
     w->m.started_ms = writer_now_ms(w);
     memcpy(w->m.public_key, w->o.public_key, BACKUP_KEY_BYTES);
@@ -323,6 +340,7 @@ void writer_unload(struct writer *w)
     target_reset(w->o.target);
     target_set_waiting(w->o.target, true);
     media_close(w);
+    overview_close(w);
     manifest_close(&w->m);
     bytes_close(&w->pack);
     bytes_init(&w->pack, FILE_BYTES_MAX);

@@ -293,3 +293,29 @@ int files_load_manifest(struct target *t, struct manifest *ret_manifest, struct 
     bytes_close(&bytes);
     return rc;
 }
+
+/* --- Shares --- */
+
+int files_check_share(struct target *t, const struct manifest *m, uint64_t id, uint32_t share,
+                      struct error *err)
+{
+    if (share == SHARE_NONE && manifest_is_share(m)) {
+        return error_set(
+            err, WEIR_ECONFIG,
+            "%.150s is only a share of a backup; name the folder that has " FILES_SHARES "/",
+            t->root);
+    }
+    if (share != SHARE_NONE && (!manifest_is_share(m) || m->share != share || m->id != id)) {
+        return error_set(err, WEIR_ECONFIG, "%.150s is of another backup or share; move it away",
+                         t->root);
+    }
+    return 0;
+}
+
+int files_open_share(struct target *t, uint32_t share, struct target **ret_target,
+                     struct error *err)
+{
+    char folder[TARGET_BELOW_MAX];
+    (void)snprintf(folder, sizeof(folder), FILES_SHARES "/%u", share);
+    return target_open_below(t, folder, ret_target, err);
+}

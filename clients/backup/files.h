@@ -9,6 +9,7 @@
 #define FILES_DATA     "data"
 #define FILES_NUMBERED "manifests"
 #define FILES_MEDIA    "media"
+#define FILES_SHARES   "shares"
 #define FILE_BYTES_MAX ((size_t)STORE_OBJECT_MAX + 4096)
 
 struct file_name {
@@ -26,6 +27,12 @@ struct file_name files_media_folder(uint64_t broadcast);
 /* Fills a zeroed manifest; it stays zeroed after a failure. WEIR_ENOTFOUND: the target has no
  * backup. */
 int files_load_manifest(struct target *t, struct manifest *ret_manifest, struct error *err);
+/* WEIR_ECONFIG unless `m` is that share of the backup `id`. SHARE_NONE: unless it is no share. */
+int files_check_share(struct target *t, const struct manifest *m, uint64_t id, uint32_t share,
+                      struct error *err);
+/* See target_open_below. */
+int files_open_share(struct target *t, uint32_t share, struct target **ret_target,
+                     struct error *err);
 /* The names in manifests/ behind a hint (manifest.h). */
 int files_list_manifests(struct target *t, uint64_t hint, target_list_cb cb, void *data,
                          struct error *err);

@@ -100,6 +100,29 @@ struct manifest_recording *manifest_recording(const struct manifest *m, uint64_t
     return NULL;
 }
 
+bool manifest_is_share(const struct manifest *m)
+{
+    return m->n_shares != 0 && m->share != SHARE_NONE;
+}
+
+bool manifest_is_valid_share(uint32_t share, uint32_t n_shares)
+{
+    return n_shares > 0 && n_shares <= CONFIG_PARTITIONS_MAX &&
+           (share < n_shares || share == SHARE_NONE);
+}
+
+struct summary manifest_summary(const struct manifest *m)
+{
+    struct summary s = {
+        .n_shares = m->n_shares, .share = m->share, .id = m->id, .cluster_id = m->cluster_id};
+    memcpy(s.public_key, m->public_key, sizeof(s.public_key));
+    for (size_t i = 0; i < m->n_recordings; i++) {
+        s.bytes += m->recordings[i]->bytes;
+        s.files += m->recordings[i]->files;
+    }
+    return s;
+}
+
 typedef int (*extent_cb)(void *data, const struct extent *e);
 
 static int each_of(const struct extent *at, size_t n, extent_cb cb, void *data)

@@ -8,6 +8,9 @@
  *                        starts again if it finds nothing, so a wrong hint only costs time.
  *   data/<16 hex>        blocks (block.h), the index, and lists of media (media_list.h); immutable
  *   media/<object>       one block
+ *   shares/<number>/     in a divided backup: the media of that partition of `lifecycle`. A share
+ *                        has all files above, and the backup's id, but no streams.
+ *   summary              in a divided backup and its shares: shares/summary.h
  *
  * The index holds what seldom changes, so a manifest stays small. Integers are little endian, and
  * texts end with NUL. A list is le32 n and n items.
@@ -25,7 +28,8 @@
  *
  * The version is 2 while a stream is of a created topic (topic_name.h), else 1. Both have the same
  * layout. The version is 3 while an open recording has additions. Each open recording then ends
- * with their extent.
+ * with their extent. A divided backup and its shares have version 4: as 3, with le32 n_shares and
+ * share behind the version.
  *
  * Hashes are BLAKE2b. Any thread; no state. */
 #ifndef CLIENTS_BACKUP_MANIFEST_H
@@ -106,8 +110,10 @@ struct manifest_recording {
 
 struct manifest {
     uint64_t id, cluster_id, sequence;
-    bool numbered; /* its file is in manifests/; not stored */
-    uint64_t hint; /* of the file `hint`; 0: none */
+    uint32_t n_shares; /* 0: it is not divided */
+    uint32_t share;    /* if it is divided; SHARE_NONE: the records */
+    bool numbered;     /* its file is in manifests/; not stored */
+    uint64_t hint;     /* of the file `hint`; 0: none */
     uint8_t public_key[BACKUP_KEY_BYTES];
     int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
     int64_t media_ms;                                 /* the same for media */
@@ -132,6 +138,11 @@ int manifest_decode_index(struct manifest *m, const void *data, size_t len);
 /* Frees its memory, and zeroes it. */
 void manifest_close(struct manifest *m);
 
+bool manifest_is_share(const struct manifest *m);
+bool manifest_is_valid_share(uint32_t share, uint32_t n_shares);
+/* Its identity and the size of its media, without times. */
+struct summary manifest_summary(const struct manifest *m);
+
 /* --- Parts; those that add give NULL or WEIR_ENOMEM without memory --- */
 
 int extents_add(struct extents *list, const struct extent *extent);
@@ -151,6 +162,11 @@ struct manifest_recording *manifest_recording(const struct manifest *m, uint64_t
 int manifest_each_extent(const struct manifest *m, int (*cb)(void *data, const struct extent *e),
                          void *data);
 
+/* The bytes between a magic text and a final hash. False: either is wrong. */
+bool manifest_open_checked(const char *magic, const void *data, size_t len,
+                           struct cursor *ret_cursor);
+/* An offset or a time. */
+int64_t manifest_take_number(struct cursor *c);
 /* A text with its NUL, of less than `size` bytes. Anything else fails the cursor. */
 void manifest_take_text(struct cursor *c, char *ret_text, size_t size);
 

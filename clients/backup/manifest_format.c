@@ -10,7 +10,7 @@
 #define PARTITIONS_MAX 1024
 #define NAME_LETTERS   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
-enum { VERSION_CONFIGURED = 1, VERSION_CREATED = 2, VERSION_ADDITIONS = 3 };
+enum { VERSION_CONFIGURED = 1, VERSION_CREATED = 2, VERSION_ADDITIONS = 3, VERSION_DIVIDED = 4 };
 enum { FLAG_SHARED = 1, FLAG_LOST = 2 };
 
 void manifest_hash(const void *data, size_t len, uint8_t ret_hash[MANIFEST_HASH_SIZE])
@@ -68,7 +68,7 @@ static bool has_additions(const struct manifest *m)
 
 static void put_recordings(struct bytes *out, const struct manifest *m, bool open)
 {
-    bool with_additions = open && has_additions(m);
+    bool with_additions = open && (has_additions(m) || m->n_shares != 0);
     uint32_t n = 0;
     for (size_t i = 0; i < m->n_recordings; i++) {
         n += m->recordings[i]->open == open;
@@ -92,6 +92,9 @@ static void put_recordings(struct bytes *out, const struct manifest *m, bool ope
 
 static uint32_t version_of(const struct manifest *m)
 {
+    if (m->n_shares != 0) {
+        return VERSION_DIVIDED;
+    }
     if (has_additions(m)) {
         return VERSION_ADDITIONS;
     }
@@ -109,6 +112,10 @@ void manifest_encode(const struct manifest *m, struct bytes *out)
     size_t start = out->len;
     bytes_put(out, MAGIC, MAGIC_SIZE);
     bytes_put_le32(out, version_of(m));
+    if (m->n_shares != 0) {
+        bytes_put_le32(out, m->n_shares);
+        bytes_put_le32(out, m->share);
+    }
     bytes_put_le64(out, m->id);
     bytes_put_le64(out, m->cluster_id);
     bytes_put_le64(out, m->sequence);
@@ -193,8 +200,7 @@ static void take_topic(struct cursor *c, char ret_topic[BACKUP_TOPIC_SIZE])
     require(c, is_name(name) && strcmp(backup_topic_join(name, number, again), ret_topic) == 0);
 }
 
-/* An offset or a time. */
-static int64_t take_number(struct cursor *c)
+int64_t manifest_take_number(struct cursor *c)
 {
     uint64_t number = cursor_le64(c);
     require(c, number <= INT64_MAX / 2);
@@ -214,8 +220,8 @@ static struct extent take_extent(struct cursor *c)
     struct extent e = {.file = cursor_le64(c)};
     e.position = cursor_le32(c);
     e.size = cursor_le32(c);
-    e.from = take_number(c);
-    e.to = take_number(c);
+    e.from = manifest_take_number(c);
+    e.to = manifest_take_number(c);
     uint8_t flags = cursor_u8(c);
     e.shared = (flags & FLAG_SHARED) != 0;
     e.lost = (flags & FLAG_LOST) != 0;
@@ -254,7 +260,7 @@ static int take_recordings(struct cursor *c, struct manifest *m, bool open, bool
         }
         take_name(c, r->channel, sizeof(r->channel));
         r->stamp = (int64_t)cursor_le64(c);
-        r->removed_ms = take_number(c);
+        r->removed_ms = manifest_take_number(c);
         r->bytes = cursor_le64(c);
         r->files = cursor_le32(c);
         r->list = take_extent(c);
@@ -289,7 +295,7 @@ static int take_stream(struct cursor *c, struct manifest *m, bool last)
     int64_t *const numbers[] = {&s->p.start, &s->p.end,  &s->p.whole_from, &s->copied,
                                 &s->gap_to,  &s->cut_to, &s->last_ms};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-        *numbers[i] = take_number(c);
+        *numbers[i] = manifest_take_number(c);
     }
     require(c, s->p.partition < s->p.n_partitions && s->p.n_partitions <= PARTITIONS_MAX);
     require(c, follows(m->n_streams > 1 ? s - 1 : NULL, &s->p));
@@ -298,23 +304,34 @@ static int take_stream(struct cursor *c, struct manifest *m, bool last)
     return take_extents(c, &s->extents);
 }
 
-int manifest_decode(struct manifest *m, const void *data, size_t len)
+bool manifest_open_checked(const char *magic, const void *data, size_t len,
+                           struct cursor *ret_cursor)
 {
     uint8_t hash[MANIFEST_HASH_SIZE];
-    struct cursor c;
-    if (len < MAGIC_SIZE + sizeof(hash) || memcmp(data, MAGIC, MAGIC_SIZE) != 0) {
-        return WEIR_ECORRUPT;
+    if (len < MAGIC_SIZE + sizeof(hash) || memcmp(data, magic, MAGIC_SIZE) != 0) {
+        return false;
     }
     len -= sizeof(hash);
     manifest_hash(data, len, hash);
-    if (memcmp(hash, (const uint8_t *)data + len, sizeof(hash)) != 0) {
+    cursor_init(ret_cursor, data, len);
+    (void)cursor_take(ret_cursor, MAGIC_SIZE);
+    return memcmp(hash, (const uint8_t *)data + len, sizeof(hash)) == 0;
+}
+
+int manifest_decode(struct manifest *m, const void *data, size_t len)
+{
+    struct cursor c;
+    if (!manifest_open_checked(MAGIC, data, len, &c)) {
         return WEIR_ECORRUPT;
     }
-    cursor_init(&c, data, len);
-    (void)cursor_take(&c, MAGIC_SIZE);
     uint32_t version = cursor_le32(&c);
-    if (version < VERSION_CONFIGURED || version > VERSION_ADDITIONS) {
+    if (version < VERSION_CONFIGURED || version > VERSION_DIVIDED) {
         return WEIR_EVERSION;
+    }
+    if (version == VERSION_DIVIDED) {
+        m->n_shares = cursor_le32(&c);
+        m->share = cursor_le32(&c);
+        require(&c, manifest_is_valid_share(m->share, m->n_shares));
     }
     m->id = cursor_le64(&c);
     m->cluster_id = cursor_le64(&c);
@@ -323,7 +340,7 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
     int64_t *const times[] = {&m->started_ms, &m->oldest_ms, &m->newest_ms,
                               &m->gap_ms,     &m->media_ms,  &m->checkpoint_ms};
     for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
-        *times[i] = take_number(&c);
+        *times[i] = manifest_take_number(&c);
     }
     m->index = take_extent(&c);
     int rc = 0;
@@ -331,9 +348,10 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
         rc = take_stream(&c, m, n == 1);
     }
     if (rc == 0) {
-        rc = take_recordings(&c, m, true, version == VERSION_ADDITIONS);
+        rc = take_recordings(&c, m, true, version >= VERSION_ADDITIONS);
     }
     require(&c, version == version_of(m));
+    require(&c, !manifest_is_share(m) || m->n_streams == 0);
     require(&c, cursor_left(&c) == 0 && (m->index.file != 0 || m->n_streams == 0));
     return rc != 0 ? rc : verdict(&c);
 }
@@ -346,8 +364,8 @@ static int take_points(struct cursor *c, struct stream *s)
         if (point == NULL) {
             return WEIR_ENOMEM;
         }
-        point->time_ms = take_number(c);
-        point->start = take_number(c);
+        point->time_ms = manifest_take_number(c);
+        point->start = manifest_take_number(c);
         rc = take_extents(c, &point->copy);
         require_order(c, &point->copy);
     }

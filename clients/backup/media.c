@@ -81,6 +81,13 @@ void media_note_channel(struct writer *w, const uint8_t *channel, size_t len)
     map_add(&work->channels, &c->link, map_hash_text(name));
 }
 
+void media_note_all(struct writer *w)
+{
+    if (w->media != NULL) {
+        w->media->compare_all = true;
+    }
+}
+
 /* --- Comparing stamps --- */
 
 static void want(struct writer *w, struct manifest_recording *r, int64_t stamp)
@@ -129,12 +136,19 @@ static int compare_row(void *data, const json_t *row)
     return 0;
 }
 
+static int compare_all_rows(struct writer *w, struct error *err)
+{
+    if (manifest_is_share(&w->m)) {
+        return pages_each_recording(w->o.source, w->m.share, compare_row, w, err);
+    }
+    return pages_each_row(w->o.source, "/internal/recordings", NULL, compare_row, w, err);
+}
+
 static int compare_stamps(struct writer *w, struct error *err)
 {
     struct media_work *work = w->media;
     bool all = work->compare_all || work->checkpoint_ms != w->m.checkpoint_ms;
-    int rc =
-        all ? pages_each_row(w->o.source, "/internal/recordings", NULL, compare_row, w, err) : 0;
+    int rc = all ? compare_all_rows(w, err) : 0;
     MAP_FOREACH(it, &work->channels)
     {
         char path[64 + NAME_LEN_MAX];

@@ -14,6 +14,7 @@ struct reading {
     pages_row_cb cb;
     void *data;
     struct stretch page;
+    char prefix[9]; /* the list ends at a place without it */
 };
 
 /* NULL: none has that place. */
@@ -55,7 +56,7 @@ static int take_page(struct reading *r, const json_t *page)
     for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++) {
         rc = r->cb(r->data, json_array_get(rows, i));
     }
-    if (rc != 0 || next == NULL) {
+    if (rc != 0 || next == NULL || strncmp(next, r->prefix, strlen(r->prefix)) != 0) {
         return rc;
     }
     if (next[0] == '\0' || !str_copy(r->page.to, sizeof(r->page.to), next)) {
@@ -74,7 +75,8 @@ static int read_page(struct source *source, const char *path, struct reading *r,
 {
     char page_path[PATH_TEXT_MAX];
     const char *after = r->page.from;
-    (void)str_print(page_path, sizeof(page_path), "%s%s%s", path, after[0] != '\0' ? "?after=" : "",
+    const char *parameter = strchr(path, '?') != NULL ? "&after=" : "?after=";
+    (void)str_print(page_path, sizeof(page_path), "%s%s%s", path, after[0] != '\0' ? parameter : "",
                     after);
     int rc = source->ops->ask(source, "GET", page_path, NULL, answer, err);
     if (rc != 0) {
@@ -86,16 +88,31 @@ static int read_page(struct source *source, const char *path, struct reading *r,
     return rc >= 0 ? rc : error_set(err, rc, "the answer to %s: %s", path, error_name(rc));
 }
 
-int pages_each_row(struct source *source, const char *path, struct settled_pages *settled,
-                   pages_row_cb cb, void *data, struct error *err)
+static int read_pages(struct source *source, const char *path, struct reading *r, struct error *err)
 {
-    struct reading r = {.settled = settled, .cb = cb, .data = data};
     struct bytes answer;
     int rc = 1;
     bytes_init(&answer, PAGE_BYTES_MAX);
     while (rc == 1) {
-        rc = read_page(source, path, &r, &answer, err);
+        rc = read_page(source, path, r, &answer, err);
     }
     bytes_close(&answer);
     return rc;
+}
+
+int pages_each_row(struct source *source, const char *path, struct settled_pages *settled,
+                   pages_row_cb cb, void *data, struct error *err)
+{
+    struct reading r = {.settled = settled, .cb = cb, .data = data};
+    return read_pages(source, path, &r, err);
+}
+
+/* A place begins with its partition, and a page ends with it (nodes/api/cluster/backup_media.c). */
+int pages_each_recording(struct source *source, uint32_t partition, pages_row_cb cb, void *data,
+                         struct error *err)
+{
+    struct reading r = {.cb = cb, .data = data};
+    (void)snprintf(r.prefix, sizeof(r.prefix), "%08x", partition);
+    (void)snprintf(r.page.from, sizeof(r.page.from), "%08x00", partition);
+    return read_pages(source, "/internal/recordings", &r, err);
 }

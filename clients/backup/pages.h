@@ -21,5 +21,8 @@ typedef int (*pages_row_cb)(void *data, const json_t *row);
 /* Passes each row to cb. With `settled`, it may leave out those stretches, and adds new ones. */
 int pages_each_row(struct source *source, const char *path, struct settled_pages *settled,
                    pages_row_cb cb, void *data, struct error *err);
+/* The rows of /internal/recordings for one partition of `lifecycle`. */
+int pages_each_recording(struct source *source, uint32_t partition, pages_row_cb cb, void *data,
+                         struct error *err);
 
 #endif

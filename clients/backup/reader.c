@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/map.h"
 #include "clients/backup/block.h"
 #include "clients/backup/files.h"
+#include "clients/backup/reader_priv.h"
 #include "clients/backup/settings.h"
 #include "config/text.h"
 
@@ -17,27 +17,6 @@
 #define SMALL_FILE_BYTES (256u << 10)
 #define CHECKED_AT_ONCE  4096 /* media files */
 #define ALL_RECORDS      (-1) /* as the time of a fresh copy: the partition's own extents */
-
-struct topic_start {
-    struct map_link link;
-    const struct backup_partition *first; /* the topic's other partitions follow it */
-};
-
-struct backup {
-    struct target *target;
-    struct backup_key key;
-    bool has_key;
-    struct manifest m;
-    struct backup_info info;
-    struct backup_partition *partitions;
-    struct topic_start *starts;
-    struct map starts_by_name; /* a restore looks up the topic of each committed offset */
-    uint64_t *recordings;      /* their ids */
-    size_t n_recordings;
-    int64_t time_ms;
-    uint64_t bytes_read;
-    bool has_prefetched; /* the small files of records */
-};
 
 /* --- Files --- */
 
@@ -553,6 +532,22 @@ static int check_partition(const struct check *c, const struct backup_partition 
     return rc;
 }
 
+static int check_all_media(struct check *c)
+{
+    int rc = backup_media_each(c->b, queue_media, c, c->err);
+    return rc == 0 ? check_unread(c) : rc;
+}
+
+static int check_share(struct backup *b, uint32_t share, struct check *c)
+{
+    struct summary summary;
+    int rc = backup_media_of(b, share, &c->b, c->err);
+    if (rc == 0) {
+        rc = summary_load(b->target, share, &summary, c->err);
+    }
+    return rc == 0 ? check_all_media(c) : rc;
+}
+
 int backup_check_files(struct backup *b, void (*progress)(void *data), void *data,
                        struct error *err)
 {
@@ -565,146 +560,11 @@ int backup_check_files(struct backup *b, void (*progress)(void *data), void *dat
         rc = check_partition(&c, &b->partitions[i]);
     }
     if (rc == 0) {
-        rc = backup_media_each(b, queue_media, &c, err);
+        rc = check_all_media(&c);
     }
-    if (rc == 0) {
-        rc = check_unread(&c);
+    for (uint32_t i = 0; rc == 0 && i < b->info.n_shares; i++) {
+        rc = check_share(b, i, &c);
     }
     media_list_close(&c.unread);
     return rc;
-}
-
-/* --- The backup --- */
-
-static int add_size(void *data, const struct extent *e)
-{
-    *(uint64_t *)data += e->size;
-    return 0;
-}
-
-static int describe(struct backup *b, struct error *err)
-{
-    const struct manifest *m = &b->m;
-    b->partitions = calloc(m->n_streams + 1, sizeof(*b->partitions));
-    b->recordings = calloc(m->n_recordings + 1, sizeof(*b->recordings));
-    b->starts = calloc(m->n_streams + 1, sizeof(*b->starts));
-    if (b->partitions == NULL || b->starts == NULL || b->recordings == NULL) {
-        return error_set(err, WEIR_ENOMEM, "out of memory");
-    }
-    b->info = (struct backup_info){.cluster_id = m->cluster_id,
-                                   .oldest_ms = m->oldest_ms,
-                                   .newest_ms = m->newest_ms,
-                                   .gap_ms = m->gap_ms,
-                                   .has_media = m->media_ms != 0 || m->n_recordings > 0,
-                                   .media_ms = m->media_ms,
-                                   .partitions = b->partitions,
-                                   .n_partitions = (unsigned)m->n_streams};
-    (void)manifest_each_extent(m, add_size, &b->info.record_bytes);
-    for (size_t i = 0; i < m->n_streams; i++) {
-        b->partitions[i] = m->streams[i].p;
-        if (b->partitions[i].partition == 0) {
-            b->starts[i].first = &b->partitions[i];
-            map_add(&b->starts_by_name, &b->starts[i].link, map_hash_text(b->partitions[i].topic));
-        }
-    }
-    for (size_t i = 0; i < m->n_recordings; i++) {
-        b->recordings[b->n_recordings++] = m->recordings[i]->id;
-        b->info.media_bytes += m->recordings[i]->bytes;
-        b->info.media_files += m->recordings[i]->files;
-    }
-    return 0;
-}
-
-static int load(struct backup *b, struct error *err)
-{
-    int rc = files_load_manifest(b->target, &b->m, err);
-    if (rc != 0) {
-        return rc;
-    }
-    const char *path =
-        target_path(b->target, files_manifest_name(b->m.numbered, b->m.sequence).text);
-    if (b->has_key && memcmp(b->key.public_key, b->m.public_key, BACKUP_KEY_BYTES) != 0) {
-        return error_set(err, WEIR_EAUTH, "%s: this backup is encrypted to another key", path);
-    }
-    if (b->m.newest_ms == 0 || b->m.settings.n == 0) {
-        return error_set(err, WEIR_ENOTFOUND,
-                         "%s: the first pass is not complete; let `weir backup run` continue it",
-                         path);
-    }
-    return describe(b, err);
-}
-
-int backup_open(const struct target_options *target, const struct backup_key *key,
-                struct backup **ret_backup, struct error *err)
-{
-    struct backup *b = calloc(1, sizeof(*b));
-    if (b == NULL) {
-        return error_set(err, WEIR_ENOMEM, "out of memory");
-    }
-    b->time_ms = BACKUP_NEWEST;
-    if (key != NULL) {
-        b->key = *key;
-        b->has_key = true;
-    }
-    int rc = target_open(target, &b->target, err);
-    if (rc == 0) {
-        rc = load(b, err);
-    }
-    if (rc != 0) {
-        backup_close(b);
-        return rc;
-    }
-    *ret_backup = b;
-    return 0;
-}
-
-void backup_close(struct backup *b)
-{
-    if (b == NULL) {
-        return;
-    }
-    target_close(b->target);
-    manifest_close(&b->m);
-    sodium_memzero(&b->key, sizeof(b->key));
-    map_close(&b->starts_by_name);
-    free(b->starts);
-    free(b->partitions);
-    free(b->recordings);
-    free(b);
-}
-
-const struct backup_info *backup_info(const struct backup *b)
-{
-    return &b->info;
-}
-
-const struct backup_partition *backup_partition(const struct backup *b, const char *topic,
-                                                uint32_t partition)
-{
-    MAP_FIND(it, &b->starts_by_name, map_hash_text(topic))
-    {
-        const struct backup_partition *first = container_of(it, struct topic_start, link)->first;
-        if (strcmp(first->topic, topic) == 0) {
-            return partition < first->n_partitions ? first + partition : NULL;
-        }
-    }
-    return NULL;
-}
-
-struct target *backup_target(const struct backup *b)
-{
-    return b->target;
-}
-
-int backup_check_present(struct backup *b, struct error *err)
-{
-    struct manifest m = {0};
-    int rc = files_load_manifest(b->target, &m, err);
-    manifest_close(&m);
-    return rc;
-}
-
-uint64_t backup_bytes_read(const struct backup *b)
-{
-    return b->bytes_read;
 }

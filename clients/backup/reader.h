@@ -13,6 +13,7 @@
 
 #include "clients/backup/keys.h"
 #include "clients/backup/media_list.h"
+#include "clients/backup/shares/summary.h"
 #include "clients/backup/target.h"
 #include "clients/backup/topic_name.h"
 #include "log/records/entry.h"
@@ -41,6 +42,8 @@ struct backup_info {
     uint64_t record_bytes, media_bytes, media_files; /* for progress */
     const struct backup_partition *partitions;       /* all topics, each in order */
     unsigned n_partitions;
+    const struct summary *shares; /* of a divided backup; the figures of media above are theirs */
+    uint32_t n_shares;
 };
 
 struct backup;
@@ -91,6 +94,12 @@ int backup_files(struct backup *b, int64_t time_ms, backup_file_cb cb, void *dat
 int backup_config(struct backup *b, int64_t time_ms, struct config *ret_config, struct error *err);
 
 /* --- Media --- */
+
+/* The backup that has the media of this partition of `lifecycle`, for the calls below: `b` itself,
+ * or its share. It belongs to `b`, and is valid until the next call. The partition may also be one
+ * of a multiple of the backup's count. A missing share gives WEIR_ECORRUPT. */
+int backup_media_of(struct backup *b, uint32_t partition, struct backup **ret_media,
+                    struct error *err);
 
 /* Broadcast by broadcast. cb may call backup_media_get. */
 typedef int (*backup_media_cb)(void *data, const struct media_file *file);

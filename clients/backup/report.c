@@ -72,7 +72,7 @@ static json_t *failing_json(const struct writer *w)
     if (w->last_pass == PASS_UNKNOWN) {
         return json_null();
     }
-    return json_boolean(w->last_pass == PASS_FAILED);
+    return json_boolean(w->last_pass == PASS_FAILED || w->overview.n_stalled > 0);
 }
 
 /* NULL: out of memory. */
@@ -81,9 +81,9 @@ static char *report_text(struct writer *w)
     const struct manifest *m = &w->m;
     int64_t now_ms = writer_now_ms(w);
     json_t *report =
-        json_pack("{s:o, s:b, s:I, s:I, s:b, s:{}}", "target", target_json(w), "media", w->o.media,
-                  "interval_ms", (json_int_t)w->o.interval_ms, "missing_files", missing_files(w),
-                  "on_node_disk", is_on_node_disk(w), "copied");
+        json_pack("{s:o, s:b, s:I, s:I, s:b, s:{}}", "target", target_json(w), "media",
+                  w->o.media || m->n_shares != 0, "interval_ms", (json_int_t)w->o.interval_ms,
+                  "missing_files", missing_files(w), "on_node_disk", is_on_node_disk(w), "copied");
     int rc = set_age(report, "started_age_ms", MAX(m->started_ms, w->overtaken_ms), now_ms);
     rc |= set_age(report, "complete_age_ms", m->newest_ms, now_ms);
     rc |= set_age(report, "media_age_ms", m->media_ms, now_ms);
@@ -102,7 +102,7 @@ void writer_report(struct writer *w)
     struct bytes answer;
     struct error why;
     if (manifest_stream(&w->m, CONFIG_TOPIC_PRIVATE, 0) == NULL) {
-        return; /* a cluster for records only */
+        return; /* a cluster for records only, or a share */
     }
     if (writer_check_complete(w, NULL) != 0) {
         return; /* the backup's age grows, which raises the alert */

@@ -206,7 +206,8 @@ static int raise_floor(struct writer *w, int64_t floor_ms, struct error *err)
     if (m->gap_ms <= floor_ms) {
         m->gap_ms = 0;
     }
-    return writer_commit(w, err);
+    int rc = writer_commit(w, err);
+    return rc == 0 && m->n_shares != 0 ? overview_publish(w, err) : rc;
 }
 
 /* Stores the extent without its blocks below `from`. */

@@ -453,8 +453,10 @@ static void prefetch(struct source *s, const char *path)
         return;
     }
     struct http_call_options options = call_options(c, "GET", path);
-    options.host = c->nodes[c->good_node].host;
-    options.port = c->nodes[c->good_node].port;
+    const struct config_address *at =
+        s->preferred.port != 0 ? &s->preferred : &c->nodes[c->good_node];
+    options.host = at->host;
+    options.port = at->port;
     struct prefetched *oldest = &c->ahead[c->next_ahead++ % SOURCE_AHEAD];
     drop_prefetched(oldest, 1);
     oldest->path = strdup(path);
@@ -478,6 +480,23 @@ static bool take_prefetched(struct cluster_source *c, const char *path, struct b
     return false;
 }
 
+static int ask_node(struct cluster_source *c, const struct config_address *at,
+                    struct http_call_options options, struct bytes *out, struct error *err)
+{
+    struct blocking_call call;
+    options.host = at->host;
+    options.port = at->port;
+    blocking_call_start(&call, c->http, &options);
+    int rc = take_response(c, &call, out, err);
+    blocking_call_close(&call);
+    return rc;
+}
+
+void source_prefer(struct source *s, const struct config_address *at)
+{
+    s->preferred = *at;
+}
+
 static int ask(struct source *s, const char *method, const char *path, const char *json,
                struct bytes *out, struct error *err)
 {
@@ -494,16 +513,17 @@ static int ask(struct source *s, const char *method, const char *path, const cha
         }
     }
     int rc = error_set(err, WEIR_EUNAVAILABLE, "no HTTP address of a node is known");
+    if (s->preferred.port != 0) {
+        rc = ask_node(c, &s->preferred, options, out, err);
+    }
+    if (rc != 0) {
+        s->preferred.port = 0;
+    }
     for (unsigned i = 0; i < c->n_nodes && rc != 0 && rc != WEIR_ECLOSED; i++) {
         unsigned node = (c->good_node + i) % c->n_nodes;
         const struct config_address at = c->nodes[node];
-        options.host = at.host;
-        options.port = at.port;
-        struct blocking_call call;
         struct error why;
-        blocking_call_start(&call, c->http, &options);
-        rc = take_response(c, &call, out, &why);
-        blocking_call_close(&call);
+        rc = ask_node(c, &at, options, out, &why);
         if (rc == 0) {
             c->good_node = node;
         } else if (i == 0 || rc == WEIR_ECLOSED) {

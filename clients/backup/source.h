@@ -54,7 +54,10 @@ struct source_ops {
 };
 struct source {
     const struct source_ops *ops;
+    struct config_address preferred; /* port 0: none */
 };
+/* Requests to the API go to this node first, until it fails one. */
+void source_prefer(struct source *s, const struct config_address *at);
 
 /* --- A cluster --- */
 

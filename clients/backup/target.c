@@ -273,6 +273,24 @@ int target_open(const struct target_options *options, struct target **ret_target
     return rc == 0 ? target_folder_open(&folder, ret_target, err) : rc;
 }
 
+int target_open_below(struct target *t, const char *folder, struct target **ret_target,
+                      struct error *err)
+{
+    char root[sizeof(t->root)];
+    if (!str_copy(root, sizeof(root), target_path(t, folder))) {
+        return error_set(err, WEIR_EINVAL, "%.150s: the target's name is too long", t->root);
+    }
+    struct target *below = t->ops->new_below(t, folder);
+    if (below == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    target_init(below, t->ops, t->env);
+    below->remote = t->remote;
+    memcpy(below->root, root, sizeof(root));
+    *ret_target = below;
+    return 0;
+}
+
 void target_close(struct target *t)
 {
     if (t != NULL) {

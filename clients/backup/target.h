@@ -13,8 +13,9 @@
 #include "base/list.h"
 #include "config/config.h"
 
-#define TARGET_NAME_MAX 128 /* of a file, with its folders */
-#define TARGET_TEXT_MAX 768
+#define TARGET_NAME_MAX  128 /* of a file, with its folders */
+#define TARGET_BELOW_MAX 24  /* of the folder of target_open_below */
+#define TARGET_TEXT_MAX  768
 /* What one caller keeps in the background. A larger file is alone there. */
 #define TARGET_WINDOW_FILES 128
 #define TARGET_WINDOW_BYTES (64U << 20)
@@ -31,6 +32,10 @@ struct target;
 /* Creates nothing. WEIR_EINVAL: the location is malformed, or credentials are missing. */
 int target_open(const struct target_options *options, struct target **ret_target,
                 struct error *err);
+/* A folder of `t` as a target, with a lock of its own. It uses the connections of `t`, is
+ * interrupted with it, and must be closed before it. */
+int target_open_below(struct target *t, const char *folder, struct target **ret_target,
+                      struct error *err);
 /* Releases the lock. NULL is allowed. */
 void target_close(struct target *t);
 /* The path or URL of a file, for messages; "" names the target. Valid until the next call. */
@@ -120,6 +125,7 @@ struct target_ops {
     int (*require_room)(struct target *t, uint64_t bytes, struct error *err);
     void (*prune)(struct target *t, const char *folder);
     int (*lock)(struct target *t, struct error *err);
+    struct target *(*new_below)(struct target *t, const char *folder); /* NULL: no memory */
     void (*close)(struct target *t);
 };
 struct target_queue {

@@ -19,6 +19,8 @@
 
 struct bucket_target {
     struct target base;
+    struct bucket_target *top;         /* has the client; itself, unless it is below another */
+    char prefix[TARGET_BELOW_MAX + 1]; /* its folder there, with a slash */
     struct transfers *transfers;
     struct s3_client client;
     struct lease lease;
@@ -92,7 +94,7 @@ static int explain_refusal(const struct s3_address *address, const char *path,
 
 static int explain(struct bucket_target *b, struct target_job *job, const struct s3_result *r)
 {
-    const struct s3_address *address = &b->client.address;
+    const struct s3_address *address = &b->top->client.address;
     const char *path = target_path(&b->base, job->name);
     if (r->error == WEIR_ETOOBIG || (r->error == WEIR_ENOTFOUND && job->verb == TARGET_GET)) {
         return error_set(&job->error, r->error, "%s: %s", path, error_name(r->error));
@@ -129,13 +131,22 @@ static void fail(struct bucket_target *b, struct target_job *job, int code, cons
 
 static void on_result(void *data, const struct s3_result *result);
 
-static void ask(struct request *r, struct s3_call *call)
+static void ask(struct request *r, const struct s3_call *relative)
 {
     struct bucket_target *b = r->bucket;
-    if (b->base.waits) {
-        call->retry_ms = b->is_locking && call->verb == S3_PUT ? LOCK_RETRY_MS : RETRY_MS;
+    struct s3_call call = *relative;
+    char name[sizeof(b->prefix) + TARGET_NAME_MAX];
+    char after[sizeof(name)];
+    (void)str_print(name, sizeof(name), "%s%s", b->prefix, call.name);
+    call.name = name;
+    if (call.after != NULL) {
+        (void)str_print(after, sizeof(after), "%s%s", b->prefix, call.after);
+        call.after = after;
     }
-    int rc = s3_ask(&b->client, call, on_result, r, &r->transfer);
+    if (b->base.waits) {
+        call.retry_ms = b->is_locking && call.verb == S3_PUT ? LOCK_RETRY_MS : RETRY_MS;
+    }
+    int rc = s3_ask(&b->top->client, &call, on_result, r, &r->transfer);
     if (rc != 0) {
         fail(b, r->job, rc, error_name(rc));
     }
@@ -218,7 +229,7 @@ static void on_result(void *data, const struct s3_result *result)
     } else if (job->verb == TARGET_GET) {
         take_file(r, result->body);
     } else {
-        warn_of_versions(r->bucket);
+        warn_of_versions(r->bucket->top);
         finish(job, 0);
     }
 }
@@ -278,8 +289,8 @@ static void bucket_wait(struct target *t, struct target_job *job)
     struct blocking_wait wait = {0};
     while (!job->done) {
         ((struct request *)job->impl)->wait = &wait;
-        (void)blocking_wait(&wait, b->ticks_interrupted < GRACE_TICKS ? TICK_MS : 0);
-        if (!job->done && t->interrupted && ++b->ticks_interrupted >= GRACE_TICKS) {
+        (void)blocking_wait(&wait, b->top->ticks_interrupted < GRACE_TICKS ? TICK_MS : 0);
+        if (!job->done && b->top->base.interrupted && ++b->top->ticks_interrupted >= GRACE_TICKS) {
             target_cancel(t, job);
         }
     }
@@ -305,6 +316,17 @@ static int bucket_lock(struct target *t, struct error *err)
     return rc;
 }
 
+static struct target *bucket_new_below(struct target *t, const char *folder)
+{
+    struct bucket_target *b = calloc(1, sizeof(*b));
+    if (b == NULL) {
+        return NULL;
+    }
+    b->top = bucket_of(t);
+    (void)str_print(b->prefix, sizeof(b->prefix), "%s/", folder);
+    return &b->base;
+}
+
 static void bucket_close(struct target *t)
 {
     struct bucket_target *b = bucket_of(t);
@@ -326,6 +348,7 @@ static const struct target_ops bucket_ops = {.start = bucket_start,
                                              .wait = bucket_wait,
                                              .cancel = bucket_cancel,
                                              .lock = bucket_lock,
+                                             .new_below = bucket_new_below,
                                              .close = bucket_close};
 
 static int open_client(struct bucket_target *b, const struct target_options *options,
@@ -356,6 +379,7 @@ int target_bucket_open(const struct target_options *options, struct target **ret
     }
     target_init(&b->base, &bucket_ops, options->env);
     b->base.remote = true;
+    b->top = b;
     int rc = open_client(b, options, err);
     if (rc != 0) {
         bucket_close(&b->base);

@@ -298,6 +298,17 @@ static void folder_start(struct target *t, struct target_job *job)
     folder_user_leave(&f->user);
 }
 
+static struct target *folder_new_below(struct target *t, const char *folder)
+{
+    struct folder *f = calloc(1, sizeof(*f));
+    (void)folder;
+    if (f == NULL) {
+        return NULL;
+    }
+    memcpy(f->node_data, container_of(t, struct folder, base)->node_data, sizeof(f->node_data));
+    return &f->base;
+}
+
 static void folder_close(struct target *t)
 {
     struct folder *f = container_of(t, struct folder, base);
@@ -309,6 +320,7 @@ static const struct target_ops folder_ops = {.start = folder_start,
                                              .require_room = folder_require_room,
                                              .prune = folder_prune,
                                              .lock = folder_lock,
+                                             .new_below = folder_new_below,
                                              .close = folder_close};
 
 int target_folder_open(const struct target_options *options, struct target **ret_target,

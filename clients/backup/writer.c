@@ -216,6 +216,9 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
 static int prepare(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
     int rc = streams_follow(&w->m, cluster, err);
+    if (rc == 0) {
+        rc = overview_follow(w, err);
+    }
     if (rc == 0 && !w->checked && (w->m.newest_ms == 0 || w->overtaken_ms != 0)) {
         writer_report(w); /* trimming waits for the first pass, and for one that it has overtaken */
     }
@@ -230,22 +233,23 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
 }
 
 /* A clock that has jumped ahead would expire the history, and date the backup in the future. */
-static int check_clock(const struct writer *w, const struct source_cluster *cluster,
+int writer_check_clock(struct source *source, const struct source_cluster *cluster, bool both_ways,
                        struct error *err)
 {
-    int64_t ahead_ms = writer_now_ms(w) - cluster->time_ms;
-    if (cluster->time_ms == 0 || ahead_ms <= CLOCK_AHEAD_MAX_MS) {
+    int64_t ahead_ms = source->ops->now_ms(source) - cluster->time_ms;
+    int64_t off_ms = both_ways ? llabs(ahead_ms) : ahead_ms;
+    if (cluster->time_ms == 0 || off_ms <= CLOCK_AHEAD_MAX_MS) {
         return 0;
     }
     return error_set(err, WEIR_EUNAVAILABLE,
                      "this machine's clock is %" PRId64
-                     " minutes ahead of the cluster's; set the wrong one",
-                     ahead_ms / 60000);
+                     " minutes %s the cluster's; set the wrong one",
+                     off_ms / 60000, ahead_ms > 0 ? "ahead of" : "behind");
 }
 
 static int run_pass(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
-    int rc = check_clock(w, cluster, err);
+    int rc = writer_check_clock(w->o.source, cluster, false, err);
     if (rc == 0) {
         rc = writer_load(w, cluster->id, err);
     }
@@ -305,12 +309,13 @@ int writer_check_complete(const struct writer *w, struct error *err)
 
 int writer_media(struct writer *w, int64_t until_ms, struct error *err)
 {
-    if (!w->loaded || (!w->o.media && w->m.n_recordings == 0) ||
+    const bool is_divided = w->m.n_shares != 0;
+    if (!w->loaded || (!w->o.media && !is_divided && w->m.n_recordings == 0) ||
         manifest_stream(&w->m, view_topic_names[VIEW_LIFECYCLE], 0) == NULL) {
         return 0;
     }
     const bool was_incomplete = w->m.media_ms == 0;
-    int rc = media_run(w, until_ms, err);
+    int rc = is_divided ? overview_run(w, until_ms, err) : media_run(w, until_ms, err);
     if (rc != 0) {
         writer_unload(w);
     } else if (was_incomplete && w->m.media_ms != 0) {

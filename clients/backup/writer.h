@@ -7,6 +7,7 @@
 #define CLIENTS_BACKUP_WRITER_H
 
 #include "clients/backup/keys.h"
+#include "clients/backup/shares/summary.h"
 #include "clients/backup/source.h"
 #include "clients/backup/target.h"
 
@@ -30,6 +31,9 @@ struct writer_options {
     int64_t keep_ms;
     uint32_t interval_ms; /* between passes; 0: there is only one */
     bool media;
+    bool divides;                  /* instead of `media`: the homes write it (shares/shares.h) */
+    const struct summary *records; /* not NULL: it writes `share` of that backup */
+    uint32_t share;
     bool repair; /* reads all files once, and replaces the damaged ones */
     void *data;
     void (*progress)(void *data, const struct writer_progress *progress); /* runs often */
@@ -48,7 +52,8 @@ int writer_pass(struct writer *w, struct error *err);
  * earlier ends, and so do consumers' positions. All others are stored. */
 int writer_check_complete(const struct writer *w, struct error *err);
 /* After a pass: copies media and notes its removal, until that time or until nothing is left. One
- * that fails is tried again later, with a warning. With INT64_MAX, that is an error. */
+ * that fails is tried again later, with a warning. With INT64_MAX, that is an error. In a divided
+ * backup, it only reads the state of the shares. */
 int writer_media(struct writer *w, int64_t until_ms, struct error *err);
 /* Tells the cluster, if it answers, that the backup to this target fails. */
 void writer_report_failure(struct writer *w);

@@ -22,6 +22,13 @@ struct writer_idle {
     bool has_stored_media;
 };
 
+struct overview {
+    struct summary *shares; /* NULL: not read yet */
+    uint32_t next;          /* to read */
+    uint32_t n_stalled;
+    int64_t since_ms; /* of the first reading; the shares may have waited for the records */
+};
+
 enum pass_result { PASS_UNKNOWN, PASS_FAILED, PASS_SUCCEEDED };
 
 struct writer {
@@ -43,6 +50,11 @@ struct writer {
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */
     struct audit *audit;
+    struct overview overview;
+    struct {
+        int64_t read_to;          /* in `lifecycle` */
+        uint64_t summed_sequence; /* of the manifest, at the last summary */
+    } share;
     bool has_mended; /* since the last commit */
 };
 
@@ -51,6 +63,22 @@ int64_t writer_now_ms(const struct writer *w);
 void writer_warn(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void writer_show_progress(struct writer *w);
 int writer_no_memory(struct error *err);
+/* Fails if this machine's clock is far ahead of the cluster's; with `both_ways`, also behind. */
+int writer_check_clock(struct source *source, const struct source_cluster *cluster, bool both_ways,
+                       struct error *err);
+
+/* --- shares/overview.c --- */
+/* After streams_follow: divides the backup if the options say so. WEIR_ECONFIG: they don't fit. */
+int overview_follow(struct writer *w, struct error *err);
+/* Tells the shares the committed floor. */
+int overview_publish(struct writer *w, struct error *err);
+/* Replaces media_run. */
+int overview_run(struct writer *w, int64_t until_ms, struct error *err);
+void overview_close(struct writer *w);
+
+/* --- shares/share.c: for writer_pass and writer_media. Free the writer after a failure --- */
+int share_pass(struct writer *w, struct error *err);
+int share_run(struct writer *w, int64_t until_ms, struct error *err);
 
 /* --- streams.c --- */
 /* Adds the streams of new partitions, and marks those that are served or deleted. */
@@ -92,6 +120,9 @@ void idle_note_stored(struct writer *w);
 /* --- commit.c --- */
 /* Locks the target, and loads its manifest or starts one. */
 int writer_load(struct writer *w, uint64_t cluster_id, struct error *err);
+/* WEIR_ECONFIG: the file `name` is of another cluster or key. */
+int writer_check_owner(const struct writer_options *o, const char *name,
+                       const struct summary *found, uint64_t cluster_id, struct error *err);
 /* Forgets the changes since the last commit, and deletes their files. */
 void writer_unload(struct writer *w);
 int writer_commit(struct writer *w, struct error *err);
@@ -160,6 +191,8 @@ void writer_report(struct writer *w);
 /* --- media.c --- */
 /* A record of this channel was copied from `lifecycle`. */
 void media_note_channel(struct writer *w, const uint8_t *channel, size_t len);
+/* Any channel may have changed. */
+void media_note_all(struct writer *w);
 int media_run(struct writer *w, int64_t until_ms, struct error *err);
 void media_close(struct writer *w);
 

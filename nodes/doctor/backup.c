@@ -10,7 +10,9 @@
 #define OLD_MS    (60 * MINUTE_MS) /* as for the alert WeirBackupOld */
 #define LATE_MS   (2 * MINUTE_MS)  /* beyond the interval of a continuous backup */
 
-#define SEE_SERVICE "On the machine that makes it, see `systemctl status weir-backup`."
+#define SEE_SERVICE                                                                                \
+    "On the machine that makes it, see `systemctl status weir-backup`. With --at-homes, `weir "    \
+    "backup list` names late shares."
 
 /* False: this machine has none, which is usual where another one makes the backup. */
 static bool check_key(const struct doctor *d)

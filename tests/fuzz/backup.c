@@ -12,7 +12,7 @@
 
 #define BYTES_MAX (16u << 20)
 
-enum format { MANIFEST, MEDIA_LIST, BLOCKS, SETTINGS, KEY, VARIABLES, FORMATS };
+enum format { MANIFEST, MEDIA_LIST, BLOCKS, SETTINGS, KEY, VARIABLES, SUMMARY, FORMATS };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -42,6 +42,25 @@ static void fuzz_manifest(struct cursor *c)
     }
     manifest_close(&m);
     bytes_close(&bytes);
+}
+
+/* Without its hash. */
+static void fuzz_summary(const uint8_t *data, size_t size)
+{
+    uint8_t file[2 * SUMMARY_SIZE];
+    struct summary s;
+    struct bytes again;
+    if (size + MANIFEST_HASH_SIZE > sizeof(file)) {
+        return;
+    }
+    memcpy(file, data, size);
+    manifest_hash(data, size, file + size);
+    if (summary_decode(file, size + MANIFEST_HASH_SIZE, &s) == 0) {
+        bytes_init(&again, BYTES_MAX);
+        summary_encode(&s, &again);
+        assert(again.len == SUMMARY_SIZE && memcmp(again.data, file, again.len) == 0);
+        bytes_close(&again);
+    }
 }
 
 static void fuzz_blocks(struct cursor *c)
@@ -94,6 +113,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         fuzz_blocks(&c);
     } else if (format == SETTINGS) {
         (void)settings_each(data, size, check_file, &size);
+    } else if (format == SUMMARY) {
+        fuzz_summary(data, size);
     } else if (format == VARIABLES) {
         fuzz_variables(data, size);
     } else {

@@ -1,11 +1,13 @@
 /* Gives `weir backup run --media` the recordings, their finished files, and the bytes of those.
- * Lists come in pages; `next` is the parameter `after` of the following one. */
+ * Lists come in pages; `next` is the parameter `after` of the following one. A backup at the
+ * homes relies on a place beginning with its partition. */
 #include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"
 #include "nodes/api/cluster/backups.h"
+#include "nodes/api/cluster/media_homes.h"
 #include "nodes/api/homes.h"
 #include "nodes/common/reading.h"
 #include "views/recording/stored.h"
@@ -163,12 +165,18 @@ struct file_rows {
     json_t *rows;
     const char *channel;
     bool has_unfinished;
+    const struct node *node;
+    uint32_t holder; /* only the files that belong on this node; 0: all */
 };
 
 /* A row is a range of a file. The ranges of one file follow each other. */
 static int add_range(const struct file_rows *files, const struct lifecycle_object *o, bool optional)
 {
     struct bytes query;
+    if (files->holder != 0 &&
+        (optional || !media_homes_places_on(files->node, files->holder, files->channel, o))) {
+        return 0;
+    }
     bytes_init(&query, RANGE_TEXT_MAX);
     bytes_printf(&query, "position=%" PRIu64 "&size=%" PRIu64, o->position, o->size);
     if (o->has_crc) {
@@ -226,7 +234,8 @@ static void list_files(struct api_request *req)
         return;
     }
     struct lifecycle_place place = from;
-    struct file_rows files = {.rows = json_array(), .channel = req->name};
+    struct file_rows files = {.rows = json_array(), .channel = req->name, .node = req->node};
+    files.holder = (uint32_t)api_query_number(req, "holder", 0, UINT32_MAX);
     int rc = lifecycle_walk_whole(req->views, req->name, node_id_parse(req->id), &place, FILES_PAGE,
                                   add_stored, &files);
     json_t *page = page_json(rc, files.rows, &place);
@@ -294,7 +303,9 @@ const struct endpoint api_backup_media[] = {
     API_ROW("GET", "/internal/recordings/NAME", API_OPERATOR, AT_HOME, UNCACHED, get_recordings,
             "after?", "object", "those of a channel"),
     API_ROW("GET", "/internal/recordings/NAME/ID", API_OPERATOR, AT_HOME, UNCACHED, get_files,
-            "after?", "object", "the finished files of one"),
+            "after?, holder?", "object", "the finished files of one"),
+    API_ROW("GET", "/internal/media-homes", API_OPERATOR, AT_ANY, UNCACHED, media_homes_get,
+            "node?", "object", "the partitions whose media a node and its instances store"),
     API_ROW("GET", "/internal/recorded", API_OPERATOR, AT_ANY, UNCACHED, get_bytes,
             "object, size, position?, crc?, channel?, node0?", "application/octet-stream",
             "bytes of such a file, checked"),

@@ -20,6 +20,20 @@ void backup_public_key_path(const char *given, const struct config *config, cons
     (void)config_path_beside(config_file, "backup.pub", ret_path, CONFIG_PATH_MAX);
 }
 
+int backup_source_open(const struct cli_cluster *c, const struct config *config,
+                       struct env *sockets, struct source **ret_source, struct error *err)
+{
+    const struct source_options source = {.sockets = sockets,
+                                          .config = config,
+                                          .brokers = c->brokers,
+                                          .n_brokers = c->n_brokers,
+                                          .http = c->internal,
+                                          .n_http = c->n_http,
+                                          .secret = c->secret,
+                                          .timeout_ms = c->timeout_ms};
+    return source_open(&source, ret_source, err);
+}
+
 struct cli_text backup_time_text(int64_t ms)
 {
     struct cli_text t = cli_utc_text(ms, "%Y-%m-%dT%H:%M:%S");

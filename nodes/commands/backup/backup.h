@@ -3,6 +3,7 @@
 #define NODES_COMMANDS_BACKUP_BACKUP_H
 
 #include "clients/backup/reader.h"
+#include "clients/backup/source.h"
 #include "clients/cli/cli.h"
 
 #define BACKUP_TARGET_HELP                                                                         \
@@ -22,6 +23,10 @@ enum cli_exit backup_env_use(const char *config_file, const char *fallback, cons
 /* `given` (may be NULL), else backup.public_key, else backup.pub beside the configuration. */
 void backup_public_key_path(const char *given, const struct config *config, const char *config_file,
                             char ret_path[CONFIG_PATH_MAX]);
+
+/* The arguments are borrowed. `sockets` are those of cli_cluster_sockets. */
+int backup_source_open(const struct cli_cluster *c, const struct config *config,
+                       struct env *sockets, struct source **ret_source, struct error *err);
 
 /* "2026-01-31T12:00:00.000Z", as `weir restore --time` takes it. */
 struct cli_text backup_time_text(int64_t ms);

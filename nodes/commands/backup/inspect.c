@@ -14,6 +14,8 @@
 #include "nodes/common/keyring.h"
 #include "nodes/founding/folder.h"
 
+#define SHARE_LATE_MS (10 * 60000LL) /* an idle share in a bucket is up to 7.5 minutes old */
+
 struct inspection {
     const char *location, *key_path, *config_path;
     bool json;
@@ -72,6 +74,20 @@ static json_t *time_json(int64_t ms)
     return ms != 0 ? json_integer(ms) : json_null();
 }
 
+static json_t *shares_json(const struct backup_info *info)
+{
+    json_t *shares = json_array();
+    for (uint32_t i = 0; i < info->n_shares; i++) {
+        const struct summary *s = &info->shares[i];
+        (void)json_array_append_new(
+            shares, json_pack("{s:i, s:o, s:o, s:I, s:I, s:I}", "share", (int)i, "newest_ms",
+                              time_json(s->newest_ms), "media_ms", time_json(s->media_ms),
+                              "media_files", (json_int_t)s->files, "media_bytes",
+                              (json_int_t)s->bytes, "missing_files", (json_int_t)s->missing_files));
+    }
+    return shares;
+}
+
 static json_t *info_json(const struct backup_info *info)
 {
     char cluster[17];
@@ -84,12 +100,26 @@ static json_t *info_json(const struct backup_info *info)
                                   (int)p->partition, "start", (json_int_t)p->start, "whole_from",
                                   (json_int_t)p->whole_from, "end", (json_int_t)p->end));
     }
-    return json_pack("{s:s, s:o, s:I, s:o, s:I, s:o, s:I, s:I, s:o}", "cluster", cluster,
-                     "oldest_ms", time_json(info->oldest_ms), "newest_ms",
-                     (json_int_t)info->newest_ms, "gap_ms", time_json(info->gap_ms), "record_bytes",
-                     (json_int_t)info->record_bytes, "media_ms", time_json(info->media_ms),
-                     "media_files", (json_int_t)info->media_files, "media_bytes",
-                     (json_int_t)info->media_bytes, "partitions", partitions);
+    return json_pack(
+        "{s:s, s:o, s:I, s:o, s:I, s:o, s:I, s:I, s:o, s:o}", "cluster", cluster, "oldest_ms",
+        time_json(info->oldest_ms), "newest_ms", (json_int_t)info->newest_ms, "gap_ms",
+        time_json(info->gap_ms), "record_bytes", (json_int_t)info->record_bytes, "media_ms",
+        time_json(info->media_ms), "media_files", (json_int_t)info->media_files, "media_bytes",
+        (json_int_t)info->media_bytes, "partitions", partitions, "shares", shares_json(info));
+}
+
+/* Prints nothing for one that is current. */
+static void print_share(const struct backup_info *info, uint32_t i)
+{
+    const struct summary *s = &info->shares[i];
+    if (s->newest_ms == 0) {
+        printf("share %-5u no pass; run `weir backup run --at-homes` at its homes\n", i);
+    } else if (s->missing_files > 0) {
+        printf("share %-5u lacks %" PRIu64 " files\n", i, s->missing_files);
+    } else if (s->media_ms < info->newest_ms - SHARE_LATE_MS) {
+        printf("share %-5u is behind; its last pass was at %s\n", i,
+               backup_time_text(s->newest_ms).text);
+    }
 }
 
 static void print_info(const struct backup_info *info)
@@ -115,6 +145,12 @@ static void print_info(const struct backup_info *info)
         printf("complete up to %s\n", backup_time_text(info->media_ms).text);
     } else {
         printf("not complete yet\n");
+    }
+    if (info->n_shares > 0) {
+        printf("shares      %u, written at the homes\n", info->n_shares);
+    }
+    for (uint32_t i = 0; i < info->n_shares; i++) {
+        print_share(info, i);
     }
 }
 

@@ -7,6 +7,7 @@
 
 #include "clients/backup/environment/variables.h"
 #include "clients/backup/settings.h"
+#include "clients/backup/shares/shares.h"
 #include "clients/backup/writer.h"
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
@@ -21,13 +22,15 @@ struct run {
     struct cli_cluster cluster;
     const char *location, *default_location, *given_public_path;
     char *file_options; /* OPTIONS of backup.env; other members point into it */
-    bool once, media, repair;
+    bool once, media, at_homes, repair;
     struct config config;
     struct backup_key key;
     struct env *sockets;
     struct target *target;
     struct source *source;
     struct writer *writer;
+    struct shares *shares; /* with --at-homes */
+    bool writes_records;   /* in the last pass */
     bool interrupted;
     int64_t first_stamp; /* of the configuration and its files */
     uint64_t shown_ns;
@@ -40,6 +43,10 @@ static const struct cli_option options[] = {
     {"[TARGET]", CLI_TEXT(location)},
     {"--once", NULL, "Make one pass, and exit", CLI_FLAG(once)},
     {"--media", NULL, "Copy recordings, too", CLI_FLAG(media)},
+    {"--at-homes", NULL,
+     "Like --media, but run on every machine: each copies the video of its partitions, and one "
+     "with the log copies the records",
+     CLI_FLAG(at_homes)},
     {"--repair", NULL, "Like --once, and copy damaged or missing files again", CLI_FLAG(repair)},
     {"--public-key", "FILE",
      "Of `weir backup keygen` (default: backup.public_key, else backup.pub beside the "
@@ -77,20 +84,42 @@ static void on_warning(void *data, const char *text)
     (void)cli_fail(CLI_OK, "warning: %s", text);
 }
 
+static struct writer_progress progress_of(const struct run *r)
+{
+    const struct writer_progress *records = writer_progress(r->writer);
+    struct writer_progress p = r->at_homes ? *shares_progress(r->shares) : *records;
+    p.record_bytes = records->record_bytes;
+    if (r->writes_records) {
+        p.newest_ms = records->newest_ms;
+    }
+    return p;
+}
+
 /* The figures count from the start of this process. */
 static void print_pass(const struct run *r)
 {
-    const struct writer_progress *p = writer_progress(r->writer);
+    const struct writer_progress progress = progress_of(r);
+    const struct writer_progress *p = &progress;
     if (r->cluster.json) {
         json_t *line = json_pack(
             "{s:I, s:I, s:I, s:I, s:I}", "newest_ms", (json_int_t)p->newest_ms, "record_bytes",
             (json_int_t)p->record_bytes, "media_files", (json_int_t)p->media_files, "media_bytes",
             (json_int_t)p->media_bytes, "recordings_left", (json_int_t)p->recordings_left);
+        if (r->at_homes) {
+            (void)json_object_set_new(line, "writes_records", json_boolean(r->writes_records));
+            (void)json_object_set_new(line, "shares", json_integer(p->partitions_done));
+        }
         (void)json_dumpf(line, stdout, JSON_COMPACT);
         json_decref(line);
+    } else if (!r->writes_records) {
+        printf("pass of %s: another machine copies the records",
+               backup_time_text(p->newest_ms).text);
     } else {
         printf("complete up to %s: %s of records", backup_time_text(p->newest_ms).text,
                backup_size_text(p->record_bytes).text);
+    }
+    if (r->at_homes && !r->cluster.json) {
+        printf(", %u of %u shares", p->partitions_done, p->partitions);
     }
     if (r->media && !r->cluster.json) {
         printf(", %" PRIu64 " media files of %s, %zu recordings left", p->media_files,
@@ -100,6 +129,14 @@ static void print_pass(const struct run *r)
     (void)cli_output_flush();
 }
 
+/* In a continuous backup, other homes take over from a process that writes only shares. */
+static void report_failure(const struct run *r)
+{
+    if (r->writes_records || r->once) {
+        writer_report_failure(r->writer);
+    }
+}
+
 static void complain(struct run *r, const struct error *err)
 {
     int64_t now_ms = env_wall_ms(blocking_env());
@@ -107,7 +144,7 @@ static void complain(struct run *r, const struct error *err)
         memcpy(r->complaint, err->text, sizeof(r->complaint));
         r->complained_ms = now_ms;
         (void)cli_fail(CLI_OK, "%s; trying again", err->text);
-        writer_report_failure(r->writer);
+        report_failure(r);
     }
 }
 
@@ -127,7 +164,7 @@ static bool needs_operator(struct run *r, int code)
 {
     switch (code) {
     case WEIR_EAUTH:
-        return writer_progress(r->writer)->newest_ms == 0 || settings_stamp(r) != r->first_stamp;
+        return progress_of(r).newest_ms == 0 || settings_stamp(r) != r->first_stamp;
     case WEIR_ECONFIG:
     case WEIR_EBUSY:
     case WEIR_ECORRUPT:
@@ -143,13 +180,34 @@ static bool needs_operator(struct run *r, int code)
     }
 }
 
+static int pass_writer(struct run *r, int64_t until_ms, struct error *err)
+{
+    r->writes_records = true;
+    int rc = writer_pass(r->writer, err);
+    return rc == 0 ? writer_media(r->writer, until_ms, err) : rc;
+}
+
+/* The records come with a configuration, and a restore needs that of a node with the log. */
+static int pass_at_homes(struct run *r, int64_t until_ms, struct error *err)
+{
+    int rc = config_self(&r->config)->no_log ? 0 : pass_writer(r, until_ms, err);
+    if (rc == WEIR_EBUSY && !r->repair) {
+        r->writes_records = false;
+        rc = 0;
+    }
+    if (rc == 0) {
+        rc = shares_pass(r->shares, until_ms, err);
+    } else if (!r->once && !needs_operator(r, rc)) {
+        (void)shares_pass(r->shares, until_ms, NULL); /* on a full target, they may make room */
+    }
+    /* No later pass would report these shares. */
+    return rc == 0 && r->once ? writer_media(r->writer, until_ms, err) : rc;
+}
+
 static int pass(struct run *r, int64_t until_ms, struct error *err)
 {
     r->shown_ns = blocking_now_ns();
-    int rc = writer_pass(r->writer, err);
-    if (rc == 0) {
-        rc = writer_media(r->writer, until_ms, err);
-    }
+    int rc = r->at_homes ? pass_at_homes(r, until_ms, err) : pass_writer(r, until_ms, err);
     if (rc == 0) {
         rc = writer_check_complete(r->writer, err);
     }
@@ -164,7 +222,7 @@ static int pass(struct run *r, int64_t until_ms, struct error *err)
 static enum cli_exit failure(const struct run *r, int code, const struct error *err)
 {
     if (code != WEIR_EBUSY) { /* else another process makes this backup */
-        writer_report_failure(r->writer);
+        report_failure(r);
     }
     return cli_fail(code == WEIR_EBUSY ? CLI_FAILED : cli_exit_of(code), "%s", err->text);
 }
@@ -237,17 +295,9 @@ static int open_parts(struct run *r, struct error *err)
 {
     const struct cli_cluster *c = &r->cluster;
     const struct target_options target = {r->location, blocking_env(), &r->config};
-    const struct source_options source = {.sockets = r->sockets,
-                                          .config = &r->config,
-                                          .brokers = c->brokers,
-                                          .n_brokers = c->n_brokers,
-                                          .http = c->internal,
-                                          .n_http = c->n_http,
-                                          .secret = c->secret,
-                                          .timeout_ms = c->timeout_ms};
     int rc = target_open(&target, &r->target, err);
     if (rc == 0) {
-        rc = source_open(&source, &r->source, err);
+        rc = backup_source_open(c, &r->config, r->sockets, &r->source, err);
     }
     const struct writer_options writer = {.env = blocking_env(),
                                           .target = r->target,
@@ -257,11 +307,15 @@ static int open_parts(struct run *r, struct error *err)
                                           .keep_ms = r->config.backup_keep_days * DAY_MS,
                                           .data_dir = r->config.data_dir,
                                           .interval_ms = r->once ? 0 : r->config.backup_interval_ms,
-                                          .media = r->media,
+                                          .media = r->media && !r->at_homes,
+                                          .divides = r->at_homes,
                                           .repair = r->repair,
                                           .data = r,
                                           .progress = on_progress,
                                           .warn = on_warning};
+    if (rc == 0 && r->at_homes) {
+        rc = shares_new(&writer, config_self(&r->config)->id, &r->shares, err);
+    }
     return rc == 0 ? writer_new(&writer, &r->writer, err) : rc;
 }
 
@@ -289,6 +343,7 @@ static enum cli_exit open_and_run(struct run *r)
         rv = r->once ? run_once(r) : run_always(r);
         blocking_on_signals(NULL, NULL);
     }
+    shares_free(r->shares);
     writer_free(r->writer);
     source_close(r->source);
     target_close(r->target);
@@ -340,6 +395,7 @@ static int run_backup(const struct cli_call *call)
     if (read_arguments(r, call) == CLI_OK &&
         cli_config_load(r->cluster.config_path, &r->config) == CLI_OK) {
         r->once = r->once || r->repair;
+        r->media = r->media || r->at_homes;
         r->cluster.config_path = config_path(r->cluster.config_path);
         rv = cli_cluster_resolve(&r->cluster);
     }

@@ -7,8 +7,10 @@
 
 #include "base/text/strbuf.h"
 #include "clients/blocking/wait.h"
+#include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
 #include "nodes/commands/backup/backup.h"
+#include "nodes/commands/restore/at_homes.h"
 #include "nodes/commands/restore/hold.h"
 #include "nodes/commands/restore/original.h"
 #include "nodes/commands/restore/restore.h"
@@ -23,7 +25,7 @@
 struct command {
     struct cli_cluster cluster;
     const char *target, *key_path, *time, *acme;
-    bool config_only, finish, skips_payments;
+    bool config_only, finish, at_homes, skips_payments;
     bool is_started; /* the node */
     struct config credentials;
     struct setup setup;
@@ -60,9 +62,15 @@ static void check_arguments(struct cli_parser *p)
     struct command *c = p->args;
     const struct restore *r = &c->restore;
     bool needs_time = r->facts.exempt.map.n > 0 || r->ignores_gap;
+    bool makes_node = c->time != NULL || needs_time || r->bucket_is_lost || r->partitions != 0 ||
+                      r->defers_media || c->config_only || c->acme != NULL ||
+                      setup_has_node_options(&c->setup);
+    if (c->at_homes && (makes_node || c->finish)) {
+        cli_refuse(p, "--at-homes is a step of its own: restore with --media-later, start all "
+                      "nodes, then run it on each machine");
+    }
     if (c->finish) {
-        if (c->time != NULL || needs_time || r->bucket_is_lost || r->partitions != 0 ||
-            c->config_only || c->acme != NULL || setup_has_node_options(&c->setup)) {
+        if (makes_node) {
             cli_refuse(p, "--finish is a step of its own: restore, start the nodes, then run it");
         }
         return;
@@ -106,6 +114,11 @@ static const struct cli_option options[] = {
     {"--skip-unreadable-media", NULL,
      "Count a media file as lost if its disk or bucket refuses it, like a damaged one",
      CLI_FLAG(restore.skips_unreadable_media)},
+    {"--media-later", NULL, "Leave the video in the backup, for --at-homes",
+     CLI_FLAG(restore.defers_media)},
+    {"--at-homes", NULL,
+     "On each machine of the running restored cluster: fetch the video that belongs there",
+     CLI_FLAG(at_homes)},
     {"--partitions", "N",
      "Give the topics chat and lifecycle N partitions: a multiple of their present number, and of "
      "that of ledger",
@@ -260,6 +273,10 @@ static void print_next_steps(const struct command *c)
         printf("- Run this command with the configuration of each other node.\n");
     }
     printf(c->is_started ? "- Check the site.\n" : "- Start the nodes.\n");
+    if (c->restore.defers_media) {
+        printf("- Recordings don't play yet. When all machines have joined, run on each: weir "
+               "restore TARGET --key FILE --at-homes\n");
+    }
     printf("- When the original is gone for good, run: weir restore --finish");
     if (strcmp(path, CONFIG_PATH_DEFAULT) != 0) {
         printf(" --config %s%s%s", quote, path, quote);
@@ -274,6 +291,8 @@ static enum cli_exit print_summary(const struct command *c)
     start_site_url(r->config, url);
     if (c->cluster.json) {
         json_t *summary = summary_json(r);
+        (void)json_object_set_new(summary, "deferred_media_files",
+                                  json_integer((json_int_t)r->totals.media_deferred));
         (void)json_object_set_new(summary, "url", json_string(url));
         (void)json_object_set_new(summary, "started", json_boolean(c->is_started));
         return cli_print_json(summary);
@@ -450,6 +469,27 @@ static enum cli_exit restore_node(struct command *c)
                         : print_configured(c, merge_founder(&c->setup.config)->name);
 }
 
+static enum cli_exit restore_video(struct command *c)
+{
+    const char *path = config_path(c->cluster.config_path);
+    struct error err = {0};
+    enum cli_exit rv = backup_env_use(path, NULL, &c->target);
+    if (rv == CLI_OK) {
+        rv = cli_config_load(path, &c->credentials);
+    }
+    if (rv == CLI_OK) {
+        rv = cli_cluster_resolve(&c->cluster);
+    }
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (setup_open(&c->setup, path, &err) != 0 || open_backup(c, path, &err) != 0) {
+        return failed(&err);
+    }
+    return restore_at_homes(&c->cluster, &c->credentials, c->restore.backup,
+                            c->restore.skips_unreadable_media);
+}
+
 static enum cli_exit run(struct command *c)
 {
     if (c->finish) {
@@ -457,7 +497,9 @@ static enum cli_exit run(struct command *c)
         return rv == CLI_OK ? restore_finish(&c->cluster, c->skips_payments) : rv;
     }
     enum cli_exit rv = parse_time(c);
-    rv = rv == CLI_OK ? restore_node(c) : rv;
+    if (rv == CLI_OK) {
+        rv = c->at_homes ? restore_video(c) : restore_node(c);
+    }
     setup_close(&c->setup);
     backup_close(c->restore.backup);
     return rv;

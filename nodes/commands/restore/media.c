@@ -1,7 +1,9 @@
 /* Copies the files that the restored view names from the backup into this node's store. The other
  * nodes fetch their replicas from there. Files of cuts and deletions are never written.
  *
- * A damaged or missing file does not stop the restore. It is named, and its video is cut out. */
+ * A damaged or missing file does not stop the restore. It is named, and its video is cut out.
+ *
+ * With --media-later, nothing is copied. A file counts as stored if the backup's lists name it. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,6 +33,7 @@
 struct copying {
     struct history *h;
     struct restore *restore;
+    struct backup *media;      /* has the files; NULL: their share is lost */
     struct names recordings;   /* "ID CHANNEL" */
     struct names incomplete;   /* ids of those that lack files */
     struct names lost_exports; /* ids */
@@ -65,6 +68,23 @@ static bool is_packed(const struct copying *c, const char *object)
     bool is_there = media_pack_object_size(&pack) > 0;
     media_pack_close(&pack);
     return is_there;
+}
+
+/* Without its list, the backup may have had any file. */
+static bool was_in_backup(struct copying *c, const char *object)
+{
+    uint64_t id = strtoull(object, NULL, 16);
+    if (id != c->listed_id) {
+        media_list_close(&c->listed);
+        c->listed_id = id;
+        c->list_is_lost = backup_media_list(c->media, id, &c->listed, NULL) != 0;
+    }
+    return c->list_is_lost || media_list_find(&c->listed, c->listed.n, object) != NULL;
+}
+
+static bool is_deferred(struct copying *c, const char *object)
+{
+    return c->restore->defers_media && c->media != NULL && was_in_backup(c, object);
 }
 
 static bool is_stored(const struct copying *c, const char *object)
@@ -214,18 +234,6 @@ static int note_lost(struct copying *c, const char *object)
     return note_incomplete(c, object);
 }
 
-/* Without its list, the backup may have had any file. */
-static bool was_in_backup(struct copying *c, const char *object)
-{
-    uint64_t id = strtoull(object, NULL, 16);
-    if (id != c->listed_id) {
-        media_list_close(&c->listed);
-        c->listed_id = id;
-        c->list_is_lost = backup_media_list(c->restore->backup, id, &c->listed, NULL) != 0;
-    }
-    return c->list_is_lost || media_list_find(&c->listed, c->listed.n, object) != NULL;
-}
-
 /* Other failures than damage may pass, or have a remedy. So the operator decides. */
 static int take_failure(struct copying *c, const char *object, int status)
 {
@@ -267,16 +275,19 @@ static int store_object(void *data, const struct media_file *file, int status,
 static int copy_batch(struct copying *c)
 {
     struct restore *r = c->restore;
-    struct target *target = backup_target(r->backup);
+    if (c->batch.n == 0) {
+        return 0;
+    }
+    struct target *target = backup_target(c->media);
     size_t n_lost = r->lost_media.map.n;
     target_set_waiting(target, !r->skips_unreadable_media);
-    int rc = backup_media_get_all(r->backup, &c->batch, store_object, c, c->err);
+    int rc = backup_media_get_all(c->media, &c->batch, store_object, c, c->err);
     target_set_waiting(target, true);
     c->batch.n = 0;
     if (rc != 0 || r->lost_media.map.n == n_lost) {
         return rc;
     }
-    return backup_check_present(r->backup, c->err);
+    return backup_check_present(c->media, c->err);
 }
 
 /* A file that is there is whole, from an interrupted run. */
@@ -293,7 +304,11 @@ static int queue_object(struct copying *c, const char *object, uint64_t size)
         c->restore->totals.media_files++;
         return enter_folder(c, path_of(c, object, path));
     }
-    if (!c->restore->info->has_media) {
+    if (is_deferred(c, object)) {
+        c->restore->totals.media_deferred++;
+        return 0;
+    }
+    if (!c->restore->info->has_media || c->restore->defers_media || c->media == NULL) {
         return note_missing(c, object);
     }
     memcpy(file.object, c->last, sizeof(file.object));
@@ -467,7 +482,7 @@ static int cut_losses(struct copying *c, const struct named *n, int64_t tail_us)
 /* --- The missing end of a recording --- */
 
 struct tail {
-    const struct copying *c;
+    struct copying *c;
     const struct named *recording;
     int64_t end_us; /* of the rendition; 0: not seen yet */
     int64_t source_end_us;
@@ -484,7 +499,8 @@ static int note_segment(void *data, const struct lifecycle_segment *s)
     bool is_missing = false;
     for (unsigned i = 0; i < s->n_extents; i++) {
         const char *object = s->extents[i].object;
-        is_missing |= !is_stored(t->c, object) && !names_have(&t->c->restore->lost_media, object);
+        is_missing |= !is_stored(t->c, object) && !is_deferred(t->c, object) &&
+                      !names_have(&t->c->restore->lost_media, object);
     }
     if (is_missing && !s->removed) {
         t->from_us = MIN(t->from_us, s->start_us);
@@ -505,7 +521,7 @@ static int note_rendition(void *data, const struct lifecycle_rendition *renditio
     return MIN(rc, 0);
 }
 
-static int find_tail(const struct copying *c, const struct named *n, int64_t *ret_from_us)
+static int find_tail(struct copying *c, const struct named *n, int64_t *ret_from_us)
 {
     struct tail t = {.c = c, .recording = n, .from_us = INT64_MAX};
     int rc = lifecycle_renditions(c->restore->views, channel_of(n), (uint64_t)n->number,
@@ -540,8 +556,11 @@ static int cut_tail(struct copying *c, const struct named *n)
 static bool was_copied_whole(const struct copying *c, const struct named *n)
 {
     struct lifecycle_broadcast b;
+    if (c->media == NULL) {
+        return true; /* so all its video is named as lost */
+    }
     return lifecycle_broadcast(c->restore->views, channel_of(n), (uint64_t)n->number, &b) == 0 &&
-           b.ended_ms != 0 && b.ended_ms < c->restore->info->media_ms;
+           b.ended_ms != 0 && b.ended_ms < backup_info(c->media)->media_ms;
 }
 
 /* Losses may take a part of the tail, so cut_tail looks for it again. */
@@ -555,9 +574,36 @@ static int cut_absent(struct copying *c, const struct named *n)
     return rc == 0 ? cut_tail(c, n) : rc;
 }
 
+/* A whole share is too much to lose without the operator's consent. */
+static int open_media(struct copying *c)
+{
+    struct restore *r = c->restore;
+    uint32_t partition = c->h->source->partition;
+    int rc = backup_media_of(r->backup, partition, &c->media, c->err);
+    if (rc == 0 || rc == WEIR_ENOMEM) {
+        return rc;
+    }
+    if (c->recordings.map.n == 0) {
+        return 0;
+    }
+    if (r->skips_unreadable_media) {
+        (void)fprintf(stderr, "lost share: %s\n", c->err->text);
+        return backup_check_present(r->backup, c->err);
+    }
+    (void)fprintf(stderr, "%s\n", c->err->text);
+    c->has_error = true;
+    return error_set(c->err, rc,
+                     "share %u of the video can't be read; put it back and run the command again, "
+                     "or restore everything else with --skip-unreadable-media",
+                     partition);
+}
+
 static int restore_all(struct copying *c)
 {
     int rc = list_recordings(c);
+    if (rc == 0) {
+        rc = open_media(c);
+    }
     for (const struct named *n = NULL; rc == 0 && (n = names_next(&c->recordings, n));) {
         rc = bring_back(c, n);
     }

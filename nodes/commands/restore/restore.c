@@ -75,10 +75,10 @@ static void describe_origin(const struct restore *r, char ret_text[ORIGIN_SIZE])
     }
     (void)snprintf(ret_text, ORIGIN_SIZE,
                    "weir-restored 1 cluster=%016" PRIx64 " end=%" PRId64 " time=%" PRId64
-                   " exempt=%08x options=%d%d node=%u partitions=%u\n",
+                   " exempt=%08x options=%d%d node=%u partitions=%u%s\n",
                    r->info->cluster_id, r->info->newest_ms, restore_time_ms(r), exempt,
                    r->ignores_gap, r->bucket_is_lost, config_self(c)->id,
-                   r->splits ? r->partitions : 0);
+                   r->splits ? r->partitions : 0, r->defers_media ? " media=later" : "");
 }
 
 static bool has_origin(const struct restore *r, const char *dir)

@@ -17,7 +17,7 @@
 struct restore_totals {
     uint64_t kept, undone; /* records after T */
     uint64_t ended;        /* live broadcasts */
-    uint64_t media_files, media_missing;
+    uint64_t media_files, media_missing, media_deferred;
     uint64_t mails_dropped;
 };
 
@@ -31,6 +31,7 @@ struct restore {
     struct restore_facts facts; /* its time is BACKUP_NEWEST without --time */
     struct restore_totals totals;
     bool skips_unreadable_media;
+    bool defers_media;       /* the homes fetch it later (at_homes.h) */
     struct names lost_media; /* objects that the backup had, but can't give */
     uint64_t cluster_id;     /* the new one */
 

@@ -7,6 +7,8 @@ weir_test(backup_places SOURCES test_places.c DEPS ${backup_deps})
 weir_test(backup_pages SOURCES test_pages.c DEPS ${backup_deps} PKGS jansson)
 weir_test(backup_faults SOURCES test_faults.c model.c
   LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS ${backup_deps})
+weir_test(backup_shares SOURCES test_shares.c model.c
+  LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS ${backup_deps})
 weir_test(backup_formats SOURCES test_formats.c model.c LIBS log_harness DEPS ${backup_deps})
 weir_test(backup_verify SOURCES test_verify.c model.c ../../views/feed.c
   LIBS log_harness DEPS ${backup_deps})

@@ -16,17 +16,22 @@ static uint8_t value[VALUE_MAX];
 
 /* --- The log --- */
 
-void model_append(enum model_topic topic, const char *key, uint32_t size)
+static void append(struct model_log *log, const char *key, uint32_t size)
 {
-    struct model_log *log = &model.logs[topic];
     assert_true(log->end < MODEL_RECORDS && size <= VALUE_MAX);
     struct model_record *r = &log->records[log->end++];
     *r = (struct model_record){.ms = model.now_ms, .size = size};
     (void)snprintf(r->key, sizeof(r->key), "%s", key);
 }
 
-static struct model_log *log_of(const char *topic)
+void model_append(enum model_topic topic, const char *key, uint32_t size)
 {
+    append(&model.logs[topic], key, size);
+}
+
+static struct model_log *log_of(const struct source_range *range)
+{
+    const char *topic = range->topic;
     unsigned i = 0;
     if (backup_topic_split(topic, NULL) != 0) {
         return &model.logs[CHAT];
@@ -35,7 +40,7 @@ static struct model_log *log_of(const char *topic)
         i++;
     }
     assert_string_equal(model_topics[i], topic);
-    return &model.logs[i];
+    return i == LIFECYCLE && range->partition == 1 ? &model.second_lifecycle : &model.logs[i];
 }
 
 static int64_t now_ms(struct source *s)
@@ -56,6 +61,7 @@ static int describe(struct source *s, struct source_cluster *ret_cluster, struct
         if (model.hidden_topic != model_topics[i]) {
             struct source_topic *topic = &ret_cluster->topics[ret_cluster->n_topics++];
             *topic = (struct source_topic){.partitions = 1, .compacted = i == PRIVATE};
+            topic->partitions += i == LIFECYCLE && model.divides;
             (void)snprintf(topic->name, sizeof(topic->name), "%s", model_topics[i]);
         }
     }
@@ -73,8 +79,8 @@ static int bounds(struct source *s, struct source_range *ranges, size_t n, struc
     (void)s;
     (void)err;
     for (size_t i = 0; i < n; i++) {
-        ranges[i].start = log_of(ranges[i].topic)->start;
-        ranges[i].end = log_of(ranges[i].topic)->end;
+        ranges[i].start = log_of(&ranges[i])->start;
+        ranges[i].end = log_of(&ranges[i])->end;
         ranges[i].status = has_leader(&ranges[i]) ? 0 : WEIR_ETIMEOUT;
         if (backup_topic_split(ranges[i].topic, NULL) != 0) {
             ranges[i].start += model.created_start;
@@ -118,7 +124,7 @@ static bool created_lacks(int64_t offset)
 static int read_batches(struct source *s, const struct source_range *range, struct bytes *out,
                         struct error *err)
 {
-    const struct model_log *log = log_of(range->topic);
+    const struct model_log *log = log_of(range);
     (void)s;
     assert_true(has_leader(range));
     if (model.trims && range->start < log->start) {
@@ -158,21 +164,29 @@ static int read_batches(struct source *s, const struct source_range *range, stru
 
 /* --- The API --- */
 
+static const char *const channels[] = {"mara", "teo"}; /* by partition */
+
+static unsigned partition_of(unsigned id)
+{
+    return model.divides ? id - 1 : 0;
+}
+
 void model_record(unsigned id, uint64_t files, int64_t stamp)
 {
     model.recordings[id - 1].files = files;
     model.recordings[id - 1].stamp = stamp;
-    model_append(LIFECYCLE, "mara", 1);
+    const struct source_range range = {.topic = "lifecycle", .partition = partition_of(id)};
+    append(log_of(&range), channels[range.partition], 1);
 }
 
-static void list_recordings(struct bytes *out)
+static void list_recordings(unsigned partition, struct bytes *out)
 {
     const char *comma = "";
     for (unsigned id = 1; id <= 2; id++) {
         const struct model_recording *r = &model.recordings[id - 1];
-        if (r->files != 0) {
-            bytes_printf(out, "%s{\"channel\":\"mara\",\"id\":\"%016x\",\"stamp\":%" PRId64 "}",
-                         comma, id, r->stamp);
+        if (r->files != 0 && partition_of(id) == partition) {
+            bytes_printf(out, "%s{\"channel\":\"%s\",\"id\":\"%016x\",\"stamp\":%" PRId64 "}",
+                         comma, channels[partition], id, r->stamp);
             comma = ",";
         }
     }
@@ -207,25 +221,45 @@ static int fetch(unsigned number, struct bytes *out, struct error *err)
     return 0;
 }
 
+static void list_homes(unsigned node, struct bytes *out)
+{
+    const char *comma = "";
+    for (unsigned p = 0; p < 2; p++) {
+        if (model.ranks[node - 1][p] >= 0) {
+            bytes_printf(out, "%s{\"partition\":%u,\"node\":%u,\"at\":\"node:%u\",\"rank\":%d}",
+                         comma, p, node, node, model.ranks[node - 1][p]);
+            comma = ",";
+        }
+    }
+}
+
+static void list(const char *path, struct bytes *out)
+{
+    const char *last = strrchr(path, '/') + 1;
+    bool has_next = strcmp(last, "recordings?after=0000000000") == 0;
+    bytes_printf(out, "{\"next\":%s,\"rows\":[", has_next ? "\"0000000100\"" : "null");
+    if (strstr(last, "media-homes") != NULL) {
+        list_homes((unsigned)strtoul(strchr(last, '=') + 1, NULL, 10), out);
+    } else if (last[0] == '0') {
+        list_files((unsigned)strtoul(last, NULL, 16), out);
+    } else {
+        list_recordings(strcmp(last, "teo") == 0 || strstr(last, "=0000000100") != NULL, out);
+    }
+    bytes_printf(out, "]}");
+}
+
 static int ask(struct source *s, const char *method, const char *path, const char *json,
                struct bytes *out, struct error *err)
 {
-    const char *query = strchr(path, '?'), *id = strstr(path, "/mara/");
     int rc = 0;
     (void)s;
     bytes_reset(out);
     if (strcmp(method, "PUT") == 0) {
         (void)snprintf(model.report, sizeof(model.report), "%s", json);
-    } else if (query != NULL) {
-        rc = fetch((unsigned)strtoul(query + 1, NULL, 10), out, err);
+    } else if (strstr(path, "/recorded?") != NULL) {
+        rc = fetch((unsigned)strtoul(strchr(path, '?') + 1, NULL, 10), out, err);
     } else {
-        bytes_printf(out, "{\"next\":null,\"rows\":[");
-        if (id != NULL) {
-            list_files((unsigned)strtoul(id + strlen("/mara/"), NULL, 16), out);
-        } else {
-            list_recordings(out);
-        }
-        bytes_printf(out, "]}");
+        list(path, out);
     }
     return bytes_error(out) != 0 ? error_set(err, WEIR_ENOMEM, "out of memory") : rc;
 }
@@ -267,20 +301,27 @@ static void on_warning(void *data, const char *text)
     (void)snprintf(model.warning, sizeof(model.warning), "%s", text);
 }
 
+struct writer_options model_options(struct target *target)
+{
+    return (struct writer_options){.env = model.env,
+                                   .target = target,
+                                   .source = &model.source,
+                                   .public_key = model.key.public_key,
+                                   .config_path = MODEL_CONFIG,
+                                   .keep_ms = 14 * DAY_MS,
+                                   .media = model.media,
+                                   .divides = model.divides,
+                                   .interval_ms = model.interval_ms,
+                                   .repair = model.repair,
+                                   .progress = on_progress,
+                                   .warn = on_warning};
+}
+
 static int start(void)
 {
     const struct target_options target = {.location = model.location, .env = model.env};
     int rc = model.target == NULL ? target_open(&target, &model.target, &model.err) : 0;
-    const struct writer_options options = {.env = model.env,
-                                           .target = model.target,
-                                           .source = &model.source,
-                                           .public_key = model.key.public_key,
-                                           .config_path = MODEL_CONFIG,
-                                           .keep_ms = 14 * DAY_MS,
-                                           .media = model.media,
-                                           .repair = model.repair,
-                                           .progress = on_progress,
-                                           .warn = on_warning};
+    const struct writer_options options = model_options(model.target);
     return rc == 0 && model.writer == NULL ? writer_new(&options, &model.writer, &model.err) : rc;
 }
 
@@ -408,9 +449,11 @@ static int check_media(void *data, const struct media_file *media)
 
 uint64_t model_media(unsigned id)
 {
-    struct media_check c = {model_open(), id, 0};
+    struct backup *b = model_open();
+    struct media_check c = {.id = id};
+    assert_int_equal(backup_media_of(b, partition_of(id), &c.b, &model.err), 0);
     assert_int_equal(backup_media_each(c.b, check_media, &c, &model.err), 0);
-    backup_close(c.b);
+    backup_close(b);
     return c.files;
 }
 

@@ -63,6 +63,11 @@ struct model {
     unsigned reads_to_deletion; /* not 0: that read of a created topic deletes them all */
     bool created_are_deleted;   /* but they are still listed */
     bool media, repair;
+    /* `lifecycle` then has a second partition, with the channel "teo" and recording 2. */
+    bool divides;
+    struct model_log second_lifecycle;
+    int ranks[2][2]; /* of the nodes 1 and 2, for each partition; -1: it is no home */
+    uint32_t interval_ms;
     int64_t client_ms; /* not 0: batches are compressed, and all records have this timestamp */
     struct backup_key key;
     struct target *target;
@@ -79,6 +84,7 @@ int model_teardown(void **state);
 void model_append(enum model_topic topic, const char *key, uint32_t size);
 /* Changes a recording, and writes a record about it. */
 void model_record(unsigned id, uint64_t files, int64_t stamp);
+struct writer_options model_options(struct target *target);
 /* Starts a writer if none runs. A pass, with all media. */
 int model_try_pass(void);
 /* The same after that time. It must succeed. */

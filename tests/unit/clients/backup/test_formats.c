@@ -132,7 +132,7 @@ static void golden_backup__is_read_and_encoded_alike(void **state)
     assert_true(files_extent_matches(&m.index, encoded.data, encoded.len));
 
     manifest_close(&m);
-    stored.data[8] = 4; /* the version */
+    stored.data[8] = 5; /* the version */
     stored.len -= MANIFEST_HASH_SIZE;
     manifest_hash(stored.data, stored.len, stored.data + stored.len);
     assert_int_equal(manifest_decode(&m, stored.data, stored.len + MANIFEST_HASH_SIZE),
@@ -187,6 +187,34 @@ static void golden_manifest__with_additions__is_encoded_alike(void **state)
     manifest_encode(&m, &encoded);
     assert_int_equal(encoded.len, n);
     assert_memory_equal(encoded.data, stored, n);
+    bytes_close(&encoded);
+    manifest_close(&m);
+}
+
+static void golden_files__of_a_share__are_encoded_alike(void **state)
+{
+    uint8_t stored[1024];
+    struct manifest m = {0};
+    struct summary s;
+    struct bytes encoded;
+    (void)state;
+    size_t n = read_golden(GOLDEN "manifest_v4.bin", stored, sizeof(stored));
+    size_t more = read_golden(GOLDEN "summary_v1.bin", stored + n, sizeof(stored) - n);
+    assert_int_equal(manifest_decode(&m, stored, n), 0);
+    assert_int_equal(summary_decode(stored + n, more, &s), 0);
+    assert_true(m.n_shares == 8 && m.share == 5 && s.n_shares == 8 && s.share == 5);
+    assert_true(s.newest_ms == 4000 && s.oldest_ms == 1000 && s.media_ms == 3000);
+    assert_true(s.id == 9 && s.bytes == 500 && s.files == 6 && s.missing_files == 1);
+    bytes_init(&encoded, sizeof(stored));
+    manifest_encode(&m, &encoded);
+    summary_encode(&s, &encoded);
+    assert_int_equal(encoded.len, n + more);
+    assert_memory_equal(encoded.data, stored, n + more);
+    for (size_t i = n; i < n + more; i++) {
+        stored[i] ^= 1;
+        assert_int_equal(summary_decode(stored + n, more, &s), WEIR_ECORRUPT);
+        stored[i] ^= 1;
+    }
     bytes_close(&encoded);
     manifest_close(&m);
 }
@@ -344,6 +372,7 @@ int main(void)
                                         model_setup, model_teardown),
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
                                         model_teardown),
+        cmocka_unit_test(golden_files__of_a_share__are_encoded_alike),
         cmocka_unit_test_setup_teardown(block__has_version_2_only_with_client_times, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(bucket_address__takes_both_forms_and_names_mistakes,
