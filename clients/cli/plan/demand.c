@@ -101,6 +101,10 @@ static void add_stream(const struct model *m, const struct channel *c, struct wo
     add_records(m, (1 + lower) * cost[COST_RENDITION_RECORDS], w);
     w->homes += (1 + lower * cost[COST_LOWER_QUALITY]) * cost[COST_STREAM];
     w->homes += stored_mbit(m, c) * cost[COST_STREAM_MBIT];
+    if (m->site->backs_up_media) { /* a home sends it each segment once */
+        w->homes += (1 + lower) / PLAN_SEGMENT_S * cost[COST_PAGE_REQUEST];
+        w->homes += stored_mbit(m, c) * (cost[COST_VIEWER_MBIT] + cost[COST_HTTPS_MBIT]);
+    }
     w->other_fronts += m->away * cost[COST_STREAM_FORWARDED];
     w->worker += cost[COST_WORKER] + m->site->mbit * cost[COST_WORKER_MBIT];
     w->ladder = decoding * c->decoded + (1 - decoding) * c->encoded;
@@ -419,6 +423,10 @@ static void add_traffic(const struct model *m, struct plan_demand *d)
     d->encoder_bits = site->streams * site->mbit * 1e6;
     d->viewer_bits = site->viewers * site->mbit * 1e6;
     d->front_bits += m->away * d->encoder_bits + (copies - 1) * d->stored_bits;
+    if (site->backs_up_media) { /* its home first fetches the files that it lacks */
+        d->front_bits += (2 - copies / m->homes) * d->stored_bits;
+        readers++;
+    }
     d->log_bits += 8 * m->cost[COST_RECORD_BYTES] * d->records * readers;
     if (m->layout->relays > 0) {
         d->relay_bits += d->viewer_bits;

@@ -34,20 +34,8 @@ const struct plan_limit_row plan_limit_table[LIMIT_COUNT] = {
     [LIMIT_CONTROLLER] = {"controller", "the thread of the controller", MEASURED},
     [LIMIT_SEARCH] = {"search", "the directory's three threads for searches, with one lost",
                       DERIVED},
-    [LIMIT_BACKUP] = {"backup", "the one process of a backup", DERIVED},
+    [LIMIT_BACKUP] = {"backup", "the busiest process of a backup", DERIVED},
 };
-
-static double use_of_backup(const struct plan_site *site, const double *cost,
-                            const struct plan_demand *d)
-{
-    double bits = 8 * cost[COST_RECORD_BYTES] * d->records;
-    if (!site->backs_up_media) {
-        return bits / (site->gbit * 1e9);
-    }
-    double files = (site->streams + d->encoded_qualities) / PLAN_SEGMENT_S;
-    return fmax((bits + d->stored_bits) / (site->gbit * 1e9),
-                files / fmax(cost[COST_BACKUP_FILES], 1));
-}
 
 static double front_machines(const struct site_plan *p)
 {
@@ -57,6 +45,22 @@ static double front_machines(const struct site_plan *p)
         }
     }
     return p->groups[0].count;
+}
+
+/* Each front machine runs one process. The busiest has also taken over the shares of a lost one. */
+static double use_of_backup(const struct plan_site *site, const double *cost,
+                            const struct site_plan *p)
+{
+    const struct plan_demand *d = &p->demand;
+    double bits = 8 * cost[COST_RECORD_BYTES] * d->records;
+    if (!site->backs_up_media) {
+        return bits / (site->gbit * 1e9);
+    }
+    double shares = p->layout.partitions;
+    double part = fmin(1, 2 * ceil(shares / front_machines(p)) / shares);
+    double files = (site->streams + d->encoded_qualities) / PLAN_SEGMENT_S;
+    return fmax((bits + part * d->stored_bits) / (site->gbit * 1e9),
+                part * files / fmax(cost[COST_BACKUP_FILES], 1));
 }
 
 static void measure_use(const struct plan_site *site, const struct plan_costs *costs,
@@ -86,7 +90,7 @@ static void measure_use(const struct plan_site *site, const struct plan_costs *c
     use[LIMIT_ACCOUNTS_FOLD] = d->account_fold_cores;
     use[LIMIT_DIRECTORY] = directory * US + fmin(SORT_CORES, site->streams * US);
     use[LIMIT_SEARCH] = searches * cost[COST_SEARCH] * US / (PLAN_HOMES - 1);
-    use[LIMIT_BACKUP] = use_of_backup(site, cost, d);
+    use[LIMIT_BACKUP] = use_of_backup(site, cost, &p);
     use[LIMIT_CONTROLLER] = fronts * cost[COST_CONTROLLER_FRONT] * US;
 }
 

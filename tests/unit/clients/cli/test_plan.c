@@ -434,6 +434,12 @@ static void limits__include_searches_and_the_backup(void **state)
 
     site.backs_up_media = true;
     plan_limits_of(&site, &costs, &limits);
+    assert_int_equal(limits.first, LIMIT_SEARCH);
+
+    /* Without recordings on the disks, one machine is enough, and so there is one process. */
+    struct plan_site one_machine = site;
+    one_machine.days = 0;
+    plan_limits_of(&one_machine, &costs, &limits);
     assert_int_equal(limits.first, LIMIT_BACKUP);
     assert_near(limits.growth, 4);
 
@@ -463,6 +469,13 @@ static void limits__leave_room_for_the_site_that_weir_is_designed_for(void **sta
     site.top_percent = 10;
     plan_limits_of(&site, &costs, &limits);
     assert_true(limits.growth > 1);
+
+    /* A process of the backup writes two of 1,024 shares. */
+    const struct plan_demand without = plan_of(site).demand;
+    site.backs_up_media = true;
+    plan_limits_of(&site, &costs, &limits);
+    assert_near(limits.use[LIMIT_BACKUP], (100000 + without.encoded_qualities) / 2 / 512 / 600);
+    assert_near(plan_of(site).demand.front_bits, without.front_bits + without.stored_bits * 4 / 3);
 }
 
 int main(void)
