@@ -54,7 +54,7 @@ static int note_row(void *data, const json_t *row)
 static void growing_list__shows_each_new_row_with_few_requests(void **state)
 {
     const struct source_ops ops = {.ask = ask};
-    struct source source = {&ops};
+    struct source source = {.ops = &ops};
     struct settled_pages settled = {0};
     (void)state;
     for (size_t pass = 1; pass < 200; pass++) {
