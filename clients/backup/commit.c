@@ -162,11 +162,12 @@ static int store_index(struct writer *w, struct bytes *bytes, struct error *err)
 }
 
 /* The upload may have waited for the bucket until another writer took the lock. That one may need
- * the files that this commit is about to delete. */
+ * the files that this commit is about to delete. In a divided backup, one is always waiting. */
 static int follow_numbered(struct writer *w, int64_t upload_ms, struct error *err)
 {
     struct target *t = w->o.target;
-    int rc = writer_now_ms(w) - upload_ms > LEASE_MS / 2 ? target_lock(t, err) : 0;
+    bool may_be_lost = writer_is_divided(w) || writer_now_ms(w) - upload_ms > LEASE_MS / 2;
+    int rc = may_be_lost ? target_lock(t, err) : 0;
     if (rc == 0) {
         rc = files_store_hint(t, &w->m, err);
     }
@@ -282,6 +283,7 @@ static int load_or_start(struct writer *w, uint64_t cluster_id, struct error *er
     if (rc != 0) {
         return rc;
     }
+    w->has_lock = true;
     rc = files_load_manifest(w->o.target, &w->m, err);
     if (rc != WEIR_ENOTFOUND) {
         return rc;
@@ -318,7 +320,7 @@ int writer_load(struct writer *w, uint64_t cluster_id, struct error *err)
     w->m.numbered |= w->o.target->remote;
     w->m.sequence += w->m.numbered;
     rc = writer_commit(w, err);
-    if (rc == WEIR_ENOSPC) {
+    if (rc == WEIR_ENOSPC && (!writer_is_divided(w) || target_lock(w->o.target, NULL) == 0)) {
         (void)collect(w, NULL);
     }
     if (rc == 0 && w->m.numbered) {

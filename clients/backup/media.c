@@ -36,6 +36,7 @@ struct media_work {
     int64_t visit_stamp;
     bool changed; /* since the last commit */
     bool cleaning_left;
+    bool is_incomplete;
     char failure[ERROR_TEXT_MAX];
 };
 
@@ -318,7 +319,7 @@ static int work_once(struct writer *w, int64_t until_ms, struct error *err)
 
 static int finish_all(struct writer *w, struct error *err)
 {
-    const struct media_work *work = w->media;
+    struct media_work *work = w->media;
     do {
         int rc = commit_and_clean(w, err);
         if (rc != 0) {
@@ -327,9 +328,15 @@ static int finish_all(struct writer *w, struct error *err)
     } while (work->changed || work->cleaning_left);
     writer_report(w);
     if (work->failure[0] != '\0') {
+        work->is_incomplete = true;
         return error_set(err, WEIR_EIO, "media is incomplete: %s", work->failure);
     }
     return 0;
+}
+
+bool media_is_incomplete(const struct writer *w)
+{
+    return w->media != NULL && w->media->is_incomplete;
 }
 
 int media_run(struct writer *w, int64_t until_ms, struct error *err)
@@ -344,6 +351,7 @@ int media_run(struct writer *w, int64_t until_ms, struct error *err)
     }
     struct media_work *work = w->media;
     work->failure[0] = '\0';
+    work->is_incomplete = false;
     int rc = audit_media(w, until_ms == INT64_MAX, err);
     if (rc == 0) {
         rc = compare_stamps(w, err);

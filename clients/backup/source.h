@@ -18,7 +18,8 @@ struct source_topic {
 };
 struct source_cluster {
     uint64_t id;
-    int64_t time_ms; /* 0: unknown */
+    int64_t time_ms;  /* 0: unknown */
+    int64_t ahead_ms; /* this machine's clock, at least; negative: behind. Of writer_describe */
     struct source_topic topics[CONFIG_TOPICS_MAX];
     unsigned n_topics;
     const struct source_topic *created; /* at run time; valid until the next description */

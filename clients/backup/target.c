@@ -391,6 +391,13 @@ int target_lock(struct target *t, struct error *err)
     return rc == 0 ? t->ops->lock(t, err) : rc;
 }
 
+void target_unlock(struct target *t)
+{
+    if (t->ops->unlock != NULL) {
+        t->ops->unlock(t);
+    }
+}
+
 void target_set_waiting(struct target *t, bool waits)
 {
     t->waits = waits;

@@ -64,6 +64,8 @@ void target_prune(struct target *t, const char *folder);
 /* Makes this process the only writer, and creates the folder. Call it again before each change of
  * the manifest: a bucket's lock is a lease. WEIR_EBUSY: another process has it. */
 int target_lock(struct target *t, struct error *err);
+/* Lets another process lock it; this one may still read. A bucket's lease is left to expire. */
+void target_unlock(struct target *t);
 
 /* A bucket's requests wait for minutes while it fails, unless this is set to false. */
 void target_set_waiting(struct target *t, bool waits);
@@ -121,7 +123,8 @@ struct target_ops {
     /* These two are NULL if `start` completes each job. */
     void (*wait)(struct target *t, struct target_job *job);
     void (*cancel)(struct target_job *job);
-    /* These two may be NULL. */
+    /* These three may be NULL. */
+    void (*unlock)(struct target *t);
     int (*require_room)(struct target *t, uint64_t bytes, struct error *err);
     void (*prune)(struct target *t, const char *folder);
     int (*lock)(struct target *t, struct error *err);

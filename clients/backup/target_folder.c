@@ -16,6 +16,7 @@ struct folder {
     struct target base;
     struct env_file *lock;
     bool was_locked;
+    bool has_yielded; /* the lock was given up, not lost */
     char node_data[CONFIG_PATH_MAX];
     struct folder_user user; /* of a writer */
 };
@@ -245,6 +246,7 @@ static int take_lock(struct folder *f, struct error *err)
         return error_set(err, rc, "%s is in use by another `weir backup run`", t->root);
     }
     f->was_locked |= rc == 0;
+    f->has_yielded &= rc != 0;
     return rc == 0 ? 0 : failed(t, LOCK_NAME, rc, err);
 }
 
@@ -264,6 +266,14 @@ static int folder_lock(struct target *t, struct error *err)
     return rc;
 }
 
+static void folder_unlock(struct target *t)
+{
+    struct folder *f = container_of(t, struct folder, base);
+    env_file_close(f->lock);
+    f->lock = NULL;
+    f->has_yielded = true;
+}
+
 static int run_job(struct folder *f, struct target_job *job)
 {
     struct target *t = &f->base;
@@ -274,7 +284,7 @@ static int run_job(struct folder *f, struct target_job *job)
             return rc;
         }
     }
-    if (f->was_locked && f->lock == NULL) {
+    if (f->was_locked && f->lock == NULL && !(f->has_yielded && job->verb == TARGET_GET)) {
         return refuse_gone(t, &job->error);
     }
     switch (job->verb) {
@@ -320,6 +330,7 @@ static const struct target_ops folder_ops = {.start = folder_start,
                                              .require_room = folder_require_room,
                                              .prune = folder_prune,
                                              .lock = folder_lock,
+                                             .unlock = folder_unlock,
                                              .new_below = folder_new_below,
                                              .close = folder_close};
 

@@ -12,6 +12,8 @@
 
 #define PASS_TRIES         10 /* when the log is trimmed during a pass */
 #define CLOCK_AHEAD_MAX_MS (60 * 60 * 1000)
+#define SKEW_MAX_MS        5000 /* twice that is left of an idle writer's lease */
+#define FAILED_PASSES_MAX  3
 
 int64_t writer_now_ms(const struct writer *w)
 {
@@ -36,6 +38,11 @@ void writer_show_progress(struct writer *w)
 int writer_no_memory(struct error *err)
 {
     return error_set(err, WEIR_ENOMEM, "out of memory");
+}
+
+bool writer_is_divided(const struct writer *w)
+{
+    return w->o.divides || w->m.n_shares != 0;
 }
 
 /* --- Checks after a start --- */
@@ -232,26 +239,54 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
     return rc;
 }
 
+/* The cluster has read its clock at some time during the call, so a slow answer is no skew. */
+int writer_describe(struct source *source, struct source_cluster *ret_cluster, struct error *err)
+{
+    const int64_t asked_ms = source->ops->now_ms(source);
+    int rc = source->ops->describe(source, ret_cluster, err);
+    if (rc == 0 && ret_cluster->time_ms != 0) {
+        const int64_t answered_ms = source->ops->now_ms(source);
+        ret_cluster->ahead_ms =
+            MAX(asked_ms - ret_cluster->time_ms, 0) + MIN(answered_ms - ret_cluster->time_ms, 0);
+    }
+    return rc;
+}
+
+/* The machines judge each other's leases and times of removal by their own clocks. */
+int writer_check_skew(const struct source_cluster *cluster, struct error *err)
+{
+    if (llabs(cluster->ahead_ms) <= SKEW_MAX_MS) {
+        return 0;
+    }
+    return error_set(err, WEIR_EUNAVAILABLE,
+                     "this machine's clock is %.1f s %s the cluster's, and a backup at the homes "
+                     "allows %d s; set the wrong one",
+                     (double)llabs(cluster->ahead_ms) / 1000,
+                     cluster->ahead_ms > 0 ? "ahead of" : "behind", SKEW_MAX_MS / 1000);
+}
+
 /* A clock that has jumped ahead would expire the history, and date the backup in the future. */
-int writer_check_clock(struct source *source, const struct source_cluster *cluster, bool both_ways,
+static int check_clock(const struct writer *w, const struct source_cluster *cluster,
                        struct error *err)
 {
-    int64_t ahead_ms = source->ops->now_ms(source) - cluster->time_ms;
-    int64_t off_ms = both_ways ? llabs(ahead_ms) : ahead_ms;
-    if (cluster->time_ms == 0 || off_ms <= CLOCK_AHEAD_MAX_MS) {
+    int64_t ahead_ms = writer_now_ms(w) - cluster->time_ms;
+    if (cluster->time_ms == 0 || ahead_ms <= CLOCK_AHEAD_MAX_MS) {
         return 0;
     }
     return error_set(err, WEIR_EUNAVAILABLE,
                      "this machine's clock is %" PRId64
-                     " minutes %s the cluster's; set the wrong one",
-                     off_ms / 60000, ahead_ms > 0 ? "ahead of" : "behind");
+                     " minutes ahead of the cluster's; set the wrong one",
+                     ahead_ms / 60000);
 }
 
 static int run_pass(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
-    int rc = writer_check_clock(w->o.source, cluster, false, err);
+    int rc = w->o.divides ? writer_check_skew(cluster, err) : check_clock(w, cluster, err);
     if (rc == 0) {
         rc = writer_load(w, cluster->id, err);
+    }
+    if (rc == 0 && w->m.n_shares != 0) {
+        rc = writer_check_skew(cluster, err); /* without --at-homes, only the manifest tells */
     }
     int64_t time_ms = MAX(writer_now_ms(w), w->m.newest_ms + 1);
     if (rc == 0) {
@@ -273,12 +308,24 @@ static int run_pass(struct writer *w, const struct source_cluster *cluster, stru
     return rc == 0 && merge_is_due(w) ? merge_all(w, err) : rc;
 }
 
+/* A machine that is cut off from the cluster must not block the others. */
+static void yield_if_failing(struct writer *w, int result)
+{
+    w->failed_passes = result != 0 && w->has_lock ? w->failed_passes + 1 : 0;
+    if (result == WEIR_EBUSY || w->failed_passes >= FAILED_PASSES_MAX) {
+        writer_unload(w);
+        target_unlock(w->o.target);
+        w->has_lock = false;
+        w->failed_passes = 0;
+    }
+}
+
 int writer_pass(struct writer *w, struct error *err)
 {
     struct source_cluster cluster;
     int rc = WEIR_ERANGE;
     for (unsigned i = 0; i < PASS_TRIES && rc == WEIR_ERANGE; i++) {
-        rc = w->o.source->ops->describe(w->o.source, &cluster, err);
+        rc = writer_describe(w->o.source, &cluster, err);
         if (rc == 0 && (rc = run_pass(w, &cluster, err)) != 0) {
             writer_unload(w);
         }
@@ -286,7 +333,24 @@ int writer_pass(struct writer *w, struct error *err)
             w->overtaken_ms = writer_now_ms(w);
         }
     }
+    if (writer_is_divided(w)) {
+        yield_if_failing(w, rc);
+    }
     return rc;
+}
+
+bool writer_has_lock(const struct writer *w)
+{
+    return w->has_lock;
+}
+
+int writer_resume(struct writer *w, struct error *err)
+{
+    if (target_lock(w->o.target, NULL) == 0) {
+        return 0;
+    }
+    writer_unload(w);
+    return writer_pass(w, err);
 }
 
 int writer_check_complete(const struct writer *w, struct error *err)

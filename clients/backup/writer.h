@@ -48,6 +48,10 @@ const struct writer_progress *writer_progress(const struct writer *w);
 /* Copies all records up to now, and the configuration. Then deletes what has expired.
  * WEIR_ECONFIG: the target belongs to another cluster or key. WEIR_EBUSY: to another process. */
 int writer_pass(struct writer *w, struct error *err);
+/* Of a divided backup. Its writer gives the lock up after a few failed passes in a row. */
+bool writer_has_lock(const struct writer *w);
+/* Long after a pass: renews the lock. If it was lost, this is writer_pass on the stored state. */
+int writer_resume(struct writer *w, struct error *err);
 /* After a pass. WEIR_EUNAVAILABLE: partitions of created topics had no leader, so they keep their
  * earlier ends, and so do consumers' positions. All others are stored. */
 int writer_check_complete(const struct writer *w, struct error *err);

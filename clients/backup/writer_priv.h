@@ -46,6 +46,8 @@ struct writer {
     struct bytes pack; /* small extents of this pass, which share a file */
     uint64_t pack_file;
     struct writer_idle idle;
+    bool has_lock;
+    unsigned failed_passes; /* in a row, with the lock of a divided backup */
     enum pass_result last_pass;
     bool report_failed, settings_failed; /* each is a warning only once */
     struct media_work *media;            /* media.c */
@@ -63,9 +65,11 @@ int64_t writer_now_ms(const struct writer *w);
 void writer_warn(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void writer_show_progress(struct writer *w);
 int writer_no_memory(struct error *err);
-/* Fails if this machine's clock is far ahead of the cluster's; with `both_ways`, also behind. */
-int writer_check_clock(struct source *source, const struct source_cluster *cluster, bool both_ways,
-                       struct error *err);
+bool writer_is_divided(const struct writer *w);
+/* Describes the cluster, and compares the clocks. */
+int writer_describe(struct source *source, struct source_cluster *ret_cluster, struct error *err);
+/* Fails if this machine's clock is too far off for a divided backup. */
+int writer_check_skew(const struct source_cluster *cluster, struct error *err);
 
 /* --- shares/overview.c --- */
 /* After streams_follow: divides the backup if the options say so. WEIR_ECONFIG: they don't fit. */
@@ -194,6 +198,8 @@ void media_note_channel(struct writer *w, const uint8_t *channel, size_t len);
 /* Any channel may have changed. */
 void media_note_all(struct writer *w);
 int media_run(struct writer *w, int64_t until_ms, struct error *err);
+/* After media_run has failed. True: only some files were not copied; the rest is committed. */
+bool media_is_incomplete(const struct writer *w);
 void media_close(struct writer *w);
 
 /* --- visit.c: brings the files of one recording up to date --- */

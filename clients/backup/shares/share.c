@@ -80,6 +80,10 @@ static int store_summary(struct writer *w, struct error *err)
 int share_run(struct writer *w, int64_t until_ms, struct error *err)
 {
     int rc = media_run(w, until_ms, err);
+    if (rc != 0 && media_is_incomplete(w)) {
+        int stored = store_summary(w, err); /* it counts the missing files */
+        return stored != 0 ? stored : rc;
+    }
     if (rc == 0 && (w->m.sequence == w->share.summed_sequence || w->has_mended)) {
         rc = idle_skip_pass(w, err);
         if (rc == 0) {

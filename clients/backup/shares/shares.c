@@ -172,10 +172,9 @@ static void choose_homes(struct shares *all)
 static int prepare(struct shares *all, struct error *err)
 {
     struct source_cluster cluster;
-    int rc = all->o.source->ops->describe(all->o.source, &cluster, err);
+    int rc = writer_describe(all->o.source, &cluster, err);
     if (rc == 0) {
-        /* The times of removals are compared with those of the records' writer. */
-        rc = writer_check_clock(all->o.source, &cluster, true, err);
+        rc = writer_check_skew(&cluster, err);
     }
     if (rc == 0) {
         rc = load_records(all, cluster.id, err);

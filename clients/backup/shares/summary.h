@@ -2,7 +2,7 @@
  * manifests are too large to be read in each pass. A restore needs none.
  *
  *   summary             of the records; the shares take their id and their retention from it
- *   shares/N/summary    of a share, after its last successful pass
+ *   shares/N/summary    of a share, after its last finished pass
  *
  * It is not encrypted. Its bytes are:
  *

@@ -182,26 +182,41 @@ static bool needs_operator(struct run *r, int code)
 
 static int pass_writer(struct run *r, int64_t until_ms, struct error *err)
 {
-    r->writes_records = true;
     int rc = writer_pass(r->writer, err);
+    r->writes_records = !r->at_homes || writer_has_lock(r->writer);
     return rc == 0 ? writer_media(r->writer, until_ms, err) : rc;
+}
+
+/* With --once, no later pass would report the shares. They may have outlasted the lease. */
+static int report_shares(struct run *r, struct error *err)
+{
+    if (!r->once || !r->writes_records) {
+        return 0;
+    }
+    if (r->interrupted) {
+        return error_set(err, WEIR_ECLOSED, "interrupted");
+    }
+    int rc = writer_resume(r->writer, err);
+    if (rc == 0) {
+        rc = writer_media(r->writer, INT64_MAX, err);
+    }
+    return rc == WEIR_EBUSY ? 0 : rc;
 }
 
 /* The records come with a configuration, and a restore needs that of a node with the log. */
 static int pass_at_homes(struct run *r, int64_t until_ms, struct error *err)
 {
     int rc = config_self(&r->config)->no_log ? 0 : pass_writer(r, until_ms, err);
-    if (rc == WEIR_EBUSY && !r->repair) {
-        r->writes_records = false;
-        rc = 0;
-    }
-    if (rc == 0) {
+    if (rc == 0 || (rc == WEIR_EBUSY && !r->repair)) {
+        struct error later;
         rc = shares_pass(r->shares, until_ms, err);
-    } else if (!r->once && !needs_operator(r, rc)) {
+        int reported = report_shares(r, rc == 0 ? err : &later);
+        return rc == 0 ? reported : rc;
+    }
+    if (!r->once && !needs_operator(r, rc)) {
         (void)shares_pass(r->shares, until_ms, NULL); /* on a full target, they may make room */
     }
-    /* No later pass would report these shares. */
-    return rc == 0 && r->once ? writer_media(r->writer, until_ms, err) : rc;
+    return rc;
 }
 
 static int pass(struct run *r, int64_t until_ms, struct error *err)

@@ -70,16 +70,50 @@ static bool is_packed(const struct copying *c, const char *object)
     return is_there;
 }
 
+static bool is_damage(int status)
+{
+    return status == WEIR_ENOTFOUND || status == WEIR_ECORRUPT || status == WEIR_EVERSION;
+}
+
+/* `name` begins with the id of a broadcast. Only the first of several calls for it can fail. */
+static int load_list(struct copying *c, const char *name, struct error *err)
+{
+    uint64_t id = strtoull(name, NULL, 16);
+    if (id == c->listed_id) {
+        return 0;
+    }
+    media_list_close(&c->listed);
+    c->listed_id = id;
+    int rc = backup_media_list(c->media, id, &c->listed, err);
+    c->list_is_lost = rc != 0;
+    return rc;
+}
+
 /* Without its list, the backup may have had any file. */
 static bool was_in_backup(struct copying *c, const char *object)
 {
-    uint64_t id = strtoull(object, NULL, 16);
-    if (id != c->listed_id) {
-        media_list_close(&c->listed);
-        c->listed_id = id;
-        c->list_is_lost = backup_media_list(c->media, id, &c->listed, NULL) != 0;
-    }
+    (void)load_list(c, object, NULL);
     return c->list_is_lost || media_list_find(&c->listed, c->listed.n, object) != NULL;
+}
+
+/* Before is_deferred. With --media-later, only the list tells which video must be cut out. */
+static int require_list(struct copying *c, const char *name)
+{
+    int rc = c->restore->defers_media && c->media != NULL ? load_list(c, name, c->err) : 0;
+    if (rc == 0 || rc == WEIR_ENOMEM) {
+        return rc;
+    }
+    if (is_damage(rc) || c->restore->skips_unreadable_media) {
+        (void)fprintf(stderr, "lost list: %s; video that recording %.16s lacks is not cut out\n",
+                      c->err->text, name);
+        return 0;
+    }
+    (void)fprintf(stderr, "%s\n", c->err->text);
+    c->has_error = true;
+    return error_set(c->err, rc,
+                     "the list of recording %.16s can't be read; run the command again to "
+                     "continue, or go on without it with --skip-unreadable-media",
+                     name);
 }
 
 static bool is_deferred(struct copying *c, const char *object)
@@ -243,8 +277,7 @@ static int take_failure(struct copying *c, const char *object, int status)
     if (status == WEIR_ENOTFOUND && !was_in_backup(c, object)) {
         return note_missing(c, object);
     }
-    if (status == WEIR_ENOTFOUND || status == WEIR_ECORRUPT || status == WEIR_EVERSION ||
-        c->restore->skips_unreadable_media) {
+    if (is_damage(status) || c->restore->skips_unreadable_media) {
         return note_lost(c, object);
     }
     (void)fprintf(stderr, "%s\n", c->err->text);
@@ -303,6 +336,10 @@ static int queue_object(struct copying *c, const char *object, uint64_t size)
     if (is_stored(c, object)) {
         c->restore->totals.media_files++;
         return enter_folder(c, path_of(c, object, path));
+    }
+    int rc = require_list(c, object);
+    if (rc != 0) {
+        return rc;
     }
     if (is_deferred(c, object)) {
         c->restore->totals.media_deferred++;
@@ -567,7 +604,10 @@ static bool was_copied_whole(const struct copying *c, const struct named *n)
 static int cut_absent(struct copying *c, const struct named *n)
 {
     int64_t tail_us = INT64_MAX;
-    int rc = was_copied_whole(c, n) ? 0 : find_tail(c, n, &tail_us);
+    int rc = require_list(c, n->text);
+    if (rc == 0 && !was_copied_whole(c, n)) {
+        rc = find_tail(c, n, &tail_us);
+    }
     if (rc == 0) {
         rc = cut_losses(c, n, tail_us);
     }

@@ -10,7 +10,7 @@ import { addFront, allNodes, homesOf, homesSettled, newFront } from '../lib/home
 import { probe, recording } from '../lib/media.mjs';
 import { filesIn, FPS, segments, SMALL, statusOf, stream, studio } from '../lib/recording.mjs';
 import { Backup } from '../lib/restore.mjs';
-import { CREDENTIALS, MemoryBucket } from './memory_bucket.mjs';
+import { CREDENTIALS, MemoryBucket, refusal } from './memory_bucket.mjs';
 
 const SHARES = 4;
 const SECONDS = 8;
@@ -110,6 +110,24 @@ test('a folder is incomplete until a home of each share has written it', async (
   assert.equal(readFileSync(join(folder, 'manifest')).readUInt32LE(8), 4, 'a version after 0.3');
 });
 
+test('a machine without the lock writes no summary, and reports no failure', async (t) => {
+  const target = `${bucket.url}/taken`;
+  t.after(() => (bucket.fault = () => undefined));
+  bucket.fault = ({ verb, key }) => {
+    if (verb !== 'PUT' || !key.startsWith('taken/shares/')) return;
+    bucket.objects.set('taken/lock', Buffer.from(`weir-backup-lock-1 1 0 1 ${Date.now()}\n`));
+    bucket.objects.delete('taken/summary');
+  };
+  const [home] = (await homesOf(site, 'mara')).filter((node) => site.nodes.includes(node));
+  await backup.must(...runArgs(home, target), '--once');
+  assert.ok(!bucket.objects.has('taken/summary'));
+
+  bucket.fault = () => refusal(403, 'AccessDenied');
+  assert.notEqual((await backup.run(...runArgs(home, target))).code, 0);
+  const { backups } = await site.admin('GET', '/api/admin/backups');
+  assert.ok(!backups.find((report) => report.target === target).failing);
+});
+
 test('the machines divide the work', async () => {
   allNodes(site).forEach(startWriter);
   await current();
@@ -191,6 +209,22 @@ test('a lost share stops a restore, unless it is given up', async (t) => {
   assert.equal(code, 0, err);
   assert.match(err, /lost video: recording \w+ of mara/);
   await assertPlaying(restored.nodes[0], others);
+});
+
+test('--media-later stops at an unreadable list, and names a lost one', async (t) => {
+  const mara = recordings.get('mara');
+  const lists = bucket
+    .keys(`${shareOf(mara)}data/`)
+    .filter((key) => bucket.objects.get(key).includes(`${mara.broadcast}/`));
+  t.after(() => (bucket.fault = () => undefined));
+  bucket.fault = ({ key }) => (lists.includes(key) ? refusal(403, 'AccessDenied') : undefined);
+  const refused = await restore('--media-later');
+  assert.notEqual(refused.code, 0);
+  assert.match(refused.err, /the list of recording \w+ can't be read/);
+  bucket.fault = ({ key }) => (lists.includes(key) ? refusal(404, 'NoSuchKey') : undefined);
+  const { code, err } = await restore('--media-later');
+  assert.equal(code, 0, err);
+  assert.match(err, /lost list: /);
 });
 
 test('each home of a new cluster restores only its own video', async () => {

@@ -52,11 +52,16 @@ static int64_t now_ms(struct source *s)
 static int describe(struct source *s, struct source_cluster *ret_cluster, struct error *err)
 {
     (void)s;
-    (void)err;
-    *ret_cluster = (struct source_cluster){.id = model.cluster_id,
-                                           .created = model.created,
-                                           .n_created = model.n_created,
-                                           .last_number = model.last_number};
+    if (model.is_cut_off) {
+        return error_set(err, WEIR_EUNAVAILABLE, "no broker can be reached");
+    }
+    model.now_ms += 2 * model.travel_ms;
+    *ret_cluster =
+        (struct source_cluster){.id = model.cluster_id,
+                                .time_ms = model.now_ms - model.travel_ms - model.ahead_ms,
+                                .created = model.created,
+                                .n_created = model.n_created,
+                                .last_number = model.last_number};
     for (unsigned i = 0; i < MODEL_TOPICS; i++) {
         if (model.hidden_topic != model_topics[i]) {
             struct source_topic *topic = &ret_cluster->topics[ret_cluster->n_topics++];

@@ -46,6 +46,9 @@ struct model {
     struct env *env;
     const char *location;
     int64_t now_ms;
+    int64_t ahead_ms;  /* of the cluster's clock */
+    int64_t travel_ms; /* of a request for its description, and again of the answer */
+    bool is_cut_off;   /* that request fails */
     uint64_t cluster_id;
     struct model_log logs[MODEL_TOPICS];
     struct model_recording recordings[2]; /* their ids are 1 and 2 */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "../../nomem_countdown.h"
+#include "clients/backup/files.h"
 #include "clients/backup/shares/shares.h"
 #include "model.h"
 
@@ -159,7 +160,135 @@ static void change__whose_record_was_trimmed__is_found(void **state)
     assert_int_equal(model_media(1), 0xf);
 }
 
+/* --- Clocks and locks --- */
+
+static void skewed_clock__stops_only_a_divided_backup(void **state)
+{
+    (void)state;
+    passes(1, 0);
+    model_stop();
+    for (int64_t sign = -1; sign <= 1; sign += 2) {
+        model.ahead_ms = sign * 6000;
+        assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+        assert_false(writer_has_lock(model.writer));
+        assert_int_equal(try_pass(0), WEIR_EUNAVAILABLE);
+        assert_has(model.err.text, sign > 0 ? "6.0 s ahead of" : "6.0 s behind");
+    }
+    model_stop();
+    model.divides = false;
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    model_stop();
+    model.location = "/undivided";
+    model_pass(0);
+}
+
+static void slow_answer__is_no_skew(void **state)
+{
+    (void)state;
+    model.travel_ms = 30000;
+    passes(1, 0);
+    assert_int_equal(model_media(1), 0x7);
+}
+
+static void records_writer__that_is_cut_off__becomes_a_standby(void **state)
+{
+    struct summary summary;
+    (void)state;
+    passes(1, 0);
+    model.is_cut_off = true;
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(writer_has_lock(model.writer));
+        assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    }
+    assert_int_equal(target_lock(machines[1].target, NULL), 0);
+    model.is_cut_off = false;
+    assert_int_equal(model_try_pass(), WEIR_EBUSY);
+    assert_false(writer_has_lock(model.writer));
+    assert_int_equal(summary_load(model.target, SHARE_NONE, &summary, NULL), 0);
+    stop(1);
+    passes(1, INTERVAL_MS);
+    model_check_all();
+}
+
+static struct {
+    const struct target_ops *real;
+    struct target_ops ops;
+    bool is_taken, is_replaced;
+    bool ends_in_upload; /* of the next manifest */
+    unsigned late_writes;
+} lease;
+
+static int lease_lock(struct target *t, struct error *err)
+{
+    if (lease.is_replaced) {
+        lease.is_replaced = false;
+        return error_set(err, WEIR_EUNAVAILABLE, "replaced");
+    }
+    return lease.is_taken ? error_set(err, WEIR_EBUSY, "in use") : lease.real->lock(t, err);
+}
+
+static void lease_start(struct target *t, struct target_job *job)
+{
+    lease.late_writes += lease.is_taken && (job->verb == TARGET_PUT || job->verb == TARGET_DELETE);
+    lease.is_taken |=
+        lease.ends_in_upload && job->verb == TARGET_PUT && files_manifest_sequence(job->name) != 0;
+    lease.real->start(t, job);
+}
+
+/* The records' writer can then lose its lock, as in a bucket. */
+static void pass_with_lease(void)
+{
+    const struct target_options target = {.location = model.location, .env = model.env};
+    assert_int_equal(target_open(&target, &model.target, NULL), 0);
+    memset(&lease, 0, sizeof(lease));
+    lease.real = model.target->ops;
+    lease.ops = *lease.real;
+    lease.ops.lock = lease_lock;
+    lease.ops.start = lease_start;
+    model.target->ops = &lease.ops;
+    model.target->remote = true;
+    model_pass(0);
+}
+
+static void lease__lost_in_a_short_upload__ends_all_writing(void **state)
+{
+    (void)state;
+    pass_with_lease();
+    lease.ends_in_upload = true;
+    model_append(CHAT, "mara", 10);
+    assert_int_equal(model_try_pass(), WEIR_EBUSY);
+    assert_int_equal(lease.late_writes, 0);
+}
+
+static void resumed_writer__reports_only_with_its_lease(void **state)
+{
+    (void)state;
+    pass_with_lease();
+    model_append(CHAT, "mara", 10);
+    lease.is_replaced = true;
+    assert_int_equal(writer_resume(model.writer, &model.err), 0);
+    assert_has(model.report, "\"chat\":[1]");
+    lease.is_taken = true;
+    model.report[0] = '\0';
+    assert_int_equal(writer_resume(model.writer, &model.err), WEIR_EBUSY);
+    writer_report_success(model.writer);
+    assert_string_equal(model.report, "");
+    assert_int_equal(lease.late_writes, 0);
+}
+
 /* --- Nothing is missing silently --- */
+
+static void single_pass__reports_the_files_that_it_lacks(void **state)
+{
+    (void)state;
+    model_pass(0);
+    model.recordings[0].unreadable = 0x1;
+    assert_int_equal(shares_pass(machines[0].shares, INT64_MAX, &model.err), WEIR_EIO);
+    assert_has(model.err.text, "media is incomplete");
+    assert_int_equal(writer_media(model.writer, INT64_MAX, &model.err), 0);
+    assert_has(model.report, "\"missing_files\":1");
+    assert_null(strstr(model.report, "media_age_ms"));
+}
 
 static void share__without_a_writer__fails_the_backup(void **state)
 {
@@ -350,6 +479,12 @@ int main(void)
         TEST(share__is_taken_over_and_given_back),
         TEST(busy_share__gets_the_time_that_others_leave),
         TEST(change__whose_record_was_trimmed__is_found),
+        TEST(skewed_clock__stops_only_a_divided_backup),
+        TEST(slow_answer__is_no_skew),
+        TEST(records_writer__that_is_cut_off__becomes_a_standby),
+        TEST(lease__lost_in_a_short_upload__ends_all_writing),
+        TEST(resumed_writer__reports_only_with_its_lease),
+        TEST(single_pass__reports_the_files_that_it_lacks),
         TEST(share__without_a_writer__fails_the_backup),
         TEST(lost_files__are_reported_and_copied_again),
         TEST(removed_files__follow_the_retention_of_the_records),
