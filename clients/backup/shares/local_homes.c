@@ -35,8 +35,9 @@ int local_homes_ask(struct source *source, uint32_t node_id, struct local_homes 
     homes->n = 0;
     int rc = pages_each_row(source, path, NULL, add_home, homes, &why);
     if (rc != 0) {
-        return error_set(err, rc, "no node of 0.4 or later names this machine's partitions: %.180s",
-                         why.text);
+        return error_set(
+            err, rc, "this machine's partitions are unknown; do nodes of 0.4 or later run? %.170s",
+            why.text);
     }
     return 0;
 }

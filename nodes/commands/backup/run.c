@@ -290,7 +290,8 @@ static enum cli_exit load_key(struct run *r)
         bool given = r->given_public_path != NULL;
         return cli_fail(CLI_FAILED,
                         "backups are encrypted, and there is no key %s yet. Make the pair with:\n"
-                        "    weir backup keygen weir-backup.key %s %s",
+                        "    weir backup keygen weir-backup.key %s %s\n"
+                        "If another machine writes this backup too, copy its backup.pub instead.",
                         path, given ? "--public-key" : "--config", given ? path : config_file);
     }
     return rc == 0 ? CLI_OK : cli_fail(CLI_FAILED, "%s", err.text);
