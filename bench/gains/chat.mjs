@@ -4,10 +4,10 @@
 // For the highest rate, the writers send as fast as the nodes answer. Both have as many messages in
 // flight, and that number follows the machine's speed. For the CPU time, both get a share of the
 // release's highest rate: the first with which the release keeps up.
-import { until } from '../../tests/e2e/lib/cluster.mjs';
+import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { AUDIENCE, offer, withChatLoad } from '../lib/chat_rate.mjs';
 import { askReaders } from '../lib/crowd.mjs';
-import { percentile, print, range, sum } from '../lib/run.mjs';
+import { cpuSeconds, percentile, print, range, sum } from '../lib/run.mjs';
 
 // `fill`: so many messages bring each room above the 11,000 events that it keeps. The quietest of
 // 200 rooms gets 1 of 250. Fewer rooms are full sooner, but the rate rule then limits the writers:
@@ -17,6 +17,9 @@ const QUICK = { ...AUDIENCE, rooms: 40, rateMax: 58_000, fill: 460_000, rounds: 
 const IN_FLIGHT_S = 0.07;
 const FIRST_GUESS = 20_000; // messages a second
 const SHARES_OF_HIGHEST = [0.75, 0.6, 0.45];
+const LOOK_S = 0.5;
+const QUIET_CORES = 0.15;
+const SETTLE_MS_MAX = 180_000;
 const READERS_P99_MAX_MS = 250;
 
 class FellBehind extends Error {
@@ -28,10 +31,26 @@ class FellBehind extends Error {
 
 const mean = (runs, what) => sum(runs, (run) => run[what]) / runs.length;
 
+/** Flushes and compactions outlast the load. They belong to its costs, and must not slow the other
+ * program's turn. Returns their CPU time in seconds. */
+async function settle({ name, cluster }) {
+  const cpu = () => sum(cluster.nodes, (node) => cpuSeconds(node.process.pid));
+  const first = cpu();
+  let last;
+  const isQuiet = async () => {
+    last = cpu();
+    await sleep(1000 * LOOK_S);
+    return cpu() - last < QUIET_CORES * LOOK_S;
+  };
+  await until(`quiet nodes of ${name}`, isQuiet, SETTLE_MS_MAX);
+  return last - first;
+}
+
 /** Fails unless the nodes have kept up, and the readers have got the messages. */
 async function run(side, load) {
   const before = await askReaders(side.readers);
   const result = await offer(side, load);
+  const lateCpu = (1e6 * (await settle(side))) / result.messages;
   if (result.fault !== undefined) throw new FellBehind(side, result.fault);
   let latenciesMs = [];
   await until(`the readers of ${side.name} have all messages`, async () => {
@@ -40,7 +59,7 @@ async function run(side, load) {
     const delivered = now.total('messages') - before.total('messages');
     return delivered >= result.messages && now.total('repeats') + now.total('errors') === 0;
   });
-  return { ...result, latenciesMs };
+  return { ...result, latenciesMs, lateCpu, nodesCpu: result.nodesCpu + lateCpu };
 }
 
 function runUnlimited(side, { rateMax, seconds }, expectedRate) {
@@ -67,6 +86,7 @@ function summarise(name, runs) {
   const p99 = percentile(latenciesMs, 99);
   print(`${name}.acknowledged`, rate, 'messages/s');
   print(`${name}.nodes_cpu`, cpu, 'us/message', 1);
+  print(`${name}.nodes_cpu_after_load`, mean(runs, 'lateCpu'), 'us/message', 1);
   print(`${name}.clients_cpu`, mean(runs, 'clientsCpu'), 'us/message', 1);
   print(`${name}.readers_p50`, percentile(latenciesMs, 50), 'ms');
   print(`${name}.readers_p99`, p99, 'ms');
