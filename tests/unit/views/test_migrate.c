@@ -8,6 +8,7 @@
 #include "views/accounts/accounts.h"
 #include "views/migrate.h"
 #include "views/record.h"
+#include "views/snapshot/format.h"
 #include "views/store.h"
 
 #define USERS 1500
@@ -194,7 +195,9 @@ static void versions__are_frozen(void **state)
     assert_int_equal(lifecycle_view.version, 7);
     assert_int_equal(chat_view.version, 3);
     assert_int_equal(ledger_view.version, 5);
-    assert_int_equal(private_view.version, 4);
+    /* This one may change only while its log is never trimmed, and so has no snapshots. */
+    assert_false(snapshot_is_for(VIEW_PRIVATE));
+    assert_int_equal(private_view.version, 5);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

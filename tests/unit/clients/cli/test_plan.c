@@ -441,7 +441,9 @@ static void limits__include_searches_and_the_backup(void **state)
     one_machine.days = 0;
     plan_limits_of(&one_machine, &costs, &limits);
     assert_int_equal(limits.first, LIMIT_BACKUP);
-    assert_near(limits.growth, 4);
+    assert_near(limits.use[LIMIT_BACKUP], 300.0 / 2 / 600);
+    /* The grown site has more machines, and its busiest process three quarters of the shares. */
+    assert_near(limits.growth, 4 / 0.75);
 
     /* Two copies of 3 hours of segments, and the packs of three homes. */
     double renditions = 300 + 30 * 5;
