@@ -68,7 +68,7 @@ static void serve_picture(struct api_request *req)
     picture_reply(req, "image/jpeg", PRIVATE_BODY(PICTURE), name);
 }
 
-/* Every node knows who has no picture, and answers that itself. */
+/* Each node has all references, so it reports a missing picture without forwarding. */
 static void get_picture(struct api_request *req)
 {
     const Weir__PrivateRecord *r = NULL;
