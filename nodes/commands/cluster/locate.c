@@ -7,7 +7,7 @@
 static void put_node(struct cli_cluster *c, const struct config *config,
                      const struct config_node *node, bool is_removed)
 {
-    if (c->n_brokers < CONFIG_NODES_MAX) {
+    if (c->n_brokers < CONFIG_NODES_MAX && !node->no_log) {
         c->brokers[c->n_brokers++] = node->broker;
     }
     if (c->n_http < CONFIG_NODES_MAX && !is_removed) {
