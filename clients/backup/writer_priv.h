@@ -26,6 +26,7 @@ struct overview {
     struct summary *shares; /* NULL: not read yet */
     uint32_t next;          /* to read */
     uint32_t n_stalled;
+    bool has_warned;  /* that this process copies no video */
     int64_t since_ms; /* of the first reading; the shares may have waited for the records */
 };
 

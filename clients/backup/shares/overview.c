@@ -20,6 +20,13 @@ int overview_follow(struct writer *w, struct error *err)
                          "the homes write the video of %.150s; use --at-homes instead of --media",
                          w->o.target->root);
     }
+    if (m->n_shares != 0 && !w->o.divides && !w->overview.has_warned) {
+        w->overview.has_warned = true;
+        writer_warn(w,
+                    "this run copies no video: the homes write that of %.150s; run `weir backup "
+                    "run --at-homes` on every machine",
+                    w->o.target->root);
+    }
     if (m->n_shares != 0 || !w->o.divides) {
         return 0;
     }

@@ -128,6 +128,25 @@ test('a machine without the lock writes no summary, and reports no failure', asy
   assert.ok(!backups.find((report) => report.target === target).failing);
 });
 
+test('a single pass ends with its overview, also after a share has failed', async (t) => {
+  const target = `${bucket.url}/failed`;
+  t.after(() => (bucket.fault = () => undefined));
+  bucket.fault = ({ verb, key }) => {
+    if (verb !== 'PUT' || !key.startsWith('failed/shares/')) return undefined;
+    bucket.objects.delete('failed/summary'); // only an overview writes it again
+    return refusal(403, 'AccessDenied');
+  };
+  const [home] = (await homesOf(site, 'mara')).filter((node) => site.nodes.includes(node));
+  const { code, err } = await backup.run(...runArgs(home, target), '--once');
+  assert.notEqual(code, 0);
+  assert.match(err, /failed\/shares\//);
+  assert.ok(bucket.objects.has('failed/summary'));
+  await until('a report of the failure', async () => {
+    const { backups } = await site.admin('GET', '/api/admin/backups');
+    return backups.find((report) => report.target === target).failing;
+  });
+});
+
 test('the machines divide the work', async () => {
   allNodes(site).forEach(startWriter);
   await current();
@@ -156,6 +175,26 @@ test('others continue for killed writers of a live share and of the records', as
   assert.equal((await list()).shares.length, SHARES);
 });
 
+test('the shares continue when the site gets more partitions', async () => {
+  await site.cli('cluster', 'partitions', String(2 * SHARES), '--wait');
+  await homesSettled(site);
+  recordings.set('ines', await (await studio(site, 'ines')).record(SECONDS));
+  await current();
+  assert.equal((await list()).shares.length, SHARES);
+  assert.equal((await verify(backup.target)).code, 0);
+});
+
+test('a new backup of that site restores all its video', async (t) => {
+  const { target } = backup;
+  t.after(() => (backup.target = target));
+  backup.target = join(site.dir, 'grown');
+  const config = ['--config', site.nodes[0].config];
+  await backup.must('backup', 'run', backup.target, '--once', '--media', ...config);
+  const { code, err } = await restore();
+  assert.equal(code, 0, err);
+  await assertPlaying(restored.nodes[0]);
+});
+
 test('a backup ends in the middle of a broadcast', async () => {
   const late = await studio(site, 'late');
   const encoder = stream(site.nodes[0], late.key, 120, { burst: 6 });
@@ -165,8 +204,11 @@ test('a backup ends in the middle of a broadcast', async () => {
   for (const { ended, err } of writers.values()) assert.ok(!(await ended).code, err);
   encoder.hurry(40);
   await late.live(40);
-  await backup.must('backup', 'run', backup.target, '--once', '--config', site.nodes[0].config);
+  const config = ['--config', site.nodes[0].config];
+  const plain = await backup.run('backup', 'run', backup.target, '--once', ...config);
   encoder.kill();
+  assert.equal(plain.code, 0, plain.err);
+  assert.match(plain.err, /warning: this run copies no video/);
   for (const node of allNodes(site)) await node.kill();
 });
 
@@ -253,6 +295,7 @@ test('each home of a new cluster restores only its own video', async () => {
   let copies = 0;
   for (const result of await Promise.all(machines.map(atHome))) {
     assert.equal(result.code, 0, result.err);
+    assert.doesNotMatch(result.err, /broker/);
     const { media_files: fetched, present_media_files: present } = JSON.parse(result.out);
     assert.ok(fetched <= 2);
     copies += fetched + present;

@@ -215,6 +215,7 @@ static struct {
     struct target_ops ops;
     bool is_taken, is_replaced;
     bool ends_in_upload; /* of the next manifest */
+    bool is_full;
     unsigned late_writes;
 } lease;
 
@@ -232,6 +233,11 @@ static void lease_start(struct target *t, struct target_job *job)
     lease.late_writes += lease.is_taken && (job->verb == TARGET_PUT || job->verb == TARGET_DELETE);
     lease.is_taken |=
         lease.ends_in_upload && job->verb == TARGET_PUT && files_manifest_sequence(job->name) != 0;
+    if (lease.is_full && job->verb == TARGET_PUT) {
+        job->status = error_set(&job->error, WEIR_ENOSPC, "full");
+        job->done = true;
+        return;
+    }
     lease.real->start(t, job);
 }
 
@@ -276,7 +282,47 @@ static void resumed_writer__reports_only_with_its_lease(void **state)
     assert_int_equal(lease.late_writes, 0);
 }
 
+/* The writer loads a full target, which has a file that its manifest does not name. */
+static bool is_garbage_deleted(bool loses_lease)
+{
+    pass_with_lease();
+    const unsigned n_files = model_files("/data")->n;
+    assert_int_equal(target_put(model.target, files_data_name(7).text, "x", 1, NULL), 0);
+    lease.is_full = lease.is_replaced = true;
+    lease.ends_in_upload = loses_lease;
+    assert_int_equal(writer_resume(model.writer, &model.err), WEIR_ENOSPC);
+    model_check_all();
+    return model_files("/data")->n == n_files;
+}
+
+static void full_target__loses_its_garbage(void **state)
+{
+    (void)state;
+    assert_true(is_garbage_deleted(false));
+}
+
+static void full_target__keeps_the_files_of_the_next_writer(void **state)
+{
+    (void)state;
+    assert_false(is_garbage_deleted(true));
+    assert_int_equal(lease.late_writes, 0);
+}
+
 /* --- Nothing is missing silently --- */
+
+static void run__without_the_homes__warns_once_of_the_video(void **state)
+{
+    (void)state;
+    passes(1, 0);
+    assert_string_equal(model.warning, "");
+    model_stop();
+    model.divides = false;
+    model_pass(0);
+    assert_has(model.warning, "copies no video");
+    model.warning[0] = '\0';
+    model_pass(INTERVAL_MS);
+    assert_string_equal(model.warning, "");
+}
 
 static void single_pass__reports_the_files_that_it_lacks(void **state)
 {
@@ -484,6 +530,9 @@ int main(void)
         TEST(records_writer__that_is_cut_off__becomes_a_standby),
         TEST(lease__lost_in_a_short_upload__ends_all_writing),
         TEST(resumed_writer__reports_only_with_its_lease),
+        TEST(full_target__loses_its_garbage),
+        TEST(full_target__keeps_the_files_of_the_next_writer),
+        TEST(run__without_the_homes__warns_once_of_the_video),
         TEST(single_pass__reports_the_files_that_it_lacks),
         TEST(share__without_a_writer__fails_the_backup),
         TEST(lost_files__are_reported_and_copied_again),
