@@ -101,11 +101,9 @@ static void on_end(struct weir_offsets_req *req, int status)
     views_client_done(p->views);
 }
 
-/* The local replica may lack a cut that was made while this node was down, or the hold of a
- * restored cluster. */
 static void ask_end(struct view_partition *p)
 {
-    if ((p->topic == VIEW_LIFECYCLE || p->topic == VIEW_ACCOUNTS) && !p->end_asked) {
+    if (view_needs_leader(p) && !p->end_asked) {
         p->end_req.data = p;
         p->end_asked = weir_offsets(p->views->client, view_topic_names[p->topic], p->partition,
                                     true, &p->end_req, on_end) == 0;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "views/accounts/private_complete.h"
 #include "views/priv.h"
 #include "views/rules.h"
 #include "views/store/folder.h"
@@ -121,6 +122,9 @@ int view_partition_load(struct view_partition *p, struct error *err)
         rc = rc == 0 ? 0 : wipe_leftovers(p, prefix, err);
     }
     bytes_close(&b);
+    if (p->topic == VIEW_PRIVATE) {
+        private_complete_load(p->views);
+    }
     struct fold_txn *txn = NULL;
     if (rc == 0) {
         rc = view_read_begin(p, &txn);
@@ -406,6 +410,7 @@ static void views_on_tick(struct env_timer *timer)
     env_timer_start_aligned(timer, VIEW_TICK_US, views_on_tick);
     submit_tick(views);
     consume_tick(views);
+    private_complete_store(views);
     if (++views->ticks % VIEW_FLUSH_TICKS == 0 && views->dirty && views->store != NULL) {
         views->dirty = false;
         view_store_flush(views->store);

@@ -57,7 +57,7 @@ struct view_partition {
     int64_t target;         /* high watermark at the first contact: the view is ready there */
     int64_t mark;           /* high watermark when the view last caught up */
     uint32_t mark_ticks;    /* and the time of that */
-    struct weir_offsets_req end_req; /* lifecycle: the leader's end is a target, too */
+    struct weir_offsets_req end_req; /* see view_needs_leader */
     bool end_asked, end_known;
     uint32_t range_retries;
     struct weir_offsets_req range_req; /* after the last retry: where the log ends */
@@ -95,7 +95,8 @@ struct views {
     struct view_event *events; /* VIEW_BATCH_RECORDS_MAX */
     unsigned n_events;
     bool folding, dirty;
-    bool has_picture_refs; /* views/accounts/pictures.h */
+    bool has_picture_refs;     /* views/accounts/pictures.h */
+    bool private_was_complete; /* when it was loaded; views/accounts/private_complete.h */
     uint64_t migration_steps;
     struct {
         int64_t retain_ms;     /* 0: the default */
@@ -125,6 +126,8 @@ struct view_partition *view_partition_get(const struct views *views, enum view_t
 /* Sets the partition count of a topic, permanently: stores it, reads offsets, loads the view. Fails
  * when the store has another count. */
 int view_set_partitions(struct views *views, enum view_topic topic, uint32_t n, struct error *err);
+/* True if the partition is caught up only at the leader's end, not at that of any replica. */
+bool view_needs_leader(const struct view_partition *p);
 /* Drops one partition's stored state (not its memory side: views_reopen follows). */
 int view_wipe(struct view_partition *p, struct error *err);
 /* Reads the partition's offset, level and memory side from the store. */

@@ -267,13 +267,21 @@ void *views_state(struct views *views, enum view_topic topic)
     return views->view[topic].state;
 }
 
+/* The local replica may lack a cut that was made while this node was down, or the hold of a
+ * restored cluster. Right after its start, it may also report an empty `private`. */
+bool view_needs_leader(const struct view_partition *p)
+{
+    return p->topic == VIEW_LIFECYCLE || p->topic == VIEW_ACCOUNTS ||
+           (p->topic == VIEW_PRIVATE && !p->views->private_was_complete);
+}
+
 static bool partition_caught_up(const struct views *views, const struct view_partition *p)
 {
     if (p->loading || !view_is_held(p)) {
         return false;
     }
-    bool needs_leader = p->topic == VIEW_LIFECYCLE || p->topic == VIEW_ACCOUNTS;
-    bool confirmed = !needs_leader || (p->end_known && p->next >= p->end_req.high_watermark);
+    bool confirmed =
+        !view_needs_leader(p) || (p->end_known && p->next >= p->end_req.high_watermark);
     return views->client == NULL || (confirmed && p->target >= 0 && p->next >= p->target);
 }
 

@@ -10,6 +10,7 @@
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
+#include "nodes/common/homes/private_guard.h"
 #include "nodes/common/pass.h"
 #include "nodes/common/relays/relays.h"
 
@@ -135,6 +136,13 @@ static void run_first_step(struct api_request *req)
     }
 }
 
+static void require_private(struct api_request *req)
+{
+    if (req->ex != NULL && private_guard_blocks(req->node, req->endpoint)) {
+        private_guard_refuse(req->node, api_take_exchange(req));
+    }
+}
+
 static void run_endpoint(struct api_request *req)
 {
     const struct endpoint *e = req->endpoint;
@@ -145,8 +153,8 @@ static void run_endpoint(struct api_request *req)
         api_parse_body(req);
     }
     req->state = NULL;
-    API_STEPS(req, check_channel_state, channel_require_watcher, api_limit_endpoint,
-              shared_bans_ask, staff_check_reason, run_first_step);
+    API_STEPS(req, require_private, check_channel_state, channel_require_watcher,
+              api_limit_endpoint, shared_bans_ask, staff_check_reason, run_first_step);
     if (strcmp(e->method, "GET") != 0) {
         API_STEPS(req, api_await_rules);
     }

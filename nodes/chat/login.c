@@ -8,6 +8,7 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/common/json/out.h"
 #include "nodes/common/pass.h"
+#include "views/accounts/private_complete.h"
 
 #define CLOSE_SERVICE_RESTART 1012
 
@@ -103,6 +104,9 @@ static bool accept_lookup(struct conn *c, int rv, const char *nonce)
 {
     if (rv == WEIR_EAUTH && !views_ready(c->chat->views)) {
         rv = WEIR_EUNAVAILABLE; /* it may be in a record that is not folded yet */
+    }
+    if (rv == 0 && !private_is_complete(c->chat->views)) {
+        rv = WEIR_EUNAVAILABLE; /* mute lists and the addresses of banned users are unknown */
     }
     if (rv == WEIR_EAUTH) {
         c->user[0] = '\0';

@@ -9,6 +9,7 @@
 #include "nodes/common/audience/embedding.h"
 #include "nodes/common/policy/policy.h"
 #include "proto/messages.h"
+#include "views/accounts/private_complete.h"
 #include "views/text.h"
 
 #define BLANKS " \t\r\n"
@@ -204,7 +205,7 @@ bool channel_setting_is_caught_up(const struct node *node, const struct channel_
     char name[PRIVATE_NAME_MAX + 1], key[PRIVATE_KEY_MAX];
     Weir__PrivateRecord__BodyCase kind = record_name(s, channel, name);
     private_key(kind, name, key);
-    if (!views_caught_up(node->views, VIEW_PRIVATE, key)) {
+    if (!views_caught_up(node->views, VIEW_PRIVATE, key) || !private_is_complete(node->views)) {
         return false;
     }
     /* A partition below the setting's level has no value to wait for. */

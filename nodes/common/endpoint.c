@@ -10,6 +10,7 @@
 #include "nodes/common/audience/ticket.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/homes/private_guard.h"
 #include "nodes/common/pass.h"
 #include "views/accounts/standing.h"
 #include "views/recording/recording.h"
@@ -199,6 +200,11 @@ static void handle(void *data, struct http_exchange *ex)
     }
     if (is_public(route->endpoint) && route->endpoint->guard != GUARD_NONE &&
         !admit_watcher(route->node, &call)) {
+        return;
+    }
+    /* A row with steps checks this later, because a change waits for a new cluster. */
+    if (route->endpoint->serve != NULL && private_guard_blocks(route->node, route->endpoint)) {
+        private_guard_refuse(route->node, ex);
         return;
     }
     if (is_for_everybody(&call)) {

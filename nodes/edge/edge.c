@@ -20,11 +20,13 @@
 
 #include "base/admission.h"
 #include "nodes/common/audience/guard.h"
+#include "nodes/common/homes/private_guard.h"
 #include "nodes/common/relays/relays.h"
 #include "nodes/common/site/clock.h"
 #include "nodes/edge/playback/playback.h"
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
+#include "views/accounts/private_complete.h"
 #include "views/accounts/standing.h"
 
 #define ERROR_BYTES   512
@@ -130,6 +132,13 @@ static bool has_caught_up(const struct node *node, const char *channel)
             !node_serves_channel(node, channel));
 }
 
+/* They are a setting of the channel. No other video depends on `private`. */
+static bool has_languages(const struct edge_path *path)
+{
+    return path->target == EDGE_MASTER || path->target == EDGE_VOD_MASTER ||
+           path->target == EDGE_CLIP_MASTER;
+}
+
 static void answer(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     static void (*const handlers[EDGE_TARGETS])(struct edge *, struct http_exchange *,
@@ -143,6 +152,10 @@ static void answer(struct edge *e, struct http_exchange *ex, const struct edge_p
         [EDGE_CLIP_MASTER] = edge_clip_playlist, [EDGE_CLIP_PLAYLIST] = edge_clip_playlist,
         [EDGE_CLIP_THUMB] = edge_movie,          [EDGE_CLIP_VIDEO] = edge_movie,
     };
+    if (has_languages(path) && !private_is_complete(e->node->views)) {
+        private_guard_refuse(e->node, ex);
+        return;
+    }
     handlers[path->target](e, ex, path);
 }
 
@@ -294,7 +307,9 @@ static void on_tick(struct env_timer *timer)
 {
     struct edge *e = timer->data;
     edge_live_tick(e);
-    edge_streams_tick(e->streams);
+    if (private_is_complete(e->node->views)) { /* else it would cache rows without shown names */
+        edge_streams_tick(e->streams);
+    }
     visibility_forget(&e->visibility);
     env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
 }

@@ -8,6 +8,7 @@
 
 #include "base/text/strbuf.h"
 #include "views/accounts/pictures.h"
+#include "views/accounts/private_complete.h"
 #include "views/fold.h"
 #include "views/text.h"
 #include "views/values.h"
@@ -247,7 +248,7 @@ int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const c
     if (!name_good(name) || strlen(name) > PRIVATE_NAME_MAX) {
         return WEIR_ENOTFOUND;
     }
-    if (views_partitions(views, VIEW_PRIVATE) == 0) {
+    if (views_partitions(views, VIEW_PRIVATE) == 0 || !private_is_complete(views)) {
         return WEIR_EUNAVAILABLE;
     }
     private_key(kind, name, key);
@@ -291,6 +292,9 @@ int private_each_of(struct views *views, Weir__PrivateRecord__BodyCase kind, con
     if (user[0] != '\0' && !str_format(prefix, sizeof(prefix), "%s.", user)) {
         return WEIR_EINVAL;
     }
+    if (!private_is_complete(views)) {
+        return WEIR_EUNAVAILABLE;
+    }
     struct view_key k = state_key(kind, prefix);
     for (uint32_t i = 0; i < views_partitions(views, VIEW_PRIVATE) && rc == 0; i++) {
         rc = views_scan(views, VIEW_PRIVATE, i, &k, k.len, false, walk_one, &w);
@@ -333,6 +337,9 @@ int private_slice(struct views *views, Weir__PrivateRecord__BodyCase kind,
 {
     struct private_slice s = {.walk = {cb, data}, .place = place, .left = max};
     struct view_key all = state_key(kind, "");
+    if (!private_is_complete(views)) {
+        return WEIR_EUNAVAILABLE;
+    }
     while (place->partition < views_partitions(views, VIEW_PRIVATE)) {
         struct view_key from = state_key(kind, place->name);
         if (place->name[0] != '\0') {

@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "nodes/common/audience/embedding.h"
+#include "nodes/common/homes/private_guard.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/private_complete.h"
 
 #define FILE_NS   1000000000u /* index.html is read again after this time */
 #define KEPT_NS   1000000000u /* numbers of viewers are at most this old */
@@ -231,6 +233,10 @@ static const char *embed_headers(const struct edge *e, const char *channel,
 
 static void send_page(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
 {
+    if (!private_is_complete(e->node->views)) {
+        private_guard_refuse(e->node, ex);
+        return;
+    }
     char buffer[EMBED_HEADERS_MAX];
     const char *headers =
         a->embed ? embed_headers(e, a->channel, buffer) : edge_page_headers(false);

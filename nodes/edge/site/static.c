@@ -8,9 +8,11 @@
 #include "base/env_call.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
+#include "nodes/common/homes/private_guard.h"
 #include "nodes/edge/site/manifest.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
+#include "views/accounts/private_complete.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 256)
 #define NAME_BYTES 200
@@ -322,6 +324,10 @@ void edge_static(void *data, struct http_exchange *ex)
         return;
     }
     if (strcmp(name, EDGE_MANIFEST) == 0) {
+        if (!private_is_complete(e->node->views)) {
+            private_guard_refuse(e->node, ex);
+            return;
+        }
         edge_manifest_send(e, ex);
         return;
     }

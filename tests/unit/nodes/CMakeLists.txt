@@ -8,7 +8,7 @@ weir_test(pass SOURCES common/test_pass.c DEPS nodes/common store media views ne
 weir_test(purges SOURCES common/test_purges.c
   DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves
-  -Wl,--wrap=purge_copies_are_needed,--wrap=confirmation_now_us)
+  -Wl,--wrap=purge_copies_are_needed,--wrap=confirmation_now_us,--wrap=env_wall_ms)
 weir_test(relay_changes SOURCES common/test_relay_changes.c
   DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
   PKGS jansson LIBS -Wl,--wrap=call_serve,--wrap=call_home,--wrap=call_reply,--wrap=call_fail

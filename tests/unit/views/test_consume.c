@@ -13,6 +13,9 @@
 #include "fake_log.h"
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/private.h"
+#include "views/accounts/private_complete.h"
+#include "views/priv.h"
 #include "views/store.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))
@@ -326,6 +329,52 @@ static void lifecycle__is_not_caught_up_before_its_leader_answers(void **state)
     close_views();
 }
 
+static void expect_complete(bool is_complete)
+{
+    Weir__PrivateRecord *record = NULL;
+    struct private_place place = {0};
+    const int walked = is_complete ? 0 : WEIR_EUNAVAILABLE;
+    assert_int_equal(private_is_complete(views), is_complete);
+    assert_int_equal(private_get(views, PRIVATE_BODY(EMAIL), "ann", &record),
+                     is_complete ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE);
+    assert_int_equal(private_each(views, PRIVATE_BODY(EMAIL), NULL, NULL), walked);
+    assert_int_equal(private_slice(views, PRIVATE_BODY(EMAIL), &place, 1, NULL, NULL), walked);
+}
+
+static void restart_without_leader(void)
+{
+    const uint32_t ticks = views->ticks;
+    RUN_UNTIL(views->ticks > ticks);
+    close_views();
+    fake_log.offsets_status = WEIR_ETIMEOUT;
+    open_views();
+    RUN_UNTIL(views_caught_up(views, VIEW_CHAT, "") && views_offset(views, VIEW_PRIVATE, 0) == 1);
+}
+
+static void private__of_another_version_is_unreadable_until_its_leaders_end(void **state)
+{
+    static const uint8_t key[] = {VIEW_STORE_META, 't', 'o', 'p', 'i', 'c', VIEW_PRIVATE};
+    static const uint8_t version_4[] = {4, 0, 0, 0, 1, 0, 0, 0};
+    (void)state;
+    fake_log_rules("private", VIEW_RULES_NEWEST);
+    open_views();
+    expect_complete(false);
+    RUN_UNTIL(views_ready(views));
+    restart_without_leader();
+    expect_complete(true);
+
+    view_store_put(views->store, key, sizeof(key), version_4, sizeof(version_4));
+    assert_int_equal(view_store_write(views->store, NULL), 0);
+    for (unsigned i = 0; i < 2; i++) { /* the second start finds the present version */
+        restart_without_leader();
+        expect_complete(false);
+    }
+    fake_log.offsets_status = 0;
+    RUN_UNTIL(views_ready(views));
+    expect_complete(true);
+    close_views();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -345,6 +394,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(catch_up__ends_without_a_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(lifecycle__is_not_caught_up_before_its_leader_answers,
                                         setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            private__of_another_version_is_unreadable_until_its_leaders_end, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,7 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
+#include "views/priv.h"
 
 #define SECRET "X-Weir-Secret: s3cret\r\n"
 
@@ -758,6 +759,55 @@ static void client__may_leave_before_its_answer(void **state)
     assert_int_equal(ask("GET", "/api/admin/users", NULL), 200);
 }
 
+#define SIGNUP "{\"name\":\"eve\",\"password\":\"plum tree by the weir\"}"
+
+/* The log closes sign-up, and the view of `private` has not reached that record. */
+static void close_signup_unfolded(void)
+{
+    config.accounts_signup = CONFIG_SIGNUP_OPEN;
+    fake_log_rules("accounts", VIEW_RULES_NEWEST);
+    fake_log_rules("private", VIEW_RULES_NEWEST);
+    RUN_UNTIL(private_at_level(node.views, VIEW_RULES_NEWEST));
+    assert_int_equal(ask("PUT", "/api/admin/site/settings", "{\"signup\":\"closed\"}"), 200);
+    struct view_partition *p = view_partition_get(node.views, VIEW_PRIVATE, 0);
+    fake_log.hold_records = true;
+    consume_stop_partition(p);
+    assert_int_equal(view_wipe(p, NULL), 0);
+    assert_int_equal(view_partition_load(p, NULL), 0);
+}
+
+static void expect_no_signup(void)
+{
+    const unsigned n_produced = fake_log.n_produced;
+    assert_int_equal(ask("POST", "/api/signup", SIGNUP), 503);
+    assert_int_equal(fake_log.n_produced, n_produced);
+    fake_log_release();
+    RUN_UNTIL(views_ready(node.views));
+    assert_int_equal(ask("POST", "/api/signup", SIGNUP), 403);
+    assert_string_equal(text("error"), "closed");
+    assert_int_equal(accounts_user(node.views, "eve", &(struct account_user){0}), WEIR_ENOTFOUND);
+}
+
+static void incomplete_view__answers_only_about_the_cluster(void **state)
+{
+    (void)state;
+    make_demo();
+    close_signup_unfolded();
+    assert_int_equal(ask("GET", "/api/site", NULL), 503);
+    assert_int_equal(ask("GET", "/api/channels/demo", NULL), 503);
+    assert_int_equal(ask("GET", "/internal/views", NULL), 200);
+    expect_no_signup();
+    assert_int_equal(ask("GET", "/api/channels/demo", NULL), 200);
+}
+
+static void signup__after_a_restart_waits_for_the_policy(void **state)
+{
+    (void)state;
+    close_signup_unfolded();
+    node.views->private_was_complete = true;
+    expect_no_signup();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -795,6 +845,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(order_of_acknowledgement_and_fold__does_not_matter, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
+        cmocka_unit_test_setup_teardown(incomplete_view__answers_only_about_the_cluster, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(signup__after_a_restart_waits_for_the_policy, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

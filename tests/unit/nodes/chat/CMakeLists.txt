@@ -7,7 +7,7 @@ foreach(name chat chat_rules)
 endforeach()
 set(chat_deps nodes/chat nodes/common nodes/homes nodes/upstream views net store clients/log proto log config base)
 set(wrapped views_submit views_catch_up map_find map_next views_read_begin views_caught_up
-  env_wall_ms env_now_ns)
+  private_is_complete env_wall_ms env_now_ns)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
 weir_test(chat_costs SOURCES test_costs.c gateway.c records.c DEPS ${chat_deps} media
   PKGS libuv jansson libprotobuf-c LIBS ${wrapped})

@@ -9,6 +9,7 @@
 #include "records.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/private.h"
+#include "views/accounts/private_complete.h"
 #include "views/priv.h"
 #include "views/record.h"
 
@@ -325,6 +326,24 @@ static void numbers__are_written_up_to_their_limits(void **state)
     bytes_close(&out);
 }
 
+static bool is_incomplete;
+
+__typeof__(private_is_complete) __wrap_private_is_complete;
+bool __wrap_private_is_complete(const struct views *views)
+{
+    (void)views;
+    return !is_incomplete;
+}
+
+static void incomplete_view__stops_the_next_message(void **state)
+{
+    (void)state;
+    is_incomplete = true;
+    expect_refusal("unavailable");
+    is_incomplete = false;
+    (void)next_message();
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -342,6 +361,7 @@ int main(void)
         TEST(room__waits_for_a_tick_only_while_it_is_busy),
         cmocka_unit_test(request__is_parsed_as_by_jansson_with_any_byte_changed),
         cmocka_unit_test(numbers__are_written_up_to_their_limits),
+        TEST(incomplete_view__stops_the_next_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

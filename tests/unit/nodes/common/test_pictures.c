@@ -7,6 +7,7 @@
 #include "../../views/feed.h"
 #include "../two_nodes.h"
 #include "nodes/common/pictures/priv.h"
+#include "views/priv.h"
 #include "views/record.h"
 
 #define LONGEST "a234567890123456789012345.b234567890123456789012"
@@ -399,6 +400,19 @@ static void failed_allocations__lose_nothing_and_leave_nothing(void **state)
     assert_true(n_failed > 0);
 }
 
+static void starting_node__writes_no_file_before_it_has_caught_up(void **state)
+{
+    (void)state;
+    struct view_partition *p = view_partition_get(nodes[0].views, VIEW_PRIVATE, 0);
+    nodes[0].views->private_was_complete = true; /* else it could not even read the reference */
+    p->target = p->next + 2;
+    const struct picture_ref early = put("ann.early", "one");
+    const struct picture_ref last = put("ann.last", "two");
+    assert_true(has_file(&last));
+    assert_false(has_file(&early));
+    expect(&early, "one", 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -416,6 +430,7 @@ int main(void)
         TEST(silent_log__holds_up_no_file),
         TEST(stop__ends_a_read_in_each_state),
         TEST(failed_allocations__lose_nothing_and_leave_nothing),
+        TEST(starting_node__writes_no_file_before_it_has_caught_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

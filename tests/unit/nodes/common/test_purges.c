@@ -9,9 +9,19 @@
 #include "nodes/common/relays/priv.h"
 #include "nodes/common/relays/purge_copies.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/accounts/private.h"
 #include "views/lifecycle/lifecycle.h"
 
+#define NOW_MS 1700000000000
+
 static bool has_caught_up;
+
+__typeof__(env_wall_ms) __wrap_env_wall_ms;
+int64_t __wrap_env_wall_ms(struct env *env)
+{
+    (void)env;
+    return NOW_MS;
+}
 
 __typeof__(views_listen) __wrap_views_listen;
 void __wrap_views_listen(struct views *views, enum view_topic topic, struct view_listener *listener)
@@ -75,10 +85,35 @@ static void joining_home__purges_by_itself_once_it_has_caught_up(void **state)
     purge_copies_free(relays.copies);
 }
 
+static void starting_node__purges_only_recent_pictures(void **state)
+{
+    (void)state;
+    static struct node node;
+    static struct node_relays relays = {.node = &node};
+    char name[] = "mara.wave";
+    Weir__PrivateEmote erased = WEIR__PRIVATE_EMOTE__INIT;
+    const Weir__PrivateRecord record = {
+        .name = name, .body_case = PRIVATE_BODY(EMOTE), .emote = &erased};
+    const struct view_event old = {.record = &record, .append_ms = NOW_MS - 7200000};
+    const struct view_event recent = {.record = &record, .append_ms = NOW_MS - 60000};
+    list_init(&relays.conns);
+    assert_int_equal(purges_start(&relays), 0);
+    has_caught_up = false;
+    relays.private.event(&relays, &old);
+    assert_int_equal(relays.n_purges, 0);
+    relays.private.event(&relays, &recent);
+    assert_int_equal(relays.n_purges, 1);
+    has_caught_up = true;
+    relays.private.event(&relays, &old);
+    assert_int_equal(relays.n_purges, 2);
+    purge_copies_free(relays.copies);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(joining_home__purges_by_itself_once_it_has_caught_up),
+        cmocka_unit_test(starting_node__purges_only_recent_pictures),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,6 +32,7 @@ weir_test(ingest_session SOURCES test_session.c current_view.c session_ignored.c
 weir_test(ingest_hold SOURCES test_hold.c
   LIBS virtual_env -Wl,--wrap=channel_setting_get,--wrap=channel_setting_store
     -Wl,--wrap=views_ready,--wrap=views_caught_up,--wrap=views_support,--wrap=private_at_level
+    -Wl,--wrap=private_is_complete
   DEPS nodes/common views store media net clients/log log proto config base PKGS jansson)
 weir_fuzz(encoder_hold SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/encoder_hold.c
   DEPS nodes/common nodes/homes views store net clients/log log proto config base)

@@ -11,6 +11,7 @@
 #include "nodes/common/encoders/hold.h"
 #include "nodes/common/encoders/hold_watch.h"
 #include "views/accounts/private.h"
+#include "views/accounts/private_complete.h"
 #include "virtual_env.h"
 
 #define MINUTE_MS INT64_C(60000)
@@ -24,6 +25,7 @@ static struct {
     int64_t available_since_ms;
     unsigned records;
     bool is_caught_up; /* the partitions of the hold; others never are */
+    bool is_incomplete;
     uint32_t own_level, lowest_level;
 } w;
 
@@ -78,6 +80,13 @@ bool __wrap_private_at_level(const struct views *views, uint32_t level)
 {
     (void)views;
     return w.lowest_level >= level;
+}
+
+__typeof__(private_is_complete) __wrap_private_is_complete;
+bool __wrap_private_is_complete(const struct views *views)
+{
+    (void)views;
+    return !w.is_incomplete;
 }
 
 static void end_broadcast(bool by_staff)
@@ -267,6 +276,15 @@ static void hold__is_missing_only_for_a_recent_later_end(void **state)
     assert_false(hold_is_missing(&w.node, "alice", 7, at_ms - 35 * MINUTE_MS));
 }
 
+static void hold__is_unknown_in_an_incomplete_view(void **state)
+{
+    (void)state;
+    w.is_caught_up = true;
+    assert_true(hold_is_known(&w.node, "alice"));
+    w.is_incomplete = true;
+    assert_false(hold_is_known(&w.node, "alice"));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -283,6 +301,7 @@ int main(void)
         TEST(starting_node__waits_only_for_a_hold_that_can_exist),
         TEST(restart__holds_for_only_one_pause),
         TEST(hold__is_missing_only_for_a_recent_later_end),
+        cmocka_unit_test_setup_teardown(hold__is_unknown_in_an_incomplete_view, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 
 #include "../edge_node.h"
 #include "nodes/edge/edge.h"
+#include "views/accounts/private_complete.h"
 
 #define SITE "http://live.example"
 #define PAGE                                                                                       \
@@ -327,6 +328,30 @@ static void feed__has_past_and_running_broadcasts(void **state)
 }
 
 #define TEST(t) cmocka_unit_test_setup_teardown(t, edge_setup, edge_teardown)
+static bool is_incomplete;
+
+__typeof__(private_is_complete) __wrap_private_is_complete;
+bool __wrap_private_is_complete(const struct views *views)
+{
+    (void)views;
+    return !is_incomplete;
+}
+
+static void incomplete_view__serves_nothing_with_settings(void **state)
+{
+    static const char *const paths[] = {
+        "/embed/demo",  "/demo",           "/",           "/site.webmanifest",
+        "/api/streams", "/demo/feed.atom", "master.m3u8", ("vod/" BROADCAST ".m3u8")};
+    (void)state;
+    is_incomplete = true;
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        assert_has(get(paths[i], 503), "has not caught up");
+    }
+    get("/api/time", 200);
+    is_incomplete = false;
+    get("/embed/demo", 200);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +367,7 @@ int main(void)
         TEST(oembed__is_a_player_that_fits),
         TEST(oembed__refuses_other_addresses_and_formats),
         TEST(feed__has_past_and_running_broadcasts),
+        TEST(incomplete_view__serves_nothing_with_settings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
