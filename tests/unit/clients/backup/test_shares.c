@@ -286,6 +286,7 @@ static void resumed_writer__reports_only_with_its_lease(void **state)
 static bool is_garbage_deleted(bool loses_lease)
 {
     pass_with_lease();
+    passes(1, 0);
     const unsigned n_files = model_files("/data")->n;
     assert_int_equal(target_put(model.target, files_data_name(7).text, "x", 1, NULL), 0);
     lease.is_full = lease.is_replaced = true;

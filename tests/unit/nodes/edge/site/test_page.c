@@ -343,6 +343,7 @@ static void incomplete_view__serves_nothing_with_settings(void **state)
         "/embed/demo",  "/demo",           "/",           "/site.webmanifest",
         "/api/streams", "/demo/feed.atom", "master.m3u8", ("vod/" BROADCAST ".m3u8")};
     (void)state;
+    add_channel("demo", "Demo");
     is_incomplete = true;
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         assert_has(get(paths[i], 503), "has not caught up");
