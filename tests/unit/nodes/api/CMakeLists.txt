@@ -1,4 +1,4 @@
-weir_test(api SOURCES test_api.c ../../views/fake_log.c ../../views/feed.c
+weir_test(api SOURCES test_api.c api_node.c ../../views/fake_log.c ../../views/feed.c
   DEPS nodes/api nodes/common nodes/homes views net store media clients/log proto log config base
   PKGS jansson libuv
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
