@@ -12,6 +12,9 @@ void sketch_close(struct sketch *s)
 /* The place of the hash, or of the next higher one. */
 static uint32_t place_of(const struct sketch *s, uint64_t hash)
 {
+    if (s->n == 0 || s->least[s->n - 1] < hash) {
+        return s->n; /* reports list their hashes in ascending order */
+    }
     uint32_t low = 0, high = s->n;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
@@ -24,9 +27,16 @@ static uint32_t place_of(const struct sketch *s, uint64_t hash)
     return low;
 }
 
-static bool grow(struct sketch *s)
+/* Makes room for n hashes. */
+static bool reserve(struct sketch *s, uint32_t n)
 {
-    uint32_t cap = s->cap == 0 ? 8 : 2 * s->cap;
+    if (n <= s->cap) {
+        return true;
+    }
+    uint32_t cap = 8;
+    while (cap < n) {
+        cap *= 2;
+    }
     uint64_t *least = realloc(s->least, cap * sizeof(*least));
     if (least == NULL) {
         return false;
@@ -40,7 +50,7 @@ void sketch_add(struct sketch *s, uint64_t hash)
 {
     uint32_t at = place_of(s, hash);
     if (at == SKETCH_MAX || (at < s->n && s->least[at] == hash) ||
-        (s->n < SKETCH_MAX && s->n == s->cap && !grow(s))) {
+        (s->n < SKETCH_MAX && !reserve(s, s->n + 1))) {
         return;
     }
     s->n += s->n < SKETCH_MAX;
@@ -50,8 +60,26 @@ void sketch_add(struct sketch *s, uint64_t hash)
 
 void sketch_merge(struct sketch *s, const struct sketch *other)
 {
-    for (uint32_t i = 0; i < other->n; i++) {
-        sketch_add(s, other->least[i]);
+    if (other->n == 0) {
+        return;
+    }
+    uint64_t merged[SKETCH_MAX];
+    uint32_t n = 0, i = 0, j = 0;
+    while (n < SKETCH_MAX && i < s->n && j < other->n) {
+        const uint64_t a = s->least[i], b = other->least[j];
+        merged[n++] = a < b ? a : b;
+        i += a <= b;
+        j += b <= a;
+    }
+    while (n < SKETCH_MAX && i < s->n) {
+        merged[n++] = s->least[i++];
+    }
+    while (n < SKETCH_MAX && j < other->n) {
+        merged[n++] = other->least[j++];
+    }
+    if (reserve(s, n)) {
+        memcpy(s->least, merged, n * sizeof(*merged));
+        s->n = n;
     }
 }
 

@@ -17,6 +17,7 @@ struct sketch {
 void sketch_close(struct sketch *s);
 /* Out of memory: the hash is left out. */
 void sketch_add(struct sketch *s, uint64_t hash);
+/* Takes linear time. Out of memory: `s` is unchanged. */
 void sketch_merge(struct sketch *s, const struct sketch *other);
 uint64_t sketch_count(const struct sketch *s);
 

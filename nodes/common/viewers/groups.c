@@ -47,9 +47,12 @@ void viewer_groups_close(struct viewer_groups *groups)
 
 void viewer_group_read(const Weir__ViewerGroup *group, struct sketch *into)
 {
+    struct sketch received = {0};
     for (size_t i = 0; i < group->n_value; i++) {
         if (group->value[i] << 1 != 0) {
-            sketch_add(into, group->value[i] << 1);
+            sketch_add(&received, group->value[i] << 1);
         }
     }
+    sketch_merge(into, &received);
+    sketch_close(&received);
 }

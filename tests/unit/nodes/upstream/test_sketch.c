@@ -49,6 +49,40 @@ static void merge__counts_persons_of_both_once(void **state)
     sketch_close(&b);
 }
 
+static void add_persons(struct sketch *s, uint64_t first, uint64_t n)
+{
+    for (uint64_t i = first; i < first + n; i++) {
+        sketch_add(s, hash_of(i));
+    }
+}
+
+static void check_merge(uint64_t n_own, uint64_t n_other)
+{
+    struct sketch own = {0}, other = {0}, both = {0};
+    add_persons(&own, 0, n_own);
+    add_persons(&other, n_own / 2, n_other);
+    add_persons(&both, 0, n_own);
+    add_persons(&both, n_own / 2, n_other);
+    sketch_merge(&own, &other);
+    assert_int_equal(own.n, both.n);
+    for (uint32_t i = 0; i < own.n; i++) {
+        assert_int_equal(own.least[i], both.least[i]);
+    }
+    sketch_close(&own);
+    sketch_close(&other);
+    sketch_close(&both);
+}
+
+static void merge__equals_adding_each_hash(void **state)
+{
+    static const uint64_t sizes[] = {0, 1, 9, 700, SKETCH_MAX - 1, SKETCH_MAX, 5000};
+    const size_t n = sizeof(sizes) / sizeof(sizes[0]);
+    (void)state;
+    for (size_t i = 0; i < n * n; i++) {
+        check_merge(sizes[i / n], sizes[i % n]);
+    }
+}
+
 /* As a node counts what a relay has reported while the channel had `known` viewers. */
 static uint64_t count_reported(uint64_t persons, uint64_t known, size_t *ret_sent)
 {
@@ -88,6 +122,7 @@ int main(void)
         cmocka_unit_test(count__is_exact_for_few_and_close_for_many),
         cmocka_unit_test(sample__keeps_reports_small_and_counts_close),
         cmocka_unit_test(merge__counts_persons_of_both_once),
+        cmocka_unit_test(merge__equals_adding_each_hash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
