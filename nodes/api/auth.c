@@ -219,7 +219,8 @@ static void authenticate(struct api_request *req)
     } else {
         API_STEPS(req, identify, check_right, run_endpoint);
         api_catch_up(req, VIEW_ACCOUNTS, user);
-        if (req->endpoint->right == API_USER) { /* users see what they changed on another node */
+        /* Users see what they changed on another node. */
+        if (req->endpoint->right == API_USER && !req->endpoint->ignores_private) {
             api_catch_up(req, VIEW_PRIVATE, NULL);
         }
     }

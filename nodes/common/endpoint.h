@@ -102,6 +102,9 @@ struct endpoint {
     /* A limited pass may make this change. Never if it gives anybody access that outlasts the pass:
      * a secret, a role, an audience, a way to log in, or an address that gets data or money. */
     bool pass;
+    /* A row for API_USER first catches up with all of `private`, unless it sets this. Set it only
+     * if neither the answer nor a check depends on that topic. */
+    bool ignores_private;
 };
 #define API_ROW(method, path, right, place, caching, run, takes, returns, ...)                     \
     {method, path, right, place, caching, run, takes, returns, .about = __VA_ARGS__}

@@ -213,6 +213,7 @@ const struct endpoint api_notifications[] = {
     API_ROW("DELETE", "/api/me/push/ID", API_USER, AT_ANY, NO_PURGE, delete_push, "", "{deleted}",
             "removes a browser", .pass = true),
     API_ROW("GET", "/api/me/news", API_USER, AT_CHOSEN, UNCACHED, get_news, "follows?", "NewsList",
-            "the followed channels that are live; with `follows=1` also the names of all"),
+            "the followed channels that are live; with `follows=1` also the names of all",
+            .ignores_private = true),
     {0},
 };

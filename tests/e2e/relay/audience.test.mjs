@@ -125,6 +125,19 @@ test('a node without the directory answers the news, and a relay lists the chang
   assert.match(headers.get('cache-control'), /^public, max-age=5/);
 });
 
+test('a log-out ends the news and the passes at another node at once', async () => {
+  for (const [method, path] of [
+    ['GET', '/api/me/news?follows=1'],
+    ['POST', '/api/me/pass'],
+  ]) {
+    const { token } = await cluster.create('/api/admin/users/vera/tokens', { scopes: ['session'] });
+    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+    assert.equal((await home.fetch(path, { method, headers })).status, 200);
+    assert.ok((await away.fetch('/api/logout', { method: 'POST', headers, body: '{}' })).ok);
+    assert.equal((await home.fetch(path, { method, headers })).status, 401);
+  }
+});
+
 /** The page of the live channel, once it uses a relay. Its clock stands still. */
 async function recordedPage(t, person) {
   const context = await browser.newContext();
