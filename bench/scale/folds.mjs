@@ -4,11 +4,12 @@ import { allNodes } from '../../tests/e2e/lib/homes.mjs';
 import { samplesOf } from '../../tests/e2e/lib/metrics.mjs';
 import { print, range, sum } from '../lib/run.mjs';
 import { Chatters, randomNumbers, whileServed } from './load.mjs';
-import { LOG_NODES, movesEnded, withSite } from './site.mjs';
+import { LOG_NODES, movesEnded, partitionOf, withSite } from './site.mjs';
 
 const NODES = 24;
 const PARTITIONS = 8;
 const ROOMS = 1000;
+const DRAWS = 8; // of names; they decide which rooms share a partition with the busiest one
 const CHATTERS = 200;
 const MESSAGES_PER_S = 100;
 const AT_ONCE = 50;
@@ -49,6 +50,22 @@ function zipfList(names, length) {
   return range(length).map((i) => nameAt((i * GOLDEN) % 1));
 }
 
+/** Zipf lists of `length` rooms. Each has the next names of the same random sequence. */
+function drawRooms(draws, length) {
+  const names = randomNames(draws * ROOMS);
+  return range(draws).map((i) => zipfList(names.slice(i * ROOMS, (i + 1) * ROOMS), length));
+}
+
+/** The share of the busiest partition. Its homes fold that much with any placement. */
+function floorOf(rooms) {
+  const counts = range(PARTITIONS).fill(0);
+  for (const room of rooms) counts[partitionOf(room, PARTITIONS)]++;
+  return Math.max(...counts) / rooms.length;
+}
+
+const meanOf = (items, value) => sum(items, value) / items.length;
+const printShare = (line, share) => print(line, share, 'of the records', 3);
+
 async function createRooms(cluster, names) {
   for (let at = 0; at < names.length; at += AT_ONCE) {
     const create = async (name) => {
@@ -59,42 +76,52 @@ async function createRooms(cluster, names) {
   }
 }
 
-/** The largest share of the records of `load` that one node folds. It prints the mean. */
-async function largestShare(line, cluster, topics, load) {
+/** The `largest` and the `mean` share of the records of `load` that a node folds. */
+async function foldedShares(cluster, topics, load) {
   const before = await countRecords(cluster, topics);
   await load();
   await sleep(SETTLE_MS);
   const after = await countRecords(cluster, topics);
   const folded = after.folded.map((count, i) => count - before.folded[i]);
   const logged = after.logged - before.logged;
-  print(`${line}.mean`, sum(folded, (n) => n) / NODES / logged, 'of the records', 3);
-  return Math.max(...folded) / logged;
+  return { largest: Math.max(...folded) / logged, mean: meanOf(folded, (n) => n) / logged };
 }
 
-/** Runs `measure(cluster, rooms)` with a Zipf list of so many rooms. */
-function withRooms(length, measure) {
+/** Runs `measure(cluster)` on a site that has these rooms. */
+function withRooms(rooms, measure) {
   return withSite({ fronts: NODES - LOG_NODES, partitions: PARTITIONS }, async (cluster) => {
-    const rooms = zipfList(randomNames(ROOMS), length);
     await createRooms(cluster, [...new Set(rooms)]);
     await movesEnded(cluster, PARTITIONS);
-    return measure(cluster, rooms);
+    return measure(cluster);
   });
 }
 
+/** Resolves with the share of the busiest node, as the mean of all draws. */
 export function measureFoldShare(seconds) {
-  return withRooms(seconds * MESSAGES_PER_S, async (cluster, rooms) => {
+  const draws = drawRooms(DRAWS, seconds * MESSAGES_PER_S);
+  return withRooms(draws.flat(), async (cluster) => {
     const nodes = allNodes(cluster);
     const seats = range(CHATTERS).map((i) => ({ node: nodes[i % nodes.length] }));
     const chatters = await Chatters.join(cluster, seats);
-    const chat = async () => {
+    const chat = async (rooms) => {
       await chatters.writeOnce(MESSAGES_PER_S, rooms);
       await until(
         'all acknowledgements',
         () => chatters.error || chatters.acknowledged >= chatters.sent,
       );
     };
-    const load = () => whileServed({ chatters }, chat);
-    return largestShare('scale.fold_share', cluster, CHANNEL_TOPICS, load);
+    const results = [];
+    for (const rooms of draws) {
+      const load = () => whileServed({ chatters }, () => chat(rooms));
+      const shares = await foldedShares(cluster, CHANNEL_TOPICS, load);
+      results.push(shares);
+      printShare(`scale.fold_share.draw_${results.length}`, shares.largest);
+    }
+    const ofAllNodes = meanOf(results, ({ mean }) => mean);
+    printShare('scale.fold_share.mean', ofAllNodes);
+    printShare('scale.fold_share.largest', Math.max(...results.map(({ largest }) => largest)));
+    printShare('scale.fold_share.floor', meanOf(draws, floorOf));
+    return meanOf(results, ({ largest }) => largest);
   });
 }
 
@@ -129,7 +156,8 @@ async function checkFollowers(node, rooms) {
 }
 
 export function measureFollowShare(seconds) {
-  return withRooms(seconds * FOLLOWS_PER_S, async (cluster, rooms) => {
+  const [rooms] = drawRooms(1, seconds * FOLLOWS_PER_S);
+  return withRooms(rooms, async (cluster) => {
     const nodes = allNodes(cluster);
     const names = randomNames(ROOMS + FANS).slice(ROOMS);
     const tokens = await createFans(cluster, names);
@@ -142,8 +170,9 @@ export function measureFollowShare(seconds) {
       }
     };
     const load = () => Promise.all(nodes.map(followAt));
-    const share = await largestShare('scale.follow_share', cluster, FOLDED_TOPICS, load);
+    const { largest, mean } = await foldedShares(cluster, FOLDED_TOPICS, load);
+    printShare('scale.follow_share.mean', mean);
     await checkFollowers(nodes[0], rooms);
-    return share;
+    return largest;
   });
 }
