@@ -40,6 +40,15 @@ export async function startRelays(cluster, n) {
   return relays;
 }
 
+/** Each links to another node. A node's work for leases depends on whether it has any link, so
+ * random choices make two sites differ. */
+export async function startRelaysAt(cluster, nodes) {
+  const relays = [];
+  for (const node of nodes) relays.push(await Relay.start(cluster, { cluster: [node.inner] }));
+  await sleep(LISTS_AGREE_MS);
+  return relays;
+}
+
 export async function total(sites, metric) {
   return sum(await Promise.all(sites.map((site) => site.metric(metric))), (n) => n);
 }

@@ -3,7 +3,7 @@
 // by more than their difference.
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { print, range, stops, sum, withCluster } from '../lib/run.mjs';
-import { broadcast, SMALL, startRelays } from '../relay/site.mjs';
+import { broadcast, SMALL, startRelaysAt } from '../relay/site.mjs';
 import { CHANNEL, HlsViewer, watch } from '../relay/viewers.mjs';
 import { whileServed } from './load.mjs';
 import { createUsers, expectNoFailedPages, inGroups, OpenPage, sceneOf } from './page.mjs';
@@ -35,7 +35,7 @@ async function measure({ cluster, pages, viewers }, seconds) {
 async function openSite(cluster, size) {
   await broadcast(cluster, SMALL);
   const users = await createUsers(cluster, MANY / 2);
-  const relays = await startRelays(cluster, RELAYS);
+  const relays = await startRelaysAt(cluster, cluster.nodes.slice(0, RELAYS));
   const viewers = await watch(HlsViewer, relays, PLAYERS_EACH);
   const scene = { ...(await sceneOf(cluster, CHANNEL)), viewers: size };
   const pages = range(size).map((i) => {
