@@ -7,6 +7,7 @@
 #include "clients/cli/plan/amount.h"
 #include "clients/cli/plan/probe.h"
 #include "clients/cli/plan/report.h"
+#include "views/accounts/relays.h"
 
 #define NOT_GIVEN           (-1)
 #define UNWATCHED_PERCENT   50
@@ -74,6 +75,9 @@ static void finish_arguments(struct cli_parser *p)
     }
     if (site->is_redundant && site->nodes > 0 && site->nodes < PLAN_REPLICAS) {
         cli_refuse(p, "--redundant needs at least three --nodes");
+    }
+    if (site->relays > 0 && site->nodes == 0) {
+        cli_refuse(p, "--relays needs --nodes; without both, the plan chooses their numbers");
     }
     if (a->measures && a->speed > 0) {
         cli_refuse(p, "give either --measure or --speed");
@@ -146,8 +150,10 @@ static const struct cli_option options[] = {
     {"--syncs", "N", "Syncs a second of those disks", AMOUNT(syncs, "", 10, 1e8),
      .initial = "100k"},
     {.help = "A given cluster:"},
-    {"--nodes", "N", "So many front nodes, up to three with the log, and no relays",
+    {"--nodes", "N", "So many front nodes, up to three with the log",
      AMOUNT(nodes, "", 1, PLAN_FRONTS_MAX)},
+    {"--relays", "N", "So many relays serve their viewers (default: none)",
+     AMOUNT(relays, "", 0, ACCOUNT_RELAYS_MAX)},
     {"--partitions", "N", "Partitions of chat and lifecycle",
      AMOUNT(partitions, "", 1, CONFIG_PARTITIONS_MAX)},
     {.help = "Costs and output:"},
@@ -174,6 +180,10 @@ static enum cli_exit check_fit(const struct plan_report *r)
         p->demand.shard_cores > p->layout.log_nodes * p->layout.shards) {
         return cli_fail(CLI_FAILED, "the given cluster is too small for the site; "
                                     "leave out --nodes and --partitions to get one that fits");
+    }
+    if (r->site.relays > 0 && p->demand.relay_cores > p->layout.relays * p->layout.processes) {
+        return cli_fail(CLI_FAILED,
+                        "the given relays are too few for the viewers; raise --relays or --cores");
     }
     return CLI_OK;
 }

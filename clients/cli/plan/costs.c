@@ -20,11 +20,11 @@ void plan_costs_init(struct plan_costs *ret_costs)
     ret_costs->speed = 1;
 }
 
+/* Encoding, in cores, is not: vector arithmetic does not follow the speed of the probe. */
 bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost)
 {
     const char *unit = plan_cost_table[cost].unit;
-    bool is_cpu =
-        strcmp(unit, "us") == 0 || strcmp(unit, "us/s") == 0 || strcmp(unit, "cores") == 0;
+    bool is_cpu = strcmp(unit, "us") == 0 || strcmp(unit, "us/s") == 0;
     return is_cpu && !costs->is_from_file[cost];
 }
 

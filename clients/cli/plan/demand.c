@@ -1,5 +1,5 @@
-/* Sums the unit costs over all channels. Viewers, chatters and encoders reach a random node or
- * relay. docs/operating/sizing.md states the assumptions. */
+/* Sums the unit costs over all channels. Viewers, chatters and encoders reach a random node,
+ * unless they are steered to a relay. docs/operating/sizing.md states the assumptions. */
 #include "clients/cli/plan/demand.h"
 
 #include <math.h>
@@ -172,20 +172,40 @@ static void add_viewers_at_nodes(const struct model *m, const struct channel *c,
     w->other_fronts += cost_of_viewers(m, c) + cost_of_receiving(m, c, w->home_fetches, feeds);
 }
 
-/* Steering keeps a channel's video on few relays. Its readers are on any of them. Only the root
- * of each tree fetches from a home, and one process of a relay from another relay. */
+/* Steering keeps a channel's players and pages on so many relays. */
+static double steered_relays(const struct model *m, const struct channel *c)
+{
+    return fmax(1, fmin(m->layout->relays, ceil(c->viewers / VIEWERS_EACH)));
+}
+
+static double processes_with_pages(const struct model *m, const struct channel *c)
+{
+    return occupied(steered_relays(m, c) * m->layout->processes, c->pages);
+}
+
+/* Chat clients other than the page are on any relay. */
+static double processes_with_readers(const struct model *m, const struct channel *c)
+{
+    double all = m->layout->relays * m->layout->processes;
+    double with_pages = processes_with_pages(m, c);
+    return with_pages + (1 - with_pages / all) * occupied(all, c->viewers - c->pages);
+}
+
+/* Only the root of each tree fetches from a home, and one process of a relay from another relay. */
 static void add_viewers_at_relays(const struct model *m, const struct channel *c, struct work *w)
 {
     const struct plan_layout *layout = m->layout;
-    double relays = fmax(1, fmin(layout->relays, ceil(c->viewers / VIEWERS_EACH)));
+    double relays = steered_relays(m, c);
     double fetches = watched_at(c, relays * layout->processes, INFINITY);
-    double feeds = occupied(layout->relays * layout->processes, c->viewers);
+    double feeds = processes_with_readers(m, c);
+    double home_feeds = fmin(1, feeds);
     w->home_fetches = watched_at(c, 1, 1);
     w->relay_fetches = watched_at(c, relays, INFINITY) - w->home_fetches;
-    add_home_output(m, c, w->home_fetches, fmin(1, c->viewers), w);
+    add_home_output(m, c, w->home_fetches, home_feeds, w);
     w->relays += cost_of_viewers(m, c) + cost_of_receiving(m, c, fetches, feeds);
-    w->relays += fetches * (m->cost[COST_FETCH_SEND] + m->site->mbit * m->cost[COST_VIEWER_MBIT]);
-    w->relays += feeds * fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_FEED_SEND];
+    w->relays += (fetches - w->home_fetches) *
+                 (m->cost[COST_FETCH_SEND] + m->site->mbit * m->cost[COST_VIEWER_MBIT]);
+    w->relays += (feeds - home_feeds) * fmin(c->messages, SAMPLE_PER_S) * m->cost[COST_FEED_SEND];
 }
 
 /* A cache asks for a channel's state when a page does, but only so often. */
@@ -203,7 +223,7 @@ static void add_pages(const struct model *m, const struct channel *c, struct wor
     double own = c->pages * cost[COST_PAGE_OWN_REQUESTS] / 60;
     double at_homes = 0;
     if (layout->relays > 0) {
-        double caches = occupied(layout->relays * layout->processes, c->pages);
+        double caches = processes_with_pages(m, c);
         double forwarded = own + state_fetches(m, shared, caches);
         at_homes = state_fetches(m, shared, 1);
         w->relays += shared * cost[COST_PAGE_CACHED] + forwarded * cost[COST_PAGE_FORWARDED];
@@ -357,12 +377,42 @@ static void add_channels(const struct model *m, struct plan_demand *d)
     }
 }
 
+static double picture_uploads(const struct model *m)
+{
+    return m->site->viewers * m->cost[COST_PICTURE_UPLOADS] / 3600;
+}
+
+/* Every front node receives each upload. Its record counts as a change of an account. */
+static void add_pictures(const struct model *m, struct plan_demand *d)
+{
+    const struct plan_site *site = m->site;
+    const double *cost = m->cost;
+    double of_users = site->users * cost[COST_USER_PICTURES];
+    double of_channels = site->users * cost[COST_USER_CHANNELS] * cost[COST_CHANNEL_PICTURES];
+    d->pictures = of_users + of_channels;
+    d->picture_bytes = of_users * cost[COST_PICTURE_BYTES] + of_channels * cost[COST_ARTWORK_BYTES];
+
+    double bits_each = 8 * d->picture_bytes / fmax(1, d->pictures);
+    d->upload_bits = picture_uploads(m) * bits_each * m->layout->fronts;
+    d->log_bits += d->upload_bits;
+
+    double fetches = site->viewers * site->pages_percent / 100 * cost[COST_PICTURE_FETCHES] / 3600;
+    d->page_requests += fetches;
+    d->node_requests += fetches;
+    d->front_bits += (1 + m->away) * fetches * bits_each;
+    d->front_cores +=
+        fetches * (cost[COST_PAGE_REQUEST] + m->away * cost[COST_PAGE_FORWARDED]) * US;
+    if (m->layout->relays > 0) {
+        d->relay_cores += fetches * cost[COST_PAGE_FORWARDED] * US;
+    }
+}
+
 /* Every front node reads `accounts` from one of its replicas. Changes that come during one round of
  * answers share the next one. */
 static void add_accounts(const struct model *m, struct plan_demand *d)
 {
     double fronts = m->layout->fronts;
-    double changes = m->site->viewers * m->cost[COST_ACCOUNT_CHANGES] / 3600;
+    double changes = m->site->viewers * m->cost[COST_ACCOUNT_CHANGES] / 3600 + picture_uploads(m);
     double sending = fronts * m->cost[COST_ACCOUNT_SEND] * US;
     struct work w = {0};
     add_records(m, changes, &w);
@@ -398,6 +448,8 @@ static void add_idle(const struct model *m, struct plan_demand *d)
     double shard = cost[COST_LOG_IDLE] + layout->fronts * cost[COST_LOG_LINK];
     d->front_cores += layout->fronts * front * US;
     d->front_cores += m->homes * layout->partitions * cost[COST_HOME_PARTITION] * US;
+    d->front_cores += layout->relays * layout->processes * cost[COST_RELAY_LINK] * US;
+    d->relay_cores += layout->relays * layout->processes * cost[COST_RELAY_IDLE] * US;
     d->log_cores += layout->fronts * cost[COST_CONTROLLER_FRONT] * US;
     d->log_cores += (shards * shard + plan_replicas(layout) * cost[COST_LOG_REPLICA]) * US;
 }
@@ -460,6 +512,7 @@ void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs
     add_channels(&m, &d);
     double io_cores = d.log_cores * fmin(costs->of[COST_LOG_IO_SHARE], 1);
     add_accounts(&m, &d);
+    add_pictures(&m, &d);
     add_follows(&m, &d);
     add_idle(&m, &d);
     d.shard_cores = d.log_cores - io_cores;

@@ -9,6 +9,7 @@
 #define PLAN_HOMES        3 /* of a channel */
 #define PLAN_REPLICAS     3 /* of a partition */
 #define PLAN_MEDIA_COPIES 2 /* the default of media.replicas */
+#define PLAN_UNCOMPACTED  2 /* the most that `private` takes, relative to its live records */
 #define PLAN_SEGMENT_S    2 /* of the video in one unpacked file */
 
 /* Counts are real numbers, because they are multiplied in the search for a limit. */
@@ -32,6 +33,7 @@ struct plan_site {
     double cores, gbit, disk_tb, syncs;
     /* 0: chosen by the plan. */
     double nodes, partitions;
+    double relays; /* beside the given `nodes` */
 };
 
 struct plan_layout {
@@ -50,9 +52,11 @@ struct plan_demand {
     double ladders, decoded_streams;
     double offered_qualities, encoded_qualities; /* without the sources */
     double hottest_viewers;
-    double hottest_home_cores; /* of one of its homes, after another one is lost */
-    double account_fold_cores; /* on each front node */
-    double account_round_s;    /* in which the replicas send one change to all front nodes */
+    double hottest_home_cores;      /* of one of its homes, after another one is lost */
+    double account_fold_cores;      /* on each front node */
+    double account_round_s;         /* in which the replicas send one change to all front nodes */
+    double pictures, picture_bytes; /* of all users and channels, without copies */
+    double upload_bits; /* the part of `log_bits` that takes new pictures to all front nodes */
 };
 
 void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs,

@@ -35,6 +35,7 @@ const struct plan_limit_row plan_limit_table[LIMIT_COUNT] = {
     [LIMIT_SEARCH] = {"search", "the directory's three threads for searches, with one lost",
                       DERIVED},
     [LIMIT_BACKUP] = {"backup", "the busiest process of a backup", DERIVED},
+    [LIMIT_PICTURES] = {"pictures", "disk or network of a log node that has all pictures", DERIVED},
 };
 
 static double front_machines(const struct site_plan *p)
@@ -61,6 +62,13 @@ static double use_of_backup(const struct plan_site *site, const double *cost,
     double files = (site->streams + d->encoded_qualities) / PLAN_SEGMENT_S;
     return fmax((bits + part * d->stored_bits) / (site->gbit * 1e9),
                 part * files / fmax(cost[COST_BACKUP_FILES], 1));
+}
+
+/* `private` has one partition. Two of its replicas send the uploads when the third is lost. */
+static double use_of_pictures(const struct plan_site *site, const struct plan_demand *d)
+{
+    return fmax(d->picture_bytes * PLAN_UNCOMPACTED / (site->disk_tb * 1e12),
+                d->upload_bits / (PLAN_REPLICAS - 1) / (site->gbit * 1e9));
 }
 
 static void measure_use(const struct plan_site *site, const struct plan_costs *costs,
@@ -91,6 +99,7 @@ static void measure_use(const struct plan_site *site, const struct plan_costs *c
     use[LIMIT_DIRECTORY] = directory * US + fmin(SORT_CORES, site->streams * US);
     use[LIMIT_SEARCH] = searches * cost[COST_SEARCH] * US / (PLAN_HOMES - 1);
     use[LIMIT_BACKUP] = use_of_backup(site, cost, &p);
+    use[LIMIT_PICTURES] = use_of_pictures(site, d);
     use[LIMIT_CONTROLLER] = fronts * cost[COST_CONTROLLER_FRONT] * US;
 }
 
@@ -118,7 +127,7 @@ void plan_limits_of(const struct plan_site *site, const struct plan_costs *costs
                     struct plan_limits *ret_limits)
 {
     struct plan_site any_size = *site;
-    any_size.nodes = any_size.partitions = 0;
+    any_size.nodes = any_size.relays = any_size.partitions = 0;
     measure_use(&any_size, costs, ret_limits->use);
 
     double use = 0;

@@ -19,6 +19,7 @@ enum plan_limit {
     LIMIT_CONTROLLER,
     LIMIT_SEARCH,
     LIMIT_BACKUP,
+    LIMIT_PICTURES,
     LIMIT_COUNT,
 };
 
@@ -36,7 +37,7 @@ struct plan_limits {
     enum plan_limit first;
 };
 
-/* Ignores the site's `nodes` and `partitions`: more of them can be added. */
+/* Ignores the site's `nodes`, `relays` and `partitions`: more of them can be added. */
 void plan_limits_of(const struct plan_site *site, const struct plan_costs *costs,
                     struct plan_limits *ret_limits);
 

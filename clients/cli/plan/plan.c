@@ -53,7 +53,10 @@ static void size_disks(const struct plan_site *site, const double *cost, struct 
     p->disks.files = count_files(site, d, homes);
     p->disks.log = d->records * cost[COST_RECORD_BYTES] * DAY_S * LOG_DAYS * replicas +
                    plan_replicas(&p->layout) * RESERVED_BYTES;
-    p->disks.accounts = site->users * cost[COST_USER_BYTES];
+    p->disks.log += d->picture_bytes * PLAN_UNCOMPACTED * replicas;
+    p->disks.pictures = d->picture_bytes * homes;
+    p->disks.accounts =
+        site->users * cost[COST_USER_BYTES] + d->pictures * cost[COST_REFERENCE_BYTES];
     double follows = site->users * cost[COST_USER_FOLLOWS];
     double divided = messages * cost[COST_MESSAGE_BYTES] + follows * cost[COST_FOLLOW_BYTES];
     p->disks.views = p->layout.fronts * p->disks.accounts + homes * divided;
@@ -90,7 +93,7 @@ static struct plan_group needs_of_fronts(const struct plan_site *site, const dou
         .cores = d->front_cores / BUSY + (d->worker_cores + d->encoding_cores) / ENCODERS_BUSY,
         .memory_bytes = memory * MB,
         .bits = fmax(d->front_bits, d->encoder_bits) / BUSY,
-        .disk_bytes = (p->disks.recordings + p->disks.views) / DISKS_FULL,
+        .disk_bytes = (p->disks.recordings + p->disks.pictures + p->disks.views) / DISKS_FULL,
     };
 }
 
@@ -251,13 +254,27 @@ static void fit_separate(const struct plan_site *site, const struct plan_costs *
     add_group(site, needs_of_relays(site, costs->of, p), p->layout.relays, p);
 }
 
-/* One node on each machine, and no relays. */
+/* One node or relay on each machine. A relay gets the processes that it needs. */
 static void fit_given(const struct plan_site *site, const struct plan_costs *costs,
                       struct site_plan *p)
 {
-    start_layout(site->nodes, 0, p);
+    const double *cost = costs->of;
+    start_layout(site->nodes, site->relays, p);
     evaluate(site, costs, p);
-    add_group(site, needs_of_all(site, costs->of, p), site->nodes, p);
+    if (site->relays == 0) {
+        add_group(site, needs_of_all(site, cost, p), site->nodes, p);
+        return;
+    }
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        grow(&p->layout.processes, needs_of_relays(site, cost, p).cores / site->relays, site->cores,
+             &has_grown);
+        evaluate(site, costs, p);
+    }
+    struct plan_group nodes =
+        sum_of(PLAN_LOG_AND_FRONT, needs_of_log(cost, p), needs_of_fronts(site, cost, p));
+    add_group(site, nodes, site->nodes, p);
+    add_group(site, needs_of_relays(site, cost, p), site->relays, p);
 }
 
 void site_plan_make(const struct plan_site *site, const struct plan_costs *costs,

@@ -23,6 +23,7 @@ struct plan_group {
 struct plan_disks {
     double recordings, log, views; /* bytes on all machines, with their copies */
     double accounts;               /* the part of `views` that every front node has */
+    double pictures;               /* as files at the homes; `log` has their records */
     double files;                  /* of `recordings` */
 };
 

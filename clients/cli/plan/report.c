@@ -157,6 +157,8 @@ static void print_totals(const struct plan_report *r)
     printf("Pages:      %s requests a second; nodes answer %s\n", COUNT(d->page_requests),
            COUNT(d->node_requests));
     printf("Accounts:   %s on every front node\n", BYTES(disks->accounts));
+    printf("Pictures:   %s, with %s; each backup has them, and a new front node reads them\n",
+           COUNT(round(d->pictures)), BYTES(d->picture_bytes));
     printf("Top stream: %s viewers\n", COUNT(round(d->hottest_viewers)));
 }
 
@@ -272,19 +274,20 @@ json_t *plan_report_json(const struct plan_report *report)
     json_t *bits =
         json_pack("{s:f, s:f, s:f, s:f}", "from_encoders", d->encoder_bits, "from_log", d->log_bits,
                   "from_front_nodes", d->front_bits, "to_viewers", d->viewer_bits);
-    json_t *disks =
-        json_pack("{s:f, s:f, s:f, s:f}", "recordings", p->disks.recordings, "log", p->disks.log,
-                  "views", p->disks.views, "accounts_each", p->disks.accounts);
+    json_t *disks = json_pack("{s:f, s:f, s:f, s:f, s:f}", "recordings", p->disks.recordings, "log",
+                              p->disks.log, "views", p->disks.views, "accounts_each",
+                              p->disks.accounts, "pictures", p->disks.pictures);
     json_t *qualities =
         json_pack("{s:f, s:f}", "offered", d->offered_qualities, "encoded", d->encoded_qualities);
     json_t *pages = json_pack("{s:f, s:f}", "requests_per_s", d->page_requests, "at_nodes_per_s",
                               d->node_requests);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:f, s:f}", "machines",
-                     machines_json(p), "layout", layout, "busy_cores", cores, "log", rates,
-                     "bits_per_s", bits, "disk_bytes", disks, "configuration",
-                     configuration_json(configuration_of(report)), "limits",
-                     limits_json(&report->limits), "qualities", qualities, "pages", pages,
-                     "recording_files", p->disks.files, "speed", report->costs->speed);
+    json_t *pictures = json_pack("{s:f, s:f}", "count", d->pictures, "bytes", d->picture_bytes);
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:f, s:f}", "machines",
+        machines_json(p), "layout", layout, "busy_cores", cores, "log", rates, "bits_per_s", bits,
+        "disk_bytes", disks, "configuration", configuration_json(configuration_of(report)),
+        "limits", limits_json(&report->limits), "qualities", qualities, "pages", pages, "pictures",
+        pictures, "recording_files", p->disks.files, "speed", report->costs->speed);
 }
 
 /* --- Costs --- */

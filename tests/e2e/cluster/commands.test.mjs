@@ -117,8 +117,11 @@ command('plan', async (run) => {
   const always = JSON.parse(await plan(...small, '--costs', costs, '--always', '--json'));
   assert.equal(always.busy_cores.encoding, 5 * 4);
   const faster = JSON.parse(await plan(...small, '--speed', '2', '--json'));
-  assert.deepEqual([faster.speed, faster.busy_cores.encoding], [2, busy.encoding / 2]);
+  assert.deepEqual([faster.speed, faster.busy_cores.encoding], [2, busy.encoding]);
+  assert.equal(faster.busy_cores.workers, busy.workers / 2);
   assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
+  assert.match(await plan(...small, '--nodes=4', '--relays=2'), /^log, front +4 .*\nrelay +2 /m);
+  assert.deepEqual(large.pictures, { count: 400_000, bytes: 200_000 * (10_600 + 15_000) });
 
   const unfounded = { name: n1.name, dir: join(cluster.dir, 'planned') };
   writeFileSync(config, cluster.configOf(unfounded, configuration.join('\n')));
@@ -138,6 +141,8 @@ command('plan', async (run) => {
     [[...small, '--top', '1'], 2, /--top must be at least \d+/],
     [[...small, '--measure', '--speed', '2'], 2, /either --measure or --speed/],
     [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
+    [[...small, '--relays', '2'], 2, /--relays needs --nodes/],
+    [['--streams=1', '--viewers=100k', '--nodes=6', '--relays=1'], 1, /relays are too few/],
     [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],
     [['--streams', '10M', '--viewers', '1000M'], 1, /does not fit into one cluster/],
     [['--streams', '5k', '--viewers', '1M', '--nodes', '3'], 1, /cluster is too small/],

@@ -162,7 +162,7 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
 
 static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **state)
 {
-    static const enum plan_cost scaled[] = {COST_MESSAGE, COST_STREAM, COST_LADDER_CORES};
+    static const enum plan_cost scaled[] = {COST_MESSAGE, COST_STREAM, COST_RELAY_IDLE};
     static const enum plan_cost kept[] = {COST_LOG_SYNCS, COST_USER_BYTES, COST_LOG_IO_SHARE};
     char text[] = "viewer 10";
     struct plan_costs costs;
@@ -175,6 +175,7 @@ static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **st
         assert_near(costs.of[kept[i]], plan_cost_table[kept[i]].value);
     }
     assert_near(costs.of[COST_VIEWER], 10);
+    assert_near(costs.of[COST_LADDER_CORES], plan_cost_table[COST_LADDER_CORES].value);
 }
 
 static void follows__cost_only_their_homes(void **state)
@@ -193,6 +194,56 @@ static void follows__cost_only_their_homes(void **state)
         assert_near(plan.disks.views, site.users * 10 * 100 * PLAN_HOMES);
         assert_true(plan.disks.accounts == 0 && plan.demand.account_fold_cores == 0);
     }
+}
+
+static void pictures__are_in_the_log_and_at_homes_and_reach_every_front_node(void **state)
+{
+    struct plan_site site = site_of(10, 3600);
+    struct plan_costs costs = only(COST_USER_PICTURES, 0.5);
+    struct site_plan bare, plan;
+    struct plan_limits limits;
+    (void)state;
+    site.nodes = 24;
+    site.users = 1e6;
+    site.pages_percent = 50;
+    site_plan_make(&site, &costs, &bare);
+    costs.of[COST_PICTURE_BYTES] = 10000;
+    costs.of[COST_USER_CHANNELS] = 0.1;
+    costs.of[COST_CHANNEL_PICTURES] = 5;
+    costs.of[COST_ARTWORK_BYTES] = 30000;
+    costs.of[COST_REFERENCE_BYTES] = 50;
+    costs.of[COST_PICTURE_UPLOADS] = 2;
+    costs.of[COST_PICTURE_FETCHES] = 10;
+    costs.of[COST_ACCOUNT_FOLD] = costs.of[COST_PAGE_REQUEST] = 100;
+    site_plan_make(&site, &costs, &plan);
+    assert_near(plan.demand.picture_bytes, 20e9);
+    assert_near(plan.disks.log - bare.disks.log, 2 * 3 * 20e9);
+    assert_near(plan.disks.pictures, 3 * 20e9);
+    assert_near(plan.disks.accounts, 50e6);
+    assert_near(plan.groups[0].disk_bytes - bare.groups[0].disk_bytes, (180e9 / 24 + 50e6) / 0.8);
+    assert_near(plan.demand.log_bits, 2 * 8 * 20000 * 24);
+    assert_near(plan.demand.front_cores, (2 * 24 + 5) * 100e-6);
+
+    site.days = 0;
+    site.disk_tb = 0.02;
+    plan_limits_of(&site, &costs, &limits);
+    assert_int_equal(limits.first, LIMIT_PICTURES);
+    assert_near(limits.growth, 0.5);
+}
+
+static void plan__gives_the_given_relays_the_viewers_and_enough_processes(void **state)
+{
+    struct plan_site site = site_of(10, 38000);
+    const struct plan_costs costs = only(COST_VIEWER, 100);
+    struct site_plan plan;
+    (void)state;
+    site.is_even = true;
+    site.nodes = 6;
+    site.relays = 2;
+    site_plan_make(&site, &costs, &plan);
+    assert_near(plan.demand.relay_cores, 3.8);
+    assert_true(plan.demand.front_cores == 0 && plan.layout.processes == 4);
+    assert_true(plan.n_groups == 2 && plan.groups[0].count == 6 && plan.groups[1].count == 2);
 }
 
 static void probe__takes_cpu_time(void **state)
@@ -253,6 +304,30 @@ static void demand__has_the_links_that_nodes_open_for_the_chatters_of_relays(voi
     (void)state;
     plan_demand_of(&site, &costs, &layout, &d);
     assert_near(d.front_cores, 100 * 8 + 27 * 64);
+}
+
+static void demand__of_relays_follows_their_processes_and_the_steering(void **state)
+{
+    static const struct {
+        enum plan_cost cost;
+        double pages_percent, at_relays, at_nodes;
+    } cases[] = {
+        {COST_RELAY_IDLE, 100, 40, 0}, {COST_RELAY_LINK, 100, 0, 40}, {COST_FEED_OPEN, 100, 8, 0},
+        {COST_FEED_OPEN, 0, 40, 0},    {COST_FETCH_SEND, 100, 7, 1},  {COST_FEED_SEND, 100, 7, 1},
+    };
+    struct plan_site site = site_of(1, 3000); /* two relays carry them */
+    const struct plan_layout layout = {
+        .fronts = 3, .partitions = 8, .log_nodes = 3, .shards = 1, .relays = 10, .processes = 4};
+    (void)state;
+    site.chat_per_minute = 60;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct plan_costs costs = only(cases[i].cost, 1e6);
+        struct plan_demand d;
+        site.pages_percent = cases[i].pages_percent;
+        plan_demand_of(&site, &costs, &layout, &d);
+        assert_near(d.relay_cores, cases[i].at_relays);
+        assert_near(d.front_cores, cases[i].at_nodes);
+    }
 }
 
 static void demand__counts_every_viewer_and_stream_once(void **state)
@@ -490,10 +565,13 @@ int main(void)
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
         cmocka_unit_test(costs__of_cpu_time_follow_the_speed_unless_a_file_has_them),
         cmocka_unit_test(follows__cost_only_their_homes),
+        cmocka_unit_test(pictures__are_in_the_log_and_at_homes_and_reach_every_front_node),
+        cmocka_unit_test(plan__gives_the_given_relays_the_viewers_and_enough_processes),
         cmocka_unit_test(probe__takes_cpu_time),
         cmocka_unit_test(demand__gives_the_top_stream_its_stated_audience),
         cmocka_unit_test(demand__of_pages_reaches_nodes_unless_relays_answer),
         cmocka_unit_test(demand__has_the_links_that_nodes_open_for_the_chatters_of_relays),
+        cmocka_unit_test(demand__of_relays_follows_their_processes_and_the_steering),
         cmocka_unit_test(demand__counts_every_viewer_and_stream_once),
         cmocka_unit_test(demand__has_only_the_qualities_that_are_watched),
         cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
