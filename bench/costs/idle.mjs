@@ -10,7 +10,7 @@ const MANY_PARTITIONS = 48;
 const MANY_FRONTS = 30;
 const FIXED_PARTITIONS = 9; // of the topics that are not keyed by channel
 const PINGS_PER_S = 2;
-const CALM_DOWN_MS = 3000; // after a start
+export const CALM_DOWN_MS = 3000; // after a start
 
 const replicasOf = (partitions) => 2.5 * partitions + FIXED_PARTITIONS;
 

@@ -11,6 +11,7 @@ import { addOthers, measureLinks, NO_HOME, printPartitions } from './idle.mjs';
 import { measureLadder } from './ladder.mjs';
 import { HOMES, meter, OTHERS, PARTITIONS, printCost } from './meter.mjs';
 import { measurePages } from './pages.mjs';
+import { measureRelays } from './relays.mjs';
 import { measureVideo } from './video.mjs';
 
 /** A plan is for half-busy machines. On an idle one, nearly every event must wake a core, which
@@ -30,6 +31,7 @@ function measureProbe() {
 
 measureProbe();
 occupyHalfOfTheCores();
+await measureRelays();
 const links = await measureLinks();
 const isHome = (name) => name.startsWith('f') && Number(name.slice(1)) <= HOMES;
 const linesOf = (name) => (isHome(name) ? '' : NO_HOME);

@@ -71,7 +71,7 @@ function parsePlaylist({ headers, body }) {
         partHoldBack: Number(/PART-HOLD-BACK=([\d.]+)/.exec(text)[1]),
       },
       hint,
-      reload: `source.m3u8?_HLS_msn=${msn}&_HLS_part=${part}&_HLS_skip=YES`,
+      query: `_HLS_msn=${msn}&_HLS_part=${part}&_HLS_skip=YES`,
     });
   }
   return parsed.get(headers.etag);
@@ -97,6 +97,7 @@ export class HlsViewer extends Viewer {
     super(sites);
     this.playback = new Playback(margin);
     this.address = `127.1.${Math.floor(addresses / 250)}.${1 + (addresses++ % 250)}`;
+    this.rendition = 'source';
     this.requests = 0;
     this.bytes = 0;
     this.played = []; // numbers of parts
@@ -110,10 +111,10 @@ export class HlsViewer extends Viewer {
     };
     const hinted = new Map();
     this.close = connection.close;
-    let reload = get('source.m3u8');
+    let reload = get(`${this.rendition}.m3u8`);
     while (!this.isOver) {
       const playlist = parsePlaylist(expectOk(await reload));
-      reload = get(playlist.reload);
+      reload = get(`${this.rendition}.m3u8?${playlist.query}`);
       if (!hinted.has(playlist.hint)) hinted.set(playlist.hint, get(playlist.hint));
       const newest = this.newest ?? playlist.parts.at(-1).number - 1;
       for (const { seconds, uri, number } of playlist.parts.filter((p) => p.number > newest)) {

@@ -5,7 +5,7 @@ import { sendFilm, stops, sum } from '../lib/run.mjs';
 import { ChatViewer, expectNoFailures, HlsViewer, startViewers } from '../relay/viewers.mjs';
 
 const SEGMENT_MS = 2000;
-const DELIVERED_MIN = 0.9; // of the video and the messages; the ends of a period cut some off
+export const DELIVERED_MIN = 0.9; // of the load; the ends of a period cut some off
 
 /** The same numbers in [0, 1) in every run. */
 export function randomNumbers(seed = 1) {
@@ -30,12 +30,12 @@ export async function startStreams(channels, film, nodeFor) {
 }
 
 function seat(Kind, seats) {
-  const viewerOf = ({ channel, node }) =>
-    Object.assign(new Kind([node]), { channel: channel.name });
+  const viewerOf = ({ channel, node, rendition = 'source' }) =>
+    Object.assign(new Kind([node]), { channel: channel.name, rendition });
   return startViewers(seats.map(viewerOf));
 }
 
-/** A seat is a `channel` and a `node`. */
+/** A seat is a `channel` and a `node`. It may name a `rendition`. */
 export const startWatching = (seats) => seat(HlsViewer, seats);
 export const startReading = (seats) => seat(ChatViewer, seats);
 

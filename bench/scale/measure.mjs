@@ -1,15 +1,16 @@
 // The lines of ./dev bench scale. One that fails does not stop the others.
-import { execFileSync } from 'node:child_process';
-import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { chatRate } from '../lib/chat_rate.mjs';
 import { readArguments, runParts } from '../lib/command.mjs';
 import { print } from '../lib/run.mjs';
 import { audienceRatio } from './audience.mjs';
 import { measureFoldShare, measureFollowShare } from './folds.mjs';
 import { hotRoom } from './hot_room.mjs';
+import { measureLadder } from './ladder.mjs';
 import { lowRate } from './low_rate.mjs';
+import { planError } from './plan_error.mjs';
+import { measureRelayed } from './relayed.mjs';
 import { measureSearch } from './search.mjs';
-import { LOAD, measureSize } from './sizes.mjs';
+import { measureSize, planOfLoad } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
 const PARTITIONS_OF_LARGEST = 86; // each node is a home of four, as with 6 nodes
@@ -34,28 +35,9 @@ function clusterOf(nodes) {
   return measured.get(nodes);
 }
 
-function plan(options) {
-  const costs = values.costs === undefined ? [] : ['--costs', values.costs];
-  const args = ['plan', '--json', ...options, ...costs];
-  return JSON.parse(execFileSync(weir, args, { stdio: ['ignore', 'pipe', 'inherit'] }));
-}
-
-/** In ms/s. Of the run, it knows only the bit rate and the machine's speed. */
-function predictCpu(nodes, kbit, speed) {
-  const site = {
-    speed,
-    nodes,
-    partitions: LOAD.streams,
-    streams: LOAD.streams,
-    viewers: LOAD.streams * LOAD.viewersEach,
-    chat: 60 * LOAD.messagesPerS,
-    'logged-in': (100 * LOAD.chattersEach) / LOAD.viewersEach,
-    mbit: kbit / 1000,
-    ladder: 0,
-    pages: 0,
-  };
-  const options = Object.entries(site).map(([name, value]) => `--${name}=${value}`);
-  return 1000 * plan([...options, '--even', '--plain']).busy_cores.total;
+async function siteWithNodes(nodes) {
+  const { busy, kbit } = await clusterOf(nodes);
+  return { options: planOfLoad(nodes, kbit), cpu: { cluster: busy } };
 }
 
 const LINES = {
@@ -77,16 +59,13 @@ const LINES = {
     print('scale.idle_ratio', many.idleFront / few.idleFront, 'x', 2);
   },
   async plan_error() {
-    const { speed } = plan(['--streams=1', '--viewers=0', '--measure']);
-    print('scale.speed', speed, 'x', 2);
-    const errors = [];
-    for (const nodes of effort.checked) {
-      const { busy, kbit } = await clusterOf(nodes);
-      const predicted = predictCpu(nodes, kbit, speed);
-      print(`scale.nodes_${nodes}.predicted`, predicted, 'ms/s');
-      errors.push(Math.abs(predicted - busy) / busy);
-    }
-    print('scale.plan_error', 100 * Math.max(...errors), '%', 1);
+    const sites = {
+      ...Object.fromEntries(effort.checked.map((n) => [`nodes_${n}`, () => siteWithNodes(n)])),
+      players: () => measureRelayed(effort.loadSeconds, { hasPages: false }),
+      pages: () => measureRelayed(effort.loadSeconds, { hasPages: true }),
+      ladder: () => measureLadder(effort.loadSeconds),
+    };
+    print('scale.plan_error', await planError(sites, values.costs), '%', 1);
   },
   async audience_ratio() {
     print('scale.audience_ratio', await audienceRatio({ seconds: values.quick ? 15 : 60 }), 'x', 2);

@@ -96,10 +96,10 @@ function usageOf(node) {
 }
 
 /** For each node, in ms per second: its `io` threads, the whole `node`, its `workers`, and `all`,
- * which is the sum of the last two. */
-export async function cpuOfNodes(cluster, seconds) {
+ * which is the sum of the last two. `nodes` may include relays. */
+export async function cpuOfNodes(cluster, seconds, nodes = allNodes(cluster)) {
   const sample = (node) => ({ ...usageOf(node), at: performance.now() });
-  const before = new Map(allNodes(cluster).map((node) => [node, sample(node)]));
+  const before = new Map(nodes.map((node) => [node, sample(node)]));
   await sleep(1000 * seconds);
   const since = ([node, first]) => {
     const last = sample(node);

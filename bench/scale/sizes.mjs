@@ -15,8 +15,23 @@ import { cpuOfNodes, evenChannels, LOG_NODES, movesEnded, totalCpu, withSite } f
 
 /** One stream in each partition. Every viewer reads the chat, and some of them write. */
 export const LOAD = { streams: 8, viewersEach: 100, chattersEach: 10, messagesPerS: 16 };
-const FILM = ['320x180', 30, '300k'];
+export const FILM = ['320x180', 30, '300k'];
 const WARM_UP_MS = 2000;
+
+/** The options of `weir plan` for this load. Of the run, it knows only the bit rate. */
+export function planOfLoad(nodes, kbit) {
+  return {
+    nodes,
+    partitions: LOAD.streams,
+    streams: LOAD.streams,
+    viewers: LOAD.streams * LOAD.viewersEach,
+    chat: 60 * LOAD.messagesPerS,
+    'logged-in': (100 * LOAD.chattersEach) / LOAD.viewersEach,
+    mbit: kbit / 1000,
+    ladder: 0,
+    pages: 0,
+  };
+}
 
 /** Everybody enters at a random node, as behind a load balancer. */
 async function startLoad(cluster, channels) {
