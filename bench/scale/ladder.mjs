@@ -43,7 +43,9 @@ export function measureLadder(seconds) {
     await sleep(WARM_UP_MS);
     const { result } = await whileServed({ viewers }, () => cpuOfNodes(cluster, seconds));
     const master = await masterPlaylist(cluster.nodes[0], `/hls/${channel.name}/master.m3u8`);
-    if (master.length <= QUALITIES.length) throw new Error('the machine is too slow for the ladder');
+    if (master.length <= QUALITIES.length) {
+      throw new Error('the machine is too slow for the ladder');
+    }
     const cpuOf = (part) => totalCpu(result, cluster.nodes, part);
     return {
       options: {

@@ -28,7 +28,7 @@ function compare(name, predicted, measured) {
 }
 
 /** Each of `sites` runs a site. It resolves with the `options` that describe it to the plan, and
- * the `cpu` time of its parts in ms/s. `costs` is an optional file. Resolves with the worst error. */
+ * the `cpu` time of its parts in ms/s. `costs` is an optional file. */
 export async function planError(sites, costs) {
   const { speed } = plan({ streams: 1, viewers: 0 }, '--measure');
   print('scale.speed', speed, 'x', 2);

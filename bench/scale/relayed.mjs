@@ -4,7 +4,15 @@ import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { allNodes } from '../../tests/e2e/lib/homes.mjs';
 import { film, range, stops, sum } from '../lib/run.mjs';
 import { startRelays } from '../relay/site.mjs';
-import { Chatters, DELIVERED_MIN, randomNumbers, startReading, startStreams, startWatching, whileServed } from './load.mjs';
+import {
+  Chatters,
+  DELIVERED_MIN,
+  randomNumbers,
+  startReading,
+  startStreams,
+  startWatching,
+  whileServed,
+} from './load.mjs';
 import { createUsers, expectNoFailedPages, inGroups, OpenPage, sceneOf } from './page.mjs';
 import { cpuOfNodes, evenChannels, LOG_NODES, movesEnded, totalCpu, withSite } from './site.mjs';
 import { FILM, LOAD, planOfLoad } from './sizes.mjs';
@@ -41,7 +49,8 @@ async function startLoad(cluster, channels, pagesEach) {
   const anyOf = (sites) => () => sites[Math.floor(random() * sites.length)];
   const seats = (n, relayOf) =>
     range(n).flatMap(() => channels.map((channel) => ({ channel, node: relayOf(channel) })));
-  await startStreams(channels, film(join(cluster.dir, 'film.mp4'), ...FILM), anyOf(allNodes(cluster)));
+  const file = film(join(cluster.dir, 'film.mp4'), ...FILM);
+  await startStreams(channels, file, anyOf(allNodes(cluster)));
   for (const channel of channels) channel.relay = await steeredRelay(relays, channel);
   const [chatters, readers, pages] = await Promise.all([
     Chatters.join(cluster, seats(LOAD.chattersEach, anyOf(relays)), 'writer'),
@@ -59,7 +68,7 @@ function expectAnswers(pages) {
   if (answered < DELIVERED_MIN * sent) throw new Error(`only ${answered} of ${sent} were answered`);
 }
 
-/** Resolves with a site for plan_error.mjs. `hasPages`: all viewers but the writers use the page. */
+/** Resolves with a site for plan_error.mjs. `hasPages`: all but the writers use the page. */
 export function measureRelayed(seconds, { hasPages }) {
   const site = { fronts: NODES - LOG_NODES, partitions: LOAD.streams, linesOf: () => CONFIG };
   const pagesEach = hasPages ? LOAD.viewersEach - LOAD.chattersEach : 0;
