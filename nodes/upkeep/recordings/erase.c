@@ -101,9 +101,9 @@ static bool load(struct erase *e)
     return rc == 0;
 }
 
-static void on_new_file(void *data, const char *object)
+void erase_note_file(struct recordings *recordings, const char *object)
 {
-    struct erase *e = data;
+    struct erase *e = &recordings->erase;
     struct views *views = e->recordings->node->views;
     const struct folder *f = find(e, strtoull(object, NULL, 16));
     struct recording r;
@@ -262,14 +262,12 @@ int erase_open(struct recordings *r, struct error *err)
                               "1 while this node's disk may hold cut or deleted video.");
     metric_set(e->pending, 1);
     list_init(&e->queue);
-    store_watch(r->node->store, on_new_file, e);
     work_start(&e->work, WAIT_US, on_slice);
     return 0;
 }
 
 void erase_close(struct recordings *r)
 {
-    store_watch(r->node->store, NULL, NULL);
     work_close(&r->erase.work);
 }
 

@@ -1,14 +1,14 @@
 /* Moves the files of finished recordings into packs (store/pack_format.h), one file at a time. A
- * round visits all recordings that this node serves, and goes by the listings of their folders. So
- * it keeps no state, and also finds files that a repair, a move or a restore has brought. */
+ * round visits the pending recordings of the backlog, and goes by the listings of their folders. So
+ * it also finds files that a repair, a move or a restore has brought. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
-#include "views/recording/stored.h"
 
 #define NAMES_MAX      (1u << 30)
 #define REST_MIN_US    UINT64_C(1000000)
@@ -36,8 +36,14 @@ static bool is_due(const struct node *node, const struct recording *r)
            views_support(node->views, VIEW_LIFECYCLE, r->channel, VIEW_RULES_10);
 }
 
+static void visit_again(struct packer *p)
+{
+    pack_backlog_set_pending(&p->backlog, p->broadcast);
+}
+
 static void note_failure(struct packer *p, const char *what, int status)
 {
+    visit_again(p);
     metric_add(p->errors, 1);
     if (log_throttle_pass(&p->complaints, env_now_ns(p->recordings->node->env), COMPLAINTS_NS)) {
         log_warn("recording_not_packed", "path=%s error=" LOG_Q, what, error_name(status));
@@ -62,12 +68,13 @@ static void request_ended(struct packer *p)
 static void on_packed(void *data, int status)
 {
     struct packer *p = data;
-    bool is_skipped = status == WEIR_ENOTFOUND || status == WEIR_EBUSY || status == WEIR_ETOOBIG;
     if (status == 0) {
         p->n_packed++;
         metric_add(p->files, 1);
         metric_add(p->bytes, (int64_t)p->object_bytes);
-    } else if (!is_skipped) {
+    } else if (status == WEIR_ENOTFOUND || status == WEIR_EBUSY) {
+        visit_again(p); /* the store does not report the repair of an existing file */
+    } else if (status != WEIR_ETOOBIG) {
         note_failure(p, p->object, status);
     }
     if (status == WEIR_ENOSPC) {
@@ -94,7 +101,11 @@ static void pack_next_file(struct packer *p)
     const char *file = (const char *)p->names.data + p->at;
     p->at += strlen(file) + 1;
     if (!str_format(p->object, sizeof(p->object), "%016" PRIx64 "/%s", p->broadcast, file) ||
-        !store_can_pack(p->object) || !is_worth_packing(p, file)) {
+        !store_can_pack(p->object)) {
+        return;
+    }
+    if (!is_worth_packing(p, file)) {
+        visit_again(p);
         return;
     }
     p->running = true;
@@ -141,27 +152,31 @@ static void folder_end(struct packer *p)
 
 /* --- Rounds --- */
 
-static int choose(void *data, const struct recording *r)
+static void visit_recording(struct packer *p)
 {
-    struct packer *p = data;
-    if (is_due(p->recordings->node, r) && str_copy(p->channel, sizeof(p->channel), r->channel)) {
-        p->broadcast = r->id;
+    const struct node *node = p->recordings->node;
+    struct recording r;
+    int rc = recording_open(node->views, p->channel, p->broadcast, &r);
+    bool is_gone = rc == WEIR_ENOTFOUND || (rc == 0 && (r.deleted || r.moved));
+    bool can_begin = rc == 0 && is_due(node, &r);
+    recording_close(&r);
+    if (can_begin) {
+        folder_begin(p);
+        return;
     }
-    return 0;
+    if (is_gone) {
+        pack_backlog_forget(&p->backlog, p->broadcast);
+    } else {
+        visit_again(p);
+    }
+    p->broadcast = 0;
 }
 
-/* The next round tries a partition again whose view has failed. */
-static void visit_next_recording(struct packer *p)
+static void on_round(struct work *work)
 {
-    struct views *views = p->recordings->node->views;
-    uint32_t partition = p->place.partition;
-    if (!views_hold(views, VIEW_LIFECYCLE, partition) ||
-        recordings_stored_in(views, &p->place, 1, choose, p) != 1) {
-        p->place = (struct lifecycle_place){.partition = partition + 1};
-    }
-    if (p->broadcast != 0) {
-        folder_begin(p);
-    }
+    struct packer *p = work->data;
+    pack_backlog_begin_round(&p->backlog);
+    on_slice(work);
 }
 
 static void on_slice(struct work *work)
@@ -173,17 +188,25 @@ static void on_slice(struct work *work)
             pack_next_file(p);
         } else if (p->broadcast != 0) {
             folder_end(p);
-        } else if (p->place.partition < views_partitions(node->views, VIEW_LIFECYCLE)) {
-            visit_next_recording(p);
-        } else {
-            p->place = (struct lifecycle_place){0};
+        } else if (!pack_backlog_step(&p->backlog, p->channel, &p->broadcast)) {
             metric_add(p->rounds, 1);
-            work_start(work, rest_us(node->config), on_slice);
+            work_start(work, rest_us(node->config), on_round);
             return;
+        } else if (p->broadcast != 0) {
+            visit_recording(p);
         }
     } while (!p->running && work_has_time(work));
     if (!p->running) {
         work_start(work, 0, on_slice);
+    }
+}
+
+void packer_note_file(struct recordings *r, const char *object)
+{
+    struct packer *p = &r->packer;
+    bool is_own_work = p->running && strcmp(object, p->object) == 0;
+    if (!is_own_work) {
+        pack_backlog_set_pending(&p->backlog, strtoull(object, NULL, 16));
     }
 }
 
@@ -203,7 +226,8 @@ int packer_open(struct recordings *r, struct error *err)
     p->rounds = metric_counter("weir_packing_rounds_total", "",
                                "Completed searches for media files to pack.");
     if (config->media_pack_mib_s > 0) {
-        work_start(&p->work, MIN(rest_us(config), FIRST_US), on_slice);
+        pack_backlog_open(&p->backlog, r->node);
+        work_start(&p->work, MIN(rest_us(config), FIRST_US), on_round);
     }
     return 0;
 }
@@ -211,6 +235,7 @@ int packer_open(struct recordings *r, struct error *err)
 void packer_close(struct recordings *r)
 {
     work_close(&r->packer.work);
+    pack_backlog_close(&r->packer.backlog);
 }
 
 void packer_free(struct recordings *r)

@@ -43,6 +43,12 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
     erase_reload(data);
 }
 
+static void on_new_file(void *data, const char *object)
+{
+    erase_note_file(data, object);
+    packer_note_file(data, object);
+}
+
 int recordings_start(struct node *node, void **ret_state, struct error *err)
 {
     struct recordings *r = calloc(1, sizeof(*r));
@@ -63,6 +69,7 @@ int recordings_start(struct node *node, void **ret_state, struct error *err)
         recordings_stop(r, NULL, NULL);
         return rc;
     }
+    store_watch(node->store, on_new_file, r);
     *ret_state = r;
     return 0;
 }
@@ -98,6 +105,7 @@ void recordings_stop(void *state, void (*cb)(void *data), void *data)
     r->stop_cb = cb;
     r->stop_data = data;
     views_unlisten(&r->listener);
+    store_watch(r->node->store, NULL, NULL);
     bucket_abort(r->node->bucket);
     erase_close(r);
     packer_close(r);

@@ -8,6 +8,7 @@
 #include "base/scheduler.h"
 #include "nodes/common/task_queue.h"
 #include "nodes/homes/homes.h"
+#include "nodes/upkeep/recordings/pack_backlog.h"
 #include "nodes/upkeep/recordings/recordings.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/calls/media.pb-c.h"
@@ -34,6 +35,8 @@ int erase_open(struct recordings *r, struct error *err);
 void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadcast);
 /* Reads from the view again what must be erased. */
 void erase_reload(struct recordings *r);
+/* For each object that the store has created or packed. */
+void erase_note_file(struct recordings *recordings, const char *object);
 void erase_close(struct recordings *r);
 /* Once it does not run. */
 void erase_free(struct recordings *r);
@@ -43,7 +46,7 @@ void erase_free(struct recordings *r);
 struct packer {
     struct recordings *recordings;
     struct work work;
-    struct lifecycle_place place; /* of the next recording */
+    struct pack_backlog backlog;
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast; /* the one that is being packed; 0: none */
     struct store_list list;
@@ -58,6 +61,8 @@ struct packer {
     struct metric *files, *bytes, *errors, *rounds;
 };
 int packer_open(struct recordings *r, struct error *err);
+/* As erase_note_file. */
+void packer_note_file(struct recordings *r, const char *object);
 void packer_close(struct recordings *r);
 /* Once it does not run. */
 void packer_free(struct recordings *r);

@@ -16,6 +16,7 @@
 #include "../../../views/lifecycle/lifecycle_feed.h"
 #include "base/env_uv.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
+#include "views/recording/stored.h"
 
 #define FOLDER "0000000000000abc"
 
@@ -214,6 +215,76 @@ static void site_limit__refuses_recordings_of_another_partition(void **state)
 
 #define INIT_FILE "/00/" FOLDER "/init-5.mp4"
 
+static unsigned n_listings, n_walks;
+static int pack_error, walk_error; /* of the next call */
+static _Thread_local bool lacks_memory;
+
+__typeof__(calloc) __real_calloc, __wrap_calloc;
+void *__wrap_calloc(size_t n, size_t size)
+{
+    return lacks_memory ? NULL : __real_calloc(n, size);
+}
+
+__typeof__(store_list_start) __real_store_list_start, __wrap_store_list_start;
+void __wrap_store_list_start(struct store *store, const char *broadcast, enum store_listing listing,
+                             struct bytes *names, struct store_list *list,
+                             void (*cb)(struct store_list *list, int status))
+{
+    n_listings += listing == STORE_LIST_FILES;
+    __real_store_list_start(store, broadcast, listing, names, list, cb);
+}
+
+static recording_stored_cb walk_cb;
+
+static int visit_without_memory(void *data, const struct recording *r)
+{
+    lacks_memory = true;
+    int rc = walk_cb(data, r);
+    lacks_memory = false;
+    return rc;
+}
+
+__typeof__(recordings_stored_in) __real_recordings_stored_in, __wrap_recordings_stored_in;
+int __wrap_recordings_stored_in(struct views *views, struct lifecycle_place *place, unsigned max,
+                                recording_stored_cb cb, void *data)
+{
+    int error = walk_error;
+    walk_error = 0;
+    n_walks++;
+    if (error == WEIR_ENOMEM) {
+        walk_cb = cb;
+        return __real_recordings_stored_in(views, place, max, visit_without_memory, data);
+    }
+    return error != 0 ? error : __real_recordings_stored_in(views, place, max, cb, data);
+}
+
+static store_put_cb pack_cb;
+
+static void fail_packing(struct env_defer *d)
+{
+    (void)d;
+    pack_cb(&recordings->packer, pack_error);
+    pack_error = 0;
+}
+
+__typeof__(store_pack) __real_store_pack, __wrap_store_pack;
+int __wrap_store_pack(struct store *store, const char *object, uint64_t *ret_bytes, store_put_cb cb,
+                      void *data)
+{
+    if (pack_error == 0) {
+        return __real_store_pack(store, object, ret_bytes, cb, data);
+    }
+    pack_cb = cb;
+    env_defer(env, &defer, fail_packing);
+    return 0;
+}
+
+static void run_round(void)
+{
+    int64_t rounds = metric_value(recordings->packer.rounds);
+    RUN_UNTIL(metric_value(recordings->packer.rounds) > rounds);
+}
+
 static bool has_file(const char *name)
 {
     char path[128];
@@ -235,8 +306,7 @@ static void start_packing(uint32_t after_ms)
     config.media_pack_mib_s = 64;
     start();
     config.media_pack_after_ms = after_ms; /* the first round is planned without it */
-    int64_t rounds = metric_value(recordings->packer.rounds);
-    RUN_UNTIL(metric_value(recordings->packer.rounds) > rounds);
+    run_round();
 }
 
 static void packing__waits_until_all_nodes_can_read_packs(void **state)
@@ -281,6 +351,69 @@ static void packing__leaves_a_recent_recording(void **state)
     assert_true(has_file(INIT_FILE));
 }
 
+static void on_put(void *data, int status)
+{
+    assert_int_equal(status, 0);
+    set_flag(data);
+}
+
+static void packing__lists_a_folder_again_only_for_a_new_file(void **state)
+{
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_10);
+    start_packing(0);
+    assert_false(has_file(INIT_FILE));
+    n_listings = n_walks = 0;
+    run_round();
+    assert_int_equal(n_listings, 0);
+
+    struct http_body *body = http_body_new((uint8_t *)strdup("late"), 4);
+    done = false;
+    assert_int_equal(store_put(node.store, FOLDER "/init-6.mp4", 0, body, on_put, &done, NULL), 0);
+    http_body_unref(body);
+    RUN_UNTIL(done);
+    RUN_UNTIL(!has_file("/00/" FOLDER "/init-6.mp4"));
+    assert_int_equal(n_listings, 1);
+    assert_int_equal(n_walks, 0);
+
+    assert_int_equal(feed_delete(&feed, FEED_BROADCAST, 0), VERDICT_OK);
+    RUN_UNTIL(recordings->packer.backlog.known.n == 0);
+}
+
+static void packing__finds_a_new_broadcast_without_a_walk(void **state)
+{
+    (void)state;
+    feed_close(&feed);
+    feed_open(&feed);
+    node.views = feed.views;
+    feed_rules(&feed, VIEW_RULES_10);
+    start_packing(0);
+    n_walks = 0;
+    feed_live(&feed);
+    feed_segments(&feed, 0, 0, 2);
+    run_round();
+    assert_int_equal(feed_end(&feed, feed.session), VERDICT_OK);
+    RUN_UNTIL(!has_file(INIT_FILE));
+    assert_int_equal(n_walks, 0);
+}
+
+static void packing__continues_after_each_failure(void **state)
+{
+    static const int errors[] = {WEIR_EIO, WEIR_ENOSPC, WEIR_EBUSY};
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_10);
+    walk_error = WEIR_EIO;
+    start_packing(0);
+    walk_error = WEIR_ENOMEM;
+    run_round();
+    for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
+        pack_error = errors[i];
+        RUN_UNTIL(pack_error == 0);
+        assert_true(has_file(INIT_FILE));
+    }
+    RUN_UNTIL(!has_file(INIT_FILE));
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -295,6 +428,9 @@ int main(void)
         T(packing__waits_until_all_nodes_can_read_packs),
         T(packing__leaves_a_running_broadcast),
         T(packing__leaves_a_recent_recording),
+        T(packing__lists_a_folder_again_only_for_a_new_file),
+        T(packing__finds_a_new_broadcast_without_a_walk),
+        T(packing__continues_after_each_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
