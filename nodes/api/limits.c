@@ -37,6 +37,10 @@ static const struct {
                                  "sign-ups an hour from one network address"},
     [LIMIT_PURCHASES] = {"purchases", 120, HOUR_S, NULL, "purchases an hour"},
     [LIMIT_PICTURES] = {"pictures", 240, HOUR_S, NULL, "pictures an hour"},
+    [LIMIT_PICTURE_REMOVALS] = {"picture_removals", 240, HOUR_S, NULL,
+                                "removals of pictures an hour"},
+    [LIMIT_WHOLE_LISTS] = {"whole_lists", 12, HOUR_S / 6, NULL,
+                           "long lists without `limit` in ten minutes"},
     [LIMIT_SHOWN_NAMES] = {"shown_names", 20, HOUR_S, NULL, "changes of the name an hour"},
     [LIMIT_ADDRESSES] = {"addresses", 3, 365 * 24 * HOUR_S, "addresses_max",
                          "new addresses a year"},
@@ -68,7 +72,7 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_PICTURES] = true,  [LIMIT_SHOWN_NAMES] = true,   [LIMIT_CHANNEL_CHANGES] = true,
     [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,        [LIMIT_NEW_REMINDERS] = true,
     [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,    [LIMIT_WEBHOOK_REQUESTS] = true,
-    [LIMIT_UNFOLLOWS] = true,
+    [LIMIT_UNFOLLOWS] = true, [LIMIT_WHOLE_LISTS] = true,   [LIMIT_PICTURE_REMOVALS] = true,
 };
 
 struct reservation {

@@ -268,7 +268,7 @@ static void erase_factor(struct api_request *req)
 {
     api_prepare(req, req->endpoint->right == API_USER ? 201 : 200,
                 json_pack("{s:b}", "enabled", 0));
-    api_erase_personal(req, PRIVATE_BODY(FACTOR));
+    api_clear_personal(req, PRIVATE_BODY(FACTOR));
 }
 
 /* Its code is the fresh proof. */
@@ -284,6 +284,7 @@ static void delete_any_factor(struct api_request *req)
     if (proof_find_other(req)) {
         API_STEPS(req, erase_factor);
         staff_record(req, "remove_factor", req->name, "", "");
+        api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
     }
 }
 

@@ -33,7 +33,7 @@ static void delete_picture(struct api_request *req)
 {
     if (api_find_self(req)) {
         api_prepare(req, 200, json_pack("{s:s}", "user", req->who.user));
-        api_erase_personal(req, PRIVATE_BODY(PICTURE));
+        api_clear_personal(req, PRIVATE_BODY(PICTURE));
     }
 }
 
@@ -42,7 +42,7 @@ static void delete_any_picture(struct api_request *req)
     if (api_find_user(req, req->name)) {
         api_prepare(req, 200, json_pack("{s:s}", "user", req->name));
         staff_record(req, "remove_picture", req->name, "", "");
-        api_erase_personal(req, PRIVATE_BODY(PICTURE));
+        api_clear_personal(req, PRIVATE_BODY(PICTURE));
     }
 }
 
@@ -100,8 +100,9 @@ const struct endpoint api_picture[] = {
     API_ROW("PUT", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, put_picture, "(picture)",
             "{user}", "JPEG, PNG, WebP or GIF, up to 8 MiB", .pass = true, .limit = LIMIT_PICTURES),
     API_ROW("DELETE", "/api/me/picture", API_USER, AT_ANY, NO_PURGE, delete_picture, "", "{user}",
-            "removes it", .pass = true),
+            "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/users/NAME/picture", API_STAFF, AT_ANY, NO_PURGE,
-            delete_any_picture, "reason?", "{user}", "removes a user's picture", .pass = true),
+            delete_any_picture, "reason?", "{user}", "removes a user's picture", .pass = true,
+            .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -38,7 +38,9 @@ static void delete_logo(struct api_request *req)
 {
     if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
         API_STEPS(req, reply_path);
-        api_erase_private(req, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD);
+        if (api_private(req, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD) != NULL) {
+            api_erase_private(req, PRIVATE_BODY(SITE_LOGO), SITE_LOGO_RECORD);
+        }
     }
 }
 
@@ -67,6 +69,6 @@ const struct endpoint api_site_logo[] = {
     API_ROW("PUT", "/api/admin/site/logo", API_OPERATOR, AT_ANY, NO_PURGE, put_logo, "(picture)",
             "Logo", "JPEG, PNG, WebP or GIF, up to 8 MiB"),
     API_ROW("DELETE", "/api/admin/site/logo", API_OPERATOR, AT_ANY, NO_PURGE, delete_logo, "",
-            "Logo", "removes it"),
+            "Logo", "removes it", .catch_up = WITH_PRIVATE),
     {0},
 };

@@ -2,6 +2,7 @@
  * can be erased. An emote is listed before its picture is stored, and until it is erased: no
  * failure leaves a picture that nobody can find. The steps are about the emote req->id. */
 #include <stdio.h>
+#include <string.h>
 
 #include "media/image/emote.h"
 #include "nodes/api/channels/channels.h"
@@ -105,9 +106,36 @@ static void record_removal(struct api_request *req)
     staff_record(req, "remove_emote", "", req->name, req->id);
 }
 
+static bool is_listed(struct api_request *req)
+{
+    Weir__ChatPolicy *policy = NULL;
+    bool is_found = false;
+    if (!api_check(req, chat_policy(req->views, req->name, &policy), "emotes")) {
+        return false;
+    }
+    for (size_t i = 0; i < policy->n_entries && !is_found; i++) {
+        is_found = policy->entries[i]->body_case == CHAT_BODY(EMOTE) &&
+                   strcmp(policy->entries[i]->emote->name, req->id) == 0;
+    }
+    weir__chat_policy__free_unpacked(policy, NULL);
+    return is_found;
+}
+
+/* Every front node folds an erasure, and purges its relays. */
+static void remove_if_present(struct api_request *req)
+{
+    char name[PRIVATE_NAME_MAX + 1];
+    picture_name(req, name);
+    if (is_listed(req) || api_private(req, PRIVATE_BODY(EMOTE), name) != NULL) {
+        API_STEPS(req, erase_picture, unlist_emote);
+    }
+}
+
 static void delete_emote(struct api_request *req)
 {
-    API_STEPS(req, check_change, record_removal, erase_picture, unlist_emote);
+    check_change(req);
+    API_STEPS(req, record_removal, remove_if_present);
+    api_catch_up(req, VIEW_CHAT, req->name); /* another home may just have listed it */
 }
 
 void channel_erase_emotes(struct api_request *req)
@@ -141,7 +169,7 @@ const struct endpoint api_emotes[] = {
             "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers", .pass = true,
             .limit = LIMIT_PICTURES),
     API_ROW("DELETE", "/api/channels/NAME/emotes/ID", API_OWNER, AT_HOME, PURGES, delete_emote, "",
-            "{name}", "removes it", .pass = true),
+            "{name}", "removes it", .pass = true, .limit = LIMIT_PICTURE_REMOVALS),
     API_ROW("DELETE", "/api/admin/channels/NAME/emotes/ID", API_STAFF, AT_HOME, PURGES,
             delete_emote, "reason?", "{name}", "removes an emote", .pass = true),
     {0},
