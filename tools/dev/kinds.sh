@@ -204,11 +204,20 @@ run_e2e() {
 # --- Jepsen ---
 
 BRIEF='--seed 1 --quiet-ms 1000 --fault-ms 1500'
+# A relay takes 4 s to move all its viewers.
+DRAINS='--relays 2 --nodes 3 --time 16 --nemesis drain-relay
+    --seed 1 --quiet-ms 1000 --fault-ms 6000'
 declare -A JEPSEN_RUNS=(
     [log]="--workload log --nodes 3 --time 10 --nemesis kill-one,partition-one $BRIEF"
     [slice]='--slice --nodes 3 --time 15 --seed 1'
     [homes]="--workload chat --nodes 7 --time 8 --nemesis homes-drain,kill-one $BRIEF"
     [partitions]="--workload chat --nodes 7 --time 8 --nemesis homes-partitions,kill-one $BRIEF"
+    [partitions_broadcast]="--workload broadcast --nodes 7 --time 12
+        --nemesis homes-partitions $BRIEF"
+    [partitions_ledger]="--workload ledger --nodes 7 --time 8
+        --nemesis homes-partitions,kill-one $BRIEF"
+    [drain_broadcast]="--workload broadcast $DRAINS"
+    [drain_chat]="--workload chat $DRAINS"
     [relays]="--workload chat --relays 2 --nodes 3 --time 7
         --nemesis kill-relay,partition-relay $BRIEF"
     [kafka]="--workload log-kafka --nodes 3 --time 6 --nemesis power-one $BRIEF"

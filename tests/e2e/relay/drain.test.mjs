@@ -13,7 +13,7 @@ import { Relay } from '../lib/relay.mjs';
 import { publish } from '../lib/stream.mjs';
 
 const PLAYLIST = '/hls/river/source.m3u8';
-let cluster, node, owner, encoder, first, second;
+let cluster, node, owner, key, encoder, first, second;
 
 const offered = async () =>
   String((await node.json('/api/nodes?channel=river')).relays?.map(({ name }) => name) ?? '');
@@ -33,9 +33,9 @@ const becomes = (expected, ...request) =>
   until(`${expected}`, async () => (await outcome(...request)) === expected);
 
 /** On a busy machine, a server may answer 503 at first. */
-function watch(server, query = '') {
+function watch(server, query = '', channel = 'river') {
   return until(`pictures at ${server.name}`, () => {
-    const viewer = watchInstant(instantUrl(server, 'river', 'source') + query);
+    const viewer = watchInstant(instantUrl(server, channel, 'source') + query);
     const begun = new Promise((done) => viewer.socket.once('message', () => done(viewer)));
     return Promise.race([begun, viewer.closed.then(() => false)]);
   });
@@ -65,14 +65,69 @@ async function connectClients(relay) {
   };
 }
 
+/** Returns a function that waits until it plays at one of these servers. */
+async function openPage(t, url) {
+  const browser = await launch();
+  t.after(() => browser.close());
+  const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
+  let playsAt;
+  page.on('response', (answer) => {
+    if (answer.ok() && answer.url().includes('.m4s')) playsAt = new URL(answer.url()).origin;
+  });
+  await withoutInstantMode(page);
+  await page.goto(url);
+  return async (...servers) => {
+    await until(`the page at ${servers[0].name}`, () => servers.some((s) => s.http === playsAt));
+    const { frames } = await playerState(page);
+    await until('more pictures', async () => ![0, frames].includes((await playerState(page)).frames));
+  };
+}
+
+/** The same for ffmpeg. It ends at its first 503, which a busy machine can cause. */
+function openFfmpeg(t, url) {
+  const words = ['-nostdin', '-i', url, '-c', 'copy', '-f', 'null', '-'];
+  let player;
+  t.after(() => player?.kill());
+  return ({ http }) =>
+    until(`ffmpeg at ${http}`, () => {
+      if (player?.process.exitCode !== null) player = new Child('ffmpeg', words);
+      return new RegExp(`Opening '${http}/\\S+\\.m4s`).test(player.err);
+    });
+}
+
+/** Like connectClients, for a viewer who has only a ticket. */
+async function connectGuest(server, ticket) {
+  const chat = await until('chat', () => Chat.open(server.ws));
+  await until('the room', () => {
+    if (chat.received.some(({ type }) => type === 'joined')) return true;
+    chat.say({ type: 'join', room: 'river', ticket });
+    return false;
+  });
+  const viewer = await watch(server, '', `~${ticket}/river`);
+  return async () => {
+    await until('the end of the chat', () => chat.code);
+    for (const code of [chat.code, await viewer.closed]) assert.ok([1012, 1013].includes(code));
+  };
+}
+
+async function goLive() {
+  await encoder?.stop();
+  encoder = publish(`${node.rtmp}/${key}`, 0, 'testsrc2=size=160x90:rate=30');
+  await offers(node, 'river', ['source']);
+}
+
+/** Returns a ticket. */
+async function protectChannel() {
+  await cluster.admin('PUT', '/api/channels/river/audience', { audience: 'invited', guests: [] });
+  return (await cluster.admin('POST', '/api/channels/river/addresses', { seconds: 900 })).ticket;
+}
+
 before(async () => {
   const config = `${SMALL}media.rung_height = 0\nrelay.direct_viewers_max = 1`;
   cluster = await Cluster.start(config, undefined, 1, { plain: 'it has one node', direct: true });
   [node] = cluster.nodes;
-  const channel = await cluster.channel('river');
-  ({ owner } = channel);
-  encoder = publish(`${node.rtmp}/${channel.key}`, 0, 'testsrc2=size=160x90:rate=30');
-  await offers(node, 'river', ['source']);
+  ({ owner, key } = await cluster.channel('river'));
+  await goLive();
 });
 after(async () => {
   await encoder?.stop();
@@ -93,25 +148,9 @@ test('a node admits its direct viewers, and all while no relay can serve them', 
 });
 
 test('a drained relay sends all kinds of viewers to another one', async (t) => {
-  const browser = await launch();
-  t.after(() => browser.close());
-  const page = await browser.newPage({ viewport: { width: 500, height: 400 } });
-  let playsAt;
-  page.on('response', (answer) => {
-    if (answer.ok() && answer.url().includes('.m4s')) playsAt = new URL(answer.url()).origin;
-  });
-  await withoutInstantMode(page);
-  await page.goto(`${node.http}/river`);
-  await until('the page plays', async () => playsAt && (await playerState(page)).frames > 0);
-  const words = ['-nostdin', '-i', first.http + PLAYLIST, '-c', 'copy', '-f', 'null', '-'];
-  let player;
-  t.after(() => player?.kill());
-  // ffmpeg ends at its first 503, which a busy machine can cause.
-  const ffmpegPlaysAt = ({ http }) =>
-    until(`ffmpeg at ${http}`, () => {
-      if (player?.process.exitCode !== null) player = new Child('ffmpeg', words);
-      return new RegExp(`Opening '${http}/\\S+\\.m4s`).test(player.err);
-    });
+  const pagePlaysAt = await openPage(t, `${node.http}/river`);
+  await pagePlaysAt(first, second, node);
+  const ffmpegPlaysAt = openFfmpeg(t, first.http + PLAYLIST);
   await ffmpegPlaysAt(first);
   const haveLeft = await connectClients(first);
 
@@ -125,9 +164,7 @@ test('a drained relay sends all kinds of viewers to another one', async (t) => {
   await becomes(200, first, PLAYLIST, { Authorization: `Bearer ${owner.token}` });
   await refusesInstant(first);
   await assert.rejects(Chat.open(first.ws));
-  await until('the page has moved', () => playsAt === second.http);
-  const { frames } = await playerState(page);
-  await until('more pictures', async () => (await playerState(page)).frames !== frames);
+  await pagePlaysAt(second);
   await ffmpegPlaysAt(second);
 });
 
@@ -157,4 +194,52 @@ test('a drain outlasts restarts, and ends with its undoing', async () => {
   await Promise.all([drain('DELETE', first), drain('DELETE', second)]);
   await offersOnly(first, second);
   await Promise.all([first.ready(), second.ready()]);
+});
+
+test('viewers of a protected channel keep their tickets, and avoid untrusted relays', async (t) => {
+  await goLive(); // the node's restart has ended the encoder
+  (await watch(first)).socket.close();
+  const untrusted = await Relay.start(cluster);
+  for (const { name } of [first, second]) await cluster.cli('relays', 'trust', name);
+  const ticket = await protectChannel();
+  const playlist = `/hls/~${ticket}/river/source.m3u8`;
+  const master = `/hls/~${ticket}/river/master.m3u8`;
+  await offersOnly(first, second);
+  for (const relay of [first, second]) await becomes(200, relay, playlist);
+  const pagePlaysAt = await openPage(t, `${first.http}/embed/river?ticket=${ticket}`);
+  const ffmpegPlaysAt = openFfmpeg(t, first.http + playlist);
+  await Promise.all([pagePlaysAt(first), ffmpegPlaysAt(first)]);
+
+  await t.test('they move to another trusted relay', async () => {
+    const hasLeft = await connectGuest(first, ticket);
+    await drain('PUT', first);
+    await offersOnly(second);
+    await hasLeft();
+    await becomes(`${second.http}${playlist}?moved=${first.name}`, first, playlist);
+    for (const server of [first, untrusted, node]) {
+      await becomes(`${second.http}${master}?steered=1`, server, master);
+    }
+    await becomes(200, first, `${PLAYLIST}?ticket=${ticket}`);
+    await Promise.all([pagePlaysAt(second), ffmpegPlaysAt(second)]);
+  });
+
+  await t.test('they leave the only trusted relay for a node, even a full one', async () => {
+    const hasLeft = await connectGuest(second, ticket);
+    await drain('PUT', second);
+    await offersOnly();
+    await hasLeft();
+    await becomes(`${node.inner}${playlist}?moved=${second.name}`, second, playlist);
+    await connectGuest(node, ticket);
+    for (const name of ['ann', 'bob']) await becomes(200, node, `${playlist}?viewer=${name}`);
+    for (const server of [second, node]) await becomes(200, server, master);
+    await Promise.all([pagePlaysAt(node), ffmpegPlaysAt(node)]);
+  });
+
+  await t.test('a move admits nobody else', async () => {
+    await becomes(403, untrusted, `${playlist}?moved=${second.name}`);
+    for (const path of [PLAYLIST, '/hls/~invented/river/source.m3u8']) {
+      await becomes(403, second, `${path}?moved=${second.name}`);
+      await until('a refusal after the move', async () => (await second.fetch(path)).status === 403);
+    }
+  });
 });
