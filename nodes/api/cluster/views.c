@@ -132,9 +132,9 @@ static void get_nodes(struct api_request *req)
 }
 
 const struct endpoint api_views[] = {
-    API_ROW("GET", "/api/nodes", API_ANYONE, AT_ANY, UNCACHED, get_nodes, "channel?, trusted?",
-            "NodeAddresses", "addresses of all nodes, and of the viewer's relays",
-            .guard = GUARD_NONE),
+    API_ROW("GET", "/api/nodes", API_ANYONE, AT_ANY, UNCACHED, get_nodes,
+            "channel?, trusted?, viewer?", "NodeAddresses",
+            "addresses of all nodes, and of the viewer's relays", .guard = GUARD_NONE),
     API_ROW("GET", "/internal/views", API_OPERATOR, AT_ANY, UNCACHED, get_views,
             "topic?, partition?", "object",
             "offsets of this node's views; with a partition also its hash"),

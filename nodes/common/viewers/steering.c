@@ -43,11 +43,17 @@ static bool is_https(const char *url)
     return strncasecmp(url, "https:", strlen("https:")) == 0;
 }
 
-/* Without the account: a page must get the same relay with and without its cookie. */
-static uint64_t viewer_of(const struct http_exchange *ex)
+/* Without the account: a page must get the same relay with and without its log-in. */
+static uint64_t viewer_of(struct http_exchange *ex)
 {
-    const struct person_fields fields = {.agent = http_header(ex, "user-agent"),
-                                         .peer = http_peer(ex)};
+    char name[NAME_LEN_MAX + 1];
+    const char *named = http_query(ex, PERSON_PARAMETER);
+    if (named == NULL &&
+        node_cookie(http_header(ex, "cookie"), PERSON_COOKIE, name, sizeof(name))) {
+        named = name;
+    }
+    const struct person_fields fields = {
+        .named = named, .agent = http_header(ex, "user-agent"), .peer = http_peer(ex)};
     return person_of(&fields).number;
 }
 
@@ -88,7 +94,7 @@ static const struct relay_list *relays_of(const struct node *node, const struct 
     return relays_running(node->relays);
 }
 
-static struct steer_choice choose(const struct node *node, const struct http_exchange *ex,
+static struct steer_choice choose(const struct node *node, struct http_exchange *ex,
                                   const char *channel, bool needs_trust, bool prefers_asked,
                                   const struct relay_entry **ret_asked)
 {
@@ -122,8 +128,7 @@ static struct steer_choice choose(const struct node *node, const struct http_exc
 }
 
 /* NULL: the viewer stays here. */
-static const struct relay_entry *redirect_target(const struct node *node,
-                                                 const struct http_exchange *ex,
+static const struct relay_entry *redirect_target(const struct node *node, struct http_exchange *ex,
                                                  const char *channel, bool needs_trust)
 {
     const struct relay_entry *self = NULL;
@@ -360,14 +365,20 @@ static void include_asked(struct steer_choice *choice, const struct relay_entry 
     }
 }
 
+/* Takes the place of a channel's name, so that viewers without one spread over all relays. */
+static const char *spreading_key(struct http_exchange *ex)
+{
+    const char *named = http_query(ex, PERSON_PARAMETER);
+    return named != NULL && name_valid(named) ? named : http_peer(ex);
+}
+
 json_t *steering_relays_json(const struct node *node, struct http_exchange *ex, const char *channel)
 {
     const struct relay_entry *asked = NULL;
     bool needs_trust = http_query(ex, "trusted") != NULL || is_protected(node, channel);
     /* A page starts at the relay that has served it. Later it spreads with the audience. */
     bool prefers_asked = node->upstream == NULL;
-    /* Without a channel, the address spreads viewers over all relays. */
-    struct steer_choice choice = choose(node, ex, channel != NULL ? channel : http_peer(ex),
+    struct steer_choice choice = choose(node, ex, channel != NULL ? channel : spreading_key(ex),
                                         needs_trust, prefers_asked, &asked);
     if (channel == NULL && !needs_trust && asked != NULL) {
         include_asked(&choice, asked);

@@ -160,6 +160,22 @@ test('a person counts once, on any relay or node, and more viewers get more rela
   assert.deepEqual(counts, [3, 3, 3]);
 });
 
+test('pages at one address spread by their random names, also without a channel', async () => {
+  const spread = async (path) => {
+    const names = new Set();
+    for (let i = 0; i < 60; i++) {
+      names.add((await cluster.nodes[2].json(`${path}viewer=_pupil${i}`)).relays[0].name);
+    }
+    return names.size;
+  };
+  await until('two relays', async () => {
+    await (await order[0].fetch(`${PLAYLIST}?viewer=${bob.name}`)).text();
+    for (const name of ['guest one', 'guest two']) await (await order[0].fetch(PLAYLIST, asGuest(name))).text();
+    return (await spread('/api/nodes?channel=alice&')) > 1;
+  });
+  await until('all relays', async () => (await spread('/api/nodes?')) === order.length);
+});
+
 test('the page plays and chats through its relay, and through another one after it', async (t) => {
   browser = await launch();
   const page = await openAs(t, browser, cluster.nodes[0], bob, '/healthz');
