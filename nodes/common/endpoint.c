@@ -166,7 +166,7 @@ static bool admits_before_body(const struct endpoint *e)
 /* A ticket or the secret may reveal more than everybody gets. The server checks for a log-in. */
 static bool is_for_everybody(const struct endpoint_call *call)
 {
-    return endpoint_is_shared(call->endpoint, call->ex) && channel_of(call)[0] != '\0' &&
+    return endpoint_is_shared(call->endpoint, call->ex) &&
            http_query(call->ex, WATCH_TICKET_PARAMETER) == NULL &&
            http_header(call->ex, "X-Weir-Secret") == NULL;
 }

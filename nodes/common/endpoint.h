@@ -94,7 +94,9 @@ struct endpoint {
     void (*serve)(const struct endpoint_call *call);
 
     /* Optional columns. A row names them after `about`. */
-    const char *cache_by; /* parameters, between blanks; a request with others is not cached */
+    /* Parameters, between blanks; a request with others is not cached. A list includes `shared` if
+     * the row takes that. */
+    const char *cache_by;
     enum endpoint_guard guard;
     enum endpoint_catch_up catch_up;
     unsigned reach; /* REACH_x, in the row for GET */

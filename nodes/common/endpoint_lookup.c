@@ -145,7 +145,8 @@ bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
         [CACHED_PAGE] = CACHE_PAGE, [CACHED_FILE] = CACHE_FILE, [CACHED_VIDEO] = CACHE_VIDEO};
     const struct endpoint *e = endpoint_find(node, "GET", http_path(ex));
     if (e != NULL && endpoint_is_shared(e, ex)) {
-        const struct cache_rule state = {CACHE_STATE, name_at(e), "channel shared"};
+        const struct cache_rule state = {CACHE_STATE, name_at(e),
+                                         e->cache_by != NULL ? e->cache_by : "shared"};
         return cache_key_of(ex, &state, ret_key);
     }
     enum endpoint_caching caching = e != NULL ? e->caching : folder_of(http_path(ex))->caching;

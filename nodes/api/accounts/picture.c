@@ -46,12 +46,12 @@ static void delete_any_picture(struct api_request *req)
     }
 }
 
-/* Browsers log a 404 as an error. */
+/* Browsers log a 404 as an error. The lifetime lets a relay answer a crowd. */
 static void reply_no_picture(struct api_request *req)
 {
     struct http_exchange *ex = api_take_exchange(req);
     if (ex != NULL) {
-        http_respond(ex, 204, "", "Cache-Control: no-cache\r\n" HTTP_OPEN, NULL);
+        http_respond(ex, 204, "", "Cache-Control: max-age=1\r\n" HTTP_OPEN, NULL);
     }
 }
 

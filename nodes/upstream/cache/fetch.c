@@ -224,7 +224,8 @@ static void on_done(void *data, int status)
 
 static const char *routing_key_of(const struct cache_entry *entry, const struct http_exchange *ex)
 {
-    if (entry->object.kind == CACHE_PAGE) {
+    bool is_list_of_site = entry->object.kind == CACHE_STATE && entry->channel->name[0] == '\0';
+    if (entry->object.kind == CACHE_PAGE || is_list_of_site) {
         return http_destination(ex);
     }
     return entry->channel->name[0] != '\0' ? entry->channel->name : entry->text;

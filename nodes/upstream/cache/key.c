@@ -135,7 +135,7 @@ static bool take_name(const char *name, struct cache_object *object)
     return true;
 }
 
-/* False: the name is too long, or a state is of no channel. */
+/* False: the name is too long, or empty. */
 static bool find_name(struct http_exchange *ex, const struct cache_rule *rule,
                       struct cache_object *object)
 {
@@ -146,7 +146,7 @@ static bool find_name(struct http_exchange *ex, const struct cache_rule *rule,
         return true;
     }
     const char *channel = http_query(ex, "channel");
-    return channel != NULL && take_name(channel, object) && object->path.channel[0] != '\0';
+    return channel == NULL || (take_name(channel, object) && object->path.channel[0] != '\0');
 }
 
 bool cache_key_of(struct http_exchange *ex, const struct cache_rule *rule,

@@ -13,7 +13,7 @@ enum cache_kind {
     /* The page and public lists. Their text depends on the host. Each use needs a node's
      * confirmation, so they do not go through other relays. */
     CACHE_PAGE,
-    /* A channel's public state, for a request that accepts an answer of a second ago. */
+    /* Public state of a channel or the site, for a request that accepts an age of a second. */
     CACHE_STATE,
 };
 
@@ -29,7 +29,7 @@ struct cache_object {
 struct cache_rule {
     enum cache_kind kind;
     /* Where the path has the name whose purge removes the answer. 0: nowhere; for CACHE_STATE, it
-     * is then the parameter `channel`. */
+     * is then the parameter `channel`, if there is one. */
     unsigned name_at;
     const char *parameters; /* between blanks; NULL: the answer does not depend on the query */
 };

@@ -128,6 +128,7 @@ const STATES = [
   '/api/streams?channel=river&',
   ...['', '/goal', '/schedule', '/broadcasts'].map((rest) => `/api/channels/river${rest}?`),
 ];
+const LISTS = ['/api/streams?order=viewers&limit=24&', '/api/categories?'];
 
 async function stateAt(hop, path, headers) {
   const answer = await hop.fetch(path, { headers });
@@ -139,8 +140,8 @@ async function stateAt(hop, path, headers) {
   return { status: answer.status, caching, origin, body };
 }
 
-test("a channel's state has a lifetime only on request, and only without credentials", async () => {
-  for (const path of STATES) {
+test('public state has a lifetime only on request, and only without credentials', async () => {
+  for (const path of [...STATES, ...LISTS]) {
     const plain = await stateAt(node, path);
     assert.doesNotMatch(plain.caching, /public/, path);
     for (const hop of [node, relay]) {

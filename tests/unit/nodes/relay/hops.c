@@ -435,7 +435,7 @@ static bool has_login(const struct http_exchange *ex)
 
 static const struct endpoint rows[] = {
     PUBLIC_GET("/api/streams", AT_ANY, CACHED_PAGE, NULL, "shared?", "object", "",
-               .cache_by = "channel limit"),
+               .cache_by = "channel limit shared"),
     PUBLIC_GET("/api/channels/NAME/goal", AT_HOME, UNCACHED, NULL, "shared?", "object", ""),
     PUBLIC_GET("/api/users/NAME/picture", AT_ANY, CACHED_FILE, NULL, "", "image/jpeg", ""),
     PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, NULL, "", "application/atom+xml", ""),

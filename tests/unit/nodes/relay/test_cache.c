@@ -247,13 +247,24 @@ static void state__is_kept_for_a_second_or_until_a_purge(void **state)
     assert_int_equal(gauge("weir_relay_cache_bytes"), 0);
 }
 
+static void state__of_the_site_is_kept_for_each_query(void **state)
+{
+    (void)state;
+    fill("/api/streams?limit=1&shared=1", SHARED, "one");
+    fill("/api/streams?limit=2&shared=1", SHARED, "two");
+    clock_ms += 999;
+    expect(get("/api/streams?shared=1&limit=1"), 200, "one");
+    clock_ms++;
+    fill("/api/streams?limit=1&shared=1", SHARED, "another");
+}
+
 static void state__is_only_for_requests_that_accept_it(void **state)
 {
     static const char *const others[] = {
         "/api/channels/river/goal",
         "/api/channels/river/goal?shared=0",
         "/api/channels/river/goal?shared=1&ticket=a",
-        "/api/streams?shared=1",
+        "/api/streams?shared=1&ticket=a",
         "/api/streams?channel=&shared=1",
     };
     (void)state;
@@ -488,6 +499,7 @@ int run_cache_tests(void)
         HOPS_TEST(cache__compresses_large_texts),
         HOPS_TEST(purge__drops_one_channel_and_repeats_its_fetches),
         HOPS_TEST(state__is_kept_for_a_second_or_until_a_purge),
+        HOPS_TEST(state__of_the_site_is_kept_for_each_query),
         HOPS_TEST(state__is_only_for_requests_that_accept_it),
         HOPS_TEST(purge_of_files__spares_video_and_other_channels),
         HOPS_TEST(lease__its_end_refuses_everything),
