@@ -11,6 +11,8 @@ const PHASES = [
 const REPEATS_MIN = 3;
 /** The clock can only pause at a time that has not passed. */
 const PAUSE_AHEAD_MS = 2000;
+/** Parameters that differ between pages, or between the repetitions of one request. */
+const VARYING = ['viewer', 't'];
 
 const isVideo = ({ pathname }) => /^\/hls\/.*\.(m3u8|m4s|mp4|ws)$/.test(pathname);
 
@@ -84,6 +86,7 @@ export class PageRecording {
   noteRequest(request) {
     const url = new URL(request.url());
     if (!url.protocol.startsWith('http') || isVideo(url)) return;
+    for (const name of VARYING) url.searchParams.delete(name);
     const path = (url.pathname + url.search).replaceAll(this.channel, 'NAME');
     this.note(`${request.method()} ${path.replace(/[0-9a-f]{16}/, 'ID')}`, url);
   }

@@ -1,11 +1,12 @@
 // Shows a screen only while the visitor may watch its channel.
 import type { ComponentChildren } from 'preact';
 import { Fragment } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import type { Place } from '../app/router';
 import { json, type Access } from '../net/api';
 import { sleep } from '../net/nodes';
+import { followShown } from '../net/site_server';
 import { holdTicket, liveRefusal, refusal, siteRefusal, ticketOf, tickets } from '../net/tickets';
 import type { Refusal, Subject } from '../net/tickets';
 
@@ -61,7 +62,7 @@ async function checkRight(channel: string, { broadcast, clip }: Subject): Promis
   const path = `/api/channels/${channel}`;
   if (ticketOf(channel) === undefined) {
     if (document.querySelector('video')?.paused ?? true) return;
-    await json(clip ? `${path}/clips/${clip}` : `${path}/broadcasts/${broadcast}`);
+    await json(clip ? `${path}/clips/${clip}` : `${path}/broadcasts/${broadcast}`, true);
     return;
   }
   const query = clip ? `clip=${clip}` : `broadcast=${broadcast ?? 'live'}`;
@@ -74,6 +75,12 @@ async function checkRight(channel: string, { broadcast, clip }: Subject): Promis
 /** The player of a recording holds much video, so the page asks whether the right goes on. */
 function RightCheck({ channel, past }: { channel: string; past: Subject }) {
   useRepeated(() => checkRight(channel, past), JSON.stringify([channel, past]));
+  return null;
+}
+
+/** Gives the screen a relay, before its pictures look for one. */
+function Steering({ channel }: { channel: string }) {
+  useLayoutEffect(() => followShown(channel), [channel]);
   return null;
 }
 
@@ -95,6 +102,7 @@ export function Guard({ place, children }: { place: Place; children: ComponentCh
   const hasTicket = tickets.value.has(channel);
   return (
     <Fragment key={hasTicket}>
+      <Steering channel={channel} />
       {children}
       {(hasTicket || isPast) && <RightCheck channel={channel} past={past} />}
     </Fragment>

@@ -2,6 +2,7 @@
 import { h, replace } from '../app/dom';
 import { t } from '../text';
 import { choices, loadEmoji, type Choice } from './emoji';
+import { emoteImage } from './line';
 import { suggest } from './slash/suggest';
 import type { RoomState } from './state';
 import { unfinished } from './text';
@@ -68,7 +69,7 @@ export class Completion {
     replace(this.element, ...found.map((c, i) => h('li', { role: 'option', id: `completion-${i}`, 'aria-selected': String(i === at), onmousedown: (e: Event) => {
       e.preventDefault(); // the focus stays in the box
       this.take(c);
-    } }, c.picture ? h('img', { class: 'emote', src: c.picture, alt: '' }) : h('bdi', {}, c.text), ' ', c.name)));
+    } }, c.picture ? emoteImage(c.picture) : h('bdi', {}, c.text), ' ', c.name)));
     if (at < 0) this.input.removeAttribute('aria-activedescendant');
     else this.input.setAttribute('aria-activedescendant', `completion-${at}`);
   }

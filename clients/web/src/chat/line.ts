@@ -1,6 +1,7 @@
 // The elements of one message. The styles show each tool to those who may use it.
 import { h, icon, type Child } from '../app/dom';
 import { hue, span, timeOfDay } from '../app/format';
+import { loadPicture } from '../net/pictures';
 import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import type { Badge, Message, Notice } from './events';
@@ -10,6 +11,12 @@ import { marked, pieces } from './text';
 
 const TIMEOUT_S = 600;
 const BADGES: Record<Badge['kind'], IconName> = { owner: 'crown', staff: 'gear', moderator: 'shield', vip: 'gem', sub: 'star', gifter: 'gift' };
+
+export function emoteImage(path: string, word?: string): HTMLImageElement {
+  const img = h('img', { class: 'emote', alt: word ?? '', title: word });
+  loadPicture(img, path);
+  return img;
+}
 
 export interface LineActions {
   delete(message: Message | Notice): void;
@@ -21,7 +28,7 @@ export interface LineActions {
 
 export function textNodes(room: Pick<RoomState, 'emoteUrl'>, text: string, emotes: string[] = []): Child[] {
   const mark = (word: string) => (word.startsWith('@') ? h('b', { class: 'mention', 'data-to': word.slice(1).toLowerCase(), dir: 'ltr' }, word)
-    : h('img', { class: 'emote', src: room.emoteUrl(word.slice(1, -1).toLowerCase()), alt: word, title: word }));
+    : emoteImage(room.emoteUrl(word.slice(1, -1).toLowerCase()), word));
   return pieces(text).flatMap<Child>((p) => (p.href === undefined ? marked(p.text, emotes).map((part, i) => (i % 2 === 0 ? part : mark(part)))
     : h('a', { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' }, p.text)));
 }

@@ -1,5 +1,6 @@
 // The channel's emotes and Unicode's emoji. Arrows move among them.
 import { useEffect, useState } from 'preact/hooks';
+import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
 import { choices, loadEmoji } from './emoji';
 import type { InRoom } from './hooks';
@@ -27,7 +28,7 @@ export function Picker({ room, insert }: InRoom & { insert(text: string): void }
           return (
             <button key={c.text} type="button" tabIndex={i === 0 ? 0 : -1} title={name} aria-label={name} aria-disabled={Boolean(c.lockedTier)}
               onClick={() => { if (!c.lockedTier) insert(c.text); }}>
-              {c.picture ? <img class="emote" src={c.picture} alt="" /> : c.text}
+              {c.picture ? <SiteImage class="emote" path={c.picture} /> : c.text}
             </button>
           );
         })}

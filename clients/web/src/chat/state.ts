@@ -1,6 +1,5 @@
 // What a room shows beside its lines, as signals. The answer to `state` sets them, and events keep them current.
 import { computed, signal } from '@preact/signals';
-import { onCurrent } from '../net/nodes';
 import { readsEnglish, t } from '../text';
 import type { Contest, Emote, Pin, RoomEvent, State } from './events';
 import type { Refusal } from './outbox';
@@ -75,7 +74,7 @@ export class RoomState {
   }
 
   emoteUrl(name: string): string {
-    return onCurrent(`/api/channels/${this.name}/emotes/${name}?v=${this.emotes.peek().find((e) => e.name === name)?.version ?? 0}`);
+    return `/api/channels/${this.name}/emotes/${name}?v=${this.emotes.peek().find((e) => e.name === name)?.version ?? 0}`;
   }
 
   /** `isNew`: it happened after the room was first joined. */

@@ -4,6 +4,7 @@ import { submitted, useRoom } from '../chat/hooks';
 import { ask, type Result } from '../net/api';
 import { CopyField, Field } from '../parts/field';
 import { Problem } from '../parts/problem';
+import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
 import { TestAlert } from './test_alert';
 
@@ -24,7 +25,7 @@ export function Emotes({ channel }: { channel: string }) {
         <h2>{t.emotes}</h2>
         <ul class="list">
           {room?.emotes.value.map((e) => (
-            <li key={e.name}><img class="emote" src={room.emoteUrl(e.name)} alt="" /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(e.tier)}</span>
+            <li key={e.name}><SiteImage class="emote" path={room.emoteUrl(e.name)} /><code class="grow">:{e.name}:</code><span class="muted small">{tierText(e.tier)}</span>
               <button type="button" class="btn" aria-label={`${t.remove}: ${e.name}`} onClick={() => void ask('DELETE', `${path}/${e.name}`).then(answered)}>{t.remove}</button></li>
           ))}
         </ul>

@@ -10,6 +10,7 @@ import { liveRefusal, siteRefusal, subjectOfRequest, type Refusal, type Subject 
 type Ask = (method: string, path: string, body: object) => Promise<Result<Issued>>;
 
 const TICKET = /^[\w-]{1,111}$/;
+const LIST_OF_SITE = /^\/api\/(streams|categories)\b/;
 const requests = new Map<string, Promise<boolean>>();
 /** Tickets that a node has refused, each with the broadcast that it was refused for. */
 const spent = new Set<string>();
@@ -87,6 +88,7 @@ async function noteAdmission(path: string, answer: Response, ask: Ask): Promise<
   }
   // The cookie was enough, but other nodes don't get it.
   const isProtected = answer.headers.has('x-weir-protected');
+  if (isProtected && LIST_OF_SITE.test(path) && channel === '') isSitePrivate.value = true;
   if (isProtected && channel !== '' && ticketOf(channel) === undefined) {
     await obtainTicket(channel, subject, ask);
   }

@@ -3,7 +3,8 @@ import { getAdmitted } from './access';
 import type { Broadcast, BroadcastList, Category, CategoryList, Channel, ChannelList, Clip, Follows, Found, Site, Stream, StreamPage } from './generated';
 import * as nodes from './nodes';
 import { cookieUser, pass, passFor } from './pass';
-import { withTicket } from './tickets';
+import { PersonalAnswer } from './personal';
+import { ticketOf, withTicket } from './tickets';
 
 export type * from './generated';
 
@@ -78,7 +79,7 @@ export async function ask<T = object>(method: string, path: string, body?: objec
 }
 
 /**
- * undefined: there is no such thing, or the visitor may not see it. Other failures throw. A refresh of a channel's public state may be a
+ * undefined: there is no such thing, or the visitor may not see it. Other failures throw. A refresh of public state may be a
  * second old, and costs the cluster nothing.
  */
 export async function json<T>(path: string, isRefresh = false): Promise<T | undefined> {
@@ -110,23 +111,30 @@ export async function stream(channel: string, isRefresh = false): Promise<Stream
   return (await streams({ channel }, isRefresh)).streams.find((s) => s.channel === channel);
 }
 
-/** Asks again with the log-in; `shared` is what everybody gets. */
-async function personal<T>(path: string, shared: T): Promise<T> {
+/** Asks again with the log-in. undefined: there is none, or no answer. */
+async function personal<T>(path: string): Promise<T | undefined> {
   const answer = cookieUser() === undefined ? undefined : await ask<T>('GET', path);
-  return answer?.ok ? answer.value : shared;
+  return answer?.ok ? answer.value : undefined;
 }
+
+const personalChannel = new PersonalAnswer<Channel>();
+const personalBroadcasts = new PersonalAnswer<BroadcastList>();
+const readerOf = (name: string) => [name, cookieUser(), ticketOf(name)];
 
 export async function channel(name: string, isRefresh = false): Promise<Channel | undefined> {
   const path = `/api/channels/${name}`;
   const shared = await json<Channel>(path, isRefresh);
-  return shared?.hides_title ? personal(path, shared) : shared;
+  if (!shared?.hides_title) return shared;
+  const own = await personalChannel.get(readerOf(name), isRefresh, () => personal(path));
+  const { title, category, tags, hides_title } = own ?? shared;
+  return { ...shared, title, category, tags, hides_title };
 }
 
 /** A list of broadcasts or clips, with those that only this user may see. */
-export async function listFor<T extends object>(path: string, isRefresh = false): Promise<T | undefined> {
-  const shared = await json<T & { is_partial?: boolean }>(path, isRefresh);
+export async function listFor<T extends object>(path: string): Promise<T | undefined> {
+  const shared = await json<T & { is_partial?: boolean }>(path);
   if (!shared?.is_partial) return shared;
-  return personal(`${path}${path.includes('?') ? '&' : '?'}personal=1`, shared);
+  return (await personal<T>(`${path}${path.includes('?') ? '&' : '?'}personal=1`)) ?? shared;
 }
 
 /** The channels that the user follows, the newest first. */
@@ -153,7 +161,13 @@ export async function filledPage<T extends { next?: string | null }>(path: strin
 }
 
 export async function broadcasts(name: string, isRefresh = false): Promise<Broadcast[]> {
-  const list = await listFor<BroadcastList>(`/api/channels/${name}/broadcasts`, isRefresh);
+  const path = `/api/channels/${name}/broadcasts`;
+  let list = await json<BroadcastList>(path, isRefresh);
+  if (list?.is_partial) {
+    // Without views and lengths, which change all the time.
+    const basis = [readerOf(name), list.live, list.broadcasts.map((b) => [b.broadcast, b.title])];
+    list = (await personalBroadcasts.get(basis, isRefresh, () => personal(`${path}?personal=1`))) ?? list;
+  }
   return (list?.broadcasts ?? []).sort((a, b) => b.started_ms - a.started_ms);
 }
 
@@ -176,8 +190,8 @@ export function clip(name: string, id: string): Promise<Clip | undefined> {
   return json<Clip>(`/api/channels/${name}/clips/${id}`);
 }
 
-export async function categories(): Promise<Category[]> {
-  const list = (await json<CategoryList>('/api/categories'))?.categories ?? [];
+export async function categories(isRefresh = false): Promise<Category[]> {
+  const list = (await json<CategoryList>('/api/categories', isRefresh))?.categories ?? [];
   return list.sort((a, b) => b.viewers - a.viewers || b.channels - a.channels);
 }
 

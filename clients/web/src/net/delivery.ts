@@ -1,6 +1,6 @@
 // Where the page gets a channel's video and chat. On a site with relays, that is the relay to which
 // /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the
-// channel's public state go there.
+// channel's public state go there. The channel '' stands for the lists of the site.
 // A channel for which the page holds a ticket uses only trusted relays.
 import type { NodeAddresses, RelayAddress } from './api';
 import * as nodes from './nodes';
@@ -22,6 +22,8 @@ interface Followed {
   timer: number;
   /** The first answer, while it is awaited. */
   first?: Promise<unknown>;
+  /** The same if the page learnt only later that the site has relays. Video does not wait for it. */
+  late?: Promise<unknown>;
 }
 
 const followed = new Map<string, Followed>();
@@ -41,7 +43,7 @@ function probe(origin: string, signal: AbortSignal): Promise<unknown> {
 
 /** The relay in use answers this itself, so the cluster's load does not grow with the audience. */
 async function askForRelays(channel: string, route: Route, needsTrust: boolean): Promise<Response> {
-  const query = new URLSearchParams({ channel, ...(needsTrust && { trusted: '1' }) }).toString();
+  const query = new URLSearchParams({ ...(channel !== '' && { channel }), ...(needsTrust && { trusted: '1' }), viewer: viewerName() }).toString();
   const at = route.origins?.current;
   if (at !== undefined && route.isRelay(at)) {
     const signal = AbortSignal.timeout(ANSWER_MS);
@@ -70,7 +72,7 @@ async function steer(channel: string, route: Route): Promise<void> {
 }
 
 nodes.hasRelays.subscribe(() => {
-  for (const [channel, { route }] of followed) void steer(channel, route);
+  for (const [channel, entry] of followed) entry.late = steer(channel, entry.route);
 });
 
 tickets.subscribe(() => {
@@ -120,6 +122,11 @@ export function steering(channel: string): Promise<unknown> | undefined {
   return followed.get(channel)?.first;
 }
 
+/** As steering, also for a channel that was followed before the page knew of relays. */
+export function anySteering(channel: string): Promise<unknown> | undefined {
+  return steering(channel) ?? followed.get(channel)?.late;
+}
+
 /** The channel of an address below /hls/, else ''. */
 export function channelOf(url: string): string {
   return channelOfVideo(new URL(url, location.origin).pathname);
@@ -132,6 +139,16 @@ function routeOf(channel: string): Route | undefined {
 
 export function origin(channel: string): string {
   return routeOf(channel)?.origins?.current ?? nodes.origin();
+}
+
+/** The channel's relay for requests without credentials. undefined: none, or it would refuse. */
+export function publicRelay(channel: string): string | undefined {
+  const isPublic = !hasTicket(channel) && !isSitePrivate.peek();
+  return isPublic && usesRelay(channel) ? origin(channel) : undefined;
+}
+
+export function usesRelay(channel: string): boolean {
+  return routeOf(channel)?.isRelay(origin(channel)) ?? false;
 }
 
 export function count(channel: string): number {
@@ -192,8 +209,8 @@ export async function get(path: string): Promise<Response> {
 export async function getShared(path: string): Promise<Response | undefined> {
   const channel = channelOfRequest(path);
   const route = routeOf(channel);
-  const at = origin(channel);
-  if (!route?.isRelay(at) || hasTicket(channel) || isSitePrivate.peek()) return undefined;
+  const at = publicRelay(channel);
+  if (!route || at === undefined) return undefined;
   const url = new URL(path, at);
   url.searchParams.set('shared', '1');
   const options = { credentials: 'omit', signal: AbortSignal.timeout(ANSWER_MS) } as const;

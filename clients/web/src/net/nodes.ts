@@ -19,6 +19,8 @@ const origins = new Origins(location.origin, probe);
 export const hasOthers = signal(false);
 /** The site steers viewers to relays (delivery.ts). */
 export const hasRelays = signal(false);
+/** A node has answered, so the two above are valid. */
+export const isKnown = signal(false);
 
 export function all(): string[] {
   return origins.list();
@@ -118,6 +120,7 @@ export async function learn(): Promise<void> {
   origins.learn(otherOrigins(location.origin, nodes, relays).filter((other) => !needsTrust || !untrusted.includes(other)));
   hasOthers.value = origins.count > 1 || relays.length > 0;
   hasRelays.value = relays.length > 0;
+  isKnown.value = true;
 }
 
 /** Learns the other nodes now and again from time to time. */

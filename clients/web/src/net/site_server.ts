@@ -1,10 +1,12 @@
 // Where the page asks for the site's public data: at the server of the channel that it shows. On a
-// site with relays, that is a relay. Without a channel, it is the node in use.
+// site with relays, that is a relay. A screen without a channel follows the channel ''.
 import type { Clock, StreamChanges } from './api';
 import * as delivery from './delivery';
+import * as nodes from './nodes';
 import { isSitePrivate } from './tickets';
 
 const ANSWER_MS = 5000;
+const STEERING_WAIT_MS = 1500;
 
 const shown: string[] = [];
 
@@ -18,10 +20,24 @@ export function followShown(channel: string): () => void {
   };
 }
 
-const origin = () => delivery.origin(shown[0] ?? '');
+const shownChannel = () => shown[0] ?? '';
+const origin = () => delivery.origin(shownChannel());
 
 export function isRelay(): boolean {
-  return shown.length > 0 && delivery.isAtRelay(`${origin()}/hls/${shown[0]}/master.m3u8`);
+  return delivery.usesRelay(shownChannel());
+}
+
+const nodesKnown = new Promise<void>((done) => {
+  nodes.isKnown.subscribe((isKnown) => {
+    if (isKnown) done();
+  });
+});
+
+/** As delivery.publicRelay. It waits briefly for the steering of a new screen. */
+export async function findPublicRelay(): Promise<string | undefined> {
+  const steered = nodesKnown.then(() => delivery.anySteering(shownChannel()));
+  await Promise.race([steered, nodes.sleep(STEERING_WAIT_MS)]);
+  return delivery.publicRelay(shownChannel());
 }
 
 async function get<T>(path: string): Promise<T> {

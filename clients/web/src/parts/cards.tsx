@@ -3,10 +3,10 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { ago, clock, hue, languageName, number, since } from '../app/format';
 import type { Broadcast, Clip, News, Stream } from '../net/api';
-import { onCurrent } from '../net/nodes';
 import { t } from '../text';
 import { Name } from './name';
 import { Pebble } from './pebble';
+import { SiteImage } from './site_image';
 
 const THUMBNAIL_MS = 15_000;
 
@@ -26,7 +26,7 @@ export function Picture({ url, isLive = false, children }: { url: string | null 
   return (
     <div class="pic">
       {url && !isMissing && (
-        <img src={onCurrent(url) + (turn > 0 ? `?t=${turn}` : '')} alt="" width="640" height="360" loading="lazy" onError={() => miss(true)} />
+        <SiteImage path={url + (turn > 0 ? `?t=${turn}` : '')} width="640" height="360" loading="lazy" onMissing={() => miss(true)} />
       )}
       {children}
     </div>

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { hue } from '../app/format';
 import { onCurrent } from '../net/nodes';
+import { SiteImage } from './site_image';
 
 /** Grows when the user's own picture changes: browsers keep the old one for minutes. */
 export const renewed = signal(0);
@@ -10,11 +11,12 @@ export const renewed = signal(0);
 const first = (text: string): string => [...text.replace(/^[\s@#]+/, '')][0]?.toUpperCase() ?? '?';
 
 export function Pebble({ user, text = user, size = '', picture = true }: { user: string; text?: string; size?: '' | 's' | 'l' | 'xl'; picture?: boolean }) {
-  const url = onCurrent(`/api/users/${user}/picture?optional=1${renewed.value > 0 ? `&v=${renewed.value}` : ''}`);
+  const path = `/api/users/${user}/picture?optional=1${renewed.value > 0 ? `&v=${renewed.value}` : ''}`;
+  const url = onCurrent(path);
   const [missing, miss] = useState('');
   return (
     <span class={`peb ${size}`} style={{ '--hue': hue(user) }} aria-hidden="true">
-      {!picture || missing === url || user === '' ? first(text) : <img src={url} alt="" loading="lazy" onError={() => miss(url)} />}
+      {!picture || missing === url || user === '' ? first(text) : <SiteImage path={path} loading="lazy" onMissing={() => miss(url)} />}
     </span>
   );
 }

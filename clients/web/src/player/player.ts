@@ -18,7 +18,6 @@ import type { Timeline } from './timeline';
 export interface PlayerOptions {
   url: string;
   live: boolean;
-  poster?: string;
   /** Shown while the stream has sound only. */
   picture: HTMLElement;
   /** Where a past broadcast begins, in seconds. */
@@ -87,7 +86,7 @@ export class Player {
   private readonly onFull = () => setIcon(this.full, document.fullscreenElement ? 'unfull' : 'full');
 
   constructor(private readonly options: PlayerOptions) {
-    this.video = h('video', { playsinline: true, poster: options.poster });
+    this.video = h('video', { playsinline: true });
     this.video.volume = Number(recall('volume') ?? 1);
     this.video.muted = options.isMuted === true || recall('muted') === 'true';
     this.theatre.hidden = !options.hasTheatre;

@@ -13,6 +13,7 @@ type Item = ChatReplay['items'][number] & { event: Message | Notice };
 
 const WINDOW_MS = 10_000;
 const AHEAD_MS = 2000;
+const SHARED_AGE_MS = 1000; // a relay's answer may lack the messages of this time
 const HISTORY = 30;
 const LINES_MAX = 150;
 const TICK_MS = 250;
@@ -31,11 +32,12 @@ function follow(timeline: Timeline, list: HTMLElement): () => void {
   const begin = (at: number) => ({ at, loaded: at, offset: -1, history: HISTORY, items: [] as Item[], isBusy: false, cut: timeline.cut });
   let run = begin(-Infinity);
   const load = async (r: typeof run) => {
-    const to = r.loaded + WINDOW_MS;
-    const known = timeline.overview.peek()?.live ? timeline.overview.peek()!.duration_ms : Infinity;
+    const from = r.loaded - (r.loaded % WINDOW_MS); // all viewers ask a relay for the same windows
+    const to = from + WINDOW_MS;
+    const known = timeline.overview.peek()?.live ? Math.max(0, timeline.overview.peek()!.duration_ms - SHARED_AGE_MS) : Infinity;
     r.isBusy = true;
     const page = await json<{ items: Item[] }>(
-      `/api/channels/${timeline.channel}/broadcasts/${timeline.broadcast}/chat?from_ms=${r.loaded}&to_ms=${to}&history=${r.history}`).catch(() => undefined);
+      `/api/channels/${timeline.channel}/broadcasts/${timeline.broadcast}/chat?from_ms=${from}&to_ms=${to}&history=${r.history}`, true).catch(() => undefined);
     if (page) {
       r.items.push(...page.items.filter((item) => item.event.offset > r.offset));
       r.offset = r.items[r.items.length - 1]?.event.offset ?? r.offset;

@@ -3,6 +3,7 @@ import { h, replace } from '../app/dom';
 import { clock } from '../app/format';
 import type { Overview } from '../net/api';
 import { onCurrent } from '../net/nodes';
+import { loadPicture } from '../net/pictures';
 import { t } from '../text';
 import type { Timeline } from './timeline';
 
@@ -29,6 +30,7 @@ export class SeekBar {
   private readonly input = h('input', { type: 'range', min: 0, max: 1, step: 'any', value: 0, 'aria-label': t.position });
   private readonly marks = h('div', { class: 'marks' });
   private readonly image = h('img', { alt: '' });
+  private imageUrl = '';
   private readonly label = h('bdi', { class: 'one small num' });
   private readonly preview = h('div', { class: 'preview', hidden: true }, this.image, this.label);
   readonly element = h('div', { class: 'seek' }, this.marks, this.input, this.preview);
@@ -82,10 +84,12 @@ export class SeekBar {
   private point(at: number): void {
     const { timeline, image } = this;
     if (!timeline || !this.drawn) return;
-    const url = onCurrent(timeline.picture(at));
+    const path = timeline.picture(at);
+    const url = onCurrent(path);
     const isCut = timeline.playable(at) !== at;
     const isBusy = this.drawn.chat.busy_ms.some((ms) => Math.abs(ms - at * 1000) < this.drawn!.chat.step_ms);
-    if (image.getAttribute('src') !== url) image.src = url;
+    if (this.imageUrl !== url) loadPicture(image, path);
+    this.imageUrl = url;
     image.style.visibility = isCut ? 'hidden' : '';
     this.label.textContent = [clock(at), isCut ? t.wasCut : isBusy ? t.busyChat : timeline.chapterAt(at)?.title].filter(Boolean).join(' · ');
     this.preview.style.setProperty('--from', String(at));

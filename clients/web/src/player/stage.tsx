@@ -1,8 +1,9 @@
 // The player's place in a screen. When playing fails it says so, and begins again where it was.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Stream } from '../net/api';
+import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
-import { picture } from './picture';
+import { loadPoster, picture } from './picture';
 import { Player } from './player';
 import { Reporter } from './quality/reporter';
 import type { Timeline } from './timeline';
@@ -43,7 +44,6 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
     const player = new Player({
       url, live, timeline, hasTheatre, isMuted, start: live ? undefined : at.current,
       picture: picture(channel, thumbnail),
-      poster: thumbnail ?? undefined,
       lost: () => {
         if (timer !== undefined) return;
         at.current = player.video.currentTime || at.current;
@@ -52,6 +52,7 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
         timer = window.setTimeout(() => again((n) => n + 1), RESTART_MS);
       },
     });
+    if (thumbnail) loadPoster(player.video, thumbnail);
     host.current!.replaceChildren(player.element);
     reporter.current!.follow(player.video);
     player.video.addEventListener('playing', () => lose(false));
@@ -78,7 +79,7 @@ export function StageMessage({ title, text, picture, isBusy = false, isTall = is
   return (
     <div class={isTall ? 'stage' : 'stage low'}>
       <div class={picture ? 'player still own' : 'player still'} role="status">
-        <img src={picture ?? '/calm.svg'} alt="" />
+        {picture ? <SiteImage path={picture} /> : <img src="/calm.svg" alt="" />}
         <div class="over">
           {isBusy ? <span class="live flow">{title}</span> : <h2 class="big">{title}</h2>}
           {text && <p>{text}</p>}

@@ -6,9 +6,9 @@ import { Name } from '../parts/name';
 import { comparable } from '../text/forms';
 import type { Place } from '../app/router';
 import { search, streams, type StreamQuery } from '../net/api';
-import { onCurrent } from '../net/nodes';
 import { BroadcastCard, CardsLoading, StreamCard } from '../parts/cards';
 import { Empty, NoAnswer } from '../parts/empty';
+import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
 import { OrderChips } from './home';
 
@@ -20,7 +20,7 @@ export default function Category({ name }: Place) {
   useTitle(name);
   const [order, choose] = useState<NonNullable<StreamQuery['order']>>('viewers');
   const [tag, want] = useState('');
-  const { value, failed, again } = useLoaded(async () => ({ ...(await streams({ order, category: name, limit: MOST })), of: `${name} ${order}` }), `${name} ${order}`, REFRESH_MS, undefined, true);
+  const { value, failed, again } = useLoaded(async (isRefresh) => ({ ...(await streams({ order, category: name, limit: MOST }, isRefresh)), of: `${name} ${order}` }), `${name} ${order}`, REFRESH_MS, undefined, true);
   const past = useLoaded(() => search(name, 12), name).value?.broadcasts.filter((b) => comparable(b.category) === comparable(name)) ?? [];
   const all = useSteady(value?.streams, (s) => s.channel, value?.of ?? '') ?? [];
   const found = [...new Set(all.flatMap((s) => s.tags ?? []))];
@@ -30,7 +30,7 @@ export default function Category({ name }: Place) {
   return (
     <main id="main" tabIndex={-1}>
       <div class="pool wide-pool" style={{ '--hue': hue(name) }}>
-        {top && <img src={onCurrent(top)} alt="" width="640" height="360" />}
+        {top && <SiteImage path={top} width="640" height="360" />}
         <h1 class="big"><bdi>{name}</bdi></h1>
         {value && <p>{t.watching(all.reduce((n, s) => n + (s.viewers ?? 0), 0))} · {t.channelsLive(all.length)}</p>}
       </div>

@@ -13,7 +13,6 @@ import { PageList, Welcome } from '../brand/parts';
 import { pieces } from '../chat/text';
 import * as api from '../net/api';
 import type { OwnRoles } from '../net/api';
-import { onCurrent } from '../net/nodes';
 import { BroadcastCard, CardsLoading } from '../parts/cards';
 import { Empty } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
@@ -26,6 +25,7 @@ import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
 import { SupportButtons } from '../parts/subscribe';
 import { useThanks } from '../parts/thanks';
+import { SiteImage } from '../parts/site_image';
 import { Tabs } from '../parts/tabs';
 import { useCalm } from '../player/calm';
 import { Replay } from '../player/replay';
@@ -84,7 +84,7 @@ function About({ channel }: { channel: api.Channel | undefined }) {
   if (channel.language) marks.unshift({ text: languageName(channel.language), href: `/-/channels?${new URLSearchParams({ language: channel.language })}` });
   return (
     <div class="box stack">
-      {channel.artwork?.banner && <img class="artwork banner" src={onCurrent(channel.artwork.banner)} alt="" />}
+      {channel.artwork?.banner && <SiteImage class="artwork banner" path={channel.artwork.banner} />}
       <h2>{t.about} <bdi>{channel.owner_shown_name ?? channel.owner_display_name}</bdi></h2>
       <p class="text" dir="auto">
         {channel.description === '' ? t.noDescription : pieces(channel.description).map((p) => (p.href ? <a href={p.href} target="_blank" rel="noopener noreferrer nofollow">{p.text}</a> : p.text))}
@@ -195,5 +195,5 @@ export default function Channel({ name, query }: Place) {
 function Offline({ who, name, picture, isTall }: { who: string; name: string; picture?: string; isTall: boolean }) {
   const { value } = useLoaded(() => api.broadcasts(name), name);
   const last = value?.find((b) => !b.live);
-  return <StageMessage isTall={isTall || Boolean(picture)} picture={picture && onCurrent(picture)} title={t.isOffline(who)} text={last ? t.lastLive(ago(last.ended_ms ?? last.started_ms)) : t.startsHere} />;
+  return <StageMessage isTall={isTall || Boolean(picture)} picture={picture} title={t.isOffline(who)} text={last ? t.lastLive(ago(last.ended_ms ?? last.started_ms)) : t.startsHere} />;
 }

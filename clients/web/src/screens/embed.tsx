@@ -1,10 +1,9 @@
 // The player alone, for other pages.
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { siteName } from '../brand/brand';
 import * as api from '../net/api';
-import { followShown } from '../net/site_server';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { Pebble } from '../parts/pebble';
@@ -56,7 +55,6 @@ export default function Embed({ name, id, query }: Place) {
   const [isStarted, start] = useState(flag(query, 'autoplay', true));
   const isPast = id !== '';
   const clip = id.split('-')[1];
-  useEffect(() => (isPast ? undefined : followShown(name)), [name, isPast]); // its relay also answers while the channel is offline
   const { value, failed } = useLoaded(async (isRefresh) => {
     const found = await find(name, id, isRefresh);
     if (found) return found;

@@ -8,11 +8,11 @@ import { me } from '../app/session';
 import { takeFirst } from '../app/state';
 import { Welcome } from '../brand/parts';
 import { categories, streams, type Category, type Stream, type StreamQuery } from '../net/api';
-import { onCurrent } from '../net/nodes';
 import { CardsLoading, StreamCard } from '../parts/cards';
 import { Empty, NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { Offline } from '../parts/offline';
+import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
 import { comparable } from '../text/forms';
 
@@ -59,7 +59,7 @@ function Pools({ streams: list }: { streams: Stream[] }) {
       <div class="pools">
         {value.slice(0, isAll ? undefined : POOLS).map((c) => (
           <a key={c.name} class="pool" href={categoryPath(c.name)}>
-            {c.thumbnail && <img src={onCurrent(c.thumbnail)} alt="" width="640" height="360" loading="lazy" />}
+            {c.thumbnail && <SiteImage path={c.thumbnail} width="640" height="360" loading="lazy" />}
             <strong><bdi>{c.name}</bdi></strong><span class="small num">{t.watching(c.viewers)}</span>
           </a>
         ))}
@@ -85,7 +85,7 @@ export default function Home() {
   const [order, choose] = useState<Order>('viewers');
   const [language, speak] = useState('');
   const [limit, show] = useState(PAGE);
-  const { value, failed, again } = useLoaded(async () => ({ ...(await streams({ order, language, limit })), of: `${order} ${language}` }), `${order} ${language} ${limit}`,
+  const { value, failed, again } = useLoaded(async (isRefresh) => ({ ...(await streams({ order, language, limit }, isRefresh)), of: `${order} ${language}` }), `${order} ${language} ${limit}`,
     REFRESH_MS, first.streams && { streams: first.streams.slice(0, PAGE), total: first.total, of: 'viewers ' }, true);
   const [known, know] = useState<string[]>([]);
   const list = useSteady(isKnown.value ? value?.streams : undefined, (s) => s.channel, value?.of ?? ''); // all at once, so that nothing moves
