@@ -30,7 +30,10 @@ before(async () => {
   for (const path of ['/emotes/wave', '/artwork/banner', '/artwork/offline']) {
     await river.must('PUT', path, picture(1));
   }
-  await until('a face', async () => (await river.owner.api('PUT', '/api/me/picture', picture(1))).ok);
+  await until(
+    'a face',
+    async () => (await river.owner.api('PUT', '/api/me/picture', picture(1))).ok,
+  );
   ({ broadcast } = await river.record(12));
   ({ clip } = await river.must('POST', '/clips', { title: 'Rapids', broadcast }));
   const chat = await Chat.open(node.ws, { token: river.owner.token, room: 'river' });
@@ -51,7 +54,9 @@ async function open(t, path, { user, prepare } = {}) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 1400 } });
   t.after(() => context.close());
   if (user) {
-    const { token } = await cluster.create(`/api/admin/users/${user.name}/tokens`, { scopes: ['session'] });
+    const { token } = await cluster.create(`/api/admin/users/${user.name}/tokens`, {
+      scopes: ['session'],
+    });
     const cookies = Object.entries({ weir_session: token, weir_user: user.name });
     await context.addCookies(cookies.map(([name, value]) => ({ name, value, url: node.http })));
   }
@@ -78,7 +83,9 @@ function stepUntil(recording, what, isDone) {
 
 function untilShown(recording, selector) {
   const isLoaded = (images) => images.some((img) => img.naturalWidth > 0);
-  return stepUntil(recording, selector, () => recording.page.locator(selector).evaluateAll(isLoaded));
+  return stepUntil(recording, selector, () =>
+    recording.page.locator(selector).evaluateAll(isLoaded),
+  );
 }
 
 /** What the page asks of the server more than twice, from now on. */
@@ -109,7 +116,10 @@ for (const [screen, pathOf, pictures, expected] of [
       const isAsked = () => askedOf(recording, 'relay').some((what) => pattern.test(what));
       await stepUntil(recording, String(pattern), isAsked);
     }
-    assert.deepEqual(askedOf(recording, 'node').filter((what) => PICTURE.test(what)), []);
+    assert.deepEqual(
+      askedOf(recording, 'node').filter((what) => PICTURE.test(what)),
+      [],
+    );
     assert.deepEqual(await repeatedAt(recording, 'node'), []);
   });
 }
@@ -163,7 +173,10 @@ test("a user's list with hidden recordings is not asked for at each refresh", as
   await stepUntil(recording, 'a refresh', isAsked);
   assert.ok(askedOf(recording, 'node').some((what) => what.endsWith('personal=1')));
   const repeated = await repeatedAt(recording, 'node');
-  assert.deepEqual(repeated.filter((what) => what.includes('/api/channels/')), []);
+  assert.deepEqual(
+    repeated.filter((what) => what.includes('/api/channels/')),
+    [],
+  );
 });
 
 test('a private site shares no list, and shows its pictures to a user', async (t) => {
@@ -173,5 +186,8 @@ test('a private site shares no list, and shows its pictures to a user', async (t
   const recording = await open(t, '/', { user: river.owner });
   for (const selector of [FACE, '.card .pic img']) await untilShown(recording, selector);
   const repeated = await repeatedAt(recording, 'relay');
-  assert.deepEqual(repeated.filter((what) => !/steer|time/.test(what)), []);
+  assert.deepEqual(
+    repeated.filter((what) => !/steer|time/.test(what)),
+    [],
+  );
 });

@@ -170,7 +170,8 @@ test('pages at one address spread by their random names, also without a channel'
   };
   await until('two relays', async () => {
     await (await order[0].fetch(`${PLAYLIST}?viewer=${bob.name}`)).text();
-    for (const name of ['guest one', 'guest two']) await (await order[0].fetch(PLAYLIST, asGuest(name))).text();
+    for (const name of ['guest one', 'guest two'])
+      await (await order[0].fetch(PLAYLIST, asGuest(name))).text();
     return (await spread('/api/nodes?channel=alice&')) > 1;
   });
   await until('all relays', async () => (await spread('/api/nodes?')) === order.length);

@@ -22,7 +22,7 @@ interface Followed {
   timer: number;
   /** The first answer, while it is awaited. */
   first?: Promise<unknown>;
-  /** The same if the page learnt only later that the site has relays. Video does not wait for it. */
+  /** The same if the page learnt later that the site has relays. Video does not wait for it. */
   late?: Promise<unknown>;
 }
 
@@ -43,7 +43,11 @@ function probe(origin: string, signal: AbortSignal): Promise<unknown> {
 
 /** The relay in use answers this itself, so the cluster's load does not grow with the audience. */
 async function askForRelays(channel: string, route: Route, needsTrust: boolean): Promise<Response> {
-  const query = new URLSearchParams({ ...(channel !== '' && { channel }), ...(needsTrust && { trusted: '1' }), viewer: viewerName() }).toString();
+  const query = new URLSearchParams({
+    ...(channel !== '' && { channel }),
+    ...(needsTrust && { trusted: '1' }),
+    viewer: viewerName(),
+  }).toString();
   const at = route.origins?.current;
   if (at !== undefined && route.isRelay(at)) {
     const signal = AbortSignal.timeout(ANSWER_MS);

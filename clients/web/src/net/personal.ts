@@ -7,10 +7,15 @@ export class PersonalAnswer<T> {
   private kept: { key: string; sinceMs: number; value: T } | undefined;
 
   /** A refresh gets the last answer while `basis` is the same. undefined from `ask` is not kept. */
-  async get(basis: unknown[], isRefresh: boolean, ask: () => Promise<T | undefined>): Promise<T | undefined> {
+  async get(
+    basis: unknown[],
+    isRefresh: boolean,
+    ask: () => Promise<T | undefined>,
+  ): Promise<T | undefined> {
     const key = JSON.stringify(basis);
     const { kept } = this;
-    if (isRefresh && kept?.key === key && performance.now() - kept.sinceMs < KEEP_MS) return kept.value;
+    if (isRefresh && kept?.key === key && performance.now() - kept.sinceMs < KEEP_MS)
+      return kept.value;
     const value = await ask();
     this.kept = value === undefined ? undefined : { key, sinceMs: performance.now(), value };
     return value;
