@@ -19,9 +19,29 @@ function firstRequestMs(check, list, everyMs = POLL_MS) {
   return now;
 }
 
-test('only a change of a followed channel leads to a node at once', () => {
-  assert.equal(firstRequestMs(checkOf(), changes({ began: ['lake'] })), POLL_MS);
-  assert.equal(firstRequestMs(checkOf(), changes({ ended: ['river'] })), POLL_MS);
+const river = { channel: 'river', started_ms: 1 };
+const lake = { channel: 'lake', started_ms: 2 };
+
+test('the list adds and removes followed channels', async () => {
+  const asked = [];
+  const describe = async (name) => {
+    asked.push(name);
+    return lake;
+  };
+  const update = (members) => checkOf().update([river], changes(members), describe);
+  assert.deepEqual(await update({ began: ['river', 'lake', 'sea'] }), [lake, river]);
+  assert.deepEqual(await update({ ended: ['river', 'pond'] }), []);
+  assert.deepEqual(asked, ['lake']);
+});
+
+test('a stream that a relay does not describe is left to a node', async () => {
+  const updated = await checkOf().update([], changes({ began: ['lake'] }), async () => undefined);
+  assert.equal(updated, undefined);
+});
+
+test('a page that has the list asks a node every 20 minutes', () => {
+  const followed = changes({ began: ['lake'], ended: ['river'] });
+  assert.equal(firstRequestMs(checkOf(), followed), 1_200_000);
   const known = changes({ began: ['river', 'sea'], ended: ['lake', 'pond'] });
   assert.equal(firstRequestMs(checkOf(), known), 1_200_000);
   assert.equal(firstRequestMs(checkOf(), known, 60_000), 1_200_000);

@@ -168,6 +168,9 @@ test('a page at a relay learns that a followed channel goes live, and ends', asy
     return (await links.count()) === n;
   };
   await recording.page.getByRole('button', { name: /^News/ }).dispatchEvent('click');
+  const newsRequests = () => recording.requests.filter(({ what }) => what.includes('/me/news'));
+  await until('the first news', () => newsRequests().length > 0);
+  const earlier = newsRequests().length;
   for (const [list, n, change] of [
     ['began', 1, () => goLive(lake)],
     ['ended', 0, () => cluster.admin('POST', '/api/admin/channels/lake/end', {})],
@@ -177,6 +180,7 @@ test('a page at a relay learns that a followed channel goes live, and ends', asy
     await until(`the list ${list}`, isListed);
     await until('the menu', () => shows(n), 60_000, 1000); // fewer steps than to the next refresh
   }
+  assert.equal(newsRequests().length, earlier, 'the page has asked a node');
 });
 
 /** `known` are the requests that the page may repeat. */

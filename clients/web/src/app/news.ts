@@ -1,9 +1,9 @@
 // Followed channels that are live. When one goes live, every open page says so once.
 import { computed, effect, signal } from '@preact/signals';
-import { ask, type News, type NewsList } from '../net/api';
+import { ask, type News, type NewsList, type StreamChanges } from '../net/api';
 import { siteTime } from '../net/clock';
 import { hasRelays } from '../net/nodes';
-import { isRelay, streamChanges } from '../net/site_server';
+import { isRelay, publicStream, streamChanges } from '../net/site_server';
 import { t } from '../text';
 import { NewsCheck } from './news_check';
 import { loggedOut, me, userName } from './session';
@@ -28,10 +28,17 @@ const pollMs = () => (hasRelays.peek() && !isRelay() ? AT_NODE_POLL_MS : POLL_MS
 
 let check = new NewsCheck();
 
-/** Asks a node. Call it after the user's follows have changed. */
-export async function loadNews(withFollows = true): Promise<void> {
+/** Call it before `next` replaces the news. */
+function announce(next: News[]): void {
   const streamOf = (n: News) => `${n.channel} ${n.started_ms}`; // a long one changes its broadcast
   const before = new Set(news.peek().map(streamOf));
+  const since = siteTime() - 4 * (hasRelays.peek() ? AT_NODE_POLL_MS : POLL_MS);
+  const fresh = next.find((n) => !before.has(streamOf(n)) && n.started_ms > since);
+  if (fresh) toast(t.isLive(fresh.display_name || fresh.channel));
+}
+
+/** Asks a node. Call it after the user's follows have changed. */
+export async function loadNews(withFollows = true): Promise<void> {
   const isFirst = !isKnown.peek();
   const answer = await ask<NewsList>('GET', `/api/me/news${withFollows ? '?follows=1' : ''}`);
   isKnown.value = true;
@@ -39,16 +46,34 @@ export async function loadNews(withFollows = true): Promise<void> {
     if (answer.status === 401) loggedOut();
     return;
   }
+  if (!isFirst) announce(answer.value.news);
   news.value = answer.value.news;
   check.take(answer.value, Date.now());
-  const since = siteTime() - 4 * (hasRelays.peek() ? AT_NODE_POLL_MS : POLL_MS);
-  const fresh = answer.value.news.filter((n) => !before.has(streamOf(n)) && n.started_ms > since);
-  if (!isFirst) fresh.slice(0, 1).forEach((n) => toast(t.isLive(n.display_name || n.channel)));
+}
+
+/** Without the stream's viewers and its like, which would get old. */
+async function describe(channel: string): Promise<News | undefined> {
+  const stream = await publicStream(channel);
+  if (!stream) return undefined;
+  const { display_name, title, category, broadcast, started_ms } = stream;
+  return { channel, display_name, title, category, broadcast, started_ms };
+}
+
+/** All followers of a channel do this within one poll, so it must not lead to a node. */
+async function applyChanges(changes: StreamChanges): Promise<void> {
+  const before = news.peek();
+  const updated = await check.update(before, changes, describe);
+  if (news.peek() !== before) return; // a node has answered meanwhile, or the user has left
+  if (!updated) return loadNews();
+  announce(updated);
+  news.value = updated;
 }
 
 async function poll(): Promise<void> {
-  if (!hasRelays.peek()) await loadNews(false);
-  else if (check.mustAsk(await streamChanges(), Date.now())) await loadNews();
+  if (!hasRelays.peek()) return loadNews(false);
+  const changes = await streamChanges();
+  if (check.mustAsk(changes, Date.now())) await loadNews();
+  else if (changes) await applyChanges(changes);
 }
 
 /** Who is probably logged in: the cookie names them before the node has answered. */

@@ -1,6 +1,6 @@
-// Decides when a page must ask a node for its user's news. In between, it compares them with the
+// Decides when a page must ask a node for its user's news. In between, it updates them from the
 // public list of channels that have just gone live or ended.
-import type { NewsList, StreamChanges } from '../net/api';
+import type { News, NewsList, StreamChanges } from '../net/api';
 
 /** The user may have followed a channel on another device. */
 const REFRESH_MS = 1_200_000;
@@ -10,30 +10,43 @@ const DELAY_MS = 15_000;
 
 export class NewsCheck {
   private follows: Set<string> | undefined;
-  private live = new Set<string>();
   private askedAt = -Infinity;
   /** The news were right at this time. */
   private checkedAt = -Infinity;
 
   /** Times are of the device's clock, which goes on while it sleeps. */
-  take({ news, follows }: NewsList, now: number): void {
+  take({ follows }: NewsList, now: number): void {
     this.follows = follows && new Set(follows); // nodes before 0.4 send none
-    this.live = new Set(news.map((n) => n.channel));
     this.askedAt = this.checkedAt = now;
   }
 
   /** `changes` undefined: they are not known. */
   mustAsk(changes: StreamChanges | undefined, now: number): boolean {
-    const { follows, live } = this;
     const age = Math.abs(now - this.askedAt);
-    if (!follows || !changes || now - this.checkedAt > changes.window_ms - DELAY_MS) {
+    if (!this.follows || !changes || now - this.checkedAt > changes.window_ms - DELAY_MS) {
       if (age < WITHOUT_CHANGES_MS) return false;
       this.askedAt = now; // also if no node answers
       return true;
     }
-    if (changes.began.some((name) => follows.has(name) && !live.has(name))) return true;
-    if (changes.ended.some((name) => live.has(name))) return true;
     this.checkedAt = now;
     return age >= REFRESH_MS;
+  }
+
+  /** The news after these changes, the newest first. undefined: a node must describe a stream. */
+  async update(
+    news: News[],
+    changes: StreamChanges,
+    describe: (channel: string) => Promise<News | undefined>,
+  ): Promise<News[] | undefined> {
+    const ended = new Set(changes.ended);
+    const updated = news.filter((n) => !ended.has(n.channel));
+    const live = new Set(updated.map((n) => n.channel));
+    const began = changes.began.filter((name) => this.follows?.has(name) && !live.has(name));
+    if (began.length === 0 && updated.length === news.length) return news;
+    for (const described of await Promise.all(began.map(describe))) {
+      if (!described) return undefined;
+      updated.push(described);
+    }
+    return updated.sort((a, b) => b.started_ms - a.started_ms);
   }
 }

@@ -1,6 +1,6 @@
 // Where the page asks for the site's public data: at the server of the channel that it shows. On a
 // site with relays, that is a relay. A screen without a channel follows the channel ''.
-import type { Clock, StreamChanges } from './api';
+import type { Clock, Stream, StreamChanges, StreamPage } from './api';
 import * as delivery from './delivery';
 import * as nodes from './nodes';
 import { isSitePrivate } from './tickets';
@@ -51,6 +51,13 @@ async function get<T>(path: string): Promise<T> {
 /** For clock.ts. A relay answers this itself. */
 export async function askTime(): Promise<number> {
   return (await get<Clock>('/api/time')).now_ms;
+}
+
+/** Of any channel, not only the one shown. undefined: it is not live, protected, or unknown. */
+export async function publicStream(channel: string): Promise<Stream | undefined> {
+  const path = `/api/streams?${new URLSearchParams({ channel, shared: '1' })}`;
+  const page = await get<StreamPage>(path).catch(() => undefined);
+  return page?.streams[0];
 }
 
 /** undefined: they are not known. */
