@@ -4,9 +4,11 @@ import { hue } from '../app/format';
 import { loadPicture } from '../net/pictures';
 
 /** A video reports no failure of its poster, so an image finds the server first. */
-export function loadPoster(video: HTMLVideoElement, thumbnail: string): void {
-  const img = h('img', { onload: () => { video.poster = img.src; } });
-  loadPicture(img, thumbnail);
+export function findPoster(thumbnail: string): Promise<string> {
+  return new Promise((found) => {
+    const img: HTMLImageElement = h('img', { onload: () => found(img.src) });
+    loadPicture(img, thumbnail);
+  });
 }
 
 export function picture(channel: string, thumbnail: string | null): HTMLElement {

@@ -1,9 +1,9 @@
 // The player's place in a screen. When playing fails it says so, and begins again where it was.
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Stream } from '../net/api';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
-import { loadPoster, picture } from './picture';
+import { findPoster, picture } from './picture';
 import { Player } from './player';
 import { Reporter } from './quality/reporter';
 import type { Timeline } from './timeline';
@@ -39,11 +39,14 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
     timeline.isWatched.value = true;
     return () => { timeline.isWatched.value = false; };
   }, [timeline]);
+  // A player that keeps failing must not load them each time.
+  const tile = useMemo(() => picture(channel, thumbnail), [channel, thumbnail]);
+  const poster = useMemo(() => (thumbnail ? findPoster(thumbnail) : undefined), [thumbnail]);
   useLayoutEffect(() => {
     let timer: number | undefined;
     const player = new Player({
       url, live, timeline, hasTheatre, isMuted, start: live ? undefined : at.current,
-      picture: picture(channel, thumbnail),
+      picture: tile,
       lost: () => {
         if (timer !== undefined) return;
         at.current = player.video.currentTime || at.current;
@@ -52,7 +55,7 @@ export function Stage({ url, live, channel, thumbnail, start = 0, timeline, hasT
         timer = window.setTimeout(() => again((n) => n + 1), RESTART_MS);
       },
     });
-    if (thumbnail) loadPoster(player.video, thumbnail);
+    void poster?.then((address) => { player.video.poster = address; });
     host.current!.replaceChildren(player.element);
     reporter.current!.follow(player.video);
     player.video.addEventListener('playing', () => lose(false));
