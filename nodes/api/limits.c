@@ -39,8 +39,6 @@ static const struct {
     [LIMIT_PICTURES] = {"pictures", 240, HOUR_S, NULL, "pictures an hour"},
     [LIMIT_PICTURE_REMOVALS] = {"picture_removals", 240, HOUR_S, NULL,
                                 "removals of pictures an hour"},
-    [LIMIT_WHOLE_LISTS] = {"whole_lists", 12, HOUR_S / 6, NULL,
-                           "long lists without `limit` in ten minutes"},
     [LIMIT_SHOWN_NAMES] = {"shown_names", 20, HOUR_S, NULL, "changes of the name an hour"},
     [LIMIT_ADDRESSES] = {"addresses", 3, 365 * 24 * HOUR_S, "addresses_max",
                          "new addresses a year"},
@@ -68,11 +66,11 @@ static const struct {
 /* The rates of a user, which only the homes of their subject count. That can double one during a
  * failure, so the guesses of a second factor are not among them. */
 static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
-    [LIMIT_REPORTS] = true,   [LIMIT_CONFIRMATIONS] = true, [LIMIT_PURCHASES] = true,
-    [LIMIT_PICTURES] = true,  [LIMIT_SHOWN_NAMES] = true,   [LIMIT_CHANNEL_CHANGES] = true,
-    [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,        [LIMIT_NEW_REMINDERS] = true,
-    [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,    [LIMIT_WEBHOOK_REQUESTS] = true,
-    [LIMIT_UNFOLLOWS] = true, [LIMIT_WHOLE_LISTS] = true,   [LIMIT_PICTURE_REMOVALS] = true,
+    [LIMIT_REPORTS] = true,   [LIMIT_CONFIRMATIONS] = true,    [LIMIT_PURCHASES] = true,
+    [LIMIT_PICTURES] = true,  [LIMIT_SHOWN_NAMES] = true,      [LIMIT_CHANNEL_CHANGES] = true,
+    [LIMIT_FOLLOWS] = true,   [LIMIT_RIGHTS] = true,           [LIMIT_NEW_REMINDERS] = true,
+    [LIMIT_EXPORTS] = true,   [LIMIT_PAID_LISTS] = true,       [LIMIT_WEBHOOK_REQUESTS] = true,
+    [LIMIT_UNFOLLOWS] = true, [LIMIT_PICTURE_REMOVALS] = true,
 };
 
 struct reservation {

@@ -24,7 +24,6 @@ enum api_limit {
     LIMIT_PURCHASES,
     LIMIT_PICTURES,
     LIMIT_PICTURE_REMOVALS,
-    LIMIT_WHOLE_LISTS, /* only those that exceed a page */
     LIMIT_SHOWN_NAMES,
     LIMIT_ADDRESSES, /* of one channel */
     LIMIT_CHANNEL_CHANGES,

@@ -6,7 +6,6 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/limits.h"
 #include "nodes/api/slices.h"
 #include "nodes/common/json/dump.h"
 
@@ -23,7 +22,6 @@
 struct shared_answer {
     struct http_body *body; /* NULL: none yet */
     uint64_t version;
-    bool exceeds_page;
     struct api_list *maker; /* of the next one; NULL: none */
     struct list waiting;    /* for it */
 };
@@ -104,18 +102,6 @@ static void send_body(struct api_list *l, struct http_body *body)
     }
 }
 
-static bool exceeds_page(const struct api_list *l)
-{
-    return l->n > API_PAGE_MAX || l->n_skipped > API_SKIPS_MAX;
-}
-
-/* The next step waits for the verdict. So a refused list costs no more than a page. */
-static void count_once(struct api_list *l)
-{
-    api_limit_rate(l->req, LIMIT_WHOLE_LISTS, l->counts_for, NULL);
-    l->counts_for[0] = '\0';
-}
-
 /* --- Making it --- */
 
 /* Compresses the new bytes ahead of the end. Out of memory, the answer stays uncompressed. */
@@ -168,9 +154,8 @@ static void close_text(struct api_list *l)
     list_pack(l, 1);
 }
 
-static void finish(struct api_request *req)
+static void finish(struct api_list *l)
 {
-    struct api_list *l = req->state;
     struct shared_answer *shared = shared_answer_of(l);
     close_text(l);
     if (!api_check(l->req, bytes_error(&l->out), l->what)) {
@@ -189,7 +174,6 @@ static void finish(struct api_request *req)
         http_body_unref(shared->body);
         shared->body = http_body_ref(body);
         shared->version = l->version;
-        shared->exceeds_page = exceeds_page(l);
     }
     send_body(l, body);
     http_body_unref(body);
@@ -208,11 +192,8 @@ static void make_slice(struct api_request *req)
     if (!api_check(req, rc, l->what)) {
         return;
     }
-    if (l->counts_for[0] != '\0' && exceeds_page(l)) {
-        count_once(l);
-    }
     if (rc == 0 || l->more) {
-        API_STEPS(req, finish);
+        finish(l);
         return;
     }
     list_pack(l, PIECE_BYTES);
@@ -262,12 +243,7 @@ static void begin(struct api_request *req)
     struct api_list *l = req->state;
     struct shared_answer *shared = shared_answer_of(l);
     if (l->shared && shared->body != NULL && shared->version >= l->version) {
-        if (l->counts_for[0] != '\0' && shared->exceeds_page) {
-            API_STEPS(req, begin);
-            count_once(l);
-        } else {
-            send_body(l, shared->body);
-        }
+        send_body(l, shared->body);
         return;
     }
     if (l->shared && shared->maker != NULL) {

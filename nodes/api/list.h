@@ -36,8 +36,6 @@ struct api_list {
     /* A page: at most `limit` items after `cursor` (0: all). `cursor` is that of the last item. */
     uint64_t limit;
     char cursor[API_CURSOR_MAX];
-    /* If the list exceeds a page, it counts for this user's LIMIT_WHOLE_LISTS. "": for nobody. */
-    char counts_for[NAME_LEN_MAX + 1];
 
     uint64_t n; /* items so far */
     uint64_t n_skipped;

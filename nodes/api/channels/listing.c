@@ -148,25 +148,14 @@ static struct listing *listing_new(struct api_request *req, const char *language
     return listing;
 }
 
-/* Strangers get a page, and users have a rate. A wrong secret was refused before the first step. */
-static void bound_whole_list(struct api_list *l)
+/* A wrong secret was refused before the first step. */
+static bool is_from_stranger(const struct api_request *req)
 {
     struct pass credential;
     struct account_identity identity;
-    enum account_role role;
-    if (api_header(l->req, "x-weir-secret") != NULL) {
-        return;
-    }
-    if (!api_credential(l->req, &credential) ||
-        pass_find_user(l->views, &credential, &identity) != 0) {
-        api_list_cap(l);
-        return;
-    }
-    bool is_staff =
-        accounts_role(l->views, "", identity.user.name, &role) == 0 && role >= ACCOUNT_STAFF;
-    if (!is_staff) {
-        memcpy(l->counts_for, identity.user.name, sizeof(l->counts_for));
-    }
+    return api_header(req, "x-weir-secret") == NULL &&
+           (!api_credential(req, &credential) ||
+            pass_find_user(req->views, &credential, &identity) != 0);
 }
 
 void channels_list(struct api_request *req)
@@ -179,7 +168,9 @@ void channels_list(struct api_request *req)
     list->state = listing;
     if (list->limit == 0 && is_public(list)) {
         list->shared = listing->language == NULL;
-        bound_whole_list(list);
+        if (is_from_stranger(req)) {
+            api_list_cap(list);
+        }
     }
 }
 

@@ -13,4 +13,4 @@ weir_test(search_away SOURCES test_search_away.c
 weir_test(search SOURCES test_search.c ../../../views/lifecycle/lifecycle_feed.c
   DEPS nodes/api nodes/common views net store media clients/log proto log config base
   PKGS jansson libuv sqlite3
-  LIBS -Wl,--wrap=pthread_create,--wrap=api_limit_rate)
+  LIBS -Wl,--wrap=pthread_create)

@@ -18,7 +18,6 @@
 #include "../../../views/lifecycle/lifecycle_feed.h"
 #include "base/env_uv.h"
 #include "base/system/files.h"
-#include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/search/file.h"
 #include "nodes/common/directory/directory.h"
@@ -650,23 +649,6 @@ static void hidden_channels__end_a_page_and_are_never_its_next(void **state)
     assert_int_equal(get("/api/channels?after=.ch0001"), 400);
 }
 
-static unsigned lists_left;
-
-/* These views have no log for a reservation. */
-__typeof__(api_limit_rate) __wrap_api_limit_rate;
-void __wrap_api_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
-                           const char *item)
-{
-    assert_int_equal(limit, LIMIT_WHOLE_LISTS);
-    assert_string_equal(subject, "alice");
-    assert_null(item);
-    if (lists_left == 0) {
-        api_error(req, 429, "rate_limited", "no lists are left");
-    } else {
-        lists_left--;
-    }
-}
-
 static void list_without_limit__is_capped_only_for_strangers(void **state)
 {
     (void)state;
@@ -690,14 +672,7 @@ static void list_without_limit__is_capped_only_for_strangers(void **state)
     feed_body(&m.base);
     (void)snprintf(line, sizeof(line), "Authorization: Bearer %s\r\n", token);
     headers = line;
-    create_channel("another", "alice");
-    assert_int_equal(get("/api/channels"), 429); /* while it makes the shared answer */
-    lists_left = 2;
-    assert_int_equal(n_listed("/api/channels"), CROWD + 1);
-    assert_int_equal(n_listed("/api/channels"), CROWD + 1);
-    assert_int_equal(get("/api/channels"), 429);
-    assert_int_equal(get("/api/channels?language="), 429);
-    assert_int_equal(n_listed("/api/channels?limit=1000"), API_PAGE_MAX);
+    assert_int_equal(n_listed("/api/channels"), CROWD);
     headers = "";
 }
 
