@@ -29,9 +29,17 @@ test('the list adds and removes followed channels', async () => {
     return lake;
   };
   const update = (members) => checkOf().update([river], changes(members), describe);
-  assert.deepEqual(await update({ began: ['river', 'lake', 'sea'] }), [lake, river]);
+  assert.deepEqual(await update({ began: ['lake', 'sea'] }), [lake, river]);
   assert.deepEqual(await update({ ended: ['river', 'pond'] }), []);
   assert.deepEqual(asked, ['lake']);
+});
+
+test('a stream that restarts between two polls is described once', async () => {
+  const [check, list] = [checkOf(), changes({ began: ['river'] })];
+  const again = { channel: 'river', started_ms: 3 };
+  const updated = await check.update([river], list, async () => again);
+  assert.deepEqual(updated, [again]);
+  assert.equal(await check.update(updated, list, assert.fail), updated);
 });
 
 test('a stream that a relay does not describe is left to a node', async () => {

@@ -1,5 +1,5 @@
-/* The channels that have just gone live or ended. Open pages poll this at their relay, and ask a
- * node for their user's news only if it names a followed channel. Loop thread. */
+/* The channels that have just gone live or ended. Open pages poll this at their relay, and update
+ * their user's news from it. Loop thread. */
 #ifndef NODES_EDGE_LISTINGS_CHANGES_H
 #define NODES_EDGE_LISTINGS_CHANGES_H
 

@@ -51,11 +51,12 @@ export async function loadNews(withFollows = true): Promise<void> {
   check.take(answer.value, Date.now());
 }
 
-/** Without the stream's viewers and its like, which would get old. */
+/** Omits counts that would go stale. A stream's `display_name` is that of its owner. */
 async function describe(channel: string): Promise<News | undefined> {
   const stream = await publicStream(channel);
   if (!stream) return undefined;
-  const { display_name, title, category, broadcast, started_ms } = stream;
+  const display_name = stream.owner === channel ? stream.display_name : channel;
+  const { title, category, broadcast, started_ms } = stream;
   return { channel, display_name, title, category, broadcast, started_ms };
 }
 

@@ -10,6 +10,8 @@ const DELAY_MS = 15_000;
 
 export class NewsCheck {
   private follows: Set<string> | undefined;
+  /** The followed channels in `began` of the last poll. */
+  private listed = new Set<string>();
   private askedAt = -Infinity;
   /** The news were right at this time. */
   private checkedAt = -Infinity;
@@ -38,10 +40,13 @@ export class NewsCheck {
     changes: StreamChanges,
     describe: (channel: string) => Promise<News | undefined>,
   ): Promise<News[] | undefined> {
-    const ended = new Set(changes.ended);
-    const updated = news.filter((n) => !ended.has(n.channel));
-    const live = new Set(updated.map((n) => n.channel));
-    const began = changes.began.filter((name) => this.follows?.has(name) && !live.has(name));
+    const live = new Set(news.map((n) => n.channel));
+    const listed = changes.began.filter((name) => this.follows?.has(name));
+    // A live channel that is new in the list has ended and begun between two polls.
+    const began = listed.filter((name) => !live.has(name) || !this.listed.has(name));
+    this.listed = new Set(listed);
+    const outdated = new Set([...changes.ended, ...began]);
+    const updated = news.filter((n) => !outdated.has(n.channel));
     if (began.length === 0 && updated.length === news.length) return news;
     for (const described of await Promise.all(began.map(describe))) {
       if (!described) return undefined;
