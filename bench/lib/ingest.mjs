@@ -12,6 +12,7 @@ const SEGMENT_S = 2;
 const WARM_SEGMENTS = 5; // before the measurement, so that buffers and caches have their size
 const START_GAP_MS_MAX = 500;
 const SOUND_KBPS = 128;
+const PART_MS = process.env.BENCH_PART_MS ?? 500;
 const run = promisify(execFile);
 
 /** 720p30 with sound, encoded once. */
@@ -69,7 +70,8 @@ export async function watch(groups, seconds) {
 }
 
 export async function startWeir(dir) {
-  const cluster = await Cluster.startPlain('media.rung_height = 0', dir);
+  const config = `media.rung_height = 0\nmedia.part_ms = ${PART_MS}`;
+  const cluster = await Cluster.startPlain(config, dir);
   stops.push(() => cluster.stop());
   async function newStream(i) {
     const { name, key } = await cluster.channel(`bench${i}`);
