@@ -66,7 +66,8 @@ static void keyring_read(const struct config *config, struct views *views, struc
     *k = (struct keyring){.state = KEYRING_UNKNOWN, .id = ID_UNRECORDED};
     seal_init(&k->seal, config);
     seal_derive(config->accounts_key[0] != '\0' ? config->accounts_key : config->secret, k->wanted);
-    int rc = views != NULL ? private_get(views, PRIVATE_BODY(KEYS), KEYRING_NAME, &record)
+    /* The keys must be in use at the moment when the view becomes complete. */
+    int rc = views != NULL ? private_get_so_far(views, PRIVATE_BODY(KEYS), KEYRING_NAME, &record)
                            : WEIR_EUNAVAILABLE;
     if (rc == 0) {
         take_record(k, record->keys);

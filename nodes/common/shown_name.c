@@ -114,7 +114,8 @@ int shown_name_get(struct views *views, const struct account_user *user,
     char name[ACCOUNT_PRIVATE_NAME];
     Weir__PrivateRecord *r = NULL;
     account_private_name(user->name, user->credential, name);
-    int rc = private_get(views, PRIVATE_BODY(SHOWN_NAME), name, &r);
+    /* Lists and chat events keep the name until a record changes it. */
+    int rc = private_get_so_far(views, PRIVATE_BODY(SHOWN_NAME), name, &r);
     if (rc == 0) {
         (void)snprintf(ret_name->text, sizeof(ret_name->text), "%s", r->shown_name->text);
         ret_name->version = r->shown_name->version;

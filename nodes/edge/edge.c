@@ -307,9 +307,7 @@ static void on_tick(struct env_timer *timer)
 {
     struct edge *e = timer->data;
     edge_live_tick(e);
-    if (private_is_complete(e->node->views)) { /* else it would cache rows without shown names */
-        edge_streams_tick(e->streams);
-    }
+    edge_streams_tick(e->streams);
     visibility_forget(&e->visibility);
     env_timer_start_aligned(timer, EDGE_TICK_US, on_tick);
 }

@@ -241,6 +241,15 @@ bool private_at_level(const struct views *views, uint32_t level)
 int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,
                 Weir__PrivateRecord **ret_record)
 {
+    if (!private_is_complete(views)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    return private_get_so_far(views, kind, name, ret_record);
+}
+
+int private_get_so_far(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,
+                       Weir__PrivateRecord **ret_record)
+{
     char key[PRIVATE_KEY_MAX];
     const uint8_t *value = NULL;
     size_t len = 0;
@@ -248,7 +257,7 @@ int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const c
     if (!name_good(name) || strlen(name) > PRIVATE_NAME_MAX) {
         return WEIR_ENOTFOUND;
     }
-    if (views_partitions(views, VIEW_PRIVATE) == 0 || !private_is_complete(views)) {
+    if (views_partitions(views, VIEW_PRIVATE) == 0) {
         return WEIR_EUNAVAILABLE;
     }
     private_key(kind, name, key);

@@ -17,9 +17,12 @@
 /* True when all partitions have reached this level of fold rules. */
 bool private_at_level(const struct views *views, uint32_t level);
 /* The newest record; release it with weir__private_record__free_unpacked. WEIR_ENOTFOUND: none, or
- * erased. WEIR_EUNAVAILABLE: the cluster has no such topic yet. */
+ * erased. WEIR_EUNAVAILABLE: the cluster has no such topic yet, or the view is incomplete. */
 int private_get(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,
                 Weir__PrivateRecord **ret_record);
+/* The same, also of an incomplete view. For a listener that reads it again at each such record. */
+int private_get_so_far(struct views *views, Weir__PrivateRecord__BodyCase kind, const char *name,
+                       Weir__PrivateRecord **ret_record);
 /* All records of a kind; a non-zero result of cb ends the walk and is returned. */
 typedef int (*private_cb)(void *data, const Weir__PrivateRecord *record);
 int private_each(struct views *views, Weir__PrivateRecord__BodyCase kind, private_cb cb,

@@ -19,11 +19,13 @@
 #include "nodes/api/api.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/common/directory/directory.h"
+#include "nodes/common/keyring.h"
 #include "nodes/common/role.h"
 #include "nodes/homes/homes.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/accounts.h"
+#include "views/accounts/private_complete.h"
 #include "views/chat/chat.h"
 #include "views/priv.h"
 
@@ -673,6 +675,23 @@ static void incomplete_view__answers_only_about_the_cluster(void **state)
     assert_int_equal(ask("GET", "/api/channels/demo", NULL), 200);
 }
 
+static void incomplete_view__already_gives_the_keys(void **state)
+{
+    (void)state;
+    static const uint8_t hash_key[SEAL_KEY_SIZE] = {7};
+    const struct seal *seal = &((struct api *)role)->seal;
+    struct view_partition *p = view_partition_get(node.views, VIEW_PRIVATE, 0);
+    fake_log.hold_offsets = true;
+    consume_stop_partition(p);
+    assert_int_equal(view_wipe(p, NULL), 0);
+    assert_int_equal(view_partition_load(p, NULL), 0);
+    p->end_asked = p->end_known = false;
+    keyring_store(&node, hash_key, seal->key, true);
+    RUN_UNTIL(memcmp(seal->hash_key, hash_key, SEAL_KEY_SIZE) == 0);
+    assert_false(private_is_complete(node.views));
+    fake_log_release();
+}
+
 static void signup__after_a_restart_waits_for_the_policy(void **state)
 {
     (void)state;
@@ -720,6 +739,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(client__may_leave_before_its_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(incomplete_view__answers_only_about_the_cluster, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(incomplete_view__already_gives_the_keys, setup, teardown),
         cmocka_unit_test_setup_teardown(signup__after_a_restart_waits_for_the_policy, setup,
                                         teardown),
     };
