@@ -79,7 +79,10 @@ async function openPage(t, url) {
   return async (...servers) => {
     await until(`the page at ${servers[0].name}`, () => servers.some((s) => s.http === playsAt));
     const { frames } = await playerState(page);
-    await until('more pictures', async () => ![0, frames].includes((await playerState(page)).frames));
+    await until(
+      'more pictures',
+      async () => ![0, frames].includes((await playerState(page)).frames),
+    );
   };
 }
 
@@ -239,7 +242,10 @@ test('viewers of a protected channel keep their tickets, and avoid untrusted rel
     await becomes(403, untrusted, `${playlist}?moved=${second.name}`);
     for (const path of [PLAYLIST, '/hls/~invented/river/source.m3u8']) {
       await becomes(403, second, `${path}?moved=${second.name}`);
-      await until('a refusal after the move', async () => (await second.fetch(path)).status === 403);
+      await until(
+        'a refusal after the move',
+        async () => (await second.fetch(path)).status === 403,
+      );
     }
   });
 });
