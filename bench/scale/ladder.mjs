@@ -1,7 +1,7 @@
 // Two streams of 1080p60 with a ladder on demand. Every quality of the first one has viewers, and
 // the second one has none.
 import { join } from 'node:path';
-import { sleep } from '../../tests/e2e/lib/cluster.mjs';
+import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { masterPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { offers } from '../../tests/e2e/lib/media.mjs';
 import { film, range } from '../lib/run.mjs';
@@ -14,7 +14,8 @@ const PARTITIONS = 8;
 const MBIT = 3;
 const SOURCE_VIEWERS = 40;
 const LOWER_VIEWERS = 4; // of each quality
-const WARM_UP_MS = 3000;
+const CALM_MS = 5000;
+const RESTORE_MS_MAX = 180_000;
 
 async function startLoad(cluster) {
   const { nodes } = cluster;
@@ -35,12 +36,22 @@ async function startLoad(cluster) {
   return { channel, viewers };
 }
 
+/** A quality that catches up can make the worker drop others for a while. They then answer 404. */
+function untilAllAreServed(viewers) {
+  const isCalm = async () => {
+    for (const viewer of viewers) viewer.failures = 0;
+    await sleep(CALM_MS);
+    return viewers.every(({ failures }) => failures === 0);
+  };
+  return until('a worker that keeps up with the whole ladder', isCalm, RESTORE_MS_MAX);
+}
+
 /** Resolves with a site for plan_error.mjs. */
 export function measureLadder(seconds) {
   const site = { fronts: 0, partitions: PARTITIONS, linesOf: () => 'media.encode = on_demand' };
   return withSite(site, async (cluster) => {
     const { channel, viewers } = await startLoad(cluster);
-    await sleep(WARM_UP_MS);
+    await untilAllAreServed(viewers);
     const { result } = await whileServed({ viewers }, () => cpuOfNodes(cluster, seconds));
     const master = await masterPlaylist(cluster.nodes[0], `/hls/${channel.name}/master.m3u8`);
     if (master.length <= QUALITIES.length) {

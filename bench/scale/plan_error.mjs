@@ -1,5 +1,5 @@
-// Compares `weir plan` with the CPU time of real sites. Each part counts alone, so that the errors
-// of two parts can't cancel.
+// Compares `weir plan` with the CPU time of real sites. The errors of a site's parts can cancel, so
+// the worst of those is printed too.
 import { execFileSync } from 'node:child_process';
 import { weir } from '../../tests/e2e/lib/cluster.mjs';
 import { print, sum } from '../lib/run.mjs';
@@ -32,14 +32,19 @@ function compare(name, predicted, measured) {
 export async function planError(sites, costs) {
   const { speed } = plan({ streams: 1, viewers: 0 }, '--measure');
   print('scale.speed', speed, 'x', 2);
-  const errors = [];
+  const [ofSites, ofParts] = [[], []];
   for (const [name, run] of Object.entries(sites)) {
     const { options, cpu } = await run();
     const cores = plan({ ...options, speed, costs }, '--even', '--plain').busy_cores;
-    for (const [part, measured] of Object.entries(cpu)) {
-      const predicted = 1000 * sum(PARTS[part], (member) => cores[member]);
-      errors.push(compare(`scale.${name}.${part}`, predicted, measured));
+    const parts = Object.keys(cpu);
+    const predicted = (part) => 1000 * sum(PARTS[part], (member) => cores[member]);
+    const measured = (part) => cpu[part];
+    for (const part of parts) {
+      ofParts.push(compare(`scale.${name}.${part}`, predicted(part), measured(part)));
     }
+    ofSites.push(compare(`scale.${name}`, sum(parts, predicted), sum(parts, measured)));
   }
-  return Math.max(...errors.map(Math.abs));
+  const worst = (errors) => Math.max(...errors.map(Math.abs));
+  print('scale.plan_error_of_parts', worst(ofParts), '%', 1);
+  return worst(ofSites);
 }

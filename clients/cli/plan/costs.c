@@ -20,19 +20,35 @@ void plan_costs_init(struct plan_costs *ret_costs)
     ret_costs->speed = 1;
 }
 
-/* Encoding, in cores, is not: vector arithmetic does not follow the speed of the probe. */
+/* The share of each cost that follows the speed of the probe. The rest, such as waking a core or
+ * syncing a disk, does not. docs/reference/costs.md has the method. */
+static const double scaled_share[COST_COUNT] = {
+    [COST_LOG_REPLICA] = 1,   [COST_LOG_RECORD] = 0.3,    [COST_LOG_RECORD_BUSY] = 1,
+    [COST_MESSAGE] = 0.2,     [COST_MESSAGE_BUSY] = 0.9,  [COST_DELIVERY] = 0.7,
+    [COST_FEED_OPEN] = 0.8,   [COST_FEED_SEND] = 0.8,     [COST_FEED_RECEIVE] = 0.8,
+    [COST_STREAM] = 0.2,      [COST_STREAM_MBIT] = 0.8,   [COST_WORKER] = 0.4,
+    [COST_FETCH_SEND] = 0.8,  [COST_FETCH_RECEIVE] = 0.1, [COST_VIEWER] = 0.4,
+    [COST_VIEWER_MBIT] = 0.1, [COST_PAGE_REQUEST] = 0.3,  [COST_PAGE_FORWARDED] = 0.9,
+    [COST_PAGE_CACHED] = 0.7, [COST_PROBE] = 1,           [COST_LADDER_CORES] = 0.3,
+    [COST_SEARCH] = 1,
+};
+
+static double factor_at(enum plan_cost cost, double speed)
+{
+    return 1 - scaled_share[cost] + scaled_share[cost] / speed;
+}
+
 bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost)
 {
-    const char *unit = plan_cost_table[cost].unit;
-    bool is_cpu = strcmp(unit, "us") == 0 || strcmp(unit, "us/s") == 0;
-    return is_cpu && !costs->is_from_file[cost];
+    return scaled_share[cost] > 0 && !costs->is_from_file[cost];
 }
 
 void plan_costs_scale(struct plan_costs *costs, double speed)
 {
     for (unsigned i = 0; i < COST_COUNT; i++) {
-        if (plan_costs_is_scaled(costs, (enum plan_cost)i)) {
-            costs->of[i] *= costs->speed / speed;
+        enum plan_cost cost = (enum plan_cost)i;
+        if (plan_costs_is_scaled(costs, cost)) {
+            costs->of[i] *= factor_at(cost, speed) / factor_at(cost, costs->speed);
         }
     }
     costs->speed = speed;

@@ -109,7 +109,7 @@ void plan_costs_init(struct plan_costs *ret_costs);
 int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, struct error *err);
 int plan_costs_read(struct plan_costs *costs, const char *path, struct error *err);
 
-/* Whether plan_costs_scale() changes that cost: microseconds that are not from a file. */
+/* Whether plan_costs_scale() changes that cost. It never changes one from a file. */
 bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost);
 /* Makes them those of a machine with that speed. */
 void plan_costs_scale(struct plan_costs *costs, double speed);

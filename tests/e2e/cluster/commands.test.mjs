@@ -117,8 +117,11 @@ command('plan', async (run) => {
   const always = JSON.parse(await plan(...small, '--costs', costs, '--always', '--json'));
   assert.equal(always.busy_cores.encoding, 5 * 4);
   const faster = JSON.parse(await plan(...small, '--speed', '2', '--json'));
-  assert.deepEqual([faster.speed, faster.busy_cores.encoding], [2, busy.encoding]);
-  assert.equal(faster.busy_cores.workers, busy.workers / 2);
+  assert.equal(faster.speed, 2);
+  for (const part of ['encoding', 'workers', 'log']) {
+    const share = faster.busy_cores[part] / busy[part];
+    assert.ok(share > 0.5 && share < 1, `${part}: ${share}`);
+  }
   assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
   assert.match(await plan(...small, '--nodes=4', '--relays=2'), /^log, front +4 .*\nrelay +2 /m);
   assert.deepEqual(large.pictures, { count: 400_000, bytes: 200_000 * (10_600 + 15_000) });

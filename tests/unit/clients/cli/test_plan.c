@@ -162,8 +162,8 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
 
 static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **state)
 {
-    static const enum plan_cost scaled[] = {COST_MESSAGE, COST_STREAM, COST_RELAY_IDLE};
-    static const enum plan_cost kept[] = {COST_LOG_SYNCS, COST_USER_BYTES, COST_LOG_IO_SHARE};
+    static const enum plan_cost scaled[] = {COST_LOG_RECORD_BUSY, COST_SEARCH, COST_PROBE};
+    static const enum plan_cost kept[] = {COST_LOG_SYNCS, COST_USER_BYTES, COST_FRONT_IDLE};
     char text[] = "viewer 10";
     struct plan_costs costs;
     (void)state;
@@ -175,7 +175,10 @@ static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **st
         assert_near(costs.of[kept[i]], plan_cost_table[kept[i]].value);
     }
     assert_near(costs.of[COST_VIEWER], 10);
-    assert_near(costs.of[COST_LADDER_CORES], plan_cost_table[COST_LADDER_CORES].value);
+    /* A single record mostly waits for wake-ups and syncs. */
+    assert_near(costs.of[COST_LOG_RECORD], 0.85 * plan_cost_table[COST_LOG_RECORD].value);
+    plan_costs_scale(&costs, 1);
+    assert_near(costs.of[COST_LOG_RECORD], plan_cost_table[COST_LOG_RECORD].value);
 }
 
 static void follows__cost_only_their_homes(void **state)
