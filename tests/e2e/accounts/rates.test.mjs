@@ -11,7 +11,9 @@ let turn = 0;
 /** The user's requests go to the nodes in turn. */
 async function userWithChannel(name) {
   await cluster.channel(name);
-  const { token } = await cluster.create(`/api/admin/users/${name}/tokens`, { scopes: ['session'] });
+  const { token } = await cluster.create(`/api/admin/users/${name}/tokens`, {
+    scopes: ['session'],
+  });
   async function ask(method, path, body) {
     const node = cluster.nodes[turn++ % cluster.nodes.length];
     const headers = { authorization: `Bearer ${token}` };
