@@ -52,6 +52,7 @@ struct ws_conn {
     uint16_t close_code;
     uint8_t quiet; /* pings since the last input */
     bool open, closing, want_write, receiving, paused, raw;
+    bool has_sent_close;
     bool is_local;            /* over a Unix socket */
     const char *close_reason; /* static text */
     _Alignas(16) uint8_t user[];
@@ -461,6 +462,7 @@ static void send_close(struct ws_conn *c)
     store_be16(frame + 2, c->close_code);
     memcpy(frame + 4, c->close_reason, n);
     c->close_code = 0;
+    c->has_sent_close = true;
     if (ws_send_raw(c, frame, 4 + n)) {
         lws_set_timeout(c->wsi, PENDING_TIMEOUT_USER_OK, CLOSE_WAIT_S);
     }
@@ -515,6 +517,9 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         on_closed(s, c);
         return 0;
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
+        c->closing = true;
+        /* 0 makes libwebsockets answer. After a second close frame, browsers report a failure. */
+        return c->has_sent_close ? -1 : 0;
     case LWS_CALLBACK_WS_SERVER_DROP_PROTOCOL:
         /* A close frame is next, and must be the last. */
         if (c != NULL && c->open) {

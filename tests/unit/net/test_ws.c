@@ -497,6 +497,8 @@ static void close__is_answered_and_ends_the_connection(void **state)
            "\x0f\xa0"
            "as asked",
            10);
+    client_frame(&c, 0x88, "\x0f\xa0", 2);
+    assert_false(client_next(&c, &first, &payload, &n));
     client_close(&c);
     RUN_UNTIL(n_closed == 2);
     open_plain(&c); /* also from outside the connection's callbacks */
@@ -507,6 +509,7 @@ static void close__is_answered_and_ends_the_connection(void **state)
            "going away",
            12);
     client_frame(&c, 0x88, "\x0f\xa1", 2);
+    assert_false(client_next(&c, &first, &payload, &n));
     RUN_UNTIL(n_closed == 3);
     client_close(&c);
 }
