@@ -277,6 +277,9 @@ static void send_file(void *data, int status, struct http_body *body)
         entity.headers = EDGE_IMMUTABLE EDGE_PAGE_HEADERS;
     } else if (strcmp(entity.content_type, EDGE_HTML) == 0) {
         entity.headers = edge_page_headers(false);
+    } else if (starts_with(entity.content_type, "image/")) {
+        /* All open pages need the same ones when a broadcast begins or ends. */
+        entity.headers = "Cache-Control: public, max-age=3600\r\n" EDGE_CORS EDGE_PAGE_HEADERS;
     }
     http_respond_entity(ex, &entity);
 }

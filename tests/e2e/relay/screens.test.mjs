@@ -14,6 +14,7 @@ import { PageRecording } from './page_recording.mjs';
 const STEPS_S = [...Array(5).fill(3), ...Array(7).fill(32)];
 const PICTURE = /\/(picture|emotes\/|artwork\/|thumb\.jpg)/;
 const FACE = 'img[src*="/users/river/picture"]';
+const CALM = 'img[src$="/calm.svg"]';
 let cluster, node, relay, river, lake, broadcast, clip, stream, browser;
 
 before(async () => {
@@ -123,6 +124,23 @@ for (const [screen, pathOf, pictures, expected] of [
     assert.deepEqual(await repeatedAt(recording, 'node'), []);
   });
 }
+
+test('the start and the end of a broadcast send no open page to a node', async (t) => {
+  const pond = await cluster.channel('pond');
+  const recording = await open(t, '/pond');
+  const hasAsked = (text) => () => askedOf(recording, 'relay').some((what) => what.includes(text));
+  await stepUntil(recording, 'a refresh', hasAsked('channel=pond&shared'));
+  await untilShown(recording, CALM);
+  recording.requests = [];
+  const live = publish(`${node.rtmp}/${pond.key}`, undefined, 'testsrc2=size=160x90:rate=15');
+  t.after(() => live.stop());
+  await stepUntil(recording, 'the timeline', hasAsked('/timeline'));
+  await cluster.admin('POST', '/api/admin/channels/pond/end', {});
+  await stepUntil(recording, 'the past broadcasts', hasAsked('/broadcasts?'));
+  await untilShown(recording, `${CALM}[src*=":${relay.ports.http}/"]`);
+  const ofBroadcasts = askedOf(recording, 'node').filter((what) => what.includes('/broadcasts'));
+  assert.deepEqual(ofBroadcasts, []);
+});
 
 test('the relay keeps those refreshes, and forwards none', async () => {
   const past = `/api/channels/river/broadcasts/${broadcast}`;

@@ -82,7 +82,7 @@ export function StageMessage({ title, text, picture, isBusy = false, isTall = is
   return (
     <div class={isTall ? 'stage' : 'stage low'}>
       <div class={picture ? 'player still own' : 'player still'} role="status">
-        {picture ? <SiteImage path={picture} /> : <img src="/calm.svg" alt="" />}
+        <SiteImage path={picture ?? '/calm.svg'} />
         <div class="over">
           {isBusy ? <span class="live flow">{title}</span> : <h2 class="big">{title}</h2>}
           {text && <p>{text}</p>}

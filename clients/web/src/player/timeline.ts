@@ -58,7 +58,7 @@ export class Timeline {
     this.overview.value = this.seenUpTo = undefined;
     this.position.value = this.left = 0;
     this.isGone = false;
-    void this.load();
+    void this.load(true);
   }
 
   async load(isRefresh = false): Promise<void> {
@@ -113,7 +113,7 @@ export function useRefreshed(timeline: Timeline | undefined): void {
   const isCalm = useCalm();
   useEffect(() => {
     if (!timeline || !isCalm) return undefined;
-    void timeline.load();
+    void timeline.load(true); // all waiting pages do this when a broadcast begins
     const timer = setInterval(() => {
       timeline.save();
       void timeline.load(true);

@@ -193,7 +193,7 @@ export default function Channel({ name, query }: Place) {
 }
 
 function Offline({ who, name, picture, isTall }: { who: string; name: string; picture?: string; isTall: boolean }) {
-  const { value } = useLoaded(() => api.broadcasts(name), name);
+  const { value } = useLoaded(() => api.broadcasts(name, true), name); // all pages do this when a broadcast ends
   const last = value?.find((b) => !b.live);
   return <StageMessage isTall={isTall || Boolean(picture)} picture={picture} title={t.isOffline(who)} text={last ? t.lastLive(ago(last.ended_ms ?? last.started_ms)) : t.startsHere} />;
 }
