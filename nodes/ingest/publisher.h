@@ -33,12 +33,18 @@ struct publisher {
     bool parsing;      /* input is being parsed: send no output now */
 };
 
+/* The role's way to give a publisher a session. On failure the publisher is freed. */
+typedef int (*publisher_seat_cb)(void *data, struct publisher *publisher);
+
 /* Owns the publisher from here on, also on failure. */
 int session_new(struct node *node, const struct session_owner *owner, struct publisher *publisher,
                 struct session **ret_session);
 
 /* The encoder asks to publish. `key` "": no valid key was sent; `named`: some other text was. */
 void session_publish(struct session *s, const char *key, bool named, enum rank rank);
+/* Instead, for an input whose right to the channel the caller has checked. Suspensions, holds and
+ * limits apply as with a key. A new stream key does not end the session. */
+void session_publish_trusted(struct session *s, const char *channel, enum rank rank);
 /* Instead, for the placeholder, which needs no key. */
 void session_stand_in(struct session *s, const struct lifecycle_channel *channel);
 /* n bytes were received. False: the session is over, and they are ignored. */

@@ -11,6 +11,8 @@ static const struct {
     const char *name, *prefix;
 } ranks[] = {
     [RANK_PLACEHOLDER] = {"placeholder", "[placeholder] "},
+    [RANK_PULL] = {"pull", "[pull] "},
+    [RANK_RERUN] = {"rerun", "[rerun] "},
     [RANK_BACKUP] = {"backup", "[backup] "},
     [RANK_PRIMARY] = {"primary", ""},
 };

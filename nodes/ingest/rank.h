@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-enum rank { RANK_PLACEHOLDER, RANK_BACKUP, RANK_PRIMARY };
+enum rank { RANK_PLACEHOLDER, RANK_PULL, RANK_RERUN, RANK_BACKUP, RANK_PRIMARY };
 
 const char *rank_name(enum rank rank);
 /* RANK_BACKUP for NULL and unknown names. */

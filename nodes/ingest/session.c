@@ -91,7 +91,7 @@ void session_enter(struct session *s, enum session_state state)
 void session_tell_owner(const struct session *s, const char *text)
 {
     struct account_channel channel;
-    if (s->key[0] != '\0' && accounts_by_stream_key(s->node->views, s->key, &channel) == 0) {
+    if ((s->trusted || s->key[0] != '\0') && session_account(s, &channel) == 0) {
         refusal_store(s->node, channel.name, text);
     }
 }
@@ -434,14 +434,14 @@ static void check_key(struct session *s)
         refuse_key(s);
         return;
     }
-    if (s->key[0] == 0) {
+    if (s->key[0] == 0 && !s->trusted) {
         session_dismiss(
             s,
             "No stream key was sent. Enter the channel's key in the encoder's stream key field.");
         return;
     }
     channel.suspended = false;
-    int rc = accounts_by_stream_key(s->node->views, s->key, &channel);
+    int rc = session_account(s, &channel);
     if (channel.suspended) {
         session_dismiss(s, session_suspension_text(&channel));
     } else if (rc == 0) {
@@ -450,6 +450,8 @@ static void check_key(struct session *s)
         if (s->ticks > VIEW_TICKS) {
             session_dismiss(s, "This server is not ready yet, try again.");
         }
+    } else if (s->ticks > KEY_TICKS && s->trusted) {
+        session_dismiss(s, "This channel does not exist.");
     } else if (s->ticks > KEY_TICKS) {
         refuse_key(s);
     }
@@ -484,6 +486,14 @@ void session_publish(struct session *s, const char *key, bool named, enum rank r
     s->named = named;
     session_enter(s, SESSION_CHECKING);
     /* The next tick looks the key up, or mostly session_handled: not from inside the parser. */
+}
+
+void session_publish_trusted(struct session *s, const char *channel, enum rank rank)
+{
+    s->rank = rank;
+    s->trusted = true;
+    (void)snprintf(s->channel, sizeof(s->channel), "%s", channel);
+    session_enter(s, SESSION_CHECKING);
 }
 
 bool session_received(struct session *s, size_t n)

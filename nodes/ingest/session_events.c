@@ -71,7 +71,7 @@ void session_on_key(struct session *s, const char *channel)
     struct account_channel ch = {0};
     bool connected = s->state >= SESSION_PROBING && s->state <= SESSION_LIVE;
     if (connected && (channel == NULL || is_of(s, channel)) && s->rank != RANK_PLACEHOLDER &&
-        accounts_by_stream_key(s->node->views, s->key, &ch) == WEIR_EAUTH) {
+        session_account(s, &ch) == WEIR_EAUTH) {
         session_dismiss(
             s, ch.suspended
                    ? session_suspension_text(&ch)

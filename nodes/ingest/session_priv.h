@@ -60,6 +60,7 @@ struct session {
     unsigned ticks, idle_ticks;   /* in this state; since the last byte */
     unsigned refuse_ticks;        /* when an unknown key is answered; 0: not decided */
     char key[ACCOUNT_SECRET_MAX]; /* "": no text in the form of a key */
+    bool trusted;                 /* it has named its channel, and needs no key */
     bool named;                   /* other text was sent instead */
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast_id; /* proposed by its claim */
@@ -99,7 +100,8 @@ void session_claim(struct session *s);
 void session_tell_owner(const struct session *s, const char *text);
 /* Frees the session. */
 void session_end(struct session *s);
-struct account_channel;
+/* The channel that the session may stream to. Results as accounts_by_stream_key. */
+int session_account(const struct session *s, struct account_channel *ret_channel);
 /* For the encoder of a channel that counts as suspended. */
 const char *session_suspension_text(const struct account_channel *channel);
 /* Sends the encoder the reason, and disconnects it. The channel's health shows the reason too. */

@@ -13,6 +13,12 @@
     "Another encoder connected with the same stream key, and had to wait. Stop one of the two, "   \
     "or replace the key."
 
+int session_account(const struct session *s, struct account_channel *ret_channel)
+{
+    return s->trusted ? accounts_may_stream(s->node->views, s->channel, ret_channel)
+                      : accounts_by_stream_key(s->node->views, s->key, ret_channel);
+}
+
 /* The log has the end before the hold. Suspensions and clusters below level 10 store no hold. */
 static bool has_just_ended(const struct session *s, const struct channel_end *end)
 {
@@ -40,8 +46,7 @@ static bool dismiss_if_held(struct session *s)
     struct hold hold = {0};
     bool has_hold = hold_get(s->node, s->channel, &hold);
     tracker_end(&s->tracker, &end);
-    if (has_hold && !has_streamed_since(s, &hold, &end) &&
-        accounts_by_stream_key(s->node->views, s->key, &channel) == 0 &&
+    if (has_hold && !has_streamed_since(s, &hold, &end) && session_account(s, &channel) == 0 &&
         hold_attempt(s->node, &hold, &channel, s->owner.holds->available_since_ms)) {
         hold_watch_add(s->owner.holds, s->channel);
         session_dismiss(s, HELD);

@@ -10,7 +10,7 @@
 #include "base/metrics.h"
 #include "base/process.h"
 #include "base/text/url.h"
-#include "media/srt/wire.h"
+#include "media/input/wire.h"
 #include "nodes/ingest/stream_key.h"
 
 METRIC_STATIC(counter, restarts_total, "weir_srt_restarts_total", "Restarts of the SRT process.");
@@ -21,7 +21,7 @@ METRIC_STATIC(counter, restarts_total, "weir_srt_restarts_total", "Restarts of t
 
 struct srt_input {
     struct node *node;
-    srt_caller_cb cb;
+    publisher_seat_cb cb;
     void *data;
     int socket_fd;
     struct process *process; /* NULL: waits for the timer */
@@ -41,11 +41,11 @@ struct srt_publisher {
     char peer[ADDRESS_TEXT_MAX];
 };
 
-static void command(struct srt_input *in, const struct srt_message *m)
+static void command(struct srt_input *in, const struct input_message *m)
 {
     struct bytes out;
-    bytes_init(&out, SRT_TEXT_MAX);
-    srt_wire_put(&out, m);
+    bytes_init(&out, INPUT_TEXT_MAX);
+    input_wire_put(&out, m);
     if (in->process != NULL && bytes_error(&out) == 0) {
         (void)process_write(in->process, out.data, out.len);
     }
@@ -64,7 +64,7 @@ static int accept_caller(struct publisher *base, struct error *err)
     struct srt_publisher *p = of(base);
     (void)err;
     p->accepted = true;
-    command(p->input, &(struct srt_message){.type = SRT_WIRE_ACCEPT, .caller = p->caller});
+    command(p->input, &(struct input_message){.type = INPUT_WIRE_ACCEPT, .caller = p->caller});
     return 0;
 }
 
@@ -72,7 +72,7 @@ static void hang_up(struct publisher *base)
 {
     struct srt_publisher *p = of(base);
     if (p->input != NULL) {
-        command(p->input, &(struct srt_message){.type = SRT_WIRE_CLOSE, .caller = p->caller});
+        command(p->input, &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = p->caller});
         list_remove(&p->link);
         p->input->n_callers--;
         p->input = NULL;
@@ -137,11 +137,11 @@ static void decode_percent(char *text)
     *out = '\0';
 }
 
-static struct greeting greeting_of(const struct srt_message *m)
+static struct greeting greeting_of(const struct input_message *m)
 {
     struct greeting g = {0};
-    char text[SRT_TEXT_MAX];
-    srt_wire_text(m, text);
+    char text[INPUT_TEXT_MAX];
+    input_wire_text(m, text);
     char *id = text + strcspn(text, " ");
     (void)snprintf(g.peer, sizeof(g.peer), "%.*s", (int)(id - text), text);
     decode_percent(id);
@@ -152,7 +152,7 @@ static struct greeting greeting_of(const struct srt_message *m)
     return g;
 }
 
-static void on_check(struct srt_input *in, const struct srt_message *m)
+static void on_check(struct srt_input *in, const struct input_message *m)
 {
     struct greeting g = greeting_of(m);
     struct account_channel channel;
@@ -162,17 +162,17 @@ static void on_check(struct srt_input *in, const struct srt_message *m)
     if (wrong) {
         (void)auth_failed(in->node->auth, ops.protocol, g.peer, "wrong stream key");
     }
-    command(in,
-            &(struct srt_message){.type = SRT_WIRE_VERDICT, .caller = m->caller, .number = !wrong});
+    command(in, &(struct input_message){
+                    .type = INPUT_WIRE_VERDICT, .caller = m->caller, .number = !wrong});
 }
 
-static void on_open(struct srt_input *in, const struct srt_message *m)
+static void on_open(struct srt_input *in, const struct input_message *m)
 {
     struct greeting g = greeting_of(m);
     struct srt_publisher *p = in->n_callers < SRT_CALLERS_MAX ? calloc(1, sizeof(*p)) : NULL;
     if (p == NULL) {
         log_warn("ingest_full", "peer=%s srt_callers=%u", g.peer, in->n_callers);
-        command(in, &(struct srt_message){.type = SRT_WIRE_CLOSE, .caller = m->caller});
+        command(in, &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = m->caller});
         return;
     }
     *p = (struct srt_publisher){.base.ops = &ops, .input = in, .caller = m->caller};
@@ -185,10 +185,10 @@ static void on_open(struct srt_input *in, const struct srt_message *m)
     }
 }
 
-static void on_close(struct session *s, const struct srt_message *m)
+static void on_close(struct session *s, const struct input_message *m)
 {
-    char text[SRT_TEXT_MAX];
-    srt_wire_text(m, text);
+    char text[INPUT_TEXT_MAX];
+    input_wire_text(m, text);
     if (text[0] != '\0') {
         session_bad_media(s, text);
     } else if (m->number != 0) {
@@ -209,18 +209,18 @@ static struct srt_publisher *find(struct srt_input *in, uint32_t caller)
     return NULL;
 }
 
-static void on_message(struct srt_input *in, const struct srt_message *m)
+static void on_message(struct srt_input *in, const struct input_message *m)
 {
     const struct srt_publisher *p = find(in, m->caller);
-    bool media = m->type == SRT_WIRE_AUDIO || m->type == SRT_WIRE_VIDEO;
-    if (m->type == SRT_WIRE_CHECK) {
+    bool media = m->type == INPUT_WIRE_AUDIO || m->type == INPUT_WIRE_VIDEO;
+    if (m->type == INPUT_WIRE_CHECK) {
         on_check(in, m);
-    } else if (p == NULL && m->type == SRT_WIRE_OPEN) {
+    } else if (p == NULL && m->type == INPUT_WIRE_OPEN) {
         on_open(in, m);
-    } else if (p != NULL && m->type == SRT_WIRE_CLOSE) {
+    } else if (p != NULL && m->type == INPUT_WIRE_CLOSE) {
         on_close(p->base.session, m);
     } else if (p != NULL && media && p->accepted && session_received(p->base.session, m->len)) {
-        session_media(p->base.session, m->type == SRT_WIRE_VIDEO ? RTMP_VIDEO : RTMP_AUDIO,
+        session_media(p->base.session, m->type == INPUT_WIRE_VIDEO ? RTMP_VIDEO : RTMP_AUDIO,
                       m->number, m->data, m->len);
     }
 }
@@ -248,11 +248,11 @@ static void restart(struct srt_input *in)
 static void on_read(void *data, const uint8_t *bytes, size_t n)
 {
     struct srt_input *in = data;
-    struct srt_message m;
+    struct input_message m;
     int rc = process_queued_bytes(in->process) > UNREAD_MAX
                  ? WEIR_EBUSY
                  : frame_parser_feed(&in->parser, bytes, n);
-    while (rc >= 0 && (rc = srt_wire_next(&in->parser, &m)) == 1) {
+    while (rc >= 0 && (rc = input_wire_next(&in->parser, &m)) == 1) {
         on_message(in, &m);
     }
     if (rc < 0) {
@@ -280,7 +280,7 @@ static void spawn(struct env_timer *timer)
     struct error err = {0};
     in->started_ns = env_now_ns(in->node->env);
     frame_parser_close(&in->parser);
-    frame_parser_init(&in->parser, SRT_WIRE_MAX);
+    frame_parser_init(&in->parser, INPUT_WIRE_MAX);
     if (process_spawn_with(in->node->env, "srt", in->socket_fd, &events, &in->process, &err) < 0) {
         log_error("srt_process_failed", "error=\"%s\"", err.text);
         restart(in);
@@ -288,11 +288,11 @@ static void spawn(struct env_timer *timer)
     }
     log_info("srt_listening", "srt=%s pid=%ld",
              ADDRESS_TEXT(c->listen.srt.host, c->listen.srt.port), process_pid(in->process));
-    command(in, &(struct srt_message){SRT_WIRE_START, 0, c->srt_latency_ms, c->srt_passphrase,
-                                      strlen(c->srt_passphrase)});
+    command(in, &(struct input_message){INPUT_WIRE_START, 0, c->srt_latency_ms, c->srt_passphrase,
+                                        strlen(c->srt_passphrase)});
 }
 
-int srt_input_new(struct node *node, srt_caller_cb cb, void *data, struct srt_input **ret_input,
+int srt_input_new(struct node *node, publisher_seat_cb cb, void *data, struct srt_input **ret_input,
                   struct error *err)
 {
     const struct config_address *at = &node->config->listen.srt;

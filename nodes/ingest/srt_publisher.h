@@ -1,4 +1,4 @@
-/* Encoders that use SRT. The node binds the UDP port, and a sandboxed process (media/srt/receiver.h) reads
+/* Encoders that use SRT. The node binds the UDP port, and a sandboxed process (media/input/srt/receiver.h) reads
  * it. The process is not trusted, and is started again when it ends. Loop thread. */
 #ifndef NODES_INGEST_SRT_PUBLISHER_H
 #define NODES_INGEST_SRT_PUBLISHER_H
@@ -7,10 +7,7 @@
 
 struct srt_input;
 
-/* Gives the publisher a session. On failure the publisher is freed. */
-typedef int (*srt_caller_cb)(void *data, struct publisher *publisher);
-
-int srt_input_new(struct node *node, srt_caller_cb cb, void *data, struct srt_input **ret_input,
+int srt_input_new(struct node *node, publisher_seat_cb cb, void *data, struct srt_input **ret_input,
                   struct error *err);
 /* After its sessions. May be NULL. */
 void srt_input_free(struct srt_input *in);

@@ -1,20 +1,21 @@
 /* Messages of the SRT process, and frames from MPEG-TS. */
-#include "media/srt/tags.h"
-#include "media/srt/wire.h"
+#include "media/input/tags.h"
+#include "media/input/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void on_tag(void *data, enum rtmp_media type, uint32_t timestamp_ms, const uint8_t *body,
                    size_t len)
 {
-    srt_wire_put(data, &(struct srt_message){(enum srt_wire_type)type, 1, timestamp_ms, body, len});
+    input_wire_put(data,
+                   &(struct input_message){(enum input_wire_type)type, 1, timestamp_ms, body, len});
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char text[SRT_TEXT_MAX];
+    char text[INPUT_TEXT_MAX];
     struct frame_parser parser;
-    struct srt_message m;
+    struct input_message m;
     struct bytes wire;
     struct cursor c;
     struct tags_stream stream = {.cb = on_tag, .data = &wire};
@@ -33,10 +34,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     frame_put(&wire, &(struct frame){.head = data, .head_len = (uint32_t)size});
     bytes_put(&wire, data, size);
-    frame_parser_init(&parser, SRT_WIRE_MAX);
+    frame_parser_init(&parser, INPUT_WIRE_MAX);
     int rc = frame_parser_feed(&parser, wire.data, wire.len);
-    while (rc == 0 && srt_wire_next(&parser, &m) == 1) {
-        srt_wire_text(&m, text);
+    while (rc == 0 && input_wire_next(&parser, &m) == 1) {
+        input_wire_text(&m, text);
     }
     frame_parser_close(&parser);
     bytes_close(&wire);

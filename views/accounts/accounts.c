@@ -375,6 +375,22 @@ bool account_secret_name(const char *secret, const char *prefix, char ret_name[N
     return name_valid(ret_name);
 }
 
+static int check_standing(struct views *views, struct account_channel *channel)
+{
+    enum account_state state = accounts_channel_state(views, channel);
+    channel->suspended = state == ACCOUNT_SUSPENDED;
+    return state == ACCOUNT_ACTIVE ? 0 : WEIR_EAUTH;
+}
+
+int accounts_may_stream(struct views *views, const char *name, struct account_channel *ret_channel)
+{
+    int rc = accounts_channel(views, name, ret_channel);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? WEIR_EAUTH : rc;
+    }
+    return check_standing(views, ret_channel);
+}
+
 int accounts_by_stream_key(struct views *views, const char *key,
                            struct account_channel *ret_channel)
 {
@@ -393,9 +409,7 @@ int accounts_by_stream_key(struct views *views, const char *key,
         return WEIR_EAUTH;
     }
     *ret_channel = ch;
-    enum account_state state = accounts_channel_state(views, &ch);
-    ret_channel->suspended = state == ACCOUNT_SUSPENDED;
-    return state == ACCOUNT_ACTIVE ? 0 : WEIR_EAUTH;
+    return check_standing(views, ret_channel);
 }
 
 struct account_walk {

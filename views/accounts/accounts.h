@@ -119,6 +119,8 @@ bool account_token_expired(const struct account_token *token, int64_t now_ms);
  * WEIR_EAUTH too, and sets `suspended`. */
 int accounts_by_stream_key(struct views *views, const char *key,
                            struct account_channel *ret_channel);
+/* The same for an input that needs no key. */
+int accounts_may_stream(struct views *views, const char *name, struct account_channel *ret_channel);
 /* All of them, by partition and then by name; a non-zero result of cb ends the walk and is
  * returned. */
 typedef int (*accounts_user_cb)(void *data, const struct account_user *user);

@@ -36,6 +36,9 @@ static const struct {
     [TASK_CHECK_FOLLOWER] = {VIEW_RULES_13, 10000},
     [TASK_SWEEP_FOLLOWS] = {VIEW_RULES_13, 10000},
     [TASK_FORGET_FOLLOWS] = {VIEW_RULES_13, 10000},
+    [TASK_PULL] = {VIEW_RULES_14, 4000},
+    [TASK_UPLOAD] = {VIEW_RULES_14, 10000},
+    [TASK_RERUN] = {VIEW_RULES_14, 4000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)

@@ -45,6 +45,10 @@ enum task_kind {
     TASK_CHECK_FOLLOWER,  /* id: the offset of a provisional change; subject: its user */
     TASK_SWEEP_FOLLOWS,   /* channel: a name in the partition; id: FOLLOWS_TASK_ID */
     TASK_FORGET_FOLLOWS,  /* channel: a user or a channel; id: follows_day of their end */
+    /* From rules level 14 on. */
+    TASK_PULL,   /* keeps a channel's source connected */
+    TASK_UPLOAD, /* converts an upload, or removes an abandoned one */
+    TASK_RERUN,  /* plays the recordings of an event */
     TASK_KINDS
 };
 enum task_step {

@@ -66,7 +66,7 @@ static void new_kinds__wait_for_their_level(void **state)
         enum verdict expected = kind < TASK_DELIVER_FOLLOWS ? VERDICT_OK : VERDICT_MALFORMED;
         assert_int_equal(feed_task(&f, kind, TASK_CLAIM, 0), expected);
     }
-    feed_rules(&f, VIEW_RULES_13);
+    feed_rules(&f, VIEW_RULES_14);
     for (enum task_kind kind = TASK_DELIVER_FOLLOWS; kind < TASK_KINDS; kind++) {
         assert_int_equal(feed_task(&f, kind, TASK_CLAIM, 0), VERDICT_OK);
     }

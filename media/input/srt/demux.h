@@ -1,10 +1,10 @@
 /* Reads MPEG-TS with libavformat, and reports its first usable video and sound tracks as FLV tag
  * bodies. It follows a program map that names other tracks. After a loss, pictures are left out up to
  * the next key frame; audio.h repairs the sound. Blocks; only inside the sandbox. */
-#ifndef MEDIA_SRT_DEMUX_H
-#define MEDIA_SRT_DEMUX_H
+#ifndef MEDIA_INPUT_SRT_DEMUX_H
+#define MEDIA_INPUT_SRT_DEMUX_H
 
-#include "media/srt/tags.h"
+#include "media/input/tags.h"
 
 /* Returns the number of bytes; 0 at the end. */
 typedef size_t (*demux_read_cb)(void *data, uint8_t *buffer, size_t size);

@@ -1,6 +1,6 @@
-#include "media/srt/wire.h"
+#include "media/input/wire.h"
 
-void srt_wire_put(struct bytes *out, const struct srt_message *m)
+void input_wire_put(struct bytes *out, const struct input_message *m)
 {
     static const uint8_t header[FRAME_HEADER_SIZE];
     size_t at = out->len;
@@ -16,7 +16,7 @@ void srt_wire_put(struct bytes *out, const struct srt_message *m)
     }
 }
 
-int srt_wire_next(struct frame_parser *p, struct srt_message *ret_message)
+int input_wire_next(struct frame_parser *p, struct input_message *ret_message)
 {
     struct frame f;
     int rc = frame_parser_next(p, &f, NULL);
@@ -26,16 +26,16 @@ int srt_wire_next(struct frame_parser *p, struct srt_message *ret_message)
     if (f.head_len < 4 || f.attachment_len != 0 || f.correlation > UINT32_MAX) {
         return WEIR_EPROTO;
     }
-    *ret_message = (struct srt_message){(enum srt_wire_type)f.type, (uint32_t)f.correlation,
-                                        load_le32(f.head), f.head + 4, f.head_len - 4};
+    *ret_message = (struct input_message){(enum input_wire_type)f.type, (uint32_t)f.correlation,
+                                          load_le32(f.head), f.head + 4, f.head_len - 4};
     return 1;
 }
 
-void srt_wire_text(const struct srt_message *m, char ret_text[SRT_TEXT_MAX])
+void input_wire_text(const struct input_message *m, char ret_text[INPUT_TEXT_MAX])
 {
     const char *text = m->data;
     size_t n = 0;
-    for (; n < m->len && n < SRT_TEXT_MAX - 1; n++) {
+    for (; n < m->len && n < INPUT_TEXT_MAX - 1; n++) {
         ret_text[n] = (char)(text[n] >= ' ' && text[n] <= '~' && text[n] != '"' ? text[n] : ' ');
     }
     ret_text[n] = '\0';

@@ -1,4 +1,4 @@
-#include "media/srt/audio.h"
+#include "media/input/audio.h"
 
 #include <stdlib.h>
 
@@ -9,7 +9,7 @@
 
 #define TICKS_PER_S 90000
 
-struct srt_audio {
+struct input_audio {
     enum AVCodecID codec;
     AVCodecContext *decoder; /* NULL: not open yet */
     AVFrame *decoded, *surplus;
@@ -41,31 +41,32 @@ static const char *decoder_name(enum AVCodecID codec)
     return NULL;
 }
 
-bool srt_audio_supports(enum AVCodecID codec)
+bool input_audio_supports(enum AVCodecID codec)
 {
     return decoder_name(codec) != NULL;
 }
 
-int srt_audio_new(enum AVCodecID codec, struct tags_stream *stream, struct srt_audio **ret_audio)
+int input_audio_new(enum AVCodecID codec, struct tags_stream *stream,
+                    struct input_audio **ret_audio)
 {
-    struct srt_audio *a = malloc(sizeof(*a));
+    struct input_audio *a = malloc(sizeof(*a));
     if (a == NULL) {
         return WEIR_ENOMEM;
     }
-    *a = (struct srt_audio){.codec = codec,
-                            .decoded = av_frame_alloc(),
-                            .surplus = av_frame_alloc(),
-                            .dts = TAGS_NO_TIME};
+    *a = (struct input_audio){.codec = codec,
+                              .decoded = av_frame_alloc(),
+                              .surplus = av_frame_alloc(),
+                              .dts = TAGS_NO_TIME};
     tags_init(&a->tags, TAGS_AAC, stream);
     if (a->decoded == NULL || a->surplus == NULL) {
-        srt_audio_free(a);
+        input_audio_free(a);
         return WEIR_ENOMEM;
     }
     *ret_audio = a;
     return 0;
 }
 
-void srt_audio_free(struct srt_audio *a)
+void input_audio_free(struct input_audio *a)
 {
     if (a != NULL) {
         avcodec_free_context(&a->decoder);
@@ -79,7 +80,7 @@ void srt_audio_free(struct srt_audio *a)
 
 /* --- Decoding --- */
 
-static int open_decoder(struct srt_audio *a, const struct tags_frame *first, struct error *err)
+static int open_decoder(struct input_audio *a, const struct tags_frame *first, struct error *err)
 {
     const AVCodec *codec = avcodec_find_decoder_by_name(decoder_name(a->codec));
     size_t len = a->codec == AV_CODEC_ID_OPUS ? first->config_len : 0;
@@ -92,7 +93,7 @@ static int open_decoder(struct srt_audio *a, const struct tags_frame *first, str
 }
 
 /* Into a->decoded. False: the bytes are not exactly one valid frame. */
-static bool decode(struct srt_audio *a, const struct tags_frame *frame)
+static bool decode(struct input_audio *a, const struct tags_frame *frame)
 {
     bool good = ffmpeg_decode(a->decoder, frame->data, frame->len, a->decoded);
     /* Each further result, also an error, uses up at least one byte. */
@@ -107,13 +108,13 @@ static bool decode(struct srt_audio *a, const struct tags_frame *frame)
 
 /* --- Output --- */
 
-static void emit(struct srt_audio *a, enum tags_codec codec, const struct tags_frame *frame)
+static void emit(struct input_audio *a, enum tags_codec codec, const struct tags_frame *frame)
 {
     a->tags.codec = codec;
     tags_put(&a->tags, frame);
 }
 
-static void emit_passed(struct srt_audio *a, const uint8_t *data, size_t len)
+static void emit_passed(struct input_audio *a, const uint8_t *data, size_t len)
 {
     const struct tags_frame frame = {.dts = a->dts,
                                      .data = data,
@@ -125,7 +126,7 @@ static void emit_passed(struct srt_audio *a, const uint8_t *data, size_t len)
 
 static int on_converted(void *data, const struct wire_audio *converted)
 {
-    struct srt_audio *a = data;
+    struct input_audio *a = data;
     struct tags_frame frame = {.dts = converted->samples * TICKS_PER_S / a->sample_rate,
                                .data = converted->data,
                                .len = converted->len};
@@ -135,7 +136,7 @@ static int on_converted(void *data, const struct wire_audio *converted)
 }
 
 /* `decoded` NULL: silence. */
-static int convert(struct srt_audio *a, const AVFrame *decoded, struct error *err)
+static int convert(struct input_audio *a, const AVFrame *decoded, struct error *err)
 {
     int64_t samples = a->dts * a->sample_rate / TICKS_PER_S;
     int rc = downmix_decoded(a->downmix, decoded, a->samples, samples, on_converted, a);
@@ -143,7 +144,7 @@ static int convert(struct srt_audio *a, const AVFrame *decoded, struct error *er
 }
 
 /* False: browsers can't play the frame as it is. */
-static bool pass(struct srt_audio *a, const struct tags_frame *frame)
+static bool pass(struct input_audio *a, const struct tags_frame *frame)
 {
     struct aac_frame adts;
     struct cursor c;
@@ -163,7 +164,7 @@ static bool pass(struct srt_audio *a, const struct tags_frame *frame)
     return false;
 }
 
-static int put_good(struct srt_audio *a, const struct tags_frame *frame, struct error *err)
+static int put_good(struct input_audio *a, const struct tags_frame *frame, struct error *err)
 {
     bool passed = pass(a, frame);
     if (passed || a->decoded->sample_rate != a->sample_rate) {
@@ -183,7 +184,7 @@ static int put_good(struct srt_audio *a, const struct tags_frame *frame, struct 
     return convert(a, a->decoded, err);
 }
 
-static int put_silence(struct srt_audio *a, struct error *err)
+static int put_silence(struct input_audio *a, struct error *err)
 {
     uint8_t silence[CODEC_SILENCE_MAX];
     if (a->downmix != NULL) {
@@ -199,8 +200,8 @@ static int put_silence(struct srt_audio *a, struct error *err)
     return 0;
 }
 
-int srt_audio_put(struct srt_audio *a, const struct tags_frame *frame, bool damaged,
-                  struct error *err)
+int input_audio_put(struct input_audio *a, const struct tags_frame *frame, bool damaged,
+                    struct error *err)
 {
     if (frame->len == 0) {
         return 0;

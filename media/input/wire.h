@@ -1,4 +1,4 @@
-/* Messages between a node and its SRT process. Each is a frame of proto/frame.h, which has the
+/* Messages between a node and an input process. Each is a frame of proto/frame.h, which has the
  * version and the checksum. Its correlation names the caller. It has no attachment, and this head:
  *
  *   at size field
@@ -16,38 +16,38 @@
  *   9 VIDEO    process  the same
  *
  * Pure. */
-#ifndef MEDIA_SRT_WIRE_H
-#define MEDIA_SRT_WIRE_H
+#ifndef MEDIA_INPUT_WIRE_H
+#define MEDIA_INPUT_WIRE_H
 
 #include "proto/frame.h"
 
 #define SRT_CALLERS_MAX 128
-#define SRT_WIRE_MAX    (8u << 20)
-#define SRT_TEXT_MAX    768
+#define INPUT_WIRE_MAX  (8u << 20)
+#define INPUT_TEXT_MAX  768
 
-enum srt_wire_type {
-    SRT_WIRE_START = 1,
-    SRT_WIRE_CHECK,
-    SRT_WIRE_VERDICT,
-    SRT_WIRE_OPEN,
-    SRT_WIRE_ACCEPT,
-    SRT_WIRE_CLOSE,
-    SRT_WIRE_AUDIO = 8,
-    SRT_WIRE_VIDEO,
+enum input_wire_type {
+    INPUT_WIRE_START = 1,
+    INPUT_WIRE_CHECK,
+    INPUT_WIRE_VERDICT,
+    INPUT_WIRE_OPEN,
+    INPUT_WIRE_ACCEPT,
+    INPUT_WIRE_CLOSE,
+    INPUT_WIRE_AUDIO = 8,
+    INPUT_WIRE_VIDEO,
 };
 
-struct srt_message {
-    enum srt_wire_type type;
+struct input_message {
+    enum input_wire_type type;
     uint32_t caller, number;
     const void *data;
     size_t len;
 };
 
 /* Errors stick in `out`. */
-void srt_wire_put(struct bytes *out, const struct srt_message *m);
+void input_wire_put(struct bytes *out, const struct input_message *m);
 /* Results as frame_parser_next. */
-int srt_wire_next(struct frame_parser *p, struct srt_message *ret_message);
+int input_wire_next(struct frame_parser *p, struct input_message *ret_message);
 /* The data as text that is safe in a line of the log: other bytes become spaces. */
-void srt_wire_text(const struct srt_message *m, char ret_text[SRT_TEXT_MAX]);
+void input_wire_text(const struct input_message *m, char ret_text[INPUT_TEXT_MAX]);
 
 #endif

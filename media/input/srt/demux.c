@@ -1,10 +1,10 @@
-#include "media/srt/demux.h"
+#include "media/input/srt/demux.h"
 
 #include <string.h>
 
-#include "media/srt/audio.h"
-#include "media/srt/libraries.h"
-#include "media/srt/tables.h"
+#include "media/input/audio.h"
+#include "media/input/libraries.h"
+#include "media/input/srt/tables.h"
 
 #define BUFFER_BYTES 16384
 #define PROBE_BYTES  (1 << 20)
@@ -31,7 +31,7 @@ struct demux {
     struct track video, audio;
     struct tags video_tags;
     enum pictures pictures;
-    struct srt_audio *sound;
+    struct input_audio *sound;
     struct tables tables;
     uint8_t input[2 * TS_PACKET_BYTES]; /* read from the line, and not yet by libavformat */
     size_t input_at, input_len;
@@ -96,7 +96,7 @@ static bool is_listed(const AVFormatContext *format, const AVStream *stream)
 static bool is_supported(const AVStream *stream)
 {
     enum AVCodecID codec = stream->codecpar->codec_id;
-    return codec == AV_CODEC_ID_H264 || codec == AV_CODEC_ID_HEVC || srt_audio_supports(codec);
+    return codec == AV_CODEC_ID_H264 || codec == AV_CODEC_ID_HEVC || input_audio_supports(codec);
 }
 
 /* The first supported stream of the same kind, and as current as `seen`; NULL: there is none. */
@@ -145,9 +145,9 @@ static int choose(struct demux *d, struct track *track, const AVFormatContext *f
         d->pictures = first ? PICTURES_FLOW : PICTURES_WAIT;
         return 0;
     }
-    srt_audio_free(d->sound);
+    input_audio_free(d->sound);
     d->sound = NULL;
-    int rc = srt_audio_new(track->codec, &d->out, &d->sound);
+    int rc = input_audio_new(track->codec, &d->out, &d->sound);
     return rc < 0 ? error_set(err, rc, "The server is out of memory.") : 0;
 }
 
@@ -203,7 +203,7 @@ static int take(struct demux *d, const AVFormatContext *format, const AVPacket *
     bool damaged = is_damaged(track, packet);
     d->useless_bytes = 0;
     if (track == &d->audio) {
-        return srt_audio_put(d->sound, &frame, damaged, err);
+        return input_audio_put(d->sound, &frame, damaged, err);
     }
     put_picture(d, &frame, damaged);
     return 0;
@@ -261,6 +261,6 @@ int demux_run(demux_read_cb read, tags_cb tag, void *data, struct error *err)
         rc = run_demuxer(&d, err);
     } while (rc == 0 && d.restarts);
     tags_close(&d.video_tags);
-    srt_audio_free(d.sound);
+    input_audio_free(d.sound);
     return rc;
 }

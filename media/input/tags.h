@@ -1,8 +1,8 @@
 /* Converts the frames of one MPEG-TS track to FLV tag bodies: H.264 and AAC in the classic form, HEVC
  * and Opus as in Enhanced RTMP. A configuration precedes the first frame, and follows each change.
  * Frames before it are dropped. Pure. */
-#ifndef MEDIA_SRT_TAGS_H
-#define MEDIA_SRT_TAGS_H
+#ifndef MEDIA_INPUT_TAGS_H
+#define MEDIA_INPUT_TAGS_H
 
 #include "media/rtmp/rtmp.h"
 

@@ -8,35 +8,35 @@
 
 #include <cmocka.h>
 
-#include "media/srt/tags.h"
-#include "media/srt/wire.h"
+#include "media/input/tags.h"
+#include "media/input/wire.h"
 
 static void wire__matches_its_golden_file_and_detects_damage(void **state)
 {
     (void)state;
     uint8_t golden[64];
-    char text[SRT_TEXT_MAX];
-    struct srt_message m = {SRT_WIRE_CLOSE, 7, 1, "a\n\"b", 4};
+    char text[INPUT_TEXT_MAX];
+    struct input_message m = {INPUT_WIRE_CLOSE, 7, 1, "a\n\"b", 4};
     struct frame_parser parser;
     struct bytes out;
     FILE *file = fopen("tests/golden/srt/close.bin", "r");
     assert_non_null(file);
     size_t n = fread(golden, 1, sizeof(golden), file);
     (void)fclose(file);
-    bytes_init(&out, SRT_WIRE_MAX);
-    srt_wire_put(&out, &m);
+    bytes_init(&out, INPUT_WIRE_MAX);
+    input_wire_put(&out, &m);
     assert_int_equal(out.len, n);
     assert_memory_equal(out.data, golden, n);
     golden[n - 1] ^= 1;
     bytes_put(&out, golden, n);
-    m = (struct srt_message){0};
-    frame_parser_init(&parser, SRT_WIRE_MAX);
+    m = (struct input_message){0};
+    frame_parser_init(&parser, INPUT_WIRE_MAX);
     assert_int_equal(frame_parser_feed(&parser, out.data, out.len), 0);
-    assert_int_equal(srt_wire_next(&parser, &m), 1);
-    assert_true(m.type == SRT_WIRE_CLOSE && m.caller == 7 && m.number == 1);
-    srt_wire_text(&m, text);
+    assert_int_equal(input_wire_next(&parser, &m), 1);
+    assert_true(m.type == INPUT_WIRE_CLOSE && m.caller == 7 && m.number == 1);
+    input_wire_text(&m, text);
     assert_string_equal(text, "a  b");
-    assert_int_equal(srt_wire_next(&parser, &m), WEIR_ECORRUPT);
+    assert_int_equal(input_wire_next(&parser, &m), WEIR_ECORRUPT);
     frame_parser_close(&parser);
     bytes_close(&out);
 }

@@ -1,4 +1,4 @@
-#include "media/srt/tags.h"
+#include "media/input/tags.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "media/srt/receiver.h"
+#include "media/input/srt/receiver.h"
 
 #include <arpa/inet.h>
 #include <malloc.h>
@@ -14,10 +14,10 @@
 
 #include "base/address.h"
 #include "base/process.h"
+#include "media/input/libraries.h"
+#include "media/input/srt/demux.h"
+#include "media/input/wire.h"
 #include "media/sandbox.h"
-#include "media/srt/demux.h"
-#include "media/srt/libraries.h"
-#include "media/srt/wire.h"
 
 #define MEMORY_BYTES  (3ul << 30)
 #define STACK_BYTES   (1u << 20)
@@ -35,11 +35,11 @@ static struct {
 } receiver = {.output = PTHREAD_MUTEX_INITIALIZER};
 
 /* Any thread. A frame above the limit is dropped. */
-static void report(const struct srt_message *m)
+static void report(const struct input_message *m)
 {
     struct bytes out;
-    bytes_init(&out, SRT_WIRE_MAX);
-    srt_wire_put(&out, m);
+    bytes_init(&out, INPUT_WIRE_MAX);
+    input_wire_put(&out, m);
     pthread_mutex_lock(&receiver.output);
     for (size_t at = 0; bytes_error(&out) == 0 && at < out.len;) {
         ssize_t n = write(PROCESS_FD, out.data + at, out.len - at);
@@ -96,8 +96,8 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t timestamp_ms, cons
                    size_t len)
 {
     const struct caller *c = data;
-    report(&(struct srt_message){type == RTMP_VIDEO ? SRT_WIRE_VIDEO : SRT_WIRE_AUDIO,
-                                 (uint32_t)c->socket, timestamp_ms, body, len});
+    report(&(struct input_message){type == RTMP_VIDEO ? INPUT_WIRE_VIDEO : INPUT_WIRE_AUDIO,
+                                   (uint32_t)c->socket, timestamp_ms, body, len});
 }
 
 /* libsrt reports a caller's shutdown and a dead line alike: only the silence before it differs. */
@@ -106,17 +106,17 @@ static void *run_caller(void *data)
     struct caller c = {.socket = (SRTSOCKET)(intptr_t)data};
     struct error err = {0};
     bool proper = demux_run(on_read, on_tag, &c, &err) == 0 && c.silent_ms < PROPER_MS;
-    report(&(struct srt_message){SRT_WIRE_CLOSE, (uint32_t)c.socket, proper, err.text,
-                                 strlen(err.text)});
+    report(&(struct input_message){INPUT_WIRE_CLOSE, (uint32_t)c.socket, proper, err.text,
+                                   strlen(err.text)});
     return NULL;
 }
 
 /* --- New callers --- */
 
-static void introduce(enum srt_wire_type type, SRTSOCKET caller, const struct sockaddr *peer,
+static void introduce(enum input_wire_type type, SRTSOCKET caller, const struct sockaddr *peer,
                       const char *stream_id)
 {
-    char host[INET6_ADDRSTRLEN] = "", text[SRT_TEXT_MAX];
+    char host[INET6_ADDRSTRLEN] = "", text[INPUT_TEXT_MAX];
     const struct sockaddr_in *v4 = (const void *)peer;
     const struct sockaddr_in6 *v6 = (const void *)peer;
     bool is_v4 = peer->sa_family == AF_INET;
@@ -124,7 +124,7 @@ static void introduce(enum srt_wire_type type, SRTSOCKET caller, const struct so
                     sizeof(host));
     (void)snprintf(text, sizeof(text), "%s %s",
                    ADDRESS_TEXT(host, ntohs(is_v4 ? v4->sin_port : v6->sin6_port)), stream_id);
-    report(&(struct srt_message){type, (uint32_t)caller, 0, text, strlen(text)});
+    report(&(struct input_message){type, (uint32_t)caller, 0, text, strlen(text)});
 }
 
 /* Only a refusal in the handshake shows as an error in the encoder. This runs on the thread that
@@ -135,7 +135,7 @@ static int on_handshake(void *data, SRTSOCKET caller, int version, const struct 
     const struct timespec tenth_ms = {.tv_nsec = 100000};
     (void)data;
     (void)version;
-    introduce(SRT_WIRE_CHECK, caller, peer, stream_id != NULL ? stream_id : "");
+    introduce(INPUT_WIRE_CHECK, caller, peer, stream_id != NULL ? stream_id : "");
     for (unsigned i = 0; i < 10 * VERDICT_MS && receiver.verdict / 2 != (uint64_t)caller; i++) {
         (void)ppoll(NULL, 0, &tenth_ms, NULL);
     }
@@ -159,7 +159,7 @@ static void *run_listener(void *data)
             continue;
         }
         (void)loaded.srt_getsockflag(caller, SRTO_STREAMID, stream_id, &id_len);
-        introduce(SRT_WIRE_OPEN, caller, (struct sockaddr *)&peer, stream_id);
+        introduce(INPUT_WIRE_OPEN, caller, (struct sockaddr *)&peer, stream_id);
     }
     return data;
 }
@@ -169,7 +169,7 @@ static bool set(SRT_SOCKOPT option, int value)
     return loaded.srt_setsockflag(receiver.listener, option, &value, sizeof(value)) == 0;
 }
 
-static bool start(const struct srt_message *m)
+static bool start(const struct input_message *m)
 {
     loaded.av_log_set_level(AV_LOG_QUIET);
     loaded.srt_setloglevel(0); /* its lines contain stream ids */
@@ -187,17 +187,17 @@ static bool start(const struct srt_message *m)
 
 /* --- The node --- */
 
-static void obey(const struct srt_message *m)
+static void obey(const struct input_message *m)
 {
-    if (m->type == SRT_WIRE_START && !start(m)) {
+    if (m->type == INPUT_WIRE_START && !start(m)) {
         (void)fprintf(stderr, "weir srt: %s\n", loaded.srt_getlasterror_str());
         _exit(1);
-    } else if (m->type == SRT_WIRE_VERDICT) {
+    } else if (m->type == INPUT_WIRE_VERDICT) {
         receiver.verdict = (uint64_t)m->caller * 2 + (m->number != 0);
-    } else if (m->type == SRT_WIRE_ACCEPT &&
+    } else if (m->type == INPUT_WIRE_ACCEPT &&
                !start_thread(run_caller, (void *)(intptr_t)m->caller)) {
-        report(&(struct srt_message){.type = SRT_WIRE_CLOSE, .caller = m->caller});
-    } else if (m->type == SRT_WIRE_CLOSE) {
+        report(&(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = m->caller});
+    } else if (m->type == INPUT_WIRE_CLOSE) {
         (void)loaded.srt_close((SRTSOCKET)m->caller);
     }
 }
@@ -212,7 +212,7 @@ static int confine(struct error *err)
                                             .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
     (void)mallopt(M_ARENA_MAX, 2);          /* each reserves 64 MiB of the address space */
-    int rc = srt_libraries_load(err);
+    int rc = input_libraries_load(err);
     return rc < 0 ? rc : sandbox_enter_with(&options, err);
 }
 
@@ -220,7 +220,7 @@ int srt_receiver_main(void)
 {
     struct error err = {0};
     struct frame_parser parser;
-    struct srt_message m;
+    struct input_message m;
     uint8_t input[4096];
     int rc = confine(&err);
     if (rc < 0) {
@@ -230,7 +230,7 @@ int srt_receiver_main(void)
     frame_parser_init(&parser, sizeof(input));
     for (ssize_t n; rc == 0 && (n = read(PROCESS_FD, input, sizeof(input))) > 0;) {
         rc = frame_parser_feed(&parser, input, (size_t)n);
-        while (rc >= 0 && (rc = srt_wire_next(&parser, &m)) == 1) {
+        while (rc >= 0 && (rc = input_wire_next(&parser, &m)) == 1) {
             obey(&m);
         }
     }

@@ -1,10 +1,10 @@
-#include "media/srt/libraries.h"
+#include "media/input/libraries.h"
 
 #include <dlfcn.h>
 
 #define SRT_SUFFIX ".so." AV_STRINGIFY(SRT_VERSION_MAJOR) "." AV_STRINGIFY(SRT_VERSION_MINOR)
 
-struct srt_libraries loaded;
+struct input_libraries loaded;
 
 static void *find(void *library, const char *name, const char **ret_missing)
 {
@@ -13,7 +13,7 @@ static void *find(void *library, const char *name, const char **ret_missing)
     return function;
 }
 
-int srt_libraries_load(struct error *err)
+int input_libraries_load(struct error *err)
 {
     const char *missing = NULL;
     void *srt = dlopen("libsrt-gnutls" SRT_SUFFIX, RTLD_NOW);

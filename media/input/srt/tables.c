@@ -1,4 +1,4 @@
-#include "media/srt/tables.h"
+#include "media/input/srt/tables.h"
 
 #include <libavutil/crc.h>
 #include <string.h>

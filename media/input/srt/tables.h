@@ -1,8 +1,8 @@
 /* Watches the program tables of MPEG-TS (ISO/IEC 13818-1, 2.4.4) for the changes that libavformat
  * ignores: another first program, or another codec on a known PID. Reads sections that fit one
  * packet. Pure. */
-#ifndef MEDIA_SRT_TABLES_H
-#define MEDIA_SRT_TABLES_H
+#ifndef MEDIA_INPUT_SRT_TABLES_H
+#define MEDIA_INPUT_SRT_TABLES_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,24 +3,25 @@
  * Every frame is decoded, because one damaged frame stops a browser. Silence replaces those that
  * fail. AAC with a numbered layout and Opus with up to two channels pass unchanged. Everything else
  * becomes AAC in stereo (media/worker/downmix.h), which restream targets accept too. */
-#ifndef MEDIA_SRT_AUDIO_H
-#define MEDIA_SRT_AUDIO_H
+#ifndef MEDIA_INPUT_AUDIO_H
+#define MEDIA_INPUT_AUDIO_H
 
 #include <libavcodec/codec_id.h>
 
-#include "media/srt/tags.h"
+#include "media/input/tags.h"
 
 #define AUDIO_FAILURES_MAX 100 /* frames in a row, before the first good one */
 
-struct srt_audio;
+struct input_audio;
 
-bool srt_audio_supports(enum AVCodecID codec);
+bool input_audio_supports(enum AVCodecID codec);
 /* `stream` is borrowed. WEIR_ENOMEM. */
-int srt_audio_new(enum AVCodecID codec, struct tags_stream *stream, struct srt_audio **ret_audio);
-void srt_audio_free(struct srt_audio *a); /* may be NULL */
+int input_audio_new(enum AVCodecID codec, struct tags_stream *stream,
+                    struct input_audio **ret_audio);
+void input_audio_free(struct input_audio *a); /* may be NULL */
 /* `damaged`: bytes of it may be missing. WEIR_EPROTO and WEIR_EVERSION have a text for the
  * streamer. WEIR_ENOMEM. */
-int srt_audio_put(struct srt_audio *a, const struct tags_frame *frame, bool damaged,
-                  struct error *err);
+int input_audio_put(struct input_audio *a, const struct tags_frame *frame, bool damaged,
+                    struct error *err);
 
 #endif
