@@ -31,6 +31,9 @@ struct publisher {
     struct session *session;
     struct pool *pool; /* the session's, once it has been live; may be NULL */
     bool parsing;      /* input is being parsed: send no output now */
+    /* Of an unattended rank: the wall time when a person set it up. Only a later end of a broadcast
+     * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/common/encoders/hold.h). */
+    int64_t configured_ms;
 };
 
 /* The role's way to give a publisher a session. On failure the publisher is freed. */

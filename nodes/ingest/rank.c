@@ -1,6 +1,5 @@
 #include "nodes/ingest/rank.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"
@@ -20,6 +19,11 @@ static const struct {
 const char *rank_name(enum rank rank)
 {
     return ranks[rank].name;
+}
+
+bool rank_is_unattended(enum rank rank)
+{
+    return rank == RANK_PULL || rank == RANK_RERUN;
 }
 
 enum rank rank_named(const char *name)

@@ -4,11 +4,14 @@
 #ifndef NODES_INGEST_RANK_H
 #define NODES_INGEST_RANK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 enum rank { RANK_PLACEHOLDER, RANK_PULL, RANK_RERUN, RANK_BACKUP, RANK_PRIMARY };
 
 const char *rank_name(enum rank rank);
+/* True for a pulled source and a rerun: the server starts them, and nobody stops their attempts. */
+bool rank_is_unattended(enum rank rank);
 /* RANK_BACKUP for NULL and unknown names. */
 enum rank rank_named(const char *name);
 /* RANK_BACKUP if one of the texts around a stream key has the word "backup". */

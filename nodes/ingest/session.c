@@ -189,7 +189,7 @@ static void end_broadcast(struct session *s)
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
     m.session_epoch = s->epoch;
     m.reason = s->rank == RANK_PLACEHOLDER ? timeout : unpublished;
-    if (s->backup_ticks == 0 && s->second_ticks == 0) {
+    if (!session_has_successor_above(s, RANK_PLACEHOLDER)) {
         (void)submit_record(s, &m.base);
     }
 }
@@ -346,7 +346,8 @@ static void go_live(struct session *s, int64_t epoch)
     }
     s->epoch = epoch;
     session_mark_state(s);
-    s->unstored_ticks = s->backup_ticks = s->second_ticks = 0;
+    s->unstored_ticks = 0;
+    memset(s->successor_ticks, 0, sizeof(s->successor_ticks));
     health_init(&s->health, now_ms(s));
     s->health.declared_bps = declared_bps;
     session_enter(s, SESSION_LIVE);
@@ -662,8 +663,9 @@ static void on_tick(struct env_timer *timer)
     struct session *s = timer->data;
     s->ticks++;
     s->idle_ticks++;
-    s->backup_ticks -= s->backup_ticks > 0;
-    s->second_ticks -= s->second_ticks > 0;
+    for (unsigned rank = 0; rank <= RANK_PRIMARY; rank++) {
+        s->successor_ticks[rank] -= s->successor_ticks[rank] > 0;
+    }
     if (s->state == SESSION_LIVE) {
         env_timer_start_aligned(timer, TICK_US, on_tick); /* all streams share one wake-up */
     } else {

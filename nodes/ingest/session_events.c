@@ -1,6 +1,7 @@
 /* What a session does on records of the log and on questions of other nodes. */
 #include <string.h>
 
+#include "nodes/common/encoders/hold.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/session_priv.h"
 
@@ -66,16 +67,22 @@ const char *session_suspension_text(const struct account_channel *channel)
                             : "This channel was suspended by the staff of the site.";
 }
 
+static const char *lost_right_text(const struct session *s, const struct account_channel *channel)
+{
+    if (channel->suspended) {
+        return session_suspension_text(channel);
+    }
+    return s->trusted ? "This channel was deleted."
+                      : "The stream key was replaced. Copy the channel's new key into the encoder.";
+}
+
 void session_on_key(struct session *s, const char *channel)
 {
     struct account_channel ch = {0};
     bool connected = s->state >= SESSION_PROBING && s->state <= SESSION_LIVE;
     if (connected && (channel == NULL || is_of(s, channel)) && s->rank != RANK_PLACEHOLDER &&
         session_account(s, &ch) == WEIR_EAUTH) {
-        session_dismiss(
-            s, ch.suspended
-                   ? session_suspension_text(&ch)
-                   : "The stream key was replaced. Copy the channel's new key into the encoder.");
+        session_dismiss(s, lost_right_text(s, &ch));
     }
 }
 
@@ -89,17 +96,19 @@ void session_on_cut_off(struct session *s)
 static void on_end(struct session *s, const char *reason)
 {
     bool is_second = s->rank == RANK_PRIMARY && s->epoch == LIFECYCLE_NO_EPOCH;
-    bool may_restart =
-        (s->rank == RANK_BACKUP || is_second) && strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0;
-    if (s->rank != RANK_PLACEHOLDER && strcmp(reason, LIFECYCLE_REASON_OPERATOR) == 0) {
+    bool by_person = strcmp(reason, LIFECYCLE_REASON_OPERATOR) == 0;
+    bool is_unattended = rank_is_unattended(s->rank);
+    bool may_restart = (s->rank == RANK_BACKUP || is_second || is_unattended) && !by_person;
+    if (s->rank != RANK_PLACEHOLDER && by_person) {
         hold_watch_add(s->owner.holds, s->channel);
     }
     outputs_free(s->outputs, true);
     s->outputs = NULL;
     if (is_over(s)) {
         session_end(s);
-    } else if (s->state == SESSION_LIVE && feed_lacks_space(s->feed) &&
-               strcmp(reason, LIFECYCLE_REASON_OPERATOR) != 0) {
+    } else if (is_unattended && by_person) {
+        session_dismiss(s, HOLD_PAUSE_TEXT);
+    } else if (s->state == SESSION_LIVE && feed_lacks_space(s->feed) && !by_person) {
         session_dismiss(s, DISK_FULL_TEXT); /* media.grace_ms has passed without a part */
     } else if (s->state == SESSION_LIVE || (is_waiting(s) && !may_restart)) {
         session_send_off(
@@ -180,16 +189,27 @@ static unsigned idle_ticks_max(const struct session *s, enum rank successor, boo
     return is_probe && s->recent.usable ? DEAD_TICKS : SECOND_TICKS;
 }
 
+bool session_has_successor_above(const struct session *s, enum rank rank)
+{
+    for (unsigned higher = rank + 1; higher <= RANK_PRIMARY; higher++) {
+        if (s->successor_ticks[higher] > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool session_on_standby(struct session *s, const char *channel, enum rank rank, bool is_probe)
 {
     bool placeholder = rank == RANK_PLACEHOLDER;
     if (!is_of(s, channel)) {
         return false;
     }
-    if (s->state >= SESSION_LIVE && rank == RANK_BACKUP) {
-        s->backup_ticks = SUCCESSOR_TICKS;
-    } else if (s->state >= SESSION_LIVE && rank == RANK_PRIMARY && !is_probe) {
-        s->second_ticks = SUCCESSOR_TICKS;
+    if (s->state >= SESSION_LIVE && !is_probe) {
+        s->successor_ticks[rank] = SUCCESSOR_TICKS;
+    }
+    if (rank_is_unattended(rank) && session_has_successor_above(s, rank)) {
+        return true; /* or viewers would see it for a moment */
     }
     if (is_over(s)) {
         return placeholder && s->proper_end;
@@ -209,7 +229,8 @@ void session_report(const struct session *s, struct incoming *call)
 {
     json_t *more =
         json_pack("{s:s, s:s, s:b, s:b, s:o}", "source", rank_name(s->rank), "protocol",
-                  s->publisher->ops->protocol, "backup_ready", s->backup_ticks > 0,
-                  "second_encoder", s->second_ticks > 0, "restream", outputs_json(s->outputs));
+                  s->publisher->ops->protocol, "backup_ready", s->successor_ticks[RANK_BACKUP] > 0,
+                  "second_encoder", s->successor_ticks[RANK_PRIMARY] > 0, "restream",
+                  outputs_json(s->outputs));
     health_respond(call, &s->health, (int64_t)(env_now_ns(s->node->env) / 1000000), more);
 }

@@ -26,7 +26,7 @@
  *   GREETING   `publish` comes                        -> CHECKING
  *   CHECKING   the key is good                        -> CLAIMING, it is not: LINGERING
  *              it is good, and the channel is live    -> PROBING
- *              it is good, and of a backup encoder    -> STANDBY
+ *              it is good, and of a lower rank        -> STANDBY
  *   PROBING    the channel's encoder is gone          -> CLAIMING, it sends: STANDBY
  *   STANDBY    it may take the channel (standby.h)    -> CLAIMING
  *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
@@ -86,11 +86,11 @@ struct session {
     enum rank rank;
     bool accepted; /* the encoder was told to start */
     struct standby standby;
-    uint64_t follows;      /* the session that its claim replaces */
-    unsigned yield_ticks;  /* above 0: it stalled, and its last frames are being committed */
-    unsigned backup_ticks; /* above 0: a backup waits for the channel */
-    unsigned second_ticks; /* above 0: a second primary does */
-    bool reported;         /* the owner was told that this one waits */
+    uint64_t follows;     /* the session that its claim replaces */
+    unsigned yield_ticks; /* above 0: it stalled, and its last frames are being committed */
+    /* Above 0: a session of that rank waits for the channel. */
+    unsigned successor_ticks[RANK_PRIMARY + 1];
+    bool reported; /* the owner was told that this one waits */
 };
 
 void session_enter(struct session *s, enum session_state state);
@@ -120,6 +120,8 @@ void session_start_probe(struct session *s);
 void session_check_probe(struct session *s);
 void session_check_turn(struct session *s);
 
+/* True while a session above that rank waits for the channel. */
+bool session_has_successor_above(const struct session *s, enum rank rank);
 /* Takes the channel's present state as known. */
 void session_mark_state(struct session *s);
 /* Acts on the next difference to that state. True: there was one, and the session may be freed. */

@@ -38,9 +38,28 @@ static bool has_streamed_since(const struct session *s, const struct hold *hold,
            !hold_covers(hold, end->broadcast, end->at_ms);
 }
 
+/* Its attempts are not recorded: they would keep the channel's encoders out. */
+static bool dismiss_if_paused(struct session *s)
+{
+    struct channel_end end;
+    struct hold hold = {0};
+    bool has_hold = hold_get(s->node, s->channel, &hold);
+    tracker_end(&s->tracker, &end);
+    bool is_covered = has_hold && hold_covers(&hold, end.broadcast, end.at_ms);
+    if ((has_hold && hold_pauses(&hold, s->publisher->configured_ms, env_wall_ms(s->node->env))) ||
+        (!is_covered && has_just_ended(s, &end))) {
+        session_dismiss(s, HOLD_PAUSE_TEXT);
+        return true;
+    }
+    return false;
+}
+
 /* Records the attempt too. True: the encoder was dismissed. */
 static bool dismiss_if_held(struct session *s)
 {
+    if (rank_is_unattended(s->rank)) {
+        return dismiss_if_paused(s);
+    }
     struct account_channel channel;
     struct channel_end end;
     struct hold hold = {0};
@@ -64,7 +83,8 @@ static bool dismiss_if_held(struct session *s)
 /* The broadcast may have been ended while the session waited. */
 static void take_channel(struct session *s)
 {
-    if (tracker_live(&s->tracker) == NULL && dismiss_if_held(s)) {
+    bool may_be_held = tracker_live(&s->tracker) == NULL || rank_is_unattended(s->rank);
+    if (may_be_held && dismiss_if_held(s)) {
         return;
     }
     session_claim(s);

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/common/encoders/hold.h"
+#include "nodes/common/encoders/refusal.h"
 #include "views/lifecycle/lifecycle.h"
 
 static void store(struct api_request *req, const struct hold *hold)
@@ -86,16 +87,28 @@ void encoder_hold_lift(struct api_request *req)
     api_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have ended the broadcast */
 }
 
+/* A hold that has lapsed for encoders matters only if it has stopped something else. */
+static bool has_paused_an_input(const struct api_request *req, const struct hold *hold)
+{
+    struct refusal refusal;
+    return !hold->is_lifted && refusal_stored(req->node, req->name, &refusal) &&
+           strcmp(refusal.reason, HOLD_PAUSE_TEXT) == 0;
+}
+
 json_t *encoder_hold_json(const struct api_request *req)
 {
     struct account_channel channel;
     struct hold hold;
     int64_t now_ms = api_now_ms(req);
     if (!hold_get(req->node, req->name, &hold) ||
-        accounts_channel(req->views, req->name, &channel) != 0 ||
-        !hold_applies(&hold, &channel, now_ms)) {
+        accounts_channel(req->views, req->name, &channel) != 0) {
         return NULL;
     }
-    return json_pack("{s:I, s:b, s:b}", "ended_ms", (json_int_t)hold.ended_ms, "by_staff",
-                     hold.by_staff, "locked", hold_is_locked(&hold, now_ms));
+    bool pauses = has_paused_an_input(req, &hold);
+    if (!pauses && !hold_applies(&hold, &channel, now_ms)) {
+        return NULL;
+    }
+    return json_pack("{s:I, s:b, s:b, s:o*}", "ended_ms", (json_int_t)hold.ended_ms, "by_staff",
+                     hold.by_staff, "locked", hold_is_locked(&hold, now_ms), "pauses",
+                     pauses ? json_true() : NULL);
 }

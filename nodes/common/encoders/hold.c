@@ -148,6 +148,11 @@ bool hold_applies(const struct hold *hold, const struct account_channel *channel
     return !has_lapsed(hold, now_ms);
 }
 
+bool hold_pauses(const struct hold *hold, int64_t configured_ms, int64_t now_ms)
+{
+    return hold_is_locked(hold, now_ms) || (!hold->is_lifted && configured_ms <= hold->ended_ms);
+}
+
 static void add_attempt(struct hold *hold, int64_t at_ms)
 {
     hold->longest_pause_ms = MAX(hold->longest_pause_ms, at_ms - hold->tried_ms);

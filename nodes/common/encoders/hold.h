@@ -1,7 +1,8 @@
 /* Keeps a channel offline after a person has ended its broadcast, while its encoder keeps trying.
  *
  * An encoder is known only by its stream key: addresses change, and a proxy hides them. A hold ends
- * when the attempts stop, when the key is replaced, or when the channel's team lifts it.
+ * when the attempts stop, when the key is replaced, or when the channel's team lifts it. Pulled
+ * sources and reruns stay paused until it is lifted.
  *
  * It is stored like two settings of the channel (channel_settings.h), from level 10 of the fold
  * rules on. Each has one kind of writer, so a late attempt can't undo the lifting.
@@ -20,6 +21,10 @@
 
 /* Without an attempt. A hold of the staff always lasts so long. */
 #define HOLD_MS_MIN INT64_C(60000)
+
+#define HOLD_PAUSE_TEXT                                                                            \
+    "The broadcast was ended, so cameras and reruns are paused. To continue, allow streaming on "  \
+    "the page Go live."
 
 struct hold {
     uint64_t broadcast, key_id;
@@ -49,6 +54,8 @@ bool hold_is_missing(const struct node *node, const char *channel, uint64_t broa
 /* True while only the staff can end it. */
 bool hold_is_locked(const struct hold *hold, int64_t now_ms);
 bool hold_applies(const struct hold *hold, const struct account_channel *channel, int64_t now_ms);
+/* True if it pauses a pulled source or a rerun that was set up at that wall time. */
+bool hold_pauses(const struct hold *hold, int64_t configured_ms, int64_t now_ms);
 /* Records an encoder's attempt. True: refuse it. This node may have missed attempts before the wall
  * time `available_since_ms`. */
 bool hold_attempt(const struct node *node, const struct hold *hold,

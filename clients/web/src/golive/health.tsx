@@ -22,7 +22,7 @@ export function EncoderNote({ channel, health }: { channel: string; health: Retu
   const { value } = health;
   if (!value?.ok) return null;
   const { live, refusal, hold, second_encoder: hasSecond } = value.value;
-  if (hold && !live) return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
+  if (hold && (!live || hold.pauses)) return <HoldNote channel={channel} hold={hold} onLifted={() => health.again()} />;
   if (hasSecond) return <p class="note warn" role="status"><Icon name="warn" /><span>{t.secondEncoder}</span></p>;
   return refusal ? <Refusal {...refusal} /> : null;
 }
@@ -30,6 +30,7 @@ export function EncoderNote({ channel, health }: { channel: string; health: Retu
 export function Health({ measured }: { measured: StreamHealth }) {
   const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = measured;
   if (source === 'placeholder') return <p class="note warn"><Icon name="warn" /><span>{t.placeholderOnAir}</span></p>;
+  if (source === 'rerun') return <p class="note">{t.rerunOnAir}</p>;
   const order = { bad: 0, warn: 1, good: 2 };
   const sorted = [...advice].sort((a, b) => order[a.level] - order[b.level]);
   const n = advice.filter((a) => a.level !== 'good').length;
@@ -37,6 +38,7 @@ export function Health({ measured }: { measured: StreamHealth }) {
     <div class="box stack">
       <h2>{n === 0 ? t.streamFine : t.streamAdvice(n)}</h2>
       {source === 'backup' && <p class="note warn"><Icon name="warn" /><span>{t.backupOnAir}</span></p>}
+      {source === 'pull' && <p class="note">{t.pulledSourceOnAir}</p>}
       <ul class="list">
         {hasBackup && <li><Icon name="check" class="good" /><strong class="grow">{t.backupReady}</strong></li>}
         {sorted.map((a) => {

@@ -13,13 +13,15 @@ interface Props {
 export function HoldNote({ channel, hold, onLifted }: Props) {
   const lift = async () => {
     const answer = await ask('DELETE', `/api/channels/${channel}/hold`);
-    toast(answer.ok ? t.pressStart : explain(answer));
+    const done = hold.pauses ? t.pauseLifted : t.pressStart;
+    toast(answer.ok ? done : explain(answer));
     onLifted();
   };
+  const text = hold.pauses ? t.holdPauses : t.holdText;
   return (
     <div class="box stack" role="status">
       <h2>{hold.by_staff ? t.holdByStaff : t.holdTitle}</h2>
-      <p>{hold.locked ? t.holdLocked : t.holdText}</p>
+      <p>{hold.locked ? t.holdLocked : text}</p>
       <p>
         <button type="button" class="btn main" disabled={hold.locked} onClick={() => void lift()}>
           {t.holdLift}

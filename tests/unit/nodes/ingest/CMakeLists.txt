@@ -22,13 +22,16 @@ set(session_wraps ${view_wraps})
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort rtmp_set_pool feed_new feed_free feed_track feed_finish feed_is_watched
         feed_lacks_space views_submit lifecycle_live
-        accounts_by_stream_key lifecycle_broadcasts disk_space_get
+        accounts_by_stream_key accounts_may_stream lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})
 endforeach()
-weir_test(ingest_session SOURCES test_session.c current_view.c session_ignored.c
-  LIBS virtual_env ${session_wraps}
-  DEPS nodes/ingest nodes/common views store media net clients/log log proto config base PKGS libprotobuf-c)
+foreach(name session ranks)
+  weir_test(ingest_${name} SOURCES test_${name}.c session_world.c current_view.c session_ignored.c
+    LIBS virtual_env ${session_wraps}
+    DEPS nodes/ingest nodes/common views store media net clients/log log proto config base
+    PKGS libprotobuf-c)
+endforeach()
 weir_test(ingest_hold SOURCES test_hold.c
   LIBS virtual_env -Wl,--wrap=channel_setting_get,--wrap=channel_setting_store
     -Wl,--wrap=views_ready,--wrap=views_caught_up,--wrap=views_support,--wrap=private_at_level

@@ -68,6 +68,8 @@ static void backup__displaces_only_the_placeholder(void **state)
 {
     (void)state;
     assert_int_equal(ticks_until_turn(RANK_PLACEHOLDER, HELD, true), 0);
+    assert_int_equal(ticks_until_turn(RANK_PULL, HELD, true), 0);
+    assert_int_equal(ticks_until_turn(RANK_RERUN, HELD, true), 0);
     assert_int_equal(ticks_until_turn(RANK_BACKUP, HELD, true), -1);
 }
 

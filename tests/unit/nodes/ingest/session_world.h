@@ -1,0 +1,70 @@
+/* A session with simulated RTMP, feed and views. */
+#ifndef TESTS_UNIT_NODES_INGEST_SESSION_WORLD_H
+#define TESTS_UNIT_NODES_INGEST_SESSION_WORLD_H
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "media/intake/still.h"
+#include "media/rtmp/rtmp.h"
+#include "nodes/common/disk_space.h"
+#include "nodes/common/encoders/hold.h"
+#include "nodes/common/encoders/refusal.h"
+#include "nodes/common/stream_settings.h"
+#include "nodes/ingest/feed.h"
+#include "nodes/ingest/rtmp_publisher.h"
+#include "nodes/ingest/standby.h"
+#include "proto/lifecycle.pb-c.h"
+#include "views/accounts/accounts.h"
+#include "virtual_env.h"
+
+#define SECOND_US 1000000ull
+#define EPOCH     40
+
+extern struct world {
+    struct virtual_env env;
+    struct config config;
+    struct node node;
+    struct lifecycle_channel channel;
+    struct rtmp_events rtmp;
+    struct bytes output;
+    struct virtual_stream *stream;
+    struct session *session;
+    struct view_submit *submit; /* the session's start, until it is folded */
+    view_submit_cb submit_cb;
+    uint64_t follows; /* as in the session's start */
+    unsigned claims, ends;
+    bool is_suspended, is_deleted;
+    struct lifecycle_broadcast last; /* of the channel; id 0: none */
+    struct hold hold;                /* broadcast 0: none */
+    struct hold_watch holds;
+    const char *key;
+    int key_status; /* result of the lookup of the stream key */
+    unsigned accepted, rejected, aborted, frames, closed, authenticated;
+    uint64_t free_bytes;
+    struct feed_options options;
+    struct feed_events feed;
+    unsigned finishes;
+    bool turn;         /* a waiting session may claim */
+    bool is_taken;     /* another encoder sends */
+    char text[256];    /* the reason sent to the encoder */
+    char refusal[256]; /* the one stored for the owner */
+} w;
+
+int setup(void **state);
+int teardown(void **state);
+void complete_claim(enum verdict verdict);
+void fold_claim(void);
+void encoder_sends(const char *what);
+void goes_live(void);
+void runs(unsigned seconds, bool parts);
+void expect_close(void);
+void broadcast_ends(const char *reason);
+
+#endif
