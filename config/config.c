@@ -218,6 +218,7 @@ const struct node_address node_addresses[NODE_ADDRESSES] = {
     {"rtmps", AT(rtmps), ADDRESS_OPTIONAL, false, false},
     {"srt", AT(srt), ADDRESS_OPTIONAL, false, true},
     {"kafka", AT(kafka), ADDRESS_OPTIONAL, true, false},
+    {"whip", AT(whip), ADDRESS_OPTIONAL, false, true},
 };
 #undef AT
 

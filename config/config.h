@@ -46,18 +46,18 @@ struct config_address {
  *
  *   n1 id=1 peer=127.0.0.1:7101 broker=127.0.0.1:7201 http=127.0.0.1:8081 rtmp=127.0.0.1:1935
  *   [https=127.0.0.1:8443] [rtmps=127.0.0.1:1936] [srt=127.0.0.1:1935] [internal=127.0.0.1:7301]
- *   [kafka=127.0.0.1:9092] [log=no]
+ *   [kafka=127.0.0.1:9092] [whip=127.0.0.1:8189] [log=no]
  *
  * These are the addresses that others connect to. A node listens on the addresses of its own line
  * unless listen.* differs. `internal` is for HTTP over TLS from nodes and commands; unused without
- * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. `srt` is UDP. `kafka` is
- * for Kafka's clients. */
+ * tls.*. `https` and `rtmps` are for viewers and encoders, with https.cert. `srt` and `whip` are
+ * UDP. `kafka` is for Kafka's clients. */
 #define CONFIG_INTERNAL_ABOVE_BROKER 100
 #define CONFIG_KAFKA_ID_MAX          ((1u << 27) - 1) /* of a node with `kafka` */
 struct config_node {
     char name[CONFIG_NAME_MAX];
     uint32_t id; /* 1..2^31; the Raft server id */
-    struct config_address peer, broker, http, rtmp, internal, https, rtmps, srt, kafka;
+    struct config_address peer, broker, http, rtmp, internal, https, rtmps, srt, kafka, whip;
     bool no_log; /* log=no: without the log role */
     /* public=https://n1.example.org: URL at which viewers reach this node's `http`, maybe through a
      * proxy. Scheme, host and port only; "": none given. */
@@ -68,7 +68,7 @@ struct config_node {
 
 /* The addresses of a node. Each is a word of its cluster.node line, the option listen.NAME, a word
  * of `weir cluster add`, and a text field of the messages MetaNode and ClusterChange. */
-#define NODE_ADDRESSES 9
+#define NODE_ADDRESSES 10
 struct node_address {
     const char *name;
     size_t at; /* of its config_address in struct config_node */
@@ -146,6 +146,7 @@ struct config {
     char site_url[CONFIG_URL_MAX]; /* "": not set */
     /* site.rtmp, .rtmps, .srt. Port 0: not set. Host "": that of the site. */
     struct config_address site_rtmp, site_rtmps, site_srt;
+    struct config_address whip_public;     /* the same, but it must lead to this node */
     char http_proxies[CONFIG_PROXIES_MAX]; /* http.trusted_proxies: net/http/networks.h */
     /* Addresses to listen on: those of this node's line, or listen.peer, .broker, .http, .rtmp,
      * .internal. Name and id as in its line. */

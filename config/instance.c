@@ -49,6 +49,7 @@ static void derive_node(struct config_node *node, const struct config_instance *
     for (unsigned i = 0; i < CONFIG_INSTANCE_ADDRESSES; i++) {
         move_port(node_address_at(node, i), first_port(instance) + i);
     }
+    move_port(&node->whip, node->rtmp.port);
 }
 
 /* The other node's line stays only if it leads to the log. */
@@ -87,6 +88,7 @@ int config_make_instance(struct config *config, const struct config_instance *in
     derive_node(&config->listen, instance);
     move_port(&config->listen_irc, first_port(instance) + CONFIG_INSTANCE_ADDRESSES);
     move_port(&config->listen_ircs, first_port(instance) + CONFIG_INSTANCE_ADDRESSES + 1);
+    move_port(&config->whip_public, self->rtmp.port);
     memcpy(config->node_name, self->name, sizeof(self->name));
     share_certificate(config);
     size_t len = strlen(config->data_dir);

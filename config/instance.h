@@ -9,8 +9,9 @@
 /* Instance K of the node with the id N has the id K * this + N. */
 #define CONFIG_INSTANCE_ID_STEP (UINT32_C(1) << 24)
 /* Of each instance: those of node_addresses in their order, then IRC without and with TLS. An
- * instance has no `kafka`, which is the last address. */
-#define CONFIG_INSTANCE_ADDRESSES (NODE_ADDRESSES - 1)
+ * instance has no `kafka`, and its `whip` is UDP with the number of its `rtmp`. These two are the
+ * last addresses. */
+#define CONFIG_INSTANCE_ADDRESSES (NODE_ADDRESSES - 2)
 #define CONFIG_INSTANCE_PORTS     (CONFIG_INSTANCE_ADDRESSES + 2)
 #define CONFIG_INSTANCE_PORT_BASE 20000
 

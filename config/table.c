@@ -80,6 +80,8 @@ const struct option_spec option_table[] = {
      "Address to listen on for encoders with rtmps, if it differs from cluster.node."},
     {"listen.srt", OPTION_ADDRESS, AT(listen.srt), 0, 0, "",
      "Address to listen on for encoders with SRT (UDP), if it differs from cluster.node."},
+    {"listen.whip", OPTION_ADDRESS, AT(listen.whip), 0, 0, "",
+     "Address to listen on for the media of WHIP (UDP), if it differs from cluster.node."},
     {"listen.kafka", OPTION_ADDRESS, AT(listen.kafka), 0, 0, "",
      "Address to listen on for Kafka's clients, if it differs from cluster.node."},
     {"listen.irc", OPTION_ADDRESS, AT(listen_irc), 0, 0, "",
@@ -279,6 +281,9 @@ const struct option_spec option_table[] = {
      "and a public address."},
     {"webhooks.ca", OPTION_PATH, AT(webhooks_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify webhooks.hosts (PEM). Empty: those of the system."},
+    {"whip.public", OPTION_ADDRESS, AT(whip_public), 0, 0, "",
+     "UDP address at which WHIP encoders reach this node, if it differs from cluster.node. :PORT "
+     "uses the site's host."},
     {"srt.passphrase", OPTION_TEXT, AT(srt_passphrase), 10, 79, "",
      "Encoders must encrypt SRT with it. Owners of channels can read it. Not set: no encryption."},
     {"srt.latency_ms", OPTION_U32, AT(srt_latency_ms), 20, 2000, "200",

@@ -538,7 +538,7 @@ struct option_text option_expects(const struct option_spec *spec)
     case OPTION_NODE:
         return (struct option_text){
             "NAME id=1..2147483648 peer=H:P broker=H:P http=H:P rtmp=H:P [https=H:P] "
-            "[rtmps=H:P] [srt=H:P] [internal=H:P] [kafka=H:P] [log=no] "
+            "[rtmps=H:P] [srt=H:P] [internal=H:P] [kafka=H:P] [whip=H:P] [log=no] "
             "[public=URL]"};
     case OPTION_TOPIC:
         return (struct option_text){

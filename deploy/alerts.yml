@@ -153,6 +153,11 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The SRT process fails repeatedly."}
+      - alert: WeirWhipRestarts
+        expr: increase(weir_whip_restarts_total[15m]) > 2
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The WHIP process fails repeatedly."}
       - alert: WeirRestoreHeld
         expr: weir_restore_held == 1
         for: 1h

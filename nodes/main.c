@@ -15,6 +15,7 @@
 #include "media/image/logo.h"
 #include "media/image/picture.h"
 #include "media/input/srt/receiver.h"
+#include "media/input/whip/receiver.h"
 #include "media/package/mp4_worker.h"
 #include "media/worker/worker.h"
 #include "nodes/api/accounts/hasher.h"
@@ -80,6 +81,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "mp4") == 0) {
         return mp4_worker_main(WORKER_FD);
+    }
+    if (argc == 2 && strcmp(argv[1], "whip") == 0) {
+        return whip_receiver_main();
     }
     if (argc == 2 && strcmp(argv[1], "srt") == 0) {
         return srt_receiver_main();

@@ -64,12 +64,14 @@ static void print_encode(const json_t *encode)
 static void print_settings(const struct admin_call *a)
 {
     const char *srt = admin_text(json_object_get(a->answer, "srt"), "server");
+    const char *whip = admin_text(json_object_get(a->answer, "whip"), "server");
     print_ladder(a);
     printf("default ladder  %s\n", admin_text(a->answer, "cluster_ladder"));
     print_placeholder(a);
     print_languages(a);
     printf("backup server   %s\n", admin_text(a->answer, "backup_server"));
     printf("SRT server      %s\n", srt[0] != '\0' ? srt : "none");
+    printf("WHIP server     %s\n", whip[0] != '\0' ? whip : "none");
     print_encode(json_object_get(a->answer, "encode"));
 }
 

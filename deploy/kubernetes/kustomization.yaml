@@ -9,6 +9,9 @@ resources:
   # For a backup, enable this line and the last four of this file.
   # - backup.yaml
 
+# For encoders with WHIP:
+# patches: [{ path: whip.yaml }]
+
 # Weir has no published image. Push yours to a registry, and add its name as newName.
 images:
   - name: weir

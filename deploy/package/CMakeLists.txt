@@ -67,7 +67,7 @@ set(CPACK_DEBIAN_WEIR_PACKAGE_SECTION video)
 string(REGEX MATCH "^[0-9]+\\.[0-9]+" srt_abi "${srt_headers_srt_VERSION}")
 string(REGEX MATCH "^[0-9]+" avformat_abi "${srt_headers_libavformat_VERSION}")
 set(CPACK_DEBIAN_WEIR_PACKAGE_DEPENDS
-  "libwebsockets-evlib-uv, libsrt${srt_abi}-gnutls, libavformat${avformat_abi}, passwd, openssl, ca-certificates, tzdata")
+  "libwebsockets-evlib-uv, libsrt${srt_abi}-gnutls, libsrtp2-1, libavformat${avformat_abi}, passwd, openssl, ca-certificates, tzdata")
 # libraft is linked statically. Its licence asks for this notice.
 install(FILES ${WEIR_LIBRAFT_COPYRIGHT} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/libraft COMPONENT weir)
 set(CPACK_DEBIAN_WEIR_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/postinst;${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")

@@ -1,6 +1,6 @@
 # libsrt and libavformat are loaded at run time (libraries.h): only their headers are used here.
 weir_layer(media/input
-  DEPS base proto media
+  DEPS base net proto media
   PKGS libavcodec libavutil
   LIBS ${CMAKE_DL_LIBS})
 pkg_check_modules(srt_headers REQUIRED srt libavformat)

@@ -14,6 +14,12 @@
  *   6 CLOSE    both     1: a proper end     from the process: why the stream is unusable, or nothing
  *   8 AUDIO    process  time stamp, ms      FLV tag body
  *   9 VIDEO    process  the same
+ *  10 OFFER    node     public port         ICE's ufrag and password, and the public host, between
+ *                                           spaces; a zero byte; the SDP offer
+ *  11 ANSWER   process  status of HTTP      with 201 the SDP answer, else the reason
+ *  12 PACE     node     1: media may wait for 100 ms
+ *
+ * Only SRT uses 1 to 4, and only WHIP 10 to 12. WHIP confirms the node's CLOSE with its own.
  *
  * Pure. */
 #ifndef MEDIA_INPUT_WIRE_H
@@ -21,9 +27,11 @@
 
 #include "proto/frame.h"
 
-#define SRT_CALLERS_MAX 128
-#define INPUT_WIRE_MAX  (8u << 20)
-#define INPUT_TEXT_MAX  768
+#define INPUT_CALLERS_MAX 128
+#define INPUT_WIRE_MAX    (8u << 20)
+#define INPUT_TEXT_MAX    768
+#define INPUT_OFFER_MAX   (64U << 10)
+#define INPUT_ANSWER_MAX  4096
 
 enum input_wire_type {
     INPUT_WIRE_START = 1,
@@ -34,6 +42,9 @@ enum input_wire_type {
     INPUT_WIRE_CLOSE,
     INPUT_WIRE_AUDIO = 8,
     INPUT_WIRE_VIDEO,
+    INPUT_WIRE_OFFER,
+    INPUT_WIRE_ANSWER,
+    INPUT_WIRE_PACE,
 };
 
 struct input_message {

@@ -60,7 +60,7 @@ void api_stop_queue(struct api *api, struct task_queue *queue);
 
 /* One table per file. */
 extern const struct endpoint api_payee[], api_first_steps[], api_paid[];
-extern const struct endpoint api_statistics[];
+extern const struct endpoint api_statistics[], api_whip[];
 extern const struct endpoint api_backups[], api_backup_media[], api_setup[], api_relays[];
 extern const struct endpoint api_users[], api_tokens[], api_session[], api_signup[], api_password[],
     api_factor[], api_email[], api_roles[], api_me[], api_oidc[], api_picture[], api_removal[],

@@ -7,6 +7,7 @@
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "net/tls_trust.h"
+#include "nodes/common/encoders/whip.h"
 #include "nodes/homes/homes.h"
 
 /* The addresses of one protocol. */
@@ -50,8 +51,7 @@ static bool find_site(const struct api_request *req, char ret_origin[CONFIG_URL_
     return true;
 }
 
-/* Without the brackets of IPv6. False: there is none, or it does not fit. */
-static bool find_site_host(const struct api_request *req, struct config_address *ret_address)
+bool encoder_site_host(const struct api_request *req, struct config_address *ret_address)
 {
     char origin[CONFIG_URL_MAX];
     if (!find_site(req, origin)) {
@@ -69,7 +69,7 @@ static struct config_address address_of(const struct api_request *req, const str
         at = *input->line;
         uses_site_host = has_no_own_name(input);
     }
-    if (uses_site_host && !find_site_host(req, &at)) {
+    if (uses_site_host && !encoder_site_host(req, &at)) {
         memcpy(at.host, req->node->self->rtmp.host, sizeof(at.host));
     }
     return at;
@@ -142,4 +142,13 @@ json_t *encoder_srt_url(const struct api_request *req)
     const struct input input = {"srt", &config->site_srt, &req->node->self->srt,
                                 &config->listen.srt};
     return is_offered(&input) ? url_of(req, &input, "") : NULL;
+}
+
+json_t *encoder_whip_url(const struct api_request *req)
+{
+    char origin[CONFIG_URL_MAX];
+    if (!whip_nodes(req->node).is_offered || !find_site(req, origin)) {
+        return NULL;
+    }
+    return json_sprintf("%s" WHIP_PATH, origin);
 }

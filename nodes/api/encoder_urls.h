@@ -15,5 +15,9 @@ json_t *encoder_urls(const struct api_request *req);
 json_t *encoder_backup_url(const struct api_request *req);
 /* NULL: this node has no SRT. */
 json_t *encoder_srt_url(const struct api_request *req);
+/* NULL: no node has WHIP. */
+json_t *encoder_whip_url(const struct api_request *req);
+/* Sets the host, without the brackets of IPv6. False: there is none, or it does not fit. */
+bool encoder_site_host(const struct api_request *req, struct config_address *ret_address);
 
 #endif

@@ -6,6 +6,9 @@
 #include "base/process.h"
 #include "clients/blocking/network.h"
 #include "config/shard.h"
+#include "net/public_socket.h"
+#include "nodes/commands/setup/site_address.h"
+#include "nodes/common/encoders/whip.h"
 #include "nodes/doctor/doctor.h"
 
 #define PORTS_MAX (NODE_ADDRESSES + 3 * SHARDS_MAX + 2)
@@ -35,7 +38,8 @@ static bool is_for_encoders(const struct node_address *kind)
 {
     return kind->at == offsetof(struct config_node, rtmp) ||
            kind->at == offsetof(struct config_node, rtmps) ||
-           kind->at == offsetof(struct config_node, srt);
+           kind->at == offsetof(struct config_node, srt) ||
+           kind->at == offsetof(struct config_node, whip);
 }
 
 static bool is_open(const struct config *config, const struct node_address *kind, uint32_t roles)
@@ -195,6 +199,29 @@ static void check_reachable(struct ports *ports, const struct config_node *node,
     }
 }
 
+/* Encoders get this address in the answer to their offer; no proxy forwards their media. */
+static void check_whip(const struct doctor *d)
+{
+    const struct config *config = d->config;
+    struct site_address site = {0};
+    bool is_public = true;
+    if (config->listen.whip.port == 0 || (config->roles & CONFIG_ROLE_INGEST) == 0) {
+        return;
+    }
+    bool has_site = site_address_parse(config->site_url, &site, &(struct error){0}) == 0;
+    const struct config_address at = whip_public_address(config, has_site ? site.at.host : "HOST");
+    (void)address_text_is_public(at.host, &is_public);
+    if (has_site && site.is_public_name && !is_public) {
+        doctor_report(d, FINDING_WARNING,
+                      "Set whip.public to a public address whose UDP port leads to this node.",
+                      "WHIP encoders are sent to the private address %s",
+                      ADDRESS_TEXT(at.host, at.port));
+    } else {
+        doctor_good(d, "WHIP encoders are sent to %s; open that UDP port in the firewall",
+                    ADDRESS_TEXT(at.host, at.port));
+    }
+}
+
 void doctor_check_ports(struct doctor *d)
 {
     struct ports ports = {.doctor = d};
@@ -204,5 +231,8 @@ void doctor_check_ports(struct doctor *d)
         check_free(&ports);
     } else {
         check_reachable(&ports, node, own);
+    }
+    if (own) {
+        check_whip(d);
     }
 }

@@ -25,6 +25,7 @@
 #include "nodes/ingest/silence.h"
 #include "nodes/ingest/srt_publisher.h"
 #include "nodes/ingest/standby.h"
+#include "nodes/ingest/udp/whip_publisher.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/calls/api.pb-c.h"
 #include "proto/calls/media.pb-c.h"
@@ -66,7 +67,7 @@ struct ingest {
     struct machine *machine;
     struct answers answers;
     struct view_listener views, accounts, settings;
-    struct srt_input *srt; /* NULL: no srt= address */
+    struct udp_input *srt, *whip; /* NULL: no such address */
     struct seat *seats[SESSIONS_MAX];
     unsigned n_seats;
     struct ending endings[ENDS_MAX];
@@ -446,7 +447,11 @@ static int open_ports(struct ingest *in, struct error *err)
     if (rc == 0 && at->srt.port != 0) {
         rc = srt_input_new(node, on_srt_caller, in, &in->srt, err);
     }
+    if (rc == 0 && at->whip.port != 0) {
+        rc = whip_input_new(node, on_srt_caller, in, &in->whip, err);
+    }
     if (rc < 0) {
+        udp_input_free(in->srt);
         close_listeners(in);
     }
     return rc;
@@ -532,7 +537,8 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
         seat_free(seat);
     }
     hold_watch_close(&in->holds);
-    srt_input_free(in->srt);
+    udp_input_free(in->srt);
+    udp_input_free(in->whip);
     senders_wait();
     stop_if_done(in);
 }

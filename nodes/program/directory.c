@@ -34,6 +34,7 @@ static void take(struct config_node *place, const struct weir_node *n)
         next.rtmps = place->rtmps;
         next.srt = place->srt;
         next.kafka = place->kafka;
+        next.whip = place->whip;
     }
     (void)snprintf(next.name, sizeof(next.name), "%s", n->name);
     (void)snprintf(next.broker.host, sizeof(next.broker.host), "%s", n->host);

@@ -31,6 +31,7 @@ static int resolve_all(struct config *c, struct error *err)
         {"listen.rtmp", &at->rtmp, has_ingest},
         {"listen.rtmps", &at->rtmps, has_ingest},
         {"listen.srt", &at->srt, has_ingest},
+        {"listen.whip", &at->whip, has_ingest},
         {"listen.irc", &c->listen_irc, has_chat},
         {"listen.ircs", &c->listen_ircs, has_chat},
     };

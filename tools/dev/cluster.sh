@@ -143,7 +143,7 @@ write_configs() {
                     "broker=127.0.0.1:$(port BROKER "$m") http=127.0.0.1:$(port HTTP "$m")" \
                     "rtmp=127.0.0.1:$(port RTMP "$m") https=127.0.0.1:$(port HTTPS "$m")" \
                     "rtmps=127.0.0.1:$(port RTMPS "$m") srt=127.0.0.1:$(port RTMP "$m")" \
-                    "kafka=127.0.0.1:$(port KAFKA "$m")"
+                    "kafka=127.0.0.1:$(port KAFKA "$m") whip=127.0.0.1:$(port RTMPS "$m")"
             done
         } >"$UP/$n/weir.conf"
         chmod 600 "$UP/$n/weir.conf"
@@ -228,8 +228,8 @@ write_up_json() {
     . "$UP/demo$SET"
     local n nodes=()
     for n in $NODES; do
-        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","broker":"127.0.0.1:%s","kafka":"127.0.0.1:%s"}' \
-            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port BROKER "$n")" "$(port KAFKA "$n")")")
+        nodes+=("$(printf '{"name":"%s","pid":%s,"http":"http://127.0.0.1:%s","https":"https://127.0.0.1:%s","rtmp":"rtmp://127.0.0.1:%s/live","srt":"srt://127.0.0.1:%s","whip":"http://127.0.0.1:%s/whip","broker":"127.0.0.1:%s","kafka":"127.0.0.1:%s"}' \
+            "$n" "$(pid_of "$n")" "$(port HTTP "$n")" "$(port HTTPS "$n")" "$(port RTMP "$n")" "$(port RTMP "$n")" "$(port HTTP "$n")" "$(port BROKER "$n")" "$(port KAFKA "$n")")")
     done
     (umask 077 && printf '{"nodes":[%s],"fronts":[%s],"relays":[%s],"demo":{"channel":"%s","stream_key":"%s","user":"%s","token":"%s","password":"%s"}}\n' \
         "$(IFS=,; echo "${nodes[*]}")" "$(fronts_json)" "$(relays_json)" $DEMO_CHANNEL "$KEY" $DEMO_USER "$TOKEN" "$PASSWORD" >"$UP_JSON")
@@ -255,6 +255,7 @@ print_addresses() {
     echo "  OBS server    rtmp://127.0.0.1:$RTMP/live   ($((RTMP + 1)) and $((RTMP + 2)) too)"
     echo "  stream key    $KEY"
     echo "  or with SRT   srt://127.0.0.1:$RTMP?streamid=$KEY"
+    echo "  or with WHIP  http://127.0.0.1:$HTTP/whip, with the key as bearer token"
     echo "  log-in        $DEMO_USER, password $PASSWORD   (chat token: $TOKEN)"
     echo "  to subscribe  sign up as another user; the payment takes no money"
     echo "  IRC           127.0.0.1:$IRC, with the chat token as password"

@@ -21,16 +21,17 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 20s
 
-# rtmp= and public= are the published ports. The page moves to another node when one fails.
+# rtmp=, whip= and public= are the published ports. The page moves to another node when one fails.
 x-cluster: &cluster
   WEIR_CLUSTER_NODE: |
-    n1 id=1 peer=n1:7101 broker=n1:7201 http=n1:8080 rtmp=${SITE_HOST:-localhost}:1935 public=http://${SITE_HOST:-localhost}:8081
-    n2 id=2 peer=n2:7101 broker=n2:7201 http=n2:8080 rtmp=${SITE_HOST:-localhost}:1936 public=http://${SITE_HOST:-localhost}:8082
-    n3 id=3 peer=n3:7101 broker=n3:7201 http=n3:8080 rtmp=${SITE_HOST:-localhost}:1937 public=http://${SITE_HOST:-localhost}:8083
+    n1 id=1 peer=n1:7101 broker=n1:7201 http=n1:8080 rtmp=${SITE_HOST:-localhost}:1935 whip=${SITE_HOST:-localhost}:1945 public=http://${SITE_HOST:-localhost}:8081
+    n2 id=2 peer=n2:7101 broker=n2:7201 http=n2:8080 rtmp=${SITE_HOST:-localhost}:1936 whip=${SITE_HOST:-localhost}:1946 public=http://${SITE_HOST:-localhost}:8082
+    n3 id=3 peer=n3:7101 broker=n3:7201 http=n3:8080 rtmp=${SITE_HOST:-localhost}:1937 whip=${SITE_HOST:-localhost}:1947 public=http://${SITE_HOST:-localhost}:8083
 
 x-settings: &settings
   <<: *cluster
   WEIR_SITE_URL: http://${SITE_HOST:-localhost}:8081
+  WEIR_LISTEN_WHIP: "*:1945"
   WEIR_MEDIA_ENCODE: on_demand
   # The address from which a proxy connects, if .env names one.
   WEIR_HTTP_TRUSTED_PROXIES:
@@ -64,7 +65,7 @@ services:
       AWS_SESSION_TOKEN:
       AWS_REGION:
       AWS_ENDPOINT_URL:
-    ports: ["8081:8080", "1935:1935"]
+    ports: ["8081:8080", "1935:1935", "1945:1945/udp"]
     volumes:
       - n1:/var/lib/weir
       - secrets:/etc/weir/secrets:ro
@@ -76,7 +77,7 @@ services:
       WEIR_NODE_NAME: n2
       WEIR_TLS_CERT: /etc/weir/secrets/n2.pem
       WEIR_TLS_KEY: /etc/weir/secrets/n2.key
-    ports: ["8082:8080", "1936:1935"]
+    ports: ["8082:8080", "1936:1935", "1946:1945/udp"]
     volumes:
       - n2:/var/lib/weir
       - secrets:/etc/weir/secrets:ro
@@ -88,7 +89,7 @@ services:
       WEIR_NODE_NAME: n3
       WEIR_TLS_CERT: /etc/weir/secrets/n3.pem
       WEIR_TLS_KEY: /etc/weir/secrets/n3.key
-    ports: ["8083:8080", "1937:1935"]
+    ports: ["8083:8080", "1937:1935", "1947:1945/udp"]
     volumes:
       - n3:/var/lib/weir
       - secrets:/etc/weir/secrets:ro

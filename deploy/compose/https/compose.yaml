@@ -19,6 +19,7 @@ services:
       WEIR_LISTEN_HTTPS: "*:8443"
       WEIR_LISTEN_RTMPS: "*:1936"
       WEIR_LISTEN_SRT: "*:1935"
+      WEIR_LISTEN_WHIP: "*:1945"
       # The published ports, which the page shows to streamers.
       WEIR_SITE_RTMP: ":1935"
       WEIR_SITE_RTMPS: ":1936"
@@ -36,6 +37,7 @@ services:
       - "1935:1935"
       - "1936:1936"
       - "1935:1935/udp"
+      - "1945:1945/udp"
     volumes:
       - data:/var/lib/weir
     read_only: true

@@ -182,7 +182,7 @@ static bool start(const struct input_message *m)
            (m->len == 0 || loaded.srt_setsockflag(s, SRTO_PASSPHRASE, m->data, (int)m->len) == 0) &&
            loaded.srt_bind_acquire(s, PROCESS_SOCKET_FD) == 0 &&
            loaded.srt_listen_callback(s, on_handshake, NULL) == 0 &&
-           loaded.srt_listen(s, SRT_CALLERS_MAX) == 0 && start_thread(run_listener, NULL);
+           loaded.srt_listen(s, INPUT_CALLERS_MAX) == 0 && start_thread(run_listener, NULL);
 }
 
 /* --- The node --- */

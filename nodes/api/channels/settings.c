@@ -37,6 +37,12 @@ static void get_settings(struct api_request *req)
     }
 }
 
+static json_t *whip_json(const struct api_request *req)
+{
+    json_t *url = encoder_whip_url(req);
+    return url != NULL ? json_pack("{s:o}", "server", url) : json_null();
+}
+
 static json_t *srt_json(const struct api_request *req)
 {
     json_t *url = encoder_srt_url(req);
@@ -69,11 +75,11 @@ static void get_stream_settings(struct api_request *req)
     config_cluster_ladder(node->config, cluster);
     struct config_languages languages = stream_languages(node, req->name);
     api_reply(req, 200,
-              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b, s:o}", "languages",
+              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b, s:o, s:o}", "languages",
                         languages.text, "ladder", s.ladder, "cluster_ladder", cluster,
                         "placeholder", s.placeholder, "grace_ms", (int)node->config->media_grace_ms,
                         "backup_server", encoder_backup_url(req), "srt", srt_json(req), "has_key",
-                        channel.has_key, "encode", encode_json(req, &s)));
+                        channel.has_key, "encode", encode_json(req, &s), "whip", whip_json(req)));
 }
 
 /* --- Changing --- */
@@ -192,7 +198,7 @@ const struct endpoint api_settings[] = {
             .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("GET", "/api/channels/NAME/stream-settings", API_OWNER, AT_HOME, UNCACHED,
             get_stream_settings, "", "StreamSettings",
-            "qualities, placeholder, and the addresses for SRT and a backup encoder"),
+            "qualities, placeholder, and the addresses for SRT, WHIP and a backup encoder"),
     API_ROW("PUT", "/api/channels/NAME/ladder", API_OWNER, AT_HOME, NO_PURGE, put_one, "ladder",
             "{ladder}", "chooses among the cluster's qualities; empty: all of them", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),

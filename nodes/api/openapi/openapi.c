@@ -83,13 +83,28 @@ static void put_site_settings(json_t *properties)
     }
 }
 
+static const char *body_type(const char *takes)
+{
+    static const char *const bodies[][2] = {
+        {"(markdown)", "text/markdown"},
+        {"(sdp)", "application/sdp"},
+        {"(sdpfrag)", "application/trickle-ice-sdpfrag"},
+    };
+    for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
+        if (strncmp(takes, bodies[i][0], strlen(bodies[i][0])) == 0) {
+            return bodies[i][1];
+        }
+    }
+    return "image/*";
+}
+
 /* "name, title?": members of the body, or of the query of a GET. */
 static void put_members(const struct endpoint *e, json_t *operation, json_t *parameters)
 {
     const char *takes = e->takes;
     bool query = strcmp(e->method, "GET") == 0;
     if (e->takes[0] == '(') {
-        const char *type = strcmp(takes, "(markdown)") == 0 ? "text/markdown" : "image/*";
+        const char *type = body_type(takes);
         (void)json_object_set_new(operation, "requestBody",
                                   json_pack("{s:{s:{}}}", "content", type));
         takes += strcspn(takes, ",");

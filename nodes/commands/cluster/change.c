@@ -65,8 +65,7 @@ static void take_field(struct cli_parser *p, char *arg)
     }
     cli_refuse(p,
                "%s=%s: expected id=, peer=, broker=, http=, rtmp=, https=, rtmps=, srt=, kafka=, "
-               "internal= "
-               "or log=no",
+               "whip=, internal= or log=no",
                arg, value);
 }
 

@@ -183,6 +183,7 @@ static void put_site(struct place *p, const struct site_address *given)
     put_input(p, "site.rtmp", &p->was->site_rtmp, &p->machine.ports.rtmp);
     put_input(p, "site.rtmps", &p->was->site_rtmps, &p->machine.ports.rtmps);
     put_input(p, "site.srt", &p->was->site_srt, &p->machine.ports.srt);
+    put_input(p, "whip.public", &p->was->whip_public, &p->machine.ports.whip);
 }
 
 /* --- The lines --- */

@@ -29,8 +29,8 @@ static int out_of_memory(struct error *err)
 static bool is_of_machine(const char *option)
 {
     static const char *const beginnings[] = {
-        "node.",  "listen.",  "cluster.node", "cluster.join",
-        "tls.ca", "tls.cert", "tls.key",      "media.encoder",
+        "node.",    "listen.", "cluster.node",  "cluster.join", "tls.ca",
+        "tls.cert", "tls.key", "media.encoder", "whip.public",
     };
     for (size_t i = 0; i < sizeof(beginnings) / sizeof(beginnings[0]); i++) {
         if (strncmp(option, beginnings[i], strlen(beginnings[i])) == 0) {

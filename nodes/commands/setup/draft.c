@@ -46,6 +46,17 @@ static void put_certificates(struct draft *d, const char *name)
     draft_put_path(d, "tls.key", machine_path(folder, file).text);
 }
 
+/* Nodes on one machine differ in `rtmp`, so they need no --port for `whip`. */
+static void move_default_whip(const struct machine *m, struct config_node *node)
+{
+    uint16_t rtmp = m->ports.rtmp.port;
+    if (rtmp != 0 && !machine_sets(m, "listen.whip") &&
+        node->whip.port == node->rtmp.port + DRAFT_WHIP_ABOVE_RTMP) {
+        bool has_room = rtmp <= UINT16_MAX - DRAFT_WHIP_ABOVE_RTMP;
+        node->whip.port = (uint16_t)(has_room ? rtmp + DRAFT_WHIP_ABOVE_RTMP : rtmp);
+    }
+}
+
 /* Ports for viewers and encoders are open on all addresses of the machine. */
 static void put_addresses(struct draft *d, struct config_node *node)
 {
@@ -79,6 +90,7 @@ void draft_begin(struct draft *d, const struct machine *m, struct config_node *n
     if (with_tls) {
         put_certificates(d, node->name);
     }
+    move_default_whip(m, node);
     put_addresses(d, node);
 }
 

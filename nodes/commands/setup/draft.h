@@ -8,6 +8,8 @@
 #define DRAFT_BYTES_MAX (1U << 20)
 #define DRAFT_HEADING   "# `weir node --help-config` explains every option.\n\n# This node\n"
 
+#define DRAFT_WHIP_ABOVE_RTMP 10 /* the default port */
+
 struct draft {
     const struct machine *machine;
     struct bytes text;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "clients/cli/admin.h"
+#include "net/public_socket.h"
 #include "nodes/commands/setup/draft.h"
 #include "nodes/commands/setup/files.h"
 #include "nodes/commands/setup/local_host.h"
@@ -103,6 +104,7 @@ static void choose_ports(const struct init *in, struct config_node *node)
     node->peer.port = PORT_PEER;
     node->broker.port = PORT_BROKER;
     node->rtmp.port = PORT_RTMP;
+    node->whip.port = PORT_RTMP + DRAFT_WHIP_ABOVE_RTMP;
     node->http.port = SITE_PORT_PLAIN;
     if (serves_https(in)) {
         node->https.port = in->site.at.port;
@@ -151,6 +153,10 @@ static int compose(struct init *in, struct error *err)
     draft_begin(d, &in->machine, &node, true);
     if (!has_public_host) { /* the site's name will lead to further nodes too */
         memcpy(node.kafka.host, in->machine.host.host, sizeof(node.kafka.host));
+        bool is_public = false;
+        if (address_text_is_public(in->machine.host.host, &is_public) && is_public) {
+            memcpy(node.whip.host, in->machine.host.host, sizeof(node.whip.host));
+        }
     }
     draft_write_node(&d->text, &node);
     bytes_printf(&d->text, "\n# The same on all nodes\n");

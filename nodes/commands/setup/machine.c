@@ -99,7 +99,7 @@ const struct cli_option machine_node_options[] = {
      CLI_MEMBER(public_host), .take = take_host},
     {"--name", "NAME", "Its name (default: n1, n2, ...)", CLI_TEXT(name), .take = take_name},
     {"--port", "NAME=PORT",
-     "A port: http, https, rtmp, rtmps, srt, kafka, peer, broker or internal; repeatable",
+     "A port: http, https, rtmp, rtmps, srt, whip, kafka, peer, broker or internal; repeatable",
      .take = take_port},
     {"--set", "OPTION=VALUE", "A further line of the configuration; repeatable",
      .take = take_setting},

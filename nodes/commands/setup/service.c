@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process.h"
 #include "base/text/strbuf.h"
 #include "clients/blocking/network.h"
 #include "clients/cli/config_file.h"
@@ -125,10 +126,16 @@ bool service_show(const char *unit, const char *properties, char *out, size_t si
 
 /* --- Before the start --- */
 
-static enum cli_exit check_port(const char *name, const struct config_address *at)
+static enum cli_exit check_port(const struct node_address *kind, const struct config_address *at)
 {
+    const char *name = kind->name;
     struct error err = {0};
-    int rc = blocking_try_listen(at, &err);
+    int fd = -1;
+    int rc = kind->udp ? process_udp_socket(at->host, at->port, &fd, &err)
+                       : blocking_try_listen(at, &err);
+    if (fd >= 0) {
+        (void)close(fd);
+    }
     if (rc == 0) {
         return CLI_OK;
     }
@@ -152,8 +159,8 @@ enum cli_exit service_check_ports(const struct config *config)
     for (unsigned i = 0; i < NODE_ADDRESSES && rv == CLI_OK; i++) {
         const struct config_address *at = node_address(&config->listen, i);
         bool is_off = node_addresses[i].use == ADDRESS_WITH_TLS && !config_has_tls(config);
-        if (at->port != 0 && !node_addresses[i].udp && !is_off) {
-            rv = check_port(node_addresses[i].name, at);
+        if (at->port != 0 && !is_off) {
+            rv = check_port(&node_addresses[i], at);
         }
     }
     return rv;

@@ -11,6 +11,7 @@
 #include "proto/calls/media.pb-c.h"
 #include "proto/calls/settings.pb-c.h"
 #include "proto/calls/verdict.pb-c.h"
+#include "proto/calls/whip.pb-c.h"
 
 /* The call `some_name` has the messages SomeNameRequest and SomeNameReply. */
 #define CALL(name) #name, &weir__##name##_request__descriptor, &weir__##name##_reply__descriptor
@@ -33,6 +34,8 @@ const struct call_type call_types[] = {
     /* Encoders and media */
     {CALL(channel_state), CALL_HOME, CALL_READ, .key = "name", .try_ms = 1000},
     {CALL(standby), CALL_NODE, CALL_READ, .try_ms = 1000},
+    {CALL(whip_offer), CALL_NODE, CALL_ONCE, .try_ms = 40000},
+    {CALL(whip_session), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},
     {CALL(worker_load), CALL_NODE, CALL_READ, .try_ms = 300},
     {CALL(divide_broadcast), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 2000},
     {CALL(worker_demand), CALL_NODE, CALL_IDEMPOTENT, .try_ms = 1000},

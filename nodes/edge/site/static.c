@@ -7,6 +7,7 @@
 
 #include "base/env_call.h"
 #include "nodes/common/directory/directory.h"
+#include "nodes/common/encoders/whip.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/homes/private_guard.h"
 #include "nodes/edge/site/manifest.h"
@@ -310,11 +311,23 @@ static bool forward_page(const struct node *node, struct http_exchange *ex,
            directory_forward(node, ex);
 }
 
+/* RFC 9725 requires an empty success there. An older channel with that name keeps its page. */
+static bool is_whip_endpoint(const struct node *node, const struct http_exchange *ex)
+{
+    struct account_channel channel;
+    return strcmp(http_path(ex), WHIP_PATH) == 0 &&
+           accounts_channel(node->views, http_path(ex) + 1, &channel) == WEIR_ENOTFOUND;
+}
+
 void edge_static(void *data, struct http_exchange *ex)
 {
     struct edge *e = data;
     char name[NAME_BYTES];
     struct edge_address address;
+    if (is_whip_endpoint(e->node, ex)) {
+        http_respond(ex, 204, "", "Cache-Control: no-store\r\n" HTTP_OPEN, NULL);
+        return;
+    }
     if (e->files->dir[0] == 0 || !edge_static_file(http_path(ex), name, sizeof(name))) {
         not_found(e, ex);
         return;

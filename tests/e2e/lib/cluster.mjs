@@ -82,6 +82,7 @@ class Node {
     this.rtmps = `rtmps://127.0.0.1:${ports.rtmps}/live`;
     this.kafka = `127.0.0.1:${ports.kafka}`;
     this.srt = `srt://127.0.0.1:${ports.rtmp}`;
+    this.whip = `${this.http}/whip`; // its UDP port has the number of `rtmps`
   }
 
   /** Its addresses, as in its cluster.node line and for `weir cluster add`. */
@@ -92,6 +93,7 @@ class Node {
     if (this.cluster.kafka && !this.configure) names.push('kafka');
     const all = names.map((name) => `${name}=127.0.0.1:${this.ports[name]}`);
     if (this.cluster.srt) all.push(`srt=${this.srt}`);
+    if (this.cluster.whip) all.push(`whip=127.0.0.1:${this.ports.rtmps}`);
     return all;
   }
 
@@ -177,7 +179,7 @@ export class Cluster {
   /** Resolves when the cluster takes all requests. Options:
    * - `plain`: the reason why this test needs no TLS between nodes.
    * - `direct`: the reason why it needs no proxy and no public names.
-   * - `https`, `srt`: nodes have their own listeners for HTTPS and RTMPS, or for SRT.
+   * - `https`, `srt`, `whip`: nodes have their own listeners for HTTPS and RTMPS, SRT or WHIP.
    * - `kafka`: nodes have a port for Kafka's clients (kafka.mjs).
    * - `shards`, as in the configuration: leaves ports for them.
    * - `secret`, `portsOf(name)`: for data folders that exist already.
@@ -188,6 +190,7 @@ export class Cluster {
     const { plain, direct, https = false, srt = false, kafka = false, shards = 1, prepare = () => {} } = options;
     const c = Object.assign(new Cluster(), { tls: !plain, https, srt, kafka, shards, nodes: [] });
     c.pastClock = options.pastClock;
+    c.whip = options.whip;
     c.dir = mkdtempSync(join(folder, 'weir-e2e-'));
     c.secret = options.secret ?? randomBytes(18).toString('hex');
     const away = Boolean(process.env.WEIR_E2E_AWAY) && !options.fronts && !options.divided;

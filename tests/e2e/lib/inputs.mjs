@@ -26,18 +26,26 @@ export async function pictures(input) {
   return [...stdout.matchAll(/^0,.* (\w+)$/gm)].map((m) => m[1]);
 }
 
-/** Relays one caller's UDP packets to `port`, and loses `share` of them in both directions. */
-export async function lossyRelay(port, share) {
-  const socket = createSocket('udp4');
-  const relay = { share, lost: 0, close: () => socket.close() };
-  let caller, random = 14;
+/** Relays one caller's UDP packets to `port`, and loses `share` of them in both directions.
+ * Each way takes `delayMs`. */
+export async function lossyRelay(port, share, delayMs = 0) {
+  const socket = createSocket({ type: 'udp4', recvBufferSize: 1 << 22 });
+  let caller, random = 14, isOpen = true;
+  const close = () => {
+    isOpen = false;
+    socket.close();
+  };
+  const relay = { share, lost: 0, close };
   socket.on('message', (packet, from) => {
     if (from.port !== port) caller = from.port;
     random = (random * 48271) % 0x7fffffff;
+    const pass = () => isOpen && socket.send(packet, from.port === port ? caller : port, '127.0.0.1');
     if (random / 0x7fffffff < relay.share) relay.lost++;
-    else socket.send(packet, from.port === port ? caller : port, '127.0.0.1');
+    else if (delayMs > 0) setTimeout(pass, delayMs);
+    else pass();
   });
   await new Promise((done) => socket.bind(0, '127.0.0.1', done));
-  relay.url = `srt://127.0.0.1:${socket.address().port}`;
+  relay.port = socket.address().port;
+  relay.url = `srt://127.0.0.1:${relay.port}`;
   return relay;
 }

@@ -43,7 +43,7 @@ export class Site {
       ...(await this.startServices()),
     ];
     const reason = 'nginx has limits of its own, and /internal/ is a part of the table';
-    const options = { https: true, plain: reason, direct: reason };
+    const options = { https: true, whip: true, plain: reason, direct: reason };
     this.cluster = await Cluster.start(config.join('\n'), undefined, 1, options);
     [this.node] = this.cluster.nodes;
     const relayConfig = 'limits.request_ms_per_address = 0';

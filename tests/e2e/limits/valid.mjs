@@ -49,6 +49,7 @@ const VALUES = [
   [/webhooks.* ID$/, the('webhook')],
   [/reports.* ID$/, the('report')],
   [/relays.* ID$/, the('relay')],
+  [/whip.* ID$/, '00000001'.padEnd(40, 'a')],
   [/backups.* ID$/, '0123456789abcdef'],
   [/^PUT .*audience.* ID$/, 'live'],
   [/ (ID|broadcast)$/, the('broadcast')],
@@ -136,6 +137,8 @@ const NEEDED = [
 export const REFUSALS = [
   [/^POST \/api\/unsubscribe$/, 400], // needs the code of a notification
   [/reports\/anonymous$/, 429], // after 60; the members are checked before
+  [/^POST \/whip$/, 400], // the offer reaches its parser, but has no track
+  [/api\/whip/, 404], // so there is no session
   [/weir-join$/, 403], // needs an invitation
   [/acme-challenge/, 404], // needs an order of a certificate
   [/relay\/rights$/, 400], // a padded body is no list of tickets
@@ -144,6 +147,8 @@ export const REFUSALS = [
   [/admin\/restore/, 409], // needs a restored cluster
   [/NAME\/payment$/, 503], // the test provider has no page for cards
 ];
+
+const SDP_TYPES = { sdp: 'application/sdp', sdpfrag: 'application/trickle-ice-sdpfrag' };
 
 const WEBSOCKET = {
   connection: 'Upgrade',
@@ -170,6 +175,7 @@ async function valuesOf(route, scene, words) {
 
 function fileOf({ file }, site) {
   if (file === 'picture') return site.picture;
+  if (file in SDP_TYPES) return Buffer.from('v=0\r\n');
   if (file === 'markdown') return Buffer.from(textOf(100));
   if (file === 'bytes') return Buffer.from(`${'0'.repeat(16)} ticket\n`);
   const report = { target: 'folder', copied: {} };
@@ -185,6 +191,7 @@ export function stripeSignature(body) {
 
 async function credentialsOf(route, scene, way) {
   if (needsSecret(route)) return { 'x-weir-secret': scene.site.cluster.secret };
+  if (route.file === 'sdp') return { authorization: `Bearer ${await scene.get('key')}` };
   if (route.right === 'relay') {
     const { token } = scene.site.relay;
     return { 'x-weir-relay': token, 'x-weir-relay-link': token };
@@ -209,6 +216,7 @@ export async function validRequest(route, scene, way) {
   request[route.place] = await valuesOf(route, scene, members);
   if (route.file) request.body = fileOf(route, scene.site);
   request.headers = await credentialsOf(route, scene, way);
+  if (route.file in SDP_TYPES) request.headers['content-type'] = SDP_TYPES[route.file];
   if (isWebSocket(route)) Object.assign(request.headers, WEBSOCKET);
   if (route.path.endsWith('stripe'))
     request.headers['stripe-signature'] = stripeSignature(request.body);

@@ -262,6 +262,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirSrtRestarts",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_whip_restarts_total{job="bad"}', values: 0+1x130}
+      - {series: 'weir_whip_restarts_total{job="good"}', values: 0+0x110 1+0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirWhipRestarts",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_restore_held{job="bad"}', values: 1+0x130}
       - {series: 'weir_restore_held{job="good"}', values: 0+0x130}
     promql_expr_test:

@@ -38,6 +38,7 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
   const key = keys.value[channel];
   const settings = useSettings(channel);
   const srt = settings?.ok ? settings.value.srt : null;
+  const whip = settings?.ok ? settings.value.whip : null;
   const isFirst = key === undefined && settings?.ok === true && settings.value.has_key === false;
   const renew = async () => {
     if (!isFirst && !confirm(isLive ? t.newKeyLive : t.newKeySure)) return;
@@ -73,6 +74,15 @@ export function Key({ channel, isLive }: { channel: string; isLive: boolean }) {
           <div class="stack">
             <p class="muted small">{t.srtText}</p>
             <CopyField label={t.srtAddress} isSecret={Boolean(srt.passphrase)} value={srt.passphrase ? `${srt.server}?passphrase=${srt.passphrase}` : srt.server} />
+          </div>
+        </details>
+      )}
+      {whip && (
+        <details>
+          <summary>{t.whipInstead}</summary>
+          <div class="stack">
+            <p class="muted small">{t.whipText}</p>
+            <CopyField label={t.whipAddress} value={whip.server} />
           </div>
         </details>
       )}

@@ -4,8 +4,8 @@
  * enter the whole address in one of the two fields. A key is recognised by its form
  * (`live_<channel>_<43 characters>`, views/accounts/accounts.h) anywhere in the publish name, then in the
  * application name. Pure. */
-#ifndef NODES_INGEST_STREAM_KEY_H
-#define NODES_INGEST_STREAM_KEY_H
+#ifndef NODES_COMMON_ENCODERS_STREAM_KEY_H
+#define NODES_COMMON_ENCODERS_STREAM_KEY_H
 
 #include <stdbool.h>
 

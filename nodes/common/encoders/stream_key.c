@@ -1,4 +1,4 @@
-#include "nodes/ingest/stream_key.h"
+#include "nodes/common/encoders/stream_key.h"
 
 #include <string.h>
 

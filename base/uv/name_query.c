@@ -1,0 +1,45 @@
+#include "base/uv/name_query.h"
+
+#include <stdlib.h>
+
+#include "base/uv/priv.h"
+
+struct name_query {
+    struct resolver_request request;
+    name_query_cb cb;
+    void *data;
+};
+
+static void on_resolved(struct resolver_request *request, const struct sockaddr_storage *address)
+{
+    struct name_query *query = container_of(request, struct name_query, request);
+    name_query_cb cb = query->cb;
+    void *data = query->data;
+    char text[INET6_ADDRSTRLEN];
+    bool is_known =
+        address != NULL && uv_ip_name((const struct sockaddr *)address, text, sizeof(text)) == 0;
+    free(query);
+    cb(data, is_known ? text : NULL);
+}
+
+struct name_query *name_query_start(struct env *env, const char *host, name_query_cb cb, void *data)
+{
+    struct name_query *query = malloc(sizeof(*query));
+    if (query == NULL) {
+        return NULL;
+    }
+    *query = (struct name_query){.cb = cb, .data = data};
+    if (resolver_start(&env_uv_of(env)->resolver, host, &query->request, on_resolved) != 0) {
+        free(query);
+        return NULL;
+    }
+    return query;
+}
+
+void name_query_cancel(struct name_query *query)
+{
+    if (query != NULL) {
+        resolver_cancel(&query->request);
+        free(query);
+    }
+}

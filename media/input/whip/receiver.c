@@ -1,0 +1,241 @@
+#include "media/input/whip/receiver.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "base/process.h"
+#include "media/input/whip/peer.h"
+#include "media/input/wire.h"
+#include "media/sandbox.h"
+
+#define MEMORY_BYTES (3UL << 30)
+#define OUTPUT_BYTES (1U << 20) /* more stays with its connection until the node has read this */
+#define PEERS_MAX    (2 * INPUT_CALLERS_MAX) /* with ended ones */
+#define ROUND_MAX    1024                    /* datagrams between two looks at everything else */
+#define REST_MS_MAX  20
+#define BATCH_US     100000 /* of patient connections */
+
+struct receiver {
+    struct dtls_identity *identity;
+    struct whip_peer *peers[PEERS_MAX]; /* the newest last */
+    unsigned n_peers;
+    struct frame_parser parser;
+    struct bytes output;
+    size_t written;
+    unsigned capacity; /* of the socket, in datagrams */
+    int rest_ms;
+    int64_t batch; /* the last one, by the clock */
+};
+
+/* --- From the node --- */
+
+static int add_peer(struct receiver *r, const struct input_message *m, struct bytes *answer,
+                    struct error *err)
+{
+    struct sdp_local local = {.port = (uint16_t)m->number};
+    struct sdp_offer offer;
+    const char *text = m->data;
+    size_t at = strnlen(text, m->len) + 1;
+    if (at > m->len ||
+        sscanf(text, "%32s %64s %63s", local.ufrag, local.password, local.host) != 3) {
+        return error_set(err, WEIR_EINVAL, "The server has no address for WHIP.");
+    }
+    int rc = sdp_parse(text + at, m->len - at, &offer, err);
+    if (rc < 0) {
+        return rc;
+    }
+    sdp_put_answer(answer, &offer, &local, dtls_identity_fingerprint(r->identity));
+    bool has_room = bytes_error(answer) == 0 && r->n_peers < PEERS_MAX;
+    struct whip_peer *p = has_room ? whip_peer_new(m->caller, &offer, &local, r->identity) : NULL;
+    if (p == NULL) {
+        return error_set(err, WEIR_ENOMEM, "The server is out of memory.");
+    }
+    r->peers[r->n_peers++] = p;
+    return 0;
+}
+
+static void on_offer(struct receiver *r, const struct input_message *m)
+{
+    struct error err = {0};
+    struct bytes sdp;
+    bytes_init(&sdp, INPUT_ANSWER_MAX);
+    int rc = add_peer(r, m, &sdp, &err);
+    struct input_message answer = {INPUT_WIRE_ANSWER, m->caller, 503, err.text, strlen(err.text)};
+    if (rc == 0) {
+        answer = (struct input_message){INPUT_WIRE_ANSWER, m->caller, 201, sdp.data, sdp.len};
+    } else if (rc == WEIR_EPROTO || rc == WEIR_EVERSION) {
+        answer.number = rc == WEIR_EPROTO ? 400 : 422;
+    }
+    input_wire_put(&r->output, &answer);
+    bytes_close(&sdp);
+}
+
+static void on_message(struct receiver *r, const struct input_message *m)
+{
+    struct whip_peer *p = NULL;
+    for (unsigned i = 0; i < r->n_peers && p == NULL; i++) {
+        p = r->peers[i]->caller == m->caller ? r->peers[i] : NULL;
+    }
+    if (m->type == INPUT_WIRE_OFFER) {
+        on_offer(r, m);
+    } else if (p != NULL && m->type == INPUT_WIRE_ACCEPT) {
+        whip_peer_accept(p, datagrams_now_us());
+    } else if (p != NULL && m->type == INPUT_WIRE_PACE) {
+        p->is_patient = m->number != 0;
+    } else if (p != NULL && m->type == INPUT_WIRE_CLOSE) {
+        whip_peer_end(p, false, "");
+    }
+}
+
+static int read_node(struct receiver *r)
+{
+    uint8_t input[16384];
+    struct input_message m;
+    ssize_t n = read(PROCESS_FD, input, sizeof(input));
+    if (n <= 0) {
+        return n < 0 && errno == EAGAIN ? 0 : WEIR_ECLOSED;
+    }
+    int rc = frame_parser_feed(&r->parser, input, (size_t)n);
+    while (rc >= 0 && (rc = input_wire_next(&r->parser, &m)) == 1) {
+        on_message(r, &m);
+    }
+    return rc;
+}
+
+/* --- From encoders --- */
+
+/* The newest connection comes first: an encoder may connect again from the same port. */
+static void on_datagram(void *data, const struct datagram *d)
+{
+    const struct receiver *r = data;
+    struct stun_request request;
+    bool is_stun = stun_parse(d->data, d->len, &request);
+    for (unsigned i = r->n_peers; i-- > 0;) {
+        struct whip_peer *p = r->peers[i];
+        if (is_stun ? whip_peer_take_stun(p, &request, d) : whip_peer_take(p, d)) {
+            return;
+        }
+    }
+}
+
+/* A wake-up costs more than a packet. The rest between rounds shrinks while they fill more than a
+ * quarter of the socket, which leaves room for key frames. False: nothing has come. */
+static bool read_datagrams(struct receiver *r)
+{
+    unsigned n = datagrams_read(PROCESS_SOCKET_FD, ROUND_MAX, on_datagram, r);
+    if (n >= MIN(r->capacity / 4, ROUND_MAX)) {
+        r->rest_ms /= 2;
+    } else if (r->rest_ms < REST_MS_MAX) {
+        r->rest_ms++;
+    }
+    return n > 0;
+}
+
+/* --- To the node --- */
+
+static void tick_peers(struct receiver *r)
+{
+    int64_t now_us = datagrams_now_us();
+    bool is_batch_due = now_us / BATCH_US != r->batch;
+    bool has_room = r->output.len < OUTPUT_BYTES;
+    unsigned n_kept = 0;
+    r->batch = has_room ? now_us / BATCH_US : r->batch;
+    for (unsigned i = 0; i < r->n_peers; i++) {
+        struct whip_peer *p = r->peers[i];
+        whip_peer_tick(p, now_us);
+        if (has_room && (is_batch_due || !p->is_patient)) {
+            bytes_put(&r->output, p->messages.data,
+                      bytes_error(&p->messages) == 0 ? p->messages.len : 0);
+            bytes_reset(&p->messages);
+        }
+        if (p->state == WHIP_ENDED && p->messages.len == 0) {
+            whip_peer_free(p);
+        } else {
+            r->peers[n_kept++] = p;
+        }
+    }
+    r->n_peers = n_kept;
+}
+
+/* Never blocks: while the node is busy, lost packets must still be requested. */
+static int write_node(struct receiver *r)
+{
+    if (bytes_error(&r->output) != 0 || r->output.len == 0) {
+        return bytes_error(&r->output);
+    }
+    ssize_t n = write(PROCESS_FD, r->output.data + r->written, r->output.len - r->written);
+    if (n < 0) {
+        return errno == EAGAIN ? 0 : WEIR_ECLOSED;
+    }
+    r->written += (size_t)n;
+    if (r->written == r->output.len) {
+        r->written = 0;
+        bytes_reset(&r->output);
+    }
+    return 0;
+}
+
+/* --- The process --- */
+
+static int run(struct receiver *r)
+{
+    bool is_busy = false;
+    for (;;) {
+        struct pollfd fds[] = {
+            {.fd = PROCESS_FD, .events = r->output.len > 0 ? POLLIN | POLLOUT : POLLIN},
+            {.fd = PROCESS_SOCKET_FD, .events = POLLIN},
+        };
+        (void)poll(fds, is_busy ? 1 : 2, is_busy || r->n_peers > 0 ? r->rest_ms : -1);
+        int rc = (fds[0].revents & ~POLLOUT) != 0 ? read_node(r) : 0;
+        if (rc < 0) {
+            return rc;
+        }
+        is_busy = read_datagrams(r);
+        tick_peers(r);
+        rc = write_node(r);
+        if (rc < 0) {
+            return rc;
+        }
+    }
+}
+
+static int start(struct receiver *r, struct error *err)
+{
+    static const int allowed[] = {SYS_recvmmsg, SYS_sendmsg};
+    const struct sandbox_options options = {.keep_fd = PROCESS_SOCKET_FD,
+                                            .memory_bytes = MEMORY_BYTES,
+                                            .allowed = allowed,
+                                            .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
+    if (fcntl(PROCESS_FD, F_SETFL, O_NONBLOCK) != 0) {
+        return error_errno(err, "only a node can start this process");
+    }
+    frame_parser_init(&r->parser, INPUT_WIRE_MAX);
+    bytes_init(&r->output, MEMORY_BYTES);
+    r->capacity = MAX(datagrams_prepare(PROCESS_SOCKET_FD), 4);
+    r->identity = dtls_identity_new();
+    if (r->identity == NULL) {
+        return error_set(err, WEIR_ENOMEM, "OpenSSL can't make a certificate for DTLS");
+    }
+    int rc = protection_load(err);
+    return rc < 0 ? rc : sandbox_enter_with(&options, err);
+}
+
+int whip_receiver_main(void)
+{
+    static struct receiver receiver;
+    struct error err = {0};
+    if (start(&receiver, &err) < 0) {
+        (void)fprintf(stderr, "weir whip: %s\n", err.text);
+        return 1;
+    }
+    _exit(run(&receiver) != WEIR_ECLOSED);
+}

@@ -1,0 +1,142 @@
+#include "net/webrtc/datagrams.h"
+
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#define BATCH        32
+#define BUFFER_BYTES (4 << 20)
+#define QUEUED_BYTES 2304    /* that the kernel counts for a full datagram */
+#define AGE_US_MAX   2000000 /* more: the wall clock has jumped */
+
+struct control {
+    _Alignas(struct cmsghdr) char bytes[CMSG_SPACE(sizeof(struct timespec)) +
+                                        CMSG_SPACE(sizeof(struct in6_pktinfo))];
+};
+
+static bool set_option(int fd, int level, int name, int value)
+{
+    return setsockopt(fd, level, name, &value, sizeof(value)) == 0;
+}
+
+unsigned datagrams_prepare(int fd)
+{
+    int size = 0;
+    socklen_t len = sizeof(size);
+    (void)set_option(fd, SOL_SOCKET, SO_TIMESTAMPNS, 1);
+    (void)set_option(fd, SOL_SOCKET, SO_RCVBUF, BUFFER_BYTES);
+    if (!set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1)) {
+        (void)set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
+    }
+    (void)getsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, &len);
+    return (unsigned)size / QUEUED_BYTES;
+}
+
+static int64_t microseconds(const struct timespec *t)
+{
+    return (int64_t)t->tv_sec * 1000000 + t->tv_nsec / 1000;
+}
+
+static int64_t clock_us(clockid_t clock)
+{
+    struct timespec now;
+    (void)clock_gettime(clock, &now);
+    return microseconds(&now);
+}
+
+int64_t datagrams_now_us(void)
+{
+    return clock_us(CLOCK_MONOTONIC);
+}
+
+static void read_control(struct msghdr *header, int64_t wall_us, struct datagram *d)
+{
+    for (struct cmsghdr *c = CMSG_FIRSTHDR(header); c != NULL; c = CMSG_NXTHDR(header, c)) {
+        if (c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_TIMESTAMPNS) {
+            struct timespec at;
+            memcpy(&at, CMSG_DATA(c), sizeof(at));
+            int64_t age_us = wall_us - microseconds(&at);
+            d->arrival_us -= age_us > 0 && age_us < AGE_US_MAX ? age_us : 0;
+        } else if (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO) {
+            memcpy(&d->path.local.v4, CMSG_DATA(c), sizeof(d->path.local.v4));
+            d->path.local.v4.ipi_ifindex = 0; /* the way back may be another one */
+        } else if (c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO) {
+            memcpy(&d->path.local.v6, CMSG_DATA(c), sizeof(d->path.local.v6));
+            d->path.local.v6.ipi6_ifindex = 0;
+        }
+    }
+}
+
+static unsigned read_batch(int fd, void (*cb)(void *data, const struct datagram *d), void *data)
+{
+    static _Alignas(uint64_t) uint8_t buffers[BATCH][DATAGRAM_MAX];
+    struct mmsghdr messages[BATCH];
+    struct iovec vectors[BATCH];
+    struct control controls[BATCH];
+    struct datagram all[BATCH];
+    for (unsigned i = 0; i < BATCH; i++) {
+        all[i] = (struct datagram){.data = buffers[i]};
+        vectors[i] = (struct iovec){buffers[i], DATAGRAM_MAX};
+        messages[i].msg_hdr = (struct msghdr){.msg_name = &all[i].path.peer,
+                                              .msg_namelen = sizeof(all[i].path.peer),
+                                              .msg_iov = &vectors[i],
+                                              .msg_iovlen = 1,
+                                              .msg_control = &controls[i],
+                                              .msg_controllen = sizeof(controls[i])};
+    }
+    int n = recvmmsg(fd, messages, BATCH, MSG_DONTWAIT, NULL);
+    int64_t now_us = datagrams_now_us();
+    int64_t wall_us = clock_us(CLOCK_REALTIME);
+    for (int i = 0; i < n; i++) {
+        all[i].len = messages[i].msg_len;
+        all[i].arrival_us = now_us;
+        read_control(&messages[i].msg_hdr, wall_us, &all[i]);
+        if (all[i].len > 0 && (messages[i].msg_hdr.msg_flags & MSG_TRUNC) == 0) {
+            cb(data, &all[i]);
+        }
+    }
+    return n > 0 ? (unsigned)n : 0;
+}
+
+unsigned datagrams_read(int fd, unsigned max, void (*cb)(void *data, const struct datagram *d),
+                        void *data)
+{
+    unsigned total = 0;
+    for (unsigned n = BATCH; n == BATCH && total < max; total += n) {
+        n = read_batch(fd, cb, data);
+    }
+    return total;
+}
+
+void datagram_send(int fd, const struct datagram_path *path, const void *data, size_t len)
+{
+    struct datagram_path to = *path;
+    bool is_v4 = to.peer.v4.sin_family == AF_INET;
+    size_t local_len = is_v4 ? sizeof(to.local.v4) : sizeof(to.local.v6);
+    struct control control = {0};
+    struct iovec vector = {(void *)(uintptr_t)data, len};
+    struct msghdr header = {.msg_name = &to.peer,
+                            .msg_namelen = sizeof(to.peer),
+                            .msg_iov = &vector,
+                            .msg_iovlen = 1,
+                            .msg_control = &control,
+                            .msg_controllen = CMSG_SPACE(local_len)};
+    struct cmsghdr *c = header.msg_control;
+    c->cmsg_level = is_v4 ? IPPROTO_IP : IPPROTO_IPV6;
+    c->cmsg_type = is_v4 ? IP_PKTINFO : IPV6_PKTINFO;
+    c->cmsg_len = CMSG_LEN(local_len);
+    memcpy(CMSG_DATA(c), &to.local, local_len);
+    (void)sendmsg(fd, &header, MSG_DONTWAIT);
+}
+
+bool datagram_is_same_peer(const struct datagram_path *a, const struct datagram_path *b)
+{
+    if (a->peer.v4.sin_port != b->peer.v4.sin_port ||
+        a->peer.v4.sin_family != b->peer.v4.sin_family) {
+        return false;
+    }
+    if (a->peer.v4.sin_family == AF_INET) {
+        return a->peer.v4.sin_addr.s_addr == b->peer.v4.sin_addr.s_addr;
+    }
+    return memcmp(a->peer.v6.sin6_addr.s6_addr, b->peer.v6.sin6_addr.s6_addr, 16) == 0;
+}

@@ -1,0 +1,44 @@
+/* A bound UDP socket that is read in batches, for a process without an event loop.
+ *
+ * Arrival times come from the kernel, so the reader may rest between batches. An answer leaves from
+ * the address that the peer has used, also on a socket for all addresses. One thread. */
+#ifndef NET_WEBRTC_DATAGRAMS_H
+#define NET_WEBRTC_DATAGRAMS_H
+
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define DATAGRAM_MAX 2048 /* larger ones are dropped */
+
+struct datagram_path {
+    union {
+        struct sockaddr_in6 v6;
+        struct sockaddr_in v4;
+    } peer;
+    union {
+        struct in6_pktinfo v6;
+        struct in_pktinfo v4;
+    } local;
+};
+
+struct datagram {
+    struct datagram_path path;
+    int64_t arrival_us;
+    uint8_t *data; /* aligned; the receiver may change it */
+    size_t len;
+};
+
+/* Returns how many full datagrams the kernel can queue for the socket. */
+unsigned datagrams_prepare(int fd);
+/* The monotonic clock of the arrival times. */
+int64_t datagrams_now_us(void);
+/* Reads those that wait, up to about `max`, and returns their number. */
+unsigned datagrams_read(int fd, unsigned max, void (*cb)(void *data, const struct datagram *d),
+                        void *data);
+/* A failure counts as a loss on the way. */
+void datagram_send(int fd, const struct datagram_path *path, const void *data, size_t len);
+bool datagram_is_same_peer(const struct datagram_path *a, const struct datagram_path *b);
+
+#endif

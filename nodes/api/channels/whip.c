@@ -1,0 +1,292 @@
+/* The HTTP of WHIP (RFC 9725). This checks who may stream, and passes the offer unread to a node
+ * that takes the media. A session's address has that node's id, and a secret. */
+#include "nodes/common/encoders/whip.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text/strbuf.h"
+#include "nodes/api/encoder_urls.h"
+#include "nodes/common/encoders/stream_key.h"
+#include "nodes/common/pass.h"
+#include "proto/calls/whip.pb-c.h"
+
+#define SDP           "application/sdp"
+#define SDP_FRAGMENT  "application/trickle-ice-sdpfrag"
+#define SESSIONS_PATH "/api/whip/"
+#define NODE_DIGITS   8
+#define METHODS       "GET, HEAD, POST, OPTIONS"
+
+_Static_assert(NODE_DIGITS + WHIP_SECRET_SIZE == ENDPOINT_ID_SIZE, "a session's id");
+
+struct offer {
+    struct whip_nodes nodes;
+    unsigned n_tried;
+    char failure[ERROR_TEXT_MAX]; /* "": none of them has the port */
+};
+
+static void respond(struct api_request *req, int status, const char *type, const char *headers,
+                    const char *text)
+{
+    char all[512];
+    struct http_body *body = text != NULL ? http_body_copy(text, strlen(text)) : NULL;
+    (void)api_check(req, text != NULL && body == NULL ? WEIR_ENOMEM : 0, "answer");
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex == NULL) {
+        http_body_unref(body);
+        return;
+    }
+    (void)snprintf(all, sizeof(all), HTTP_OPEN "%s", headers);
+    http_keep_private(ex);
+    http_respond(ex, status, type, all, body);
+}
+
+static void refuse_with(struct api_request *req, int status, const char *code, const char *message,
+                        const char *headers)
+{
+    api_reply_with(req, status, json_pack("{s:s, s:s}", "error", code, "message", message),
+                   headers);
+}
+
+static bool require_type(struct api_request *req, const char *type)
+{
+    const char *given = api_header(req, "content-type");
+    size_t len = strlen(type);
+    if (given == NULL || strcspn(given, "; \t") != len || strncasecmp(given, type, len) != 0) {
+        api_error(req, 415, "media_type", "the Content-Type must be %s", type);
+    }
+    return !req->answered;
+}
+
+/* --- The offer --- */
+
+static void offer_to_next(struct api_request *req);
+
+static void on_answer(void *data, int rc, const void *message)
+{
+    struct api_request *req = data;
+    struct offer *o = req->state;
+    const Weir__WhipOfferReply *reply = message;
+    char location[128];
+    if (rc == 0 && reply->status == 201) {
+        (void)snprintf(location, sizeof(location),
+                       "Location: " SESSIONS_PATH "%08" PRIx32 "%.32s\r\n",
+                       o->nodes.ids[o->n_tried - 1], reply->session);
+        respond(req, 201, SDP, location, reply->text);
+    } else if (rc == 0 && reply->status != 503) {
+        api_error(req, (int)reply->status, reply->status == 403 ? "refused" : "bad_offer", "%s",
+                  reply->text);
+    } else {
+        if (rc == 0) {
+            (void)str_shorten(o->failure, sizeof(o->failure), "%s", reply->text);
+        }
+        API_STEPS(req, offer_to_next);
+    }
+    api_resume(req);
+}
+
+static bool asks_for_backup(struct api_request *req)
+{
+    const char *value = api_query(req, "backup");
+    bool is_backup = value != NULL;
+    if (is_backup && value[0] != '\0' && !config_flag_parse(value, &is_backup)) {
+        api_error(req, 400, "malformed", "backup: expected no value, yes or no");
+    }
+    return is_backup;
+}
+
+static void send_offer(struct api_request *req, const struct config_node *to)
+{
+    Weir__WhipOfferRequest m = WEIR__WHIP_OFFER_REQUEST__INIT;
+    struct config_address site = {0};
+    const char *agent = api_header(req, "user-agent");
+    (void)encoder_site_host(req, &site);
+    m.sdp.data = (uint8_t *)(uintptr_t)http_request_body(req->ex, &m.sdp.len);
+    m.token = message_text(req->endpoint->right == API_ANYONE ? pass_bearer(req->ex) : "");
+    m.channel = req->name;
+    m.peer = message_text(http_peer(req->ex));
+    m.encoder = message_text(agent != NULL ? agent : "");
+    m.site_host = site.host;
+    m.backup = asks_for_backup(req);
+    api_call(req, to, &m.base, on_answer);
+}
+
+static void offer_to_next(struct api_request *req)
+{
+    struct offer *o = req->state;
+    while (req->ex != NULL && o->n_tried < o->nodes.n) {
+        const struct config_node *to = node_with_id(req->node, o->nodes.ids[o->n_tried++]);
+        if (to != NULL) {
+            send_offer(req, to);
+            return;
+        }
+    }
+    if (o->failure[0] != '\0') {
+        refuse_with(req, 503, "unavailable", o->failure, "Retry-After: 2\r\n");
+    } else {
+        api_error(req, 501, "no_whip", "This site has no port for WHIP. Use RTMP.");
+    }
+}
+
+/* The client may stream to req->name. */
+static void start_offer(struct api_request *req)
+{
+    struct offer *o = api_state(req, sizeof(*o));
+    if (o == NULL || !require_type(req, SDP)) {
+        return;
+    }
+    o->nodes = whip_nodes(req->node);
+    if (o->nodes.is_offered) {
+        (void)snprintf(o->failure, sizeof(o->failure), "No server takes WHIP now, try again.");
+    }
+    offer_to_next(req);
+}
+
+/* --- Who may stream --- */
+
+static bool find_key(const struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX])
+{
+    const char *token = req->ex != NULL ? pass_bearer(req->ex) : NULL;
+    return token != NULL && stream_key_find("", token, ret_key);
+}
+
+static void refuse_key(struct api_request *req)
+{
+    refuse_with(req, 401, "unauthorized",
+                "Wrong stream key. Copy the channel's current key into the encoder's bearer token.",
+                "WWW-Authenticate: Bearer\r\n");
+}
+
+/* For a suspended channel, the session has the reason. */
+static void check_key(struct api_request *req)
+{
+    struct account_channel channel = {0};
+    char key[ACCOUNT_SECRET_MAX];
+    int rc = find_key(req, key) ? accounts_by_stream_key(req->views, key, &channel) : WEIR_EAUTH;
+    if (rc == 0 || channel.suspended) {
+        memcpy(req->name, channel.name, sizeof(req->name));
+        start_offer(req);
+    } else if (rc == WEIR_EAUTH && req->ex != NULL) {
+        API_STEPS(req, refuse_key);
+        api_sleep(req,
+                  auth_failed(req->node->auth, "whip", http_peer(req->ex), "wrong stream key"));
+    } else {
+        (void)api_check(req, rc, "stream key");
+    }
+}
+
+/* Starts the request again, with the right that a new stream key needs. */
+static void check_login(struct api_request *req, const char *channel)
+{
+    static const struct endpoint row = API_ROW("POST", WHIP_PATH, API_OWNER, AT_ANY, NO_PURGE,
+                                               start_offer, "(sdp)", "201 " SDP, "");
+    struct endpoint_call call = {.role = req->api, .endpoint = &row};
+    api_name_parse(channel, call.name);
+    if (call.name[0] == '\0') {
+        api_error(req, 400, "malformed", "channel: expected the name of a channel");
+        return;
+    }
+    call.ex = api_take_exchange(req);
+    if (api_runner.admit(call.role, &row, call.ex)) {
+        api_runner.run(&call);
+    }
+}
+
+static void post_offer(struct api_request *req)
+{
+    const char *channel = api_query(req, "channel");
+    char key[ACCOUNT_SECRET_MAX];
+    struct account_channel known;
+    if (find_key(req, key)) {
+        API_STEPS(req, check_key);
+        if (accounts_by_stream_key(req->views, key, &known) != 0 && api_within_budget(req)) {
+            api_catch_up(req, VIEW_ACCOUNTS, NULL); /* the key may be new */
+        }
+    } else if (channel != NULL) {
+        check_login(req, channel);
+    } else {
+        check_key(req);
+    }
+}
+
+static void describe(struct api_request *req)
+{
+    respond(req, 200, "",
+            "Allow: " METHODS "\r\nAccept-Post: " SDP "\r\n"
+            "Access-Control-Allow-Methods: " METHODS "\r\n"
+            "Access-Control-Allow-Headers: Authorization, Content-Type, *\r\n"
+            "Access-Control-Allow-Private-Network: true\r\nAccess-Control-Max-Age: 86400\r\n",
+            NULL);
+}
+
+/* --- Sessions --- */
+
+static bool is_end(const struct api_request *req)
+{
+    return strcmp(req->endpoint->method, "DELETE") == 0;
+}
+
+static void on_session(void *data, int rc, const void *message)
+{
+    struct api_request *req = data;
+    const Weir__WhipSessionReply *reply = message;
+    if (rc == 0 && reply->found) {
+        respond(req, is_end(req) ? 200 : 204, "", "", NULL);
+    } else {
+        bool is_gone = rc == 0 || rc == CALL_NOT_SERVED;
+        (void)api_check(req, is_gone ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "session");
+    }
+    api_resume(req);
+}
+
+static void call_session(struct api_request *req)
+{
+    Weir__WhipSessionRequest m = WEIR__WHIP_SESSION_REQUEST__INIT;
+    char digits[NODE_DIGITS + 1] = "";
+    memcpy(digits, req->id, NODE_DIGITS);
+    const struct config_node *to = node_with_id(req->node, (uint32_t)strtoul(digits, NULL, 16));
+    if (to == NULL || strspn(req->id, "0123456789abcdef") != ENDPOINT_ID_SIZE - 1) {
+        (void)api_check(req, WEIR_ENOTFOUND, "session");
+        return;
+    }
+    m.session = req->id + NODE_DIGITS;
+    m.end = is_end(req);
+    api_call(req, to, &m.base, on_session);
+}
+
+/* ICE-lite needs no candidates. A client marks a restart of ICE with "If-Match: *". */
+static void patch_session(struct api_request *req)
+{
+    const char *tag = api_header(req, "if-match");
+    size_t len = 0;
+    const uint8_t *body = req->ex != NULL ? http_request_body(req->ex, &len) : NULL;
+    if (!require_type(req, SDP_FRAGMENT)) {
+        return;
+    }
+    if (len < 2 || body[1] != '=') {
+        api_error(req, 400, "malformed", "the body is no fragment of SDP");
+    } else if (tag != NULL && strchr(tag, '*') != NULL) {
+        api_error(req, 422, "no_ice_restart", "ICE can't be restarted; send a new offer");
+    } else {
+        call_session(req);
+    }
+}
+
+const struct endpoint api_whip[] = {
+    API_ROW(
+        "POST", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, post_offer, "(sdp), backup?, channel?",
+        "201 " SDP,
+        "starts a WHIP session, with the stream key as bearer token, or as the owner of `channel`",
+        .guard = GUARD_NONE),
+    API_ROW("OPTIONS", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, describe, "", "200",
+            "allows offers from pages of any origin", .guard = GUARD_NONE),
+    API_ROW("GET", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, UNCACHED, call_session, "", "204",
+            "whether the WHIP session exists", .guard = GUARD_NONE),
+    API_ROW("PATCH", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, patch_session, "(sdpfrag)",
+            "204", "accepts ICE candidates, and ignores them", .guard = GUARD_NONE),
+    API_ROW("DELETE", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, call_session, "", "200",
+            "ends the WHIP session and its broadcast", .guard = GUARD_NONE),
+    {0},
+};

@@ -1,0 +1,66 @@
+/* A UDP port for encoders. The node binds it, and one sandboxed process reads it
+ * (media/input/wire.h). The process is not trusted, and is started again when it ends. This passes
+ * on media and ends; a protocol adds how its encoders begin. Loop thread. */
+#ifndef NODES_INGEST_UDP_INPUT_H
+#define NODES_INGEST_UDP_INPUT_H
+
+#include "base/address.h"
+#include "base/metrics.h"
+#include "media/input/wire.h"
+#include "nodes/ingest/publisher.h"
+
+struct udp_input;
+
+/* Embedded in the protocol's own struct, or used alone. */
+struct udp_caller {
+    struct publisher base;
+    struct udp_input *input; /* NULL: hung up */
+    struct list link;
+    uint32_t id;
+    bool is_accepted, is_patient;
+    char peer[ADDRESS_TEXT_MAX];
+};
+
+struct udp_protocol {
+    const char *name; /* also the verb of its process */
+    const char *listening_event, *failed_event;
+    struct metric *const *restarts;
+    void (*started)(struct udp_input *in); /* may be NULL */
+    /* Any message but media and CLOSE. `caller` NULL: its id is not in use. */
+    void (*message)(struct udp_input *in, struct udp_caller *caller, const struct input_message *m);
+};
+
+struct udp_input {
+    struct node *node;
+    const struct udp_protocol *protocol;
+    const struct config_address *address;
+    publisher_seat_cb seat;
+    void *seat_data;
+
+    int socket_fd;
+    struct process *process; /* NULL: waits for the timer */
+    struct frame_parser parser;
+    struct env_timer timer;
+    uint64_t started_ns, pause_us;
+    struct list callers;
+    unsigned n_callers;
+};
+
+/* `options` has the members up to `seat_data`. */
+int udp_input_new(const struct udp_input *options, struct udp_input **ret_input, struct error *err);
+/* After its sessions. May be NULL. */
+void udp_input_free(struct udp_input *in);
+void udp_input_send(struct udp_input *in, const struct input_message *m);
+/* NULL: there is none. */
+struct udp_caller *udp_input_find(struct udp_input *in, uint32_t id);
+/* Gives a session to a caller with its ops, id and peer. False: it was closed and freed. */
+bool udp_input_seat(struct udp_input *in, struct udp_caller *caller);
+
+/* For publisher_ops. */
+int udp_caller_accept(struct publisher *base, struct error *err);
+/* The text is dropped: neither protocol can carry it. */
+void udp_caller_abort(struct publisher *base, const char *text);
+const char *udp_caller_peer(struct publisher *base);
+void udp_caller_hang_up(struct publisher *base);
+
+#endif

@@ -1,0 +1,267 @@
+/*   RESOLVING  this node's public address is known  -> OFFERED
+ *   OFFERED    the process has answered             -> ADMITTING
+ *   ADMITTING  the session accepts                  -> REPLIED, with 201
+ *
+ * Any failure leads to REPLIED too. So a bad offer never claims a channel, and the encoder gets the
+ * session's reason for a refusal. */
+#include "nodes/ingest/udp/whip_publisher.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "base/text/strbuf.h"
+#include "base/uv/name_query.h"
+#include "nodes/common/calls/calls.h"
+#include "nodes/common/encoders/refusal.h"
+#include "nodes/common/encoders/stream_key.h"
+#include "nodes/common/encoders/whip.h"
+#include "proto/calls/whip.pb-c.h"
+
+METRIC_STATIC(counter, restarts_total, "weir_whip_restarts_total", "Restarts of the WHIP process.");
+
+#define OFFERS_MAX 8 /* of one channel at a time: they take places before the session counts them */
+
+struct whip_publisher {
+    struct udp_caller caller;
+    enum { RESOLVING, OFFERED, ADMITTING, REPLIED } state;
+    struct incoming *call; /* these two end with the reply */
+    const Weir__WhipOfferRequest *request;
+    struct name_query *query;
+    struct config_address address;
+    char secret[WHIP_SECRET_SIZE];
+    char encoder[96];
+    char answer[INPUT_ANSWER_MAX + 1];
+};
+
+static struct whip_publisher *of(struct publisher *base)
+{
+    return container_of(base, struct whip_publisher, caller.base);
+}
+
+static void make_secret(struct env *env, char ret_secret[WHIP_SECRET_SIZE])
+{
+    uint64_t random[2];
+    env_random(env, random, sizeof(random));
+    (void)snprintf(ret_secret, WHIP_SECRET_SIZE, "%016" PRIx64 "%016" PRIx64, random[0], random[1]);
+}
+
+/* --- To the encoder --- */
+
+/* Only the first one counts. */
+static void reply(struct whip_publisher *p, uint32_t status, const char *text)
+{
+    Weir__WhipOfferReply m = WEIR__WHIP_OFFER_REPLY__INIT;
+    if (p->state == REPLIED) {
+        return;
+    }
+    p->state = REPLIED;
+    name_query_cancel(p->query);
+    m.status = status;
+    m.text = message_text(text);
+    m.session = p->secret;
+    call_reply(p->call, &m.base);
+}
+
+static int accept_encoder(struct publisher *base, struct error *err)
+{
+    reply(of(base), 201, of(base)->answer);
+    return udp_caller_accept(base, err);
+}
+
+/* The session's texts for passing failures all advise another attempt. */
+static void refuse(struct publisher *base, const char *text)
+{
+    bool is_passing =
+        strcasestr(text, "try again") != NULL || strstr(text, "another server") != NULL;
+    reply(of(base), is_passing ? 503 : 403, text);
+    udp_caller_hang_up(base);
+}
+
+static const char *encoder(struct publisher *base)
+{
+    return of(base)->encoder;
+}
+
+static void publisher_free(struct publisher *base)
+{
+    refuse(base, "This server can't take the stream now, try again.");
+    free(of(base));
+}
+
+static const struct publisher_ops ops = {
+    .protocol = "whip",
+    .accept = accept_encoder,
+    .refuse = refuse,
+    .abort = udp_caller_abort,
+    .encoder = encoder,
+    .peer = udp_caller_peer,
+    .hang_up = udp_caller_hang_up,
+    .free = publisher_free,
+};
+
+/* --- The offer --- */
+
+/* Few encoders show the body of an error, so the owner gets it too. Frees the publisher. */
+static void fail(struct whip_publisher *p, uint32_t status, const char *text)
+{
+    const struct node *node = p->caller.input->node;
+    struct account_channel channel;
+    log_info("publish_refused", "channel=%s reason=\"%s\"", p->request->channel, text);
+    if (accounts_may_stream(node->views, p->request->channel, &channel) == 0) {
+        refusal_store(node, channel.name, text);
+    }
+    reply(p, status, text);
+    session_line_down(p->caller.base.session, text);
+}
+
+static void on_message(struct udp_input *in, struct udp_caller *caller,
+                       const struct input_message *m)
+{
+    char text[INPUT_TEXT_MAX];
+    char key[ACCOUNT_SECRET_MAX];
+    (void)in;
+    if (caller == NULL || m->type != INPUT_WIRE_ANSWER || of(&caller->base)->state != OFFERED) {
+        return;
+    }
+    struct whip_publisher *p = of(&caller->base);
+    if (m->number != 201 || !str_copy_n(p->answer, sizeof(p->answer), m->data, m->len)) {
+        input_wire_text(m, text);
+        fail(p, m->number == 400 || m->number == 422 ? m->number : 503, text);
+        return;
+    }
+    enum rank rank = p->request->backup ? RANK_BACKUP : rank_asked("", p->request->token);
+    p->state = ADMITTING;
+    if (stream_key_find("", p->request->token, key)) {
+        session_publish(caller->base.session, key, true, rank);
+    } else {
+        session_publish_trusted(caller->base.session, p->request->channel, rank);
+    }
+    session_handled(caller->base.session, NULL);
+}
+
+/* Not all encoders accept a name in a candidate. */
+static void on_resolved(void *data, const char *host)
+{
+    struct whip_publisher *p = data;
+    struct udp_input *in = p->caller.input;
+    char password[WHIP_SECRET_SIZE];
+    struct bytes offer;
+    p->query = NULL;
+    if (host == NULL) {
+        fail(p, 503, "The server can't look up its own name. Its operator has to set whip.public.");
+        return;
+    }
+    make_secret(in->node->env, password);
+    bytes_init(&offer, INPUT_OFFER_MAX);
+    bytes_printf(&offer, "%08" PRIx32 " %s %s", p->caller.id, password, host);
+    bytes_put_u8(&offer, 0);
+    bytes_put(&offer, p->request->sdp.data, p->request->sdp.len);
+    if (bytes_error(&offer) == WEIR_ETOOBIG) {
+        fail(p, 413, "The offer is too long.");
+    } else if (bytes_error(&offer) != 0) {
+        session_line_down(p->caller.base.session, "out of memory");
+    } else {
+        p->state = OFFERED;
+        udp_input_send(in, &(struct input_message){INPUT_WIRE_OFFER, p->caller.id, p->address.port,
+                                                   offer.data, offer.len});
+    }
+    bytes_close(&offer);
+}
+
+static unsigned count_offers(struct udp_input *in, const char *channel)
+{
+    unsigned n = 0;
+    LIST_FOREACH(it, &in->callers)
+    {
+        const struct whip_publisher *p = list_entry(it, struct whip_publisher, caller.link);
+        n += p->state != REPLIED && strcmp(p->request->channel, channel) == 0;
+    }
+    return n;
+}
+
+static void serve_offer(void *data, struct incoming *call, const void *message)
+{
+    struct udp_input *in = data;
+    const Weir__WhipOfferRequest *request = message;
+    struct env *env = in->node->env;
+    char name[INPUT_TEXT_MAX];
+    bool has_room = in->process != NULL && count_offers(in, request->channel) < OFFERS_MAX;
+    struct whip_publisher *p = has_room ? calloc(1, sizeof(*p)) : NULL;
+    if (p == NULL) {
+        call_fail(call, WEIR_EBUSY);
+        return;
+    }
+    p->caller.base.ops = &ops;
+    p->call = call;
+    p->request = request;
+    p->address = whip_public_address(in->node->config, request->site_host);
+    make_secret(env, p->secret);
+    input_wire_text(
+        &(struct input_message){.data = request->encoder, .len = strlen(request->encoder)}, name);
+    (void)str_shorten(p->encoder, sizeof(p->encoder), "%s", name[0] != '\0' ? name : "WHIP");
+    (void)str_shorten(p->caller.peer, sizeof(p->caller.peer), "%s", request->peer);
+    do {
+        p->caller.id = (uint32_t)env_random_u64(env);
+    } while (udp_input_find(in, p->caller.id) != NULL);
+    if (!udp_input_seat(in, &p->caller)) {
+        return;
+    }
+    p->query = name_query_start(env, p->address.host, on_resolved, p);
+    if (p->query == NULL) {
+        session_line_down(p->caller.base.session, "out of memory");
+    }
+}
+
+/* --- The session's address --- */
+
+/* Compares hashes, so that the time reveals nothing. */
+static struct udp_caller *find_by_secret(struct udp_input *in, const char *secret)
+{
+    uint8_t wanted[ACCOUNT_HASH_SIZE];
+    account_secret_hash(secret, wanted);
+    LIST_FOREACH(it, &in->callers)
+    {
+        struct whip_publisher *p = list_entry(it, struct whip_publisher, caller.link);
+        uint8_t hash[ACCOUNT_HASH_SIZE];
+        account_secret_hash(p->secret, hash);
+        if (p->caller.is_accepted && memcmp(hash, wanted, sizeof(hash)) == 0) {
+            return &p->caller;
+        }
+    }
+    return NULL;
+}
+
+/* The process sends its last frames before it confirms the end. */
+static void serve_session(void *data, struct incoming *call, const void *message)
+{
+    const Weir__WhipSessionRequest *request = message;
+    Weir__WhipSessionReply m = WEIR__WHIP_SESSION_REPLY__INIT;
+    const struct udp_caller *caller = find_by_secret(data, request->session);
+    if (caller != NULL && request->end) {
+        session_unpublish(caller->base.session);
+        udp_input_send(data,
+                       &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = caller->id});
+    }
+    m.found = caller != NULL;
+    call_reply(call, &m.base);
+}
+
+int whip_input_new(struct node *node, publisher_seat_cb cb, void *data,
+                   struct udp_input **ret_input, struct error *err)
+{
+    static const struct udp_protocol protocol = {.name = "whip",
+                                                 .listening_event = "whip_listening",
+                                                 .failed_event = "whip_process_failed",
+                                                 .restarts = &restarts_total,
+                                                 .message = on_message};
+    const struct udp_input options = {node, &protocol, &node->config->listen.whip, cb,
+                                      .seat_data = data};
+    int rc = udp_input_new(&options, ret_input, err);
+    if (rc == 0) {
+        call_serve(node, &weir__whip_offer_request__descriptor, serve_offer, *ret_input);
+        call_serve(node, &weir__whip_session_request__descriptor, serve_session, *ret_input);
+    }
+    return rc;
+}

@@ -1,0 +1,85 @@
+// WHIP from a page of another origin.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { launch } from '../lib/browser.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { lossyRelay, pictures } from '../lib/inputs.mjs';
+import { offers, pitch, probe, recording } from '../lib/media.mjs';
+import { ffmpegInput } from '../lib/names.mjs';
+import { closeWhipLibrary, sendFromPage } from '../lib/whip.mjs';
+
+let cluster, node, browser;
+
+async function send(t, name, options) {
+  const page = await browser.newPage();
+  t.after(() => page.close());
+  await page.goto(`${node.inner}/healthz`);
+  return sendFromPage(page, node.whip, (await cluster.channel(name)).key, options);
+}
+
+function reaches(sender, kind, figure, goal) {
+  return until(`${goal} ${figure} of ${kind}`, async () => (await sender.stats('outbound-rtp', kind))[figure] >= goal);
+}
+
+async function pitchOfSide(url, side) {
+  const file = join(cluster.dir, `${side}.wav`);
+  await promisify(execFile)('ffmpeg', [...ffmpegInput(url), '-af', `pan=mono|c0=${side}`, file]);
+  return pitch(file, 2);
+}
+
+describe('WHIP from Chromium', () => {
+  before(async () => {
+    const options = 'media.ladder = 144p 240p\nmedia.encode = on_demand\nmedia.grace_ms = 120000';
+    cluster = await Cluster.start(options, undefined, 1, { whip: true });
+    [node] = cluster.nodes;
+    browser = await launch();
+  });
+  after(async () => {
+    await browser?.close();
+    await cluster?.stop();
+    closeWhipLibrary();
+  });
+
+  it('feedback raises the bit rate, stereo stays stereo, and an upright picture upright', async (t) => {
+    const sender = await send(t, 'phone', { width: 180, height: 320 });
+    const startMs = Date.now();
+    await reaches(sender, 'video', 'targetBitrate', 1_500_000);
+    t.diagnostic(`1.5 Mbit/s after ${Date.now() - startMs} ms`);
+    await reaches(sender, 'video', 'keyFramesEncoded', 4);
+    assert.match((await sender.stats('transport')).srtpCipher, /GCM/);
+    assert.match(sender.offer, /video-orientation/);
+    assert.doesNotMatch(sender.answer, /video-orientation/);
+    assert.equal(await sender.stop(), 200);
+    const url = node.http + (await recording(node, 'phone')).of('source');
+    const { video } = await probe(url);
+    assert.deepEqual([video.width, video.height], [180, 320]);
+    const [left, right] = [await pitchOfSide(url, 'FL'), await pitchOfSide(url, 'FR')];
+    assert.ok(right > 1.5 * left && left > 0, `${left} Hz and ${right} Hz`);
+  });
+
+  it('a stream that starts small and grows gets its full ladder', async (t) => {
+    const sender = await send(t, 'growing', { width: 160, height: 90 });
+    await offers(node, 'growing', ['source', 'track0']);
+    await sender.resize({ width: 480, height: 270 });
+    await offers(node, 'growing', ['source', 'track0', '240p', '144p']);
+    await sender.close(); // a proper end too
+    await recording(node, 'growing');
+  });
+
+  it('lost pictures and sound are sent again', async (t) => {
+    const line = await lossyRelay(node.ports.rtmps, 0.05, 20);
+    t.after(line.close);
+    const sender = await send(t, 'lossy', { line });
+    await reaches(sender, 'video', 'retransmittedPacketsSent', 20);
+    await reaches(sender, 'audio', 'retransmittedPacketsSent', 20);
+    await reaches(sender, 'video', 'framesSent', 300);
+    const { framesSent } = await sender.stats('outbound-rtp', 'video');
+    await sender.stop();
+    const stored = new Set(await pictures(node.http + (await recording(node, 'lossy')).of('source')));
+    t.diagnostic(`${stored.size} of ${framesSent} pictures`);
+    assert.ok(stored.size > framesSent / 2); // without repairs, a tenth would remain
+  });
+});
