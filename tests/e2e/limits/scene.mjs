@@ -120,6 +120,7 @@ const THINGS = {
     const { url } = await s.asUser('GET', `/api/channels/${s.name}/calendar`);
     return new URL(url).searchParams.get('code');
   },
+  key: async (s) => (await s.inChannel('POST', '/key')).stream_key,
   async target(s) {
     await s.inChannel('POST', '/restream', { server: s.url('rtmp'), key: 'key' });
     return (await s.inChannel('GET', '/restream')).targets[0].id;
