@@ -667,7 +667,7 @@ int ws_server_new(struct env *env, const struct ws_options *options, const struc
             .name = options->protocols[i],
             .callback = on_lws,
             .per_session_data_size = sizeof(struct ws_conn) + events->user_size,
-            .rx_buffer_size = RX_BUFFER_SIZE,
+            .rx_buffer_size = options->read_bytes > 0 ? options->read_bytes : RX_BUFFER_SIZE,
             .tx_packet_size = TX_PACKET_SIZE,
         };
     }

@@ -25,6 +25,7 @@ struct ws_options {
     const char *const *protocols; /* accepted; the client's first match is echoed */
     unsigned n_protocols;
     size_t message_max;
+    size_t read_bytes;         /* each connection's buffer for input; 0: a small one */
     uint32_t ping_interval_ms; /* no pong within two intervals: closed */
     uint32_t connections_max;  /* at the limit, addresses with many lose one to those with few */
     uint32_t per_address_max;  /* 0: no limit */

@@ -34,6 +34,7 @@ struct publisher {
     /* Of an unattended rank: the wall time when a person set it up. Only a later end of a broadcast
      * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/common/encoders/hold.h). */
     int64_t configured_ms;
+    bool is_complete; /* its stream has ended properly, and all of it is stored */
 };
 
 /* The role's way to give a publisher a session. On failure the publisher is freed. */
@@ -69,5 +70,17 @@ void session_unpublish(struct session *s);
 void session_handled(struct session *s, const char *wrong);
 /* The connection is lost. May free both, too. */
 void session_line_down(struct session *s, const char *why);
+/* Instead, for an encoder that sends again what is not stored. The open part is dropped, because
+ * the length of its last picture would be a guess. Frees both. */
+void session_abandon(struct session *s);
+
+/* Times are on the broadcast's timeline. */
+struct session_progress {
+    bool is_live;            /* media goes to the channel now */
+    int64_t epoch, start_ms; /* of this session, and of its first frame */
+    /* The source is committed up to this time, lastly by this session; LIFECYCLE_NO_EPOCH: none. */
+    int64_t stored_epoch, stored_ms;
+};
+struct session_progress session_progress(const struct session *s);
 
 #endif

@@ -15,6 +15,7 @@
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/homes/homes.h"
+#include "nodes/ingest/browser/input.h"
 #include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
@@ -66,6 +67,7 @@ struct ingest {
     struct silence *silence;
     struct machine *machine;
     struct answers answers;
+    struct browser_input *browser; /* NULL: closed */
     struct view_listener views, accounts, settings;
     struct udp_input *srt, *whip; /* NULL: no such address */
     struct seat *seats[SESSIONS_MAX];
@@ -271,7 +273,7 @@ static void serve_health(void *data, struct incoming *call, const void *message)
 
 static void stop_if_done(struct ingest *in)
 {
-    if (in->stopping && in->n_endings == 0) {
+    if (in->stopping && in->n_endings == 0 && in->browser == NULL) {
         void (*stopped)(void *data) = in->stopped;
         void *data = in->stopped_data;
         silence_free(in->silence);
@@ -514,7 +516,14 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         return error_set(err, rc, "ingest role");
     }
     serve_calls(in);
-    return 0;
+    return browser_input_new(node, on_srt_caller, in, &in->browser, err);
+}
+
+static void on_browser_closed(void *data)
+{
+    struct ingest *in = data;
+    in->browser = NULL;
+    stop_if_done(in);
 }
 
 static void ingest_stop(void *state, void (*cb)(void *data), void *data)
@@ -540,7 +549,11 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     udp_input_free(in->srt);
     udp_input_free(in->whip);
     senders_wait();
-    stop_if_done(in);
+    if (in->browser != NULL) {
+        browser_input_close(in->browser, on_browser_closed);
+    } else {
+        stop_if_done(in);
+    }
 }
 
 const struct role role_ingest = {

@@ -219,6 +219,7 @@ static void on_feed_finished(void *data)
     if (s->state == SESSION_LIVE) {
         session_stand_by(s); /* it has yielded */
     } else if (s->proper_end) {
+        s->publisher->is_complete = true;
         session_enter(s, SESSION_ENDING);
         end_broadcast(s);
     } else {
@@ -312,6 +313,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     struct intake_events media = {s, on_skipped, on_track};
     intake_free(s->intake);
     s->intake = NULL;
+    s->start_ms = start_ms;
     int rc = intake_new(start_ms, &media, &s->intake);
     if (rc != 0) {
         return rc;
@@ -557,6 +559,27 @@ void session_line_down(struct session *s, const char *why)
         return;
     }
     s->publisher->ops->hang_up(s->publisher);
+}
+
+void session_abandon(struct session *s)
+{
+    if (s->state == SESSION_LIVE) {
+        log_info("publish_ended", "channel=%s epoch=%" PRId64 " reason=\"connection lost\"",
+                 s->channel, s->epoch);
+    }
+    session_end(s);
+}
+
+struct session_progress session_progress(const struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    const struct lifecycle_rendition *source = c != NULL ? lifecycle_rendition_by_id(c, 0) : NULL;
+    return (struct session_progress){
+        .is_live = s->state == SESSION_LIVE && s->yield_ticks == 0,
+        .epoch = s->epoch,
+        .start_ms = s->start_ms,
+        .stored_epoch = source != NULL ? source->session_epoch : LIFECYCLE_NO_EPOCH,
+        .stored_ms = source != NULL ? (source->end_us + 500) / 1000 : 0};
 }
 
 void session_handled(struct session *s, const char *wrong)

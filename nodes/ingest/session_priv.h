@@ -65,7 +65,8 @@ struct session {
     char channel[NAME_LEN_MAX + 1];
     uint64_t broadcast_id; /* proposed by its claim */
     int64_t epoch;
-    int64_t claimed; /* offset of its folded claim, until the tracker has it; else NO_EPOCH */
+    int64_t start_ms; /* of its first frame, on the timeline */
+    int64_t claimed;  /* offset of its folded claim, until the tracker has it; else NO_EPOCH */
     struct tracker tracker;  /* from a good key on */
     uint64_t seen_broadcast; /* in the last state that it has acted on; 0: not live */
     uint64_t seen_first;     /* first broadcast of that stream */

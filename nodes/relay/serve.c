@@ -5,6 +5,7 @@
 
 #include "net/http/preflight.h"
 #include "nodes/common/cookie.h"
+#include "nodes/common/encoders/publish_route.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/site/clock.h"
 #include "nodes/common/viewers/steering.h"
@@ -164,7 +165,10 @@ static int add_routes(struct serve *s, enum forward_scope scope, struct error *e
                                          .data = s};
         rc = node_routes(s->node, &route, 1, err);
     }
-    return rc;
+    if (rc != 0) {
+        return rc;
+    }
+    return publish_route_add(s->node, on_get, s, err); /* the chat takes other WebSockets */
 }
 
 static void serve_free(struct serve *s)

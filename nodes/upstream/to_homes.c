@@ -110,6 +110,21 @@ static void add_own_name(const struct config *config, struct upstream_hop *hop)
     }
 }
 
+/* Each node begins at another place, so that they spread their broadcasts. */
+static void find_ingest_nodes(const struct to_homes *t, struct home_list *list)
+{
+    const struct config_node *self = config_self(t->options.config);
+    uint32_t own_id = self != NULL ? self->id : 0;
+    uint32_t n = homes_fronts(t->options.homes);
+    for (uint32_t i = 0; i < n && list->n < HOMES_LIST_MAX; i++) {
+        const struct front_node *front = homes_front_at(t->options.homes, (own_id + i) % n);
+        if (front != NULL && front->is_live && front->node.id != own_id &&
+            (front->roles & CONFIG_ROLE_INGEST) != 0) {
+            list->at[list->n++] = &front->node;
+        }
+    }
+}
+
 /* The order is this node's own. So the nodes spread over the homes, and each reads from the home
  * that has made its changes. */
 bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_hop *tried,
@@ -119,7 +134,9 @@ bool to_homes_choose(struct upstream *u, const char *key, const struct upstream_
     const struct config_address *best = NULL;
     uint64_t best_failed_ns = n_tried > 0 ? 1 : UINT64_MAX;
     struct home_list homes = {0};
-    if (key != NULL) {
+    if (key != NULL && strcmp(key, UPSTREAM_INGEST_KEY) == 0) {
+        find_ingest_nodes(t, &homes);
+    } else if (key != NULL) {
         homes_route(t->options.homes, partition_of(t, key), NULL, &homes);
     }
     for (unsigned i = 0; i < homes.n; i++) {

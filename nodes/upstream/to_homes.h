@@ -11,6 +11,8 @@
 #define UPSTREAM_ADDRESS_HEADER     "X-Weir-Address"
 #define UPSTREAM_NODE_TOKEN_SIZE    68
 #define UPSTREAM_PARTITION_KEY_SIZE 12
+/* The key for any other node with the role `ingest`. */
+#define UPSTREAM_INGEST_KEY "#ingest"
 
 struct home_list;
 struct homes;

@@ -104,6 +104,11 @@ static void pass(const struct node *node, struct http_exchange *ex, const char *
     }
 }
 
+void home_forward_to_ingest(const struct node *node, struct http_exchange *ex)
+{
+    pass(node, ex, UPSTREAM_INGEST_KEY);
+}
+
 static void run_again(void *data, struct http_exchange *ex, bool is_confirmed)
 {
     (void)data;

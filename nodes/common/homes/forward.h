@@ -17,6 +17,8 @@ bool home_forward_channel(const struct node *node, struct http_exchange *ex, con
 bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t partition);
 /* Forwards it even if this node serves the partition. */
 void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition);
+/* Forwards it to another node with the role `ingest`, which need not be a home. */
+void home_forward_to_ingest(const struct node *node, struct http_exchange *ex);
 
 /* Holds the request until this home has all video that any home has listed so far, or for
  * CONFIRMATION_WAIT_US. `cb` does not run if the client leaves. */

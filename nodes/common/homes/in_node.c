@@ -5,6 +5,7 @@
 
 #include "net/http/relayed.h"
 #include "nodes/common/cookie.h"
+#include "nodes/common/encoders/publish_route.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/relays/relays.h"
@@ -241,7 +242,7 @@ int in_node_start(struct node *node, void **ret_state, struct error *err)
     }
     node->forwarding = &in->forwarding;
     *ret_state = node;
-    return 0;
+    return (node->config->roles & CONFIG_ROLE_INGEST) == 0 ? publish_route_forward(node, err) : 0;
 }
 
 void in_node_stop(void *state)

@@ -5,6 +5,9 @@
 
 #include "net/http.h"
 
+/* The WebSocket of a page that broadcasts. Every forwarder tunnels it. */
+#define TUNNEL_PUBLISH_PATH "/api/publish"
+
 /* Answers `ex` with 101 and `headers`, then with the `early` bytes. Takes ownership of `node`. The
  * tunnel is in `tunnels` while it is open. */
 void tunnel_open(struct list *tunnels, struct http_exchange *ex, const char *headers,

@@ -1,5 +1,9 @@
 weir_test(ingest_backlog SOURCES test_backlog.c DEPS nodes/ingest store media config base)
 weir_test(ingest_stream_key SOURCES test_stream_key.c DEPS nodes/common views clients/log log config base)
+weir_test(ingest_browser SOURCES test_browser.c
+  LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc DEPS nodes/ingest base)
+weir_fuzz(browser_messages SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/inputs/browser_messages.c
+  DEPS nodes/ingest base)
 weir_test(ingest_silence SOURCES test_silence.c DEPS nodes/ingest config base)
 weir_test(ingest_reach SOURCES test_reach.c DEPS nodes/ingest config base)
 weir_test(ingest_pace SOURCES test_pace.c LIBS virtual_env DEPS nodes/ingest base)

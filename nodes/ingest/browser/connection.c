@@ -1,0 +1,342 @@
+#include "nodes/ingest/browser/connection.h"
+
+#include <assert.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "base/text/strbuf.h"
+#include "nodes/ingest/browser/messages.h"
+#include "nodes/ingest/browser/refusals.h"
+
+#define TICK_US      200000
+#define RIGHT_TICKS  5
+#define SILENT_TICKS 50 /* before the session's own limit, which would store the open part */
+#define ANSWER_MAX   1024
+#define FRAME_HEAD   10
+#define PEER_MAX     64
+#define CLOSE_NORMAL 1000
+
+/* States:
+ *   GREETING   `hello` comes                           -> CHECKING
+ *   CHECKING   the read barriers end, with the right   -> CLAIMING; a session owns it from here on
+ *   CLAIMING   the session has the channel             -> LIVE
+ *   LIVE       `end` comes, or the right ends          -> ENDING
+ * A refusal closes the socket in any state. The next tick then ends the connection. */
+enum state { GREETING, CHECKING, CLAIMING, LIVE, ENDING };
+
+struct browser_connection {
+    struct publisher base;
+    const struct browser_owner *owner;
+    struct ws_conn *socket; /* NULL: closed */
+    enum state state;
+    struct env_timer timer;
+    unsigned ticks, silent_ticks;
+    struct view_catch_up barriers[2]; /* for the user and the channel */
+    unsigned n_barriers;              /* whose callbacks will come */
+    bool is_freed;
+    struct pass pass;
+    char channel[NAME_LEN_MAX + 1], peer[PEER_MAX];
+    struct browser_reader reader;
+    int64_t received_bytes; /* of pieces */
+};
+
+static struct browser_connection *of(struct publisher *p)
+{
+    return container_of(p, struct browser_connection, base);
+}
+
+/* --- To the page --- */
+
+/* Takes the reference. Nothing is queued for a page that does not read. */
+static bool answer(struct browser_connection *c, json_t *json)
+{
+    char text[ANSWER_MAX];
+    uint8_t frame[FRAME_HEAD + ANSWER_MAX];
+    size_t n = json_dumpb(json, text, sizeof(text), JSON_COMPACT);
+    json_decref(json);
+    if (n == 0 || n > sizeof(text) || c->socket == NULL || ws_blocked(c->socket)) {
+        return false;
+    }
+    size_t head = ws_frame_header(frame, n, true);
+    memcpy(frame + head, text, n);
+    return ws_send_raw(c->socket, frame, head + n);
+}
+
+static void hang_up(struct publisher *base)
+{
+    struct browser_connection *c = of(base);
+    if (c->socket != NULL) {
+        *(struct browser_connection **)ws_user(c->socket) = NULL;
+        ws_close(c->socket, CLOSE_NORMAL, "");
+        c->socket = NULL;
+    }
+}
+
+static void refuse(struct browser_connection *c, const char *code, const char *text)
+{
+    (void)answer(c, json_pack("{s:s, s:s, s:s}", "type", "error", "error", code, "message", text));
+    hang_up(&c->base);
+}
+
+static bool report(struct browser_connection *c, const struct session_progress *p)
+{
+    return answer(c, json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "type", "progress", "epoch",
+                               (json_int_t)p->epoch, "start_ms", (json_int_t)p->start_ms,
+                               "stored_epoch", (json_int_t)p->stored_epoch, "stored_ms",
+                               (json_int_t)p->stored_ms, "received_bytes",
+                               (json_int_t)c->received_bytes));
+}
+
+/* --- For the session --- */
+
+/* A page never waits as a second encoder: its camera would go on air unannounced. */
+static int accept_page(struct publisher *base, struct error *err)
+{
+    struct browser_connection *c = of(base);
+    const struct session_progress progress = session_progress(base->session);
+    (void)err;
+    if (!progress.is_live) {
+        refuse(c, "busy", "Another encoder is live on this channel.");
+    } else if (report(c, &progress)) {
+        c->state = LIVE;
+    } else {
+        hang_up(base);
+    }
+    return 0;
+}
+
+static void dismiss(struct publisher *base, const char *text)
+{
+    refuse(of(base), browser_code_of(text), text);
+}
+
+static const char *encoder(struct publisher *base)
+{
+    (void)base;
+    return "Browser";
+}
+
+static const char *peer(struct publisher *base)
+{
+    return of(base)->peer;
+}
+
+static void connection_free(struct publisher *base)
+{
+    struct browser_connection *c = of(base);
+    if (base->is_complete) {
+        (void)answer(c, json_pack("{s:s}", "type", "ended"));
+    }
+    hang_up(base);
+    env_timer_close(&c->timer);
+    browser_reader_close(&c->reader);
+    explicit_bzero(&c->pass, sizeof(c->pass));
+    c->is_freed = true;
+    if (c->n_barriers == 0) {
+        free(c);
+    }
+}
+
+static const struct publisher_ops ops = {
+    .protocol = "browser",
+    .accept = accept_page,
+    .refuse = dismiss,
+    .abort = dismiss,
+    .encoder = encoder,
+    .peer = peer,
+    .hang_up = hang_up,
+    .free = connection_free,
+};
+
+/* --- The log-in --- */
+
+static void admit(struct browser_connection *c)
+{
+    const struct node *node = c->owner->node;
+    const struct browser_refusal refusal = browser_check_right(node, &c->pass, c->channel);
+    if (refusal.is_lasting) {
+        (void)auth_failed(node->auth, ops.protocol, c->peer, refusal.code);
+    }
+    if (refusal.code != NULL) {
+        refuse(c, refusal.code, refusal.text);
+        return;
+    }
+    c->state = CLAIMING;
+    if (c->owner->seat(c->owner->data, &c->base) == 0) {
+        session_publish_trusted(c->base.session, c->channel, RANK_PRIMARY);
+        session_handled(c->base.session, NULL);
+    }
+}
+
+static void refuse_unready(struct browser_connection *c)
+{
+    refuse(c, BROWSER_UNAVAILABLE, "This server can't check log-ins now, try again.");
+}
+
+static void on_caught_up(struct view_catch_up *barrier, int status)
+{
+    struct browser_connection *c = barrier->data;
+    assert(c->state == CHECKING && c->n_barriers > 0);
+    if (status != 0) {
+        refuse_unready(c);
+    }
+    if (--c->n_barriers > 0) {
+        return;
+    }
+    if (c->is_freed) {
+        free(c);
+    } else if (c->socket != NULL) {
+        admit(c);
+    }
+}
+
+static void catch_up(struct browser_connection *c, const char *name)
+{
+    struct view_catch_up *barrier = &c->barriers[c->n_barriers];
+    barrier->data = c;
+    if (views_catch_up(c->owner->node->views, VIEW_ACCOUNTS, name, barrier, on_caught_up) == 0) {
+        c->n_barriers++;
+    } else {
+        refuse_unready(c);
+    }
+}
+
+static void on_hello(struct browser_connection *c, const struct browser_message *m)
+{
+    char text[PASS_TEXT_MAX];
+    char user[NAME_LEN_MAX + 1];
+    bool fits = str_copy_n(text, sizeof(text), (const char *)m->body, m->len);
+    if (fits && m->len > 0) {
+        c->pass = (struct pass){0};
+        pass_parse(c->owner->node, text, &c->pass);
+    }
+    if (!fits || !account_token_user(c->pass.token, user)) {
+        refuse(c, "unauthorized", "Log in on this site's page, or send a token.");
+        return;
+    }
+    c->state = CHECKING;
+    catch_up(c, user);
+    catch_up(c, c->channel);
+}
+
+/* --- From the page --- */
+
+static void end_broadcast(struct browser_connection *c)
+{
+    c->state = ENDING;
+    session_unpublish(c->base.session);
+    session_handled(c->base.session, NULL);
+}
+
+static void on_live_message(struct browser_connection *c, const struct browser_message *m)
+{
+    if (m->type == BROWSER_END) {
+        end_broadcast(c);
+        return;
+    }
+    enum rtmp_media type = m->type == BROWSER_VIDEO ? RTMP_VIDEO : RTMP_AUDIO;
+    session_media(c->base.session, type, m->time_ms, m->body, m->len);
+}
+
+/* A session that has lost the channel would take it back at a time that the page does not know. */
+static bool require_channel(struct browser_connection *c)
+{
+    bool is_live = session_progress(c->base.session).is_live;
+    if (!is_live) {
+        refuse(c, BROWSER_UNAVAILABLE, "The connection has stalled. Connect again.");
+    }
+    return is_live;
+}
+
+void browser_connection_receive(struct browser_connection *c, const uint8_t *data, size_t n)
+{
+    struct browser_message m = {0};
+    int rc = browser_read(&c->reader, data, n, &m);
+    c->silent_ticks = 0;
+    if (rc == WEIR_ENOMEM) {
+        refuse(c, BROWSER_UNAVAILABLE, "The server is out of memory.");
+    } else if (rc < 0 || c->state != (m.type == BROWSER_HELLO ? GREETING : LIVE)) {
+        refuse(c, "malformed", "This message is malformed, too large, or out of order.");
+    } else if (c->state == GREETING) {
+        on_hello(c, &m);
+    } else if (require_channel(c) && session_received(c->base.session, n)) {
+        c->received_bytes += (int64_t)n;
+        if (rc > 0) {
+            on_live_message(c, &m);
+        }
+    }
+}
+
+void browser_connection_closed(struct browser_connection *c)
+{
+    c->socket = NULL;
+    if (c->state < CLAIMING) {
+        connection_free(&c->base);
+    } else if (c->state != ENDING) {
+        session_abandon(c->base.session);
+    }
+}
+
+/* --- Time --- */
+
+/* Asked regularly, because a log-in also ends without a record: when it expires. */
+static void check_right(struct browser_connection *c)
+{
+    const struct browser_refusal refusal =
+        browser_check_right(c->owner->node, &c->pass, c->channel);
+    if (refusal.code != NULL) {
+        refuse(c, refusal.code, refusal.text);
+    }
+    if (refusal.is_lasting) {
+        end_broadcast(c);
+    }
+}
+
+static void on_tick(struct env_timer *timer)
+{
+    struct browser_connection *c = timer->data;
+    env_timer_start_aligned(timer, TICK_US, on_tick);
+    if (c->socket == NULL) {
+        browser_connection_closed(c);
+        return;
+    }
+    if ((c->state == GREETING || c->state == LIVE) && ++c->silent_ticks > SILENT_TICKS) {
+        refuse(c, BROWSER_UNAVAILABLE, "Nothing has come for 10 seconds.");
+        return;
+    }
+    if (c->state < LIVE || (c->state == LIVE && !require_channel(c))) {
+        return;
+    }
+    const struct session_progress progress = session_progress(c->base.session);
+    (void)report(c, &progress); /* the next one replaces it */
+    if (c->state == LIVE && ++c->ticks % RIGHT_TICKS == 0) {
+        check_right(c);
+    }
+}
+
+int browser_connection_open(const struct browser_owner *owner, struct ws_conn *socket,
+                            const struct pass *cookie)
+{
+    char channel[sizeof("channel=") + NAME_LEN_MAX + 1];
+    if (!ws_query(socket, "channel", channel, sizeof(channel)) || !name_valid(channel)) {
+        return WEIR_EINVAL;
+    }
+    struct browser_connection *c = calloc(1, sizeof(*c));
+    if (c == NULL || env_timer_init(owner->node->env, &c->timer) < 0) {
+        free(c);
+        return WEIR_ENOMEM;
+    }
+    c->base.ops = &ops;
+    c->owner = owner;
+    c->socket = socket;
+    c->pass = *cookie;
+    memcpy(c->channel, channel, strlen(channel) + 1);
+    (void)str_shorten(c->peer, sizeof(c->peer), "%s", ws_peer(socket));
+    browser_reader_init(&c->reader);
+    c->timer.data = c;
+    env_timer_start_aligned(&c->timer, TICK_US, on_tick);
+    *(struct browser_connection **)ws_user(socket) = c;
+    return 0;
+}

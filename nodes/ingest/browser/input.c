@@ -1,0 +1,171 @@
+#include "nodes/ingest/browser/input.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "nodes/common/encoders/publish_route.h"
+#include "nodes/ingest/browser/connection.h"
+#include "nodes/ingest/browser/messages.h"
+
+#define CONNECTIONS_MAX  2048
+#define PING_INTERVAL_MS 15000
+#define PEER_MAX         64
+/* A socket's note is one of these, and then the token of its cookie. */
+#define MARK_TRUSTED   't'
+#define MARK_UNTRUSTED 'u'
+
+struct browser_input {
+    struct browser_owner owner;
+    struct ws_server *ws; /* NULL until the first page comes */
+    void (*closed)(void *data);
+};
+
+/* --- Sockets --- */
+
+static struct browser_connection *connection_of(struct ws_conn *socket)
+{
+    return *(struct browser_connection **)ws_user(socket);
+}
+
+static int on_opened(void *data, struct ws_conn *socket, const char *protocol)
+{
+    const struct browser_input *in = data;
+    const char *note = ws_note(socket);
+    struct pass cookie = {.is_untrusted_cookie = note[0] == MARK_UNTRUSTED};
+    (void)protocol;
+    (void)snprintf(cookie.token, sizeof(cookie.token), "%s", note + 1);
+    return browser_connection_open(&in->owner, socket, &cookie);
+}
+
+static void on_message(void *data, struct ws_conn *socket, const uint8_t *bytes, size_t n,
+                       bool binary)
+{
+    (void)data;
+    (void)binary;
+    if (connection_of(socket) != NULL) {
+        browser_connection_receive(connection_of(socket), bytes, n);
+    }
+}
+
+static void on_closed(void *data, struct ws_conn *socket)
+{
+    (void)data;
+    if (connection_of(socket) != NULL) {
+        browser_connection_closed(connection_of(socket));
+    }
+}
+
+static int open_server(struct browser_input *in)
+{
+    static const char *const protocols[] = {BROWSER_PROTOCOL};
+    const struct node *node = in->owner.node;
+    const struct ws_options options = {.protocols = protocols,
+                                       .n_protocols = 1,
+                                       .message_max = BROWSER_MESSAGE_MAX,
+                                       .read_bytes = BROWSER_MESSAGE_MAX,
+                                       .ping_interval_ms = PING_INTERVAL_MS,
+                                       .connections_max = CONNECTIONS_MAX,
+                                       .per_address_max = node->config->limits_chat_per_address,
+                                       .port = "browser"};
+    const struct ws_events events = {.data = in,
+                                     .user_size = sizeof(struct browser_connection *),
+                                     .opened = on_opened,
+                                     .message = on_message,
+                                     .closed = on_closed};
+    return ws_server_new(node->env, &options, &events, &in->ws, NULL);
+}
+
+/* --- Requests --- */
+
+struct arrival {
+    struct ws_server *ws;
+    char peer[PEER_MAX], note[1 + ACCOUNT_SECRET_MAX];
+};
+
+static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
+{
+    const struct arrival *a = data;
+    /* After a failure, the page connects again. */
+    (void)ws_server_adopt_noted(a->ws, stream, a->peer, a->note, head, n, NULL);
+}
+
+static void hand_over(const struct browser_input *in, struct http_exchange *ex)
+{
+    struct arrival a = {.ws = in->ws};
+    struct pass cookie = {0};
+    /* Browsers also send the cookie with the sockets of other sites. */
+    if (pass_bearer(ex) != NULL ||
+        !node_same_origin(http_header(ex, "origin"), http_header(ex, "host")) ||
+        !pass_of_request(in->owner.node, ex, &cookie)) {
+        cookie.token[0] = '\0';
+    }
+    (void)snprintf(a.peer, sizeof(a.peer), "%s", http_peer(ex));
+    (void)snprintf(a.note, sizeof(a.note), "%c%s",
+                   cookie.is_untrusted_cookie ? MARK_UNTRUSTED : MARK_TRUSTED, cookie.token);
+    http_hand_over(ex, on_stream, &a);
+}
+
+static const char *request_error(struct http_exchange *ex)
+{
+    const char *channel = http_query(ex, "channel");
+    const char *offer = http_header(ex, "sec-websocket-protocol");
+    if (channel == NULL || !name_valid(channel)) {
+        return "the query needs channel=NAME";
+    }
+    if (offer == NULL || !ws_protocol_offered(offer, BROWSER_PROTOCOL)) {
+        return "this WebSocket needs the subprotocol " BROWSER_PROTOCOL;
+    }
+    return ws_handshake_error(http_header(ex, "upgrade"), http_header(ex, "sec-websocket-key"),
+                              http_header(ex, "sec-websocket-version"));
+}
+
+static void on_request(void *data, struct http_exchange *ex)
+{
+    struct browser_input *in = data;
+    const char *wrong = request_error(ex);
+    if (wrong != NULL) {
+        http_respond_text(ex, 400, "%s", wrong);
+    } else if ((in->ws == NULL && open_server(in) != 0) ||
+               !ws_server_has_room(in->ws, http_peer(ex))) {
+        http_respond_text(ex, 503, "this node has no room for another broadcast");
+    } else {
+        hand_over(in, ex);
+    }
+}
+
+/* --- Start and stop --- */
+
+int browser_input_new(struct node *node, publisher_seat_cb seat, void *data,
+                      struct browser_input **ret_input, struct error *err)
+{
+    struct browser_input *in = calloc(1, sizeof(*in));
+    if (in == NULL) {
+        return error_set(err, WEIR_ENOMEM, "input for browsers: out of memory");
+    }
+    in->owner = (struct browser_owner){node, seat, data};
+    int rc = publish_route_add(node, on_request, in, err);
+    if (rc != 0) {
+        free(in);
+        return rc;
+    }
+    *ret_input = in;
+    return 0;
+}
+
+static void on_server_closed(void *data)
+{
+    const struct browser_input in = *(struct browser_input *)data;
+    free(data);
+    in.closed(in.owner.data);
+}
+
+void browser_input_close(struct browser_input *in, void (*cb)(void *data))
+{
+    in->closed = cb;
+    if (in->ws != NULL) {
+        ws_server_close(in->ws, on_server_closed, in);
+    } else {
+        on_server_closed(in);
+    }
+}
