@@ -10,6 +10,7 @@ import './style/chat.css';
 import './style/community.css';
 import './style/screens.css';
 import './style/look.css';
+import './style/studio.css';
 import './style/brand.css';
 import './style/fallbacks.css';
 import { Header } from './app/header';
@@ -24,6 +25,7 @@ import { followClock } from './net/clock';
 import * as nodes from './net/nodes';
 import { askTime } from './net/site_server';
 import { forgetRefusals } from './net/tickets';
+import { OnAirBadge } from './studio/badge';
 import { loadTexts, t } from './text';
 
 const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'reset', 'verify']);
@@ -75,6 +77,7 @@ function App() {
       {!BARE.has(now?.place.screen ?? placeOf(address.value).screen) && <Header />}
       {now ? <Guard place={now.place}><now.View key={keyOf(now.place)} {...now.place} /></Guard> : <main id="main" />}
       {now && WITH_FOOTER.has(now.place.screen) && <Footer />}
+      <OnAirBadge />
       <div class="toast" role="status">{message.value}</div>
     </>
   );

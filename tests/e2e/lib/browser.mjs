@@ -13,12 +13,12 @@ export const FULL_CHROMIUM = '/usr/bin/chromium';
 /** It only ends a wait that hangs. */
 export const WAIT_LIMIT_MS = 90_000;
 
-export async function launch(program = '/usr/bin/chromium-headless-shell') {
+export async function launch(program = '/usr/bin/chromium-headless-shell', more = []) {
   const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM ?? program,
     args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-sync',
       '--disable-component-update', '--disable-dev-shm-usage', '--no-first-run',
-      '--autoplay-policy=no-user-gesture-required', '--no-proxy-server', ...chromiumArguments()],
+      '--autoplay-policy=no-user-gesture-required', '--no-proxy-server', ...chromiumArguments(), ...more],
   });
   const newContext = browser.newContext.bind(browser); // newPage uses it, too
   browser.newContext = async (options) => {

@@ -26,9 +26,11 @@ import { Room } from '../parts/room';
 import { Tabs } from '../parts/tabs';
 import { LiveStage, StageMessage } from '../player/stage';
 import { CutButton } from '../recording/cut';
+import { phase, studioChannel } from '../studio/state';
 import { t } from '../text';
 
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
+const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
 
 const LIVE_MS = 3000;
 const CHANNEL_MS = 10_000;
@@ -74,6 +76,9 @@ function Studio({ name }: { name: string }) {
   const viewers = past?.ok && past.value.viewers.length > 1 ? past.value : undefined;
   const health = useHealth(name);
   const measured = health.value?.ok ? health.value.value : undefined;
+  const mayBroadcast = me.value?.channels.includes(name) || me.value?.role === 'operator';
+  const hasPreview = studioChannel.value === name;
+  const isFromHere = hasPreview && phase.value !== 'off';
   const end = async () => {
     if (!confirm(t.endSure)) return;
     const answer = await ask('POST', `/api/channels/${name}/end`);
@@ -90,13 +95,14 @@ function Studio({ name }: { name: string }) {
             <div><span class="big">{clock((siteTime() - live.started_ms) / 1000)}</span></div>
             <span class="grow" />
             <CutButton channel={name} broadcast={live.broadcast} />
-            <button type="button" class="btn line danger" onClick={() => void end()}>{t.endBroadcast}</button>
+            {!isFromHere && <button type="button" class="btn line danger" onClick={() => void end()}>{t.endBroadcast}</button>}
           </div>
         )}
         <div class="with-chat">
           <div class="frame">
-            {live?.ready ? <LiveStage stream={live} isMuted />
-              : <NoPicture stream={now} isHeld={!live && Boolean(measured?.hold)} />}
+            {(mayBroadcast || hasPreview) && <BrowserStudio channel={name} isTaken={Boolean(live) && (!health.value || measured?.source === 'primary')} />}
+            {!hasPreview && (live?.ready ? <LiveStage stream={live} isMuted />
+              : <NoPicture stream={now} isHeld={!live && Boolean(measured?.hold)} />)}
           </div>
           <Room channel={name} owner={known?.owner ?? ''} />
         </div>
@@ -108,9 +114,9 @@ function Studio({ name }: { name: string }) {
       </div>
       <div class="stack wide-gap">
         <LiveAudienceNote channel={name} />
-        {measured?.live && <Health measured={measured} />}
+        {measured?.live && measured.protocol !== 'browser' && !isFromHere && <Health measured={measured} />}
         {live ? <Restream channel={name} /> : null}
-        <Key channel={name} isLive={Boolean(live)} />
+        {!isFromHere && <Key channel={name} isLive={Boolean(live)} />}
         <PlaybackFigures channel={name} />
         <Activity channel={name} />
       </div>

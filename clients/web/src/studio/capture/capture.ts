@@ -1,0 +1,142 @@
+// The open devices, and the picture and sound that are made of them.
+import { computed, signal } from '@preact/signals';
+import { recall, remember } from '../../app/store';
+import { Problem, problemOf } from '../problem';
+import { openDevice, type Kind } from './devices';
+import { Mixer } from './mixer';
+import { Scene } from './scene';
+
+export type Source = Kind | 'both';
+export const QUALITIES = [360, 720, 1080];
+const USUAL_LINES = 720;
+const KINDS: Kind[] = ['screen', 'camera', 'microphone'];
+
+const stop = (stream?: MediaStream) => stream?.getTracks().forEach((track) => track.stop());
+
+export class Capture {
+  readonly scene: Scene;
+  readonly mixer = new Mixer();
+  readonly devices = signal<MediaDeviceInfo[]>([]);
+  readonly streams = signal<Partial<Record<Kind, MediaStream>>>({});
+  readonly isMuted = signal(false);
+  readonly source = computed<Source | undefined>(() => {
+    const streams = this.streams.value;
+    return streams.screen && streams.camera ? 'both' : KINDS.find((kind) => streams[kind]);
+  });
+  private readonly closing = new AbortController();
+
+  /** `warn` gets the problems that leave the rest working. */
+  constructor(
+    name: string,
+    private readonly warn: (problem: Problem) => void,
+  ) {
+    const lines = QUALITIES.find((one) => String(one) === recall('studio.lines'));
+    const options = { signal: this.closing.signal };
+    this.scene = new Scene(name, lines ?? USUAL_LINES);
+    this.mixer.start().catch((error) => {
+      if (!options.signal.aborted) warn(problemOf(error, 'no_sound'));
+    });
+    navigator.mediaDevices.addEventListener('devicechange', () => void this.list(), options);
+    document.addEventListener('visibilitychange', () => this.mixer.resume(), options);
+  }
+
+  /** The screen comes first, because browsers offer it only right after a click. */
+  async show(source: Source): Promise<void> {
+    const before = this.streams.peek();
+    const wantsScreen = source === 'screen' || source === 'both';
+    const wantsCamera = source === 'camera' || source === 'both';
+    if (wantsScreen && (!before.screen || source === this.source.peek())) await this.open('screen');
+    if (!wantsCamera) this.set('camera', undefined);
+    else if (!before.camera) await this.openUsual('camera');
+    if (!wantsScreen) this.set('screen', undefined);
+    if (!before.microphone) await this.openUsual('microphone');
+  }
+
+  settingsOf(kind: Kind): MediaTrackSettings | undefined {
+    return this.streams.value[kind]?.getTracks()[0].getSettings();
+  }
+
+  /** Phones open only one camera at a time, so the old device is closed first. */
+  async change(kind: Kind, which: MediaTrackConstraints): Promise<void> {
+    this.set(kind, undefined);
+    try {
+      await this.open(kind, which);
+      remember(`studio.${kind}`, this.settingsOf(kind)?.deviceId ?? null);
+    } catch (error) {
+      await this.openUsual(kind);
+      throw error;
+    }
+  }
+
+  /** Between a phone's front and back. */
+  flipCamera(): Promise<void> {
+    const exact = this.settingsOf('camera')?.facingMode === 'user' ? 'environment' : 'user';
+    return this.change('camera', { facingMode: { exact } });
+  }
+
+  async setQuality(lines: number): Promise<void> {
+    const { camera, screen } = this.streams.peek();
+    const track = screen?.getVideoTracks()[0];
+    remember('studio.lines', String(lines));
+    this.scene.lines = lines;
+    await track?.applyConstraints({
+      ...track.getConstraints(),
+      width: (lines * 16) / 9,
+      height: lines,
+    });
+    if (camera)
+      await this.change('camera', { deviceId: { exact: this.settingsOf('camera')?.deviceId } });
+  }
+
+  mute(isMuted: boolean): void {
+    this.isMuted.value = isMuted;
+    this.streams
+      .peek()
+      .microphone?.getTracks()
+      .forEach((track) => (track.enabled = !isMuted));
+  }
+
+  close(): void {
+    this.closing.abort();
+    for (const kind of KINDS) this.set(kind, undefined);
+    this.scene.close();
+    this.mixer.close();
+  }
+
+  /** The one that was chosen last, if that still works. */
+  private async openUsual(kind: Kind): Promise<void> {
+    const exact = recall(`studio.${kind}`);
+    try {
+      await this.open(kind, exact ? { deviceId: { exact } } : {});
+    } catch (error) {
+      if (!exact || (error as Problem).code === `${kind}_denied`) throw error;
+      await this.open(kind);
+    }
+  }
+
+  private async open(kind: Kind, which: MediaTrackConstraints = {}): Promise<void> {
+    if (this.closing.signal.aborted) return;
+    const stream = await openDevice(kind, this.scene.lines, which);
+    if (this.closing.signal.aborted) return stop(stream);
+    (stream.getVideoTracks()[0] ?? stream.getTracks()[0]).onended = () => {
+      this.set(kind, undefined);
+      this.warn(new Problem(kind === 'screen' ? 'screen_ended' : 'device_lost'));
+    };
+    this.set(kind, stream);
+    this.mixer.resume();
+    await this.list();
+  }
+
+  private set(kind: Kind, stream: MediaStream | undefined): void {
+    stop(this.streams.peek()[kind]);
+    this.streams.value = { ...this.streams.peek(), [kind]: stream };
+    this.mute(this.isMuted.peek());
+    this.mixer.setInput(kind, stream);
+    if (kind !== 'microphone') this.scene.setInput(kind, stream);
+  }
+
+  private async list(): Promise<void> {
+    const all = await navigator.mediaDevices.enumerateDevices();
+    this.devices.value = all.filter((device) => device.deviceId !== '');
+  }
+}

@@ -1,0 +1,161 @@
+// The preview of an open studio, with its buttons and devices.
+import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { Icon } from '../parts/icon';
+import { t } from '../text';
+import { QUALITIES, type Capture } from './capture/capture';
+import { phase } from './state';
+import { adjust, closeDevices, isAsking, sender, start, stop } from './studio';
+
+interface Props {
+  open: Capture;
+}
+
+export function Preview({ open }: Props) {
+  const place = useRef<HTMLDivElement>(null);
+  const isMirror =
+    open.source.value === 'camera' && open.settingsOf('camera')?.facingMode !== 'environment';
+  const bps = sender.value?.line.value.bps;
+  useLayoutEffect(() => place.current?.replaceChildren(open.scene.canvas), [open]);
+  return (
+    <div class="pic">
+      <div ref={place} class={isMirror ? 'mirror' : ''} role="img" aria-label={t.studioPreview} />
+      <span class={phase.value === 'live' ? 'live flow' : 'mark'} role="status">
+        {t.studioPhases[phase.value]}
+      </span>
+      {phase.value === 'live' && !!bps && (
+        <span class="mark">
+          <bdi>{(bps / 1e6).toFixed(1)} Mbit/s</bdi>
+        </span>
+      )}
+    </div>
+  );
+}
+
+function Meter({ open }: Props) {
+  const level = open.mixer.level.value;
+  return (
+    <div class="bar grow" role="meter" aria-label={t.studioLevel} aria-valuenow={level}>
+      <i style={{ '--v': `${level}%` }} />
+    </div>
+  );
+}
+
+interface ChoiceProps {
+  label: string;
+  value: string;
+  options: string[][];
+  disabled?: boolean;
+  change(value: string): Promise<void>;
+}
+
+function Choice({ label, options, change, ...select }: ChoiceProps) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <select
+        id={id}
+        {...select}
+        onChange={({ currentTarget: { value } }) => void adjust(() => change(value))}
+      >
+        {options.map(([value, name]) => (
+          <option key={value} value={value}>
+            {name}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+function Device({ open, kind }: Props & { kind: 'camera' | 'microphone' }) {
+  const label = t.studioSources[kind]!;
+  const wanted = kind === 'camera' ? 'videoinput' : 'audioinput';
+  const options = open.devices.value
+    .filter((device) => device.kind === wanted)
+    .map((device, i) => [device.deviceId, device.label || `${label} ${i + 1}`]);
+  if (options.length === 0) return null;
+  return (
+    <Choice
+      label={label}
+      options={options}
+      value={open.settingsOf(kind)?.deviceId ?? ''}
+      change={(exact) => open.change(kind, { deviceId: { exact } })}
+    />
+  );
+}
+
+function MainButton({ channel }: { channel: string }) {
+  const isOff = phase.value === 'off';
+  const isWaiting = isOff ? isAsking.value : phase.value === 'ending';
+  const press = () => {
+    if (isWaiting) return;
+    if (isOff) void start(channel);
+    else if (phase.value === 'connecting' || confirm(t.studioEndSure)) stop();
+  };
+  return (
+    <button
+      type="button"
+      class={isOff ? 'btn main' : 'btn line danger'}
+      aria-disabled={isWaiting}
+      onClick={press}
+    >
+      {isOff ? t.studioStart : t.endBroadcast}
+    </button>
+  );
+}
+
+export function Controls({ open, channel }: Props & { channel: string }) {
+  const isOff = phase.value === 'off';
+  const isMuted = open.isMuted.value;
+  const cameras = open.devices.value.filter(({ kind }) => kind === 'videoinput');
+  // A camera that is being replaced keeps its controls, and so the focus.
+  const camera = useRef<MediaTrackSettings | undefined>(undefined);
+  camera.current = open.settingsOf('camera') ?? (isAsking.value ? camera.current : undefined);
+  return (
+    <>
+      <div class="row">
+        <button
+          type="button"
+          class={isMuted ? 'btn danger' : 'btn'}
+          disabled={!open.streams.value.microphone}
+          onClick={() => open.mute(!isMuted)}
+        >
+          <Icon name={isMuted ? 'micOff' : 'mic'} />
+          {isMuted ? t.studioUnmute : t.studioMute}
+        </button>
+        <Meter open={open} />
+        {camera.current?.facingMode && cameras.length > 1 && (
+          <button
+            type="button"
+            class="ib"
+            aria-label={t.studioFlip}
+            title={t.studioFlip}
+            onClick={() => void adjust(() => open.flipCamera())}
+          >
+            <Icon name="flip" />
+          </button>
+        )}
+      </div>
+      <div class="row wrap actions">
+        <MainButton channel={channel} />
+        {isOff && (
+          <button type="button" class="btn" onClick={closeDevices}>
+            {t.close}
+          </button>
+        )}
+      </div>
+      <div class="cols">
+        {camera.current && <Device open={open} kind="camera" />}
+        <Device open={open} kind="microphone" />
+        <Choice
+          label={t.quality}
+          value={String(open.scene.lines)}
+          disabled={!isOff}
+          options={QUALITIES.map((lines) => [String(lines), `${lines}p`])}
+          change={(lines) => open.setQuality(Number(lines))}
+        />
+      </div>
+    </>
+  );
+}
