@@ -213,6 +213,10 @@ struct config {
     uint32_t srt_latency_ms;
     uint32_t restream_targets_max;
     char restream_hosts[CONFIG_PATH_MAX], restream_ca[CONFIG_PATH_MAX]; /* media/rtmp/target.h */
+
+    /* Cameras and other sources */
+    uint32_t pull_sources_max;
+    char pull_hosts[CONFIG_PATH_MAX], pull_ca[CONFIG_PATH_MAX]; /* net/outbound/allowed_hosts.h */
     /* chat */
     uint32_t limits_request_ms_per_address;
     uint32_t chat_rate_ms, chat_ring_messages, chat_ring_kib, chat_connections_max;

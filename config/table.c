@@ -295,6 +295,14 @@ const struct option_spec option_table[] = {
      "public address."},
     {"restream.ca", OPTION_PATH, AT(restream_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify restream targets (PEM). Empty: those of the system."},
+    {"pull.sources_max", OPTION_U32, AT(pull_sources_max), 0, 500, "100",
+     "Cameras and other sources that this node fetches at a time. 0 on all nodes: none can be "
+     "set."},
+    {"pull.hosts", OPTION_TEXT, AT(pull_hosts), 0, CONFIG_PATH_MAX - 1, "",
+     "Sources in your own network, such as 192.168.1.0/24, camera.lan or 10.0.0.5:554. Others "
+     "need a public address."},
+    {"pull.ca", OPTION_PATH, AT(pull_ca), 0, CONFIG_PATH_MAX - 1, "",
+     "CA certificates used to verify sources (PEM). Empty: those of the system."},
     {"relay.processes", OPTION_PROCESSES, AT(relay_processes), 1, CONFIG_PROCESSES_MAX, "",
      "Processes that serve viewers. auto: one per core. A relay has auto by default, a node none."},
     {"relay.cluster", OPTION_TEXT, AT(relay_cluster), 0, 1023, "",

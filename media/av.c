@@ -28,6 +28,20 @@ AVCodecContext *ffmpeg_sound_decoder(const AVCodec *codec, const uint8_t *config
     return c;
 }
 
+AVCodecContext *ffmpeg_pcm_decoder(const AVCodec *codec, int sample_rate, int channels)
+{
+    AVCodecContext *c = codec != NULL ? avcodec_alloc_context3(codec) : NULL;
+    if (c == NULL) {
+        return NULL;
+    }
+    c->sample_rate = sample_rate;
+    av_channel_layout_default(&c->ch_layout, channels);
+    if (avcodec_open2(c, codec, NULL) < 0) {
+        avcodec_free_context(&c);
+    }
+    return c;
+}
+
 bool ffmpeg_decode(AVCodecContext *decoder, const uint8_t *data, size_t len, AVFrame *ret_frame)
 {
     AVPacket *packet = av_packet_alloc();

@@ -13,6 +13,8 @@ int ffmpeg_failed(struct error *err, int av, const char *what);
 
 /* `codec` may be NULL, and `len` 0. NULL: it can't be opened. */
 AVCodecContext *ffmpeg_sound_decoder(const AVCodec *codec, const uint8_t *config, size_t len);
+/* The same for a codec whose frames do not name their format, such as G.711. */
+AVCodecContext *ffmpeg_pcm_decoder(const AVCodec *codec, int sample_rate, int channels);
 /* False: the bytes give no frame. */
 bool ffmpeg_decode(AVCodecContext *decoder, const uint8_t *data, size_t len, AVFrame *ret_frame);
 

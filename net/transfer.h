@@ -47,6 +47,8 @@ struct transfer {
     bool is_probe;        /* has no secret: uses a new connection, and accepts any certificate */
     bool changes_nothing; /* although it is no GET: see transfers_hold_while */
     bool require_tls;     /* SMTP: fails if the server has no STARTTLS */
+    const char *allowed_hosts; /* exceptions from public_only (allowed_hosts.h); may be NULL */
+    bool wants_location;       /* the answer of a redirect is the absolute URL that it names */
     const char *wanted_header; /* its value in the answer becomes `header`; may be NULL */
     uint32_t timeout_ms;       /* of each try */
     uint32_t queue_ms;         /* longest wait for a place in the lane; 0: no limit */
@@ -73,6 +75,7 @@ struct transfer {
     char header[64];     /* shortened; "": absent */
     struct bytes answer; /* set `max` before the start; cb may take it */
     char reason[TRANSFER_REASON_MAX];
+    const char *problem; /* a word of dial_problem (dial.h); may be NULL */
 
     /* Internals */
     struct transfer_lane *lane;

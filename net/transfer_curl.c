@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "net/outbound/allowed_hosts.h"
+#include "net/outbound/dial.h"
 #include "net/public_socket.h"
 
 #define RETRY_AFTER_MAX_S 3600
@@ -33,7 +35,7 @@ static curl_socket_t open_public(void *transfer, curlsocktype purpose, struct cu
 {
     struct transfer *t = transfer;
     (void)purpose;
-    t->blocked = !address_is_public(&to->addr);
+    t->blocked = !allowed_hosts_admit(t->allowed_hosts, &to->addr);
     if (t->blocked) {
         return CURL_SOCKET_BAD;
     }
@@ -46,9 +48,9 @@ static int check_reused(void *transfer, char *address, char *local, int port, in
     struct transfer *t = transfer;
     bool is_public = false;
     (void)local;
-    (void)port;
     (void)local_port;
-    t->blocked = !address_text_is_public(address, &is_public) || !is_public;
+    t->blocked = !address_text_is_public(address, &is_public) ||
+                 (!is_public && !allowed_hosts_have(t->allowed_hosts, address, (uint16_t)port));
     return t->blocked ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
@@ -196,16 +198,28 @@ static void take_header(struct transfer *t)
     (void)str_shorten(t->header, sizeof(t->header), "%s", found ? header->value : "");
 }
 
+static void take_location(struct transfer *t)
+{
+    char *url = NULL;
+    if (t->wants_location && t->status / 100 == 3) {
+        (void)curl_easy_getinfo(t->curl, CURLINFO_REDIRECT_URL, &url);
+        bytes_reset(&t->answer);
+        bytes_printf(&t->answer, "%s", url != NULL ? url : "");
+    }
+}
+
 void transfer_curl_close(struct transfer *t, CURLcode code)
 {
     curl_off_t wait_s = 0;
     (void)curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &t->status);
     (void)curl_easy_getinfo(t->curl, CURLINFO_RETRY_AFTER, &wait_s);
     take_header(t);
+    take_location(t);
     curl_easy_cleanup(t->curl);
     t->curl = NULL;
     t->retry_after_s = (uint32_t)MIN(MAX(wait_s, 0), RETRY_AFTER_MAX_S);
     t->error = error_of(t, code);
+    t->problem = dial_problem(code, t->blocked);
     t->message_refused = t->error != 0 && is_about_message(t);
     if (t->error == WEIR_EAUTH) {
         (void)snprintf(t->reason, sizeof(t->reason), "the address is not public");

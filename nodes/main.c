@@ -14,6 +14,7 @@
 #include "media/image/emote.h"
 #include "media/image/logo.h"
 #include "media/image/picture.h"
+#include "media/input/pull/puller.h"
 #include "media/input/srt/receiver.h"
 #include "media/input/whip/receiver.h"
 #include "media/package/mp4_worker.h"
@@ -84,6 +85,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "whip") == 0) {
         return whip_receiver_main();
+    }
+    if (argc == 2 && strcmp(argv[1], "pull") == 0) {
+        return puller_main();
     }
     if (argc == 2 && strcmp(argv[1], "srt") == 0) {
         return srt_receiver_main();

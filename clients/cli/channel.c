@@ -140,6 +140,56 @@ static void take_server(struct cli_parser *p, char *text)
     admin_take(p, url);
 }
 
+/* --- Cameras and other sources --- */
+
+static void take_pull_action(struct cli_parser *p, char *text)
+{
+    struct admin_call *a = p->args;
+    (void)text;
+    if (a->words[1] != NULL) {
+        cli_refuse(p, "%s and %s exclude each other", a->words[1], p->row->name);
+    }
+    a->words[1] = p->row->name;
+}
+
+static bool has_pull_action(const struct admin_call *a, const char *option)
+{
+    return a->words[1] != NULL && strcmp(a->words[1], option) == 0;
+}
+
+static void take_source(struct cli_parser *p, char *text)
+{
+    if (has_pull_action(p->args, "--remove")) {
+        cli_refuse(p, "--remove takes no address");
+    }
+    take_server(p, text);
+}
+
+static enum cli_exit run_pull(struct admin_call *a, struct admin_request *request)
+{
+    if (has_pull_action(a, "--remove")) {
+        request->method = "DELETE";
+    } else if (a->words[1] != NULL || json_object_get(a->body, "address") != NULL) {
+        request->method = "PUT";
+        (void)admin_set(a, "paused", json_boolean(has_pull_action(a, "--pause")));
+    }
+    return admin_send(a, request);
+}
+
+static void print_source(const struct admin_call *a)
+{
+    static const char *const members[] = {"server", "state", "node", "problem", "detail"};
+    const json_t *source = json_object_get(a->answer, "source");
+    if (!json_is_object(source)) {
+        printf("%s has no source\n", a->words[0]);
+    }
+    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+        if (admin_text(source, members[i])[0] != '\0') {
+            printf("%-8s %s\n", members[i], admin_text(source, members[i]));
+        }
+    }
+}
+
 /* --- Commands --- */
 
 static const struct cli_option create_options[] = {
@@ -175,6 +225,16 @@ static const struct cli_option languages_options[] = {
 static const struct cli_option restream_options[] = {
     ADMIN_WORD(0, "NAME"),
     {"URL", .take = take_server, .data = "server"},
+    {.table = admin_options},
+    {0},
+};
+
+static const struct cli_option pull_options[] = {
+    ADMIN_WORD(0, "NAME"),
+    {"[ADDRESS]", .take = take_source, .data = "address"},
+    {"--pause", NULL, "Disconnect, and keep the address", .take = take_pull_action},
+    {"--resume", NULL, "Connect again", .take = take_pull_action},
+    {"--remove", NULL, "Disconnect, and erase the address", .take = take_pull_action},
     {.table = admin_options},
     {0},
 };
@@ -261,6 +321,17 @@ const struct cli_command *const cli_channel_commands[] = {
         .options = ADMIN_ROWS(ADMIN_WORD(0, "NAME"), {"on|off", .take = take_placeholder}),
         ADMIN_REQUEST("PUT", CHANNEL "/placeholder", .is_repeatable = true,
                       .print = print_placeholder),
+    },
+    &(const struct cli_command){
+        .name = "pull",
+        .summary = "set, show or remove a camera or another source",
+        .doc = "Fetch the channel's stream from an RTSP, SRT or HLS address. Without an address, "
+               "show the source and its status. The ADDRESS - is read from standard input, which "
+               "keeps a password out of the process list.",
+        .hides_arguments = true,
+        .options = pull_options,
+        ADMIN_REQUEST("GET", CHANNEL "/pull", .is_repeatable = true, .print = print_source,
+                      .run = run_pull),
     },
     &(const struct cli_command){
         .name = "restream",

@@ -8,6 +8,7 @@
 #include "media/codec/aac.h"
 #include "media/codec/av1.h"
 #include "media/codec/bits.h"
+#include "media/codec/g711.h"
 #include "media/codec/hevc.h"
 #include "media/codec/opus.h"
 
@@ -16,7 +17,7 @@
 #define SAR_MAX      8 /* more extreme ratios are errors */
 
 const char codec_video_tags[CODEC_VIDEO_IDS][CODEC_TAG_SIZE + 1] = {"avc1", "hvc1", "av01"};
-const char codec_audio_tags[CODEC_AUDIO_IDS][CODEC_TAG_SIZE + 1] = {"mp4a", "Opus"};
+const char codec_audio_tags[CODEC_AUDIO_IDS][CODEC_TAG_SIZE + 1] = {"mp4a", "Opus", "alaw", "ulaw"};
 
 static bool has_tag(const uint8_t *data, size_t len, const char *tag)
 {
@@ -288,6 +289,23 @@ static uint32_t read_sample_rate(struct bits *b)
     return index < sizeof(rates) / sizeof(rates[0]) ? rates[index] : 0;
 }
 
+static bool describe_g711(const uint8_t *data, size_t len, struct codec_audio *ret_audio)
+{
+    enum codec_audio_id id =
+        has_tag(data, len, codec_audio_tags[CODEC_ALAW]) ? CODEC_ALAW : CODEC_ULAW;
+    if (len != CODEC_TAG_SIZE || !has_tag(data, len, codec_audio_tags[id])) {
+        return false;
+    }
+    *ret_audio = (struct codec_audio){.id = id,
+                                      .config_len = len,
+                                      .sample_rate = G711_HZ,
+                                      .channels = 1,
+                                      .frame_samples = G711_FRAME_SAMPLES};
+    memcpy(ret_audio->config, data, len);
+    memcpy(ret_audio->name, data, len);
+    return true;
+}
+
 int codec_audio_parse(const uint8_t *data, size_t len, struct codec_audio *ret_aac,
                       struct error *err)
 {
@@ -295,6 +313,9 @@ int codec_audio_parse(const uint8_t *data, size_t len, struct codec_audio *ret_a
     struct codec_audio aac = {.config_len = len};
     if (has_tag(data, len, codec_audio_tags[CODEC_OPUS])) {
         return opus_describe(data, len, ret_aac, err);
+    }
+    if (describe_g711(data, len, ret_aac)) {
+        return 0;
     }
     if (len > CODEC_AUDIO_CONFIG_MAX) {
         return error_set(err, WEIR_ETOOBIG, "AAC configuration of %zu bytes", len);
@@ -329,6 +350,10 @@ uint32_t codec_audio_samples(const struct codec_audio *a, const uint8_t *frame, 
 
 size_t codec_audio_silence(const struct codec_audio *a, uint8_t ret_frame[CODEC_SILENCE_MAX])
 {
+    if (codec_is_g711(a->id)) {
+        ret_frame[0] = a->id == CODEC_ALAW ? 0xd5 : 0xff;
+        return 1;
+    }
     return a->id == CODEC_OPUS ? opus_silence(a->frame_samples, ret_frame)
                                : aac_silence_for(a->config, a->config_len, ret_frame);
 }

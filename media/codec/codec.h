@@ -4,7 +4,8 @@
  *   HEVC    "hvc1", then an HEVCDecoderConfigurationRecord (8.3.3.1)
  *   AV1     "av01", then an AV1CodecConfigurationRecord with its sequence header
  *   AAC     an AudioSpecificConfig (ISO/IEC 14496-3, 1.6.2.1)
- *   Opus    an identification header, which begins with "Opus" (RFC 7845, 5.1) */
+ *   Opus    an identification header, which begins with "Opus" (RFC 7845, 5.1)
+ *   G.711   "alaw" or "ulaw": 8 kHz, mono; only between ingest and the worker (g711.h) */
 #ifndef MEDIA_CODEC_CODEC_H
 #define MEDIA_CODEC_CODEC_H
 
@@ -22,7 +23,7 @@
 #define CODEC_SILENCE_MAX      64
 
 enum codec_video_id { CODEC_H264, CODEC_HEVC, CODEC_AV1, CODEC_VIDEO_IDS };
-enum codec_audio_id { CODEC_AAC, CODEC_OPUS, CODEC_AUDIO_IDS };
+enum codec_audio_id { CODEC_AAC, CODEC_OPUS, CODEC_ALAW, CODEC_ULAW, CODEC_AUDIO_IDS };
 /* Their names in Enhanced RTMP and MP4. */
 extern const char codec_video_tags[CODEC_VIDEO_IDS][CODEC_TAG_SIZE + 1];
 extern const char codec_audio_tags[CODEC_AUDIO_IDS][CODEC_TAG_SIZE + 1];

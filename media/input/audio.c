@@ -7,7 +7,9 @@
 #include "media/codec/opus.h"
 #include "media/worker/downmix.h"
 
-#define TICKS_PER_S 90000
+#define TICKS_PER_S  90000
+#define LOW_RATE     16000
+#define LEAD_SAMPLES 2048 /* that the encoder takes before its first frame */
 
 struct input_audio {
     enum AVCodecID codec;
@@ -28,10 +30,16 @@ static const char *decoder_name(enum AVCodecID codec)
         enum AVCodecID codec;
         const char *name;
     } decoders[] = {
-        {AV_CODEC_ID_AAC, "aac"},      {AV_CODEC_ID_AAC_LATM, "aac_latm"},
-        {AV_CODEC_ID_OPUS, "opus"},    {AV_CODEC_ID_MP2, "mp2float"},
-        {AV_CODEC_ID_MP3, "mp3float"}, {AV_CODEC_ID_AC3, "ac3"},
+        {AV_CODEC_ID_AAC, "aac"},
+        {AV_CODEC_ID_AAC_LATM, "aac_latm"},
+        {AV_CODEC_ID_OPUS, "opus"},
+        {AV_CODEC_ID_MP2, "mp2float"},
+        {AV_CODEC_ID_MP3, "mp3float"},
+        {AV_CODEC_ID_AC3, "ac3"},
         {AV_CODEC_ID_EAC3, "eac3"},
+        {AV_CODEC_ID_PCM_ALAW, "pcm_alaw"},
+        {AV_CODEC_ID_PCM_MULAW, "pcm_mulaw"},
+        {AV_CODEC_ID_PCM_S16BE, "pcm_s16be"},
     };
     for (size_t i = 0; i < sizeof(decoders) / sizeof(decoders[0]); i++) {
         if (decoders[i].codec == codec) {
@@ -79,6 +87,12 @@ void input_audio_free(struct input_audio *a)
 }
 
 /* --- Decoding --- */
+
+void input_audio_set_pcm(struct input_audio *a, int sample_rate, int channels)
+{
+    avcodec_free_context(&a->decoder);
+    a->decoder = ffmpeg_pcm_decoder(avcodec_find_decoder(a->codec), sample_rate, channels);
+}
 
 static int open_decoder(struct input_audio *a, const struct tags_frame *first, struct error *err)
 {
@@ -176,10 +190,16 @@ static int put_good(struct input_audio *a, const struct tags_frame *frame, struc
     if (passed) {
         return 0;
     }
-    if (a->downmix == NULL && downmix_new_decoded(a->sample_rate, &a->downmix) < 0) {
+    bool is_first = a->downmix == NULL;
+    if (is_first && downmix_new_decoded(a->sample_rate, &a->downmix) < 0) {
         return error_set(err, WEIR_EVERSION,
                          "Sound with %d Hz can't be converted. Set audio to AAC with 48 kHz.",
                          a->sample_rate);
+    }
+    /* A late configuration would apply only from the second key frame on. */
+    if (is_first && a->sample_rate <= LOW_RATE) {
+        int64_t samples = a->dts * a->sample_rate / TICKS_PER_S - LEAD_SAMPLES;
+        (void)downmix_decoded(a->downmix, NULL, LEAD_SAMPLES, samples, on_converted, a);
     }
     return convert(a, a->decoded, err);
 }

@@ -19,6 +19,8 @@ bool input_audio_supports(enum AVCodecID codec);
 int input_audio_new(enum AVCodecID codec, struct tags_stream *stream,
                     struct input_audio **ret_audio);
 void input_audio_free(struct input_audio *a); /* may be NULL */
+/* Before the first frame of G.711 or L16, which do not name their format. */
+void input_audio_set_pcm(struct input_audio *a, int sample_rate, int channels);
 /* `damaged`: bytes of it may be missing. WEIR_EPROTO and WEIR_EVERSION have a text for the
  * streamer. WEIR_ENOMEM. */
 int input_audio_put(struct input_audio *a, const struct tags_frame *frame, bool damaged,

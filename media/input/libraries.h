@@ -12,7 +12,8 @@
 #define SRT_FUNCTIONS(X) \
     X(srt_startup) X(srt_setloglevel) X(srt_create_socket) X(srt_setsockflag) X(srt_getsockflag) \
     X(srt_bind_acquire) X(srt_listen) X(srt_listen_callback) X(srt_setrejectreason) X(srt_accept) \
-    X(srt_recvmsg) X(srt_close) X(srt_getlasterror) X(srt_getlasterror_str)
+    X(srt_recvmsg) X(srt_close) X(srt_getlasterror) X(srt_getlasterror_str) \
+    X(srt_connect) X(srt_getrejectreason)
 #define AV_FUNCTIONS(X) \
     X(av_find_input_format) \
     X(av_free) \

@@ -19,7 +19,8 @@
  *  11 ANSWER   process  status of HTTP      with 201 the SDP answer, else the reason
  *  12 PACE     node     1: media may wait for 100 ms
  *
- * Only SRT uses 1 to 4, and only WHIP 10 to 12. WHIP confirms the node's CLOSE with its own.
+ * Only SRT uses 1 to 4, and only WHIP 10 and 11. WHIP confirms the node's CLOSE with its own.
+ * pull/wire.h has more.
  *
  * Pure. */
 #ifndef MEDIA_INPUT_WIRE_H

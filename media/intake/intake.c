@@ -6,6 +6,7 @@
 
 #include "media/codec/aac.h"
 #include "media/codec/codec.h"
+#include "media/codec/g711.h"
 #include "media/codec/h264.h"
 #include "media/codec/nal.h"
 #include "media/intake/freeze.h"
@@ -62,6 +63,9 @@ struct audio {
     int64_t first_ms;  /* of the first frame; NONE */
     int64_t from_ms;   /* of the first picture: silence starts there without frames; NONE */
     int64_t lag_ms;    /* behind pictures */
+
+    uint8_t g711[G711_FRAME_SAMPLES]; /* the start of the next frame */
+    size_t g711_len;
 };
 
 struct intake {
@@ -517,10 +521,12 @@ static int take_audio_config(struct intake *in, const uint8_t *data, size_t len,
     struct audio *a = &in->audio;
     struct codec_audio aac;
     bytes_reset(&in->config);
-    bool opus =
-        len >= CODEC_TAG_SIZE && memcmp(data, codec_audio_tags[CODEC_OPUS], CODEC_TAG_SIZE) == 0;
-    bytes_put(&in->config, data, opus ? len : 0);
-    int rc = opus ? 0 : aac_put_config(&in->config, data, len, err);
+    bool is_aac = true;
+    for (unsigned id = CODEC_OPUS; id < CODEC_AUDIO_IDS && len >= CODEC_TAG_SIZE; id++) {
+        is_aac = is_aac && memcmp(data, codec_audio_tags[id], CODEC_TAG_SIZE) != 0;
+    }
+    bytes_put(&in->config, data, is_aac ? 0 : len);
+    int rc = is_aac ? aac_put_config(&in->config, data, len, err) : 0;
     if (rc < 0) {
         return rc;
     }
@@ -577,6 +583,34 @@ static void on_sound(struct intake *in, uint32_t timestamp_ms, const uint8_t *da
     bytes_put(&a->last, data, len);
 }
 
+/* It has no configuration. A stray packet among other sound changes nothing. */
+static int on_g711(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
+                   struct error *err)
+{
+    struct audio *a = &in->audio;
+    if (p->len > G711_HZ || (a->first_ms != NONE && !codec_is_g711(a->codec.id))) {
+        skip(in, "audio packet of another codec");
+        return 0;
+    }
+    int rc =
+        take_audio_config(in, (const uint8_t *)codec_audio_tags[p->codec], CODEC_TAG_SIZE, err);
+    if (rc < 0) {
+        return rc;
+    }
+    for (size_t at = 0; at < p->len;) {
+        size_t n = MIN(p->len - at, G711_FRAME_SAMPLES - a->g711_len);
+        int32_t after_ms = ((int32_t)at - (int32_t)a->g711_len) * 1000 / G711_HZ;
+        memcpy(a->g711 + a->g711_len, p->data + at, n);
+        at += n;
+        a->g711_len = (a->g711_len + n) % G711_FRAME_SAMPLES;
+        if (a->g711_len == 0) {
+            on_sound(in, timestamp_ms + (uint32_t)after_ms, a->g711, G711_FRAME_SAMPLES);
+            fill_pictures(in);
+        }
+    }
+    return 0;
+}
+
 static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struct flv_packet *p,
                            struct error *err)
 {
@@ -619,6 +653,9 @@ static int on_audio_frames(struct intake *in, uint32_t timestamp_ms, const struc
 static int on_packet(struct intake *in, bool video, uint32_t timestamp_ms,
                      const struct flv_packet *p, struct error *err)
 {
+    if (p->kind == FLV_FRAME && !video && codec_is_g711(p->codec)) {
+        return on_g711(in, timestamp_ms, p, err);
+    }
     if (p->kind == FLV_FRAME) {
         return video ? on_picture(in, timestamp_ms, p, err)
                      : on_audio_frames(in, timestamp_ms, p, err);

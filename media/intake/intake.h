@@ -25,7 +25,7 @@
 #define INTAKE_FILL_MS        1000  /* between still pictures */
 #define INTAKE_UNMARKED_MS    4000  /* without marked key frames */
 #define INTAKE_FIRST_KEY_MS   12000 /* without a first key frame */
-#define INTAKE_KEY_MS         20000 /* between key frames */
+#define INTAKE_KEY_MS         70000 /* between key frames */
 #define INTAKE_USELESS_FRAMES 150   /* packets in a row without a decodable picture */
 
 struct intake;

@@ -361,7 +361,10 @@ static int on_other_frame(struct packager *p, const struct wire_video *frame)
 {
     bool paused = frame->dts > segment_limit(p);
     int rc = paused ? close_elapsed(p, frame->dts, true) : 0;
-    bool full = frame->dts + p->frame_ticks > segment_limit(p) && p->video.n + p->audio.n > 0;
+    bool ends_first =
+        p->target_ms == 0 && p->keyless_ticks > (int64_t)PACKAGER_SEGMENT_MAX_S * CMAF_VIDEO_HZ;
+    bool full = (ends_first || frame->dts + p->frame_ticks > segment_limit(p)) &&
+                p->video.n + p->audio.n > 0;
     if (rc == 0) {
         rc = full ? close_segment(p, frame->dts) : close_at_frame(p, frame->dts);
     }
@@ -423,10 +426,10 @@ int packager_video(struct packager *p, const struct wire_video *frame, struct er
         begin_segment(p, frame);
     }
     p->keyless_ticks = frame->key ? 0 : p->keyless_ticks;
-    if (rc == 0 && p->keyless_ticks > (int64_t)PACKAGER_SEGMENT_MAX_S * CMAF_VIDEO_HZ) {
+    if (rc == 0 && p->keyless_ticks > (int64_t)PACKAGER_KEYLESS_MAX_S * CMAF_VIDEO_HZ) {
         return error_set(err, WEIR_EPROTO,
                          "no key frame for %u seconds: set the encoder's keyframe interval to 2 s",
-                         PACKAGER_SEGMENT_MAX_S);
+                         PACKAGER_KEYLESS_MAX_S);
     }
     if (rc < 0) {
         return rc;

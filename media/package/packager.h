@@ -6,8 +6,8 @@
  * key frame makes the same parts.
  *
  * Segment: ends at the first key frame that comes segment_ticks (less PACKAGER_SLACK_TICKS) after
- * its start, or that brings another configuration. The first segment of a broadcast has no limit
- * and decides the target duration, which never changes (RFC 8216, 6.2.1). Later ones never round to
+ * its start, or that brings another configuration. The first segment of a broadcast ends after
+ * PACKAGER_SEGMENT_MAX_S at the latest, and decides the target duration, which never changes (RFC 8216, 6.2.1). Later ones never round to
  * more. They end at an earlier key frame when the next one is likely to come too late, and between
  * key frames when it does. The segment after that can be played only behind its predecessor.
  *
@@ -24,7 +24,8 @@
 #include "media/worker_wire.h"
 
 #define PACKAGER_SLACK_TICKS   (CMAF_VIDEO_HZ / 20)
-#define PACKAGER_SEGMENT_MAX_S 20 /* between key frames, without pauses */
+#define PACKAGER_SEGMENT_MAX_S 20 /* of the first one, without pauses */
+#define PACKAGER_KEYLESS_MAX_S 70 /* between key frames, without pauses */
 #define PACKAGER_PAUSE_MAX_S   55
 
 struct packager;

@@ -8,6 +8,8 @@
 
 #define CLASSIC_AVC  7
 #define CLASSIC_HEVC 12 /* not in Adobe's specification, but some encoders send it */
+#define SOUND_ALAW   7
+#define SOUND_ULAW   8
 #define SOUND_EX     9
 #define SOUND_AAC    10
 #define FRAME_KEY    1
@@ -47,7 +49,7 @@ static void take_rest(struct cursor *c, enum flv_kind kind, struct flv_packet *p
 static int take_codec(const uint8_t *fourcc, bool video, struct flv_packet *p, struct error *err)
 {
     char name[FOURCC_SIZE + 1] = {0};
-    for (p->codec = 0; p->codec < (video ? CODEC_VIDEO_IDS : CODEC_AUDIO_IDS); p->codec++) {
+    for (p->codec = 0; p->codec < (video ? CODEC_VIDEO_IDS : CODEC_OPUS + 1); p->codec++) {
         if (memcmp(fourcc, (video ? codec_video_tags : codec_audio_tags)[p->codec], FOURCC_SIZE) ==
             0) {
             return 0;
@@ -244,6 +246,10 @@ static int parse_audio(const uint8_t *body, size_t len, unsigned track,
         c.failed = true; /* for every codec: some encoders send it when muted */
     } else if (format == SOUND_EX) {
         rc = parse_enhanced_audio(&c, head, track, &p, err);
+    } else if (format == SOUND_ALAW || format == SOUND_ULAW) {
+        /* Always 8 kHz and mono: the header has no such rate, and cameras fill it at will. */
+        p.codec = format == SOUND_ALAW ? CODEC_ALAW : CODEC_ULAW;
+        take_rest(&c, FLV_FRAME, &p);
     } else if (format == SOUND_AAC) {
         uint8_t type = cursor_u8(&c);
         take_rest(&c, type == 0 ? FLV_CONFIG : FLV_FRAME, &p);

@@ -1,7 +1,7 @@
 /* Parses FLV tag bodies, the content of RTMP audio and video messages.
  *
- * Supported: H.264, HEVC and AAC in the classic form (Adobe FLV 10.1, annex E.4), and the codecs of
- * codec.h in the enhanced one (Enhanced RTMP v2, also in multitrack messages). Any other codec is
+ * Supported: H.264, HEVC, AAC and G.711 in the classic form (Adobe FLV 10.1, annex E.4), and the
+ * others of codec.h in the enhanced one (Enhanced RTMP v2, also in multitrack messages). Any other codec is
  * WEIR_EVERSION with a text for the streamer. The rest is FLV_IGNORED: undefined packet types,
  * truncated messages. Pure; results borrow from the body. */
 #ifndef MEDIA_RTMP_FLV_H

@@ -7,9 +7,10 @@
 #include <string.h>
 
 #include "media/av.h"
-#include "media/codec/codec.h"
+#include "media/codec/g711.h"
 
 #define BITS_PER_SECOND   160000
+#define BITS_PER_SAMPLE   5 /* of both channels; it limits low rates */
 #define MINUS_3_DB        0.70710678f
 #define FRAME_SAMPLES     1024
 #define INPUT_SAMPLES_MAX 5760
@@ -39,9 +40,13 @@ void downmix_free(struct downmix *d)
 
 static int open_decoder(struct downmix *d, const uint8_t *config, size_t len)
 {
-    const AVCodec *codec =
-        avcodec_find_decoder(d->input.id == CODEC_OPUS ? AV_CODEC_ID_OPUS : AV_CODEC_ID_AAC);
-    d->decoder = ffmpeg_sound_decoder(codec, config, len);
+    static const enum AVCodecID ids[CODEC_AUDIO_IDS] = {[CODEC_AAC] = AV_CODEC_ID_AAC,
+                                                        [CODEC_OPUS] = AV_CODEC_ID_OPUS,
+                                                        [CODEC_ALAW] = AV_CODEC_ID_PCM_ALAW,
+                                                        [CODEC_ULAW] = AV_CODEC_ID_PCM_MULAW};
+    const AVCodec *codec = avcodec_find_decoder(ids[d->input.id]);
+    d->decoder = codec_is_g711(d->input.id) ? ffmpeg_pcm_decoder(codec, G711_HZ, 1)
+                                            : ffmpeg_sound_decoder(codec, config, len);
     return d->decoder == NULL ? WEIR_EVERSION : 0;
 }
 
@@ -56,7 +61,7 @@ static int open_encoder(struct downmix *d, int sample_rate)
     e->sample_rate = sample_rate;
     e->sample_fmt = AV_SAMPLE_FMT_FLTP;
     e->time_base = (AVRational){1, e->sample_rate};
-    e->bit_rate = BITS_PER_SECOND;
+    e->bit_rate = FFMIN(BITS_PER_SECOND, BITS_PER_SAMPLE * (int64_t)sample_rate);
     e->thread_count = 1;
     e->flags = AV_CODEC_FLAG_GLOBAL_HEADER; /* its configuration is in extradata */
     av_channel_layout_default(&e->ch_layout, 2);
@@ -161,6 +166,15 @@ static AVChannelLayout layout_of(const AVFrame *in)
     return layout;
 }
 
+static float sample_of(const AVFrame *in, int channel, int i)
+{
+    if (in->format == AV_SAMPLE_FMT_FLTP) {
+        return ((const float *)(const void *)in->extended_data[channel])[i];
+    }
+    const int16_t *all = (const void *)in->data[0];
+    return (float)all[i * in->ch_layout.nb_channels + channel] / 32768;
+}
+
 /* Scales the mix so that all channels at full level do not clip. */
 static void mix(const AVFrame *in, AVFrame *out)
 {
@@ -179,11 +193,10 @@ static void mix(const AVFrame *in, AVFrame *out)
     float most = sum[0] > sum[1] ? sum[0] : sum[1];
     float scale = most > 1 ? 1 / most : 1;
     for (int c = 0; c < in->ch_layout.nb_channels; c++) {
-        const float *from = (const float *)(const void *)in->extended_data[c];
         gains(av_channel_layout_channel_from_index(&layout, (unsigned)c), gain);
         for (int side = 0; side < 2; side++) {
             for (int i = 0; i < n && gain[side] > 0; i++) {
-                to[side][i] += from[i] * gain[side] * scale;
+                to[side][i] += sample_of(in, c, i) * gain[side] * scale;
             }
         }
     }
@@ -214,7 +227,9 @@ int downmix_decoded(struct downmix *d, const AVFrame *decoded, int n, int64_t sa
     }
     n = n < INPUT_SAMPLES_MAX ? n : INPUT_SAMPLES_MAX;
     d->mixed->nb_samples = n;
-    mix(decoded != NULL && decoded->format == AV_SAMPLE_FMT_FLTP ? decoded : &nothing, d->mixed);
+    bool is_usable = decoded != NULL && (decoded->format == AV_SAMPLE_FMT_FLTP ||
+                                         decoded->format == AV_SAMPLE_FMT_S16);
+    mix(is_usable ? decoded : &nothing, d->mixed);
     d->next = samples - av_audio_fifo_size(d->fifo);
     int rc = av_audio_fifo_write(d->fifo, (void **)d->mixed->data, n) < 0 ? WEIR_ENOMEM : 0;
     while (rc == 0 && av_audio_fifo_size(d->fifo) >= FRAME_SAMPLES) {

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/system/resources.h"
 #include "media/codec/aac.h"
+#include "media/codec/g711.h"
 #include "media/codec/nal.h"
 #include "media/sandbox.h"
 #include "media/worker/blank.h"
@@ -204,8 +205,9 @@ static int on_audio_config(struct worker *w, const struct wire_frame *f, struct 
     struct codec_audio input;
     downmix_free(w->downmix);
     w->downmix = NULL;
-    if (codec_audio_parse(config, len, &input, NULL) == 0 && input.id == CODEC_AAC &&
-        aac_channel_config(config, len) == 0) {
+    if (codec_audio_parse(config, len, &input, NULL) == 0 &&
+        (codec_is_g711(input.id) ||
+         (input.id == CODEC_AAC && aac_channel_config(config, len) == 0))) {
         int mixed = downmix_new(config, len, &w->downmix, err);
         if (mixed < 0) {
             return mixed;

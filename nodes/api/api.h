@@ -67,9 +67,9 @@ extern const struct endpoint api_users[], api_tokens[], api_session[], api_signu
     api_channels[], api_audience[], api_follow[], api_bans[], api_broadcasts[], api_ledger[],
     api_views[], api_openapi[], api_search[], api_notifications[], api_unsubscribe[], api_reports[],
     api_health[], api_playback[], api_nodes[], api_payments[], api_payments_stripe[],
-    api_earnings[], api_goal[], api_settings[], api_restream[], api_emotes[], api_clips[],
-    api_editing[], api_storage[], api_payments_test[], api_site[], api_staff[], api_channel_trash[],
-    api_recording_trash[], api_restore[];
+    api_earnings[], api_goal[], api_settings[], api_restream[], api_pull[], api_emotes[],
+    api_clips[], api_editing[], api_storage[], api_payments_test[], api_site[], api_staff[],
+    api_channel_trash[], api_recording_trash[], api_restore[];
 extern const struct endpoint api_shown_name[], api_artwork[], api_address[], api_recording_title[];
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "net/outbound/dial.h"
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/homes/homes.h"
@@ -19,8 +20,8 @@
 #include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
+#include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/reach.h"
-#include "nodes/ingest/restream/sender.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/session.h"
 #include "nodes/ingest/silence.h"
@@ -66,6 +67,7 @@ struct ingest {
     struct hold_watch holds;
     struct silence *silence;
     struct machine *machine;
+    struct pulls *pulls; /* NULL: stopped */
     struct answers answers;
     struct browser_input *browser; /* NULL: closed */
     struct view_listener views, accounts, settings;
@@ -273,7 +275,7 @@ static void serve_health(void *data, struct incoming *call, const void *message)
 
 static void stop_if_done(struct ingest *in)
 {
-    if (in->stopping && in->n_endings == 0 && in->browser == NULL) {
+    if (in->stopping && in->n_endings == 0 && in->browser == NULL && in->pulls == NULL) {
         void (*stopped)(void *data) = in->stopped;
         void *data = in->stopped_data;
         silence_free(in->silence);
@@ -516,6 +518,10 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         return error_set(err, rc, "ingest role");
     }
     serve_calls(in);
+    rc = pulls_new(node, on_srt_caller, in, &in->pulls, err);
+    if (rc != 0) {
+        return rc;
+    }
     return browser_input_new(node, on_srt_caller, in, &in->browser, err);
 }
 
@@ -524,6 +530,17 @@ static void on_browser_closed(void *data)
     struct ingest *in = data;
     in->browser = NULL;
     stop_if_done(in);
+}
+
+static void on_pulls_freed(void *data)
+{
+    struct ingest *in = data;
+    in->pulls = NULL;
+    if (in->browser != NULL) {
+        browser_input_close(in->browser, on_browser_closed);
+    } else {
+        stop_if_done(in);
+    }
 }
 
 static void ingest_stop(void *state, void (*cb)(void *data), void *data)
@@ -548,12 +565,8 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     hold_watch_close(&in->holds);
     udp_input_free(in->srt);
     udp_input_free(in->whip);
-    senders_wait();
-    if (in->browser != NULL) {
-        browser_input_close(in->browser, on_browser_closed);
-    } else {
-        stop_if_done(in);
-    }
+    dial_threads_wait();
+    pulls_free(in->pulls, on_pulls_freed, in);
 }
 
 const struct role role_ingest = {

@@ -8,6 +8,7 @@
 #include "clients/blocking/network.h"
 #include "config/origin.h"
 #include "net/http/networks.h"
+#include "net/outbound/allowed_hosts.h"
 #include "net/tls.h"
 #include "nodes/api/check.h"
 #include "nodes/broker/broker.h"
@@ -116,6 +117,13 @@ static int check_proxies(const struct config *config, struct error *err)
     return rv == 0 ? 0 : error_set(err, rv, "http.trusted_proxies: %.200s", why.text);
 }
 
+static int check_pull_hosts(const struct config *config, struct error *err)
+{
+    struct error why = {0};
+    int rv = allowed_hosts_check(config->pull_hosts, &why);
+    return rv == 0 ? 0 : error_set(err, rv, "pull.hosts: %.200s", why.text);
+}
+
 static int check_regions(const struct config *config, struct error *err)
 {
     struct error why = {0};
@@ -144,6 +152,7 @@ int check_start(struct env *env, struct config *config, enum data_access_depth d
 {
     int rv = check_ports(config, err);
     rv = rv == 0 ? check_proxies(config, err) : rv;
+    rv = rv == 0 ? check_pull_hosts(config, err) : rv;
     rv = rv == 0 ? check_regions(config, err) : rv;
     if (rv == 0 && (config->roles & CONFIG_ROLE_API) != 0) {
         rv = api_check_options(config, err);

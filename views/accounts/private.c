@@ -45,9 +45,13 @@ static struct view_key state_key(Weir__PrivateRecord__BodyCase kind, const char 
 }
 
 /* True also for an unknown type. */
-static bool is_erased_of_webhooks(const Weir__PrivateRecord *r)
+static bool is_erased_of_other_servers(const Weir__PrivateRecord *r)
 {
     switch (r->body_case) {
+    case WEIR__PRIVATE_RECORD__BODY_TARGET:
+        return r->target->server.len == 0;
+    case WEIR__PRIVATE_RECORD__BODY_PULL:
+        return r->pull->address.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_WEBHOOK:
         return r->webhook->url.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_DELIVERY:
@@ -96,8 +100,6 @@ bool private_is_erased(const Weir__PrivateRecord *r)
         return r->ladder->names[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_PLACEHOLDER:
         return !r->placeholder->enabled;
-    case WEIR__PRIVATE_RECORD__BODY_TARGET:
-        return r->target->server.len == 0;
     case WEIR__PRIVATE_RECORD__BODY_LANGUAGES:
         return r->languages->tags[0] == '\0';
     case WEIR__PRIVATE_RECORD__BODY_CHATTER:
@@ -125,7 +127,7 @@ bool private_is_erased(const Weir__PrivateRecord *r)
     case WEIR__PRIVATE_RECORD__BODY_KEYS:
         return r->keys->hash_key.len == 0;
     default:
-        return is_erased_of_webhooks(r);
+        return is_erased_of_other_servers(r);
     }
 }
 
@@ -204,6 +206,8 @@ static const struct record_type types[] = {
     {WEIR__PRIVATE_RECORD__BODY_REMINDER, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_REMINDED, VIEW_RULES_1, fold_any_row},
     {WEIR__PRIVATE_RECORD__BODY_PAYEE, VIEW_RULES_1, fold_any_row},
+    /* From level 14 on. */
+    {WEIR__PRIVATE_RECORD__BODY_PULL, VIEW_RULES_1, fold_any_row},
 };
 
 static int private_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

@@ -93,6 +93,15 @@ static bool names_secret(const char *name)
     return false;
 }
 
+/* The address of a camera or a playlist, with more than its server. */
+static bool is_source(const char *value)
+{
+    const char *rest = url_after_scheme(value);
+    return rest != NULL && strpbrk(rest, "@/?") != NULL &&
+           (strncasecmp(value, "rtsp", 4) == 0 || strncasecmp(value, "srt", 3) == 0 ||
+            strstr(rest, ".m3u8") != NULL);
+}
+
 static void note_value(const char *value, bool is_named_secret)
 {
     if (is_path(value)) {
@@ -104,6 +113,8 @@ static void note_value(const char *value, bool is_named_secret)
     } else if (strncasecmp(value, "rtmp", strlen("rtmp")) == 0 && url_after_scheme(value) != NULL) {
         const char *path = strchrnul(url_after_scheme(value), '/'); /* has the key */
         note_lines(path, strlen(path));
+    } else if (is_source(value)) {
+        note_lines(url_after_scheme(value), strlen(url_after_scheme(value)));
     }
     note_redacted(value);
 }

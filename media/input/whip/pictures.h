@@ -1,5 +1,5 @@
-/* Joins ordered RTP packets of H.264 to pictures (RFC 6184: single units, STAP-A and FU-A). After
- * a loss, the next picture is an intact key frame. Pure. */
+/* Joins ordered RTP packets of H.264 or HEVC to pictures (RFC 6184 and 7798: single units,
+ * aggregates and fragments). After a loss, the next picture is an intact key frame. Pure. */
 #ifndef MEDIA_INPUT_WHIP_PICTURES_H
 #define MEDIA_INPUT_WHIP_PICTURES_H
 
@@ -22,7 +22,8 @@ typedef void (*pictures_cb)(void *data, const struct rtp_picture *picture);
 struct pictures_state {
     pictures_cb cb;
     void *data;
-    struct bytes units, sps, pps;
+    bool is_hevc; /* set it before the first packet; units then follow start codes */
+    struct bytes units, vps, sps, pps;
     struct rtp_picture open;
     size_t unit_at; /* of the last unit's length */
     bool in_fragment, has_slice, has_sps, has_pps;
@@ -36,6 +37,8 @@ struct pictures_state {
 void pictures_init(struct pictures_state *s, pictures_cb cb, void *data);
 void pictures_close(struct pictures_state *s);
 void pictures_add(struct pictures_state *s, const struct rtp_packet *packet, int64_t arrival_us);
+/* Parameter sets from a description, behind start codes of 4 bytes. Before the first packet. */
+void pictures_describe(struct pictures_state *s, const uint8_t *sets, size_t len);
 /* A packet is lost for good. */
 void pictures_lose(struct pictures_state *s);
 

@@ -5,6 +5,7 @@
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/look.h"
+#include "nodes/api/channels/pull.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/recordings/editing.h"
@@ -201,6 +202,7 @@ const struct owned_kind owned_by_channel[] = {
     {"earnings", "ledger/payout ledger/handover",
      .exception = "the ledger is permanent; the page has the statement"},
     {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},
+    {"source_server", "private/pull", channel_export_source, .erase = channel_erase_source},
     {"webhooks", "private/webhook private/delivery", webhooks_export, .erase = webhooks_erase},
     {"clips", "lifecycle/clip_create lifecycle/clip_delete", .export_slice = export_clips,
      .exported_max = LISTED_MAX, .erase = channel_erase_clips},

@@ -6,6 +6,7 @@
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/listing.h"
+#include "nodes/api/channels/pull.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
@@ -215,7 +216,7 @@ static void transfer(struct api_request *req)
     api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
 }
 
-/* Restream targets and webhooks are those of the previous owner. */
+/* Restream targets, the source and webhooks are those of the previous owner. */
 static void post_any_channel(struct api_request *req)
 {
     struct account_channel ch;
@@ -231,7 +232,8 @@ static void post_any_channel(struct api_request *req)
     bool changes = strcmp(owner, ch.owner) != 0 || ch.closed;
     if (api_find_user(req, owner) && changes &&
         api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
-        API_STEPS(req, transfer, unban_owner, channel_erase_targets, webhooks_erase);
+        API_STEPS(req, transfer, unban_owner, channel_erase_targets, channel_erase_source,
+                  webhooks_erase);
         /* With a reused name, the owner of a closed channel was somebody else. */
         if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
             API_STEPS(req, payments_hand_over);

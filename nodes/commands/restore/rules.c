@@ -608,6 +608,7 @@ static const struct {
     {VIEW_PRIVATE, "ladder", channel_data},
     {VIEW_PRIVATE, "placeholder", channel_data},
     {VIEW_PRIVATE, "target", sealed_of_channel},
+    {VIEW_PRIVATE, "pull", sealed_of_channel},
     {VIEW_PRIVATE, "webhook", sealed_of_channel},
     {VIEW_PRIVATE, "delivery", sealed_of_channel}, /* one that was sent later stays sent */
     {VIEW_PRIVATE, "collected", undo},

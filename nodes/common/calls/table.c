@@ -49,6 +49,7 @@ const struct call_type call_types[] = {
     {CALL(watch_right), CALL_HOME, CALL_READ, .key = "channel", .try_ms = 2000},
     {CALL(node_state), CALL_ALL_NODES, CALL_READ, .try_ms = 1000},
     {CALL(encoder_health), CALL_NODE, CALL_READ, .try_ms = 1000},
+    {CALL(pull_status), CALL_ALL_NODES, CALL_READ, .try_ms = 1000},
     {CALL(playback), CALL_ALL_NODES, CALL_READ, .try_ms = 1000},
     {CALL(keys), CALL_ALL_NODES, CALL_READ, .try_ms = 3000},
     {CALL(verdict), CALL_HOME, CALL_READ, .key = "partition", .try_ms = 2000,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "media/codec/g711.h"
 #include "media/rtmp/flv.h"
 
 #define MARGIN_MS 100   /* silence ends this much before the picture */
@@ -108,6 +109,10 @@ bool filler_put(struct filler *f, const struct rtmp_message *m, enum packet_kind
     if (kind == PACKET_CONFIG) {
         filler_announce(f, m);
         return true;
+    }
+    struct flv_packet p;
+    if (flv_parse_audio(m->body, m->len, &p, NULL) == 0 && codec_is_g711(p.codec)) {
+        return false; /* platforms refuse it, so they get silence */
     }
     int64_t late_ms = (int32_t)(end_ms(f) - m->timestamp_ms);
     if (f->filling && late_ms > 0 && late_ms < FILLER_MISSING_MS) {

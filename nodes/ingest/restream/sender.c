@@ -6,16 +6,12 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include <curl/curl.h>
-
 #include "media/rtmp/client.h"
-#include "net/public_socket.h"
+#include "net/outbound/dial.h"
 
-#define TURN_MS     50 /* frames of one turn share a write */
-#define LAST_TURNS  40
-#define WAIT_TURNS  60
-#define THREADS_MAX 1024
-#define BUFFER_MAX  (SENDER_QUEUE_MAX + 2 * RTMP_MESSAGE_MAX)
+#define TURN_MS    50 /* frames of one turn share a write */
+#define LAST_TURNS 40
+#define BUFFER_MAX (SENDER_QUEUE_MAX + 2 * RTMP_MESSAGE_MAX)
 
 enum wish { WISH_RUN, WISH_UNPUBLISH, WISH_DROP };
 
@@ -30,15 +26,14 @@ struct sender {
     /* The thread's own. */
     struct restream_target target;
     char ca[PATH_MAX];
-    bool named, blocked, unpublished;
+    struct dial dial;
+    bool unpublished;
     CURL *curl;
     struct rtmp_client client;
     struct bytes sending; /* unchanged until all is sent: TLS repeats a write with the same bytes */
     size_t sent;
     uint64_t sent_bytes;
 };
-
-static atomic_uint n_threads;
 
 static void release(struct sender *s)
 {
@@ -51,60 +46,6 @@ static void release(struct sender *s)
 }
 
 /* --- The thread --- */
-
-/* Checks the address that is really used: a name can resolve to another one each time. */
-static curl_socket_t open_socket(void *data, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    struct sender *s = data;
-    (void)purpose;
-    s->blocked = !s->named && !address_is_public(&address->addr);
-    return s->blocked ? CURL_SOCKET_BAD
-                      : plain_socket(address->family, address->socktype, address->protocol);
-}
-
-static int is_cancelled(void *data, curl_off_t to, curl_off_t now, curl_off_t up_to, curl_off_t up)
-{
-    struct sender *s = data;
-    (void)to;
-    (void)now;
-    (void)up_to;
-    (void)up;
-    return atomic_load(&s->wish) != WISH_RUN;
-}
-
-/* libcurl resolves, connects and verifies the certificate. It sends no HTTP. */
-static const char *dial(struct sender *s)
-{
-    char url[RESTREAM_HOST_MAX + 32];
-    (void)snprintf(url, sizeof(url), "%s://%s:%u", s->target.tls ? "https" : "http", s->target.host,
-                   s->target.port);
-    curl_easy_setopt(s->curl, CURLOPT_URL, url);
-    curl_easy_setopt(s->curl, CURLOPT_CONNECT_ONLY, 1L);
-    curl_easy_setopt(s->curl, CURLOPT_SSL_ENABLE_ALPN, 0L);
-    curl_easy_setopt(s->curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(s->curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(s->curl, CURLOPT_OPENSOCKETFUNCTION, open_socket);
-    curl_easy_setopt(s->curl, CURLOPT_OPENSOCKETDATA, s);
-    curl_easy_setopt(s->curl, CURLOPT_XFERINFOFUNCTION, is_cancelled);
-    curl_easy_setopt(s->curl, CURLOPT_XFERINFODATA, s);
-    curl_easy_setopt(s->curl, CURLOPT_NOPROGRESS, 0L);
-    if (s->ca[0] != '\0') {
-        curl_easy_setopt(s->curl, CURLOPT_CAINFO, s->ca);
-    }
-    switch (curl_easy_perform(s->curl)) {
-    case CURLE_OK:
-        return NULL;
-    case CURLE_COULDNT_RESOLVE_HOST:
-        return "unknown_host";
-    case CURLE_PEER_FAILED_VERIFICATION:
-    case CURLE_SSL_CACERT_BADFILE:
-        return "certificate";
-    case CURLE_SSL_CONNECT_ERROR:
-        return "protocol";
-    default:
-        return s->blocked ? "private_address" : "unreachable";
-    }
-}
 
 /* A limited amount per turn, so that a target can't keep a core busy. */
 static const char *receive(struct sender *s)
@@ -190,12 +131,12 @@ static const char *converse(struct sender *s)
     return problem;
 }
 
-static void *run(void *data)
+static void run(void *data)
 {
     struct sender *s = data;
     rtmp_client_init(&s->client, &s->target);
     s->curl = curl_easy_init();
-    const char *problem = s->curl != NULL ? dial(s) : "unreachable";
+    const char *problem = dial_connect(&s->dial, s->curl);
     problem = problem != NULL ? problem : converse(s);
     pthread_mutex_lock(&s->lock);
     s->status.publishing = false;
@@ -204,8 +145,6 @@ static void *run(void *data)
     curl_easy_cleanup(s->curl);
     rtmp_client_close(&s->client);
     release(s);
-    atomic_fetch_sub(&n_threads, 1);
-    return NULL;
 }
 
 /* --- The caller --- */
@@ -213,28 +152,27 @@ static void *run(void *data)
 int sender_new(const struct restream_target *target, const char *hosts, const char *ca,
                struct sender **ret_sender)
 {
-    pthread_t thread;
-    bool possible =
-        atomic_load(&n_threads) < THREADS_MAX && curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-    struct sender *s = possible ? calloc(1, sizeof(*s)) : NULL;
+    struct sender *s = calloc(1, sizeof(*s));
     if (s == NULL) {
         return WEIR_ENOMEM;
     }
     s->target = *target;
-    s->named = restream_target_is_named(target, hosts);
+    s->dial = (struct dial){.host = s->target.host,
+                            .port = target->port,
+                            .tls = target->tls,
+                            .ca = s->ca,
+                            .is_trusted = restream_target_is_named(target, hosts),
+                            .cancelled = &s->wish};
     (void)snprintf(s->ca, sizeof(s->ca), "%s", ca);
     bytes_init(&s->queue, BUFFER_MAX);
     bytes_init(&s->sending, BUFFER_MAX);
     pthread_mutex_init(&s->lock, NULL);
     atomic_store(&s->owners, 2);
-    atomic_fetch_add(&n_threads, 1);
-    if (pthread_create(&thread, NULL, run, s) != 0) {
-        atomic_fetch_sub(&n_threads, 1);
+    if (!dial_thread_start(run, s)) {
         atomic_store(&s->owners, 1);
         release(s);
         return WEIR_ENOMEM;
     }
-    pthread_detach(thread);
     *ret_sender = s;
     return 0;
 }
@@ -267,12 +205,5 @@ void sender_free(struct sender *s, bool unpublish)
     if (s != NULL) {
         atomic_store(&s->wish, unpublish ? WISH_UNPUBLISH : WISH_DROP);
         release(s);
-    }
-}
-
-void senders_wait(void)
-{
-    for (unsigned i = 0; i < WAIT_TURNS && atomic_load(&n_threads) > 0; i++) {
-        (void)poll(NULL, 0, TURN_MS);
     }
 }

@@ -29,7 +29,5 @@ bool sender_put(struct sender *s, const struct rtmp_message *m);
 /* Returns at once. With `unpublish` the thread sends the rest and ends the stream; without it, the
  * target sees a lost connection and waits for the next one. May be NULL. */
 void sender_free(struct sender *s, bool unpublish);
-/* Before the process exits: blocks until the threads of freed senders have ended, 3 s at most. */
-void senders_wait(void);
 
 #endif

@@ -279,6 +279,10 @@ command('channel get', async (run) => {
   assert.match(output, /^placeholder +on$/m);
 });
 
+command('channel pull', async (run) => {
+  assert.equal(await run('river', '--remove'), 'river has no source\n');
+});
+
 command('channel restream', async (run) => {
   const output = await run('river', '-', { input: `${TARGET}/secret-key\n` });
   const { targets } = await get(`${CHANNEL}/restream`);

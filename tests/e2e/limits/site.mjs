@@ -69,7 +69,7 @@ export class Site {
       'oidc.client = weir',
       `payments.url = http://${this.receiver}`,
       ...['key', 'signing'].map((name) => `payments.${name} = ${join(this.dir, name)}`),
-      ...['push', 'webhooks', 'restream'].map((name) => `${name}.hosts = ${this.receiver}`),
+      ...['push', 'webhooks', 'restream', 'pull'].map((name) => `${name}.hosts = ${this.receiver}`),
     ];
   }
 

@@ -14,7 +14,7 @@ const NEW_PASSWORD = 'eleven noisy swallows';
 const DAY_S = 86_400;
 // A second opinion beside the node's own list.
 const LASTING = `tokens pass password reset email factor oidc push key role roles audience addresses
-  webhooks restream invitations relays payout payment subs restore`.split(/\s+/);
+  webhooks restream pull invitations relays payout payment subs restore`.split(/\s+/);
 const SECRET = /\b(wt|wp|live|whsec)_[\w-]{30}|[?&](code|ticket)=/;
 
 let cluster, node, relay, clockFile;

@@ -10,6 +10,7 @@ import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { SettingFields } from './fields';
 import { Restream } from './restream';
+import { Source } from './source';
 
 export const useSettings = (channel: string) => useLoaded(() => ask<StreamSettings>('GET', `/api/channels/${channel}/stream-settings`), channel).value;
 
@@ -89,7 +90,7 @@ export function Settings({ channel }: { channel: string }) {
   if (!answer.ok) return <div class="stack wide-gap">{answer.status !== 403 && <Problem why={answer} />}{fields}</div>;
   return (
     <div class="side">
-      <div class="stack wide-gap"><Restream channel={channel} canEdit />{fields}</div>
+      <div class="stack wide-gap"><Source channel={channel} hasForm /><Restream channel={channel} canEdit />{fields}</div>
       <Switches channel={channel} stored={answer.value} />
     </div>
   );

@@ -29,6 +29,7 @@ import { CutButton } from '../recording/cut';
 import { phase, studioChannel } from '../studio/state';
 import { t } from '../text';
 
+const Source = later(async () => (await import('../golive/source')).Source, () => null);
 const Chart = later(async () => (await import('../parts/chart')).Chart, () => <div class="chart-bed" aria-busy="true" />);
 const BrowserStudio = later(async () => (await import('../studio/panel')).Panel, () => null);
 
@@ -117,6 +118,7 @@ function Studio({ name }: { name: string }) {
         {measured?.live && measured.protocol !== 'browser' && !isFromHere && <Health measured={measured} />}
         {live ? <Restream channel={name} /> : null}
         {!isFromHere && <Key channel={name} isLive={Boolean(live)} />}
+        <Source channel={name} />
         <PlaybackFigures channel={name} />
         <Activity channel={name} />
       </div>

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "media/rtmp/client.h"
+#include "net/outbound/dial.h"
 #include "nodes/ingest/restream/sender.h"
 
 static struct restream_target target_of(const char *url, const char *key)
@@ -195,7 +196,7 @@ static void sender__refuses_frames_while_its_target_does_not_read(void **state)
     assert_int_equal(server.timestamp_ms, m.timestamp_ms);
     close(fd);
     close(listener);
-    senders_wait();
+    dial_threads_wait();
     rtmp_free(server.rtmp);
 }
 

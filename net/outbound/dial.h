@@ -1,0 +1,36 @@
+/* Lasting connections to servers that users name. libcurl resolves, connects and verifies the
+ * certificate. It blocks, so each connection has a thread. */
+#ifndef NET_OUTBOUND_DIAL_H
+#define NET_OUTBOUND_DIAL_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <curl/curl.h>
+
+/* Its texts are borrowed. It must outlive the connection. */
+struct dial {
+    const char *host; /* IPv6 in brackets */
+    uint16_t port;
+    bool tls;
+    const char *ca;            /* file of authorities; "": the system's */
+    bool is_trusted;           /* the host may have any address */
+    const char *allowed_hosts; /* else a public one, or one of these; may be NULL */
+    atomic_int *cancelled;     /* not 0: give up */
+    bool blocked;              /* the last address was refused */
+};
+
+/* NULL: `curl` is ready for curl_easy_send and curl_easy_recv. Else a word of dial_problem. */
+const char *dial_connect(struct dial *d, CURL *curl);
+/* The same for UDP. The caller closes the socket. */
+const char *dial_udp(struct dial *d, int *ret_fd);
+/* unknown_host, private_address, unreachable, certificate or protocol. NULL for CURLE_OK. */
+const char *dial_problem(CURLcode code, bool blocked);
+
+/* Runs it on a detached thread. False: there are too many. */
+bool dial_thread_start(void (*run)(void *data), void *data);
+/* Before the process ends: waits up to 3 s for those threads. */
+void dial_threads_wait(void);
+
+#endif

@@ -1,0 +1,19 @@
+/* Makes a connected socket for a sandboxed process, which can't connect by itself. With TLS, it is
+ * one end of a pair, and a thread carries the plain text. Loop thread. */
+#ifndef NET_OUTBOUND_OUTBOUND_H
+#define NET_OUTBOUND_OUTBOUND_H
+
+#include "net/outbound/dial.h"
+
+struct outbound;
+
+/* Copies `to` and its texts; `cancelled` is not used. WEIR_ENOMEM. */
+int outbound_new(const struct dial *to, bool udp, struct outbound **ret_outbound);
+/* A word of dial_problem. NULL: it has not failed. */
+const char *outbound_problem(struct outbound *o);
+/* The caller closes it. -1: not yet, or it was taken. */
+int outbound_take_socket(struct outbound *o);
+/* Ends a connection with TLS too. May be NULL. */
+void outbound_free(struct outbound *o);
+
+#endif

@@ -1,0 +1,162 @@
+/* A channel's camera or other source. Its status comes from the home that holds it
+ * (nodes/ingest/pull/pulls.h). Answers name only its server. */
+#include "nodes/api/channels/pull.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "nodes/api/limits.h"
+#include "nodes/common/encoders/source.h"
+#include "nodes/homes/homes.h"
+#include "proto/calls/api.pb-c.h"
+
+/* False: there is none, or the request was answered. */
+static bool find_source(struct api_request *req, struct channel_source *ret_source)
+{
+    int rc = channel_source_get(req->node, req->name, ret_source);
+    return rc != WEIR_ENOTFOUND && api_check(req, rc, "source");
+}
+
+json_t *channel_export_source(struct api_request *req)
+{
+    struct channel_source source;
+    return find_source(req, &source) ? json_string(source.address.origin) : json_null();
+}
+
+/* --- The status --- */
+
+static bool is_home(void *data, uint32_t node_id)
+{
+    const struct api_request *req = data;
+    return node_is_holder(req->node, homes_partition(req->node->homes, req->name), node_id);
+}
+
+static const char *or_null(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+static void on_status(void *data, uint32_t node_id, int rc, const void *reply)
+{
+    struct api_request *req = data;
+    const Weir__PullStatusReply *m = reply;
+    const struct config_node *holder = node_with_id(req->node, node_id);
+    if (rc == 0 && holder != NULL) {
+        (void)json_object_update_new(json_object_get(req->prepared, "source"),
+                                     json_pack("{s:s, s:s?, s:s?, s:I, s:s}", "state", m->state,
+                                               "problem", or_null(m->problem), "detail",
+                                               or_null(m->detail), "failures",
+                                               (json_int_t)m->failures, "node", holder->name));
+    }
+}
+
+static void get_source(struct api_request *req)
+{
+    Weir__PullStatusRequest request = WEIR__PULL_STATUS_REQUEST__INIT;
+    struct channel_source s;
+    bool enabled = req->node->config->pull_sources_max > 0;
+    if (!api_find_channel(req, NULL) || !find_source(req, &s)) {
+        api_reply(req, 200, json_pack("{s:b, s:n}", "enabled", enabled, "source"));
+        return;
+    }
+    api_prepare(req, 200,
+                json_pack("{s:b, s:{s:s, s:b, s:s, s:n, s:n, s:i, s:n}}", "enabled", enabled,
+                          "source", "server", s.address.origin, "paused", s.paused, "state",
+                          s.paused ? "paused" : "waiting", "problem", "detail", "failures", 0,
+                          "node"));
+    request.channel = req->name;
+    request.changed_ms = s.changed_ms;
+    if (!s.paused) {
+        api_fanout(req, &request.base, (struct fanout_events){.wants = is_home, .each = on_status});
+    }
+}
+
+/* --- Changes --- */
+
+static ProtobufCBinaryData seal_address(struct api_request *req)
+{
+    const struct config *config = req->node->config;
+    const char *text = api_text(req, "address", NULL);
+    struct source_address address;
+    struct error err = {0};
+    if (config->pull_sources_max == 0) {
+        api_error(req, 403, "disabled", "This site fetches no sources: pull.sources_max is 0.");
+    } else if (strlen(text) >= SOURCE_URL_MAX) {
+        api_error(req, 400, "address", "The address is too long.");
+    } else if (source_address_parse(text, &address, &err) != 0) {
+        api_error(req, 400, "address", "%s", err.text);
+    } else if (source_address_is_refused(&address, config->pull_hosts)) {
+        api_error(req, 400, "private_address",
+                  "This address is not on the public Internet. The operator can allow it with "
+                  "pull.hosts.");
+    }
+    return api_seal(req, text, strlen(text));
+}
+
+static void put_source(struct api_request *req)
+{
+    Weir__PrivatePull m = WEIR__PRIVATE_PULL__INIT;
+    if (!api_find_channel(req, NULL) || !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_14) ||
+        !api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_14)) {
+        return;
+    }
+    const Weir__PrivateRecord *before = api_private(req, PRIVATE_BODY(PULL), req->name);
+    if (before != NULL) {
+        m = *before->pull;
+    }
+    if (api_has(req, "address")) {
+        m.address = seal_address(req);
+    } else if (before == NULL) {
+        api_error(req, 400, "address", "The channel has no source. Enter an address.");
+    }
+    m.paused = api_flag(req, "paused", false);
+    m.changed_ms = MAX(api_now_ms(req), m.changed_ms + 1);
+    API_STEPS(req, get_source);
+    api_submit(req, "source", VIEW_PRIVATE, req->name, &m.base, 0);
+}
+
+void channel_erase_source(struct api_request *req)
+{
+    if (api_private(req, PRIVATE_BODY(PULL), req->name) != NULL) {
+        api_erase_private(req, PRIVATE_BODY(PULL), req->name);
+    }
+}
+
+/* Each begins with what other nodes have acknowledged. */
+static void after_barrier(struct api_request *req, api_step next)
+{
+    char key[PRIVATE_KEY_MAX];
+    private_key(PRIVATE_BODY(PULL), req->name, key);
+    API_STEPS(req, next);
+    api_catch_up(req, VIEW_PRIVATE, key);
+}
+
+static void begin_put(struct api_request *req)
+{
+    after_barrier(req, put_source);
+    API_STEPS(req, api_await_rules);
+}
+
+static void begin_delete(struct api_request *req)
+{
+    API_STEPS(req, get_source);
+    after_barrier(req, channel_erase_source);
+}
+
+const struct endpoint api_pull[] = {
+    API_ROW("GET", "/api/channels/NAME/pull", API_OWNER, AT_HOME, UNCACHED, get_source, "", "Pull",
+            "the camera or other source that the channel fetches, and its status"),
+    API_ROW("PUT", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_put,
+            "address?, paused?", "Pull",
+            "sets, pauses or resumes the source; only its server is shown again",
+            .limit = LIMIT_CHANNEL_CHANGES),
+    API_ROW("DELETE", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_delete, "",
+            "Pull", "removes the source and erases its address", .pass = true),
+    API_ROW("GET", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, UNCACHED, get_source, "",
+            "Pull", "the source of any channel"),
+    API_ROW("PUT", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE, begin_put,
+            "address?, paused?", "Pull", "sets, pauses or resumes the source of any channel"),
+    API_ROW("DELETE", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE,
+            begin_delete, "", "Pull", "removes the source of any channel"),
+    {0},
+};

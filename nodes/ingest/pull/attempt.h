@@ -1,0 +1,36 @@
+/* One connection to a channel's source, as a publisher. Its session owns it.
+ *
+ *   ADMITTING -> DIALLING -> STARTING -> FLOWING       any of them -> OVER
+ *                   ^------------'  a redirect
+ *
+ * The source is contacted only after the session has admitted the channel. The node connects, and a
+ * sandboxed process parses (media/input/pull/puller.h). That process is not trusted. Loop thread. */
+#ifndef NODES_INGEST_PULL_ATTEMPT_H
+#define NODES_INGEST_PULL_ATTEMPT_H
+
+#include "nodes/common/encoders/source.h"
+#include "nodes/ingest/publisher.h"
+
+/* Outlives all attempts. */
+struct attempt_context {
+    struct node *node;
+    struct transfer_lane *lane;
+    publisher_seat_cb seat;
+    void *seat_data;
+};
+
+/* The attempt must not be used after this. `problem` is a constant word; `detail` may be "". */
+typedef void (*attempt_failed_cb)(void *data, const char *problem, const char *detail);
+
+struct attempt;
+/* NULL: out of memory, or the node has no seat. */
+struct attempt *attempt_start(const struct attempt_context *context, const char *channel,
+                              const struct channel_source *source, attempt_failed_cb cb,
+                              void *data);
+/* "connecting", "standby" or "live". */
+const char *attempt_state(const struct attempt *a, const char *channel);
+bool attempt_is_flowing(const struct attempt *a);
+/* The callback does not run. May be NULL. */
+void attempt_stop(struct attempt *a, bool ends_broadcast);
+
+#endif

@@ -1,0 +1,125 @@
+#include "nodes/ingest/pull/fetch.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/text/strbuf.h"
+#include "net/outbound/allowed_hosts.h"
+#include "net/transfer.h"
+
+#define PIECE_BYTES (128u << 10)
+#define STALL_MS    5000
+
+bool pull_send(struct process *process, const struct input_message *m)
+{
+    struct bytes out;
+    bytes_init(&out, INPUT_WIRE_MAX);
+    input_wire_put(&out, m);
+    bool sent = bytes_error(&out) == 0 && process_write(process, out.data, out.len) == 0;
+    bytes_close(&out);
+    return sent;
+}
+
+void fetch_close(struct fetch *f)
+{
+    transfer_cancel(f->transfer);
+    bytes_close(&f->answer);
+    f->transfer = NULL;
+    f->answer = (struct bytes){0};
+    f->is_answering = false;
+    f->sent = 0;
+}
+
+/* In pieces, so that a large segment does not hold up the loop. */
+void fetch_continue(struct fetch *f)
+{
+    bool sent = true;
+    while (sent && f->is_answering && process_queued_bytes(f->process) == 0) {
+        size_t n = MIN(f->answer.len - f->sent, PIECE_BYTES);
+        if (n > 0) {
+            sent = pull_send(f->process, PULL_MESSAGE(BODY, .caller = f->number,
+                                                      .data = f->answer.data + f->sent, .len = n));
+            f->sent += n;
+        } else {
+            sent = pull_send(f->process,
+                             PULL_MESSAGE(FETCHED, .caller = f->number, .number = f->status));
+            fetch_close(f);
+        }
+    }
+    if (!sent) {
+        process_signal(f->process, SIGKILL);
+    }
+}
+
+static void answer(struct fetch *f, uint32_t status, const char *problem)
+{
+    f->transfer = NULL;
+    f->status = status;
+    f->problem = problem;
+    f->is_answering = true;
+    fetch_continue(f);
+}
+
+static void on_transferred(struct transfer *t)
+{
+    struct fetch *f = t->data;
+    if (t->error != 0) {
+        answer(f, 0, bytes_error(&t->answer) == WEIR_ETOOBIG ? "format" : t->problem);
+        return;
+    }
+    f->answer = t->answer;
+    t->answer = (struct bytes){0};
+    answer(f, (uint32_t)t->status, NULL);
+}
+
+static struct transfer *transfer_to(struct fetch *f, const struct source_address *to)
+{
+    _Static_assert(SOURCE_URL_MAX <= TRANSFER_URL_MAX, "every address fits");
+    struct transfer *t = transfer_new(f->lane, 0);
+    if (t == NULL) {
+        return NULL;
+    }
+    memcpy(t->url, to->url, sizeof(to->url));
+    t->data = f;
+    t->ca = f->config->pull_ca;
+    t->allowed_hosts = f->config->pull_hosts;
+    t->public_only = !allowed_hosts_have(t->allowed_hosts, to->host, to->port);
+    t->direct = t->wants_location = t->times_stalls = true;
+    t->timeout_ms = STALL_MS;
+    t->answer.max = PULL_FETCH_MAX;
+    transfer_header(t, "User-Agent: Weir");
+    if (to->user[0] != '\0') {
+        char login[SOURCE_BASIC_MAX];
+        source_address_basic(to, login);
+        transfer_header(t, "Authorization: %s", login);
+    }
+    return t;
+}
+
+bool fetch_start(struct fetch *f, const struct input_message *request)
+{
+    struct source_address to;
+    char url[SOURCE_URL_MAX];
+    struct cursor c;
+    cursor_init(&c, request->data, request->len);
+    uint64_t first = cursor_le64(&c);
+    uint64_t len = cursor_le64(&c);
+    if (!cursor_ok(&c) || f->transfer != NULL || f->is_answering) {
+        return false;
+    }
+    if (!str_copy_n(url, sizeof(url), (const char *)c.data + c.pos, cursor_left(&c)) ||
+        source_address_follow(f->source, url, &to) != 0) {
+        answer(f, 0, "protocol");
+        return true;
+    }
+    f->transfer = transfer_to(f, &to);
+    if (f->transfer != NULL && len > 0) {
+        transfer_header(f->transfer, "Range: bytes=%" PRIu64 "-%" PRIu64, first, first + len - 1);
+    }
+    if (transfer_start(f->transfer, on_transferred) != 0) {
+        answer(f, 0, "internal");
+    }
+    return true;
+}

@@ -1,0 +1,16 @@
+/* Keeps the channels' sources connected. Each is a task, which one of its channel's homes holds for
+ * as long as the source is set. The holder repeats failed attempts, and answers for their status.
+ * Loop thread. */
+#ifndef NODES_INGEST_PULL_PULLS_H
+#define NODES_INGEST_PULL_PULLS_H
+
+#include "nodes/ingest/publisher.h"
+
+struct pulls;
+
+int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pulls **ret_pulls,
+              struct error *err);
+/* After their sessions. cb runs now or later. May be NULL. */
+void pulls_free(struct pulls *pulls, void (*cb)(void *data), void *data);
+
+#endif
