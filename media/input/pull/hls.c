@@ -30,7 +30,7 @@ struct loader {
     char base[SOURCE_URL_MAX]; /* the same after redirects */
     struct bytes text;         /* of `playlist` */
     struct hls_playlist playlist;
-    bool has_begun, has_restarted;
+    bool has_begun, has_advanced, has_restarted;
     uint64_t next; /* sequence number */
     int64_t reload_ms, retry_ms;
     unsigned playlist_failures, failures, stale_reloads;
@@ -154,6 +154,8 @@ static bool find_place(struct loader *l, const struct hls_playlist *p)
         return false;
     }
     l->stale_reloads = 0;
+    l->has_advanced =
+        l->has_advanced || (l->has_begun && (p->end != l->playlist.end || p->has_ended));
     if (!l->has_begun || goes_back || l->next < p->first) {
         l->next = p->end - MIN(p->end - p->first, START_SEGMENTS);
         l->has_restarted = l->has_begun && goes_back;
@@ -317,15 +319,17 @@ void hls_tick(struct hls *h, int64_t now_ms)
         load(h, &h->loaders[i]);
     }
     /* After stalls, or with a fast clock at the source, segments would expire unplayed. */
-    if (variant->playlist.end > variant->next + 1) {
+    if (variant->playlist.end > variant->next + 2) {
         ticks += ticks / 20;
     }
-    if (hls_player_play(&h->player, ticks) > 0) {
+    /* A dead encoder leaves its playlist behind, and each attempt would play its end again. */
+    uint32_t extra_ms = variant->has_advanced ? 0 : variant->playlist.target_ms;
+    if (variant->has_advanced && hls_player_play(&h->player, ticks) > 0) {
         h->played_ms = now_ms;
     }
     if (hls_player_has_ended(&h->player)) {
         pull_fail(h->output, PULL_ENDED, "");
-    } else if (now_ms - h->played_ms > PULL_SILENT_MS + MIN(variant->playlist.target_ms, 4000)) {
+    } else if (now_ms - h->played_ms > PULL_SILENT_MS + extra_ms) {
         pull_fail(h->output, PULL_SILENT, "");
     }
 }

@@ -60,7 +60,8 @@ static void end_picture(struct pictures_state *s)
 {
     bool is_usable = !s->in_fragment && !s->is_headless && (s->open.is_key || !s->needs_key);
     if (is_usable && s->open.is_key && !(s->has_sps && s->has_pps)) {
-        is_usable = prepend(&s->units, &s->pps) && prepend(&s->units, &s->sps) && (!s->is_hevc || prepend(&s->units, &s->vps));
+        is_usable = prepend(&s->units, &s->pps) && prepend(&s->units, &s->sps) &&
+                    (!s->is_hevc || prepend(&s->units, &s->vps));
     }
     if (is_usable) {
         s->open.data = s->units.data;
@@ -197,7 +198,8 @@ static void add_fragment(struct pictures_state *s, const uint8_t *data, size_t l
     uint8_t flags = data[head - 1];
     if ((flags & FRAGMENT_START) != 0) {
         begin_unit(s);
-        int first = s->is_hevc ? (data[0] & 0x81) | (flags & 63) << 1 : (data[0] & 0xe0) | (flags & 31);
+        int first =
+            s->is_hevc ? (data[0] & 0x81) | (flags & 63) << 1 : (data[0] & 0xe0) | (flags & 31);
         bytes_put_u8(&s->units, (uint8_t)first);
         bytes_put(&s->units, data + 1, head - 2);
         s->in_fragment = true;

@@ -176,7 +176,8 @@ static void on_read(void *data, const uint8_t *bytes, size_t n)
     }
     bool is_patient = session_is_patient(a->base.session);
     if (is_patient != a->is_patient && process_queued_bytes(a->process) == 0 &&
-        pull_send(a->process, &(struct input_message){.type = INPUT_WIRE_PACE, .number = is_patient})) {
+        pull_send(a->process,
+                  &(struct input_message){.type = INPUT_WIRE_PACE, .number = is_patient})) {
         a->is_patient = is_patient;
     }
 }

@@ -108,6 +108,15 @@ describe('sources', { concurrency: 4 }, () => {
     });
   }
 
+  it('the playlist of a dead encoder is not played', async () => {
+    const hls = await serveHls('');
+    hls.ffmpeg.kill();
+    await hls.ffmpeg.ended;
+    const source = await Source.set(cluster, hls.url);
+    await source.fails('silent');
+    assert.deepEqual(await source.broadcasts(), []);
+  });
+
   it('private addresses are refused after a redirect, and anywhere in a playlist', async () => {
     let connections = 0;
     const hidden = `http://${await listen(createServer().on('connection', () => connections++), '127.0.0.2')}/x`;

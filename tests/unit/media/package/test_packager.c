@@ -356,12 +356,26 @@ static void audio_pause__is_filled_with_silence(void **state)
     check_sound(&r);
 }
 
+static void first_segment__ends_after_20_s_without_a_key_frame(void **state)
+{
+    (void)state;
+    struct run r;
+    open_run(&r, 0, true);
+    for (int64_t i = 0; i < 650; i++) {
+        frame(&r, i * 100, i % 600 == 0, true);
+    }
+    close_run(&r);
+    (void)check_target(&r, PACKAGER_SEGMENT_MAX_S);
+    check_sound(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parts__follow_the_rules_at_every_usual_frame_rate),
         cmocka_unit_test(segments__end_at_the_first_key_frame_after_two_seconds),
         cmocka_unit_test(parts__are_the_same_when_fed_again_from_a_segments_key_frame),
+        cmocka_unit_test(first_segment__ends_after_20_s_without_a_key_frame),
         cmocka_unit_test(late_frame__closes_the_part_at_its_target),
         cmocka_unit_test(no_key_frame__is_an_error_after_twenty_seconds),
         cmocka_unit_test(frames_before_the_first_key_frame__are_dropped),
