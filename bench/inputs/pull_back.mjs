@@ -5,6 +5,10 @@ import { Camera, footage } from '../../tests/e2e/pull/camera.mjs';
 import { Source } from '../../tests/e2e/pull/sources.mjs';
 import { print, stops, withCluster } from '../lib/run.mjs';
 
+const DISCONTINUITY = '#EXT-X-DISCONTINUITY\n';
+
+const sessionsIn = (text) => Number(/DISCONTINUITY-SEQUENCE:(\d+)/.exec(text)?.[1] ?? 0) + text.split(DISCONTINUITY).length;
+
 async function secondsUntilBack(cluster, source) {
   await source.grows(4);
   await sleep(Math.random() * 2000);
@@ -12,14 +16,13 @@ async function secondsUntilBack(cluster, source) {
   const holder = cluster.nodes.find((n) => n.name === node);
   source.node = cluster.nodes.find((n) => n !== holder);
   const playlist = async () => (await source.node.get(`/hls/${source.name}/source.m3u8`)).text();
-  const lastInit = (text) => text.match(/#EXT-X-MAP.*/g).at(-1); // each session has its own
-  const before = lastInit(await playlist());
+  const before = sessionsIn(await playlist());
   const killedMs = performance.now();
   await holder.kill();
   await until('a new part', async () => {
     const text = await playlist();
-    const part = /#EXT-X-PART:.*URI="(.*?)"/.exec(text.slice(text.lastIndexOf('#EXT-X-MAP')));
-    return lastInit(text) !== before && (await source.node.get(`/hls/${source.name}/${part[1]}`)).arrayBuffer();
+    const part = /#EXT-X-PART:.*URI="(.*?)"/.exec(text.slice(text.lastIndexOf(DISCONTINUITY)));
+    return sessionsIn(text) > before && (await source.node.get(`/hls/${source.name}/${part[1]}`)).arrayBuffer();
   });
   const seconds = (performance.now() - killedMs) / 1000;
   holder.start();

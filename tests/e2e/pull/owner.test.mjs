@@ -35,7 +35,8 @@ after(() => cluster?.stop());
 
 test('the page sets a camera, shows why it fails, and plays it', async (t) => {
   const browser = await launch();
-  const page = await openAs(t, browser, source.node, alice, '/-/go-live/alice/settings');
+  const { token } = await cluster.create('/api/admin/users/alice/tokens', {});
+  const page = await openAs(t, browser, source.node, { name: 'alice', token }, '/-/go-live/alice/settings');
   t.after(() => browser.close());
   const box = page.getByRole('region', { name: 'Camera or other source' });
   const enter = async (text, outcome) => {
