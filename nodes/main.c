@@ -15,6 +15,7 @@
 #include "media/image/logo.h"
 #include "media/image/picture.h"
 #include "media/input/pull/puller.h"
+#include "media/input/rerun/process.h"
 #include "media/input/srt/receiver.h"
 #include "media/input/whip/receiver.h"
 #include "media/package/mp4_worker.h"
@@ -79,6 +80,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "offline-picture") == 0) {
         return media_picture_main(PICTURE_FD, artwork_convert_offline);
+    }
+    if (argc == 2 && strcmp(argv[1], "splice") == 0) {
+        return splice_process_main(WORKER_FD);
     }
     if (argc == 2 && strcmp(argv[1], "mp4") == 0) {
         return mp4_worker_main(WORKER_FD);

@@ -16,6 +16,7 @@ const struct cli_group cli_groups[] = {
     {"user", "users and their tokens", cli_user_commands},
     {"channel", "channels and their stream keys", cli_channel_commands},
     {"broadcast", "running and past broadcasts", cli_broadcast_commands},
+    {"schedule", "events and reruns of a channel", cli_schedule_commands},
     {"trash", "restore or erase deleted recordings and channels", cli_trash_commands},
     {"sub", "subscriptions", cli_sub_commands},
     {"ledger", "the books of payments", cli_ledger_commands},

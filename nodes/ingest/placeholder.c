@@ -122,6 +122,7 @@ int placeholder_session_new(struct node *node, const struct session_owner *owner
         return WEIR_ENOMEM;
     }
     p->base.ops = &ops;
+    p->base.origin = channel->broadcast.origin;
     p->node = node;
     p->timer.data = p;
     p->start_ns = env_now_ns(node->env);

@@ -34,7 +34,8 @@ struct publisher {
     /* Of an unattended rank: the wall time when a person set it up. Only a later end of a broadcast
      * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/common/encoders/hold.h). */
     int64_t configured_ms;
-    bool is_complete; /* its stream has ended properly, and all of it is stored */
+    bool is_complete;             /* its stream has ended properly, and all of it is stored */
+    enum lifecycle_origin origin; /* for its claims */
 };
 
 /* The role's way to give a publisher a session. On failure the publisher is freed. */

@@ -22,6 +22,7 @@
 #include "nodes/ingest/placeholder.h"
 #include "nodes/ingest/pull/pulls.h"
 #include "nodes/ingest/reach.h"
+#include "nodes/ingest/rerun/reruns.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/session.h"
 #include "nodes/ingest/silence.h"
@@ -70,6 +71,7 @@ struct ingest {
     struct pulls *pulls; /* NULL: stopped */
     struct answers answers;
     struct browser_input *browser; /* NULL: closed */
+    struct reruns *reruns;         /* NULL: they have stopped */
     struct view_listener views, accounts, settings;
     struct udp_input *srt, *whip; /* NULL: no such address */
     struct seat *seats[SESSIONS_MAX];
@@ -275,7 +277,8 @@ static void serve_health(void *data, struct incoming *call, const void *message)
 
 static void stop_if_done(struct ingest *in)
 {
-    if (in->stopping && in->n_endings == 0 && in->browser == NULL && in->pulls == NULL) {
+    if (in->stopping && in->n_endings == 0 && in->browser == NULL && in->pulls == NULL &&
+        in->reruns == NULL) {
         void (*stopped)(void *data) = in->stopped;
         void *data = in->stopped_data;
         silence_free(in->silence);
@@ -519,6 +522,9 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     }
     serve_calls(in);
     rc = pulls_new(node, on_srt_caller, in, &in->pulls, err);
+    if (rc == 0) {
+        rc = reruns_new(node, on_srt_caller, in, &in->reruns, err);
+    }
     if (rc != 0) {
         return rc;
     }
@@ -543,9 +549,17 @@ static void on_pulls_freed(void *data)
     }
 }
 
+static void on_reruns_stopped(void *data)
+{
+    struct ingest *in = data;
+    in->reruns = NULL;
+    stop_if_done(in);
+}
+
 static void ingest_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct ingest *in = state;
+    reruns_free(in->reruns, on_reruns_stopped, in); /* first, so that it can't free the role now */
     in->stopping = true;
     in->stopped = cb;
     in->stopped_data = data;

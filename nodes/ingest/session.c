@@ -168,6 +168,7 @@ static void claim(struct session *s)
     m.broadcast_id = s->broadcast_id;
     m.encoder = encoder;
     m.follows = s->follows;
+    m.origin = s->publisher->origin;
     (void)submit_record(s, &m.base); /* the next tick tries again */
 }
 

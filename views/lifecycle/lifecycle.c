@@ -11,7 +11,6 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/follows/priv.h"
 #include "views/limits/reservations.h"
-#include "views/outbox.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
@@ -168,14 +167,17 @@ static int check_unused(const struct lifecycle_fold *f, uint64_t id)
     return rc == 0 ? VERDICT_DUPLICATE : rc;
 }
 
-static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, int64_t started_ms)
+static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin,
+                           int64_t started_ms)
 {
     struct lifecycle_broadcast *b = &f->channel->broadcast;
+    int rc = lifecycle_show_enter(f, id, origin, started_ms);
     *b = (struct lifecycle_broadcast){.id = id,
                                       .started_ms = started_ms,
-                                      .since_ms = f->channel->since_ms,
+                                      .since_ms = b->since_ms,
+                                      .origin = origin,
                                       .start_offset = f->record->offset};
-    int rc = lifecycle_put_broadcast(f->txn, f->name, b);
+    rc = rc == 0 ? lifecycle_put_broadcast(f->txn, f->name, b) : rc;
     rc = rc == 0 ? statistics_on_begin(f) : rc;
     uint8_t number[8];
     store_be64(number, id);
@@ -183,19 +185,15 @@ static int begin_broadcast(struct lifecycle_fold *f, uint64_t id, int64_t starte
     return rc == 0 ? fold_put(f->txn, k.data, k.len, number, sizeof(number)) : rc;
 }
 
-static int begin_stream(struct lifecycle_fold *f, uint64_t id)
+static int begin_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin)
 {
-    int rc = check_unused(f, id);
-    if (rc != VERDICT_OK) {
-        return rc;
-    }
     f->channel = lifecycle_channel_new(f->state, f->name, f->record->partition);
     if (f->channel == NULL) {
         return WEIR_ENOMEM;
     }
     f->channel->first_broadcast = id;
     f->channel->since_ms = f->record->append_ms;
-    return begin_broadcast(f, id, f->record->append_ms);
+    return begin_broadcast(f, id, origin, f->record->append_ms);
 }
 
 /* True when the session that the claim names is still the current one. */
@@ -204,21 +202,31 @@ static bool claim_is_current(const struct lifecycle_fold *f, const Weir__Session
     return m->follows == 0 || m->follows == lifecycle_claim_follows(f->channel);
 }
 
+static int divide_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin);
+
 static int fold_claim(struct lifecycle_fold *f, const Weir__SessionClaim *m)
 {
+    const uint32_t origin = fold_rules(f->txn) >= VIEW_RULES_14 ? m->origin : ORIGIN_LIVE;
     if (!node_valid(m->node) || !text_valid_within(m->encoder, LIFECYCLE_ENCODER_MAX) ||
-        m->broadcast_id == 0) {
+        m->broadcast_id == 0 || origin >= LIFECYCLE_ORIGINS) {
         return VERDICT_MALFORMED;
     }
     if (!claim_is_current(f, m)) {
         return VERDICT_FENCED;
     }
-    int rc = f->channel == NULL ? begin_stream(f, m->broadcast_id) : close_all(f);
+    bool divides = f->channel != NULL && f->channel->broadcast.origin != origin;
+    int rc = f->channel == NULL || divides ? check_unused(f, m->broadcast_id) : VERDICT_OK;
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    rc = f->channel == NULL ? begin_stream(f, m->broadcast_id, origin) : close_all(f);
     rc = rc == 0 ? recording_on_claim(f) : rc;
+    rc = rc == 0 && divides ? divide_stream(f, m->broadcast_id, origin) : rc;
     if (rc != 0) {
         return rc;
     }
     struct lifecycle_channel *c = f->channel;
+    f->outcome->is_rerun = origin != ORIGIN_LIVE;
     c->session_epoch = f->record->offset;
     c->session_ms = f->record->append_ms;
     text_copy(c->session_node, sizeof(c->session_node), m->node);
@@ -558,14 +566,15 @@ static int carry_info(struct lifecycle_fold *f, uint64_t previous)
     return fold_info(f, &m);
 }
 
-static int continue_stream(struct lifecycle_fold *f, uint64_t id)
+static int divide_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin)
 {
     struct lifecycle_channel *c = f->channel;
     const uint64_t previous = c->broadcast.id;
+    int rc = end_broadcast(f, LIFECYCLE_REASON_DIVIDED);
     f->outcome->divided = previous;
     f->outcome->discards = c->cut_us != 0;
     c->cut_us = 0;
-    int rc = begin_broadcast(f, id, c->broadcast.ended_ms);
+    rc = rc == 0 ? begin_broadcast(f, id, origin, c->broadcast.ended_ms) : rc;
     for (unsigned i = 0; rc == 0 && i < c->n_renditions; i++) {
         rc = lifecycle_carry_rendition(f->txn, c, c->renditions[i], previous);
     }
@@ -591,8 +600,7 @@ static int fold_divide(struct lifecycle_fold *f, const Weir__BroadcastDivide *m)
     if (!lifecycle_can_divide(f->channel)) {
         return VERDICT_ORDER;
     }
-    rc = end_broadcast(f, LIFECYCLE_REASON_DIVIDED);
-    return rc == 0 ? continue_stream(f, m->broadcast_id) : rc;
+    return divide_stream(f, m->broadcast_id, f->channel->broadcast.origin);
 }
 
 /* A split finds the partition of the places by their subject. */
@@ -662,16 +670,6 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_SWEEP, VIEW_RULES_13, follows_fold_sweep_row},
 };
 
-static int tell_room(struct lifecycle_fold *f, const char *kind, uint64_t broadcast)
-{
-    Weir__ChatCopy event = WEIR__CHAT_COPY__INIT;
-    char id[17];
-    (void)snprintf(id, sizeof(id), "%016llx", (unsigned long long)broadcast);
-    event.broadcast = id;
-    event.posted_ms = f->record->append_ms;
-    return outbox_post(f->txn, f->name, kind, &event);
-}
-
 /* The record may be about a past broadcast, whose end the live playlists may still list. */
 static int fold_for_any_broadcast(struct lifecycle_fold *f)
 {
@@ -711,10 +709,10 @@ static int fold_message(struct lifecycle_fold *f, const Weir__LifecycleRecord *m
         f->outcome->began = begins;
     }
     if (rc == VERDICT_OK && f->outcome->ended) {
+        rc = lifecycle_show_end(f);
         lifecycle_channel_free(f->state, f->channel);
-        return tell_room(f, "stream_end", f->outcome->first);
     }
-    return rc == VERDICT_OK && begins ? tell_room(f, "stream_start", f->outcome->broadcast) : rc;
+    return rc;
 }
 
 static int lifecycle_fold(void *state, struct fold_txn *txn, const struct fold_record *record,

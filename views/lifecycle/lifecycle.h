@@ -17,6 +17,8 @@
  *   a timeout counts only without activity since its sender's view.
  * - BroadcastDivide of the current worker does the same, but the channel stays live with a new
  *   broadcast. A stream is such a series of broadcasts; most have only one.
+ * - So does a SessionClaim of another origin. A show is a stream's run of live broadcasts, or of
+ *   reruns. Followers, webhooks and the room learn of each show (show.c).
  *
  * Live channels are kept in memory with a ring of their newest segments, so that rendering a
  * playlist reads nothing; everything else is read from the store. Pointers to live state are valid
@@ -126,16 +128,36 @@ struct lifecycle_trash {
     char by[NAME_LEN_MAX + 1];
 };
 
+/* Where a broadcast's video comes from. Stored. */
+enum lifecycle_origin {
+    ORIGIN_LIVE,
+    ORIGIN_RERUN, /* it is erased after its end */
+    ORIGIN_RECORDED_RERUN,
+    LIFECYCLE_ORIGINS
+};
+
 struct lifecycle_broadcast {
     uint64_t id;
     int64_t started_ms, ended_ms; /* ended_ms 0: still running */
-    int64_t since_ms;             /* start of its stream: earlier after a division */
+    int64_t since_ms;             /* start of its show: earlier after a division */
     int64_t start_offset;         /* of its first claim */
     int64_t duration_us;          /* set when it has ended */
+    enum lifecycle_origin origin;
     char reason[LIFECYCLE_REASON_MAX + 1];
     struct lifecycle_thumbnail thumbnail;
     struct lifecycle_trash trash;
 };
+
+static inline bool lifecycle_is_rerun(const struct lifecycle_broadcast *b)
+{
+    return b->origin != ORIGIN_LIVE;
+}
+
+/* True for one that has ended with video, and is meant to stay. */
+static inline bool lifecycle_is_recording(const struct lifecycle_broadcast *b)
+{
+    return b->ended_ms != 0 && b->duration_us > 0 && b->origin != ORIGIN_RERUN;
+}
 
 /* A live channel: it has a claim, and its broadcast has not ended. */
 struct lifecycle_channel {
@@ -144,6 +166,7 @@ struct lifecycle_channel {
     struct lifecycle_broadcast broadcast;
     uint64_t first_broadcast;          /* identifies the stream across divisions */
     int64_t since_ms;                  /* start of that broadcast */
+    uint64_t show;                     /* the first broadcast of the present show */
     int64_t session_epoch, session_ms; /* offset and append time of the newest claim */
     char session_node[LIFECYCLE_NODE_MAX + 1];
     char encoder[LIFECYCLE_ENCODER_MAX + 1];
@@ -165,6 +188,8 @@ struct lifecycle_outcome {
     uint64_t broadcast;
     uint64_t first;     /* with `ended`: the first broadcast of the stream */
     uint64_t divided;   /* the broadcast that a division has ended; else 0 */
+    uint64_t past_show; /* the show that this record has ended; else 0 */
+    bool is_rerun;      /* of a claim */
     bool began;         /* the broadcast began with this record */
     bool ended;         /* the broadcast ended with this record */
     bool deleted;       /* this record deleted it, perhaps not all keys ... */

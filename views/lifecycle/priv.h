@@ -75,7 +75,13 @@ int lifecycle_fold_delete(struct lifecycle_fold *f, const struct Weir__Broadcast
 /* Of a deleted broadcast without clips. */
 int lifecycle_drop_segments(struct lifecycle_fold *f, uint64_t id);
 
-/* --- info.c: the same --- */
+/* --- show.c: 0, or an error --- */
+/* Before the broadcast `id` begins: sets its origin and its show. */
+int lifecycle_show_enter(struct lifecycle_fold *f, uint64_t id, enum lifecycle_origin origin,
+                         int64_t started_ms);
+int lifecycle_show_end(struct lifecycle_fold *f);
+
+/* --- info.c: a verdict, or an error --- */
 struct Weir__BroadcastInfo;
 int lifecycle_fold_info(struct fold_txn *txn, const char *channel,
                         const struct Weir__BroadcastInfo *m, int64_t append_ms);

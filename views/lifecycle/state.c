@@ -203,7 +203,8 @@ static int value_close(const struct cursor *c)
 }
 
 /* Live channel: be64 broadcast, be64 session epoch, be64 session ms, session node, encoder, be64
- * worker epoch, be64 worker ms, worker node. After a division: be64 first broadcast, be64 its start. */
+ * worker epoch, be64 worker ms, worker node. After a division: be64 first broadcast, be64 its start.
+ * After a change between live video and a rerun: be64 show. */
 int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *c)
 {
     struct view_key k = lifecycle_key_channel(c->name);
@@ -217,9 +218,12 @@ int lifecycle_put_channel(struct fold_txn *txn, const struct lifecycle_channel *
     bytes_put_be64(&b, (uint64_t)c->worker_epoch);
     bytes_put_be64(&b, (uint64_t)c->worker_ms);
     text_put(&b, c->worker_node);
-    if (c->first_broadcast != c->broadcast.id) {
+    if (c->first_broadcast != c->broadcast.id || c->show != c->first_broadcast) {
         bytes_put_be64(&b, c->first_broadcast);
         bytes_put_be64(&b, (uint64_t)c->since_ms);
+    }
+    if (c->show != c->first_broadcast) {
+        bytes_put_be64(&b, c->show);
     }
     return value_put_bytes(txn, &k, &b);
 }
@@ -241,6 +245,7 @@ int lifecycle_decode_channel(const uint8_t *value, size_t len, struct lifecycle_
         ret->first_broadcast = cursor_be64(&c);
         ret->since_ms = (int64_t)cursor_be64(&c);
     }
+    ret->show = cursor_left(&c) > 0 ? cursor_be64(&c) : ret->first_broadcast;
     return value_close(&c);
 }
 
@@ -286,7 +291,8 @@ static void take_object(struct cursor *c, struct lifecycle_object *o)
 
 /* Broadcast: be64 id, be64 started ms, be64 ended ms, be64 start offset, be64 duration us, reason,
  * then its thumbnail: be32 width, be32 height, be64 msn, object. One that continues a stream
- * always has the fields of the trash, and then be64 start of the stream. */
+ * always has the fields of the trash, and then be64 start of the show. A rerun has all of these,
+ * and then u8 origin. */
 int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
                             const struct lifecycle_broadcast *v)
 {
@@ -303,7 +309,7 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     bytes_put_be32(&b, v->thumbnail.height);
     bytes_put_be64(&b, v->thumbnail.msn);
     put_object(&b, &v->thumbnail.object);
-    bool continues = v->since_ms != v->started_ms;
+    bool continues = v->since_ms != v->started_ms || v->origin != ORIGIN_LIVE;
     if (v->trash.offset != 0 || continues) { /* be64 offset, since ms, until ms, u8 by staff, by */
         bytes_put_be64(&b, (uint64_t)v->trash.offset);
         bytes_put_be64(&b, (uint64_t)v->trash.since_ms);
@@ -313,6 +319,9 @@ int lifecycle_put_broadcast(struct fold_txn *txn, const char *channel,
     }
     if (continues) {
         bytes_put_be64(&b, (uint64_t)v->since_ms);
+    }
+    if (v->origin != ORIGIN_LIVE) {
+        bytes_put_u8(&b, (uint8_t)v->origin);
     }
     return value_put_bytes(txn, &k, &b);
 }
@@ -340,6 +349,8 @@ int lifecycle_decode_broadcast(const uint8_t *value, size_t len, struct lifecycl
         text_take(&c, ret->trash.by, sizeof(ret->trash.by));
     }
     ret->since_ms = cursor_left(&c) > 0 ? (int64_t)cursor_be64(&c) : ret->started_ms;
+    ret->origin = cursor_left(&c) > 0 ? (enum lifecycle_origin)cursor_u8(&c) : ORIGIN_LIVE;
+    c.failed = c.failed || ret->origin >= LIFECYCLE_ORIGINS;
     return value_close(&c);
 }
 

@@ -218,6 +218,7 @@ static int next_copy(const struct node *node, enum view_topic topic, uint32_t pa
     event->number = r->copy->number;
     (void)snprintf(event->room, sizeof(event->room), "%s", r->room);
     r->copy->posted_ms = 0;
+    r->copy->rerun = false;
     if (is_for_home(node, event) && strcmp(r->copy->kind, OUTBOX_KIND_CLIP) != 0) {
         rc = bridge_source_prepare(node, r, &is_missing);
     }

@@ -259,14 +259,14 @@ static int take_creation(void *ret_ms, const struct clip *clip)
 }
 
 /* A time of the topic `lifecycle`, so that no other clock decides what the period covers. It begins
- * with the running stream, or after all that can be watched. Clips outlast their broadcasts. */
+ * with the running show, or after all that can be watched. Clips outlast their broadcasts. */
 static int64_t find_period_start(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     struct lifecycle_broadcast last;
     int64_t clipped_ms = 0;
     if (live != NULL) {
-        return live->since_ms;
+        return live->broadcast.since_ms;
     }
     int rc = channel_newest_broadcast(req, &last);
     if (rc >= 0) {

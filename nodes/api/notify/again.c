@@ -53,7 +53,7 @@ static void start(struct task *t)
         notifier_broadcast(t->node->views, t->channel, strtoull(subject, NULL, 16));
     int rc = WEIR_ENOTFOUND;
     if (live != NULL && strlen(subject) > ID_DIGITS &&
-        env_wall_ms(t->node->env) - live->since_ms < GIVE_UP_MS) {
+        env_wall_ms(t->node->env) - live->broadcast.since_ms < GIVE_UP_MS) {
         rc = notify_send(t->owner, live, subject + ID_DIGITS + 1, on_sent, t, t->state);
     }
     if (rc != 0) {

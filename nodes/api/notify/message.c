@@ -37,7 +37,7 @@ static int make_push(struct notifier *n, const struct lifecycle_channel *live, c
     notifier_channel(n->api, live->name, &about);
     seal_code(&n->api->seal, "live", live->name, topic);
     json_t *members = json_pack("{s:s, s:I, s:s+}", "title", about.title, "started_ms",
-                                (json_int_t)live->since_ms, "url", "/", live->name);
+                                (json_int_t)live->broadcast.since_ms, "url", "/", live->name);
     char *text = notifier_push_text(n->api, live->name, members);
     if (text != NULL) {
         const struct push push = {
@@ -78,8 +78,7 @@ static int make_mail(struct notifier *n, const struct lifecycle_channel *live, c
     if (!make_words(n, live->name, language.code, &words)) {
         return WEIR_ENOMEM;
     }
-    (void)snprintf(text, sizeof(text), "%s|%016" PRIx64 "|%s", live->name, live->first_broadcast,
-                   user);
+    (void)snprintf(text, sizeof(text), "%s|%016" PRIx64 "|%s", live->name, live->show, user);
     seal_code(&n->api->seal, "live mail", text, id);
     unsubscribe_url(n->api, user, unsubscribe);
     (void)snprintf(

@@ -16,7 +16,10 @@ const struct lifecycle_channel *notifier_broadcast(struct views *views, const ch
                                                    uint64_t broadcast)
 {
     const struct lifecycle_channel *live = lifecycle_live(views, channel);
-    return live != NULL && live->part_ms != 0 && live->first_broadcast == broadcast ? live : NULL;
+    if (live == NULL || lifecycle_is_rerun(&live->broadcast)) {
+        return NULL;
+    }
+    return live->part_ms != 0 && live->show == broadcast ? live : NULL;
 }
 
 void notifier_channel(struct api *api, const char *name, struct notify_channel *ret_channel)
@@ -61,7 +64,7 @@ char *notifier_push_text(struct api *api, const char *channel, json_t *members)
 int notify_offer_live(void *notifier, const struct lifecycle_channel *live)
 {
     const struct notifier *n = notifier;
-    return task_offer(n->walks, live->name, live->first_broadcast);
+    return task_offer(n->walks, live->name, live->show);
 }
 
 static void on_lifecycle(void *data, const struct view_event *event)
@@ -74,7 +77,7 @@ static void on_lifecycle(void *data, const struct view_event *event)
         return;
     }
     const struct lifecycle_channel *live = lifecycle_live(n->api->node->views, r->channel);
-    if (live != NULL && live->part_ms - live->since_ms < NEW_MS) {
+    if (live != NULL && live->part_ms - live->broadcast.since_ms < NEW_MS) {
         (void)notify_offer_live(data, live);
     }
 }

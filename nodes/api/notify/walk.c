@@ -318,7 +318,7 @@ static bool is_wanted(const struct task *t)
     if (t->stored.exists) {
         return true;
     }
-    if (live == NULL || env_wall_ms(t->node->env) - live->since_ms > LATE_MS) {
+    if (live == NULL || env_wall_ms(t->node->env) - live->broadcast.since_ms > LATE_MS) {
         return false;
     }
     Weir__PrivateRecord *r = saved_record(t);

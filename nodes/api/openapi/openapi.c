@@ -30,6 +30,8 @@ static const struct {
     {" anonymous live_email live_push now paused placeholder private renews ", "boolean"},
     {" running trusted ", "boolean"},
     {" events exceptions guests scopes tags ", "array"},
+    {" loop record ", "boolean"},
+    {" recordings ", "array"},
     {" qualities ", "object"},
 };
 

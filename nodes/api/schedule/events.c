@@ -9,7 +9,9 @@
 
 #define DEFAULT_MINUTES 60
 #define KEPT_MS         ((int64_t)30 * ZONE_DAY_S * 1000) /* after its end; a new event erases it */
-#define MEMBERS         "title, description?, start, zone, minutes?, weekly?, exceptions?"
+#define MEMBERS                                                                                    \
+    "title, description?, start, zone, minutes?, weekly?, exceptions?, recordings?, loop?, "       \
+    "record?"
 
 bool schedule_find_event(struct api_request *req, struct schedule_event *ret_event)
 {
@@ -44,12 +46,17 @@ static json_t *exceptions_json(const struct schedule_event *e)
     return list;
 }
 
-static json_t *stored_json(const struct schedule_event *e)
+static json_t *stored_json(const struct schedule_event *e, bool is_for_team)
 {
-    return json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o}", "id", id_json(e->id),
-                     "channel", e->channel, "title", e->title, "description", e->description,
-                     "start", e->start, "zone", e->zone, "minutes", (int)e->minutes, "weekly",
-                     e->weekly, "exceptions", exceptions_json(e));
+    json_t *json = json_pack(
+        "{s:o, s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o}", "id", id_json(e->id), "channel",
+        e->channel, "title", e->title, "description", e->description, "start", e->start, "zone",
+        e->zone, "minutes", (int)e->minutes, "weekly", e->weekly, "exceptions", exceptions_json(e));
+    if (e->n_recordings > 0 && json_object_update_new(json, rerun_json(e, is_for_team)) != 0) {
+        json_decref(json);
+        return NULL;
+    }
+    return json;
 }
 
 /* With the times at which it runs now, or next. A single event keeps them after its end. */
@@ -61,7 +68,7 @@ static json_t *event_json(struct api_request *req, const struct schedule_event *
     }
     int64_t duration_ms = event_duration_ms(e);
     int64_t start_ms = event_start_after_ms(e, zone, e->weekly ? api_now_ms(req) - duration_ms : 0);
-    json_t *json = stored_json(e);
+    json_t *json = stored_json(e, req->endpoint->right != API_ANYONE);
     if (json_object_set_new(json, "start_ms", json_integer(start_ms)) != 0 ||
         json_object_set_new(json, "end_ms", json_integer(start_ms + duration_ms)) != 0) {
         json_decref(json);
@@ -103,9 +110,17 @@ static void get_schedule(struct api_request *req)
         json_pack("{s:o, s:I}", "events", l.list, "now_ms", (json_int_t)api_now_ms(req)));
 }
 
+static void get_event(struct api_request *req)
+{
+    struct schedule_event e;
+    if (schedule_find_event(req, &e)) {
+        api_reply(req, 200, event_json(req, &e));
+    }
+}
+
 static int add_stored(void *list, const struct schedule_event *e)
 {
-    return json_array_append_new(list, stored_json(e)) == 0 ? 0 : WEIR_ENOMEM;
+    return json_array_append_new(list, stored_json(e, true)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 json_t *schedule_export(struct api_request *req)
@@ -166,19 +181,20 @@ static void read_description(struct api_request *req, struct schedule_event *e)
     }
 }
 
-static void read_time(struct api_request *req, struct schedule_event *e)
+static void read_time(struct api_request *req, struct schedule_event *e, uint32_t default_minutes)
 {
+    const uint32_t minutes_max = e->loops ? EVENT_LOOP_MINUTES_MAX : EVENT_MINUTES_MAX;
     const char *start = api_text(req, "start", NULL);
     const char *zone = api_text(req, "zone", NULL);
-    e->minutes = api_number(req, "minutes", DEFAULT_MINUTES);
+    e->minutes = api_number(req, "minutes", default_minutes);
     e->weekly = api_flag(req, "weekly", false);
     if (!event_start_parse(start, &e->local_s)) {
         api_error(req, 400, "malformed", "start: a local time like 2030-03-01T19:00, from %d to %d",
                   ZONE_FIRST_YEAR, ZONE_LAST_YEAR);
     } else if (zones_find(req->api->zones, zone) == NULL) {
         api_error(req, 400, "unknown_zone", "zone: a name of this node's tzdata, like Asia/Tokyo");
-    } else if (e->minutes == 0 || e->minutes > EVENT_MINUTES_MAX) {
-        api_error(req, 400, "malformed", "minutes: 1 to %d", EVENT_MINUTES_MAX);
+    } else if (e->minutes == 0 || e->minutes > minutes_max) {
+        api_error(req, 400, "malformed", "minutes: 1 to %u", minutes_max);
     } else {
         text_copy(e->start, sizeof(e->start), start);
         text_copy(e->zone, sizeof(e->zone), zone);
@@ -205,7 +221,8 @@ static bool read_members(struct api_request *req, struct schedule_event *e)
 {
     read_title(req, e);
     read_description(req, e);
-    read_time(req, e);
+    uint32_t minutes = rerun_read_members(req, e);
+    read_time(req, e, minutes != 0 && !e->loops ? minutes : DEFAULT_MINUTES);
     read_exceptions(req, e);
     return api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10);
 }
@@ -225,6 +242,10 @@ static void store(struct api_request *req)
     m.zone = e->zone;
     m.minutes = e->minutes;
     m.weekly = e->weekly;
+    m.n_recordings = e->n_recordings;
+    m.recordings = e->recordings;
+    m.loop = e->loops;
+    m.record = e->is_recorded;
     m.changed_ms = api_now_ms(req);
     m.changes = e->changes;
     event_record_name(e->channel, e->id, name);
@@ -251,7 +272,7 @@ static int list_or_erase(void *data, const struct schedule_event *e)
     return json_array_append_new(l->list, id_json(e->id)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void post_event(struct api_request *req)
+static void add_event(struct api_request *req)
 {
     struct schedule_event *e = api_state(req, sizeof(*e));
     struct listing ids = {req, api_own_json(req, json_array())};
@@ -274,7 +295,7 @@ static int64_t next_start_ms(struct api_request *req, const struct schedule_even
 }
 
 /* Each move can send all reminders again, so moves have a low limit. */
-static void put_event(struct api_request *req)
+static void replace_event(struct api_request *req)
 {
     struct schedule_event *e = api_state(req, sizeof(*e));
     char name[PRIVATE_NAME_MAX + 1];
@@ -291,6 +312,24 @@ static void put_event(struct api_request *req)
         event_record_name(e->channel, e->id, name);
         api_limit_rate(req, LIMIT_EVENT_MOVES, name, NULL);
     }
+}
+
+/* A recording may have ended at another node a moment ago. */
+static void catch_up_with_recordings(struct api_request *req)
+{
+    if (json_array_size(json_object_get(req->body, "recordings")) > 0) {
+        api_catch_up(req, VIEW_LIFECYCLE, req->name);
+    }
+}
+
+static void post_event(struct api_request *req)
+{
+    API_STEPS(req, catch_up_with_recordings, add_event);
+}
+
+static void put_event(struct api_request *req)
+{
+    API_STEPS(req, catch_up_with_recordings, replace_event);
 }
 
 static void delete_event(struct api_request *req)
@@ -322,5 +361,18 @@ const struct endpoint api_schedule[] = {
     API_ROW("DELETE", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_event,
             "", "Deleted", "deletes an event, and ends its reminders", .pass = true,
             .catch_up = WITH_PRIVATE),
+    API_ROW("GET", "/api/channels/NAME/schedule/ID", API_EDITOR, AT_HOME, UNCACHED, get_event, "",
+            "ScheduledEvent", "an event, with the recordings that it plays",
+            .catch_up = WITH_PRIVATE),
+    API_ROW("GET", "/api/admin/channels/NAME/schedule", API_OPERATOR, AT_HOME, UNCACHED,
+            get_schedule, "", "EventList", "the events of any channel, with their recordings",
+            .catch_up = WITH_PRIVATE),
+    API_ROW("POST", "/api/admin/channels/NAME/schedule", API_OPERATOR, AT_HOME, NO_PURGE,
+            post_event, MEMBERS, "ScheduledEvent", "adds an event to any channel",
+            .catch_up = WITH_PRIVATE),
+    API_ROW("PUT", "/api/admin/channels/NAME/schedule/ID", API_OPERATOR, AT_HOME, NO_PURGE,
+            put_event, MEMBERS, "ScheduledEvent", "replaces it", .catch_up = WITH_PRIVATE),
+    API_ROW("DELETE", "/api/admin/channels/NAME/schedule/ID", API_OPERATOR, AT_HOME, NO_PURGE,
+            delete_event, "", "Deleted", "deletes it", .catch_up = WITH_PRIVATE),
     {0},
 };

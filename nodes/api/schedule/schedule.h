@@ -13,6 +13,12 @@ bool schedule_find_event(struct api_request *req, struct schedule_event *ret_eve
 /* NULL: this node lacks it, and the request was answered. */
 const struct zone *schedule_zone_of(struct api_request *req, const struct schedule_event *event);
 
+/* rerun.c. Replaces the event's recordings with those of the request, which it may answer. Returns
+ * the minutes that an event needs to play them once. */
+uint32_t rerun_read_members(struct api_request *req, struct schedule_event *event);
+/* The further members of an event with recordings. */
+json_t *rerun_json(const struct schedule_event *event, bool is_for_team);
+
 /* For owned.h: the events of req->name, and the reminders of req->user. */
 json_t *schedule_export(struct api_request *req);
 void schedule_erase(struct api_request *req);

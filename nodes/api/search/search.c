@@ -8,6 +8,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/search/feed.h"
+#include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/shown_name.h"
 #include "views/accounts/audience.h"
@@ -113,6 +114,18 @@ static void finish_list(struct views *views, json_t *answer, const char *list, c
     }
 }
 
+static void mark_reruns(const struct node *node, const json_t *channels)
+{
+    for (size_t i = 0; i < json_array_size(channels); i++) {
+        json_t *row = json_array_get(channels, i);
+        const Weir__DirectoryEntry *live =
+            directory_live(node->live_channels, json_string_value(json_object_get(row, "name")));
+        if (live != NULL && live->is_rerun && json_is_true(json_object_get(row, "live"))) {
+            (void)json_object_set_new(row, "rerun", json_true());
+        }
+    }
+}
+
 static void finish_meant(struct views *views, json_t *answer)
 {
     if (is_hidden(views, json_string_value(json_object_get(answer, SEARCH_MEANT_CHANNEL)))) {
@@ -128,6 +141,7 @@ static void on_answer(struct search_job *job)
     finish_list(req->views, job->answer, "channels", "name");
     finish_list(req->views, job->answer, "broadcasts", "channel");
     finish_list(req->views, job->answer, "clips", "channel");
+    mark_reruns(req->node, json_object_get(job->answer, "channels"));
     finish_meant(req->views, job->answer);
     bool failed = job->status != 0 && job->status != WEIR_ECLOSED;
     api_reply_query(req, failed ? WEIR_EUNAVAILABLE : job->status, "search", job->answer);

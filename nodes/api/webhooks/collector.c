@@ -8,6 +8,7 @@
 #include "nodes/api/webhooks/collection.h"
 #include "nodes/common/homes/serving.h"
 #include "nodes/homes/homes.h"
+#include "views/lifecycle/lifecycle.h"
 
 #define AT_ONCE   64
 #define TASK_NAME "webhooks"
@@ -86,13 +87,24 @@ static void on_private(struct webhook_collector *c, const struct view_event *rec
     }
 }
 
+static bool has_receiver(struct views *views, struct webhook_event event, enum webhook_type type)
+{
+    struct webhook_list hooks;
+    hooks.n = 0;
+    event.type = type;
+    return webhooks_wanting(views, &event, &hooks) != 0 || hooks.n > 0;
+}
+
 static void on_source(struct webhook_collector *c, const struct view_event *record)
 {
     struct webhook_event event;
-    struct webhook_list hooks;
-    hooks.n = 0;
-    if (!webhook_event_of_record(record, &event) ||
-        (webhooks_wanting(c->views, &event, &hooks) == 0 && hooks.n == 0)) {
+    if (!webhook_event_of_record(record, &event)) {
+        return;
+    }
+    bool also_ends = event.type == WEBHOOK_STREAM_START &&
+                     ((const struct lifecycle_outcome *)record->outcome)->past_show != 0;
+    if (!has_receiver(c->views, event, event.type) &&
+        !(also_ends && has_receiver(c->views, event, WEBHOOK_STREAM_END))) {
         return;
     }
     int64_t *needed = offer(c, homes_partition(c->api->node->homes, event.channel));

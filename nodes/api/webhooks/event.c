@@ -124,7 +124,7 @@ static void take_lifecycle(struct webhook_event *e, const struct view_event *rec
 {
     const Weir__LifecycleRecord *r = record->record;
     const struct lifecycle_outcome *outcome = record->outcome;
-    if (outcome->began) {
+    if (outcome->began || (outcome->past_show != 0 && !outcome->ended)) {
         e->type = WEBHOOK_STREAM_START;
     } else if (outcome->ended) {
         e->type = WEBHOOK_STREAM_END;
@@ -313,6 +313,9 @@ static int describe_copy(struct description *d)
         rc = describe_clip(d, r->copy->clip);
     } else {
         rc = describe_stream(d, r->copy->broadcast);
+    }
+    if (rc == 0 && r->copy->rerun && json_object_set_new(d->data, "rerun", json_true()) != 0) {
+        rc = WEIR_ENOMEM;
     }
     weir__chat_record__free_unpacked(r, NULL);
     return rc;

@@ -301,6 +301,7 @@ static int task_step(const struct later_record *l)
     case TASK_NOTIFY:
     case TASK_NOTIFY_AGAIN:
     case TASK_REMIND:
+    case TASK_RERUN:
     case TASK_RETENTION:
     case TASK_BRIDGE:
     case TASK_COLLECT:

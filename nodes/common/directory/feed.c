@@ -21,6 +21,7 @@ static int put_live(struct directory_part *part, const struct lifecycle_channel 
     entry.broadcast = c->broadcast.id;
     entry.started_ms = c->since_ms;
     entry.has_thumbnail = c->broadcast.thumbnail.object.size > 0;
+    entry.is_rerun = lifecycle_is_rerun(&c->broadcast);
     entry.has_video = c->part_ms != 0;
     int rc = d->describe != NULL ? d->describe(d->describe_data, c, &entry, &gist) : 0;
     if (rc != 0) {

@@ -57,7 +57,7 @@ static int put_broadcast(const struct findable *f, const char *channel, uint64_t
 {
     Weir__DirectoryEntry entry = past_entry(channel, id);
     struct lifecycle_info info;
-    if (b == NULL || b->ended_ms == 0 || b->duration_us == 0 || b->trash.offset != 0 ||
+    if (b == NULL || !lifecycle_is_recording(b) || b->trash.offset != 0 ||
         !accounts_broadcast_is_listed(f->views, channel, id, b->started_ms)) {
         entry.is_gone = true;
         return directory_put(f->part, &entry, 0);
@@ -292,6 +292,10 @@ int findable_note_event(struct findable *f, const struct view_event *event)
         job.id = r->broadcast_info->broadcast_id;
         break;
     case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE:
+    case WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM:
+        if (outcome->divided == 0) {
+            return 0;
+        }
         job.id = outcome->divided;
         break;
     default:

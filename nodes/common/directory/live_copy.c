@@ -32,7 +32,7 @@ int directory_live_note(struct node_directory *d, const Weir__DirectoryEntry *en
     if (!d->is_kept || entry->is_past) {
         return 0;
     }
-    if (entry->is_gone || !entry->has_video) {
+    if (entry->is_gone || !entry->has_video || entry->is_rerun) {
         live_set_end(&d->live_set, entry->channel);
         return 0;
     }

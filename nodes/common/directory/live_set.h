@@ -1,5 +1,6 @@
 /* The listed channels of the whole site that are live and have video, in the order of their
- * changes. Every front node has this set, because an entry is small and rarely changes. Pure. */
+ * changes. Every front node has this set, because an entry is small and rarely changes. It
+ * feeds the news, so it has no reruns. Pure. */
 #ifndef NODES_COMMON_DIRECTORY_LIVE_SET_H
 #define NODES_COMMON_DIRECTORY_LIVE_SET_H
 

@@ -24,11 +24,16 @@ static bool read_record(const Weir__PrivateRecord *record, struct schedule_event
     const Weir__PrivateEvent *m = record->event;
     struct schedule_event e = {.minutes = m->minutes,
                                .weekly = m->weekly != 0,
+                               .loops = m->loop != 0,
+                               .is_recorded = m->record != 0,
                                .changed_ms = m->changed_ms,
                                .changes = m->changes};
     e.id = event_record_split(record->name, e.channel);
-    if (e.id == 0 || !event_times_parse(&e, m->start)) {
+    if (e.id == 0 || !event_times_parse(&e, m->start) || m->n_recordings > EVENT_RECORDINGS_MAX) {
         return false;
+    }
+    for (; e.n_recordings < m->n_recordings; e.n_recordings++) {
+        e.recordings[e.n_recordings] = m->recordings[e.n_recordings];
     }
     (void)snprintf(e.title, sizeof(e.title), "%s", m->title);
     (void)snprintf(e.description, sizeof(e.description), "%s", m->description);

@@ -7,17 +7,19 @@
 #include "views/accounts/private.h"
 #include "views/name.h"
 
-#define EVENTS_MAX            50  /* of a channel */
-#define EVENT_TITLE_MAX       100 /* characters */
-#define EVENT_DESCRIPTION_MAX 500
-#define EVENT_MINUTES_MAX     1440
-#define EVENT_START_SIZE      sizeof("2027-03-01T19:00")
-#define EVENT_EXCEPTIONS_MAX  12
-#define EVENT_EXCEPTION_SIZE  sizeof("2027-03-08=2027-03-09T18:00")
-#define EVENT_TIMES_SIZE      (EVENT_START_SIZE + EVENT_EXCEPTIONS_MAX * EVENT_EXCEPTION_SIZE)
-#define EVENT_WEEK_S          ((int64_t)7 * ZONE_DAY_S)
-#define EVENT_PATH_SIZE       (NAME_LEN_MAX + sizeof("//event/0123456789abcdef"))
-#define EVENT_NEVER           INT64_MAX
+#define EVENTS_MAX             50  /* of a channel */
+#define EVENT_TITLE_MAX        100 /* characters */
+#define EVENT_DESCRIPTION_MAX  500
+#define EVENT_MINUTES_MAX      1440
+#define EVENT_LOOP_MINUTES_MAX 10080 /* a weekly loop of this length never ends */
+#define EVENT_RECORDINGS_MAX   50
+#define EVENT_START_SIZE       sizeof("2027-03-01T19:00")
+#define EVENT_EXCEPTIONS_MAX   12
+#define EVENT_EXCEPTION_SIZE   sizeof("2027-03-08=2027-03-09T18:00")
+#define EVENT_TIMES_SIZE       (EVENT_START_SIZE + EVENT_EXCEPTIONS_MAX * EVENT_EXCEPTION_SIZE)
+#define EVENT_WEEK_S           ((int64_t)7 * ZONE_DAY_S)
+#define EVENT_PATH_SIZE        (NAME_LEN_MAX + sizeof("//event/0123456789abcdef"))
+#define EVENT_NEVER            INT64_MAX
 
 /* One week of a weekly event that differs. Its times are local. */
 struct event_exception {
@@ -38,6 +40,9 @@ struct schedule_event {
     bool weekly;
     unsigned n_exceptions;
     struct event_exception exceptions[EVENT_EXCEPTIONS_MAX];
+    unsigned n_recordings; /* above 0: it is a rerun */
+    uint64_t recordings[EVENT_RECORDINGS_MAX];
+    bool loops, is_recorded;
     int64_t changed_ms;
     uint32_t changes;
 };

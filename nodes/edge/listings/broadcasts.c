@@ -28,8 +28,8 @@ static int add_broadcast(void *data, const struct lifecycle_broadcast *b)
         return 1;
     }
     l->before = b->start_offset;
-    if (!live && b->duration_us == 0) {
-        return 0; /* nothing was committed */
+    if (!live && !lifecycle_is_recording(b)) {
+        return 0;
     }
     if (!list_reader_sees(&l->reader, b->id)) {
         return 0;

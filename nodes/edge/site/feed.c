@@ -86,8 +86,8 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
     if (++f->n_read > READ_MAX) {
         return 1;
     }
-    if (!live && b->duration_us == 0) {
-        return 0; /* nothing was committed */
+    if (live ? lifecycle_is_rerun(b) : !lifecycle_is_recording(b)) {
+        return 0;
     }
     if (!watch_broadcast_is_open(s->edge->node->views, s->channel.name, b->id)) {
         return 0;

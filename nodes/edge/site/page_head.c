@@ -311,7 +311,7 @@ static int put_past(void *data, const struct lifecycle_broadcast *b)
     struct past *p = data;
     const char *channel = p->subject->address->channel;
     struct lifecycle_info info;
-    if (b->ended_ms != 0 && b->duration_us > 0 &&
+    if (lifecycle_is_recording(b) &&
         watch_broadcast_is_open(p->subject->edge->node->views, channel, b->id)) {
         (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
         bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",

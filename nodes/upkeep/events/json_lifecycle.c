@@ -31,6 +31,18 @@ static void put_division(struct bytes *out, const struct event_input *in, const 
     put_id(out, "previous", outcome_of(in)->divided);
 }
 
+static void put_claim(struct bytes *out, const struct event_input *in, const void *record)
+{
+    if (outcome_of(in)->divided != 0) {
+        put_division(out, in, record);
+    } else {
+        put_broadcast(out, in, record);
+    }
+    if (outcome_of(in)->is_rerun) {
+        bytes_printf(out, ",\"rerun\":true");
+    }
+}
+
 /* Consumers pair the end with the start by `broadcast`. */
 static void put_end(struct bytes *out, const struct event_input *in, const void *record)
 {
@@ -72,7 +84,7 @@ static void put_deleted_clip(struct bytes *out, const struct event_input *in, co
 }
 
 static const struct event_type types[] = {
-    {BODY(SESSION_CLAIM), EVENT_OWN, .more = put_broadcast, .name_of = name_of_claim},
+    {BODY(SESSION_CLAIM), EVENT_OWN, .more = put_claim, .name_of = name_of_claim},
     {BODY(RENDITION_START), EVENT_OWN, "rendition",
      "name codecs width height frame_rate_milli bandwidth", .more = put_broadcast},
     {BODY(BROADCAST_INFO), EVENT_OWN, "broadcast_info", "title category viewers peak_viewers views",

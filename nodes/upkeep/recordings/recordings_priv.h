@@ -117,7 +117,7 @@ void retention_close(struct recordings *r);
 /* --- running.c: divides long streams --- */
 
 /* True when a running broadcast must be divided. `bytes_max` 0: no limit. Pure. */
-bool running_is_due(struct lifecycle_size size, uint64_t bytes_max);
+bool running_is_due(enum lifecycle_origin origin, struct lifecycle_size size, uint64_t bytes_max);
 /* For every accepted record of `lifecycle`. */
 void running_event(struct recordings *r, const struct view_event *event);
 

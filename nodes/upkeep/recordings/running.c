@@ -3,6 +3,7 @@
  *
  * Each node that serves the channel checks it after every segment, and sends its request to the
  * worker's node. A request names the broadcast, so repeated ones do no harm. */
+#include <string.h>
 #include <sys/param.h>
 
 #include "nodes/common/calls/calls.h"
@@ -13,13 +14,14 @@
 
 #define LENGTH_MIN_US INT64_C(20000000)
 #define LENGTH_MAX_US INT64_C(86400000000)
-#define PIECES        4  /* recordings that a size limit has room for */
+#define RERUN_MAX_US  INT64_C(900000000) /* of a rerun that is not recorded */
+#define PIECES        4                  /* recordings that a size limit has room for */
 #define ROUNDS        32 /* of retention, while a stream sends as much as its limit */
 #define ROUND_MIN_US  5e6
 
-bool running_is_due(struct lifecycle_size size, uint64_t bytes_max)
+bool running_is_due(enum lifecycle_origin origin, struct lifecycle_size size, uint64_t bytes_max)
 {
-    if (size.us >= LENGTH_MAX_US) {
+    if (size.us >= (origin == ORIGIN_RERUN ? RERUN_MAX_US : LENGTH_MAX_US)) {
         return true;
     }
     return bytes_max != 0 && size.us >= LENGTH_MIN_US && size.bytes >= bytes_max / PIECES;
@@ -75,10 +77,28 @@ static void plan_round(struct recordings *r, struct lifecycle_size size, uint64_
     }
 }
 
+/* A rerun may have shown what a person removes. After a division, retention erases that copy. */
+static void divide_rerun(const struct node *node, const struct view_event *event)
+{
+    const Weir__LifecycleRecord *record = event->record;
+    const struct lifecycle_outcome *outcome = event->outcome;
+    const struct lifecycle_channel *c = lifecycle_live(node->views, record->channel);
+    bool by_retention = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE &&
+                        strcmp(record->broadcast_delete->by, "retention") == 0;
+    if (c != NULL && c->broadcast.origin == ORIGIN_RERUN && !by_retention &&
+        outcome->broadcast != c->broadcast.id && views_ready(node->views) &&
+        lifecycle_can_divide(c)) {
+        request_division(node, c);
+    }
+}
+
 void running_event(struct recordings *r, const struct view_event *event)
 {
     const struct node *node = r->node;
     const Weir__LifecycleRecord *record = event->record;
+    if (((const struct lifecycle_outcome *)event->outcome)->removed) {
+        divide_rerun(node, event);
+    }
     if (record->body_case != WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED ||
         record->part_committed->rendition != 0 || !record->part_committed->last) {
         return;
@@ -95,7 +115,7 @@ void running_event(struct recordings *r, const struct view_event *event)
     const struct lifecycle_size size = lifecycle_live_size(c);
     const uint64_t bytes_max = bytes_max_of(node, c->name);
     plan_round(r, size, bytes_max);
-    if (running_is_due(size, bytes_max) && lifecycle_can_divide(c)) {
+    if (running_is_due(c->broadcast.origin, size, bytes_max) && lifecycle_can_divide(c)) {
         request_division(node, c);
     }
 }

@@ -82,6 +82,9 @@ static bool is_unwanted(const struct node *node, const char *channel,
                         const struct lifecycle_broadcast *b)
 {
     struct setting_value since;
+    if (b->origin == ORIGIN_RERUN) {
+        return true;
+    }
     if ((b->ended_ms != 0 && env_wall_ms(node->env) - b->ended_ms > UNWANTED_MS) ||
         !views_caught_up(node->views, VIEW_PRIVATE, channel)) {
         return false;

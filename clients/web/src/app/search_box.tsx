@@ -52,7 +52,7 @@ export function SearchBox() {
           {found.channels.slice(0, SHOWN).map((c) => (
             <a key={c.name} href={`/${c.name}`}>
               <Pebble user={c.name} text={c.display_name} size="s" />
-              <span class="grow"><Name account={c.display_name} shown={c.shown_name} /><br /><span class="muted small">{c.live ? t.live : t.channel}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
+              <span class="grow"><Name account={c.display_name} shown={c.shown_name} /><br /><span class="muted small">{c.rerun && t.rerun}{!c.rerun && (c.live ? t.live : t.channel)}{c.category && ' · '}<bdi>{c.category}</bdi></span></span>
             </a>
           ))}
           {found.categories.slice(0, SHOWN).map((c) => (

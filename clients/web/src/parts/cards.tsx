@@ -39,7 +39,8 @@ export function StreamCard({ stream: s }: { stream: Partial<Stream> & News & { t
   return (
     <article class="card wavy" style={{ '--hue': hue(s.channel) }}>
       <Picture url={s.thumbnail} isLive>
-        <span class="live"><span class="sr">{t.liveWatching} </span>{number(s.viewers ?? 0)}</span>
+        <span class="live"><span class="sr">{s.rerun ? t.rerunWatching : t.liveWatching} </span>{number(s.viewers ?? 0)}</span>
+        {s.rerun && <span class="mark">{t.rerun}</span>}
       </Picture>
       <div class="text">
         <Pebble user={s.owner ?? s.channel} text={name} size="s" />

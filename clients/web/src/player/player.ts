@@ -339,7 +339,8 @@ export class Player {
     const seconds = this.engine.live ? this.engine.latency() : this.rewind?.behind;
     this.element.classList.toggle('behind', behind);
     this.liveButton.hidden = this.latency.hidden = this.options.timeline?.status === 'ended';
-    const text = behind ? t.toLive : t.live;
+    const present = this.options.timeline?.isRerun ? t.rerun : t.live;
+    const text = behind ? t.toLive : present;
     if (this.liveText.textContent !== text) this.liveText.textContent = text;
     this.latency.textContent = seconds === undefined || seconds < 0 ? '' : behind ? t.behind(clock(seconds)) : `${seconds.toFixed(1)} s`;
   }

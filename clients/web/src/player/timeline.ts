@@ -23,6 +23,8 @@ export class Timeline {
   readonly isWatched = signal(false);
   /** Of the stream that a live player shows. `replaced`: it has ended, and another one is live. */
   status: 'live' | 'ended' | 'replaced' = 'live';
+  /** That stream shows recordings at present. */
+  isRerun = false;
   /** That stream's newest broadcast: a long stream is divided. */
   newest: string;
   /** Where the video last moved. `position` ignores a live player's usual delay. */

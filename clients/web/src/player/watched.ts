@@ -27,6 +27,7 @@ export function useWatched(live: Stream | undefined): Watched | undefined {
   useLayoutEffect(() => {
     if (!watched) return;
     watched.timeline.status = watched.status;
+    watched.timeline.isRerun = watched.stream.rerun === true;
     watched.timeline.newest = watched.stream.broadcast;
   });
   return watched;

@@ -12,6 +12,7 @@ import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 import { apiPath, schedulePath, useSchedule } from './events';
+import { RerunFields, type Rerun } from './rerun';
 import { EventRow } from './row';
 import { FeedField } from './upcoming';
 import { exceptionsOf, WeekFields, weeksOf } from './weeks';
@@ -19,6 +20,7 @@ import { exceptionsOf, WeekFields, weeksOf } from './weeks';
 const TITLE_MAX = 100;
 const DESCRIPTION_MAX = 500;
 const MINUTES_MAX = 1440;
+const LOOP_MINUTES_MAX = 10080;
 
 function ZoneField({ zone }: { zone: string }) {
   const zones = useMemo(
@@ -51,12 +53,19 @@ function EventForm({ channel, event, done }: FormProps) {
   const [weekly, setWeekly] = useState(event?.weekly ?? false);
   const [weeks, setWeeks] = useState(weeksOf(event?.exceptions ?? []));
   const exceptions = weekly ? exceptionsOf(weeks) : [];
+  const [minutes, setMinutes] = useState(String(event?.minutes ?? 60));
+  const [rerun, setRerun] = useState<Rerun>({
+    recordings: event?.recordings ?? [],
+    loop: event?.loop ?? false,
+    record: event?.record ?? false,
+  });
+  const played = rerun.recordings.length > 0 ? rerun : undefined;
   return (
     <Form
       method={event ? 'PUT' : 'POST'}
       path={event ? apiPath(event) : schedulePath(channel)}
       button={t.save}
-      prepare={(values) => ({ ...values, minutes: Number(values.minutes), weekly, exceptions })}
+      prepare={(values) => ({ ...values, minutes: Number(minutes), weekly, exceptions, ...played })}
       done={done}
     >
       <Field
@@ -97,14 +106,16 @@ function EventForm({ channel, event, done }: FormProps) {
           name="minutes"
           required
           min={1}
-          max={MINUTES_MAX}
-          defaultValue={String(event?.minutes ?? 60)}
+          max={played?.loop ? LOOP_MINUTES_MAX : MINUTES_MAX}
+          value={minutes}
+          onInput={(e) => setMinutes(e.currentTarget.value)}
         />
       </label>
       <Switch isOn={weekly} change={setWeekly}>
         {t.everyWeek}
       </Switch>
       {weekly && <WeekFields weeks={weeks} change={setWeeks} />}
+      <RerunFields channel={channel} rerun={rerun} minutes={Number(minutes)} change={setRerun} />
     </Form>
   );
 }
@@ -118,6 +129,13 @@ export function ScheduleEditor({ channel }: { channel: string }) {
     const answer = await ask('DELETE', apiPath(event));
     toast(answer.ok ? t.deleted : explain(answer));
     again();
+  };
+  // The list is public, so it lacks a rerun's recordings.
+  const edit = async (event: ScheduledEvent) => {
+    if (!event.rerun) return setOpen({ event });
+    const answer = await ask<ScheduledEvent>('GET', apiPath(event));
+    if (answer.ok) setOpen({ event: answer.value });
+    else toast(explain(answer));
   };
   const done = () => {
     setOpen(undefined);
@@ -137,7 +155,7 @@ export function ScheduleEditor({ channel }: { channel: string }) {
       <ul class="list">
         {schedule.events.map((event) => (
           <EventRow key={event.id} event={event}>
-            <button type="button" class="btn" onClick={() => setOpen({ event })}>
+            <button type="button" class="btn" onClick={() => void edit(event)}>
               {t.edit}
             </button>
             <button type="button" class="btn danger" onClick={() => void remove(event)}>

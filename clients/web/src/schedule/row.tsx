@@ -12,6 +12,7 @@ export function When({ event }: { event: ScheduledEvent }) {
         {period(event.start_ms, event.end_ms)}
       </time>
       {event.weekly && ` · ${t.everyWeek}`}
+      {event.rerun && ` · ${t.rerun}`}
     </>
   );
 }

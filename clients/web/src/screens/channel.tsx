@@ -62,7 +62,7 @@ function Info({ name, channel, stream, timeline }: { name: string; channel?: api
         <h1 class="two" dir="auto"><bdi>{stream?.title || channel?.title || name}</bdi></h1>
         <p class="one"><strong><Name account={who} shown={channel ? channel.owner_shown_name : stream?.shown_name} /></strong>{category && <> · <a href={categoryPath(category)}><bdi>{category}</bdi></a></>}</p>
         <p class="muted small num one">
-          {stream ? <><span class="live flow">{t.watching(viewers)}</span> {t.forTime(since(stream.started_ms))}</>
+          {stream ? <>{stream.rerun && <><span class="mark">{t.rerun}</span> </>}<span class="live flow">{t.watching(viewers)}</span> {t.forTime(since(stream.started_ms))}</>
             : channel?.followers !== undefined && t.followers(channel.followers)}
         </p>
       </div>

@@ -15,7 +15,7 @@ export default function Dock({ name }: Place) {
   return (
     <main id="main" class="dock">
       <h1 class="sr">{t.chat}: {name}</h1>
-      {live && <p class="row small"><span class="live flow">{t.live}</span>{t.watching(live.viewers ?? 0)}</p>}
+      {live && <p class="row small"><span class="live flow">{live.rerun ? t.rerun : t.live}</span>{t.watching(live.viewers ?? 0)}</p>}
       {known === null ? <p class="note err">{t.noChannel}</p> : <Room channel={name} owner={known?.owner ?? ''} />}
     </main>
   );

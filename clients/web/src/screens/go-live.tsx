@@ -91,7 +91,7 @@ function Studio({ name }: { name: string }) {
         <EncoderNote channel={name} health={health} />
         {live && (
           <div class="box row wrap figures">
-            <span class="live flow">{t.youAreLive}</span>
+            <span class="live flow">{live.rerun ? t.rerun : t.youAreLive}</span>
             <div><span class="big">{number(live.viewers ?? 0)}</span> <span class="muted">{t.watchingNow}</span></div>
             <div><span class="big">{clock((siteTime() - live.started_ms) / 1000)}</span></div>
             <span class="grow" />
@@ -117,7 +117,7 @@ function Studio({ name }: { name: string }) {
         <LiveAudienceNote channel={name} />
         {measured?.live && measured.protocol !== 'browser' && !isFromHere && <Health measured={measured} />}
         {live ? <Restream channel={name} /> : null}
-        {!isFromHere && <Key channel={name} isLive={Boolean(live)} />}
+        {!isFromHere && <Key channel={name} isLive={Boolean(live) && !live?.rerun} />}
         <Source channel={name} />
         <PlaybackFigures channel={name} />
         <Activity channel={name} />

@@ -37,7 +37,7 @@ export default function Search({ query }: Place) {
                   <strong><a class="plain" href={`/${c.name}`}><Name account={c.display_name} shown={c.shown_name} /></a></strong>
                   <p class="muted small one" dir="auto">{c.title}</p>
                 </div>
-                {c.live && <span class="live flow">{t.live}</span>}
+                {c.live && <span class="live flow">{c.rerun ? t.rerun : t.live}</span>}
               </li>
             ))}
           </ul>

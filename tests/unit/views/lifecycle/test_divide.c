@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -298,23 +299,95 @@ static int compare_value(void *golden, const struct stored_key *kv)
     return 1;
 }
 
-static void stored_values__equal_the_golden_file(void **state)
+static void expect_golden(const char *path, const struct view_key *keys, unsigned n)
 {
-    struct view_key keys[3] = {lifecycle_key_channel(FEED_CHANNEL),
-                               lifecycle_key_broadcast('b', FEED_CHANNEL, SECOND)};
     struct fold_txn *txn = NULL;
-    FILE *golden = fopen(GOLDEN, "re");
-    (void)state;
+    FILE *golden = fopen(path, "re");
     assert_non_null(golden);
-    view_key_begin(&keys[2], 't', FEED_CHANNEL);
-    continue_as(SECOND, 3, 1);
     assert_int_equal(lifecycle_read_begin(feed.views, FEED_CHANNEL, &txn), 0);
-    for (unsigned i = 0; i < 3; i++) {
+    for (unsigned i = 0; i < n; i++) {
         assert_int_equal(fold_scan(txn, keys[i].data, keys[i].len, false, compare_value, golden),
                          1);
     }
     views_read_end(txn);
     assert_int_equal(fclose(golden), 0);
+}
+
+static void stored_values__equal_the_golden_file(void **state)
+{
+    struct view_key keys[3] = {lifecycle_key_channel(FEED_CHANNEL),
+                               lifecycle_key_broadcast('b', FEED_CHANNEL, SECOND)};
+    (void)state;
+    view_key_begin(&keys[2], 't', FEED_CHANNEL);
+    continue_as(SECOND, 3, 1);
+    expect_golden(GOLDEN, keys, 3);
+}
+
+static enum verdict claim_as(uint32_t origin, uint64_t id)
+{
+    Weir__SessionClaim m = WEIR__SESSION_CLAIM__INIT;
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    m.node = message_text("n1");
+    m.broadcast_id = id;
+    m.origin = origin;
+    r.channel = message_text(FEED_CHANNEL);
+    r.body_case = WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM;
+    r.session_claim = &m;
+    return feed_record(&feed, &r);
+}
+
+static void expect_post(int64_t *number, const char *kind, uint64_t show, bool is_rerun)
+{
+    Weir__ChatRecord *r = NULL;
+    assert_int_equal(outbox_from(feed.views, VIEW_LIFECYCLE, 0, *number, &r), 0);
+    assert_string_equal(r->copy->kind, kind);
+    assert_int_equal(strtoull(r->copy->broadcast, NULL, 16), show);
+    assert_int_equal(r->copy->rerun, is_rerun);
+    *number = r->copy->number + 1;
+    weir__chat_record__free_unpacked(r, NULL);
+}
+
+static void rerun__never_shares_a_broadcast_with_live_video(void **state)
+{
+    struct lifecycle_broadcast b;
+    int64_t number = 0;
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_14);
+    assert_int_equal(claim_as(LIFECYCLE_ORIGINS, SECOND), VERDICT_MALFORMED);
+    assert_int_equal(claim_as(ORIGIN_RERUN, FEED_BROADCAST), VERDICT_DUPLICATE);
+    assert_int_equal(claim_as(ORIGIN_RERUN, SECOND), VERDICT_OK);
+    assert_int_equal(claim_as(ORIGIN_RERUN, THIRD), VERDICT_OK); /* another node continues */
+    feed_reopen(&feed);
+    assert_int_equal(live()->broadcast.id, SECOND);
+    assert_int_equal(claim_as(ORIGIN_LIVE, THIRD), VERDICT_OK);
+    assert_int_equal(live()->first_broadcast, FEED_BROADCAST);
+    assert_int_equal(lifecycle_broadcast(feed.views, FEED_CHANNEL, FEED_BROADCAST, &b), 0);
+    assert_true(lifecycle_is_recording(&b));
+    assert_int_equal(lifecycle_broadcast(feed.views, FEED_CHANNEL, SECOND, &b), 0);
+    assert_int_equal(b.origin, ORIGIN_RERUN);
+    expect_post(&number, "stream_start", FEED_BROADCAST, false);
+    expect_post(&number, "stream_end", FEED_BROADCAST, false);
+    expect_post(&number, "stream_start", SECOND, true);
+    expect_post(&number, "stream_end", SECOND, true);
+    expect_post(&number, "stream_start", THIRD, false);
+}
+
+static void rerun__is_live_video_until_all_nodes_know_it(void **state)
+{
+    (void)state;
+    assert_int_equal(claim_as(ORIGIN_RERUN, SECOND), VERDICT_OK);
+    assert_int_equal(live()->broadcast.id, FEED_BROADCAST);
+    assert_false(lifecycle_is_rerun(&live()->broadcast));
+}
+
+static void rerun__is_stored_as_in_the_golden_file(void **state)
+{
+    const struct view_key keys[2] = {lifecycle_key_channel(FEED_CHANNEL),
+                                     lifecycle_key_broadcast('b', FEED_CHANNEL, SECOND)};
+    (void)state;
+    feed_rules(&feed, VIEW_RULES_14);
+    assert_int_equal(claim_as(ORIGIN_RERUN, SECOND), VERDICT_OK);
+    expect_golden("tests/golden/views/rerun.txt", keys, 2);
 }
 
 int main(void)
@@ -333,6 +406,9 @@ int main(void)
         T(cut__before_the_first_part_takes_the_held_video),
         T(cut__before_the_first_part_spares_the_next_session),
         T(stream__keeps_its_id_and_start_without_its_first_broadcast),
+        T(rerun__never_shares_a_broadcast_with_live_video),
+        T(rerun__is_live_video_until_all_nodes_know_it),
+        T(rerun__is_stored_as_in_the_golden_file),
         T(stored_values__equal_the_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

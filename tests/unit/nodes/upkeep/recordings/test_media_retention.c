@@ -85,12 +85,16 @@ static void retention__counts_a_running_broadcast_and_keeps_it(void **state)
 
 static bool is_due(int64_t seconds, uint64_t bytes, uint64_t bytes_max)
 {
-    return running_is_due((struct lifecycle_size){seconds * 1000000, bytes}, bytes_max);
+    return running_is_due(ORIGIN_LIVE, (struct lifecycle_size){seconds * 1000000, bytes},
+                          bytes_max);
 }
 
 static void running__is_divided_after_a_day_or_a_quarter_of_its_limit(void **state)
 {
+    const struct lifecycle_size quarter_hour = {.us = 900000000};
     (void)state;
+    assert_true(running_is_due(ORIGIN_RERUN, quarter_hour, 0));
+    assert_false(running_is_due(ORIGIN_RECORDED_RERUN, quarter_hour, 0));
     assert_false(is_due(86399, UINT64_MAX, 0));
     assert_true(is_due(86400, 1, 0));
     assert_true(is_due(86400, 1, 100));

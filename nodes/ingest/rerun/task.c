@@ -1,0 +1,249 @@
+/* The task that publishes a channel's programme. It has no progress to store: the next holder finds
+ * the position by the clock. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/logging.h"
+#include "nodes/common/encoders/refusal.h"
+#include "nodes/ingest/rerun/reruns_priv.h"
+#include "views/accounts/accounts.h"
+
+#define RUNNING_MAX     256
+#define TICK_US         20000
+#define PATIENT_TICK_US 100000
+#define TAGS_PER_TICK   256
+#define PAUSE_US        2000000 /* after a failure; a task's own pause would grow to minutes */
+#define UNREADABLE                                                                                 \
+    "A scheduled rerun has left out video that the server could not read in time. Tell its "       \
+    "operator if that happens again."
+
+/* The session owns it, and may outlive the task. */
+struct outlet {
+    struct publisher base;
+    const struct node *node;
+    struct rerun *rerun; /* NULL: they have parted */
+    bool is_accepted;
+};
+
+struct rerun {
+    struct map_link link;
+    char channel[NAME_LEN_MAX + 1];
+    struct task *task;
+    struct env_timer timer;
+    struct playout playout;
+    struct outlet *outlet; /* NULL: it has no session any more */
+    bool has_reported;
+};
+
+/* --- The publisher --- */
+
+static struct outlet *outlet_of(struct publisher *base)
+{
+    return container_of(base, struct outlet, base);
+}
+
+static int on_accepted(struct publisher *base, struct error *err)
+{
+    (void)err;
+    outlet_of(base)->is_accepted = true;
+    return 0;
+}
+
+static void part(struct publisher *base)
+{
+    struct outlet *o = outlet_of(base);
+    if (o->rerun != NULL) {
+        o->rerun->outlet = NULL;
+        o->rerun = NULL;
+    }
+}
+
+static void on_dismissed(struct publisher *base, const char *text)
+{
+    (void)text; /* the session has logged it, and told the owner */
+    part(base);
+}
+
+static const char *node_name(struct publisher *base)
+{
+    return outlet_of(base)->node->self->name;
+}
+
+static void outlet_free(struct publisher *base)
+{
+    part(base);
+    free(outlet_of(base));
+}
+
+static const struct publisher_ops outlet_ops = {
+    .protocol = "rerun",
+    .accept = on_accepted,
+    .refuse = on_dismissed,
+    .abort = on_dismissed,
+    .encoder = node_name,
+    .peer = node_name,
+    .hang_up = part,
+    .free = outlet_free,
+};
+
+static int publish(struct rerun *r)
+{
+    const struct reruns *all = r->task->owner;
+    struct outlet *o = malloc(sizeof(*o));
+    if (o == NULL) {
+        return WEIR_ENOMEM;
+    }
+    *o = (struct outlet){.base.ops = &outlet_ops, .node = all->node, .rerun = r};
+    o->base.origin = r->playout.is_recorded ? ORIGIN_RECORDED_RERUN : ORIGIN_RERUN;
+    o->base.configured_ms = r->playout.ahead.changed_ms;
+    r->outlet = o;
+    int rc = all->seat(all->seat_data, &o->base);
+    if (rc == 0) {
+        session_publish_trusted(o->base.session, r->channel, RANK_RERUN);
+        session_handled(o->base.session, NULL);
+    }
+    return rc;
+}
+
+/* Without session_unpublish before it, the broadcast waits for the next holder. */
+static void disconnect(struct rerun *r)
+{
+    playout_close(&r->playout);
+    if (r->outlet != NULL) {
+        struct session *session = r->outlet->base.session;
+        part(&r->outlet->base);
+        session_line_down(session, "the rerun has stopped");
+    }
+}
+
+/* --- Playing --- */
+
+static void on_paused(struct env_timer *timer)
+{
+    const struct rerun *r = timer->data;
+    task_end(r->task, 0);
+}
+
+static void fail(struct rerun *r, int status)
+{
+    if (status != 0) {
+        log_warn("rerun_failed", "channel=%s error=\"%s\"", r->channel, error_name(status));
+    }
+    disconnect(r);
+    env_timer_start(&r->timer, PAUSE_US, on_paused);
+}
+
+static int deliver(struct rerun *r)
+{
+    for (unsigned i = 0; i < TAGS_PER_TICK && r->outlet != NULL && r->outlet->is_accepted; i++) {
+        struct session *session = r->outlet->base.session;
+        struct input_message tag;
+        int rc = playout_next(&r->playout, &tag);
+        if (rc != 1) {
+            return rc;
+        }
+        if (session_received(session, tag.len)) {
+            session_media(session, tag.type == INPUT_WIRE_VIDEO ? RTMP_VIDEO : RTMP_AUDIO,
+                          tag.number, tag.data, tag.len);
+        }
+    }
+    return 0;
+}
+
+static void report_losses(struct rerun *r)
+{
+    if (r->playout.n_losses > 0 && !r->has_reported) {
+        r->has_reported = true;
+        log_warn("rerun_skipped", "channel=%s", r->channel);
+        refusal_store(r->task->node, r->channel, UNREADABLE);
+    }
+}
+
+static void on_tick(struct env_timer *timer)
+{
+    struct rerun *r = timer->data;
+    int state = playout_advance(&r->playout);
+    int rc = state < 0 ? state : deliver(r);
+    if (rc != 0 || r->outlet == NULL) {
+        fail(r, rc);
+        return;
+    }
+    struct session *session = r->outlet->base.session;
+    report_losses(r);
+    if (state == PLAYOUT_RUNS) {
+        env_timer_start_aligned(timer, session_is_patient(session) ? PATIENT_TICK_US : TICK_US,
+                                on_tick);
+        return;
+    }
+    if (state == PLAYOUT_ENDED) {
+        session_unpublish(session);
+    }
+    task_end(r->task, 0);
+}
+
+void rerun_task_notify(struct reruns *r, const char *channel)
+{
+    struct rerun *running = MAP_GET(&r->running, channel, struct rerun, channel);
+    if (running != NULL) {
+        running->playout.is_outdated = true;
+    }
+}
+
+/* --- The task --- */
+
+static bool is_wanted(const struct task *t)
+{
+    const struct reruns *all = t->owner;
+    struct account_channel account;
+    struct programme p;
+    if (t->stored.exists) {
+        return true;
+    }
+    return views_support(t->node->views, VIEW_LIFECYCLE, t->channel, task_level(TASK_RERUN)) &&
+           accounts_may_stream(t->node->views, t->channel, &account) == 0 &&
+           playout_upcoming(t->node, all->zones, t->channel, &p) == 0 && p.n_items > 0;
+}
+
+static void start(struct task *t)
+{
+    struct reruns *all = t->owner;
+    struct rerun *r = t->state;
+    r->task = t;
+    memcpy(r->channel, t->channel, sizeof(r->channel));
+    map_add(&all->running, &r->link, map_hash_text(r->channel));
+    r->playout = (struct playout){.node = t->node, .zones = all->zones, .channel = r->channel};
+    if (env_timer_init(t->node->env, &r->timer) != 0) {
+        task_end(t, WEIR_ENOMEM);
+        return;
+    }
+    r->timer.data = r;
+    int rc = playout_open(&r->playout);
+    if (rc == 0) {
+        rc = publish(r);
+    }
+    if (rc == WEIR_ENOTFOUND) {
+        task_end(t, 0);
+    } else if (rc != 0) {
+        fail(r, rc);
+    } else {
+        env_timer_start(&r->timer, 0, on_tick);
+    }
+}
+
+static void cleanup(struct task *t)
+{
+    struct reruns *all = t->owner;
+    struct rerun *r = t->state;
+    map_remove(&all->running, &r->link);
+    env_timer_close(&r->timer);
+    disconnect(r);
+}
+
+const struct task_work rerun_work = {.kind = TASK_RERUN,
+                                     .running_max = RUNNING_MAX,
+                                     .writes_outside = true,
+                                     .state_size = sizeof(struct rerun),
+                                     .load = rerun_agendas_load,
+                                     .wanted = is_wanted,
+                                     .start = start,
+                                     .cleanup = cleanup};
