@@ -194,7 +194,8 @@ static void on_written(uv_write_t *req, int status)
     struct write *w = (struct write *)req->data;
     struct process *p = w->process;
     free(w);
-    if (status == 0 && !p->freed && uv_stream_get_write_queue_size((uv_stream_t *)&p->pipe) == 0) {
+    if (status == 0 && !p->freed && uv_stream_get_write_queue_size((uv_stream_t *)&p->pipe) == 0 &&
+        p->events.drained != NULL) {
         p->events.drained(p->events.data);
     }
 }

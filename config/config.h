@@ -195,6 +195,7 @@ struct config {
     uint32_t media_scrub_mib_s;  /* 0: no scrubbing */
     uint32_t media_pack_mib_s;   /* 0: no packing */
     uint32_t media_pack_after_ms;
+    uint32_t upload_max_mib, upload_keep_ms;
     uint32_t media_free_mib_min; /* 0: see config_media_free_bytes */
     uint32_t media_retain_days;  /* 0: recordings are kept */
     uint32_t media_retain_gib;   /* 0: no limit */

@@ -57,6 +57,8 @@ struct http_body *http_gzip_join(const struct http_gzip_piece *pieces, unsigned 
 
 typedef void (*http_handler)(void *data, struct http_exchange *ex);
 
+#define HTTP_PIECE_BYTES (2u << 20)
+
 struct http_route {
     const char *method; /* "GET" (also answers HEAD), "POST", "PUT", "DELETE" */
     bool
@@ -75,6 +77,9 @@ struct http_route {
     bool metered;
     /* Open to pages of other origins: their browsers' preflight requests (OPTIONS) are answered. */
     bool open;
+    /* A body with an Upload-Offset may have any size. The handler gets it as a series of requests
+     * of up to HTTP_PIECE_BYTES (net/http/pieces.h). */
+    bool in_pieces;
 };
 
 /* Header line for answers of open routes: scripts of other origins may read them, with all

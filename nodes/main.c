@@ -14,6 +14,7 @@
 #include "media/image/emote.h"
 #include "media/image/logo.h"
 #include "media/image/picture.h"
+#include "media/input/file/convert.h"
 #include "media/input/pull/puller.h"
 #include "media/input/rerun/process.h"
 #include "media/input/srt/receiver.h"
@@ -83,6 +84,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "splice") == 0) {
         return splice_process_main(WORKER_FD);
+    }
+    if (argc == 2 && strcmp(argv[1], "convert") == 0) {
+        return file_convert_main(WORKER_FD);
     }
     if (argc == 2 && strcmp(argv[1], "mp4") == 0) {
         return mp4_worker_main(WORKER_FD);

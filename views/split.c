@@ -60,6 +60,7 @@ static const struct key_kind lifecycle_kinds[] = {
     {"bcdehijklmnoprsu", NULL, TO_CHANNEL_IN_KEY, 1},
     {"MS", NULL, TO_CHANNEL_IN_KEY, 1},        /* views/statistics/priv.h */
     {"afqvyzFGU", NULL, TO_CHANNEL_IN_KEY, 1}, /* views/follows/priv.h; a user is like a channel */
+    {"OP", NULL, TO_CHANNEL_IN_KEY, 1},        /* views/upload/priv.h */
     {"L", NULL, TO_CHANNEL_IN_KEY, 1},         /* and so does the subject of a reservation */
     {"E", NULL, TO_CHANNEL_IN_KEY, 1 + NUMBER_SIZE},
     {"g", NULL, TO_CHANNEL_IN_KEY, 2 + 2 * NUMBER_SIZE},

@@ -24,14 +24,15 @@ static enum cli_exit call_node(struct web_call *c, const struct cli_cluster *clu
         return rv;
     }
     char *text = ask->body == NULL ? NULL : json_dumps(ask->body, JSON_COMPACT);
+    struct http_body *json = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;
     const struct http_call_options options = {
         .method = ask->method,
         .host = at->host,
         .port = at->port,
         .path = ask->path,
         .secret = cluster->secret,
-        .headers = text != NULL ? "Content-Type: application/json\r\n" : "",
-        .body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL,
+        .headers = text != NULL ? "Content-Type: application/json\r\n" : ask->headers,
+        .body = text != NULL ? json : ask->bytes,
         .timeout_ms = cluster->timeout_ms,
         .response_max = WEB_ANSWER_MAX,
     };
@@ -40,7 +41,7 @@ static enum cli_exit call_node(struct web_call *c, const struct cli_cluster *clu
         c->answer = json_loadb((const char *)response->data, response->len, 0, NULL);
     }
     http_body_unref(response);
-    http_body_unref(options.body);
+    http_body_unref(json);
     return CLI_OK;
 }
 

@@ -14,6 +14,9 @@ struct web_ask {
     /* The request may be retried when its outcome is unknown. */
     bool repeatable;
     int node; /* only this node; -1: any */
+    /* Without `body`; both may be NULL. */
+    const char *headers;
+    struct http_body *bytes;
 };
 /* 0 for a status below 300, with the answer's JSON (call json_decref); else the reason is on
  * stderr. */

@@ -26,6 +26,7 @@
     X(avcodec_get_name) \
     X(avformat_alloc_context) \
     X(avformat_close_input) \
+    X(avformat_find_stream_info) \
     X(avformat_open_input) \
     X(avio_alloc_context) \
     X(avio_context_free)

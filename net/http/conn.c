@@ -6,6 +6,7 @@
 #include "base/system/read_room.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
+#include "net/http/pieces.h"
 #include "net/http/send_buffer.h"
 #include "net/http/streamed.h"
 
@@ -52,6 +53,7 @@ void conn_close(struct http_conn *c)
     admission_leave(&c->server->admission, &c->admission_entry);
     memory_release_conn(c);
     env_stream_close(stream, on_conn_closed, c);
+    pieces_abort(c);
     if (c->h2 != NULL) {
         http2_abort(c->h2);
     }
@@ -66,6 +68,7 @@ void conn_hand_over(struct http_conn *c)
 {
     c->state = CONN_GONE;
     c->handed_over = true;
+    pieces_abort(c);
     admission_leave(&c->server->admission, &c->admission_entry);
     memory_release_conn(c);
     if (!c->running) {
@@ -161,13 +164,14 @@ static void conn_admit(struct http_conn *c)
     if (ex->route->admit != NULL && !c->server->draining && !conn_ask_route(c)) {
         return;
     }
-    if (head->framing == HTTP_BODY_LENGTH && head->content_length > ex->route->body_max) {
+    if (!pieces_begin(ex) && head->framing == HTTP_BODY_LENGTH &&
+        head->content_length > ex->route->body_max) {
         const struct route_answer big = {.status = 413};
         conn_answer_early(c, &big);
         return;
     }
     bytes_init(&ex->body, ex->route->body_max);
-    if (memory_trusts_bodies(ex->route) && !c->server->draining &&
+    if (ex->pieces == NULL && memory_trusts_bodies(ex->route) && !c->server->draining &&
         head->framing == HTTP_BODY_LENGTH) {
         exchange_expect_body(ex); /* the route trusts this client */
         c->has_large_bodies |= ex->body_from > 0;
@@ -258,8 +262,12 @@ static bool step_head(struct http_conn *c)
 /* Appends to the body; false: the request was refused. */
 static bool body_put(struct http_conn *c, const uint8_t *data, size_t n)
 {
-    bytes_put(&c->ex->body, data, n);
     c->progress += n;
+    if (c->ex->pieces != NULL) {
+        pieces_put(c->ex->pieces, data, n);
+        return true;
+    }
+    bytes_put(&c->ex->body, data, n);
     if (bytes_error(&c->ex->body) == 0) {
         return true;
     }
@@ -391,7 +399,7 @@ void conn_settle(struct http_conn *c)
 
 static void conn_flow(struct http_conn *c)
 {
-    bool full = c->in.len - c->taken > IN_PAUSE || c->next_slice.scheduled;
+    bool full = c->in.len - c->taken > IN_PAUSE || c->next_slice.scheduled || pieces_are_full(c);
     if (full && !c->paused) {
         env_stream_read_stop(c->stream);
     } else if (!full && c->paused) {
@@ -485,6 +493,10 @@ static void conn_on_read(struct env_stream *stream, const uint8_t *data, size_t 
 {
     struct http_conn *c = env_stream_data(stream);
     if (status < 0) {
+        if (c->pieces != NULL) {
+            pieces_end_input(c);
+            return;
+        }
         /* A client that has closed its side still gets earlier answers. */
         if (status == WEIR_ECLOSED && c->state == CONN_HEAD && c->n_replies > 0) {
             c->eof = true;
@@ -524,6 +536,10 @@ void conn_late(struct http_conn *c)
 {
     if (c->wait == WAIT_SEND && has_sent_more(c)) {
         conn_queue(c, WAIT_SEND);
+        return;
+    }
+    if (c->wait == WAIT_BODY && pieces_are_full(c)) { /* the handler is slow, not the client */
+        conn_queue(c, WAIT_BODY);
         return;
     }
     if (c->h2 != NULL && (c->wait != WAIT_BODY || c->progress < BODY_PER_WINDOW)) {

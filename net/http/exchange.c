@@ -15,6 +15,7 @@
 #include "net/http/http2.h"
 #include "net/http/in_place.h"
 #include "net/http/internal.h"
+#include "net/http/pieces.h"
 #include "net/http/relayed.h"
 
 #define PRIVATE_HEADER  "Cache-Control: private, no-store\r\n"
@@ -36,6 +37,7 @@ struct http_exchange *exchange_new(struct http_conn *conn, const void *head, siz
         ex->client = http_networks_client(&conn->server->proxies, &ex->head);
     }
     if (*ret_status == 0) {
+        pieces_override_method(&ex->head);
         http_check_token(ex);
     }
     return ex;
@@ -56,6 +58,7 @@ void exchange_free(struct http_exchange *ex)
 {
     env_defer_cancel(&ex->start);
     flow_free(ex->flow);
+    pieces_detach(ex->pieces);
     free(ex->client);
     bytes_close(&ex->body);
     free(ex->query);
@@ -331,6 +334,7 @@ static const char *http_reason(int status)
         {412, "Precondition Failed"},
         {413, "Content Too Large"},
         {414, "URI Too Long"},
+        {415, "Unsupported Media Type"},
         {416, "Range Not Satisfiable"},
         {417, "Expectation Failed"},
         {421, "Misdirected Request"},
@@ -543,6 +547,10 @@ static void send_answer(struct http_exchange *ex, const struct http_answer *a)
 
 void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
 {
+    if (ex->piece_of != NULL) {
+        pieces_answer(ex, a);
+        return;
+    }
     struct http_answer completed = *a;
     struct bytes room;
     bytes_init(&room, strlen(a->headers) + HTTP_HEAD_MAX);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "net/http/digits.h"
+#include "net/http/pieces.h"
 #include "net/tls.h"
 
 #define STREAMS_MAX 128
@@ -473,6 +474,20 @@ static void pass_on(struct http2_stream *s)
     s->h2->n_handling++;
 }
 
+void http2_stop_receiving(struct http_exchange *ex)
+{
+    if (ex->stream->receiving) {
+        pass_on(ex->stream);
+    }
+}
+
+/* The first windows allow only 64 KiB for each round trip. */
+static void widen_windows(const struct http2_stream *s)
+{
+    (void)nghttp2_session_set_local_window_size(s->h2->session, 0, 0, HTTP_PIECE_BYTES);
+    (void)nghttp2_session_set_local_window_size(s->h2->session, 0, s->id, HTTP_PIECE_BYTES);
+}
+
 static void on_head(struct http2_stream *s, bool complete)
 {
     struct route_answer otherwise = {0};
@@ -495,7 +510,9 @@ static void on_head(struct http2_stream *s, bool complete)
         exchange_dispatch(ex);
         return;
     }
-    if (head->framing == HTTP_BODY_LENGTH && head->content_length > ex->route->body_max) {
+    if (pieces_begin(ex)) {
+        widen_windows(s);
+    } else if (head->framing == HTTP_BODY_LENGTH && head->content_length > ex->route->body_max) {
         const struct route_answer big = {.status = 413};
         pass_on(s);
         exchange_answer_early(ex, &big);
@@ -543,10 +560,14 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
     if (s == NULL || s->ex == NULL || !s->receiving) {
         return 0; /* of a refused request */
     }
+    h->conn->progress += n;
+    if (s->ex->pieces != NULL) {
+        pieces_put(s->ex->pieces, body, n);
+        return 0;
+    }
     size_t before = s->ex->body.cap;
     bytes_put(&s->ex->body, body, n);
     h->n_input += s->ex->body.cap - before;
-    h->conn->progress += n;
     if (bytes_error(&s->ex->body) != 0) {
         const struct route_answer big = {.status = 413};
         pass_on(s);

@@ -21,6 +21,8 @@ void http2_leave(struct http2 *h);
 void http2_abort(struct http2 *h);
 /* After http2_abort, outside of http2_step. May be NULL. */
 void http2_free(struct http2 *h);
+/* Before an early answer: the rest of the request's body is discarded. */
+void http2_stop_receiving(struct http_exchange *ex);
 /* Owns the exchange and the reference to the body. */
 void http2_answer(struct http_exchange *ex, const struct http_answer *a);
 /* The next piece of an answer; owns the reply. NULL resets the stream. */

@@ -37,6 +37,7 @@ struct route {
 
 struct http2;
 struct http2_stream;
+struct http_pieces;
 
 /* A slow reader is normal for an answer of this size. */
 #define DOWNLOAD_BYTES (1u << 20)
@@ -63,11 +64,12 @@ struct http_conn {
     uint64_t busy_ns, step_began_ns; /* of its slice (conn.c) */
     struct env_defer next_slice;     /* scheduled: its input waits */
     unsigned n_replies;
-    size_t unsent;          /* bytes of a reply that were not given to the stream yet */
-    uint64_t address;       /* of http_budget_address; 0: not computed yet */
-    uint32_t since;         /* tick */
-    size_t progress;        /* WAIT_BODY: bytes since then; WAIT_SEND: bytes queued then */
-    uint32_t kernel_unsent; /* WAIT_SEND: in a full send buffer then; else 0 */
+    size_t unsent;              /* bytes of a reply that were not given to the stream yet */
+    uint64_t address;           /* of http_budget_address; 0: not computed yet */
+    uint32_t since;             /* tick */
+    size_t progress;            /* WAIT_BODY: bytes since then; WAIT_SEND: bytes queued then */
+    uint32_t kernel_unsent;     /* WAIT_SEND: in a full send buffer then; else 0 */
+    struct http_pieces *pieces; /* a list of its bodies that come in pieces; NULL: none */
     struct list all, due;
     struct admission_entry admission_entry;
     size_t held;            /* bytes of its requests */
@@ -135,7 +137,9 @@ struct http_exchange {
     struct env *env;
     struct http2_stream *stream; /* NULL: HTTP/1.1 */
     const struct http_route *route;
-    struct http_flow *flow; /* NULL: none */
+    struct http_flow *flow;       /* NULL: none */
+    struct http_pieces *pieces;   /* of its body; NULL: that is read whole */
+    struct http_pieces *piece_of; /* not NULL: it is one of these, and has no client */
     char *client; /* address behind a proxy, as in env_stream_peer; NULL: the connection's */
     void (*abort_cb)(void *data, struct http_exchange *ex);
     void *abort_data;

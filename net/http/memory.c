@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "net/http/http2.h"
 #include "net/http/internal.h"
+#include "net/http/pieces.h"
 #include "net/http/traffic.h"
 
 #define COMPLAIN_NS  10000000000ull
@@ -131,6 +132,7 @@ void memory_hold_input(struct http_conn *c)
     bool counts = c->ex != NULL && c->ex->route != NULL && !memory_trusts_bodies(c->ex->route);
     size_t held =
         c->in.cap + (counts ? c->ex->body.cap : 0) + (c->h2 != NULL ? http2_input_bytes(c->h2) : 0);
+    held += pieces_bytes(c);
     c->server->input_bytes += held;
     c->server->input_bytes -= c->held;
     c->held = held;

@@ -6,6 +6,7 @@
 
 #include "base/text/strbuf.h"
 #include "net/http/internal.h"
+#include "net/http/pieces.h"
 #include "net/http/preflight.h"
 
 #define ANY_INITIAL '*'
@@ -196,7 +197,9 @@ void exchange_dispatch(struct http_exchange *ex)
 {
     const struct http_server *server = ex->conn->server;
     const struct http_gate *gate = &server->gate;
-    if (server->draining || gate->admit == NULL || gate->admit(gate->data, ex)) {
+    if (ex->pieces != NULL) {
+        pieces_complete(ex->pieces);
+    } else if (server->draining || gate->admit == NULL || gate->admit(gate->data, ex)) {
         http_continue(ex);
     }
 }

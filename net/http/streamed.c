@@ -20,6 +20,10 @@ const struct http_head *http_request_head(const struct http_exchange *ex)
 bool http_respond_streamed(struct http_exchange *ex, const struct http_streamed_answer *answer,
                            const struct http_flow_events *events)
 {
+    if (ex->piece_of != NULL) {
+        http_respond(ex, answer->status, "", answer->headers, NULL);
+        return false;
+    }
     bool flows =
         ex->conn != NULL && answer->length > 0 && !exchange_is_bodiless(ex, answer->status);
     ex->abort_cb = NULL;

@@ -54,7 +54,8 @@ static void respond(struct api_request *req, int status, struct http_body *body,
         http_respond_json(ex, 500, "{\"error\":\"internal\",\"message\":\"out of memory\"}");
         return;
     }
-    (void)snprintf(all, sizeof(all), "Cache-Control: no-store\r\n%s%s", access, headers);
+    (void)snprintf(all, sizeof(all), "Cache-Control: no-store\r\n%s%s%s", access, headers,
+                   req->headers != NULL ? req->headers : "");
     http_respond(ex, status, "application/json", all, body);
 }
 

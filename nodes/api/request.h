@@ -66,6 +66,7 @@ struct api_request {
     const char *error_page; /* not NULL: a browser is sent there instead of getting status 5xx */
     bool tolerant;          /* the main change is made: errors of further records are only logged */
     api_step before_error;  /* may be NULL; it runs once, and may give another answer */
+    const char *headers;    /* static lines for any answer in JSON; may be NULL */
 
     struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 

@@ -25,6 +25,7 @@
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/search/search.h"
+#include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/common/task_queue.h"
 
@@ -90,6 +91,7 @@ static const struct endpoint *const tables[] = {api_site,
                                                 api_artwork,
                                                 api_address,
                                                 api_recording_title,
+                                                api_uploads,
                                                 api_clips,
                                                 api_editing,
                                                 api_storage,

@@ -107,6 +107,10 @@ static int render(struct replay *r, int64_t from, int64_t to)
 {
     const char *room = r->channel.name;
     int64_t to_ms = 0;
+    if (lifecycle_is_upload(&r->recording.broadcast)) {
+        bytes_printf(&r->out, "{\"items\":[]}");
+        return bytes_error(&r->out);
+    }
     int rc = recording_time_of(&r->recording, from, &r->from_ms);
     rc = rc == 0 ? recording_time_of(&r->recording, to, &to_ms) : rc;
     if (rc == 0) {

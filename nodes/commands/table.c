@@ -1,6 +1,7 @@
 /* The one table of command groups. */
 #include "nodes/commands/table.h"
 
+#include "clients/cli/recording/upload.h"
 #include "nodes/commands/cluster/locate.h"
 
 const struct cli_group cli_groups[] = {
@@ -17,6 +18,7 @@ const struct cli_group cli_groups[] = {
     {"channel", "channels and their stream keys", cli_channel_commands},
     {"broadcast", "running and past broadcasts", cli_broadcast_commands},
     {"schedule", "events and reruns of a channel", cli_schedule_commands},
+    {"recording", "recordings from files", cli_recording_commands},
     {"trash", "restore or erase deleted recordings and channels", cli_trash_commands},
     {"sub", "subscriptions", cli_sub_commands},
     {"ledger", "the books of payments", cli_ledger_commands},

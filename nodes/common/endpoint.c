@@ -288,6 +288,7 @@ static int add_route(const struct node *node, struct route *route, struct error 
         .admit = admits_before_body(e) ? admit : NULL,
         .open = endpoint_is_open(e),
         .metered = is_public(e),
+        .in_pieces = strcmp(e->method, "PATCH") == 0 && e->takes[0] == '(',
     };
     return node_routes(node, &http, 1, err);
 }

@@ -39,6 +39,16 @@ void stream_settings_get(const struct node *node, const char *channel,
     ret_settings->placeholder = value.text[0] != '\0';
 }
 
+void stream_ladder_or_default(const struct config *config, char ladder[CONFIG_LADDER_MAX])
+{
+    if (ladder[0] == '\0') {
+        memcpy(ladder, config->media_ladder, CONFIG_LADDER_MAX);
+    }
+    if (ladder[0] == '\0') {
+        (void)snprintf(ladder, CONFIG_LADDER_MAX, "%up", config->media_low_rendition_height);
+    }
+}
+
 struct config_languages stream_languages(const struct node *node, const char *channel)
 {
     struct setting_value value;

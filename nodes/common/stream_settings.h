@@ -28,6 +28,8 @@ bool stream_settings_ready(const struct node *node);
 /* The defaults where nothing is stored or readable. */
 void stream_settings_get(const struct node *node, const char *channel,
                          struct stream_settings *ret_settings);
+/* Replaces an empty ladder with the cluster's. */
+void stream_ladder_or_default(const struct config *config, char ladder[CONFIG_LADDER_MAX]);
 struct config_languages stream_languages(const struct node *node, const char *channel);
 /* The oldest targets, oldest first. Returns their number, or an error of the view. */
 int stream_targets_get(const struct node *node, const char *channel,

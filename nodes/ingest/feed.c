@@ -12,6 +12,7 @@
 #include "base/text/strbuf.h"
 #include "media/intake/dates.h"
 #include "media/package/rendition.h"
+#include "nodes/common/stream_settings.h"
 #include "nodes/ingest/homes/candidates.h"
 #include "nodes/ingest/position.h"
 #include "nodes/ingest/sender.h"
@@ -118,13 +119,7 @@ int feed_new(struct node *node, const struct feed_options *options,
     f->node = node;
     f->options = *options;
     f->events = *events;
-    char *ladder = f->options.ladder;
-    if (ladder[0] == '\0') {
-        memcpy(ladder, node->config->media_ladder, CONFIG_LADDER_MAX);
-    }
-    if (ladder[0] == '\0') {
-        (void)snprintf(ladder, CONFIG_LADDER_MAX, "%up", node->config->media_low_rendition_height);
-    }
+    stream_ladder_or_default(node->config, f->options.ladder);
     f->timer.data = f;
     f->sender.env = node->env;
     dates_init(&f->dates, options->wall_ms);

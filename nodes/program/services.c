@@ -26,6 +26,7 @@
 #include "nodes/upkeep/rules.h"
 #include "nodes/upkeep/settings.h"
 #include "nodes/upkeep/snapshots.h"
+#include "nodes/upkeep/uploads/uploads.h"
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
 #include "views/store.h"
@@ -275,6 +276,7 @@ static const struct service shared[] = {
     {"events", FRONT, events_start, .close = events_stop},
     {"settings", FRONT, settings_start, .close = settings_stop},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
+    {"uploads", FRONT, uploads_start, .stop = uploads_stop},
 };
 static const struct role *const roles[] = {&role_edge, &role_api, &role_chat, &role_transcode,
                                            &role_ingest};

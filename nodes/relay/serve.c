@@ -161,6 +161,7 @@ static int add_routes(struct serve *s, enum forward_scope scope, struct error *e
                                          .path = "/",
                                          .prefix = true,
                                          .body_max = is_get ? 0 : body_max,
+                                         .in_pieces = strcmp(methods[i], "PATCH") == 0,
                                          .handler = is_get ? on_get : on_other,
                                          .data = s};
         rc = node_routes(s->node, &route, 1, err);

@@ -1,18 +1,17 @@
 #include "nodes/transcode/stream.h"
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/process.h"
 #include "media/intake/dates.h"
 #include "media/intake/timeline.h"
 #include "media/package/rendition.h"
+#include "nodes/common/worker_output.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/division.h"
 #include "nodes/transcode/input.h"
@@ -28,7 +27,6 @@ METRIC_STATIC(gauge, paused_qualities, "weir_transcode_paused_qualities",
 #define TO_WORKER_MAX   (8u << 20)
 #define UNCOMMITTED_MAX (64u << 20)
 #define FROM_WORKER_MAX (WIRE_PAYLOAD_MAX + WIRE_HEADER_SIZE + (1u << 20))
-#define INIT_HASH_BYTES 16
 #define KEEP_BUFFER_MAX (1u << 20)
 /* Beats without progress after which a worker with pending input counts as hanging. */
 #define HANG_BEATS 16
@@ -190,9 +188,10 @@ static void finish_if_done(struct stream *s)
 
 /* --- From the worker --- */
 
-static int64_t ticks_us(int64_t ticks)
+static struct worker_output output_of(const struct stream *s)
 {
-    return ticks * 100 / 9;
+    return (struct worker_output){.broadcast = s->options.broadcast,
+                                  .epoch = s->options.worker_epoch};
 }
 
 /* A rendition keeps its name for the whole broadcast, whatever media.rung_height is now. */
@@ -218,35 +217,16 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
         return error_set(err, WEIR_EPROTO, "malformed rendition");
     }
     struct output *r = &s->renditions[m.rendition];
-    /* Named by its content: the next worker writes the same object again. */
-    uint8_t hash[INIT_HASH_BYTES];
-    char hex[2 * INIT_HASH_BYTES + 1], object[COMMIT_OBJECT_MAX];
-    crypto_generichash(hash, sizeof(hash), m.init, m.init_len, NULL, 0);
-    sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
-    (void)snprintf(object, sizeof(object), "%016" PRIx64 "/init-%s.mp4", s->options.broadcast, hex);
+    struct worker_output o = output_of(s);
     count_quality(r, -1);
     name_rendition(s, m.rendition, r->name, sizeof(r->name));
-    Weir__RenditionStart start = WEIR__RENDITION_START__INIT;
-    start.worker_epoch = s->options.worker_epoch;
-    start.rendition = m.rendition;
-    start.name = r->name;
-    start.codecs = m.codecs;
-    start.width = m.width;
-    start.height = m.height;
-    start.frame_rate_milli = m.frame_rate_milli;
-    start.bandwidth = m.bandwidth;
-    start.traits = m.traits;
-    start.init_object = object;
-    start.init_size = (uint32_t)m.init_len;
-    start.init_crc32c = crc32c(0, m.init, m.init_len);
-    start.first_msn = m.first_msn;
+    Weir__RenditionStart start = worker_output_start(&o, &m, r->name);
     start.discontinuity = m.discontinuity || (!r->started && s->options.discontinuity);
     start.part_target_ms = s->node->config->media_part_ms;
-    start.target_duration_ms = m.target_duration_ms;
     start.paused = r->is_paused = m.paused;
     r->started = true;
     count_quality(r, 1);
-    return commits_add(s->commits, m.rendition, object, 0, http_body_copy(m.init, m.init_len),
+    return commits_add(s->commits, m.rendition, o.object, 0, http_body_copy(m.init, m.init_len),
                        &start.base, err);
 }
 
@@ -262,10 +242,7 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
         r->position = 0;
     }
     r->open = !m.last;
-    /* With the epoch in its name it has only this worker as a writer. */
-    char object[COMMIT_OBJECT_MAX];
-    (void)snprintf(object, sizeof(object), "%016" PRIx64 "/%s-%" PRId64 "-%" PRIu64 ".m4s",
-                   s->options.broadcast, r->name, s->options.worker_epoch, m.msn);
+    struct worker_output o = output_of(s);
     size_t size = (size_t)wire_part_size(&m);
     uint8_t *bytes = malloc(size + 1); /* not 0 */
     int rc = bytes != NULL ? loan_gather(s->input.loan, &m, bytes) : WEIR_ENOMEM;
@@ -273,22 +250,11 @@ static int on_part(struct stream *s, const struct wire_frame *f, struct error *e
         free(bytes);
         return error_set(err, rc, "part of %zu bytes: %s", size, error_name(rc));
     }
-    Weir__PartCommitted part = WEIR__PART_COMMITTED__INIT;
-    part.worker_epoch = s->options.worker_epoch;
-    part.rendition = m.rendition;
-    part.msn = m.msn;
-    part.part = m.part;
-    part.start_us = ticks_us(m.start);
-    part.duration_us = (uint32_t)(ticks_us(m.start + m.duration) - part.start_us);
-    part.size = (uint32_t)size;
-    part.crc32c = crc32c(0, bytes, size);
-    part.independent = m.independent;
-    part.last = m.last;
-    part.object = object;
+    Weir__PartCommitted part = worker_output_part(&o, &m, r->name, bytes);
     part.position = r->position;
     part.wall_ms = dates_epoch_ms(&s->dates, m.start) + part.start_us / 1000;
     r->position += size;
-    return commits_add(s->commits, m.rendition, object, part.position, http_body_new(bytes, size),
+    return commits_add(s->commits, m.rendition, o.object, part.position, http_body_new(bytes, size),
                        &part.base, err);
 }
 
@@ -298,18 +264,9 @@ static int on_thumbnail(struct stream *s, const struct wire_frame *f, struct err
     if (wire_get_thumbnail(f, &m) < 0) {
         return error_set(err, WEIR_EPROTO, "malformed thumbnail");
     }
-    char object[COMMIT_OBJECT_MAX];
-    (void)snprintf(object, sizeof(object), "%016" PRIx64 "/thumb-%" PRId64 "-%" PRIu64 ".jpg",
-                   s->options.broadcast, s->options.worker_epoch, m.msn);
-    Weir__Thumbnail thumbnail = WEIR__THUMBNAIL__INIT;
-    thumbnail.worker_epoch = s->options.worker_epoch;
-    thumbnail.object = object;
-    thumbnail.size = (uint32_t)m.len;
-    thumbnail.crc32c = crc32c(0, m.data, m.len);
-    thumbnail.width = m.width;
-    thumbnail.height = m.height;
-    thumbnail.msn = m.msn;
-    return commits_add(s->commits, COMMIT_THUMBNAILS, object, 0, http_body_copy(m.data, m.len),
+    struct worker_output o = output_of(s);
+    const Weir__Thumbnail thumbnail = worker_output_thumbnail(&o, &m);
+    return commits_add(s->commits, COMMIT_THUMBNAILS, o.object, 0, http_body_copy(m.data, m.len),
                        &thumbnail.base, err);
 }
 

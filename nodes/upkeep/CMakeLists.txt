@@ -1,5 +1,5 @@
 # Background work of every node.
-foreach(service copies recordings events)
+foreach(service copies recordings events uploads)
   add_subdirectory(${service})
   target_link_libraries(weir PRIVATE weir_nodes_upkeep_${service})
 endforeach()

@@ -127,6 +127,9 @@ static int check_after(void *data, const struct lifecycle_broadcast *b)
 {
     struct search *s = data;
     int rc = WEIR_ENOTFOUND;
+    if (lifecycle_is_upload(b)) { /* a broadcast that began before it may end after it */
+        return 0;
+    }
     s->span.from_ms = b->ended_ms + CHAT_REPLAY_MARGIN_MS;
     if (b->ended_ms != 0 && s->span.from_ms < s->span.to_ms) {
         rc = chat_replay_within(s->views, s->room, &s->span);

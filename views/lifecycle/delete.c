@@ -11,6 +11,7 @@
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
+#include "views/upload/priv.h"
 
 #define KEYS_MAX      8192
 #define VALUE_VERSION 1
@@ -86,6 +87,9 @@ static int may_delete(struct lifecycle_fold *f, const struct lifecycle_broadcast
                       const Weir__BroadcastDelete *m)
 {
     Weir__ChannelLimits limits;
+    if (lifecycle_is_unfinished_upload(b)) {
+        return VERDICT_OK;
+    }
     if (b->ended_ms == 0 || f->record->append_ms - b->ended_ms < m->min_age_ms) {
         return VERDICT_ORDER;
     }
@@ -110,6 +114,9 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
         rc = recording_drop_keys(r, *kind);
     }
     rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;
+    if (rc == 0 && lifecycle_is_upload(&r->broadcast)) {
+        rc = upload_forget(f, r->id);
+    }
     if (rc != 0 || fold_rules(f->txn) < VIEW_RULES_7) {
         return rc;
     }

@@ -134,8 +134,10 @@ static int take_id(void *ret_id, const struct stored_key *kv)
     if (kv->value_len != 8) {
         return WEIR_ECORRUPT;
     }
+    struct lifecycle_broadcast b;
     *(uint64_t *)ret_id = load_be64(kv->value);
-    return 1;
+    int rc = lifecycle_read_broadcast(kv->txn, (const char *)kv->key + 1, load_be64(kv->value), &b);
+    return rc != 0 ? rc : !lifecycle_is_upload(&b);
 }
 
 static bool is_continued_by(const struct lifecycle_broadcast *a,

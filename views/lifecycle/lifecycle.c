@@ -14,6 +14,7 @@
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
+#include "views/upload/priv.h"
 
 #define FIRST_RENDITIONS_MAX 8
 #define PART_US_MAX          60000000u
@@ -542,6 +543,17 @@ static int fold_thumbnail(struct lifecycle_fold *f, const Weir__Thumbnail *m)
     return rc == 0 ? lifecycle_put_broadcast(f->txn, c->name, &c->broadcast) : rc;
 }
 
+int lifecycle_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m)
+{
+    if (m->start != NULL) {
+        return fold_start(f, m->start);
+    }
+    if (m->part != NULL) {
+        return fold_part(f, m->part);
+    }
+    return m->thumbnail != NULL ? fold_thumbnail(f, m->thumbnail) : VERDICT_MALFORMED;
+}
+
 static int fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
     f->outcome->broadcast = m->broadcast_id;
@@ -630,6 +642,10 @@ RECORD_ROW(recording_fold_limits)
 RECORD_ROW(task_fold)
 RECORD_ROW(recording_fold_restore)
 RECORD_ROW(recording_fold_trash)
+RECORD_ROW(upload_fold_create)
+RECORD_ROW(upload_fold_piece)
+RECORD_ROW(upload_fold_media)
+RECORD_ROW(upload_fold_end)
 RECORD_ROW(follows_fold_change)
 RECORD_ROW(follows_fold_follower)
 RECORD_ROW(follows_fold_confirm)
@@ -659,6 +675,10 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_TASK_STEP, VIEW_RULES_7, task_fold_row},
     {WEIR__LIFECYCLE_RECORD__BODY_RECORDING_RESTORE, VIEW_RULES_9, recording_fold_restore_row},
     {WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_TRASH, VIEW_RULES_9, recording_fold_trash_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_CREATE, VIEW_RULES_14, upload_fold_create_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_PIECE, VIEW_RULES_14, upload_fold_piece_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_MEDIA, VIEW_RULES_14, upload_fold_media_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END, VIEW_RULES_14, upload_fold_end_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE, VIEW_RULES_13, follows_fold_change_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE, VIEW_RULES_13, follows_fold_follower_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_CONFIRM, VIEW_RULES_13, follows_fold_confirm_row},

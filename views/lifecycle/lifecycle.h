@@ -48,6 +48,8 @@
 #define LIFECYCLE_REASON_OPERATOR "operator"
 /* Reason of a broadcast whose stream continues in the next one. */
 #define LIFECYCLE_REASON_DIVIDED "divided"
+/* Reason of a recording that was never live (views/upload/upload.h). */
+#define LIFECYCLE_REASON_UPLOAD "upload"
 
 /* Bytes [position, position + size) of an object, and the nodes that hold them. Without nodes, it
  * is in the bucket. */
@@ -158,6 +160,9 @@ static inline bool lifecycle_is_recording(const struct lifecycle_broadcast *b)
 {
     return b->ended_ms != 0 && b->duration_us > 0 && b->origin != ORIGIN_RERUN;
 }
+bool lifecycle_is_upload(const struct lifecycle_broadcast *broadcast);
+/* Queries omit such a one, like those in the trash. */
+bool lifecycle_is_unfinished_upload(const struct lifecycle_broadcast *broadcast);
 
 /* A live channel: it has a claim, and its broadcast has not ended. */
 struct lifecycle_channel {
@@ -198,7 +203,7 @@ struct lifecycle_outcome {
     bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     uint32_t rendition;
-    bool is_of_people; /* a follow or a rate: no broadcast has changed */
+    bool is_of_people; /* a follow, a rate or an upload's progress: no broadcast has changed */
 };
 
 struct lifecycle_info {

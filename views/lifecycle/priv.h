@@ -17,7 +17,7 @@
  *   'L' subject kind                          Reservations
  *   'E' ms8 subject kind                      (empty) when its last reservation ends
  *
- * More keys are in views/recording/priv.h, views/statistics/priv.h and views/follows/priv.h.
+ * More keys are in the priv.h of views/recording, statistics, follows and upload.
  *
  * Values start with a version byte, strings end with NUL; each layout is beside its encoder in
  * state.c. */
@@ -68,6 +68,10 @@ int lifecycle_read_begin(struct views *views, const char *channel, struct fold_t
 struct view_key lifecycle_key_channel(const char *channel);
 /* 'b', 'n', or the prefix of 'r', 'd', 's'; `channel` is valid. */
 struct view_key lifecycle_key_broadcast(char kind, const char *channel, uint64_t number);
+
+/* --- lifecycle.c: for an upload, whose state is in f->channel. A verdict, or an error --- */
+struct Weir__UploadMedia;
+int lifecycle_fold_media(struct lifecycle_fold *f, const struct Weir__UploadMedia *m);
 
 /* --- delete.c: a verdict, or (negative) an error --- */
 struct Weir__BroadcastDelete;
@@ -152,6 +156,12 @@ int lifecycle_decode_rendition(const uint8_t *value, size_t len, struct lifecycl
 int lifecycle_decode_object(const uint8_t *value, size_t len, struct lifecycle_object *ret);
 int lifecycle_decode_segment(uint64_t msn, const uint8_t *value, size_t len,
                              struct lifecycle_segment **ret);
+
+/* The state of a broadcast that is not live, with the newest segment of each rendition. Close it,
+ * also after an error. */
+int lifecycle_channel_read(struct fold_txn *txn, const char *channel, uint64_t broadcast,
+                           struct lifecycle_channel *ret_channel);
+void lifecycle_channel_close(struct lifecycle_channel *c);
 
 /* Loads all live channels of a partition from the store, and replaces those in memory. */
 int lifecycle_load(void *state, uint32_t partition, struct fold_txn *txn, struct error *err);

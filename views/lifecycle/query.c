@@ -141,6 +141,21 @@ void lifecycle_part_object(const struct lifecycle_segment *segment, unsigned par
     }
 }
 
+bool lifecycle_is_upload(const struct lifecycle_broadcast *broadcast)
+{
+    return strcmp(broadcast->reason, LIFECYCLE_REASON_UPLOAD) == 0;
+}
+
+bool lifecycle_is_unfinished_upload(const struct lifecycle_broadcast *broadcast)
+{
+    return broadcast->ended_ms == 0 && lifecycle_is_upload(broadcast);
+}
+
+static bool is_omitted(const struct lifecycle_broadcast *b)
+{
+    return b->trash.offset != 0 || lifecycle_is_unfinished_upload(b);
+}
+
 /* --- From the store --- */
 
 int lifecycle_read_begin(struct views *views, const char *channel, struct fold_txn **ret_txn)
@@ -169,7 +184,7 @@ int lifecycle_broadcast(struct views *views, const char *channel, uint64_t broad
     struct lifecycle_broadcast b;
     rc = lifecycle_read_broadcast(txn, channel, broadcast, &b);
     views_read_end(txn);
-    if (rc == 0 && b.trash.offset != 0) {
+    if (rc == 0 && is_omitted(&b)) {
         return WEIR_ENOTFOUND;
     }
     if (rc == 0) {
@@ -197,7 +212,7 @@ static int walk_broadcast(void *data, const struct stored_key *kv)
         return WEIR_ECORRUPT;
     }
     int rc = lifecycle_read_broadcast(w->txn, w->channel, load_be64(kv->value), &b);
-    return rc == 0 && (b.trash.offset == 0 || w->with_trash) ? w->broadcast(w->cb_data, &b) : rc;
+    return rc == 0 && (!is_omitted(&b) || w->with_trash) ? w->broadcast(w->cb_data, &b) : rc;
 }
 
 static int walk_broadcasts(struct views *views, struct walk w, int64_t start_offset)

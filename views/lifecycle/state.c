@@ -51,9 +51,8 @@ struct lifecycle_channel *lifecycle_channel_new(struct lifecycle_state *state, c
     return c;
 }
 
-void lifecycle_channel_free(struct lifecycle_state *state, struct lifecycle_channel *c)
+void lifecycle_channel_close(struct lifecycle_channel *c)
 {
-    map_remove(&state->live, &c->link);
     for (unsigned i = 0; i < c->n_renditions; i++) {
         struct lifecycle_rendition *r = c->renditions[i];
         for (unsigned s = 0; s < r->n_segments; s++) {
@@ -61,6 +60,12 @@ void lifecycle_channel_free(struct lifecycle_state *state, struct lifecycle_chan
         }
         free(r);
     }
+}
+
+void lifecycle_channel_free(struct lifecycle_state *state, struct lifecycle_channel *c)
+{
+    map_remove(&state->live, &c->link);
+    lifecycle_channel_close(c);
     free(c);
 }
 
@@ -590,6 +595,7 @@ struct load {
     uint32_t partition;
     struct lifecycle_channel *channel;
     struct lifecycle_rendition *rendition;
+    bool only_newest; /* segment */
 };
 
 static void drop_partition(struct lifecycle_state *state, uint32_t partition)
@@ -627,7 +633,7 @@ static int load_segment(void *data, const struct stored_key *kv)
         return rc;
     }
     r->n_segments++;
-    return r->n_segments == LIFECYCLE_RING_SEGMENTS ? 1 : 0;
+    return l->only_newest || r->n_segments == LIFECYCLE_RING_SEGMENTS ? 1 : 0;
 }
 
 static void load_position(struct lifecycle_channel *c, struct lifecycle_rendition *r)
@@ -664,7 +670,7 @@ static int load_rendition(void *data, const struct stored_key *kv)
     struct view_key k = lifecycle_key_broadcast('s', c->name, c->broadcast.id);
     view_key_u8(&k, l->rendition->id);
     rc = fold_scan(l->txn, k.data, k.len, true, load_segment, l);
-    if (rc == 0) {
+    if (rc == 0 && !l->only_newest) {
         rc = lifecycle_tail_load(l->txn, c, l->rendition);
     }
     load_position(c, l->rendition);
@@ -691,11 +697,20 @@ static int load_broadcast(struct load *l)
     k = lifecycle_key_broadcast('r', c->name, c->broadcast.id);
     rc = fold_scan(l->txn, k.data, k.len, false, load_rendition, l);
     lifecycle_timeline_update(c);
-    if (rc != 0) {
+    if (rc != 0 || l->only_newest) {
         return rc;
     }
     rc = lifecycle_tail_mark_removed(l->txn, c);
     return rc == 0 ? recording_apply_live(l->txn, c) : rc;
+}
+
+int lifecycle_channel_read(struct fold_txn *txn, const char *channel, uint64_t broadcast,
+                           struct lifecycle_channel *ret_channel)
+{
+    struct load l = {.txn = txn, .channel = ret_channel, .only_newest = true};
+    *ret_channel = (struct lifecycle_channel){.broadcast.id = broadcast};
+    text_copy(ret_channel->name, sizeof(ret_channel->name), channel);
+    return load_broadcast(&l);
 }
 
 static int load_channel(void *data, const struct stored_key *kv)

@@ -6,7 +6,8 @@
 
 #include "views/recording/priv.h"
 
-static const char kinds[] = {'b', 'd', 'h', 'p', 's'};
+static const char kinds[] = {'b', 'd', 'h', 'p', 's', 'P'};
+enum { KIND_OF_SEGMENTS = 4 };
 
 struct page {
     struct fold_txn *txn;
@@ -69,6 +70,9 @@ static int counts(struct page *p, const uint8_t *key, size_t key_len)
     }
     if (p->selection.wants != NULL && !p->selection.wants(p->data, p->channel)) {
         return 0;
+    }
+    if (key[0] == 'P') { /* no backup has the pieces of an upload */
+        return p->only_channel == NULL;
     }
     if (key[0] == 'h') {
         return p->only_channel == NULL || p->anywhere;
@@ -133,9 +137,9 @@ static int walk_partition(struct views *views, struct page *p)
 struct lifecycle_place lifecycle_place_from(uint32_t partition, char letter)
 {
     return (struct lifecycle_place){.partition = partition,
-                                    .kind = sizeof(kinds) - 1,
+                                    .kind = KIND_OF_SEGMENTS,
                                     .key_len = 2,
-                                    .key = {(uint8_t)kinds[sizeof(kinds) - 1], (uint8_t)letter}};
+                                    .key = {(uint8_t)kinds[KIND_OF_SEGMENTS], (uint8_t)letter}};
 }
 
 int lifecycle_walk(struct views *views, struct lifecycle_place *place, unsigned max,

@@ -2,6 +2,7 @@
  * that died may have stored cut video without committing it.
  *
  *   <rendition>-<epoch>-<msn>.m4s    thumb-<epoch>-<msn>.jpg    export-<epoch>-<piece>.idx
+ *   upload-<nonce>-<offset>.bin
  *
  * Files with other names stay until the whole folder goes. */
 #include <stdlib.h>
@@ -83,6 +84,12 @@ int recording_discards(struct recording *r, const struct lifecycle_channel *live
     bool known = parse(file, &f);
     if (known && strcmp(f.type, ".idx") == 0) {
         return r->deleted || f.epoch < r->export_epoch;
+    }
+    if (lifecycle_is_unfinished_upload(&r->broadcast)) {
+        return 0;
+    }
+    if (known && strcmp(f.type, ".bin") == 0) {
+        return 1;
     }
     if ((r->deleted && r->n_clips == 0) || (r->moved && !in_bucket)) {
         return 1;

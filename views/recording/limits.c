@@ -31,6 +31,12 @@ int recording_fold_limits(struct lifecycle_fold *f, const Weir__ChannelLimits *m
     return rc == 0 ? recording_limits_put(f->txn, f->name, &l) : rc;
 }
 
+uint64_t recording_limit_bytes(const Weir__ChannelLimits *l, uint32_t site_quota_mib)
+{
+    uint64_t mib = l->quota_mib != 0 ? l->quota_mib : site_quota_mib;
+    return (l->retain_mib != 0 && (mib == 0 || l->retain_mib < mib) ? l->retain_mib : mib) << 20;
+}
+
 int recording_limits(struct views *views, const char *channel, Weir__ChannelLimits *ret_limits)
 {
     struct fold_txn *txn = NULL;

@@ -125,7 +125,11 @@ int recording_load(struct fold_txn *txn, const char *channel, uint64_t id, struc
 int recording_of_record(struct lifecycle_fold *f, uint64_t id, struct recording *ret)
 {
     f->outcome->broadcast = id;
-    return recording_verdict(recording_load(f->txn, f->name, id, ret));
+    int rc = recording_load(f->txn, f->name, id, ret);
+    if (rc == 0 && lifecycle_is_unfinished_upload(&ret->broadcast)) {
+        return VERDICT_NOT_FOUND;
+    }
+    return recording_verdict(rc);
 }
 
 int recording_removed(struct lifecycle_fold *f, struct recording *r)
@@ -152,7 +156,8 @@ int recording_open_listed(struct views *views, const char *channel, uint64_t id,
                           struct recording *r)
 {
     int rc = recording_open(views, channel, id, r);
-    if (rc == 0 && (r->deleted || recording_in_trash(r))) {
+    if (rc == 0 &&
+        (r->deleted || recording_in_trash(r) || lifecycle_is_unfinished_upload(&r->broadcast))) {
         recording_close(r);
         return WEIR_ENOTFOUND;
     }

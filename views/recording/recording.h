@@ -122,6 +122,8 @@ bool clip_title_valid(const char *title);
 
 enum { LIMIT_DAYS = 1 << 1, LIMIT_MIB = 1 << 2, LIMIT_QUOTA = 1 << 3, LIMIT_CLIPS = 1 << 4 };
 int recording_limits(struct views *views, const char *channel, Weir__ChannelLimits *ret_limits);
+/* The lower of the quota and the owner's limit; 0: there is none. */
+uint64_t recording_limit_bytes(const Weir__ChannelLimits *limits, uint32_t site_quota_mib);
 typedef int (*recording_removal_cb)(void *data, int64_t ms, const char *channel,
                                     uint64_t broadcast);
 /* Cuts and deletions of a partition from that append time on, oldest first. */

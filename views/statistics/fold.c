@@ -54,6 +54,9 @@ static int adopt(struct fold_txn *txn, const char *channel, const struct lifecyc
     struct statistics_broadcast s;
     struct lifecycle_info info = {.views = 0};
     struct lifecycle_viewers viewers;
+    if (lifecycle_is_upload(b)) {
+        return 0;
+    }
     int rc = statistics_broadcast_get(txn, channel, b->start_offset, &s);
     if (rc != WEIR_ENOTFOUND) {
         return rc;

@@ -11,6 +11,7 @@
 #include "nodes/api/recordings/editing.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/statistics/owned.h"
+#include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/common/channel_settings.h"
 #include "nodes/common/encoders/refusal.h"
@@ -187,6 +188,9 @@ const struct owned_kind owned_by_channel[] = {
     {"subscribers", "", NULL, plans_end_of_channel, plans_stop_of_channel,
      .exception = "their subscriptions are their own data"},
     {"key", "accounts/stream_key_set", .erase = lock_channel, .exception = "it is secret"},
+    {"uploads",
+     "lifecycle/upload_create lifecycle/upload_piece lifecycle/upload_media lifecycle/upload_end",
+     uploads_export, .erase = uploads_erase},
     {"broadcasts",
      "lifecycle/session_claim lifecycle/transcode_assign lifecycle/rendition_start "
      "lifecycle/part_committed lifecycle/broadcast_end lifecycle/thumbnail "

@@ -36,6 +36,9 @@ static int add_ban(void *data, const struct chat_item *item)
 
 static int add_start(void *data, const struct lifecycle_broadcast *b)
 {
+    if (lifecycle_is_upload(b)) {
+        return 0;
+    }
     struct walk *w = data;
     struct lifecycle_info info;
     if (b->started_ms < w->activity->since_ms || w->n++ == ACTIVITY_MAX) {

@@ -94,6 +94,9 @@ static void get_health(struct api_request *req)
 
 static int newest_broadcast(void *data, const struct lifecycle_broadcast *b)
 {
+    if (lifecycle_is_upload(b)) {
+        return 0;
+    }
     *(uint64_t *)data = b->id;
     return 1;
 }

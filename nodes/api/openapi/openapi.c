@@ -89,6 +89,7 @@ static const char *body_type(const char *takes)
 {
     static const char *const bodies[][2] = {
         {"(markdown)", "text/markdown"},
+        {"(the file)", "application/offset+octet-stream"},
         {"(sdp)", "application/sdp"},
         {"(sdpfrag)", "application/trickle-ice-sdpfrag"},
     };

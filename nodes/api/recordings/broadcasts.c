@@ -95,20 +95,28 @@ static int take_first(void *data, const struct lifecycle_broadcast *b)
     return 1;
 }
 
+static int take_first_streamed(void *data, const struct lifecycle_broadcast *b)
+{
+    return lifecycle_is_upload(b) ? 0 : take_first(data, b);
+}
+
 int channel_newest_broadcast(const struct api_request *req, struct lifecycle_broadcast *ret)
 {
     *ret = (struct lifecycle_broadcast){0};
-    return lifecycle_broadcasts_with_trash(req->views, req->name, take_first, ret);
+    return lifecycle_broadcasts_with_trash(req->views, req->name, take_first_streamed, ret);
 }
 
 void channel_erase_broadcasts(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    struct lifecycle_broadcast b;
+    struct lifecycle_broadcast b = {0};
     if (live != NULL) {
         API_STEPS(req, channel_erase_broadcasts);
         submit_end(req, live);
-    } else if (api_check(req, channel_newest_broadcast(req, &b), "broadcasts") && b.id != 0) {
+    } else if (api_check(req,
+                         lifecycle_broadcasts_with_trash(req->views, req->name, take_first, &b),
+                         "broadcasts") &&
+               b.id != 0) {
         API_STEPS(req, channel_erase_broadcasts);
         submit_deletion(req, b.id);
     }

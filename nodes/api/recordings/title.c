@@ -16,7 +16,8 @@ static bool require_ended(struct api_request *req, uint64_t id)
 {
     struct lifecycle_broadcast b;
     if (api_check(req, lifecycle_broadcast(req->views, req->name, id, &b), "broadcast") &&
-        (b.ended_ms == 0 || api_now_ms(req) < b.ended_ms + SETTLED_MS)) {
+        (b.ended_ms == 0 ||
+         (!lifecycle_is_upload(&b) && api_now_ms(req) < b.ended_ms + SETTLED_MS))) {
         api_error(req, 409, "live", "%s is running or has just ended; try again after its end",
                   req->id);
     }

@@ -19,6 +19,7 @@
 #include "store/pack.h"
 #include "views/recording/recording.h"
 #include "views/recording/stored.h"
+#include "views/upload/upload.h"
 
 #define PAGE_KEYS   1000
 #define BATCH_FILES 8192
@@ -130,12 +131,17 @@ static bool is_stored(const struct copying *c, const char *object)
 
 /* --- Recordings --- */
 
+static int note_name(void *names, const char *channel, uint64_t id)
+{
+    char text[NAMES_TEXT_MAX + 1];
+    (void)snprintf(text, sizeof(text), "%016" PRIx64 " %s", id, channel);
+    return names_put(names, text, (int64_t)id);
+}
+
 static int note_recording(void *data, const struct recording *r)
 {
     struct copying *c = data;
-    char text[NAMES_TEXT_MAX + 1];
-    (void)snprintf(text, sizeof(text), "%016" PRIx64 " %s", r->id, r->channel);
-    return names_put(&c->recordings, text, (int64_t)r->id);
+    return note_name(&c->recordings, r->channel, r->id);
 }
 
 /* Later partitions are still empty, so a walk from this one ends with it. */
@@ -199,6 +205,21 @@ static int export_again(struct copying *c, const struct named *n)
     m.broadcast_id = (uint64_t)n->number;
     m.export_lost = true;
     return append(c, n, &m.base);
+}
+
+/* No backup has their pieces. */
+static int cancel_uploads(struct copying *c)
+{
+    struct names uploads = {0};
+    int rc = uploads_unfinished(c->restore->views, c->h->source->partition, note_name, &uploads);
+    for (const struct named *n = NULL; rc == 0 && (n = names_next(&uploads, n));) {
+        Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+        m.id = (uint64_t)n->number;
+        m.how = UPLOAD_CANCELLED;
+        rc = append(c, n, &m.base);
+    }
+    names_close(&uploads);
+    return rc;
 }
 
 /* --- Files --- */
@@ -640,7 +661,10 @@ static int open_media(struct copying *c)
 
 static int restore_all(struct copying *c)
 {
-    int rc = list_recordings(c);
+    int rc = cancel_uploads(c);
+    if (rc == 0) {
+        rc = list_recordings(c);
+    }
     if (rc == 0) {
         rc = open_media(c);
     }

@@ -297,6 +297,7 @@ static int task_step(const struct later_record *l)
     case TASK_BUCKET:
         return RESTORE_KEEP;
     case TASK_EXPORT:
+    case TASK_UPLOAD:
     case TASK_MAIL:
     case TASK_NOTIFY:
     case TASK_NOTIFY_AGAIN:
@@ -551,6 +552,10 @@ static const struct {
     {VIEW_LIFECYCLE, "channel_limits", undo},
     {VIEW_LIFECYCLE, "task_step", task_step},
     {VIEW_LIFECYCLE, "recording_restore", keep},
+    {VIEW_LIFECYCLE, "upload_create", undo},
+    {VIEW_LIFECYCLE, "upload_piece", undo},
+    {VIEW_LIFECYCLE, "upload_media", undo},
+    {VIEW_LIFECYCLE, "upload_end", undo},
     {VIEW_LIFECYCLE, "follow_change", follow_change},
     {VIEW_LIFECYCLE, "follower_change", undo}, /* the changes that remain are delivered again */
     {VIEW_LIFECYCLE, "follows_confirm", undo},

@@ -303,6 +303,9 @@ static int render(const struct lifecycle_rendition *r, const struct collected *c
 
 static int copy_newest(void *data, const struct lifecycle_broadcast *b)
 {
+    if (lifecycle_is_upload(b)) {
+        return 0;
+    }
     *(struct lifecycle_broadcast *)data = *b;
     return 1;
 }

@@ -69,7 +69,7 @@ static json_t *chat_json(struct views *views, struct recording *r, int64_t durat
     json_t *messages = json_array(), *moments = json_array();
     int64_t ms = 0;
     a.n = (unsigned)((duration_ms + a.bin_ms - 1) / a.bin_ms);
-    if (recording_time_of(r, a.bin_ms, &a.until_ms) == 0) {
+    if (!lifecycle_is_upload(&r->broadcast) && recording_time_of(r, a.bin_ms, &a.until_ms) == 0) {
         (void)chat_steps(views, r->channel, r->broadcast.started_ms, add_step, &a);
     }
     for (unsigned i = 0; i < a.n; i++) {

@@ -30,6 +30,9 @@ struct channel_memory {
 
 static int take_newest(void *data, const struct lifecycle_broadcast *b)
 {
+    if (lifecycle_is_upload(b)) {
+        return 0;
+    }
     struct channel_end *end = data;
     if (b->reason[0] != '\0') {
         end->broadcast = b->id;

@@ -103,6 +103,10 @@ static const struct event_type types[] = {
     {BODY(TASK_STEP), .gives = EVENT_NONE},
     {BODY(RECORDING_RESTORE), .gives = EVENT_NONE},
     /* For the channel's owner only. */
+    {BODY(UPLOAD_CREATE), .gives = EVENT_NONE},
+    {BODY(UPLOAD_PIECE), .gives = EVENT_NONE},
+    {BODY(UPLOAD_MEDIA), .gives = EVENT_NONE},
+    {BODY(UPLOAD_END), .gives = EVENT_NONE},
     {BODY(CHANNEL_LIMITS), .gives = EVENT_NONE},
     {BODY(BROADCAST_PLAYBACK), .gives = EVENT_NONE},
     {BODY(STATISTICS_ERASE), .gives = EVENT_NONE},

@@ -46,8 +46,7 @@ uint64_t retention_site_bytes(const Weir__SiteLimits *site)
 
 uint64_t retention_channel_bytes(const Weir__SiteLimits *site, const Weir__ChannelLimits *l)
 {
-    uint64_t mib = l->quota_mib != 0 ? l->quota_mib : site->quota_mib;
-    return (l->retain_mib != 0 && (mib == 0 || l->retain_mib < mib) ? l->retain_mib : mib) << 20;
+    return recording_limit_bytes(l, site->quota_mib);
 }
 
 static int recording_size(const struct node *node, const Weir__SiteLimits *site,
@@ -85,7 +84,8 @@ static bool is_unwanted(const struct node *node, const char *channel,
     if (b->origin == ORIGIN_RERUN) {
         return true;
     }
-    if ((b->ended_ms != 0 && env_wall_ms(node->env) - b->ended_ms > UNWANTED_MS) ||
+    if (lifecycle_is_upload(b) ||
+        (b->ended_ms != 0 && env_wall_ms(node->env) - b->ended_ms > UNWANTED_MS) ||
         !views_caught_up(node->views, VIEW_PRIVATE, channel)) {
         return false;
     }
@@ -127,6 +127,7 @@ static int list_one(void *data, const char *channel, const struct lifecycle_broa
     const struct node *node = s->node;
     struct recording r;
     if ((b->ended_ms == 0 && !views_support(node->views, VIEW_LIFECYCLE, channel, VIEW_RULES_10)) ||
+        lifecycle_is_unfinished_upload(b) ||
         homes_partition(node->homes, channel) != s->partition) {
         return 0;
     }

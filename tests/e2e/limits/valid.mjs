@@ -23,6 +23,26 @@ async function recordedFile(s, member) {
   return new URLSearchParams(rows[0].query).get(member);
 }
 
+const TUS = {
+  'tus-resumable': '1.0.0',
+  'upload-length': '100000000',
+  'upload-offset': '0',
+  'content-type': 'application/offset+octet-stream',
+};
+
+/** A channel has only a few at a time. */
+async function cancelUploads(s) {
+  const path = `/api/channels/${await s.get('channel')}/uploads`;
+  const { uploads } = await s.site.must('GET', path);
+  for (const { upload } of uploads) await s.site.must('DELETE', `${path}/${upload}`);
+  return path;
+}
+
+async function newUpload(s) {
+  const headers = { ...TUS, 'x-weir-secret': s.site.cluster.secret };
+  return (await s.site.must('POST', await cancelUploads(s), undefined, headers)).upload;
+}
+
 async function initNumber(s) {
   const path = `/hls/${s.name}/vod/${await s.get('broadcast')}/source.m3u8`;
   return /init-(\d+)/.exec((await s.site.ways[0].send({ method: 'GET', path })).text)[1];
@@ -36,6 +56,7 @@ const VALUES = [
   [/pages\/ID ID$/, the('page')],
   [/schedule.* ID$/, the('event')],
   [/reminders.* ID$/, the('reminder')],
+  [/uploads.* ID$/, newUpload],
   [/emotes.* ID$/, the('emote')],
   [/artwork.* ID$/, the('artwork')],
   [/tokens.* ID$/, the('spareToken')],
@@ -220,6 +241,8 @@ export async function validRequest(route, scene, way) {
   if (route.file) request.body = fileOf(route, scene.site);
   request.headers = await credentialsOf(route, scene, way);
   if (route.file in SDP_TYPES) request.headers['content-type'] = SDP_TYPES[route.file];
+  if (/^POST .*uploads$/.test(route.name)) await cancelUploads(scene);
+  if (route.path.includes('/uploads')) request.headers = { ...request.headers, ...TUS };
   if (isWebSocket(route)) Object.assign(request.headers, WEBSOCKET);
   if (route.path.endsWith('stripe'))
     request.headers['stripe-signature'] = stripeSignature(request.body);

@@ -12,6 +12,7 @@ import { DeleteBroadcast } from './deletion';
 import { RenameButton } from './rename';
 import { ExportButton, Storage, useLimits } from './storage';
 import { Trash } from './trash';
+import { PublishButton, Uploads } from './uploads';
 
 const LIST_MS = 5000;
 
@@ -27,26 +28,30 @@ export function Broadcasts({ channel }: { channel: string }) {
   };
   return (
     <div class="side">
-      <div class="box">
-        {list?.length === 0 && <p class="muted">{t.noBroadcastsText}</p>}
-        <ul class="list">
-          {list?.map((b) => (
-            <li key={b.broadcast} class="wrap">
-              <div class="small-pic"><Picture url={b.thumbnail} /></div>
-              <div class="grow">
-                <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
-                <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
-                {b.audience && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
-              </div>
-              <div class="row wrap">
-                <RenameButton channel={channel} broadcast={b} renamed={again} />
-                {isOwner && <AudienceButton channel={channel} broadcast={b} changed={again} />}
-                <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
-                <button type="button" class="btn danger" onClick={() => doom(b.broadcast)}><Icon name="bin" />{t.delete}</button>
-              </div>
-            </li>
-          ))}
-        </ul>
+      <div class="stack wide-gap">
+        <Uploads channel={channel} changed={again} />
+        <div class="box">
+          {list?.length === 0 && <p class="muted">{t.noBroadcastsText}</p>}
+          <ul class="list">
+            {list?.map((b) => (
+              <li key={b.broadcast} class="wrap">
+                <div class="small-pic"><Picture url={b.thumbnail} /></div>
+                <div class="grow">
+                  <strong><a class="plain" href={`/${channel}/vod/${b.broadcast}`}><bdi>{b.title || channel}</bdi></a></strong>
+                  <p class="muted small num">{day(b.started_ms)} · {clock(b.duration_ms / 1000)}{b.views ? ` · ${t.watched(b.views)} · ${t.most(number(b.peak_viewers ?? 0))}` : ''}</p>
+                  {b.audience && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
+                </div>
+                <div class="row wrap">
+                  {isOwner && b.uploaded && b.audience === 'invited' && <PublishButton channel={channel} broadcast={b.broadcast} changed={again} />}
+                  <RenameButton channel={channel} broadcast={b} renamed={again} />
+                  {isOwner && <AudienceButton channel={channel} broadcast={b} changed={again} />}
+                  <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />
+                  <button type="button" class="btn danger" onClick={() => doom(b.broadcast)}><Icon name="bin" />{t.delete}</button>
+                </div>
+              </li>
+            ))}
+          </ul>
+        </div>
       </div>
       {doomed && limits && <DeleteBroadcast channel={channel} broadcast={doomed} keepMs={limits.trash_keep_ms ?? 0} close={closeDialog} />}
       <div class="stack wide-gap">

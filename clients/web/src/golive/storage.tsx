@@ -14,7 +14,7 @@ import { amountOf } from '../text/forms';
 const MIB = 2 ** 20;
 const PROGRESS_MS = 1000;
 
-function size(bytes: number): string {
+export function size(bytes: number): string {
   return bytes < 10_000 * MIB ? `${number(Math.ceil(bytes / MIB))} MiB` : `${number(Math.round(bytes / MIB / 1024))} GiB`;
 }
 

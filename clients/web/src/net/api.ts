@@ -27,7 +27,7 @@ export async function askAt<T>(origin: string, method: string, path: string, bod
   const bearer = passFor(origin);
   const headers = { 'Accept-Language': document.documentElement.lang, ...(bearer !== undefined && { Authorization: `Bearer ${bearer}` }) };
   const response = await fetch(origin + withTicket(path), { method, body, headers, cache: 'no-store', signal });
-  const answer = (await response.json()) as T & { error?: string; message?: string };
+  const answer = (response.status === 204 ? {} : await response.json()) as T & { error?: string; message?: string };
   if (response.ok) return { ok: true, value: answer };
   return { ok: false, status: response.status, code: answer.error ?? '', message: answer.message ?? '' };
 }
@@ -44,7 +44,7 @@ function isPassing(method: string, code: string): boolean {
 }
 
 /** The node in use, unless the user would be logged out there. */
-function usualOrigin(): string {
+export function usualOrigin(): string {
   return pass.peek() === undefined && cookieUser() !== undefined ? location.origin : nodes.origin();
 }
 

@@ -1,0 +1,332 @@
+#include "clients/cli/recording/upload.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text/strbuf.h"
+#include "base/text/url.h"
+#include "clients/blocking/wait.h"
+#include "clients/cli/admin.h"
+#include "clients/cli/json.h"
+#include "net/http.h"
+
+#define TUS_HEADER    "Tus-Resumable: 1.0.0\r\n"
+#define VALUE_MAX     560
+#define METADATA_SIZE 2048
+#define CHANNEL_MAX   64
+#define PIECE_MIN     (64U << 10)
+#define PAUSE_MS      500
+#define TIMEOUTS      6 /* in a row without progress, after which the command ends */
+#define BAR_WIDTH     30
+
+struct arguments {
+    struct cli_cluster cluster;
+    const char *channel, *file, *title;
+    bool no_wait;
+};
+
+struct sending {
+    const struct arguments *args;
+    FILE *file;
+    uint64_t length, offset;
+    size_t piece_bytes;
+    char metadata[METADATA_SIZE];
+    char path[4 * CHANNEL_MAX];
+    json_t *state; /* the upload, as a node has described it last */
+    unsigned node;
+    uint64_t progressed_ns;
+    int shown_percent; /* -1: no bar is open */
+};
+
+/* --- Progress --- */
+
+/* Without a terminal, it prints a line for each tenth. */
+static void show_bar(struct sending *s, const char *label, int percent)
+{
+    char bar[BAR_WIDTH + 1] = "";
+    bool is_terminal = isatty(STDERR_FILENO) == 1;
+    int step = is_terminal ? 1 : 10;
+    if (s->args->cluster.json ||
+        (s->shown_percent >= 0 && percent / step == s->shown_percent / step)) {
+        return;
+    }
+    for (int i = 0; i < BAR_WIDTH; i++) {
+        bar[i] = i * 100 < percent * BAR_WIDTH ? '#' : '-';
+    }
+    (void)dprintf(STDERR_FILENO, is_terminal ? "\r%-10s [%s] %3d %%" : "%-10s [%s] %3d %%\n", label,
+                  bar, percent);
+    s->shown_percent = percent;
+}
+
+static void end_bar(struct sending *s)
+{
+    if (s->shown_percent >= 0 && isatty(STDERR_FILENO) == 1) {
+        (void)dprintf(STDERR_FILENO, "\n");
+    }
+    s->shown_percent = -1;
+}
+
+/* --- Requests --- */
+
+static void set_state(struct sending *s, json_t *state)
+{
+    json_decref(s->state);
+    s->state = state;
+    s->offset = (uint64_t)admin_number(state, "offset");
+}
+
+/* After a failed request; takes its answer. CLI_OK: try again, at the next node. */
+static enum cli_exit change_node(struct sending *s, int status, json_t *answer)
+{
+    const struct cli_cluster *cluster = &s->args->cluster;
+    bool may_pass = status < 0 || status >= 500 || status == 409 || answer == NULL;
+    uint64_t waited_ms = (blocking_now_ns() - s->progressed_ns) / 1000000;
+    enum cli_exit rv = CLI_OK;
+    if (may_pass && waited_ms < (uint64_t)TIMEOUTS * cluster->timeout_ms) {
+        s->node = (s->node + 1) % cluster->n_http;
+        blocking_sleep(PAUSE_MS);
+    } else if (may_pass) {
+        end_bar(s);
+        rv = cli_fail(CLI_UNAVAILABLE, "%s; run the command again to continue",
+                      answer != NULL ? admin_text(answer, "message") : "no node answers");
+    } else {
+        end_bar(s);
+        rv = cli_fail(CLI_FAILED, "%s", admin_text(answer, "message"));
+    }
+    json_decref(answer);
+    return rv;
+}
+
+static enum cli_exit read_state(struct sending *s)
+{
+    const struct cli_cluster *cluster = &s->args->cluster;
+    enum cli_exit rv = CLI_OK;
+    while (rv == CLI_OK) {
+        json_t *answer = NULL;
+        int status = web_get(cluster, &cluster->internal[s->node], s->path, &answer);
+        if (status == 200 && answer != NULL) {
+            set_state(s, answer);
+            break;
+        }
+        rv = change_node(s, status, answer);
+    }
+    return rv;
+}
+
+/* NULL: the reason is on stderr. */
+static struct http_body *read_piece(struct sending *s)
+{
+    size_t n = (size_t)MIN(s->length - s->offset, s->piece_bytes);
+    uint8_t *data = malloc(n);
+    struct http_body *body = data != NULL ? http_body_new(data, n) : NULL;
+    if (body != NULL && fseeko(s->file, (off_t)s->offset, SEEK_SET) == 0 &&
+        fread(body->data, 1, n, s->file) == n) {
+        return body;
+    }
+    const char *why = feof(s->file) ? "the file has become shorter" : strerror(errno);
+    end_bar(s);
+    (void)cli_fail(CLI_FAILED, "%s: %s", s->args->file, why);
+    http_body_unref(body);
+    return NULL;
+}
+
+static enum cli_exit send_piece(struct sending *s)
+{
+    const struct cli_cluster *cluster = &s->args->cluster;
+    char headers[128];
+    const struct web_ask ask = {
+        .method = "PATCH", .path = s->path, .headers = headers, .bytes = read_piece(s)};
+    json_t *answer = NULL;
+    if (ask.bytes == NULL) {
+        return CLI_FAILED;
+    }
+    (void)snprintf(headers, sizeof(headers),
+                   TUS_HEADER
+                   "Content-Type: application/offset+octet-stream\r\nUpload-Offset: %" PRIu64
+                   "\r\n",
+                   s->offset);
+    int status = web_ask_quietly(cluster, &cluster->internal[s->node], &ask, &answer);
+    size_t n = ask.bytes->len;
+    http_body_unref(ask.bytes);
+    if (status == 204) {
+        s->offset += n;
+        return CLI_OK;
+    }
+    if (status == 413 || status == WEIR_ETIMEOUT) { /* a proxy, or a slow line */
+        s->piece_bytes = MAX(s->piece_bytes / 2, PIECE_MIN);
+    }
+    enum cli_exit rv = change_node(s, status, answer);
+    return rv == CLI_OK ? read_state(s) : rv;
+}
+
+/* --- Steps --- */
+
+static void put_pair(struct strbuf *out, const char *key, const char *value)
+{
+    char text[sodium_base64_ENCODED_LEN(VALUE_MAX, sodium_base64_VARIANT_ORIGINAL)];
+    (void)sodium_bin2base64(text, sizeof(text), (const uint8_t *)value, strnlen(value, VALUE_MAX),
+                            sodium_base64_VARIANT_ORIGINAL);
+    strbuf_printf(out, "%s%s %s", out->len > 0 ? "," : "", key, text);
+}
+
+static enum cli_exit open_file(struct sending *s)
+{
+    const char *path = s->args->file, *slash = strrchr(path, '/');
+    struct strbuf metadata = strbuf_over(s->metadata, sizeof(s->metadata));
+    struct stat st;
+    char modified[32];
+    bool exists = stat(path, &st) == 0;
+    if (exists && !S_ISREG(st.st_mode)) {
+        return cli_fail(CLI_FAILED, "%s is no regular file", path);
+    }
+    s->file = exists ? fopen(path, "rbe") : NULL;
+    if (s->file == NULL) {
+        return cli_fail(CLI_FAILED, "%s: %s", path, strerror(errno));
+    }
+    s->length = (uint64_t)st.st_size;
+    (void)snprintf(modified, sizeof(modified), "%lld",
+                   st.st_mtim.tv_sec * 1000LL + st.st_mtim.tv_nsec / 1000000);
+    put_pair(&metadata, "filename", slash != NULL ? slash + 1 : path);
+    put_pair(&metadata, "modified", modified);
+    if (s->args->title != NULL && s->args->title[0] != '\0') {
+        put_pair(&metadata, "title", s->args->title);
+    }
+    return CLI_OK;
+}
+
+static bool has_state(const json_t *upload, const char *state)
+{
+    return strcmp(admin_text(upload, "state"), state) == 0;
+}
+
+/* A new reference; NULL: no earlier command has begun with this file. */
+static json_t *find_unfinished(const struct sending *s, const json_t *uploads)
+{
+    for (size_t i = 0; i < json_array_size(uploads); i++) {
+        json_t *u = json_array_get(uploads, i);
+        if (!has_state(u, "refused") && (uint64_t)admin_number(u, "length") == s->length &&
+            strcmp(admin_text(u, "metadata"), s->metadata) == 0) {
+            return json_incref(u);
+        }
+    }
+    return NULL;
+}
+
+static enum cli_exit begin(struct sending *s)
+{
+    char headers[METADATA_SIZE + 128];
+    const struct web_ask list = {.method = "GET", .path = s->path, .repeatable = true, .node = -1};
+    const struct web_ask create = {
+        .method = "POST", .path = s->path, .headers = headers, .node = -1};
+    struct strbuf path = strbuf_over(s->path, sizeof(s->path));
+    json_t *answer = NULL;
+    strbuf_put(&path, "/api/channels/");
+    url_encode(&path, s->args->channel, "");
+    strbuf_put(&path, "/uploads");
+    enum cli_exit rv = web_ask(&s->args->cluster, &list, &answer);
+    json_t *upload = find_unfinished(s, json_object_get(answer, "uploads"));
+    json_decref(answer);
+    if (rv == CLI_OK && upload == NULL) {
+        (void)snprintf(headers, sizeof(headers),
+                       TUS_HEADER "Upload-Length: %" PRIu64 "\r\nUpload-Metadata: %s\r\n",
+                       s->length, s->metadata);
+        rv = web_ask(&s->args->cluster, &create, &upload);
+    }
+    set_state(s, upload);
+    strbuf_printf(&path, "/%s", admin_text(upload, "upload"));
+    return rv;
+}
+
+static enum cli_exit send_file(struct sending *s)
+{
+    enum cli_exit rv = CLI_OK;
+    for (uint64_t before = UINT64_MAX; rv == CLI_OK; rv = send_piece(s)) {
+        if (s->offset != before) {
+            s->progressed_ns = blocking_now_ns();
+            before = s->offset;
+        }
+        show_bar(s, "uploading", (int)(s->offset * 100 / MAX(s->length, 1)));
+        if (s->offset >= s->length) {
+            end_bar(s);
+            return read_state(s);
+        }
+    }
+    return rv;
+}
+
+static enum cli_exit await_conversion(struct sending *s)
+{
+    enum cli_exit rv = CLI_OK;
+    while (rv == CLI_OK && !s->args->no_wait && has_state(s->state, "converting")) {
+        show_bar(s, "converting", (int)admin_number(s->state, "percent"));
+        blocking_sleep(PAUSE_MS);
+        s->progressed_ns = blocking_now_ns();
+        rv = read_state(s);
+    }
+    if (has_state(s->state, "done")) {
+        show_bar(s, "converting", 100);
+    }
+    end_bar(s);
+    return rv;
+}
+
+static enum cli_exit report(struct sending *s)
+{
+    if (has_state(s->state, "refused")) {
+        return cli_fail(CLI_FAILED, "%s: %s", s->args->file, admin_text(s->state, "message"));
+    }
+    if (s->args->cluster.json) {
+        return cli_print_json(json_incref(s->state));
+    }
+    printf("recording %s of %s %s; its owner publishes it under Go live, Past broadcasts\n",
+           admin_text(s->state, "upload"), s->args->channel,
+           has_state(s->state, "done") ? "is a draft" : "is being converted");
+    return CLI_OK;
+}
+
+static int run(const struct cli_call *call)
+{
+    static enum cli_exit (*const steps[])(struct sending *) = {open_file, begin, send_file,
+                                                               await_conversion, report};
+    struct arguments *args = call->args;
+    struct sending s = {.args = args, .piece_bytes = HTTP_PIECE_BYTES, .shown_percent = -1};
+    enum cli_exit rv = cli_cluster_resolve(&args->cluster);
+    for (size_t i = 0; rv == CLI_OK && i < sizeof(steps) / sizeof(steps[0]); i++) {
+        rv = steps[i](&s);
+    }
+    if (s.file != NULL) {
+        (void)fclose(s.file);
+    }
+    json_decref(s.state);
+    return (int)rv;
+}
+
+#define CLI_ARGS struct arguments
+static const struct cli_option options[] = {
+    {"CHANNEL", CLI_TEXT(channel), .max = CHANNEL_MAX},
+    {"FILE", CLI_PATH(file)},
+    {"--title", "TEXT", "The title, instead of the file's name", CLI_TEXT(title), .max = VALUE_MAX},
+    {"--no-wait", NULL, "End when the file is stored, before its conversion", CLI_FLAG(no_wait)},
+    {CLI_INCLUDE(cluster, cli_cluster_options)},
+    {0},
+};
+
+const struct cli_command *const cli_recording_commands[] = {
+    &(const struct cli_command){
+        .name = "upload",
+        .summary = "make a recording from a file",
+        .doc =
+            "Upload an MP4, MOV, MKV, WebM, MPEG-TS or MP3 file. It becomes a draft: a recording "
+            "that only the channel's team can watch. After an interruption, the same command "
+            "continues.",
+        CLI_OPTIONS(options),
+        .run = run,
+    },
+    NULL,
+};

@@ -1,0 +1,152 @@
+// Sends files with tus, one at a time. It goes on while the user visits other screens.
+import { signal } from '@preact/signals';
+import { ask, usualOrigin, type Upload, type UploadList } from '../net/api';
+import * as nodes from '../net/nodes';
+import { passFor } from '../net/pass';
+import type { Why } from '../parts/problem';
+
+const FIRST_PIECE = 8 << 20; // the limit of deploy/nginx.conf
+const LEAST_PIECE = 128 << 10;
+const SILENCE_MS = 45_000;
+const PAUSE_MS = 500;
+const PAUSE_MAX_MS = 15_000;
+const NO_ANSWER: Why = { status: 0, code: 'no_answer', message: '' };
+
+export interface Sending {
+  channel: string;
+  file: File;
+  /** Once a node has created the upload. */
+  id?: string;
+  sent: number;
+  isInterrupted: boolean;
+  failure?: Why;
+  stop: AbortController;
+}
+
+export const sendings = signal<Sending[]>([]);
+let queue = Promise.resolve();
+
+export const uploadsPath = (channel: string) => `/api/channels/${channel}/uploads`;
+
+function update(s: Sending, change: Partial<Sending>): void {
+  Object.assign(s, change);
+  sendings.value = [...sendings.value];
+}
+
+export function forget(s: Sending): void {
+  s.stop.abort();
+  sendings.value = sendings.value.filter((other) => other !== s);
+}
+
+const metadataOf = (file: File) => ({ filename: file.name, modified: String(file.lastModified) });
+
+/** The node knows the file, so it can also be continued after a reload or in another browser. */
+function isOfFile(upload: Upload, file: File): boolean {
+  const base64 = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
+  const pairs = Object.entries(metadataOf(file)).map(([key, value]) => `${key} ${base64(value)}`);
+  return upload.state !== 'refused' && upload.length === file.size && upload.metadata === pairs.join(',');
+}
+
+function whyOf(status: number, body: string): Why {
+  try {
+    const { error = '', message = '' } = JSON.parse(body) as { error?: string; message?: string };
+    return { status, code: error, message };
+  } catch {
+    return { status, code: '', message: `HTTP ${status}` };
+  }
+}
+
+/** At one node, up to the first failure. undefined: it is complete, or stopped. */
+async function attempt(s: Sending, origin: string, chunkSize: number): Promise<Why | undefined> {
+  const tus = await import('tus-js-client');
+  const endpoint = origin + uploadsPath(s.channel);
+  if (s.stop.signal.aborted) return undefined;
+  return new Promise((resolve) => {
+    let timer = 0;
+    const end = (why?: Why) => {
+      clearTimeout(timer);
+      void upload.abort();
+      resolve(why);
+    };
+    const expectProgress = () => {
+      clearTimeout(timer);
+      timer = window.setTimeout(() => end(NO_ANSWER), SILENCE_MS);
+    };
+    const upload = new tus.Upload(s.file, {
+      ...(s.id === undefined ? { endpoint } : { uploadUrl: `${endpoint}/${s.id}` }),
+      chunkSize,
+      metadata: metadataOf(s.file),
+      retryDelays: null,
+      storeFingerprintForResuming: false,
+      onBeforeRequest(request) {
+        const bearer = passFor(origin);
+        if (bearer !== undefined) request.setHeader('Authorization', `Bearer ${bearer}`);
+        expectProgress();
+      },
+      onUploadUrlAvailable: () => update(s, { id: upload.url?.split('/').pop() }),
+      onProgress(sent) {
+        expectProgress();
+        update(s, { sent, isInterrupted: false });
+      },
+      onSuccess: () => end(),
+      onError(error) {
+        const answer = 'originalResponse' in error ? error.originalResponse : null;
+        end(answer ? whyOf(answer.getStatus(), answer.getBody()) : NO_ANSWER);
+      },
+    });
+    s.stop.signal.onabort = () => end();
+    upload.start();
+  });
+}
+
+async function findEarlier(s: Sending): Promise<void> {
+  const list = await ask<UploadList>('GET', uploadsPath(s.channel));
+  const earlier = list.ok ? list.value.uploads.find((u) => isOfFile(u, s.file)) : undefined;
+  if (earlier) update(s, { id: earlier.upload, sent: earlier.offset });
+}
+
+/** A file that was changed or removed fails like a broken line. */
+function isReadable(file: File): Promise<boolean> {
+  return file.slice(0, 1).arrayBuffer().then(() => true, () => false);
+}
+
+const mayPass = ({ status }: Why) => [0, 408, 409].includes(status) || (status >= 500 && status !== 507);
+
+async function sendWhole(s: Sending): Promise<Why | undefined> {
+  let piece = FIRST_PIECE;
+  for (let failures = 0; ; failures++) {
+    if (s.id === undefined) await findEarlier(s);
+    const origin = usualOrigin();
+    const before = s.sent;
+    const why = await attempt(s, origin, piece).catch(() => NO_ANSWER);
+    if (!why || s.stop.signal.aborted) return undefined;
+    if (!(await isReadable(s.file))) return { status: 0, code: 'unreadable', message: '' };
+    // A proxy may close the connection before the browser has read its 413.
+    const isTooLarge = why.status === 413 || (why.status === 0 && (await nodes.answers(origin)));
+    if (isTooLarge && s.id !== undefined && piece > LEAST_PIECE) {
+      piece /= 2;
+    } else if (mayPass(why)) {
+      if (s.sent > before) failures = 0;
+      update(s, { isInterrupted: true });
+      await nodes.failed(origin);
+      await nodes.sleep(Math.min(PAUSE_MS * 2 ** failures, PAUSE_MAX_MS));
+    } else {
+      return why;
+    }
+  }
+}
+
+const confirmLeaving = (event: Event) => event.preventDefault();
+
+export function send(channel: string, file: File): void {
+  const s: Sending = { channel, file, sent: 0, isInterrupted: false, stop: new AbortController() };
+  const others = sendings.value.filter((other) => !other.failure || other.file.name !== file.name);
+  sendings.value = [...others, s];
+  queue = queue.then(async () => {
+    addEventListener('beforeunload', confirmLeaving);
+    const failure = await sendWhole(s);
+    removeEventListener('beforeunload', confirmLeaving);
+    if (failure) update(s, { failure });
+    else forget(s);
+  });
+}

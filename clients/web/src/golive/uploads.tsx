@@ -1,0 +1,115 @@
+// Uploads files as recordings, and shows how far they are.
+import { useEffect } from 'preact/hooks';
+import { useLoaded } from '../app/hooks';
+import { toast } from '../app/toast';
+import { ask, type Upload, type UploadList } from '../net/api';
+import { Icon } from '../parts/icon';
+import { explain, type Why } from '../parts/problem';
+import { readsEnglish, t } from '../text';
+import { size } from './storage';
+import { forget, send, sendings, uploadsPath, type Sending } from './upload_sender';
+
+const LIST_MS = 2000;
+const TYPES = 'video/*,audio/mpeg,.mp4,.m4v,.m4a,.mov,.mkv,.webm,.ts,.mts,.m2ts,.mp3';
+
+interface Status {
+  text: string;
+  /** From 0 to 1. Without one, the upload has failed. */
+  share?: number;
+}
+
+const refusal = (why: Why) => t.uploadRefusals[why.code] ?? explain(why);
+
+function statusOfSending({ file, sent, isInterrupted, failure }: Sending): Status {
+  if (failure) return { text: refusal(failure) };
+  const text = isInterrupted ? t.uploadInterrupted : t.uploadSent(size(sent), size(file.size));
+  return { text, share: sent / (file.size || 1) };
+}
+
+function statusOfUpload({ state, offset, length, percent, reason = '', message = '' }: Upload): Status {
+  if (state === 'receiving') return { text: t.uploadIncomplete, share: offset / length };
+  if (state !== 'refused') return { text: t.uploadConverting(percent), share: percent / 100 };
+  // The node's own message is more exact.
+  return { text: refusal({ status: 0, code: readsEnglish() ? '' : reason, message }) };
+}
+
+function Row({ title, text, share, remove }: Status & { title: string; remove: () => void }) {
+  return (
+    <li>
+      <div class="grow upload">
+        <strong><bdi>{title}</bdi></strong>
+        {share === undefined ? (
+          <p class="note err" role="alert"><Icon name="warn" /><span>{text}</span></p>
+        ) : (
+          <>
+            <progress aria-label={title} value={share} />
+            <p class="muted small num">{text}</p>
+          </>
+        )}
+      </div>
+      <button type="button" class="btn" onClick={remove}>
+        {share === undefined ? t.remove : t.cancel}
+      </button>
+    </li>
+  );
+}
+
+async function load(channel: string) {
+  const answer = await ask<UploadList>('GET', uploadsPath(channel));
+  return answer.ok ? answer.value : undefined;
+}
+
+export function Uploads({ channel, changed }: { channel: string; changed: () => void }) {
+  const own = sendings.value.filter((s) => s.channel === channel);
+  const { value, again } = useLoaded(() => load(channel), `${channel} ${own.length}`, LIST_MS, undefined, true);
+  const others = (value?.uploads ?? [])
+    .filter((u) => !own.some((s) => s.id === u.upload))
+    .sort((a, b) => a.created_ms - b.created_ms);
+  const count = own.length + others.length;
+  useEffect(() => (count > 0 ? changed : undefined), [count]);
+  const remove = async (id?: string, sending?: Sending) => {
+    if (sending) forget(sending);
+    if (id === undefined) return;
+    const answer = await ask('DELETE', `${uploadsPath(channel)}/${id}`);
+    if (!answer.ok && answer.status !== 404) toast(explain(answer));
+    again();
+  };
+  const choose = (input: HTMLInputElement) => {
+    for (const file of input.files ?? []) send(channel, file);
+    input.value = '';
+  };
+  if (!value?.max_bytes) return null;
+  return (
+    <section class="box stack" aria-label={t.uploadTitle}>
+      <h2>{t.uploadTitle}</h2>
+      <p class="muted">{t.uploadText(size(value.max_bytes))}</p>
+      <div class="row">
+        <label class="btn">
+          <Icon name="plus" />
+          {t.uploadChoose}
+          <input class="sr" type="file" multiple accept={TYPES} onChange={(e) => choose(e.currentTarget)} />
+        </label>
+      </div>
+      {count > 0 && (
+        <ul class="list">
+          {others.map((u) => (
+            <Row key={u.upload} title={u.title || channel} {...statusOfUpload(u)} remove={() => void remove(u.upload)} />
+          ))}
+          {own.map((s) => (
+            <Row key={s} title={s.file.name} {...statusOfSending(s)} remove={() => void remove(s.id, s)} />
+          ))}
+        </ul>
+      )}
+    </section>
+  );
+}
+
+export function PublishButton(props: { channel: string; broadcast: string; changed: () => void }) {
+  const publish = async () => {
+    const path = `/api/channels/${props.channel}/audience/${props.broadcast}`;
+    const answer = await ask('PUT', path, { audience: 'public' });
+    toast(answer.ok ? t.uploadPublished : explain(answer));
+    props.changed();
+  };
+  return <button type="button" class="btn main" onClick={() => void publish()}>{t.uploadPublish}</button>;
+}

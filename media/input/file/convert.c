@@ -1,0 +1,281 @@
+/* Gives a file's frames to the parts of a live worker, but in one thread: nothing is dropped when
+ * the machine is slow. Each segment is one part. */
+#include "media/input/file/convert.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/text/strbuf.h"
+#include "media/input/file/copy.h"
+#include "media/input/file/pictures.h"
+#include "media/input/file/sound.h"
+#include "media/worker/extras.h"
+#include "media/worker/ladder.h"
+#include "media/worker/pipeline.h"
+#include "media/worker/thumbnail.h"
+
+/* As the packager's limits, so that it cuts only at key frames. */
+#define NEVER_S  50
+#define FAST_FPS 40
+
+struct conversion {
+    struct file_survey survey;
+    struct file_position from;
+    struct file_demux demux;
+    struct file_sound *sound; /* NULL: none */
+    struct outlet outlet;
+    struct sink sinks[WIRE_RENDITIONS];
+    struct packager *packager;
+    struct extras *extras;
+    struct pipeline pipeline;
+    struct rung rungs[WIRE_RENDITIONS];
+    struct codec_video config; /* config_len 0: no frame has come */
+    struct follower_part part;
+    int64_t thumbnail_due;
+    int frame_status; /* the encoder reports every error of its callback alike */
+    struct error err;
+};
+
+/* --- Frames --- */
+
+static int on_config(void *data, const struct codec_video *video, const struct codec_audio *audio,
+                     uint64_t first_msn, bool again)
+{
+    struct conversion *c = data;
+    c->part.announces = true;
+    if (audio != NULL) {
+        c->part.audio = *audio;
+    }
+    return sink_config(&c->sinks[0], video, audio, first_msn, again);
+}
+
+static int on_part(void *data, const struct packager_part *part)
+{
+    struct conversion *c = data;
+    const struct item item = {.type = ITEM_PART, .owned = &c->part};
+    c->part.part = *part;
+    c->part.part.target_ms = c->outlet.start.target_duration_ms;
+    int rc = sink_part(&c->sinks[0], &c->part.part);
+    if (rc == 0) {
+        extras_part(c->extras, &c->part);
+        rc = pipeline_handle(&c->pipeline, &item, 0, &c->err);
+    }
+    c->part.announces = false;
+    return rc;
+}
+
+static int send_thumbnail(struct conversion *c, const struct wire_video *frame)
+{
+    struct bytes out;
+    c->thumbnail_due = frame->dts + (int64_t)LADDER_THUMBNAIL_TICKS;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    thumbnail_put(&out, &c->config, frame, packager_msn(c->packager), THUMBNAIL_HEIGHT);
+    return outlet_send(&c->outlet, &out);
+}
+
+static int take_frame(struct conversion *c, const struct wire_video *frame,
+                      const struct codec_video *config)
+{
+    const struct item item = {.type = ITEM_VIDEO, .video = *frame};
+    int rc = 0;
+    if (c->config.config_len == 0) {
+        c->config = *config;
+        rc = packager_video_config(c->packager, config->config, config->config_len, &c->err);
+    } else if (c->sound != NULL) {
+        rc = file_sound_until(c->sound, frame->dts);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = packager_video(c->packager, frame, &c->err);
+    if (rc == 0 && frame->key && frame->dts >= c->thumbnail_due) {
+        rc = send_thumbnail(c, frame);
+    }
+    return rc == 0 ? pipeline_handle(&c->pipeline, &item, 0, &c->err) : rc;
+}
+
+static int on_encoded(void *data, const struct wire_video *frame, const struct codec_video *config)
+{
+    struct conversion *c = data;
+    c->frame_status = take_frame(c, frame, config);
+    return c->frame_status;
+}
+
+static int encode_video(struct conversion *c)
+{
+    const struct encoder_events events = {.data = c, .frame = on_encoded};
+    int rc = file_pictures_encode(&c->demux, &c->survey, c->from.msn, &events, &c->err);
+    return c->frame_status != 0 ? c->frame_status : rc;
+}
+
+static int copy_video(struct conversion *c)
+{
+    struct file_copy copy;
+    int rc = 0;
+    file_copy_init(&copy, c->demux.streams[FILE_VIDEO]);
+    while (rc == 0 && (rc = file_demux_next(&c->demux, FILE_VIDEO)) == 1) {
+        if (file_copy_take(&copy, c->demux.packet) != 1) { /* it has passed the survey */
+            rc = WEIR_ENOMEM;
+            break;
+        }
+        struct wire_video frame = copy.frame;
+        frame.dts -= c->survey.origin;
+        rc = frame.dts >= c->from.ticks ? take_frame(c, &frame, &copy.config) : 0;
+    }
+    file_copy_close(&copy);
+    return rc;
+}
+
+static int finish(struct conversion *c)
+{
+    int rc = c->sound != NULL ? file_sound_until(c->sound, c->survey.duration) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    if (c->sound != NULL && c->from.msn == 0 && file_sound_is_unreadable(c->sound)) {
+        return error_set(&c->err, FILE_REFUSED, "damaged the sound of the file can't be decoded");
+    }
+    rc = packager_finish(c->packager, &c->err);
+    if (rc != 0) {
+        return rc;
+    }
+    return pipeline_handle(&c->pipeline, &(struct item){.type = ITEM_FINISH}, 0, &c->err);
+}
+
+/* --- Renditions --- */
+
+/* A cover needs no lower qualities. */
+static struct plan make_plan(const struct file_survey *s, const char *ladder)
+{
+    const struct plan_input in = {.lines = s->has_video ? MIN(s->width, s->height) : 0,
+                                  .common = true,
+                                  .fast = av_q2d(s->rate) > FAST_FPS};
+    struct plan plan;
+    (void)plan_make(&in, ladder, false, &plan);
+    if (!s->has_sound) {
+        memset(plan.names[plan_find(&plan, "audio")], 0, WIRE_NAME_SIZE);
+    }
+    return plan;
+}
+
+/* All renditions begin with the first segment that one of them lacks. Sinks skip the stored ones. */
+static int send_plan(struct conversion *c, const struct file_job *job)
+{
+    const struct file_plan plan = {c->survey.duration, make_plan(&c->survey, job->ladder)};
+    struct wire_start *start = &c->outlet.start;
+    struct bytes out;
+    c->from = job->next[0];
+    for (unsigned i = 1; i < WIRE_RENDITIONS; i++) {
+        if (plan.renditions.names[i][0] != '\0' && job->next[i].msn < c->from.msn) {
+            c->from = job->next[i];
+        }
+    }
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        start->first_msn[i] = c->from.msn;
+        start->next[i].msn = job->next[i].msn;
+    }
+    memcpy(start->names, plan.renditions.names, sizeof(start->names));
+    start->planned = true;
+    /* The last picture of a copy adds up to a third of a second. */
+    start->target_duration_ms =
+        (uint32_t)MAX((c->survey.segment_max + FILE_HZ * 5 / 6) / FILE_HZ, 1) * 1000;
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    file_put_plan(&out, &plan);
+    return outlet_send(&c->outlet, &out);
+}
+
+static int open_renditions(struct conversion *c, uint32_t segment_ticks)
+{
+    const struct packager_options options = {NEVER_S * FILE_HZ, segment_ticks, c->from.msn};
+    const struct packager_events events = {c, on_config, on_part};
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        const struct rendition what = rendition_of(c->outlet.start.names[i]);
+        if (what.kind == RENDITION_ENCODED) {
+            rung_init(&c->rungs[i], &what, &c->config, &c->sinks[i]);
+            pipeline_add(&c->pipeline, &c->rungs[i], false);
+        }
+    }
+    int rc = packager_new(&options, &events, &c->packager);
+    if (rc != 0) {
+        return rc;
+    }
+    packager_set_target(c->packager, NEVER_S * 1000);
+    return extras_new(&c->outlet, c->sinks, &c->extras);
+}
+
+static int prepare(struct conversion *c, const struct file_source *source,
+                   const struct file_job *job)
+{
+    uint32_t segment_ticks = job->segment_ms * (uint32_t)(FILE_HZ / 1000);
+    int rc = file_survey(source, segment_ticks, &c->survey, &c->err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = send_plan(c, job);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = open_renditions(c, segment_ticks);
+    if (rc == 0 && c->survey.has_sound) {
+        rc = file_sound_new(source, &c->survey, c->from.ticks, c->packager, &c->sound, &c->err);
+    }
+    return rc == 0 ? file_demux_open(&c->demux, source, &c->err) : rc;
+}
+
+static int send_result(struct conversion *c, int status)
+{
+    char text[sizeof(c->err.text)];
+    struct bytes out;
+    if (status == WEIR_ENOMEM || status == WEIR_ECLOSED) {
+        return status;
+    }
+    bytes_init(&out, WIRE_PAYLOAD_MAX);
+    if (status == 0) {
+        wire_put_empty(&out, WIRE_END);
+    } else {
+        (void)str_shorten(text, sizeof(text), "%s%s",
+                          status == FILE_REFUSED ? "" : "damaged the file can't be converted: ",
+                          c->err.code != 0 ? c->err.text : error_name(status));
+        file_put_refusal(&out, text);
+    }
+    return outlet_send(&c->outlet, &out);
+}
+
+static void conversion_free(struct conversion *c)
+{
+    for (unsigned i = 0; i < c->pipeline.n_rungs; i++) {
+        rung_close(c->pipeline.steps[i].rung);
+    }
+    pipeline_close(&c->pipeline);
+    extras_free(c->extras);
+    file_sound_free(c->sound);
+    file_demux_close(&c->demux);
+    packager_free(c->packager);
+    for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
+        sink_close(&c->sinks[i]);
+    }
+    outlet_close(&c->outlet);
+    free(c);
+}
+
+int file_convert(const struct file_source *source, const struct file_job *job, int fd)
+{
+    struct conversion *c = calloc(1, sizeof(*c));
+    if (c == NULL) {
+        return WEIR_ENOMEM;
+    }
+    av_log_set_level(AV_LOG_QUIET);
+    outlet_init(&c->outlet, fd);
+    pipeline_init(&c->pipeline, 0);
+    for (uint8_t i = 0; i < WIRE_RENDITIONS; i++) {
+        sink_init(&c->sinks[i], &c->outlet, i);
+    }
+    int rc = prepare(c, source, job);
+    if (rc == 0) {
+        rc = c->survey.copies ? copy_video(c) : encode_video(c);
+    }
+    rc = send_result(c, rc == 0 ? finish(c) : rc);
+    conversion_free(c);
+    return rc;
+}

@@ -1,0 +1,119 @@
+/* The process `weir convert`. It has no files, and reads the upload from its node. */
+#include <libavutil/cpu.h>
+#include <malloc.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/system/resources.h"
+#include "media/input/file/convert.h"
+#include "media/input/libraries.h"
+#include "media/sandbox.h"
+#include "media/worker/worker.h"
+
+#define LOWEST_NICE 19
+#define THREADS_MAX 4U
+#define ARENAS_MAX  2
+/* Pictures and sound are read by themselves, and each reader may jump between two places. */
+#define KEPT_PIECES 6
+
+struct reader {
+    int fd;
+    uint64_t n_reads;
+    struct kept {
+        struct bytes frame;
+        struct file_range range;
+        uint64_t last_read;
+    } kept[KEPT_PIECES];
+};
+
+/* Without the node, the work is useless. */
+static void require(bool condition)
+{
+    if (!condition) {
+        _exit(1);
+    }
+}
+
+static void receive_bytes(int fd, struct bytes *in, size_t n)
+{
+    uint8_t *to = bytes_reserve(in, n);
+    require(to != NULL && sandbox_move(fd, to, n, false));
+    in->len += n;
+}
+
+static struct wire_frame receive(int fd, enum file_wire_type type, struct bytes *in)
+{
+    struct wire_frame f = {0};
+    bytes_reset(in);
+    receive_bytes(fd, in, WIRE_HEADER_SIZE);
+    require(wire_peek(in->data, in->len, &f, NULL) == 1);
+    receive_bytes(fd, in, f.len);
+    require(wire_next(in->data, in->len, &f, NULL) == 1 && f.type == type);
+    return f;
+}
+
+static bool has(const struct kept *k, uint64_t offset)
+{
+    return offset >= k->range.offset && offset - k->range.offset < k->range.len;
+}
+
+static void fetch(int fd, uint64_t offset, struct kept *k)
+{
+    bytes_reset(&k->frame);
+    file_put_range(&k->frame, FILE_READ, &(struct file_range){.offset = offset});
+    require(bytes_error(&k->frame) == 0 && sandbox_move(fd, k->frame.data, k->frame.len, true));
+    const struct wire_frame f = receive(fd, FILE_PIECE, &k->frame);
+    require(file_get_range(&f, &k->range) == 0 && has(k, offset));
+}
+
+static struct file_range read_piece(void *data, uint64_t offset)
+{
+    struct reader *r = data;
+    struct kept *best = r->kept;
+    for (struct kept *k = r->kept; k < r->kept + KEPT_PIECES && !has(best, offset); k++) {
+        if (has(k, offset) || k->last_read < best->last_read) {
+            best = k;
+        }
+    }
+    if (!has(best, offset)) {
+        fetch(r->fd, offset, best);
+    }
+    best->last_read = ++r->n_reads;
+    return best->range;
+}
+
+static int confine(int fd, struct error *err)
+{
+    struct resources resources;
+    int rc = input_libraries_load(err);
+    if (rc != 0) {
+        return rc;
+    }
+    resources_read(&resources);
+    av_cpu_force_count((int)MIN(resources_threads(&resources), THREADS_MAX));
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)mallopt(M_ARENA_MAX, ARENAS_MAX);
+    (void)setpriority(PRIO_PROCESS, 0, LOWEST_NICE);
+    return sandbox_enter(fd, WORKER_MEMORY_BYTES, err);
+}
+
+int file_convert_main(int fd)
+{
+    struct reader reader = {.fd = fd};
+    struct error err = {0};
+    struct file_job job;
+    if (confine(fd, &err) != 0) {
+        (void)fprintf(stderr, "weir convert: %s\n", err.text);
+        _exit(1);
+    }
+    for (unsigned i = 0; i < KEPT_PIECES; i++) {
+        bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);
+    }
+    const struct wire_frame f = receive(fd, FILE_JOB, &reader.kept[0].frame);
+    require(file_get_job(&f, &job) == 0);
+    const struct file_source source = {job.length, &reader, read_piece};
+    _exit(file_convert(&source, &job, fd) != 0); /* exit handlers may violate the sandbox */
+}

@@ -1,0 +1,13 @@
+/* Encodes a file's pictures, or its cover: upright, at a constant rate, and with a key frame for
+ * each segment. Inside the sandbox. */
+#ifndef MEDIA_INPUT_FILE_PICTURES_H
+#define MEDIA_INPUT_FILE_PICTURES_H
+
+#include "media/input/file/survey.h"
+#include "media/worker/encoder.h"
+
+/* From the segment `msn` to the end. `demux` has just been opened. */
+int file_pictures_encode(struct file_demux *demux, const struct file_survey *survey, uint64_t msn,
+                         const struct encoder_events *events, struct error *err);
+
+#endif

@@ -1,0 +1,285 @@
+#include "media/input/file/survey.h"
+
+#include <libavcodec/avcodec.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "media/input/file/copy.h"
+#include "media/package/packager.h"
+#include "media/worker/encoder.h"
+
+#define LINES_MAX          1080
+#define COVER_LINES        360
+#define COVER_WIDTH        640
+#define FPS_MIN            5 /* also of a cover */
+#define FPS_USUAL          30
+#define FPS_MAX            60
+#define COPIED_FPS_MAX     125
+#define COPIED_SEGMENT_MAX (13 * FILE_HZ) /* x264 has a key frame in 250 by default */
+#define COPIED_BYTES_MAX   (30U << 20)    /* of a segment */
+#define OVERHANG_MAX       (FILE_HZ / 2)  /* of sound before or behind copied pictures */
+#define MATRIX_BYTES       (9 * sizeof(int32_t))
+
+struct extent {
+    int64_t n, first, last, end;
+};
+
+struct tally {
+    struct file_survey s;
+    struct extent tracks[FILE_TRACKS];
+    int64_t last_key;
+    struct file_copy copy;
+    int64_t segment_ticks, segment_start;
+    size_t segment_bytes;
+};
+
+bool file_survey_is_turned(const struct file_survey *s)
+{
+    return s->turn.a != 1 || s->turn.d != 1;
+}
+
+/* --- Packets --- */
+
+/* Segments end as in media/package/packager.h. */
+static int try_copy(struct tally *t, const AVPacket *packet)
+{
+    const struct wire_video *f = &t->copy.frame;
+    int rc = file_copy_take(&t->copy, packet);
+    if (rc != 1) {
+        t->s.copies = false;
+        return rc;
+    }
+    if (t->copy.n_frames == 1) {
+        t->s.origin = t->segment_start = f->dts;
+    }
+    t->s.segment_max = MAX(t->s.segment_max, f->dts - t->segment_start);
+    if (f->key && f->dts >= t->segment_start + t->segment_ticks - PACKAGER_SLACK_TICKS) {
+        t->segment_start = f->dts;
+        t->segment_bytes = 0;
+    }
+    t->segment_bytes += f->len;
+    t->s.copies = t->s.segment_max <= COPIED_SEGMENT_MAX && t->segment_bytes <= COPIED_BYTES_MAX;
+    return 0;
+}
+
+static void extend(struct extent *e, const AVPacket *p)
+{
+    if (e->n++ == 0) {
+        e->first = e->last = e->end = p->pts;
+    }
+    e->first = MIN(e->first, p->pts);
+    e->last = MAX(e->last, p->pts);
+    e->end = MAX(e->end, p->pts + MAX(p->duration, 1));
+}
+
+static int see_picture(struct tally *t, const AVPacket *p)
+{
+    if (t->last_key == AV_NOPTS_VALUE) {
+        t->last_key = p->pts;
+    }
+    t->s.keyless_max = MAX(t->s.keyless_max, p->pts - t->last_key);
+    if ((p->flags & AV_PKT_FLAG_KEY) != 0) {
+        t->last_key = p->pts;
+    }
+    return t->s.copies ? try_copy(t, p) : 0;
+}
+
+static int read_all(struct tally *t, struct file_demux *d)
+{
+    int rc = 0;
+    while (rc == 0 && (rc = file_demux_next(d, FILE_TRACKS)) == 1) {
+        if ((d->packet->flags & AV_PKT_FLAG_DISCARD) == 0) {
+            extend(&t->tracks[d->track], d->packet);
+        }
+        rc = d->track == FILE_VIDEO ? see_picture(t, d->packet) : 0;
+    }
+    return rc;
+}
+
+/* --- The picture --- */
+
+static const uint8_t *display_matrix(const AVStream *s)
+{
+#if LIBAVFORMAT_VERSION_MAJOR >= 61
+    const AVPacketSideData *side = s->codecpar->coded_side_data;
+    int n = s->codecpar->nb_coded_side_data;
+#else
+    const AVPacketSideData *side = s->side_data;
+    int n = s->nb_side_data;
+#endif
+    for (int i = 0; i < n; i++) {
+        if (side[i].type == AV_PKT_DATA_DISPLAYMATRIX && side[i].size >= MATRIX_BYTES) {
+            return side[i].data;
+        }
+    }
+    return NULL;
+}
+
+static int sign_of(int32_t n)
+{
+    return n < 0 ? -1 : 1;
+}
+
+/* Rounded to quarter turns. */
+static struct codec_matrix turn_of(const AVStream *s)
+{
+    int32_t m[MATRIX_BYTES / sizeof(int32_t)] = {0};
+    const uint8_t *stored = s != NULL ? display_matrix(s) : NULL;
+    if (stored != NULL) {
+        memcpy(m, stored, sizeof(m));
+    }
+    if (llabs(m[1]) > llabs(m[0])) {
+        return (struct codec_matrix){.b = sign_of(m[1]), .c = sign_of(m[3])};
+    }
+    return (struct codec_matrix){.a = sign_of(m[0]), .d = sign_of(m[4])};
+}
+
+/* In square pixels. False: it has none that can be used. */
+static bool read_size(const AVStream *s, struct codec_video *ret)
+{
+    const AVCodecParameters *p = s->codecpar;
+    AVRational shape =
+        s->sample_aspect_ratio.num > 0 ? s->sample_aspect_ratio : p->sample_aspect_ratio;
+    int64_t width =
+        shape.num > 0 && shape.den > 0 ? av_rescale(p->width, shape.num, shape.den) : p->width;
+    if (MIN(width, p->height) < 2 || MAX(width, p->height) > CODEC_DIMENSION_MAX) {
+        return false;
+    }
+    ret->display_width = (uint32_t)width;
+    ret->height = (uint32_t)p->height;
+    return true;
+}
+
+static double mean_fps(const struct extent *e)
+{
+    return e->last > e->first ? (double)((e->n - 1) * FILE_HZ) / (double)(e->last - e->first) : 0;
+}
+
+/* A variable rate becomes one of the two usual ones. */
+static AVRational choose_rate(const AVStream *s, double mean)
+{
+    const AVRational stated[] = {s->r_frame_rate, av_div_q(s->r_frame_rate, (AVRational){2, 1})};
+    for (size_t i = 0; i < sizeof(stated) / sizeof(stated[0]); i++) { /* of frames, or of fields */
+        double fps = stated[i].den > 0 ? av_q2d(stated[i]) : 0;
+        if (fps >= FPS_MIN && fps <= FPS_MAX && mean > fps * 0.99 && mean < fps * 1.01) {
+            return stated[i];
+        }
+    }
+    return (AVRational){mean > FPS_USUAL * 1.2 ? FPS_MAX : FPS_USUAL, 1};
+}
+
+static int choose_picture(struct tally *t, const struct file_demux *d, struct error *err)
+{
+    const struct extent *video = &t->tracks[FILE_VIDEO], *audio = &t->tracks[FILE_AUDIO];
+    const AVStream *stream = d->streams[FILE_VIDEO];
+    struct file_survey *s = &t->s;
+    struct codec_video size = {0};
+    if (stream->codecpar->width == 0) {
+        return error_set(err, FILE_REFUSED, "damaged no picture of the file can be decoded");
+    }
+    if (!read_size(stream, &size)) {
+        return error_set(err, FILE_REFUSED,
+                         "size the picture has %d by %d pixels; each side must have 2 to %d",
+                         stream->codecpar->width, stream->codecpar->height, CODEC_DIMENSION_MAX);
+    }
+    bool overhangs =
+        s->has_sound && MAX(video->first - audio->first, audio->end - video->end) > OVERHANG_MAX;
+    bool has_shape = llabs((int64_t)size.display_width - t->copy.config.display_width) <= 1;
+    s->turn = turn_of(stream);
+    s->rate = choose_rate(stream, mean_fps(video));
+    s->last_picture = video->last;
+    s->copies = s->copies && has_shape && !overhangs && !file_survey_is_turned(s) &&
+                mean_fps(video) <= COPIED_FPS_MAX;
+    encoder_size(&size, s->copies ? CODEC_DIMENSION_MAX : LINES_MAX, &s->width, &s->height);
+    return 0;
+}
+
+static void choose_cover(struct file_survey *s, const struct file_demux *d)
+{
+    struct codec_video size = {.display_width = COVER_WIDTH, .height = COVER_LINES};
+    if (d->cover != NULL) {
+        (void)read_size(d->cover, &size);
+    }
+    s->copies = false;
+    s->turn = turn_of(NULL);
+    s->rate = (AVRational){FPS_MIN, 1};
+    encoder_size(&size, COVER_LINES, &s->width, &s->height);
+}
+
+/* --- The result --- */
+
+static int choose_times(struct tally *t, struct error *err)
+{
+    struct file_survey *s = &t->s;
+    const struct extent *video = &t->tracks[s->has_video ? FILE_VIDEO : FILE_AUDIO];
+    const struct extent *audio = &t->tracks[s->has_sound ? FILE_AUDIO : FILE_VIDEO];
+    if (s->copies) {
+        s->duration = video->end - s->origin;
+    } else {
+        s->origin = MIN(video->first, audio->first);
+        s->duration = MAX(video->end, audio->end) - s->origin;
+        s->segment_frames =
+            av_rescale_rnd(t->segment_ticks, s->rate.num, FILE_HZ * s->rate.den, AV_ROUND_UP);
+        s->segment_max = av_rescale(s->segment_frames, FILE_HZ * s->rate.den, s->rate.num);
+    }
+    if (s->duration > FILE_TICKS_MAX) {
+        return error_set(err, FILE_REFUSED, "length the file plays for more than %d hours",
+                         FILE_HOURS_MAX);
+    }
+    return 0;
+}
+
+static int check_codecs(const struct tally *t, const struct file_demux *d, struct error *err)
+{
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < FILE_TRACKS; i++) {
+        AVCodecContext *decoder = NULL;
+        rc = t->tracks[i].n > 0 ? file_decoder_open(d->streams[i], &decoder, err) : 0;
+        avcodec_free_context(&decoder);
+    }
+    return rc;
+}
+
+static int decide(struct tally *t, const struct file_demux *d, struct error *err)
+{
+    t->s.has_video = t->tracks[FILE_VIDEO].n > 0;
+    t->s.has_sound = t->tracks[FILE_AUDIO].n > 0;
+    if (!t->s.has_video && !t->s.has_sound) {
+        return error_set(err, FILE_REFUSED, "empty the file has neither pictures nor sound");
+    }
+    int rc = check_codecs(t, d, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (t->s.has_video) {
+        rc = choose_picture(t, d, err);
+    } else {
+        choose_cover(&t->s, d);
+    }
+    return rc == 0 ? choose_times(t, err) : rc;
+}
+
+int file_survey(const struct file_source *source, int64_t segment_ticks,
+                struct file_survey *ret_survey, struct error *err)
+{
+    struct tally t = {.segment_ticks = segment_ticks, .last_key = AV_NOPTS_VALUE};
+    struct file_demux d;
+    int rc = file_demux_open(&d, source, err);
+    if (rc == 0 && d.streams[FILE_VIDEO] != NULL) {
+        t.s.copies = true;
+        file_copy_init(&t.copy, d.streams[FILE_VIDEO]);
+    }
+    if (rc == 0) {
+        rc = read_all(&t, &d);
+    }
+    if (rc == 0) {
+        rc = decide(&t, &d, err);
+    }
+    if (rc == 0) {
+        *ret_survey = t.s;
+    }
+    file_copy_close(&t.copy);
+    file_demux_close(&d);
+    return rc;
+}

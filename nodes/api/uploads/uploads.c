@@ -1,0 +1,402 @@
+#include "nodes/api/uploads/uploads.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "base/crc32c.h"
+#include "base/text/strbuf.h"
+#include "net/http/preflight.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/uploads/metadata.h"
+#include "nodes/common/site_limits.h"
+#include "nodes/common/stream_settings.h"
+#include "views/accounts/audience.h"
+
+#define TUS_VERSION "1.0.0"
+#define TUS_HEADERS                                                                                \
+    "Tus-Resumable: " TUS_VERSION "\r\nTus-Version: " TUS_VERSION                                  \
+    "\r\nAccess-Control-Expose-Headers: *\r\n"
+#define PIECE_TYPE   "application/offset+octet-stream"
+#define HEADERS_SIZE (UPLOAD_METADATA_MAX + 512)
+#define LISTED_MAX   100 /* refused ones */
+#define MIB          (1U << 20)
+
+static_assert(HTTP_PIECE_BYTES <= UPLOAD_PIECE_MAX, "a piece of a request is one of the file");
+static_assert(CONFIG_LADDER_MAX <= UPLOAD_LADDER_MAX + 1, "any ladder fits into the record");
+
+static uint64_t length_max(const struct node *node)
+{
+    return (uint64_t)node->config->upload_max_mib * MIB;
+}
+
+/* --- Requests and answers; false: the request was answered --- */
+
+/* A request that sends no bytes may leave the version out. */
+static bool require_version(struct api_request *req, bool is_optional)
+{
+    const char *version = api_header(req, "Tus-Resumable");
+    req->headers = TUS_HEADERS;
+    if (version != NULL ? strcmp(version, TUS_VERSION) != 0 : !is_optional) {
+        api_error(req, 412, "version", "send the header Tus-Resumable: " TUS_VERSION);
+    }
+    return !req->answered;
+}
+
+static bool read_number(struct api_request *req, const char *header, uint64_t *ret_number)
+{
+    const char *text = api_header(req, header);
+    if (text == NULL || !api_number_parse(text, INT64_MAX, ret_number)) {
+        api_error(req, 400, "malformed", "%s: expected a header with a number of bytes", header);
+    }
+    return !req->answered;
+}
+
+static bool find_upload(struct api_request *req, struct upload *ret_upload)
+{
+    return api_check(req, upload_get(req->views, req->name, node_id_parse(req->id), ret_upload),
+                     "upload");
+}
+
+static json_t *upload_json(const struct upload *u)
+{
+    static const char *const states[] = {[UPLOAD_RECEIVING] = "receiving",
+                                         [UPLOAD_CONVERTING] = "converting",
+                                         [UPLOAD_DONE] = "done",
+                                         [UPLOAD_REFUSED] = "refused"};
+    json_t *json = json_pack("{s:o, s:s, s:s, s:s, s:I, s:I, s:i, s:I, s:o}", "upload",
+                             json_sprintf("%016" PRIx64, u->id), "state", states[u->state], "title",
+                             u->title, "metadata", u->metadata, "length", (json_int_t)u->length,
+                             "offset", (json_int_t)u->offset, "percent", (int)u->percent,
+                             "created_ms", (json_int_t)u->created_ms, "expires_ms",
+                             u->expires_ms != 0 ? json_integer(u->expires_ms) : json_null());
+    if (u->state == UPLOAD_REFUSED) {
+        (void)json_object_update_new(
+            json, json_pack("{s:s, s:s}", "reason", u->reason, "message", u->message));
+    }
+    return json;
+}
+
+static void put_expiry(struct strbuf *headers, int64_t ms)
+{
+    const time_t seconds = (time_t)(ms / 1000);
+    char date[64];
+    struct tm tm;
+    if (gmtime_r(&seconds, &tm) != NULL &&
+        strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", &tm) > 0) {
+        strbuf_printf(headers, "Upload-Expires: %s\r\n", date);
+    }
+}
+
+/* 200 for a read, 201 for a creation, 204 for a piece. */
+static void reply_upload(struct api_request *req, int status)
+{
+    char text[HEADERS_SIZE];
+    struct strbuf headers = strbuf_over(text, sizeof(text));
+    struct upload u;
+    if (!find_upload(req, &u)) {
+        return;
+    }
+    strbuf_printf(&headers, "Upload-Offset: %" PRIu64 "\r\nUpload-Length: %" PRIu64 "\r\n",
+                  u.offset, u.length);
+    if (u.state == UPLOAD_RECEIVING) {
+        put_expiry(&headers, u.expires_ms);
+    }
+    if (status == 201) {
+        strbuf_printf(&headers, "Location: /api/channels/%s/uploads/%s\r\n", req->name, req->id);
+    } else if (status == 200 && u.metadata[0] != '\0') {
+        strbuf_printf(&headers, "Upload-Metadata: %s\r\n", u.metadata);
+    }
+    api_reply_with(req, status, upload_json(&u), text);
+}
+
+/* --- Creation --- */
+
+struct creation {
+    Weir__UploadCreate record;
+    struct stream_settings settings;
+    char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
+};
+
+static void refuse_for_room(struct api_request *req, enum verdict verdict)
+{
+    const struct creation *c = req->state;
+    if (verdict == VERDICT_RATE) {
+        api_error(req, 403, "too_many_uploads",
+                  "%s has %d unfinished uploads; wait for one, or cancel one", req->name,
+                  UPLOADS_OPEN_MAX);
+    } else if (verdict == VERDICT_LIMIT) {
+        api_error(req, 413, "quota",
+                  "the file has %" PRIu64 " MiB, and %s has %" PRIu64
+                  " MiB left for all its uploads; delete recordings first",
+                  howmany(c->record.length, MIB), req->name, c->record.room_bytes / MIB);
+    }
+}
+
+static void reply_created(struct api_request *req)
+{
+    refuse_for_room(req, req->verdict);
+    reply_upload(req, 201);
+}
+
+static void submit_creation(struct api_request *req)
+{
+    const struct creation *c = req->state;
+    api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
+               ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE));
+}
+
+/* This comes first, so no failure leaves a public recording. */
+static void submit_audience(struct api_request *req)
+{
+    const struct creation *c = req->state;
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    m.channel = req->name;
+    m.level = AUDIENCE_INVITED;
+    m.tier = 1;
+    m.broadcast = c->record.id;
+    (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES);
+    api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+}
+
+static bool read_creation(struct api_request *req, struct creation *c)
+{
+    const char *metadata = api_header(req, "Upload-Metadata");
+    weir__upload_create__init(&c->record);
+    if (!require_version(req, false) || !read_number(req, "Upload-Length", &c->record.length)) {
+        return false;
+    }
+    if (length_max(req->node) == 0) {
+        api_error(req, 403, "uploads_off", "this site takes no uploads (upload.max_mib)");
+    } else if (c->record.length == 0) {
+        api_error(req, 400, "empty", "the file is empty");
+    } else if (c->record.length > length_max(req->node)) {
+        api_error(req, 413, "file_too_big",
+                  "the file has %" PRIu64 " MiB; this site takes up to %" PRIu32
+                  " MiB (upload.max_mib)",
+                  howmany(c->record.length, MIB), req->node->config->upload_max_mib);
+    } else if (metadata != NULL && (!upload_metadata_title(metadata, c->title) ||
+                                    !str_copy(c->metadata, sizeof(c->metadata), metadata))) {
+        api_error(req, 400, "malformed",
+                  "Upload-Metadata: expected keys with values in base64, up to %d bytes",
+                  UPLOAD_METADATA_MAX);
+    }
+    c->record.title = c->title;
+    c->record.metadata = c->metadata;
+    return !req->answered;
+}
+
+static void post_upload(struct api_request *req)
+{
+    const struct config *config = req->node->config;
+    struct creation *c = api_state(req, sizeof(*c));
+    struct upload_room room;
+    if (c == NULL || !read_creation(req, c) || !api_find_channel(req, NULL) ||
+        !api_require_rules(req, VIEW_LIFECYCLE, req->name, UPLOAD_RULES) ||
+        !api_check(req, upload_room(req->views, req->name, site_limits(req->node).quota_mib, &room),
+                   "storage")) {
+        return;
+    }
+    stream_settings_get(req->node, req->name, &c->settings);
+    stream_ladder_or_default(config, c->settings.ladder);
+    c->record.id = env_random_u64(req->node->env) | 1; /* never 0 */
+    c->record.keep_ms = config->upload_keep_ms;
+    c->record.room_bytes = room.bytes;
+    c->record.ladder = c->settings.ladder;
+    c->record.segment_ms = config->media_segment_ms;
+    (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, c->record.id);
+    refuse_for_room(req, upload_room_check(&room, c->record.length));
+    API_STEPS(req, submit_audience, submit_creation, reply_created);
+}
+
+/* --- Pieces --- */
+
+static void reply_stored(struct api_request *req)
+{
+    if (req->verdict == VERDICT_ORDER) {
+        api_error(req, 409, "offset",
+                  "another request has continued this upload; ask for its offset");
+    } else {
+        reply_upload(req, 204);
+    }
+}
+
+static void on_stored(void *data, int status, const char *const *nodes, unsigned n)
+{
+    struct api_request *req = data;
+    Weir__UploadPiece piece = *(Weir__UploadPiece *)req->state;
+    char *names[STORE_NODES_MAX];
+    if (status == WEIR_ENOSPC) {
+        api_error(req, 507, "disk_full", "the disks of this site are full; continue later");
+    } else if (api_check(req, status, "upload")) {
+        for (unsigned i = 0; i < n; i++) {
+            names[i] = message_text(nodes[i]);
+        }
+        piece.nodes = names;
+        piece.n_nodes = n;
+        api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &piece.base, ACCEPT(ORDER));
+    }
+    api_resume(req);
+}
+
+static void store_piece(struct api_request *req, const struct upload *u)
+{
+    char name[LIFECYCLE_OBJECT_MAX + 1];
+    struct http_body *body = http_request_take_body(req->ex);
+    Weir__UploadPiece *piece = api_state(req, sizeof(*piece));
+    if (body == NULL || piece == NULL) {
+        (void)api_check(req, WEIR_ENOMEM, "upload");
+    } else if (api_wait(req)) {
+        weir__upload_piece__init(piece);
+        piece->id = u->id;
+        piece->offset = u->offset;
+        piece->size = (uint32_t)body->len;
+        piece->crc32c = crc32c(0, body->data, body->len);
+        piece->nonce = (uint32_t)env_random_u64(req->node->env);
+        upload_piece_name(piece, name);
+        API_STEPS(req, reply_stored);
+        int rc = store_replicate(req->node->store_cluster, req->name, name, 0, body, on_stored, req,
+                                 NULL);
+        if (rc != 0) {
+            on_stored(req, rc, NULL, 0);
+        }
+    }
+    http_body_unref(body);
+}
+
+/* Runs for each piece of the client's request (net/http/pieces.h). */
+static void patch_upload(struct api_request *req)
+{
+    const char *type = api_header(req, "Content-Type");
+    struct upload u;
+    uint64_t offset = 0;
+    size_t len = 0;
+    if (!require_version(req, false) || !read_number(req, "Upload-Offset", &offset) ||
+        !find_upload(req, &u)) {
+        return;
+    }
+    (void)http_request_body(req->ex, &len);
+    if (type == NULL || strcasecmp(type, PIECE_TYPE) != 0) {
+        api_error(req, 415, "malformed", "Content-Type: expected " PIECE_TYPE);
+    } else if (offset != u.offset) {
+        api_error(req, 409, "offset", "Upload-Offset: this upload continues at %" PRIu64, u.offset);
+    } else if (len > u.length - u.offset) {
+        api_error(req, 400, "malformed", "the bytes exceed the Upload-Length of %" PRIu64,
+                  u.length);
+    } else if (len == 0) {
+        reply_upload(req, 204);
+    } else if (u.n_pieces == UPLOAD_PIECES_MAX) {
+        api_error(req, 403, "limit",
+                  "an upload has at most %d pieces; begin again with larger ones",
+                  UPLOAD_PIECES_MAX);
+    } else {
+        store_piece(req, &u);
+    }
+}
+
+/* --- Reads --- */
+
+static void get_upload(struct api_request *req)
+{
+    if (require_version(req, true)) {
+        reply_upload(req, 200);
+    }
+}
+
+static int add_upload(void *list, const struct upload *u)
+{
+    if (u->state == UPLOAD_DONE ||
+        (u->state == UPLOAD_REFUSED && json_array_size(list) >= LISTED_MAX)) {
+        return 0;
+    }
+    return json_array_append_new(list, upload_json(u)) == 0 ? 0 : WEIR_ENOMEM;
+}
+
+json_t *uploads_export(struct api_request *req)
+{
+    json_t *list = json_array();
+    (void)api_check(req, uploads_each(req->views, req->name, add_upload, list), "uploads");
+    return list;
+}
+
+static void get_uploads(struct api_request *req)
+{
+    if (api_find_channel(req, NULL)) {
+        api_reply(req, 200,
+                  json_pack("{s:o, s:I}", "uploads", uploads_export(req), "max_bytes",
+                            (json_int_t)length_max(req->node)));
+    }
+}
+
+static void serve_options(const struct endpoint_call *call)
+{
+    const struct api *api = call->role;
+    char headers[HEADERS_SIZE];
+    if (http_header(call->ex, "Access-Control-Request-Method") != NULL) {
+        http_respond_preflight(call->ex, "GET, HEAD, POST, ");
+        return;
+    }
+    (void)snprintf(headers, sizeof(headers),
+                   TUS_HEADERS
+                   "Access-Control-Allow-Origin: *\r\n"
+                   "Tus-Extension: creation,expiration,termination\r\nTus-Max-Size: %" PRIu64
+                   "\r\n",
+                   length_max(api->node));
+    http_respond(call->ex, 204, "", headers, NULL);
+}
+
+/* --- Termination --- */
+
+static void submit_cancellation(struct api_request *req, uint64_t id)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = id;
+    m.how = UPLOAD_CANCELLED;
+    api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+}
+
+static void delete_upload(struct api_request *req)
+{
+    struct upload u;
+    if (require_version(req, true) && find_upload(req, &u)) {
+        api_prepare(req, 204, json_object());
+        submit_cancellation(req, u.id);
+    }
+}
+
+static int take_id(void *ret_id, const struct upload *u)
+{
+    *(uint64_t *)ret_id = u->id;
+    return 1;
+}
+
+void uploads_erase(struct api_request *req)
+{
+    uint64_t id = 0;
+    if (api_check(req, uploads_each(req->views, req->name, take_id, &id), "uploads") && id != 0) {
+        API_STEPS(req, uploads_erase);
+        submit_cancellation(req, id);
+    }
+}
+
+const struct endpoint api_uploads[] = {
+    API_ROW("OPTIONS", "/api/channels/NAME/uploads", API_ANYONE, AT_HOME, NO_PURGE, NULL, "", "204",
+            "the version, extensions and size limit of tus", .serve = serve_options),
+    API_ROW("POST", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, NO_PURGE, post_upload, "",
+            "201 Upload", "begins the upload of a recording, with the headers of tus", .pass = true,
+            .limit = LIMIT_CHANNEL_CHANGES, .catch_up = WITH_LIFECYCLE),
+    API_ROW("GET", "/api/channels/NAME/uploads", API_EDITOR, AT_HOME, UNCACHED, get_uploads, "",
+            "UploadList", "the unfinished and the refused uploads", .catch_up = WITH_LIFECYCLE,
+            .reach = REACH_INTERNAL),
+    API_ROW("GET", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, UNCACHED, get_upload, "",
+            "Upload", "its offset and state", .catch_up = WITH_LIFECYCLE, .reach = REACH_INTERNAL),
+    API_ROW("PATCH", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, NO_PURGE, patch_upload,
+            "(the file)", "204", "appends to it", .pass = true, .catch_up = WITH_LIFECYCLE),
+    API_ROW("DELETE", "/api/channels/NAME/uploads/ID", API_EDITOR, AT_HOME, NO_PURGE, delete_upload,
+            "", "204", "cancels it; a finished recording stays", .pass = true,
+            .catch_up = WITH_LIFECYCLE),
+    {0},
+};

@@ -1,0 +1,13 @@
+/* The routes of tus 1.0, with creation, expiration and termination (docs/streaming/uploads.md). */
+#ifndef NODES_API_UPLOADS_UPLOADS_H
+#define NODES_API_UPLOADS_UPLOADS_H
+
+#include "nodes/api/request.h"
+
+extern const struct endpoint api_uploads[];
+
+/* For the channel req->name, as in nodes/api/accounts/owned.h. */
+json_t *uploads_export(struct api_request *req);
+void uploads_erase(struct api_request *req);
+
+#endif

@@ -1,0 +1,256 @@
+#include <sys/param.h>
+
+#include "views/upload/priv.h"
+
+/* Also ends any claim of its task: a piece overtakes an expiry that is under way. */
+static int save(struct lifecycle_fold *f, Weir__Upload *u)
+{
+    const struct view_key k = lifecycle_key_broadcast('O', f->name, u->created->id);
+    Weir__Task task = WEIR__TASK__INIT;
+    u->expires_ms = u->state == UPLOAD_CONVERTING ? 0 : f->record->append_ms + u->created->keep_ms;
+    task.channel = message_text(f->name);
+    task.broadcast_id = u->created->id;
+    task.due_ms = u->expires_ms;
+    int rc = value_put(f->txn, &k, &u->base);
+    return rc == 0 ? task_put(f->txn, TASK_UPLOAD, &task) : rc;
+}
+
+static int drop_pieces(struct lifecycle_fold *f, uint64_t id)
+{
+    const struct view_key k = lifecycle_key_broadcast('P', f->name, id);
+    return value_delete_all(f->txn, &k);
+}
+
+int upload_forget(struct lifecycle_fold *f, uint64_t id)
+{
+    const struct view_key k = lifecycle_key_broadcast('O', f->name, id);
+    const Weir__Task task = {.channel = message_text(f->name), .broadcast_id = id};
+    int rc = drop_pieces(f, id);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = task_delete(f->txn, TASK_UPLOAD, &task);
+    return rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
+}
+
+static int load(struct lifecycle_fold *f, uint64_t id, Weir__Upload **ret_upload)
+{
+    f->outcome->broadcast = id;
+    return recording_verdict(upload_load(f->txn, f->name, id, ret_upload));
+}
+
+/* VERDICT_FENCED: no node holds its task. */
+static int read_epoch(struct lifecycle_fold *f, uint64_t id, int64_t *ret_epoch)
+{
+    Weir__Task *task = NULL;
+    int rc = task_get(f->txn, TASK_UPLOAD, f->name, id, &task);
+    if (rc != 0) {
+        return recording_verdict(rc);
+    }
+    *ret_epoch = task->epoch;
+    return task->epoch != 0 ? VERDICT_OK : VERDICT_FENCED;
+}
+
+/* --- Receiving --- */
+
+static int check_creation(struct lifecycle_fold *f, const Weir__UploadCreate *m)
+{
+    struct upload_room room = {.bytes = m->room_bytes};
+    struct recording known;
+    if (m->id == 0 || m->length == 0 || m->length > UPLOAD_LENGTH_MAX || m->segment_ms == 0 ||
+        !text_valid_within(m->title, LIFECYCLE_TITLE_MAX) ||
+        !text_valid_within(m->metadata, UPLOAD_METADATA_MAX) ||
+        !text_valid_within(m->ladder, UPLOAD_LADDER_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = recording_load(f->txn, f->name, m->id, &known);
+    if (rc != WEIR_ENOTFOUND) {
+        return rc == 0 ? VERDICT_DUPLICATE : rc;
+    }
+    rc = upload_count_open(f->txn, f->name, &room);
+    return rc == 0 ? (int)upload_room_check(&room, m->length) : rc;
+}
+
+static int add_broadcast(struct lifecycle_fold *f, uint64_t id)
+{
+    const struct lifecycle_broadcast b = {.id = id,
+                                          .started_ms = f->record->append_ms,
+                                          .since_ms = f->record->append_ms,
+                                          .start_offset = f->record->offset,
+                                          .reason = LIFECYCLE_REASON_UPLOAD};
+    const struct view_key k = lifecycle_key_broadcast('n', f->name, (uint64_t)b.start_offset);
+    int rc = lifecycle_put_broadcast(f->txn, f->name, &b);
+    return rc == 0 ? value_put_number(f->txn, &k, (int64_t)id) : rc;
+}
+
+int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
+{
+    Weir__Upload u = WEIR__UPLOAD__INIT;
+    Weir__UploadCreate created = *m;
+    int rc = check_creation(f, m);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    f->outcome->broadcast = m->id;
+    f->outcome->is_of_people = true;
+    u.created = &created;
+    u.created_ms = f->record->append_ms;
+    rc = add_broadcast(f, m->id);
+    return rc == 0 ? save(f, &u) : rc;
+}
+
+static int add_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
+{
+    struct view_key k = lifecycle_key_broadcast('P', f->name, m->id);
+    char name[LIFECYCLE_OBJECT_MAX + 1];
+    struct lifecycle_object object;
+    struct bytes b;
+    upload_piece_name(m, name);
+    lifecycle_object_set(&object, name, m->size, m->crc32c, m->n_nodes, m->nodes);
+    view_key_number(&k, (int64_t)m->offset);
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    lifecycle_encode_object(&b, &object);
+    return value_put_bytes(f->txn, &k, &b);
+}
+
+int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
+{
+    Weir__Upload *u = NULL;
+    if (m->size == 0 || m->size > UPLOAD_PIECE_MAX ||
+        !lifecycle_nodes_valid(m->n_nodes, m->nodes)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = load(f, m->id, &u);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    if (m->offset != u->offset) {
+        return VERDICT_ORDER;
+    }
+    if (m->size > u->created->length - u->offset || u->pieces == UPLOAD_PIECES_MAX) {
+        return VERDICT_LIMIT;
+    }
+    f->outcome->is_of_people = true;
+    u->offset += m->size;
+    u->pieces++;
+    if (u->offset == u->created->length) {
+        u->state = UPLOAD_CONVERTING;
+    }
+    rc = add_piece(f, m);
+    return rc == 0 ? save(f, u) : rc;
+}
+
+/* --- Converting --- */
+
+int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m)
+{
+    struct lifecycle_channel state;
+    struct lifecycle_fold inner = *f;
+    Weir__Upload *u = NULL;
+    int rc = load(f, m->id, &u);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    if (u->state != UPLOAD_CONVERTING) {
+        return VERDICT_ORDER;
+    }
+    inner.channel = &state;
+    rc = lifecycle_channel_read(f->txn, f->name, m->id, &state);
+    if (rc == 0) {
+        rc = read_epoch(f, m->id, &state.worker_epoch);
+    }
+    if (rc == 0) {
+        rc = lifecycle_fold_media(&inner, m);
+    }
+    lifecycle_channel_close(&state);
+    f->outcome->is_of_people = true;
+    f->outcome->has_rendition = false;
+    return rc;
+}
+
+static int end_broadcast(struct lifecycle_fold *f, uint64_t id)
+{
+    struct recording r;
+    struct recording_span whole;
+    int rc = recording_load(f->txn, f->name, id, &r);
+    if (rc == 0) {
+        rc = recording_whole(&r, &whole);
+    }
+    if (rc != 0) {
+        return recording_verdict(rc);
+    }
+    r.broadcast.duration_us = whole.to.position_us;
+    r.broadcast.ended_ms = MAX(f->record->append_ms, r.broadcast.started_ms + 1);
+    rc = lifecycle_put_broadcast(f->txn, f->name, &r.broadcast);
+    return rc == 0 ? recording_removed(f, &r) : rc; /* the nodes erase its pieces */
+}
+
+static int finish(struct lifecycle_fold *f, Weir__Upload *u)
+{
+    Weir__BroadcastInfo info = WEIR__BROADCAST_INFO__INIT;
+    info.broadcast_id = u->created->id;
+    info.title = u->created->title;
+    int rc = end_broadcast(f, u->created->id);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    rc = lifecycle_fold_info(f->txn, f->name, &info, u->created_ms);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    u->state = UPLOAD_DONE;
+    rc = drop_pieces(f, u->created->id);
+    return rc == 0 ? save(f, u) : rc;
+}
+
+/* --- Ends --- */
+
+static int discard(struct lifecycle_fold *f, const Weir__Upload *u)
+{
+    Weir__BroadcastDelete deletion = WEIR__BROADCAST_DELETE__INIT;
+    deletion.broadcast_id = u->created->id;
+    if (u->state >= UPLOAD_DONE) {
+        return upload_forget(f, u->created->id);
+    }
+    return lifecycle_fold_delete(f, &deletion);
+}
+
+static int refuse(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadEnd *m)
+{
+    int rc = discard(f, u);
+    u->state = UPLOAD_REFUSED;
+    u->reason = m->reason;
+    u->message = m->message;
+    return rc == 0 ? save(f, u) : rc;
+}
+
+int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
+{
+    Weir__Upload *u = NULL;
+    int64_t epoch = 0;
+    if (m->how > UPLOAD_UNUSABLE || !text_valid_within(m->reason, UPLOAD_REASON_MAX) ||
+        !text_valid_within(m->message, UPLOAD_MESSAGE_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = load(f, m->id, &u);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    if (m->how == UPLOAD_CANCELLED) {
+        return discard(f, u);
+    }
+    rc = read_epoch(f, m->id, &epoch);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    if (m->epoch != epoch) {
+        return VERDICT_FENCED;
+    }
+    if ((m->how == UPLOAD_EXPIRED) == (u->state == UPLOAD_CONVERTING)) {
+        return VERDICT_ORDER;
+    }
+    if (m->how == UPLOAD_EXPIRED) {
+        return discard(f, u);
+    }
+    return m->how == UPLOAD_CONVERTED ? finish(f, u) : refuse(f, u, m);
+}

@@ -1,0 +1,25 @@
+/* The fold of uploads. Functions return a verdict, or a negative error of the store.
+ *
+ *   'O' channel id8           Upload
+ *   'P' channel id8 offset8   an object: a piece of its file */
+#ifndef VIEWS_UPLOAD_PRIV_H
+#define VIEWS_UPLOAD_PRIV_H
+
+#include "views/recording/priv.h"
+#include "views/upload/upload.h"
+
+int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m);
+int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m);
+int upload_fold_media(struct lifecycle_fold *f, const Weir__UploadMedia *m);
+int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m);
+/* Deletes its keys and its task, but not its broadcast. */
+int upload_forget(struct lifecycle_fold *f, uint64_t id);
+
+/* --- query.c --- */
+
+/* In the txn's memory. WEIR_ENOTFOUND. */
+int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload);
+/* Adds the channel's unfinished uploads. */
+int upload_count_open(struct fold_txn *txn, const char *channel, struct upload_room *room);
+
+#endif

@@ -1,0 +1,220 @@
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "views/upload/priv.h"
+
+int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload)
+{
+    const struct view_key k = lifecycle_key_broadcast('O', channel, id);
+    int rc = value_get(txn, &k, &weir__upload__descriptor, ret_upload);
+    return rc == 0 && (*ret_upload)->created == NULL ? WEIR_ENOTFOUND : rc;
+}
+
+static int unpack(const struct stored_key *kv, Weir__Upload **ret_upload)
+{
+    int rc = value_unpack(kv->txn, kv->value, kv->value_len, &weir__upload__descriptor, ret_upload);
+    return rc == 0 && (*ret_upload)->created == NULL ? WEIR_ECORRUPT : rc;
+}
+
+static int describe(struct fold_txn *txn, const char *channel, const Weir__Upload *u,
+                    struct upload *ret)
+{
+    Weir__Task *task = NULL;
+    int rc = task_get(txn, TASK_UPLOAD, channel, u->created->id, &task);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    *ret = (struct upload){.id = u->created->id,
+                           .length = u->created->length,
+                           .offset = u->offset,
+                           .state = (enum upload_state)u->state,
+                           .created_ms = u->created_ms,
+                           .expires_ms = u->expires_ms,
+                           .segment_ms = u->created->segment_ms,
+                           .n_pieces = u->pieces,
+                           .percent = u->state == UPLOAD_DONE ? 100 : task->percent};
+    text_copy(ret->title, sizeof(ret->title), u->created->title);
+    text_copy(ret->metadata, sizeof(ret->metadata), u->created->metadata);
+    text_copy(ret->ladder, sizeof(ret->ladder), u->created->ladder);
+    text_copy(ret->reason, sizeof(ret->reason), u->reason);
+    text_copy(ret->message, sizeof(ret->message), u->message);
+    return 0;
+}
+
+int upload_get(struct views *views, const char *channel, uint64_t id, struct upload *ret_upload)
+{
+    struct fold_txn *txn = NULL;
+    Weir__Upload *u = NULL;
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = upload_load(txn, channel, id, &u);
+    if (rc == 0) {
+        rc = describe(txn, channel, u, ret_upload);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+/* --- Lists --- */
+
+struct walk {
+    upload_cb each;
+    recording_name_cb unfinished;
+    void *data;
+};
+
+static int visit(void *data, const struct stored_key *kv)
+{
+    const struct walk *w = data;
+    const char *channel = (const char *)kv->key + 1;
+    Weir__Upload *u = NULL;
+    struct upload upload;
+    int rc = unpack(kv, &u);
+    if (rc != 0) {
+        return rc;
+    }
+    if (w->unfinished != NULL) {
+        return u->state < UPLOAD_DONE ? w->unfinished(w->data, channel, u->created->id) : 0;
+    }
+    rc = describe(kv->txn, channel, u, &upload);
+    return rc == 0 ? w->each(w->data, &upload) : rc;
+}
+
+int uploads_each(struct views *views, const char *channel, upload_cb cb, void *data)
+{
+    struct walk w = {.each = cb, .data = data};
+    struct fold_txn *txn = NULL;
+    struct view_key k;
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    view_key_begin(&k, 'O', channel);
+    rc = fold_scan(txn, k.data, k.len, false, visit, &w);
+    views_read_end(txn);
+    return rc;
+}
+
+int uploads_unfinished(struct views *views, uint32_t partition, recording_name_cb cb, void *data)
+{
+    const struct view_key all = view_key_of('O', "", 0);
+    struct walk w = {.unfinished = cb, .data = data};
+    return views_scan(views, VIEW_LIFECYCLE, partition, &all, all.len, false, visit, &w);
+}
+
+/* --- Pieces --- */
+
+void upload_piece_name(const Weir__UploadPiece *piece, char ret_name[LIFECYCLE_OBJECT_MAX + 1])
+{
+    (void)snprintf(ret_name, LIFECYCLE_OBJECT_MAX + 1,
+                   "%016" PRIx64 "/upload-%" PRIu32 "-%" PRIu64 ".bin", piece->id, piece->nonce,
+                   piece->offset);
+}
+
+static int take_piece(void *data, const struct stored_key *kv)
+{
+    struct upload_piece *piece = data;
+    piece->offset = (uint64_t)stored_key_number(kv);
+    int rc = lifecycle_decode_object(kv->value, kv->value_len, &piece->object);
+    return rc == 0 ? 1 : rc;
+}
+
+int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint64_t offset,
+                    struct upload_piece *ret_piece)
+{
+    struct view_key k = lifecycle_key_broadcast('P', channel, id);
+    struct upload_piece piece = {0};
+    size_t prefix_len = k.len;
+    view_key_number(&k, (int64_t)offset);
+    int rc = views_scan(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, channel), &k,
+                        prefix_len, true, take_piece, &piece);
+    if (rc < 0) {
+        return rc;
+    }
+    if (offset - piece.offset >= piece.object.size) {
+        return WEIR_ENOTFOUND;
+    }
+    *ret_piece = piece;
+    return 0;
+}
+
+/* --- Room --- */
+
+static int count_open(void *data, const struct stored_key *kv)
+{
+    struct upload_room *room = data;
+    Weir__Upload *u = NULL;
+    int rc = unpack(kv, &u);
+    if (rc == 0 && u->state < UPLOAD_DONE) {
+        room->n_open++;
+        room->reserved += u->created->length;
+    }
+    return rc;
+}
+
+int upload_count_open(struct fold_txn *txn, const char *channel, struct upload_room *room)
+{
+    struct view_key k;
+    view_key_begin(&k, 'O', channel);
+    return fold_scan(txn, k.data, k.len, false, count_open, room);
+}
+
+static int subtract_recording(void *data, const struct stored_key *kv)
+{
+    struct upload_room *room = data;
+    struct recording r;
+    int64_t bytes = 0;
+    int rc =
+        recording_load(kv->txn, (const char *)kv->key + 1, (uint64_t)stored_key_number(kv), &r);
+    if (rc == 0 && !recording_in_trash(&r) && !lifecycle_is_unfinished_upload(&r.broadcast)) {
+        rc = recording_bytes(&r, &bytes);
+    }
+    room->bytes -= MIN(room->bytes, (uint64_t)bytes);
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int measure(struct fold_txn *txn, const char *channel, uint32_t site_quota_mib,
+                   struct upload_room *room)
+{
+    Weir__ChannelLimits limits;
+    struct view_key k;
+    int rc = recording_limits_get(txn, channel, &limits);
+    if (rc != 0) {
+        return rc;
+    }
+    room->bytes = recording_limit_bytes(&limits, site_quota_mib);
+    if (room->bytes == 0) {
+        room->bytes = UINT64_MAX;
+        return 0;
+    }
+    view_key_begin(&k, 'b', channel);
+    return fold_scan(txn, k.data, k.len, false, subtract_recording, room);
+}
+
+int upload_room(struct views *views, const char *channel, uint32_t site_quota_mib,
+                struct upload_room *ret_room)
+{
+    struct fold_txn *txn = NULL;
+    *ret_room = (struct upload_room){0};
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = measure(txn, channel, site_quota_mib, ret_room);
+    if (rc == 0) {
+        rc = upload_count_open(txn, channel, ret_room);
+    }
+    views_read_end(txn);
+    return rc;
+}
+
+enum verdict upload_room_check(const struct upload_room *room, uint64_t length)
+{
+    if (room->n_open >= UPLOADS_OPEN_MAX) {
+        return VERDICT_RATE;
+    }
+    return room->reserved + length > room->bytes ? VERDICT_LIMIT : VERDICT_OK;
+}

@@ -1,0 +1,67 @@
+/* Uploads in the lifecycle view: files that become recordings (docs/internals/uploads.md).
+ *
+ *   RECEIVING   the last piece           -> CONVERTING
+ *   CONVERTING  UPLOAD_CONVERTED         -> DONE
+ *               UPLOAD_UNUSABLE          -> REFUSED
+ *   any         cancelled, or expired    -> gone; the recording of one that is DONE stays
+ *
+ * An upload is a hidden broadcast with the same id. So its files are repaired, moved and erased
+ * like any others. Its TASK_UPLOAD is due at once while it is CONVERTING, and else when it expires.
+ *
+ * Queries return as those of views/recording/recording.h. Loop thread of the views. */
+#ifndef VIEWS_UPLOAD_UPLOAD_H
+#define VIEWS_UPLOAD_UPLOAD_H
+
+#include "views/recording/recording.h"
+
+#define UPLOAD_RULES        VIEW_RULES_14
+#define UPLOADS_OPEN_MAX    20 /* unfinished ones of a channel */
+#define UPLOAD_PIECES_MAX   65536
+#define UPLOAD_PIECE_MAX    (2U << 20)
+#define UPLOAD_LENGTH_MAX   ((uint64_t)UPLOAD_PIECES_MAX * UPLOAD_PIECE_MAX)
+#define UPLOAD_METADATA_MAX 2048
+#define UPLOAD_LADDER_MAX   255
+#define UPLOAD_REASON_MAX   32
+#define UPLOAD_MESSAGE_MAX  200
+
+/* Both are stored. */
+enum upload_state { UPLOAD_RECEIVING, UPLOAD_CONVERTING, UPLOAD_DONE, UPLOAD_REFUSED };
+enum upload_ending { UPLOAD_CANCELLED, UPLOAD_EXPIRED, UPLOAD_CONVERTED, UPLOAD_UNUSABLE };
+
+struct upload {
+    uint64_t id, length, offset;
+    enum upload_state state;
+    int64_t created_ms, expires_ms; /* 0: it does not expire now */
+    uint32_t segment_ms, n_pieces;
+    uint32_t percent; /* of the conversion */
+    char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
+    char ladder[UPLOAD_LADDER_MAX + 1];
+    char reason[UPLOAD_REASON_MAX + 1], message[UPLOAD_MESSAGE_MAX + 1]; /* of a refusal */
+};
+int upload_get(struct views *views, const char *channel, uint64_t id, struct upload *ret_upload);
+typedef int (*upload_cb)(void *data, const struct upload *upload);
+int uploads_each(struct views *views, const char *channel, upload_cb cb, void *data);
+/* Of all channels in a partition. */
+int uploads_unfinished(struct views *views, uint32_t partition, recording_name_cb cb, void *data);
+
+void upload_piece_name(const Weir__UploadPiece *piece, char ret_name[LIFECYCLE_OBJECT_MAX + 1]);
+struct upload_piece {
+    uint64_t offset; /* in the file */
+    struct lifecycle_object object;
+};
+/* The one that has this byte of the file. */
+int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint64_t offset,
+                    struct upload_piece *ret_piece);
+
+/* What the channel's size limit leaves. The trash does not count, because limits erase it first. */
+struct upload_room {
+    uint64_t bytes;    /* beside its recordings; UINT64_MAX: there is no limit */
+    uint64_t reserved; /* the lengths of its unfinished uploads */
+    unsigned n_open;
+};
+int upload_room(struct views *views, const char *channel, uint32_t site_quota_mib,
+                struct upload_room *ret_room);
+/* VERDICT_OK, VERDICT_RATE (too many are open) or VERDICT_LIMIT. */
+enum verdict upload_room_check(const struct upload_room *room, uint64_t length);
+
+#endif
