@@ -412,7 +412,9 @@ static int put_start(struct store *s, const char *object, uint64_t position,
 int store_put(struct store *s, const char *object, uint64_t position, struct http_body *bytes,
               store_put_cb cb, void *data, struct error *err)
 {
-    return put_start(s, object, position, bytes, false, cb, data, err);
+    /* No viewer reads the pieces of an upload, and they would displace live parts. */
+    bool is_quiet = strstr(object, "/upload-") != NULL;
+    return put_start(s, object, position, bytes, is_quiet, cb, data, err);
 }
 
 int store_put_quiet(struct store *s, const char *object, uint64_t position, struct http_body *bytes,

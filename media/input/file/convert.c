@@ -6,13 +6,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/text/strbuf.h"
 #include "media/input/file/copy.h"
 #include "media/input/file/pictures.h"
 #include "media/input/file/sound.h"
-#include "media/worker/extras.h"
 #include "media/worker/ladder.h"
 #include "media/worker/pipeline.h"
+#include "media/worker/sound.h"
 #include "media/worker/thumbnail.h"
 
 /* As the packager's limits, so that it cuts only at key frames. */
@@ -27,7 +26,8 @@ struct conversion {
     struct outlet outlet;
     struct sink sinks[WIRE_RENDITIONS];
     struct packager *packager;
-    struct extras *extras;
+    struct sink *sound_sink; /* of the rendition `audio`; NULL: none */
+    struct sound sound_alone;
     struct pipeline pipeline;
     struct rung rungs[WIRE_RENDITIONS];
     struct codec_video config; /* config_len 0: no frame has come */
@@ -50,6 +50,26 @@ static int on_config(void *data, const struct codec_video *video, const struct c
     return sink_config(&c->sinks[0], video, audio, first_msn, again);
 }
 
+static int send_sound_alone(struct conversion *c)
+{
+    struct packager_part part = c->part.part;
+    int rc = 0;
+    if (c->part.announces) {
+        rc = sound_config(&c->sound_alone, &c->part.audio, NULL);
+    }
+    if (rc == 0 && c->part.announces) {
+        rc = sink_config(c->sound_sink, NULL, &c->part.audio, part.msn, false);
+    }
+    if (rc == 0) {
+        rc = sound_run(&c->sound_alone, &part.audio);
+    }
+    if (rc == 0) {
+        rc = sound_take_alone(&c->sound_alone, &part, &part.audio);
+    }
+    part.video = (struct cmaf_run){0};
+    return rc == 0 ? sink_part(c->sound_sink, &part) : rc;
+}
+
 static int on_part(void *data, const struct packager_part *part)
 {
     struct conversion *c = data;
@@ -57,8 +77,10 @@ static int on_part(void *data, const struct packager_part *part)
     c->part.part = *part;
     c->part.part.target_ms = c->outlet.start.target_duration_ms;
     int rc = sink_part(&c->sinks[0], &c->part.part);
+    if (rc == 0 && c->sound_sink != NULL) {
+        rc = send_sound_alone(c);
+    }
     if (rc == 0) {
-        extras_part(c->extras, &c->part);
         rc = pipeline_handle(&c->pipeline, &item, 0, &c->err);
     }
     c->part.announces = false;
@@ -194,6 +216,8 @@ static int open_renditions(struct conversion *c, uint32_t segment_ticks)
         if (what.kind == RENDITION_ENCODED) {
             rung_init(&c->rungs[i], &what, &c->config, &c->sinks[i]);
             pipeline_add(&c->pipeline, &c->rungs[i], false);
+        } else if (what.kind == RENDITION_SOUND) {
+            c->sound_sink = &c->sinks[i];
         }
     }
     int rc = packager_new(&options, &events, &c->packager);
@@ -201,7 +225,7 @@ static int open_renditions(struct conversion *c, uint32_t segment_ticks)
         return rc;
     }
     packager_set_target(c->packager, NEVER_S * 1000);
-    return extras_new(&c->outlet, c->sinks, &c->extras);
+    return 0;
 }
 
 static int prepare(struct conversion *c, const struct file_source *source,
@@ -223,21 +247,18 @@ static int prepare(struct conversion *c, const struct file_source *source,
     return rc == 0 ? file_demux_open(&c->demux, source, &c->err) : rc;
 }
 
+/* Other errors may pass, and a refusal erases the file. */
 static int send_result(struct conversion *c, int status)
 {
-    char text[sizeof(c->err.text)];
     struct bytes out;
-    if (status == WEIR_ENOMEM || status == WEIR_ECLOSED) {
+    if (status != 0 && status != FILE_REFUSED) {
         return status;
     }
     bytes_init(&out, WIRE_PAYLOAD_MAX);
     if (status == 0) {
         wire_put_empty(&out, WIRE_END);
     } else {
-        (void)str_shorten(text, sizeof(text), "%s%s",
-                          status == FILE_REFUSED ? "" : "damaged the file can't be converted: ",
-                          c->err.code != 0 ? c->err.text : error_name(status));
-        file_put_refusal(&out, text);
+        file_put_refusal(&out, c->err.text);
     }
     return outlet_send(&c->outlet, &out);
 }
@@ -248,7 +269,7 @@ static void conversion_free(struct conversion *c)
         rung_close(c->pipeline.steps[i].rung);
     }
     pipeline_close(&c->pipeline);
-    extras_free(c->extras);
+    sound_close(&c->sound_alone);
     file_sound_free(c->sound);
     file_demux_close(&c->demux);
     packager_free(c->packager);
@@ -267,6 +288,7 @@ int file_convert(const struct file_source *source, const struct file_job *job, i
     }
     av_log_set_level(AV_LOG_QUIET);
     outlet_init(&c->outlet, fd);
+    sound_init(&c->sound_alone);
     pipeline_init(&c->pipeline, 0);
     for (uint8_t i = 0; i < WIRE_RENDITIONS; i++) {
         sink_init(&c->sinks[i], &c->outlet, i);

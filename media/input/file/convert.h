@@ -12,8 +12,8 @@ struct file_source {
     struct file_range (*read)(void *data, uint64_t offset);
 };
 
-/* Writes frames of wire.h to `fd`, up to END or REFUSAL. Needs input_libraries_load. An error is
- * not the file's fault: WEIR_ENOMEM, WEIR_ECLOSED. */
+/* Writes frames of wire.h to `fd`, up to END or REFUSAL. Needs input_libraries_load. After an
+ * error, another try may succeed. */
 int file_convert(const struct file_source *source, const struct file_job *job, int fd);
 
 /* The process `weir convert`: enters the sandbox, and converts one file. Does not return. */

@@ -107,7 +107,7 @@ int file_convert_main(int fd)
     struct file_job job;
     if (confine(fd, &err) != 0) {
         (void)fprintf(stderr, "weir convert: %s\n", err.text);
-        _exit(1);
+        _exit(FILE_EXIT_UNFIT);
     }
     for (unsigned i = 0; i < KEPT_PIECES; i++) {
         bytes_init(&reader.kept[i].frame, WIRE_PAYLOAD_MAX);

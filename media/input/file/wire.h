@@ -21,6 +21,8 @@
 #define FILE_HZ             INT64_C(90000)
 #define FILE_TICKS_MAX      (FILE_HZ * 3600 * FILE_HOURS_MAX)
 
+#define FILE_EXIT_UNFIT 2 /* the status of a process that lacks its libraries or its sandbox */
+
 enum file_wire_type { FILE_JOB = 64, FILE_READ, FILE_PIECE, FILE_PLAN, FILE_REFUSAL };
 
 struct file_position {

@@ -384,10 +384,11 @@ static void on_exited(void *data, int status, int signal)
 {
     struct task *t = data;
     struct conversion *c = t->state;
-    (void)status;
     (void)signal;
     c->has_exited = true;
-    if (c->frame_size == 0) {
+    if (c->frame_size == 0 && status == FILE_EXIT_UNFIT) {
+        fail(t, WEIR_EUNAVAILABLE);
+    } else if (c->frame_size == 0) {
         handle_frames(t);
     }
 }

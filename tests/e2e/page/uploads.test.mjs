@@ -90,7 +90,7 @@ test('the page continues at another node, and its user can watch the draft', asy
   });
   await choose(page, path);
   const link = await page.getByRole('link', { name: 'Spring concert' }).getAttribute('href');
-  assert.ok(n2.ended);
+  await assert.rejects(n2.get('/healthz'));
   const draft = await openAs(t, browser, n1, noor.owner, link);
   await until('the picture', () => draft.locator('video').first().evaluate((video) => video.currentTime > 1));
 });

@@ -56,7 +56,7 @@ for (const [name, words] of Object.entries(FORMATS)) {
 
 test('playable H.264 is copied, also without sound', async () => {
   for (const name of ['copied.mp4', 'copied.mkv', 'copied.ts']) {
-    const one = await recordingOf(await make(name, `${PICTURE} -t 5 -r 30000/1001 ${H264}`));
+    const one = await recordingOf(await make(name, `${PICTURE} -t 5 -vf fps=30000/1001 ${H264}`));
     assert.ok((await grey(one.of('source'), '96:64')).equals(await grey(name, '96:64')), name);
     assert.doesNotMatch(String(await bytesOf(node, one.playlist)), /mp4a/);
   }

@@ -1,7 +1,8 @@
 // tus at homes, other nodes and relays, and failures during an upload or its conversion.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:http2';
 import { getPriority } from 'node:os';
@@ -9,6 +10,7 @@ import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Upload } from 'tus-js-client';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { Disk } from '../lib/disk.mjs';
 import { nonHomeOf } from '../lib/homes.mjs';
 import { probe } from '../lib/media.mjs';
 import { SMALL } from '../lib/recording.mjs';
@@ -19,7 +21,7 @@ import { CONVERSION_MS, filesOf, H264, makeFile, MIB, padded, PICTURE, PIECE, SO
 let cluster, mara, small, file, ways;
 
 before(async () => {
-  const config = `${SMALL}media.ladder = 160p audio\nupload.max_mib = 500\nmedia.cache_mib = 16`;
+  const config = `${SMALL}media.ladder = 160p audio\nupload.max_mib = 500`;
   const configOf = (name) => (name === 'f1' ? 'node.home = no' : '');
   cluster = await Cluster.start(config, undefined, 3, { fronts: 1, configOf });
   mara = await uploader(cluster, 'mara');
@@ -189,7 +191,7 @@ test('the deletion of an account erases its uploads', async () => {
   const teo = await uploader(cluster, 'teo');
   const id = await teo.create(MIB);
   assert.equal((await teo.patch(id, 0, 'abc')).status, 204);
-  await cluster.admin('DELETE', '/api/admin/users/teo');
+  await cluster.admin('DELETE', '/api/admin/users/teo', { channels: true });
   await until('the erasure', () => filesOf(cluster, id).length === 0);
 });
 
@@ -211,4 +213,29 @@ test('a slow upload never expires; an abandoned one frees disk and quota', async
   await patch.write(file.subarray(sent));
   assert.equal(await patch.status, 204);
   assert.equal((await ida.ended(slow)).state, 'done');
+});
+
+test('a full or failing disk acknowledges nothing, and loses nothing', async (t) => {
+  let disk;
+  const prepare = ({ dir }) => (disk = Disk.make(join(dir, 'disk'), join(dir, 'data/store'), 64));
+  const site = await Cluster.start(SMALL, undefined, 1, { prepare });
+  t.after(() => site.stop(() => disk.close()));
+  const ida = await uploader(site, 'ida');
+  const bytes = padded(small, 2 * MIB);
+  const [first, second] = [await ida.create(bytes.length), await ida.create(60 * MIB)];
+  await ida.patch(first, 0, bytes.subarray(0, MIB));
+  const filler = join(disk.at, 'filler');
+  assert.throws(() => execFileSync('fallocate', ['-l', '64M', filler], { stdio: 'ignore' }));
+  const rest = async () => (await ida.patch(first, MIB, bytes.subarray(MIB))).status;
+  assert.equal(await rest(), 507);
+  assert.equal(await ida.offset(first), MIB);
+  rmSync(filler);
+  await until('space', async () => (await rest()) === 204);
+  assert.equal((await ida.ended(first)).state, 'done');
+
+  disk.fail(); // blocks that were used before still work
+  let [offset, answer] = [0];
+  while ((answer = await ida.patch(second, offset, bytes)).ok) offset += bytes.length;
+  assert.ok(answer.status >= 500 && answer.status !== 507, String(answer.status));
+  assert.equal(await ida.offset(second), offset);
 });

@@ -13,6 +13,7 @@
 #include "lifecycle_feed.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
+#include "views/record.h"
 
 static void feed_event(void *data, const struct view_event *event)
 {
@@ -360,4 +361,60 @@ enum verdict feed_limits(struct lifecycle_feed *f, uint32_t retain_days)
     body.retain_days = retain_days;
     FEED(f, CHANNEL_LIMITS, channel_limits, &body);
     return f->verdict;
+}
+
+enum verdict feed_message(struct lifecycle_feed *f, const ProtobufCMessage *body)
+{
+    Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
+    r.channel = message_text(f->channel);
+    record_set_body(&r.base, body);
+    return feed_record(f, &r);
+}
+
+enum verdict feed_upload(struct lifecycle_feed *f, uint64_t id, uint64_t length)
+{
+    Weir__UploadCreate m = WEIR__UPLOAD_CREATE__INIT;
+    m.id = id;
+    m.length = length;
+    m.keep_ms = FEED_UPLOAD_KEEP_MS;
+    m.room_bytes = FEED_UPLOAD_ROOM;
+    m.segment_ms = 2000;
+    return feed_message(f, &m.base);
+}
+
+enum verdict feed_upload_piece(struct lifecycle_feed *f, uint64_t offset, uint32_t size)
+{
+    char *node = message_text("n1");
+    Weir__UploadPiece m = WEIR__UPLOAD_PIECE__INIT;
+    m.id = FEED_BROADCAST;
+    m.offset = offset;
+    m.size = size;
+    m.nodes = &node;
+    m.n_nodes = 1;
+    return feed_message(f, &m.base);
+}
+
+enum verdict feed_upload_segment(struct lifecycle_feed *f, uint64_t msn)
+{
+    Weir__RenditionStart start = feed_start_of(f, 0, msn);
+    Weir__PartCommitted part = feed_part_of(f, 0, msn, 0);
+    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    m.id = FEED_BROADCAST;
+    m.start = &start;
+    if (feed_message(f, &m.base) != VERDICT_OK) {
+        return f->verdict;
+    }
+    part.last = true;
+    m.start = NULL;
+    m.part = &part;
+    return feed_message(f, &m.base);
+}
+
+enum verdict feed_upload_end(struct lifecycle_feed *f, uint32_t how)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = FEED_BROADCAST;
+    m.how = how;
+    m.epoch = f->worker;
+    return feed_message(f, &m.base);
 }

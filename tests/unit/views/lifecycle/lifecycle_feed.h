@@ -66,4 +66,13 @@ enum verdict feed_limits(struct lifecycle_feed *f, uint32_t retain_days);
 void feed_live(struct lifecycle_feed *f);
 void feed_hash(struct lifecycle_feed *f, uint8_t ret_hash[32]);
 
+#define FEED_UPLOAD_KEEP_MS 60000
+#define FEED_UPLOAD_ROOM    100
+enum verdict feed_message(struct lifecycle_feed *f, const ProtobufCMessage *body);
+enum verdict feed_upload(struct lifecycle_feed *f, uint64_t id, uint64_t length);
+/* For the upload FEED_BROADCAST. The epoch of its task is f->worker. */
+enum verdict feed_upload_piece(struct lifecycle_feed *f, uint64_t offset, uint32_t size);
+enum verdict feed_upload_segment(struct lifecycle_feed *f, uint64_t msn);
+enum verdict feed_upload_end(struct lifecycle_feed *f, uint32_t how);
+
 #endif

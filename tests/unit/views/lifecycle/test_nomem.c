@@ -13,6 +13,7 @@
 #include "lifecycle_feed.h"
 #include "views/priv.h"
 #include "views/record.h"
+#include "views/upload/upload.h"
 
 #define ALLOCATIONS_MAX 400
 
@@ -122,10 +123,39 @@ static void fold__repeats_a_record_that_ran_out_of_memory(void **state)
     assert_true(n_failures >= 20);
 }
 
+static void upload(enum upload_ending how, bool lacks_memory, uint8_t ret_hash[32])
+{
+    struct lifecycle_feed f;
+    feed_open(&f);
+    feed_rules(&f, UPLOAD_RULES);
+    armed = lacks_memory;
+    assert_int_equal(feed_upload(&f, FEED_BROADCAST, 1), VERDICT_OK);
+    assert_int_equal(feed_upload_piece(&f, 0, 1), VERDICT_OK);
+    f.worker = f.next;
+    assert_int_equal(feed_task(&f, TASK_UPLOAD, TASK_CLAIM, 0), VERDICT_OK);
+    assert_int_equal(feed_upload_segment(&f, 0), VERDICT_OK);
+    assert_int_equal(feed_upload_end(&f, how), VERDICT_OK);
+    armed = false;
+    feed_hash(&f, ret_hash);
+    feed_close(&f);
+}
+
+static void upload__ends_alike_when_memory_is_short(void **state)
+{
+    uint8_t x[32], y[32];
+    (void)state;
+    for (enum upload_ending how = UPLOAD_CONVERTED; how <= UPLOAD_UNUSABLE; how++) {
+        upload(how, false, x);
+        upload(how, true, y);
+        assert_memory_equal(x, y, sizeof(x));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fold__repeats_a_record_that_ran_out_of_memory),
+        cmocka_unit_test(upload__ends_alike_when_memory_is_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,33 @@
+/* What a node parses of an upload: its metadata, and the frames of its converter. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "media/input/file/wire.h"
+#include "nodes/api/uploads/metadata.h"
+#include "views/text.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const struct wire_frame f = {.payload = data, .len = size};
+    char title[LIFECYCLE_TITLE_MAX + 1];
+    struct file_job job;
+    struct file_plan plan;
+    struct file_range range;
+    char *header = size > 0 ? strndup((const char *)data, size) : NULL;
+    if (header != NULL && upload_metadata_title(header, title) && !text_valid_within(title, LIFECYCLE_TITLE_MAX)) {
+        abort();
+    }
+    free(header);
+    if (file_get_job(&f, &job) == 0 && strlen(job.ladder) >= sizeof(job.ladder)) {
+        abort();
+    }
+    if (file_get_plan(&f, &plan) == 0 && !text_is_word(plan.renditions.names[1], 0, WIRE_NAME_SIZE - 1)) {
+        abort();
+    }
+    if (file_get_range(&f, &range) == 0 && range.data + range.len != data + size) {
+        abort();
+    }
+    return 0;
+}

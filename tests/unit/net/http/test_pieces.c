@@ -1,0 +1,113 @@
+/* Request bodies that reach their handler in pieces. */
+#include "http_fixture.h"
+
+#include "../../nomem_countdown.h"
+
+#define HEAD "PATCH /file HTTP/1.1\r\nHost: a\r\nUpload-Offset: 10\r\n"
+
+static int setup_route(void **state)
+{
+    const struct http_route route = {.method = "PATCH", .path = "/file", .handler = on_wait, .in_pieces = true};
+    (void)setup(state);
+    return http_server_route(server, &route);
+}
+
+static void answer_piece(const char *offset, size_t len, int status)
+{
+    size_t n = 0;
+    RUN_UNTIL(waiting != NULL);
+    struct http_exchange *ex = waiting;
+    waiting = NULL;
+    (void)http_request_body(ex, &n);
+    assert_int_equal(n, len);
+    assert_string_equal(http_header(ex, "Upload-Offset"), offset);
+    http_respond(ex, status, "", "", NULL);
+}
+
+static void long_body__gets_one_answer_and_keeps_its_connection(void **state)
+{
+    struct raw r;
+    (void)state;
+    raw_open(&r);
+    raw_send(&r, HEAD "Transfer-Encoding: chunked\r\n\r\n300000\r\n");
+    raw_send_bytes(&r, big->data, BIG);
+    raw_send(&r, "\r\n0\r\n\r\nGET /hello HTTP/1.1\r\nHost: a\r\n\r\n");
+    answer_piece("10", HTTP_PIECE_BYTES, 204);
+    answer_piece("2097162", BIG - HTTP_PIECE_BYTES, 204);
+    RUN_UNTIL(count(&r, "hello nobody") == 1);
+    assert_int_equal(count(&r, " 204 "), 1);
+    raw_close(&r);
+}
+
+static void refused_piece__ends_the_request(void **state)
+{
+    struct raw r;
+    (void)state;
+    raw_open(&r);
+    raw_send(&r, HEAD "Content-Length: 5000000000\r\n\r\n");
+    raw_send_bytes(&r, big->data, BIG);
+    answer_piece("10", HTTP_PIECE_BYTES, 409);
+    RUN_UNTIL(count(&r, " 409 ") == 1);
+    assert_int_equal(count(&r, "Connection: close"), 1);
+    assert_null(waiting);
+    raw_close(&r);
+}
+
+static void broken_body__is_delivered_as_far_as_it_came(void **state)
+{
+    struct raw r;
+    (void)state;
+    raw_open(&r);
+    raw_send(&r, HEAD "Content-Length: 100\r\n\r\nabc");
+    raw_close(&r);
+    answer_piece("10", 3, 204);
+    raw_open(&r);
+    raw_expect(&r, HEAD "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\nxyz\r\n", " 400 ");
+    answer_piece("10", 2, 204);
+    raw_close(&r);
+}
+
+static void on_piece_of_three(void *data, struct http_exchange *ex)
+{
+    size_t n = 0;
+    (void)http_request_body(ex, &n);
+    assert_int_equal(n, 3);
+    *(bool *)data = true;
+    http_respond(ex, 204, "", "", NULL);
+}
+
+static void lack_of_memory__acknowledges_no_lost_byte(void **state)
+{
+    bool has_come = false;
+    const struct http_route route = {.method = "PATCH", .path = "/three", .handler = on_piece_of_three, .data = &has_come, .in_pieces = true};
+    (void)state;
+    assert_int_equal(http_server_route(server, &route), 0);
+    for (unsigned i = 1, left = 0; left == 0; i++) {
+        struct raw r;
+        raw_open(&r);
+        bytes_expect(&r.got, 4096);
+        r.got.data[0] = 0;
+        raw_expect(&r, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n", "nobody");
+        has_come = false;
+        countdown = i;
+        raw_send(&r, "PATCH /three HTTP/1.1\r\nHost: a\r\nUpload-Offset: 0\r\nContent-Length: 3\r\n\r\nabc");
+        RUN_UNTIL(r.ended || count(&r, "HTTP/1.1 ") == 2);
+        left = countdown;
+        countdown = 0;
+        assert_true(count(&r, " 204 ") == 1 ? has_come : left == 0);
+        raw_close(&r);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup_route, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(long_body__gets_one_answer_and_keeps_its_connection),
+        TEST(refused_piece__ends_the_request),
+        TEST(broken_body__is_delivered_as_far_as_it_came),
+        TEST(lack_of_memory__acknowledges_no_lost_byte),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
