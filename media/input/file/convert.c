@@ -181,7 +181,7 @@ static struct plan make_plan(const struct file_survey *s, const char *ladder)
     return plan;
 }
 
-/* All renditions begin with the first segment that one of them lacks. Sinks skip the stored ones. */
+/* All renditions begin with the first segment that one of them lacks. Sinks skip stored ones. */
 static int send_plan(struct conversion *c, const struct file_job *job)
 {
     const struct file_plan plan = {c->survey.duration, make_plan(&c->survey, job->ladder)};

@@ -16,7 +16,7 @@ weir_test(relay_changes SOURCES common/test_relay_changes.c
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 weir_test(watch_ticket SOURCES common/test_watch_ticket.c
   DEPS nodes/common store media views net clients/log log config base)
-weir_fuzz(upload_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload_wire.c
+weir_fuzz(upload_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_wire.c
   DEPS nodes/api media/input media views clients/log log proto config base)
 weir_fuzz(watch_ticket SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/watch_ticket.c
   DEPS nodes/common store media views net clients/log log config base)

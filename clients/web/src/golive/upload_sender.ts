@@ -44,7 +44,9 @@ const metadataOf = (file: File) => ({ filename: file.name, modified: String(file
 function isOfFile(upload: Upload, file: File): boolean {
   const base64 = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
   const pairs = Object.entries(metadataOf(file)).map(([key, value]) => `${key} ${base64(value)}`);
-  return upload.state !== 'refused' && upload.length === file.size && upload.metadata === pairs.join(',');
+  return (
+    upload.state !== 'refused' && upload.length === file.size && upload.metadata === pairs.join(',')
+  );
 }
 
 function whyOf(status: number, body: string): Why {
@@ -107,10 +109,17 @@ async function findEarlier(s: Sending): Promise<void> {
 
 /** A file that was changed or removed fails like a broken line. */
 function isReadable(file: File): Promise<boolean> {
-  return file.slice(0, 1).arrayBuffer().then(() => true, () => false);
+  return file
+    .slice(0, 1)
+    .arrayBuffer()
+    .then(
+      () => true,
+      () => false,
+    );
 }
 
-const mayPass = ({ status }: Why) => [0, 408, 409].includes(status) || (status >= 500 && status !== 507);
+const mayPass = ({ status }: Why) =>
+  [0, 408, 409].includes(status) || (status >= 500 && status !== 507);
 
 async function sendWhole(s: Sending): Promise<Why | undefined> {
   let piece = FIRST_PIECE;

@@ -26,7 +26,14 @@ function statusOfSending({ file, sent, isInterrupted, failure }: Sending): Statu
   return { text, share: sent / (file.size || 1) };
 }
 
-function statusOfUpload({ state, offset, length, percent, reason = '', message = '' }: Upload): Status {
+function statusOfUpload({
+  state,
+  offset,
+  length,
+  percent,
+  reason = '',
+  message = '',
+}: Upload): Status {
   if (state === 'receiving') return { text: t.uploadIncomplete, share: offset / length };
   if (state !== 'refused') return { text: t.uploadConverting(percent), share: percent / 100 };
   // The node's own message is more exact.
@@ -37,9 +44,14 @@ function Row({ title, text, share, remove }: Status & { title: string; remove: (
   return (
     <li>
       <div class="grow upload">
-        <strong><bdi>{title}</bdi></strong>
+        <strong>
+          <bdi>{title}</bdi>
+        </strong>
         {share === undefined ? (
-          <p class="note err" role="alert"><Icon name="warn" /><span>{text}</span></p>
+          <p class="note err" role="alert">
+            <Icon name="warn" />
+            <span>{text}</span>
+          </p>
         ) : (
           <>
             <progress aria-label={title} value={share} />
@@ -61,7 +73,13 @@ async function load(channel: string) {
 
 export function Uploads({ channel, changed }: { channel: string; changed: () => void }) {
   const own = sendings.value.filter((s) => s.channel === channel);
-  const { value, again } = useLoaded(() => load(channel), `${channel} ${own.length}`, LIST_MS, undefined, true);
+  const { value, again } = useLoaded(
+    () => load(channel),
+    `${channel} ${own.length}`,
+    LIST_MS,
+    undefined,
+    true,
+  );
   const others = (value?.uploads ?? [])
     .filter((u) => !own.some((s) => s.id === u.upload))
     .sort((a, b) => a.created_ms - b.created_ms);
@@ -87,16 +105,32 @@ export function Uploads({ channel, changed }: { channel: string; changed: () => 
         <label class="btn">
           <Icon name="plus" />
           {t.uploadChoose}
-          <input class="sr" type="file" multiple accept={TYPES} onChange={(e) => choose(e.currentTarget)} />
+          <input
+            class="sr"
+            type="file"
+            multiple
+            accept={TYPES}
+            onChange={(e) => choose(e.currentTarget)}
+          />
         </label>
       </div>
       {count > 0 && (
         <ul class="list">
           {others.map((u) => (
-            <Row key={u.upload} title={u.title || channel} {...statusOfUpload(u)} remove={() => void remove(u.upload)} />
+            <Row
+              key={u.upload}
+              title={u.title || channel}
+              {...statusOfUpload(u)}
+              remove={() => void remove(u.upload)}
+            />
           ))}
           {own.map((s) => (
-            <Row key={s} title={s.file.name} {...statusOfSending(s)} remove={() => void remove(s.id, s)} />
+            <Row
+              key={s}
+              title={s.file.name}
+              {...statusOfSending(s)}
+              remove={() => void remove(s.id, s)}
+            />
           ))}
         </ul>
       )}
@@ -111,5 +145,9 @@ export function PublishButton(props: { channel: string; broadcast: string; chang
     toast(answer.ok ? t.uploadPublished : explain(answer));
     props.changed();
   };
-  return <button type="button" class="btn main" onClick={() => void publish()}>{t.uploadPublish}</button>;
+  return (
+    <button type="button" class="btn main" onClick={() => void publish()}>
+      {t.uploadPublish}
+    </button>
+  );
 }

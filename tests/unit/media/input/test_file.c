@@ -29,7 +29,8 @@ static void wire__keeps_its_layout(void **state)
 {
     const struct file_job job = {5000000000, 2000, {[1] = {3, 540000}}, "360p audio"};
     const struct file_plan plan = {900000, {{"", "360p"}}};
-    struct bytes golden = read_and_close(fopen(TESTS_DIR "/golden/media/convert_wire_v1.bin", "rbe"));
+    struct bytes golden =
+        read_and_close(fopen(TESTS_DIR "/golden/media/convert_wire_v1.bin", "rbe"));
     struct bytes out;
     (void)state;
     bytes_init(&out, FILE_MAX);
@@ -55,7 +56,8 @@ static unsigned count_frames(const struct bytes *frames, unsigned type)
 {
     struct wire_frame f;
     unsigned n = 0;
-    for (size_t at = 0; wire_next(frames->data + at, frames->len - at, &f, NULL) == 1; at += f.size) {
+    for (size_t at = 0; wire_next(frames->data + at, frames->len - at, &f, NULL) == 1;
+         at += f.size) {
         n += f.type == type;
     }
     return n;

@@ -7,7 +7,8 @@
 
 static int setup_route(void **state)
 {
-    const struct http_route route = {.method = "PATCH", .path = "/file", .handler = on_wait, .in_pieces = true};
+    const struct http_route route = {
+        .method = "PATCH", .path = "/file", .handler = on_wait, .in_pieces = true};
     (void)setup(state);
     return http_server_route(server, &route);
 }
@@ -79,7 +80,11 @@ static void on_piece_of_three(void *data, struct http_exchange *ex)
 static void lack_of_memory__acknowledges_no_lost_byte(void **state)
 {
     bool has_come = false;
-    const struct http_route route = {.method = "PATCH", .path = "/three", .handler = on_piece_of_three, .data = &has_come, .in_pieces = true};
+    const struct http_route route = {.method = "PATCH",
+                                     .path = "/three",
+                                     .handler = on_piece_of_three,
+                                     .data = &has_come,
+                                     .in_pieces = true};
     (void)state;
     assert_int_equal(http_server_route(server, &route), 0);
     for (unsigned i = 1, left = 0; left == 0; i++) {
@@ -90,7 +95,9 @@ static void lack_of_memory__acknowledges_no_lost_byte(void **state)
         raw_expect(&r, "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n", "nobody");
         has_come = false;
         countdown = i;
-        raw_send(&r, "PATCH /three HTTP/1.1\r\nHost: a\r\nUpload-Offset: 0\r\nContent-Length: 3\r\n\r\nabc");
+        raw_send(
+            &r,
+            "PATCH /three HTTP/1.1\r\nHost: a\r\nUpload-Offset: 0\r\nContent-Length: 3\r\n\r\nabc");
         RUN_UNTIL(r.ended || count(&r, "HTTP/1.1 ") == 2);
         left = countdown;
         countdown = 0;

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, openTab, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { SMALL } from '../lib/recording.mjs';
-import { H264, makeFile, MIB, padded, PICTURE, SOUND, uploader } from '../lib/upload.mjs';
+import { H264, makeFile, MIB, padded, PICTURE, SOUND, uploader } from './upload.mjs';
 
 let cluster, browser, path;
 
@@ -16,7 +16,10 @@ before(async () => {
   cluster = await Cluster.start(SMALL, undefined, 3, { direct: 'it has a proxy of its own' });
   browser = await launch();
   path = join(cluster.dir, 'Spring concert.mp4');
-  writeFileSync(path, padded(await makeFile(cluster.dir, 'a.mp4', `${PICTURE} ${SOUND} -t 20 ${H264}`), 12 * MIB));
+  writeFileSync(
+    path,
+    padded(await makeFile(cluster.dir, 'a.mp4', `${PICTURE} ${SOUND} -t 20 ${H264}`), 12 * MIB),
+  );
 });
 after(async () => {
   await browser.close();
@@ -34,7 +37,9 @@ async function startProxy(t, node) {
     } else if (!(headers['upload-offset'] >= proxy.holdsFrom)) {
       if (method === 'PATCH') proxy.offsets.push(headers['upload-offset'] / MIB);
       const pass = (answer) => answer.pipe(to.writeHead(answer.statusCode, answer.headers));
-      from.pipe(request(node.inner + url, { method, headers }, pass).on('error', () => to.destroy()));
+      from.pipe(
+        request(node.inner + url, { method, headers }, pass).on('error', () => to.destroy()),
+      );
     }
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -46,7 +51,7 @@ async function startProxy(t, node) {
 
 const choose = (page, file) => page.getByLabel('Choose files').setInputFiles(file);
 
-test("after a proxy's 413 the page sends smaller pieces, and it continues after a reload", async (t) => {
+test("after a proxy's 413 the page sends smaller pieces, also after a reload", async (t) => {
   const [node] = cluster.nodes;
   const mara = await uploader(cluster, 'mara');
   const proxy = await startProxy(t, node);
@@ -57,7 +62,9 @@ test("after a proxy's 413 the page sends smaller pieces, and it continues after 
   proxy.holdsFrom = 5 * MIB;
   await choose(page, path);
   await page.getByText(/Uploading: [56] MiB of 12 MiB/).waitFor();
-  await until('five pieces', async () => (await mara.must('GET', '/uploads')).uploads.some((u) => u.offset === 5 * MIB));
+  await until('five pieces', async () =>
+    (await mara.must('GET', '/uploads')).uploads.some((u) => u.offset === 5 * MIB),
+  );
   assert.ok(proxy.refusals >= 3);
   await inspect(page, 'upload-1440');
 
@@ -74,7 +81,10 @@ test("after a proxy's 413 the page sends smaller pieces, and it continues after 
   assert.equal(proxy.offsets[0], 5);
   await inspect(page, 'draft-390');
   await page.use('Publish');
-  const one = await until('the list', async () => (await node.json('/api/channels/mara/broadcasts')).broadcasts[0]);
+  const one = await until(
+    'the list',
+    async () => (await node.json('/api/channels/mara/broadcasts')).broadcasts[0],
+  );
   assert.equal(one.title, 'Spring concert');
   await plays(browser, node, `/mara/vod/${one.broadcast}`);
 });
@@ -92,5 +102,10 @@ test('the page continues at another node, and its user can watch the draft', asy
   const link = await page.getByRole('link', { name: 'Spring concert' }).getAttribute('href');
   await assert.rejects(n2.get('/healthz'));
   const draft = await openAs(t, browser, n1, noor.owner, link);
-  await until('the picture', () => draft.locator('video').first().evaluate((video) => video.currentTime > 1));
+  await until('the picture', () =>
+    draft
+      .locator('video')
+      .first()
+      .evaluate((video) => video.currentTime > 1),
+  );
 });

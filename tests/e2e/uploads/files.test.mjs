@@ -9,7 +9,17 @@ import { pitch, probe } from '../lib/media.mjs';
 import { bytesOf, erased, kept, samples, segments, SMALL, statusOf } from '../lib/recording.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { publish } from '../lib/stream.mjs';
-import { ffmpeg, filesOf, H264, makeFile, MIB, PICTURE, SOUND, TUS, uploader } from '../lib/upload.mjs';
+import {
+  ffmpeg,
+  filesOf,
+  H264,
+  makeFile,
+  MIB,
+  PICTURE,
+  SOUND,
+  TUS,
+  uploader,
+} from './upload.mjs';
 
 // After three seconds, the picture turns white and the sound begins.
 const FLASH = "-f lavfi -i color=black:size=96x64:rate=25,negate=enable='gte(t,3)'";
@@ -19,8 +29,13 @@ let cluster, node, mara, plain;
 
 const make = (name, words) => makeFile(cluster.dir, name, words);
 const recordingOf = async (file) => mara.published(await mara.send(file));
-const near = (value, wanted, slack) => assert.ok(Math.abs(value - wanted) <= slack, `${value} is not ${wanted}`);
-const grey = (url, size) => ffmpeg(`-i ${url} -an -vf scale=${size}:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo -`, cluster.dir);
+const near = (value, wanted, slack) =>
+  assert.ok(Math.abs(value - wanted) <= slack, `${value} is not ${wanted}`);
+const grey = (url, size) =>
+  ffmpeg(
+    `-i ${url} -an -vf scale=${size}:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo -`,
+    cluster.dir,
+  );
 
 before(async () => {
   cluster = await Cluster.start(`${SMALL}media.ladder = 160p audio`, undefined, 1);
@@ -44,7 +59,10 @@ for (const [name, words] of Object.entries(FORMATS)) {
   test(`${name} becomes a recording whose sound and picture agree`, async () => {
     const one = await recordingOf(await make(name, words));
     const { video, audio } = await probe(one.of('source'));
-    assert.deepEqual([video.codec_name, video.pix_fmt, audio.codec_name], ['h264', 'yuv420p', 'aac']);
+    assert.deepEqual(
+      [video.codec_name, video.pix_fmt, audio.codec_name],
+      ['h264', 'yuv420p', 'aac'],
+    );
     near(one.duration_ms, 5000, 100);
     const flash = (await grey(one.of('source'), '1:1')).findIndex((level) => level > 128);
     const sound = await ffmpeg(`-i ${one.of('source')} -ac 1 -ar 8000 -f u8 -`);
@@ -79,12 +97,20 @@ test("a file's rotation holds in every quality", async () => {
   const file = await make('level.mp4', `${corner} -t 1 ${H264}`);
   const matrix = file.indexOf('tkhd') + 44;
   // a, b, c and d of the matrix, and which quarter is then white.
-  const turns = [[0, 1, -1, 0, 1], [-1, 0, 0, -1, 3], [0, -1, 1, 0, 2]];
+  const turns = [
+    [0, 1, -1, 0, 1],
+    [-1, 0, 0, -1, 3],
+    [0, -1, 1, 0, 2],
+  ];
   for (const turn of turns) {
     [0, 4, 12, 16].forEach((at, i) => file.writeInt32BE(turn[i] << 16, matrix + at));
     const one = await recordingOf(file);
     for (const url of [one.of('source'), one.of('160p'), node.inner + one.thumbnail]) {
-      assert.equal((await grey(url, '2:2')).findIndex((level) => level > 128), turn[4], url);
+      assert.equal(
+        (await grey(url, '2:2')).findIndex((level) => level > 128),
+        turn[4],
+        url,
+      );
     }
     assert.match(String(await bytesOf(node, one.playlist)), turn[0] ? /=320x180/ : /=180x320/);
   }
@@ -127,18 +153,28 @@ test('the command makes a draft while the channel streams', async (t) => {
   const encoder = publish(`${node.rtmp}/${noor.key}`, undefined, 'testsrc2=size=96x64:rate=30');
   t.after(() => encoder.stop());
   const live = await noor.live(1);
-  const upload = (file, ...more) => cluster.run(node, 'recording', 'upload', 'noor', join(cluster.dir, file), ...more);
+  const upload = (file, ...more) =>
+    cluster.run(node, 'recording', 'upload', 'noor', join(cluster.dir, file), ...more);
   const { stdout, stderr } = await upload('plain.mp4', '--title', 'Grüße');
   assert.match(stderr, /uploading +\[#{30}\] 100 %[^]*converting \[#{30}\] 100 %/);
   const [, id] = /^recording (\w{16}) of noor is a draft/.exec(stdout);
   const [draft] = (await noor.must('GET', '/broadcasts?personal=1')).broadcasts;
-  assert.deepEqual([draft.broadcast, draft.title, draft.live, draft.uploaded], [id, 'Grüße', false, true]);
+  assert.deepEqual(
+    [draft.broadcast, draft.title, draft.live, draft.uploaded],
+    [id, 'Grüße', false, true],
+  );
   assert.equal(await statusOf(node, draft.playlist), 403);
   assert.equal(await statusOf(node, draft.thumbnail), 403);
   const { broadcasts } = await node.json('/api/channels/noor/broadcasts');
-  assert.deepEqual(broadcasts.map((b) => [b.broadcast, b.live]), [[live.broadcast, true]]);
+  assert.deepEqual(
+    broadcasts.map((b) => [b.broadcast, b.live]),
+    [[live.broadcast, true]],
+  );
   await noor.published(id);
-  await until('the search', async () => (await node.json('/api/search?q=Grüße')).broadcasts.length === 1);
+  await until(
+    'the search',
+    async () => (await node.json('/api/search?q=Grüße')).broadcasts.length === 1,
+  );
   await assert.rejects(upload('absent.mp4'), /absent.mp4: No such file/);
   await assert.rejects(upload('n1'), /no regular file/);
   writeFileSync(join(cluster.dir, 'notes.txt'), 'Notes');
@@ -148,7 +184,10 @@ test('the command makes a draft while the channel streams', async (t) => {
 test('an uploaded recording can be restored, clipped, cut, exported and deleted', async () => {
   const one = await recordingOf(plain);
   const { broadcast } = one;
-  await until('no pieces', () => !filesOf(cluster, broadcast).some((file) => file.includes('/upload-')));
+  await until(
+    'no pieces',
+    () => !filesOf(cluster, broadcast).some((file) => file.includes('/upload-')),
+  );
   const all = (await samples(node, one)).filter(({ path }) => path.includes('source'));
   await mara.patch(await mara.create(MIB), 0, randomBytes(1000));
   const backup = await Backup.make(cluster, cluster.dir);
@@ -162,12 +201,20 @@ test('an uploaded recording can be restored, clipped, cut, exported and deleted'
   } finally {
     await restored.stop();
   }
-  const clip = await mara.must('POST', '/clips', { broadcast, title: 'End', from_ms: 6000, to_ms: 12_000 });
+  const clip = await mara.must('POST', '/clips', {
+    broadcast,
+    title: 'End',
+    from_ms: 6000,
+    to_ms: 12_000,
+  });
   assert.equal((await probe(node.inner + clip.download)).video.times.length, 60);
   await mara.must('DELETE', `/clips/${clip.clip}`);
   await mara.must('POST', '/cut', { broadcast, from_ms: 2000, to_ms: 4000 });
   assert.equal((await segments(node, one.playlist)).find((s) => s.isGap).from, 2);
-  assert.equal((await probe(node.inner + (await mara.exported(broadcast)))).video.times.length, 100);
+  assert.equal(
+    (await probe(node.inner + (await mara.exported(broadcast)))).video.times.length,
+    100,
+  );
   await mara.must('DELETE', `/broadcasts/${broadcast}`);
   await erased(cluster, [], [one.playlist]);
   await until('the erasure', () => filesOf(cluster, broadcast).length === 0);
@@ -180,7 +227,10 @@ test('an upload never pushes out a recording, but limits apply to it later', asy
   const first = await teo.published(await teo.send(plain));
   const refusal = await teo.request('POST', '', { ...TUS, 'upload-length': MIB });
   assert.deepEqual([refusal.status, (await refusal.json()).error], [413, 'quota']);
-  const grows = await make('grows.mkv', `${PICTURE} -f lavfi -i anoisesrc -t 30 ${H264} -c:a mp3 -b:a 32k`);
+  const grows = await make(
+    'grows.mkv',
+    `${PICTURE} -f lavfi -i anoisesrc -t 30 ${H264} -c:a mp3 -b:a 32k`,
+  );
   assert.equal((await teo.ended(await teo.send(grows))).reason, 'quota');
   assert.equal(await statusOf(node, first.playlist), 200);
   await teo.must('PUT', '/storage', { retain_mib: 0 });

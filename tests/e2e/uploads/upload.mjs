@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Upload } from 'tus-js-client';
-import { until } from './cluster.mjs';
-import { filesIn, studio } from './recording.mjs';
+import { until } from '../lib/cluster.mjs';
+import { filesIn, studio } from '../lib/recording.mjs';
 
 export const MIB = 1 << 20;
 export const TUS = { 'tus-resumable': '1.0.0' };
@@ -38,7 +38,9 @@ export function padded(mp4, bytes) {
 }
 
 export const filesOf = (cluster, id) =>
-  [...cluster.nodes, ...cluster.fronts].flatMap((node) => filesIn(join(node.dir, 'data/store', id.slice(0, 2), id)));
+  [...cluster.nodes, ...cluster.fronts].flatMap((node) =>
+    filesIn(join(node.dir, 'data/store', id.slice(0, 2), id)),
+  );
 
 /** A studio that can upload. `at` is the origin of a node or relay. */
 export async function uploader(cluster, name) {
@@ -58,7 +60,8 @@ export async function uploader(cluster, name) {
       assert.equal(answer.status, 201);
       return (await answer.json()).upload;
     },
-    patch: (id, offset, body, at) => request('PATCH', id, { ...PIECE, 'upload-offset': offset }, { at, body }),
+    patch: (id, offset, body, at) =>
+      request('PATCH', id, { ...PIECE, 'upload-offset': offset }, { at, body }),
     async offset(id, at) {
       const answer = await request('HEAD', id, TUS, { at });
       assert.equal(answer.status, 200);
@@ -68,7 +71,13 @@ export async function uploader(cluster, name) {
     send: (file, { at = usual, ...options } = {}) =>
       new Promise((resolve, onError) => {
         const onSuccess = () => resolve(upload.url.split('/').pop());
-        const upload = new Upload(file, { endpoint: at + path, headers: login, onSuccess, onError, ...options });
+        const upload = new Upload(file, {
+          endpoint: at + path,
+          headers: login,
+          onSuccess,
+          onError,
+          ...options,
+        });
         upload.start();
       }),
     ended(id, at) {

@@ -16,14 +16,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct file_plan plan;
     struct file_range range;
     char *header = size > 0 ? strndup((const char *)data, size) : NULL;
-    if (header != NULL && upload_metadata_title(header, title) && !text_valid_within(title, LIFECYCLE_TITLE_MAX)) {
+    if (header != NULL && upload_metadata_title(header, title) &&
+        !text_valid_within(title, LIFECYCLE_TITLE_MAX)) {
         abort();
     }
     free(header);
     if (file_get_job(&f, &job) == 0 && strlen(job.ladder) >= sizeof(job.ladder)) {
         abort();
     }
-    if (file_get_plan(&f, &plan) == 0 && !text_is_word(plan.renditions.names[1], 0, WIRE_NAME_SIZE - 1)) {
+    if (file_get_plan(&f, &plan) == 0 &&
+        !text_is_word(plan.renditions.names[1], 0, WIRE_NAME_SIZE - 1)) {
         abort();
     }
     if (file_get_range(&f, &range) == 0 && range.data + range.len != data + size) {

@@ -16,7 +16,19 @@ import { probe } from '../lib/media.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { account } from '../lib/room.mjs';
-import { CONVERSION_MS, filesOf, H264, makeFile, MIB, padded, PICTURE, PIECE, SOUND, TUS, uploader } from '../lib/upload.mjs';
+import {
+  CONVERSION_MS,
+  filesOf,
+  H264,
+  makeFile,
+  MIB,
+  padded,
+  PICTURE,
+  PIECE,
+  SOUND,
+  TUS,
+  uploader,
+} from './upload.mjs';
 
 let cluster, mara, small, file, ways;
 
@@ -26,7 +38,11 @@ before(async () => {
   cluster = await Cluster.start(config, undefined, 3, { fronts: 1, configOf });
   mara = await uploader(cluster, 'mara');
   const relay = await Relay.start(cluster);
-  ways = { home: cluster.nodes[0].inner, other: (await nonHomeOf(cluster, 'mara')).inner, relay: relay.http };
+  ways = {
+    home: cluster.nodes[0].inner,
+    other: (await nonHomeOf(cluster, 'mara')).inner,
+    relay: relay.http,
+  };
   small = await makeFile(cluster.dir, 'small.mp4', `${PICTURE} -t 2 ${H264}`);
   file = padded(small, 11 * MIB);
 });
@@ -35,13 +51,23 @@ after(() => cluster.stop());
 /** An open PATCH. Without `length`, it has none. */
 function openPatch(who, protocol, at, id, offset, length) {
   const path = `${who.path}/${id}`;
-  const headers = { ...who.login, ...PIECE, 'upload-offset': offset, ...(length && { 'content-length': length }) };
+  const headers = {
+    ...who.login,
+    ...PIECE,
+    'upload-offset': offset,
+    ...(length && { 'content-length': length }),
+  };
   const session = protocol === 'HTTP/2' && connect(at);
   const body = session
     ? session.request({ ':method': 'PATCH', ':path': path, ...headers })
     : request(at + path, { method: 'PATCH', headers });
   const close = () => (session || body).destroy();
-  const status = once(body, 'response').then(([a]) => a.statusCode ?? a[':status'], () => 0).finally(close);
+  const status = once(body, 'response')
+    .then(
+      ([a]) => a.statusCode ?? a[':status'],
+      () => 0,
+    )
+    .finally(close);
   const write = (bytes) => new Promise((done) => body.write(bytes, done));
   body.on('error', () => {});
   return { write, end: () => body.end(), status, close };
@@ -64,21 +90,32 @@ test('the routes follow tus, and need the right of an editor', async () => {
   assert.equal(offer.get('tus-extension'), 'creation,expiration,termination');
   assert.equal(offer.get('tus-max-size'), String(500 * MIB));
   assert.equal(await status('POST', '', { 'upload-length': 5 }), 412);
-  for (const length of ['', '-1', '0', '1e3']) assert.equal(await status('POST', '', { ...TUS, 'upload-length': length }), 400);
+  for (const length of ['', '-1', '0', '1e3'])
+    assert.equal(await status('POST', '', { ...TUS, 'upload-length': length }), 400);
   assert.equal(await status('POST', '', { ...TUS, 'upload-length': 500 * MIB + 1 }), 413);
-  const creation = { ...TUS, 'upload-length': 5, 'upload-metadata': `filename ${btoa('a.b.mov')},flag` };
+  const creation = {
+    ...TUS,
+    'upload-length': 5,
+    'upload-metadata': `filename ${btoa('a.b.mov')},flag`,
+  };
   assert.equal(await status('POST', '', { ...creation, 'upload-metadata': 'title ?' }), 400);
   const created = await mara.request('POST', '', creation);
   const { upload: id, title } = await created.json();
   assert.deepEqual([created.headers.get('location'), title], [`${mara.path}/${id}`, 'a.b']);
   assert.ok(Date.parse(created.headers.get('upload-expires')) > Date.now());
   const { headers } = await mara.request('HEAD', id, TUS);
-  for (const [name, value] of Object.entries(creation)) assert.equal(headers.get(name), String(value));
+  for (const [name, value] of Object.entries(creation))
+    assert.equal(headers.get(name), String(value));
 
   assert.equal((await mara.patch(id, 1, 'a')).status, 409);
   assert.equal((await mara.patch(id, 0, 'abcdef')).status, 400);
   assert.equal(await status('PATCH', id, { ...TUS, 'upload-offset': 0 }, { body: 'a' }), 415);
-  const stranger = { ...PIECE, ...creation, 'upload-offset': 0, authorization: `Bearer ${(await account(cluster, 'eve')).token}` };
+  const stranger = {
+    ...PIECE,
+    ...creation,
+    'upload-offset': 0,
+    authorization: `Bearer ${(await account(cluster, 'eve')).token}`,
+  };
   assert.equal(await status('POST', '', stranger), 403);
   assert.equal(await status('PATCH', id, stranger, { body: 'a' }), 403);
   for (const method of ['HEAD', 'DELETE']) assert.equal(await status(method, id, stranger), 403);
@@ -120,7 +157,10 @@ for (const way of ['home', 'other', 'relay']) {
 
 test('memory does not grow with the file', async (t) => {
   const servers = [...cluster.nodes, ...cluster.fronts, ...cluster.relays];
-  const peaks = () => servers.map(({ process }) => /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${process.pid}/status`))[1] >> 10);
+  const peaks = () =>
+    servers.map(
+      ({ process }) => /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${process.pid}/status`))[1] >> 10,
+    );
   const [id, first] = [await mara.create(500 * MIB), peaks()];
   const patch = openPatch(mara, 'HTTP/2', ways.relay, id, 0);
   for (let i = 0; i < 400; i++) await patch.write(file.subarray(0, MIB));
@@ -139,7 +179,10 @@ test('an upload continues at another node after kill -9', async () => {
   await until('two pieces', async () => (await mara.offset(id)) >= 4 * MIB);
   await n2.kill();
   assert.ok((await until('an offset', () => mara.offset(id))) >= 4 * MIB);
-  await mara.send(file, { uploadUrl: `${n1.inner}${mara.path}/${id}`, retryDelays: Array(60).fill(1000) });
+  await mara.send(file, {
+    uploadUrl: `${n1.inner}${mara.path}/${id}`,
+    retryDelays: Array(60).fill(1000),
+  });
   assert.equal((await probe((await mara.published(id)).of('source'))).video.times.length, 20);
   await restart(n2);
 });
@@ -149,7 +192,8 @@ test('the command continues after its own end, and after that of its node', asyn
   const path = join(cluster.dir, 'large.mp4');
   writeFileSync(path, padded(small, 100 * MIB));
   const run = () => cluster.run(n2, 'recording', 'upload', 'mara', path, '--json');
-  const find = async () => (await mara.must('GET', '/uploads')).uploads.find((u) => u.title === 'large' && u.offset > 0);
+  const find = async () =>
+    (await mara.must('GET', '/uploads')).uploads.find((u) => u.title === 'large' && u.offset > 0);
   const first = run();
   const { upload: id } = await until('a piece', find, undefined, 5);
   first.child.kill();
@@ -168,8 +212,19 @@ for (const [kind, codec] of Object.entries({ copied: H264, encoded: '-c:v mpeg4 
     const id = await mara.send(await makeFile(cluster.dir, 'long.mkv', words));
     const pattern = new RegExp(`upload=${id} segment=(\\d+) pid=(\\d+)`, 'g');
     const runs = () =>
-      cluster.nodes.flatMap((node) => [...readFileSync(node.log, 'utf8').matchAll(pattern)].map(([, msn, pid]) => ({ node, msn: Number(msn), pid: Number(pid) })));
-    await until('some segments', () => filesOf(cluster, id).some((path) => path.endsWith('-6.m4s')), CONVERSION_MS, 2);
+      cluster.nodes.flatMap((node) =>
+        [...readFileSync(node.log, 'utf8').matchAll(pattern)].map(([, msn, pid]) => ({
+          node,
+          msn: Number(msn),
+          pid: Number(pid),
+        })),
+      );
+    await until(
+      'some segments',
+      () => filesOf(cluster, id).some((path) => path.endsWith('-6.m4s')),
+      CONVERSION_MS,
+      2,
+    );
     const [{ node, pid }] = runs();
     assert.equal(getPriority(pid), 19);
     assert.match(readFileSync(`/proc/${pid}/status`, 'utf8'), /Seccomp:\s+2/);
@@ -180,7 +235,8 @@ for (const [kind, codec] of Object.entries({ copied: H264, encoded: '-c:v mpeg4 
     const one = await mara.published(id);
     for (const rendition of ['source', '160p']) {
       const { video, audio } = await probe(one.of(rendition));
-      const isEven = ({ times }, step) => times.every((time, i) => Math.abs(time - times[0] - i * step) < 0.002);
+      const isEven = ({ times }, step) =>
+        times.every((time, i) => Math.abs(time - times[0] - i * step) < 0.002);
       assert.equal(video.times.length, 600);
       assert.ok(isEven(video, 0.2) && isEven(audio, 1024 / 48000), rendition);
     }
@@ -196,12 +252,19 @@ test('the deletion of an account erases its uploads', async () => {
 });
 
 test('a slow upload never expires; an abandoned one frees disk and quota', async (t) => {
-  const site = await Cluster.start(`${SMALL}upload.keep_ms = 15000\nmedia.quota_mib = 30`, undefined, 1);
+  const site = await Cluster.start(
+    `${SMALL}upload.keep_ms = 15000\nmedia.quota_mib = 30`,
+    undefined,
+    1,
+  );
   t.after(() => site.stop());
   const ida = await uploader(site, 'ida');
   const [slow, abandoned] = [await ida.create(file.length), await ida.create(file.length)];
   await ida.patch(abandoned, 0, small);
-  assert.equal((await ida.request('POST', '', { ...TUS, 'upload-length': file.length })).status, 413);
+  assert.equal(
+    (await ida.request('POST', '', { ...TUS, 'upload-length': file.length })).status,
+    413,
+  );
   const patch = openPatch(ida, 'HTTP/1.1', site.nodes[0].inner, slow, 0, file.length);
   let sent = 0;
   await until('the expiry', async () => {
