@@ -640,6 +640,11 @@ command('broadcast quota', async (run) => {
   assert.equal((await get(`${CHANNEL}/storage`)).quota_mib, 2048);
 });
 
+command('recording upload', async (run) => {
+  const out = await run('river', join(top, 'tests/fuzz/corpus/upload_file/h264.mp4'));
+  await cluster.cli('broadcast', 'delete', 'river', /(\w{16}) of river is a draft/.exec(out)[1]);
+});
+
 // --- The cluster ---
 
 command('https', async (run, t) => {

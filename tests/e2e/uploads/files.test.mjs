@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { pitch, probe } from '../lib/media.mjs';
-import { bytesOf, erased, kept, samples, segments, SMALL, statusOf } from '../lib/recording.mjs';
+import { bytesOf, kept, samples, segments, SMALL, statusOf } from '../lib/recording.mjs';
+import { loopOf, offAir, onAir } from '../lib/rerun.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { publish } from '../lib/stream.mjs';
 import {
@@ -128,6 +129,26 @@ test('an MP3 file shows its cover, or else black', async () => {
   }
 });
 
+test('MP3 with a cover, and MPEG-TS, can be scheduled', async () => {
+  const white = '-f lavfi -i color=white:size=96x64:rate=10';
+  const files = {
+    radio: await make('radio.mp3', `${SOUND} ${white},trim=end_frame=1 -t 6 -c:v png`),
+    archive: await make('archive.ts', `${white} ${SOUND} -t 6 ${H264}`),
+  };
+  for (const [name, file] of Object.entries(files)) {
+    const owner = await uploader(cluster, name);
+    const one = await owner.published(await owner.send(file));
+    await owner.must('POST', '/schedule', loopOf([one], { record: true }));
+    const { broadcast } = await onAir(node, name);
+    await owner.live(4);
+    await owner.must('POST', '/end');
+    await offAir(node, name);
+    const played = one.of('source').replace(one.broadcast, broadcast);
+    near(await pitch(played), 440, 100); // the loop's end may lie in that second
+    near((await grey(played, '1:1')).at(-1), 255, 5);
+  }
+});
+
 test("a file that can't be used is refused with the reason, and leaves no bytes", async () => {
   writeFileSync(join(cluster.dir, 'words.srt'), '1\n00:00:01,000 --> 00:00:02,000\nHello\n');
   const cases = [
@@ -216,7 +237,7 @@ test('an uploaded recording can be restored, clipped, cut, exported and deleted'
     100,
   );
   await mara.must('DELETE', `/broadcasts/${broadcast}`);
-  await erased(cluster, [], [one.playlist]);
+  assert.equal(await statusOf(node, one.playlist), 404);
   await until('the erasure', () => filesOf(cluster, broadcast).length === 0);
 });
 

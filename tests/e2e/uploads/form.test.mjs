@@ -13,7 +13,9 @@ import { H264, makeFile, MIB, padded, PICTURE, SOUND, uploader } from './upload.
 let cluster, browser, path;
 
 before(async () => {
-  cluster = await Cluster.start(SMALL, undefined, 3, { direct: 'it has a proxy of its own' });
+  cluster = await Cluster.start(`${SMALL}accounts.signup = open`, undefined, 3, {
+    direct: 'it has a proxy of its own',
+  });
   browser = await launch();
   path = join(cluster.dir, 'Spring concert.mp4');
   writeFileSync(
@@ -91,8 +93,13 @@ test("after a proxy's 413 the page sends smaller pieces, also after a reload", a
 
 test('the page continues at another node, and its user can watch the draft', async (t) => {
   const [n1, n2] = cluster.nodes;
-  const noor = await uploader(cluster, 'noor');
-  const page = await openAs(t, browser, n2, noor.owner, '/-/go-live');
+  // Other nodes need the pass of a real log-in.
+  const body = JSON.stringify({ name: 'noor', password: 'correct horse' });
+  const answer = await n2.fetch('/api/signup', { method: 'POST', body });
+  const [, token] = /weir_session=([^;]+)/.exec(answer.headers.get('set-cookie'));
+  const noor = { name: 'noor', token };
+  await cluster.create('/api/admin/channels', { name: 'noor', owner: 'noor' });
+  const page = await openAs(t, browser, n2, noor, '/-/go-live');
   await openTab(page, 'Past broadcasts');
   await page.route(`${n2.http}/**/uploads/*`, async (route) => {
     if (route.request().headers()['upload-offset'] > 0) await n2.kill();
@@ -101,7 +108,7 @@ test('the page continues at another node, and its user can watch the draft', asy
   await choose(page, path);
   const link = await page.getByRole('link', { name: 'Spring concert' }).getAttribute('href');
   await assert.rejects(n2.get('/healthz'));
-  const draft = await openAs(t, browser, n1, noor.owner, link);
+  const draft = await openAs(t, browser, n1, noor, link);
   await until('the picture', () =>
     draft
       .locator('video')
