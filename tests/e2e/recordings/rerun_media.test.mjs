@@ -42,7 +42,7 @@ async function startSite(t, config, prepare = () => {}) {
 async function recordClip({ node, key }, options) {
   const codecs = `${options} -c:v libx264 -preset ultrafast`.split(' ');
   const clip = await makeClip(join(node.cluster.dir, 'clip.flv'), codecs);
-  const args = ['-v', 'error', '-nostdin', '-i', clip, '-c', 'copy', '-f', 'flv'];
+  const args = ['-v', 'error', '-nostdin', '-re', '-i', clip, '-c', 'copy', '-f', 'flv'];
   await new Child('ffmpeg', [...args, `${node.rtmp}/${key}`]).ended;
   return recording(node, NAME);
 }

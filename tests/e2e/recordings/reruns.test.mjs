@@ -10,13 +10,14 @@ import { probe } from '../lib/media.mjs';
 import { filesIn, FPS, SMALL, stream, studio } from '../lib/recording.mjs';
 import { loopOf, minuteOf, offAir, onAir } from '../lib/rerun.mjs';
 import { account } from '../lib/room.mjs';
+import { Camera, footage } from '../pull/camera.mjs';
 import { Receiver } from '../site/receiver.mjs';
 
 let cluster, node, receiver, mara, one;
 before(async () => {
   receiver = await Receiver.open();
   cluster = await Cluster.start(
-    `${SMALL}media.window_segments = 4\nwebhooks.hosts = ${receiver.host}`,
+    `${SMALL}pull.hosts = 127.0.0.1\nmedia.window_segments = 4\nwebhooks.hosts = ${receiver.host}`,
   );
   [node] = cluster.nodes;
   mara = await studio(cluster, 'mara');
@@ -76,7 +77,8 @@ test('commands add, replace, list and delete a rerun', async () => {
 
 test('an encoder interrupts a rerun, and only its video is kept', async (t) => {
   t.after(clear);
-  const hook = await receiver.register((...post) => mara.must('POST', ...post), '/webhooks');
+  const events = ['stream.started', 'stream.ended'];
+  const hook = await receiver.register((...post) => mara.must('POST', ...post), '/webhooks', { events });
   await mara.must('POST', '/schedule', loopOf([one]));
   const first = await onAir(node, 'mara');
   assert.equal((await mara.must('GET', '/health')).source, 'rerun');
@@ -101,7 +103,7 @@ test('an encoder interrupts a rerun, and only its video is kept', async (t) => {
   assert.deepEqual(
     (await hook.waitForMessages(6)).map(({ type, data }) => [type, data.broadcast, data.rerun]),
     [first, live, second].flatMap(({ broadcast, rerun }) =>
-      ['stream.started', 'stream.ended'].map((type) => [type, broadcast, rerun]),
+      events.map((type) => [type, broadcast, rerun]),
     ),
   );
 });
@@ -142,6 +144,25 @@ test('a loop erases its copy of a deleted recording, and ends at a suspension', 
   assert.equal((await onAir(node, 'ida')).started_ms, first.started_ms);
   await cluster.cli('channel', 'suspend', 'ida', '--reason', 'spam');
   await until('the end', () => /publish_cut_off channel=ida /.test(allLogs(cluster)));
+});
+
+test('a camera is recorded before and after a rerun', async (t) => {
+  const camera = await Camera.start(footage(1));
+  t.after(() => camera.close());
+  const nave = await studio(cluster, 'nave');
+  const earlier = await nave.record(2);
+  await cluster.cli('channel', 'pull', 'nave', camera.url);
+  const first = await onAir(node, 'nave', false);
+  const event = await nave.must('POST', '/schedule', loopOf([earlier]));
+  await onAir(node, 'nave');
+  await nave.live(1);
+  await nave.must('DELETE', `/schedule/${event.id}`);
+  const second = await onAir(node, 'nave', false);
+  await nave.live(1);
+  await nave.must('POST', '/end');
+  const { broadcasts } = await nave.must('GET', '/broadcasts');
+  const idsOf = (list) => list.map(({ broadcast }) => broadcast);
+  assert.deepEqual(idsOf(broadcasts), idsOf([second, first, earlier]));
 });
 
 async function inspectBothWidths(page, name, shown) {
