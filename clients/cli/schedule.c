@@ -2,6 +2,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 
 #define CLI_ARGS     struct admin_call
@@ -59,7 +60,7 @@ static void take_start(struct cli_parser *p, char *text)
     char next_minute[sizeof("2030-03-01T19:00")];
     bool has_zone = json_object_get(a->body, "zone") != NULL;
     if (strcmp(text, "next") == 0) {
-        const time_t then = time(NULL) + 60;
+        const time_t then = (env_wall_ms(blocking_env()) / 1000) + 60;
         struct tm utc = {0};
         if (has_zone) {
             cli_refuse(p, "--zone needs a START such as 2030-03-01T19:00");

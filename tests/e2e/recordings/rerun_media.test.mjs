@@ -11,7 +11,7 @@ import { makeClip, pictures } from '../lib/inputs.mjs';
 import { recording } from '../lib/media.mjs';
 import { bytesOf, filesIn, FPS, SMALL, studio } from '../lib/recording.mjs';
 import { replay } from '../lib/replay.mjs';
-import { loopOf, minuteOf, onAir } from '../lib/rerun.mjs';
+import { loopOf, minuteOf, onAir } from './rerun.mjs';
 
 const NAME = 'replay';
 

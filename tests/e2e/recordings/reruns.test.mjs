@@ -8,7 +8,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { allLogs, allNodes } from '../lib/homes.mjs';
 import { probe } from '../lib/media.mjs';
 import { filesIn, FPS, SMALL, stream, studio } from '../lib/recording.mjs';
-import { loopOf, minuteOf, offAir, onAir } from '../lib/rerun.mjs';
+import { loopOf, minuteOf, offAir, onAir } from './rerun.mjs';
 import { account } from '../lib/room.mjs';
 import { Camera, footage } from '../pull/camera.mjs';
 import { Receiver } from '../site/receiver.mjs';
@@ -78,7 +78,9 @@ test('commands add, replace, list and delete a rerun', async () => {
 test('an encoder interrupts a rerun, and only its video is kept', async (t) => {
   t.after(clear);
   const events = ['stream.started', 'stream.ended'];
-  const hook = await receiver.register((...post) => mara.must('POST', ...post), '/webhooks', { events });
+  const hook = await receiver.register((...post) => mara.must('POST', ...post), '/webhooks', {
+    events,
+  });
   await mara.must('POST', '/schedule', loopOf([one]));
   const first = await onAir(node, 'mara');
   assert.equal((await mara.must('GET', '/health')).source, 'rerun');

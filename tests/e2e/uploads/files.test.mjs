@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { pitch, probe } from '../lib/media.mjs';
 import { bytesOf, kept, samples, segments, SMALL, statusOf } from '../lib/recording.mjs';
-import { loopOf, offAir, onAir } from '../lib/rerun.mjs';
+import { loopOf, offAir, onAir } from '../recordings/rerun.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { publish } from '../lib/stream.mjs';
 import {

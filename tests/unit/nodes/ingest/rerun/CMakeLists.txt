@@ -9,4 +9,5 @@ weir_test(rerun_playout
   DEPS nodes/ingest nodes/common nodes/homes views store media/input media net clients/log log proto
     config base
   PKGS jansson libprotobuf-c)
-weir_fuzz(splice SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/splice.c DEPS media/input media proto base)
+weir_fuzz(splice SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/inputs/splice.c
+  DEPS media/input media proto base)

@@ -1,5 +1,5 @@
 // Events that play recordings.
-import { until } from './cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 
 /** The start of the minute of that time, as `start` in UTC. */
 export const minuteOf = (ms) => new Date(ms).toISOString().slice(0, 16);
