@@ -1,12 +1,9 @@
 // The delay from a browser's camera to a viewer at another node. The camera is a canvas of 640x360
 // that shows the time as bars. The viewer reads them from each picture that it presents.
+import { openAs } from '../../tests/e2e/lib/browser.mjs';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
-import {
-  goLive,
-  launchWithDevices,
-  openStudio,
-  storesMore,
-} from '../../tests/e2e/studio/studio.mjs';
+import { account } from '../../tests/e2e/lib/room.mjs';
+import { goLive, launchWithDevices, storesMore } from '../../tests/e2e/studio/controls.mjs';
 import { percentile, print, stops, withCluster } from '../lib/run.mjs';
 
 const SETTLE_MS = 6000;
@@ -49,7 +46,10 @@ export async function measureBrowserDelay({ quick }) {
     const browser = await launchWithDevices();
     const cleanup = { after: (stop) => stops.push(stop) };
     cleanup.after(() => browser.close());
-    const { page } = await openStudio(cleanup, { cluster, browser }, 'camera', [clockCamera]);
+    const owner = await account(cluster, 'camera');
+    await cluster.create('/api/admin/channels', { name: 'camera', owner: 'camera' });
+    const page = await openAs(cleanup, browser, cluster.nodes[0], owner, '/-/go-live');
+    await page.evaluate(clockCamera);
     await goLive(page);
     await storesMore(cluster.nodes[1], 'camera', 1);
     const viewer = await browser.newPage({ viewport: { width: 800, height: 600 } });

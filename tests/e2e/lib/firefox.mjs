@@ -3,7 +3,7 @@ import puppeteer from 'puppeteer-core';
 import { WAIT_LIMIT_MS } from './browser.mjs';
 import { publicName } from './names.mjs';
 
-export function startFirefox() {
+export function startFirefox(preferences = {}) {
   return puppeteer.launch({
     browser: 'firefox',
     executablePath: process.env.FIREFOX ?? '/usr/bin/firefox-esr',
@@ -11,6 +11,6 @@ export function startFirefox() {
     timeout: WAIT_LIMIT_MS,
     acceptInsecureCerts: true,
     extraPrefsFirefox: { 'media.autoplay.default': 0, 'app.update.enabled': false, 'datareporting.policy.dataSubmissionEnabled': false,
-      'network.dns.localDomains': publicName('live') },
+      'network.dns.localDomains': publicName('live'), ...preferences },
   });
 }

@@ -4,7 +4,6 @@ import { after, before, test } from 'node:test';
 import { openAs, playerState, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { probe } from '../lib/media.mjs';
-import { join, logInAs } from '../lib/site.mjs';
 import {
   CONFIG,
   assertEachPictureOnce,
@@ -12,6 +11,8 @@ import {
   goLive,
   launchWithDevices,
   numberPictures,
+  openLoggedIn,
+  passArrives,
   smallDevices,
   storesMore,
 } from './studio.mjs';
@@ -26,18 +27,12 @@ after(async () => {
   await cluster?.stop();
 });
 
-const passArrives = (page) =>
-  page.waitForResponse((answer) => answer.url().endsWith('/pass') && answer.ok());
-
 test('a page leaves a node that has gone silent, and loses no picture', async (t) => {
   const [first, at] = cluster.nodes;
-  const owner = await join(cluster, 'mara');
-  await owner.must('POST', '/api/channels', {});
-  const page = await openAs(t, browser, at, undefined, '/healthz');
-  await logInAs(page.context(), owner, at);
-  await Promise.all([passArrives(page), page.goto(`${at.http}/-/go-live`)]);
-  await page.evaluate(smallDevices);
-  await page.evaluate(numberPictures);
+  const { page } = await openLoggedIn(t, { cluster, browser, at }, 'mara', [
+    smallDevices,
+    numberPictures,
+  ]);
   await goLive(page);
   await storesMore(first, 'mara', 1);
   at.process.kill('SIGSTOP');

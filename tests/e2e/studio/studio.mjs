@@ -1,24 +1,17 @@
-// The studio of Go live in Chromium, with its fake devices.
+// Opens the studio of Go live, and checks what it has recorded.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { launch, openAs } from '../lib/browser.mjs';
-import { until } from '../lib/cluster.mjs';
+import { openAs } from '../lib/browser.mjs';
 import { recording } from '../lib/media.mjs';
 import { ffmpegInput } from '../lib/names.mjs';
 import { SMALL, studio } from '../lib/recording.mjs';
+import { join, logInAs } from '../lib/site.mjs';
+import { button, panelOf } from './controls.mjs';
+
+export * from './controls.mjs';
 
 export const CONFIG = `${SMALL}media.ladder = none\n`;
-export const FAKE_DEVICES = [
-  '--use-fake-device-for-media-stream=device-count=2',
-  '--use-fake-ui-for-media-stream',
-  '--allow-loopback-in-peer-connection',
-];
-export const launchWithDevices = (program) => launch(program, FAKE_DEVICES);
-
-export const panelOf = (page) => page.locator('.studio');
-export const button = (page, name) => panelOf(page).getByRole('button', { name, exact: true });
-export const shows = (page, text) => panelOf(page).getByText(text).waitFor();
 
 /** Runs in the page. Small pictures save CPU time. */
 export function smallDevices() {
@@ -64,10 +57,20 @@ export async function openStudio(
   return { page, channel };
 }
 
-export async function goLive(page, source = 'Camera') {
-  await button(page, source).click();
-  await button(page, 'Start the broadcast').click();
-  await shows(page, 'On air');
+export const passArrives = (page) =>
+  page.waitForResponse((answer) => answer.url().endsWith('/pass') && answer.ok());
+
+/** As openStudio, with a log-in instead of a token. Only that gets a pass for other nodes. */
+export async function openLoggedIn(t, site, name, scripts) {
+  const at = site.at ?? site.cluster.nodes[0];
+  const owner = await join(site.cluster, name);
+  await owner.must('POST', '/api/channels', {});
+  const page = await openAs(t, site.browser, at, undefined, '/healthz');
+  await logInAs(page.context(), owner, at);
+  await page.context().grantPermissions(['camera', 'microphone']); // else WebRTC needs a route
+  for (const script of scripts) await page.addInitScript(script);
+  await Promise.all([passArrives(page), page.goto(`${at.http}/-/go-live`)]);
+  return { page, owner };
 }
 
 /** Returns the address of the recording's source. */
@@ -76,16 +79,6 @@ export async function endBroadcast(page, node, name) {
   await button(page, 'Start the broadcast').waitFor();
   assert.deepEqual(await panelOf(page).getByRole('alert').allInnerTexts(), []);
   return node.http + (await recording(node, name)).of('source');
-}
-
-/** Waits until so many more segments are stored. */
-export async function storesMore(node, name, segments) {
-  const newest = async () => {
-    const text = await (await node.get(`/hls/${name}/source.m3u8`)).text();
-    return Number(/MEDIA-SEQUENCE:(\d+)/.exec(text)[1]) + text.split('#EXTINF').length;
-  };
-  const from = await until('a playlist', newest);
-  await until('more segments', async () => (await newest()) >= from + segments, 120_000, 300);
 }
 
 export async function decode(url, output) {

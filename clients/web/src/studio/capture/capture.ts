@@ -9,6 +9,7 @@ import { Scene } from './scene';
 export type Source = Kind | 'both';
 export const QUALITIES = [360, 720, 1080];
 const USUAL_LINES = 720;
+const SOUND_START_MS = 8000;
 const KINDS: Kind[] = ['screen', 'camera', 'microphone'];
 
 const stop = (stream?: MediaStream) => stream?.getTracks().forEach((track) => track.stop());
@@ -124,7 +125,12 @@ export class Capture {
     };
     this.set(kind, stream);
     this.mixer.resume();
+    if (kind === 'microphone') setTimeout(() => this.checkSound(), SOUND_START_MS);
     await this.list();
+  }
+
+  private checkSound(): void {
+    if (!this.mixer.hasStarted && !this.closing.signal.aborted) this.warn(new Problem('no_sound'));
   }
 
   private set(kind: Kind, stream: MediaStream | undefined): void {

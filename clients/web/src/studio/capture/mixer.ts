@@ -21,6 +21,11 @@ export class Mixer {
   private blocks = 0;
   private peak = 0;
 
+  /** False if the browser keeps the context suspended, as Firefox does without a sound output. */
+  get hasStarted(): boolean {
+    return this.blocks > 0;
+  }
+
   async start(): Promise<void> {
     const { context } = this;
     await context.audioWorklet.addModule(tapUrl);

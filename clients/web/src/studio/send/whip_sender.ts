@@ -12,7 +12,6 @@ const CHECK_MS = 500;
 const CONNECT_CHECKS = 10_000 / CHECK_MS;
 const CODES: Record<number, string> = {
   401: 'unauthorized',
-  403: 'forbidden',
   404: 'no_whip',
   405: 'no_whip',
   501: 'no_whip',
