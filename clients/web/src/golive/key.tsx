@@ -7,7 +7,7 @@ import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-import { useSettings } from './settings';
+import { useSettings } from './use_settings';
 
 /** New keys stay readable until the page is closed. */
 const keys = signal<Record<string, string>>({});

@@ -1,6 +1,5 @@
 // The channel's qualities and languages, and what happens when its encoder fails.
 import { useId, useState } from 'preact/hooks';
-import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type StreamSettings } from '../net/api';
 import { CardsLoading } from '../parts/cards';
@@ -11,8 +10,7 @@ import { t } from '../text';
 import { SettingFields } from './fields';
 import { Restream } from './restream';
 import { Source } from './source';
-
-export const useSettings = (channel: string) => useLoaded(() => ask<StreamSettings>('GET', `/api/channels/${channel}/stream-settings`), channel).value;
+import { useSettings } from './use_settings';
 
 const namesOf = (ladder: string) => ladder.split(' ').filter((name) => name && name !== 'none');
 

@@ -4,7 +4,6 @@ import { later } from '../parts/later';
 import type { Tab } from '../parts/tabs';
 import { t } from '../text';
 import { WebhooksTab } from '../webhooks/tab';
-import { Settings } from './settings';
 
 const Audience = later(async () => (await import('../audience/settings')).AudienceSettings);
 const Broadcasts = later(async () => (await import('./broadcasts')).Broadcasts);
@@ -14,6 +13,7 @@ const Look = later(async () => (await import('./look')).Look);
 const Moderators = later(async () => (await import('./moderators')).Moderators);
 const Money = later(async () => (await import('./money')).Money);
 const Schedule = later(async () => (await import('../schedule/editor')).ScheduleEditor);
+const Settings = later(async () => (await import('./settings')).Settings);
 const Statistics = later(async () => (await import('./statistics/statistics')).Statistics);
 const Supporters = later(async () => (await import('./supporters')).Supporters);
 
