@@ -99,7 +99,7 @@ function Studio({ name }: { name: string }) {
             {!isFromHere && <button type="button" class="btn line danger" onClick={() => void end()}>{t.endBroadcast}</button>}
           </div>
         )}
-        <div class="with-chat">
+        <div class={isFromHere ? 'with-chat first' : 'with-chat'}>
           <div class="frame">
             {(mayBroadcast || hasPreview) && <BrowserStudio channel={name} isTaken={Boolean(live) && (!health.value || measured?.source === 'primary')} />}
             {!hasPreview && (live?.ready ? <LiveStage stream={live} isMuted />
