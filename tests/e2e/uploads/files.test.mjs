@@ -10,17 +10,7 @@ import { bytesOf, kept, samples, segments, SMALL, statusOf } from '../lib/record
 import { loopOf, offAir, onAir } from '../recordings/rerun.mjs';
 import { Backup } from '../lib/restore.mjs';
 import { publish } from '../lib/stream.mjs';
-import {
-  ffmpeg,
-  filesOf,
-  H264,
-  makeFile,
-  MIB,
-  PICTURE,
-  SOUND,
-  TUS,
-  uploader,
-} from './upload.mjs';
+import { ffmpeg, filesOf, H264, makeFile, MIB, PICTURE, SOUND, TUS, uploader } from './upload.mjs';
 
 // After three seconds, the picture turns white and the sound begins.
 const FLASH = "-f lavfi -i color=black:size=96x64:rate=25,negate=enable='gte(t,3)'";
@@ -132,7 +122,7 @@ test('an MP3 file shows its cover, or else black', async () => {
 test('MP3 with a cover, and MPEG-TS, can be scheduled', async () => {
   const white = '-f lavfi -i color=white:size=96x64:rate=10';
   const files = {
-    radio: await make('radio.mp3', `${SOUND} ${white},trim=end_frame=1 -t 6 -c:v png`),
+    radio: await make('radio.mp3', `${SOUND} ${white},trim=end_frame=1 -t 6 -map 0 -map 1`),
     archive: await make('archive.ts', `${white} ${SOUND} -t 6 ${H264}`),
   };
   for (const [name, file] of Object.entries(files)) {
