@@ -7,7 +7,8 @@ import { print, stops, withCluster } from '../lib/run.mjs';
 
 const DISCONTINUITY = '#EXT-X-DISCONTINUITY\n';
 
-const sessionsIn = (text) => Number(/DISCONTINUITY-SEQUENCE:(\d+)/.exec(text)?.[1] ?? 0) + text.split(DISCONTINUITY).length;
+const sessionsIn = (text) =>
+  Number(/DISCONTINUITY-SEQUENCE:(\d+)/.exec(text)?.[1] ?? 0) + text.split(DISCONTINUITY).length;
 
 async function secondsUntilBack(cluster, source) {
   await source.grows(4);
@@ -22,7 +23,10 @@ async function secondsUntilBack(cluster, source) {
   await until('a new part', async () => {
     const text = await playlist();
     const part = /#EXT-X-PART:.*URI="(.*?)"/.exec(text.slice(text.lastIndexOf(DISCONTINUITY)));
-    return sessionsIn(text) > before && (await source.node.get(`/hls/${source.name}/${part[1]}`)).arrayBuffer();
+    return (
+      sessionsIn(text) > before &&
+      (await source.node.get(`/hls/${source.name}/${part[1]}`)).arrayBuffer()
+    );
   });
   const seconds = (performance.now() - killedMs) / 1000;
   holder.start();

@@ -35,8 +35,8 @@ int source_address_parse(const char *text, struct source_address *ret_address, s
  * protocol. It gets the log-in of `from` only at the same server. */
 int source_address_follow(const struct source_address *from, const char *text,
                           struct source_address *ret_address);
-/* True when the host is private on its face, and not in `hosts` (net/outbound/allowed_hosts.h). Names are
- * checked at each connection. */
+/* True when the host is private on its face, and not in `hosts` (net/outbound/allowed_hosts.h).
+ * Names are checked at each connection. */
 bool source_address_is_refused(const struct source_address *a, const char *hosts);
 /* "rtsp", "srt" or "hls". */
 const char *source_protocol_name(enum source_protocol protocol);

@@ -1,5 +1,5 @@
-/* The answers of an HLS server. Each begins with "@@@", the number of its fetch, and the first digit
- * of its status. */
+/* The answers of an HLS server. Each begins with "@@@", the number of its fetch, and the first
+ * digit of its status. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -43,8 +43,9 @@ void rtsp_login_offer(struct rtsp_login *l, const char *challenge)
 }
 
 /* Of the texts with colons between them. */
-#define DIGEST(l, ...) digest(l, (const char *const[]){__VA_ARGS__, NULL})
-static struct hex digest(const struct rtsp_login *l, const char *const *texts)
+#define TEXTS(...)     ((const char *const[]){__VA_ARGS__})
+#define DIGEST(l, ...) digest(l, TEXTS(__VA_ARGS__), sizeof(TEXTS(__VA_ARGS__)) / sizeof(char *))
+static struct hex digest(const struct rtsp_login *l, const char *const *texts, size_t n)
 {
     struct hex result = {""};
     struct AVHashContext *hash = NULL;
@@ -52,9 +53,9 @@ static struct hex digest(const struct rtsp_login *l, const char *const *texts)
         return result;
     }
     av_hash_init(hash);
-    for (; *texts != NULL; texts++) {
-        av_hash_update(hash, (const uint8_t *)*texts, strlen(*texts));
-        av_hash_update(hash, (const uint8_t *)":", texts[1] != NULL);
+    for (size_t i = 0; i < n; i++) {
+        av_hash_update(hash, (const uint8_t *)texts[i], strlen(texts[i]));
+        av_hash_update(hash, (const uint8_t *)":", i + 1 < n);
     }
     av_hash_final_hex(hash, (uint8_t *)result.text, sizeof(result.text));
     av_hash_freep(&hash);

@@ -4,7 +4,7 @@
  *                   ^------------'  a redirect
  *
  * The source is contacted only after the session has admitted the channel. The node connects, and a
- * sandboxed process parses (media/input/pull/puller.h). That process is not trusted. Loop thread. */
+ * sandboxed process parses (media/input/pull/puller.h). It is not trusted. Loop thread. */
 #ifndef NODES_INGEST_PULL_ATTEMPT_H
 #define NODES_INGEST_PULL_ATTEMPT_H
 

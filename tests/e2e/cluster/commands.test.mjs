@@ -27,8 +27,7 @@ media.rung_height = 0
 homes.divide = no
 restream.hosts = 127.0.0.1:${targetPort}`;
 
-let cluster, n1, n4;
-let token, encoder, broadcast, targetId;
+let cluster, n1, n4, token, encoder, broadcast, targetId;
 
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 3, { https: true });
@@ -96,10 +95,7 @@ command('plan', async (run) => {
   const plan = (...args) => run(...args, { config: [] });
   const small = ['--streams', '5', '--viewers', '1,000'];
   const { machines, configuration, busy_cores: busy } = JSON.parse(await plan(...small, '--json'));
-  assert.deepEqual(
-    machines.map(({ count }) => count),
-    [1],
-  );
+  assert.deepEqual([machines.length, machines[0].count], [1, 1]);
   assert.match(await plan(...small), /^all roles +1 .*^First limit: /ms);
 
   const large = JSON.parse(await plan('--streams', '2k', '--viewers', '200k', '--json'));

@@ -8,9 +8,11 @@ import { createServer as createTlsServer } from 'node:tls';
 export const FRAME_RATE = 10;
 const PIECE_BYTES = 500;
 const SAMPLES = 8000 / FRAME_RATE;
+const CHALLENGE = 'realm="a, b", nonce="n", qop="auth"';
 const START_CODE = Buffer.from([0, 0, 0, 1]);
 
-const lavfi = (args) => execFileSync('ffmpeg', `-v error -f lavfi -i ${args} -`.split(/\s+/), { maxBuffer: 1 << 26 });
+const lavfi = (args) =>
+  execFileSync('ffmpeg', `-v error -f lavfi -i ${args} -`.split(/\s+/), { maxBuffer: 1 << 26 });
 const typeOf = (unit) => unit[0] & 31;
 const isSet = (unit) => [7, 8].includes(typeOf(unit));
 
@@ -19,7 +21,11 @@ export function footage(seconds) {
   const video = lavfi(`testsrc2=size=160x90:rate=${FRAME_RATE} -t ${seconds} -c:v libx264
     -preset ultrafast -x264-params aud=1:keyint=infinite:slices=2 -f h264`);
   const frames = [];
-  for (const text of video.toString('latin1').replaceAll('\0\0\0\x01', '\0\0\x01').split('\0\0\x01').slice(1)) {
+  for (const text of video
+    .toString('latin1')
+    .replaceAll('\0\0\0\x01', '\0\0\x01')
+    .split('\0\0\x01')
+    .slice(1)) {
     const unit = Buffer.from(text, 'latin1');
     if (typeOf(unit) === 9) frames.push([]);
     else frames.at(-1).push(unit);
@@ -57,7 +63,8 @@ export class Camera {
     const serve = (socket) => camera.serve(socket);
     camera.server = options.tls ? createTlsServer(options.tls, serve) : createServer(serve);
     await once(camera.server.listen(0, camera.host).unref(), 'listening');
-    camera.origin = `${options.tls ? 'rtsps' : 'rtsp'}://${camera.host}:${camera.server.address().port}`;
+    const scheme = options.tls ? 'rtsps' : 'rtsp';
+    camera.origin = `${scheme}://${camera.host}:${camera.server.address().port}`;
     camera.url = `${camera.origin}/stream`;
     return camera;
   }
@@ -83,13 +90,18 @@ export class Camera {
     socket.on('error', () => {}).on('close', () => this.sockets.delete(socket));
     socket.on('data', (data) => {
       input += data.toString('latin1');
-      for (let found; (found = /^\$[^]{11}|^\w[^]*?\r\n\r\n/.exec(input)); ) {
+      for (let found; (found = /^\$[^]{11}|^\w[^]*?\r\n\r\n/.exec(input));) {
         input = input.slice(found[0].length);
         if (found[0][0] === '$') continue;
         expiry.refresh();
         this.requests.push(found[0]);
         const [status, headers = [], body = ''] = this.answer(found[0], socket);
-        const head = [`RTSP/1.0 ${status} X`, /CSeq: \d+/.exec(found[0])[0], ...headers, `content-length: ${body.length}`];
+        const head = [
+          `RTSP/1.0 ${status} X`,
+          /CSeq: \d+/.exec(found[0])[0],
+          ...headers,
+          `content-length: ${body.length}`,
+        ];
         socket.write(`${head.join('\r\n')}\r\n\r\n${body}`);
       }
     });
@@ -97,11 +109,16 @@ export class Camera {
 
   admits(request) {
     const [method, url] = request.split(' ');
-    if (this.algorithm === 'Basic') return request.includes(`Basic ${Buffer.from(`admin:${this.password}`).toString('base64')}`);
+    if (this.algorithm === 'Basic')
+      return request.includes(`Basic ${Buffer.from(`admin:${this.password}`).toString('base64')}`);
     const value = (name) => new RegExp(` ${name}="?([^",\r]*)`).exec(request)?.[1];
-    const hash = (...texts) => createHash(this.algorithm.replace('-', '')).update(texts.join(':')).digest('hex');
+    const hash = (...texts) =>
+      createHash(this.algorithm.replace('-', '')).update(texts.join(':')).digest('hex');
     const secret = hash('admin', 'a, b', this.password);
-    return value('response') === hash(secret, 'n', value('nc'), value('cnonce'), 'auth', hash(method, url));
+    return (
+      value('response') ===
+      hash(secret, 'n', value('nc'), value('cnonce'), 'auth', hash(method, url))
+    );
   }
 
   description() {
@@ -111,7 +128,7 @@ export class Camera {
       ...(this.moreSdp ?? []),
       'm=video 0 RTP/AVP 96',
       `a=rtpmap:96 ${this.codec ?? 'H264'}/90000`,
-      `a=fmtp:96 packetization-mode=1; sprop-parameter-sets=${this.sets === 'description' ? sets : ''}`,
+      `a=fmtp:96 x=1; sprop-parameter-sets=${this.sets === 'description' ? sets : ''}`,
       'a=control:video',
       ...(this.isMute ? [] : ['m=audio 0 RTP/AVP 8', `a=control:${this.url}/sound`]),
     ].join('\r\n');
@@ -122,12 +139,23 @@ export class Camera {
     if (this.redirect) return [302, [`Location: ${this.redirect}`]];
     if (this.password && !this.admits(request)) {
       const scheme = this.algorithm === 'Basic' ? 'Basic' : 'Digest';
-      return [401, [`WWW-Authenticate: ${scheme} realm="a, b", nonce="n", qop="auth", algorithm=${this.algorithm}`]];
+      return [
+        401,
+        [
+          `WWW-Authenticate: ${scheme} ${CHALLENGE}, algorithm=${this.algorithm}`,
+        ],
+      ];
     }
     if (method === 'DESCRIBE') return [this.status ?? 200, [], this.description()];
     if (method === 'SETUP') {
       const channels = url.endsWith('/video') ? '4-5' : '6-7';
-      return [200, [`Session: 7;timeout=${this.timeoutS ?? 60}`, `Transport: RTP/AVP/TCP;interleaved=${channels}`]];
+      return [
+        200,
+        [
+          `Session: 7;timeout=${this.timeoutS ?? 60}`,
+          `Transport: RTP/AVP/TCP;interleaved=${channels}`,
+        ],
+      ];
     }
     if (method === 'PLAY') this.play(socket);
     return [200];
@@ -161,7 +189,8 @@ export class Camera {
         const packets = this.unitsOf(n).flatMap(fragments);
         packets.forEach((p, i) => send(4, this.marksAll || i === packets.length - 1, time, p));
         const at = (n % FRAME_RATE) * SAMPLES;
-        if (!this.isMute) send(6, false, n * SAMPLES + 12345678, this.sound.subarray(at, at + SAMPLES));
+        if (!this.isMute)
+          send(6, false, n * SAMPLES + 12345678, this.sound.subarray(at, at + SAMPLES));
       }
       socket.uncork();
     }, 50);

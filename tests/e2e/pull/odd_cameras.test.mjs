@@ -27,8 +27,12 @@ describe('cameras', { concurrency: 5 }, () => {
     await source.grows(35);
     const browser = await launch();
     await plays(browser, source.node, `/${source.name}`).finally(() => browser.close());
-    console.log('PLAYED AT', (await source.broadcasts())[0].duration_ms);
-    await until('the second key frame', async () => (await source.broadcasts())[0].duration_ms > 58_000, 90_000, 500);
+    await until(
+      'the second key frame',
+      async () => (await source.broadcasts())[0].duration_ms > 58_000,
+      90_000,
+      500,
+    );
     const { video } = await source.plays();
     assert.equal(Math.round(video.keys[1] - video.keys[0]), 60);
     assert.equal(source.camera.connections, 1);
@@ -47,7 +51,10 @@ describe('cameras', { concurrency: 5 }, () => {
       await source.grows(25); // it is then 5 s off, or more
       await until('a true date', async () => {
         const { parsed } = await source.playlist();
-        const endMs = parsed.segments.reduce((ms, s) => (s.programDateTime?.getTime() ?? ms) + 1000 * (s.duration ?? 0), NaN);
+        const endMs = parsed.segments.reduce(
+          (ms, s) => (s.programDateTime?.getTime() ?? ms) + 1000 * (s.duration ?? 0),
+          NaN,
+        );
         return Math.abs(Date.now() - endMs) < 2500;
       });
       await source.plays();
@@ -62,12 +69,20 @@ describe('cameras', { concurrency: 5 }, () => {
   }
 
   it('missing parameter sets and broken extra tracks do not stop the picture', async () => {
-    const moreSdp = ['junk', 'm=application 0 RTP/AVP smart/1/90000', 'm=audio 0 RTP/AVP 97', 'a=rtpmap:97 MPEG4-GENERIC/0', 'm=video'];
+    const moreSdp = [
+      'junk',
+      'm=application 0 RTP/AVP smart/1/90000',
+      'm=audio 0 RTP/AVP 97',
+      'a=rtpmap:97 MPEG4-GENERIC/0',
+      'm=video',
+    ];
     await (await pull({ sets: 'stream', moreSdp })).plays();
   });
 
   it('a camera without sound, and with parameter sets only in its description, plays', async () => {
-    await (await pull({ sets: 'description', isMute: true, runsFree: true })).plays({ isMute: true });
+    await (
+      await pull({ sets: 'description', isMute: true, runsFree: true })
+    ).plays({ isMute: true });
   });
 
   it('parameter sets in one unit with their key frame play', async () => {
@@ -83,7 +98,10 @@ describe('cameras', { concurrency: 5 }, () => {
     it(`G.711 is heard over RTMP: ${codec}`, async () => {
       const channel = await Source.set(cluster);
       const codecs = ['-c:v', 'libx264', '-preset', 'ultrafast', '-c:a', codec, '-ar', '8000'];
-      const encoder = send(await makeClip(join(cluster.dir, `${codec}.flv`), codecs), `${channel.node.rtmp}/${channel.key}`);
+      const encoder = send(
+        await makeClip(join(cluster.dir, `${codec}.flv`), codecs),
+        `${channel.node.rtmp}/${channel.key}`,
+      );
       await channel.grows(4);
       encoder.kill('SIGTERM');
       assert.equal((await assertPlays(await channel.recording())).audio.codec_name, 'aac');
@@ -93,10 +111,12 @@ describe('cameras', { concurrency: 5 }, () => {
   it('RTSPS plays, unless the certificate is for another name', async () => {
     const tls = cluster.sourceTls;
     await (await pull({ tls })).plays();
-    await (await pull({ tls }, (c) => c.url.replace('127.0.0.1', 'localhost'))).fails('certificate');
+    await (
+      await pull({ tls }, (c) => c.url.replace('127.0.0.1', 'localhost'))
+    ).fails('certificate');
   });
 
-  it('a redirect is followed, but not to a private address, in circles, or with the log-in', async () => {
+  it('a redirect is followed, but not to a private address or with the log-in', async () => {
     const hidden = await Camera.start(film, { host: '127.0.0.2' });
     const other = await Camera.start(film);
     await assert.rejects(Source.set(cluster, hidden.url), /private_address/);
@@ -112,12 +132,18 @@ describe('cameras', { concurrency: 5 }, () => {
     const locked = { algorithm: 'MD5', password: 'secret' };
     await (await pull(locked)).fails('login', /needs a log-in/);
     await (await pull(locked, (c) => c.urlWith('wrong'))).fails('login');
-    await (await pull({ ...locked, algorithm: 'SHA-1' }, (c) => c.urlWith('secret'))).fails('login', /method/);
+    await (
+      await pull({ ...locked, algorithm: 'SHA-1' }, (c) => c.urlWith('secret'))
+    ).fails('login', /method/);
     await (await pull({ status: 404 })).fails('not_found');
     await (await pull({ status: 453 })).fails('refused', /453/);
     await (await pull({ codec: 'JPEG' })).fails('format', /JPEG/);
-    await (await pull({ tls: cluster.sourceTls }, (c) => c.url.replace('rtsps', 'rtsp'))).fails('protocol');
-    await (await Source.set(cluster, `rtsp://127.0.0.1:${await freePorts(1)}`)).fails('unreachable');
+    await (
+      await pull({ tls: cluster.sourceTls }, (c) => c.url.replace('rtsps', 'rtsp'))
+    ).fails('protocol');
+    await (
+      await Source.set(cluster, `rtsp://127.0.0.1:${await freePorts(1)}`)
+    ).fails('unreachable');
   });
 
   it('a camera that hangs up or freezes continues its broadcast', async () => {

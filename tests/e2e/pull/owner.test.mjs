@@ -35,8 +35,14 @@ after(() => cluster?.stop());
 
 test('the page sets a camera, shows why it fails, and plays it', async (t) => {
   const browser = await launch();
-  const { token } = await cluster.create('/api/admin/users/alice/tokens', {});
-  const page = await openAs(t, browser, source.node, { name: 'alice', token }, '/-/go-live/alice/settings');
+  const [, token] = alice.cookie.split('=');
+  const page = await openAs(
+    t,
+    browser,
+    source.node,
+    { name: 'alice', token },
+    '/-/go-live/alice/settings',
+  );
   t.after(() => browser.close());
   const box = page.getByRole('region', { name: 'Camera or other source' });
   const enter = async (text, outcome) => {
@@ -62,7 +68,12 @@ test('the command resumes and shows it, and bad input changes nothing', async ()
   const pull = (...args) => cluster.cli('channel', 'pull', 'alice', ...args);
   await pull('--resume');
   const { name } = await holder();
-  for (const args of [[`x${address}`], [address, '--remove'], [address, address], ['--pause', '--resume']]) {
+  for (const args of [
+    [`x${address}`],
+    [address, '--remove'],
+    [address, address],
+    ['--pause', '--resume'],
+  ]) {
     await assert.rejects(pull(...args), (e) => e.stderr !== '' && !e.stderr.includes(SECRET));
   }
   assert.equal(await pull(), `server   ${camera.origin}\nstate    live\nnode     ${name}\n`);
@@ -89,7 +100,11 @@ test('the end of the broadcast disconnects it until streaming is allowed again',
 });
 
 test('a password with #@:+ and tokens are in no answer, export, file or argument', async () => {
-  const answers = JSON.stringify([await source.ask('GET'), await source.ask('GET', undefined, 'health'), await alice.must('GET', '/api/me/export')]);
+  const answers = JSON.stringify([
+    await source.ask('GET'),
+    await source.ask('GET', undefined, 'health'),
+    await alice.must('GET', '/api/me/export'),
+  ]);
   assert.ok(answers.includes(`"source_server":"${camera.origin}"`) && !answers.includes(SECRET));
   const filesWith = (text) => String(spawnSync('grep', ['-rlF', text, cluster.dir]).stdout);
   assert.notEqual(filesWith(camera.origin), '', 'the search works');

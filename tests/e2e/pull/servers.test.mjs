@@ -12,12 +12,16 @@ import { makeClip, pictures, send } from '../lib/inputs.mjs';
 import { assertPlays, Source, startSite } from './sources.mjs';
 
 const PASSWORD = 'p#a@s:s+';
-const PICTURE = 'videotestsrc is-live=1 ! video/x-raw,format=I420,width=160,height=96,framerate=10/1';
+const PICTURE =
+  'videotestsrc is-live=1 ! video/x-raw,format=I420,width=160,height=96,framerate=10/1';
 const X264 = 'x264enc speed-preset=ultrafast key-int-max=10 threads=1';
 const H264 = `${X264} tune=zerolatency ! rtph264pay`;
 const CAMERAS = {
   'B-frames and G.711': [`${X264} bframes=2 b-adapt=0 ! rtph264pay`, 'mulawenc ! rtppcmupay'],
-  'HEVC and AAC in fragments': ['x265enc speed-preset=ultrafast tune=zerolatency key-int-max=10 ! rtph265pay', 'avenc_aac ! rtpmp4gpay mtu=100'],
+  'HEVC and AAC in fragments': [
+    'x265enc speed-preset=ultrafast tune=zerolatency key-int-max=10 ! rtph265pay',
+    'avenc_aac ! rtpmp4gpay mtu=100',
+  ],
   'AAC in LATM': [H264, 'avenc_aac ! rtpmp4apay'],
   Opus: [H264, 'opusenc ! rtpopuspay'],
   L16: [H264, 'rtpL16pay'],
@@ -43,7 +47,8 @@ async function serveHls(options, tls) {
   writeFileSync(join(dir, 'key'), '0123456789abcdef');
   writeFileSync(join(dir, 'info'), `key\n${dir}/key\n`);
   const handle = ({ url, headers }, answer) => {
-    if (headers.authorization !== `Basic ${Buffer.from(`ann:${PASSWORD}`).toString('base64')}`) return answer.writeHead(401).end();
+    if (headers.authorization !== `Basic ${Buffer.from(`ann:${PASSWORD}`).toString('base64')}`)
+      return answer.writeHead(401).end();
     if (url === '/?token=1') return answer.writeHead(302, { Location: 'a/master.m3u8' }).end();
     try {
       const [first, last] = headers.range?.match(/\d+/g).map(Number) ?? [0, Infinity];
@@ -59,7 +64,7 @@ async function serveHls(options, tls) {
   const start = () => new Child('ffmpeg', args.split(/[ \n]+/));
   const ffmpeg = start();
   await until('the playlist', () => readFileSync(join(dir, 'master.m3u8')));
-  return { start, ffmpeg, url: `${tls ? 'https' : 'http'}://ann:${PASSWORD}@${server}/?token=1` };
+  return { start, ffmpeg, url: `http${tls ? 's' : ''}://ann:${PASSWORD}@${server}/?token=1` };
 }
 
 async function assertUnchanged(source) {
@@ -71,10 +76,20 @@ async function assertUnchanged(source) {
 
 describe('sources', { concurrency: 4 }, () => {
   before(async () => {
-    const pipelines = Object.values(CAMERAS).map(([video, sound]) => `${PICTURE} ! ${video} name=pay0 audiotestsrc is-live=1 ! audioconvert ! ${sound} name=pay1`);
-    gstreamer = new Child('/usr/bin/python3', [join(top, 'tests/e2e/pull/gst_camera.py'), PASSWORD, ...pipelines]);
+    const pipelines = Object.values(CAMERAS).map(
+      ([video, sound]) =>
+        `${PICTURE} ! ${video} name=pay0 audiotestsrc is-live=1 ! audioconvert ! ${sound} name=pay1`,
+    );
+    gstreamer = new Child('/usr/bin/python3', [
+      join(top, 'tests/e2e/pull/gst_camera.py'),
+      PASSWORD,
+      ...pipelines,
+    ]);
     cluster = await startSite(1);
-    clip = await makeClip(join(cluster.dir, 'clip.mp4'), '-s 160x90 -c:v libx264 -preset ultrafast -bf 2 -c:a aac'.split(' '));
+    clip = await makeClip(
+      join(cluster.dir, 'clip.mp4'),
+      '-s 160x90 -c:v libx264 -preset ultrafast -bf 2 -c:a aac'.split(' '),
+    );
   });
   after(() => {
     gstreamer?.kill();
@@ -95,7 +110,11 @@ describe('sources', { concurrency: 4 }, () => {
       const { video, audio } = await assertPlays(url, { gapS: 1.5 });
       assert.ok(Math.abs(video.times.at(-1) - audio.times.at(-1)) < 1.5);
       assert.equal((await source.broadcasts()).length, 1);
-      assert.equal(readFileSync(source.node.log, 'utf8').split(`publish_started channel=${source.name} `).length, 2);
+      assert.equal(
+        readFileSync(source.node.log, 'utf8').split(`publish_started channel=${source.name} `)
+          .length,
+        2,
+      );
     });
   }
 
@@ -119,13 +138,25 @@ describe('sources', { concurrency: 4 }, () => {
 
   it('private addresses are refused after a redirect, and anywhere in a playlist', async () => {
     let connections = 0;
-    const hidden = `http://${await listen(createServer().on('connection', () => connections++), '127.0.0.2')}/x`;
-    const texts = [`#EXT-X-STREAM-INF:BANDWIDTH=1\n${hidden}`, `#EXTINF:1,\n${hidden}`, `#EXT-X-MAP:URI="${hidden}"\na`, `#EXT-X-KEY:METHOD=AES-128,URI="${hidden}"\na`];
+    const hidden = `http://${await listen(
+      createServer().on('connection', () => connections++),
+      '127.0.0.2',
+    )}/x`;
+    const texts = [
+      `#EXT-X-STREAM-INF:BANDWIDTH=1\n${hidden}`,
+      `#EXTINF:1,\n${hidden}`,
+      `#EXT-X-MAP:URI="${hidden}"\na`,
+      `#EXT-X-KEY:METHOD=AES-128,URI="${hidden}"\na`,
+    ];
     const handlers = [
       (_, answer) => answer.writeHead(302, { Location: hidden }).end(),
       ...texts.map((text) => (_, answer) => answer.end(`#EXTM3U\n${text}\n`)),
     ];
-    await Promise.all(handlers.map(async (handle) => (await Source.set(cluster, await answering(handle))).fails('private_address')));
+    await Promise.all(
+      handlers.map(async (handle) =>
+        (await Source.set(cluster, await answering(handle))).fails('private_address'),
+      ),
+    );
     assert.equal(connections, 0);
   });
 
@@ -139,10 +170,12 @@ describe('sources', { concurrency: 4 }, () => {
       [200, '#EXTM3U\n#EXT-X-KEY:METHOD=SAMPLE-AES\na', 'format'],
       [200, '#EXTM3U\n#EXTINF:1,\nthis-is-no-video', 'format'],
     ];
-    await Promise.all(cases.map(async ([status, text, problem]) => {
-      const url = await answering((_, answer) => answer.writeHead(status).end(text));
-      await (await Source.set(cluster, url)).fails(problem);
-    }));
+    await Promise.all(
+      cases.map(async ([status, text, problem]) => {
+        const url = await answering((_, answer) => answer.writeHead(status).end(text));
+        await (await Source.set(cluster, url)).fails(problem);
+      }),
+    );
   });
 
   it('SRT needs a listener and its passphrase, and keeps its pictures', async () => {
@@ -159,7 +192,9 @@ describe('sources', { concurrency: 4 }, () => {
   for (const [path, name] of Object.keys(CAMERAS).entries()) {
     it(`RTSP with Digest plays: ${name}`, async () => {
       const port = await until('GStreamer', () => parseInt(gstreamer.out));
-      await (await Source.set(cluster, `rtsp://admin:${PASSWORD}@127.0.0.1:${port}/${path}`)).plays();
+      await (
+        await Source.set(cluster, `rtsp://admin:${PASSWORD}@127.0.0.1:${port}/${path}`)
+      ).plays();
     });
   }
 });

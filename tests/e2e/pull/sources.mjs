@@ -15,11 +15,15 @@ pull.hosts = 127.0.0.1`;
 
 /** It trusts servers that use its `sourceTls`. */
 export async function startSite(nodes) {
-  const prepare = (node) => node.cluster.rewrite(node, `${OPTIONS}\npull.ca = ${join(node.cluster.dir, 'source.pem')}`);
+  const prepare = (node) =>
+    node.cluster.rewrite(node, `${OPTIONS}\npull.ca = ${join(node.cluster.dir, 'source.pem')}`);
   const cluster = await Cluster.start(OPTIONS, undefined, nodes, { prepare });
   const [cert, key] = ['source.pem', 'source.key'].map((name) => join(cluster.dir, name));
-  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=c -addext subjectAltName=IP:127.0.0.1';
-  execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], { stdio: 'ignore' });
+  const request =
+    'req -x509 -newkey ed25519 -nodes -subj /CN=c -addext subjectAltName=IP:127.0.0.1';
+  execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], {
+    stdio: 'ignore',
+  });
   cluster.sourceTls = { cert: readFileSync(cert), key: readFileSync(key) };
   return cluster;
 }
@@ -75,7 +79,12 @@ export class Source {
   async grows(seconds) {
     const lengthMs = async () => (await this.broadcasts())[0]?.duration_ms ?? 0;
     const wanted = (await lengthMs()) + seconds * 1000;
-    await until(`${this.name} grows`, async () => (await lengthMs()) >= wanted, 60_000 + seconds * 1000, 500);
+    await until(
+      `${this.name} grows`,
+      async () => (await lengthMs()) >= wanted,
+      60_000 + seconds * 1000,
+      500,
+    );
   }
 
   /** Waits for the end, and returns the URL. */

@@ -23,7 +23,15 @@ function statusOf({ state, problem }: PulledSource) {
   return ['held', 'unreadable'].includes(problem) ? text : `${text} ${t.targetStates.retrying}`;
 }
 
-function Status({ source, path, changed }: { source: PulledSource; path: string; changed: () => void }) {
+function Status({
+  source,
+  path,
+  changed,
+}: {
+  source: PulledSource;
+  path: string;
+  changed: () => void;
+}) {
   const change = async (method: string, body?: object) => {
     const answer = await ask(method, path, body);
     toast(answer.ok ? t.saved : explain(answer));
@@ -34,14 +42,28 @@ function Status({ source, path, changed }: { source: PulledSource; path: string;
       <li class="wrap">
         <Sign state={source.state} />
         <div class="grow" role="status">
-          <strong><bdi>{source.server}</bdi></strong>
+          <strong>
+            <bdi>{source.server}</bdi>
+          </strong>
           <p class="muted small">{statusOf(source)}</p>
-          {source.detail && <p class="muted small"><bdi lang="en">{source.detail}</bdi></p>}
+          {source.detail && (
+            <p class="muted small">
+              <bdi lang="en">{source.detail}</bdi>
+            </p>
+          )}
         </div>
-        <button type="button" class="btn" onClick={() => void change('PUT', { paused: !source.paused })}>
+        <button
+          type="button"
+          class="btn"
+          onClick={() => void change('PUT', { paused: !source.paused })}
+        >
           {source.paused ? t.resumeTarget : t.pauseTarget}
         </button>
-        <button type="button" class="btn danger" onClick={() => confirm(t.pullRemoveSure) && void change('DELETE')}>
+        <button
+          type="button"
+          class="btn danger"
+          onClick={() => confirm(t.pullRemoveSure) && void change('DELETE')}
+        >
           {t.remove}
         </button>
       </li>
@@ -63,15 +85,36 @@ export function Source({ channel, hasForm = false }: { channel: string; hasForm?
   const { value, again } = useLoaded(load, `${channel} ${everyMs}`, everyMs, undefined, true);
   const canSet = hasForm && value?.enabled;
   if (!value || (!value.source && !canSet)) return null;
-  const hint = <><bdi>rtsp://user:password@camera.example.com/stream</bdi><br />{t.pullHint}</>;
+  const hint = (
+    <>
+      <bdi>rtsp://user:password@host:554/path</bdi>
+      <br />
+      {t.pullHint}
+    </>
+  );
   return (
     <section class="box stack" aria-label={t.pullTitle}>
       <h2>{t.pullTitle}</h2>
       {canSet && <p class="muted">{t.pullText}</p>}
       {value.source && <Status source={value.source} path={path} changed={again} />}
       {canSet && (
-        <Form method="PUT" path={path} button={t.pullConnect} done={(_, form) => { form.reset(); again(); }}>
-          <PasswordField label={value.source ? t.pullNewAddress : t.pullAddress} hint={hint} name="address" required dir="auto" autocomplete="new-password" />
+        <Form
+          method="PUT"
+          path={path}
+          button={t.pullConnect}
+          done={(_, form) => {
+            form.reset();
+            again();
+          }}
+        >
+          <PasswordField
+            label={value.source ? t.pullNewAddress : t.pullAddress}
+            hint={hint}
+            name="address"
+            required
+            dir="auto"
+            autocomplete="new-password"
+          />
         </Form>
       )}
     </section>

@@ -397,10 +397,10 @@ static void missing_key_frames__are_reported(void **state)
         int64_t ms = 0;
         begin(&r);
         camera(&r, 0);
-        for (; ms < 60000 && r.rc == 0; ms += 1000) {
+        for (; ms < 90000 && r.rc == 0; ms += 1000) {
             picture(&r, ms, first > 0 && ms == 0); /* a slide show */
         }
-        expect_warning(&r, ms, first > 0 ? 22000 : 14000, "keyframe interval");
+        expect_warning(&r, ms, first > 0 ? 72000 : 14000, "keyframe interval");
         end(&r);
     }
 }

@@ -199,15 +199,15 @@ static void late_frame__closes_the_part_at_its_target(void **state)
     assert_int_equal(r.parts[1].n_video, 2);
 }
 
-static void no_key_frame__is_an_error_after_twenty_seconds(void **state)
+static void no_key_frame__is_an_error_after_seventy_seconds(void **state)
 {
     (void)state;
     struct run r;
     struct error err;
     open_run(&r, 0, false);
-    frames(&r, 0, 600, 30000, 1000, false);
+    frames(&r, 0, 2100, 30000, 3000, false);
     static const uint8_t data[4] = {0};
-    struct wire_video v = {20100 * 90, 0, false, data, 4};
+    struct wire_video v = {70100 * 90, 0, false, data, 4};
     assert_int_equal(packager_video(r.p, &v, &err), WEIR_EPROTO);
     assert_non_null(strstr(err.text, "keyframe interval"));
     packager_free(r.p);
@@ -361,12 +361,9 @@ static void first_segment__ends_after_20_s_without_a_key_frame(void **state)
     (void)state;
     struct run r;
     open_run(&r, 0, true);
-    for (int64_t i = 0; i < 650; i++) {
-        frame(&r, i * 100, i % 600 == 0, true);
-    }
+    frames(&r, 0, 1950, 30000, 1800, true);
     close_run(&r);
-    (void)check_target(&r, PACKAGER_SEGMENT_MAX_S);
-    check_sound(&r);
+    assert_int_equal(check_target(&r, PACKAGER_SEGMENT_MAX_S), 2);
 }
 
 int main(void)
@@ -377,7 +374,7 @@ int main(void)
         cmocka_unit_test(parts__are_the_same_when_fed_again_from_a_segments_key_frame),
         cmocka_unit_test(first_segment__ends_after_20_s_without_a_key_frame),
         cmocka_unit_test(late_frame__closes_the_part_at_its_target),
-        cmocka_unit_test(no_key_frame__is_an_error_after_twenty_seconds),
+        cmocka_unit_test(no_key_frame__is_an_error_after_seventy_seconds),
         cmocka_unit_test(frames_before_the_first_key_frame__are_dropped),
         cmocka_unit_test(repeated_configuration__changes_nothing),
         cmocka_unit_test(new_configuration__starts_a_segment_at_the_next_key_frame),

@@ -8,12 +8,12 @@
 
 #include <cmocka.h>
 
+#include "../../../nomem_countdown.h"
 #include "media/input/libraries.h"
 #include "media/input/pull/hls.h"
 #include "media/input/pull/hls_playlist.h"
 #include "media/input/pull/hls_segment.h"
 #include "media/input/pull/rtsp.h"
-#include "tests/unit/nomem_countdown.h"
 
 #define CAMERA_PICTURES 4
 

@@ -1,4 +1,4 @@
-weir_test(restream SOURCES test_restream.c DEPS nodes/ingest media base)
+weir_test(restream SOURCES test_restream.c DEPS nodes/ingest media net base)
 weir_test(restream_outputs SOURCES test_outputs.c
   LIBS virtual_env -Wl,--wrap=stream_settings_ready,--wrap=stream_targets_get,--wrap=accounts_restore_holds
     -Wl,--wrap=private_test_is_chosen
