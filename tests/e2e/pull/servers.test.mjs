@@ -14,6 +14,7 @@ import { assertPlays, Source, startSite } from './sources.mjs';
 const PASSWORD = 'p#a@s:s+';
 const PICTURE =
   'videotestsrc is-live=1 ! video/x-raw,format=I420,width=160,height=96,framerate=10/1';
+const TONE = 'audiotestsrc is-live=1 ! audioconvert';
 const X264 = 'x264enc speed-preset=ultrafast key-int-max=10 threads=1';
 const H264 = `${X264} tune=zerolatency ! rtph264pay`;
 const CAMERAS = {
@@ -78,7 +79,7 @@ describe('sources', { concurrency: 4 }, () => {
   before(async () => {
     const pipelines = Object.values(CAMERAS).map(
       ([video, sound]) =>
-        `${PICTURE} ! ${video} name=pay0 audiotestsrc is-live=1 ! audioconvert ! ${sound} name=pay1`,
+        `${PICTURE} ! ${video} name=pay0 ${TONE} ! ${sound} name=pay1`,
     );
     gstreamer = new Child('/usr/bin/python3', [
       join(top, 'tests/e2e/pull/gst_camera.py'),
