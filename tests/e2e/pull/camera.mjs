@@ -139,12 +139,7 @@ export class Camera {
     if (this.redirect) return [302, [`Location: ${this.redirect}`]];
     if (this.password && !this.admits(request)) {
       const scheme = this.algorithm === 'Basic' ? 'Basic' : 'Digest';
-      return [
-        401,
-        [
-          `WWW-Authenticate: ${scheme} ${CHALLENGE}, algorithm=${this.algorithm}`,
-        ],
-      ];
+      return [401, [`WWW-Authenticate: ${scheme} ${CHALLENGE}, algorithm=${this.algorithm}`]];
     }
     if (method === 'DESCRIBE') return [this.status ?? 200, [], this.description()];
     if (method === 'SETUP') {

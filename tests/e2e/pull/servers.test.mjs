@@ -78,8 +78,7 @@ async function assertUnchanged(source) {
 describe('sources', { concurrency: 4 }, () => {
   before(async () => {
     const pipelines = Object.values(CAMERAS).map(
-      ([video, sound]) =>
-        `${PICTURE} ! ${video} name=pay0 ${TONE} ! ${sound} name=pay1`,
+      ([video, sound]) => `${PICTURE} ! ${video} name=pay0 ${TONE} ! ${sound} name=pay1`,
     );
     gstreamer = new Child('/usr/bin/python3', [
       join(top, 'tests/e2e/pull/gst_camera.py'),
