@@ -172,6 +172,8 @@ uint32_t plan_pausable(const struct plan_input *in, const struct plan *wanted, b
         } else if (kind == RENDITION_ENCODED && !replaces_source &&
                    strcmp(numbered->names[i], copy) != 0) {
             video |= 1u << i;
+        } else if (strcmp(numbered->names[i], "track0") == 0) {
+            video |= in->keyless_ms <= PLAN_KEYLESS_MS ? 1u << i : 0;
         }
     }
     return sound == 1u << plan_find(numbered, "audio") ? video | sound : video;

@@ -2,25 +2,44 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Encoders round decoding and composition times to ms, each by itself. */
 #define ROUNDING_TICKS (3 * CMAF_VIDEO_HZ / 1000)
 
-struct follower_part *follower_part_copy(const struct follower_part *part)
+static size_t size_of(const struct cmaf_run *run)
 {
-    const struct cmaf_run *audio = &part->part.audio;
-    size_t samples = audio->n_samples * sizeof(struct cmaf_sample);
-    struct follower_part *copy = malloc(sizeof(*copy) + samples + audio->len);
+    size_t size = run->n_samples * sizeof(struct cmaf_sample) + run->len;
+    return roundup(size, _Alignof(struct cmaf_sample));
+}
+
+static void move_run(struct cmaf_run *run, uint8_t *to)
+{
+    size_t samples = run->n_samples * sizeof(struct cmaf_sample);
+    if (samples > 0) {
+        run->samples = memcpy(to, run->samples, samples);
+        run->data = memcpy(to + samples, run->data, run->len);
+    }
+}
+
+struct follower_part *follower_part_copy_with(const struct follower_part *part,
+                                              const struct cmaf_run *video)
+{
+    struct follower_part *copy =
+        malloc(sizeof(*copy) + size_of(video) + size_of(&part->part.audio));
     if (copy == NULL) {
         return NULL;
     }
     *copy = *part;
-    copy->part.video = (struct cmaf_run){0};
-    if (samples > 0) {
-        copy->part.audio.samples = memcpy(copy + 1, audio->samples, samples);
-        copy->part.audio.data = memcpy((uint8_t *)(copy + 1) + samples, audio->data, audio->len);
-    }
+    copy->part.video = *video;
+    move_run(&copy->part.video, (uint8_t *)(copy + 1));
+    move_run(&copy->part.audio, (uint8_t *)(copy + 1) + size_of(video));
     return copy;
+}
+
+struct follower_part *follower_part_copy(const struct follower_part *part)
+{
+    return follower_part_copy_with(part, &(struct cmaf_run){0});
 }
 
 int64_t follower_part_begin(const struct packager_part *part)

@@ -21,6 +21,9 @@ struct follower_part {
 };
 /* NULL: out of memory. Release it with free. */
 struct follower_part *follower_part_copy(const struct follower_part *part);
+/* The same with these pictures, of which none is lent. */
+struct follower_part *follower_part_copy_with(const struct follower_part *part,
+                                              const struct cmaf_run *video);
 /* Its pictures are shown from `begin` on; one at `end` or later is of the next part. */
 int64_t follower_part_begin(const struct packager_part *part);
 int64_t follower_part_end(const struct packager_part *part);

@@ -15,6 +15,7 @@ struct extra {
     struct sink *sink;
     struct codec_video video;  /* TRACK, CAPTIONS; config_len 0: unknown */
     struct follower follower;  /* TRACK */
+    struct follower_part cut;  /* TRACK: the part that its follower completes */
     struct sound sound;        /* SOUND */
     struct codec_audio coming; /* its configuration from the next segment on; sample_rate 0: none */
     bool announces;
@@ -126,6 +127,28 @@ static int send_sound(struct extra *e, const struct follower_part *p)
     return rc == 0 && part.last && e->coming.sample_rate > 0 ? take_coming(e) : rc;
 }
 
+/* --- Pauses --- */
+
+static bool is_track(const struct extra *e)
+{
+    return e->what.kind == RENDITION_TRACK;
+}
+
+static int announce(struct extra *e, const struct follower_part *p, bool again)
+{
+    return sink_config(e->sink, is_track(e) ? &e->follower.config : NULL,
+                       p->audio.sample_rate > 0 ? &p->audio : NULL, p->part.msn, again);
+}
+
+static int send_part(struct extra *e, const struct follower_part *p)
+{
+    if (!is_track(e)) {
+        return send_sound(e, p);
+    }
+    int rc = p->announces ? announce(e, p, p->again) : 0;
+    return rc < 0 ? rc : sink_part(e->sink, &p->part);
+}
+
 static struct follower_part *oldest_kept(const struct extra *e)
 {
     return list_empty(&e->kept) ? NULL : list_entry(e->kept.next, struct follower_part, link);
@@ -149,47 +172,86 @@ static int resume_if_needed(struct extra *e)
     first->announces = true;
     sink_resume(e->sink);
     for (struct list *it = e->kept.next; rc == 0 && it != &e->kept; it = it->next) {
-        rc = send_sound(e, list_entry(it, struct follower_part, link));
+        rc = send_part(e, list_entry(it, struct follower_part, link));
     }
     forget_before(e, UINT64_MAX);
     return rc;
 }
 
-static uint32_t kept_bps(const struct extra *e)
+/* With the rates of the kept parts. */
+static int pause_sink(struct extra *e, uint32_t target_ms)
 {
-    uint64_t n_bytes = 0, ticks = 1;
+    uint64_t n_bytes = 0, frames = 0, ticks = 1;
     LIST_FOREACH(it, &e->kept)
     {
         const struct packager_part *part = &list_entry(it, struct follower_part, link)->part;
-        n_bytes += part->audio.len + FRAGMENT_BYTES;
+        n_bytes += part->video.len + part->audio.len + FRAGMENT_BYTES;
+        frames += part->video.n_samples;
         ticks += part->duration;
     }
-    return (uint32_t)(n_bytes * 8 * CMAF_VIDEO_HZ / ticks);
+    return sink_pause(e->sink, (uint32_t)(n_bytes * 8 * CMAF_VIDEO_HZ / ticks),
+                      (uint32_t)(frames * 1000 * CMAF_VIDEO_HZ / ticks), target_ms);
 }
 
-static int keep_sound(struct extra *e, const struct follower_part *p)
+/* A track resumes with a key frame at the start of a segment. */
+static void forget_dependent(struct extra *e)
 {
-    if (p->audio.sample_rate == 0) {
+    while (is_track(e) && oldest_kept(e) != NULL &&
+           (oldest_kept(e)->part.part != 0 || !oldest_kept(e)->part.independent)) {
+        forget_before(e, oldest_kept(e)->part.msn + 1);
+    }
+}
+
+static int keep_part(struct extra *e, const struct follower_part *p)
+{
+    if (!is_track(e) && p->audio.sample_rate == 0) {
         return WEIR_ENOTFOUND;
     }
-    struct follower_part *copy = follower_part_copy(p);
+    struct follower_part *copy =
+        is_track(e) ? follower_part_copy_with(p, &p->part.video) : follower_part_copy(p);
     if (copy == NULL) {
         return WEIR_ENOMEM;
     }
+    if (is_track(e) && p->announces) {
+        forget_before(e, UINT64_MAX); /* their configuration is gone */
+    }
     list_push_back(&e->kept, &copy->link);
-    int rc = p->announces ? sink_config(e->sink, NULL, &p->audio, p->part.msn, false) : 0;
+    int rc = p->announces ? announce(e, p, false) : 0;
     if (rc == 0 && e->sink->state == SINK_STOPPED && p->part.target_ms != 0) {
-        rc = sink_pause(e->sink, kept_bps(e), 0, p->part.target_ms);
+        rc = pause_sink(e, p->part.target_ms);
     }
     forget_before(e, e->sink->resume_msn);
     forget_before(e, p->part.msn - MIN(p->part.msn, DEMAND_PAST_SEGMENTS));
+    forget_dependent(e);
     return rc < 0 ? rc : resume_if_needed(e);
 }
 
-static int sound_part(struct extra *e, const struct follower_part *p)
+static int send_or_keep(struct extra *e, const struct follower_part *p)
 {
     bool is_paused = e->sink->state == SINK_STOPPED || e->sink->state == SINK_PAUSED;
-    return is_paused ? keep_sound(e, p) : send_sound(e, p);
+    return is_paused ? keep_part(e, p) : send_part(e, p);
+}
+
+static int on_track_config(void *data, const struct codec_video *video,
+                           const struct codec_audio *audio, uint64_t first_msn, bool again)
+{
+    struct extra *e = data;
+    (void)video; /* the follower keeps it */
+    (void)first_msn;
+    e->cut = (struct follower_part){.announces = true, .again = again};
+    if (audio != NULL) {
+        e->cut.audio = *audio;
+    }
+    return 0;
+}
+
+static int on_track_part(void *data, const struct packager_part *part)
+{
+    struct extra *e = data;
+    e->cut.part = *part;
+    int rc = send_or_keep(e, &e->cut);
+    e->cut.announces = false;
+    return rc;
 }
 
 /* --- All of them --- */
@@ -199,7 +261,7 @@ static const struct {
     int (*part)(struct extra *e, const struct follower_part *p);
 } kinds[] = {
     [RENDITION_TRACK] = {video_input, track_part},
-    [RENDITION_SOUND] = {sound_input, sound_part},
+    [RENDITION_SOUND] = {sound_input, send_or_keep},
     [RENDITION_CAPTIONS] = {video_input, captions_part},
 };
 
@@ -222,7 +284,7 @@ static int extra_add(struct extras *x, const struct rendition *what, struct sink
     e->what = *what;
     e->sink = sink;
     list_init(&e->kept);
-    follower_init(&e->follower, &(struct packager_events){sink, sink_config, sink_part});
+    follower_init(&e->follower, &(struct packager_events){e, on_track_config, on_track_part});
     sound_init(&e->sound);
     list_push_back(&x->all, &e->link);
     return what->kind == RENDITION_CAPTIONS ? captions_new(&e->captions) : 0;

@@ -16,7 +16,7 @@ void extras_free(struct extras *x); /* may be NULL */
 /* Input of any track; that of track 0 after the packager has handled it. */
 void extras_input(struct extras *x, const struct wire_frame *frame);
 void extras_part(struct extras *x, const struct follower_part *part);
-/* Only the first sound track can pause. */
+/* Only the first sound track and the first video track can pause. */
 void extras_demand(struct extras *x, const struct demand_bits *demand);
 void extras_finish(struct extras *x);
 

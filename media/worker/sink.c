@@ -24,6 +24,7 @@ void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
         s->state = SINK_STOPPED;
         s->resume_msn = outlet->start.next[rendition].msn;
     }
+    sound_init(&s->converted);
     chunker_init(&s->chunker, outlet, rendition);
     bytes_init(&s->init, 64u << 10);
     bytes_init(&s->fragment, WIRE_PAYLOAD_MAX);
@@ -33,6 +34,7 @@ void sink_init(struct sink *s, struct outlet *outlet, uint8_t rendition)
 
 void sink_close(struct sink *s)
 {
+    sound_close(&s->converted);
     chunker_close(&s->chunker);
     bytes_close(&s->init);
     bytes_close(&s->fragment);
@@ -88,6 +90,14 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
     struct sink *s = data;
     struct wire_rendition *r = &s->rendition;
     (void)first_msn; /* the next part has the number */
+    sound_close(&s->converted);
+    if (r->rendition != 0 && audio != NULL && audio->id != CODEC_AAC) {
+        int rc = sound_config(&s->converted, audio, NULL);
+        if (rc < 0) {
+            return rc;
+        }
+        audio = &s->converted.codec;
+    }
     bytes_reset(&s->init);
     cmaf_put_init(&s->init, video, audio);
     cmaf_codecs(video, audio, r->codecs);
@@ -303,6 +313,19 @@ int sink_part(void *data, const struct packager_part *part)
     struct sink *s = data;
     if (s->state == SINK_STOPPED) {
         return 0;
+    }
+    struct packager_part converted = *part;
+    if (s->converted.downmix != NULL) {
+        int rc = sound_run(&s->converted, &part->audio);
+        if (rc == 0 && part->video.n_samples == 0) {
+            rc = sound_take_alone(&s->converted, part, &converted.audio);
+        } else if (rc == 0) {
+            converted.audio = sound_take(&s->converted);
+        }
+        if (rc < 0) {
+            return rc;
+        }
+        part = &converted;
     }
     uint64_t msn = part->msn + s->msn_offset;
     cmaf_put_fragment(&s->fragment, (uint32_t)(msn * 64 + part->part % 64 + 1), &part->video,

@@ -9,6 +9,7 @@
 #include "media/package/packager.h"
 #include "media/package/rendition.h"
 #include "media/worker/chunker.h"
+#include "media/worker/sound.h"
 
 /*   RUNNING   nobody needs it         -> PAUSING
  *   PAUSING   a segment ends          -> STOPPED; it is needed again: RUNNING
@@ -23,7 +24,8 @@ struct sink {
     uint64_t resume_msn; /* the first segment with which it may resume */
     struct outlet *outlet;
     struct chunker chunker;
-    bool thin, was_thin; /* now; in the open segment */
+    struct sound converted; /* of a rendition that gets Opus, unless it is the source */
+    bool thin, was_thin;    /* now; in the open segment */
     struct wire_rendition rendition;
     struct bytes init, fragment, ranges, held;
     bool described;         /* the last RENDITION sent is still correct */

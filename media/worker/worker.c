@@ -63,6 +63,19 @@ static void send_error(struct worker *w, const char *text)
 
 /* --- The source's parts, which all renditions follow --- */
 
+/* Converting Opus costs several times more than all else for a stream. If all renditions may pause,
+ * each sink converts it while it runs. */
+static bool shares_conversion(const struct wire_start *start)
+{
+    for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
+        if (start->names[id][0] != '\0' && (start->on_demand >> id & 1) == 0 &&
+            rendition_of(start->names[id]).kind != RENDITION_CAPTIONS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int source_config(void *data, const struct codec_video *video,
                          const struct codec_audio *audio, uint64_t first_msn, bool again)
 {
@@ -72,7 +85,7 @@ static int source_config(void *data, const struct codec_video *video,
     sound_close(&w->converted);
     if (audio == NULL) {
         outlet_warn(&w->outlet, WIRE_WARN_NO_AUDIO, "the encoder sends no sound");
-    } else if (audio->id == CODEC_AAC) {
+    } else if (audio->id == CODEC_AAC || !shares_conversion(&w->outlet.start)) {
         w->part.audio = *audio;
     } else {
         rc = sound_config(&w->converted, audio, NULL);

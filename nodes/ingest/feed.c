@@ -228,7 +228,7 @@ static uint32_t on_demand(const struct feed *f, const struct lifecycle_channel *
         bits |= plan_pausable(&f->input, &f->wanted, f->replaces_source, numbered);
     }
     if (f->has_sound_failed) {
-        bits &= ~(1u << plan_find(numbered, "audio"));
+        bits &= ~(1u << plan_find(numbered, "audio") | 1u << plan_find(numbered, "track0"));
     }
     return bits;
 }
@@ -257,7 +257,8 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
         lacks |= plan_find(&f->tried, name) == 0 && plan_add(&f->tried, name) != 0;
     }
     /* One that may pause can become the source's copy, or fail. */
-    if (f->input.flawed || !f->input.common || !f->options.on_demand || f->has_sound_failed) {
+    if (f->input.flawed || !f->input.common || f->input.opus || !f->options.on_demand ||
+        f->has_sound_failed) {
         lacks |= (f->start.on_demand & ~on_demand(f, c, &f->numbered)) != 0;
     }
     return lacks && all_know_plans(f, c);
