@@ -5,6 +5,7 @@ import rtc from 'node-datachannel';
 import { sleep, until } from './cluster.mjs';
 
 const RATES = { video: 90000, audio: 48000 };
+const CANDIDATES = /^a=(candidate:|end-of-candidates).*\r\n/gm;
 
 function framesOf(path, kind, options) {
   const input = ['-v', 'error', '-i', path, ...options.split(' ')];
@@ -69,7 +70,7 @@ export class WhipSender {
     this.audio = addTrack(this.peer, 'audio', reports);
     this.video = addTrack(this.peer, 'video', reports);
     this.peer.setLocalDescription();
-    this.offer = this.peer.localDescription().sdp;
+    this.offer = this.peer.localDescription().sdp.replace(CANDIDATES, '');
   }
 
   /** Connects, and sends `film` again and again. `edit` changes the offer. */
@@ -92,7 +93,9 @@ export class WhipSender {
     if (answer.status !== 201) throw new Error(`POST ${url}: ${answer.status} ${this.answer}`);
     this.location = answer.headers.get('Location');
     this.session = new URL(this.location, url);
-    this.peer.setRemoteDescription(through(line, this.answer), 'answer');
+    // With candidates in either description, the handshake can overtake the library's own set-up.
+    this.peer.setRemoteDescription(this.answer.replace(CANDIDATES, ''), 'answer');
+    this.peer.addRemoteCandidate(/candidate:.*/.exec(through(line, this.answer))[0], '0');
     await until('the WHIP connection', () => this.isOpen() || this.hasFailed(), 60_000, 10);
     if (!this.isOpen()) throw new Error('the WHIP connection has failed');
   }

@@ -1,14 +1,17 @@
 // WHIP from a page of another origin.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
+import { appendFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { launch } from '../lib/browser.mjs';
+import { inspect, launch, openAs, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { lossyRelay, pictures } from '../lib/inputs.mjs';
 import { offers, pitch, probe, recording } from '../lib/media.mjs';
 import { ffmpegInput } from '../lib/names.mjs';
+import { Person } from '../lib/people.mjs';
+import { bytesOf } from '../lib/recording.mjs';
 import { closeWhipLibrary, sendFromPage } from '../lib/whip.mjs';
 
 let cluster, node, browser;
@@ -32,7 +35,7 @@ async function pitchOfSide(url, side) {
 
 describe('WHIP from Chromium', () => {
   before(async () => {
-    const options = 'media.ladder = 144p 240p\nmedia.encode = on_demand\nmedia.grace_ms = 120000';
+    const options = 'media.ladder = 144p 240p audio\nmedia.encode = on_demand\nmedia.grace_ms = 120000\naccounts.signup = open';
     cluster = await Cluster.start(options, undefined, 1, { whip: true });
     [node] = cluster.nodes;
     browser = await launch();
@@ -62,11 +65,47 @@ describe('WHIP from Chromium', () => {
 
   it('a stream that starts small and grows gets its full ladder', async (t) => {
     const sender = await send(t, 'growing', { width: 160, height: 90 });
-    await offers(node, 'growing', ['source', 'track0']);
+    await offers(node, 'growing', ['source', 'track0', 'audio']);
     await sender.resize({ width: 480, height: 270 });
-    await offers(node, 'growing', ['source', 'track0', '240p', '144p']);
+    await offers(node, 'growing', ['source', 'track0', '240p', '144p', 'audio']);
     await sender.close(); // a proper end too
     await recording(node, 'growing');
+  });
+
+  it('renditions with AAC are paused until a player requests them', async (t) => {
+    const sender = await send(t, 'lazy');
+    await reaches(sender, 'video', 'keyFramesEncoded', 7);
+    for (const name of ['track0', '144p', 'audio']) {
+      const text = await until(name, async () => (await node.get(`/hls/lazy/${name}.m3u8`)).text());
+      assert.doesNotMatch(text, /MEDIA-SEQUENCE:0\b/);
+      const paths = [/MAP:URI="(.*?)"/.exec(text)[1], ...text.match(/^[^#\n].*/gm)];
+      const file = join(cluster.dir, `${name}.mp4`);
+      for (const path of paths) appendFileSync(file, await bytesOf(node, posix.resolve('/hls/lazy', path)));
+      const { audio, video = audio } = await probe(file);
+      assert.equal(audio.codec_name, 'aac');
+      assert.equal(video.keys[0], video.times[0]);
+      assert.ok(Math.abs(audio.times[0] - video.times[0]) < 0.5, name);
+      assert.ok((await pitch(file, 0)) > 0, name);
+    }
+    await sender.stop();
+  });
+
+  it('the owner finds the address, and viewers see the stream and its recording', async (t) => {
+    const erin = new Person(cluster);
+    await erin.must('POST', '/api/signup', { name: 'erin', password: 'a long and rare password' });
+    await cluster.create('/api/admin/channels', { name: 'lesson', owner: 'erin' });
+    const page = await openAs(t, browser, node, erin, '/-/live');
+    await page.getByText('WHIP, for encoders').click();
+    assert.equal(await page.getByLabel('WHIP address', { exact: true }).inputValue(), node.whip);
+    for (const width of [390, 1440]) {
+      await page.setViewportSize({ width, height: 900 });
+      await inspect(page, `whip-${width}`);
+    }
+    const sender = await send(t, 'watched');
+    await plays(browser, node, '/watched');
+    await reaches(sender, 'video', 'keyFramesEncoded', 5);
+    await sender.stop();
+    await plays(browser, node, `/watched/${(await recording(node, 'watched')).id}`);
   });
 
   it('lost pictures and sound are sent again', async (t) => {

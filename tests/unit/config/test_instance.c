@@ -11,7 +11,7 @@
 
 #define COMMON                                                                                     \
     "node.data = /d\ncluster.secret = 0123456789abcdef\ntls.plain = yes\nlisten.http = *:80\n"     \
-    "listen.irc = *:6667\n"                                                                        \
+    "listen.irc = *:6667\nlisten.whip = *:1945\nwhip.public = c:1945\n"                            \
     "cluster.node = n1 id=1 peer=a:1 broker=a:2 http=a:80 rtmp=a:4 public=https://a.example\n"
 #define FRONT(id)                                                                                  \
     COMMON "node.name = f\nnode.roles = edge chat\n"                                               \
@@ -42,6 +42,8 @@ static void instance__of_a_log_node_is_a_front_node_that_joins_it(void **state)
     assert_int_equal(self->https.port, 0);
     assert_string_not_equal(config.listen.http.host, "a");
     assert_int_equal(config.listen.http.port, 20032);
+    assert_int_equal(config.listen.whip.port, 20033);
+    assert_int_equal(config.whip_public.port, 20033);
     assert_int_equal(config.listen_irc.port, 20038);
     assert_int_equal(config.listen_ircs.port, 0);
     assert_int_equal(config_node_by_name(&config, "n1")->broker.port, 2);

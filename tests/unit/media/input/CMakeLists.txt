@@ -5,3 +5,8 @@ weir_fuzz(upload_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_file.
   DEPS media/input media proto base)
 weir_test(srt SOURCES test_srt.c DEPS media/input media proto base)
 weir_fuzz(srt SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/srt.c DEPS media/input media proto base)
+weir_test(whip SOURCES test_whip.c DEPS media/input media net base
+  LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_fuzz(whip_sdp SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip_sdp.c DEPS media/input media net proto base)
+weir_fuzz(whip_packets SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip_packets.c DEPS media/input media net proto base)
+weir_fuzz(whip_h264 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip_h264.c DEPS media/input media net proto base)
