@@ -101,6 +101,7 @@ static void send_offer(struct api_request *req, const struct config_node *to)
 {
     Weir__WhipOfferRequest m = WEIR__WHIP_OFFER_REQUEST__INIT;
     struct config_address site = {0};
+    struct pass pass;
     const char *agent = api_header(req, "user-agent");
     (void)encoder_site_host(req, &site);
     m.sdp.data = (uint8_t *)(uintptr_t)http_request_body(req->ex, &m.sdp.len);
@@ -109,6 +110,10 @@ static void send_offer(struct api_request *req, const struct config_node *to)
     m.peer = message_text(http_peer(req->ex));
     m.encoder = message_text(agent != NULL ? agent : "");
     m.site_host = site.host;
+    if (req->who.user[0] != '\0' && api_credential(req, &pass)) {
+        m.login = pass.token;
+        m.expires_ms = pass.expires_ms;
+    }
     m.backup = asks_for_backup(req);
     api_call(req, to, &m.base, on_answer);
 }
@@ -177,11 +182,12 @@ static void check_key(struct api_request *req)
     }
 }
 
-/* Starts the request again, with the right that a new stream key needs. */
+/* Starts the request again, with the right that a new stream key needs. A pass is enough, because
+ * the session ends with it. */
 static void check_login(struct api_request *req, const char *channel)
 {
     static const struct endpoint row = API_ROW("POST", WHIP_PATH, API_OWNER, AT_ANY, NO_PURGE,
-                                               start_offer, "(sdp)", "201 " SDP, "");
+                                               start_offer, "(sdp)", "201 " SDP, "", .pass = true);
     struct endpoint_call call = {.role = req->api, .endpoint = &row};
     api_name_parse(channel, call.name);
     if (call.name[0] == '\0') {

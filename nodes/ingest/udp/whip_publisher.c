@@ -17,10 +17,12 @@
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/encoders/stream_key.h"
 #include "nodes/common/encoders/whip.h"
+#include "nodes/ingest/browser/refusals.h"
 #include "proto/calls/whip.pb-c.h"
 
 METRIC_STATIC(counter, restarts_total, "weir_whip_restarts_total", "Restarts of the WHIP process.");
 
+#define RIGHT_US   2000000 /* between checks of a log-in */
 #define OFFERS_MAX 8 /* of one channel at a time: they take places before the session counts them */
 
 struct whip_publisher {
@@ -30,6 +32,9 @@ struct whip_publisher {
     const Weir__WhipOfferRequest *request;
     struct name_query *query;
     struct config_address address;
+    struct pass pass; /* its token is "" without a log-in */
+    struct env_timer timer;
+    char channel[NAME_LEN_MAX + 1];
     char secret[WHIP_SECRET_SIZE];
     char encoder[96];
     char answer[INPUT_ANSWER_MAX + 1];
@@ -64,8 +69,29 @@ static void reply(struct whip_publisher *p, uint32_t status, const char *text)
     call_reply(p->call, &m.base);
 }
 
+static void check_right(struct env_timer *timer)
+{
+    struct whip_publisher *p = timer->data;
+    if (p->caller.input == NULL) {
+        return;
+    }
+    const struct browser_refusal refusal =
+        browser_check_right(p->caller.input->node, &p->pass, p->channel);
+    if (refusal.code == NULL) {
+        env_timer_start(timer, RIGHT_US, check_right);
+        return;
+    }
+    if (refusal.is_lasting) {
+        session_unpublish(p->caller.base.session);
+    }
+    session_line_down(p->caller.base.session, refusal.text);
+}
+
 static int accept_encoder(struct publisher *base, struct error *err)
 {
+    if (of(base)->pass.token[0] != '\0') {
+        env_timer_start(&of(base)->timer, RIGHT_US, check_right);
+    }
     reply(of(base), 201, of(base)->answer);
     return udp_caller_accept(base, err);
 }
@@ -87,6 +113,8 @@ static const char *encoder(struct publisher *base)
 static void publisher_free(struct publisher *base)
 {
     refuse(base, "This server can't take the stream now, try again.");
+    env_timer_close(&of(base)->timer);
+    explicit_bzero(&of(base)->pass, sizeof(struct pass));
     free(of(base));
 }
 
@@ -108,8 +136,8 @@ static void fail(struct whip_publisher *p, uint32_t status, const char *text)
 {
     const struct node *node = p->caller.input->node;
     struct account_channel channel;
-    log_info("publish_refused", "channel=%s reason=\"%s\"", p->request->channel, text);
-    if (accounts_may_stream(node->views, p->request->channel, &channel) == 0) {
+    log_info("publish_refused", "channel=%s reason=\"%s\"", p->channel, text);
+    if (accounts_may_stream(node->views, p->channel, &channel) == 0) {
         refusal_store(node, channel.name, text);
     }
     reply(p, status, text);
@@ -136,7 +164,7 @@ static void on_message(struct udp_input *in, struct udp_caller *caller,
     if (stream_key_find("", p->request->token, key)) {
         session_publish(caller->base.session, key, true, rank);
     } else {
-        session_publish_trusted(caller->base.session, p->request->channel, rank);
+        session_publish_trusted(caller->base.session, p->channel, rank);
     }
     session_handled(caller->base.session, NULL);
 }
@@ -176,7 +204,7 @@ static unsigned count_offers(struct udp_input *in, const char *channel)
     LIST_FOREACH(it, &in->callers)
     {
         const struct whip_publisher *p = list_entry(it, struct whip_publisher, caller.link);
-        n += p->state != REPLIED && strcmp(p->request->channel, channel) == 0;
+        n += p->state != REPLIED && strcmp(p->channel, channel) == 0;
     }
     return n;
 }
@@ -189,13 +217,18 @@ static void serve_offer(void *data, struct incoming *call, const void *message)
     char name[INPUT_TEXT_MAX];
     bool has_room = in->process != NULL && count_offers(in, request->channel) < OFFERS_MAX;
     struct whip_publisher *p = has_room ? calloc(1, sizeof(*p)) : NULL;
-    if (p == NULL) {
+    if (p == NULL || !str_copy(p->channel, sizeof(p->channel), request->channel) ||
+        !str_copy(p->pass.token, sizeof(p->pass.token), request->login) ||
+        env_timer_init(env, &p->timer) != 0) {
+        free(p);
         call_fail(call, WEIR_EBUSY);
         return;
     }
     p->caller.base.ops = &ops;
     p->call = call;
     p->request = request;
+    p->timer.data = p;
+    p->pass.expires_ms = request->expires_ms;
     p->address = whip_public_address(in->node->config, request->site_host);
     make_secret(env, p->secret);
     input_wire_text(

@@ -9,6 +9,7 @@ import { lossyRelay, makeClip, pictures } from '../lib/inputs.mjs';
 import { recording } from '../lib/media.mjs';
 import { Person } from '../lib/people.mjs';
 import { Relay } from '../lib/relay.mjs';
+import { Machine } from '../lib/setup.mjs';
 import { closeWhipLibrary, loadFilm, postOffer, WhipSender } from '../lib/whip.mjs';
 
 const LINES = { n2: 'listen.whip = *:PORT\nwhip.public = localhost:PORT', n3: 'node.roles = log transcode edge chat api' };
@@ -149,6 +150,17 @@ describe('WHIP', () => {
       await assert.rejects(send('lesson'), /: 403 .*has ended this broadcast/);
     });
 
+    it('a pass works at another node, and its broadcast ends with the log-in', async (t) => {
+      const finn = new Person(cluster);
+      await finn.must('POST', '/api/signup', { name: 'finn', password: 'a long and rare password' });
+      await cluster.create('/api/admin/channels', { name: 'talk', owner: 'finn' });
+      const { pass } = await finn.must('POST', '/api/me/pass', {});
+      await start(t, `${n3.whip}?channel=talk`, pass, { headers: { Origin: n1.http } });
+      await grows('talk', 2);
+      await finn.must('POST', '/api/logout', {});
+      await recording(n1, 'talk');
+    });
+
     it('a relay passes all requests on', async (t) => {
       const relay = await Relay.start(cluster);
       for (const url of [n1.whip, `${relay.http}/whip`]) {
@@ -171,6 +183,29 @@ describe('WHIP', () => {
       await cluster.create('/api/admin/channels/shown/key', {});
       await until('the end of the connection', () => !sender.isOpen());
     });
+  });
+
+  it('init and join open the port, and the doctor names its public address', async (t) => {
+    const [first, second] = [await Machine.create(t), await Machine.create(t)];
+    const options = ['--url', 'http://live.example.org', '--public', '127.0.0.1', '--set', 'whip.public=127.0.0.2:7'];
+    assert.equal((await first.setUp('init', ...options)).code, 0);
+    const invitation = (await first.cli(['cluster', 'invite'])).out.trim().split(' ').slice(2);
+    assert.equal((await second.setUp('join', '--no-start', ...invitation)).code, 0);
+    for (const machine of [first, second]) {
+      assert.ok(machine.read('weir.conf').includes(`listen.whip = *:${machine.ports.rtmp + 10}`));
+    }
+    assert.doesNotMatch(second.read('weir.conf'), /whip\.public/);
+    assert.match((await first.cli(['doctor', 'ports'])).out, /private address 127\.0\.0\.2:7/);
+  });
+
+  it('a node that knows no address of its own names that of the site, as in a container', async (t) => {
+    const machine = await Machine.create(t);
+    assert.equal((await machine.setUp('init')).code, 0);
+    await machine.cli(['user', 'create', 'boxed']);
+    await machine.cli(['channel', 'create', 'boxed', '--owner', 'boxed']);
+    const [key] = /live_\S+/.exec((await machine.cli(['channel', 'key', 'boxed'])).out);
+    const { answer } = await start(t, `http://127.0.0.2:${machine.ports.http}/whip`, key);
+    assert.ok(answer.includes(` 127.0.0.2 ${machine.ports.rtmp + 10} typ host`));
   });
 
   it('the WHIP process is sandboxed, and is replaced when it dies', async (t) => {

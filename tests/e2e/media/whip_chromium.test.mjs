@@ -94,18 +94,19 @@ describe('WHIP from Chromium', () => {
     const erin = new Person(cluster);
     await erin.must('POST', '/api/signup', { name: 'erin', password: 'a long and rare password' });
     await cluster.create('/api/admin/channels', { name: 'lesson', owner: 'erin' });
-    const page = await openAs(t, browser, node, erin, '/-/live');
+    const page = await openAs(t, browser, node, { name: 'erin', token: erin.cookie.split('=')[1] }, '/-/go-live');
     await page.getByText('WHIP, for encoders').click();
     assert.equal(await page.getByLabel('WHIP address', { exact: true }).inputValue(), node.whip);
     for (const width of [390, 1440]) {
       await page.setViewportSize({ width, height: 900 });
+      await page.getByLabel('WHIP address', { exact: true }).scrollIntoViewIfNeeded();
       await inspect(page, `whip-${width}`);
     }
     const sender = await send(t, 'watched');
     await plays(browser, node, '/watched');
     await reaches(sender, 'video', 'keyFramesEncoded', 5);
     await sender.stop();
-    await plays(browser, node, `/watched/${(await recording(node, 'watched')).id}`);
+    await plays(browser, node, `/watched/vod/${(await recording(node, 'watched')).id}`);
   });
 
   it('lost pictures and sound are sent again', async (t) => {

@@ -126,6 +126,10 @@ static void renditions__may_pause_unless_recordings_need_them(void **state)
     assert_int_equal(pausable((struct plan_input){.common = true, .flawed = true}, false), 2 | 8);
     assert_int_equal(pausable((struct plan_input){.common = true}, true), 8);
     assert_int_equal(pausable((struct plan_input){.common = true, .audio_tracks = 2}, false), 2);
+    struct plan_input opus = {.common = true, .opus = true};
+    assert_int_equal(pausable(opus, false), 2 | 4 | 8);
+    opus.keyless_ms = PLAN_KEYLESS_MS + 1;
+    assert_int_equal(pausable(opus, false), 2 | 8);
 }
 
 int main(void)
