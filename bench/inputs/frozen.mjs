@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { lossyRelay, pictures } from '../../tests/e2e/lib/inputs.mjs';
 import { recording } from '../../tests/e2e/lib/media.mjs';
-import { loadFilm, WhipSender } from '../../tests/e2e/lib/whip.mjs';
+import { closeWhipLibrary, loadFilm, WhipSender } from '../../tests/e2e/lib/whip.mjs';
 import { film, print, stops, withCluster } from '../lib/run.mjs';
 
 const RATE = 30;
@@ -32,5 +32,5 @@ export async function measureFrozen({ quick }) {
     const moving = stored.filter((hash, i) => intact.has(hash) && hash !== stored[i - 1]);
     print('inputs.frozen_share', 100 * (1 - moving.length / sender.pictures), '%', 2);
   };
-  await withCluster('media.rung_height = 0', measure, 1, { whip: true });
+  await withCluster('media.rung_height = 0', measure, 1, { whip: true }).finally(closeWhipLibrary);
 }

@@ -31,7 +31,7 @@
 #define INPUT_CALLERS_MAX 128
 #define INPUT_WIRE_MAX    (8u << 20)
 #define INPUT_TEXT_MAX    768
-#define INPUT_OFFER_MAX   (64U << 10)
+#define INPUT_OFFER_MAX   (257U << 10)
 #define INPUT_ANSWER_MAX  4096
 
 enum input_wire_type {

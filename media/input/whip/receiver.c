@@ -194,11 +194,11 @@ static int run(struct receiver *r)
             {.fd = PROCESS_SOCKET_FD, .events = POLLIN},
         };
         (void)poll(fds, is_busy ? 1 : 2, is_busy || r->n_peers > 0 ? r->rest_ms : -1);
+        is_busy = read_datagrams(r); /* first, so that a DELETE does not overtake them */
         int rc = (fds[0].revents & ~POLLOUT) != 0 ? read_node(r) : 0;
         if (rc < 0) {
             return rc;
         }
-        is_busy = read_datagrams(r);
         tick_peers(r);
         rc = write_node(r);
         if (rc < 0) {

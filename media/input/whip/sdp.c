@@ -252,7 +252,8 @@ static void put_codec(struct bytes *out, enum sdp_kind kind, const struct sdp_tr
     if (kind == SDP_VIDEO) {
         bytes_printf(out,
                      "a=rtpmap:%d H264/90000\r\na=rtcp-fb:%d nack pli\r\n"
-                     "a=fmtp:%d level-asymmetry-allowed=1;packetization-mode=%d%s%s\r\n",
+                     "a=fmtp:%d level-asymmetry-allowed=1;packetization-mode=%d%s%s"
+                     ";x-google-start-bitrate=1000\r\n",
                      t->type, t->type, t->type, t->has_fragments,
                      t->profile[0] != '\0' ? ";profile-level-id=" : "", t->profile);
     } else {

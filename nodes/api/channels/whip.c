@@ -238,8 +238,10 @@ static void on_session(void *data, int rc, const void *message)
 {
     struct api_request *req = data;
     const Weir__WhipSessionReply *reply = message;
-    if (rc == 0 && reply->found) {
-        respond(req, is_end(req) ? 200 : 204, "", "", NULL);
+    if (rc == 0 && reply->found && is_end(req)) {
+        api_reply(req, 200, json_pack("{s:b}", "ended", true)); /* FFmpeg warns without a body */
+    } else if (rc == 0 && reply->found) {
+        respond(req, 204, "", "", NULL);
     } else {
         bool is_gone = rc == 0 || rc == CALL_NOT_SERVED;
         (void)api_check(req, is_gone ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "session");
@@ -292,7 +294,7 @@ const struct endpoint api_whip[] = {
             "whether the WHIP session exists", .guard = GUARD_NONE),
     API_ROW("PATCH", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, patch_session, "(sdpfrag)",
             "204", "accepts ICE candidates, and ignores them", .guard = GUARD_NONE),
-    API_ROW("DELETE", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, call_session, "", "200",
-            "ends the WHIP session and its broadcast", .guard = GUARD_NONE),
+    API_ROW("DELETE", SESSIONS_PATH "ID", API_ANYONE, AT_ANY, NO_PURGE, call_session, "",
+            "{ended: bool}", "ends the WHIP session and its broadcast", .guard = GUARD_NONE),
     {0},
 };

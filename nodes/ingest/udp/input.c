@@ -8,7 +8,7 @@
 
 #define PAUSE_US_MIN 100000U /* before a restart; doubles while the process keeps failing */
 #define PAUSE_US_MAX 6400000U
-#define UNREAD_MAX   ((size_t)2 * INPUT_CALLERS_MAX * INPUT_OFFER_MAX)
+#define UNREAD_MAX   ((size_t)INPUT_CALLERS_MAX * INPUT_OFFER_MAX)
 
 void udp_input_send(struct udp_input *in, const struct input_message *m)
 {

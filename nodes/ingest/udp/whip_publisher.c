@@ -186,9 +186,7 @@ static void on_resolved(void *data, const char *host)
     bytes_printf(&offer, "%08" PRIx32 " %s %s", p->caller.id, password, host);
     bytes_put_u8(&offer, 0);
     bytes_put(&offer, p->request->sdp.data, p->request->sdp.len);
-    if (bytes_error(&offer) == WEIR_ETOOBIG) {
-        fail(p, 413, "The offer is too long.");
-    } else if (bytes_error(&offer) != 0) {
+    if (bytes_error(&offer) != 0) {
         session_line_down(p->caller.base.session, "out of memory");
     } else {
         p->state = OFFERED;

@@ -48,6 +48,7 @@ export function headerValue(name, size, valid = '') {
   const prefix = PREFIXES[name] ?? '';
   const item = LIST_ITEMS[name];
   if (name === 'content-length') return valid.padStart(size, '0');
+  if (name === 'content-type' && valid) return `${valid}; a=`.padEnd(size, 'a');
   if (!item) return prefix + textOf(size - prefix.length);
   const last = valid || item.replace(/[,; ]+$/, '');
   const room = Math.max(size - prefix.length - last.length, 0);

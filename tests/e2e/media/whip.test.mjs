@@ -120,14 +120,14 @@ describe('WHIP', () => {
         [415, /application\/sdp/, key, offer, { 'Content-Type': 'text/plain' }],
         [422, /needs H\.264/, key, offer.replace('H264', 'VP8')],
         [400, /no SDP/, key, ''],
-        [413, /too long/, key, offer.repeat(100)],
+        [422, /one video track/, key, offer.repeat(100)],
       ]) {
         const answer = await postOffer(n1.whip, ...request);
         assert.match((await answer.json()).message, reason);
         assert.equal(answer.status, status);
         assert.equal(answer.headers.has('WWW-Authenticate'), status === 401);
       }
-      await tells('wrong', /H\.264|offer/);
+      await tells('wrong', /H\.264|offer|track/);
       assert.equal((await health('wrong')).live, false);
       assert.ok(!readFileSync(n1.log, 'utf8').includes(key));
     });

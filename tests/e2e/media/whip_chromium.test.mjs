@@ -106,7 +106,7 @@ describe('WHIP from Chromium', () => {
     await plays(browser, node, '/watched');
     await reaches(sender, 'video', 'keyFramesEncoded', 5);
     await sender.stop();
-    await plays(browser, node, `/watched/vod/${(await recording(node, 'watched')).id}`);
+    await plays(browser, node, `/watched/vod/${(await recording(node, 'watched')).broadcast}`);
   });
 
   it('lost pictures and sound are sent again', async (t) => {

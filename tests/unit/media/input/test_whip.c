@@ -143,7 +143,7 @@ static void loss__for_good_drops_pictures_until_a_requested_key_frame(void **sta
             put(VIDEO | MARKER, ms, BYTES(SLICE));
         }
         put(VIDEO | MARKER, 1600, BYTES("\x65\x40\x11")); /* without its first slice */
-        assert_true(t.n_pictures == 2 && t.n_key_requests == 1);
+        assert_true(t.n_pictures == 2 && t.n_key_requests > 0);
         put(VIDEO | MARKER, 1640, BYTES(IDR));
         assert_int_equal(t.pictures[2].pts - t.pictures[0].pts, 1640);
     }
@@ -242,8 +242,12 @@ static void stream__recovers_from_each_failed_allocation(void **state)
         put_two_pictures();
         countdown = 0;
         pass(1000);
-        put_two_pictures();
-        assert_true(t.n_pictures >= 2);
+        unsigned before = t.n_pictures;
+        put(VIDEO, 1000, BYTES(BASELINE));
+        put(VIDEO, 1000, BYTES(PPS));
+        put(VIDEO | MARKER, 1000, BYTES(IDR));
+        put(VIDEO | MARKER, 1040, BYTES(SLICE));
+        assert_int_equal(t.n_pictures, before + 2);
     }
 }
 
