@@ -2,9 +2,9 @@
 // its packets in both directions, and has a round trip of 50 ms.
 import { join } from 'node:path';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
-import { lossyRelay, pictures } from '../../tests/e2e/lib/inputs.mjs';
+import { lossyRelay, pictures } from '../../tests/e2e/lib/whip/loss.mjs';
 import { recording } from '../../tests/e2e/lib/media.mjs';
-import { closeWhipLibrary, loadFilm, WhipSender } from '../../tests/e2e/lib/whip.mjs';
+import { closeWhipLibrary, loadFilm, WhipSender } from '../../tests/e2e/lib/whip/senders.mjs';
 import { film, print, stops, withCluster } from '../lib/run.mjs';
 
 const RATE = 30;

@@ -239,7 +239,7 @@ static void on_session(void *data, int rc, const void *message)
     struct api_request *req = data;
     const Weir__WhipSessionReply *reply = message;
     if (rc == 0 && reply->found && is_end(req)) {
-        api_reply(req, 200, json_pack("{s:b}", "ended", true)); /* FFmpeg warns without a body */
+        api_reply(req, 200, json_pack("{s:b}", "ended", true));
     } else if (rc == 0 && reply->found) {
         respond(req, 204, "", "", NULL);
     } else {

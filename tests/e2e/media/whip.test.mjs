@@ -10,15 +10,20 @@ import { recording } from '../lib/media.mjs';
 import { Person } from '../lib/people.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { Machine } from '../lib/setup.mjs';
-import { closeWhipLibrary, loadFilm, postOffer, WhipSender } from '../lib/whip.mjs';
+import { closeWhipLibrary, loadFilm, postOffer, WhipSender } from '../lib/whip/senders.mjs';
 
-const LINES = { n2: 'listen.whip = *:PORT\nwhip.public = localhost:PORT', n3: 'node.roles = log transcode edge chat api' };
+const LINES = {
+  n2: 'listen.whip = *:PORT\nwhip.public = localhost:PORT',
+  n3: 'node.roles = log transcode edge chat api',
+};
 let cluster, n1, n2, n3, clip, film, offer;
 
 const health = (name) => cluster.admin('GET', `/api/channels/${name}/health`);
-const tells = (name, text) => until(`${name} is told ${text}`, async () => text.test(JSON.stringify(await health(name))));
+const tells = (name, text) =>
+  until(`${name} is told ${text}`, async () => text.test(JSON.stringify(await health(name))));
 const keyOf = async (name) => (await cluster.channel(name)).key;
-const whipPid = (node) => Number([...readFileSync(node.log, 'utf8').matchAll(/whip_listening.* pid=(\d+)/g)].at(-1)[1]);
+const whipPid = (node) =>
+  Number([...readFileSync(node.log, 'utf8').matchAll(/whip_listening.* pid=(\d+)/g)].at(-1)[1]);
 
 async function start(t, url, token, options) {
   const sender = await WhipSender.start(film, url, token, options);
@@ -37,8 +42,17 @@ async function grows(name, segments = 1) {
 
 describe('WHIP', () => {
   before(async () => {
-    const options = 'media.rung_height = 0\nmedia.segment_ms = 1000\nmedia.grace_ms = 120000\naccounts.signup = open';
-    const prepare = (node) => node.cluster.rewrite(node, `${options}\n${LINES[node.name] ?? ''}`.replaceAll('PORT', node.ports.rtmps));
+    const options = [
+      'media.rung_height = 0',
+      'media.segment_ms = 1000',
+      'media.grace_ms = 120000',
+      'accounts.signup = open',
+    ].join('\n');
+    const prepare = (node) =>
+      node.cluster.rewrite(
+        node,
+        `${options}\n${LINES[node.name] ?? ''}`.replaceAll('PORT', node.ports.rtmps),
+      );
     cluster = await Cluster.start(options, undefined, 3, { whip: true, prepare });
     [n1, n2, n3] = cluster.nodes;
     const codecs = '-c:v libx264 -preset ultrafast -bf 3 -b-pyramid normal -slices 3';
@@ -54,7 +68,7 @@ describe('WHIP', () => {
   });
 
   describe('while all nodes run', { concurrency: true }, () => {
-    it('pictures with slices and B-frames stay intact with 5% loss, without sender reports', async (t) => {
+    it('slices and B-frames stay intact with 5% loss, without sender reports', async (t) => {
       const line = await lossyRelay(n1.ports.rtmps, 0.05);
       t.after(line.close);
       const sender = await start(t, n1.whip, await keyOf('lossy'), { line, reports: false });
@@ -68,15 +82,24 @@ describe('WHIP', () => {
 
     it('Location starts with a slash, and DELETE at any node ends the broadcast', async (t) => {
       const sender = await start(t, n3.whip, await keyOf('ending'));
-      const status = async (node, options, path = sender.location) => (await node.fetch(path, options)).status;
-      const patch = (headers, body = 'a=end-of-candidates\r\n') => status(n2, { method: 'PATCH', body, headers: { 'Content-Type': 'application/trickle-ice-sdpfrag', ...headers } });
+      const status = async (node, options, path = sender.location) =>
+        (await node.fetch(path, options)).status;
+      const patch = (headers, body = 'a=end-of-candidates\r\n') =>
+        status(n2, {
+          method: 'PATCH',
+          body,
+          headers: { 'Content-Type': 'application/trickle-ice-sdpfrag', ...headers },
+        });
       assert.match(sender.location, /^\/api\/whip\/\w{40}$/);
       assert.equal(await status(n1), 204);
       assert.equal(await patch(), 204);
       assert.equal(await patch({}, '{}'), 400);
       assert.equal(await patch({ 'If-Match': '"*"' }), 422);
       assert.equal(await patch({ 'Content-Type': 'text/plain' }), 415);
-      assert.equal(await status(n1, { method: 'DELETE' }, `${sender.location.slice(0, -8)}00000000`), 404);
+      assert.equal(
+        await status(n1, { method: 'DELETE' }, `${sender.location.slice(0, -8)}00000000`),
+        404,
+      );
       await grows('ending');
       assert.equal(await status(n3, { method: 'DELETE' }), 200);
       await sender.ended;
@@ -85,7 +108,10 @@ describe('WHIP', () => {
     });
 
     it('both DTLS roles work, and only with the announced certificate', async (t) => {
-      for (const [own, other] of [['active', 'passive'], ['passive', 'active']]) {
+      for (const [own, other] of [
+        ['active', 'passive'],
+        ['passive', 'active'],
+      ]) {
         const edit = (sdp) => sdp.replaceAll('actpass', own);
         const sender = await start(t, n1.whip, await keyOf(own), { edit });
         assert.ok(sender.answer.includes(`a=setup:${other}`));
@@ -96,7 +122,7 @@ describe('WHIP', () => {
       }
     });
 
-    it('the answer names the public address, and the owner is told when no UDP arrives', async () => {
+    it('the answer names the public address; the owner is told when no UDP arrives', async () => {
       const answer = await postOffer(n2.whip, await keyOf('blocked'), offer);
       assert.ok((await answer.text()).includes(` 127.0.0.1 ${n2.ports.rtmps} typ host`));
       await tells('blocked', /No UDP packet .* at 127\.0\.0\.1:/);
@@ -132,13 +158,17 @@ describe('WHIP', () => {
       assert.ok(!readFileSync(n1.log, 'utf8').includes(key));
     });
 
-    it('a log-in streams only to its own channel, and not after the operator has ended that', async (t) => {
+    it('a log-in streams only to its own channel, until the operator ends that', async (t) => {
       const erin = new Person(cluster);
-      await erin.must('POST', '/api/signup', { name: 'erin', password: 'a long and rare password' });
+      await erin.must('POST', '/api/signup', {
+        name: 'erin',
+        password: 'a long and rare password',
+      });
       await cluster.create('/api/admin/channels', { name: 'lesson', owner: 'erin' });
       await cluster.channel('foreign');
       const headers = { Cookie: erin.cookie, Origin: n1.http };
-      const send = (name, more) => start(t, `${n1.whip}?channel=${name}`, undefined, { headers: { ...headers, ...more } });
+      const send = (name, more) =>
+        start(t, `${n1.whip}?channel=${name}`, undefined, { headers: { ...headers, ...more } });
       await assert.rejects(send('foreign'), /: 403 /);
       await assert.rejects(send('lesson', { Origin: 'https://other.example' }), /: 403 /);
       await assert.rejects(send('lesson', { Cookie: '' }), /: 401 /);
@@ -152,7 +182,10 @@ describe('WHIP', () => {
 
     it('a pass works at another node, and its broadcast ends with the log-in', async (t) => {
       const finn = new Person(cluster);
-      await finn.must('POST', '/api/signup', { name: 'finn', password: 'a long and rare password' });
+      await finn.must('POST', '/api/signup', {
+        name: 'finn',
+        password: 'a long and rare password',
+      });
       await cluster.create('/api/admin/channels', { name: 'talk', owner: 'finn' });
       const { pass } = await finn.must('POST', '/api/me/pass', {});
       await start(t, `${n3.whip}?channel=talk`, pass, { headers: { Origin: n1.http } });
@@ -176,7 +209,12 @@ describe('WHIP', () => {
 
     it('the API and the command show the address, and a new key ends the session', async (t) => {
       const key = await keyOf('shown');
-      const { whip } = await cluster.admin('GET', '/api/channels/shown/stream-settings', undefined, n3);
+      const { whip } = await cluster.admin(
+        'GET',
+        '/api/channels/shown/stream-settings',
+        undefined,
+        n3,
+      );
       assert.equal(whip.server, n3.whip);
       assert.match(await cluster.cli('channel', 'settings', 'shown'), /WHIP server +http.*\/whip/);
       const sender = await start(t, whip.server, key);
@@ -187,7 +225,14 @@ describe('WHIP', () => {
 
   it('init and join open the port, and the doctor names its public address', async (t) => {
     const [first, second] = [await Machine.create(t), await Machine.create(t)];
-    const options = ['--url', 'http://live.example.org', '--public', '127.0.0.1', '--set', 'whip.public=127.0.0.2:7'];
+    const options = [
+      '--url',
+      'http://live.example.org',
+      '--public',
+      '127.0.0.1',
+      '--set',
+      'whip.public=127.0.0.2:7',
+    ];
     assert.equal((await first.setUp('init', ...options)).code, 0);
     const invitation = (await first.cli(['cluster', 'invite'])).out.trim().split(' ').slice(2);
     assert.equal((await second.setUp('join', '--no-start', ...invitation)).code, 0);
@@ -198,7 +243,7 @@ describe('WHIP', () => {
     assert.match((await first.cli(['doctor', 'ports'])).out, /private address 127\.0\.0\.2:7/);
   });
 
-  it('a node that knows no address of its own names that of the site, as in a container', async (t) => {
+  it('a node without an address names that of the site, as in a container', async (t) => {
     const machine = await Machine.create(t);
     assert.equal((await machine.setUp('init')).code, 0);
     await machine.cli(['user', 'create', 'boxed']);
@@ -224,7 +269,7 @@ describe('WHIP', () => {
     assert.equal(await n2.metric('weir_whip_restarts_total'), 1);
   });
 
-  it('the backup continues when the node dies, and the primary returns at another one', async (t) => {
+  it('the backup continues when the node dies, and the primary returns elsewhere', async (t) => {
     const key = await keyOf('pair');
     const isFrom = (source) => until(source, async () => (await health('pair')).source === source);
     await start(t, n2.whip, key);

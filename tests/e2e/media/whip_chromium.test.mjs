@@ -12,7 +12,7 @@ import { offers, pitch, probe, recording } from '../lib/media.mjs';
 import { ffmpegInput } from '../lib/names.mjs';
 import { Person } from '../lib/people.mjs';
 import { bytesOf } from '../lib/recording.mjs';
-import { closeWhipLibrary, sendFromPage } from '../lib/whip.mjs';
+import { closeWhipLibrary, sendFromPage } from '../lib/whip/senders.mjs';
 
 let cluster, node, browser;
 
@@ -24,7 +24,10 @@ async function send(t, name, options) {
 }
 
 function reaches(sender, kind, figure, goal) {
-  return until(`${goal} ${figure} of ${kind}`, async () => (await sender.stats('outbound-rtp', kind))[figure] >= goal);
+  return until(
+    `${goal} ${figure} of ${kind}`,
+    async () => (await sender.stats('outbound-rtp', kind))[figure] >= goal,
+  );
 }
 
 async function pitchOfSide(url, side) {
@@ -35,7 +38,12 @@ async function pitchOfSide(url, side) {
 
 describe('WHIP from Chromium', () => {
   before(async () => {
-    const options = 'media.ladder = 144p 240p audio\nmedia.encode = on_demand\nmedia.grace_ms = 120000\naccounts.signup = open';
+    const options = [
+      'media.ladder = 144p 240p audio',
+      'media.encode = on_demand',
+      'media.grace_ms = 120000',
+      'accounts.signup = open',
+    ].join('\n');
     cluster = await Cluster.start(options, undefined, 1, { whip: true });
     [node] = cluster.nodes;
     browser = await launch();
@@ -46,7 +54,7 @@ describe('WHIP from Chromium', () => {
     closeWhipLibrary();
   });
 
-  it('feedback raises the bit rate, stereo stays stereo, and an upright picture upright', async (t) => {
+  it('feedback raises the bit rate, stereo stays stereo, and portrait upright', async (t) => {
     const sender = await send(t, 'phone', { width: 180, height: 320 });
     const startMs = Date.now();
     await reaches(sender, 'video', 'targetBitrate', 1_500_000);
@@ -80,7 +88,8 @@ describe('WHIP from Chromium', () => {
       assert.doesNotMatch(text, /MEDIA-SEQUENCE:0\b/);
       const paths = [/MAP:URI="(.*?)"/.exec(text)[1], ...text.match(/^[^#\n].*/gm)];
       const file = join(cluster.dir, `${name}.mp4`);
-      for (const path of paths) appendFileSync(file, await bytesOf(node, posix.resolve('/hls/lazy', path)));
+      for (const path of paths)
+        appendFileSync(file, await bytesOf(node, posix.resolve('/hls/lazy', path)));
       const { audio, video = audio } = await probe(file);
       assert.equal(audio.codec_name, 'aac');
       assert.equal(video.keys[0], video.times[0]);
@@ -94,7 +103,13 @@ describe('WHIP from Chromium', () => {
     const erin = new Person(cluster);
     await erin.must('POST', '/api/signup', { name: 'erin', password: 'a long and rare password' });
     await cluster.create('/api/admin/channels', { name: 'lesson', owner: 'erin' });
-    const page = await openAs(t, browser, node, { name: 'erin', token: erin.cookie.split('=')[1] }, '/-/go-live');
+    const page = await openAs(
+      t,
+      browser,
+      node,
+      { name: 'erin', token: erin.cookie.split('=')[1] },
+      '/-/go-live',
+    );
     await page.getByText('WHIP, for encoders').click();
     assert.equal(await page.getByLabel('WHIP address', { exact: true }).inputValue(), node.whip);
     for (const width of [390, 1440]) {
@@ -118,7 +133,9 @@ describe('WHIP from Chromium', () => {
     await reaches(sender, 'video', 'framesSent', 300);
     const { framesSent } = await sender.stats('outbound-rtp', 'video');
     await sender.stop();
-    const stored = new Set(await pictures(node.http + (await recording(node, 'lossy')).of('source')));
+    const stored = new Set(
+      await pictures(node.http + (await recording(node, 'lossy')).of('source')),
+    );
     t.diagnostic(`${stored.size} of ${framesSent} pictures`);
     assert.ok(stored.size > framesSent / 2); // without repairs, a tenth would remain
   });

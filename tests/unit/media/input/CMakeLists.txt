@@ -7,6 +7,9 @@ weir_test(srt SOURCES test_srt.c DEPS media/input media proto base)
 weir_fuzz(srt SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/srt.c DEPS media/input media proto base)
 weir_test(whip SOURCES test_whip.c DEPS media/input media net base
   LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
-weir_fuzz(whip_sdp SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip_sdp.c DEPS media/input media net proto base)
-weir_fuzz(whip_packets SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip_packets.c DEPS media/input media net proto base)
-weir_fuzz(whip_h264 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip_h264.c DEPS media/input media net proto base)
+weir_fuzz(whip_sdp SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/sdp.c
+  DEPS media/input media net proto base)
+weir_fuzz(whip_packets SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/packets.c
+  DEPS media/input media net proto base)
+weir_fuzz(whip_h264 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/h264.c
+  DEPS media/input media net proto base)

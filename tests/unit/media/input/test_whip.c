@@ -170,7 +170,9 @@ static void dts__rises_with_b_frames_without_vui_and_after_lost_packets(void **s
     put(VIDEO, 0, BYTES(PPS));
     for (uint32_t i = 0; i < 100; i++) {
         shown[n] = 40 * (i / 10 * 10 + order[i % 10]);
-        t.numbers[VIDEO] += i == 32;
+        if (i == 32) {
+            t.numbers[VIDEO]++;
+        }
         put(VIDEO | MARKER, shown[n], (const uint8_t *)(i % 10 == 0 ? IDR : SLICE), 3);
         n += i < 32 || i >= 40;
         pass(40);

@@ -1,15 +1,16 @@
 // WHIP encoders: libdatachannel, which OBS uses, and Chromium. With `line`, a lossyRelay of
-// inputs.mjs, their media takes that way.
+// loss.mjs, their media takes that way.
 import { execFileSync } from 'node:child_process';
 import rtc from 'node-datachannel';
-import { sleep, until } from './cluster.mjs';
+import { sleep, until } from '../cluster.mjs';
 
 const RATES = { video: 90000, audio: 48000 };
 const CANDIDATES = /^a=(candidate:|end-of-candidates).*\r\n/gm;
 
 function framesOf(path, kind, options) {
   const input = ['-v', 'error', '-i', path, ...options.split(' ')];
-  const output = (format) => execFileSync('ffmpeg', [...input, '-f', format, '-'], { maxBuffer: 1 << 30 });
+  const output = (format) =>
+    execFileSync('ffmpeg', [...input, '-f', format, '-'], { maxBuffer: 1 << 30 });
   const bytes = output('data');
   const table = String(output('framecrc'));
   const [, over, under] = /^#tb 0: (\d+)\/(\d+)/m.exec(table);
@@ -51,7 +52,9 @@ function addTrack(peer, kind, reports) {
   media[isVideo ? 'addH264Codec' : 'addOpusCodec'](type);
   media.addSSRC(source, 'test', 'stream', kind);
   const config = new rtc.RtpPacketizationConfig(source, 'test', type, RATES[kind]);
-  const chain = isVideo ? new rtc.H264RtpPacketizer('StartSequence', config, 1200) : new rtc.RtpPacketizer(config);
+  const chain = isVideo
+    ? new rtc.H264RtpPacketizer('StartSequence', config, 1200)
+    : new rtc.RtpPacketizer(config);
   if (reports) chain.addToChain(new rtc.RtcpSrReporter(config));
   chain.addToChain(new rtc.RtcpNackResponder(4000));
   const track = peer.addTrack(media);
@@ -111,7 +114,7 @@ export class WhipSender {
   /** Resolves when the connection ends. A new `this.film` follows after the present one. */
   async play() {
     const startMs = performance.now() - 1000 * this.film.frames[0].sent;
-    for (let past = 0; ; ) {
+    for (let past = 0; ;) {
       const { frames, seconds } = this.film;
       for (const frame of frames) {
         const waitMs = startMs + 1000 * (past + frame.sent) - performance.now();
@@ -171,9 +174,15 @@ async function offerInPage({ url, token, width, height }) {
   const peer = new RTCPeerConnection({ bundlePolicy: 'max-bundle' });
   const options = { direction: 'sendonly', streams: [stream] };
   peer.addTransceiver(stream.getTracks()[0], options);
-  const { sender } = peer.addTransceiver(video, { ...options, sendEncodings: [{ maxBitrate: 4e6 }] });
+  const { sender } = peer.addTransceiver(video, {
+    ...options,
+    sendEncodings: [{ maxBitrate: 4e6 }],
+  });
   await peer.setLocalDescription();
-  await sender.setParameters({ ...sender.getParameters(), degradationPreference: 'maintain-resolution' });
+  await sender.setParameters({
+    ...sender.getParameters(),
+    degradationPreference: 'maintain-resolution',
+  });
   const headers = { 'Content-Type': 'application/sdp', Authorization: `Bearer ${token}` };
   const answer = await fetch(url, { method: 'POST', headers, body: peer.localDescription.sdp });
   const session = new URL(answer.headers.get('Location'), url);
@@ -184,8 +193,12 @@ async function offerInPage({ url, token, width, height }) {
 /** Sends from an open page of any origin. */
 export async function sendFromPage(page, url, token, { line, width = 320, height = 180 } = {}) {
   const { offer, answer } = await page.evaluate(offerInPage, { url, token, width, height });
-  await page.evaluate((sdp) => window.whip.peer.setRemoteDescription({ type: 'answer', sdp }), through(line, answer));
-  const allStats = () => page.evaluate(async () => [...(await window.whip.peer.getStats()).values()]);
+  await page.evaluate(
+    (sdp) => window.whip.peer.setRemoteDescription({ type: 'answer', sdp }),
+    through(line, answer),
+  );
+  const allStats = () =>
+    page.evaluate(async () => [...(await window.whip.peer.getStats()).values()]);
   return {
     offer,
     answer,
