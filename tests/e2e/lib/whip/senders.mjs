@@ -62,6 +62,9 @@ function addTrack(peer, kind, reports) {
   return { track, config, origin: config.timestamp };
 }
 
+/** The library's clean-up crashes if the garbage collector has freed a connection. */
+const allSenders = [];
+
 /** Like OBS, it repeats lost packets, and ignores requests for key frames. */
 export class WhipSender {
   pictures = 0; // that it has sent
@@ -69,6 +72,7 @@ export class WhipSender {
 
   /** Without `reports`, it sends no sender reports. */
   constructor({ reports = true } = {}) {
+    allSenders.push(this);
     this.peer = new rtc.PeerConnection('test', { iceServers: [], bindAddress: '127.0.0.1' });
     this.audio = addTrack(this.peer, 'audio', reports);
     this.video = addTrack(this.peer, 'video', reports);
