@@ -20,6 +20,7 @@
 #include "media/input/srt/receiver.h"
 #include "media/input/whip/receiver.h"
 #include "media/package/mp4_worker.h"
+#include "media/text/caption_file.h"
 #include "media/worker/worker.h"
 #include "nodes/api/accounts/hasher.h"
 #include "nodes/commands/table.h"
@@ -63,6 +64,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strncmp(argv[1], "worker:", strlen("worker:")) == 0) {
         return media_worker_main(WORKER_FD, argv[1] + strlen("worker:"));
+    }
+    if (argc == 2 && strncmp(argv[1], CAPTION_FILE_VERB, strlen(CAPTION_FILE_VERB)) == 0) {
+        return caption_file_main(PICTURE_FD, argv[1] + strlen(CAPTION_FILE_VERB));
     }
     if (argc == 2 && strcmp(argv[1], "hasher") == 0) {
         return hasher_main(HASHER_FD);

@@ -76,7 +76,8 @@ enum cli_exit admin_ask(struct admin_call *a, const struct admin_request *reques
     bool reads = strcmp(request->method, "GET") == 0;
     const struct web_ask ask = {.method = request->method,
                                 .path = path,
-                                .body = reads ? NULL : a->body,
+                                .body = reads || a->file != NULL ? NULL : a->body,
+                                .bytes = a->file,
                                 .repeatable = reads || request->is_repeatable,
                                 .node = -1};
     json_decref(a->answer);

@@ -11,6 +11,7 @@ struct admin_call {
     const char *words[3]; /* NULL: not given */
     uint32_t number;      /* of the row that is being read */
     json_t *body, *answer;
+    struct http_body *file; /* borrowed; is sent instead of the body; may be NULL */
 };
 
 /* In `path` and `done`, $0 to $2 stand for the words. */

@@ -52,7 +52,7 @@ unpack() {
     dpkg-deb --fsys-tarfile "$file" |
         tar -x -C "$root" --keep-directory-symlink --no-same-owner \
             --exclude=./usr/share/{man,info,locale,lintian,bug,bash-completion} \
-            --exclude='./usr/lib/*/'{gconv,mfx,'libmfxhw*'}
+            --exclude='./usr/lib/*/'{mfx,'libmfxhw*'}
     dpkg-deb --field "$file" >"$root/var/lib/dpkg/status.d/$name"
 }
 
@@ -94,6 +94,9 @@ export root
 grep -v /base-files_ <<<"$files" |
     xargs -d '\n' -n 1 -P "$(nproc)" bash -eo pipefail -c 'unpack "$1"' unpack
 unpack "$package"
+# Files with captions come in code pages. Those of mainframes and most of East Asia's are left out.
+find "$root"/usr/lib/*/gconv -name '*.so' -regextype posix-extended \
+    ! -regex '.*/(CP125.|CP932|IBM874|UHC|libKSC|GBK|BIG5|ISO8859-.*|KOI8-.)\.so' -delete
 find "$root/usr/share/doc" -type f ! -name copyright -delete
 configure
 install -D "$here/weir-entrypoint" "$root/usr/local/bin/weir-entrypoint"

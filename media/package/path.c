@@ -84,7 +84,8 @@ static bool strip_prefix(char **text, const char *prefix)
 
 static bool take_rendition(struct edge_path *p, const char *text)
 {
-    if (!is_word(text, 1, EDGE_RENDITION_MAX, false)) {
+    bool is_text = strlen(text) <= EDGE_RENDITION_MAX && rendition_language(text) != NULL;
+    if (!is_text && !is_word(text, 1, EDGE_RENDITION_MAX, false)) {
         return false;
     }
     memcpy(p->rendition, text, strlen(text) + 1);
@@ -139,6 +140,9 @@ static bool parse_media(struct edge_path *p, const char *broadcast, const char *
                         char *name)
 {
     if (!edge_broadcast_parse(broadcast, &p->broadcast) || !take_rendition(p, rendition)) {
+        return false;
+    }
+    if (rendition_language(rendition) != NULL && strncmp(name, "seg-", strlen("seg-")) != 0) {
         return false;
     }
     if (strip_prefix(&name, "part-")) {

@@ -16,6 +16,7 @@
  *                                                             thumb.jpg, video.mp4
  *   /hls/<channel>/split/...                                  any of these without sound
  *
+ * The <rendition> of timed text has its language (rendition.h).
  * <broadcast> is 16 hexadecimal digits in lower case; numbers are decimal without leading zeros, so
  * that an object has one URL. */
 #ifndef MEDIA_PACKAGE_PATH_H

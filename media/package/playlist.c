@@ -47,6 +47,17 @@ static void put_sound(const struct playlist_variant *first, const struct playlis
                  v->track == 0 || distinct ? "AUTOSELECT=YES," : "", v->uri);
 }
 
+static void put_subtitles(const struct playlist_variant *v, struct bytes *out)
+{
+    bytes_printf(out, "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"text\",");
+    if (v->language != NULL && text_ok(v->language)) {
+        bytes_printf(out, "NAME=\"%s\",LANGUAGE=\"%s\",AUTOSELECT=YES,", v->language, v->language);
+    } else {
+        bytes_printf(out, "NAME=\"Captions\",");
+    }
+    bytes_printf(out, "URI=\"%s\"\n", v->uri);
+}
+
 /* Returns the attribute with which variants name the group; "": it is empty. */
 static const char *put_group(const struct playlist_variant *variants, unsigned n,
                              enum playlist_role role, struct bytes *out)
@@ -58,9 +69,7 @@ static const char *put_group(const struct playlist_variant *variants, unsigned n
             put_sound(variants, v, out);
         } else if (v->role == role) {
             attribute = ",SUBTITLES=\"text\"";
-            bytes_printf(
-                out, "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"text\",NAME=\"Captions\",URI=\"%s\"\n",
-                v->uri);
+            put_subtitles(v, out);
         }
     }
     return attribute;

@@ -32,7 +32,7 @@ struct playlist_variant {
     uint32_t frame_rate_milli;
     enum playlist_role role;
     unsigned track;          /* of PLAYLIST_AUDIO; 0 is the default */
-    const char *language;    /* of PLAYLIST_AUDIO; NULL: unknown */
+    const char *language;    /* of those alternatives; NULL: unknown */
     const char *video_range; /* "PQ" or "HLG"; NULL: SDR */
 };
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/cues.h"
 #include "media/codec/codec.h"
 #include "media/worker_wire.h"
 
@@ -19,6 +20,18 @@ static bool has_track(const char *name, const char *prefix, uint8_t *ret_track)
     return is;
 }
 
+const char *rendition_language(const char *name)
+{
+    static const char *const prefixes[] = {RENDITION_LIVE_TEXT, RENDITION_TEXT};
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        size_t n = strlen(prefixes[i]);
+        if (strncmp(name, prefixes[i], n) == 0 && cue_language_valid(name + n)) {
+            return name + n;
+        }
+    }
+    return NULL;
+}
+
 struct rendition rendition_of(const char *name)
 {
     struct rendition r = {0};
@@ -33,7 +46,7 @@ struct rendition rendition_of(const char *name)
         r.kind = RENDITION_TRACK;
     } else if (has_track(name, "audio", &r.track) || strcmp(name, "audio") == 0) {
         r.kind = RENDITION_SOUND;
-    } else if (strcmp(name, "captions") == 0) {
+    } else if (strcmp(name, "captions") == 0 || rendition_language(name) != NULL) {
         r.kind = RENDITION_CAPTIONS;
     }
     return r;

@@ -5,12 +5,16 @@
  *   full             the same at the source's size, up to 1080p60
  *   track1           that video track of the encoder, with AAC
  *   audio, audio1    sound alone, of track 0 or that track
- *   captions         WebVTT */
+ *   captions         WebVTT of the captions within the video
+ *   live-de, text-de WebVTT of the cues in that language, as shown live and in the recording */
 #ifndef MEDIA_PACKAGE_RENDITION_H
 #define MEDIA_PACKAGE_RENDITION_H
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#define RENDITION_LIVE_TEXT "live-"
+#define RENDITION_TEXT      "text-"
 
 enum rendition_kind {
     RENDITION_SOURCE, /* also any unknown name */
@@ -39,6 +43,8 @@ struct rendition {
 };
 
 struct rendition rendition_of(const char *name);
+/* The end of `name`, if edges make this rendition of cues. Else NULL. */
+const char *rendition_language(const char *name);
 bool rendition_has_video(const char *name);
 /* Bit rate of an encoded one, for a picture with this many lines. */
 uint32_t rendition_bps(uint32_t lines, uint32_t fps);

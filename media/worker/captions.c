@@ -158,7 +158,7 @@ const char *captions_text(const struct captions *c)
 void captions_put_segment(struct captions *c, int64_t end, struct bytes *out)
 {
     end_cue(c, end);
-    bytes_printf(out, CAPTIONS_HEADER);
+    bytes_printf(out, WEBVTT_SEGMENT_HEADER);
     bytes_put(out, c->cues.data, bytes_error(&c->cues) == 0 ? c->cues.len : 0);
     bytes_reset(&c->cues);
 }

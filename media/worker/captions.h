@@ -4,10 +4,10 @@
 #define MEDIA_WORKER_CAPTIONS_H
 
 #include "media/codec/codec.h"
+#include "media/text/webvtt.h"
 #include "media/worker_wire.h"
 
 #define CAPTIONS_TEXT_MAX 1024
-#define CAPTIONS_HEADER   "WEBVTT\nX-TIMESTAMP-MAP=LOCAL:00:00:00.000,MPEGTS:0\n\n"
 
 struct captions;
 

@@ -120,7 +120,7 @@ int sink_config(void *data, const struct codec_video *video, const struct codec_
 int sink_text_config(struct sink *s, bool again)
 {
     bytes_reset(&s->init);
-    bytes_printf(&s->init, CAPTIONS_HEADER);
+    bytes_printf(&s->init, WEBVTT_SEGMENT_HEADER);
     s->rendition.discontinuity = again;
     s->described = false;
     return bytes_error(&s->init);

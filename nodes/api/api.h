@@ -71,5 +71,6 @@ extern const struct endpoint api_users[], api_tokens[], api_session[], api_signu
     api_clips[], api_editing[], api_storage[], api_payments_test[], api_site[], api_staff[],
     api_channel_trash[], api_recording_trash[], api_restore[];
 extern const struct endpoint api_shown_name[], api_artwork[], api_address[], api_recording_title[];
+extern const struct endpoint api_live_captions[], api_caption_files[];
 
 #endif

@@ -194,6 +194,9 @@ static void identify(struct api_request *req)
     req->who.session = account_has_scope(&id, ACCOUNT_SESSION);
     memcpy(req->who.user, id.user.name, sizeof(req->who.user));
     account_secret_hash(token, req->who.token);
+    if (req->endpoint->scope != NULL && !account_has_scope(&id, scope)) {
+        scope = req->endpoint->scope;
+    }
     if (!req->who.session && !account_has_scope(&id, scope)) {
         api_error(req, 403, "forbidden", "this token lacks the scope '%s'", scope);
     } else if (pass_is_limited(credential) && !endpoint_takes_pass(req->endpoint)) {

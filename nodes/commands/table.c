@@ -19,6 +19,7 @@ const struct cli_group cli_groups[] = {
     {"broadcast", "running and past broadcasts", cli_broadcast_commands},
     {"schedule", "events and reruns of a channel", cli_schedule_commands},
     {"recording", "recordings from files", cli_recording_commands},
+    {"captions", "captions of recordings", cli_captions_commands},
     {"trash", "restore or erase deleted recordings and channels", cli_trash_commands},
     {"sub", "subscriptions", cli_sub_commands},
     {"ledger", "the books of payments", cli_ledger_commands},

@@ -243,9 +243,10 @@ static size_t body_max(const struct endpoint *e)
     if (e->takes[0] != '(') {
         return ENDPOINT_BODY_MAX;
     }
-    /* Another process reads pictures. All other files are parsed on the loop. */
-    bool is_picture = e->right != API_ANYONE && strstr(e->takes, "(picture)") != NULL;
-    return is_picture ? ENDPOINT_FILE_MAX : ENDPOINT_WEBHOOK_MAX;
+    /* Another process reads pictures and captions. All other files are parsed on the loop. */
+    bool is_converted =
+        strstr(e->takes, "(picture)") != NULL || strstr(e->takes, "(captions)") != NULL;
+    return is_converted && e->right != API_ANYONE ? ENDPOINT_FILE_MAX : ENDPOINT_WEBHOOK_MAX;
 }
 
 /* NULL: its columns are complete, and agree. */

@@ -10,6 +10,7 @@
  *   hls/vod.c              master playlists of whole broadcasts, the last window of an ended one
  *   hls/timeline.c         media playlists of whole broadcasts
  *   hls/media.c            init segments, segments, parts, thumbnails
+ *   hls/text.c             renditions of timed text
  *   hls/clip.c             playlists and lists of clips
  *   hls/movies.c           posters and MP4 indexes of clips, made on demand
  *   hls/download.c         MP4 files
@@ -66,6 +67,7 @@ struct edge_waiter {
     bool media;    /* waits for the part itself, not the playlist */
     bool has_part; /* else: the whole segment msn */
     bool skip;
+    bool is_text;   /* for a rendition of cues, which follows the source */
     bool is_plain;  /* it names no segment */
     bool is_demand; /* it resumes a rendition that pauses meanwhile */
 };
@@ -203,10 +205,11 @@ struct edge_variant {
 };
 /* Bits per second of a rendition from its start to the end of this segment. */
 uint32_t edge_average_bandwidth(const struct lifecycle_segment *newest);
+struct edge_texts;
 /* Sorts the list. URIs begin with `prefix`; those of pictures without sound with `split_prefix`. */
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
                          const char *split_prefix, const struct config_languages *languages,
-                         struct bytes *out);
+                         const struct edge_texts *texts, struct bytes *out);
 int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, struct bytes *out);
 
 /* Of a broadcast or a clip; initialises `out`. Returns the number of renditions, or an error. */

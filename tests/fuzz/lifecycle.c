@@ -244,6 +244,25 @@ static void feed_playback(uint64_t broadcast, unsigned op, unsigned bits)
     feed_message(&m);
 }
 
+static void feed_captions(uint64_t broadcast, unsigned op, unsigned bits)
+{
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__CaptionCue cue = WEIR__CAPTION_CUE__INIT;
+    Weir__CaptionTrack track = WEIR__CAPTION_TRACK__INIT;
+    uint8_t list[] = {0, 0, 0, 0, 0, 0, (uint8_t)bits, 0, (uint8_t)bits, 1, 'a', 0};
+    cue.language = track.language = text_end;
+    cue.id = (bits & 1) != 0 ? text_one : cue.id;
+    cue.text = (bits & 6) != 0 ? text_demo : cue.text;
+    cue.start_ms = (int64_t)(bits >> 3) * 2000;
+    cue.duration_ms = op % 4 * 20000;
+    track.broadcast_id = broadcast;
+    track.cues = (ProtobufCBinaryData){sizeof(list) * (op % 4) / 3, list};
+    track.piece = bits & 1;
+    track.more = (bits & 2) != 0;
+    record_set_body(&m.base, (op & 4) != 0 ? &track.base : &cue.base);
+    feed_message(&m);
+}
+
 static int count_follow(void *n, const char *other, int64_t since_ms)
 {
     (void)other;
@@ -320,6 +339,10 @@ static void feed_step(unsigned op, unsigned bits)
     }
     if (op >= 136) {
         feed_follow(op, bits);
+        return;
+    }
+    if (op >= 112 && op < 120) {
+        feed_captions(newest, op, bits);
         return;
     }
     switch (op % 8) {

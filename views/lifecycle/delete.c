@@ -8,6 +8,7 @@
 
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/captions/priv.h"
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
@@ -118,6 +119,10 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
         rc = upload_forget(f, r->id);
     }
     if (rc != 0 || fold_rules(f->txn) < VIEW_RULES_7) {
+        return rc;
+    }
+    rc = captions_on_delete(r);
+    if (rc != 0) {
         return rc;
     }
     rc = recording_drop_export(r, f->record->offset);

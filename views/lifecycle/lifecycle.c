@@ -9,6 +9,7 @@
 
 #include "base/fault.h"
 #include "proto/lifecycle.pb-c.h"
+#include "views/captions/priv.h"
 #include "views/follows/priv.h"
 #include "views/limits/reservations.h"
 #include "views/recording/priv.h"
@@ -646,6 +647,8 @@ RECORD_ROW(upload_fold_create)
 RECORD_ROW(upload_fold_piece)
 RECORD_ROW(upload_fold_media)
 RECORD_ROW(upload_fold_end)
+RECORD_ROW(captions_fold_cue)
+RECORD_ROW(captions_fold_track)
 RECORD_ROW(follows_fold_change)
 RECORD_ROW(follows_fold_follower)
 RECORD_ROW(follows_fold_confirm)
@@ -679,6 +682,8 @@ static const struct record_type types[] = {
     {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_PIECE, VIEW_RULES_14, upload_fold_piece_row},
     {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_MEDIA, VIEW_RULES_14, upload_fold_media_row},
     {WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END, VIEW_RULES_14, upload_fold_end_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_CAPTION_CUE, VIEW_RULES_14, captions_fold_cue_row},
+    {WEIR__LIFECYCLE_RECORD__BODY_CAPTION_TRACK, VIEW_RULES_14, captions_fold_track_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOW_CHANGE, VIEW_RULES_13, follows_fold_change_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWER_CHANGE, VIEW_RULES_13, follows_fold_follower_row},
     {WEIR__LIFECYCLE_RECORD__BODY_FOLLOWS_CONFIRM, VIEW_RULES_13, follows_fold_confirm_row},

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "views/captions/priv.h"
 #include "views/outbox.h"
 #include "views/recording/priv.h"
 #include "views/user_index.h"
@@ -263,6 +264,7 @@ int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete 
         rc = recording_note_removal(f, r.id);
         return rc == 0 ? recording_save(&r) : rc;
     }
+    rc = rc == 0 ? captions_on_delete(&r) : rc;
     rc = rc == 0 ? recording_removed(f, &r) : rc;
     return rc == 0 && r.n_clips == 0 ? lifecycle_drop_segments(f, r.id) : rc;
 }
@@ -309,6 +311,21 @@ static int list_one(void *data, const struct stored_key *kv)
     int rc = kv->value_len == 8 ? clip_read(l->txn, l->channel, load_be64(kv->value), &clip)
                                 : WEIR_ECORRUPT;
     return rc == 0 ? l->cb(l->data, &clip) : rc;
+}
+
+static int list_effect(void *data, const struct effect *e)
+{
+    const struct listing *l = data;
+    struct clip clip;
+    int rc = clip_read(l->txn, l->channel, strtoull(e->target, NULL, 16), &clip);
+    return rc == 0 ? l->cb(l->data, &clip) : rc;
+}
+
+int recording_clips(const struct recording *r, clip_cb cb, void *data)
+{
+    const struct recording_actor actor = recording_actor(r->id, CLIP);
+    const struct effect_range all = {r->channel, actor.name, 0, INT64_MAX, 0};
+    return effects_each(r->txn, &all, list_effect, &(struct listing){r->txn, r->channel, cb, data});
 }
 
 int user_slice_clips(struct views *views, struct user_slice slice, user_index_cb cb, void *data)

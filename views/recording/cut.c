@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/fault.h"
+#include "views/captions/priv.h"
 #include "views/recording/priv.h"
 
 #define IN_FLIGHT_US  1000000 /* from the encoder to the log */
@@ -50,6 +51,7 @@ static int invalidate(struct recording *r, const struct recording_span *cut, int
 {
     int rc = recording_drop_pictures(r, cut->from.msn, last_msn);
     rc = rc == 0 ? recording_cut_clips(r, cut) : rc;
+    rc = rc == 0 ? captions_on_cut(r, cut) : rc;
     rc = rc == 0 ? recording_last_picture(r, INT64_MAX, &r->broadcast.thumbnail) : rc;
     return rc == 0 ? lifecycle_put_broadcast(r->txn, r->channel, &r->broadcast) : rc;
 }

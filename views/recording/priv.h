@@ -83,6 +83,7 @@ int recording_fold_clip(struct lifecycle_fold *f, const Weir__ClipCreate *m);
 int recording_fold_clip_delete(struct lifecycle_fold *f, const Weir__ClipDelete *m);
 /* Shortens or deletes the clips that start in a cut. */
 int recording_cut_clips(struct recording *r, const struct recording_span *cut);
+int recording_clips(const struct recording *r, clip_cb cb, void *data);
 /* 1: a clip has the segment that starts at this time. */
 int recording_in_clip(const struct recording *r, int64_t us);
 

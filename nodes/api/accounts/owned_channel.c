@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "nodes/api/accounts/owned.h"
+#include "nodes/api/captions/captions.h"
 #include "nodes/api/channels/audience.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/look.h"
@@ -63,6 +64,25 @@ static int export_broadcasts(struct owned_list *list)
 {
     return lifecycle_broadcasts_before(list->req->views, list->req->name, list->before,
                                        add_broadcast, list);
+}
+
+static int add_captions(void *data, const struct lifecycle_broadcast *b)
+{
+    struct owned_list *list = data;
+    json_t *tracks = NULL;
+    list->before = b->start_offset;
+    int rc = captions_list(list->req, b->id, &tracks);
+    if (rc == 0 && json_array_extend(list->items, tracks) != 0) {
+        rc = WEIR_ENOMEM;
+    }
+    json_decref(tracks);
+    return rc < 0 ? rc : ++list->after % OWNED_SLICE_ITEMS == 0;
+}
+
+static int export_captions(struct owned_list *list)
+{
+    return lifecycle_broadcasts_before(list->req->views, list->req->name, list->before,
+                                       add_captions, list);
 }
 
 static int add_clip(void *data, const struct clip *clip)
@@ -203,6 +223,8 @@ const struct owned_kind owned_by_channel[] = {
      .export_slice = statistics_export, .exported_max = STATISTICS_MAX, .erase = statistics_erase},
     {"trash", "lifecycle/broadcast_trash accounts/channel_trash",
      .export_slice = editing_export_trash, .exception = "it is erased with the broadcasts"},
+    {"captions", "lifecycle/caption_cue lifecycle/caption_track", .export_slice = export_captions,
+     .exported_max = LISTED_MAX, .exception = "they are erased with the broadcasts and clips"},
     {"earnings", "ledger/payout ledger/handover",
      .exception = "the ledger is permanent; the page has the statement"},
     {"restream_servers", "private/target", targets_json, .erase = channel_erase_targets},

@@ -50,7 +50,7 @@ void token_withdraw(struct api_request *req, const char *token)
 
 static bool scopes_known(char *const *scopes, size_t n)
 {
-    static const char *const known[] = {"chat", "channel", "account", "admin"};
+    static const char *const known[] = {"chat", "channel", "captions", "account", "admin"};
     size_t n_known = 0;
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++) {
@@ -74,7 +74,7 @@ static void issue_for_user(struct api_request *req)
     /* Programs with the cluster secret may invent scopes of their own. */
     if (req->who.user[0] != '\0' && !scopes_known(scopes, m.n_scopes)) {
         api_error(req, 400, "scopes",
-                  "scopes: some of chat, channel, account and admin were expected");
+                  "scopes: some of chat, channel, captions, account and admin were expected");
     }
     if (days > 0 && api_require_rules(req, VIEW_ACCOUNTS, m.user, VIEW_RULES_2)) {
         m.expires_ms = api_now_ms(req) + (int64_t)days * DAY_MS;
@@ -221,7 +221,7 @@ static void delete_own(struct api_request *req)
 const struct endpoint api_tokens[] = {
     API_ROW("POST", "/api/me/tokens", API_USER, AT_ANY, NO_PURGE, post_own_token,
             "name?, scopes?, days?", "201 NewToken",
-            "a token for a program, with the scopes chat, channel, account or admin",
+            "a token for a program, with the scopes chat, channel, captions, account or admin",
             .limit = LIMIT_RIGHTS),
     API_ROW("POST", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, NO_PURGE, post_token,
             "name?, scopes?, days?", "201 NewToken", "issues a token; it is shown only now"),

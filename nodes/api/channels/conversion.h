@@ -1,4 +1,4 @@
-/* Converts an uploaded picture in a sandboxed process of its own (media/image/picture.h). */
+/* Converts an uploaded file in a sandboxed process of its own (media/image/picture.h). */
 #ifndef NODES_API_CHANNELS_CONVERSION_H
 #define NODES_API_CHANNELS_CONVERSION_H
 
@@ -17,6 +17,7 @@ struct conversion {
     /* Internals */
     struct api_request *req;
     const struct conversion_kind *kind;
+    const char *code, *noun;
     struct process *process;
     struct bytes out;
     size_t n_sent; /* of the body */
@@ -25,5 +26,8 @@ struct conversion {
 };
 /* Converts the request's body. For the next steps, req->state is the conversion. */
 void conversion_start(struct api_request *req, const struct conversion_kind *kind);
+/* The same for a file that is no picture. Errors have this code, and call it by this noun. */
+void conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
+                         const char *code, const char *noun);
 
 #endif

@@ -25,7 +25,7 @@ static const struct {
 } types[] = {
     {" days seconds minutes limit tier months partition count minor offset ", "integer"},
     {" history from_ms to_ms since_ms retain_days retain_mib quota_mib ", "integer"},
-    {" viewing_ms stalled_ms start_ms stalls errors weight ", "integer"},
+    {" viewing_ms stalled_ms start_ms end_ms duration_ms stalls errors weight ", "integer"},
     {" everywhere gift force channels clips reuse weekly unlisted consent end_tokens ", "boolean"},
     {" anonymous live_email live_push now paused placeholder private renews ", "boolean"},
     {" running trusted ", "boolean"},

@@ -229,6 +229,15 @@ static int broadcast_trash(const struct later_record *l)
     return m->restore ? RESTORE_KEEP : remove_recording(l, m->broadcast_id, RESTORE_KEEP);
 }
 
+/* Deleted text stays deleted, unless the operator exempts its recording. */
+static int caption_track(const struct later_record *l)
+{
+    const Weir__CaptionTrack *m = l->body;
+    char id[ID_SIZE];
+    return keep_if(m->cues.len == 0 && !exempts(l, id_text(m->broadcast_id, id)) &&
+                   !exempts(l, channel_of(l)));
+}
+
 static int statistics_erase(const struct later_record *l)
 {
     return keep_if(!is_undeleted_channel(l, channel_of(l)));
@@ -547,6 +556,8 @@ static const struct {
     {VIEW_LIFECYCLE, "broadcast_playback", undo},
     {VIEW_LIFECYCLE, "statistics_erase", statistics_erase},
     {VIEW_LIFECYCLE, "broadcast_cut", keep},
+    {VIEW_LIFECYCLE, "caption_cue", undo},
+    {VIEW_LIFECYCLE, "caption_track", caption_track},
     {VIEW_LIFECYCLE, "clip_create", undo},
     {VIEW_LIFECYCLE, "clip_delete", clip_delete},
     {VIEW_LIFECYCLE, "channel_limits", undo},

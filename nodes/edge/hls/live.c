@@ -9,6 +9,9 @@
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/viewers/steering.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/text.h"
+#include "nodes/edge/hls/window.h"
+#include "nodes/edge/listings/kept.h"
 
 #define URI_BYTES    64
 #define MASTER_BYTES 8192
@@ -130,55 +133,6 @@ bool edge_live_ready(const struct lifecycle_channel *c)
     return (any && all) || enough;
 }
 
-/* Discontinuities up to that segment. A rendition that began late takes the source's count, as
- * players match renditions by it (section 6.2.4). */
-static uint32_t discontinuities(const struct lifecycle_channel *c,
-                                const struct lifecycle_segment *s)
-{
-    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
-    for (unsigned i = source != NULL ? source->n_segments : 0; i-- > 0;) {
-        const struct lifecycle_segment *same = source->segments[i];
-        if (same->start_us == s->start_us && same->wall_ms == s->wall_ms) {
-            return same->discontinuities > s->discontinuities ? same->discontinuities
-                                                              : s->discontinuities;
-        }
-    }
-    return s->discontinuities;
-}
-
-/* The newest segments within the window. Parts are listed from the live edge backwards until their
- * memory is full. */
-static void window_of(struct edge *e, const struct lifecycle_channel *c,
-                      const struct lifecycle_rendition *r, struct playlist_media *ret)
-{
-    unsigned n = edge_window(e, r) + (r->next_part > 0 ? 1 : 0);
-    unsigned n_parts = 0;
-    const unsigned parts_max = sizeof(e->parts) / sizeof(e->parts[0]);
-    for (unsigned i = n; i-- > 0;) {
-        const struct lifecycle_segment *s = r->segments[r->n_segments - n + i];
-        struct playlist_segment *p = &e->segments[i];
-        *p = edge_playlist_segment(s);
-        if (s->n_parts > parts_max - n_parts) {
-            n_parts = parts_max; /* nor any older one */
-            continue;
-        }
-        p->parts = &e->parts[n_parts];
-        p->n_parts = s->n_parts;
-        for (unsigned k = 0; k < s->n_parts; k++) {
-            e->parts[n_parts++] = (struct playlist_part){.duration_us = s->parts[k].duration_us,
-                                                         .independent = s->parts[k].independent};
-        }
-    }
-    ret->segments = e->segments;
-    ret->n_segments = n;
-    if (n > 0) {
-        const struct lifecycle_segment *first = r->segments[r->n_segments - n];
-        ret->discontinuity_sequence =
-            (r->id == 0 ? first->discontinuities : discontinuities(c, first)) -
-            (first->discontinuity ? 1 : 0);
-    }
-}
-
 #ifdef WEIR_FAULTS
 /* Fault playlist_local: hides segments before the first that this edge has seen, and numbers that
  * one 0. */
@@ -254,8 +208,11 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
                                .part_target_ms = r->part_target_ms,
                                .reports = reports,
                                .n_reports = reports_of(c, r, reports, uris)};
-    window_of(e, c, r, &p);
+    edge_window_list(e, c, r, &p);
     address_earlier(r, e->segments, p.n_segments, earlier);
+    if (p.text && r->next_part > 0) {
+        p.n_segments--; /* text has no parts */
+    }
 #ifdef WEIR_FAULTS
     if (fault_on("playlist_local")) {
         number_locally(ch, r, &p);
@@ -280,20 +237,49 @@ static struct http_body *playlist_body(struct edge_channel *ch, struct http_exch
     return *cached;
 }
 
+/* The source's playlist under the name that `ex` requests. A new reference; NULL: it was answered. */
+static struct http_body *text_body(struct edge_channel *ch, struct http_exchange *ex,
+                                   const struct lifecycle_channel *c,
+                                   const struct lifecycle_rendition *source)
+{
+    char name[URI_BYTES], state[EDGE_STATE_MAX];
+    struct edge_path path;
+    struct bytes out;
+    (void)edge_path_parse(http_path(ex), &path);
+    (void)snprintf(name, sizeof(name), "text %s %s", c->name, path.rendition);
+    (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, c->broadcast.id, c->version);
+    struct http_body *body = edge_kept_find(ch->edge->kept, name, state);
+    if (body != NULL) {
+        return body;
+    }
+    struct lifecycle_rendition text = *source;
+    memcpy(text.name, path.rendition, sizeof(text.name));
+    bytes_init(&out, EDGE_PLAYLIST_MAX);
+    body = edge_rendered(ex, render_playlist(ch, c, &text, false, &out), "playlist", &out);
+    if (body != NULL) {
+        edge_kept_add(ch->edge->kept, name, state, body);
+    }
+    return body;
+}
+
 /* --- Answers --- */
 
 static void send_playlist(struct edge_channel *ch, struct http_exchange *ex,
                           const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
-                          bool skip, bool directed)
+                          const struct edge_waiter *w)
 {
-    struct http_body *body = playlist_body(ch, ex, c, r, skip);
+    struct http_body *body =
+        w->is_text ? text_body(ch, ex, c, r) : playlist_body(ch, ex, c, r, w->skip);
     if (body == NULL) {
         return;
     }
     uint32_t target_ms = r->target_duration_ms;
-    uint32_t age_s = directed ? 6 * target_ms / 1000 : target_ms / 2000;
+    uint32_t age_s = w->is_plain ? target_ms / 2000 : 6 * target_ms / 1000;
     metric_add(ch->edge->playlists, 1);
     edge_send_playlist(ex, body, age_s);
+    if (w->is_text) {
+        http_body_unref(body);
+    }
 }
 
 void edge_live_master(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
@@ -409,7 +395,7 @@ static void waiter_answer(struct edge_waiter *w, struct edge_channel *ch,
     waiter_free(w);
     http_on_abort(copy.ex, NULL, NULL);
     if (!copy.media) {
-        send_playlist(ch, copy.ex, c, r, copy.skip, !copy.is_plain);
+        send_playlist(ch, copy.ex, c, r, &copy);
         return;
     }
     send_part(ch->edge, c, r, &copy);
@@ -457,7 +443,7 @@ static const char *too_far(const struct lifecycle_channel *c, const struct lifec
 
 static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
-                           const struct edge_reload *want, bool is_demand)
+                           const struct edge_reload *want, const struct edge_path *path)
 {
     const struct edge_waiter w = {.catch_up_ns = env_now_ns(ch->edge->node->env) + CATCH_UP_NS,
                                   .msn = want->msn,
@@ -465,12 +451,13 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
                                   .has_part = want->has_part,
                                   .skip = want->skip,
                                   .is_plain = !want->has_msn,
-                                  .is_demand = is_demand};
+                                  .is_text = rendition_language(path->rendition) != NULL,
+                                  .is_demand = edge_is_demand(ch->edge, ex, path)};
     const char *wrong = want->has_msn ? too_far(c, r, want) : NULL;
     if (wrong != NULL) {
         edge_error(ex, 400, "%s\n", wrong);
     } else if (is_due(ch->edge, &w, c, r)) {
-        send_playlist(ch, ex, c, r, want->skip, want->has_msn);
+        send_playlist(ch, ex, c, r, &w);
     } else {
         wait_for(ch, ex, r, &w);
     }
@@ -498,6 +485,17 @@ static void refuse_ended(struct http_exchange *ex, const struct lifecycle_rendit
     edge_error(ex, 404, "rendition %s has ended; choose another one\n", r->name);
 }
 
+/* The one whose segments the path means. NULL: none. */
+static const struct lifecycle_rendition *find_rendition(const struct edge *e,
+                                                        const struct lifecycle_channel *c,
+                                                        const struct edge_path *path)
+{
+    if (rendition_language(path->rendition) == NULL) {
+        return lifecycle_rendition_find(c, path->rendition);
+    }
+    return edge_text_find(e, path, c->broadcast.id) == 0 ? lifecycle_rendition_by_id(c, 0) : NULL;
+}
+
 void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     struct edge_reload want;
@@ -514,7 +512,7 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
         }
         return;
     }
-    const struct lifecycle_rendition *r = lifecycle_rendition_find(c, path->rendition);
+    const struct lifecycle_rendition *r = find_rendition(e, c, path);
     if (r == NULL) {
         edge_error(ex, 404, "%s has no rendition %s\n", path->channel, path->rendition);
         return;
@@ -524,8 +522,7 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
         edge_fail(ex, WEIR_ENOMEM, "playlist");
         return;
     }
-    bool is_demand = edge_is_demand(e, ex, path);
-    if (is_demand) {
+    if (edge_is_demand(e, ex, path)) {
         edge_demand_rendition(&ch->demand, e->node, c, r);
     }
     if (!r->has_paused && !edge_rendition_ready(r)) {
@@ -533,7 +530,7 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
     } else if (has_ended(ch, c, r)) {
         refuse_ended(ex, r);
     } else {
-        answer_or_wait(ch, ex, c, r, &want, is_demand);
+        answer_or_wait(ch, ex, c, r, &want, path);
     }
 }
 
@@ -607,8 +604,7 @@ void edge_live_part(struct edge *e, struct http_exchange *ex, const struct edge_
 bool edge_live_is_ahead(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
     const struct lifecycle_channel *c = lifecycle_live(e->node->views, path->channel);
-    const struct lifecycle_rendition *r =
-        c != NULL ? lifecycle_rendition_find(c, path->rendition) : NULL;
+    const struct lifecycle_rendition *r = c != NULL ? find_rendition(e, c, path) : NULL;
     if (r == NULL) {
         return false;
     }

@@ -5,6 +5,7 @@
 #include "nodes/common/source_copy.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/text.h"
 
 /* A rendition further behind the source than this counts as ended. */
 #define STALE_US 10000000
@@ -199,5 +200,7 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c, 
         }
     }
     struct config_languages languages = stream_languages(e->node, c->name);
-    return edge_render_variants(list, n, "", "split/", &languages, out);
+    struct edge_texts texts;
+    int rc = edge_texts_live(e, c->name, c->since_ms, &texts);
+    return rc == 0 ? edge_render_variants(list, n, "", "split/", &languages, &texts, out) : rc;
 }

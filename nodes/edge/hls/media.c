@@ -9,6 +9,7 @@
 #include "media/package/rendition.h"
 #include "nodes/common/reading.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/text.h"
 
 #define MP4  "video/mp4"
 #define VTT  "text/vtt; charset=utf-8"
@@ -215,6 +216,10 @@ static int send_segment(void *data, const struct lifecycle_segment *s)
 
 void edge_media_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
+    if (rendition_language(path->rendition) != NULL) {
+        edge_text_segment(e, ex, path);
+        return;
+    }
     struct wanted w = {.e = e, .ex = ex, .path = path};
     int rc = resolve(&w) ? lifecycle_segment(e->node->views, path->channel, path->broadcast, w.id,
                                              path->msn, send_segment, &w)

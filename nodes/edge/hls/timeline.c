@@ -362,6 +362,9 @@ static uint64_t state_now(struct edge *e, const char *channel, uint64_t broadcas
     }
     const struct lifecycle_rendition *r = lifecycle_rendition_find(c, name);
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    if (rendition_language(name) != NULL) {
+        r = source;
+    }
     return r == NULL ? 0 : r->next_msn + (source != NULL && source != r ? source->next_msn : 0);
 }
 
@@ -471,7 +474,7 @@ static struct timeline *timeline_get(struct edge_timelines *all, const struct ed
     LIST_FOREACH(it, &all->kept)
     {
         struct timeline *t = list_entry(it, struct timeline, link);
-        if (t->broadcast == path->broadcast && t->rendition == r->id &&
+        if (t->broadcast == path->broadcast && strcmp(t->name, r->name) == 0 &&
             strcmp(t->channel, path->channel) == 0) {
             list_remove(&t->link);
             list_push_back(&all->kept, &t->link);

@@ -9,6 +9,7 @@
 
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/text.h"
 
 #define URI_BYTES  96
 #define FAST_MILLI 40000
@@ -65,10 +66,10 @@ static const char *video_range_of(const struct lifecycle_rendition *r)
 
 int edge_render_variants(struct edge_variant *list, unsigned n, const char *prefix,
                          const char *split_prefix, const struct config_languages *languages,
-                         struct bytes *out)
+                         const struct edge_texts *texts, struct bytes *out)
 {
-    struct playlist_variant variants[LIFECYCLE_RENDITIONS_MAX];
-    char uris[LIFECYCLE_RENDITIONS_MAX][URI_BYTES];
+    struct playlist_variant variants[LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX];
+    char uris[LIFECYCLE_RENDITIONS_MAX + CAPTION_LANGUAGES_MAX][URI_BYTES];
     char codecs[LIFECYCLE_RENDITIONS_MAX][2 * LIFECYCLE_CODECS_MAX + 2];
     bool independent = true;
     uint32_t most = 0, most_average = 0;
@@ -103,6 +104,12 @@ int edge_render_variants(struct edge_variant *list, unsigned n, const char *pref
             languages->tags[what.track][0] != '\0') {
             variants[i].language = languages->tags[what.track];
         }
+    }
+    for (unsigned i = 0; i < texts->languages.n; i++, n++) {
+        const char *tag = texts->languages.tags[i];
+        (void)snprintf(uris[n], URI_BYTES, "%s%s%s.m3u8", prefix, texts->prefix, tag);
+        variants[n] = (struct playlist_variant){
+            .uri = uris[n], .codecs = "", .role = PLAYLIST_SUBTITLES, .language = tag};
     }
     return playlist_render_variants(variants, n, independent, out);
 }

@@ -13,6 +13,7 @@
 #include "nodes/common/source_copy.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/edge/edge.h"
+#include "nodes/edge/hls/text.h"
 #include "nodes/edge/listings/kept.h"
 
 #define URI_BYTES           96
@@ -96,10 +97,12 @@ struct named {
 static int find_named(void *data, const struct lifecycle_rendition *r)
 {
     const struct named *n = data;
-    if (strcmp(r->name, n->name) != 0) {
+    bool is_text = rendition_language(n->name) != NULL; /* it has the source's segments */
+    if (is_text ? r->id != 0 : strcmp(r->name, n->name) != 0) {
         return 0;
     }
     *n->found = *r;
+    (void)snprintf(n->found->name, sizeof(n->found->name), "%s", n->name);
     return 1;
 }
 
@@ -110,6 +113,9 @@ int edge_vod_rendition(struct edge *e, const struct edge_path *path, uint64_t br
     int rc = lifecycle_renditions(e->node->views, path->channel, broadcast, find_named, &named);
     if (rc < 0) {
         return rc;
+    }
+    if (rc == 1 && rendition_language(path->rendition) != NULL) {
+        return edge_text_find(e, path, broadcast);
     }
     return rc == 1 ? 0 : WEIR_ENOTFOUND;
 }
@@ -235,9 +241,13 @@ int edge_vod_render_master(struct edge *e, const struct edge_path *path, struct 
     }
     bytes_init(out, MASTER_BYTES);
     int rc = lifecycle_renditions(e->node->views, path->channel, path->broadcast, add_variant, &v);
+    struct edge_texts texts;
+    if (rc == 0 && v.n > 0) {
+        rc = edge_texts_recorded(e, path->channel, path->broadcast, &texts);
+    }
     if (rc == 0 && v.n > 0) {
         hide_flawed_source(&v);
-        rc = edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, out);
+        rc = edge_render_variants(v.list, v.n, prefix, split_prefix, &languages, &texts, out);
     }
     return rc != 0 ? rc : (int)v.n;
 }

@@ -33,14 +33,16 @@ struct audiences {
 struct audience_member {
     struct ws_conn *conn;
     bool is_relay;
-    bool asks_itself;       /* as in watcher_child_asks_itself */
-    bool is_unchecked;      /* a relay's link with INSTANT_UNCHECKED */
+    bool asks_itself;  /* as in watcher_child_asks_itself */
+    bool is_unchecked; /* a relay's link with INSTANT_UNCHECKED */
+    bool wants_cues;
     const char *ticket;     /* of a viewer; may be "" */
     const char *credential; /* of a relay, as in watcher_child_credential */
     struct person person;
     struct list link;
     struct audience *audience; /* NULL: it has ended */
     uint64_t cursor;
+    int64_t cue_version;  /* of the last cue that it got */
     uint64_t overlap_end; /* frames below it repeat times that the viewer has, and are not late */
     int64_t patience_ms;
     struct ws_pace pace;

@@ -52,6 +52,9 @@ struct instant_command instant_command_parse(const uint8_t *text, size_t n)
     if (strcmp(verb, "probe") == 0) {
         return parse_amount(INSTANT_PROBE, space + 1, INSTANT_PROBE_BYTES_MAX);
     }
+    if (strcmp(verb, "cues") == 0) {
+        return parse_amount(INSTANT_CUES, space + 1, 1);
+    }
     return strcmp(verb, "switch") == 0 ? parse_switch(space + 1) : unknown;
 }
 

@@ -14,11 +14,17 @@
 #define INSTANT_PROBE_BYTES_MAX (512u << 10)
 #define INSTANT_FILL_BYTES      4096u
 
-enum instant_verb { INSTANT_UNKNOWN, INSTANT_PATIENCE, INSTANT_SWITCH, INSTANT_PROBE };
+enum instant_verb {
+    INSTANT_UNKNOWN,
+    INSTANT_PATIENCE,
+    INSTANT_SWITCH,
+    INSTANT_PROBE,
+    INSTANT_CUES
+};
 
 struct instant_command {
     enum instant_verb verb;
-    uint32_t amount;                        /* PATIENCE: ms; PROBE: bytes; within their limits */
+    uint32_t amount;                        /* PATIENCE: ms; PROBE: bytes; CUES: 0 or 1 */
     char rendition[EDGE_RENDITION_MAX + 1]; /* SWITCH */
     bool is_urgent;                         /* SWITCH: with "now" */
 };

@@ -76,7 +76,9 @@ static void on_message(struct hop_link *link, const char *text, size_t n)
 {
     struct from_upstream *u = link->data;
     bool is_picture = n > INSTANT_NOTICE_MAX;
-    if (is_picture && take_picture(u, (const uint8_t *)text, n) < 0) {
+    if (instant_cues_take(&u->source.cues, text, n)) {
+        u->source.changed(&u->source);
+    } else if (is_picture && take_picture(u, (const uint8_t *)text, n) < 0) {
         hop_link_fail(link, WEIR_EPROTO);
     } else if (is_picture || strcmp(text, INSTANT_NOTICE_LIVE) == 0) {
         u->unproven_polls = 0;
@@ -121,8 +123,9 @@ static bool route(struct hop_link *link, struct hop_dial *ret_dial)
         return false;
     }
     u->is_link_checked = u->source.demand == INSTANT_FOR_ADMITTED;
-    (void)snprintf(ret_dial->path, sizeof(ret_dial->path), "/hls/%s/%s.ws%s", u->source.channel,
-                   u->source.rendition, u->is_link_checked ? "" : "?" INSTANT_UNCHECKED "=1");
+    (void)snprintf(ret_dial->path, sizeof(ret_dial->path),
+                   "/hls/%s/%s.ws?" INSTANT_WITH_CUES "=1%s", u->source.channel,
+                   u->source.rendition, u->is_link_checked ? "" : "&" INSTANT_UNCHECKED "=1");
     ret_dial->timeout_ms = DIAL_TIMEOUT_MS * (1 + MIN(link->failures, DIAL_GROWTH_MAX));
     instant_source_relink(&u->source);
     return true;

@@ -18,7 +18,8 @@ struct from_worker {
     uint32_t rendition; /* in the view; that of the source for its sound alone */
     int64_t epoch;      /* of the worker that is dialled or linked */
     int64_t heard_ms;
-    int64_t cut_us; /* the channel's, when the ring was last trimmed for a cut */
+    int64_t cut_us;   /* the channel's, when the ring was last trimmed for a cut */
+    uint64_t version; /* the channel's, when its cues were last read */
     struct http_call *dial;
     struct env_stream *link;
     struct bytes in;
@@ -143,6 +144,10 @@ static void poll_link(struct instant_source *s)
         hang_up(w);
         return;
     }
+    if (w->version != c->version && instant_cues_read(&s->cues, s->node->views, c)) {
+        s->changed(s);
+    }
+    w->version = c->version;
     w->epoch = c->worker_epoch;
     const struct config_node *worker =
         w->dial == NULL && w->link == NULL ? node_named(s->node, c->worker_node) : NULL;

@@ -79,6 +79,7 @@ static int on_opened(void *data, struct ws_conn *c, const char *protocol)
     } else {
         m->asks_itself = ws_note(c)[0] == MARK_ITSELF;
         m->credential = ws_note(c) + 1;
+        m->wants_cues = ws_query(c, INSTANT_WITH_CUES, text, sizeof(text));
         m->is_unchecked = ws_query(c, INSTANT_UNCHECKED, text, sizeof(text));
     }
     audience_join(a, m);

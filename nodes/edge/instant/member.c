@@ -179,6 +179,22 @@ static bool advance_switch(struct audience_member *m, int64_t now_ms)
 
 /* --- Writing --- */
 
+static void send_cues(struct audience_member *m)
+{
+    const struct instant_cues *cues = &m->audience->source->cues;
+    if (!m->wants_cues || m->cue_version >= cues->version) {
+        return;
+    }
+    uint64_t next = ring_find(&cues->ring, m->cue_version);
+    while (next < cues->ring.head && !ws_blocked(m->conn)) {
+        size_t n = 0;
+        const uint8_t *frames = ring_span(&cues->ring, next, INSTANT_FILL_BYTES, &n, &next);
+        (void)ws_send_raw(m->conn, frames, n);
+        ws_pace_count(&m->pace, n);
+        m->cue_version = ring_offset(&cues->ring, next - 1);
+    }
+}
+
 /* False: nothing more can be written now. */
 static bool write_next(struct audience_member *m, int64_t now_ms)
 {
@@ -213,6 +229,7 @@ void member_write(struct audience_member *m, int64_t now_ms)
     if (!member_make_ready(m) || m->audience->source->is_withdrawn) {
         return;
     }
+    send_cues(m);
     place_cursor(m, now_ms);
     while (write_next(m, now_ms)) {}
 }
@@ -261,6 +278,8 @@ static void execute(struct audience_member *m, const struct instant_command *c, 
     } else if (c->verb == INSTANT_PROBE) {
         uint32_t n_fills = instant_budget_take_fills(&m->budget, c->amount, now_ms);
         replies_begin_probe(&m->replies, m->conn, n_fills, now_ms);
+    } else if (c->verb == INSTANT_CUES) {
+        m->wants_cues = c->amount != 0;
     } else if (!stays) {
         begin_switch(m, c, now_ms);
     }

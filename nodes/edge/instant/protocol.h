@@ -24,6 +24,8 @@
 /* In the query of a relay's link that has no admitted viewer. A home then sends no pictures of a
  * protected channel for it, and the worker encodes none. */
 #define INSTANT_UNCHECKED "unchecked"
+/* In the same query. An older relay would take a cue for a broken picture. */
+#define INSTANT_WITH_CUES "cues"
 
 /* A node answers a relay so when `media.instant_max` is 0, or when that relay may not carry the
  * channel. After 503 it would try other hops. */

@@ -19,11 +19,13 @@ void instant_source_init(struct instant_source *s, const struct edge_path *path)
     s->key = INSTANT_NO_KEY;
     s->expected = INSTANT_NO_KEY;
     ring_init(&s->ring, RING_FRAMES, INSTANT_RING_BYTES, 0);
+    instant_cues_init(&s->cues);
 }
 
 void instant_source_close(struct instant_source *s)
 {
     ring_close(&s->ring);
+    instant_cues_clear(&s->cues);
 }
 
 bool instant_is_sound(const char *rendition)
@@ -49,6 +51,7 @@ void instant_source_relink(struct instant_source *s)
 void instant_source_withdraw(struct instant_source *s)
 {
     s->is_withdrawn = true;
+    instant_cues_clear(&s->cues);
     instant_source_relink(s);
 }
 

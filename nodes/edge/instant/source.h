@@ -8,6 +8,7 @@
 #include "media/worker_wire.h"
 #include "net/ring.h"
 #include "nodes/common/role.h"
+#include "nodes/edge/instant/cues.h"
 
 #define INSTANT_NO_KEY      UINT64_MAX
 #define INSTANT_RING_BYTES  (32u << 20)
@@ -50,6 +51,7 @@ struct instant_source {
     /* WebSocket frames; their offset is the time of arrival, ms. They begin at a key frame that is
      * not the newest, and is older than `keep_ms`. */
     struct ring ring;
+    struct instant_cues cues;
     int64_t keep_ms;            /* the owner sets it */
     enum instant_demand demand; /* the same; it counts from the next poll */
     uint64_t key;               /* number of the newest key frame */

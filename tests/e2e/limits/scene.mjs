@@ -9,6 +9,7 @@ import { characters, textOf } from './texts.mjs';
 
 export const PASSWORD = 'correct horse battery';
 export const EVENT = { start: `${new Date().getFullYear() + 1}-03-01T19:00`, zone: 'Asia/Tokyo' };
+export const CAPTIONS = Buffer.from('WEBVTT\n\n00:00.100 --> 00:00.900\nHello\n\nNOTE ');
 export const DEVICE = {
   p256dh: createECDH('prime256v1').generateKeys('base64url'),
   auth: randomBytes(16).toString('base64url'),
@@ -94,6 +95,14 @@ const THINGS = {
   async finished(s) {
     const path = `/broadcasts/${await s.get('broadcast')}/title`;
     await until('its end', () => s.inChannel('PUT', path, { title: title(140) }));
+  },
+  async cue(s) {
+    await s.get('live');
+    await until('its video', () => s.inChannel('POST', '/captions', { language: 'de', text: '' }));
+  },
+  async captions(s) {
+    const path = `/broadcasts/${await s.get('broadcast')}/captions/de`;
+    await until('its end', () => s.inChannel('PUT', path, CAPTIONS));
   },
   export: async (s) => s.inChannel('POST', `/broadcasts/${await s.get('broadcast')}/export`),
   async trashed(s) {

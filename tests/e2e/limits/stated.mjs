@@ -22,6 +22,10 @@ export const STATED = [
   [/audience\S* password$/, text('AUDIENCE_PASSWORD_MAX')],
   [/(signup|confirm|password) password$/, text('PASSWORD_MAX', characters, ['😀'])],
   [/ email$/, limit('EMAIL_MAX', (size) => `${textOf(size - 12)}@example.org`)],
+  [/captions text$/, text('CUE_TEXT_MAX')],
+  [/captions id$/, text('CAPTION_ID_MAX')],
+  [/captions language$|^PUT .* LANGUAGE$/, limit('CUE_LANGUAGE_MAX', (n) => `de-${textOf(n - 3)}`)],
+  [/captions duration_ms$/, number('CUE_DURATION_MS_MAX')],
   [/clips title$/, text('CLIP_TITLE_POINTS', characters)],
   [/schedule\S* title$/, text('EVENT_TITLE_MAX', characters)],
   [/goal title$/, text('LEDGER_GOAL_MAX')],
@@ -57,7 +61,7 @@ export const STATED = [
   [/invitations days$/, number(365)],
   [/ retain_days$/, number(36500)],
   [/(bans\/ID|addresses) seconds$/, number(366 * 86400)],
-  [/ (viewing_ms|start_ms)$/, number('PLAYBACK_TIME_MAX_MS')],
+  [/playback (viewing_ms|start_ms)$/, number('PLAYBACK_TIME_MAX_MS')],
   [/ (stalls|errors)$/, number('PLAYBACK_EVENTS_MAX')],
 ];
 
@@ -72,5 +76,5 @@ export function bodyLimit({ file, path }) {
   }
   if (!file) return constant('ENDPOINT_BODY_MAX');
   if (file === 'markdown') return constant('SITE_PAGE_BYTES_MAX');
-  return file === 'picture' ? 8 << 20 : 256 << 10;
+  return file === 'picture' || file === 'captions' ? 8 << 20 : 256 << 10;
 }

@@ -1,7 +1,7 @@
 // A valid request for each route. In the tables, the first pattern that matches counts.
 import { createHmac } from 'node:crypto';
 import { until } from '../lib/cluster.mjs';
-import { DEVICE, EVENT, newName, PASSWORD, Scene } from './scene.mjs';
+import { CAPTIONS, DEVICE, EVENT, newName, PASSWORD, Scene } from './scene.mjs';
 import { SIGNING } from './site.mjs';
 import { textOf } from './texts.mjs';
 
@@ -75,6 +75,7 @@ const VALUES = [
   [/^PUT .*audience.* ID$/, 'live'],
   [/ (ID|broadcast)$/, the('broadcast')],
   [/ WORD$/, the('category')],
+  [/ LANGUAGE$/, 'de'],
   [/ QUALITY$/, 'source'],
   [/init-.* NUMBER$/, initNumber],
   [/ (NUMBER|PART|SECONDS)$/, 0],
@@ -154,6 +155,8 @@ const NEEDED = [
   [/subscriptions\/NAME|payouts$/, 'payment'],
   [/^POST \/api\/admin\/webhooks$/, 'noSiteWebhooks'],
   [/\/end$/, 'live'],
+  [/NAME\/captions$/, 'cue'],
+  [/captions\/LANGUAGE$/, 'captions'],
   [/ID\/title$/, 'finished'],
 ];
 
@@ -200,6 +203,7 @@ async function valuesOf(route, scene, words) {
 function fileOf({ file }, site) {
   if (file === 'picture') return site.picture;
   if (file in SDP_TYPES) return Buffer.from('v=0\r\n');
+  if (file === 'captions') return CAPTIONS;
   if (file === 'markdown') return Buffer.from(textOf(100));
   if (file === 'bytes') return Buffer.from(`${'0'.repeat(16)} ticket\n`);
   const report = { target: 'folder', copied: {} };

@@ -22,6 +22,7 @@ const press = (key) => (page, texts) =>
 
 /** On a phone, a channel starts with its chat. */
 const showAbout = (page, texts) => page.getByRole('tab', { name: texts.aboutTab }).click();
+const showCaptions = (page, texts) => page.getByRole('tab', { name: texts.captionsTab }).click();
 
 async function report(page, texts) {
   await showAbout(page, texts);
@@ -75,6 +76,7 @@ const SCREENS = {
       'dialog [name=audience]',
       press('audienceTab'),
     ],
+    ['captions', '/mara/vod/BROADCAST', 'input[type=file]', showCaptions],
     ['alerts', '/-/go-live/mara/emotes', '.panel .btn'],
     ['statistics', '/-/go-live/mara/statistics', '.chart canvas'],
     ['webhooks', '/-/go-live/mara/webhooks', 'article li'],

@@ -11,7 +11,7 @@ import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 
-const SCOPES = ['chat', 'channel', 'account'] as const;
+const SCOPES = ['chat', 'channel', 'captions', 'account'] as const;
 const LIFETIMES = [30, 90, 365, 0];
 
 export async function tokens(): Promise<Token[]> {

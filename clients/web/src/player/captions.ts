@@ -1,8 +1,7 @@
 // Captions within the stream, as encoders send them. hls.js reads them; its own tracks stay empty while picture and sound come in one file.
 import Hls, { Events, type FragLoadingData, type HlsConfig } from 'hls.js';
-import { recall } from '../app/store';
 
-const KEPT_S = 600; // of a live stream that plays for days
+export const KEPT_S = 600; // of a live stream that plays for days
 const SHORTEST_S = 1;
 
 interface Timeline {
@@ -33,18 +32,14 @@ const FIRST = 'textTrack1'; // hls.js's name of the first caption channel
 const tracks = new WeakMap<HTMLVideoElement, Map<string, TextTrack>>();
 
 /** A video can't lose a track, so both modes use the same ones. */
-function trackOf(video: HTMLVideoElement, id: string): TextTrack {
+export function trackOf(video: HTMLVideoElement, id: string, language = ''): TextTrack {
   const own = tracks.get(video) ?? new Map<string, TextTrack>();
   tracks.set(video, own);
-  if (!own.has(id)) {
-    const track = video.addTextTrack('captions');
-    track.mode = recall('captions') === 'true' && own.size === 0 ? 'showing' : 'hidden';
-    own.set(id, track);
-  }
+  if (!own.has(id)) own.set(id, video.addTextTrack('captions', '', language));
   return own.get(id)!;
 }
 
-function forget(track: TextTrack, before: number): void {
+export function forget(track: TextTrack, before: number): void {
   while (track.cues?.length && track.cues[0]!.endTime < before) track.removeCue(track.cues[0]!);
 }
 
@@ -62,6 +57,7 @@ export function showCaption(video: HTMLVideoElement, text: string, time: number)
 
 export function showCaptions(hls: Hls, video: HTMLVideoElement): void {
   hls.on(Events.CUES_PARSED, (_e, data) => {
+    if (data.type !== 'captions') return;
     const track = trackOf(video, data.track);
     if (!track.cues) return;
     for (const cue of data.cues as VTTCue[]) {

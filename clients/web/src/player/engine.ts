@@ -16,11 +16,13 @@ import type { Choice } from './menu';
 import { KEEPS_SPEED, mimeType, play, Source, type Playback } from './playback';
 import { qualityFor, Recovery, skipFor } from './recovery';
 import { nowSeconds } from './sightings';
-import { label, ladderOf, parseMaster, type Offer, type Variant } from './variants';
+import { languageTrack } from './timed_text';
+import { label, ladderOf, parseMaster, textLanguages, type Offer, type Variant } from './variants';
 
 const AUTO = '';
 const RATE_MIN = 8; // fewer pictures a second are too far apart for instant mode
 const STEER_MS = 50;
+const TEXT_MS = 250;
 const HLS_MIN_S = 10; // a viewer who has paused for a moment does not jump ahead at once
 const REFUSED_S = 15;
 const UNDECODABLE_S = 120;
@@ -46,10 +48,13 @@ export class Engine {
   private offer: Offer = { videos: [], sounds: [] };
   private chosen = recall('quality') ?? AUTO;
   private track = 0;
+  private readonly reloadedFor = new Set<string>(); // languages of timed text
+  private languages: string[] = [];
   private heldAt: number | undefined; // date of the picture at which instant mode was paused
   private preference = storedPreference();
   private state = BEGINNING;
   private readonly steering = window.setInterval(() => this.steer(), STEER_MS);
+  private readonly texts = window.setInterval(() => this.loadText(), TEXT_MS);
   private readonly reviews = window.setInterval(() => void this.review(), REVIEW_MS);
   private relearn = { at: nowSeconds() + RELEARN_MIN_S, pause: RELEARN_MIN_S };
   private readonly refusedUntil = new Map<string, number>();
@@ -79,6 +84,7 @@ export class Engine {
   close(): void {
     clearInterval(this.reviews);
     clearInterval(this.steering);
+    clearInterval(this.texts);
     this.listeners.abort();
     this.stop();
   }
@@ -133,7 +139,7 @@ export class Engine {
     else this.startHls(undefined, at);
   }
 
-  /** Captions in the stream, as encoders send them. */
+  /** The encoder's captions, and timed text. */
   captions(): TextTrack[] {
     return [...this.video.textTracks].filter((track) => track.kind === 'captions' || track.kind === 'subtitles');
   }
@@ -161,6 +167,8 @@ export class Engine {
     if (text === '' || url !== this.url) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     this.offer = { videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true), sounds };
+    this.languages = textLanguages(text);
+    for (const language of this.languages) languageTrack(this.video, language);
     this.lacksCodec = videos.length > 0 && this.offer.videos.length === 0;
     this.events.qualities();
   }
@@ -200,21 +208,31 @@ export class Engine {
     this.events.qualities();
   }
 
+  /** hls.js reads the master playlist once, so a new language needs a new start. */
+  private loadText(): void {
+    const { now, video } = this;
+    const language = this.captions().find((track) => track.mode === 'showing')?.language ?? '';
+    if (!(now instanceof HlsEngine) || now.loadText(language) || video.paused) return;
+    if (!this.languages.includes(language) || this.reloadedFor.has(language)) return;
+    this.reloadedFor.add(language);
+    this.startHls(!this.live || now.follows ? undefined : now.date(), video.currentTime);
+  }
+
   /** The chosen quality, or every picture that this browser decodes, may be missing for a while. */
   private async review(): Promise<void> {
     const { now, chosen } = this;
     const playing = now?.playing;
-    if (!this.live || this.video.paused || chosen === SOUND || playing === undefined) return;
+    if (!this.live || this.video.paused || playing === undefined) return;
+    if (chosen === SOUND) return this.refreshLadder();
     const isBlind = now instanceof HlsEngine && playing.startsWith(SOUND);
-    if (!isBlind && chosen === AUTO) return this.refreshLadder();
-    if (!isBlind && chosen === playing) return;
+    if (!isBlind && (chosen === AUTO || chosen === playing)) return this.refreshLadder();
     await this.learn();
     if (now !== this.now || chosen !== this.chosen) return;
     if (isBlind && this.offer.videos.length > 0) this.start();
     else if (this.offer.videos.some((v) => v.name === chosen)) this.choose(chosen, this.track);
   }
 
-  /** Most qualities appear in a broadcast's first seconds. Their bit rates keep changing. */
+  /** Most qualities appear in a broadcast's first seconds. Their bit rates keep changing, and captions can begin at any time. */
   private async refreshLadder(): Promise<void> {
     if (nowSeconds() < this.relearn.at) return;
     const pause = Math.min(RELEARN_MAX_S, 2 * this.relearn.pause);
@@ -287,7 +305,7 @@ export class Engine {
     if (this.postpones(() => this.startHls(date, start, rendition))) return;
     const url = sound ? this.url.replace(/(\/master)?\.m3u8$/, `/${sound.name}.m3u8`) : this.url;
     const first = this.live && rendition === AUTO ? this.firstVariant?.name : undefined;
-    const beginning = { rendition: first ?? rendition, track: this.track, date, start, isPlain: this.isPlain };
+    const beginning = { rendition: first ?? rendition, track: this.track, date, start, isPlain: this.isPlain, languages: sound && this.languages };
     const events = { ...this.modeEvents, lost: this.events.lost, described: () => this.steer() };
     this.now = new HlsEngine(this.video, new URL(url, location.origin).href, this.live, beginning, events);
     this.video.dataset.mode = 'hls';

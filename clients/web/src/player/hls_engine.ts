@@ -7,6 +7,8 @@ import { showCaptions, timelineController } from './captions';
 import type { Decision, Observation } from './control/types';
 import { HlsLoads } from './hls_loads';
 import { empty, play, secondsAhead, setSpeed, timeAfter, type Playback } from './playback';
+import { loaderWithText } from './sound_master';
+import { showLoaded } from './timed_text';
 import { renditionOf } from './variants';
 
 export interface Beginning {
@@ -19,6 +21,8 @@ export interface Beginning {
   start: number;
   /** The element gets the playlist's address, as casting needs it. Errors are the caller's. */
   isPlain?: boolean;
+  /** Of the timed text for a playlist of sound alone. */
+  languages?: string[];
 }
 
 export interface EngineEvents {
@@ -153,6 +157,18 @@ export class HlsEngine implements Playback {
     return level >= 0 || rendition === '';
   }
 
+  /**
+   * False: the master playlist did not have that language yet. '' loads nothing: the captions within the video come a segment earlier
+   * than their WebVTT.
+   */
+  loadText(language: string): boolean {
+    const { hls } = this;
+    if (!hls?.latestLevelDetails || this.isHeld) return true;
+    const index = hls.subtitleTracks.findIndex(({ lang }) => language !== '' && lang === language);
+    if (index !== hls.subtitleTrack) hls.subtitleTrack = index;
+    return index >= 0 || language === '';
+  }
+
   private levelOf(rendition: string): number {
     return this.hls?.levels.findIndex((level) => renditionOf(level.uri) === rendition) ?? -1;
   }
@@ -202,8 +218,9 @@ export class HlsEngine implements Playback {
   }
 
   private startHls(): void {
+    const { languages = [] } = this.beginning;
     const hls = new Hls({
-      loader: ClusterLoader,
+      loader: languages.length > 0 ? loaderWithText(this.live ? 'live-' : 'text-', languages) : ClusterLoader,
       lowLatencyMode: this.live,
       liveDurationInfinity: this.live, // else a stall can end the video in WebKit
       liveSyncOnStallIncrease: 0, // the controller sets the distance
@@ -213,9 +230,6 @@ export class HlsEngine implements Playback {
       capLevelToPlayerSize: false,
       renderTextTracksNatively: false,
       timelineController,
-      // The captions within the video come a segment earlier than their WebVTT.
-      subtitleTrackController: undefined,
-      subtitleStreamController: undefined,
       audioPreference: { name: `Track ${this.beginning.track + 1}` },
       startPosition: this.live ? -1 : this.beginning.start,
     });
@@ -230,6 +244,9 @@ export class HlsEngine implements Playback {
     hls.on(Events.LEVEL_SWITCHED, () => this.events.qualities());
     hls.on(Events.ERROR, (_e, data) => this.onError(data));
     showCaptions(hls, this.video);
+    hls.on(Events.CUES_PARSED, (_e, { subtitleTrack, cues }) => {
+      if (subtitleTrack?.lang) showLoaded(this.video, subtitleTrack.lang, cues as VTTCue[]);
+    });
     hls.on(Events.FRAG_BUFFERED, (_, { frag }) => {
       if (String(frag.type) === 'main') this.newestBuffered = frag.sn;
     });

@@ -5,6 +5,7 @@ import { recall, remember } from '../app/store';
 import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import { beginsWith } from './calm';
+import { CaptionChoice } from './caption_choice';
 import { Cast } from './cast';
 import { SOUND } from './control/types';
 import { Engine } from './engine';
@@ -63,7 +64,7 @@ export class Player {
   private readonly full = button('full', t.fullScreen, () => this.toggleFull());
   private readonly theatre = button('theatre', t.theatre, () => this.toggleTheatre(), 'wide');
   private readonly inset = button('pip', t.pictureInPicture, () => this.togglePicture(), 'wide');
-  private readonly cc = button('cc', t.captions, () => this.toggleCaptions());
+  private readonly cc = new CaptionChoice(() => this.engine.captions());
   private readonly gear = button('gear', t.quality, () => this.toggleMenu());
   private readonly menu = new Menu(this.gear);
   private readonly castButton = button('cast', t.cast, () => void this.cast.choose());
@@ -100,12 +101,12 @@ export class Player {
     this.liveButton.append(this.liveText);
     const row = h('div', { class: 'row' }, this.play, this.back, this.mute, h('span', { class: 'vol wide' }, this.volume),
       ...(options.live ? [this.liveButton, this.latency] : [this.time]),
-      h('span', { class: 'grow' }), this.cc, this.speed.button, this.gear, this.castButton, this.inset, this.theatre, this.full);
+      h('span', { class: 'grow' }), this.cc.button, this.speed.button, this.gear, this.castButton, this.inset, this.theatre, this.full);
     this.bar = new SeekBar(options.timeline, (to) => (this.whole ? this.rewind! : this.engine).seek(to), (by) => this.move(by));
     options.picture.hidden = true;
-    this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture,
+    this.element = h('div', { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player }, this.video, options.picture, this.cc.overPicture,
       h('div', { class: 'spinner' }), this.noCodec, this.stalled, this.notice, this.unmute,
-      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element, this.speed.menu.element);
+      h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row), this.menu.element, this.speed.menu.element, this.cc.menu.element);
     beginsWith(this.video);
     this.engine = new Engine(this.video, options.url, options.live, {
       qualities: () => this.menu.draw(this.engine.choices()),
@@ -163,14 +164,14 @@ export class Player {
     this.element.classList.remove('idle');
     clearTimeout(this.hideTimer);
     this.hideTimer = window.setTimeout(() => {
-      const isUsed = this.menu.isOpen || this.speed.menu.isOpen || this.element.querySelector('.ctl :focus-visible') !== null;
+      const isUsed = this.menu.isOpen || this.speed.menu.isOpen || this.cc.menu.isOpen || this.element.querySelector('.ctl :focus-visible') !== null;
       if (!this.video.paused && !isUsed) this.element.classList.add('idle');
     }, HIDE_MS);
   }
 
   private onPress(e: PointerEvent): void {
     const at = e.target as Node;
-    const left = [this.menu, this.speed.menu].find((menu) => menu.isOpen && !menu.contains(at));
+    const left = [this.menu, this.speed.menu, this.cc.menu].find((menu) => menu.isOpen && !menu.contains(at));
     const closes = left !== undefined;
     left?.close();
     this.isTouch = e.pointerType !== 'mouse';
@@ -208,7 +209,7 @@ export class Player {
       back: () => this.move(-SEEK_S),
       forward: () => this.move(SEEK_S),
       theatre: () => this.toggleTheatre(),
-      captions: () => this.toggleCaptions(),
+      captions: () => this.cc.toggle(),
       picture: () => this.togglePicture(),
       louder: () => this.stepVolume(1),
       softer: () => this.stepVolume(-1),
@@ -288,13 +289,6 @@ export class Player {
     else if (document.pictureInPictureEnabled) void this.video.requestPictureInPicture().catch(() => undefined);
   }
 
-  private toggleCaptions(): void {
-    const isOn = this.engine.captions().some((track) => track.mode === 'showing');
-    this.engine.captions().forEach((track, i) => { track.mode = !isOn && i === 0 ? 'showing' : 'hidden'; });
-    remember('captions', String(!isOn));
-    this.tick();
-  }
-
   // --- What is shown ---
 
   /** Within the player, so that it also shows in full screen. */
@@ -315,9 +309,8 @@ export class Player {
     this.noCodec.hidden = !this.engine.lacksCodec || v.videoWidth > 0;
     if (v.paused || v.readyState > HTMLMediaElement.HAVE_CURRENT_DATA || this.engine.lacksCodec || this.cast.isConnected) this.hadPicture = performance.now();
     this.stalled.hidden = performance.now() - this.hadPicture < STALLED_MS;
-    const captions = this.engine.captions();
-    this.cc.hidden = captions.length === 0;
-    this.cc.setAttribute('aria-pressed', String(captions.some((track) => track.mode === 'showing')));
+    this.cc.tick();
+    this.cc.drawOverPicture(!this.options.picture.hidden);
     this.rewind?.tick();
     this.speed.apply(this.engine.live, this.rewind?.rate);
     this.gear.hidden = this.cast.isPlain; // the device chooses the quality

@@ -42,6 +42,11 @@ export function parseMaster(text: string, base: string): Offer {
   return { videos: all.filter((v) => v.lines > 0), sounds: all.filter((v) => v.lines === 0) };
 }
 
+/** Of its timed text. The encoder's captions have none. */
+export function textLanguages(master: string): string[] {
+  return [...master.matchAll(/TYPE=SUBTITLES.*LANGUAGE="([^"]+)"/g)].map((match) => match[1]!);
+}
+
 /** "720p60" */
 export function label({ lines, rate }: Variant): string {
   return `${lines}p${rate > 40 ? Math.round(rate) : ''}`;

@@ -1,10 +1,12 @@
 // A past broadcast.
+import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, day, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
 import * as api from '../net/api';
 import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
+import { later } from '../parts/later';
 import { Name } from '../parts/name';
 import { Pebble } from '../parts/pebble';
 import { ReportButton } from '../parts/report';
@@ -22,6 +24,8 @@ import { t } from '../text';
 import { startOf } from '../text/forms';
 import { Past, useEditor, useTab } from './channel';
 
+const Captions = later(async () => (await import('../recording/captions')).Captions);
+
 const NEARLY_OVER_S = 30; // a viewer who left there starts again
 
 export default function PastBroadcast({ name, id, query }: Place) {
@@ -38,7 +42,13 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const isEditor = useEditor(name, value?.channel?.owner);
   const [wanted, choose] = useTab('chapters');
   const lacksChapters = timeline.overview.value?.chapters.length === 0;
-  const tab = wanted === 'chapters' && lacksChapters ? 'past' : wanted;
+  const editsCaptions = isEditor && one?.live === false;
+  const [revision, revise] = useState(0); // new captions need a new player
+  const reloadPlayer = () => {
+    timeline.left = timeline.position.peek();
+    revise((n) => n + 1);
+  };
+  const tab = (wanted === 'chapters' && lacksChapters) || (wanted === 'captions' && !editsCaptions) ? 'past' : wanted;
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
@@ -47,6 +57,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
     { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
+    ...(editsCaptions ? [{ id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={reloadPlayer} /> }] : []),
   ].filter((each) => each.id !== 'chapters' || !lacksChapters);
   if (value && !one) {
     return (
@@ -58,7 +69,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   return (
     <div class="watch" style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {isAllCut ? <StageMessage title={t.wasCut} isTall /> : one ? <Stage url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
+        {isAllCut ? <StageMessage title={t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
         <div class="info">
           <Pebble user={value?.channel?.owner ?? name} text={who} size="l" />

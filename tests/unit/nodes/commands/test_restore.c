@@ -228,6 +228,15 @@ static void lifted_measure__stays_if_it_was_in_force_at_the_time(void **state)
     }
 }
 
+static void captions__stay_deleted_but_are_not_replaced(void **state)
+{
+    Weir__CaptionTrack m = WEIR__CAPTION_TRACK__INIT;
+    (void)state;
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_KEEP);
+    m.cues = (ProtobufCBinaryData){1, (uint8_t[]){0}};
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_UNDO);
+}
+
 static void personal_data__is_erased_but_not_added(void **state)
 {
     Weir__PrivatePassword password = WEIR__PRIVATE_PASSWORD__INIT;
@@ -529,6 +538,8 @@ int main(void)
         WITH_VIEWS(exempt_user__regains_only_the_roles_that_the_deletion_took),
         WITH_VIEWS(lifted_measure__stays_if_it_was_in_force_at_the_time),
         WITH_VIEWS(personal_data__is_erased_but_not_added),
+        cmocka_unit_test_setup_teardown(captions__stay_deleted_but_are_not_replaced, open_then,
+                                        close_then),
         cmocka_unit_test(time__is_accepted_as_people_type_it),
         cmocka_unit_test(time__is_refused_if_it_could_mean_another),
         cmocka_unit_test(absent_configuration__is_that_of_the_first_node),

@@ -47,7 +47,7 @@ int __wrap_views_feed(struct views *views, enum view_topic topic, uint32_t parti
 static void feed_body(struct lifecycle_feed *f, const ProtobufCMessage *body)
 {
     Weir__LifecycleRecord r = WEIR__LIFECYCLE_RECORD__INIT;
-    r.channel = message_text(FEED_CHANNEL);
+    r.channel = message_text(f->channel);
     record_set_body(&r.base, body);
     assert_int_equal(feed_record(f, &r), VERDICT_OK);
 }
@@ -102,6 +102,34 @@ static void broadcast(struct lifecycle_feed *f)
     assert_int_equal(feed_clip_delete(f, 1), VERDICT_OK);
 }
 
+static void captions(struct lifecycle_feed *f)
+{
+    static uint8_t list[] = "\0\0\0\0\0\0\x10\0\x03\xe8text";
+    Weir__CaptionCue cue = WEIR__CAPTION_CUE__INIT;
+    Weir__CaptionTrack track = WEIR__CAPTION_TRACK__INIT;
+    cue.language = cue.text = track.language = message_text("en");
+    track.broadcast_id = FEED_BROADCAST;
+    track.cues = (ProtobufCBinaryData){sizeof(list), list};
+    f->channel = "spoken";
+    feed_rules(f, VIEW_RULES_14);
+    feed_live(f);
+    feed_segments(f, 0, 0, 1);
+    for (unsigned i = 0; i < 3; i++) {
+        cue.id = message_text(i == 0 ? "a" : "b");
+        feed_body(f, &cue.base);
+    }
+    feed_segments(f, 0, 1, 2);
+    assert_int_equal(feed_clip(f, 2, 0, 6000), VERDICT_OK);
+    assert_int_equal(feed_cut(f, 2000, 3000), VERDICT_OK);
+    assert_int_equal(feed_end(f, f->session), VERDICT_OK);
+    f->now_ms += 1000;
+    for (; track.piece < 2; track.piece++) {
+        track.more = track.piece == 0;
+        feed_body(f, &track.base);
+    }
+    assert_int_equal(feed_delete(f, FEED_BROADCAST, 0), VERDICT_OK);
+}
+
 static void fold__repeats_a_record_that_ran_out_of_memory(void **state)
 {
     (void)state;
@@ -110,12 +138,14 @@ static void fold__repeats_a_record_that_ran_out_of_memory(void **state)
     feed_open(&calm);
     broadcast(&calm);
     follows(&calm);
+    captions(&calm);
     feed_hash(&calm, x);
     feed_close(&calm);
     feed_open(&short_of_memory);
     armed = true;
     broadcast(&short_of_memory);
     follows(&short_of_memory);
+    captions(&short_of_memory);
     armed = false;
     feed_hash(&short_of_memory, y);
     feed_close(&short_of_memory);

@@ -3,6 +3,7 @@ import { showCaption } from '../captions';
 import type { Decision, Observation } from '../control/types';
 import { bufferEnd, empty, mimeType, play, rangesAhead, secondsAhead, setSpeed, Source, timeAfter, type Playback } from '../playback';
 import { nowSeconds, Sightings } from '../sightings';
+import { showPushed } from '../timed_text';
 import type { Variant } from '../variants';
 import type { Chunk } from './chunk';
 import { Line } from './line';
@@ -61,6 +62,7 @@ export class InstantEngine implements Playback {
     this.playing = this.loading = variant.name;
     this.line = new Line(variant.url, {
       chunk: (chunk, rendition) => this.take(chunk, rendition),
+      cue: (message) => showPushed(video, message),
       refused: events.refused,
       reconsider: events.reconsider,
       probed: (transfer) => this.sightings.transferred(transfer),

@@ -17,6 +17,7 @@ const TRIES = 2;
 
 export interface LineEvents extends CommandEvents {
   chunk(chunk: Chunk, rendition: string): void;
+  cue?(message: string): void;
   /** The rendition may have ended. Resolves after the next decision. */
   reconsider?(): Promise<void>;
   /** The last event. */
@@ -93,7 +94,10 @@ export class Line {
     const socket = new WebSocket(this.from.replace(/^http/, 'ws'), PROTOCOL);
     const begun = nowSeconds();
     socket.binaryType = 'arraybuffer';
-    socket.onopen = () => this.commands.connected(nowSeconds() - begun);
+    socket.onopen = () => {
+      this.commands.connected(nowSeconds() - begun);
+      if (this.events.cue && !this.isAtOlderSender) socket.send('cues 1');
+    };
     socket.onmessage = (e: MessageEvent<ArrayBuffer | string>) => this.take(e.data);
     socket.onclose = ({ code }) => this.onClosed(code);
     this.socket = socket;
@@ -118,6 +122,7 @@ export class Line {
   }
 
   private take(message: ArrayBuffer | string): void {
+    if (typeof message === 'string' && message.startsWith('cue ')) return this.events.cue?.(message);
     if (typeof message === 'string') return this.commands.take(message);
     const chunk = parseChunk(message);
     if (!chunk) return this.end('failed');

@@ -1,0 +1,124 @@
+/* weir captions list|set|delete */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/text/strbuf.h"
+#include "base/text/url.h"
+#include "clients/cli/admin.h"
+#include "net/http.h"
+
+#define CLI_ARGS       struct set_arguments
+#define FILE_BYTES_MAX (8u << 20)
+#define TRACKS         ADMIN_CHANNEL_PATH "/broadcasts/$1/captions"
+
+struct set_arguments {
+    struct admin_call call; /* the first member */
+    const char *file, *encoding;
+};
+
+static enum cli_exit read_file(const char *path, struct bytes *out)
+{
+    uint8_t piece[16384];
+    FILE *in = fopen(strcmp(path, "-") == 0 ? "/dev/stdin" : path, "re");
+    if (in == NULL) {
+        return cli_fail(CLI_USAGE, "%s: %m", path);
+    }
+    while (bytes_error(out) == 0 && !feof(in) && !ferror(in)) {
+        bytes_put(out, piece, fread(piece, 1, sizeof(piece), in));
+    }
+    enum cli_exit rv = CLI_OK;
+    if (ferror(in) || bytes_error(out) == WEIR_ENOMEM) {
+        rv = cli_fail(CLI_FAILED, "%s: %m", path);
+    } else if (bytes_error(out) != 0 || out->len == 0) {
+        rv = cli_fail(CLI_USAGE, "%s is %s; expected a .vtt or .srt file", path,
+                      out->len == 0 ? "empty" : "larger than 8 MiB");
+    }
+    (void)fclose(in);
+    return rv;
+}
+
+static enum cli_exit send_file(struct admin_call *a, struct admin_request *request)
+{
+    const struct set_arguments *args = (const struct set_arguments *)a;
+    char path[160];
+    struct strbuf b = strbuf_over(path, sizeof(path));
+    struct admin_request with_query = *request;
+    struct bytes file;
+    strbuf_put(&b, request->path);
+    if (args->encoding != NULL) {
+        strbuf_put(&b, "?encoding=");
+        url_encode(&b, args->encoding, "");
+    }
+    if (!strbuf_fits(&b)) {
+        return cli_fail(CLI_USAGE, "--encoding: expected a name such as windows-1250");
+    }
+    with_query.path = path;
+    bytes_init(&file, FILE_BYTES_MAX);
+    enum cli_exit rv = read_file(args->file, &file);
+    if (rv == CLI_OK) {
+        a->file = http_body_copy(file.data, file.len);
+        rv = a->file != NULL ? admin_send(a, &with_query) : cli_fail(CLI_FAILED, "out of memory");
+        http_body_unref(a->file);
+        a->file = NULL;
+    }
+    bytes_close(&file);
+    return rv;
+}
+
+static void print_stored(const struct admin_call *a)
+{
+    printf("%s: %lld cues, read as %s\n", admin_text(a->answer, "language"),
+           admin_number(a->answer, "cues"), admin_text(a->answer, "encoding"));
+    if (admin_number(a->answer, "skipped") > 0) {
+        printf("skipped in cuts or after the end: %lld\n", admin_number(a->answer, "skipped"));
+    }
+}
+
+static void print_track(const json_t *track)
+{
+    printf("%-11s  %lld cues\n", admin_text(track, "language"), admin_number(track, "cues"));
+}
+
+static const struct cli_option set_options[] = {
+    {"CHANNEL", CLI_TEXT(call.words[0])},
+    {"BROADCAST", CLI_TEXT(call.words[1]), .take = admin_take_broadcast},
+    {"LANGUAGE", CLI_TEXT(call.words[2])},
+    {"FILE", CLI_TEXT(file)},
+    {"--encoding", "NAME", "Of a file that is not Unicode; else the language's Windows code page",
+     CLI_TEXT(encoding)},
+    {.table = admin_options},
+    {0},
+};
+
+static const struct cli_command set_command = {
+    .name = "set",
+    .summary = "add a .vtt or .srt file to a recording",
+    .doc = "Replace a recording's captions in LANGUAGE, such as en or pt-BR, with a .vtt or .srt "
+           "file. A file with an error changes nothing.",
+    .options = set_options,
+    ADMIN_REQUEST("PUT", TRACKS "/$2", .is_repeatable = true, .print = print_stored,
+                  .run = send_file),
+};
+
+#undef CLI_ARGS
+#define CLI_ARGS struct admin_call
+
+const struct cli_command *const cli_captions_commands[] = {
+    &(const struct cli_command){
+        .name = "list",
+        .summary = "list the languages of a recording",
+        .doc = "List the languages of a recording's captions.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL"), ADMIN_BROADCAST("BROADCAST")),
+        ADMIN_REQUEST("GET", TRACKS, .list = "captions", .print_item = print_track),
+    },
+    &set_command,
+    &(const struct cli_command){
+        .name = "delete",
+        .summary = "delete the captions in one language",
+        .doc = "Delete a recording's captions in one language permanently, also from its clips.",
+        .options = ADMIN_ROWS(ADMIN_WORD(0, "CHANNEL"), ADMIN_BROADCAST("BROADCAST"),
+                              ADMIN_WORD(2, "LANGUAGE")),
+        ADMIN_REQUEST("DELETE", TRACKS "/$2", .done = "captions {id} of broadcast $1 deleted"),
+    },
+    NULL,
+};

@@ -1,0 +1,101 @@
+// Which captions the viewer sees. With one track the button is a switch; with more it opens a menu.
+import { h, icon } from '../app/dom';
+import { languageName } from '../app/format';
+import { recall, remember } from '../app/store';
+import { t } from '../text';
+import { Menu } from './menu';
+
+const baseOf = (tag: string) => tag.split('-')[0];
+
+/** Tags in lower case. The encoder's captions have the language ''. */
+export function bestLanguage(offered: string[], wanted: string[]): string | undefined {
+  const matches = wanted.flatMap((tag) => [
+    ...offered.filter((other) => other === tag),
+    ...offered.filter((other) => baseOf(other) === baseOf(tag)),
+  ]);
+  return matches[0] ?? offered[0];
+}
+
+export class CaptionChoice {
+  readonly button = h(
+    'button',
+    {
+      type: 'button',
+      class: 'ib',
+      'aria-label': t.captions,
+      title: t.captions,
+      onclick: () => (this.languages.length > 1 ? this.menu.toggle() : this.toggle()),
+    },
+    icon('cc'),
+  );
+  readonly menu = new Menu(this.button);
+  /** The browser's own captions need a video that nothing covers. */
+  readonly overPicture = h('p', { class: 'cues', dir: 'auto' });
+  private known = 0;
+
+  constructor(private readonly tracks: () => TextTrack[]) {}
+
+  /** A browser that plays HLS itself adds a second track for each language. */
+  private get languages(): string[] {
+    return [...new Set(this.tracks().map((track) => track.language.toLowerCase()))];
+  }
+
+  private get shown(): string | undefined {
+    const showing = this.tracks().find((track) => track.mode === 'showing');
+    return showing?.language.toLowerCase();
+  }
+
+  toggle(): void {
+    remember('captions', String(this.shown === undefined));
+    this.apply();
+  }
+
+  /** Call it often: tracks appear at any time, and the browser has controls of its own. */
+  tick(): void {
+    if (this.tracks().length !== this.known) return this.apply();
+    const { languages, shown } = this;
+    this.button.hidden = languages.length === 0;
+    this.button.setAttribute('aria-pressed', String(shown !== undefined));
+    if (languages.length < 2) return this.button.removeAttribute('aria-expanded');
+    this.button.setAttribute('aria-expanded', String(this.menu.isOpen));
+    this.menu.draw(
+      [undefined, ...languages].map((language) => ({
+        id: `captions ${language}`,
+        name: language === undefined ? t.captionsOff : languageName(language) || t.captionsInVideo,
+        isChosen: language === shown,
+        choose: () => this.choose(language),
+      })),
+    );
+  }
+
+  drawOverPicture(isCovered: boolean): void {
+    const text = this.tracks()
+      .filter((track) => isCovered && track.mode === 'showing')
+      .flatMap((track) => [...(track.activeCues ?? [])] as VTTCue[])
+      .map((cue) => cue.getCueAsHTML().textContent)
+      .join('\n');
+    if (this.overPicture.textContent !== text) this.overPicture.textContent = text;
+  }
+
+  private choose(language: string | undefined): void {
+    remember('captions', String(language !== undefined));
+    if (language !== undefined) remember('captions.language', language);
+    this.apply();
+  }
+
+  private apply(): void {
+    const wanted = [recall('captions.language'), document.documentElement.lang]
+      .concat(navigator.languages)
+      .flatMap((tag) => tag?.toLowerCase() ?? []);
+    const language = recall('captions') === 'true' && bestLanguage(this.languages, wanted);
+    const tracks = this.tracks();
+    const matching = tracks.filter((track) => track.language.toLowerCase() === language);
+    const shown = language === '' ? matching.slice(0, 1) : matching;
+    for (const track of tracks) {
+      if (shown.includes(track)) track.mode = 'showing';
+      else if (track.mode === 'showing') track.mode = 'hidden';
+    }
+    this.known = tracks.length;
+    this.tick();
+  }
+}

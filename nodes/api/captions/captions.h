@@ -1,0 +1,18 @@
+/* Shared by the endpoints for captions. */
+#ifndef NODES_API_CAPTIONS_CAPTIONS_H
+#define NODES_API_CAPTIONS_CAPTIONS_H
+
+#include "nodes/api/request.h"
+#include "views/captions/captions.h"
+
+#define CAPTIONS_SCOPE "captions"
+
+/* False: the request was answered. */
+bool captions_read_language(struct api_request *req, const char *given,
+                            char ret_tag[CUE_LANGUAGE_MAX + 1]);
+/* The tracks of a recording of the channel req->name. 0, or an error of the views. */
+int captions_list(const struct api_request *req, uint64_t broadcast, json_t **ret_list);
+/* Answers with a track as a WebVTT file. */
+void captions_download(struct api_request *req, const char *language);
+
+#endif

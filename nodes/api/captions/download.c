@@ -1,0 +1,112 @@
+/* Writes a track as a WebVTT file, in slices. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "media/text/webvtt.h"
+#include "nodes/api/captions/captions.h"
+#include "nodes/api/slices.h"
+
+#define FILE_BYTES_MAX (32u << 20)
+#define STEP_MS        (5ll * CUE_MINUTE_MS)
+
+struct download {
+    char language[CUE_LANGUAGE_MAX + 1];
+    bool closes_cuts; /* as the MP4 export does */
+    int64_t from_ms;  /* the file has the cues that start earlier */
+    struct recording recording;
+    struct bytes out;
+};
+
+static void release(void *out)
+{
+    bytes_close(out);
+}
+
+static int put_cue(void *data, const struct cue *cue)
+{
+    struct download *d = data;
+    int64_t cut_us = 0;
+    if (cue->start_ms < d->from_ms) {
+        return 0;
+    }
+    for (unsigned i = 0; d->closes_cuts && i < d->recording.n_cuts; i++) {
+        const struct recording_span *cut = &d->recording.cuts[i];
+        if (cut->to.position_us / 1000 <= cue->start_ms) {
+            cut_us += cut->to.position_us - cut->from.position_us;
+        }
+    }
+    int64_t cut_ms = cut_us / 1000;
+    webvtt_put_cue(&d->out, &(struct cue){cue->start_ms - cut_ms, cue->end_ms - cut_ms, cue->text});
+    return bytes_error(&d->out);
+}
+
+/* 1: the recording goes on. */
+static int put_minutes(struct download *d)
+{
+    struct caption_track track;
+    struct recording_span whole;
+    int rc = captions_track(&d->recording, d->language, &track);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = captions_between(&track, d->from_ms, d->from_ms + STEP_MS, put_cue, d);
+    if (rc != 0) {
+        return rc;
+    }
+    d->from_ms += STEP_MS;
+    rc = recording_whole(&d->recording, &whole);
+    return rc != 0 ? rc : d->from_ms < whole.to.position_us / 1000;
+}
+
+static bool write_next(struct api_request *req)
+{
+    struct download *d = req->state;
+    int rc = recording_open_listed(req->views, req->name, node_id_parse(req->id), &d->recording);
+    if (rc == 0) {
+        rc = put_minutes(d);
+    }
+    recording_close(&d->recording);
+    return api_check(req, rc, "captions") && rc == 1;
+}
+
+static void write_file(struct api_request *req)
+{
+    api_in_slices(req, write_file, write_next);
+}
+
+static void send_file(struct api_request *req)
+{
+    const struct download *d = req->state;
+    char headers[256];
+    struct http_body *body =
+        bytes_error(&d->out) == 0 ? http_body_copy(d->out.data, d->out.len) : NULL;
+    (void)api_check(req, body != NULL ? 0 : WEIR_ENOMEM, "captions");
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex == NULL) {
+        http_body_unref(body);
+        return;
+    }
+    (void)snprintf(headers, sizeof(headers),
+                   "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
+                   "Content-Disposition: attachment; filename=\"%s-%016" PRIx64 ".%s.vtt\"\r\n",
+                   req->name, d->recording.id, d->language);
+    http_respond(ex, 200, WEBVTT_TYPE, headers, body);
+}
+
+void captions_download(struct api_request *req, const char *language)
+{
+    const char *times = api_query(req, "times");
+    struct download *d = api_state(req, sizeof(*d));
+    if (times != NULL && strcmp(times, "export") != 0) {
+        api_error(req, 400, "malformed", "times: expected export, or leave it out");
+    }
+    if (d == NULL || !api_begin_slices(req) || api_own(req, &d->out, release) == NULL) {
+        return;
+    }
+    (void)snprintf(d->language, sizeof(d->language), "%s", language);
+    d->closes_cuts = times != NULL;
+    bytes_init(&d->out, FILE_BYTES_MAX);
+    bytes_printf(&d->out, WEBVTT_FILE_HEADER);
+    API_STEPS(req, write_file, send_file);
+}

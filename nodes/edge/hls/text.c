@@ -1,0 +1,213 @@
+/* A recording repeats a cue in each of its segments, with the same id and times, so players show it
+ * once. It is divided at a discontinuity, where players forget ids. A live cue is divided at each
+ * segment: it may still change or meet a discontinuity, and players never correct a cue. */
+#include "nodes/edge/hls/text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/crc32c.h"
+#include "media/package/rendition.h"
+#include "media/text/webvtt.h"
+#include "nodes/edge/listings/kept.h"
+
+/* A later record may change any segment. */
+#define CACHING "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n"
+
+/* --- Which there are --- */
+
+int edge_texts_live(const struct edge *e, const char *channel, int64_t since_ms,
+                    struct edge_texts *ret_texts)
+{
+    struct caption_stream stream = {0};
+    int rc = captions_stream(e->node->views, channel, since_ms, &stream);
+    *ret_texts = (struct edge_texts){RENDITION_LIVE_TEXT, stream.languages};
+    return rc;
+}
+
+int edge_texts_recorded(const struct edge *e, const char *channel, uint64_t broadcast,
+                        struct edge_texts *ret_texts)
+{
+    struct recording r;
+    *ret_texts = (struct edge_texts){.prefix = RENDITION_TEXT};
+    int rc = recording_open(e->node->views, channel, broadcast, &r);
+    if (rc == 0) {
+        rc = captions_languages(&r, &ret_texts->languages);
+    }
+    recording_close(&r);
+    return rc;
+}
+
+static bool is_live_text(const struct edge_path *path)
+{
+    return strncmp(path->rendition, RENDITION_LIVE_TEXT, strlen(RENDITION_LIVE_TEXT)) == 0;
+}
+
+int edge_text_find(const struct edge *e, const struct edge_path *path, uint64_t broadcast)
+{
+    struct edge_texts texts = {0};
+    struct lifecycle_broadcast b = {0};
+    int rc = is_live_text(path) ? lifecycle_broadcast(e->node->views, path->channel, broadcast, &b)
+                                : edge_texts_recorded(e, path->channel, broadcast, &texts);
+    if (rc == 0 && is_live_text(path)) {
+        rc = edge_texts_live(e, path->channel, b.since_ms, &texts);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    const char *language = rendition_language(path->rendition);
+    return caption_languages_have(&texts.languages, language) ? 0 : WEIR_ENOTFOUND;
+}
+
+/* --- Segments --- */
+
+/* A segment of the source, on the axis of the cues: the timeline if live, else positions. */
+struct bounds {
+    uint64_t msn;
+    int64_t from_ms, to_ms;
+    int64_t to_timeline_ms;
+    bool follows_break, is_complete, is_removed;
+};
+
+struct rendering {
+    struct views *views;
+    const struct edge_path *path;
+    struct bounds own;
+    /* The segments without a discontinuity around it, as far as cues have needed them. */
+    struct bounds first, last;
+    bool has_break_after;
+    struct bounds found;
+    struct bytes out;
+};
+
+static int take_bounds(void *data, const struct lifecycle_segment *s)
+{
+    struct rendering *g = data;
+    int64_t from_us = is_live_text(g->path) ? s->start_us : s->us_before;
+    g->found = (struct bounds){.msn = s->msn,
+                               .from_ms = from_us / 1000,
+                               .to_ms = (from_us + (int64_t)s->duration_us) / 1000,
+                               .to_timeline_ms = (s->start_us - from_us + 500) / 1000,
+                               .follows_break = s->discontinuity,
+                               .is_complete = s->complete,
+                               .is_removed = s->removed};
+    return 0;
+}
+
+static int find_bounds(struct rendering *g, uint64_t msn)
+{
+    return lifecycle_segment(g->views, g->path->channel, g->path->broadcast, 0, msn, take_bounds,
+                             g);
+}
+
+/* The part of the cue between the discontinuities around the segment, on the timeline. */
+static struct cue between_breaks(struct rendering *g, struct cue cue)
+{
+    while (cue.start_ms < g->first.from_ms && !g->first.follows_break &&
+           find_bounds(g, g->first.msn - 1) == 0) {
+        g->first = g->found;
+    }
+    while (cue.end_ms > g->last.to_ms && !g->has_break_after &&
+           find_bounds(g, g->last.msn + 1) == 0) {
+        g->has_break_after = g->found.follows_break;
+        g->last = g->has_break_after ? g->last : g->found;
+    }
+    if (g->first.follows_break) {
+        cue.start_ms = MAX(cue.start_ms, g->first.from_ms);
+    }
+    if (g->has_break_after) {
+        cue.end_ms = MIN(cue.end_ms, g->last.to_ms);
+    }
+    cue.start_ms = MAX(cue.start_ms + g->own.to_timeline_ms, 0);
+    cue.end_ms += g->own.to_timeline_ms;
+    return cue;
+}
+
+static int put_recorded(void *data, const struct cue *cue)
+{
+    struct rendering *g = data;
+    const struct cue part = between_breaks(g, *cue);
+    bytes_printf(&g->out, "%" PRId64 "-%08" PRIx32 "\n", cue->start_ms,
+                 crc32c(0, cue->text, strlen(cue->text)));
+    webvtt_put_cue(&g->out, &part);
+    return 0;
+}
+
+/* The id lets the page join the pieces. With a plus, another one follows. */
+static int put_live(void *data, const struct live_cue *cue)
+{
+    struct rendering *g = data;
+    struct cue part = cue->shown;
+    if (part.text[0] == '\0' || part.start_ms >= g->own.to_ms ||
+        strcmp(cue->language, rendition_language(g->path->rendition)) != 0) {
+        return 0;
+    }
+    bytes_printf(&g->out, "%" PRId64 ".%" PRIu64 "%s\n", cue->number, g->own.msn,
+                 part.end_ms > g->own.to_ms ? "+" : "");
+    part.start_ms = MAX(part.start_ms, g->own.from_ms);
+    part.end_ms = MIN(part.end_ms, g->own.to_ms);
+    webvtt_put_cue(&g->out, &part);
+    return 0;
+}
+
+static int render(struct rendering *g)
+{
+    const struct edge_path *path = g->path;
+    struct recording r;
+    bytes_printf(&g->out, WEBVTT_SEGMENT_HEADER);
+    int rc = recording_open(g->views, path->channel, path->broadcast, &r);
+    if (rc == 0 && is_live_text(path)) {
+        const struct live_cue_query query = {
+            .channel = path->channel, .since_ms = r.broadcast.since_ms, .from_ms = g->own.from_ms};
+        rc = captions_recent(g->views, &query, put_live, g);
+    } else if (rc == 0) {
+        const struct caption_track track = {.recording = &r,
+                                            .language = rendition_language(path->rendition)};
+        rc = captions_between(&track, g->own.from_ms, g->own.to_ms, put_recorded, g);
+    }
+    recording_close(&r);
+    return rc;
+}
+
+/* NULL: the request was answered. */
+static struct http_body *make_body(struct edge *e, struct http_exchange *ex,
+                                   const struct edge_path *path)
+{
+    struct rendering g = {.views = e->node->views, .path = path};
+    int rc = find_bounds(&g, path->msn);
+    if (rc == 0 && g.found.is_removed) {
+        edge_error(ex, 410, "this video has been removed\n");
+        return NULL;
+    }
+    if (rc == 0) {
+        rc = g.found.is_complete ? edge_text_find(e, path, path->broadcast) : WEIR_ENOTFOUND;
+    }
+    g.own = g.first = g.last = g.found;
+    bytes_init(&g.out, EDGE_PLAYLIST_MAX);
+    return edge_rendered(ex, rc == 0 ? render(&g) : rc, "captions", &g.out);
+}
+
+void edge_text_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
+{
+    struct views *views = e->node->views;
+    char name[128], state[EDGE_STATE_MAX];
+    uint32_t partition = views_partition(views, VIEW_LIFECYCLE, path->channel);
+    (void)snprintf(name, sizeof(name), "cues %s %" PRIx64 " %s %" PRIx64, path->channel,
+                   path->broadcast, path->rendition, path->msn);
+    (void)snprintf(state, sizeof(state), "%" PRId64,
+                   views_offset(views, VIEW_LIFECYCLE, partition));
+    struct http_body *body = edge_kept_find(e->kept, name, state);
+    if (body == NULL) {
+        body = make_body(e, ex, path);
+        if (body == NULL) {
+            return;
+        }
+        edge_kept_add(e->kept, name, state, body);
+    }
+    const struct http_entity entity = {
+        .body = body, .content_type = WEBVTT_TYPE, .headers = CACHING EDGE_CORS};
+    metric_add(e->media, 1);
+    http_respond_entity(ex, &entity);
+}

@@ -1,0 +1,12 @@
+/* What a live media playlist lists. Front loop. */
+#ifndef NODES_EDGE_HLS_WINDOW_H
+#define NODES_EDGE_HLS_WINDOW_H
+
+#include "nodes/edge/edge.h"
+
+/* Sets the newest segments within the window, in the edge's memory for rendering. Parts are listed
+ * from the live edge backwards until that is full. */
+void edge_window_list(struct edge *e, const struct lifecycle_channel *c,
+                      const struct lifecycle_rendition *r, struct playlist_media *ret);
+
+#endif

@@ -1,0 +1,27 @@
+/* The live cues of a source, as texts for its viewers and relays (docs/reference/instant.md). A
+ * reader is the version of its last cue, which holds for all renditions and nodes. Loop thread. */
+#ifndef NODES_EDGE_INSTANT_CUES_H
+#define NODES_EDGE_INSTANT_CUES_H
+
+#include <stdbool.h>
+
+#include "net/ring.h"
+
+struct lifecycle_channel;
+struct views;
+
+struct instant_cues {
+    struct ring ring; /* WebSocket frames; their offset is the version */
+    int64_t version;  /* the newest */
+};
+
+void instant_cues_init(struct instant_cues *cues);
+/* Frees the memory. The next link or read brings those that still count. */
+void instant_cues_clear(struct instant_cues *cues);
+/* At a home. True: they have changed. */
+bool instant_cues_read(struct instant_cues *cues, struct views *views,
+                       const struct lifecycle_channel *c);
+/* For a hop's message, which ends with a NUL. False: it is no cue. */
+bool instant_cues_take(struct instant_cues *cues, const char *message, size_t n);
+
+#endif

@@ -1,0 +1,198 @@
+// Captions in Weir's page, and in hls.js with its defaults.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { inspect, launch, openAs, openTab, pressControl, pressOn } from '../lib/browser.mjs';
+import { Cluster, top, until } from '../lib/cluster.mjs';
+import { SMALL, stream } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+import { captionStudio, liveBroadcast, textAt } from './studio.mjs';
+
+const size = '64x36';
+let cluster, node, browser;
+before(async () => {
+  cluster = await Cluster.start(`${SMALL}media.ladder = audio\nmedia.part_ms = 540`, undefined, 1);
+  [node] = cluster.nodes;
+  browser = await launch();
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+const cuesOf = (page, list) =>
+  page.evaluate(
+    (name) =>
+      [...document.querySelector('video').textTracks]
+        .filter((track) => track.mode === 'showing')
+        .flatMap((track) => [...track[name]])
+        .map((cue) => ({
+          text: cue.getCueAsHTML().textContent,
+          from: cue.startTime,
+          to: cue.endTime,
+        })),
+    list,
+  );
+
+const shows = (page, text) =>
+  until(
+    `only "${text}"`,
+    async () => (await cuesOf(page, 'activeCues')).map((cue) => cue.text).join('|') === text,
+  );
+
+async function choose(page, name) {
+  const entry = page.getByRole('menuitemradio', { name, includeHidden: true });
+  await entry.waitFor({ state: 'attached' });
+  await pressControl(page, 'Captions');
+  await pressOn(entry);
+}
+
+async function plainPlayer(t, server, url) {
+  const page = await openAs(t, browser, server, undefined, '/healthz', { bypassCSP: true });
+  await page.evaluate(
+    readFileSync(`${top}/clients/web/node_modules/hls.js/dist/hls.min.js`, 'utf8'),
+  );
+  await page.evaluate((source) => {
+    const video = document.body.appendChild(document.createElement('video'));
+    const hls = new globalThis.Hls({ subtitlePreference: { lang: 'en' } });
+    video.muted = video.autoplay = true;
+    hls.attachMedia(video);
+    hls.loadSource(source);
+  }, url);
+  return page;
+}
+
+/** Its pieces follow each other without an overlap. Returns them. */
+async function shownOnce(page, text, seconds) {
+  const pieces = await until(`all of "${text}"`, async () => {
+    const found = (await cuesOf(page, 'cues')).filter((cue) => cue.text === text);
+    return Math.abs(found.at(-1).to - found[0].from - seconds) < 0.3 && found;
+  });
+  pieces
+    .slice(1)
+    .forEach(({ from }, i) =>
+      assert.ok(Math.abs(from - pieces[i].to) < 0.2, JSON.stringify(pieces)),
+    );
+  return pieces;
+}
+
+test('a viewer chooses the language, and keeps it in each mode', async (t) => {
+  const mara = await captionStudio(cluster, 'mara');
+  const encoder = stream(node, mara.key, 180, { burst: 6, size });
+  t.after(() => encoder.stop());
+  await until('the stream', () => textAt(node, '/hls/mara/master.m3u8'));
+  const page = await openAs(t, browser, node, undefined, '/mara');
+  const say = (language, text) => mara.say({ id: 'a', language, text, duration_ms: 60_000 });
+  await page.locator('video[data-mode=instant]').waitFor();
+  await say('en', 'guess');
+  await pressControl(page, 'Captions');
+  await shows(page, 'guess');
+  await say('en', '<i>Tom</i> &amp; Ann');
+  await shows(page, '<i>Tom</i> &amp; Ann');
+  await say('de', 'Guten Abend');
+  await choose(page, 'Deutsch');
+  await shows(page, 'Guten Abend');
+  await pressControl(page, 'Captions');
+  await inspect(page, 'captions-menu');
+  await pressControl(page, 'Quality');
+  await pressOn(page.getByRole('menuitemcheckbox', { name: 'Lowest delay' }));
+  await page.locator('video[data-mode=hls]').waitFor();
+  await shows(page, 'Guten Abend');
+  await say('fr', 'Bonsoir');
+  await choose(page, 'français');
+  await shows(page, 'Bonsoir');
+  await pressControl(page, 'Quality');
+  await pressOn(page.getByRole('menuitemradio', { name: 'Sound only', exact: true }));
+  await say('fr', 'Bonsoir à tous');
+  await page.locator('.cues', { hasText: 'Bonsoir à tous' }).waitFor();
+  await inspect(page, 'captions-sound');
+  await page.goto(`${node.http}/embed/mara`);
+  await shows(page, 'Bonsoir à tous');
+  await choose(page, 'Off');
+  await shows(page, '');
+});
+
+test('a cue across two segments shows once, on time, also after a reconnect', async (t) => {
+  const noor = await captionStudio(cluster, 'noor');
+  const first = stream(node, noor.key, 120, { burst: 0, size });
+  const id = await liveBroadcast(node, 'noor');
+  await noor.live(6);
+  await noor.say({ text: '' });
+  const relay = await Relay.start(cluster);
+  const live = await plainPlayer(t, relay, '/hls/noor/master.m3u8');
+  await live.waitForFunction(() => document.querySelector('video').played.length > 0);
+  first.kill('SIGKILL');
+  const second = stream(node, noor.key, 120, { burst: 0, size });
+  t.after(() => second.stop());
+  const earlier = await until(
+    'the reconnect',
+    async () =>
+      /([^]*)#EXT-X-DISCONTINUITY\n/.exec(await textAt(node, `/hls/noor/vod/${id}/source.m3u8`))[1],
+  );
+  await noor.say({ text: 'live', duration_ms: 4000 });
+  await shownOnce(live, 'live', 4);
+  await live.close();
+
+  const at = [...earlier.matchAll(/EXTINF:([\d.]+)/g)].reduce((sum, m) => sum + Number(m[1]), 0);
+  await noor.live(at + 6);
+  await cluster.cli('broadcast', 'end', 'noor');
+  const starts = Object.entries({ before: 1, across: at - 1, after: at + 3 });
+  const file = starts
+    .map(([text, s]) => `${s.toFixed(3)} --> ${(s + 2).toFixed(3)}\n${text}\n`)
+    .join('\n');
+  assert.equal((await noor.send('PUT', `/broadcasts/${id}/captions/en`, file)).cues, 3);
+  const own = await openAs(t, browser, node, undefined, `/noor/vod/${id}`);
+  await pressControl(own, 'Captions');
+  for (const page of [own, await plainPlayer(t, relay, `/hls/noor/vod/${id}.m3u8`)]) {
+    await page.evaluate(() => {
+      document.querySelector('video').currentTime = 0;
+    });
+    for (const [text, start] of starts) {
+      const pieces = await shownOnce(page, text, 2);
+      assert.equal(pieces.length, text === 'across' ? 2 : 1);
+      assert.ok(Math.abs(pieces[0].from - start) < 0.25, `${start}: ${JSON.stringify(pieces)}`);
+    }
+  }
+});
+
+test('an editor adds and deletes a file on the page, and a clip shows it', async (t) => {
+  const teo = await captionStudio(cluster, 'teo');
+  const encoder = stream(node, teo.key, 60, { burst: 16, size });
+  t.after(() => encoder.stop());
+  const broadcast = await liveBroadcast(node, 'teo');
+  await teo.live(16);
+  await cluster.cli('broadcast', 'end', 'teo');
+  const page = await openAs(t, browser, node, teo.owner, `/teo/vod/${broadcast}`);
+  const add = async (text) => {
+    const file = { name: 'a.srt', mimeType: 'text/plain', buffer: Buffer.from(text, 'latin1') };
+    await page.getByLabel('File (.vtt or .srt)').setInputFiles(file);
+    await page.use('Add');
+  };
+  await openTab(page, 'Captions');
+  await add('1\n0:00 --> 0:50\nCafé\n\n2\n0:11 --> 0:13\nclipped');
+  await page.getByText('read as windows-1252').waitFor();
+  await pressControl(page, 'Captions');
+  await shows(page, 'Café');
+  await add('1\n0:00 --> soon\nother');
+  await page.getByText('Line 2: expected times').waitFor();
+  for (const width of [1440, 390]) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.getByText('Line 2').scrollIntoViewIfNeeded();
+    await inspect(page, `captions-${width}`);
+  }
+  const { clip } = await teo.must('POST', '/clips', {
+    broadcast,
+    from_ms: 8500,
+    to_ms: 15_000,
+    title: 'A clip',
+  });
+  const viewer = await openAs(t, browser, node, undefined, `/teo/clip/${clip}`);
+  await pressControl(viewer, 'Captions');
+  await viewer.evaluate(() => {
+    document.querySelector('video').currentTime = 0;
+  });
+  assert.equal(Math.round((await shownOnce(viewer, 'clipped', 2))[0].from), 3);
+  await page.use('Delete: English');
+  await pressOn(page.getByRole('dialog').getByRole('button', { name: 'Delete' }));
+  await page.getByText('no captions yet').waitFor();
+});

@@ -1,0 +1,187 @@
+/* Files with captions, as people save them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <string.h>
+
+#include "../../nomem_countdown.h"
+#include "base/text/strbuf.h"
+#include "media/text/caption_file.h"
+#include "media/text/webvtt.h"
+
+#define TIMES    "00:00:01,000 --> 00:00:02,500"
+#define LATER    "00:00:03,000 --> 00:00:04,000"
+#define BOTH     "1000-2500 a|3000-4000 b|"
+#define N(array) (sizeof(array) / sizeof((array)[0]))
+
+/* The cues as "START-END TEXT|", or the reason. */
+static const char *read_bytes(const char *language, const void *data, size_t len)
+{
+    static char result[1024];
+    struct strbuf b = strbuf_over(result, sizeof(result));
+    struct code_page page;
+    struct bytes out;
+    assert_true(code_page_open(encoding_of_language(language), &page));
+    bytes_init(&out, 1u << 20);
+    assert_int_equal(caption_file_convert(&page, (struct cursor){.data = data, .len = len}, &out),
+                     0);
+    struct cursor c = {.data = out.data, .len = out.len, .pos = strlen((char *)out.data) + 1};
+    assert_true(cue_list_valid(c.data + c.pos, cursor_left(&c)));
+    strbuf_put(&b, cursor_left(&c) == 0 ? (char *)out.data : "");
+    for (struct cue cue; cue_take(&c, &cue);) {
+        strbuf_printf(&b, "%d-%d %s|", (int)cue.start_ms, (int)cue.end_ms, cue.text);
+    }
+    bytes_close(&out);
+    code_page_close(&page);
+    return result;
+}
+
+static const char *read_text(const char *text)
+{
+    return read_bytes("en", text, strlen(text));
+}
+
+static void file__has_any_layout(void **state)
+{
+    static const char *const files[] = {
+        "1\n" TIMES "\na\n\n2\n" LATER "\nb\n\n\n\x1a",
+        "1\r\n" TIMES "\r\na\r\n\r\n2\r\n" LATER "\r\nb",
+        "1\r" TIMES "\ra\r\r2\r" LATER "\rb\r",
+        "1\r\r\n" TIMES "\r\r\na\r\r\n\r\r\n2\r\r\n" LATER "\r\r\nb",
+        "1\n\n" TIMES "\n\na\n\n\n\n2\n\n" LATER "\n\nb\n",
+        "1\n" TIMES "\na\n2\n" LATER "\nb",
+        TIMES "\na\n" LATER "\nb",
+        "My film\n\n 7 \n " LATER " X1:1 X2:2\nb \n \t\n\ufeff1\n" TIMES "\n\ta",
+        "WEBVTT - x\nKind: captions\n\nSTYLE\n::cue {}\n\nintro\n00:01.000 --> 00:02.500 line:0\na"
+        "\n\nNOTE\n12\nremark\n\n00:02.600 --> 00:02.700\n\n" LATER "\nb\n\nNOTE end",
+        "0:0:1,0-->0:0:2,5\na\n\n00:00:03 --> 00:00:04\nb",
+        "00:00:01:000 -> 00:00:02:500\na\n\n00: 00: 03, 000 \u2014> 00:00:04.000000\nb",
+        "1.0 --> 2.5\na\n\n00:00:03.00 \u2192 00:00:04.00\nb",
+    };
+    (void)state;
+    for (size_t i = 0; i < N(files); i++) {
+        assert_string_equal(read_text(files[i]), BOTH);
+    }
+    assert_string_equal(read_text("0:02 --> 0:03\nb\n\n0:00 --> 1:10\na\n\n0:05 --> 0:05\nc"),
+                        "0-60000 a|2000-3000 b|60000-70000 a|");
+}
+
+static void file__has_any_encoding(void **state)
+{
+    static const struct {
+        const char *encoding, *mark, *language, *text;
+    } cases[] = {
+        {"UTF-8", "\ufeff", "ru", "é🐈"},    {"UTF-16LE", "\ufeff", "en", "é🐈"},
+        {"UTF-16BE", "\ufeff", "en", "é🐈"}, {"UTF-16LE", "", "ja", "一つ"},
+        {"UTF-16BE", "", "en", "é"},         {"CP1252", "", "de", "„Grüße“ €"},
+        {"CP1250", "", "sr-latn-rs", "čćž"}, {"CP1251", "", "sr", "Здраво"},
+        {"CP1255", "", "he", "שלום"},        {"CP1256", "", "ar-eg", "مرحبا"},
+        {"CP932", "", "ja", "字幕の表示"},   {"GBK", "", "zh-cn", "你好世界"},
+        {"BIG5", "", "zh-tw", "你好世界"},   {"CP949", "", "ko", "안녕하세요"},
+        {"CP874", "", "th", "สวัสดี"},
+    };
+    (void)state;
+    for (size_t i = 0; i < N(cases); i++) {
+        char text[128], saved[256], *from = text, *to = saved;
+        size_t n =
+            str_print(text, sizeof(text), "%s1\r\n" TIMES "\r\n%s", cases[i].mark, cases[i].text);
+        size_t room = sizeof(saved);
+        iconv_t encoder = iconv_open(cases[i].encoding, "UTF-8");
+        assert_int_equal(iconv(encoder, &from, &n, &to, &room), 0);
+        assert_int_equal(iconv_close(encoder), 0);
+        (void)str_print(text, sizeof(text), "1000-2500 %s|", cases[i].text);
+        assert_string_equal(read_bytes(cases[i].language, saved, (size_t)(to - saved)), text);
+    }
+}
+
+static void text__loses_styles_and_stays_text(void **state)
+{
+    struct bytes out;
+    (void)state;
+    assert_string_equal(
+        read_text(TIMES
+                  "\n{\\an8}<I><font color=\"red\">a</font></I><br/><v Ann><c.x>b<00:01.500>&#33;"),
+        "1000-2500 a\nb!|");
+    assert_string_equal(
+        read_text(TIMES "\n<laughs> 1 < 2 &amp; R&D &lt;b&gt;\n1 --> 2\n\nin\n1984"),
+        "1000-2500 <laughs> 1 < 2 & R&D <b>\n1 --> 2\nin\n1984|");
+    bytes_init(&out, 256);
+    webvtt_put_cue(&out, &(struct cue){3600001, 3661000, "<b> --> &"});
+    bytes_put_u8(&out, 0);
+    assert_string_equal(out.data, "01:00:00.001 --> 01:01:01.000\n&lt;b&gt; --&gt; &amp;\n\n");
+    bytes_close(&out);
+}
+
+static void error__names_its_line(void **state)
+{
+    static const char *const cases[][2] = {
+        {"", "line 1: this is no .srt"},
+        {"[Script Info]\nTitle: x", "line 1: this is no .srt"},
+        {"1\r\n" TIMES "\r\na\r\n\r\n2\r\n00:00:0x,000 --> 00:00:04,000\r\nb", "line 6: expected"},
+        {"1\n" TIMES "\na\n\n2\nb", "line 6: expected"},
+        {"1\n" TIMES "\na\n\n2\n00:00:03,000 --", "line 6: expected"},
+        {"00:00:01:12 --> 00:00:02:00\na", "line 1: expected"},
+        {"\n-00:00:01,000 --> 00:00:02,000\na", "line 2: expected"},
+        {"1\n0:05 --> 0:04\na", "line 2: this cue ends before"},
+        {TIMES "\nGrüße\n\xff", "line 3: this is no text in utf-8"},
+    };
+    (void)state;
+    for (size_t i = 0; i < N(cases); i++) {
+        assert_memory_equal(read_text(cases[i][0]), cases[i][1], strlen(cases[i][1]));
+    }
+    assert_non_null(strstr(read_bytes("en", "a\nPK\0\3", 6), "line 2: this is no text"));
+}
+
+static void file__has_limits(void **state)
+{
+    struct bytes b;
+    (void)state;
+    bytes_init(&b, 1u << 20);
+    for (int i = 0; i < 33; i++) {
+        bytes_printf(&b, TIMES "\n%0*d\n\n", CUE_TEXT_MAX, i);
+    }
+    assert_non_null(strstr(read_bytes("en", b.data, b.len), "line 97: the cues of this minute"));
+    bytes_printf(&b, "x");
+    assert_non_null(strstr(read_bytes("en", b.data, b.len), "line 97: this cue has more"));
+    assert_non_null(strstr(read_text("0:00:00 --> 9999:00:00\na"), "limit of 1 MB"));
+    bytes_close(&b);
+}
+
+static void list__has_its_layout_or_no_memory(void **state)
+{
+    static const uint8_t file[] = TIMES "\n\xe9";
+    static const char expected[] = "cp1252\0\0\0\0\0\0\0\x03\xe8\x05\xdc\xc3\xa9";
+    struct code_page page;
+    struct bytes out = {0};
+    int rc = WEIR_ENOMEM;
+    unsigned n = 0;
+    (void)state;
+    assert_true(code_page_open("cp1252", &page));
+    while (rc == WEIR_ENOMEM) {
+        bytes_close(&out);
+        bytes_init(&out, 256);
+        countdown = ++n;
+        rc = caption_file_convert(&page, (struct cursor){.data = file, .len = sizeof(file)}, &out);
+    }
+    countdown = 0;
+    assert_true(rc == 0 && n > 4 && out.len == sizeof(expected));
+    assert_memory_equal(out.data, expected, sizeof(expected));
+    bytes_close(&out);
+    code_page_close(&page);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(file__has_any_layout),
+        cmocka_unit_test(file__has_any_encoding),
+        cmocka_unit_test(text__loses_styles_and_stays_text),
+        cmocka_unit_test(error__names_its_line),
+        cmocka_unit_test(file__has_limits),
+        cmocka_unit_test(list__has_its_layout_or_no_memory),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,269 @@
+/* The fold of a live cue. It finds the cue's place, checks the limits, and only then writes. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "views/captions/priv.h"
+
+#define OPEN_MS      5000 /* a cue without an end lasts so long after its last change */
+#define SHORTEST_MS  1000 /* of one that the next cue ends */
+#define READING_MS   2000 /* the least for a late text */
+#define IN_FLIGHT_MS 1000 /* of video that is newer than the last part */
+
+struct cue_fold {
+    struct lifecycle_fold *f;
+    const Weir__CaptionCue *m;
+    const struct lifecycle_rendition *source;
+    int64_t now_ms; /* on the timeline */
+    struct caption_stream stream;
+    struct live_cue cue;
+    struct live_cue replaced, open; /* number 0: none */
+};
+
+/* --- Times --- */
+
+static int64_t end_ms_of(const struct lifecycle_segment *s)
+{
+    return (s->start_us + (int64_t)s->duration_us) / 1000;
+}
+
+/* A date at which the encoder was away belongs to the start of the next segment. */
+static int64_t time_of_date(const struct lifecycle_rendition *source, int64_t date_ms)
+{
+    unsigned i = source->n_segments - 1;
+    while (i > 0 && source->segments[i]->wall_ms > date_ms) {
+        i--;
+    }
+    const struct lifecycle_segment *s = source->segments[i];
+    int64_t ms = (s->start_us / 1000) + (date_ms - s->wall_ms);
+    return i + 1 < source->n_segments ? MIN(ms, source->segments[i + 1]->start_us / 1000) : ms;
+}
+
+static void place_at(struct cue_fold *c, int64_t ms)
+{
+    unsigned newest = c->source->n_segments - 1, i = newest;
+    while (i > 0 && c->source->segments[i]->start_us / 1000 > ms) {
+        i--;
+    }
+    const struct lifecycle_segment *s = c->source->segments[i];
+    c->cue.start_ms = MAX(ms, s->start_us / 1000);
+    c->cue.position_ms = c->cue.start_ms - (s->start_us / 1000) + (s->us_before / 1000);
+    c->cue.broadcast = c->f->channel->broadcast.id;
+    if (s->earlier_broadcast != 0 && i == newest && ms >= end_ms_of(s)) {
+        c->cue.position_ms = ms - end_ms_of(s); /* the stream has just been divided */
+    } else if (s->earlier_broadcast != 0) {
+        c->cue.broadcast = s->earlier_broadcast;
+    }
+}
+
+static int set_start(struct cue_fold *c)
+{
+    if (c->m->start_ms == 0 && c->replaced.number != 0) {
+        return VERDICT_OK;
+    }
+    int64_t ms = c->m->start_ms != 0 ? time_of_date(c->source, c->m->start_ms) : c->now_ms;
+    if (llabs(ms - c->now_ms) > CAPTION_DISTANCE_MS_MAX) {
+        return VERDICT_ORDER;
+    }
+    place_at(c, ms);
+    return c->cue.position_ms <= CUE_START_MS_MAX ? VERDICT_OK : VERDICT_ORDER;
+}
+
+static void set_duration(struct cue_fold *c)
+{
+    struct live_cue *cue = &c->cue;
+    if (c->m->duration_ms != 0) {
+        cue->duration_ms = c->m->duration_ms;
+        cue->is_open = false;
+    } else if (cue->is_open) {
+        int64_t age_ms = MAX(c->now_ms - cue->start_ms, 0);
+        cue->duration_ms = MIN(age_ms + OPEN_MS, CUE_DURATION_MS_MAX);
+    }
+}
+
+static void set_showing(struct cue_fold *c)
+{
+    struct live_cue *cue = &c->cue;
+    int64_t end_ms = cue->start_ms + cue->duration_ms;
+    bool is_late = cue->start_ms < c->now_ms && end_ms < c->now_ms + SHORTEST_MS;
+    if (!is_late) {
+        cue->shown.start_ms = cue->start_ms;
+        cue->shown.end_ms = end_ms;
+    } else if (c->replaced.number == 0 || cue->shown.start_ms > c->now_ms) {
+        cue->shown.start_ms = c->now_ms;
+        cue->shown.end_ms = c->now_ms + MAX(cue->duration_ms, READING_MS);
+    } else if (c->replaced.is_open && cue->shown.end_ms > c->now_ms) {
+        cue->shown.end_ms = c->now_ms + READING_MS;
+    }
+}
+
+/* --- Checks --- */
+
+static int count_in_stream(struct cue_fold *c)
+{
+    struct caption_stream *s = &c->stream;
+    int64_t second = c->f->record->append_ms / 1000;
+    int rc = captions_stream_read(c->f->txn, c->f->name, s);
+    if (rc != 0) {
+        return rc;
+    }
+    if (s->since_ms != c->f->channel->since_ms) {
+        s->since_ms = c->f->channel->since_ms;
+        s->languages.n = 0;
+    }
+    s->in_second = s->second == second ? s->in_second + 1 : 1;
+    s->second = second;
+    if (s->in_second > CAPTION_CUES_PER_S) {
+        return VERDICT_RATE;
+    }
+    if (caption_languages_have(&s->languages, c->m->language)) {
+        return VERDICT_OK;
+    }
+    if (s->languages.n == CAPTION_LANGUAGES_MAX) {
+        return VERDICT_LIMIT;
+    }
+    text_copy(s->languages.tags[s->languages.n++], CUE_LANGUAGE_MAX + 1, c->m->language);
+    return VERDICT_OK;
+}
+
+static int find_related(void *data, const struct live_cue *other)
+{
+    struct cue_fold *c = data;
+    if (other->since_ms != c->stream.since_ms || strcmp(other->language, c->m->language) != 0 ||
+        other->start_ms < c->now_ms - CAPTION_DISTANCE_MS_MAX) {
+        return 0;
+    }
+    if (c->m->id[0] != '\0' && strcmp(other->id, c->m->id) == 0) {
+        return captions_recent_copy(c->f->txn, other, &c->replaced);
+    }
+    bool is_newest_open = other->is_open && other->number > c->open.number;
+    return is_newest_open ? captions_recent_copy(c->f->txn, other, &c->open) : 0;
+}
+
+/* The words of removed video are accepted, but reach nobody. */
+static int check_track(struct cue_fold *c)
+{
+    const struct cue spoken = captions_as_spoken(&c->cue);
+    struct recording r;
+    struct caption_track track;
+    struct cursor minute;
+    int rc = recording_load(c->f->txn, c->f->name, c->cue.broadcast, &r);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    if (spoken.text[0] == '\0' || r.deleted || captions_touch_cut(&r, &spoken)) {
+        c->cue.shown.text = "";
+        return VERDICT_OK;
+    }
+    rc = captions_track_begin(&r, c->cue.language, &track);
+    if (rc != 0) {
+        return rc;
+    }
+    if ((size_t)track.bytes + cue_size(&spoken) > CAPTION_TRACK_BYTES_MAX) {
+        return VERDICT_LIMIT;
+    }
+    rc = captions_minute_read(&track, spoken.start_ms, &minute);
+    return rc == 0 && minute.len + cue_size(&spoken) > CUE_MINUTE_BYTES_MAX ? VERDICT_RATE : rc;
+}
+
+static int make_cue(struct cue_fold *c)
+{
+    int rc = captions_recent_each(c->f->txn, c->f->name, find_related, c);
+    if (rc != 0) {
+        return rc;
+    }
+    c->cue = c->replaced;
+    if (c->replaced.number == 0) {
+        c->cue = (struct live_cue){.number = ++c->stream.n_cues,
+                                   .since_ms = c->stream.since_ms,
+                                   .is_open = true,
+                                   .language = c->m->language,
+                                   .id = c->m->id};
+    }
+    c->cue.shown.text = c->m->text;
+    rc = set_start(c);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    set_duration(c);
+    set_showing(c);
+    return check_track(c);
+}
+
+/* --- Writing --- */
+
+static int change_track(const struct cue_fold *c, const struct live_cue *cue,
+                        int (*change)(struct caption_track *, const struct cue *))
+{
+    if (cue->number == 0 || cue->shown.text[0] == '\0') {
+        return 0;
+    }
+    struct recording r = {.txn = c->f->txn, .channel = c->f->name, .id = cue->broadcast};
+    const struct cue spoken = captions_as_spoken(cue);
+    struct caption_track track;
+    int rc = captions_track(&r, cue->language, &track);
+    return rc == 0 || rc == WEIR_ENOTFOUND ? change(&track, &spoken) : rc;
+}
+
+static int replace(struct cue_fold *c, const struct live_cue *old, const struct live_cue *cue)
+{
+    int rc = change_track(c, old, captions_remove);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = change_track(c, cue, captions_insert);
+    return rc == 0 ? captions_recent_write(c->f->txn, c->f->name, &c->stream, cue) : rc;
+}
+
+static int end_open_cue(struct cue_fold *c)
+{
+    if (c->replaced.number != 0 || c->open.number == 0) {
+        return 0;
+    }
+    struct live_cue ended = c->open;
+    int64_t spoken_ms = MAX(c->cue.start_ms - ended.start_ms, SHORTEST_MS);
+    int64_t next_ms = MAX(c->cue.shown.start_ms, c->now_ms);
+    next_ms = MAX(next_ms, ended.shown.start_ms + SHORTEST_MS);
+    ended.is_open = false;
+    ended.duration_ms = MIN(ended.duration_ms, spoken_ms);
+    ended.shown.end_ms = MIN(ended.shown.end_ms, next_ms);
+    return replace(c, &c->open, &ended);
+}
+
+static int store_cue(struct cue_fold *c)
+{
+    int rc = end_open_cue(c);
+    if (rc != 0) {
+        return rc;
+    }
+    c->f->channel->version++;
+    c->f->outcome->broadcast = c->cue.broadcast;
+    c->f->outcome->is_of_people = true;
+    rc = replace(c, &c->replaced, &c->cue);
+    return rc == 0 ? captions_stream_write(c->f->txn, c->f->name, &c->stream) : rc;
+}
+
+int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m)
+{
+    struct cue_fold c = {.f = f, .m = m};
+    if (!cue_language_valid(m->language) || !text_valid_within(m->id, CAPTION_ID_MAX) ||
+        !cue_text_valid(m->text) || m->duration_ms > CUE_DURATION_MS_MAX || m->start_ms < 0) {
+        return VERDICT_MALFORMED;
+    }
+    if (m->start_ms > INT64_MAX / 2) {
+        return VERDICT_ORDER;
+    }
+    c.source = f->channel != NULL ? lifecycle_rendition_by_id(f->channel, 0) : NULL;
+    const struct lifecycle_segment *newest = c.source != NULL ? lifecycle_newest(c.source) : NULL;
+    if (newest == NULL) {
+        return VERDICT_NOT_FOUND;
+    }
+    int64_t since_part_ms = MAX(f->record->append_ms - newest->append_ms, 0);
+    c.now_ms = end_ms_of(newest) + MIN(since_part_ms, IN_FLIGHT_MS);
+    int rc = count_in_stream(&c);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    rc = make_cue(&c);
+    return rc == VERDICT_OK ? store_cue(&c) : rc;
+}

@@ -1,0 +1,59 @@
+/* Shared by the files of captions. Folds return a verdict, or a negative error of the store.
+ *
+ *   'C' channel broadcast8 't' language          a track: be64 cues, be64 bytes
+ *   'C' channel broadcast8 'c' language minute8  its cues that start then (base/text/cues.h)
+ *   'C' channel broadcast8 'p' language piece8   be64 upload, a piece of an unfinished list
+ *   'V' channel                                  the stream (recent.c)
+ *   'W' channel slot1                            a live cue (recent.c) */
+#ifndef VIEWS_CAPTIONS_PRIV_H
+#define VIEWS_CAPTIONS_PRIV_H
+
+#include "views/captions/captions.h"
+#include "views/recording/priv.h"
+
+/* --- track.c --- */
+enum caption_key { CAPTION_KEY_TRACK = 't', CAPTION_KEY_CUES = 'c', CAPTION_KEY_PIECE = 'p' };
+/* `language` NULL: the prefix of all. */
+struct view_key captions_key(const struct recording *r, enum caption_key kind,
+                             const char *language);
+/* Finds the track, or begins an empty one. VERDICT_LIMIT. */
+int captions_track_begin(struct recording *r, const char *language, struct caption_track *ret);
+int captions_track_save(const struct caption_track *track);
+/* The list of the minute with that position; it may be empty. */
+int captions_minute_read(const struct caption_track *track, int64_t ms, struct cursor *ret_list);
+/* Closes `list`. */
+int captions_minute_write(const struct caption_track *track, int64_t ms, struct bytes *list);
+void captions_count(struct caption_track *track, const struct cue *cue, int64_t sign);
+/* Both save the track. Removing an absent cue changes nothing. */
+int captions_insert(struct caption_track *track, const struct cue *cue);
+int captions_remove(struct caption_track *track, const struct cue *cue);
+
+/* --- recent.c --- */
+int captions_stream_read(struct fold_txn *txn, const char *channel, struct caption_stream *ret);
+int captions_stream_write(struct fold_txn *txn, const char *channel,
+                          const struct caption_stream *stream);
+/* In no order. */
+int captions_recent_each(struct fold_txn *txn, const char *channel, live_cue_cb cb, void *data);
+/* Gives it the stream's next version. It takes the slot of the oldest one. */
+int captions_recent_write(struct fold_txn *txn, const char *channel, struct caption_stream *stream,
+                          const struct live_cue *cue);
+int captions_recent_delete(struct fold_txn *txn, const char *channel, const struct live_cue *cue);
+/* With its texts in the memory of the txn. WEIR_ENOMEM. */
+int captions_recent_copy(struct fold_txn *txn, const struct live_cue *cue, struct live_cue *ret);
+/* As its track has it. */
+struct cue captions_as_spoken(const struct live_cue *cue);
+
+/* --- live.c, upload.c --- */
+int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m);
+int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m);
+
+/* --- erase.c --- */
+bool captions_touch_cut(const struct recording *r, const struct cue *cue);
+/* Erases the cues that touch a new or grown cut. */
+int captions_on_cut(struct recording *r, const struct recording_span *cut);
+/* Of a deleted recording: erases the cues that no clip shows. */
+int captions_on_delete(struct recording *r);
+/* Erases the recording's live cues in a language; NULL: in all. */
+int captions_forget_recent(struct recording *r, const char *language);
+
+#endif

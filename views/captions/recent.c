@@ -1,0 +1,221 @@
+/* A channel's newest live cues. Their slots are overwritten, so a scan meets no deleted keys.
+ *
+ *   the stream   be64 since, cues, version, second, cues in it; the languages
+ *   a cue        be64 number, version, since, broadcast, position, start, duration, shown from,
+ *                shown until; u8 open; language, id, text */
+#include <stdlib.h>
+#include <string.h>
+
+#include "views/captions/priv.h"
+
+#define STREAM 'V'
+#define RECENT 'W'
+
+static int64_t take_number(struct cursor *c)
+{
+    return (int64_t)cursor_be64(c);
+}
+
+static void put_numbers(struct bytes *b, const int64_t *numbers, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        bytes_put_be64(b, (uint64_t)numbers[i]);
+    }
+}
+
+/* --- The stream --- */
+
+int captions_stream_read(struct fold_txn *txn, const char *channel, struct caption_stream *ret)
+{
+    struct view_key k;
+    struct cursor c;
+    *ret = (struct caption_stream){0};
+    view_key_begin(&k, STREAM, channel);
+    int rc = value_read(txn, &k, &c);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    ret->since_ms = take_number(&c);
+    ret->n_cues = take_number(&c);
+    ret->version = take_number(&c);
+    ret->second = take_number(&c);
+    ret->in_second = take_number(&c);
+    while (cursor_left(&c) > 0 && ret->languages.n < CAPTION_LANGUAGES_MAX) {
+        text_take(&c, ret->languages.tags[ret->languages.n++], CUE_LANGUAGE_MAX + 1);
+    }
+    return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+int captions_stream_write(struct fold_txn *txn, const char *channel,
+                          const struct caption_stream *stream)
+{
+    const int64_t numbers[] = {stream->since_ms, stream->n_cues, stream->version, stream->second,
+                               stream->in_second};
+    struct view_key k;
+    struct bytes b;
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
+    for (unsigned i = 0; i < stream->languages.n; i++) {
+        text_put(&b, stream->languages.tags[i]);
+    }
+    view_key_begin(&k, STREAM, channel);
+    return value_put_bytes(txn, &k, &b);
+}
+
+int captions_stream(struct views *views, const char *channel, int64_t since_ms,
+                    struct caption_stream *ret_stream)
+{
+    struct fold_txn *txn = NULL;
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = captions_stream_read(txn, channel, ret_stream);
+    views_read_end(txn);
+    if (ret_stream->since_ms != since_ms) {
+        ret_stream->languages.n = 0;
+    }
+    return rc;
+}
+
+/* --- Cues --- */
+
+struct cue captions_as_spoken(const struct live_cue *cue)
+{
+    return (struct cue){cue->position_ms, cue->position_ms + cue->duration_ms, cue->shown.text};
+}
+
+static struct view_key slot_key(const char *channel, const struct live_cue *cue)
+{
+    struct view_key k;
+    view_key_begin(&k, RECENT, channel);
+    view_key_u8(&k, (uint32_t)(cue->number % CAPTION_RECENT_MAX));
+    return k;
+}
+
+int captions_recent_write(struct fold_txn *txn, const char *channel, struct caption_stream *stream,
+                          const struct live_cue *cue)
+{
+    stream->version++;
+    const int64_t numbers[] = {
+        cue->number,      stream->version, cue->since_ms,    (int64_t)cue->broadcast,
+        cue->position_ms, cue->start_ms,   cue->duration_ms, cue->shown.start_ms,
+        cue->shown.end_ms};
+    const struct view_key k = slot_key(channel, cue);
+    struct bytes b;
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
+    bytes_put_u8(&b, cue->is_open);
+    text_put(&b, cue->language);
+    text_put(&b, cue->id);
+    text_put(&b, cue->shown.text);
+    return value_put_bytes(txn, &k, &b);
+}
+
+int captions_recent_delete(struct fold_txn *txn, const char *channel, const struct live_cue *cue)
+{
+    const struct view_key k = slot_key(channel, cue);
+    return fold_delete(txn, k.data, k.len);
+}
+
+struct slot_walk {
+    live_cue_cb cb;
+    void *data;
+};
+
+static int visit_slot(void *data, const struct stored_key *kv)
+{
+    const struct slot_walk *w = data;
+    struct live_cue cue;
+    struct cursor c;
+    cursor_init(&c, kv->value, kv->value_len);
+    cue.number = take_number(&c);
+    cue.version = take_number(&c);
+    cue.since_ms = take_number(&c);
+    cue.broadcast = cursor_be64(&c);
+    cue.position_ms = take_number(&c);
+    cue.start_ms = take_number(&c);
+    cue.duration_ms = take_number(&c);
+    cue.shown.start_ms = take_number(&c);
+    cue.shown.end_ms = take_number(&c);
+    cue.is_open = cursor_u8(&c) != 0;
+    cue.language = text_borrow(&c);
+    cue.id = text_borrow(&c);
+    cue.shown.text = text_borrow(&c);
+    return cursor_ok(&c) ? w->cb(w->data, &cue) : WEIR_ECORRUPT;
+}
+
+int captions_recent_each(struct fold_txn *txn, const char *channel, live_cue_cb cb, void *data)
+{
+    struct view_key k;
+    view_key_begin(&k, RECENT, channel);
+    return fold_scan(txn, k.data, k.len, false, visit_slot, &(struct slot_walk){cb, data});
+}
+
+static const char *copy_text(struct fold_txn *txn, const char *text)
+{
+    char *copy = fold_alloc(txn, strlen(text) + 1);
+    return copy != NULL ? memcpy(copy, text, strlen(text) + 1) : NULL;
+}
+
+int captions_recent_copy(struct fold_txn *txn, const struct live_cue *cue, struct live_cue *ret)
+{
+    *ret = *cue;
+    ret->language = copy_text(txn, cue->language);
+    ret->id = copy_text(txn, cue->id);
+    ret->shown.text = copy_text(txn, cue->shown.text);
+    return ret->language != NULL && ret->id != NULL && ret->shown.text != NULL ? 0 : WEIR_ENOMEM;
+}
+
+/* --- The query --- */
+
+struct selection {
+    const struct live_cue_query *query;
+    struct fold_txn *txn;
+    size_t n;
+    struct live_cue cues[CAPTION_RECENT_MAX];
+};
+
+static int select_cue(void *data, const struct live_cue *cue)
+{
+    struct selection *s = data;
+    if (cue->since_ms != s->query->since_ms || cue->shown.end_ms <= s->query->from_ms) {
+        return 0;
+    }
+    if (s->n == CAPTION_RECENT_MAX) {
+        return WEIR_ECORRUPT;
+    }
+    return captions_recent_copy(s->txn, cue, &s->cues[s->n++]);
+}
+
+static int by_version(const void *left, const void *right)
+{
+    const struct live_cue *a = left, *b = right;
+    return (a->version > b->version) - (a->version < b->version);
+}
+
+static int by_showing(const void *left, const void *right)
+{
+    const struct live_cue *a = left, *b = right;
+    if (a->shown.start_ms != b->shown.start_ms) {
+        return a->shown.start_ms < b->shown.start_ms ? -1 : 1;
+    }
+    return (a->number > b->number) - (a->number < b->number);
+}
+
+int captions_recent(struct views *views, const struct live_cue_query *query, live_cue_cb cb,
+                    void *data)
+{
+    struct selection s = {.query = query};
+    int rc = lifecycle_read_begin(views, query->channel, &s.txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = captions_recent_each(s.txn, query->channel, select_cue, &s);
+    qsort(s.cues, s.n, sizeof(s.cues[0]), query->by_version ? by_version : by_showing);
+    for (size_t i = 0; rc == 0 && i < s.n; i++) {
+        rc = cb(data, &s.cues[i]);
+    }
+    views_read_end(s.txn);
+    return rc;
+}

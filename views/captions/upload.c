@@ -1,0 +1,161 @@
+/* The fold of a whole track. Its pieces wait beside the old track, which the last one replaces. */
+#include "views/captions/priv.h"
+
+#define PIECES_MAX  ((CUE_FILE_BYTES_MAX / CAPTION_PIECE_BYTES) + 1)
+#define UPLOAD_SIZE 8
+
+static int drop_keys(const struct caption_track *track, enum caption_key kind)
+{
+    const struct view_key k = captions_key(track->recording, kind, track->language);
+    return value_delete_all(track->recording->txn, &k);
+}
+
+/* --- Pieces --- */
+
+struct assembly {
+    const Weir__CaptionTrack *m;
+    uint32_t n_pieces;
+    struct bytes list;
+};
+
+static int add_piece(void *data, const struct stored_key *kv)
+{
+    struct assembly *a = data;
+    if (a->n_pieces == a->m->piece || kv->value_len < UPLOAD_SIZE ||
+        load_be64(kv->value) != a->m->upload) {
+        return 1;
+    }
+    a->n_pieces++;
+    bytes_put(&a->list, kv->value + UPLOAD_SIZE, kv->value_len - UPLOAD_SIZE);
+    return 0;
+}
+
+/* VERDICT_FENCED: another upload or a cut has dropped the earlier pieces. */
+static int assemble(const struct caption_track *track, struct assembly *a)
+{
+    const struct view_key k = captions_key(track->recording, CAPTION_KEY_PIECE, track->language);
+    int rc = fold_scan(track->recording->txn, k.data, k.len, false, add_piece, a);
+    if (rc < 0) {
+        return rc;
+    }
+    bytes_put(&a->list, a->m->cues.data, a->m->cues.len);
+    return a->n_pieces == a->m->piece ? bytes_error(&a->list) : VERDICT_FENCED;
+}
+
+static int keep_piece(const struct caption_track *track, const Weir__CaptionTrack *m)
+{
+    struct view_key k = captions_key(track->recording, CAPTION_KEY_PIECE, track->language);
+    struct bytes b;
+    int rc = m->piece == 0 ? drop_keys(track, CAPTION_KEY_PIECE) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    view_key_number(&k, m->piece);
+    bytes_init(&b, LIFECYCLE_VALUE_MAX);
+    bytes_put_be64(&b, m->upload);
+    bytes_put(&b, m->cues.data, m->cues.len);
+    return value_put_bytes(track->recording->txn, &k, &b);
+}
+
+/* --- The track --- */
+
+static int delete_track(struct caption_track *track)
+{
+    static const enum caption_key kinds[] = {CAPTION_KEY_TRACK, CAPTION_KEY_CUES,
+                                             CAPTION_KEY_PIECE};
+    int rc = captions_forget_recent(track->recording, track->language);
+    for (size_t i = 0; rc == 0 && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        rc = drop_keys(track, kinds[i]);
+    }
+    track->n_cues = track->bytes = 0;
+    return rc;
+}
+
+/* The next cue that has video. */
+static bool take_kept(const struct recording *r, int64_t end_ms, struct cursor *list,
+                      struct cue *ret_cue)
+{
+    while (cue_take(list, ret_cue) && ret_cue->start_ms < end_ms) {
+        if (!captions_touch_cut(r, ret_cue)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int replace_track(struct caption_track *track, struct cursor list)
+{
+    struct recording_span whole;
+    struct cue cue;
+    if (!cue_list_valid(list.data, list.len)) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = recording_whole(track->recording, &whole);
+    if (rc != 0) {
+        return recording_verdict(rc);
+    }
+    int64_t end_ms = whole.to.position_us / 1000;
+    bool has_cue = take_kept(track->recording, end_ms, &list, &cue);
+    if (!has_cue) {
+        return VERDICT_TOO_SHORT;
+    }
+    rc = delete_track(track);
+    while (rc == 0 && has_cue) {
+        struct bytes minute;
+        int64_t first_ms = cue.start_ms;
+        bytes_init(&minute, CUE_MINUTE_BYTES_MAX);
+        while (has_cue && cue.start_ms / CUE_MINUTE_MS == first_ms / CUE_MINUTE_MS) {
+            cue_put(&minute, &cue);
+            captions_count(track, &cue, 1);
+            has_cue = take_kept(track->recording, end_ms, &list, &cue);
+        }
+        rc = captions_minute_write(track, first_ms, &minute);
+    }
+    return rc == 0 ? captions_track_save(track) : rc;
+}
+
+static int take_piece(struct lifecycle_fold *f, struct recording *r, const Weir__CaptionTrack *m)
+{
+    struct caption_track track;
+    struct assembly a = {.m = m};
+    int rc = captions_track_begin(r, m->language, &track);
+    if (rc != 0) {
+        return rc;
+    }
+    bytes_init(&a.list, (size_t)PIECES_MAX * CAPTION_PIECE_BYTES);
+    rc = assemble(&track, &a);
+    if (rc == 0 && m->more) {
+        rc = keep_piece(&track, m);
+    } else if (rc == 0) {
+        rc = replace_track(&track, (struct cursor){.data = a.list.data, .len = a.list.len});
+        f->detail = track.n_cues;
+    }
+    bytes_close(&a.list);
+    return rc;
+}
+
+int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m)
+{
+    struct recording r;
+    struct caption_track track;
+    if (!cue_language_valid(m->language) || m->piece >= PIECES_MAX ||
+        m->cues.len > CAPTION_PIECE_BYTES || (m->cues.len == 0 && (m->more || m->piece > 0))) {
+        return VERDICT_MALFORMED;
+    }
+    int rc = recording_of_record(f, m->broadcast_id, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    if (r.deleted || recording_in_trash(&r)) {
+        return VERDICT_NOT_FOUND;
+    }
+    if (r.broadcast.ended_ms == 0) {
+        return VERDICT_ORDER;
+    }
+    f->outcome->removed = !m->more;
+    if (m->cues.len > 0) {
+        return take_piece(f, &r, m);
+    }
+    rc = captions_track(&r, m->language, &track);
+    return rc == 0 ? delete_track(&track) : recording_verdict(rc);
+}
