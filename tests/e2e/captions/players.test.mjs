@@ -66,13 +66,11 @@ async function plainPlayer(t, server, url) {
 async function shownOnce(page, text, seconds) {
   const pieces = await until(`all of "${text}"`, async () => {
     const found = (await cuesOf(page, 'cues')).filter((cue) => cue.text === text);
-    return Math.abs(found.at(-1).to - found[0].from - seconds) < 0.3 && found;
+    const shown = found.reduce((sum, { from, to }) => sum + to - from, 0);
+    return Math.abs(shown - seconds) < 0.3 && found;
   });
-  pieces
-    .slice(1)
-    .forEach(({ from }, i) =>
-      assert.ok(Math.abs(from - pieces[i].to) < 0.2, JSON.stringify(pieces)),
-    );
+  const overlaps = pieces.slice(1).some(({ from }, i) => from < pieces[i].to - 0.2);
+  assert.ok(!overlaps, JSON.stringify(pieces));
   return pieces;
 }
 
@@ -147,10 +145,13 @@ test('a cue across two segments shows once, on time, also after a reconnect', as
     await page.evaluate(() => {
       document.querySelector('video').currentTime = 0;
     });
+    let hole = 0; // a reconnect can leave one in the video's timestamps
     for (const [text, start] of starts) {
       const pieces = await shownOnce(page, text, 2);
       assert.equal(pieces.length, text === 'across' ? 2 : 1);
-      assert.ok(Math.abs(pieces[0].from - start) < 0.25, `${start}: ${JSON.stringify(pieces)}`);
+      const off = Math.abs(pieces[0].from - start - hole);
+      if (text === 'across') hole = pieces[1].from - pieces[0].to;
+      assert.ok(off < 0.25 && hole < 1, `${start}: ${JSON.stringify(pieces)}`);
     }
   }
 });

@@ -26,6 +26,7 @@ import { Past, useEditor, useTab } from './channel';
 
 const Captions = later(async () => (await import('../recording/captions')).Captions);
 
+const CACHED_MS = 2000; // a relay and the browser each keep the master playlist for a second
 const NEARLY_OVER_S = 30; // a viewer who left there starts again
 
 export default function PastBroadcast({ name, id, query }: Place) {
@@ -57,7 +58,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
     { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
-    ...(editsCaptions ? [{ id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={reloadPlayer} /> }] : []),
+    ...(editsCaptions ? [{ id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={() => setTimeout(reloadPlayer, CACHED_MS)} /> }] : []),
   ].filter((each) => each.id !== 'chapters' || !lacksChapters);
   if (value && !one) {
     return (
