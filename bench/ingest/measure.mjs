@@ -1,6 +1,5 @@
 // Sends the same streams to three Weir nodes, then to nginx-rtmp, and measures the CPU time of the
 // servers and their child processes. Weir's figure includes what the idle cluster uses.
-import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import * as ingest from '../lib/ingest.mjs';
 import { print } from '../lib/run.mjs';
@@ -21,11 +20,6 @@ const { streams, seconds } = readOptions();
 
 const clip = await ingest.makeClip();
 
-function megabytes(pid, field) {
-  const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
-  return (text.match(`\n${field}: +(\\d+)`)[1] * 1024) / 1e6;
-}
-
 async function measureServer(server) {
   await ingest.addStreams(server, streams, clip);
   const [used] = await ingest.measureServers([server], seconds);
@@ -42,7 +36,7 @@ async function measureWeir(dir) {
   print('ingest.weir.idle_cluster', idle.ms, 'ms/s', 2);
   const used = await measureServer(server);
   const workers = server.pids.flatMap(ingest.descendants);
-  const largest = (field) => Math.max(...workers.map((pid) => megabytes(pid, field)));
+  const largest = (field) => Math.max(...workers.map((pid) => ingest.megabytes(pid, field)));
   print('ingest.weir.nodes', used.own.ms / streams, 'ms/s', 2);
   print('ingest.weir.workers', used.children.ms / streams, 'ms/s', 2);
   print('ingest.weir.worker_rss', largest('Rss'), 'MB', 1);

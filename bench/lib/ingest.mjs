@@ -69,6 +69,17 @@ export async function watch(groups, seconds) {
   }));
 }
 
+export function megabytes(pid, field) {
+  const text = fs.readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
+  return (text.match(`\n${field}: +(\\d+)`)[1] * 1024) / 1e6;
+}
+
+export async function storedBy(cluster, node) {
+  const headers = { 'X-Weir-Secret': cluster.secret };
+  const page = await (await fetch(`${node.http}/metrics`, { headers })).text();
+  return Number(page.match(/^weir_store_put_bytes_total (\d+)/m)[1]);
+}
+
 export async function startWeir(dir) {
   const config = `media.rung_height = 0\nmedia.part_ms = ${PART_MS}`;
   const cluster = await Cluster.startPlain(config, dir);
@@ -80,12 +91,7 @@ export async function startWeir(dir) {
       Buffer.from(await (await edge.get(`/hls/${name}/${file}`)).arrayBuffer());
     return { name: `Weir's ${name}`, url: `${ingest.rtmp}/${key}`, playlist: 'source.m3u8', read };
   }
-  async function storedBy(node) {
-    const headers = { 'X-Weir-Secret': cluster.secret };
-    const page = await (await fetch(`${node.http}/metrics`, { headers })).text();
-    return Number(page.match(/^weir_store_put_bytes_total (\d+)/m)[1]);
-  }
-  const storedBytes = () => Promise.all(cluster.nodes.map(storedBy));
+  const storedBytes = () => Promise.all(cluster.nodes.map((node) => storedBy(cluster, node)));
   const pids = cluster.nodes.map((node) => node.process.pid);
   return { name: 'weir', dir, pids, streams: [], newStream, storedBytes };
 }
