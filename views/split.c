@@ -57,7 +57,7 @@ static const struct key_kind chat_kinds[] = {
 
 /* views/lifecycle/priv.h, views/recording/priv.h */
 static const struct key_kind lifecycle_kinds[] = {
-    {"bcdehijklmnoprsu", NULL, TO_CHANNEL_IN_KEY, 1},
+    {"bcdehijklmnoprstu", NULL, TO_CHANNEL_IN_KEY, 1},
     {"CVW", NULL, TO_CHANNEL_IN_KEY, 1},       /* views/captions/priv.h */
     {"MS", NULL, TO_CHANNEL_IN_KEY, 1},        /* views/statistics/priv.h */
     {"afqvyzFGU", NULL, TO_CHANNEL_IN_KEY, 1}, /* views/follows/priv.h; a user is like a channel */

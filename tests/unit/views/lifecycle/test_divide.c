@@ -12,6 +12,7 @@
 #include "proto/messages.h"
 #include "views/lifecycle/priv.h"
 #include "views/outbox.h"
+#include "views/split.h"
 
 #define SECOND 0xdefull
 #define THIRD  0x123ull
@@ -390,6 +391,18 @@ static void rerun__is_stored_as_in_the_golden_file(void **state)
     expect_golden("tests/golden/views/rerun.txt", keys, 2);
 }
 
+static void divided_stream__moves_to_more_partitions(void **state)
+{
+    static const uint32_t more[VIEW_TOPICS] = {[VIEW_LIFECYCLE] = 4};
+    struct lifecycle_feed other = {.dir = "/tmp/weir-lifecycle-XXXXXX"};
+    (void)state;
+    continue_as(SECOND, 3, 1);
+    assert_non_null(mkdtemp(other.dir));
+    assert_int_equal(views_open_detached(NULL, other.dir, more, &other.views, NULL), 0);
+    assert_int_equal(views_split(feed.views, other.views, VIEW_LIFECYCLE, 1000, NULL), 0);
+    feed_close(&other);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -397,6 +410,7 @@ int main(void)
         T(division__ends_the_broadcast_and_keeps_the_stream),
         T(division__needs_the_worker_video_and_a_new_id),
         T(division__waits_for_all_nodes),
+        T(divided_stream__moves_to_more_partitions),
         T(division__waits_for_a_cut_that_still_grows),
         T(removals__reach_the_live_window),
         T(next_session__continues_after_a_death_at_the_division),
