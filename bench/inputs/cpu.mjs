@@ -41,7 +41,8 @@ async function usageOf(server, seconds) {
   const pids = [server.pid, ...descendants(server.pid)];
   const before = await server.storedBytes();
   const [{ ms }] = await watch([pids], seconds);
-  const share = ((await server.storedBytes()) - before) / ((NAMES.length * seconds * VIDEO_BPS) / 8);
+  const share =
+    ((await server.storedBytes()) - before) / ((NAMES.length * seconds * VIDEO_BPS) / 8);
   if (share < STORED_SHARE_MIN) {
     throw new Error(`${server.name} has stored only ${(100 * share).toFixed(0)} % of the video`);
   }

@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import { freePorts, until } from '../../tests/e2e/lib/cluster.mjs';
 import { start, sum } from '../lib/run.mjs';
 
-const QUIET = { logLevel: 'error', rtsp: false, rtmp: false, srt: false, hls: false, webrtc: false };
+const QUIET = {
+  logLevel: 'error',
+  rtsp: false,
+  rtmp: false,
+  srt: false,
+  hls: false,
+  webrtc: false,
+};
 
 async function freeAddresses(n) {
   return (await freePorts(n)).map((port) => `127.0.0.1:${port}`);

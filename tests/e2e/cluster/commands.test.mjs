@@ -16,6 +16,7 @@ import { Person } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Machine } from '../lib/setup.mjs';
 import { publish } from '../lib/stream.mjs';
+import { checkPlan } from './plan_command.mjs';
 
 const CHANNEL = '/api/channels/river';
 const PASSWORD = 'correct horse';
@@ -27,7 +28,8 @@ media.rung_height = 0
 homes.divide = no
 restream.hosts = 127.0.0.1:${targetPort}`;
 
-let cluster, n1, n4, token, encoder, broadcast, targetId;
+let cluster, n1, n4;
+let token, encoder, broadcast, targetId;
 
 before(async () => {
   cluster = await Cluster.start(CONFIG, undefined, 3, { https: true });
@@ -91,64 +93,7 @@ command('completion', async (run) => {
   assert.match(await run({ config: [] }), /^complete -F _weir weir$/m);
 });
 
-command('plan', async (run) => {
-  const plan = (...args) => run(...args, { config: [] });
-  const small = ['--streams', '5', '--viewers', '1,000'];
-  const { machines, configuration, busy_cores: busy } = JSON.parse(await plan(...small, '--json'));
-  assert.deepEqual([machines.length, machines[0].count], [1, 1]);
-  assert.match(await plan(...small), /^all roles +1 .*^First limit: /ms);
-
-  const large = JSON.parse(await plan('--streams', '2k', '--viewers', '200k', '--json'));
-  const [log, front, relay] = large.machines;
-  assert.deepEqual([log.configuration, front.configuration], [['node.home = no'], []]);
-  assert.match(relay.configuration.join(), /^relay.processes = \d+$/);
-  assert.doesNotMatch(large.configuration.join(), /relay.processes|node.home/);
-  assert.equal(front.instances + 1, Math.ceil(large.layout.front_nodes / front.count));
-
-  const [costs, config] = [join(cluster.dir, 'costs.txt'), join(cluster.dir, 'planned.conf')];
-  const changed = (await plan('--show-costs')).replace(/(ladder_cores +)\S+/, '$1 4');
-  writeFileSync(costs, `\ufeff${changed.replaceAll('\n', '\r\n')}`);
-  const slower = JSON.parse(await plan(...small, '--costs', costs, '--json')).busy_cores;
-  assert.deepEqual([slower.encoding > busy.encoding, slower.log], [true, busy.log]);
-  const always = JSON.parse(await plan(...small, '--costs', costs, '--always', '--json'));
-  assert.equal(always.busy_cores.encoding, 5 * 4);
-  const faster = JSON.parse(await plan(...small, '--speed', '2', '--json'));
-  const percent = (part) => Math.round((100 * faster.busy_cores[part]) / busy[part]);
-  assert.deepEqual([faster.speed, percent('encoding')], [2, 85]);
-  assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
-  assert.match(await plan(...small, '--nodes=4', '--relays=2'), /^log, front +4 .*\nrelay +2 /m);
-  assert.deepEqual(large.pictures, { count: 400_000, bytes: 200_000 * (10_600 + 15_000) });
-
-  const unfounded = { name: n1.name, dir: join(cluster.dir, 'planned') };
-  writeFileSync(config, cluster.configOf(unfounded, configuration.join('\n')));
-  assert.match((await cluster.run({ config }, 'node', '--check')).stdout, /: good, /);
-  const docs = new Child(process.execPath, [join(top, 'tools/docs'), '--check'], { stdio: 'pipe' });
-  await docs.ended;
-  assert.equal(docs.err, '');
-  assert.doesNotMatch(docs.out, /sizing|costs/, 'the docs show the figures of this program');
-  assert.doesNotMatch(docs.out, /cli\.md/, 'the docs list the commands of this program');
-
-  const refusals = [
-    [['--streams', '5'], 2, /give --streams and --viewers/],
-    [[...small, '--users', '100.000'], 2, /--users: '100.000' is not a whole number/],
-    [[...small, '--users', '100.000 '], 2, /is not a whole number/],
-    [[...small, '--ladder', '101%'], 2, /--ladder must be from 0 to 100 %/],
-    [[...small, '--top', '2k'], 2, /--top is more than --viewers/],
-    [[...small, '--top', '1'], 2, /--top must be at least \d+/],
-    [[...small, '--measure', '--speed', '2'], 2, /either --measure or --speed/],
-    [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
-    [[...small, '--relays', '2'], 2, /--relays needs --nodes/],
-    [['--streams=1', '--viewers=100k', '--nodes=6', '--relays=1'], 1, /relays are too few/],
-    [[...small, '--costs', config], 2, /planned.conf:1: no cost 'node.name'/],
-    [['--streams', '10M', '--viewers', '1000M'], 1, /does not fit into one cluster/],
-    [['--streams', '5k', '--viewers', '1M', '--nodes', '3'], 1, /cluster is too small/],
-  ];
-  for (const [args, code, message] of refusals) {
-    const child = new Child(weir, ['plan', ...args], { stdio: 'pipe' });
-    assert.equal((await child.ended).code, code, child.err);
-    assert.match(child.err, message);
-  }
-});
+command('plan', (run) => checkPlan(run, cluster));
 
 command('init', async (run, t) => {
   const machine = await Machine.create(t);
@@ -639,6 +584,43 @@ command('broadcast quota', async (run) => {
 command('recording upload', async (run) => {
   const out = await run('river', join(top, 'tests/fuzz/corpus/upload_file/h264.mp4'));
   await cluster.cli('broadcast', 'delete', 'river', /(\w{16}) of river is a draft/.exec(out)[1]);
+});
+
+command('captions set', async (run) => {
+  const file = join(cluster.dir, 'river.srt');
+  writeFileSync(file, '1\n00:00:01,000 --> 00:00:02,000\nHello\n');
+  assert.match(await run('river', broadcast, 'en', file), /\b1 cue/);
+});
+
+command('captions list', async (run) => {
+  assert.match(await run('river', broadcast), /^en +1 cue/);
+});
+
+command('captions delete', async (run) => {
+  await run('river', broadcast, 'en');
+  assert.doesNotMatch(await cluster.cli('captions', 'list', 'river', broadcast), /^en /m);
+});
+
+// --- The schedule ---
+
+let event;
+
+command('schedule add', async (run) => {
+  [event] = firstWords(await run('river', '2090-03-01T19:00', 'Early'));
+  assert.match(JSON.stringify(await get(`${CHANNEL}/schedule/${event}`)), /"Early"/);
+});
+
+command('schedule replace', async (run) => {
+  assert.match(await run('river', event, '2090-03-01T21:00', 'Late'), /T21:00 .* Late$/m);
+});
+
+command('schedule list', async (run) => {
+  assert.deepEqual(firstWords(await run('river')), [event]);
+});
+
+command('schedule delete', async (run) => {
+  await run('river', event);
+  assert.doesNotMatch(await cluster.cli('schedule', 'list', 'river'), /Late/);
 });
 
 // --- The cluster ---

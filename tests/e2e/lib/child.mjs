@@ -4,7 +4,10 @@ import { spawn } from 'node:child_process';
 import { after } from 'node:test';
 
 const all = new Set();
-after(() => all.forEach((child) => child.kill('SIGKILL')));
+const killAll = () => all.forEach((child) => child.kill('SIGKILL'));
+// In a benchmark, a hook would add a test report to the output.
+if (process.argv[1]?.endsWith('.test.mjs')) after(killAll);
+else process.on('exit', killAll);
 
 export class Child {
   /** `stdio` as for spawn: the output of piped streams is in `out` or `err`. */
