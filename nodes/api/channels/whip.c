@@ -240,6 +240,8 @@ static void on_session(void *data, int rc, const void *message)
     const Weir__WhipSessionReply *reply = message;
     if (rc == 0 && reply->found && is_end(req)) {
         api_reply(req, 200, json_pack("{s:b}", "ended", true));
+    } else if (rc == 0 && reply->is_restart) {
+        api_error(req, 422, "no_ice_restart", "ICE can't be restarted; send a new offer");
     } else if (rc == 0 && reply->found) {
         respond(req, 204, "", "", NULL);
     } else {
@@ -261,13 +263,15 @@ static void call_session(struct api_request *req)
     }
     m.session = req->id + NODE_DIGITS;
     m.end = is_end(req);
+    if (req->ex != NULL && strcmp(req->endpoint->method, "PATCH") == 0) {
+        m.fragment.data = (uint8_t *)(uintptr_t)http_request_body(req->ex, &m.fragment.len);
+    }
     api_call(req, to, &m.base, on_session);
 }
 
-/* ICE-lite needs no candidates. A client marks a restart of ICE with "If-Match: *". */
+/* ICE-lite needs no candidates. "If-Match: *" is no sign of a restart: some always send it. */
 static void patch_session(struct api_request *req)
 {
-    const char *tag = api_header(req, "if-match");
     size_t len = 0;
     const uint8_t *body = req->ex != NULL ? http_request_body(req->ex, &len) : NULL;
     if (!require_type(req, SDP_FRAGMENT)) {
@@ -275,8 +279,6 @@ static void patch_session(struct api_request *req)
     }
     if (len < 2 || body[1] != '=') {
         api_error(req, 400, "malformed", "the body is no fragment of SDP");
-    } else if (tag != NULL && strchr(tag, '*') != NULL) {
-        api_error(req, 422, "no_ice_restart", "ICE can't be restarted; send a new offer");
     } else {
         call_session(req);
     }

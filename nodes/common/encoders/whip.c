@@ -12,9 +12,11 @@ struct config_address whip_public_address(const struct config *config, const cha
     const struct config_node *self = config_self(config);
     struct config_address at = config->whip_public;
     if (at.port == 0) {
-        bool is_nameless =
-            config_is_loopback(self->whip.host) && config_host_is_any(listener->host);
-        at = self->whip.port == 0 || is_nameless ? *listener : self->whip;
+        at = self->whip.port != 0 ? self->whip : *listener;
+        /* The line's port stays: a container may publish the listener under it. */
+        if (config_is_loopback(at.host) && config_host_is_any(listener->host)) {
+            memcpy(at.host, listener->host, sizeof(at.host));
+        }
     }
     if (config_host_is_any(at.host) &&
         (site_host[0] == '\0' || !str_copy(at.host, sizeof(at.host), site_host))) {

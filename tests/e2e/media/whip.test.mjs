@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { liveReady, mediaPlaylist } from '../lib/hls.mjs';
 import { lossyRelay, makeClip, pictures } from '../lib/inputs.mjs';
 import { recording } from '../lib/media.mjs';
 import { Person } from '../lib/people.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { Machine } from '../lib/setup.mjs';
+import { join as signUp } from '../lib/site.mjs';
 import { closeWhipLibrary, loadFilm, postOffer, WhipSender } from '../lib/whip/senders.mjs';
 
 const LINES = {
@@ -94,7 +95,11 @@ describe('WHIP', () => {
       assert.equal(await status(n1), 204);
       assert.equal(await patch(), 204);
       assert.equal(await patch({}, '{}'), 400);
-      assert.equal(await patch({ 'If-Match': '"*"' }), 422);
+      const [ufrag] = /a=ice-ufrag:\S+/.exec(sender.offer);
+      assert.equal(await patch({ 'If-Match': '*' }), 204);
+      assert.equal(await patch({ 'If-Match': '*' }, `${ufrag}\r\na=end-of-candidates\r\n`), 204);
+      assert.equal(await patch({ 'If-Match': '"*"' }, `${ufrag}x\r\n`), 422);
+      assert.equal(await patch({}, 'a=ice-ufrag:other'), 422);
       assert.equal(await patch({ 'Content-Type': 'text/plain' }), 415);
       assert.equal(
         await status(n1, { method: 'DELETE' }, `${sender.location.slice(0, -8)}00000000`),
@@ -194,6 +199,17 @@ describe('WHIP', () => {
       await recording(n1, 'talk');
     });
 
+    it('the broadcast of a log-in ends when the channel gets another owner', async (t) => {
+      const gail = await signUp(cluster, 'gail');
+      await signUp(cluster, 'hugo');
+      await cluster.create('/api/admin/channels', { name: 'sold', owner: 'gail' });
+      const headers = { Cookie: gail.cookie, Origin: n1.http };
+      await start(t, `${n1.whip}?channel=sold`, undefined, { headers });
+      await grows('sold', 0);
+      await cluster.admin('POST', '/api/admin/channels/sold', { owner: 'hugo' });
+      await recording(n1, 'sold');
+    });
+
     it('a relay passes all requests on', async (t) => {
       const relay = await Relay.start(cluster);
       for (const url of [n1.whip, `${relay.http}/whip`]) {
@@ -251,6 +267,15 @@ describe('WHIP', () => {
     const [key] = /live_\S+/.exec((await machine.cli(['channel', 'key', 'boxed'])).out);
     const { answer } = await start(t, `http://127.0.0.2:${machine.ports.http}/whip`, key);
     assert.ok(answer.includes(` 127.0.0.2 ${machine.ports.rtmp + 10} typ host`));
+  });
+
+  it('the answer has the published port of the line, not that of the listener', async (t) => {
+    const listener = `listen.whip = *:${await freePorts(1)}`;
+    const boxed = await Cluster.start(listener, undefined, 1, { whip: true });
+    t.after(() => boxed.stop());
+    const [node] = boxed.nodes;
+    const answer = await postOffer(node.whip, (await boxed.channel('mapped')).key, offer);
+    assert.ok((await answer.text()).includes(` 127.0.0.1 ${node.ports.rtmps} typ host`));
   });
 
   it('the WHIP process is sandboxed, and is replaced when it dies', async (t) => {
