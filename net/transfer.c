@@ -83,6 +83,9 @@ static void transfer_free(struct transfer *t)
     }
     bytes_close(&t->body);
     bytes_close(&t->answer);
+    if (t->budget != NULL) {
+        atomic_fetch_sub(&t->budget->used, t->charged);
+    }
     http_body_unref(t->shared_body);
     env_timer_close(&t->pause);
     free(t);

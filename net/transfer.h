@@ -31,6 +31,13 @@ struct transfer_lane *transfer_lane_new(struct transfers *transfers, unsigned ru
 /* Open transfers end soon with WEIR_ECLOSED, and new ones are refused. May be NULL. */
 void transfer_lane_abort(struct transfer_lane *lane);
 
+/* Bytes that several answers share. An answer must leave three times its size free, so the largest
+ * ones fail first. Any thread. */
+struct transfer_budget {
+    size_t max;
+    atomic_size_t used;
+};
+
 struct transfer;
 typedef void (*transfer_cb)(struct transfer *transfer);
 struct transfer {
@@ -62,11 +69,12 @@ struct transfer {
     /* Runs once on the transfers' thread, for signing and encryption. It may add headers and write
      * the body, and may read only the transfer. False: the transfer fails with WEIR_EINVAL. */
     bool (*prepare)(struct transfer *transfer);
-    void *context; /* zeroed memory for it, of the size given to transfer_new */
+    void *context;                  /* zeroed memory for it, of the size given to transfer_new */
+    struct transfer_budget *budget; /* outlives the transfers; may be NULL */
 
     /* The result. 0: the exchange was complete, whatever its HTTP status; WEIR_ETIMEOUT;
-     * WEIR_EAUTH: the address is private; WEIR_ECLOSED: aborted; WEIR_EUNAVAILABLE: anything
-     * else. */
+     * WEIR_EAUTH: the address is private; WEIR_ECLOSED: aborted; WEIR_EBUSY: over the budget;
+     * WEIR_EUNAVAILABLE: anything else. */
     int error;
     long status; /* the last one of HTTP or SMTP; 0: none */
     /* SMTP: the status is about this recipient or message, not about the sender. */
@@ -74,6 +82,7 @@ struct transfer {
     uint32_t retry_after_s;
     char header[64];     /* shortened; "": absent */
     struct bytes answer; /* set `max` before the start; cb may take it */
+    size_t charged;      /* to the budget; a cb that zeroes it subtracts it later */
     char reason[TRANSFER_REASON_MAX];
     const char *problem; /* a word of dial_problem (dial.h); may be NULL */
 
@@ -87,7 +96,7 @@ struct transfer {
     const char *sender;
     size_t sent;
     unsigned failures;
-    bool incomplete, blocked, pausing;
+    bool incomplete, blocked, is_over_budget, pausing;
     atomic_bool aborted;
 };
 

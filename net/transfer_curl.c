@@ -15,6 +15,14 @@
 static size_t take_answer(char *data, size_t size, size_t n, void *transfer)
 {
     struct transfer *t = transfer;
+    if (t->budget != NULL) {
+        size_t used = atomic_fetch_add(&t->budget->used, size * n) + size * n;
+        t->charged += size * n;
+        t->is_over_budget = used + 3 * t->charged > t->budget->max;
+    }
+    if (t->is_over_budget) {
+        return 0;
+    }
     bytes_put(&t->answer, data, size * n);
     return bytes_error(&t->answer) == 0 ? size * n : 0;
 }
@@ -185,6 +193,9 @@ static int error_of(const struct transfer *t, CURLcode code)
     }
     if (t->blocked) {
         return WEIR_EAUTH;
+    }
+    if (t->is_over_budget) {
+        return WEIR_EBUSY;
     }
     return code == CURLE_OPERATION_TIMEDOUT ? WEIR_ETIMEOUT : WEIR_EUNAVAILABLE;
 }

@@ -60,19 +60,12 @@ static bool read_server(char *text, struct server *s)
     return n > 0 && n < SOURCE_HOST_MAX && strchr("/?", s->rest[0]) != NULL;
 }
 
-static bool is_qualified(const struct server *s)
-{
-    return strcspn(s->host, ".[") < s->host_len || strncasecmp(s->host, "localhost", 9) == 0;
-}
-
-/* Both a password and a path may contain "@" and "/". In "admin:12/34@camera.lan", a word without a
- * dot is more likely a part of the log-in than the server. */
+/* Takes the first one that is possible. */
 static bool find_server(char *text, struct server *s)
 {
     for (char *at = text; at != NULL;) {
         char *next = strchr(at, '@');
-        if (read_server(at, s) &&
-            (next == NULL || is_qualified(s) || (at == text && s->port == 0))) {
+        if (read_server(at, s)) {
             return true;
         }
         at = next != NULL ? next + 1 : NULL;
@@ -162,7 +155,7 @@ static const char *take_options(struct source_address *a, char *rest)
 
 /* --- Whole addresses --- */
 
-static const char *parse(char *text, struct source_address *a)
+static const char *parse(char *text, bool is_typed, struct source_address *a)
 {
     const struct scheme *scheme = schemes;
     struct server s;
@@ -180,6 +173,12 @@ static const char *parse(char *text, struct source_address *a)
         return "The host or the port is not valid. Examples: rtsp://user:password@host:554/path, "
                "srt://host:9000?passphrase=secret.";
     }
+    /* What looks like the server may be a part of the log-in, and would be shown. */
+    if (is_typed && a->protocol != SOURCE_SRT && (s.host > text || s.port != 0) &&
+        strchr(s.rest, '@') != NULL) {
+        return "It is unclear which part is the host. In the password, write @ as %40, / as %2F "
+               "and ? as %3F. After the host, write @ as %40.";
+    }
     if (!take_server(a, scheme, &s)) {
         return TOO_LONG;
     }
@@ -190,7 +189,8 @@ static const char *parse(char *text, struct source_address *a)
     return a->protocol == SOURCE_SRT ? take_options(a, s.rest) : NULL;
 }
 
-int source_address_parse(const char *text, struct source_address *ret_address, struct error *err)
+static int trim_and_parse(const char *text, bool is_typed, struct source_address *ret_address,
+                          struct error *err)
 {
     struct source_address a = {0};
     char copy[SOURCE_URL_MAX];
@@ -199,7 +199,8 @@ int source_address_parse(const char *text, struct source_address *ret_address, s
     while (len > 0 && strchr(BLANKS, text[len - 1]) != NULL) {
         len--;
     }
-    const char *wrong = str_copy_n(copy, sizeof(copy), text, len) ? parse(copy, &a) : TOO_LONG;
+    const char *wrong =
+        str_copy_n(copy, sizeof(copy), text, len) ? parse(copy, is_typed, &a) : TOO_LONG;
     if (wrong != NULL) {
         return error_set(err, WEIR_EINVAL, "%s", wrong);
     }
@@ -207,11 +208,21 @@ int source_address_parse(const char *text, struct source_address *ret_address, s
     return 0;
 }
 
+int source_address_parse(const char *text, struct source_address *ret_address, struct error *err)
+{
+    return trim_and_parse(text, true, ret_address, err);
+}
+
+int source_address_of_url(const char *url, struct source_address *ret_address)
+{
+    return trim_and_parse(url, false, ret_address, NULL);
+}
+
 int source_address_follow(const struct source_address *from, const char *text,
                           struct source_address *ret_address)
 {
     struct source_address a;
-    if (source_address_parse(text, &a, NULL) != 0 || a.protocol != from->protocol) {
+    if (source_address_of_url(text, &a) != 0 || a.protocol != from->protocol) {
         return WEIR_EINVAL;
     }
     if (a.user[0] == '\0' && strcmp(a.host, from->host) == 0 && a.port == from->port &&

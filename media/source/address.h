@@ -1,6 +1,6 @@
 /* The address of a camera or another source, as people type it. A password may contain any
  * character, plainly or as %XX. Cameras also take secrets in paths and queries, so only `origin` is
- * ever shown. Pure. */
+ * ever shown, and an address with two possible hosts is refused. Pure. */
 #ifndef MEDIA_SOURCE_ADDRESS_H
 #define MEDIA_SOURCE_ADDRESS_H
 
@@ -31,6 +31,8 @@ struct source_address {
 /* Blanks around it are ignored. WEIR_EINVAL: the text is for the owner, and repeats nothing of the
  * input. */
 int source_address_parse(const char *text, struct source_address *ret_address, struct error *err);
+/* The same for a URL that a program has written: an "@" in its path is not ambiguous. */
+int source_address_of_url(const char *url, struct source_address *ret_address);
 /* The same for an address that the source names, in a redirect or a playlist. It must have the same
  * protocol. It gets the log-in of `from` only at the same server. */
 int source_address_follow(const struct source_address *from, const char *text,

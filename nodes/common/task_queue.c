@@ -138,7 +138,8 @@ static bool is_due(struct task *t)
         task_free(t);
         return false;
     }
-    if (work->writes_outside && accounts_restore_holds(t->node->views)) {
+    if ((work->writes_outside && accounts_restore_holds(t->node->views)) ||
+        (work->must_wait != NULL && work->must_wait(t))) {
         wait_for(t, RETRY_MS);
         return false;
     }
@@ -189,6 +190,7 @@ static void run(struct task *t, int64_t epoch)
     t->aborted = t->late = false;
     t->wait_ms = 0;
     t->refusal = NULL;
+    t->error[0] = '\0';
     env_timer_start(&t->timer, renewal_ms(t) * 1000, on_task_timer);
     t->state = calloc(1, t->queue->work->state_size + 1);
     if (t->state == NULL) {
@@ -323,7 +325,7 @@ static void report_end(struct task *t)
     } else if (t->refusal != NULL) {
         report(t, TASK_REFUSED, t->refusal);
     } else {
-        report(t, TASK_FAILED, error_name(t->status));
+        report(t, TASK_FAILED, t->error[0] != '\0' ? t->error : error_name(t->status));
     }
 }
 
@@ -348,6 +350,7 @@ static void renew(struct task *t)
 static void begin(struct task *t)
 {
     t->queue->n_running++;
+    t->takes_over = t->stored.epoch != 0;
     if (needs_claim(t)) {
         t->phase = TASK_CLAIMING;
         report(t, TASK_CLAIM, "");

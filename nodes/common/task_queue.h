@@ -32,6 +32,8 @@ struct task_work {
     /* False: there is nothing to do, or not for this queue. NULL: true while the view has the
      * task. */
     bool (*wanted)(const struct task *task);
+    /* True: it is not claimed yet, and this is asked again in a second. May be NULL. */
+    bool (*must_wait)(const struct task *task);
     /* task_end follows, now or later. */
     task_step_cb start;
     /* The claim is lost, or the node stops: makes task_end follow. Not called during task_write or
@@ -69,6 +71,7 @@ struct task {
     int64_t epoch; /* 0: it runs without a claim */
     void *state;   /* zeroed, of state_size; from `start` to `cleanup` */
     bool aborted;
+    bool takes_over; /* from a holder whose lease has ended */
     enum verdict write_verdict;
     struct {
         bool exists, erases, again;
@@ -78,8 +81,9 @@ struct task {
     } stored; /* as the view had it last */
 
     /* For task_end */
-    uint32_t wait_ms;    /* the least pause after this failure */
-    const char *refusal; /* static; another try would fail, too */
+    uint32_t wait_ms;               /* the least pause after this failure */
+    const char *refusal;            /* static; another try would fail, too */
+    char error[TASK_ERROR_MAX + 1]; /* is stored with the failure; "": the name of its status */
 
     /* Internals */
     struct task_queue *queue;

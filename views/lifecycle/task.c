@@ -101,8 +101,10 @@ static void release(Weir__Task *t, const Weir__TaskStep *m, int64_t now_ms)
     t->epoch = 0;
     t->due_ms = 0;
     if (!t->again) {
+        /* The holder of a source chooses the pause: a camera may return after a night. */
+        uint64_t max_ms = m->kind == TASK_PULL ? RETRY_FIRST_MS : RETRY_MAX_MS;
         t->error = m->error;
-        t->due_ms = now_ms + (int64_t)backoff(RETRY_FIRST_MS, t->failures++, RETRY_MAX_MS);
+        t->due_ms = now_ms + (int64_t)backoff(RETRY_FIRST_MS, t->failures++, max_ms);
     }
 }
 

@@ -17,6 +17,7 @@
 #define FAILURES_MAX   8 /* in a row */
 #define SEGMENT_TRIES  3
 #define RETRY_MS       500
+#define SOUND_RETRY_MS 5000
 #define STALE_RELOADS  4 /* that end too early: it is a restart, not an old copy in a cache */
 #define BLOCK_BYTES    16
 #define TICKS_PER_MS   90
@@ -68,21 +69,35 @@ static void swap(struct bytes *a, struct bytes *b)
     *b = first;
 }
 
+/* Separate sound is only tried again later. The player goes on without it. */
+static void fail(struct hls *h, struct loader *l, enum pull_problem problem, const char *detail)
+{
+    if (l->lane == 0) {
+        pull_fail(h->output, problem, detail);
+    }
+    l->retry_ms = h->now_ms + SOUND_RETRY_MS;
+    l->failures = l->playlist_failures = 0;
+}
+
 /* --- Requests --- */
 
 static void fetch(struct hls *h, struct loader *l, enum file file, const char *base,
                   const char *uri)
 {
+    static const enum pull_file kinds[] = {[FILE_PLAYLIST] = PULL_FILE_PLAYLIST,
+                                           [FILE_KEY] = PULL_FILE_KEY,
+                                           [FILE_MAP] = PULL_FILE_MEDIA,
+                                           [FILE_SEGMENT] = PULL_FILE_MEDIA};
     uint8_t data[16 + SOURCE_URL_MAX];
     if (!hls_url_resolve(base, uri, l->fetched_url)) {
-        pull_fail(h->output, PULL_PROTOCOL, "It names an address that is not valid.");
+        fail(h, l, PULL_PROTOCOL, "It names an address that is not valid.");
         return;
     }
     store_le64(data, l->range.first);
     store_le64(data + 8, l->range.len);
     memcpy(data + 16, l->fetched_url, SOURCE_URL_MAX);
-    pull_output_put(h->output, PULL_MESSAGE(FETCH, .caller = l->lane, .data = data,
-                                            .len = 16 + strlen(l->fetched_url)));
+    pull_output_put(h->output, PULL_MESSAGE(FETCH, .caller = l->lane, .number = kinds[file],
+                                            .data = data, .len = 16 + strlen(l->fetched_url)));
     l->fetching = file;
     bytes_reset(&l->body);
 }
@@ -91,7 +106,7 @@ static void fetch_tag(struct hls *h, struct loader *l, enum file file, const cha
 {
     char value[SOURCE_URL_MAX];
     if (line_attribute(tag, ',', "METHOD", value, sizeof(value)) && strcmp(value, "AES-128") != 0) {
-        pull_fail(h->output, PULL_FORMAT, "It is protected by DRM or SAMPLE-AES.");
+        fail(h, l, PULL_FORMAT, "It is protected by DRM or SAMPLE-AES.");
         return;
     }
     (void)line_attribute(tag, ',', "BYTERANGE", value, sizeof(value));
@@ -136,11 +151,12 @@ static void load(struct hls *h, struct loader *l)
 
 static void take_master(struct hls *h, struct loader *l, const struct hls_playlist *p)
 {
-    if (h->has_variant || !hls_url_resolve(l->fetched_url, p->variant, l->url) ||
-        (p->sound[0] != '\0' && !hls_url_resolve(l->fetched_url, p->sound, h->loaders[1].url))) {
-        pull_fail(h->output, PULL_PROTOCOL, "Its playlist leads to no segments.");
+    if (h->has_variant || !hls_url_resolve(l->fetched_url, p->variant, l->url)) {
+        fail(h, l, PULL_PROTOCOL, "Its playlist leads to no segments.");
+        return;
     }
-    if (strcmp(l->url, h->loaders[1].url) == 0) {
+    if (p->sound[0] == '\0' || !hls_url_resolve(l->fetched_url, p->sound, h->loaders[1].url) ||
+        strcmp(l->url, h->loaders[1].url) == 0) {
         h->loaders[1].url[0] = '\0';
     }
     h->has_variant = true;
@@ -179,7 +195,8 @@ static bool take_playlist(struct hls *h, struct loader *l)
         return true;
     }
     if (p.has_ended && !l->has_begun) { /* or each attempt would play its end again */
-        pull_fail(h->output, PULL_ENDED, "");
+        fail(h, l, PULL_ENDED, "");
+        return true;
     }
     h->has_variant = true;
     l->reload_ms = h->now_ms + MIN(p.target_ms / 2, 2000);
@@ -222,7 +239,7 @@ static bool take_segment(struct hls *h, struct loader *l, const struct hls_entry
     hls_segment_read(whole->data, whole->len, l->lane == 0,
                      l->lane == 1 || h->loaders[1].url[0] == '\0', &s);
     l->map.len = map_len;
-    if (!s.has_video && s.other_video != NULL) {
+    if (l->lane == 0 && !s.has_video && s.other_video != NULL) {
         pull_fail_codec(h->output, s.other_video);
     }
     if (list_empty(&s.frames)) {
@@ -271,12 +288,12 @@ static void on_failure(struct hls *h, struct loader *l, enum file file, unsigned
     if (l->has_begun && ++*failures < FAILURES_MAX) {
         l->next +=
             file == FILE_SEGMENT && *failures % SEGMENT_TRIES == 0 && l->next + 1 < l->playlist.end;
-    } else if (status / 100 != 2) {
+    } else if (l->lane == 0 && status / 100 != 2) {
         pull_fail_status(h->output, status);
     } else if (file == FILE_PLAYLIST) {
-        pull_fail(h->output, PULL_PROTOCOL, "It is no HLS playlist. Those mostly end in .m3u8.");
+        fail(h, l, PULL_PROTOCOL, "It is no HLS playlist. Those mostly end in .m3u8.");
     } else {
-        pull_fail(h->output, PULL_FORMAT, "Its segments have neither video nor usable sound.");
+        fail(h, l, PULL_FORMAT, "Its segments have neither video nor usable sound.");
     }
 }
 
@@ -324,7 +341,7 @@ void hls_tick(struct hls *h, int64_t now_ms)
     }
     /* A dead encoder leaves its playlist behind, and each attempt would play its end again. */
     uint32_t extra_ms = variant->has_advanced ? 0 : variant->playlist.target_ms;
-    if (variant->has_advanced && hls_player_play(&h->player, ticks) > 0) {
+    if (variant->has_advanced && (hls_player_play(&h->player, ticks) > 0 || h->player.waited > 0)) {
         h->played_ms = now_ms;
     }
     if (hls_player_has_ended(&h->player)) {

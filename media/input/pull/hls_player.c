@@ -6,6 +6,7 @@
 #define SECOND       INT64_C(90000)
 #define JUMP_TICKS   (SECOND / 2)
 #define APART_TICKS  (30 * SECOND) /* between lanes whose times belong together */
+#define WAIT_TICKS   (4 * SECOND)  /* for separate sound */
 #define QUEUED_BYTES (64u << 20)
 
 void hls_player_init(struct hls_player *p, struct tags_stream *stream)
@@ -92,11 +93,25 @@ static void put_sound(struct hls_player *p, const struct hls_frame *f)
     }
 }
 
+static void check_sound(struct hls_player *p, int64_t ticks)
+{
+    struct hls_lane *sound = &p->lanes[1];
+    bool is_late = sound->is_expected && sound->end <= p->position;
+    bool has_picture = p->lanes[0].end > p->position;
+    p->waited = is_late && has_picture && !p->is_mute ? p->waited + ticks : 0;
+    p->is_mute = is_late && (p->is_mute || p->waited > WAIT_TICKS);
+    if (p->is_mute) { /* its next segment is placed like a first one */
+        sound->epoch = 0;
+        sound->end = p->position;
+    }
+}
+
 unsigned hls_player_play(struct hls_player *p, int64_t ticks)
 {
     int64_t until = p->position + ticks;
+    check_sound(p, ticks);
     for (unsigned i = 0; i < HLS_LANES; i++) {
-        if (p->lanes[i].is_expected) {
+        if (p->lanes[i].is_expected && (i == 0 || !p->is_mute)) {
             until = MIN(until, p->lanes[i].end);
         }
     }

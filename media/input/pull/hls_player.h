@@ -21,6 +21,8 @@ struct hls_player {
     struct tags_stream *stream;
     struct hls_lane lanes[HLS_LANES];
     int64_t position; /* ticks */
+    int64_t waited;   /* ticks for which the picture has stood, for lack of separate sound */
+    bool is_mute;     /* it goes on without that, until the sound has caught up */
     struct tags video, aac;
     struct input_audio *sound; /* all but the AAC of MP4 */
     enum AVCodecID sound_codec;

@@ -60,7 +60,7 @@ static void take_address(struct source_address *a, const struct input_message *m
 {
     const char *url = m->data;
     const char *user = url + strlen(url) + 1;
-    if (source_address_parse(url, a, NULL) != 0 || !str_copy(a->user, sizeof(a->user), user) ||
+    if (source_address_of_url(url, a) != 0 || !str_copy(a->user, sizeof(a->user), user) ||
         !str_copy(a->password, sizeof(a->password), user + strlen(user) + 1)) {
         _exit(1);
     }

@@ -5,7 +5,7 @@
  *   65 OPEN      node     SRT's latency, ms   URL | user | password |
  *   66 FAILED    process  enum pull_problem   a detail for the owner, or nothing
  *   67 REDIRECT  process  0                   URL
- *   68 FETCH     process  0                   first byte (8), bytes or 0 for all (8), URL
+ *   68 FETCH     process  enum pull_file      first byte (8), bytes or 0 for all (8), URL
  *   69 BODY      node     0                   the next piece of the answer; of a redirect, its URL
  *   70 FETCHED   node     status of HTTP, or 0
  *
@@ -28,6 +28,8 @@ enum pull_wire_type {
 };
 #define PULL_MESSAGE(name, ...)                                                                    \
     (&(const struct input_message){.type = (enum input_wire_type)PULL_WIRE_##name, __VA_ARGS__})
+
+enum pull_file { PULL_FILE_PLAYLIST, PULL_FILE_KEY, PULL_FILE_MEDIA, PULL_FILES };
 
 enum pull_problem {
     PULL_INTERNAL,

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/text/strbuf.h"
+#include "media/source/rate.h"
 #include "net/outbound/allowed_hosts.h"
 #include "net/outbound/outbound.h"
 #include "nodes/ingest/pull/fetch.h"
@@ -31,6 +32,7 @@ struct attempt {
     struct process *process;
     struct frame_parser parser;
     struct fetch fetches[PULL_FETCHES];
+    struct source_rate fetched, played;
     bool is_patient; /* as the process knows it */
 };
 
@@ -103,10 +105,8 @@ static void on_failed(struct attempt *a, const struct input_message *m)
 {
     char detail[INPUT_TEXT_MAX];
     const char *problem = problems[m->number < PULL_PROBLEMS ? m->number : PULL_INTERNAL];
-    for (unsigned i = 0; i < PULL_FETCHES; i++) {
-        if (a->fetches[i].problem != NULL) {
-            problem = a->fetches[i].problem;
-        }
+    if (a->fetches[0].problem != NULL) { /* the other one has only sound, which may fail */
+        problem = a->fetches[0].problem;
     }
     if (m->number == PULL_ENDED) {
         session_unpublish(a->base.session);
@@ -138,10 +138,23 @@ static void on_media(struct attempt *a, const struct input_message *m)
     }
 }
 
+static bool is_within_rate(struct attempt *a, const struct input_message *m)
+{
+    uint64_t now_ns = env_now_ns(a->context->node->env);
+    if ((unsigned)m->type == PULL_WIRE_FETCH && m->caller < PULL_FETCHES) {
+        return source_rate_admits(&a->fetched, now_ns, a->fetches[m->caller].received);
+    }
+    return source_rate_admits(&a->played, now_ns, m->len);
+}
+
 /* False: the process is gone, and the attempt may be freed. */
 static bool on_message(struct attempt *a, const struct input_message *m)
 {
     unsigned type = m->type;
+    if (!is_within_rate(a, m)) {
+        fail(a, "format", SOURCE_RATE_TEXT);
+        return false;
+    }
     if (type == INPUT_WIRE_AUDIO || type == INPUT_WIRE_VIDEO) {
         on_media(a, m);
         return a->process != NULL;

@@ -12,6 +12,15 @@
 #define PIECE_BYTES (128u << 10)
 #define STALL_MS    5000
 
+static const size_t bytes_max[PULL_FILES] = {
+    [PULL_FILE_PLAYLIST] = 8U << 20,
+    [PULL_FILE_KEY] = 64U << 10, /* fits an error page */
+    [PULL_FILE_MEDIA] = PULL_FETCH_MAX,
+};
+
+/* Of all sources. Cancelled transfers use it after their owner's end. */
+static struct transfer_budget budget = {.max = 512U << 20};
+
 bool pull_send(struct process *process, const struct input_message *m)
 {
     struct bytes out;
@@ -29,7 +38,8 @@ void fetch_close(struct fetch *f)
     f->transfer = NULL;
     f->answer = (struct bytes){0};
     f->is_answering = false;
-    f->sent = 0;
+    atomic_fetch_sub(&budget.used, f->charged);
+    f->sent = f->charged = 0;
 }
 
 /* In pieces, so that a large segment does not hold up the loop. */
@@ -65,16 +75,23 @@ static void answer(struct fetch *f, uint32_t status, const char *problem)
 static void on_transferred(struct transfer *t)
 {
     struct fetch *f = t->data;
+    f->received = t->charged;
+    if (t->error == WEIR_EBUSY) {
+        answer(f, 0, "rejected");
+        return;
+    }
     if (t->error != 0) {
         answer(f, 0, bytes_error(&t->answer) == WEIR_ETOOBIG ? "format" : t->problem);
         return;
     }
     f->answer = t->answer;
+    f->charged = t->charged;
     t->answer = (struct bytes){0};
+    t->charged = 0;
     answer(f, (uint32_t)t->status, NULL);
 }
 
-static struct transfer *transfer_to(struct fetch *f, const struct source_address *to)
+static struct transfer *transfer_to(struct fetch *f, const struct source_address *to, size_t max)
 {
     _Static_assert(SOURCE_URL_MAX <= TRANSFER_URL_MAX, "every address fits");
     struct transfer *t = transfer_new(f->lane, 0);
@@ -88,7 +105,8 @@ static struct transfer *transfer_to(struct fetch *f, const struct source_address
     t->public_only = !allowed_hosts_have(t->allowed_hosts, to->host, to->port);
     t->direct = t->wants_location = t->times_stalls = true;
     t->timeout_ms = STALL_MS;
-    t->answer.max = PULL_FETCH_MAX;
+    t->answer.max = max;
+    t->budget = &budget;
     transfer_header(t, "User-Agent: Weir");
     if (to->user[0] != '\0') {
         char login[SOURCE_BASIC_MAX];
@@ -106,15 +124,16 @@ bool fetch_start(struct fetch *f, const struct input_message *request)
     cursor_init(&c, request->data, request->len);
     uint64_t first = cursor_le64(&c);
     uint64_t len = cursor_le64(&c);
-    if (!cursor_ok(&c) || f->transfer != NULL || f->is_answering) {
+    if (!cursor_ok(&c) || request->number >= PULL_FILES || f->transfer != NULL || f->is_answering) {
         return false;
     }
+    f->received = 0;
     if (!str_copy_n(url, sizeof(url), (const char *)c.data + c.pos, cursor_left(&c)) ||
         source_address_follow(f->source, url, &to) != 0) {
         answer(f, 0, "protocol");
         return true;
     }
-    f->transfer = transfer_to(f, &to);
+    f->transfer = transfer_to(f, &to, bytes_max[request->number]);
     if (f->transfer != NULL && len > 0) {
         transfer_header(f->transfer, "Range: bytes=%" PRIu64 "-%" PRIu64, first, first + len - 1);
     }

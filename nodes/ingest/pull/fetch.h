@@ -21,7 +21,8 @@ struct fetch {
     bool is_answering;
     uint32_t status;
     struct bytes answer;
-    size_t sent;
+    size_t sent, charged;
+    size_t received; /* bytes of the last one, even if it has failed */
 };
 
 /* False: the message is malformed, or the last fetch has not ended. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/backoff.h"
-#include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
@@ -20,9 +19,10 @@ METRIC_STATIC(gauge, sources_gauge, "weir_pull_sources", "Sources that this node
 METRIC_STATIC(counter, failures_total, "weir_pull_failures_total",
               "Connections to sources that have failed or ended.");
 
-#define TICK_US     1000000
-#define PAUSE_S_MAX 30
-#define STEADY_S    10 /* of frames, after which earlier failures are forgotten */
+#define TICK_US      1000000
+#define REST_S       30   /* from this pause on, a source gives up its place and its lease */
+#define LOGIN_REST_S 1800 /* cameras lock an account after a few wrong passwords */
+#define STEADY_S     10   /* of frames, after which earlier failures are forgotten */
 
 struct pulls {
     struct attempt_context context;
@@ -34,38 +34,65 @@ struct pulls {
     void *freed_data;
 };
 
-/* The state of a running task. */
+/* A resting task has it as its error: "COUNT PROBLEM DETAIL". */
+struct failure {
+    unsigned count;   /* in a row */
+    char problem[32]; /* of the last attempt; "": none */
+    char detail[ERROR_TEXT_MAX];
+};
+
+/* The state of a running task. Its id is the source's changed_ms, so a change ends any pause. */
 struct pull {
     struct task *task;
     struct map_link link;
+    bool is_listed; /* in `held`; the task of an earlier address is not */
     char channel[NAME_LEN_MAX + 1];
     struct env_timer timer;
     struct channel_source source;
     bool is_outdated; /* `source` may be */
     struct attempt *attempt;
-    unsigned failures, pause_s, flowing_s;
-    const char *problem; /* of the last attempt; "": none */
-    char detail[ERROR_TEXT_MAX];
+    unsigned pause_s, flowing_s;
+    struct failure failure;
 };
 
 /* --- One source --- */
 
-static void set_problem(struct pull *p, const char *problem, const char *detail)
+static int read_failure(void *data, const Weir__Task *stored)
 {
-    if (problem[0] != '\0' && strcmp(problem, p->problem) != 0) {
-        log_info("pull_failed", "channel=%s source=%s problem=%s detail=\"%s\"", p->channel,
-                 p->source.address.origin, problem, detail);
+    struct failure *f = data;
+    char *text = NULL;
+    f->count = (unsigned)strtoul(stored->error, &text, 10);
+    const char *end = text[0] == ' ' ? strchr(++text, ' ') : NULL;
+    if (end != NULL && str_copy_n(f->problem, sizeof(f->problem), text, (size_t)(end - text))) {
+        (void)str_shorten(f->detail, sizeof(f->detail), "%s", end + 1);
     }
-    p->problem = problem;
-    (void)str_shorten(p->detail, sizeof(p->detail), "%s", detail);
+    return 0;
+}
+
+static void rest(struct pull *p)
+{
+    struct task *t = p->task;
+    const struct failure *f = &p->failure;
+    (void)str_shorten(t->error, sizeof(t->error), "%u %s %s", f->count, f->problem, f->detail);
+    t->wait_ms = p->pause_s * 1000;
+    task_end(t, WEIR_EUNAVAILABLE);
 }
 
 static void on_failed(void *data, const char *problem, const char *detail)
 {
     struct pull *p = data;
+    struct failure *f = &p->failure;
     p->attempt = NULL;
-    p->pause_s = (unsigned)backoff(1, p->failures++, PAUSE_S_MAX);
-    set_problem(p, problem, detail);
+    p->pause_s = (unsigned)backoff(1, f->count++, REST_S);
+    if (p->source.address.protocol == SOURCE_RTSP && strcmp(problem, "login") == 0) {
+        p->pause_s = LOGIN_REST_S;
+    }
+    if (strcmp(problem, f->problem) != 0) {
+        log_info("pull_failed", "channel=%s source=%s problem=%s detail=\"%s\"", p->channel,
+                 p->source.address.origin, problem, detail);
+    }
+    (void)str_shorten(f->problem, sizeof(f->problem), "%s", problem);
+    (void)str_shorten(f->detail, sizeof(f->detail), "%s", detail);
     metric_add(failures_total, 1);
 }
 
@@ -73,33 +100,38 @@ static void stop_attempt(struct pull *p, bool ends_broadcast)
 {
     attempt_stop(p->attempt, ends_broadcast);
     p->attempt = NULL;
-    p->failures = p->pause_s = 0;
-    set_problem(p, "", "");
 }
 
 /* The session would refuse these too, but it would store each refusal, for as long as they last. */
-static const char *reason_to_wait(const struct pull *p)
+static const char *reason_to_wait(const struct node *node, const char *name, uint64_t id)
 {
-    const struct node *node = p->task->node;
+    struct channel_source source;
     struct account_channel channel;
     struct hold hold;
-    if (p->source.address.port == 0) {
+    if (channel_source_get(node, name, &source) != 0 || (uint64_t)source.changed_ms != id) {
+        return NULL;
+    }
+    if (source.address.port == 0) {
         return "unreadable";
     }
-    if (accounts_may_stream(node->views, p->channel, &channel) == WEIR_EAUTH) {
+    if (accounts_may_stream(node->views, name, &channel) == WEIR_EAUTH) {
         return "suspended";
     }
-    bool is_held = hold_get(node, p->channel, &hold) &&
-                   hold_pauses(&hold, p->source.changed_ms, env_wall_ms(node->env));
+    bool is_held = hold_get(node, name, &hold) &&
+                   hold_pauses(&hold, source.changed_ms, env_wall_ms(node->env));
     return is_held ? "held" : NULL;
+}
+
+static bool must_wait(const struct task *t)
+{
+    return reason_to_wait(t->node, t->channel, t->id) != NULL;
 }
 
 static void try_again(struct pull *p)
 {
     const struct pulls *pulls = p->task->owner;
-    const char *reason = reason_to_wait(p);
-    if (reason != NULL) {
-        set_problem(p, reason, "");
+    if (p->source.address.port == 0 || must_wait(p->task)) {
+        task_end(p->task, 0);
         return;
     }
     p->flowing_s = 0;
@@ -109,23 +141,26 @@ static void try_again(struct pull *p)
     }
 }
 
-/* False: the source is removed or paused. */
+/* False: the source is removed, paused or set again. */
 static bool read_source(struct pull *p)
 {
-    struct channel_source now;
-    int rc = channel_source_get(p->task->node, p->channel, &now);
-    if (rc != 0) {
-        return rc != WEIR_ENOTFOUND;
-    }
-    if (now.paused) {
+    struct pulls *pulls = p->task->owner;
+    int rc = channel_source_get(p->task->node, p->channel, &p->source);
+    if (rc == WEIR_ENOTFOUND || p->source.paused) {
+        stop_attempt(p, true);
         return false;
     }
-    if (now.changed_ms != p->source.changed_ms ||
-        strcmp(now.address.url, p->source.address.url) != 0) {
-        stop_attempt(p, false);
+    if (rc != 0) {
+        return true;
     }
-    p->source = now;
-    p->is_outdated = now.address.port == 0;
+    if ((uint64_t)p->source.changed_ms != p->task->id) {
+        return false;
+    }
+    if (!p->is_listed) {
+        map_add(&pulls->held, &p->link, map_hash_text(p->channel));
+    }
+    p->is_listed = true;
+    p->is_outdated = false;
     return true;
 }
 
@@ -133,19 +168,19 @@ static void on_tick(struct env_timer *timer)
 {
     struct pull *p = timer->data;
     if (p->is_outdated && !read_source(p)) {
-        stop_attempt(p, true);
         task_end(p->task, 0);
         return;
     }
     env_timer_start_aligned(timer, TICK_US, on_tick);
     if (p->attempt != NULL) {
         if (attempt_is_flowing(p->attempt) && ++p->flowing_s == STEADY_S) {
-            p->failures = 0;
-            set_problem(p, "", "");
+            p->failure = (struct failure){0};
         }
+    } else if (p->pause_s >= REST_S) {
+        rest(p);
     } else if (p->pause_s > 1) {
         p->pause_s--;
-    } else if (p->source.changed_ms != 0 && task_holds_lease(p->task)) {
+    } else if (p->is_listed && task_holds_lease(p->task)) {
         try_again(p);
     }
 }
@@ -162,23 +197,26 @@ static void reload(struct pull *p)
 static bool is_wanted(const struct task *t)
 {
     struct channel_source source;
+    if (t->stored.exists) {
+        return true;
+    }
     int rc = channel_source_get(t->node, t->channel, &source);
-    return t->stored.exists || (rc == 0 ? !source.paused : rc != WEIR_ENOTFOUND);
+    return rc == 0 ? !source.paused && (uint64_t)source.changed_ms == t->id : rc != WEIR_ENOTFOUND;
 }
 
 static void start(struct task *t)
 {
-    struct pulls *pulls = t->owner;
     struct pull *p = t->state;
     p->task = t;
-    p->problem = "";
     memcpy(p->channel, t->channel, sizeof(p->channel));
-    map_add(&pulls->held, &p->link, map_hash_text(p->channel));
     metric_add(sources_gauge, 1);
     /* Without a claim, every home would connect. */
     if (t->epoch == 0 || env_timer_init(t->node->env, &p->timer) != 0) {
         task_end(t, WEIR_EUNAVAILABLE);
         return;
+    }
+    if (!t->takes_over) { /* else the source may have worked since that failure */
+        (void)task_find(t->node->views, TASK_PULL, t->channel, t->id, read_failure, &p->failure);
     }
     p->timer.data = p;
     reload(p);
@@ -196,25 +234,25 @@ static void cleanup(struct task *t)
     struct pull *p = t->state;
     stop_attempt(p, false);
     env_timer_close(&p->timer);
-    map_remove(&pulls->held, &p->link);
+    if (p->is_listed) {
+        map_remove(&pulls->held, &p->link);
+    }
     metric_add(sources_gauge, -1);
 }
 
 /* --- All sources --- */
 
-/* The id decides which home claims first, so it spreads the sources. */
 static int offer(void *data, const Weir__PrivateRecord *record)
 {
     struct pulls *pulls = data;
-    size_t len = strlen(record->name);
     struct pull *p = MAP_GET(&pulls->held, record->name, struct pull, channel);
     if (p != NULL) {
         reload(p);
     }
-    if (len > NAME_LEN_MAX) {
+    if (strlen(record->name) > NAME_LEN_MAX || record->pull->changed_ms == 0) {
         return 0;
     }
-    return task_offer(pulls->queue, record->name, UINT64_C(1) + crc32c(0, record->name, len));
+    return task_offer(pulls->queue, record->name, (uint64_t)record->pull->changed_ms);
 }
 
 static int load(void *owner)
@@ -243,24 +281,49 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
     task_queue_reload(pulls->queue);
 }
 
+static int read_resting(void *data, const Weir__Task *stored)
+{
+    return stored->epoch == 0 ? read_failure(data, stored) : 0;
+}
+
+/* Every home knows why a source has no holder. */
+static struct failure failure_without_holder(const struct node *node, const char *name, uint64_t id)
+{
+    struct failure f = {0};
+    if (!name_valid(name) || !node_serves_channel(node, name)) {
+        return f;
+    }
+    const char *reason = reason_to_wait(node, name, id);
+    if (reason != NULL) {
+        (void)str_shorten(f.problem, sizeof(f.problem), "%s", reason);
+    } else {
+        (void)task_find(node->views, TASK_PULL, name, id, read_resting, &f);
+    }
+    return f;
+}
+
 static void serve_status(void *data, struct incoming *call, const void *message)
 {
     const struct pulls *pulls = data;
     const Weir__PullStatusRequest *request = message;
     Weir__PullStatusReply reply = WEIR__PULL_STATUS_REPLY__INIT;
     const struct pull *p = MAP_GET(&pulls->held, request->channel, struct pull, channel);
-    if (p == NULL || p->source.changed_ms != request->changed_ms) {
+    uint64_t id = (uint64_t)request->changed_ms;
+    bool holds = p != NULL && p->task->id == id;
+    const struct attempt *attempt = holds ? p->attempt : NULL;
+    struct failure f =
+        holds ? p->failure : failure_without_holder(pulls->context.node, request->channel, id);
+    if (!holds && f.problem[0] == '\0') {
         call_fail(call, CALL_NOT_SERVED);
         return;
     }
-    bool flows = p->attempt != NULL && attempt_is_flowing(p->attempt);
-    reply.state =
-        message_text(p->attempt != NULL ? attempt_state(p->attempt, p->channel) : "connecting");
-    reply.failures = p->failures;
-    if (!flows && p->problem[0] != '\0') {
+    bool flows = attempt != NULL && attempt_is_flowing(attempt);
+    reply.state = message_text(flows ? attempt_state(attempt, request->channel) : "connecting");
+    reply.failures = f.count;
+    if (!flows && f.problem[0] != '\0') {
         reply.state = message_text("failed");
-        reply.problem = message_text(p->problem);
-        reply.detail = message_text(p->detail);
+        reply.problem = f.problem;
+        reply.detail = f.detail;
     }
     call_reply(call, &reply.base);
 }
@@ -282,6 +345,7 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
                                      .state_size = sizeof(struct pull),
                                      .load = load,
                                      .wanted = is_wanted,
+                                     .must_wait = must_wait,
                                      .start = start,
                                      .abort = hand_over,
                                      .cleanup = cleanup};

@@ -1,6 +1,6 @@
-/* Keeps the channels' sources connected. Each is a task, which one of its channel's homes holds for
- * as long as the source is set. The holder repeats failed attempts, and answers for their status.
- * Loop thread. */
+/* Keeps the channels' sources connected. Each is a task, which one of its channel's homes holds
+ * while it works. A source that keeps failing, or may not stream, has no holder between its
+ * attempts (docs/internals/pull.md). Loop thread. */
 #ifndef NODES_INGEST_PULL_PULLS_H
 #define NODES_INGEST_PULL_PULLS_H
 

@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { freePorts, top, until } from '../lib/cluster.mjs';
 import { makeClip, pictures, send } from '../lib/inputs.mjs';
+import { pitch } from '../lib/media.mjs';
 import { assertPlays, Source, startSite } from './sources.mjs';
 
 const PASSWORD = 'p#a@s:s+';
@@ -42,12 +43,14 @@ async function listen(server, host = '127.0.0.1') {
 
 const answering = async (handle, host) => `http://${await listen(createServer(handle), host)}/`;
 
-/** FFmpeg's live HLS, behind a log-in and a redirect. */
+/** FFmpeg's live HLS, behind a log-in and a redirect. Paths that match `lost` get 404. */
 async function serveHls(options, tls) {
   const dir = mkdtempSync(join(cluster.dir, 'hls'));
   writeFileSync(join(dir, 'key'), '0123456789abcdef');
   writeFileSync(join(dir, 'info'), `key\n${dir}/key\n`);
+  const faults = { lost: null };
   const handle = ({ url, headers }, answer) => {
+    if (faults.lost?.test(url)) return answer.writeHead(404).end();
     if (headers.authorization !== `Basic ${Buffer.from(`ann:${PASSWORD}`).toString('base64')}`)
       return answer.writeHead(401).end();
     if (url === '/?token=1') return answer.writeHead(302, { Location: 'a/master.m3u8' }).end();
@@ -65,7 +68,12 @@ async function serveHls(options, tls) {
   const start = () => new Child('ffmpeg', args.split(/[ \n]+/));
   const ffmpeg = start();
   await until('the playlist', () => readFileSync(join(dir, 'master.m3u8')));
-  return { start, ffmpeg, url: `http${tls ? 's' : ''}://ann:${PASSWORD}@${server}/?token=1` };
+  return {
+    start,
+    faults,
+    ffmpeg,
+    url: `http${tls ? 's' : ''}://ann:${PASSWORD}@${server}/?token=1`,
+  };
 }
 
 async function assertUnchanged(source) {
@@ -74,6 +82,8 @@ async function assertUnchanged(source) {
   const from = sent.indexOf(received[0]);
   assert.deepEqual(received.slice(0, 90), [...sent, ...sent].slice(from, from + 90));
 }
+
+const newestPitch = (source) => pitch(`${source.node.http}/hls/${source.name}/source.m3u8`, 0);
 
 describe('sources', { concurrency: 4 }, () => {
   before(async () => {
@@ -127,6 +137,32 @@ describe('sources', { concurrency: 4 }, () => {
     });
   }
 
+  for (const lost of [/s0\.m3u8/, /s0\d+\.m4s/]) {
+    it(`HLS has silence while its separate sound is lost: ${lost}`, async (t) => {
+      const hls = await serveHls(FORMATS['MP4 with its sound apart']);
+      t.after(() => hls.ffmpeg.kill());
+      hls.faults.lost = lost;
+      const source = await Source.set(cluster, hls.url);
+      const sounds = (hz) =>
+        until(
+          `${hz} Hz`,
+          async () => Math.abs((await newestPitch(source)) - hz) <= 40,
+          60_000,
+          1000,
+        );
+      await source.grows(2);
+      await sounds(0);
+      hls.faults.lost = null;
+      await sounds(440);
+      hls.faults.lost = lost;
+      await sounds(0);
+      assert.ok(
+        !readFileSync(source.node.log, 'utf8').includes(`pull_failed channel=${source.name} `),
+      );
+      await source.ask('DELETE');
+    });
+  }
+
   it('the playlist of a dead encoder is not played', async () => {
     const hls = await serveHls('');
     hls.ffmpeg.kill();
@@ -165,6 +201,7 @@ describe('sources', { concurrency: 4 }, () => {
       [404, '', 'not_found'],
       [401, '', 'login'],
       [200, '<html>', 'protocol'],
+      [200, 'x'.repeat(9 << 20), 'format'],
       [200, `#EXTM3U\nfile://${clip}`, 'protocol'],
       [200, '#EXTM3U\na\n#EXT-X-ENDLIST', 'ended'],
       [200, '#EXTM3U\n#EXT-X-KEY:METHOD=SAMPLE-AES\na', 'format'],

@@ -14,9 +14,12 @@ media.segment_ms = 1000
 pull.hosts = 127.0.0.1`;
 
 /** It trusts servers that use its `sourceTls`. */
-export async function startSite(nodes) {
+export async function startSite(nodes, more = '') {
   const prepare = (node) =>
-    node.cluster.rewrite(node, `${OPTIONS}\npull.ca = ${join(node.cluster.dir, 'source.pem')}`);
+    node.cluster.rewrite(
+      node,
+      `${OPTIONS}\n${more}\npull.ca = ${join(node.cluster.dir, 'source.pem')}`,
+    );
   const cluster = await Cluster.start(OPTIONS, undefined, nodes, { prepare });
   const [cert, key] = ['source.pem', 'source.key'].map((name) => join(cluster.dir, name));
   const request =

@@ -255,6 +255,22 @@ static void cancel_and_abort__end_transfers(void **state)
     assert_int_equal(transfer_start(get(lane, "/", &refused), on_done), WEIR_ECLOSED);
 }
 
+static void budget__refuses_large_answers_first_and_is_given_back(void **state)
+{
+    (void)state;
+    struct transfer_budget budget = {.max = 100, .used = 80};
+    struct result r;
+    for (unsigned round = 0; round < 4; round++) {
+        bool is_large = round % 2 == 0;
+        struct transfer *t = get(lane, "/", &r);
+        t->budget = &budget;
+        transfer_header(t, "X-Name: %s", is_large ? "123456" : "12345");
+        complete(t);
+        assert_int_equal(r.error, is_large ? WEIR_EBUSY : 0);
+        assert_int_equal(atomic_load(&budget.used), 80);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -269,6 +285,7 @@ int main(void)
         TEST(full_lane__refuses_and_delays_no_other),
         TEST(wait_for_the_lane__is_limited),
         TEST(cancel_and_abort__end_transfers),
+        TEST(budget__refuses_large_answers_first_and_is_given_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -113,6 +113,17 @@ static void request__creates_a_task_once(void **state)
     assert_int_equal(due_ms(), -1);
 }
 
+static void failures_of_a_source__do_not_double_the_pause(void **state)
+{
+    (void)state;
+    feed_rules(&f, VIEW_RULES_14);
+    for (unsigned i = 0; i < 12; i++) {
+        assert_int_equal(feed_task(&f, TASK_PULL, TASK_CLAIM, 0), VERDICT_OK);
+        assert_int_equal(feed_task(&f, TASK_PULL, TASK_FAILED, f.next - 1), VERDICT_OK);
+        f.now_ms += 1000;
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -122,6 +133,7 @@ int main(void)
         TEST(claim__excludes_others_until_its_lease_ends),
         TEST(failures__double_the_pause_up_to_a_limit),
         TEST(request__creates_a_task_once),
+        TEST(failures_of_a_source__do_not_double_the_pause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

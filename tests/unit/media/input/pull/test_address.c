@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "media/source/address.h"
+#include "media/source/rate.h"
 #include "net/outbound/allowed_hosts.h"
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
@@ -27,10 +28,10 @@ static void password__may_have_any_character_and_is_not_in_the_url(void **state)
         {" RTSP://admin:#@:+@Cam.lan/a b\n", "#@:+", "rtsp://cam.lan/a%20b"},
         {"rtsp://admin:%23%40%25@cam", "#@%", "rtsp://cam/"},
         {"rtsp://admin:100%@[fd00::1]:8554/x", "100%", "rtsp://[fd00::1]:8554/x"},
-        {"rtsp://admin:12/34@cam/x", "12/34", "rtsp://cam/x"},
-        {"rtsps://me@example.org:p@ss/w?d@cam.lan/x", "p@ss/w?d", "rtsps://cam.lan/x"},
+        {"rtsp://admin:ab/34@cam/x", "ab/34", "rtsp://cam/x"},
+        {"rtsps://me@example.org:p%40ss/w?d@cam.lan/x", "p@ss/w?d", "rtsps://cam.lan/x"},
         {"https://cdn.example/i/a_1@7/m.m3u8", "", "https://cdn.example/i/a_1@7/m.m3u8"},
-        {"rtsp://a:b@cam.lan?pass=x@y.z", "b", "rtsp://cam.lan/?pass=x@y.z"},
+        {"rtsp://a:b@cam.lan?pass=x%40y.z", "b", "rtsp://cam.lan/?pass=x%40y.z"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct source_address a = parsed(cases[i][0]);
@@ -125,6 +126,33 @@ static void wrong_host_in_the_option__is_named(void **state)
     }
 }
 
+static void two_possible_hosts__are_refused_with_advice(void **state)
+{
+    (void)state;
+    static const char *const unclear[] = {"rtsp://admin:p@ss.word/1@cam.lan/x",
+                                          "rtsp://admin:p@ss?1@cam", "rtsp://j.doe:12/34@cam/x",
+                                          "rtsp://a:b@cam/x?pass=x@y.z"};
+    struct source_address a = parsed("https://a.example/");
+    for (size_t i = 0; i < COUNT(unclear); i++) {
+        struct error err = {0};
+        assert_int_equal(source_address_parse(unclear[i], &a, &err), WEIR_EINVAL);
+        assert_non_null(strstr(err.text, "%40"));
+    }
+    assert_string_equal(parsed("rtsp://admin:p%40ss.word%2F1@cam.lan/x").password, "p@ss.word/1");
+    assert_int_equal(source_address_follow(&a, "https://cdn:8443/a@7/1.ts", &a), 0);
+    assert_string_equal(a.host, "cdn");
+}
+
+static void rate__allows_a_burst_and_then_100_mbit(void **state)
+{
+    (void)state;
+    const uint64_t second_ns = 1000000000;
+    struct source_rate rate = {0};
+    assert_true(source_rate_admits(&rate, 100 * second_ns, SOURCE_BURST_BYTES));
+    assert_true(source_rate_admits(&rate, 101 * second_ns, 100000000 / 8));
+    assert_false(source_rate_admits(&rate, 101 * second_ns, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -134,6 +162,8 @@ int main(void)
         cmocka_unit_test(login__follows_only_to_the_same_server),
         cmocka_unit_test(private_address__must_be_listed),
         cmocka_unit_test(wrong_host_in_the_option__is_named),
+        cmocka_unit_test(two_possible_hosts__are_refused_with_advice),
+        cmocka_unit_test(rate__allows_a_burst_and_then_100_mbit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
