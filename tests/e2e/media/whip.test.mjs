@@ -274,7 +274,8 @@ describe('WHIP', () => {
     const boxed = await Cluster.start(listener, undefined, 1, { whip: true });
     t.after(() => boxed.stop());
     const [node] = boxed.nodes;
-    const answer = await postOffer(node.whip, (await boxed.channel('mapped')).key, offer);
+    const url = `http://127.0.0.1:${node.ports.http}/whip`;
+    const answer = await postOffer(url, (await boxed.channel('mapped')).key, offer);
     assert.ok((await answer.text()).includes(` 127.0.0.1 ${node.ports.rtmps} typ host`));
   });
 
