@@ -108,6 +108,7 @@ struct http_server {
     struct admission admission;
     uint64_t held_bytes, input_bytes, held_max; /* of responses, of requests; memory.c */
     struct list sending;                        /* receiving connections, oldest first */
+    struct list places;                         /* of the bodies that come in pieces; pieces.c */
     uint32_t patience_ticks;
     struct env_defer relief;
     struct log_throttle complaints;

@@ -13,6 +13,12 @@
 #define TARGET_MAX        (3 * HTTP_LINE_MAX)
 /* Bytes that were read before a pause still arrive. */
 #define WAITING_MAX ((size_t)4 * HTTP_PIECE_BYTES)
+/* Of the server's memory, for each place. A body's buffers take up to three pieces, and requests
+ * may have half of the memory (memory.c). */
+#define PLACE_BYTES          ((uint64_t)8 * HTTP_PIECE_BYTES)
+#define RESERVED_PER_ADDRESS 2
+
+enum place { PLACE_NONE, PLACE_OPEN, PLACE_RESERVED };
 
 struct http_pieces {
     struct http_pieces *next;
@@ -24,6 +30,10 @@ struct http_pieces {
     struct bytes waiting;
     uint64_t offset; /* of `waiting` */
     struct env_timer timer;
+    enum place place;
+    struct list in_places;
+    uint64_t address;
+    bool must_resume; /* its connection has waited for the place */
     bool is_complete;
     bool is_answered; /* no piece follows */
 };
@@ -37,6 +47,7 @@ static void pieces_free(struct http_pieces *p)
         link = &(*link)->next;
     }
     *link = p->next;
+    list_remove(&p->in_places);
     if (p->whole != NULL) {
         p->whole->pieces = NULL;
     }
@@ -46,6 +57,30 @@ static void pieces_free(struct http_pieces *p)
     free(p);
 }
 
+static bool take_place(struct http_pieces *p, enum place place)
+{
+    struct http_server *server = p->conn->server;
+    unsigned n_taken = 0, n_own = 0;
+    LIST_FOREACH(it, &server->places)
+    {
+        const struct http_pieces *other = list_entry(it, struct http_pieces, in_places);
+        n_taken += other->place == place;
+        n_own += other->place == place && other->address == p->address;
+    }
+    if (n_taken >= MAX(server->held_max / PLACE_BYTES / 2, 1) ||
+        (place == PLACE_RESERVED && n_own >= RESERVED_PER_ADDRESS)) {
+        return false;
+    }
+    p->place = place;
+    list_push_back(&server->places, &p->in_places);
+    return true;
+}
+
+static size_t piece_bytes_max(const struct http_pieces *p)
+{
+    return p->place != PLACE_NONE ? HTTP_PIECE_BYTES : 0;
+}
+
 static bool is_broken(const struct http_pieces *p)
 {
     return p->whole == NULL || p->conn->eof;
@@ -53,7 +88,7 @@ static bool is_broken(const struct http_pieces *p)
 
 static bool is_full(const struct http_pieces *p)
 {
-    return p->waiting.len >= HTTP_PIECE_BYTES || bytes_error(&p->waiting) != 0;
+    return p->waiting.len >= piece_bytes_max(p) || bytes_error(&p->waiting) != 0;
 }
 
 /* Handlers run from the timer, so never inside a parser. */
@@ -62,7 +97,7 @@ static void schedule(struct http_pieces *p)
     if (p->piece != NULL) {
         return;
     }
-    if (p->is_complete || p->is_answered || is_broken(p) || is_full(p)) {
+    if (p->is_complete || p->is_answered || p->must_resume || is_broken(p) || is_full(p)) {
         env_timer_start(&p->timer, 0, on_timer);
     } else if (p->waiting.len > 0) {
         env_timer_start(&p->timer, PIECES_WAIT_US, on_timer);
@@ -91,6 +126,20 @@ static void answer_client(struct http_pieces *p, const struct http_answer *a)
     exchange_answer(whole, a);
 }
 
+/* The handler's headers let pages of other origins read the refusal. */
+static void on_empty_piece_accepted(struct http_pieces *p, const struct http_answer *a)
+{
+    const struct http_answer refusal = {
+        .status = 503, .content_type = "", .headers = a->headers, .more = a->more};
+    if (take_place(p, PLACE_RESERVED)) {
+        p->must_resume = true;
+        schedule(p);
+    } else {
+        answer_client(p, &refusal);
+    }
+    http_body_unref(a->body);
+}
+
 void pieces_answer(struct http_exchange *piece, const struct http_answer *a)
 {
     struct http_pieces *p = piece->piece_of;
@@ -98,6 +147,8 @@ void pieces_answer(struct http_exchange *piece, const struct http_answer *a)
     p->piece = NULL;
     if (a->status != 204 || is_last) {
         answer_client(p, a);
+    } else if (p->place == PLACE_NONE) {
+        on_empty_piece_accepted(p, a);
     } else {
         http_body_unref(a->body);
         schedule(p);
@@ -110,7 +161,7 @@ void pieces_answer(struct http_exchange *piece, const struct http_answer *a)
 /* Sets p->piece. Returns 0, or the status of the refusal. */
 static int make_piece(struct http_pieces *p)
 {
-    size_t n = MIN(p->waiting.len, HTTP_PIECE_BYTES), shared_len = p->head.len;
+    size_t n = MIN(p->waiting.len, piece_bytes_max(p)), shared_len = p->head.len;
     const char *why = "";
     int status = 0;
     bytes_printf(&p->head, OFFSET_FIELD ": %" PRIu64 "\r\nContent-Length: %zu\r\n\r\n", p->offset,
@@ -158,6 +209,9 @@ static void on_timer(struct env_timer *timer)
     c->running = true; /* else an answer starts the next request, which may free the connection */
     if (p->is_answered || (is_broken(p) && p->waiting.len == 0)) {
         pieces_free(p);
+    } else if (p->must_resume) {
+        p->must_resume = false;
+        schedule(p);
     } else {
         dispatch_piece(p);
     }
@@ -239,6 +293,11 @@ bool pieces_begin(struct http_exchange *ex)
     p->next = ex->conn->pieces;
     ex->conn->pieces = ex->pieces = p;
     http_on_abort(ex, on_abort, NULL);
+    list_init(&p->in_places);
+    p->address = http_budget_address(http_peer(ex));
+    if (!take_place(p, PLACE_OPEN)) {
+        schedule(p);
+    }
     return true;
 }
 

@@ -6,7 +6,11 @@
  * the last one.
  *
  * A piece ends when it is full, after PIECES_WAIT_US, or when the body ends or breaks. The next one
- * is received meanwhile. When that is full too, the connection is not read. */
+ * is received meanwhile. When that is full too, the connection is not read.
+ *
+ * Each body needs one of the server's places, which limit their memory. Half of them are open to
+ * any request. The others are reserved: the handler must first accept an empty piece, and one
+ * address gets only two. A request without a place gets 503. */
 #ifndef NET_HTTP_PIECES_H
 #define NET_HTTP_PIECES_H
 

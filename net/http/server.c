@@ -137,6 +137,7 @@ int http_server_new_over(struct env *env, struct env *sockets, const char *host,
     admission_init(&server->admission, env, &rules);
     list_init(&server->conns);
     list_init(&server->sending);
+    list_init(&server->places);
     http_files_init(&server->files);
     for (unsigned k = 0; k < WAIT_CLASSES; k++) {
         list_init(&server->due[k]);

@@ -121,6 +121,12 @@ static int64_t ms_until_due(const struct task *t)
     return (int64_t)due_ms - (int64_t)since_ms(t, t->offered_ns);
 }
 
+static bool is_wanted(const struct task *t)
+{
+    const struct task_work *work = t->queue->work;
+    return work->wanted != NULL ? work->wanted(t) : t->stored.exists;
+}
+
 /* False: it waits again, or is freed. */
 static bool is_due(struct task *t)
 {
@@ -133,8 +139,7 @@ static bool is_due(struct task *t)
         wait_for(t, RETRY_MS);
         return false;
     }
-    bool wanted = work->wanted != NULL ? work->wanted(t) : t->stored.exists;
-    if (!wanted || t->stored.due_ms == TASK_NEVER) {
+    if (!is_wanted(t) || t->stored.due_ms == TASK_NEVER) {
         task_free(t);
         return false;
     }
@@ -187,7 +192,7 @@ static void run(struct task *t, int64_t epoch)
 {
     t->phase = TASK_RUNNING;
     t->epoch = epoch;
-    t->aborted = t->late = false;
+    t->aborted = t->late = t->yields = false;
     t->wait_ms = 0;
     t->refusal = NULL;
     t->error[0] = '\0';
@@ -221,10 +226,48 @@ bool task_holds_lease(const struct task *t)
     return t->epoch == 0 || since_ms(t, t->confirmed_ns) < task_lease_ms(t->queue->work->kind) / 2;
 }
 
+bool task_delays_others(const struct task *t)
+{
+    LIST_FOREACH(it, &t->queue->ready)
+    {
+        struct task *other = list_entry(it, struct task, link);
+        if (strcmp(other->channel, t->channel) != 0 && read_stored(other) == 0 &&
+            is_wanted(other) && ms_until_due(other) <= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void move_channel_back(struct task_queue *q, const char *channel)
+{
+    struct list own;
+    list_init(&own);
+    LIST_FOREACH_SAFE(it, next, &q->ready)
+    {
+        if (strcmp(list_entry(it, struct task, link)->channel, channel) == 0) {
+            list_remove(it);
+            list_push_back(&own, it);
+        }
+    }
+    while (!list_empty(&own)) {
+        list_push_back(&q->ready, list_pop(&own));
+    }
+}
+
+void task_yield(struct task *t)
+{
+    t->yields = true;
+    task_end(t, 0);
+}
+
 void task_end(struct task *t, int status)
 {
     assert(t->phase == TASK_RUNNING && t->next == NULL);
     t->status = status;
+    if (t->queue->work->takes_turns) {
+        move_channel_back(t->queue, t->channel);
+    }
     if (t->state != NULL && t->queue->work->cleanup != NULL) {
         t->queue->work->cleanup(t);
     }
@@ -321,7 +364,7 @@ static void report_end(struct task *t)
     } else if (t->late) {
         report(t, TASK_REQUEST, "");
     } else if (t->status == 0) {
-        report(t, TASK_DONE, "");
+        report(t, t->yields ? TASK_YIELDED : TASK_DONE, "");
     } else if (t->refusal != NULL) {
         report(t, TASK_REFUSED, t->refusal);
     } else {

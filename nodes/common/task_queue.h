@@ -26,6 +26,7 @@ struct task_work {
     unsigned running_max;  /* on this node */
     uint32_t unclaimed_ms; /* for the first node; the second one waits twice as long, and so on */
     bool writes_outside;   /* it waits while a restored cluster is on hold */
+    bool takes_turns;      /* after a run, the waiting tasks of other channels come first */
     size_t state_size;
     /* Offers the tasks that exist at the start, once the views are ready. May be NULL. */
     int (*load)(void *owner);
@@ -95,7 +96,7 @@ struct task {
     uint64_t offered_ns, reported_ns, confirmed_ns;
     struct view_submit report;
     enum task_step reported;
-    bool reporting, late;
+    bool reporting, late, yields;
     struct view_catch_up catch_up;
     task_step_cb next; /* not NULL: task_write or task_catch_up is under way */
     enum view_topic topic;
@@ -121,6 +122,10 @@ int task_offer_later(struct task_queue *queue, const char *channel, uint64_t id)
 
 /* 0: it is done; else it is tried again. */
 void task_end(struct task *task, int status);
+/* True: a task of another channel waits for a place on this node, and no node has claimed it. */
+bool task_delays_others(const struct task *task);
+/* Ends this run without a failure; the task waits for a place again. Needs rules level 14. */
+void task_yield(struct task *task);
 /* False: another node may have taken over. Begin nothing that must not be done twice. */
 bool task_holds_lease(const struct task *task);
 /* Produces a record (views_submit_message) until the log has it, then calls `next`. The verdict is

@@ -36,6 +36,10 @@ struct publisher {
     int64_t configured_ms;
     bool is_complete;             /* its stream has ended properly, and all of it is stored */
     enum lifecycle_origin origin; /* for its claims */
+    /* It has sent its end in the session of that epoch, and has got no answer. If that broadcast is
+     * over, it is refused with `is_complete`. */
+    bool is_ending;
+    int64_t ending_epoch;
 };
 
 /* The role's way to give a publisher a session. On failure the publisher is freed. */

@@ -80,11 +80,30 @@ static bool dismiss_if_held(struct session *s)
     return false;
 }
 
+/* True: no later session has sent video, or begun another broadcast. */
+static bool is_broadcast_of(const struct lifecycle_channel *c, int64_t epoch)
+{
+    const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
+    return (source != NULL ? source->session_epoch : c->session_epoch) <= epoch;
+}
+
+/* Its claim would begin another broadcast. */
+static bool dismiss_if_complete(struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    if (!s->publisher->is_ending || (c != NULL && is_broadcast_of(c, s->publisher->ending_epoch))) {
+        return false;
+    }
+    s->publisher->is_complete = true;
+    session_send_off(s, "The broadcast has ended.");
+    return true;
+}
+
 /* The broadcast may have been ended while the session waited. */
 static void take_channel(struct session *s)
 {
     bool may_be_held = tracker_live(&s->tracker) == NULL || rank_is_unattended(s->rank);
-    if (may_be_held && dismiss_if_held(s)) {
+    if (dismiss_if_complete(s) || (may_be_held && dismiss_if_held(s))) {
         return;
     }
     session_claim(s);
@@ -121,7 +140,7 @@ void session_check_probe(struct session *s)
 
 void session_admit(struct session *s)
 {
-    if (dismiss_if_held(s)) {
+    if (dismiss_if_complete(s) || dismiss_if_held(s)) {
         return;
     }
     if (!s->owner.authenticated(s->owner.data, s->channel)) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/messages.h"
 #include "views/accounts/priv.h"
 
 #define AUDIENCE_BYTES_MAX 128
@@ -106,6 +107,19 @@ static int audience_put(struct fold_txn *txn, const struct account_audience *a)
     bytes_put_be64(&b, (uint64_t)a->chat_from_ms);
     bytes_put(&b, a->password, sizeof(a->password));
     return value_put_bytes(txn, &k, &b);
+}
+
+Weir__AudienceSet audience_of_draft(const char *channel, uint64_t broadcast,
+                                    enum draft_change change)
+{
+    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
+    m.channel = message_text(channel);
+    m.level = AUDIENCE_INVITED;
+    m.tier = 1;
+    m.broadcast = broadcast;
+    m.begins_draft = change == DRAFT_BEGUN;
+    m.drops_draft = change == DRAFT_DROPPED;
+    return m;
 }
 
 /* --- The fold --- */
@@ -254,7 +268,19 @@ static int choose_for_broadcast(struct account_fold *f, const Weir__AudienceSet 
     bool had_that_of_period = rc == WEIR_ENOTFOUND;
     rc = apply_choice(f, m, &own);
     f->outcome->standing_changed |= had_that_of_period && f->verdict == VERDICT_OK;
+    if (m->begins_draft && fold_rules(f->txn) >= VIEW_RULES_14) {
+        f->outcome->standing_changed = false;
+    }
     return rc;
+}
+
+static int drop_draft(struct account_fold *f, const Weir__AudienceSet *m)
+{
+    char scope[AUDIENCE_SCOPE_SIZE];
+    make_scope(m->channel, OF_BROADCAST, m->broadcast, scope);
+    const struct view_key k = account_key('A', scope);
+    int rc = remove_guests(f->txn, scope);
+    return rc == 0 ? fold_delete(f->txn, k.data, k.len) : rc;
 }
 
 int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m)
@@ -262,6 +288,9 @@ int account_fold_audience_set(struct account_fold *f, const Weir__AudienceSet *m
     struct account_audience channel;
     if (!is_valid(m)) {
         return account_refuse(f, VERDICT_MALFORMED);
+    }
+    if (m->drops_draft && fold_rules(f->txn) >= VIEW_RULES_14) {
+        return drop_draft(f, m);
     }
     int rc = m->channel[0] != '\0' ? require_open_channel(f, m->channel) : 0;
     if (rc != 0 || f->verdict != VERDICT_OK) {

@@ -7,6 +7,7 @@
 #ifndef VIEWS_ACCOUNTS_AUDIENCE_H
 #define VIEWS_ACCOUNTS_AUDIENCE_H
 
+#include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
 
 #define AUDIENCE_RULES      VIEW_RULES_10
@@ -46,6 +47,12 @@ struct account_audience {
     int64_t live_since_ms; /* start of the newest period; 0: there is none */
     int64_t chat_from_ms;  /* earlier events of the chat were for another audience */
 };
+
+/* The record that keeps an upload to the channel's team, or that removes this audience when the
+ * upload has ended without a recording. Borrows `channel`. */
+enum draft_change { DRAFT_BEGUN, DRAFT_DROPPED };
+Weir__AudienceSet audience_of_draft(const char *channel, uint64_t broadcast,
+                                    enum draft_change change);
 
 /* True if it was chosen for one broadcast alone. */
 bool audience_is_own(const struct account_audience *audience);

@@ -100,7 +100,7 @@ static void release(Weir__Task *t, const Weir__TaskStep *m, int64_t now_ms)
 {
     t->epoch = 0;
     t->due_ms = 0;
-    if (!t->again) {
+    if (!t->again && m->step != TASK_YIELDED) {
         /* The holder of a source chooses the pause: a camera may return after a night. */
         uint64_t max_ms = m->kind == TASK_PULL ? RETRY_FIRST_MS : RETRY_MAX_MS;
         t->error = m->error;
@@ -159,6 +159,10 @@ int task_fold(struct lifecycle_fold *f, const Weir__TaskStep *m)
 {
     if (m->kind >= TASK_KINDS || fold_rules(f->txn) < task_level(m->kind) ||
         m->step >= TASK_STEPS || m->percent > 100 || !text_valid_within(m->error, TASK_ERROR_MAX)) {
+        return VERDICT_MALFORMED;
+    }
+    if (m->step == TASK_YIELDED &&
+        (fold_rules(f->txn) < VIEW_RULES_14 || m->kind == TASK_EXPORT || m->kind == TASK_BUCKET)) {
         return VERDICT_MALFORMED;
     }
     if (m->kind == TASK_EXPORT || m->kind == TASK_BUCKET) {

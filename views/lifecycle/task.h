@@ -1,7 +1,7 @@
 /* Tasks: work that one node at a time does. A task is named by its kind, a channel and an id.
  *
  *   request -> claim -> progress ... -> done
- *                ^---------------------- failed, or the lease has ended
+ *                ^---------------------- failed, yielded, or the lease has ended
  *
  * The fold accepts one claim, and its offset is the epoch; steps of earlier epochs are rejected.
  * Each failure doubles the pause before the task's next claim. Tasks are in `lifecycle`, because
@@ -58,6 +58,7 @@ enum task_step {
     TASK_DONE,
     TASK_FAILED,
     TASK_REFUSED,
+    TASK_YIELDED, /* from rules level 14 on: it can be claimed at once, and has not failed */
     TASK_STEPS
 };
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "views/recording/priv.h"
+#include "views/upload/priv.h"
 
 #define FOLDER_LEN 17 /* "<broadcast>/" */
 
@@ -85,10 +86,11 @@ int recording_discards(struct recording *r, const struct lifecycle_channel *live
     if (known && strcmp(f.type, ".idx") == 0) {
         return r->deleted || f.epoch < r->export_epoch;
     }
+    bool is_piece = known && strcmp(f.type, ".bin") == 0;
     if (lifecycle_is_unfinished_upload(&r->broadcast)) {
-        return 0;
+        return is_piece ? upload_piece_has_lost(r, file, f.number) : 0;
     }
-    if (known && strcmp(f.type, ".bin") == 0) {
+    if (is_piece) {
         return 1;
     }
     if ((r->deleted && r->n_clips == 0) || (r->moved && !in_bucket)) {

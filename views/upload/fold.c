@@ -2,6 +2,8 @@
 
 #include "views/upload/priv.h"
 
+#define SWEEP_PIECES 256 /* between searches for the files of failed requests */
+
 /* Also ends any claim of its task: a piece overtakes an expiry that is under way. */
 static int save(struct lifecycle_fold *f, Weir__Upload *u)
 {
@@ -136,6 +138,7 @@ int upload_fold_piece(struct lifecycle_fold *f, const Weir__UploadPiece *m)
     if (u->offset == u->created->length) {
         u->state = UPLOAD_CONVERTING;
     }
+    f->outcome->discards = u->pieces % SWEEP_PIECES == 0;
     rc = add_piece(f, m);
     return rc == 0 ? save(f, u) : rc;
 }
@@ -182,7 +185,10 @@ static int end_broadcast(struct lifecycle_fold *f, uint64_t id)
     r.broadcast.duration_us = whole.to.position_us;
     r.broadcast.ended_ms = MAX(f->record->append_ms, r.broadcast.started_ms + 1);
     rc = lifecycle_put_broadcast(f->txn, f->name, &r.broadcast);
-    return rc == 0 ? recording_removed(f, &r) : rc; /* the nodes erase its pieces */
+    /* The nodes erase its pieces. With a version, they also check that after each start. */
+    r.version = f->record->offset;
+    f->outcome->discards = true;
+    return rc == 0 ? recording_save(&r) : rc;
 }
 
 static int finish(struct lifecycle_fold *f, Weir__Upload *u)
@@ -205,14 +211,34 @@ static int finish(struct lifecycle_fold *f, Weir__Upload *u)
 
 /* --- Ends --- */
 
+static int request_audience_removal(struct lifecycle_fold *f, uint64_t id)
+{
+    Weir__Task task = WEIR__TASK__INIT;
+    task.channel = message_text(f->name);
+    task.broadcast_id = id;
+    task.erases = true;
+    return task_put(f->txn, TASK_UPLOAD, &task);
+}
+
 static int discard(struct lifecycle_fold *f, const Weir__Upload *u)
 {
     Weir__BroadcastDelete deletion = WEIR__BROADCAST_DELETE__INIT;
     deletion.broadcast_id = u->created->id;
-    if (u->state >= UPLOAD_DONE) {
+    if (u->state == UPLOAD_DONE) {
         return upload_forget(f, u->created->id);
     }
-    return lifecycle_fold_delete(f, &deletion);
+    int rc = u->state == UPLOAD_REFUSED ? upload_forget(f, u->created->id)
+                                        : lifecycle_fold_delete(f, &deletion);
+    f->outcome->removed = false; /* no viewer has seen it */
+    return rc == 0 ? request_audience_removal(f, u->created->id) : rc;
+}
+
+static int count_crash(struct lifecycle_fold *f, Weir__Upload *u)
+{
+    const struct view_key k = lifecycle_key_broadcast('O', f->name, u->created->id);
+    f->outcome->is_of_people = true;
+    u->crashes++;
+    return value_put(f->txn, &k, &u->base);
 }
 
 static int refuse(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadEnd *m)
@@ -228,7 +254,7 @@ int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
 {
     Weir__Upload *u = NULL;
     int64_t epoch = 0;
-    if (m->how > UPLOAD_UNUSABLE || !text_valid_within(m->reason, UPLOAD_REASON_MAX) ||
+    if (m->how > UPLOAD_CRASHED || !text_valid_within(m->reason, UPLOAD_REASON_MAX) ||
         !text_valid_within(m->message, UPLOAD_MESSAGE_MAX)) {
         return VERDICT_MALFORMED;
     }
@@ -251,6 +277,9 @@ int upload_fold_end(struct lifecycle_fold *f, const Weir__UploadEnd *m)
     }
     if (m->how == UPLOAD_EXPIRED) {
         return discard(f, u);
+    }
+    if (m->how == UPLOAD_CRASHED) {
+        return count_crash(f, u);
     }
     return m->how == UPLOAD_CONVERTED ? finish(f, u) : refuse(f, u, m);
 }

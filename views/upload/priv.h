@@ -19,6 +19,8 @@ int upload_forget(struct lifecycle_fold *f, uint64_t id);
 
 /* In the txn's memory. WEIR_ENOTFOUND. */
 int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload);
+/* 1: another piece has that offset, so no record can name this file any more. */
+int upload_piece_has_lost(const struct recording *r, const char *file, int64_t offset);
 /* Adds the channel's unfinished uploads. */
 int upload_count_open(struct fold_txn *txn, const char *channel, struct upload_room *room);
 

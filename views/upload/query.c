@@ -1,5 +1,6 @@
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "views/upload/priv.h"
@@ -33,6 +34,7 @@ static int describe(struct fold_txn *txn, const char *channel, const Weir__Uploa
                            .expires_ms = u->expires_ms,
                            .segment_ms = u->created->segment_ms,
                            .n_pieces = u->pieces,
+                           .n_crashes = u->crashes,
                            .percent = u->state == UPLOAD_DONE ? 100 : task->percent};
     text_copy(ret->title, sizeof(ret->title), u->created->title);
     text_copy(ret->metadata, sizeof(ret->metadata), u->created->metadata);
@@ -141,6 +143,21 @@ int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint6
     return 0;
 }
 
+int upload_piece_has_lost(const struct recording *r, const char *file, int64_t offset)
+{
+    struct view_key k = lifecycle_key_broadcast('P', r->channel, r->id);
+    struct upload_piece winner = {0};
+    size_t prefix_len = k.len;
+    view_key_number(&k, offset);
+    int rc = fold_scan_from(r->txn, k.data, prefix_len, k.data, k.len, true, take_piece, &winner);
+    if (rc < 0) {
+        return rc;
+    }
+    const char *slash = strchr(winner.object.name, '/');
+    return (uint64_t)offset - winner.offset < winner.object.size && slash != NULL &&
+           strcmp(slash + 1, file) != 0;
+}
+
 /* --- Room --- */
 
 static int count_open(void *data, const struct stored_key *kv)
@@ -169,7 +186,8 @@ static int subtract_recording(void *data, const struct stored_key *kv)
     int64_t bytes = 0;
     int rc =
         recording_load(kv->txn, (const char *)kv->key + 1, (uint64_t)stored_key_number(kv), &r);
-    if (rc == 0 && !recording_in_trash(&r) && !lifecycle_is_unfinished_upload(&r.broadcast)) {
+    if (rc == 0 && !recording_in_trash(&r) && !lifecycle_is_unfinished_upload(&r.broadcast) &&
+        r.broadcast.origin != ORIGIN_RERUN) {
         rc = recording_bytes(&r, &bytes);
     }
     room->bytes -= MIN(room->bytes, (uint64_t)bytes);

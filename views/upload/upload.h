@@ -26,13 +26,19 @@
 
 /* Both are stored. */
 enum upload_state { UPLOAD_RECEIVING, UPLOAD_CONVERTING, UPLOAD_DONE, UPLOAD_REFUSED };
-enum upload_ending { UPLOAD_CANCELLED, UPLOAD_EXPIRED, UPLOAD_CONVERTED, UPLOAD_UNUSABLE };
+enum upload_ending {
+    UPLOAD_CANCELLED,
+    UPLOAD_EXPIRED,
+    UPLOAD_CONVERTED,
+    UPLOAD_UNUSABLE,
+    UPLOAD_CRASHED, /* only one try of its conversion has ended */
+};
 
 struct upload {
     uint64_t id, length, offset;
     enum upload_state state;
     int64_t created_ms, expires_ms; /* 0: it does not expire now */
-    uint32_t segment_ms, n_pieces;
+    uint32_t segment_ms, n_pieces, n_crashes;
     uint32_t percent; /* of the conversion */
     char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
     char ladder[UPLOAD_LADDER_MAX + 1];
@@ -53,7 +59,8 @@ struct upload_piece {
 int upload_piece_at(struct views *views, const char *channel, uint64_t id, uint64_t offset,
                     struct upload_piece *ret_piece);
 
-/* What the channel's size limit leaves. The trash does not count, because limits erase it first. */
+/* What the channel's size limit leaves. The trash does not count, because limits erase it first.
+ * Nor do reruns that are not recorded. */
 struct upload_room {
     uint64_t bytes;    /* beside its recordings; UINT64_MAX: there is no limit */
     uint64_t reserved; /* the lengths of its unfinished uploads */

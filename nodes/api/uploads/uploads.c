@@ -117,6 +117,7 @@ static void reply_upload(struct api_request *req, int status)
 
 struct creation {
     Weir__UploadCreate record;
+    enum verdict verdict;
     struct stream_settings settings;
     char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
 };
@@ -138,8 +139,19 @@ static void refuse_for_room(struct api_request *req, enum verdict verdict)
 
 static void reply_created(struct api_request *req)
 {
-    refuse_for_room(req, req->verdict);
+    const struct creation *c = req->state;
+    refuse_for_room(req, c->verdict);
     reply_upload(req, 201);
+}
+
+static void drop_audience_if_refused(struct api_request *req)
+{
+    struct creation *c = req->state;
+    c->verdict = req->verdict;
+    if (c->verdict == VERDICT_RATE || c->verdict == VERDICT_LIMIT) {
+        const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_DROPPED);
+        api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    }
 }
 
 static void submit_creation(struct api_request *req)
@@ -153,11 +165,7 @@ static void submit_creation(struct api_request *req)
 static void submit_audience(struct api_request *req)
 {
     const struct creation *c = req->state;
-    Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
-    m.channel = req->name;
-    m.level = AUDIENCE_INVITED;
-    m.tier = 1;
-    m.broadcast = c->record.id;
+    const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_BEGUN);
     (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES);
     api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
@@ -209,7 +217,7 @@ static void post_upload(struct api_request *req)
     c->record.segment_ms = config->media_segment_ms;
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, c->record.id);
     refuse_for_room(req, upload_room_check(&room, c->record.length));
-    API_STEPS(req, submit_audience, submit_creation, reply_created);
+    API_STEPS(req, submit_audience, submit_creation, drop_audience_if_refused, reply_created);
 }
 
 /* --- Pieces --- */

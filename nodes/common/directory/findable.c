@@ -291,6 +291,9 @@ int findable_note_event(struct findable *f, const struct view_event *event)
     case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_INFO:
         job.id = r->broadcast_info->broadcast_id;
         break;
+    case WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END:
+        job.id = r->upload_end->id;
+        break;
     case WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DIVIDE:
     case WEIR__LIFECYCLE_RECORD__BODY_SESSION_CLAIM:
         if (outcome->divided == 0) {

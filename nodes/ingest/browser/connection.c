@@ -107,8 +107,17 @@ static int accept_page(struct publisher *base, struct error *err)
     return 0;
 }
 
+static void confirm_if_complete(struct browser_connection *c)
+{
+    if (c->base.is_complete) {
+        (void)answer(c, json_pack("{s:s}", "type", "ended"));
+        hang_up(&c->base);
+    }
+}
+
 static void dismiss(struct publisher *base, const char *text)
 {
+    confirm_if_complete(of(base));
     refuse(of(base), browser_code_of(text), text);
 }
 
@@ -126,9 +135,7 @@ static const char *peer(struct publisher *base)
 static void connection_free(struct publisher *base)
 {
     struct browser_connection *c = of(base);
-    if (base->is_complete) {
-        (void)answer(c, json_pack("{s:s}", "type", "ended"));
-    }
+    confirm_if_complete(c);
     hang_up(base);
     env_timer_close(&c->timer);
     browser_reader_close(&c->reader);
@@ -320,6 +327,7 @@ int browser_connection_open(const struct browser_owner *owner, struct ws_conn *s
                             const struct pass *cookie)
 {
     char channel[sizeof("channel=") + NAME_LEN_MAX + 1];
+    char ending[sizeof(channel)];
     if (!ws_query(socket, "channel", channel, sizeof(channel)) || !name_valid(channel)) {
         return WEIR_EINVAL;
     }
@@ -329,6 +337,8 @@ int browser_connection_open(const struct browser_owner *owner, struct ws_conn *s
         return WEIR_ENOMEM;
     }
     c->base.ops = &ops;
+    c->base.is_ending = ws_query(socket, "ending", ending, sizeof(ending));
+    c->base.ending_epoch = c->base.is_ending ? strtoll(ending, NULL, 10) : 0;
     c->owner = owner;
     c->socket = socket;
     c->pass = *cookie;

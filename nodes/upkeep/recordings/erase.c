@@ -12,6 +12,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
+#include "views/upload/upload.h"
 
 #define WAIT_US      250000u /* for the view, or after an error */
 #define REMOVALS_MAX 16      /* at once: live parts need the io threads, too */
@@ -96,6 +97,9 @@ static bool load(struct erase *e)
             continue;
         }
         rc = recordings_edited(views, i, enqueue, e);
+        if (rc == 0) {
+            rc = uploads_unfinished(views, i, enqueue, e);
+        }
         rc = rc == 0 ? lifecycle_deleted(views, i, 0, enqueue_deleted, e) : rc;
     }
     return rc == 0;

@@ -21,6 +21,12 @@ static void on_event(void *data, const struct view_event *event)
 {
     struct recordings *r = data;
     const struct lifecycle_outcome *o = event->outcome;
+    const Weir__LifecycleRecord *record = event->record;
+    if (event->verdict == VERDICT_ORDER &&
+        record->body_case ==
+            WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_PIECE) { /* another one was first */
+        erase_broadcast(r, record->channel, record->upload_piece->id);
+    }
     if (event->verdict != VERDICT_OK || o == NULL) {
         return;
     }

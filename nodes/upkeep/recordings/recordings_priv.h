@@ -120,6 +120,8 @@ void retention_close(struct recordings *r);
 bool running_is_due(enum lifecycle_origin origin, struct lifecycle_size size, uint64_t bytes_max);
 /* For every accepted record of `lifecycle`. */
 void running_event(struct recordings *r, const struct view_event *event);
+/* For every accepted AudienceSet. */
+void running_audience_changed(const struct node *node, const Weir__AudienceSet *m);
 
 /* --- survey.c: chooses the recordings --- */
 

@@ -124,6 +124,11 @@ static void on_accounts_event(void *data, const struct view_event *event)
         record->body_case == WEIR__ACCOUNTS_RECORD__BODY_SITE_LIMITS) {
         retention_plan(data, 0);
     }
+    if (event->verdict == VERDICT_OK &&
+        record->body_case == WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET) {
+        const struct retention *r = data;
+        running_audience_changed(r->recordings->node, record->audience_set);
+    }
 }
 
 /* A new home does not know when a partition's recordings expire. */

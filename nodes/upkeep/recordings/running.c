@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "nodes/common/calls/calls.h"
+#include "nodes/common/schedule/programme.h"
 #include "nodes/common/site_limits.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
 #include "proto/calls/media.pb-c.h"
@@ -78,17 +79,35 @@ static void plan_round(struct recordings *r, struct lifecycle_size size, uint64_
 }
 
 /* A rerun may have shown what a person removes. After a division, retention erases that copy. */
-static void divide_rerun(const struct node *node, const struct view_event *event)
+static void divide_rerun(const struct node *node, const char *channel, uint64_t removed)
 {
-    const Weir__LifecycleRecord *record = event->record;
-    const struct lifecycle_outcome *outcome = event->outcome;
-    const struct lifecycle_channel *c = lifecycle_live(node->views, record->channel);
+    const struct lifecycle_channel *c = lifecycle_live(node->views, channel);
+    if (c != NULL && c->broadcast.origin == ORIGIN_RERUN && removed != c->broadcast.id &&
+        views_ready(node->views) && lifecycle_can_divide(c)) {
+        request_division(node, c);
+    }
+}
+
+static bool person_removes_video(const Weir__LifecycleRecord *record,
+                                 const struct lifecycle_outcome *outcome)
+{
     bool by_retention = record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE &&
                         strcmp(record->broadcast_delete->by, "retention") == 0;
-    if (c != NULL && c->broadcast.origin == ORIGIN_RERUN && !by_retention &&
-        outcome->broadcast != c->broadcast.id && views_ready(node->views) &&
-        lifecycle_can_divide(c)) {
-        request_division(node, c);
+    return outcome->removed && !by_retention &&
+           record->body_case != WEIR__LIFECYCLE_RECORD__BODY_CAPTION_TRACK;
+}
+
+/* A new live audience may lack the right to any of the recordings. */
+void running_audience_changed(const struct node *node, const Weir__AudienceSet *m)
+{
+    int64_t us = 0;
+    if ((m->broadcast == 0 && m->since_ms == 0) || !views_ready(node->views) ||
+        !node_serves_channel(node, m->channel)) {
+        return;
+    }
+    if (m->broadcast == 0 ||
+        programme_item_length(node->views, m->channel, m->broadcast, &us) == WEIR_EAUTH) {
+        divide_rerun(node, m->channel, m->broadcast);
     }
 }
 
@@ -96,8 +115,9 @@ void running_event(struct recordings *r, const struct view_event *event)
 {
     const struct node *node = r->node;
     const Weir__LifecycleRecord *record = event->record;
-    if (((const struct lifecycle_outcome *)event->outcome)->removed) {
-        divide_rerun(node, event);
+    const struct lifecycle_outcome *outcome = event->outcome;
+    if (person_removes_video(record, outcome)) {
+        divide_rerun(node, record->channel, outcome->broadcast);
     }
     if (record->body_case != WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED ||
         record->part_committed->rendition != 0 || !record->part_committed->last) {

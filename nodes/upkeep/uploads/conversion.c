@@ -22,6 +22,7 @@
 #define CRASHES_MAX    4
 #define FAILURES_MAX   180 /* about a day */
 #define ROOM_CHECK_NS  (UINT64_C(10) * 1000000000)
+#define TURN_NS        (UINT64_C(5) * 60 * 1000000000)
 #define PART_TICKS_MAX (60 * FILE_HZ)
 
 struct conversion {
@@ -36,6 +37,7 @@ struct conversion {
     uint64_t thumbnail_msn; /* the least of the next one */
     uint64_t bytes, room_bytes, room_checked_ns;
     uint64_t piece_offset;
+    uint64_t started_ns, turn_ends_ns; /* 0: this run has stored no segment yet */
     /* What is being stored. */
     struct worker_output output;
     struct wire_rendition rendition;
@@ -46,7 +48,7 @@ struct conversion {
 };
 
 /* Results of a frame, beside errors. */
-enum { WAITS, HANDLED };
+enum { WAITS, HANDLED, YIELDS };
 
 static void handle_frames(struct task *t);
 
@@ -87,17 +89,35 @@ static void refuse(struct task *t, const char *reason, const char *message)
     upload_task_end(t, UPLOAD_UNUSABLE, reason, message);
 }
 
+static void on_crash_counted(struct task *t)
+{
+    task_end(t, WEIR_EPROTO);
+}
+
+static void count_crash(struct task *t)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    m.id = t->id;
+    m.how = UPLOAD_CRASHED;
+    m.epoch = t->epoch;
+    stop_process(t->state);
+    task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_crash_counted);
+}
+
 /* WEIR_EPROTO: the process has failed, which the file may cause each time. */
 static void fail(struct task *t, int status)
 {
+    const struct conversion *c = t->state;
     if (t->aborted || status == WEIR_EFENCED) {
         task_end(t, WEIR_ECLOSED);
         return;
     }
     log_warn("upload_interrupted", "channel=%s upload=%016" PRIx64 " error=" LOG_Q, t->channel,
              t->id, status == WEIR_EPROTO ? "the converter has failed" : error_name(status));
-    if (status == WEIR_EPROTO && t->stored.failures >= CRASHES_MAX) {
+    if (status == WEIR_EPROTO && c->upload.n_crashes >= CRASHES_MAX) {
         refuse(t, "damaged", "the conversion of this file fails again and again");
+    } else if (status == WEIR_EPROTO) {
+        count_crash(t);
     } else if (t->stored.failures >= FAILURES_MAX) {
         refuse(t, "storage", "the site can't read the file or store the recording");
     } else {
@@ -252,6 +272,18 @@ static int on_rendition(struct task *t, const struct wire_frame *f)
     return store(t, m->init, m->init_len);
 }
 
+/* Each run first reads the whole file. So a turn begins with its first segment, and is at least as
+ * long as that preparation. */
+static bool must_yield(struct task *t)
+{
+    struct conversion *c = t->state;
+    uint64_t now_ns = env_now_ns(t->node->env);
+    if (c->turn_ends_ns == 0) {
+        c->turn_ends_ns = now_ns + MAX(TURN_NS, now_ns - c->started_ns);
+    }
+    return now_ns > c->turn_ends_ns && task_delays_others(t);
+}
+
 static int on_part(struct task *t, const struct wire_frame *f)
 {
     struct conversion *c = t->state;
@@ -259,6 +291,9 @@ static int on_part(struct task *t, const struct wire_frame *f)
     if (wire_get_part(f, &m) != 0 || m.n_ranges != 0 || m.part != 0 || !m.last || m.start < 0 ||
         m.start > c->plan.ticks || m.duration > PART_TICKS_MAX) {
         return WEIR_EPROTO;
+    }
+    if (must_yield(t)) {
+        return YIELDS;
     }
     c->bytes += m.len;
     if (!has_room(t, false)) {
@@ -363,6 +398,11 @@ static void handle_frames(struct task *t)
         fail(t, rc);
         return;
     }
+    if (rc == YIELDS) {
+        log_info("upload_paused", "channel=%s upload=%016" PRIx64, t->channel, t->id);
+        task_yield(t);
+        return;
+    }
     c->frame_size = f.size;
     env_timer_stop(&c->silence);
     if (c->process != NULL && !c->has_exited) {
@@ -457,6 +497,7 @@ static void conversion_start(struct task *t)
         return;
     }
     c->silence.data = t;
+    c->started_ns = env_now_ns(t->node->env);
     c->output = (struct worker_output){.broadcast = t->id, .epoch = t->epoch};
     bytes_init(&c->in, IN_MAX);
     weir__upload_media__init(&c->record);
@@ -497,6 +538,7 @@ static unsigned conversion_percent(const struct task *t)
 
 const struct task_work upload_conversion_work = {.kind = TASK_UPLOAD,
                                                  .running_max = 1,
+                                                 .takes_turns = true,
                                                  .state_size = sizeof(struct conversion),
                                                  .wanted = is_wanted,
                                                  .start = conversion_start,

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "nodes/upkeep/uploads/conversion.h"
+#include "views/accounts/audience.h"
 
 /* Two queues share the kind of task, so that no expiry waits for a conversion. */
 struct uploads {
@@ -17,9 +18,22 @@ static bool can_expire(const struct task *t)
     return t->stored.exists && !upload_conversion_work.wanted(t);
 }
 
+static void on_audience_dropped(struct task *t)
+{
+    task_end(t, 0);
+}
+
 static void expire(struct task *t)
 {
-    upload_task_end(t, UPLOAD_EXPIRED, "", "");
+    struct upload u;
+    if (t->stored.erases) { /* it has ended without a recording */
+        const Weir__AudienceSet m = audience_of_draft(t->channel, t->id, DRAFT_DROPPED);
+        task_write(t, VIEW_ACCOUNTS, t->channel, &m.base, on_audience_dropped);
+    } else if (upload_get(t->node->views, t->channel, t->id, &u) == WEIR_ENOTFOUND) {
+        task_end(t, 0); /* a late claim has created the task again */
+    } else {
+        upload_task_end(t, UPLOAD_EXPIRED, "", "");
+    }
 }
 
 static const struct task_work expiry_work = {

@@ -148,6 +148,17 @@ test('a loop erases its copy of a deleted recording, and ends at a suspension', 
   await until('the end', () => /publish_cut_off channel=ida /.test(allLogs(cluster)));
 });
 
+test('a loop erases its copy of a recording that becomes private', async () => {
+  const uma = await studio(cluster, 'uma');
+  const both = [await uma.record(2), await uma.record(2)];
+  const event = await uma.must('POST', '/schedule', loopOf(both));
+  const first = await onAir(node, 'uma');
+  await uma.must('PUT', `/audience/${both[0].broadcast}`, { audience: 'invited' });
+  await until('the erasure', () => !hasFiles(first.broadcast), 120_000);
+  assert.equal((await onAir(node, 'uma')).started_ms, first.started_ms);
+  await uma.must('DELETE', `/schedule/${event.id}`);
+});
+
 test('a camera is recorded before and after a rerun', async (t) => {
   const camera = await Camera.start(footage(1));
   t.after(() => camera.close());

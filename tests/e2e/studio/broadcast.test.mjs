@@ -41,6 +41,30 @@ test('a page leaves a node that has gone silent, and loses no picture', async (t
   await assertEachPictureOnce(t, page, await endBroadcast(page, first, 'mara'));
 });
 
+/** Runs in the page. It gets no answer after its first `end`. */
+function loseFirstEnded() {
+  const { send } = WebSocket.prototype;
+  WebSocket.prototype.send = function (data) {
+    send.call(this, data);
+    if (data.length !== 1 || data[0] !== 2) return;
+    this.onmessage = null;
+    WebSocket.prototype.send = send;
+  };
+}
+
+test('a page that misses the answer to its end begins no other broadcast', async (t) => {
+  const [first] = cluster.nodes;
+  const { page } = await openLoggedIn(t, { cluster, browser }, 'noor', [
+    smallDevices,
+    numberPictures,
+    loseFirstEnded,
+  ]);
+  await goLive(page);
+  await storesMore(first, 'noor', 1);
+  await assertEachPictureOnce(t, page, await endBroadcast(page, first, 'noor'));
+  assert.equal((await first.json('/api/channels/noor/broadcasts')).broadcasts.length, 1);
+});
+
 test('a new user goes live, is watched, and loses no picture when the node dies', async (t) => {
   const [first, , third] = cluster.nodes;
   const page = await openAs(t, browser, first, undefined, '/-/signup');

@@ -122,6 +122,21 @@ test('the loss of the role ends the broadcast, and so does a suspension', async 
   assert.match((await own.last()).error, /suspended|stopped/);
 });
 
+test('a page that has sent its end continues only its own broadcast', async () => {
+  const { token } = (await studio(cluster, 'late')).owner;
+  const lost = await onAir(node.http, 'late', token);
+  const query = `late&ending=${lost.first.epoch}`;
+  lost.socket.send(Buffer.of(9, 7));
+  await lost.last();
+  await (await onAir(node.http, query, token)).end();
+  await recording(node, 'late');
+  for (const { http } of cluster.nodes)
+    assert.deepEqual((await connect(http, query, token)).first, { type: 'ended' });
+  const next = await onAir(node.http, 'late', token);
+  assert.deepEqual((await connect(node.http, query, token)).first, { type: 'ended' });
+  await next.end();
+});
+
 test('after a malformed message, the next session learns what is stored', async () => {
   const { token } = (await studio(cluster, 'rough')).owner;
   const link = await onAir(node.http, 'rough', token);

@@ -122,6 +122,7 @@ test('the routes follow tus, and need the right of an editor', async () => {
   const race = await Promise.all(cluster.nodes.map((n) => mara.patch(id, 0, 'ab', n.inner)));
   assert.deepEqual(race.map((answer) => answer.status).sort(), [204, 409, 409]);
   assert.equal(await mara.offset(id), 2);
+  await until('one piece', () => new Set(filesOf(cluster, id).map((f) => basename(f))).size === 1);
 
   await Upload.terminate(`${ways.other}${mara.path}/${id}`, { headers: mara.login });
   assert.equal(await status('HEAD', id, TUS), 404);
@@ -154,6 +155,24 @@ for (const way of ['home', 'other', 'relay']) {
     });
   }
 }
+
+test('requests without a log-in leave places for uploads', async (t) => {
+  const id = await mara.create(file.length);
+  const stranger = { path: mara.path };
+  for (const at of [ways.relay, ...cluster.nodes.map((n) => n.inner)]) {
+    const all = Array.from({ length: 9 }, () => openPatch(stranger, 'HTTP/2', at, id, 0));
+    t.after(() => all.forEach((patch) => patch.close()));
+    assert.equal(await Promise.race(all.map((patch) => patch.status)), 401);
+  }
+  for (const [i, protocol] of ['HTTP/1.1', 'HTTP/2'].entries()) {
+    const patch = openPatch(mara, protocol, ways.relay, id, i * 5 * MIB);
+    await patch.write(file.subarray(i * 5 * MIB, (i + 1) * 5 * MIB));
+    patch.end();
+    assert.equal(await patch.status, 204);
+  }
+  assert.ok(storedBytes(id).equals(file.subarray(0, 10 * MIB)));
+  await mara.request('DELETE', id, TUS);
+});
 
 test('memory does not grow with the file', async (t) => {
   const servers = [...cluster.nodes, ...cluster.fronts, ...cluster.relays];

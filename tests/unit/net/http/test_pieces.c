@@ -106,6 +106,33 @@ static void lack_of_memory__acknowledges_no_lost_byte(void **state)
     }
 }
 
+#define BEGUN HEAD "Content-Length: 3\r\nExpect: 100-continue\r\n\r\n"
+
+static void reserved_places__need_the_handler_and_are_shared_by_addresses(void **state)
+{
+    enum { OPEN = 8, STRANGER = OPEN, USER, REFUSED = USER + 2, LATER, ALL };
+    struct raw r[ALL];
+    (void)state;
+    for (unsigned i = 0; i < LATER; i++) {
+        raw_open(&r[i]);
+        raw_expect(&r[i], BEGUN, " 100 ");
+        if (i >= OPEN) {
+            answer_piece("10", 0, i == STRANGER ? 401 : 204);
+        }
+    }
+    RUN_UNTIL(count(&r[STRANGER], " 401 ") == 1 && count(&r[REFUSED], " 503 ") == 1);
+    raw_send(&r[USER], "abc");
+    answer_piece("10", 3, 204);
+    RUN_UNTIL(count(&r[USER], " 204 ") == 1);
+    raw_open(&r[LATER]);
+    raw_send(&r[LATER], HEAD "Content-Length: 3\r\n\r\nabc");
+    answer_piece("10", 0, 204);
+    answer_piece("10", 3, 204);
+    for (unsigned i = 0; i < ALL; i++) {
+        raw_close(&r[i]);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup_route, teardown)
 
 int main(void)
@@ -115,6 +142,7 @@ int main(void)
         TEST(refused_piece__ends_the_request),
         TEST(broken_body__is_delivered_as_far_as_it_came),
         TEST(lack_of_memory__acknowledges_no_lost_byte),
+        TEST(reserved_places__need_the_handler_and_are_shared_by_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

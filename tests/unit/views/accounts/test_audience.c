@@ -111,6 +111,28 @@ static void refused_record__changes_nothing(void **state)
     assert_true(accounts_live_is_listed(f.views, CHANNEL));
 }
 
+static void note_purge(struct feed *feed, const struct view_event *event)
+{
+    *(bool *)feed->data |= ((const struct account_outcome *)event->outcome)->standing_changed;
+}
+
+static void draft__comes_and_goes_without_a_purge(void **state)
+{
+    const Weir__AudienceSet begun = audience_of_draft(CHANNEL, 1, DRAFT_BEGUN);
+    const Weir__AudienceSet dropped = audience_of_draft(CHANNEL, 1, DRAFT_DROPPED);
+    static bool purges;
+    (void)state;
+    feed_rules(&f, VIEW_ACCOUNTS, VIEW_RULES_14);
+    f.on_event = note_purge;
+    f.data = &purges;
+    assert_int_equal(put(&begun.base), VERDICT_OK);
+    assert_int_equal(audience_of(1, 1).level, AUDIENCE_INVITED);
+    assert_int_equal(put(&dropped.base), VERDICT_OK);
+    assert_int_equal(put(&dropped.base), VERDICT_OK);
+    assert_int_equal(audience_of(1, 1).level, AUDIENCE_PUBLIC);
+    assert_false(purges);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -119,6 +141,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(period__never_begins_before_the_newest, setup, teardown),
         cmocka_unit_test_setup_teardown(own_audience__replaces_that_of_the_period, setup, teardown),
         cmocka_unit_test_setup_teardown(refused_record__changes_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(draft__comes_and_goes_without_a_purge, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "../lifecycle/lifecycle_feed.h"
+#include "proto/messages.h"
 #include "views/upload/upload.h"
 
 #define OK(verdict) assert_int_equal(verdict, VERDICT_OK)
@@ -63,6 +64,17 @@ static int discards(const char *file)
     return rc;
 }
 
+static int erases(void *data, const Weir__Task *task)
+{
+    (void)data;
+    return task->erases;
+}
+
+static int drops_audience(void)
+{
+    return task_find(f.views, TASK_UPLOAD, FEED_CHANNEL, ID, erases, NULL);
+}
+
 static void pieces__count_only_at_the_offset(void **state)
 {
     struct upload_piece piece;
@@ -106,7 +118,8 @@ static void expiry__loses_against_a_piece(void **state)
     f.now_ms += FEED_UPLOAD_KEEP_MS;
     OK(claim());
     OK(feed_upload_end(&f, UPLOAD_EXPIRED));
-    assert_true(f.outcome.deleted);
+    assert_true(f.outcome.deleted && !f.outcome.removed);
+    assert_int_equal(drops_audience(), 1);
     assert_int_equal(upload_get(f.views, FEED_CHANNEL, ID, &u), WEIR_ENOTFOUND);
     assert_int_equal(n_objects(), 0);
 }
@@ -135,9 +148,11 @@ static void conversion__is_hidden_and_fenced_and_leaves_the_live_stream_alone(vo
     assert_int_equal(feed_upload_segment(&f, 0), VERDICT_ORDER);
     OK(feed_upload_segment(&f, 1));
     OK(feed_upload_end(&f, UPLOAD_CONVERTED));
+    assert_true(f.outcome.discards && !f.outcome.removed);
     assert_int_equal(discards("upload-0-0.bin") + discards("source-1-1.m4s"), 2);
     OK(feed_upload_end(&f, UPLOAD_CANCELLED));
     assert_int_equal(lifecycle_broadcast(f.views, FEED_CHANNEL, ID, &b), 0);
+    assert_int_equal(drops_audience(), WEIR_ENOTFOUND);
     assert_int_equal(b.duration_us, 2 * FEED_PART_US);
     assert_int_equal(lifecycle_live(f.views, FEED_CHANNEL)->n_renditions, 0);
 }
@@ -158,6 +173,67 @@ static void divided_stream__stays_joined_around_an_upload(void **state)
     assert_int_equal(lifecycle_neighbour(f.views, FEED_CHANNEL, 3, LIFECYCLE_BEFORE), 1);
 }
 
+static void file__is_discarded_once_another_piece_has_its_offset(void **state)
+{
+    (void)state;
+    assert_int_equal(discards("upload-7-0.bin"), 0);
+    OK(feed_upload_piece(&f, 0, 4));
+    assert_int_equal(discards("upload-7-0.bin"), 1);
+    assert_int_equal(discards("upload-0-0.bin"), 0);
+    assert_int_equal(discards("upload-7-4.bin"), 0);
+}
+
+static void outages__are_no_crashes(void **state)
+{
+    struct upload u;
+    (void)state;
+    OK(feed_upload_piece(&f, 0, 10));
+    OK(claim());
+    OK(feed_task(&f, TASK_UPLOAD, TASK_FAILED, f.worker));
+    assert_int_equal(feed_upload_end(&f, UPLOAD_CRASHED), VERDICT_FENCED);
+    f.now_ms += task_lease_ms(TASK_UPLOAD);
+    OK(claim());
+    OK(feed_upload_end(&f, UPLOAD_CRASHED));
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, ID, &u), 0);
+    assert_int_equal(u.n_crashes, 1);
+    assert_int_equal(u.state, UPLOAD_CONVERTING);
+}
+
+static void refused_upload__loses_its_audience_with_its_entry(void **state)
+{
+    (void)state;
+    OK(feed_upload_piece(&f, 0, 10));
+    OK(claim());
+    OK(feed_upload_end(&f, UPLOAD_UNUSABLE));
+    assert_int_equal(drops_audience(), 0);
+    OK(feed_upload_end(&f, UPLOAD_CANCELLED));
+    assert_int_equal(drops_audience(), 1);
+}
+
+static uint64_t room_beside(enum lifecycle_origin origin)
+{
+    Weir__SessionClaim m = WEIR__SESSION_CLAIM__INIT;
+    struct upload_room room;
+    m.node = message_text("n1");
+    m.broadcast_id = 1 + origin;
+    m.origin = origin;
+    f.session = f.next;
+    OK(feed_message(&f, &m.base));
+    OK(feed_assign(&f, f.session, "n1"));
+    OK(feed_start(&f, 0, 0, false));
+    feed_segments(&f, 0, 0, 1);
+    OK(feed_end(&f, f.session));
+    assert_int_equal(upload_room(f.views, FEED_CHANNEL, 1, &room), 0);
+    return room.bytes;
+}
+
+static void rerun__takes_room_only_if_it_is_recorded(void **state)
+{
+    (void)state;
+    assert_int_equal(room_beside(ORIGIN_RERUN), 1 << 20);
+    assert_true(room_beside(ORIGIN_RECORDED_RERUN) < 1 << 20);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -168,6 +244,10 @@ int main(void)
         TEST(expiry__loses_against_a_piece),
         TEST(conversion__is_hidden_and_fenced_and_leaves_the_live_stream_alone),
         TEST(divided_stream__stays_joined_around_an_upload),
+        TEST(file__is_discarded_once_another_piece_has_its_offset),
+        TEST(outages__are_no_crashes),
+        TEST(refused_upload__loses_its_audience_with_its_entry),
+        TEST(rerun__takes_room_only_if_it_is_recorded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

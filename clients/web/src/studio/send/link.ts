@@ -23,6 +23,7 @@ export class Link {
   readonly accepted: Promise<Progress | undefined>;
   /** undefined: the broadcast has ended properly. */
   readonly closed: Promise<Problem | undefined>;
+  hasSentEnd = false;
   private accept!: (first?: Progress) => void;
   private settle!: (problem?: Problem) => void;
   private readonly socket: WebSocket;
@@ -37,16 +38,13 @@ export class Link {
 
   constructor(
     origin: string,
-    channel: string,
+    query: string,
     private readonly rate: Rate,
     private readonly onProgress: (progress: Progress) => void,
   ) {
     this.accepted = new Promise((done) => (this.accept = done));
     this.closed = new Promise((done) => (this.settle = done));
-    this.socket = new WebSocket(
-      `${origin.replace('http', 'ws')}/api/publish?channel=${channel}`,
-      PROTOCOL,
-    );
+    this.socket = new WebSocket(`${origin.replace('http', 'ws')}/api/publish?${query}`, PROTOCOL);
     this.socket.onopen = () => {
       this.secondsLeft = CLAIM_S;
       this.socket.send(hello(passFor(origin)));
@@ -83,7 +81,10 @@ export class Link {
     while (this.socket.readyState === WebSocket.OPEN && this.sentBytes < limit) {
       const item = this.waiting.shift();
       if (!item) return;
-      if (item === 'end') return this.socket.send(end());
+      if (item === 'end') {
+        this.hasSentEnd = true;
+        return this.socket.send(end());
+      }
       for (const message of messagesOf(item)) {
         this.socket.send(message);
         this.sentBytes += message.length;

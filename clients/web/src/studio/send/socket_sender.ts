@@ -22,6 +22,8 @@ export class SocketSender extends Sender {
   private session?: { link: Link; progress: Progress; fromMs?: number };
   private isPreparing = false;
   private isComplete = false;
+  /** Of the last session, once `end` was sent. The broadcast may be over since then. */
+  private endingEpoch?: number;
   private outcome?: { problem?: Problem };
 
   constructor(
@@ -49,11 +51,14 @@ export class SocketSender extends Sender {
 
   protected async connect(origin: string): Promise<Problem | undefined> {
     if (this.outcome) return this.outcome.problem;
-    const link = new Link(origin, this.channel, this.rate, (progress) => this.see(progress));
+    const ending = this.endingEpoch === undefined ? '' : `&ending=${this.endingEpoch}`;
+    const query = `channel=${this.channel}${ending}`;
+    const link = new Link(origin, query, this.rate, (progress) => this.see(progress));
     this.link = link;
     const first = await link.accepted;
     if (first) await this.resume(link, first);
     const problem = await link.closed;
+    if (first && (link.hasSentEnd || ending)) this.endingEpoch = first.epoch;
     this.session = undefined;
     return problem;
   }
