@@ -162,7 +162,8 @@ static int take_line(struct parser *p, const struct line *line, const struct lin
     }
     bool awaits_text = p->head.number != 0 && p->raw.len == 0;
     if (line->begins_block && is_number(line->text) && !awaits_text) {
-        return refuse(p, line->number + 1, EXPECTED_TIMES);
+        bool is_leftover = next->text == NULL;
+        return is_leftover ? 0 : refuse(p, line->number + 1, EXPECTED_TIMES);
     }
     if (p->head.number != 0) { /* else it is a title */
         markup_strip(line->text, &p->raw);

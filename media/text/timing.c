@@ -62,10 +62,24 @@ static const char *take_arrow(const char *at)
     return strncmp(at, "\u2192", 3) == 0 ? at + 3 : NULL;
 }
 
-static bool has_clock_time(const char *line)
+static bool begins_with_words(const char *line)
+{
+    for (size_t i = 0, n = strcspn(line, DIGITS); i < n; i++) {
+        if (isalpha((unsigned char)line[i]) || !isascii((unsigned char)line[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* After words, a time without a fraction is a time of day. */
+static bool has_cue_time(const char *line, bool follows_words)
 {
     for (const char *at = strchr(line, ':'); at != NULL; at = strchr(at + 1, ':')) {
-        if (at > line && isdigit((unsigned char)at[-1]) && isdigit((unsigned char)at[1])) {
+        const char *end = at + 1 + strspn(at + 1, DIGITS);
+        bool is_time = at > line && isdigit((unsigned char)at[-1]) && end > at + 1;
+        bool has_fraction = (*end == ',' || *end == '.') && isdigit((unsigned char)end[1]);
+        if (is_time && (has_fraction || !follows_words)) {
             return true;
         }
     }
@@ -76,9 +90,11 @@ enum timing timing_parse(const char *line, struct cue *ret_times)
 {
     struct time start = {0}, end = {0};
     const char *at = take_time(line, &start);
+    bool follows_words = start.n_fields == 0 && begins_with_words(line);
     /* A speaker may say "10:30 -> 11:00", or "1 --> 2". */
-    bool is_meant = (start.n_fields == 3 && start.has_fraction) ||
-                    (strstr(line, "-->") != NULL && (start.has_fraction || has_clock_time(line)));
+    bool is_meant =
+        (start.n_fields == 3 && start.has_fraction) ||
+        (strstr(line, "-->") != NULL && (start.has_fraction || has_cue_time(line, follows_words)));
     if (at != NULL) {
         at = take_arrow(at);
     }

@@ -298,6 +298,9 @@ static void on_event(void *data, const struct view_event *event)
         e->n_removals++;
         edge_timelines_forget(e->timelines, o->broadcast);
     }
+    if (event->verdict == VERDICT_OK && o->changed_track) {
+        e->n_removals++;
+    }
     if (event->verdict == VERDICT_OK && !o->is_of_people) {
         edge_live_event(data, event->outcome);
     }

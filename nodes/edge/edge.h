@@ -118,7 +118,7 @@ struct edge {
     struct map channels;
     unsigned n_waiters;
     struct env_timer timer;
-    uint64_t n_removals; /* of video: each one outdates the kept playlists */
+    uint64_t n_removals; /* of video or tracks: each one outdates the kept playlists and text */
     struct edge_timelines *timelines;
     struct edge_files *files;
     struct viewers *viewers;

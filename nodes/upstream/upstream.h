@@ -53,7 +53,7 @@ void upstream_failed(struct upstream *u, const struct upstream_hop *hop);
 
 /* Tells the listeners, and stamps the following requests about the channel. NULL: all. */
 void upstream_purge(struct upstream *u, const char *channel);
-/* The same for only the pictures of a channel or a user; "": of the site. Video keeps playing. */
+/* The same for only the pictures and cues of a channel or a user; "": of the site. Video stays. */
 void upstream_purge_files(struct upstream *u, const char *name);
 /* The following requests get no answer from a hop that is behind the present. */
 void upstream_stamp_all(struct upstream *u);

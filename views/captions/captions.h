@@ -41,14 +41,15 @@ int captions_between(const struct caption_track *track, int64_t from_ms, int64_t
 
 /* --- Live cues --- */
 
-/* Of a channel's newest stream with captions. */
+/* Of a channel's newest stream. */
 struct caption_stream {
     int64_t since_ms;        /* identifies it */
     int64_t n_cues, version; /* these two count on in the channel's next stream */
     int64_t second, in_second;
     struct caption_languages languages;
 };
-/* Without languages, unless the stream that began at `since_ms` has some. */
+/* Without languages, unless the newest stream has some and `since_ms`, the start of a stream or of
+ * a show, lies in it. */
 int captions_stream(struct views *views, const char *channel, int64_t since_ms,
                     struct caption_stream *ret_stream);
 
@@ -60,14 +61,16 @@ struct live_cue {
     int64_t position_ms, start_ms, duration_ms; /* as spoken; `start_ms` is on the timeline */
     struct cue shown;                           /* on the timeline; an empty text is withdrawn */
     bool is_open;                               /* the next cue ends it */
+    bool is_erased;                             /* with its video; replacements stay empty */
     const char *language, *id;
 };
 typedef int (*live_cue_cb)(void *data, const struct live_cue *cue);
 struct live_cue_query {
     const char *channel;
     int64_t since_ms;
-    int64_t from_ms; /* only those that are shown after this time */
-    bool by_version; /* else by the start of showing */
+    uint64_t broadcast; /* the cues of others count as withdrawn, because their rights may differ */
+    int64_t from_ms;    /* only those that are shown after this time */
+    bool by_version;    /* else by the start of showing */
 };
 int captions_recent(struct views *views, const struct live_cue_query *query, live_cue_cb cb,
                     void *data);

@@ -103,6 +103,7 @@ static int withdraw_if_cut(void *data, const struct live_cue *cue)
         return rc;
     }
     withdrawn.shown.text = "";
+    withdrawn.is_erased = true;
     rc = captions_recent_write(r->txn, r->channel, &stream, &withdrawn);
     return rc == 0 ? captions_stream_write(r->txn, r->channel, &stream) : rc;
 }

@@ -107,10 +107,7 @@ static int count_in_stream(struct cue_fold *c)
     if (rc != 0) {
         return rc;
     }
-    if (s->since_ms != c->f->channel->since_ms) {
-        s->since_ms = c->f->channel->since_ms;
-        s->languages.n = 0;
-    }
+    s->since_ms = c->f->channel->since_ms;
     s->in_second = s->second == second ? s->in_second + 1 : 1;
     s->second = second;
     if (s->in_second > CAPTION_CUES_PER_S) {
@@ -152,6 +149,7 @@ static int check_track(struct cue_fold *c)
         return rc;
     }
     if (spoken.text[0] == '\0' || r.deleted || captions_touch_cut(&r, &spoken)) {
+        c->cue.is_erased = spoken.text[0] != '\0';
         c->cue.shown.text = "";
         return VERDICT_OK;
     }
@@ -173,6 +171,9 @@ static int make_cue(struct cue_fold *c)
         return rc;
     }
     c->cue = c->replaced;
+    if (c->cue.is_erased) { /* other times would bring its words back */
+        return VERDICT_OK;
+    }
     if (c->replaced.number == 0) {
         c->cue = (struct live_cue){.number = ++c->stream.n_cues,
                                    .since_ms = c->stream.since_ms,

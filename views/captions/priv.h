@@ -32,6 +32,8 @@ int captions_remove(struct caption_track *track, const struct cue *cue);
 int captions_stream_read(struct fold_txn *txn, const char *channel, struct caption_stream *ret);
 int captions_stream_write(struct fold_txn *txn, const char *channel,
                           const struct caption_stream *stream);
+/* A new stream has no languages. */
+int captions_on_stream(struct lifecycle_fold *f);
 /* In no order. */
 int captions_recent_each(struct fold_txn *txn, const char *channel, live_cue_cb cb, void *data);
 /* Gives it the stream's next version. It takes the slot of the oldest one. */

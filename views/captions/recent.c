@@ -2,7 +2,7 @@
  *
  *   the stream   be64 since, cues, version, second, cues in it; the languages
  *   a cue        be64 number, version, since, broadcast, position, start, duration, shown from,
- *                shown until; u8 open; language, id, text */
+ *                shown until; u8 flags; language, id, text */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +10,8 @@
 
 #define STREAM 'V'
 #define RECENT 'W'
+
+enum { FLAG_OPEN = 1, FLAG_ERASED = 2 };
 
 static int64_t take_number(struct cursor *c)
 {
@@ -62,6 +64,17 @@ int captions_stream_write(struct fold_txn *txn, const char *channel,
     return value_put_bytes(txn, &k, &b);
 }
 
+int captions_on_stream(struct lifecycle_fold *f)
+{
+    struct caption_stream stream;
+    int rc = captions_stream_read(f->txn, f->name, &stream);
+    if (rc != 0 || stream.languages.n == 0) {
+        return rc;
+    }
+    stream.languages.n = 0;
+    return captions_stream_write(f->txn, f->name, &stream);
+}
+
 int captions_stream(struct views *views, const char *channel, int64_t since_ms,
                     struct caption_stream *ret_stream)
 {
@@ -72,7 +85,7 @@ int captions_stream(struct views *views, const char *channel, int64_t since_ms,
     }
     rc = captions_stream_read(txn, channel, ret_stream);
     views_read_end(txn);
-    if (ret_stream->since_ms != since_ms) {
+    if (since_ms < ret_stream->since_ms) {
         ret_stream->languages.n = 0;
     }
     return rc;
@@ -105,7 +118,7 @@ int captions_recent_write(struct fold_txn *txn, const char *channel, struct capt
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
-    bytes_put_u8(&b, cue->is_open);
+    bytes_put_u8(&b, (cue->is_open ? FLAG_OPEN : 0) | (cue->is_erased ? FLAG_ERASED : 0));
     text_put(&b, cue->language);
     text_put(&b, cue->id);
     text_put(&b, cue->shown.text);
@@ -138,7 +151,9 @@ static int visit_slot(void *data, const struct stored_key *kv)
     cue.duration_ms = take_number(&c);
     cue.shown.start_ms = take_number(&c);
     cue.shown.end_ms = take_number(&c);
-    cue.is_open = cursor_u8(&c) != 0;
+    uint8_t flags = cursor_u8(&c);
+    cue.is_open = (flags & FLAG_OPEN) != 0;
+    cue.is_erased = (flags & FLAG_ERASED) != 0;
     cue.language = text_borrow(&c);
     cue.id = text_borrow(&c);
     cue.shown.text = text_borrow(&c);
@@ -185,7 +200,11 @@ static int select_cue(void *data, const struct live_cue *cue)
     if (s->n == CAPTION_RECENT_MAX) {
         return WEIR_ECORRUPT;
     }
-    return captions_recent_copy(s->txn, cue, &s->cues[s->n++]);
+    struct live_cue served = *cue;
+    if (cue->broadcast != s->query->broadcast) {
+        served.shown.text = "";
+    }
+    return captions_recent_copy(s->txn, &served, &s->cues[s->n++]);
 }
 
 static int by_version(const void *left, const void *right)

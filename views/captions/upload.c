@@ -152,7 +152,7 @@ int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m)
     if (r.broadcast.ended_ms == 0) {
         return VERDICT_ORDER;
     }
-    f->outcome->removed = !m->more;
+    f->outcome->changed_track = !m->more;
     if (m->cues.len > 0) {
         return take_piece(f, &r, m);
     }

@@ -195,7 +195,8 @@ static int begin_stream(struct lifecycle_fold *f, uint64_t id, enum lifecycle_or
     }
     f->channel->first_broadcast = id;
     f->channel->since_ms = f->record->append_ms;
-    return begin_broadcast(f, id, origin, f->record->append_ms);
+    int rc = fold_rules(f->txn) >= VIEW_RULES_14 ? captions_on_stream(f) : 0;
+    return rc == 0 ? begin_broadcast(f, id, origin, f->record->append_ms) : rc;
 }
 
 /* True when the session that the claim names is still the current one. */

@@ -22,7 +22,7 @@ struct copy {
     struct list link;
     struct purge_copies *owner; /* NULL: it is freed */
     struct view_submit submit;
-    bool is_writing;
+    bool is_writing, is_of_files;
     char channel[NAME_LEN_MAX + 1]; /* "": all */
     int64_t offset;
 };
@@ -88,19 +88,21 @@ static void copy_write(struct copy *copy)
     Weir__CachePurge m = WEIR__CACHE_PURGE__INIT;
     m.channel = copy->channel;
     m.offset = copy->offset;
+    m.files = copy->is_of_files;
     copy->submit = (struct view_submit){.data = copy};
     copy->is_writing =
         views_submit_message(copy->owner->node->views, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
                              &copy->submit, on_written) == 0;
 }
 
-static bool copy_start(struct purge_copies *c, const char *channel, int64_t offset)
+static bool copy_start(struct purge_copies *c, const char *channel, int64_t offset,
+                       bool is_of_files)
 {
     struct copy *copy = c->n_copies < COPIES_MAX ? malloc(sizeof(*copy)) : NULL;
     if (copy == NULL) {
         return false;
     }
-    *copy = (struct copy){.owner = c, .offset = offset};
+    *copy = (struct copy){.owner = c, .offset = offset, .is_of_files = is_of_files};
     (void)snprintf(copy->channel, sizeof(copy->channel), "%s", channel);
     list_push_back(&c->copies, &copy->link);
     c->n_copies++;
@@ -114,9 +116,10 @@ void purge_copies_skip(struct purge_copies *c, uint32_t partition)
     c->is_answer_void |= partition == c->asked_partition;
 }
 
-void purge_copies_add(struct purge_copies *c, const struct view_event *event, const char *channel)
+void purge_copies_add(struct purge_copies *c, const struct view_event *event, const char *channel,
+                      bool is_of_files)
 {
-    if (!is_copying(c, event->partition) || !copy_start(c, channel, event->offset)) {
+    if (!is_copying(c, event->partition) || !copy_start(c, channel, event->offset, is_of_files)) {
         purge_copies_skip(c, event->partition);
     }
 }
@@ -162,7 +165,7 @@ static void on_call(void *data, struct incoming *in, const void *request)
 
 static void purge_everything(struct purge_copies *c)
 {
-    if (!copy_start(c, "", 0)) {
+    if (!copy_start(c, "", 0, false)) {
         return;
     }
     for (uint32_t p = 0; p < views_partitions(c->node->views, VIEW_LIFECYCLE); p++) {

@@ -19,9 +19,9 @@ void purge_copies_free(struct purge_copies *copies);
 
 /* False: every front node folds this partition of `lifecycle`, and purges by itself. */
 bool purge_copies_are_needed(const struct purge_copies *copies, uint32_t partition);
-/* This record of `lifecycle` has removed something of the channel. */
+/* This record of `lifecycle` has removed something of the channel, or changed one of its files. */
 void purge_copies_add(struct purge_copies *copies, const struct view_event *event,
-                      const char *channel);
+                      const char *channel, bool is_of_files);
 /* Records of this partition of `lifecycle` were skipped. */
 void purge_copies_skip(struct purge_copies *copies, uint32_t partition);
 /* Repeats failed copies, and looks for new partitions. Call it about twice a second. */

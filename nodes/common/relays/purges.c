@@ -160,23 +160,34 @@ static void on_lifecycle(void *data, const struct view_event *event)
     struct node_relays *r = data;
     const struct lifecycle_outcome *outcome = event->outcome;
     const Weir__LifecycleRecord *record = event->record;
-    bool removes =
-        event->verdict == VERDICT_OK &&
-        (outcome->removed || record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE ||
-         record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE);
-    if (!removes) {
+    if (event->verdict != VERDICT_OK) {
         return;
     }
-    purge_copies_add(r->copies, event, record->channel);
-    if (!purge_copies_are_needed(r->copies, event->partition) ||
-        may_serve_soon(r->node, event->partition)) {
+    bool removes = outcome->removed ||
+                   record->body_case == WEIR__LIFECYCLE_RECORD__BODY_CLIP_DELETE ||
+                   record->body_case == WEIR__LIFECYCLE_RECORD__BODY_BROADCAST_DELETE;
+    if (!removes && !outcome->changed_track) {
+        return;
+    }
+    purge_copies_add(r->copies, event, record->channel, !removes);
+    if (purge_copies_are_needed(r->copies, event->partition) &&
+        !may_serve_soon(r->node, event->partition)) {
+        return;
+    }
+    if (removes) {
         purge(r, record->channel);
+    } else {
+        purge_files(r, record->channel, true);
     }
 }
 
 /* Only the first copy of a removal counts. */
 static void on_copy(struct node_relays *r, const Weir__CachePurge *copy)
 {
+    if (copy->files) {
+        purge_files(r, copy->channel, true);
+        return;
+    }
     for (uint64_t i = 0; copy->channel[0] != '\0' && i < MIN(r->n_purges, PURGES_KEPT); i++) {
         const struct purge *p = &r->purges[i];
         if (p->offset == copy->offset && strcmp(p->channel, copy->channel) == 0) {

@@ -13,8 +13,11 @@
 #include "media/text/webvtt.h"
 #include "nodes/edge/listings/kept.h"
 
-/* A later record may change any segment. */
-#define CACHING "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n"
+/* Only files and removals change a settled segment. Their purges reach relays, but neither
+ * browsers nor a CDN. */
+#define SETTLED_MS (CAPTION_DISTANCE_MS_MAX + CUE_DURATION_MS_MAX)
+#define SETTLED    "Cache-Control: public, max-age=1, s-maxage=300, " EDGE_FRESH "\r\n" EDGE_CORS
+#define CHANGING   "Cache-Control: public, max-age=1, " EDGE_FRESH "\r\n" EDGE_CORS
 
 /* --- Which there are --- */
 
@@ -67,7 +70,7 @@ int edge_text_find(const struct edge *e, const struct edge_path *path, uint64_t 
 struct bounds {
     uint64_t msn;
     int64_t from_ms, to_ms;
-    int64_t to_timeline_ms;
+    int64_t to_timeline_ms, append_ms;
     bool follows_break, is_complete, is_removed;
 };
 
@@ -90,6 +93,7 @@ static int take_bounds(void *data, const struct lifecycle_segment *s)
                                .from_ms = from_us / 1000,
                                .to_ms = (from_us + (int64_t)s->duration_us) / 1000,
                                .to_timeline_ms = (s->start_us - from_us + 500) / 1000,
+                               .append_ms = s->append_ms,
                                .follows_break = s->discontinuity,
                                .is_complete = s->complete,
                                .is_removed = s->removed};
@@ -152,62 +156,83 @@ static int put_live(void *data, const struct live_cue *cue)
     return 0;
 }
 
-static int render(struct rendering *g)
+static int render_live(struct rendering *g)
 {
-    const struct edge_path *path = g->path;
+    struct caption_stream stream = {0};
+    int rc = captions_stream(g->views, g->path->channel, g->own.append_ms, &stream);
+    const struct live_cue_query query = {.channel = g->path->channel,
+                                         .since_ms = stream.since_ms,
+                                         .broadcast = g->path->broadcast,
+                                         .from_ms = g->own.from_ms};
+    return rc == 0 ? captions_recent(g->views, &query, put_live, g) : rc;
+}
+
+static int render_recorded(struct rendering *g)
+{
     struct recording r;
-    bytes_printf(&g->out, WEBVTT_SEGMENT_HEADER);
-    int rc = recording_open(g->views, path->channel, path->broadcast, &r);
-    if (rc == 0 && is_live_text(path)) {
-        const struct live_cue_query query = {
-            .channel = path->channel, .since_ms = r.broadcast.since_ms, .from_ms = g->own.from_ms};
-        rc = captions_recent(g->views, &query, put_live, g);
-    } else if (rc == 0) {
+    int rc = recording_open(g->views, g->path->channel, g->path->broadcast, &r);
+    if (rc == 0) {
         const struct caption_track track = {.recording = &r,
-                                            .language = rendition_language(path->rendition)};
+                                            .language = rendition_language(g->path->rendition)};
         rc = captions_between(&track, g->own.from_ms, g->own.to_ms, put_recorded, g);
     }
     recording_close(&r);
     return rc;
 }
 
-/* NULL: the request was answered. */
-static struct http_body *make_body(struct edge *e, struct http_exchange *ex,
-                                   const struct edge_path *path)
+/* False: the request was answered. */
+static bool find_segment(const struct edge *e, struct http_exchange *ex, struct rendering *g)
 {
-    struct rendering g = {.views = e->node->views, .path = path};
-    int rc = find_bounds(&g, path->msn);
-    if (rc == 0 && g.found.is_removed) {
+    int rc = find_bounds(g, g->path->msn);
+    if (rc == 0 && g->found.is_removed) {
         edge_error(ex, 410, "this video has been removed\n");
-        return NULL;
+        return false;
     }
     if (rc == 0) {
-        rc = g.found.is_complete ? edge_text_find(e, path, path->broadcast) : WEIR_ENOTFOUND;
+        rc = g->found.is_complete ? edge_text_find(e, g->path, g->path->broadcast) : WEIR_ENOTFOUND;
     }
-    g.own = g.first = g.last = g.found;
-    bytes_init(&g.out, EDGE_PLAYLIST_MAX);
-    return edge_rendered(ex, rc == 0 ? render(&g) : rc, "captions", &g.out);
+    if (rc != 0) {
+        edge_fail(ex, rc, "captions");
+    }
+    g->own = g->first = g->last = g->found;
+    return rc == 0;
+}
+
+/* The stream whose records can still change the segment. NULL: none. */
+static const struct lifecycle_channel *changing_stream(const struct rendering *g)
+{
+    const struct lifecycle_channel *c = lifecycle_live(g->views, g->path->channel);
+    if (c == NULL || g->own.append_ms < c->since_ms) {
+        return NULL;
+    }
+    return g->own.to_ms + g->own.to_timeline_ms + SETTLED_MS > c->end_us / 1000 ? c : NULL;
 }
 
 void edge_text_segment(struct edge *e, struct http_exchange *ex, const struct edge_path *path)
 {
-    struct views *views = e->node->views;
+    struct rendering g = {.views = e->node->views, .path = path};
     char name[128], state[EDGE_STATE_MAX];
-    uint32_t partition = views_partition(views, VIEW_LIFECYCLE, path->channel);
+    if (!find_segment(e, ex, &g)) {
+        return;
+    }
+    const struct lifecycle_channel *c = changing_stream(&g);
     (void)snprintf(name, sizeof(name), "cues %s %" PRIx64 " %s %" PRIx64, path->channel,
                    path->broadcast, path->rendition, path->msn);
-    (void)snprintf(state, sizeof(state), "%" PRId64,
-                   views_offset(views, VIEW_LIFECYCLE, partition));
+    (void)snprintf(state, sizeof(state), "%" PRIx64 " %" PRIx64, e->n_removals,
+                   c != NULL ? c->version + 1 : 0);
     struct http_body *body = edge_kept_find(e->kept, name, state);
     if (body == NULL) {
-        body = make_body(e, ex, path);
+        bytes_init(&g.out, EDGE_PLAYLIST_MAX);
+        bytes_printf(&g.out, WEBVTT_SEGMENT_HEADER);
+        int rc = is_live_text(path) ? render_live(&g) : render_recorded(&g);
+        body = edge_rendered(ex, rc, "captions", &g.out);
         if (body == NULL) {
             return;
         }
         edge_kept_add(e->kept, name, state, body);
     }
     const struct http_entity entity = {
-        .body = body, .content_type = WEBVTT_TYPE, .headers = CACHING EDGE_CORS};
+        .body = body, .content_type = WEBVTT_TYPE, .headers = c != NULL ? CHANGING : SETTLED};
     metric_add(e->media, 1);
     http_respond_entity(ex, &entity);
 }

@@ -142,6 +142,8 @@ static void poll_link(struct instant_source *s)
     }
     if (s->demand == INSTANT_FOR_STRANGERS) {
         hang_up(w);
+        instant_cues_clear(&s->cues); /* they would miss cuts and divisions */
+        w->version = 0;
         return;
     }
     if (w->version != c->version && instant_cues_read(&s->cues, s->node->views, c)) {

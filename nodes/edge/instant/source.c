@@ -117,6 +117,7 @@ int instant_source_take(struct instant_source *s, const struct wire_frame *frame
     s->is_dropped = false;
     if (chunk.key) {
         drop_old_pictures(s, now_ms);
+        instant_cues_expire(&s->cues, chunk.dts / (INSTANT_TICKS_PER_S / 1000));
         s->key = s->ring.head;
     }
     return ring_append(&s->ring, now_ms, header, ws_frame_header(header, frame->size, false), bytes,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "media/package/rendition.h"
 #include "nodes/upstream/cache/cache_priv.h"
 #include "nodes/upstream/revocation.h"
 
@@ -440,6 +441,13 @@ static void drop_channel(struct cache *cache, struct cache_channel *channel, str
     }
 }
 
+static bool is_of_file(const struct cache_object *object)
+{
+    return object->kind == CACHE_FILE ||
+           (object->kind == CACHE_VIDEO && object->path.target == EDGE_SEGMENT &&
+            rendition_language(object->path.rendition) != NULL);
+}
+
 static void drop_files(struct cache *cache, struct cache_channel *channel, struct list *waiters)
 {
     struct list *next = channel->entries.next;
@@ -447,7 +455,7 @@ static void drop_files(struct cache *cache, struct cache_channel *channel, struc
         struct cache_entry *entry = list_entry(next, struct cache_entry, in_channel);
         next = next->next;
         is_last = next == &channel->entries;
-        if (entry->object.kind == CACHE_FILE) {
+        if (is_of_file(&entry->object)) {
             drop_entry(cache, entry, waiters);
         }
     }

@@ -180,7 +180,11 @@ static void put_caching(const char *name, const struct rules *rules, struct byte
         bytes_printf(out, "%s: %s\r\n", name, rules->no_store ? "no-store" : "no-cache");
         return;
     }
-    bytes_printf(out, "%s: public, max-age=%" PRIu64 ", %s\r\n", name, lifetime_s,
+    bytes_printf(out, "%s: public, max-age=", name);
+    if (rules->max_age_s >= 0 && rules->max_age_s < rules->shared_max_age_s) {
+        bytes_printf(out, "%" PRId64 ", s-maxage=", rules->max_age_s); /* browsers get no purges */
+    }
+    bytes_printf(out, "%" PRIu64 ", %s\r\n", lifetime_s,
                  lifetime_s == FROM_PARENT_IMMUTABLE_S ? "immutable" : "stale-while-revalidate=0");
 }
 

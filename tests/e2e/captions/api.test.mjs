@@ -85,6 +85,20 @@ test('a file replaces its track, and a bad one leaves it', async () => {
   assert.doesNotMatch(await subtitles(relay, film.playlist, 'de'), /long/);
 });
 
+test('a relay keeps recorded text, and a file purges no video', async (t) => {
+  const encoder = stream(node, mara.key, 120, { burst: 0, size: '64x36' });
+  t.after(() => encoder.stop());
+  await until('the stream', async () => (await relay.fetch('/hls/mara/master.m3u8')).ok);
+  await watchCues(t, relay, 'mara');
+  const path = `/hls/mara/${film.broadcast}/text-de/seg-1.vtt`;
+  await until('an old answer', async () => (await relay.get(path)).headers.get('age') > 1);
+  for (const word of ['Hallo', 'Grüße']) {
+    await mara.send('PUT', `${tracks}/de`, SRT.replace('Grüße', word));
+    await serves(relay, film.playlist, 'de', word);
+  }
+  assert.equal(await relay.metric('weir_relay_instant_purges_total'), 0);
+});
+
 test('ffmpeg reads the captions, and still reads the video', async () => {
   const run = async (words) => {
     const ffmpeg = new Child('ffmpeg', `-v error ${words} -`.split(' '));

@@ -54,6 +54,7 @@ static void file__has_any_layout(void **state)
         "1\n\n" TIMES "\n\na\n\n\n\n2\n\n" LATER "\n\nb\n",
         "1\n" TIMES "\na\n2\n" LATER "\nb",
         TIMES "\na\n" LATER "\nb",
+        "1\n" TIMES "\na\n\n2\n" LATER "\nb\n\n3\n\n",
         "My film\n\n 7 \n " LATER " X1:1 X2:2\nb \n \t\n\ufeff1\n" TIMES "\n\ta",
         "WEBVTT - x\nKind: captions\n\nSTYLE\n::cue {}\n\nintro\n00:01.000 --> 00:02.500 line:0\na"
         "\n\nNOTE\n12\nremark\n\n00:02.600 --> 00:02.700\n\n" LATER "\nb\n\nNOTE end",
@@ -108,6 +109,8 @@ static void text__loses_styles_and_stays_text(void **state)
     assert_string_equal(
         read_text(TIMES "\n<laughs> 1 < 2 &amp; R&D &lt;b&gt;\n1 --> 2\n\nin\n1984"),
         "1000-2500 <laughs> 1 < 2 & R&D <b>\n1 --> 2\nin\n1984|");
+    assert_string_equal(read_text(TIMES "\nOpen 10:30 --> 11:00\n営業 9:00 --> 17:00."),
+                        "1000-2500 Open 10:30 --> 11:00\n営業 9:00 --> 17:00.|");
     bytes_init(&out, 256);
     webvtt_put_cue(&out, &(struct cue){3600001, 3661000, "<b> --> &"});
     bytes_put_u8(&out, 0);
@@ -125,6 +128,7 @@ static void error__names_its_line(void **state)
         {"1\n" TIMES "\na\n\n2\n00:00:03,000 --", "line 6: expected"},
         {"00:00:01:12 --> 00:00:02:00\na", "line 1: expected"},
         {"\n-00:00:01,000 --> 00:00:02,000\na", "line 2: expected"},
+        {TIMES "\na\nO0:00:03,000 --> 00:00:04,000\nb", "line 3: expected"},
         {"1\n0:05 --> 0:04\na", "line 2: this cue ends before"},
         {TIMES "\nGrüße\n\xff", "line 3: this is no text in utf-8"},
     };

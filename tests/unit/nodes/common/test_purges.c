@@ -109,11 +109,33 @@ static void starting_node__purges_only_recent_pictures(void **state)
     purge_copies_free(relays.copies);
 }
 
+static void track__purges_only_files(void **state)
+{
+    (void)state;
+    static struct node node;
+    static struct node_relays relays = {.node = &node};
+    char channel[] = "mara";
+    const Weir__LifecycleRecord record = {.channel = channel};
+    const struct lifecycle_outcome outcome = {.changed_track = true};
+    Weir__CachePurge m = {.channel = channel, .files = true};
+    const Weir__AccountsRecord copy = {.body_case = WEIR__ACCOUNTS_RECORD__BODY_CACHE_PURGE,
+                                       .cache_purge = &m};
+    list_init(&relays.conns);
+    assert_int_equal(purges_start(&relays), 0);
+    has_caught_up = true;
+    relays.lifecycle.event(&relays, &(struct view_event){.record = &record, .outcome = &outcome});
+    relays.accounts.event(&relays, &(struct view_event){.record = &copy});
+    assert_int_equal(relays.n_purges, 2);
+    assert_true(relays.purges[0].is_of_files && relays.purges[1].is_of_files);
+    purge_copies_free(relays.copies);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(joining_home__purges_by_itself_once_it_has_caught_up),
         cmocka_unit_test(starting_node__purges_only_recent_pictures),
+        cmocka_unit_test(track__purges_only_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,6 +60,10 @@ static void lifetime__is_limited_by_the_kind_of_object(void **state)
     assert_true(has_line(fill(SEGMENT, 410, "", ""), "Cache-Control: no-store, max-age=0"));
     assert_true(has_line(fill(SEGMENT, 200, "Cache-Control: " FOREVER, "video"),
                          "Cache-Control: public, max-age=31536000, immutable"));
+    assert_true(
+        has_line(fill(CHANNEL "00000000000000a1/text-pt-br/seg-7.vtt", 200,
+                      "Cache-Control: max-age=1, s-maxage=300\r\n", "text"),
+                 "Cache-Control: public, max-age=1, s-maxage=300, stale-while-revalidate=0"));
 }
 
 static void lifetime__is_limited_in_a_mark(void **state)

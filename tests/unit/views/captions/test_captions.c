@@ -116,8 +116,9 @@ static int list_shown(void *b, const struct live_cue *cue)
 static const char *shown(void)
 {
     struct strbuf b = strbuf_over(listed, sizeof(listed));
+    const struct lifecycle_channel *c = lifecycle_live(feed.views, FEED_CHANNEL);
     const struct live_cue_query query = {
-        .channel = FEED_CHANNEL, .since_ms = lifecycle_live(feed.views, FEED_CHANNEL)->since_ms};
+        .channel = FEED_CHANNEL, .since_ms = c->since_ms, .broadcast = c->broadcast.id};
     OK(captions_recent(feed.views, &query, list_shown, &b));
     return listed;
 }
@@ -196,8 +197,10 @@ static void cut__erases_earlier_and_later_cues(void **state)
     OK(SAY("", "secret in flight", 20200, 500));
     OK(feed_cut(&feed, 16000, 0));
     play(10, 3);
-    OK(SAY("", "secret, late", 17000, 1000));
+    OK(SAY("b", "secret, late", 17000, 1000));
     OK(SAY("a", "secret, corrected", NOW, 0));
+    OK(SAY("a", "secret, shortened", NOW, 400));
+    OK(SAY("b", "secret, moved", 25000, 1000));
     OK(SAY("", "after", 24000, 1000));
     RECORDED("15000-16000 kept|24000-25000 after|");
     assert_false(is_stored("secret"));
@@ -234,6 +237,7 @@ static void division__gives_each_cue_to_its_recording(void **state)
     OK(SAY("", "before", 18000, 1000));
     OK(SAY("", "after", 22000, 1000));
     RECORDED("18000-19000 before|");
+    assert_null(strstr(shown(), "before"));
     OK(feed_delete(&feed, FEED_BROADCAST, 0));
     OK(SAY("a", "before", 18000, 1000));
     OK(SAY("a", "before", NOW, 0));
@@ -256,6 +260,7 @@ static void track__changes_only_with_its_last_piece(void **state)
     OK(upload(2, 1, true, 9000, "cut"));
     RECORDED("1000-2000 old|");
     OK(upload(2, 2, false, 12000, "c"));
+    assert_true(feed.outcome.changed_track && !feed.outcome.removed);
     RECORDED("2000-3000 b|12000-13000 c|");
     assert_false(is_stored("old") || is_stored("cut"));
     OK(upload(0, 0, false, 0, NULL));

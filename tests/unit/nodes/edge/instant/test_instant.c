@@ -210,9 +210,34 @@ static void successor__after_a_purge_shows_only_what_its_next_link_sends(void **
 
 #define WITH_PICTURES(test) cmocka_unit_test_setup_teardown(test, with_pictures, close_source)
 
+static void relay__keeps_only_the_cues_that_count(void **state)
+{
+    static const char *const messages[] = {"cue 1 1 en 0 1000\nold",    "cue 2 2 en 0 9000\nguess",
+                                           "cue 3 3 en 0 9000\nsecret", "cue 4",
+                                           "cue 5 2 en 0 9000\nright",  "cue 6 3 en 0 9000\n"};
+    struct instant_source s = {0};
+    size_t n = 0;
+    uint64_t next = 0;
+    (void)state;
+    instant_source_init(&s, &(struct edge_path){0});
+    for (size_t i = 0; i < sizeof(messages) / sizeof(messages[0]); i++) {
+        assert_true(instant_cues_take(&s.cues, messages[i], strlen(messages[i])));
+    }
+    receive(&s, 'a', 12 * INSTANT_TICKS_PER_S, 12 * INSTANT_TICKS_PER_S);
+    for (size_t i = 4; i < 6; i++) {
+        const uint8_t *frame = ring_span(&s.cues.ring, next, 0, &n, &next);
+        assert_int_equal(n - 2, strlen(messages[i]));
+        assert_memory_equal(frame + 2, messages[i], n - 2);
+    }
+    assert_int_equal(next, s.cues.ring.head);
+    assert_int_equal(ring_find(&s.cues.ring, 5), next - 1);
+    instant_source_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(relay__keeps_only_the_cues_that_count),
         cmocka_unit_test(viewer__that_is_new_or_late_continues_at_the_newest_key_frame),
         WITH_PICTURES(link__that_repeats_pictures_continues_without_a_repeat_or_a_gap),
         WITH_PICTURES(link__after_a_gap_continues_at_a_key_frame),
