@@ -80,6 +80,14 @@ WRAP(int, process_write, (struct process * child, const uint8_t *data, size_t n)
     return __real_process_write(child, data, n);
 }
 
+/* The world has no UDP, so no packet ever arrives. */
+WRAP(int, process_udp_socket, (const char *host, uint16_t port, int *ret_fd, struct error *err))
+{
+    (void)host, (void)port;
+    *ret_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    return *ret_fd < 0 ? error_set(err, -errno, "socket") : 0;
+}
+
 WRAP(void, process_free, (struct process * child))
 {
     children_have_work = true;
