@@ -14,7 +14,7 @@
 #define SENDS_MAX 16
 
 static const char *const fans[FANS] = {"ann", "bob", "eve"};
-static struct lifecycle_channel live = {.name = "star", .first_broadcast = 7, .part_ms = 1};
+static struct lifecycle_channel live = {.name = "star", .show = 7, .part_ms = 1};
 static struct api apis[2];
 static struct {
     char recipient[PRIVATE_NAME_MAX + 1];
@@ -110,7 +110,7 @@ static int setup(void **state)
 {
     Weir__ChannelCreate channel = WEIR__CHANNEL_CREATE__INIT;
     two_nodes_open(*(const uint32_t *)*state);
-    live.since_ms = env_wall_ms(nodes[0].env);
+    live.broadcast.since_ms = env_wall_ms(nodes[0].env);
     put_user(live.name);
     channel.name = channel.owner = live.name;
     assert_int_equal(two_nodes_submit(VIEW_ACCOUNTS, live.name, &channel.base), VERDICT_OK);
