@@ -67,8 +67,9 @@ static enum cli_exit send_file(struct admin_call *a, struct admin_request *reque
 
 static void print_stored(const struct admin_call *a)
 {
-    printf("%s: %lld cues, read as %s\n", admin_text(a->answer, "language"),
-           admin_number(a->answer, "cues"), admin_text(a->answer, "encoding"));
+    json_int_t n = admin_number(a->answer, "cues");
+    printf("%s: %lld cue%s, read as %s\n", admin_text(a->answer, "language"), n, n == 1 ? "" : "s",
+           admin_text(a->answer, "encoding"));
     if (admin_number(a->answer, "skipped") > 0) {
         printf("skipped in cuts or after the end: %lld\n", admin_number(a->answer, "skipped"));
     }
@@ -76,7 +77,8 @@ static void print_stored(const struct admin_call *a)
 
 static void print_track(const json_t *track)
 {
-    printf("%-11s  %lld cues\n", admin_text(track, "language"), admin_number(track, "cues"));
+    json_int_t n = admin_number(track, "cues");
+    printf("%-11s  %lld cue%s\n", admin_text(track, "language"), n, n == 1 ? "" : "s");
 }
 
 static const struct cli_option set_options[] = {

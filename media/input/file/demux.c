@@ -131,7 +131,7 @@ int file_demux_open(struct file_demux *d, const struct file_source *source, stru
     }
     if (av < 0) {
         return error_set(err, FILE_REFUSED,
-                         "format this is no MP4, MOV, MKV, WebM, MPEG-TS or MP3 file");
+                         "format this is not an MP4, MOV, MKV, WebM, MPEG-TS or MP3 file");
     }
     choose_streams(d);
     return 0;

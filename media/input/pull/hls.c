@@ -291,7 +291,7 @@ static void on_failure(struct hls *h, struct loader *l, enum file file, unsigned
     } else if (l->lane == 0 && status / 100 != 2) {
         pull_fail_status(h->output, status);
     } else if (file == FILE_PLAYLIST) {
-        fail(h, l, PULL_PROTOCOL, "It is no HLS playlist. Those mostly end in .m3u8.");
+        fail(h, l, PULL_PROTOCOL, "It is not an HLS playlist. Those mostly end in .m3u8.");
     } else {
         fail(h, l, PULL_FORMAT, "Its segments have neither video nor usable sound.");
     }

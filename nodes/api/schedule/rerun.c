@@ -50,7 +50,7 @@ static int64_t check_recording(struct api_request *req, const struct schedule_ev
         return 0;
     } else if (rc == WEIR_EAUTH) {
         api_error(req, 400, "rerun_protected",
-                  "recordings: %016" PRIx64 " is not for the live audience; change one of the two",
+                  "recordings: %016" PRIx64 " is closed to the live audience; publish it first",
                   id);
     } else {
         api_error(req, 400, "rerun_missing",

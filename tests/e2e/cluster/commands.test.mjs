@@ -583,6 +583,7 @@ command('broadcast quota', async (run) => {
 
 command('recording upload', async (run) => {
   const out = await run('river', join(top, 'tests/fuzz/corpus/upload_file/h264.mp4'));
+  assert.match(await cluster.cli('broadcast', 'list', 'river'), / {2}draft {2}h264$/m);
   await cluster.cli('broadcast', 'delete', 'river', /(\w{16}) of river is a draft/.exec(out)[1]);
 });
 

@@ -189,7 +189,7 @@ test('the command makes a draft while the channel streams', async (t) => {
   await assert.rejects(upload('absent.mp4'), /absent.mp4: No such file/);
   await assert.rejects(upload('n1'), /no regular file/);
   writeFileSync(join(cluster.dir, 'notes.txt'), 'Notes');
-  await assert.rejects(upload('notes.txt'), /notes.txt: this is no MP4/);
+  await assert.rejects(upload('notes.txt'), /notes.txt: this is not an MP4/);
 });
 
 test('an uploaded recording can be restored, clipped, cut, exported and deleted', async () => {

@@ -60,7 +60,7 @@ test("after a proxy's 413 the page sends smaller pieces, also after a reload", a
   const page = await openAs(t, browser, proxy, mara.owner, '/-/go-live');
   await openTab(page, 'Past broadcasts');
   await choose(page, { name: 'Minutes.mp4', mimeType: 'video/mp4', buffer: Buffer.from('text') });
-  await page.getByText('This is no MP4, MOV').waitFor();
+  await page.getByText('This is not an MP4, MOV').waitFor();
   proxy.holdsFrom = 5 * MIB;
   await choose(page, path);
   await page.getByText(/Uploading: [56] MiB of 12 MiB/).waitFor();
@@ -82,6 +82,10 @@ test("after a proxy's 413 the page sends smaller pieces, also after a reload", a
   await page.getByRole('button', { name: 'Publish' }).waitFor();
   assert.equal(proxy.offsets[0], 5);
   await inspect(page, 'draft-390');
+  await page.getByRole('link', { name: 'Spring concert' }).click();
+  await page.locator('.info').getByText('Draft').waitFor();
+  assert.equal(await page.getByRole('tab', { name: 'Chat' }).count(), 0);
+  await page.goBack();
   await page.use('Publish');
   const one = await until(
     'the list',

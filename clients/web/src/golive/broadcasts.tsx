@@ -7,6 +7,7 @@ import { AudienceButton } from '../audience/recording';
 import { broadcasts } from '../net/api';
 import { Picture } from '../parts/cards';
 import { Icon } from '../parts/icon';
+import { isDraft } from '../recording/draft';
 import { t } from '../text';
 import { DeleteBroadcast } from './deletion';
 import { RenameButton } from './rename';
@@ -42,7 +43,7 @@ export function Broadcasts({ channel }: { channel: string }) {
                   {b.audience && <p class="small">{t.whoMayWatch}: {t.audiences[b.audience]}</p>}
                 </div>
                 <div class="row wrap">
-                  {isOwner && b.uploaded && b.audience === 'invited' && <PublishButton channel={channel} broadcast={b.broadcast} changed={again} />}
+                  {isOwner && isDraft(b) && <PublishButton channel={channel} broadcast={b.broadcast} changed={again} />}
                   <RenameButton channel={channel} broadcast={b} renamed={again} />
                   {isOwner && <AudienceButton channel={channel} broadcast={b} changed={again} />}
                   <ExportButton channel={channel} broadcast={b.broadcast} exported={limits?.exports.includes(b.broadcast) === true} />

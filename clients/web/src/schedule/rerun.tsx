@@ -5,6 +5,7 @@ import { useLoaded } from '../app/hooks';
 import { ask, type Broadcast, type BroadcastList } from '../net/api';
 import { NoAnswer } from '../parts/empty';
 import { Switch } from '../parts/field';
+import { isDraft } from '../recording/draft';
 import { t } from '../text';
 
 const RECORDINGS_MAX = 50;
@@ -31,7 +32,12 @@ async function loadRecordings(channel: string): Promise<Broadcast[]> {
 
 function describe(one: Broadcast | undefined): string {
   if (!one) return t.rerunGone;
-  return [one.title, day(one.started_ms), clock(one.duration_ms / 1000)]
+  return [
+    isDraft(one) && t.uploadDraft,
+    one.title,
+    day(one.started_ms),
+    clock(one.duration_ms / 1000),
+  ]
     .filter(Boolean)
     .join(' · ');
 }
@@ -71,7 +77,7 @@ function Chosen({ all, ids, change }: ListProps) {
 }
 
 function Chooser({ all, ids, change }: ListProps) {
-  const [id, choose] = useState(all[0]?.broadcast);
+  const [id, choose] = useState((all.find((one) => !isDraft(one)) ?? all[0])?.broadcast);
   if (id === undefined) return <p class="muted">{t.rerunNoRecordings}</p>;
   return (
     <>

@@ -20,6 +20,7 @@ import { useTimeline } from '../player/timeline';
 import { Chapters } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
+import { isDraft } from '../recording/draft';
 import { t } from '../text';
 import { startOf } from '../text/forms';
 import { Past, useEditor, useTab } from './channel';
@@ -49,7 +50,9 @@ export default function PastBroadcast({ name, id, query }: Place) {
     timeline.left = timeline.position.peek();
     revise((n) => n + 1);
   };
-  const tab = (wanted === 'chapters' && lacksChapters) || (wanted === 'captions' && !editsCaptions) ? 'past' : wanted;
+  const hasChat = !one?.uploaded;
+  const isOffered: Record<string, boolean> = { chat: hasChat, chapters: !lacksChapters, past: true, captions: editsCaptions };
+  const tab = isOffered[wanted] ? wanted : 'past';
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   const start = asked < length ? asked : timeline.left < length - NEARLY_OVER_S ? timeline.left : 0;
@@ -58,8 +61,8 @@ export default function PastBroadcast({ name, id, query }: Place) {
     { id: 'chat', title: t.chat, class: 'phone', content: null },
     { id: 'chapters', title: t.chapters, content: <><h2 class="sr">{t.chapters}</h2><Chapters timeline={timeline} /></> },
     { id: 'past', title: `${t.moreOf} ${who}`, content: <><h2 class="sr">{t.pastBroadcasts}</h2><Past name={name} without={id} /></> },
-    ...(editsCaptions ? [{ id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={() => setTimeout(reloadPlayer, CACHED_MS)} /> }] : []),
-  ].filter((each) => each.id !== 'chapters' || !lacksChapters);
+    { id: 'captions', title: t.captionsTab, content: <Captions channel={name} broadcast={id} changed={() => setTimeout(reloadPlayer, CACHED_MS)} /> },
+  ].filter((each) => isOffered[each.id]);
   if (value && !one) {
     return (
       <main class="page" id="main" tabIndex={-1}>
@@ -68,7 +71,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
     );
   }
   return (
-    <div class="watch" style={{ '--hue': hue(name) }} data-tab={tab}>
+    <div class={hasChat ? 'watch' : 'watch alone'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
         {isAllCut ? <StageMessage title={t.wasCut} isTall /> : one ? <Stage key={revision} url={one.playlist} live={false} channel={name} thumbnail={one.thumbnail} start={start} timeline={timeline} hasTheatre />
           : failed ? <NoAnswer again={again} /> : <StageMessage title={t.loading} isBusy />}
@@ -78,7 +81,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
             <h1 class="two" dir="auto"><bdi>{title}</bdi></h1>
             <p class="one"><a class="plain" href={`/${name}`}><strong><Name account={who} shown={value?.channel?.owner_shown_name} /></strong></a>
               {one?.category && <> · <a href={categoryPath(one.category)}><bdi>{one.category}</bdi></a></>}</p>
-            {one && <p class="muted small num one">{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
+            {one && <p class="muted small num one">{isDraft(one) && <strong>{t.uploadDraft} · </strong>}{day(one.started_ms)} · {clock(one.duration_ms / 1000)}{one.views ? ` · ${t.watched(one.views)}` : ''}</p>}
           </div>
           <div class="row acts">
             {isEditor ? <CutButton channel={name} broadcast={id} timeline={timeline} /> : <FollowButton channel={name} />}
@@ -90,7 +93,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
         </div>
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
-      <Replay timeline={timeline} />
+      {hasChat && <Replay timeline={timeline} />}
     </div>
   );
 }
