@@ -9,6 +9,7 @@
 #include "net/http/http2.h"
 
 #define OFFSET_FIELD      "Upload-Offset"
+#define OWN_FIELDS_MAX    80 /* bytes of the offset and the length of a piece */
 #define OFFSET_DIGITS_MAX 18
 #define TARGET_MAX        (3 * HTTP_LINE_MAX)
 /* Bytes that were read before a pause still arrive. */
@@ -167,7 +168,7 @@ static int make_piece(struct http_pieces *p)
     bytes_printf(&p->head, OFFSET_FIELD ": %" PRIu64 "\r\nContent-Length: %zu\r\n\r\n", p->offset,
                  n);
     if (bytes_error(&p->head) != 0 || bytes_error(&p->waiting) != 0) {
-        return bytes_error(&p->head) == WEIR_ETOOBIG ? 431 : 503;
+        return 503;
     }
     struct http_exchange *ex = exchange_new(p->conn, p->head.data, p->head.len, &status, &why);
     p->head.len = shared_len;
@@ -249,18 +250,22 @@ static bool is_shared_field(const char *name)
     return true;
 }
 
-static void put_head(struct bytes *out, const struct http_exchange *ex)
+/* False: the head of a piece might exceed the parser's limits. */
+static bool put_head(struct bytes *out, const struct http_exchange *ex)
 {
     const struct http_head *head = &ex->head;
     char target[TARGET_MAX];
     (void)http_target(ex, target, sizeof(target)); /* the parser refuses an empty one */
     bytes_printf(out, "%s %s HTTP/1.%u\r\n", http_method(ex), target, head->minor);
+    size_t line_len = out->len;
     for (unsigned i = 0; i < head->n_fields; i++) {
         const char *name = head->text + head->fields[i].name;
         if (is_shared_field(name)) {
             bytes_printf(out, "%s: %s\r\n", name, head->text + head->fields[i].value);
         }
     }
+    return bytes_error(out) == 0 && line_len <= HTTP_LINE_MAX &&
+           out->len - line_len + OWN_FIELDS_MAX <= HTTP_HEADERS_MAX;
 }
 
 /* With a callback, an aborted exchange is freed. */
@@ -278,7 +283,12 @@ bool pieces_begin(struct http_exchange *ex)
         return false;
     }
     struct http_pieces *p = calloc(1, sizeof(*p));
-    if (p == NULL || env_timer_init(ex->env, &p->timer) != 0) {
+    if (p == NULL) {
+        return false;
+    }
+    bytes_init(&p->head, HTTP_HEAD_MAX);
+    if (!put_head(&p->head, ex) || env_timer_init(ex->env, &p->timer) != 0) {
+        bytes_close(&p->head);
         free(p);
         return false;
     }
@@ -288,8 +298,6 @@ bool pieces_begin(struct http_exchange *ex)
     p->whole = ex;
     p->offset = strtoull(offset, NULL, 10);
     bytes_init(&p->waiting, WAITING_MAX);
-    bytes_init(&p->head, HTTP_HEAD_MAX);
-    put_head(&p->head, ex);
     p->next = ex->conn->pieces;
     ex->conn->pieces = ex->pieces = p;
     http_on_abort(ex, on_abort, NULL);
