@@ -589,7 +589,7 @@ command('recording upload', async (run) => {
 
 command('captions set', async (run) => {
   const file = join(cluster.dir, 'river.srt');
-  writeFileSync(file, '1\n00:00:01,000 --> 00:00:02,000\nHello\n');
+  writeFileSync(file, '1\n00:00:05,000 --> 00:00:06,000\nHello\n');
   assert.match(await run('river', broadcast, 'en', file), /\b1 cue/);
 });
 

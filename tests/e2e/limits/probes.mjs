@@ -25,6 +25,7 @@ const OF_HTTP1 = /^(connection|upgrade|transfer-encoding|content-length|http2-se
 /** A long value of these can be a reason to refuse a request. */
 const DECISIVE =
   /^(host|origin|authorization|expect|if-match|x-forwarded-proto|x-weir-.*|sec-websocket-.*)$/;
+const OF_TUS = /^(tus-resumable|upload-.*)$/;
 /** The refusals of wrong credentials are delayed. */
 const DELAYED = /^(authorization|x-weir-(secret|relay|relay-link))$/;
 const OF_ACCOUNTS = /^(host|origin|cookie|authorization|user-agent|accept-language)$/;
@@ -65,7 +66,7 @@ function atAndAbove(name, expectations, change, more) {
   }));
 }
 
-function headerProbes(name) {
+function headerProbes(route, name) {
   const change = (excess, request, way) => {
     const valid = way.fieldsOf(request)[name];
     request.headers[name] = '';
@@ -73,7 +74,8 @@ function headerProbes(name) {
     request.headers[name] = headerValue(name, size, valid);
   };
   const needsHttp1 = OF_HTTP1.test(name);
-  let expected = needsHttp1 || DECISIVE.test(name) ? 'handled' : 'accepted';
+  const isDecisive = DECISIVE.test(name) || (OF_TUS.test(name) && route.path.includes('/uploads'));
+  let expected = needsHttp1 || isDecisive ? 'handled' : 'accepted';
   if (name === 'transfer-encoding') expected = 501; // RFC 9112, section 6.1
   const more = {
     needsHttp1,
@@ -178,7 +180,7 @@ export function probesOf(route) {
     ...lineProbes('query', 'unknown'),
     ...(route.method === 'GET' ? [] : bodyProbes(route)),
     ...atAndAbove('number of headers', ['accepted', 431], addFields, { fillsHead: true }),
-    ...HEADERS.filter((name) => !DELAYED.test(name)).flatMap(headerProbes),
-    ...HEADERS.filter((name) => DELAYED.test(name)).flatMap(headerProbes),
+    ...HEADERS.filter((name) => !DELAYED.test(name)).flatMap((name) => headerProbes(route, name)),
+    ...HEADERS.filter((name) => DELAYED.test(name)).flatMap((name) => headerProbes(route, name)),
   ];
 }

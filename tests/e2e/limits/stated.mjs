@@ -12,6 +12,7 @@ const number = (max) => limit(max, (size) => size);
 const url = (max, scheme) => limit(max, (size, scene) => scene.url(scheme, size));
 
 export const STATED = [
+  [/pull address$/, url(constant('SOURCE_URL_MAX') - 1, 'http')],
   [/^POST \S*(signup|channels|users) name$| address$/, word('NAME_LEN_MAX')],
   [/tokens name$/, text('ACCOUNT_TOKEN_NAME_MAX')],
   [/push name$/, text('NOTIFY_DEVICE_NAME')],

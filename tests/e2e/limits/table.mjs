@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { top, weir } from '../lib/cluster.mjs';
 import { filesIn } from '../lib/recording.mjs';
 
-const sources = ['base/text', 'net', 'nodes', 'views']
+const sources = ['base/text', 'media/source', 'net', 'nodes', 'views']
   .flatMap((folder) => filesIn(join(top, folder)))
   .map((file) => readFileSync(file, 'utf8'))
   .join('\n');

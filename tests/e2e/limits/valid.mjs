@@ -3,6 +3,7 @@ import { createHmac } from 'node:crypto';
 import { until } from '../lib/cluster.mjs';
 import { CAPTIONS, DEVICE, EVENT, newName, PASSWORD, Scene } from './scene.mjs';
 import { SIGNING } from './site.mjs';
+import { bodyLimit } from './stated.mjs';
 import { textOf } from './texts.mjs';
 
 export const lookUp = (table, text) => table.find(([pattern]) => pattern.test(text))?.[1];
@@ -25,7 +26,7 @@ async function recordedFile(s, member) {
 
 const TUS = {
   'tus-resumable': '1.0.0',
-  'upload-length': '100000000',
+  'upload-length': String(bodyLimit({ file: 'upload', path: '' })),
   'upload-offset': '0',
   'content-type': 'application/offset+octet-stream',
 };
@@ -34,7 +35,11 @@ const TUS = {
 async function cancelUploads(s) {
   const path = `/api/channels/${await s.get('channel')}/uploads`;
   const { uploads } = await s.site.must('GET', path);
-  for (const { upload } of uploads) await s.site.must('DELETE', `${path}/${upload}`);
+  const headers = { 'x-weir-secret': s.site.cluster.secret };
+  for (const { upload } of uploads) {
+    // A delayed probe may have deleted it meanwhile.
+    await s.site.ways[0].send({ method: 'DELETE', path: `${path}/${upload}`, headers });
+  }
   return path;
 }
 

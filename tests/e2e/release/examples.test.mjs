@@ -23,6 +23,9 @@ const ELSEWHERE = [
   [/^(cmake |\.\/dev (test|package|arm64|bench))/, 'dev'],
 ];
 
+const uploadOf = (channel) =>
+  `$(weir broadcast list ${channel} | awk '$NF == "film" { print $1 }')`;
+
 /** What a reader would fill in. */
 const PLACEHOLDERS = [
   [/https:\/\/(live\.)?example\.org/, SITE],
@@ -30,6 +33,8 @@ const PLACEHOLDERS = [
   ['/mnt/backup', '$PWD/backup'],
   ['live.example.com/app/KEY', 'live.example.com/app/secret'],
   [/\b(YOUR_)?KEY\b/, '$(weir channel key alice_live)'],
+  [/--play ID[,ID]*/, `--play ${uploadOf('alice')}`],
+  ['mara BROADCAST', `mara ${uploadOf('mara')}`],
   [/\bID\b/, `$(weir channel targets alice --json | grep -Po '"id": ?"?\\K\\w+')`],
   [/\bNODE\b/, '127.0.0.1'],
   [/\bROOM\b/, 'alice'],
@@ -39,10 +44,13 @@ const PLACEHOLDERS = [
 
 const SET_UP = `
   weir user create bob
-  for name in alice mara bob; do weir channel create $name --owner demo; done
+  for name in alice mara bob church; do weir channel create $name --owner demo; done
   weir relays add bob --public https://bob.example.org
   weir plan --show-costs >costs.txt
   echo first >lines.txt
+  cp film.mp4 concert.mov
+  printf '1\\n00:00:01,000 --> 00:00:02,000\\nHallo\\n' >film.srt
+  for name in alice mara; do weir recording upload $name film.mp4; done
   echo hello | weir chat alice --token "$TOKEN"
   sed -e "s,^node.data.*,node.data = $PWD/alone," -e '/^cluster.node = n[23]/d' \\
     -e s/127.0.0.1/127.0.0.9/g "$WEIR_CONFIG" >weir.conf
@@ -50,6 +58,11 @@ const SET_UP = `
 
 /** Waits while the last background job runs. */
 const waitFor = (check) => `until ${check}; do kill -0 $!; [ $SECONDS -lt 60 ]; sleep 0.2; done`;
+
+const goLive = (channel) => `ffmpeg -v error -re -stream_loop 5 -i film.mp4 -c copy \\
+    -f flv "rtmp://127.0.0.1/live/$(weir channel key ${channel})" &>/dev/null &
+  ${waitFor(`curl -fs ${SITE}/hls/${channel}/master.m3u8`)}
+  ${waitFor(`curl -fs ${SITE}/hls/${channel}/source.m3u8 | grep EXTINF`)}`;
 
 /** The situation that a command is meant for. */
 const BEFORE = [
@@ -60,12 +73,12 @@ const BEFORE = [
   ],
   [/^weir chat/, 'export WEIR_TOKEN=$TOKEN'],
   [/^weir trash erase/, 'weir channel delete bob'],
+  [/^weir broadcast cut/, goLive('alice_live')],
+  [/mara\/captions$/, goLive('mara')],
   [
-    /^weir broadcast cut/,
-    `ffmpeg -v error -re -stream_loop 5 -i film.mp4 -c copy \\
-       -f flv "rtmp://127.0.0.1/live/$(weir channel key alice_live)" &>/dev/null &
-     ${waitFor(`curl -fs ${SITE}/hls/alice_live/master.m3u8`)}
-     ${waitFor(`curl -fs ${SITE}/hls/alice_live/source.m3u8 | grep EXTINF`)}`,
+    /^weir schedule add/,
+    `curl -fsS -X PUT -H "Authorization: Bearer $TOKEN" -d '{"audience": "public"}' \\
+       ${SITE}/api/channels/alice/audience/${uploadOf('alice')}`,
   ],
 ];
 

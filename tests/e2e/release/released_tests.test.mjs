@@ -32,11 +32,13 @@ const DIFFERENCES = [
   },
   {
     file: 'cluster/commands',
-    reason: 'the help lists five new commands',
+    reason: 'the help lists new commands',
     released: 'const all = commands();',
     now:
       "const all = commands(); covered.push('relays trust', 'relays distrust', " +
-      "'relays drain', 'relays undrain', 'cluster partitions');",
+      "'relays drain', 'relays undrain', 'cluster partitions', 'channel pull', " +
+      "'schedule list', 'schedule add', 'schedule replace', 'schedule delete', " +
+      "'recording upload', 'captions list', 'captions set', 'captions delete');",
   },
   {
     file: 'cluster/commands',

@@ -222,8 +222,8 @@ test('each helper process is confined before it reads its input', async (t) => {
   const names = [...table.matchAll(/`weir ([\w-]+)`/g)].map(([, name]) => name);
   assert.ok(names.includes('hasher'));
   const hasSanitizer = readFileSync(weir).includes('__asan_init'); // it needs all addresses
-  // That of SRT first needs its port from a node: media/inputs tests it.
-  for (const name of names.filter((one) => one !== 'srt')) {
+  // Two first need their port or address from a node: media/inputs and pull/owner test them.
+  for (const name of names.filter((one) => !['srt', 'pull'].includes(one))) {
     const child = spawn(weir, [name], { stdio: ['ignore', 'ignore', 'inherit', 'pipe'] });
     t.after(() => child.kill('SIGKILL'));
     await until(`the sandbox of ${name}`, () => filters(child.pid) > filters('self'));
