@@ -136,6 +136,16 @@ const char *api_header(const struct api_request *req, const char *name)
     return req->ex != NULL ? http_header(req->ex, name) : NULL;
 }
 
+bool api_require_type(struct api_request *req, const char *type)
+{
+    const char *given = api_header(req, "content-type");
+    size_t len = strlen(type);
+    if (given == NULL || strcspn(given, "; \t") != len || strncasecmp(given, type, len) != 0) {
+        api_error(req, 415, "media_type", "the Content-Type must be %s", type);
+    }
+    return !req->answered;
+}
+
 void api_name_parse(const char *given, char ret_name[NAME_LEN_MAX + 1])
 {
     given += strspn(given, BLANKS "@");

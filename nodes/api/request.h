@@ -191,6 +191,8 @@ uint64_t api_query_number(struct api_request *req, const char *name, uint64_t ot
 /* NULL: absent, or the client has gone. */
 const char *api_query(struct api_request *req, const char *name);
 const char *api_header(const struct api_request *req, const char *name);
+/* Answers 415 for another Content-Type. Its parameters are ignored. */
+bool api_require_type(struct api_request *req, const char *type);
 /* Copies a text with single blanks for line breaks and tabs, and none around it. */
 void api_one_line(const char *given, char *out);
 /* api_text in that form. */

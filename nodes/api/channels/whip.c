@@ -50,16 +50,6 @@ static void refuse_with(struct api_request *req, int status, const char *code, c
                    headers);
 }
 
-static bool require_type(struct api_request *req, const char *type)
-{
-    const char *given = api_header(req, "content-type");
-    size_t len = strlen(type);
-    if (given == NULL || strcspn(given, "; \t") != len || strncasecmp(given, type, len) != 0) {
-        api_error(req, 415, "media_type", "the Content-Type must be %s", type);
-    }
-    return !req->answered;
-}
-
 /* --- The offer --- */
 
 static void offer_to_next(struct api_request *req);
@@ -139,7 +129,7 @@ static void offer_to_next(struct api_request *req)
 static void start_offer(struct api_request *req)
 {
     struct offer *o = api_state(req, sizeof(*o));
-    if (o == NULL || !require_type(req, SDP)) {
+    if (o == NULL || !api_require_type(req, SDP)) {
         return;
     }
     o->nodes = whip_nodes(req->node);
@@ -274,7 +264,7 @@ static void patch_session(struct api_request *req)
 {
     size_t len = 0;
     const uint8_t *body = req->ex != NULL ? http_request_body(req->ex, &len) : NULL;
-    if (!require_type(req, SDP_FRAGMENT)) {
+    if (!api_require_type(req, SDP_FRAGMENT)) {
         return;
     }
     if (len < 2 || body[1] != '=') {

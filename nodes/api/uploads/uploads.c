@@ -278,18 +278,15 @@ static void store_piece(struct api_request *req, const struct upload *u)
 /* Runs for each piece of the client's request (net/http/pieces.h). */
 static void patch_upload(struct api_request *req)
 {
-    const char *type = api_header(req, "Content-Type");
     struct upload u;
     uint64_t offset = 0;
     size_t len = 0;
     if (!require_version(req, false) || !read_number(req, "Upload-Offset", &offset) ||
-        !find_upload(req, &u)) {
+        !find_upload(req, &u) || !api_require_type(req, PIECE_TYPE)) {
         return;
     }
     (void)http_request_body(req->ex, &len);
-    if (type == NULL || strcasecmp(type, PIECE_TYPE) != 0) {
-        api_error(req, 415, "malformed", "Content-Type: expected " PIECE_TYPE);
-    } else if (offset != u.offset) {
+    if (offset != u.offset) {
         api_error(req, 409, "offset", "Upload-Offset: this upload continues at %" PRIu64, u.offset);
     } else if (len > u.length - u.offset) {
         api_error(req, 400, "malformed", "the bytes exceed the Upload-Length of %" PRIu64,
