@@ -4,7 +4,7 @@ weir_test(node_rules SOURCES test_node_rules.c
   PKGS libuv LIBS -Wl,--wrap=weir_produce)
 weir_test(homes_members SOURCES test_homes_members.c LIBS log_harness DEPS nodes/homes log config base)
 weir_test(routes SOURCES common/test_routes.c DEPS nodes/common store media views net clients/log log config base)
-weir_test(pass SOURCES common/test_pass.c DEPS nodes/common store media views net clients/log log config base nodes/upstream)
+weir_test(pass SOURCES common/test_pass.c DEPS proto nodes/common store media views net clients/log log config base nodes/upstream)
 weir_test(purges SOURCES common/test_purges.c
   DEPS nodes/common nodes/upstream nodes/homes store media views proto net clients/log log config base
   LIBS -Wl,--wrap=views_listen,--wrap=views_partition_caught_up,--wrap=node_serves
