@@ -5,7 +5,7 @@ import { appendFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { inspect, launch, openAs, plays } from '../lib/browser.mjs';
+import { inspect, openAs, plays } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { lossyRelay, pictures } from '../lib/inputs.mjs';
 import { offers, pitch, probe, recording } from '../lib/media.mjs';
@@ -13,6 +13,7 @@ import { ffmpegInput } from '../lib/names.mjs';
 import { Person } from '../lib/people.mjs';
 import { bytesOf } from '../lib/recording.mjs';
 import { closeWhipLibrary, sendFromPage } from '../lib/whip/senders.mjs';
+import { launchWithDevices } from '../studio/controls.mjs';
 
 let cluster, node, browser;
 
@@ -20,6 +21,8 @@ async function send(t, name, options) {
   const page = await browser.newPage();
   t.after(() => page.close());
   await page.goto(`${node.inner}/healthz`);
+  // Without the right to use a device, Chromium may send nothing to a loopback address.
+  await page.context().grantPermissions(['microphone', 'camera']);
   return sendFromPage(page, node.whip, (await cluster.channel(name)).key, options);
 }
 
@@ -46,7 +49,7 @@ describe('WHIP from Chromium', () => {
     ].join('\n');
     cluster = await Cluster.start(options, undefined, 1, { whip: true });
     [node] = cluster.nodes;
-    browser = await launch();
+    browser = await launchWithDevices();
   });
   after(async () => {
     await browser?.close();
