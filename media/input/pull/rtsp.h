@@ -12,7 +12,7 @@
 
 struct rtsp;
 
-/* Borrows the pointers, and appends what is to be sent to `requests`. NULL: out of memory. */
+/* Borrows the pointers, and appends outgoing bytes to `requests`. NULL: out of memory. */
 struct rtsp *rtsp_new(const struct source_address *address, uint32_t random, struct bytes *requests,
                       struct pull_output *output, int64_t now_ms);
 void rtsp_free(struct rtsp *r); /* may be NULL */
