@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/address.h"
+#include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
@@ -15,6 +16,9 @@
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/setup/bundle.h"
 #include "nodes/commands/setup/files.h"
+
+#define MEMBERS_POLL_MS 100
+#define MEMBERS_WAIT_MS 15000
 
 struct invite {
     struct cli_cluster cluster; /* only this machine's node */
@@ -170,6 +174,34 @@ static void print_command(const struct invite *in)
            token);
 }
 
+static bool is_node_running(const struct invite *in)
+{
+    json_t *answer = NULL;
+    int status = web_get(&in->cluster, &in->cluster.internal[0], "/internal/version", &answer);
+    json_decref(answer);
+    return status == 200;
+}
+
+/* A new node answers requests before it has saved the list. */
+static bool await_members(struct invite *in)
+{
+    if (members_read(&in->config, &in->members)) {
+        return true;
+    }
+    if (config_self(&in->config)->no_log || access(in->config.data_dir, R_OK | X_OK) != 0 ||
+        !is_node_running(in)) {
+        return false;
+    }
+    (void)fprintf(stderr, "Waiting for %s to save its list of members.\n", in->config.node_name);
+    for (unsigned waited_ms = 0; waited_ms < MEMBERS_WAIT_MS; waited_ms += MEMBERS_POLL_MS) {
+        blocking_sleep(MEMBERS_POLL_MS);
+        if (members_read(&in->config, &in->members)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum cli_exit invite(struct invite *in)
 {
     const char *path = config_path(in->cluster.config_path);
@@ -180,7 +212,7 @@ static enum cli_exit invite(struct invite *in)
     }
     in->cluster.internal[0] = *config_internal(&in->config, config_self(&in->config));
     in->cluster.n_http = 1;
-    if (!members_read(&in->config, &in->members)) {
+    if (!await_members(in)) {
         return cli_fail(CLI_FAILED,
                         "%s has no list of members; run this as root, on the machine of a running "
                         "node with the role `log`",

@@ -1,7 +1,7 @@
 // `weir init` and `weir join` on a site with the port for Kafka's clients.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { certificateAt, startAuthority } from '../lib/acme.mjs';
@@ -109,7 +109,7 @@ test('a joining node gets the port and a note about it, unless it lacks the log'
 
   async function join(...options) {
     const machine = await Machine.create(t);
-    const invitation = (await first.cli(['cluster', 'invite'])).out.trim().split(' ').slice(2);
+    const invitation = (await succeed(first.cli(['cluster', 'invite']))).split(' ').slice(2);
     const { code, err } = await machine.setUp(
       'join',
       '--no-start',
@@ -128,4 +128,18 @@ test('a joining node gets the port and a note about it, unless it lacks the log'
   const front = await join('--front');
   assert.doesNotMatch(front.ownLine, /kafka=/);
   assert.doesNotMatch(front.err, /Kafka/);
+});
+
+test('an invitation waits until a new node has saved its members', async (t) => {
+  const machine = await Machine.create(t, ['kafka']);
+  await succeed(machine.setUp('init', '--url', machine.http));
+  await succeed(machine.cli(['cluster', 'invite']));
+  const members = join(machine.dir, 'data/cluster');
+  renameSync(members, `${members}.away`);
+
+  const invite = new Child(weir, ['cluster', 'invite', '--config', machine.config]);
+  await until('its first message', () => invite.err !== '');
+  renameSync(`${members}.away`, members);
+  assert.equal((await invite.ended).code, 0, invite.err);
+  assert.match(invite.out, /^weir join /);
 });
