@@ -14,6 +14,14 @@
 struct http_server;
 struct http_exchange;
 
+#define HTTP_BODY_SERVERS 2 /* a node has a public and an internal one */
+
+/* The responses of one server that are sending a body (net/http/memory.c). */
+struct http_body_use {
+    const struct http_server *server;
+    unsigned n_sending; /* 0: free for any server */
+};
+
 /* Refcounted immutable bytes: one body in memory served to any number of clients. The count is not
  * atomic: one loop. */
 struct http_body {
@@ -26,9 +34,9 @@ struct http_body {
     struct http_body *gzip; /* NULL: none */
     bool gzip_asked;
     struct http_body *whole; /* for a slice: the body that owns the bytes */
-    unsigned n_sending;      /* the server's: number of responses that use it */
-    unsigned n_sent;         /* net/http/file.h */
-    struct http_file *file;  /* NULL: none */
+    struct http_body_use uses[HTTP_BODY_SERVERS];
+    unsigned n_sent;        /* net/http/file.h */
+    struct http_file *file; /* NULL: none */
 };
 /* Takes ownership of data; refs = 1. NULL: out of memory, and data is freed. */
 struct http_body *http_body_new(uint8_t *data, size_t len);

@@ -170,8 +170,9 @@ struct http_reply {
     struct env_send send;
     struct http_conn *conn; /* NULL after a hand-over */
     struct http_body *body;
-    size_t from, len; /* the part of the body to send; with a file, what is left of it */
-    struct list link; /* in conn->replies */
+    struct http_body_use *use; /* NULL: this reply counts the body's memory by itself */
+    size_t from, len;          /* the part of the body to send; with a file, what is left of it */
+    struct list link;          /* in conn->replies */
     size_t head_len;
     char head[];
 };

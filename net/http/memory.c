@@ -1,5 +1,5 @@
 /* Memory of a server's connections: received bytes that are not consumed, and bodies being sent. A
- * body in memory counts once, for any number of connections.
+ * body in memory counts once per server, for any number of connections.
  *
  * Above the limit, connections that have been receiving for longer than a viewer can afford are
  * closed, the longest first. Others are closed only above twice the limit: they may be many and
@@ -20,6 +20,23 @@ static struct http_body *root_of(struct http_body *body)
         body = body->whole;
     }
     return body;
+}
+
+/* The server's entry, or else a free one. NULL: other servers have all. */
+static struct http_body_use *take_use(struct http_body *body, const struct http_server *server)
+{
+    struct http_body_use *unused = NULL;
+    for (unsigned i = 0; i < HTTP_BODY_SERVERS; i++) {
+        if (body->uses[i].n_sending == 0) {
+            unused = &body->uses[i];
+        } else if (body->uses[i].server == server) {
+            return &body->uses[i];
+        }
+    }
+    if (unused != NULL) {
+        unused->server = server;
+    }
+    return unused;
 }
 
 static bool is_over_limit(const struct http_server *server)
@@ -96,7 +113,8 @@ void memory_hold_reply(struct http_conn *c, struct http_reply *reply)
     if (!c->is_local) {
         traffic_count_sent(reply->head_len + reply->len);
     }
-    if (body != NULL && body->n_sending++ == 0) {
+    reply->use = body != NULL ? take_use(body, server) : NULL;
+    if (body != NULL && (reply->use == NULL || reply->use->n_sending++ == 0)) {
         server->held_bytes += body->len;
     }
     if (list_empty(&c->sending)) {
@@ -113,7 +131,7 @@ void memory_release_reply(struct http_conn *c, struct http_reply *reply)
         return;
     }
     list_remove(&reply->link);
-    if (body != NULL && --body->n_sending == 0) {
+    if (body != NULL && (reply->use == NULL || --reply->use->n_sending == 0)) {
         c->server->held_bytes -= body->len;
     }
     if (list_empty(&c->replies)) {

@@ -3,6 +3,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "net/http/internal.h"
 
 #define LARGE   (24u << 20) /* more than the buffers of both sockets hold */
 #define READERS 6
@@ -108,6 +109,39 @@ static void memory__of_a_shared_body_counts_once(void **state)
     assert_int_equal(metric_value(closed), before);
 }
 
+static void on_shared(void *data, struct http_exchange *ex)
+{
+    http_respond(ex, 200, "video/mp4", "", http_body_ref(data));
+}
+
+static void memory__of_a_shared_body_counts_at_each_server(void **state)
+{
+    enum { SERVERS = HTTP_BODY_SERVERS + 1 };
+    struct http_server *servers[SERVERS], *usual = server;
+    struct http_body *body = http_body_new(calloc(1, LARGE), LARGE);
+    const struct http_route route = {
+        .method = "GET", .path = "/shared", .handler = on_shared, .data = body};
+    (void)state;
+    for (unsigned i = 0; i < SERVERS; i++) {
+        assert_int_equal(http_server_new_over(env, sockets, "127.0.0.1", 0, &server, NULL), 0);
+        assert_int_equal(http_server_route(server, &route), 0);
+        servers[i] = server;
+        ask(&readers[i], "/shared");
+        RUN_UNTIL(!list_empty(&server->sending));
+        assert_int_equal(server->held_bytes, LARGE);
+    }
+    for (unsigned i = 0; i < SERVERS; i++) {
+        raw_close(&readers[i]);
+        RUN_UNTIL(list_empty(&servers[i]->sending));
+        assert_int_equal(servers[i]->held_bytes, 0);
+        http_server_close(servers[i], on_closed, NULL);
+        RUN_UNTIL(server_closed);
+        server_closed = false;
+    }
+    server = usual;
+    http_body_unref(body);
+}
+
 static void memory__of_one_response_may_be_more_than_the_limit(void **state)
 {
     (void)state;
@@ -181,6 +215,7 @@ int main(void)
         TEST(memory__is_taken_from_the_slowest),
         TEST(memory_limit__spares_readers_that_just_started),
         TEST(memory__of_a_shared_body_counts_once),
+        TEST(memory__of_a_shared_body_counts_at_each_server),
         TEST(memory__of_one_response_may_be_more_than_the_limit),
         TEST(memory__of_an_upload_to_an_open_route_counts),
         TEST(rejection__may_be_sent_before_the_body_is_complete),
