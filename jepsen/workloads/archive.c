@@ -182,11 +182,9 @@ static void expect_copies(const struct chain *c, const struct http_body *body)
 {
     struct copies_segment s = {.channel = channel_name(c),
                                .rendition = stage_renditions[c->rendition],
-                               .msn = c->playlist.segments[c->segment].msn,
-                               .size = body->len,
-                               .crc = crc32c(0, body->data, body->len)};
+                               .msn = c->playlist.segments[c->segment].msn};
     memcpy(s.broadcast, c->ids[c->broadcast], sizeof(s.broadcast));
-    copies_expect(&c->archive->copies, &s);
+    copies_expect(&c->archive->copies, &s, body->data, body->len);
 }
 
 static void on_segment(void *data, int status, struct http_body *body)

@@ -9,6 +9,7 @@ weir_test(jepsen_names SOURCES test_names.c DEPS jepsen/hosts base)
 weir_test(jepsen_web SOURCES test_web.c DEPS jepsen/workloads jepsen/hosts jepsen/history base PKGS jansson)
 weir_test(jepsen_hls SOURCES test_hls.c DEPS jepsen/workloads jepsen/hosts jepsen/history base PKGS jansson)
 weir_test(jepsen_near SOURCES test_near.c DEPS jepsen/workloads jepsen/hosts jepsen/history base)
+weir_test(jepsen_copies SOURCES test_copies.c DEPS jepsen/workloads jepsen/hosts jepsen/history base)
 weir_test(jepsen_nemesis SOURCES test_nemesis.c DEPS jepsen/nemesis jepsen/hosts jepsen/history base)
 weir_test(jepsen_injection SOURCES test_injection.c DEPS jepsen/nemesis jepsen/hosts jepsen/history base)
 weir_test(jepsen_matrix SOURCES test_matrix.c ${CMAKE_SOURCE_DIR}/jepsen/control/matrix.c
