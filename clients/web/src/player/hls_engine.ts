@@ -219,8 +219,9 @@ export class HlsEngine implements Playback {
 
   private startHls(): void {
     const { languages = [] } = this.beginning;
+    const textPrefix = this.live ? 'live-' : 'text-';
     const hls = new Hls({
-      loader: languages.length > 0 ? loaderWithText(this.live ? 'live-' : 'text-', languages) : ClusterLoader,
+      loader: languages.length > 0 ? loaderWithText(textPrefix, languages) : ClusterLoader,
       lowLatencyMode: this.live,
       liveDurationInfinity: this.live, // else a stall can end the video in WebKit
       liveSyncOnStallIncrease: 0, // the controller sets the distance
