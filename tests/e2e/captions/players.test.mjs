@@ -8,6 +8,7 @@ import { SMALL, stream } from '../lib/recording.mjs';
 import { Relay } from '../lib/relay.mjs';
 import { captionStudio, liveBroadcast, textAt } from './studio.mjs';
 
+const SEGMENT_S = 2;
 const size = '64x36';
 let cluster, node, browser;
 before(async () => {
@@ -56,6 +57,12 @@ async function plainPlayer(t, server, url) {
     const video = document.body.appendChild(document.createElement('video'));
     const hls = new globalThis.Hls({ subtitlePreference: { lang: 'en' } });
     video.muted = video.autoplay = true;
+    globalThis.buffered = [];
+    hls.on(globalThis.Hls.Events.FRAG_BUFFERED, (_, { frag, part }) => {
+      const time = (part ?? frag).elementaryStreams.audiovideo?.startPTS;
+      const start = time - (part?.fragOffset ?? 0);
+      if (time !== undefined) globalThis.buffered.push({ msn: frag.sn, start });
+    });
     hls.attachMedia(video);
     hls.loadSource(source);
   }, url);
@@ -72,6 +79,34 @@ async function shownOnce(page, text, seconds) {
   const overlaps = pieces.slice(1).some(({ from }, i) => from < pieces[i].to - 0.2);
   assert.ok(!overlaps, JSON.stringify(pieces));
   return pieces;
+}
+
+const secondsOf = (playlist) =>
+  [...playlist.matchAll(/EXTINF:([\d.]+)/g)].reduce((sum, m) => sum + Number(m[1]), 0);
+
+async function newestSegment(path) {
+  const lastPart = /[^]*DATE-TIME:(.*)([^]*)#EXT-X-PART:.*part-(\d+)/;
+  const [, date, since, msn] = lastPart.exec(await textAt(node, path));
+  return { msn: Number(msn), date: Date.parse(date) + Math.round(1000 * secondsOf(since)) };
+}
+
+/** Dates a cue after the newest segment's start. Tries again if the stream has moved on meanwhile,
+ * because a late cue is shown at another time. */
+function sayAhead(channel, path, aheadMs, durationMs) {
+  return until('a cue ahead of the stream', async () => {
+    const { msn, date } = await newestSegment(path);
+    const text = `live ${msn}`;
+    await channel.say({ id: text, text, start_ms: date + aheadMs, duration_ms: durationMs });
+    return (await newestSegment(path)).msn === msn && { text, msn };
+  });
+}
+
+/** Where a segment's video begins in a plain player, even if that has skipped it. */
+async function startOf(page, msn) {
+  const found = await until(`the video from segment ${msn} on`, () =>
+    page.evaluate((from) => globalThis.buffered.find((each) => each.msn >= from), msn),
+  );
+  return found.start - SEGMENT_S * (found.msn - msn);
 }
 
 test('a viewer chooses the language, and keeps it in each mode', async (t) => {
@@ -127,11 +162,16 @@ test('a cue across two segments shows once, on time, also after a reconnect', as
     async () =>
       /([^]*)#EXT-X-DISCONTINUITY\n/.exec(await textAt(node, `/hls/noor/vod/${id}/source.m3u8`))[1],
   );
-  await noor.say({ text: 'live', duration_ms: 4000 });
-  await shownOnce(live, 'live', 4);
+  const cue = await sayAhead(noor, '/hls/noor/source.m3u8', 3000, 4000);
+  const shown = await shownOnce(live, cue.text, 4);
+  const due = (await startOf(live, cue.msn)) + 3;
+  assert.ok(
+    shown.length > 1 && Math.abs(shown[0].from - due) < 0.25,
+    `${due}: ${JSON.stringify(shown)}`,
+  );
   await live.close();
 
-  const at = [...earlier.matchAll(/EXTINF:([\d.]+)/g)].reduce((sum, m) => sum + Number(m[1]), 0);
+  const at = secondsOf(earlier);
   await noor.live(at + 6);
   await cluster.cli('broadcast', 'end', 'noor');
   const starts = Object.entries({ before: 1, across: at - 1, after: at + 3 });
