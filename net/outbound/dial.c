@@ -37,6 +37,15 @@ static int is_cancelled(void *data, curl_off_t to, curl_off_t now, curl_off_t up
     return atomic_load(d->cancelled) != 0;
 }
 
+static CURLcode note_handshake(CURL *curl, void *context, void *data)
+{
+    struct dial *d = data;
+    (void)curl;
+    (void)context;
+    atomic_store(&d->has_begun_tls, true);
+    return CURLE_OK;
+}
+
 const char *dial_problem(CURLcode code, bool blocked)
 {
     switch (code) {
@@ -73,6 +82,8 @@ const char *dial_connect(struct dial *d, CURL *curl)
     (void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, is_cancelled);
     (void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, d);
     (void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+    (void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, note_handshake);
+    (void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, d);
     if (d->ca[0] != '\0') {
         (void)curl_easy_setopt(curl, CURLOPT_CAINFO, d->ca);
     }

@@ -19,6 +19,7 @@ struct dial {
     const char *allowed_hosts; /* else a public one, or one of these; may be NULL */
     atomic_int *cancelled;     /* not 0: give up */
     bool blocked;              /* the last address was refused */
+    atomic_bool has_begun_tls; /* so the port is open; any thread may read it */
 };
 
 /* NULL: `curl` is ready for curl_easy_send and curl_easy_recv. Else a word of dial_problem. */

@@ -18,7 +18,7 @@ struct outbound {
     atomic_int cancelled;
     atomic_int fd;
     _Atomic(const char *) problem;
-    /* The thread's own. */
+    /* The thread's own, but for dial.has_begun_tls. */
     struct dial dial;
     bool udp;
     int plain_fd;
@@ -172,6 +172,11 @@ int outbound_new(const struct dial *to, bool udp, struct outbound **ret_outbound
 const char *outbound_problem(struct outbound *o)
 {
     return atomic_load(&o->problem);
+}
+
+const char *outbound_timeout_problem(struct outbound *o)
+{
+    return atomic_load(&o->dial.has_begun_tls) ? "protocol" : "unreachable";
 }
 
 void outbound_free(struct outbound *o)

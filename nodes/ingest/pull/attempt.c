@@ -271,7 +271,8 @@ static const char *check_dialling(struct attempt *a)
 {
     int fd = outbound_take_socket(a->outbound);
     if (fd < 0) {
-        return a->phase_ms > DIAL_MS ? "unreachable" : outbound_problem(a->outbound);
+        return a->phase_ms > DIAL_MS ? outbound_timeout_problem(a->outbound)
+                                     : outbound_problem(a->outbound);
     }
     const char *problem = spawn(a, fd);
     (void)close(fd);

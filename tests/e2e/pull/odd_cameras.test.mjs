@@ -146,6 +146,12 @@ describe('cameras', { concurrency: 5 }, () => {
     ).fails('unreachable');
   });
 
+  it('rtsps to a port without TLS names the protocol, unless the port is closed', async () => {
+    await (await pull({}, (c) => c.url.replace('rtsp', 'rtsps'))).fails('protocol');
+    const closed = await Source.set(cluster, `rtsps://127.0.0.1:${await freePorts(1)}`);
+    await closed.fails('unreachable');
+  });
+
   it('a camera that hangs up or freezes continues its broadcast', async () => {
     const source = await pull();
     await source.grows(2);
