@@ -8,6 +8,7 @@
 #include "net/http/caching.h"
 #include "nodes/common/audience/guard.h"
 #include "nodes/common/audience/ticket.h"
+#include "nodes/common/encoders/whip.h"
 #include "nodes/common/endpoint_lookup.h"
 #include "nodes/common/homes/forward.h"
 #include "nodes/common/homes/private_guard.h"
@@ -280,7 +281,7 @@ static int add_route(const struct node *node, struct route *route, struct error 
     }
     char pattern[PATTERN_MAX];
     make_pattern(e->path, pattern);
-    const struct http_route http = {
+    struct http_route http = {
         .method = e->method,
         .path = pattern,
         .body_max = body_max(e),
@@ -291,7 +292,12 @@ static int add_route(const struct node *node, struct route *route, struct error 
         .metered = is_public(e),
         .in_pieces = strcmp(e->method, "PATCH") == 0 && e->takes[0] == '(',
     };
-    return node_routes(node, &http, 1, err);
+    int rc = node_routes(node, &http, 1, err);
+    if (rc == 0 && strcmp(e->path, WHIP_PATH) == 0) {
+        http.path = WHIP_PATH "/"; /* people type this address into their encoders */
+        rc = node_routes(node, &http, 1, err);
+    }
+    return rc;
 }
 
 int endpoints_add(const struct node *node, const struct endpoint *const *tables, void *role,

@@ -315,8 +315,9 @@ static bool forward_page(const struct node *node, struct http_exchange *ex,
 static bool is_whip_endpoint(const struct node *node, const struct http_exchange *ex)
 {
     struct account_channel channel;
-    return strcmp(http_path(ex), WHIP_PATH) == 0 &&
-           accounts_channel(node->views, http_path(ex) + 1, &channel) == WEIR_ENOTFOUND;
+    const char *path = http_path(ex);
+    return (strcmp(path, WHIP_PATH) == 0 || strcmp(path, WHIP_PATH "/") == 0) &&
+           accounts_channel(node->views, &WHIP_PATH[1], &channel) == WEIR_ENOTFOUND;
 }
 
 void edge_static(void *data, struct http_exchange *ex)

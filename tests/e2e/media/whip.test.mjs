@@ -210,14 +210,14 @@ describe('WHIP', () => {
       await recording(n1, 'sold');
     });
 
-    it('a relay passes all requests on', async (t) => {
+    it('a relay passes all requests on, and the address may end with a slash', async (t) => {
       const relay = await Relay.start(cluster);
-      for (const url of [n1.whip, `${relay.http}/whip`]) {
+      for (const url of [n1.whip, `${n1.whip}/`, `${relay.http}/whip`, `${relay.http}/whip/`]) {
         const { status, headers } = await fetch(url, { method: 'OPTIONS' });
         assert.deepEqual([status, headers.get('Accept-Post')], [200, 'application/sdp']);
         assert.equal((await fetch(url)).status, 204);
       }
-      const sender = await start(t, `${relay.http}/whip`, await keyOf('far'));
+      const sender = await start(t, `${relay.http}/whip/`, await keyOf('far'));
       await grows('far', 0);
       assert.equal((await fetch(sender.session, { method: 'DELETE' })).status, 200);
       await recording(n1, 'far');
