@@ -1,5 +1,7 @@
 #include "media/input/wire.h"
 
+#include <inttypes.h>
+
 void input_wire_put(struct bytes *out, const struct input_message *m)
 {
     static const uint8_t header[FRAME_HEADER_SIZE];
@@ -14,6 +16,13 @@ void input_wire_put(struct bytes *out, const struct input_message *m)
                                 .head_len = (uint32_t)m->len + 4};
         out->error = frame_encode_header(&f, out->data + at, NULL);
     }
+}
+
+void input_wire_begin_offer(struct bytes *out, uint32_t caller, const char *password,
+                            const char *host)
+{
+    bytes_printf(out, "%08" PRIx32 " %s %s", caller, password, host);
+    bytes_put_u8(out, 0);
 }
 
 int input_wire_next(struct frame_parser *p, struct input_message *ret_message)

@@ -57,6 +57,9 @@ struct input_message {
 
 /* Errors stick in `out`. */
 void input_wire_put(struct bytes *out, const struct input_message *m);
+/* The data of an OFFER, up to its SDP. The caller's id is the ufrag. */
+void input_wire_begin_offer(struct bytes *out, uint32_t caller, const char *password,
+                            const char *host);
 /* Results as frame_parser_next. */
 int input_wire_next(struct frame_parser *p, struct input_message *ret_message);
 /* The data as text that is safe in a line of the log: other bytes become spaces. */

@@ -251,6 +251,21 @@ static int take_init(struct splice *s, const struct frame *frame)
     return unpack_init(frame->attachment, frame->attachment_len, &s->video, &s->audio);
 }
 
+size_t splice_head_encode(enum splice_message type, const struct splice_place *place,
+                          size_t attachment_len, uint8_t ret_head[SPLICE_HEAD_MAX])
+{
+    const struct frame frame = {.type = (uint16_t)type,
+                                .head = ret_head + FRAME_HEADER_SIZE,
+                                .head_len = type == SPLICE_SEGMENT ? SPLICE_PLACE_BYTES : 0,
+                                .attachment_len = (uint32_t)attachment_len};
+    splice_place_encode(place, ret_head + FRAME_HEADER_SIZE);
+    if (attachment_len > SPLICE_FRAME_MAX - SPLICE_HEAD_MAX ||
+        frame_encode_header(&frame, ret_head, NULL) != 0) {
+        return 0;
+    }
+    return FRAME_HEADER_SIZE + frame.head_len;
+}
+
 int splice_take(struct splice *s, const struct frame *frame)
 {
     int rc = frame->type == SPLICE_INIT ? take_init(s, frame) : take_segment(s, frame);

@@ -20,6 +20,7 @@
 
 #define SPLICE_FRAME_MAX   (512u << 20)
 #define SPLICE_PLACE_BYTES 25
+#define SPLICE_HEAD_MAX    (FRAME_HEADER_SIZE + SPLICE_PLACE_BYTES)
 
 enum splice_message { SPLICE_INIT = 1, SPLICE_SEGMENT };
 
@@ -29,6 +30,9 @@ struct splice_place {
     bool jumps;                /* it does not continue the last segment */
 };
 void splice_place_encode(const struct splice_place *place, uint8_t ret_head[SPLICE_PLACE_BYTES]);
+/* A message up to its attachment. Returns the length; 0: the attachment is too big. */
+size_t splice_head_encode(enum splice_message type, const struct splice_place *place,
+                          size_t attachment_len, uint8_t ret_head[SPLICE_HEAD_MAX]);
 
 struct splice {
     tags_cb cb;

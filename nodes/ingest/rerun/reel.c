@@ -38,17 +38,12 @@ struct reel {
 
 static int send_frame(struct reel *r, enum splice_message type, const struct http_body *body)
 {
-    uint8_t head[FRAME_HEADER_SIZE + SPLICE_PLACE_BYTES];
-    const struct frame frame = {.type = (uint16_t)type,
-                                .head = head + FRAME_HEADER_SIZE,
-                                .head_len = type == SPLICE_SEGMENT ? SPLICE_PLACE_BYTES : 0,
-                                .attachment_len = (uint32_t)body->len};
-    splice_place_encode(&r->place, head + FRAME_HEADER_SIZE);
-    if (body->len > SPLICE_FRAME_MAX - sizeof(head) ||
-        frame_encode_header(&frame, head, NULL) != 0) {
+    uint8_t head[SPLICE_HEAD_MAX];
+    size_t head_len = splice_head_encode(type, &r->place, body->len, head);
+    if (head_len == 0) {
         return WEIR_ETOOBIG;
     }
-    if (process_write(r->process, head, FRAME_HEADER_SIZE + frame.head_len) != 0 ||
+    if (process_write(r->process, head, head_len) != 0 ||
         process_write(r->process, body->data, body->len) != 0) {
         r->failure = WEIR_ENOMEM;
     }

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "base/uv/name_query.h"
+#include "media/input/whip/ufrags.h"
 #include "nodes/common/calls/calls.h"
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/encoders/stream_key.h"
@@ -24,7 +24,6 @@
 METRIC_STATIC(counter, restarts_total, "weir_whip_restarts_total", "Restarts of the WHIP process.");
 
 #define RIGHT_US   2000000 /* between checks of a log-in */
-#define UFRAGS_MAX 4       /* each track of an offer may have its own */
 #define OFFERS_MAX 8 /* of one channel at a time: they take places before the session counts them */
 
 struct whip_publisher {
@@ -38,7 +37,7 @@ struct whip_publisher {
     struct env_timer timer;
     char channel[NAME_LEN_MAX + 1];
     char secret[WHIP_SECRET_SIZE];
-    uint32_t ufrags[UFRAGS_MAX]; /* next_ufrag of the offer */
+    struct ufrags ufrags; /* of the offer */
     char encoder[96];
     char answer[INPUT_ANSWER_MAX + 1];
 };
@@ -53,42 +52,6 @@ static void make_secret(struct env *env, char ret_secret[WHIP_SECRET_SIZE])
     uint64_t random[2];
     env_random(env, random, sizeof(random));
     (void)snprintf(ret_secret, WHIP_SECRET_SIZE, "%016" PRIx64 "%016" PRIx64, random[0], random[1]);
-}
-
-/* The checksum of the next ice-ufrag in SDP; 0: there is none. */
-static uint32_t next_ufrag(struct cursor *c)
-{
-    static const char name[] = "a=ice-ufrag:";
-    uint32_t sum = 0;
-    for (size_t matched = 0; name[matched] != '\0' && cursor_ok(c);) {
-        matched = cursor_u8(c) == (uint8_t)name[matched] ? matched + 1 : 0;
-    }
-    for (uint8_t byte = cursor_u8(c); byte > ' '; byte = cursor_u8(c)) {
-        sum = crc32c(sum, &byte, 1);
-    }
-    return sum;
-}
-
-static void note_ufrags(struct whip_publisher *p, ProtobufCBinaryData offer)
-{
-    struct cursor c;
-    cursor_init(&c, offer.data, offer.len);
-    for (unsigned i = 0; i < UFRAGS_MAX; i++) {
-        p->ufrags[i] = next_ufrag(&c);
-    }
-}
-
-static bool restarts_ice(const struct whip_publisher *p, ProtobufCBinaryData fragment)
-{
-    struct cursor c;
-    cursor_init(&c, fragment.data, fragment.len);
-    uint32_t ufrag = next_ufrag(&c);
-    for (unsigned i = 0; i < UFRAGS_MAX; i++) {
-        if (p->ufrags[i] == ufrag) {
-            return false;
-        }
-    }
-    return ufrag != 0;
 }
 
 /* --- To the encoder --- */
@@ -222,8 +185,7 @@ static void on_resolved(void *data, const char *host)
     }
     make_secret(in->node->env, password);
     bytes_init(&offer, INPUT_OFFER_MAX);
-    bytes_printf(&offer, "%08" PRIx32 " %s %s", p->caller.id, password, host);
-    bytes_put_u8(&offer, 0);
+    input_wire_begin_offer(&offer, p->caller.id, password, host);
     bytes_put(&offer, p->request->sdp.data, p->request->sdp.len);
     if (bytes_error(&offer) != 0) {
         session_line_down(p->caller.base.session, "out of memory");
@@ -268,7 +230,7 @@ static void serve_offer(void *data, struct incoming *call, const void *message)
     p->pass.expires_ms = request->expires_ms;
     p->address = whip_public_address(in->node->config, request->site_host);
     make_secret(env, p->secret);
-    note_ufrags(p, request->sdp);
+    p->ufrags = ufrags_of(request->sdp.data, request->sdp.len);
     input_wire_text(
         &(struct input_message){.data = request->encoder, .len = strlen(request->encoder)}, name);
     (void)str_shorten(p->encoder, sizeof(p->encoder), "%s", name[0] != '\0' ? name : "WHIP");
@@ -316,7 +278,9 @@ static void serve_session(void *data, struct incoming *call, const void *message
                        &(struct input_message){.type = INPUT_WIRE_CLOSE, .caller = caller->id});
     }
     m.found = caller != NULL;
-    m.is_restart = caller != NULL && restarts_ice(of(&caller->base), request->fragment);
+    m.is_restart =
+        caller != NULL && ufrags_are_changed(&of(&caller->base)->ufrags, request->fragment.data,
+                                             request->fragment.len);
     call_reply(call, &m.base);
 }
 

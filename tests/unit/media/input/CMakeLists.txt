@@ -13,3 +13,5 @@ weir_fuzz(whip_packets SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/packets.c
   DEPS media/input media net proto base)
 weir_fuzz(whip_h264 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/h264.c
   DEPS media/input media net proto base)
+weir_test(input_messages SOURCES test_messages.c ../media_golden.c
+  DEPS media/input media proto base)
