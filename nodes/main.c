@@ -17,6 +17,7 @@
 #include "media/input/file/convert.h"
 #include "media/input/pull/puller.h"
 #include "media/input/rerun/process.h"
+#include "media/input/sound/process.h"
 #include "media/input/srt/receiver.h"
 #include "media/input/whip/receiver.h"
 #include "media/package/mp4_worker.h"
@@ -88,6 +89,9 @@ int main(int argc, char **argv)
     }
     if (argc == 2 && strcmp(argv[1], "splice") == 0) {
         return splice_process_main(WORKER_FD);
+    }
+    if (argc == 2 && strcmp(argv[1], "sound") == 0) {
+        return sound_process_main(WORKER_FD);
     }
     if (argc == 2 && strcmp(argv[1], "convert") == 0) {
         return file_convert_main(WORKER_FD);

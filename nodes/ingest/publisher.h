@@ -13,6 +13,7 @@ struct publisher;
 
 struct publisher_ops {
     const char *protocol; /* "rtmp" */
+    bool keeps_opus;      /* for restream targets, because the streamer could have chosen AAC */
     /* Tells the encoder to start. Negative: the connection must close. */
     int (*accept)(struct publisher *p, struct error *err);
     /* Sends the encoder the reason why it may not start or must stop. The connection stays until

@@ -107,6 +107,7 @@ static void publisher_free(struct publisher *base)
 
 static const struct publisher_ops ops = {
     .protocol = "rtmp",
+    .keeps_opus = true,
     .accept = accept_publish,
     .refuse = refuse,
     .abort = abort_publish,

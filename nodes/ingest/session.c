@@ -324,7 +324,8 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     }
     options.pool = s->publisher->pool;
     intake_set_pool(s->intake, options.pool);
-    rc = outputs_new(s->node, s->channel, &s->recent, &s->health, &s->outputs);
+    rc = outputs_new(s->node, s->channel, &s->recent, &s->health, s->publisher->ops->keeps_opus,
+                     &s->outputs);
     return rc == 0 ? feed_new(s->node, &options, &events, &s->feed) : rc;
 }
 

@@ -24,6 +24,7 @@ static void publisher_free(struct publisher *base)
 
 static const struct publisher_ops ops = {
     .protocol = "srt",
+    .keeps_opus = true,
     .accept = udp_caller_accept,
     .refuse = udp_caller_abort,
     .abort = udp_caller_abort,

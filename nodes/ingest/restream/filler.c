@@ -9,16 +9,15 @@
 #define JUMP_MS   20000 /* times further apart: the encoder's clock has jumped */
 #define HEAD_MAX  5
 
-/* A configuration in the classic form: AAC-LC, 48 kHz, stereo. */
-static const uint8_t usual[] = {0xaf, 0, 0x11, 0x90};
+const uint8_t filler_aac[4] = {0xaf, 0, 0x11, 0x90};
 
 void filler_config(const struct filler *f, uint32_t timestamp_ms, recent_cb cb, void *data)
 {
     if (!f->announced && f->codec.sample_rate > 0) {
         cb(data, &(struct rtmp_message){.type = RTMP_AUDIO,
                                         .timestamp_ms = timestamp_ms,
-                                        .body = usual,
-                                        .len = sizeof(usual)});
+                                        .body = filler_aac,
+                                        .len = sizeof(filler_aac)});
     }
 }
 
@@ -74,7 +73,7 @@ static void on_picture(struct filler *f, uint32_t at_ms, recent_cb cb, void *dat
         return;
     }
     if (!f->announced && f->codec.sample_rate == 0) {
-        (void)codec_audio_parse(usual + 2, sizeof(usual) - 2, &f->codec, NULL);
+        (void)codec_audio_parse(filler_aac + 2, sizeof(filler_aac) - 2, &f->codec, NULL);
         filler_config(f, f->from_ms, cb, data);
     }
     if (f->codec.sample_rate > 0) {

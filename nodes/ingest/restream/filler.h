@@ -8,6 +8,9 @@
 
 #define FILLER_MISSING_MS 2000 /* sound this late counts as missing */
 
+/* A configuration in the classic form: AAC-LC, 48 kHz, stereo. */
+extern const uint8_t filler_aac[4];
+
 /* Starts zeroed. */
 struct filler {
     struct codec_audio codec; /* sample_rate 0: unknown */

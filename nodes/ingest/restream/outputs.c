@@ -6,10 +6,12 @@
 #include "base/backoff.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "media/codec/opus.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/client.h"
 #include "nodes/common/private_test.h"
 #include "nodes/common/stream_settings.h"
+#include "nodes/ingest/restream/converter.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
 #include "views/accounts/restored.h"
@@ -29,6 +31,7 @@ METRIC_STATIC(counter, bytes_total, "weir_restream_sent_bytes_total", "Sent to r
 struct output {
     struct stream_target target;
     const struct recent *recent;
+    bool keeps_opus;
     struct sender *sender; /* NULL: waits until retry_ms */
     struct sender_status status;
     bool started, flowing; /* the connection has had a key frame; nothing was lost since the last */
@@ -46,11 +49,15 @@ struct outputs {
     const struct recent *recent;
     const struct health *health;
     struct filler filler;
+    struct converter converter;
+    bool keeps_opus;
     struct output *all;
     unsigned n;
     bool loaded;
     bool is_private_test; /* no target is used */
 };
+
+static void forward_converted(void *data, const struct rtmp_message *m);
 
 static int64_t now_ms(const struct outputs *o)
 {
@@ -70,7 +77,8 @@ static void drop_all(struct outputs *o, bool unpublish)
 /* The address and key of an id never change. */
 static void adopt(struct outputs *o, const struct stream_target *target, struct output *ret_output)
 {
-    *ret_output = (struct output){.target = *target, .recent = o->recent};
+    *ret_output =
+        (struct output){.target = *target, .recent = o->recent, .keeps_opus = o->keeps_opus};
     for (unsigned i = 0; i < o->n; i++) {
         if (strcmp(o->all[i].target.id, target->id) == 0) {
             *ret_output = o->all[i];
@@ -113,13 +121,16 @@ static void show_filler(void *filler, const struct rtmp_message *m)
 }
 
 int outputs_new(struct node *node, const char *channel, const struct recent *recent,
-                const struct health *health, struct outputs **ret_outputs)
+                const struct health *health, bool keeps_opus, struct outputs **ret_outputs)
 {
     struct outputs *o = calloc(1, sizeof(*o));
     if (o == NULL) {
         return WEIR_ENOMEM;
     }
     *o = (struct outputs){.node = node, .channel = channel, .recent = recent, .health = health};
+    o->keeps_opus = keeps_opus;
+    o->converter = (struct converter){
+        .env = node->env, .channel = channel, .recent = recent, .cb = forward_converted, .data = o};
     recent_configs(recent, 0, show_filler, &o->filler);
     *ret_outputs = o;
     return 0;
@@ -128,6 +139,7 @@ int outputs_new(struct node *node, const char *channel, const struct recent *rec
 void outputs_free(struct outputs *o, bool unpublish)
 {
     if (o != NULL) {
+        converter_stop(&o->converter);
         drop_all(o, unpublish);
         free(o);
     }
@@ -202,6 +214,9 @@ void outputs_tick(struct outputs *o)
 static void forward(struct output *t, const struct rtmp_message *m)
 {
     struct rtmp_message shifted = *m;
+    if (!t->keeps_opus && !converter_replace(&shifted)) {
+        return;
+    }
     shifted.timestamp_ms -= t->zero_ms;
     t->is_old = t->is_old || (t->flowing && (int32_t)shifted.timestamp_ms > OLD_MS);
     bool early =
@@ -220,6 +235,7 @@ static void forward_config(void *data, const struct rtmp_message *m)
 static void send_metadata(const struct outputs *o, struct output *t)
 {
     const struct health *h = o->health;
+    bool is_converted = !o->keeps_opus && strcmp(h->audio, OPUS_NAME) == 0;
     const struct {
         const char *name;
         double value;
@@ -229,9 +245,9 @@ static void send_metadata(const struct outputs *o, struct output *t)
         {"framerate", h->step_us > 0 ? (unsigned)(1e6 / h->step_us + 0.5) : 0},
         {"videocodecid", strncmp(h->video, "avc1", 4) == 0 ? 7 : 0},
         {"videodatarate", (double)h->declared_bps / 1000},
-        {"audiocodecid", strncmp(h->audio, "mp4a", 4) == 0 ? 10 : 0},
+        {"audiocodecid", is_converted || strncmp(h->audio, "mp4a", 4) == 0 ? 10 : 0},
         {"audiosamplerate", h->sample_rate},
-        {"audiochannels", h->channels},
+        {"audiochannels", is_converted ? 2 : h->channels},
     };
     struct bytes b;
     bytes_init(&b, 1024);
@@ -252,14 +268,41 @@ static void send_metadata(const struct outputs *o, struct output *t)
     bytes_close(&b);
 }
 
-static void forward_silence(void *data, const struct rtmp_message *m)
+static bool precedes_start(const struct output *t, const struct rtmp_message *m)
+{
+    return !t->is_old && (int32_t)(m->timestamp_ms - t->zero_ms) < 0;
+}
+
+static void forward_converted(void *data, const struct rtmp_message *m)
 {
     const struct outputs *o = data;
     for (unsigned i = 0; i < o->n; i++) {
+        if (!precedes_start(&o->all[i], m)) {
+            forward(&o->all[i], m);
+        }
+    }
+}
+
+/* It follows the filler, which would take a slow conversion for missing sound. */
+static void convert(struct outputs *o, const struct rtmp_message *m)
+{
+    for (unsigned i = 0; !o->keeps_opus && i < o->n; i++) {
+        if (o->all[i].status.publishing) {
+            converter_put(&o->converter, m);
+            return;
+        }
+    }
+    converter_stop(&o->converter);
+}
+
+static void forward_silence(void *data, const struct rtmp_message *m)
+{
+    struct outputs *o = data;
+    convert(o, m);
+    for (unsigned i = 0; i < o->n; i++) {
         struct rtmp_message own = *m;
         /* A configuration from before the connection's start would be dropped. */
-        if (recent_kind(o->recent, m) == PACKET_CONFIG && !o->all[i].is_old &&
-            (int32_t)(m->timestamp_ms - o->all[i].zero_ms) < 0) {
+        if (recent_kind(o->recent, m) == PACKET_CONFIG && precedes_start(&o->all[i], m)) {
             own.timestamp_ms = o->all[i].zero_ms;
         }
         forward(&o->all[i], &own);
@@ -271,6 +314,7 @@ void outputs_put(struct outputs *o, const struct rtmp_message *m, enum packet_ki
     if (kind == PACKET_OTHER || !filler_put(&o->filler, m, kind, forward_silence, o)) {
         return;
     }
+    convert(o, m);
     for (unsigned i = 0; i < o->n; i++) {
         struct output *t = &o->all[i];
         if (t->status.publishing && !t->flowing && kind == PACKET_START) {

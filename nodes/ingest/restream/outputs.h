@@ -15,9 +15,10 @@
 
 struct outputs;
 
-/* All arguments are borrowed until outputs_free. WEIR_ENOMEM. */
+/* All arguments are borrowed until outputs_free. Without `keeps_opus`, Opus becomes AAC
+ * (converter.h). WEIR_ENOMEM. */
 int outputs_new(struct node *node, const char *channel, const struct recent *recent,
-                const struct health *health, struct outputs **ret_outputs);
+                const struct health *health, bool keeps_opus, struct outputs **ret_outputs);
 /* `unpublish`: the broadcast has ended. May be NULL. */
 void outputs_free(struct outputs *o, bool unpublish);
 /* Reads the channel's targets again. */

@@ -110,7 +110,7 @@ static void start(struct sender_status status)
     virtual_env_init(&w.env);
     recent_init(&w.recent);
     w.node = (struct node){.config = &w.config, .env = &w.env.base};
-    assert_int_equal(outputs_new(&w.node, "alice", &w.recent, &w.health, &w.outputs), 0);
+    assert_int_equal(outputs_new(&w.node, "alice", &w.recent, &w.health, true, &w.outputs), 0);
 }
 
 static void stop(void)
