@@ -116,6 +116,7 @@ void recordings_stop(void *state, void (*cb)(void *data), void *data)
     erase_close(r);
     packer_close(r);
     retention_close(r);
+    running_close(r);
     space_close(r);
     r->n_closing = n;
     for (unsigned i = 0; i < n; i++) {

@@ -4,6 +4,7 @@
 
 #include "base/bandwidth.h"
 #include "base/logging.h"
+#include "base/map.h"
 #include "base/metrics.h"
 #include "base/scheduler.h"
 #include "nodes/common/task_queue.h"
@@ -121,7 +122,8 @@ bool running_is_due(enum lifecycle_origin origin, struct lifecycle_size size, ui
 /* For every accepted record of `lifecycle`. */
 void running_event(struct recordings *r, const struct view_event *event);
 /* For every accepted AudienceSet. */
-void running_audience_changed(const struct node *node, const Weir__AudienceSet *m);
+void running_audience_changed(struct recordings *r, const Weir__AudienceSet *m);
+void running_close(struct recordings *r);
 
 /* --- survey.c: chooses the recordings --- */
 
@@ -172,6 +174,7 @@ struct recordings {
     struct erase erase;
     struct packer packer;
     struct retention retention;
+    struct map due_reruns; /* of running.c, by channel */
     struct task_queue *exports, *moves, *erasures;
     unsigned n_closing; /* queues */
     bool stopping;

@@ -127,7 +127,7 @@ static void on_accounts_event(void *data, const struct view_event *event)
     if (event->verdict == VERDICT_OK &&
         record->body_case == WEIR__ACCOUNTS_RECORD__BODY_AUDIENCE_SET) {
         const struct retention *r = data;
-        running_audience_changed(r->recordings->node, record->audience_set);
+        running_audience_changed(r->recordings, record->audience_set);
     }
 }
 

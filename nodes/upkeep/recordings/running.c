@@ -3,6 +3,7 @@
  *
  * Each node that serves the channel checks it after every segment, and sends its request to the
  * worker's node. A request names the broadcast, so repeated ones do no harm. */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -19,6 +20,13 @@
 #define PIECES        4                  /* recordings that a size limit has room for */
 #define ROUNDS        32 /* of retention, while a stream sends as much as its limit */
 #define ROUND_MIN_US  5e6
+
+/* A rerun that may have shown removed or closed video. After a division, retention erases it. */
+struct due_rerun {
+    struct map_link link;
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t broadcast;
+};
 
 bool running_is_due(enum lifecycle_origin origin, struct lifecycle_size size, uint64_t bytes_max)
 {
@@ -78,13 +86,52 @@ static void plan_round(struct recordings *r, struct lifecycle_size size, uint64_
     }
 }
 
-/* A rerun may have shown what a person removes. After a division, retention erases that copy. */
-static void divide_rerun(const struct node *node, const char *channel, uint64_t removed)
+static struct due_rerun *find_rerun(const struct recordings *r, const char *channel)
 {
-    const struct lifecycle_channel *c = lifecycle_live(node->views, channel);
-    if (c != NULL && c->broadcast.origin == ORIGIN_RERUN && removed != c->broadcast.id &&
-        views_ready(node->views) && lifecycle_can_divide(c)) {
-        request_division(node, c);
+    return MAP_GET(&r->due_reruns, channel, struct due_rerun, channel);
+}
+
+static void remember_rerun(struct recordings *r, const struct lifecycle_channel *c)
+{
+    struct due_rerun *due = find_rerun(r, c->name);
+    if (due == NULL) {
+        due = calloc(1, sizeof(*due));
+        if (due == NULL) {
+            return; /* the other homes remember it too */
+        }
+        memcpy(due->channel, c->name, sizeof(due->channel));
+        map_add(&r->due_reruns, &due->link, map_hash_text(due->channel));
+    }
+    due->broadcast = c->broadcast.id;
+}
+
+static void forget_rerun(struct recordings *r, struct due_rerun *due)
+{
+    map_remove(&r->due_reruns, &due->link);
+    free(due);
+}
+
+static void forget_rerun_if_over(struct recordings *r, const char *channel)
+{
+    struct due_rerun *due = find_rerun(r, channel);
+    if (due == NULL) {
+        return;
+    }
+    const struct lifecycle_channel *c = lifecycle_live(r->node->views, channel);
+    if (c == NULL || c->broadcast.id != due->broadcast) {
+        forget_rerun(r, due);
+    }
+}
+
+static void divide_rerun(struct recordings *r, const char *channel, uint64_t removed)
+{
+    const struct lifecycle_channel *c = lifecycle_live(r->node->views, channel);
+    if (c == NULL || c->broadcast.origin != ORIGIN_RERUN || removed == c->broadcast.id) {
+        return;
+    }
+    remember_rerun(r, c);
+    if (views_ready(r->node->views) && lifecycle_can_divide(c)) {
+        request_division(r->node, c);
     }
 }
 
@@ -98,16 +145,16 @@ static bool person_removes_video(const Weir__LifecycleRecord *record,
 }
 
 /* A new live audience may lack the right to any of the recordings. */
-void running_audience_changed(const struct node *node, const Weir__AudienceSet *m)
+void running_audience_changed(struct recordings *r, const Weir__AudienceSet *m)
 {
+    const struct node *node = r->node;
     int64_t us = 0;
-    if ((m->broadcast == 0 && m->since_ms == 0) || !views_ready(node->views) ||
-        !node_serves_channel(node, m->channel)) {
+    if ((m->broadcast == 0 && m->since_ms == 0) || !node_serves_channel(node, m->channel)) {
         return;
     }
     if (m->broadcast == 0 ||
         programme_item_length(node->views, m->channel, m->broadcast, &us) == WEIR_EAUTH) {
-        divide_rerun(node, m->channel, m->broadcast);
+        divide_rerun(r, m->channel, m->broadcast);
     }
 }
 
@@ -116,8 +163,9 @@ void running_event(struct recordings *r, const struct view_event *event)
     const struct node *node = r->node;
     const Weir__LifecycleRecord *record = event->record;
     const struct lifecycle_outcome *outcome = event->outcome;
+    forget_rerun_if_over(r, record->channel);
     if (person_removes_video(record, outcome)) {
-        divide_rerun(node, record->channel, outcome->broadcast);
+        divide_rerun(r, record->channel, outcome->broadcast);
     }
     if (record->body_case != WEIR__LIFECYCLE_RECORD__BODY_PART_COMMITTED ||
         record->part_committed->rendition != 0 || !record->part_committed->last) {
@@ -135,7 +183,17 @@ void running_event(struct recordings *r, const struct view_event *event)
     const struct lifecycle_size size = lifecycle_live_size(c);
     const uint64_t bytes_max = bytes_max_of(node, c->name);
     plan_round(r, size, bytes_max);
-    if (running_is_due(c->broadcast.origin, size, bytes_max) && lifecycle_can_divide(c)) {
+    bool is_due =
+        find_rerun(r, c->name) != NULL || running_is_due(c->broadcast.origin, size, bytes_max);
+    if (is_due && lifecycle_can_divide(c)) {
         request_division(node, c);
+    }
+}
+
+void running_close(struct recordings *r)
+{
+    MAP_FOREACH(it, &r->due_reruns)
+    {
+        forget_rerun(r, container_of(it, struct due_rerun, link));
     }
 }

@@ -4,7 +4,7 @@ weir_test(media_retention SOURCES test_media_retention.c
 weir_test(recordings SOURCES test_recordings.c
   ${CMAKE_SOURCE_DIR}/tests/unit/views/lifecycle/lifecycle_feed.c
   LIBS -Wl,--wrap=views_submit,--wrap=store_list_start,--wrap=store_pack
-    -Wl,--wrap=recordings_stored_in,--wrap=calloc
+    -Wl,--wrap=recordings_stored_in,--wrap=calloc,--wrap=call_node
   DEPS nodes/upkeep/recordings nodes/common nodes/homes views store media net
     clients/log log proto config base
   PKGS libuv libprotobuf-c)

@@ -15,6 +15,7 @@
 #include "../../../run_until.h"
 #include "../../../views/lifecycle/lifecycle_feed.h"
 #include "base/env_uv.h"
+#include "nodes/common/calls/calls.h"
 #include "nodes/upkeep/recordings/recordings_priv.h"
 #include "views/recording/stored.h"
 
@@ -209,6 +210,61 @@ static void site_limit__refuses_recordings_of_another_partition(void **state)
     assert_int_equal(sizes_add(&s, 0, &reply), 0);
     assert_int_equal(sizes_add(&s, 1, &reply), WEIR_EPROTO);
     free(s.list);
+}
+
+/* --- Reruns --- */
+
+static unsigned n_divisions; /* requests; all are lost */
+
+__typeof__(call_node) __wrap_call_node;
+int __wrap_call_node(const struct node *from, const struct config_node *to,
+                     const ProtobufCMessage *request, call_cb cb, void *data, struct call **handle)
+{
+    (void)from;
+    (void)to;
+    (void)cb;
+    (void)data;
+    (void)handle;
+    n_divisions += request->descriptor == &weir__divide_broadcast_request__descriptor;
+    return WEIR_ENOMEM;
+}
+
+static void begin_rerun(void)
+{
+    Weir__SessionClaim claim = WEIR__SESSION_CLAIM__INIT;
+    claim.node = memcpy(config.nodes[0].name, "n1", sizeof("n1"));
+    claim.broadcast_id = FEED_BROADCAST + 1;
+    claim.origin = ORIGIN_RERUN;
+    feed_rules(&feed, VIEW_RULES_14);
+    feed.session = feed.next;
+    assert_int_equal(feed_message(&feed, &claim.base), VERDICT_OK);
+    assert_int_equal(feed_assign(&feed, feed.session, claim.node), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, 0, false), VERDICT_OK);
+}
+
+static void rerun__is_asked_to_divide_at_each_segment_until_it_does(void **state)
+{
+    char channel[] = FEED_CHANNEL;
+    Weir__BroadcastDivide divide = WEIR__BROADCAST_DIVIDE__INIT;
+    (void)state;
+    start();
+    begin_rerun();
+    assert_int_equal(feed_delete(&feed, FEED_BROADCAST, 0), VERDICT_OK);
+    assert_int_equal(n_divisions, 0); /* it has no video yet */
+    feed_segments(&feed, 0, 0, 2);
+    assert_int_equal(n_divisions, 2);
+
+    divide.broadcast_id = FEED_BROADCAST + 2;
+    divide.worker_epoch = feed.worker;
+    assert_int_equal(feed_message(&feed, &divide.base), VERDICT_OK);
+    assert_int_equal(feed_start(&feed, 0, 2, false), VERDICT_OK);
+    feed_segments(&feed, 0, 2, 1);
+    assert_int_equal(n_divisions, 2);
+
+    running_audience_changed(recordings, &(Weir__AudienceSet){.channel = channel, .since_ms = 1});
+    assert_int_equal(n_divisions, 3);
+    feed_segments(&feed, 0, 3, 1);
+    assert_int_equal(n_divisions, 4);
 }
 
 /* --- Packing --- */
@@ -425,6 +481,7 @@ int main(void)
         T(retention__ignores_a_limit_that_only_this_node_is_known_to_have),
         T(site_limit__counts_a_stream_only_up_to_its_quota),
         T(site_limit__refuses_recordings_of_another_partition),
+        T(rerun__is_asked_to_divide_at_each_segment_until_it_does),
         T(packing__waits_until_all_nodes_can_read_packs),
         T(packing__leaves_a_running_broadcast),
         T(packing__leaves_a_recent_recording),
