@@ -78,13 +78,22 @@ static void rest(struct pull *p)
     task_end(t, WEIR_EUNAVAILABLE);
 }
 
+/* A refusal has no detail, or the status 403. With other details, no password was sent. */
+static bool is_refused_password(const struct source_address *address, const char *problem,
+                                const char *detail)
+{
+    return address->protocol == SOURCE_RTSP && address->user[0] != '\0' &&
+           strcmp(problem, "login") == 0 && (detail[0] == '\0' || strstr(detail, "403") != NULL);
+}
+
 static void on_failed(void *data, const char *problem, const char *detail)
 {
     struct pull *p = data;
     struct failure *f = &p->failure;
     p->attempt = NULL;
     p->pause_s = (unsigned)backoff(1, f->count++, REST_S);
-    if (p->source.address.protocol == SOURCE_RTSP && strcmp(problem, "login") == 0) {
+    if (is_refused_password(&p->source.address, problem, detail) &&
+        is_refused_password(&p->source.address, f->problem, f->detail)) {
         p->pause_s = LOGIN_REST_S;
     }
     if (strcmp(problem, f->problem) != 0) {

@@ -1,7 +1,8 @@
-// Sources that can't stream leave a node's only place to others.
+// Sources that can't stream, or may not, leave a node's only place to others.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
+import { Backup } from '../lib/restore.mjs';
 import { Camera, footage } from './camera.mjs';
 import { Source, startSite } from './sources.mjs';
 
@@ -20,7 +21,7 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-test('a wrong password is not repeated after a restart, but when it is set again', async () => {
+test('a wrong password gets two tries, none after a restart, and more when set again', async () => {
   const camera = await Camera.start(film, { algorithm: 'MD5', password: 'right' });
   const source = await Source.set(cluster, camera.urlWith('wrong'));
   await source.becomes('login');
@@ -29,12 +30,25 @@ test('a wrong password is not repeated after a restart, but when it is set again
   source.node.start();
   await cluster.settled();
   await assertPlaceIsFree();
-  assert.equal((await source.becomes('login')).failures, 1);
-  assert.equal(camera.connections, 1);
+  assert.equal((await source.becomes('login')).failures, 2);
+  assert.equal(camera.connections, 2);
   camera.password = 'wrong';
   await source.ask('PUT', { address: camera.urlWith('wrong') });
   await source.becomes('live');
   await source.ask('DELETE');
+});
+
+test('a camera that has got no password is tried again soon', async () => {
+  for (const [options, password] of [
+    [{ status: 403 }],
+    [{ algorithm: 'MD5', password: 'right' }],
+    [{ algorithm: 'SHA-1', password: 'right' }, 'right'],
+  ]) {
+    const camera = await Camera.start(film, options);
+    const source = await Source.set(cluster, password ? camera.urlWith(password) : camera.url);
+    await until('a third try', () => camera.connections >= 3);
+    await source.fails('login');
+  }
 });
 
 test('a suspended channel has no place', async () => {
@@ -52,5 +66,26 @@ test('a failing camera gives up its place, keeps its status, and returns by itse
   await assertPlaceIsFree();
   assert.equal((await source.becomes('refused')).detail, 'It answers with status 453.');
   camera.status = 200;
+  await source.becomes('live');
+  await source.ask('DELETE');
+});
+
+test('a restored site connects to no camera until the restore is finished', async (t) => {
+  const camera = await Camera.start(film);
+  const source = await Source.set(cluster, camera.url);
+  const backup = await Backup.make(cluster, cluster.dir);
+  await backup.pass();
+  await source.node.kill('SIGTERM');
+  const { connections } = camera;
+
+  const prepare = () => 'pull.hosts = 127.0.0.1\nmedia.ladder = none\n';
+  const restored = await backup.restore({ nodes: 1, prepare });
+  t.after(() => restored.stop());
+  Object.assign(source, { cluster: restored, node: restored.nodes[0] });
+  await restored.cli('replay', '--verify');
+  await source.becomes('waiting');
+  assert.equal(await source.node.metric('weir_pull_sources'), 0);
+  assert.equal(camera.connections, connections);
+  await restored.cli('restore', '--finish');
   await source.becomes('live');
 });
