@@ -38,7 +38,7 @@ struct publisher {
     bool is_complete;             /* its stream has ended properly, and all of it is stored */
     enum lifecycle_origin origin; /* for its claims */
     /* It has sent its end in the session of that epoch, and has got no answer. If that broadcast is
-     * over, it is refused with `is_complete`. */
+     * over, it is refused; after a proper end, with `is_complete`. */
     bool is_ending;
     int64_t ending_epoch;
 };

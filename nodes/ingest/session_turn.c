@@ -87,15 +87,17 @@ static bool is_broadcast_of(const struct lifecycle_channel *c, int64_t epoch)
     return (source != NULL ? source->session_epoch : c->session_epoch) <= epoch;
 }
 
-/* Its claim would begin another broadcast. */
-static bool dismiss_if_complete(struct session *s)
+/* Its claim would begin another broadcast. Only a proper end has stored all of its video. */
+static bool dismiss_if_over(struct session *s)
 {
     const struct lifecycle_channel *c = tracker_live(&s->tracker);
     if (!s->publisher->is_ending || (c != NULL && is_broadcast_of(c, s->publisher->ending_epoch))) {
         return false;
     }
-    s->publisher->is_complete = true;
-    session_send_off(s, "The broadcast has ended.");
+    struct channel_end end;
+    tracker_end(&s->tracker, &end);
+    s->publisher->is_complete = c == NULL && strcmp(end.reason, "unpublished") == 0;
+    session_send_off(s, "The broadcast is already over.");
     return true;
 }
 
@@ -103,7 +105,7 @@ static bool dismiss_if_complete(struct session *s)
 static void take_channel(struct session *s)
 {
     bool may_be_held = tracker_live(&s->tracker) == NULL || rank_is_unattended(s->rank);
-    if (dismiss_if_complete(s) || (may_be_held && dismiss_if_held(s))) {
+    if (dismiss_if_over(s) || (may_be_held && dismiss_if_held(s))) {
         return;
     }
     session_claim(s);
@@ -140,7 +142,7 @@ void session_check_probe(struct session *s)
 
 void session_admit(struct session *s)
 {
-    if (dismiss_if_complete(s) || dismiss_if_held(s)) {
+    if (dismiss_if_over(s) || dismiss_if_held(s)) {
         return;
     }
     if (!s->owner.authenticated(s->owner.data, s->channel)) {

@@ -45,6 +45,7 @@ const char *browser_code_of(const char *text)
     } codes[] = {
         {"An operator has ended", "held"},
         {"The broadcast was ended", "stopped"},
+        {"The broadcast is already over", "cut_short"},
         {"Another encoder took over", "replaced"},
         {"Too many encoders", "busy"},
         {"This channel ", "suspended"},

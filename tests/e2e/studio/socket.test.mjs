@@ -133,8 +133,17 @@ test('a page that has sent its end continues only its own broadcast', async () =
   for (const { http } of cluster.nodes)
     assert.deepEqual((await connect(http, query, token)).first, { type: 'ended' });
   const next = await onAir(node.http, 'late', token);
-  assert.deepEqual((await connect(node.http, query, token)).first, { type: 'ended' });
+  assert.equal((await connect(node.http, query, token)).first.error, 'cut_short');
   await next.end();
+});
+
+test('a page learns that its broadcast was ended before its own end arrived', async () => {
+  const { token } = (await studio(cluster, 'short')).owner;
+  const { first } = await onAir(node.http, 'short', token);
+  await cluster.cli('broadcast', 'end', 'short');
+  await recording(node, 'short');
+  const again = await connect(node.http, `short&ending=${first.epoch}`, token);
+  assert.equal(again.first.error, 'cut_short');
 });
 
 test('after a malformed message, the next session learns what is stored', async () => {
