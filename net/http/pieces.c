@@ -9,6 +9,7 @@
 #include "net/http/http2.h"
 
 #define OFFSET_FIELD      "Upload-Offset"
+#define RETRY_SOON        "Retry-After: 1\r\n"
 #define OWN_FIELDS_MAX    80 /* bytes of the offset and the length of a piece */
 #define OFFSET_DIGITS_MAX 18
 #define TARGET_MAX        (3 * HTTP_LINE_MAX)
@@ -131,7 +132,7 @@ static void answer_client(struct http_pieces *p, const struct http_answer *a)
 static void on_empty_piece_accepted(struct http_pieces *p, const struct http_answer *a)
 {
     const struct http_answer refusal = {
-        .status = 503, .content_type = "", .headers = a->headers, .more = a->more};
+        .status = 503, .content_type = "", .headers = a->headers, .more = RETRY_SOON};
     if (take_place(p, PLACE_RESERVED)) {
         p->must_resume = true;
         schedule(p);
@@ -194,9 +195,12 @@ static int make_piece(struct http_pieces *p)
 
 static void dispatch_piece(struct http_pieces *p)
 {
-    const struct http_answer refusal = {
-        .status = make_piece(p), .content_type = "", .headers = "", .more = ""};
-    if (refusal.status != 0) {
+    const int status = make_piece(p);
+    const struct http_answer refusal = {.status = status,
+                                        .content_type = "",
+                                        .headers = "",
+                                        .more = status == 503 ? RETRY_SOON : ""};
+    if (status != 0) {
         answer_client(p, &refusal);
     } else {
         exchange_dispatch(p->piece);

@@ -121,6 +121,7 @@ static void reserved_places__need_the_handler_and_are_shared_by_addresses(void *
         }
     }
     RUN_UNTIL(count(&r[STRANGER], " 401 ") == 1 && count(&r[REFUSED], " 503 ") == 1);
+    assert_int_equal(count(&r[REFUSED], "\r\nRetry-After: 1\r\n"), 1);
     raw_send(&r[USER], "abc");
     answer_piece("10", 3, 204);
     RUN_UNTIL(count(&r[USER], " 204 ") == 1);
