@@ -15,7 +15,13 @@ import { publish, publishAnywhere } from '../lib/stream.mjs';
 import { FakeStripe } from '../lib/stripe.mjs';
 import { download, segmentsOf, sha256, Talker, Tipper, Viewer } from '../lib/traffic.mjs';
 import { Receiver } from '../site/receiver.mjs';
-import { assertSiteFeaturesRefused, SITE_RULES, useSiteFeatures } from './site_features.mjs';
+import {
+  assertInputsRefused,
+  assertSiteFeaturesRefused,
+  INPUT_RULES,
+  SITE_RULES,
+  useSiteFeatures,
+} from './site_features.mjs';
 
 const PICTURE = 'testsrc2=size=256x144:rate=15';
 const SEGMENT_S = 2; // from one key frame to the next
@@ -279,6 +285,7 @@ step('features that the old node lacks are refused with a cause', async () => {
     for (const node of cluster.nodes.slice(0, 2))
       await assertSiteFeaturesRefused(node, 'lake', receiver);
   }
+  if (oldRules < INPUT_RULES) await assertInputsRefused(cluster.nodes[1], 'river', receiver);
 });
 
 step('the newest rules apply after the last node, and mails of the old rules arrive', async (t) => {

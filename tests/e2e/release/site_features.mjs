@@ -1,8 +1,10 @@
-// The features that need level 10 of the fold rules, for tests of upgraded clusters.
+// The features that need level 10 or 14 of the fold rules, for tests of upgraded clusters.
 import assert from 'node:assert/strict';
 import { until } from '../lib/cluster.mjs';
 
 export const SITE_RULES = 10;
+export const INPUT_RULES = 14;
+const TOO_EARLY = /: 503 .*once all nodes run this version/;
 const EVENT = { title: 'Lesson', start: '2090-03-01T19:00', zone: 'Europe/Berlin' };
 
 const operatorAt = (node) => (method, path, body) => node.cluster.admin(method, path, body, node);
@@ -23,8 +25,28 @@ export async function assertSiteFeaturesRefused(node, channel, receiver) {
     ],
   ];
   for (const [method, path, body] of requests) {
-    await assert.rejects(ask(method, path, body), /: 503 .*once all nodes run this version/, path);
+    await assert.rejects(ask(method, path, body), TOO_EARLY, path);
   }
+}
+
+/** `node` runs the new program. The channel is live. */
+export async function assertInputsRefused(node, channel, receiver) {
+  const path = `/api/channels/${channel}`;
+  const requests = [
+    ['PUT', 'pull', { address: `http://${receiver.host}/live.m3u8` }],
+    ['POST', 'schedule', { ...EVENT, recordings: ['0000000000000001'] }],
+    ['POST', 'captions', { language: 'en', text: 'Too early' }],
+  ];
+  for (const [method, what, body] of requests) {
+    await assert.rejects(operatorAt(node)(method, `${path}/${what}`, body), TOO_EARLY, what);
+  }
+  const headers = {
+    'X-Weir-Secret': node.cluster.secret,
+    'Tus-Resumable': '1.0.0',
+    'Upload-Length': '1',
+  };
+  const upload = await node.fetch(`${path}/uploads`, { method: 'POST', headers });
+  assert.match(`uploads: ${upload.status} ${await upload.text()}`, TOO_EARLY);
 }
 
 async function useWebhook(node, channel, receiver) {
