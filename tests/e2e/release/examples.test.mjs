@@ -16,7 +16,8 @@ const work = join(top, FOLDER);
 const ELSEWHERE = [
   [/^(apt-get install|weir (init|join|cluster invite))/, 'tests/e2e/release/install.test.mjs'],
   [/^(sudoedit|weir restore)/, 'tests/trials/drill.test.mjs'],
-  [/-f whip/, 'tests/e2e/media/whip.test.mjs'], // Debian's ffmpeg is too old for it
+  // Debian's ffmpeg lacks WHIP, so that file uses other senders. ffmpeg 9 works, tried by hand.
+  [/-f whip/, 'tests/e2e/media/whip.test.mjs'],
   [/^docker /, 'tests/e2e/release/image.test.mjs'],
   [/prometheus|^cd \/usr\/share/, 'tests/e2e/monitoring/monitoring.test.mjs'],
   [/^weir cluster add/, 'tests/e2e/cluster/commands.test.mjs'],
