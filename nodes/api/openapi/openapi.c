@@ -90,6 +90,7 @@ static const char *body_type(const char *takes)
     static const char *const bodies[][2] = {
         {"(markdown)", "text/markdown"},
         {"(the file)", "application/offset+octet-stream"},
+        {"(captions)", "text/*"},
         {"(sdp)", "application/sdp"},
         {"(sdpfrag)", "application/trickle-ice-sdpfrag"},
     };

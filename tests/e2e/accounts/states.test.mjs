@@ -73,6 +73,7 @@ after(() => cluster?.stop());
 function bodyOf({ requestBody, path }) {
   if (!requestBody) return undefined;
   if (requestBody.content['image/*']) return picture(1);
+  if (!requestBody.content['application/json']) return Buffer.from(SAMPLES.text);
   const names = [
     ...(requestBody.content['application/json'].schema.required ?? []),
     ...(EXTRA[path.split('/').at(-1)] ?? []),
@@ -83,7 +84,10 @@ function bodyOf({ requestBody, path }) {
 }
 
 function attempt(actor, operation, channel) {
-  const path = operation.path.replace('{name}', channel).replace('{id}', 'other');
+  const path = operation.path
+    .replace('{name}', channel)
+    .replace('{id}', 'other')
+    .replace('{language}', 'en');
   return actor.askOf(cluster.nodes[0], operation.method, path, bodyOf(operation));
 }
 
