@@ -98,7 +98,8 @@ test('weir init asks on a terminal, and writes files that others cannot read', a
   assert.equal((await child.ended).code, 0, child.out);
   const config = m.read('weir.conf');
   assert.match(config, /^site.url = https:\/\/live.example.org$/m);
-  assert.match(config, / https=live.example.org:443 rtmps=live.example.org:1936$/m);
+  assert.match(config, / https=live.example.org:443 rtmps=live.example.org:1936 /m);
+  assert.match(config, / whip=live.example.org:1945$/m);
   const secrets = [...config.matchAll(/^(?:cluster.secret|accounts.key) = (\w{48})$/gm)];
   assert.equal(new Set(secrets.map(([, value]) => value)).size, 2);
   for (const name of ['weir.conf', 'data', 'tls', 'tls/ca.key', 'tls/n1.key']) {
