@@ -269,6 +269,32 @@ test('--media-later stops at an unreadable list, and names a lost one', async (t
   assert.match(err, /lost list: /);
 });
 
+async function rowsOf(path, query = {}) {
+  const { rows, next } = await restored.admin('GET', `${path}?${new URLSearchParams(query)}`);
+  return next ? [...rows, ...(await rowsOf(path, { ...query, after: next }))] : rows;
+}
+
+/**
+ * The name of each file, once for each node that it belongs on. Each range has two holders. A file
+ * can have more, because the log may name other nodes for each of its ranges.
+ */
+async function placedCopies(nodes) {
+  const copies = [];
+  for (const { channel, id } of await rowsOf('/internal/recordings')) {
+    const path = `/internal/recordings/${channel}/${id}`;
+    const held = await Promise.all(nodes.map((node) => rowsOf(path, { holder: node.id })));
+    for (const { query, optional } of await rowsOf(path)) {
+      assert.equal(
+        held.flat().filter((row) => row.query === query).length,
+        optional ? 0 : 2,
+        query,
+      );
+    }
+    for (const rows of held) copies.push(...new Set(rows.map(({ object }) => object)));
+  }
+  return copies;
+}
+
 test('each home of a new cluster restores only its own video', async () => {
   const { code, out, err } = await restore('--media-later');
   assert.equal(code, 0, err);
@@ -284,11 +310,15 @@ test('each home of a new cluster restores only its own video', async () => {
   const nodes = allNodes(restored);
   const atHome = (node) => backup.run(...backup.restoreArgs(node.config, '--at-homes', '--json'));
 
-  const putBack = hide(keysOf(recordings.get('teo')).slice(0, 1));
+  const placed = await placedCopies(nodes);
+  assert.equal(new Set(placed).size, JSON.parse(out).deferred_media_files);
+
+  const [lost] = keysOf(recordings.get('teo'));
+  const putBack = hide([lost]);
   const failed = (await Promise.all(machines.map(atHome))).filter((result) => result.code !== 0);
   assert.equal(
     failed.reduce((sum, result) => sum + JSON.parse(result.out).lost_media_files, 0),
-    2,
+    placed.filter((object) => lost.endsWith(object)).length,
   );
   assert.match(failed[0].err, /lost file of teo/);
   putBack();
@@ -300,7 +330,7 @@ test('each home of a new cluster restores only its own video', async () => {
     assert.ok(fetched <= 2);
     copies += fetched + present;
   }
-  assert.equal(copies, 2 * JSON.parse(out).deferred_media_files);
+  assert.equal(copies, placed.length);
 
   for (const [name, { broadcast }] of recordings) {
     const homes = await homesOf(restored, name);
