@@ -68,7 +68,7 @@ describe('WHIP', () => {
     closeWhipLibrary();
   });
 
-  describe('while all nodes run', { concurrency: true }, () => {
+  describe('while all nodes run', { concurrency: 4 }, () => {
     it('slices and B-frames stay intact with 5% loss, without sender reports', async (t) => {
       const line = await lossyRelay(n1.ports.rtmps, 0.05);
       t.after(line.close);
