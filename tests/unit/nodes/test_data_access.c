@@ -26,7 +26,7 @@ static int setup(void **state)
 {
     (void)state;
     (void)snprintf(dir, sizeof(dir), "/tmp/weir-access-XXXXXX");
-    return mkdtemp(dir) == NULL;
+    return mkdtemp(dir) == NULL || chdir(dir) != 0;
 }
 
 static int teardown(void **state)
@@ -36,12 +36,13 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Root may change every file, so it checks as another user. */
+/* Root may change every file, so it checks as another user. The path is relative, because the
+ * folders above may be closed to that user. */
 static int check_files(enum data_access_depth depth, struct error *err)
 {
     uid_t self = geteuid();
     assert_int_equal(seteuid(self == 0 ? NOBODY : self), 0);
-    int rv = data_access_files(dir, depth, err);
+    int rv = data_access_files(".", depth, err);
     assert_int_equal(seteuid(self), 0);
     return rv;
 }

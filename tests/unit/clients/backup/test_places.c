@@ -1,4 +1,5 @@
 /* Names of targets, mount points, and the owner of new files. */
+#include <fcntl.h>
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,6 +21,7 @@
 
 static char top[] = "/tmp/weirplacesXXXXXX";
 static struct error err;
+static int former_root = -1;
 
 static int enter_top(void **state)
 {
@@ -116,6 +118,24 @@ static void mount_point_without_its_disk__is_refused(void **state)
     }
 }
 
+/* Another owner must reach the folder by its absolute path, but those above may be closed. */
+static int make_top_the_root(void **state)
+{
+    (void)state;
+    if (geteuid() != 0) {
+        return 0;
+    }
+    former_root = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return former_root < 0 || chroot(top) != 0 || chdir("/") != 0;
+}
+
+static int restore_root(void **state)
+{
+    (void)state;
+    return former_root >= 0 && (fchdir(former_root) != 0 || chroot(".") != 0 || chdir(top) != 0 ||
+                                close(former_root) != 0);
+}
+
 /* Only root can differ from the owner. */
 static void new_files__belong_to_the_owner_of_the_folder(void **state)
 {
@@ -147,7 +167,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(name_of_a_remote_place__is_no_folder),
         cmocka_unit_test(mount_point_without_its_disk__is_refused),
-        cmocka_unit_test(new_files__belong_to_the_owner_of_the_folder),
+        cmocka_unit_test_setup_teardown(new_files__belong_to_the_owner_of_the_folder,
+                                        make_top_the_root, restore_root),
     };
     return cmocka_run_group_tests(tests, enter_top, remove_top);
 }
