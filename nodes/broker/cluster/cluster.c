@@ -157,7 +157,12 @@ bool cluster_is_drained(const struct cluster *c, uint32_t id)
 
 bool cluster_has_open_log(const struct cluster *c)
 {
-    return c->level >= 1 || cluster_meta_index(c->config) < 0;
+    return cluster_has_level(c, 1);
+}
+
+bool cluster_has_level(const struct cluster *c, uint32_t level)
+{
+    return c->level >= level || cluster_meta_index(c->config) < 0;
 }
 
 /* --- Bootstrap --- */
@@ -590,10 +595,10 @@ void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint
     put_record(r, &m.base, "cluster");
 }
 
-void cluster_put_level(struct cluster_record *r)
+void cluster_put_level(struct cluster_record *r, uint32_t level)
 {
     Weir__MetaLevel m = WEIR__META_LEVEL__INIT;
-    m.level = CLUSTER_LEVEL;
+    m.level = level;
     put_record(r, &m.base, "level");
 }
 

@@ -17,7 +17,7 @@
 #define CLUSTER_REPLICAS_MAX 7
 #define CLUSTER_TOPICS_MAX   48 /* configured ones, over the cluster's lifetime */
 #define CLUSTER_VERSION      1
-#define CLUSTER_LEVEL        1 /* see MetaLevel */
+#define CLUSTER_LEVEL        2 /* see MetaLevel */
 #define CLUSTER_META_TOPIC   CONFIG_TOPIC_META
 #define CLUSTER_META_VOTERS  5 /* of `meta`; all other log nodes are learners */
 #define CLUSTER_KEY_MAX      128
@@ -97,6 +97,8 @@ int cluster_reserve(struct cluster *c, uint32_t n_placements);
  * clients. Nothing of these is written before. Also true without the topic `meta`: such a cluster
  * has no record of its members' versions. */
 bool cluster_has_open_log(const struct cluster *c);
+/* The same for any level of MetaLevel. */
+bool cluster_has_level(const struct cluster *c, uint32_t level);
 
 /* Adds an active node, as configured. False: too many. */
 bool cluster_add_node(struct cluster *c, const struct config_node *node);
@@ -142,7 +144,7 @@ void cluster_record_close(struct cluster_record *r);
  * configuration. */
 void cluster_put_cluster(struct cluster_record *r, const struct cluster *c, uint64_t id,
                          const struct config_topic *more);
-void cluster_put_level(struct cluster_record *r);
+void cluster_put_level(struct cluster_record *r, uint32_t level);
 void cluster_put_node(struct cluster_record *r, const struct cluster_node *n);
 void cluster_put_placement(struct cluster_record *r, const char *topic, uint32_t partition,
                            const struct cluster_placement *p);

@@ -185,14 +185,14 @@ bool controller_can_found(const struct controller *k, uint32_t node_id)
     return seen == NULL || (seen->disk_bad == 0 && seen->disk_full == 0);
 }
 
-const struct cluster_node *controller_older_node(const struct controller *k)
+const struct cluster_node *controller_older_node(const struct controller *k, uint32_t level)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
     for (unsigned i = 0; i < c->n_nodes; i++) {
         const struct cluster_node *n = &c->nodes[i];
         const struct node_seen *seen = controller_node(k, n->node.id);
-        uint32_t level = seen != NULL ? seen->level : c->level;
-        if (!n->node.no_log && n->state != CLUSTER_REMOVED && level < CLUSTER_LEVEL) {
+        uint32_t supported = seen != NULL ? seen->level : c->level;
+        if (!n->node.no_log && n->state != CLUSTER_REMOVED && supported < level) {
             return n;
         }
     }
@@ -415,7 +415,7 @@ static void bootstrap_more(struct controller *k)
         }
     }
     if (at == c->n_placements && founders_are_current(k)) {
-        cluster_put_level(&k->record);
+        cluster_put_level(&k->record, 1);
         controller_batch_put(k, &k->record);
     }
     if (at == c->n_placements) {
@@ -541,14 +541,18 @@ static bool add_topic(struct controller *k)
 
 static bool raise_level(struct controller *k)
 {
-    if (k->broker->cluster_view.cluster.level >= CLUSTER_LEVEL ||
-        controller_older_node(k) != NULL) {
+    const uint32_t present = k->broker->cluster_view.cluster.level;
+    uint32_t level = CLUSTER_LEVEL;
+    while (level > present && controller_older_node(k, level) != NULL) {
+        level--;
+    }
+    if (level <= present) {
         return false;
     }
-    cluster_put_level(&k->record);
+    cluster_put_level(&k->record, level);
     int rv = controller_write(k, &k->record, NULL);
     if (rv == 0) {
-        log_info("log_level_raised", "level=%d", CLUSTER_LEVEL);
+        log_info("log_level_raised", "level=%u", level);
     }
     return rv == 0;
 }

@@ -116,9 +116,9 @@ int controller_write_nodes(struct controller *k, const struct cluster_node *node
 int controller_write_homes(struct controller *k, const struct home_records *records);
 /* The last report of a live node; NULL: none. */
 const struct node_seen *controller_node(const struct controller *k, uint32_t node_id);
-/* A member with the log that is not known to support CLUSTER_LEVEL. Once the cluster has that level,
+/* A member with the log that is not known to support `level`. Once the cluster has that level,
  * only one that reports an older version. NULL: none. */
-const struct cluster_node *controller_older_node(const struct controller *k);
+const struct cluster_node *controller_older_node(const struct controller *k, uint32_t level);
 /* The node is linked, and is not known to have a bad or full disk. */
 bool controller_can_found(const struct controller *k, uint32_t node_id);
 /* Takes the decisions of a tick that a write had prevented. */

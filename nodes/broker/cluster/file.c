@@ -56,7 +56,7 @@ static void put_records(const struct cluster *c, struct bytes *out)
         put_record(out, &r);
     }
     if (c->level != 0) {
-        cluster_put_level(&r);
+        cluster_put_level(&r, c->level);
         put_record(out, &r);
     }
     (void)created_each_record(c, &r, put_each, out);

@@ -98,7 +98,7 @@ size_t meta_plan_room(const struct meta_plan *plan)
 static int make_plan(struct meta_plan *plan, uint32_t kind, struct error *err)
 {
     const struct controller *k = &plan->broker->controller;
-    const struct cluster_node *older = controller_older_node(k);
+    const struct cluster_node *older = controller_older_node(k, 1);
     if (older != NULL) {
         return error_set(err, WEIR_EVERSION,
                          "This needs every node with the log upgraded: %s runs an older version, "
@@ -161,7 +161,7 @@ static bool can_plan(const struct broker *b)
     const struct controller *k = &b->controller;
     return controller_ready(k) && !k->proposing && b->cluster_view.known &&
            (cluster_has_open_log(&b->cluster_view.cluster) ||
-            (controller_settled(k) && controller_older_node(k) != NULL));
+            (controller_settled(k) && controller_older_node(k, 1) != NULL));
 }
 
 /* Of the first job. */
