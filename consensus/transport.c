@@ -103,9 +103,12 @@ bool transport_link_is_surplus(const struct peer_link *link)
            lower_dialled(other) && !lower_dialled(link);
 }
 
-static bool is_current(const struct peer_link *link)
+static uint32_t level_of(const struct peer_link *link)
 {
-    return (link->features & LINK_FEATURES_1) != 0;
+    if ((link->features & LINK_FEATURES_1) == 0) {
+        return 0;
+    }
+    return (link->features & LINK_FEATURES_LEVEL_2) != 0 ? 2 : 1;
 }
 
 static bool is_connected(const struct peer *peer)
@@ -115,7 +118,7 @@ static bool is_connected(const struct peer *peer)
 
 void transport_link_review(struct peer_link *link)
 {
-    bool serves = !link->transport->holds_back_older || is_current(link);
+    bool serves = level_of(link) >= link->transport->level_min;
     if (serves != link->serves_groups) {
         link->serves_groups = serves;
         link->is_held_back = false;
@@ -123,9 +126,9 @@ void transport_link_review(struct peer_link *link)
     }
 }
 
-void transport_hold_back_older(struct transport *t)
+void transport_hold_back_older(struct transport *t, uint32_t level)
 {
-    t->holds_back_older = true;
+    t->level_min = level;
     for (unsigned i = 0; i < t->n_peers; i++) {
         if (t->peers[i].link != NULL) {
             transport_link_review(t->peers[i].link);
@@ -133,10 +136,10 @@ void transport_hold_back_older(struct transport *t)
     }
 }
 
-bool transport_peer_is_current(struct transport *t, uint32_t peer_id)
+uint32_t transport_peer_level(struct transport *t, uint32_t peer_id)
 {
     const struct peer *peer = transport_peer(t, peer_id);
-    return peer != NULL && peer->link != NULL && is_current(peer->link);
+    return peer != NULL && peer->link != NULL ? level_of(peer->link) : 0;
 }
 
 bool transport_peer_knows_packs(struct transport *t, uint32_t peer_id)

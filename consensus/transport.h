@@ -76,11 +76,11 @@ int transport_add_peer(struct transport *t, const struct transport_peer *peer, s
  * handler. */
 void transport_remove_peer(struct transport *t, uint32_t peer_id);
 bool transport_connected(const struct transport *t, uint32_t peer_id);
-/* From now on, a peer counts as connected only once it has announced its features, which older
- * versions never do. Their links stay open, but carry nothing for groups. Not from a handler. */
-void transport_hold_back_older(struct transport *t);
-/* The peer is linked, and has announced its features. */
-bool transport_peer_is_current(struct transport *t, uint32_t peer_id);
+/* From now on, a peer counts as connected only once it has announced this level of the log. The
+ * links of older versions stay open, but carry nothing for groups. Not from a handler. */
+void transport_hold_back_older(struct transport *t, uint32_t level);
+/* The level of the log (MetaLevel) that the peer has announced. 0: none, or it is not linked. */
+uint32_t transport_peer_level(struct transport *t, uint32_t peer_id);
 /* The peer is linked, and knows packs (log/records/pack.h). */
 bool transport_peer_knows_packs(struct transport *t, uint32_t peer_id);
 /* The peer is linked, but held back as an older version. */

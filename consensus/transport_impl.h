@@ -41,6 +41,8 @@
 #define LINK_FEATURES_PACKS 2u
 /* All groups may sleep, and a write does not wake them. */
 #define LINK_FEATURES_WRITES_ASLEEP 4u
+/* The sender knows level 2 of the log (MetaLevel). */
+#define LINK_FEATURES_LEVEL_2 8u
 
 /* One message being sent; followed in memory by its iovecs and its header and head. */
 struct out_frame {
@@ -156,7 +158,7 @@ struct transport {
     bool ticks_sleeping; /* in this tick, all of them */
     bool duplicate;      /* transport_is_duplicate */
     bool replaced;       /* transport_is_replaced */
-    bool holds_back_older;
+    uint32_t level_min;  /* peers below it are held back */
     bool closing;
     struct env_defer closed;
     void (*close_cb)(void *data);

@@ -119,7 +119,7 @@ uint64_t transport_silent_ns(struct transport *t, uint32_t peer_id)
 
 bool transport_peer_knows_sleep(struct transport *t, uint32_t peer_id)
 {
-    return transport_peer_is_current(t, peer_id);
+    return transport_peer_level(t, peer_id) > 0;
 }
 
 bool transport_peer_sleeps_through_writes(struct transport *t, uint32_t peer_id)

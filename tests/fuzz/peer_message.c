@@ -190,7 +190,7 @@ static struct transport *open_link(unsigned mode)
     assert(rv == 0);
     world.holds_back = (mode & HOLDS_BACK) != 0;
     if (world.holds_back) {
-        transport_hold_back_older(t);
+        transport_hold_back_older(t, 1);
     }
     link_accept(t, &world.stream);
     if ((mode & IS_PROVEN) != 0) {

@@ -381,18 +381,20 @@ static void put_nodes(struct controller *k)
     }
 }
 
-/* The links tell that before the first reports. False leaves the level to raise_level. */
-static bool founders_are_current(const struct controller *k)
+/* The links tell that before the first reports. raise_level adds what they miss. */
+static uint32_t level_of_founders(const struct controller *k)
 {
     const struct broker *b = k->broker;
     uint32_t ids[CLUSTER_NODES_MAX];
     unsigned n = cluster_log_nodes(&b->cluster_view.cluster, ids);
+    uint32_t level = CLUSTER_LEVEL;
     for (unsigned i = 0; i < n; i++) {
-        if (ids[i] != b->self->id && !transport_peer_is_current(b->transport, ids[i])) {
-            return false;
+        uint32_t announced = transport_peer_level(b->transport, ids[i]);
+        if (ids[i] != b->self->id && announced < level) {
+            level = announced;
         }
     }
-    return true;
+    return level;
 }
 
 /* Writes as much as fits into a batch; the last batch has the cluster's id. */
@@ -414,8 +416,8 @@ static void bootstrap_more(struct controller *k)
             controller_batch_put(k, &k->record);
         }
     }
-    if (at == c->n_placements && founders_are_current(k)) {
-        cluster_put_level(&k->record, 1);
+    if (at == c->n_placements && level_of_founders(k) > 0) {
+        cluster_put_level(&k->record, level_of_founders(k));
         controller_batch_put(k, &k->record);
     }
     if (at == c->n_placements) {

@@ -143,7 +143,9 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
     m->done_changes = m->cluster.changes;
     m->done_next = m->cluster.next;
     rv = check_permanent(&m->cluster, b->n_shards, err);
-    if (rv == 0 && m->known && (lacks_placements(&m->cluster) || m->cluster.level == 0)) {
+    /* An older version saves its own level, and only what that level knows. */
+    if (rv == 0 && m->known &&
+        (lacks_placements(&m->cluster) || m->cluster.level < CLUSTER_LEVEL)) {
         rv = reread_start(m, err);
     }
     return rv == 0 ? publish(m, err) : rv;
@@ -306,9 +308,8 @@ bool cluster_view_may_delete(const struct cluster_view *m, const struct replica 
 
 void cluster_view_hold_back_older(const struct cluster_view *m)
 {
-    if (m->cluster.level > 0) {
-        transport_hold_back_older(m->broker->transport);
-    }
+    uint32_t level = m->cluster.level < CLUSTER_LEVEL ? m->cluster.level : CLUSTER_LEVEL;
+    transport_hold_back_older(m->broker->transport, level);
 }
 
 static void add_peers(struct cluster_view *m)

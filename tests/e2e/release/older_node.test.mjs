@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
-import { format2Program } from '../lib/released.mjs';
+import { format2Program, releasedProgram } from '../lib/released.mjs';
 
 const CONFIG = [
   'node.roles = log',
@@ -51,4 +51,14 @@ test('an older node that is added takes no part until it is upgraded', async () 
 
   await restart(node, weir);
   await until('its first replica', () => / member_changes .* id=4 /.test(logs()));
+});
+
+test('a node that returns to 0.3 takes no part until it is upgraded again', async () => {
+  const node = cluster.nodes[2];
+  assert.match(logs(), / log_level_raised level=2/);
+  await restart(node, releasedProgram());
+  await until('its line', async () => /^n3 +TOO OLD: /m.test(await status()));
+  await restart(node, weir);
+  await until('its return', () => node.get('/readyz'));
+  assert.doesNotMatch(await status(), /TOO OLD/);
 });

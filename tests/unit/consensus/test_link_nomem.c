@@ -21,8 +21,8 @@ static bool allocation_fails(void)
 
 static bool has_features_at_both_ends(struct cluster *c)
 {
-    return transport_peer_is_current(c->nodes[1].transport, 3) &&
-           transport_peer_is_current(c->nodes[3].transport, 1);
+    return transport_peer_level(c->nodes[1].transport, 3) > 0 &&
+           transport_peer_level(c->nodes[3].transport, 1) > 0;
 }
 
 static void features__that_cannot_be_written_close_the_link(void **state)

@@ -242,17 +242,16 @@ static bool follower_is_held_back(struct cluster *cl)
     return transport_peer_is_held_back(cl->nodes[leader].transport, follower());
 }
 
-static void older_member__is_held_back_until_it_is_upgraded(void **state)
+static void hold_back_and_upgrade(uint32_t features, uint32_t level)
 {
     struct error err = {0};
-    (void)state;
     start();
     uint32_t older = follower();
     for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
         if (id != older) {
-            transport_peer(c.nodes[id].transport, older)->link->features = 0;
+            transport_peer(c.nodes[id].transport, older)->link->features = features;
         }
-        transport_hold_back_older(c.nodes[id].transport);
+        transport_hold_back_older(c.nodes[id].transport, level);
     }
     uint64_t last = partition_last_index(group_partition(group_of(older))).v;
     assert_false(transport_connected(c.nodes[leader].transport, older));
@@ -261,9 +260,21 @@ static void older_member__is_held_back_until_it_is_upgraded(void **state)
     assert_int_equal(partition_last_index(group_partition(group_of(older))).v, last);
     cluster_stop(&c, older);
     assert_int_equal(cluster_start(&c, older, &err), 0);
-    transport_hold_back_older(c.nodes[older].transport);
+    transport_hold_back_older(c.nodes[older].transport, level);
     cluster_await_equal(&c);
     assert_false(follower_is_held_back(&c));
+}
+
+static void older_member__is_held_back_until_it_is_upgraded(void **state)
+{
+    (void)state;
+    hold_back_and_upgrade(0, 1);
+}
+
+static void member_of_level_1__is_held_back_at_level_2(void **state)
+{
+    (void)state;
+    hold_back_and_upgrade(LINK_FEATURES_1, 2);
 }
 
 static bool all_records_are_deleted(struct cluster *cl)
@@ -412,6 +423,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(sleeping_leader_with_a_stuck_disk__is_replaced, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(group_with_an_older_member__stays_awake, setup, teardown),
+        cmocka_unit_test_setup_teardown(member_of_level_1__is_held_back_at_level_2, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(older_member__is_held_back_until_it_is_upgraded, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(linearizable_read__wakes_nobody, setup, teardown),
