@@ -73,7 +73,7 @@ int part_classic_make(struct groups_part *part, const char *group, struct classi
         *ret_group = g;
         return 0;
     }
-    if (part->classics.n >= GROUP_VIEW_GROUPS_MAX ||
+    if (part->classics.n >= GROUP_ACTIVE_MAX ||
         (known == NULL && part->view.groups.n >= GROUP_VIEW_GROUPS_MAX)) {
         return WEIR_EBUSY;
     }

@@ -208,7 +208,7 @@ int part_state_make(struct groups_part *part, const char *group, struct group_st
         *ret_group = g;
         return 0;
     }
-    if (part->states_by_name.n == GROUP_VIEW_GROUPS_MAX ||
+    if (part->states_by_name.n == GROUP_ACTIVE_MAX ||
         (known == NULL && part->view.groups.n >= GROUP_VIEW_GROUPS_MAX)) {
         return WEIR_EBUSY;
     }

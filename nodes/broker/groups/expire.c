@@ -36,9 +36,11 @@ static bool is_full(const struct batch_builder *b)
 static void put_topic(const struct groups_part *part, struct batch_builder *b, int64_t now_ms,
                       const char *group, const struct view_topic *t, enum fate fate)
 {
+    const struct topic *topic = broker_topic(part->coordinator->broker, t->name);
     for (uint32_t i = 0; i < t->n_partitions && !is_full(b); i++) {
         const struct view_offset *o = &t->offsets[i];
-        if (o->offset < 0) {
+        bool is_current = topic != NULL && o->topic_number == topic->number;
+        if (o->offset < 0 || (is_current && fate == FATE_KEEP)) {
             continue;
         }
         if (fate == FATE_FORGET || offset_standing(part, t->name, o) == OFFSET_STALE) {

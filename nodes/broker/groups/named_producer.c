@@ -96,7 +96,7 @@ static int begin(struct conn *c, uint64_t correlation, const Weir__BrokerInitPro
         !fault_on("name_retaken")) {
         return WEIR_EFENCED;
     }
-    if (known == NULL && part->view.producers.n >= GROUP_VIEW_GROUPS_MAX) {
+    if (known == NULL && part->view.producers.n >= GROUP_PRODUCERS_MAX) {
         return WEIR_ETOOBIG;
     }
     struct init *init = calloc(1, sizeof(*init));

@@ -213,10 +213,10 @@ static void on_committed(struct groups_write *write, int status)
     broker_conn_settle(c);
 }
 
-static void put_offsets(struct groups_batch *batch, struct groups_part *part,
+static void put_offsets(struct groups_batch *batch, struct groups_part *part, uint16_t user,
                         const Weir__BrokerGroupCommit *m)
 {
-    struct view_offset o = {.generation = m->generation};
+    struct view_offset o = {.generation = m->generation, .user = user};
     const struct view_group *known = group_view_find(&part->view, m->group);
     if (m->member[0] == '\0' && known != NULL) { /* an operator's: it never decreases */
         o.generation = known->generation_max;
@@ -247,7 +247,7 @@ static int propose(struct conn *c, const struct frame *frame, struct groups_part
     if (m->forget) {
         groups_batch_forget(&batch, part, m->group);
     } else {
-        put_offsets(&batch, part, m);
+        put_offsets(&batch, part, group_user_of(&c->session), m);
     }
     int rv = part_write(part, &commit->write, &batch, on_committed);
     if (rv != 0) {
@@ -282,7 +282,7 @@ static int check_partition(struct groups_part *part, const Weir__BrokerGroupComm
     return 0;
 }
 
-static int check_commit(struct groups_part *part, const Weir__BrokerGroupCommit *m,
+static int check_commit(struct groups_part *part, uint16_t user, const Weir__BrokerGroupCommit *m,
                         struct error *why)
 {
     struct group_state *g = part_state(part, m->group);
@@ -321,7 +321,7 @@ static int check_commit(struct groups_part *part, const Weir__BrokerGroupCommit 
         return error_set(why, WEIR_EINVAL, "%zu partitions in a commit; must be 1 to %u", n,
                          GROUP_COMMIT_MAX);
     }
-    int rv = group_view_check_limits(&part->view, m, why);
+    int rv = group_view_check_limits(&part->view, user, m, why);
     if (rv != 0) {
         return rv;
     }
@@ -341,7 +341,7 @@ int broker_handle_group_commit(struct conn *c, const struct frame *frame,
     if (part == NULL) {
         return 0;
     }
-    int rv = check_commit(part, m, &why);
+    int rv = check_commit(part, group_user_of(&c->session), m, &why);
     if (rv == 0) {
         rv = propose(c, frame, part, m);
         (void)error_set(&why, rv, "%s", error_name(rv));

@@ -39,9 +39,31 @@ void group_view_init(struct group_view *v)
     list_init(&v->stale);
 }
 
-static void offset_clear(struct group_view *v, struct view_offset *o)
+static void add_bytes(struct group_view *v, struct view_group *g, size_t n)
 {
-    v->bytes -= o->metadata_len;
+    v->bytes += n;
+    g->bytes += n;
+}
+
+static void subtract_bytes(struct group_view *v, struct view_group *g, size_t n)
+{
+    v->bytes -= n;
+    g->bytes -= n;
+}
+
+/* After each change of the group's offsets. */
+static void charge(struct group_view *v, struct view_group *g, uint16_t user)
+{
+    group_usage_subtract(&v->users[g->user], &g->charged);
+    g->user = user;
+    g->charged = (struct group_usage){
+        .groups = g->n_offsets > 0, .offsets = g->n_offsets, .bytes = g->bytes};
+    group_usage_add(&v->users[user], &g->charged);
+}
+
+static void offset_clear(struct group_view *v, struct view_group *g, struct view_offset *o)
+{
+    subtract_bytes(v, g, o->metadata_len);
     free(unconst(o->metadata));
     *o = (struct view_offset){.offset = -1};
 }
@@ -49,9 +71,9 @@ static void offset_clear(struct group_view *v, struct view_offset *o)
 static void topic_free(struct group_view *v, struct view_group *g, struct view_topic *t)
 {
     for (uint32_t i = 0; i < t->n_partitions; i++) {
-        offset_clear(v, &t->offsets[i]);
+        offset_clear(v, g, &t->offsets[i]);
     }
-    v->bytes -= sizeof(*t) + t->n_partitions * sizeof(*t->offsets);
+    subtract_bytes(v, g, sizeof(*t) + t->n_partitions * sizeof(*t->offsets));
     list_remove(&t->link);
     map_remove(&g->topics_by_name, &t->name_link);
     free(t->offsets);
@@ -136,7 +158,7 @@ struct view_producer *group_view_producer(struct group_view *v, const char *name
     return MAP_GET(&v->producers, name, struct view_producer, name);
 }
 
-int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit *m,
+int group_view_check_limits(struct group_view *v, uint16_t user, const Weir__BrokerGroupCommit *m,
                             struct error *why)
 {
     size_t n = 0;
@@ -147,18 +169,24 @@ int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit 
                  group_view_offset(v, m->group, t->topic, t->partitions[k]) < 0;
         }
     }
-    return group_view_check_room(v, m->group, n, 0, why);
+    return group_view_check_room(v, user, m->group, n, 0, why);
 }
 
-int group_view_check_room(struct group_view *v, const char *group, size_t n_new, size_t bytes,
-                          struct error *why)
+int group_view_check_room(struct group_view *v, uint16_t user, const char *group, size_t n_new,
+                          size_t bytes, struct error *why)
 {
-    if ((n_new > 0 && v->n_offsets + n_new > GROUP_VIEW_OFFSETS_MAX) ||
-        (n_new + bytes > 0 && v->bytes + bytes > GROUP_VIEW_BYTES_MAX)) {
-        return error_set(why, WEIR_EBUSY, "too many offsets are committed");
+    const struct group_usage *own = &v->users[user];
+    const struct view_group *g = group_view_find(v, group);
+    if (!group_share_allows(own->offsets, v->n_offsets, n_new, GROUP_VIEW_OFFSETS_MAX) ||
+        !group_share_allows(own->bytes, v->bytes, bytes + n_new * sizeof(struct view_offset),
+                            GROUP_VIEW_BYTES_MAX)) {
+        return error_set(why, WEIR_EBUSY, "too many offsets are committed, %zu by this user",
+                         own->offsets);
     }
-    if (n_new > 0 && v->groups.n >= GROUP_VIEW_GROUPS_MAX && group_view_find(v, group) == NULL) {
-        return error_set(why, WEIR_EBUSY, "too many groups have offsets");
+    if (n_new > 0 && (g == NULL || g->n_offsets == 0) &&
+        !group_share_allows(own->groups, v->groups.n, 1, GROUP_VIEW_GROUPS_MAX)) {
+        return error_set(why, WEIR_EBUSY, "too many groups have offsets, %zu of this user",
+                         own->groups);
     }
     return 0;
 }
@@ -193,13 +221,13 @@ static struct view_topic *topic_make(struct group_view *v, struct view_group *g,
         (void)snprintf(t->name, sizeof(t->name), "%s", name);
         list_push_back(&g->topics, &t->link);
         map_add(&g->topics_by_name, &t->name_link, map_hash_text(name));
-        v->bytes += sizeof(*t);
+        add_bytes(v, g, sizeof(*t));
     }
     return t;
 }
 
-static struct view_offset *offset_make(struct group_view *v, struct view_topic *t,
-                                       uint32_t partition)
+static struct view_offset *offset_make(struct group_view *v, struct view_group *g,
+                                       struct view_topic *t, uint32_t partition)
 {
     if (partition >= t->n_partitions) {
         uint32_t n = MAX(partition + 1, 2 * t->n_partitions);
@@ -210,7 +238,7 @@ static struct view_offset *offset_make(struct group_view *v, struct view_topic *
         for (uint32_t i = t->n_partitions; i < n; i++) {
             offsets[i] = (struct view_offset){.offset = -1};
         }
-        v->bytes += (n - t->n_partitions) * sizeof(*offsets);
+        add_bytes(v, g, (n - t->n_partitions) * sizeof(*offsets));
         t->offsets = offsets;
         t->n_partitions = n;
     }
@@ -222,6 +250,9 @@ static void drop_if_empty(struct group_view *v, struct view_group *g, struct vie
 {
     if (t != NULL && t->n_offsets == 0) {
         topic_free(v, g, t);
+    }
+    if (g != NULL) {
+        charge(v, g, g->user);
     }
     if (g != NULL && g->n_offsets == 0 && g->members == NULL) {
         group_free(v, g);
@@ -279,7 +310,7 @@ static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t 
 {
     struct view_group *g = group_make(v, m->group);
     struct view_topic *t = g != NULL ? topic_make(v, g, m->topic) : NULL;
-    struct view_offset *o = t != NULL ? offset_make(v, t, m->partition) : NULL;
+    struct view_offset *o = t != NULL ? offset_make(v, g, t, m->partition) : NULL;
     uint8_t *metadata = m->metadata.len > 0 ? malloc(m->metadata.len) : NULL;
     if (o == NULL || (m->metadata.len > 0 && metadata == NULL)) {
         free(metadata);
@@ -293,17 +324,19 @@ static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t 
     t->n_offsets += o->offset < 0;
     g->n_offsets += o->offset < 0;
     v->n_offsets += o->offset < 0;
-    offset_clear(v, o);
+    offset_clear(v, g, o);
     *o = (struct view_offset){.offset = m->offset,
                               .generation = m->generation,
                               .time_ms = time_ms,
                               .topic_number = m->topic_number,
+                              .user = (uint16_t)(m->user < GROUP_USERS ? m->user : 0),
                               .by_kafka = m->by_kafka,
                               .leader_epoch = m->leader_epoch,
                               .cluster_id = m->cluster_id,
                               .metadata_len = (uint32_t)m->metadata.len,
                               .metadata = metadata};
-    v->bytes += o->metadata_len;
+    add_bytes(v, g, o->metadata_len);
+    charge(v, g, o->user);
     g->committed_ms = MAX(g->committed_ms, time_ms);
     g->generation_max = MAX(g->generation_max, m->generation);
     if (was_newest(g, &was) && (time_ms < was.time_ms || m->generation < was.generation)) {
@@ -339,7 +372,7 @@ static void remove_offset(struct group_view *v, char *key)
         return;
     }
     bool recounts = was_newest(g, &t->offsets[k]);
-    offset_clear(v, &t->offsets[k]);
+    offset_clear(v, g, &t->offsets[k]);
     t->n_offsets--;
     g->n_offsets--;
     v->n_offsets--;
@@ -482,6 +515,7 @@ void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group
     body.offset = o->offset;
     body.generation = o->generation;
     body.topic_number = o->topic_number;
+    body.user = o->user;
     body.by_kafka = o->by_kafka;
     body.leader_epoch = o->leader_epoch;
     body.cluster_id = o->cluster_id;

@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "config/config.h"
 #include "log/batch.h"
+#include "nodes/broker/groups/usage.h"
 #include "nodes/broker/topics/settings.h"
 #include "proto/broker.pb-c.h"
 
@@ -18,8 +19,10 @@
 #define GROUP_PLAIN_NAME_MAX   63           /* bytes of [A-Za-z0-9._-] */
 #define GROUP_METADATA_MAX     4096         /* bytes beside an offset */
 #define GROUP_VIEW_BYTES_MAX   (256u << 20) /* of one partition of `groups` */
-#define GROUP_VIEW_GROUPS_MAX  4096         /* of one partition of `groups` */
-#define GROUP_VIEW_OFFSETS_MAX 262144       /* of one partition of `groups` */
+#define GROUP_VIEW_GROUPS_MAX  50000        /* of one partition of `groups` */
+#define GROUP_VIEW_OFFSETS_MAX 1048576      /* of one partition of `groups` */
+#define GROUP_ACTIVE_MAX       4096         /* of those groups: with one kind of members */
+#define GROUP_PRODUCERS_MAX    4096         /* of one partition of `groups` */
 #define GROUP_PARTITIONS_MAX   65536        /* limit for the partition in a record */
 
 struct view_offset {
@@ -27,6 +30,7 @@ struct view_offset {
     uint64_t generation;
     int64_t time_ms;       /* append time */
     uint32_t topic_number; /* topic.number at the commit */
+    uint16_t user;         /* group_user_of */
     bool by_kafka;         /* committed through Kafka's protocol, with: */
     int32_t leader_epoch;
     uint64_t cluster_id; /* whose epoch that is */
@@ -66,6 +70,9 @@ struct view_group {
     /* The newest of those. Deleted and overwritten offsets don't count: compaction drops them. */
     int64_t committed_ms;
     uint64_t generation_max;
+    uint16_t user;              /* of its last commit */
+    size_t bytes;               /* of its topics, offsets and metadata */
+    struct group_usage charged; /* to that user */
 };
 
 struct view_producer {
@@ -85,6 +92,7 @@ struct group_view {
     uint32_t n_offsets;
     size_t bytes;       /* of topics, offsets, metadata and members */
     uint64_t n_ignored; /* records of other kinds */
+    struct group_usage users[GROUP_USERS];
 };
 
 /* protobuf-c's structs have no const; what is packed is only read. */
@@ -115,11 +123,11 @@ uint64_t group_view_generation(struct group_view *v, const char *group, const ch
                                uint32_t partition);
 /* Checks the limits for offsets that a commit adds. Known ones may always change or go. `m` must
  * have as many offsets as partitions. WEIR_EBUSY. */
-int group_view_check_limits(struct group_view *v, const Weir__BrokerGroupCommit *m,
+int group_view_check_limits(struct group_view *v, uint16_t user, const Weir__BrokerGroupCommit *m,
                             struct error *why);
 /* The same for `n_new` offsets, and `bytes` more of metadata. */
-int group_view_check_room(struct group_view *v, const char *group, size_t n_new, size_t bytes,
-                          struct error *why);
+int group_view_check_room(struct group_view *v, uint16_t user, const char *group, size_t n_new,
+                          size_t bytes, struct error *why);
 struct view_producer *group_view_producer(struct group_view *v, const char *name);
 
 /* 1..GROUP_NAME_MAX bytes of UTF-8. */

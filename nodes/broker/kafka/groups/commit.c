@@ -124,7 +124,8 @@ static bool take_partition(struct kafka_request *r, size_t i, size_t k)
 static bool has_room(const struct commit *c, const char *group)
 {
     struct error why = {0};
-    if (group_view_check_room(&c->part->view, group, c->n_new, c->more_bytes, &why) == 0) {
+    if (group_view_check_room(&c->part->view, c->shared.user, group, c->n_new, c->more_bytes,
+                              &why) == 0) {
         return !is_too_large(c);
     }
     if (log_throttle_pass(&c->part->refusals, env_now_ns(c->request->broker->env), COMPLAIN_NS)) {
@@ -188,6 +189,7 @@ static void begin_batch(struct kafka_request *r)
     const struct view_group *known = group_view_find(&c->part->view, in->group_id);
     /* Above the generation of every earlier native member, whose claims are thus rejected. */
     c->shared.generation = MAX(c->part->generation, known != NULL ? known->generation_max : 0);
+    c->shared.user = group_user_of(&r->session->access);
     c->shared.by_kafka = true;
     c->shared.cluster_id = r->broker->cluster_view.cluster.id;
     groups_batch_begin(&c->batch, c->part);

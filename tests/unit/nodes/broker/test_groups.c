@@ -465,19 +465,60 @@ static void group_view__when_full_accepts_only_known_partitions(void **state)
     t.n_partitions = t.n_offsets = 1;
     v.n_offsets = GROUP_VIEW_OFFSETS_MAX;
     v.groups.n = GROUP_VIEW_GROUPS_MAX;
-    assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
+    assert_int_equal(group_view_check_limits(&v, 0, &m, &why), 0);
     t.n_partitions = t.n_offsets = 2;
-    assert_int_equal(group_view_check_limits(&v, &m, &why), WEIR_EBUSY);
+    assert_int_equal(group_view_check_limits(&v, 0, &m, &why), WEIR_EBUSY);
     offsets[1] = -1; /* a tombstone adds nothing */
-    assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
+    assert_int_equal(group_view_check_limits(&v, 0, &m, &why), 0);
     v.n_offsets = 1;
     offsets[1] = 12;
-    assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
+    assert_int_equal(group_view_check_limits(&v, 0, &m, &why), 0);
     m.group = other;
-    assert_int_equal(group_view_check_limits(&v, &m, &why), WEIR_EBUSY);
+    assert_int_equal(group_view_check_limits(&v, 0, &m, &why), WEIR_EBUSY);
     v.groups.n = 1;
-    assert_int_equal(group_view_check_limits(&v, &m, &why), 0);
+    assert_int_equal(group_view_check_limits(&v, 0, &m, &why), 0);
     bytes_close(&out);
+    group_view_close(&v);
+}
+
+static void commit_as(struct group_view *v, uint16_t user, unsigned number, int64_t offset)
+{
+    const struct view_offset o = {.offset = offset, .user = user};
+    char group[32];
+    struct bytes out;
+    struct batch_builder b;
+    (void)snprintf(group, sizeof(group), "run-%u", number);
+    bytes_init(&out, 4096);
+    batch_begin(&b, &out, 1000);
+    group_put_commit(&b, 1000, group, "jobs", 0, &o);
+    apply_all(v, &b);
+    bytes_close(&out);
+}
+
+static void group_view__leaves_room_for_other_users(void **state)
+{
+    struct group_view v;
+    unsigned n = 0;
+    (void)state;
+    group_view_init(&v);
+    assert_int_equal(group_view_check_room(&v, 7, "new", GROUP_VIEW_OFFSETS_MAX - 9, 0, NULL),
+                     WEIR_EBUSY);
+    assert_int_equal(group_view_check_room(&v, 7, "new", 0, GROUP_VIEW_BYTES_MAX - 9, NULL),
+                     WEIR_EBUSY);
+    while (group_view_check_room(&v, 7, "new", 1, 0, NULL) == 0) {
+        commit_as(&v, 7, n++, 1);
+    }
+    assert_int_equal(n, GROUP_VIEW_GROUPS_MAX / 4 * 3);
+    assert_int_equal(v.users[7].bytes, v.bytes);
+    assert_int_equal(group_view_check_room(&v, 7, "run-0", 1, 0, NULL), 0);
+    assert_int_equal(group_view_check_room(&v, 8, "new", 1, 0, NULL), 0);
+    commit_as(&v, 8, 0, 2);
+    while (n > 1) {
+        commit_as(&v, 0, --n, -1);
+    }
+    assert_int_equal(v.users[7].groups + v.users[7].offsets + v.users[7].bytes, 0);
+    assert_int_equal(v.users[8].groups, 1);
+    assert_int_equal(v.users[8].bytes, v.bytes);
     group_view_close(&v);
 }
 
@@ -583,6 +624,7 @@ int main(void)
         cmocka_unit_test(group_state__rejects_outdated_polls_and_too_many_members),
         cmocka_unit_test(group_state__never_has_two_holders_and_assigns_everything),
         cmocka_unit_test(group_view__holds_the_newest_offset_of_each_partition_until_it_is_removed),
+        cmocka_unit_test(group_view__leaves_room_for_other_users),
         cmocka_unit_test(group_view__when_full_accepts_only_known_partitions),
         cmocka_unit_test(group_view__reads_and_writes_the_golden_file),
         cmocka_unit_test(group_name_valid__accepts_utf8_that_fits_into_a_key),
