@@ -212,6 +212,13 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations: {summary: "The mail server accepts few mails or none."}
+      - alert: WeirGroupLags
+        expr: >-
+          max by (job, group, topic) (weir_group_lag_records) > 1000
+          and max by (job, group, topic) (delta(weir_group_lag_records[10m])) >= 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "The group {{ $labels.group }} does not catch up with {{ $labels.topic }}."}
       - alert: WeirMailDropped
         expr: sum by (job) (increase(weir_mails_total{result="dropped"}[1h])) > 0
         for: 1m

@@ -385,6 +385,7 @@ static void broker_free(struct broker *b)
     turns_close(&b->upkeep_turns);
     turns_close(&b->user_turns);
     free(b->kafka);
+    lag_close(&b->lag);
     coordinator_free(b->coordinator);
     controller_close(&b->controller);
     topics_close(b);

@@ -23,6 +23,7 @@
  *   access/               users, their rights and quotas
  *   kafka/                the port for Kafka's clients
  *   homes/                the controller's front nodes and homes
+ *   lag/                  the metric of groups' lag
  *   groups/               consumer groups and named producers */
 #ifndef NODES_BROKER_BROKER_PRIV_H
 #define NODES_BROKER_BROKER_PRIV_H
@@ -45,6 +46,8 @@
 #include "nodes/broker/cluster/topic_limits.h"
 #include "nodes/broker/cluster/view.h"
 #include "nodes/broker/groups/coordinator.h"
+#include "nodes/broker/lag/bounds.h"
+#include "nodes/broker/lag/lag.h"
 #include "nodes/broker/topics/activity.h"
 #include "nodes/broker/topics/change.h"
 #include "nodes/broker/topics/folders.h"
@@ -114,6 +117,7 @@ struct replica {
     struct cluster_ids pushed; /* its replicas in the last pushed metadata */
     struct list fetches;       /* struct replica_waiter.link: waiting for records */
     struct env_defer serve;
+    struct partition_bounds bounds;
     struct metric *lag, *high_watermark;
 };
 
@@ -144,6 +148,7 @@ struct broker {
     struct meta_requests meta_requests;
     struct list topic_requests; /* those that wait for leaders (topics/change.c) */
     struct coordinator *coordinator;
+    struct lag lag;
     struct list conns;
     unsigned n_conns;
     struct admission admission; /* connections without a hello */

@@ -22,6 +22,7 @@ enum bus_mail_type {
     BUS_HAND_OVER,   /* from shard 0: the leader, node a, must hand group b over to node c */
     BUS_META_ASK,    /* to shard 0: body is a packed MetaAsk */
     BUS_META_ANSWER, /* from shard 0: body is a packed MetaAnswer */
+    BUS_BOUNDS,      /* to any shard: body is a packed PartitionBounds */
 };
 struct bus_mail {
     enum bus_mail_type type;

@@ -36,6 +36,9 @@ static void on_mail(void *data, const struct bus_mail *mail)
     case BUS_HAND_OVER:
         report_hand_over(b, (uint32_t)mail->a, (uint32_t)mail->b, (uint32_t)mail->c);
         break;
+    case BUS_BOUNDS:
+        (void)bounds_take_from_shard(b, mail->body, mail->len);
+        break;
     case BUS_META_ASK:
         meta_request_forward(b, mail->body, mail->len);
         break;

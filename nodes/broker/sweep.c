@@ -106,6 +106,7 @@ static void on_sweep(struct env_timer *timer)
     if (b->sweeps++ % METRICS_SWEEPS == 0 || b->census.next > 0) {
         update_replicas(b);
     }
+    lag_tick(b);
     update_membership(b, now);
     cluster_view_tick(&b->cluster_view, now);
     activity_tick(b, now);

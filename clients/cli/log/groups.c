@@ -256,6 +256,7 @@ static void find_ends(struct ask *ask, struct group_rows *rows)
         m.partition = row->partition;
         const Weir__BrokerOffsets *offsets = ask_offsets(ask, &m, patience_ms);
         if (offsets != NULL) {
+            row->start = offsets->start;
             row->end = offsets->high_watermark;
         } else {
             patience_ms = 0;
@@ -266,7 +267,11 @@ static void find_ends(struct ask *ask, struct group_rows *rows)
 
 static int64_t lag_of(const struct group_row *row)
 {
-    return row->committed < 0 || row->end < row->committed ? -1 : row->end - row->committed;
+    if (row->committed < 0 || row->end < row->committed) {
+        return -1;
+    }
+    int64_t next = MAX(row->committed, row->start); /* expired records can't be read */
+    return MAX(row->end - next, 0);
 }
 
 static int compare(const void *a, const void *b)

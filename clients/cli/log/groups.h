@@ -31,6 +31,7 @@ const char *group_shown(const char *name);
 struct group_row {
     char topic[GROUP_TEXT_SIZE];
     uint32_t partition;
+    int64_t start;
     int64_t committed, end, wanted; /* -1: none, or unknown */
     char member[GROUP_TEXT_SIZE], instance[GROUP_TEXT_SIZE], client[GROUP_TEXT_SIZE], peer[64];
 };

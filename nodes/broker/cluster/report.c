@@ -284,6 +284,7 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
         weir__room__free_unpacked(m, NULL);
     } else if ((type == REPORT_META_ASK && !meta_queue_take(b, peer_id, body, len)) ||
                (type == REPORT_META_ANSWER && !meta_request_answered(b, body, len)) ||
+               (type == REPORT_BOUNDS && !bounds_take_from_peer(b, body, len)) ||
                (type == REPORT_LEADERS && !leaders_take(b, peer_id, body, len))) {
         return error_set(err, WEIR_EPROTO, "malformed message of type %u", type);
     }

@@ -34,6 +34,7 @@ enum report_message {
     REPORT_META_ASK = 67,
     REPORT_META_ANSWER = 68,
     REPORT_LEADERS = 69,
+    REPORT_BOUNDS = 90,
 };
 
 int report_open(struct broker *b, struct error *err);

@@ -388,3 +388,13 @@ tests:
       - expr: *firing
         eval_time: 2h
         exp_samples: [{labels: '{alertname="WeirLoginsRefused",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_group_lag_records{job="bad",group="slow"}', values: 0+50x130}
+      - {series: 'weir_group_lag_records{job="bad",group="stuck"}', values: 2000+0x130}
+      - {series: 'weir_group_lag_records{job="good",group="near"}', values: 0+5x130}
+      - {series: 'weir_group_lag_records{job="good",group="gaining"}', values: 90000-50x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirGroupLags",job="bad"}', value: 2}]

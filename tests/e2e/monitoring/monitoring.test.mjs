@@ -310,6 +310,7 @@ async function assertMatches(query) {
 }
 
 test('every query of the alerts and of the dashboard finds series', async () => {
+  await cluster.cli('log', 'groups', 'archive', '--set', 'chat=begin');
   const rules = await prometheus.alertRules();
   assert.ok(rules.length > 0);
   // With `bool`, a comparison keeps the series for which it is false.
