@@ -91,7 +91,8 @@ const struct option_spec option_table[] = {
     {"log.topic", OPTION_TOPIC, AT(topics), 0, 0, "",
      "A topic in addition to Weir's own. The number of partitions is permanent."},
     {"log.own_topics", OPTION_YES, AT(log_own_topics), 0, 0, "yes",
-     "Create Weir's own topics in a new cluster. no: a cluster for records only."},
+     "Create the topics of a site in a new cluster. no: a cluster for records only, which takes "
+     "any topic name."},
     {"log.shards", OPTION_U32, AT(log_shards), 1, SHARDS_MAX, "1",
      "Threads of the log role; the same on all nodes and permanent. Shard k uses ports 1000*k "
      "higher."},

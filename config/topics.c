@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/records_only.h"
 #include "config/table.h"
 
 /* Topics that Weir itself uses, and the partitions they get in a new cluster. */
@@ -74,12 +75,33 @@ void config_add_own_topics(struct config *config)
     }
 }
 
+static bool is_of_site(const char *name)
+{
+    return strcmp(name, CONFIG_TOPIC_META) != 0 && strcmp(name, CONFIG_TOPIC_GROUPS) != 0;
+}
+
+bool config_is_records_only(const struct config *config)
+{
+    if (config->log_own_topics != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < N_OWN; i++) {
+        const char *name = own_topics[i].name;
+        if (is_of_site(name) && config_topic_named(config, name) != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Consumer groups and named producers always need their topic. */
 void config_set_topics(struct config *config)
 {
-    bool all = config->n_topics == 0;
+    bool has_lines = config->n_topics > 0;
     for (size_t i = 0; i < N_OWN; i++) {
-        if (all || strcmp(own_topics[i].name, CONFIG_TOPIC_GROUPS) == 0) {
+        const char *name = own_topics[i].name;
+        bool is_wanted = config->log_own_topics != 0 || !is_of_site(name);
+        if ((is_wanted && !has_lines) || strcmp(name, CONFIG_TOPIC_GROUPS) == 0) {
             add(config, &own_topics[i]);
         }
     }

@@ -10,6 +10,7 @@
 #include "base/murmur2.h"
 #include "clients/log/client_priv.h"
 #include "clients/log/copying.h"
+#include "clients/log/created.h"
 
 #define LOOKUP_TOPICS_MAX 128
 #define LOOKUP_PAUSE_US   20000U
@@ -286,13 +287,25 @@ static void look_up(struct client_topic *t)
     }
 }
 
+bool client_topic_is_created(struct weir_client *client, const char *name)
+{
+    const struct client_topic *t = find(client, name);
+    return t != NULL && t->number != 0;
+}
+
+static bool has_site(struct weir_client *c)
+{
+    const struct client_topic *t = find(c, "accounts");
+    return t != NULL && t->n_partitions > 0 && t->number == 0;
+}
+
 bool client_topic_is_missing(struct client_topic *t)
 {
     if (!t->client->informed) {
         return false;
     }
     /* A running cluster may lack these, and nobody can create them. */
-    if (t->is_missing || config_is_late_topic(t->name) ||
+    if (t->is_missing || (config_is_late_topic(t->name) && has_site(t->client)) ||
         strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0) {
         return true;
     }

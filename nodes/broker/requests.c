@@ -24,7 +24,7 @@ static int handle_ping(struct conn *c, const struct frame *frame, const Protobuf
 static bool is_yet_to_come(const struct broker *b, const struct topic *topic)
 {
     const struct cluster *cluster = &b->cluster_view.cluster;
-    return config_is_late_topic(topic->name) && cluster->id != 0 &&
+    return topic->own && config_is_late_topic(topic->name) && cluster->id != 0 &&
            cluster_topic(cluster, topic->name) == NULL;
 }
 

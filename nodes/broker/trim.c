@@ -71,7 +71,8 @@ void trim_set_options(const struct replica *r, struct group_options *options)
 /* A cluster from an older version keeps everything until the operator sets retain_ms. */
 uint64_t trim_retain_ms(const struct broker *b, const struct topic *t)
 {
-    bool has_default = config_is_trimmed(t->name) && b->cluster_view.cluster.has_new_defaults;
+    bool has_default =
+        t->own && config_is_trimmed(t->name) && b->cluster_view.cluster.has_new_defaults;
     return t->retain_ms == 0 && has_default ? CONFIG_RETAIN_MS : t->retain_ms;
 }
 
@@ -90,7 +91,7 @@ int broker_handle_trim(struct conn *c, const struct frame *frame, const Protobuf
     if (r == NULL) {
         broker_conn_reply_error(c, frame->correlation, WEIR_ENOTFOUND, "no such topic or partition",
                                 r);
-    } else if (!is_snapshots(r->topic) && !config_is_trimmed(r->topic->name)) {
+    } else if (!r->topic->own || (!is_snapshots(r->topic) && !config_is_trimmed(r->topic->name))) {
         broker_conn_reply_error(c, frame->correlation, WEIR_EINVAL,
                                 "this topic is not trimmed on request", r);
     } else if (r->group == NULL || !group_is_leader(r->group)) {

@@ -2,6 +2,7 @@
 #include <sys/param.h>
 
 #include "clients/cli/admin.h"
+#include "config/records_only.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/doctor/request.h"
 #include "views/backup.h"
@@ -128,6 +129,11 @@ static void report_all(const struct doctor *d, json_int_t newest_age_ms, const j
 void doctor_check_backup(struct doctor *d)
 {
     bool has_key = check_key(d);
+    if (config_is_records_only(d->config)) {
+        doctor_report(d, FINDING_UNUSED, "`weir backup list TARGET` shows the age of a backup.",
+                      "a cluster for records only gets no reports of backups");
+        return;
+    }
     const json_t *answer = doctor_get_from_any(d, "/api/admin/backups");
     const json_t *age = json_object_get(answer, "age_ms");
     const json_t *backups = json_object_get(answer, "backups");

@@ -5,6 +5,7 @@
 #include "base/address.h"
 #include "base/process.h"
 #include "clients/blocking/network.h"
+#include "config/records_only.h"
 #include "config/shard.h"
 #include "net/public_socket.h"
 #include "nodes/commands/setup/site_address.h"
@@ -64,7 +65,7 @@ static void add(struct ports *ports, struct port port)
 static void list_ports(struct ports *ports, const struct config_node *addresses, bool own)
 {
     const struct config *config = ports->doctor->config;
-    uint32_t roles = own ? config->roles : CONFIG_ROLE_ALL;
+    uint32_t roles = own || config_is_records_only(config) ? config->roles : CONFIG_ROLE_ALL;
     if (addresses->no_log) {
         roles &= ~(uint32_t)CONFIG_ROLE_LOG;
     }

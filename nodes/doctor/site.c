@@ -1,6 +1,7 @@
 /* The public addresses must lead to a node, as a browser would connect. */
 #include <string.h>
 
+#include "config/records_only.h"
 #include "nodes/doctor/request.h"
 
 /* site.url, then this node's public=. */
@@ -35,6 +36,10 @@ static void report_failure(const struct doctor *d, const char *url, const char *
 void doctor_check_site(struct doctor *d)
 {
     const char *url = d->item == 0 ? d->config->site_url : config_self(d->config)->public_url;
+    if (url[0] == '\0' && config_is_records_only(d->config)) {
+        doctor_good(d, "a cluster for records only needs no site.url");
+        return;
+    }
     if (url[0] == '\0') {
         doctor_report(d, FINDING_UNUSED, "Set it to the site's public address, on all nodes.",
                       "site.url is not set, so links have the address of each node");

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "config/records_only.h"
 #include "nodes/broker/cluster/file.h"
+#include "nodes/broker/topics/names.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 
@@ -89,6 +91,35 @@ static void keep_to_cluster(struct config *config, const struct cluster *c, bool
     }
 }
 
+/* A site would fold the records of such a topic, and hide it from its users. */
+static int check_names(const struct config *config, const struct cluster *c, struct error *err)
+{
+    for (uint32_t i = 0; c->id != 0 && i < config->n_topics; i++) {
+        const char *name = config->topics[i].name;
+        bool is_taken =
+            topic_name_is_own(NAMES_OF_SITE, name) &&
+            created_named(&c->created, topic_stored_name(NAMES_OF_RECORDS, name)) != NULL;
+        if (is_taken) {
+            return error_set(
+                err, WEIR_ECONFIG,
+                "this cluster is for records only, and clients have created the topic %s: write "
+                "log.own_topics = no, and no log.topic line for a topic of a site",
+                name);
+        }
+    }
+    return 0;
+}
+
+/* Without any log.topic line, `meta` is the only way to get topics. */
+static void keep_meta(struct config *config)
+{
+    for (uint32_t i = 0; i < config->n_topics; i++) {
+        if (strcmp(config->topics[i].name, CONFIG_TOPIC_META) == 0) {
+            config->topics[i].implicit = false;
+        }
+    }
+}
+
 int topics_settle(struct env *env, struct config *config, struct error *err)
 {
     struct cluster *cluster = calloc(1, sizeof(*cluster));
@@ -99,8 +130,15 @@ int topics_settle(struct env *env, struct config *config, struct error *err)
     for (uint32_t i = 0; i < config->n_topics; i++) {
         listed = listed || !config->topics[i].implicit;
     }
+    bool is_records_only = config_is_records_only(config);
+    if (is_records_only) {
+        keep_meta(config);
+    }
     config_add_own_topics(config);
     int rv = read_cluster(env, config, cluster, err);
+    if (rv == 0 && !is_records_only) {
+        rv = check_names(config, cluster, err);
+    }
     if (rv == 0) {
         keep_to_cluster(config, cluster,
                         listed && (cluster->id != 0 || config->log_own_topics == 0 ||

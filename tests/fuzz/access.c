@@ -53,8 +53,8 @@ static void check_table(const struct access_table *t)
         struct access_session s = {.kind = ACCESS_USER, .slot = slot, .hash = SCRAM_SHA256};
         memcpy(s.user, t->users[slot].name, sizeof(s.user));
         memcpy(s.stored_key, t->users[slot].keys[0].stored_key, sizeof(s.stored_key));
-        assert(!access_session_allows(t, &s, ACCESS_READ, ACCESS_TOPIC, "private"));
-        assert(!access_session_allows(t, &s, ACCESS_WRITE, ACCESS_TOPIC, "chat"));
+        assert(!access_session_allows(t, NAMES_OF_SITE, &s, ACCESS_READ, ACCESS_TOPIC, "private"));
+        assert(!access_session_allows(t, NAMES_OF_SITE, &s, ACCESS_WRITE, ACCESS_TOPIC, "chat"));
     }
     cluster_record_close(&record);
     access_table_release(copy);

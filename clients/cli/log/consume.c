@@ -6,6 +6,7 @@
 #include "clients/cli/ask.h"
 #include "clients/cli/log/consume.h"
 #include "clients/cli/log/log.h"
+#include "clients/log/created.h"
 #include "proto/print.h"
 
 struct stream {
@@ -44,6 +45,14 @@ static void check_arguments(struct cli_parser *p)
     } else if (a->format == LOG_FORMAT_RECORD && !record_known(a->topic)) {
         cli_refuse(p, "--format record: '%s' is not one of Weir's own topics", a->topic);
     }
+}
+
+enum log_format log_consume_format(const struct consume_arguments *a, struct weir_client *client)
+{
+    if (a->format == LOG_FORMAT_RECORD && client_topic_is_created(client, a->topic)) {
+        return LOG_FORMAT_VALUE;
+    }
+    return a->format;
 }
 
 static void take_from(struct cli_parser *p, char *arg)
@@ -146,7 +155,7 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
     (void)high_watermark;
     r->wait.has_progressed = true;
     for (unsigned i = 0; i < n && !r->stopping; i++) {
-        log_print_record(a->format, a->topic, s->partition, &records[i],
+        log_print_record(log_consume_format(a, r->client), a->topic, s->partition, &records[i],
                          weir_record_headers(r->client, &records[i]));
         r->n_bytes += log_record_bytes(&records[i]);
         if (++r->n_printed == a->count) {

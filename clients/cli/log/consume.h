@@ -5,6 +5,7 @@
 
 #include "clients/cli/cli.h"
 #include "clients/cli/log/print.h"
+#include "clients/log/weir_log.h"
 
 struct consume_arguments {
     struct cli_cluster cluster;
@@ -17,6 +18,8 @@ struct consume_arguments {
     uint64_t commit_ms, session_ms;
 };
 
+/* A created topic has no records of Weir, whatever its name. */
+enum log_format log_consume_format(const struct consume_arguments *a, struct weir_client *client);
 enum cli_exit log_consume_group(const struct consume_arguments *a);
 
 #endif

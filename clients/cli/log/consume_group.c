@@ -66,7 +66,7 @@ static void on_records(void *data, struct weir_group *g, const char *topic, uint
     const struct batch_record *last = NULL; /* the last one that --count allows */
     m->progressed = true;
     for (unsigned i = 0; i < n && !m->stopping; i++) {
-        log_print_record(a->format, topic, partition, &records[i],
+        log_print_record(log_consume_format(a, m->client), topic, partition, &records[i],
                          weir_record_headers(m->client, &records[i]));
         m->n_bytes += log_record_bytes(&records[i]);
         if (++m->n_records == a->count) {

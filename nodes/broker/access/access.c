@@ -12,7 +12,7 @@ const struct access_table *access_table_of(const struct broker *b)
 bool access_allows(const struct broker *b, const struct access_session *s,
                    enum access_operation operation, enum access_resource resource, const char *name)
 {
-    return access_session_allows(access_table_of(b), s, operation, resource, name);
+    return access_session_allows(access_table_of(b), b->topics.names, s, operation, resource, name);
 }
 
 uint32_t access_operations(const struct broker *b, const struct access_session *s,

@@ -78,7 +78,8 @@ static int check_topic_change(const struct conn *c, const Weir__TopicChange *m, 
             return 0;
         }
     }
-    bool creates_any = operation == ACCESS_CREATE && !topic_name_is_own(m->name) &&
+    bool creates_any = operation == ACCESS_CREATE &&
+                       !topic_name_is_own(c->broker->topics.names, m->name) &&
                        access_allows(c->broker, &c->session, ACCESS_CREATE, ACCESS_CLUSTER, "");
     return creates_any ? 0 : need(c, operation, ACCESS_TOPIC, m->name, err);
 }

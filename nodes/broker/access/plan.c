@@ -143,7 +143,7 @@ static int add_rule(struct planning *p, const Weir__AccessRule *m)
     const struct access_table *t = p->draft;
     struct access_rule rule;
     int rv = access_rule_from_message(m, &rule, p->err);
-    rv = rv == 0 ? access_rule_check_own(&rule, p->err) : rv;
+    rv = rv == 0 ? access_rule_check_own(p->plan->broker->topics.names, &rule, p->err) : rv;
     if (rv != 0) {
         return rv;
     }

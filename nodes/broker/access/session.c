@@ -13,17 +13,18 @@ static bool has_own_prefix(const char *name)
     return strncmp(name, TOPIC_OWN_PREFIX, strlen(TOPIC_OWN_PREFIX)) == 0;
 }
 
-static enum ownership ownership_of(enum access_resource resource, const char *name)
+static enum ownership ownership_of(enum topic_names names, enum access_resource resource,
+                                   const char *name)
 {
     static const char *const readable[] = {"chat",      "lifecycle",      "ledger",
                                            "weir.chat", "weir.lifecycle", "weir.ledger"};
     if (resource == ACCESS_PRODUCER) {
         return has_own_prefix(name) ? OWN_HIDDEN : OWN_NOT;
     }
-    if (resource != ACCESS_TOPIC || !topic_name_is_own(name)) {
+    if (resource != ACCESS_TOPIC || !topic_name_is_own(names, name)) {
         return OWN_NOT;
     }
-    for (size_t i = 0; i < sizeof(readable) / sizeof(readable[0]); i++) {
+    for (size_t i = 0; names == NAMES_OF_SITE && i < sizeof(readable) / sizeof(readable[0]); i++) {
         if (strcmp(name, readable[i]) == 0) {
             return OWN_READABLE;
         }
@@ -38,9 +39,13 @@ static bool is_open(enum ownership ownership, enum access_operation operation)
     return ownership == OWN_NOT || (ownership == OWN_READABLE && reads);
 }
 
-int access_rule_check_own(const struct access_rule *rule, struct error *err)
+int access_rule_check_own(enum topic_names names, const struct access_rule *rule, struct error *err)
 {
-    enum ownership ownership = ownership_of(rule->resource, rule->name);
+    if (names == NAMES_OF_RECORDS && rule->resource == ACCESS_TOPIC) {
+        const char *name = topic_name_of_alias(rule->name);
+        return name == NULL ? 0 : error_set(err, WEIR_EINVAL, "rules call this topic %s", name);
+    }
+    enum ownership ownership = ownership_of(names, rule->resource, rule->name);
     if (rule->deny || ownership == OWN_NOT) {
         return 0;
     }
@@ -159,17 +164,20 @@ const struct access_user *access_session_user(const struct access_table *t,
     return is_same ? user : NULL;
 }
 
-bool access_session_allows(const struct access_table *t, const struct access_session *s,
-                           enum access_operation operation, enum access_resource resource,
-                           const char *name)
+bool access_session_allows(const struct access_table *t, enum topic_names names,
+                           const struct access_session *s, enum access_operation operation,
+                           enum access_resource resource, const char *name)
 {
     if (s->kind == ACCESS_CLUSTER_SECRET) {
         return true;
     }
     name = resource == ACCESS_CLUSTER ? ACCESS_CLUSTER_NAME : name;
-    enum ownership ownership = ownership_of(resource, name);
+    enum ownership ownership = ownership_of(names, resource, name);
     if (!is_open(ownership, operation)) {
         return false;
+    }
+    if (resource == ACCESS_TOPIC) {
+        name = topic_public_name(name);
     }
     bool is_anonymous = s->kind == ACCESS_ANONYMOUS;
     if (t == NULL || (!is_anonymous && access_session_user(t, s) == NULL)) {

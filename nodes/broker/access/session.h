@@ -4,6 +4,7 @@
 #define NODES_BROKER_ACCESS_SESSION_H
 
 #include "nodes/broker/access/table.h"
+#include "nodes/broker/topics/names.h"
 
 enum access_kind {
     ACCESS_NOBODY,         /* has not logged in: no rights */
@@ -28,10 +29,11 @@ const struct access_user *access_session_user(const struct access_table *t,
 /* A rule that denies beats all that allow. Of Weir's own topics, only the secret opens more than
  * reading the public ones, and a user needs a rule with the exact name. `name` is ignored for
  * ACCESS_CLUSTER. */
-bool access_session_allows(const struct access_table *t, const struct access_session *s,
-                           enum access_operation operation, enum access_resource resource,
-                           const char *name);
+bool access_session_allows(const struct access_table *t, enum topic_names names,
+                           const struct access_session *s, enum access_operation operation,
+                           enum access_resource resource, const char *name);
 /* WEIR_EINVAL, with the reason: the rule names a resource of Weir that it can't open. */
-int access_rule_check_own(const struct access_rule *rule, struct error *err);
+int access_rule_check_own(enum topic_names names, const struct access_rule *rule,
+                          struct error *err);
 
 #endif

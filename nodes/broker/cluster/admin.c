@@ -406,7 +406,7 @@ static void describe(struct conn *c, uint64_t correlation, struct description_me
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         bool meta = b->replicas[i] == b->cluster_view.meta;
         /* This topic begins when the last node is upgraded; the upgrade must not wait for it. */
-        if (controller_part(&b->controller, i)->term == 0 &&
+        if (controller_part(&b->controller, i)->term == 0 && b->replicas[i]->topic->own &&
             config_is_late_topic(b->replicas[i]->topic->name)) {
             continue;
         }

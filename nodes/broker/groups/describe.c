@@ -203,7 +203,8 @@ static Weir__BrokerGroupTopic *copy_assigned(struct assignments *a, const struct
     }
     memcpy(name, t->name, t->name_len);
     name[t->name_len] = '\0';
-    const struct topic *topic = broker_topic(a->broker, name);
+    const struct topic *topic =
+        broker_topic(a->broker, topic_stored_name(a->broker->topics.names, name));
     if (topic == NULL) {
         return NULL;
     }

@@ -1,5 +1,5 @@
 /* A user's share of a partition of `groups`. A group counts for the user of its last commit. A user
- * may take three quarters of what the others leave, so some room always remains for the next. Pure. */
+ * may take three quarters of what the others leave, so some room remains for the next. Pure. */
 #ifndef NODES_BROKER_GROUPS_USAGE_H
 #define NODES_BROKER_GROUPS_USAGE_H
 

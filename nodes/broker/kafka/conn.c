@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "nodes/broker/access/login.h"
+#include "nodes/broker/kafka/aliases.h"
 #include "nodes/broker/kafka/priv.h"
 #include "nodes/broker/kafka/slices.h"
 
@@ -162,6 +163,9 @@ void kafka_fail(struct kafka_request *r, const char *reason)
 
 static void encode(struct kafka_request *r)
 {
+    if (r->broker->topics.names == NAMES_OF_RECORDS) {
+        kafka_aliases_remove(kafka_api(r->header.api_key)->response, r->response);
+    }
     (void)kafka_encode_response(&r->header, r->response, &r->reply, &r->error);
     bytes_close(&r->records);
 }

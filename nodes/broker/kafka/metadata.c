@@ -248,7 +248,7 @@ static enum kafka_error creation_refusal(const struct kafka_request *r, const ch
         return KAFKA_LEADER_NOT_AVAILABLE; /* clients ask again */
     }
     if (!request->allow_auto_topic_creation || r->broker->config->kafka_auto_partitions == 0 ||
-        topic_name_is_own(name)) {
+        topic_name_is_own(r->broker->topics.names, name)) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (!kafka_allows(r, ACCESS_CREATE, ACCESS_CLUSTER, "") &&

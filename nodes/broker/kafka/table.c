@@ -1,6 +1,7 @@
 /* The requests that the port serves. ApiVersions lists them. */
 #include <string.h>
 
+#include "nodes/broker/kafka/aliases.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/priv.h"
@@ -193,6 +194,9 @@ static void decode_body(struct kafka_request *r)
     cursor_init(&in, r->frame.data + r->body_at, r->frame.len - r->body_at);
     r->error.code =
         kafka_decode_request(&r->header, &in, limits_of(r), &r->arena, &body, &r->error);
+    if (r->error.code == 0 && r->broker->topics.names == NAMES_OF_RECORDS) {
+        kafka_aliases_apply(kafka_api(r->header.api_key)->request, body);
+    }
     r->body = body;
 }
 

@@ -1,5 +1,6 @@
 /* The metric of consumer groups' lag: a series for each group and topic, at the group's
- * coordinator. Beyond LAG_SERIES_MAX, groups in use come first, then the highest lags. Loop thread. */
+ * coordinator. Beyond LAG_SERIES_MAX, groups in use come first, then the highest lags.
+ * Loop thread. */
 #ifndef NODES_BROKER_LAG_LAG_H
 #define NODES_BROKER_LAG_LAG_H
 

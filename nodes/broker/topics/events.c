@@ -46,7 +46,7 @@ static void create_missing(struct broker *b)
     unsigned n = 0;
     for (size_t i = 0; i < TOPICS; i++) {
         const struct topic *source = broker_topic(b, event_topic_source(names[i]));
-        if (source != NULL && broker_topic(b, names[i]) == NULL) {
+        if (source != NULL && source->own && broker_topic(b, names[i]) == NULL) {
             changes[n++] = (struct topic_change){
                 .action = TOPIC_CREATE,
                 .name = names[i],

@@ -210,6 +210,12 @@ static int check_free_name(const struct planning *p, const char *name, struct er
         config_topic_named(p->broker->config, name) != NULL) {
         return error_set(why, TOPIC_EXISTS, "The name '%.100s' belongs to a log.topic line", name);
     }
+    /* Nodes before 0.4 would treat it as a topic of a site. */
+    if (p->broker->topics.names == NAMES_OF_RECORDS && topic_name_is_own(NAMES_OF_SITE, name) &&
+        !cluster_has_level(p->cluster, 2)) {
+        return error_set(why, TOPIC_FORBIDDEN,
+                         "The name '%.100s' is reserved until all nodes are upgraded", name);
+    }
     return 0;
 }
 
@@ -317,8 +323,9 @@ static bool is_named_twice(const struct planning *p, const char *name)
 static bool may_change(const struct planning *p, const char *name)
 {
     bool has_prefix = strncmp(name, TOPIC_OWN_PREFIX, strlen(TOPIC_OWN_PREFIX)) == 0;
-    return !topic_name_is_own(name) ||
-           (p->request->as_weir && has_prefix && !topic_name_is_hidden(name));
+    return !topic_name_is_own(p->broker->topics.names, name) ||
+           (p->request->as_weir && has_prefix &&
+            !topic_name_is_hidden(p->broker->topics.names, name));
 }
 
 static int write_change(struct planning *p, const Weir__TopicChange *m, struct error *why)
@@ -379,6 +386,12 @@ static int plan_change(struct planning *p, const Weir__TopicChange *m, struct er
     const char *name = topic_change_name(p->broker, m);
     if (is_named_twice(p, name)) {
         return error_set(why, TOPIC_BAD_REQUEST, TOPIC_NAMED_TWICE);
+    }
+    if (p->broker->topics.names == NAMES_OF_RECORDS && topic_alias_of(name) != NULL) {
+        return error_set(why, TOPIC_IS_OWN,
+                         "The name '%s' belongs to Weir's own topics. Write '%s': Kafka's clients "
+                         "see that topic as '%s'",
+                         name, topic_alias_of(name), name);
     }
     if (!may_change(p, name)) {
         return error_set(why, TOPIC_IS_OWN, "The name '%.100s' belongs to Weir's own topics", name);

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "config/config.h"
+#include "nodes/broker/topics/names.h"
 
 #define HOUR_MS    INT64_C(3600000)
 #define DAY_MS     (24 * HOUR_MS)
@@ -276,7 +277,7 @@ int topic_name_check(const char *name, struct error *err)
         return error_set(err, WEIR_EINVAL, "A topic's name has 1 to %d characters, not %zu",
                          TOPIC_NAME_MAX - 1, n);
     }
-    if (strspn(name, allowed) != n) {
+    if (strspn(name, allowed) != n && topic_name_of_alias(name) == NULL) {
         return error_set(err, WEIR_EINVAL,
                          "A topic's name has only ASCII letters, digits, '.', '_' and '-'");
     }
@@ -284,18 +285,4 @@ int topic_name_check(const char *name, struct error *err)
         return error_set(err, WEIR_EINVAL, "A topic's name can't be '.' or '..'");
     }
     return 0;
-}
-
-bool topic_name_is_hidden(const char *name)
-{
-    return strcmp(name, CONFIG_TOPIC_META) == 0 || strcmp(name, CONFIG_TOPIC_GROUPS) == 0 ||
-           strcmp(name, CONFIG_TOPIC_PRIVATE) == 0 || strcmp(name, CONFIG_TOPIC_SNAPSHOTS) == 0 ||
-           strcmp(name, "accounts") == 0;
-}
-
-bool topic_name_is_own(const char *name)
-{
-    return topic_name_is_hidden(name) || strcmp(name, "chat") == 0 ||
-           strcmp(name, "lifecycle") == 0 || strcmp(name, "ledger") == 0 ||
-           strncmp(name, TOPIC_OWN_PREFIX, strlen(TOPIC_OWN_PREFIX)) == 0;
 }

@@ -86,9 +86,5 @@ const char *topic_setting_text(unsigned id, int64_t value, char ret_text[TOPIC_S
 
 /* 1 to 249 of a-z A-Z 0-9 . _ -, but not "." or "..". WEIR_EINVAL. */
 int topic_name_check(const char *name, struct error *err);
-/* Weir itself writes the topic. */
-bool topic_name_is_own(const char *name);
-/* One of Weir's own that only programs with the cluster secret see. */
-bool topic_name_is_hidden(const char *name);
 
 #endif

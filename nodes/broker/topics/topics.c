@@ -211,7 +211,7 @@ static struct replica *replica_new(struct broker *b, const struct topic *t, uint
     r->placement = &nowhere;
     r->group_id = t->line != NULL ? configured_group_id(t->name, partition)
                                   : created_group_id(t->number, partition);
-    r->uses_reserve = space_reserve_is_for(t->name);
+    r->uses_reserve = t->own && space_reserve_is_for(t->name);
     r->shard = shard_of(t->name, partition, b->n_shards);
     r->foreign = r->shard != b->shard;
     list_init(&r->fetches);
@@ -248,8 +248,8 @@ static struct topic *topic_new(struct broker *b, const char *name, const uint8_t
     if (t != NULL) {
         (void)snprintf(t->name, sizeof(t->name), "%s", name);
         memcpy(t->id, id, TOPIC_ID_SIZE);
-        t->own = topic_name_is_own(name);
-        t->hidden = topic_name_is_hidden(name);
+        t->own = topic_name_is_own(b->topics.names, name);
+        t->hidden = topic_name_is_hidden(b->topics.names, name);
         map_add(&b->topics.by_name, &t->link, map_hash_text(name));
         map_add(&b->topics.by_id, &t->id_link, map_hash(id, TOPIC_ID_SIZE));
     }
@@ -496,6 +496,7 @@ static bool add_line(struct broker *b, const struct config_topic *line)
 
 int topics_open(struct broker *b, struct error *err)
 {
+    b->topics.names = topic_names_of(b->config);
     activity_init(&b->activity);
     list_init(&b->news);
     int rv = topics_check(b->config, err);

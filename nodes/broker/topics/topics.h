@@ -12,6 +12,7 @@
 #include "base/map.h"
 #include "nodes/broker/cluster/cluster.h"
 #include "nodes/broker/topics/events.h"
+#include "nodes/broker/topics/names.h"
 #include "nodes/broker/topics/settings.h"
 
 struct broker;
@@ -42,6 +43,7 @@ struct topic {
 };
 
 struct topics {
+    enum topic_names names;
     struct topic *configured[CONFIG_TOPICS_MAX]; /* in the order of the configuration */
     uint32_t n_configured;
     struct topic **created; /* by slot; NULL: there never was one */

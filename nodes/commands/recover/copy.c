@@ -148,7 +148,7 @@ static int64_t known_end(const struct survivors *s, const struct survivor_partit
 static int write_partition(struct copy *c, const struct survivor_partition *p, struct error *err)
 {
     const struct survivors *s = c->survivors;
-    bool folded = view_topic_named(p->topic) != VIEW_TOPICS;
+    bool folded = p->number == 0 && view_topic_named(p->topic) != VIEW_TOPICS;
     survivors_batch_cb copy = folded ? copy_folded_batch : copy_batch;
     if (strcmp(p->topic, SNAPSHOT_TOPIC) == 0 && p->partition == SNAPSHOT_CATALOG) {
         copy = copy_notes;

@@ -118,7 +118,8 @@ int recover_plan_snapshots(struct survivors *s, struct error *err)
     int rc = catalog != NULL ? survivors_read(s, catalog, fold_notes, &plan, err) : 0;
     for (enum view_topic topic = 0; rc == 0 && topic < VIEW_TOPICS; topic++) {
         for (size_t i = 0; snapshot_is_for(topic) && i < s->n_partitions; i++) {
-            if (strcmp(s->partitions[i].topic, view_topic_names[topic]) == 0) {
+            if (s->partitions[i].number == 0 &&
+                strcmp(s->partitions[i].topic, view_topic_names[topic]) == 0) {
                 plan_partition(&plan, topic, &s->partitions[i]);
             }
         }

@@ -9,6 +9,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
+#include "config/records_only.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/restore/at_homes.h"
 #include "nodes/commands/restore/hold.h"
@@ -284,6 +285,21 @@ static void print_next_steps(const struct command *c)
     printf("\n- Add further machines with `weir cluster invite`.\n");
 }
 
+/* Such a cluster has no hold, because it writes to no outside service. */
+static void print_records_only(const struct command *c)
+{
+    const struct restore *r = &c->restore;
+    printf("%s has the records as of %s. Next:\n", r->config->data_dir,
+           time_text(r->info->newest_ms).text);
+    if (r->config->n_nodes > 1) {
+        printf("- Run this command with the configuration of each other node.\n");
+    }
+    if (!c->is_started) {
+        printf("- Start the nodes.\n");
+    }
+    printf("- Add further machines with `weir cluster invite`.\n");
+}
+
 static enum cli_exit print_summary(const struct command *c)
 {
     const struct restore *r = &c->restore;
@@ -296,6 +312,10 @@ static enum cli_exit print_summary(const struct command *c)
         (void)json_object_set_new(summary, "url", json_string(url));
         (void)json_object_set_new(summary, "started", json_boolean(c->is_started));
         return cli_print_json(summary);
+    }
+    if (config_is_records_only(r->config)) {
+        print_records_only(c);
+        return CLI_OK;
     }
     printf("%s has the site as of %s.\n", r->config->data_dir, time_text(restore_time_ms(r)).text);
     if (r->cluster_id != 0) { /* else an earlier run has done the work */

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "config/records_only.h"
 #include "config/text.h"
 
 #define LINE_SIZE CONFIG_LINE_MAX
@@ -143,6 +144,9 @@ static void add_path(struct merge *m, const char *option, const char *file, cons
 static bool fits(const struct merge *m, const struct own *own, const struct line *l)
 {
     bool is_same_node = own->n_nodes == 0 && strcmp(own->node, m->was->node_name) == 0;
+    if (is_named(l, "node.roles") && config_is_records_only(m->was)) {
+        return true;
+    }
     if (begins_with(l->name, "listen.") || is_named(l, "node.roles")) {
         return is_same_node;
     }

@@ -11,12 +11,14 @@
 #include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 #include "config/environment.h"
+#include "config/records_only.h"
 #include "config/table.h"
 #include "config/text.h"
 #include "nodes/commands/setup/files.h"
 #include "nodes/commands/setup/service.h"
 #include "nodes/commands/setup/site_address.h"
 
+#define LOG_ONLY "node.roles = log\n"
 #define FILE_MAX (1U << 20)
 
 static int out_of_memory(struct error *err)
@@ -132,6 +134,9 @@ static int put_options(json_t *bundle, const struct bundle_source *source, struc
     write_listener(&lines, "listen.irc", &source->config->listen_irc);
     write_listener(&lines, "listen.ircs", &source->config->listen_ircs);
     write_inputs(&lines, source->config);
+    if (config_is_records_only(source->config) && source->config->roles == CONFIG_ROLE_LOG) {
+        bytes_printf(&lines, LOG_ONLY);
+    }
     free(text);
     return put_text(bundle, "options", &lines, source->config_path, err);
 }
@@ -262,6 +267,11 @@ int bundle_members(const json_t *bundle, struct config *ret_config, struct error
         rc = option_set(spec, config_text_trim(value, false), ret_config, err);
     }
     return rc;
+}
+
+bool bundle_is_records_only(const json_t *bundle)
+{
+    return strstr(admin_text(bundle, "options"), "\n" LOG_ONLY) != NULL;
 }
 
 void bundle_ports(const json_t *bundle, struct config_node *node)

@@ -37,5 +37,6 @@ void bundle_put_options(const json_t *bundle, struct draft *d);
 /* Writes the authority, the certificate for viewers, and the files of options. WEIR_EEXISTS: the
  * machine has another authority's key. */
 int bundle_write_files(const json_t *bundle, const struct machine *m, struct error *err);
+bool bundle_is_records_only(const json_t *bundle);
 
 #endif

@@ -16,11 +16,13 @@
 #define PORT_PEER    7101
 #define PORT_BROKER  7201
 #define PORT_RTMP    1935
+#define PORT_KAFKA   9092
 #define PORT_RTMPS   1936
 
 struct init {
     struct machine machine;
     const char *proxy, *acme;
+    bool is_records_only;
     struct site_address site; /* url "": none was given */
     struct draft draft;
 };
@@ -34,6 +36,15 @@ static void take_proxy(struct cli_parser *p, char *text)
     }
 }
 
+static void check_arguments(struct cli_parser *p)
+{
+    const struct init *in = p->args;
+    if (in->is_records_only && (in->site.url[0] != '\0' || in->proxy != NULL || in->acme != NULL)) {
+        cli_refuse(p, "--records-only has no site, so no --url, --proxy or --acme; --public names "
+                      "the host for Kafka's clients");
+    }
+}
+
 #define CLI_ARGS struct init
 static const struct cli_option options[] = {
     {"--url", "ADDRESS", "The site's address: live.example.org for HTTPS, or http://HOST:PORT",
@@ -43,6 +54,11 @@ static const struct cli_option options[] = {
      CLI_TEXT(proxy), .take = take_proxy},
     {"--acme", "URL", "Directory of the certificate authority (default: Let's Encrypt)",
      CLI_TEXT(acme)},
+    {"--records-only", NULL,
+     "Create a cluster for Kafka's and Weir's clients, without a site or video. It takes any topic "
+     "name",
+     CLI_FLAG(is_records_only)},
+    {.check = check_arguments},
     {CLI_INCLUDE(machine, machine_options)},
     {0},
 };
@@ -104,8 +120,12 @@ static void choose_ports(const struct init *in, struct config_node *node)
     node->peer.port = PORT_PEER;
     node->broker.port = PORT_BROKER;
     node->rtmp.port = PORT_RTMP;
-    node->whip.port = PORT_RTMP + DRAFT_WHIP_ABOVE_RTMP;
     node->http.port = SITE_PORT_PLAIN;
+    if (in->is_records_only) {
+        node->kafka.port = PORT_KAFKA;
+        return;
+    }
+    node->whip.port = PORT_RTMP + DRAFT_WHIP_ABOVE_RTMP;
     if (serves_https(in)) {
         node->https.port = in->site.at.port;
         node->http.port = in->site.at.port == SITE_PORT_HTTPS ? SITE_PORT_HTTP : SITE_PORT_PLAIN;
@@ -161,6 +181,11 @@ static int compose(struct init *in, struct error *err)
     draft_write_node(&d->text, &node);
     bytes_printf(&d->text, "\n# The same on all nodes\n");
     put_secret(d, "cluster.secret");
+    if (in->is_records_only) {
+        draft_put(d, "node.roles", "log");
+        draft_put(d, "log.own_topics", "no");
+        return draft_finish(d, err);
+    }
     put_secret(d, "accounts.key");
     draft_put(d, "media.encode", config_encode_name(CONFIG_ENCODE_ON_DEMAND));
     if (in->site.url[0] != '\0') {
@@ -240,6 +265,27 @@ static enum cli_exit start(const struct init *in)
     return CLI_OK;
 }
 
+static enum cli_exit start_records_only(const struct init *in)
+{
+    const struct machine *m = &in->machine;
+    json_t *answer = NULL;
+    (void)fprintf(stderr, "Wrote %s.\n", m->config);
+    draft_tell_kafka(&in->draft);
+    if (m->no_start) {
+        (void)fprintf(stderr, "Start the node with `%s`.\n", service_start_command(m).text);
+        return CLI_OK;
+    }
+    enum cli_exit rv = service_start(m, &in->draft.config, "/readyz", &answer);
+    json_decref(answer);
+    if (rv != CLI_OK) {
+        return cli_fail(rv, "the files stay. Remove the cause, and start the node with `%s`",
+                        service_start_command(m).text);
+    }
+    printf("The cluster runs. Add nodes with `weir cluster invite`, and users with `weir access "
+           "add`.\n");
+    return CLI_OK;
+}
+
 /* A new site must not trust the certificates of the one that this machine tried to join. */
 static bool has_authority_of_join(const struct machine *m)
 {
@@ -260,7 +306,8 @@ static enum cli_exit create_site(struct init *in)
                         "join; move them away",
                         m->folder);
     }
-    if (in->site.url[0] == '\0' && isatty(STDIN_FILENO) && !ask_for_address(&in->site)) {
+    if (!in->is_records_only && in->site.url[0] == '\0' && isatty(STDIN_FILENO) &&
+        !ask_for_address(&in->site)) {
         return cli_fail(CLI_USAGE, "no address was given");
     }
     if (compose(in, &err) != 0) {
@@ -280,6 +327,9 @@ static enum cli_exit create_site(struct init *in)
     if (!m->no_start && !service_passes_check(m)) {
         (void)unlink(m->config);
         return cli_fail(CLI_FAILED, "no site was created. Remove the cause, and run this again");
+    }
+    if (in->is_records_only) {
+        return start_records_only(in);
     }
     (void)fprintf(stderr, "Wrote %s. Keep a copy: its accounts.key decrypts personal data.\n",
                   m->config);

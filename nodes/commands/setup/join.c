@@ -179,6 +179,9 @@ static enum cli_exit write_files(struct join *j)
 {
     const struct machine *m = &j->machine;
     struct error err = {0};
+    if (j->is_front && bundle_is_records_only(j->bundle)) {
+        return cli_fail(CLI_FAILED, "--front: a cluster for records only has no front nodes");
+    }
     if (compose(j, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s", err.text);
     }

@@ -159,7 +159,8 @@ enum cli_exit service_check_ports(const struct config *config)
     for (unsigned i = 0; i < NODE_ADDRESSES && rv == CLI_OK; i++) {
         const struct config_address *at = node_address(&config->listen, i);
         bool is_off = node_addresses[i].use == ADDRESS_WITH_TLS && !config_has_tls(config);
-        if (at->port != 0 && !is_off) {
+        bool is_unused = at == &config->listen.rtmp && (config->roles & CONFIG_ROLE_INGEST) == 0;
+        if (at->port != 0 && !is_off && !is_unused) {
             rv = check_port(&node_addresses[i], at);
         }
     }

@@ -101,7 +101,7 @@ static void topics_settle__adds_weirs_own_to_a_new_cluster(void **state)
     configure("log.topic = orders partitions=2\nlog.own_topics = no\n");
     assert_topics("orders=2 groups=4");
     configure("log.own_topics = no\n");
-    assert_topics("groups=4");
+    assert_topics("meta=1 groups=4");
     assert_int_equal(config.n_warnings, 0);
 }
 

@@ -159,7 +159,8 @@ void kafka_handle_describe_acls(struct kafka_request *r)
 
 /* --- CreateAcls --- */
 
-static int take_creation(const struct kafka_create_acls_request_creation *from,
+static int take_creation(enum topic_names names,
+                         const struct kafka_create_acls_request_creation *from,
                          Weir__AccessRule *to, struct error *err)
 {
     struct access_rule rule;
@@ -180,7 +181,7 @@ static int take_creation(const struct kafka_create_acls_request_creation *from,
     to->name = message_text(from->resource_name);
     to->operation = (uint8_t)from->operation;
     int rv = access_rule_from_message(to, &rule, err);
-    return rv == 0 ? access_rule_check_own(&rule, err) : rv;
+    return rv == 0 ? access_rule_check_own(names, &rule, err) : rv;
 }
 
 static void finish_creations(struct kafka_request *r, struct kafka_access_part *part)
@@ -204,7 +205,8 @@ static void build_creations(struct kafka_request *r, struct kafka_access_part *p
     m->additions = (Weir__AccessRule **)kafka_arena_alloc(&r->arena, n, sizeof(void *));
     for (size_t i = part->from; i < part->to && !r->arena.failed; i++) {
         struct error err = {0};
-        if (take_creation(&body->creations[i], &rules[i - part->from], &err) == 0) {
+        if (take_creation(r->broker->topics.names, &body->creations[i], &rules[i - part->from],
+                          &err) == 0) {
             m->additions[m->n_additions++] = &rules[i - part->from];
         } else {
             response->results[i].error_code = KAFKA_INVALID_REQUEST;

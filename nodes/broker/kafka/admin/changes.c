@@ -7,6 +7,7 @@
 
 #include "base/map.h"
 #include "base/text/strbuf.h"
+#include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/slices.h"
 
 #define MESSAGE_MAX    512 /* a topic's name, and a sentence */
@@ -51,7 +52,7 @@ bool admin_may(struct admin_entry entry, enum access_operation operation, const 
     if (kafka_allows(r, operation, ACCESS_TOPIC, topic)) {
         return true;
     }
-    if (topic_name_is_own(topic) && operation != ACCESS_DESCRIBE_CONFIGS) {
+    if (topic_name_is_own(r->broker->topics.names, topic) && operation != ACCESS_DESCRIBE_CONFIGS) {
         admin_refuse(entry, KAFKA_TOPIC_AUTHORIZATION_FAILED,
                      "the name '%s' is reserved for Weir's own topics, which clients can't change",
                      topic);

@@ -160,6 +160,8 @@ static void add_subscribed(void *data, const char *topic, size_t len)
         return;
     }
     memcpy(found.name, topic, len);
+    const char *stored = topic_stored_name(s->request->broker->topics.names, found.name);
+    memmove(found.name, stored, strlen(stored) + 1);
     if (broker_topic(s->request->broker, found.name) == NULL || is_subscribed(s, found.name)) {
         return;
     }

@@ -9,8 +9,9 @@ enum kafka_error records_find_topic(const struct kafka_request *request, const c
 {
     const struct topic *topic = broker_topic(request->broker, name);
     if (!kafka_allows(request, operation, ACCESS_TOPIC, name)) {
-        return topic_name_is_hidden(name) ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
-                                          : KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        return topic_name_is_hidden(request->broker->topics.names, name)
+                   ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
+                   : KAFKA_TOPIC_AUTHORIZATION_FAILED;
     }
     if (topic == NULL) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;

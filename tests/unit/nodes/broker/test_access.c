@@ -250,7 +250,8 @@ static void anonymous__may_do_what_no_rule_denies(void **state)
     const struct access_session user = app;
     (void)state;
     access_login_anonymous(PEER, &app);
-    assert_true(access_session_allows(NULL, &app, ACCESS_WRITE, ACCESS_TOPIC, "orders"));
+    assert_true(
+        access_session_allows(NULL, NAMES_OF_SITE, &app, ACCESS_WRITE, ACCESS_TOPIC, "orders"));
     RULE(ACCESS_ALL, "theirs", .deny = true);
     RULE(ACCESS_READ, "orders", .deny = true, .user = ACCESS_EVERY);
     RULE(ACCESS_ALL, "shop.", .deny = true, .prefixed = true, .user = ACCESS_NO_LOGIN);
