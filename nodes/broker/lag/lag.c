@@ -1,10 +1,10 @@
 #include "nodes/broker/lag/lag.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/text/strbuf.h"
 #include "nodes/broker/groups/summary.h"
 
 #define ROUND_SWEEPS  (5000000U / BROKER_SWEEP_US)
@@ -107,7 +107,7 @@ static struct metric *gauge_of(const struct row *row)
         group[n++] = (char)(*at == '\n' ? 'n' : *at);
     }
     group[n] = '\0';
-    (void)str_format(labels, sizeof(labels), "group=\"%s\",topic=\"%s\"", group, row->topic);
+    (void)snprintf(labels, sizeof(labels), "group=\"%s\",topic=\"%s\"", group, row->topic);
     return metric_gauge("weir_group_lag_records", labels,
                         "Offsets between a consumer group's commits and the ends of a topic.");
 }
