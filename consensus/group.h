@@ -43,10 +43,11 @@ struct group_options {
     bool compact;          /* keep only the newest record of each key */
     uint64_t tombstone_ms; /* minimum time a null value is kept; 0: a day */
     /* Compact the newest records, too, once the oldest of those that never were is this old. 0:
-     * only when there is as much new data as old. */
+     * only by compact_dirty_ppm. */
     uint64_t compact_within_ms;
-    uint64_t compact_after_ms; /* younger records are not compacted, and replace no older ones */
-    uint64_t decide_ms;        /* interval of these decisions; 0: 10 s, or a quarter of a shorter
+    uint32_t compact_dirty_ppm; /* as in struct compact_rule */
+    uint64_t compact_after_ms;  /* younger records are not compacted, and replace no older ones */
+    uint64_t decide_ms;         /* interval of these decisions; 0: 10 s, or a quarter of a shorter
                            retain_ms */
 };
 

@@ -304,25 +304,33 @@ static bool is_overdue(const struct group *g, struct log_offset compacted)
     return ms != 0 && env_wall_ms(g->env) - ms >= (int64_t)within_ms;
 }
 
+/* The open segment's span has ended, but no record has come to close it. */
+static bool is_idle(struct group *g)
+{
+    uint64_t span_ms = g->options.partition.segment_span_ms;
+    return span_ms > 0 &&
+           log_time_now(g) - partition_last_timestamp_ms(g->partition) >= (int64_t)span_ms;
+}
+
 /* Where the next round ends. If that is in the open segment, the next entry closes it. */
 static bool is_round_due(struct group *g, struct log_offset compacted, struct log_offset *ret_upto)
 {
-    struct log_offset limit = partition_high_watermark(g->partition), unlimited;
+    struct compact_rule rule = {.limit = partition_high_watermark(g->partition),
+                                .dirty_ppm = g->options.compact_dirty_ppm,
+                                .is_idle = is_idle(g)};
+    struct log_offset unlimited;
     bool overdue = is_overdue(g, compacted);
-    if (!overdue && !partition_compactable(g->partition, limit, &unlimited)) {
+    if (!overdue && !partition_compactable(g->partition, &rule, &unlimited)) {
         return false; /* before the search by time, which would open an idle partition's files */
     }
     if (g->options.compact_after_ms > 0) {
-        limit = log_time_older(g, g->options.compact_after_ms);
+        rule.limit = log_time_older(g, g->options.compact_after_ms);
     }
-    if (partition_compactable(g->partition, limit, ret_upto)) {
+    if (overdue && rule.limit.v > compacted.v) {
+        *ret_upto = rule.limit;
         return true;
     }
-    if (!overdue || limit.v <= compacted.v) {
-        return false;
-    }
-    *ret_upto = limit;
-    return true;
+    return partition_compactable(g->partition, &rule, ret_upto);
 }
 
 static void decide_compact(struct group *g)
@@ -359,6 +367,7 @@ void group_set_limits(struct group *g, const struct group_options *options)
     g->options.tombstone_ms = options->tombstone_ms;
     g->options.compact_after_ms = options->compact_after_ms;
     g->options.compact_within_ms = options->compact_within_ms;
+    g->options.compact_dirty_ppm = options->compact_dirty_ppm;
     g->options.decide_ms = options->decide_ms;
     g->options.partition.segment_span_ms = options->partition.segment_span_ms;
     partition_set_span(g->partition, options->partition.segment_span_ms);

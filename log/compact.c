@@ -10,8 +10,8 @@
  * a full map, a crash or an open segment only delay the rest, and replicas with other segments end
  * with the same entries.
  *
- * A compressed batch that loses records is written uncompressed: versions of a compressor differ in
- * their output, and replicas must not.
+ * A compressed batch that loses records is compressed again. Versions of a compressor differ in
+ * their output, so replicas compare such a batch decompressed (partition_hash).
  *
  * Entries that have lost all records are packed (log/records/pack.h), and a round ends by merging
  * small segments. Each replica decides both alone.
@@ -234,6 +234,7 @@ static void step_open(struct compaction *c, struct compact_step *s, compact_entr
     compact_step_init(s, visit);
     s->clean = c->clean;
     s->dirty_from = c->dirty_from;
+    s->keeps_codecs = c->may_pack;
     s->next = c->next;
     s->last = c->last;
     s->salt = c->fresh.salt;
@@ -655,6 +656,7 @@ static void step_switch(struct partition *p)
         restart(p, WAIT_US);
         return;
     }
+    c->synced_clean = compact_clean_upto(p);
     take_place(p, seg);
     c->phase = COMPACT_CHECKING;
     c->segment = 0;

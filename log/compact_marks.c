@@ -1,4 +1,6 @@
 /* Progress of compaction: which segments take part and which are done. */
+#include <sys/param.h>
+
 #include "log/partition_priv.h"
 
 #define BUFFER_MAX (64u << 20)
@@ -87,11 +89,14 @@ uint32_t compact_mergeable(const struct partition *p, uint32_t i)
 
 /* --- Accessors --- */
 
-static int64_t clean_upto(const struct partition *p)
+int64_t compact_clean_upto(const struct partition *p)
 {
     int64_t upto = p->begin.compacted.v;
-    if (p->failed || p->gaps.n > 0 || p->compact.unsynced) {
+    if (p->failed || p->gaps.n > 0) {
         return 0;
+    }
+    if (p->compact.unsynced) { /* not 0, which would restart the leader's wait for tombstones */
+        upto = p->compact.synced_clean;
     }
     for (uint32_t i = 0; i < p->n_segments && p->segments[i]->first_offset.v < upto; i++) {
         const struct segment *seg = p->segments[i];
@@ -113,7 +118,7 @@ void partition_compaction(const struct partition *p, struct partition_compaction
         .tombstones_ms = p->begin.tombstones_ms,
         .running = p->begin.compacted.v > 0 &&
                    (upto < p->begin.compacted.v || !compact_all_clean(p, n, &wanted)),
-        .clean = LOG_OFFSET(clean_upto(p)),
+        .clean = LOG_OFFSET(compact_clean_upto(p)),
         .waits = n + 1 == p->n_segments && compact_awaits_close(p, partition_active(p)),
     };
 }
@@ -149,29 +154,43 @@ bool partition_range_compacted(const struct partition *p, struct log_index first
     return true;
 }
 
-bool partition_compactable(const struct partition *p, struct log_offset limit,
+/* --- The next round --- */
+
+/* Bytes of frames below an offset, at least. Reads no file. */
+static uint64_t bytes_below(const struct segment *seg, int64_t offset)
+{
+    if (offset >= seg->s.next_offset.v) {
+        return MAX(seg->s.end, SEGMENT_HEADER_SIZE) - SEGMENT_HEADER_SIZE;
+    }
+    const struct index_position *pos = index_by_offset(&seg->index, offset);
+    return pos != NULL && pos->offset <= offset ? pos->at - SEGMENT_HEADER_SIZE : 0;
+}
+
+bool partition_compactable(const struct partition *p, const struct compact_rule *rule,
                            struct log_offset *ret_upto)
 {
-    uint64_t dirty = 0, all = 0;
-    int64_t upto = 0;
+    uint64_t clean = 0, all = 0;
+    int64_t upto = 0, limit = MIN(rule->limit.v, p->high_watermark);
     for (uint32_t i = 0; i + 1 < p->n_segments; i++) {
         const struct segment *seg = p->segments[i];
         if (!seg->closed || seg->s.last_index.v > p->commit || seg->s.last_index.v > p->durable ||
-            seg->s.next_offset.v > limit.v) {
+            seg->s.next_offset.v > limit) {
             break;
         }
-        all += seg->s.end;
-        dirty += seg->s.next_offset.v > p->begin.compacted.v ? seg->s.end : 0;
         upto = seg->s.next_offset.v;
+        all += bytes_below(seg, upto);
+        clean += bytes_below(seg, p->begin.compacted.v);
     }
     const struct segment *open = partition_active(p);
-    if (open->s.end > OPEN_BYTES_MAX && open->first_offset.v < p->high_watermark &&
-        p->high_watermark <= limit.v) {
-        all += open->s.end;
-        dirty += open->s.end;
-        upto = p->high_watermark;
+    uint64_t open_bytes = bytes_below(open, limit);
+    bool is_complete = rule->is_idle && limit == open->s.next_offset.v;
+    if (open->first_offset.v < limit &&
+        (is_complete || SEGMENT_HEADER_SIZE + open_bytes > OPEN_BYTES_MAX)) {
+        all += open_bytes;
+        upto = limit;
     }
-    if (upto <= p->begin.compacted.v || dirty * 2 < all) {
+    double least = rule->dirty_ppm != 0 ? rule->dirty_ppm / 1e6 : 0.5;
+    if (upto <= p->begin.compacted.v || (double)(all - clean) < least * (double)all) {
         return false;
     }
     *ret_upto = LOG_OFFSET(upto);

@@ -57,6 +57,7 @@ struct log_index partition_durable_index(const struct partition *p); /* fdatasyn
  * WEIR_ECORRUPT: in a gap whose terms are lost too (log/damage.h). */
 int partition_term_at(struct partition *p, struct log_index index, struct log_term *ret_term);
 /* Type of the entry at `index`; WEIR_ENOTFOUND. */
+/* A decision in a pack (log/records/pack.h) counts as a batch. */
 int partition_type_at(struct partition *p, struct log_index index, enum log_entry_type *ret_type);
 /* Highest index of a configuration entry at or below `upto`; 0 when there is none. */
 struct log_index partition_config_index(struct partition *p, struct log_index upto);
@@ -132,8 +133,8 @@ int partition_retained_from(struct partition *p, int64_t oldest_ms, uint64_t byt
  * closed. The limits never move back, but are stored later: a crash may restore earlier ones. The
  * result depends only on the log and these two numbers, not on segments or memory. */
 void partition_compact(struct partition *p, struct log_offset upto, int64_t tombstones_ms);
-/* From now on, compaction also packs entries without records (log/records/pack.h) and merges small
- * segments. Older versions can't read the result. Kept in memory only. */
+/* From now on, compaction also packs entries without records (log/records/pack.h), merges small
+ * segments, and keeps codecs. Older versions can't read or compare the result. Kept in memory. */
 void partition_allow_packs(struct partition *p);
 struct partition_compaction {
     struct log_offset upto; /* of partition_compact */
@@ -149,9 +150,14 @@ void partition_compaction(const struct partition *p, struct partition_compaction
  * equal limits then have equal hashes there. */
 bool partition_range_compacted(const struct partition *p, struct log_index first,
                                struct log_index last);
-/* Where the next compaction should end. False until at least half the bytes in closed, committed
- * segments below `limit` were never compacted. An open segment above 1 MiB counts too. */
-bool partition_compactable(const struct partition *p, struct log_offset limit,
+/* Where the next compaction should end. False until enough of the bytes in closed, committed
+ * segments were never compacted. An open segment counts too, from 1 MiB on. */
+struct compact_rule {
+    struct log_offset limit; /* only records below it count */
+    uint32_t dirty_ppm;      /* what is enough, in millionths; 0: half */
+    bool is_idle;            /* the open segment counts at any size */
+};
+bool partition_compactable(const struct partition *p, const struct compact_rule *rule,
                            struct log_offset *ret_upto);
 /* Append time of the first batch that ends behind `offset`; 0: none, or unreadable. */
 int64_t partition_time_at(struct partition *p, struct log_offset offset);
@@ -252,7 +258,8 @@ int partition_offset_for_time(struct partition *p, int64_t ms, struct log_offset
 
 /* Adds index, term, type and payload of entries first..last, at most bytes_max, to a BLAKE2b hash.
  * Checks every frame and batch CRC on disk, not in the tail. *ret_last is the last index hashed.
- * For `weir log verify`: equal logs give equal hashes. */
+ * For `weir log verify`: equal logs give equal hashes. A batch that compaction has compressed
+ * counts in its uncompressed form, also for bytes_max. */
 #define PARTITION_HASH_SIZE 32
 int partition_hash(struct partition *p, struct log_index first, struct log_index last,
                    uint64_t bytes_max, uint8_t ret_hash[PARTITION_HASH_SIZE],

@@ -106,6 +106,7 @@ struct compaction {
     struct compact_job *job; /* a step off the loop, which has the map and op's buffer */
     struct compact_op *op;   /* NULL: no new file */
     bool unsynced;           /* a new file was renamed, the folder is not synced yet */
+    int64_t synced_clean;    /* meanwhile: compact_clean_upto before that */
     struct segment_clean stored; /* the limits in the file `begin` */
 };
 
@@ -370,6 +371,8 @@ bool compact_is_clean(const struct segment *seg, const struct segment_clean *wan
 bool compact_all_clean(const struct partition *p, uint32_t n, const struct segment_clean *wanted);
 /* How many of the segments behind segment i fit into one small file with it. */
 uint32_t compact_mergeable(const struct partition *p, uint32_t i);
+/* `clean` of struct partition_compaction. */
+int64_t compact_clean_upto(const struct partition *p);
 
 /* --- partition_meta.c --- */
 

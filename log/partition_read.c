@@ -438,6 +438,38 @@ static void hash_entry(struct partition_hasher *h, const struct frame *f, const 
     store_le32(head + 20, len);
     crypto_generichash_update(&h->state, head, sizeof(head));
     crypto_generichash_update(&h->state, payload, len);
+    h->bytes_left -= MIN(h->bytes_left, (uint64_t)f->len + 1);
+}
+
+/* Hashes the uncompressed entry, and sets f->len to its size. */
+static int hash_expanded(struct partition_hasher *h, struct frame *f, const uint8_t *payload,
+                         struct error *err)
+{
+    struct bytes plain;
+    bytes_init(&plain, FRAME_PAYLOAD_MAX);
+    int rc = entry_expand(payload, f->len, &plain, err);
+    if (rc == 0) {
+        f->len = (uint32_t)plain.len;
+        hash_entry(h, f, plain.data);
+    }
+    bytes_close(&plain);
+    return rc;
+}
+
+static int check_entry(struct partition_hasher *h, struct frame *f, const uint8_t *payload,
+                       struct error *err)
+{
+    struct entry_info info;
+    bool is_batch = f->type == LOG_ENTRY_BATCH;
+    int rc = is_batch ? entry_check(payload, f->len, &info, err) : 0;
+    if (rc != 0 || h == NULL) {
+        return rc;
+    }
+    if (is_batch && entry_is_recompressed(&info)) {
+        return hash_expanded(h, f, payload, err);
+    }
+    hash_entry(h, f, payload);
+    return 0;
 }
 
 /* Reads entries from disk and checks every checksum, from `first` up to `last` or bytes_max. `hash`
@@ -455,18 +487,13 @@ static int check_range(struct partition *p, uint64_t first, uint64_t last, uint6
     while (rc == 0 && *ret_done < last && (bytes < bytes_max || bytes == 0)) {
         struct frame f;
         const uint8_t *payload;
-        struct entry_info info;
         rc = walk_next(&w, &f, &payload, err);
         if (rc != 1) {
             rc = rc == 0 ? WEIR_ECORRUPT : rc;
             break;
         }
-        rc = f.type == LOG_ENTRY_BATCH ? entry_check(payload, f.len, &info, err) : 0;
+        rc = check_entry(hash, &f, payload, err);
         if (rc == 0) {
-            if (hash != NULL) {
-                hash_entry(hash, &f, payload);
-                hash->bytes_left -= MIN(hash->bytes_left, (uint64_t)f.len + 1);
-            }
             bytes += f.len + 1;
             *ret_done = frame_last(&f);
         }

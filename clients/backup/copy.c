@@ -253,16 +253,13 @@ static bool is_newest(void *data, const struct batch_record *r)
 static int add_thinned(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct sealer *z = data;
-    const struct entry_filter filter = {is_newest, z, &z->expanded};
+    const struct entry_filter filter = {is_newest, z, &z->expanded, .keeps_codec = true};
     struct entry_info left;
     uint32_t removed = 0;
     bytes_reset(&z->thinned);
     int rc = entry_thin(batch, info->size, &filter, &z->thinned, &removed, NULL);
     if (rc != 0 || entry_parse(z->thinned.data, z->thinned.len, &left, NULL) != 0) {
         return writer_no_memory(z->err);
-    }
-    if (left.size >= info->size && left.batch.record_count > 0) { /* maybe it was compressed */
-        return add_batch(z, batch, info);
     }
     /* The last batch stays, because it shows where the partition ends. */
     if (left.batch.record_count == 0 && entry_end(info) < z->s->p.end) {

@@ -128,6 +128,9 @@ void packing_free(struct packing *packing)
 static bool is_packable(const struct packing *packing, const struct frame *f,
                         const uint8_t *payload)
 {
+    if (pack_is_decision(f, payload)) {
+        return pack_has_room(&packing->pack, f, payload);
+    }
     if (f->type != LOG_ENTRY_BATCH || !entry_is_empty(payload) || frame_last(f) > packing->index) {
         return false;
     }
@@ -208,7 +211,7 @@ int compact_copy_entry(struct compact_step *s, const struct frame *f, const uint
     }
     if (loses == 1) {
         struct choice choice = {s, entry_append_ms(payload, f->len)};
-        struct entry_filter filter = {stays, &choice, &s->plain};
+        struct entry_filter filter = {stays, &choice, &s->plain, s->keeps_codecs};
         uint32_t removed;
         s->thinned.len = 0;
         int rc = entry_thin(payload, f->len, &filter, &s->thinned, &removed, NULL);

@@ -36,6 +36,7 @@ struct compact_step {
     int64_t dirty_from;
     struct keymap map;
     struct packing *packing;
+    bool keeps_codecs;
     uint64_t next, last;
     /* Frames for the new file, and its salt. */
     struct bytes out;

@@ -1,6 +1,7 @@
 #include "log/records/entry.h"
 
 #include "base/crc32c.h"
+#include "log/records/batch_compress.h"
 #include "log/records/batch_priv.h"
 
 #define TRAILER_MARK    0xff
@@ -110,6 +111,44 @@ void entry_stamp(void *data, const struct entry_stamp *stamp)
     write_trailer(p, stamp->append_ms);
 }
 
+/* --- Rewriting --- */
+
+/* Gives the last batch of `out`, at `start`, the append time of `entry`. */
+static int copy_trailer(const void *entry, size_t len, struct bytes *out, size_t start,
+                        struct error *err)
+{
+    if (!entry_has_client_times(entry, len)) {
+        return 0;
+    }
+    if (bytes_reserve(out, ENTRY_TRAILER_SIZE) == NULL) {
+        return error_set(err, bytes_error(out), "batch: no memory for a copy");
+    }
+    write_trailer(out->data + start, entry_append_ms(entry, len));
+    out->len += ENTRY_TRAILER_SIZE;
+    return 0;
+}
+
+static int replace_last(struct bytes *out, size_t start, const void *batch, struct error *err)
+{
+    out->len = start;
+    bytes_put(out, batch, batch_size_of(batch));
+    int rc = bytes_error(out);
+    return rc == 0 ? 0 : error_set(err, rc, "batch: no memory for a copy");
+}
+
+/* A batch that would grow beyond the limit of `scratch` stays uncompressed. */
+static int compress_last(struct bytes *out, size_t start, enum batch_codec codec,
+                         struct bytes *scratch, struct error *err)
+{
+    bytes_reset(scratch);
+    int rc = batch_compress(out->data + start, out->len - start,
+                            (struct batch_compression){.codec = codec}, scratch, err);
+    if (rc != 0) {
+        return rc == WEIR_ETOOBIG ? 0 : rc;
+    }
+    return replace_last(out, start, scratch->data, err);
+}
+
 int entry_thin(const void *entry, size_t len, const struct entry_filter *filter, struct bytes *out,
                uint32_t *ret_removed, struct error *err)
 {
@@ -119,13 +158,25 @@ int entry_thin(const void *entry, size_t len, const struct entry_filter *filter,
     if (rc == 0) {
         rc = batch_thin(plain, plain_len, filter->keep, filter->data, out, ret_removed, err);
     }
-    if (rc != 0 || !entry_has_client_times(entry, len)) {
-        return rc;
+    if (rc == 0 && filter->keeps_codec && plain != entry) {
+        unsigned codec = load_be16((const uint8_t *)entry + AT_ATTRIBUTES) & BATCH_ATTRIBUTE_CODEC;
+        rc = *ret_removed == 0
+                 ? replace_last(out, start, entry, err)
+                 : compress_last(out, start, (enum batch_codec)codec, filter->scratch, err);
     }
-    if (bytes_reserve(out, ENTRY_TRAILER_SIZE) == NULL) {
-        return error_set(err, bytes_error(out), "batch: no memory for a copy");
-    }
-    write_trailer(out->data + start, entry_append_ms(entry, len));
-    out->len += ENTRY_TRAILER_SIZE;
-    return 0;
+    return rc == 0 ? copy_trailer(entry, len, out, start, err) : rc;
+}
+
+bool entry_is_recompressed(const struct entry_info *info)
+{
+    return batch_codec_of(&info->batch) != BATCH_CODEC_NONE &&
+           info->batch.record_count < batch_offsets(&info->batch);
+}
+
+int entry_expand(const void *entry, size_t len, struct bytes *out, struct error *err)
+{
+    size_t start = out->len;
+    int rc =
+        batch_compress(entry, len, (struct batch_compression){.codec = BATCH_CODEC_NONE}, out, err);
+    return rc == 0 ? copy_trailer(entry, len, out, start, err) : rc;
 }

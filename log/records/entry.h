@@ -59,14 +59,20 @@ struct entry_stamp {
 /* Turns a batch into an entry of version 2. ENTRY_TRAILER_SIZE bytes behind it are written. */
 void entry_stamp(void *data, const struct entry_stamp *stamp);
 
-/* Does batch_thin for a single entry. The result is uncompressed, and has the entry's append time.
+/* Does batch_thin for a single entry. The result has the entry's append time.
  * `scratch`: see batch_expand. */
 struct entry_filter {
     batch_keep_cb keep;
     void *data;
     struct bytes *scratch;
+    bool keeps_codec; /* else the result is uncompressed */
 };
 int entry_thin(const void *entry, size_t len, const struct entry_filter *filter, struct bytes *out,
                uint32_t *ret_removed, struct error *err);
+
+/* The entry is compressed, and has lost records. So its bytes depend on a replica's compressor. */
+bool entry_is_recompressed(const struct entry_info *info);
+/* Appends a single entry uncompressed. Errors as of batch_compress. */
+int entry_expand(const void *entry, size_t len, struct bytes *out, struct error *err);
 
 #endif

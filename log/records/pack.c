@@ -6,8 +6,11 @@
 #include "log/records/batch_priv.h"
 #include "log/records/entry.h"
 
-#define ENTRIES_MAX (UINT16_MAX + 1U)
-#define SPARE_BYTES 16U /* for the varints where two frames meet */
+#define ENTRIES_MAX        (UINT16_MAX + 1U)
+#define SPARE_BYTES        16U /* for the varints where two frames meet */
+#define DECISION_BYTES_MAX 21U
+
+static_assert(CONTROL_SIZE <= BATCH_HEADER_SIZE, "a reader has one buffer for both");
 
 static uint32_t offsets_of(const uint8_t *batch)
 {
@@ -41,17 +44,30 @@ int64_t blank_forgotten_ms(const uint8_t *batch)
 static void open_sizes(struct pack_reader *r, const struct frame *f, const uint8_t *payload)
 {
     *r = (struct pack_reader){.payload = payload, .next = *f, .left = f->more + 1U};
+    r->decision.kind = CONTROL_COMPACT;
     r->next.more = 0;
     r->next.len = BATCH_HEADER_SIZE;
     cursor_init(&r->sizes, payload + BATCH_HEADER_SIZE, f->len - BATCH_HEADER_SIZE);
 }
 
-/* Reads the next varint. False: there is no valid one. */
+static bool add_difference(struct cursor *c, int64_t *value)
+{
+    int64_t difference = cursor_varint(c);
+    return cursor_ok(c) && !__builtin_add_overflow(*value, difference, value) && *value >= 0;
+}
+
+/* Reads the next size or decision. False: there is no valid one. */
 static bool read_size(struct pack_reader *r)
 {
     int64_t n = cursor_varint(&r->sizes);
-    if (!cursor_ok(&r->sizes) || n == 0 || n > BATCH_RECORDS_MAX || n < -(int64_t)r->left) {
+    if (!cursor_ok(&r->sizes) || n > BATCH_RECORDS_MAX || n < -(int64_t)r->left) {
         return false;
+    }
+    r->is_decision = n == 0;
+    if (r->is_decision) {
+        r->repeats = 1;
+        return r->size > 0 && add_difference(&r->sizes, &r->decision.offset.v) &&
+               add_difference(&r->sizes, &r->decision.time_ms);
     }
     r->size = n > 0 ? (uint32_t)n : r->size;
     r->repeats = n > 0 ? 1 : (uint32_t)-n;
@@ -67,7 +83,7 @@ static bool skip(struct pack_reader *r, uint32_t n)
         }
         uint32_t some = MIN(n, r->repeats);
         r->next.index.v += some;
-        r->next.base_offset.v += (int64_t)some * r->size;
+        r->next.base_offset.v += r->is_decision ? 0 : (int64_t)some * r->size;
         r->repeats -= some;
         r->left -= some;
         n -= some;
@@ -91,6 +107,13 @@ bool pack_is_valid(const struct frame *f, const uint8_t *payload)
            r.next.base_offset.v == batch_offsets(&info);
 }
 
+bool pack_is_decision(const struct frame *f, const uint8_t *payload)
+{
+    struct control control;
+    return f->type == LOG_ENTRY_CONTROL && control_decode(payload, f->len, &control, NULL) == 0 &&
+           control.kind == CONTROL_COMPACT;
+}
+
 void pack_reader_init(struct pack_reader *r, const struct frame *f, const uint8_t *payload,
                       uint64_t index)
 {
@@ -104,8 +127,14 @@ const uint8_t *pack_reader_next(struct pack_reader *r, struct frame *ret_frame)
     assert(r->left > 0);
     *ret_frame = r->next;
     (void)skip(r, 1);
-    blank_clip(r->payload, ret_frame->base_offset.v, r->next.base_offset.v, r->blank);
-    return r->blank;
+    if (r->is_decision) {
+        ret_frame->type = LOG_ENTRY_CONTROL;
+        ret_frame->len = CONTROL_SIZE;
+        control_encode(&r->decision, r->entry);
+    } else {
+        blank_clip(r->payload, ret_frame->base_offset.v, r->next.base_offset.v, r->entry);
+    }
+    return r->entry;
 }
 
 /* --- Building --- */
@@ -129,10 +158,19 @@ void pack_clear(struct pack *p)
 
 bool pack_has_room(const struct pack *p, const struct frame *f, const uint8_t *payload)
 {
-    size_t sizes_len = f->more > 0 ? f->len - BATCH_HEADER_SIZE : 0;
-    return p->entries == 0 || (f->term.v == p->frame.term.v && p->entries + f->more < ENTRIES_MAX &&
-                               p->offsets + offsets_of(payload) <= BATCH_RECORDS_MAX &&
-                               p->payload.len + sizes_len + SPARE_BYTES <= PACK_BYTES_MAX);
+    bool is_decision = f->type == LOG_ENTRY_CONTROL;
+    if (p->entries == 0) {
+        return !is_decision;
+    }
+    size_t len = p->payload.len + SPARE_BYTES;
+    if (is_decision) {
+        len += DECISION_BYTES_MAX;
+    } else if (f->more > 0) { /* its first decision gets other differences */
+        len += f->len - BATCH_HEADER_SIZE + DECISION_BYTES_MAX;
+    }
+    return f->term.v == p->frame.term.v && p->entries + f->more < ENTRIES_MAX &&
+           len <= PACK_BYTES_MAX &&
+           (is_decision || p->offsets + offsets_of(payload) <= BATCH_RECORDS_MAX);
 }
 
 static void put_repeats(struct pack *p)
@@ -157,6 +195,16 @@ static void add_entries(struct pack *p, uint32_t size, uint32_t n)
     p->repeats = n - 1;
 }
 
+static void add_decision(struct pack *p, const struct control *decision)
+{
+    put_repeats(p);
+    bytes_put_varint(&p->payload, 0);
+    bytes_put_varint(&p->payload, decision->offset.v - p->decision.offset.v);
+    bytes_put_varint(&p->payload, decision->time_ms - p->decision.time_ms);
+    p->decision = *decision;
+    p->entries++;
+}
+
 void pack_add(struct pack *p, const struct frame *f, const uint8_t *payload)
 {
     assert(pack_has_room(p, f, payload));
@@ -165,6 +213,13 @@ void pack_add(struct pack *p, const struct frame *f, const uint8_t *payload)
         bytes_put(&p->payload, payload, BATCH_HEADER_SIZE); /* pack_finish replaces it */
     }
     assert(f->index.v == p->frame.index.v + p->entries);
+    if (f->type == LOG_ENTRY_CONTROL) {
+        struct control decision = {0};
+        (void)control_decode(payload, f->len, &decision,
+                             NULL); /* pack_is_decision has checked it */
+        add_decision(p, &decision);
+        return;
+    }
     p->append_ms = MAX(p->append_ms, entry_append_ms(payload, f->len));
     p->forgotten_ms = MAX(p->forgotten_ms, blank_forgotten_ms(payload));
     if (f->more == 0) {
@@ -174,7 +229,11 @@ void pack_add(struct pack *p, const struct frame *f, const uint8_t *payload)
     struct pack_reader r;
     open_sizes(&r, f, payload);
     while (read_size(&r)) {
-        add_entries(p, r.size, r.repeats);
+        if (r.is_decision) {
+            add_decision(p, &r.decision);
+        } else {
+            add_entries(p, r.size, r.repeats);
+        }
     }
 }
 

@@ -2,23 +2,29 @@
  * records. Each entry keeps its index, term and offsets. So a pack only concerns the file that has
  * it: Raft reads its entries one by one, and other replicas may pack them differently, or not.
  *
- * An entry of a pack is read as a blank: a batch without records and producer (log/batch.h).
+ * Behind its first entry, it also takes the decisions of compaction (CONTROL_COMPACT). They are read
+ * unchanged.
+ *
+ * A batch of a pack is read as a blank: a batch without records and producer (log/batch.h).
  *
  *   attributes     log-append time
- *   maxTimestamp   append time of the pack's last entry
+ *   maxTimestamp   append time of the pack's last batch
  *   baseTimestamp  producers were forgotten up to this time (log/producers.h); maxTimestamp: none
  *
  * The payload of the frame:
  *
  *   at size field
  *    0 61  a blank with the offsets of all entries
- *   61  .  zigzag varints. n > 0: an entry with n offsets; n < 0: -n more like the one before
+ *   61  .  zigzag varints. n > 0: a batch with n offsets; n < 0: -n more like the batch before;
+ *          0: a decision, then its offset and its time, each minus that of the pack's decision
+ *          before, if there is one
  *
  * Any thread; no state. */
 #ifndef LOG_RECORDS_PACK_H
 #define LOG_RECORDS_PACK_H
 
 #include "log/batch.h"
+#include "log/control.h"
 #include "log/frame.h"
 
 #define PACK_BYTES_MAX 4096U /* of a payload */
@@ -30,6 +36,7 @@ void blank_clip(const uint8_t *batch, int64_t from, int64_t end, uint8_t out[BAT
 int64_t blank_forgotten_ms(const uint8_t *batch);
 
 bool pack_is_valid(const struct frame *f, const uint8_t *payload);
+bool pack_is_decision(const struct frame *f, const uint8_t *payload);
 
 /* Reads the entries of a valid pack. All zeros: it has none left. */
 struct pack_reader {
@@ -38,7 +45,9 @@ struct pack_reader {
     struct frame next;
     uint32_t left;          /* entries */
     uint32_t size, repeats; /* the next `repeats` entries have `size` offsets each */
-    uint8_t blank[BATCH_HEADER_SIZE];
+    bool is_decision;       /* instead, it is one entry: `decision` */
+    struct control decision;
+    uint8_t entry[BATCH_HEADER_SIZE];
 };
 /* Starts at entry `index`, which is in the pack. */
 void pack_reader_init(struct pack_reader *r, const struct frame *f, const uint8_t *payload,
@@ -50,14 +59,16 @@ const uint8_t *pack_reader_next(struct pack_reader *r, struct frame *ret_frame);
 struct pack {
     struct frame frame; /* of its first entry */
     uint32_t entries, offsets;
-    uint32_t size, repeats; /* of the last entry; those repeats that are not in `payload` yet */
+    uint32_t size, repeats;  /* of the last batch; those repeats that are not in `payload` yet */
+    struct control decision; /* the last one */
     int64_t append_ms, forgotten_ms;
     struct bytes payload;
 };
 void pack_init(struct pack *p);
 void pack_close(struct pack *p);
 void pack_clear(struct pack *p);
-/* Both take the next frame: a batch without records, or a valid pack. It fits an empty pack. */
+/* Both take the next frame: a batch without records, a valid pack, or a decision. All but a
+ * decision fit an empty pack. */
 bool pack_has_room(const struct pack *p, const struct frame *f, const uint8_t *payload);
 void pack_add(struct pack *p, const struct frame *f, const uint8_t *payload);
 /* Completes p->frame and p->payload. A single entry becomes a plain blank. WEIR_ENOMEM. */

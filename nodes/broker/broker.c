@@ -8,6 +8,7 @@
 #include "config/shard.h"
 #include "net/tls.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/kafka/server.h"
 #include "nodes/broker/scrub.h"
 
@@ -206,6 +207,8 @@ static void replica_open(struct replica *r)
     if (rv != 0) {
         r->group = NULL;
         replica_fail(r, &err);
+    } else if (packs_support(b) == PACKS_EVERYWHERE) {
+        partition_allow_packs(group_partition(r->group)); /* an interrupted round resumes at once */
     }
     add_metrics(r);
     replica_stir(r);

@@ -27,8 +27,14 @@ static void set_options_of_created(const struct topic *t, struct group_options *
 {
     uint64_t span_ms = t->retain_ms != 0 ? span_ms_for(t->retain_ms) : UINT64_MAX;
     uint64_t soonest_ms = t->retain_ms != 0 ? t->retain_ms : UINT64_MAX;
-    if (topic_setting_is_given(&t->settings, TOPIC_SEGMENT_MS)) {
+    if (t->compact || topic_setting_is_given(&t->settings, TOPIC_SEGMENT_MS)) {
         span_ms = MIN(span_ms, (uint64_t)t->settings.values[TOPIC_SEGMENT_MS]);
+    }
+    if (t->compact) {
+        soonest_ms = MIN(soonest_ms, span_ms);
+        /* The ratio must be exceeded, so 1 is never reached. */
+        options->compact_dirty_ppm =
+            (uint32_t)t->settings.values[topic_setting_find("min.cleanable.dirty.ratio")] + 1;
     }
     if (t->compact_within_ms != 0) {
         soonest_ms = MIN(soonest_ms, t->compact_within_ms);

@@ -42,7 +42,7 @@ static void store_and_read(uint8_t *batch, size_t size, const struct batch_summa
 {
     struct bytes scratch;
     struct bytes out;
-    const struct entry_filter filter = {is_even, NULL, &scratch};
+    const struct entry_filter filter = {is_even, NULL, &scratch, .keeps_codec = true};
     uint32_t removed;
     if (entry_asks_append_time(batch)) {
         batch_stamp(batch, LOG_OFFSET(8), LOG_TERM(9), APPEND_MS);
@@ -55,7 +55,9 @@ static void store_and_read(uint8_t *batch, size_t size, const struct batch_summa
     bytes_init(&out, BATCH_PLAIN_MAX);
     assert(entry_thin(batch, size, &filter, &out, &removed, NULL) == 0);
     assert(removed == summary->info.record_count / 2);
-    read_records(&out, summary);
+    bytes_reset(&scratch);
+    assert(entry_expand(out.data, out.len, &scratch, NULL) == 0);
+    read_records(&scratch, summary);
     bytes_reset(&out);
     assert(batch_make_basic(batch, size, &out, NULL) == (int)summary->plain_size);
     read_records(&out, summary);

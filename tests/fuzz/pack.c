@@ -17,6 +17,10 @@ static void read_entries(const struct frame *f, const uint8_t *payload)
     while (r.left > 0) {
         struct frame entry;
         const uint8_t *blank = pack_reader_next(&r, &entry);
+        if (entry.type != LOG_ENTRY_BATCH) {
+            assert(entry.base_offset.v == next && pack_is_decision(&entry, blank));
+            continue;
+        }
         assert(entry.base_offset.v == next && batch_base_offset(blank).v == next);
         next += batch_producer_of(blank).records;
     }

@@ -330,11 +330,11 @@ void partition_compaction(const struct partition *p, struct partition_compaction
     *ret = (struct partition_compaction){.upto = {0}};
 }
 
-bool partition_compactable(const struct partition *p, struct log_offset limit,
+bool partition_compactable(const struct partition *p, const struct compact_rule *rule,
                            struct log_offset *ret_upto)
 {
     (void)p;
-    (void)limit;
+    (void)rule;
     (void)ret_upto;
     return false;
 }

@@ -157,7 +157,9 @@ static void learn(struct oracle *o, unsigned group, const struct partition_entry
     struct batch_iter it;
     struct batch_record record;
     struct error err = {0};
-    int rv = batch_iter_init(&it, e->payload, e->len, &err);
+    struct bytes plain;
+    bytes_init(&plain, BATCH_PLAIN_MAX);
+    int rv = batch_iter_expand(&it, e->payload, e->len, &plain, &err);
     while (rv == 0 && (rv = batch_iter_next(&it, &record, &err)) == 1) {
         if (group >= sim.n_written) {
             check_groups_learn(group, &record);
@@ -165,6 +167,7 @@ static void learn(struct oracle *o, unsigned group, const struct partition_entry
         learn_record(o, group, record_id(group, &record));
         rv = 0;
     }
+    bytes_close(&plain);
     if (rv < 0) {
         sim_violate(SIM_DIVERGED, "%s entry %" PRIu64 ": %s", group_text(group), e->index.v,
                     err.text);

@@ -19,8 +19,9 @@ struct kept_record {
 };
 
 struct kept_entry {
-    uint8_t *payload; /* NULL: not a batch */
+    uint8_t *payload; /* uncompressed; NULL: not a batch */
     uint32_t len;
+    enum batch_codec codec;
 };
 
 struct kept {
@@ -33,6 +34,7 @@ struct kept {
 };
 
 static struct kept *kept;
+static struct bytes expanded;
 
 static const struct config_topic *topic_of(unsigned group)
 {
@@ -48,6 +50,7 @@ static const struct config_topic *topic_of(unsigned group)
 
 void compaction_init(void)
 {
+    bytes_init(&expanded, BATCH_PLAIN_MAX);
     kept = sim_alloc(sim.n_groups * sizeof(*kept));
     for (unsigned g = 0; g < sim.n_groups; g++) {
         kept[g].on = topic_of(g)->compact != 0;
@@ -100,6 +103,22 @@ static void learn_control(struct kept *k, const struct partition_entry *e)
     }
 }
 
+/* Decompresses the batch, into memory that is valid until the next call. Returns its codec. */
+static enum batch_codec expand(struct partition_entry *e)
+{
+    struct batch_info info;
+    const uint8_t *plain;
+    size_t len;
+    if (batch_check(e->payload, e->len, &info, NULL) != 0 ||
+        batch_codec_of(&info) == BATCH_CODEC_NONE ||
+        batch_expand(e->payload, e->len, &expanded, &plain, &len, NULL) != 0) {
+        return BATCH_CODEC_NONE;
+    }
+    e->payload = plain;
+    e->len = (uint32_t)len;
+    return batch_codec_of(&info);
+}
+
 void compaction_learn(unsigned group, const struct partition_entry *e)
 {
     struct kept *k = &kept[group];
@@ -125,10 +144,12 @@ void compaction_learn(unsigned group, const struct partition_entry *e)
         return;
     }
     struct kept_entry *entry = &k->entries[e->index.v];
-    entry->payload = sim_alloc(e->len);
-    entry->len = e->len;
-    memcpy(entry->payload, e->payload, e->len);
-    if (batch_iter_init(&it, e->payload, e->len, NULL) == 0) {
+    struct partition_entry plain = *e;
+    entry->codec = expand(&plain);
+    entry->payload = sim_alloc(plain.len);
+    entry->len = plain.len;
+    memcpy(entry->payload, plain.payload, plain.len);
+    if (batch_iter_init(&it, entry->payload, entry->len, NULL) == 0) {
         while (batch_iter_next(&it, &r, NULL) == 1) {
             learn_record(k, &r, batch_append_ms(e->payload));
         }
@@ -217,14 +238,17 @@ static bool is_blank_of(const struct kept *k, const struct partition_entry *e,
            now.max_timestamp_ms >= was.max_timestamp_ms && is_superseded(k, e->index.v);
 }
 
-/* The entry equals the original without the records that the choice deletes. */
-static bool equals_thinned(const struct kept *k, const struct partition_entry *e,
-                           struct choice *choice)
+/* The entry equals the original without the records that the choice deletes. Decompresses it. */
+static bool equals_thinned(const struct kept *k, struct partition_entry *e, struct choice *choice)
 {
     struct bytes out;
     uint32_t removed;
     const struct kept_entry *was = e->index.v < k->n_entries ? &k->entries[e->index.v] : NULL;
     if (was == NULL || was->payload == NULL || e->type != LOG_ENTRY_BATCH) {
+        return false;
+    }
+    enum batch_codec codec = expand(e);
+    if (codec != was->codec && codec != BATCH_CODEC_NONE) { /* none: before packs were allowed */
         return false;
     }
     bytes_init(&out, was->len + 1u);
@@ -238,8 +262,9 @@ static bool equals_thinned(const struct kept *k, const struct partition_entry *e
 
 bool compaction_explains(unsigned group, const struct partition_entry *e)
 {
-    struct choice choice = {&kept[group], e, -1};
-    return kept[group].on && equals_thinned(&kept[group], e, &choice);
+    struct partition_entry copy = *e;
+    struct choice choice = {&kept[group], &copy, -1};
+    return kept[group].on && equals_thinned(&kept[group], &copy, &choice);
 }
 
 /* --- Final state --- */
@@ -264,8 +289,9 @@ static int on_entry(void *data, const struct partition_entry *e)
 {
     struct end *end = data;
     struct choice choice = {&kept[end->group], NULL, -1};
+    struct partition_entry copy = *e;
     end->next = e->index.v + 1;
-    if (e->type == LOG_ENTRY_BATCH && !equals_thinned(choice.k, e, &choice)) {
+    if (e->type == LOG_ENTRY_BATCH && !equals_thinned(choice.k, &copy, &choice)) {
         sim_violate(SIM_UNEQUAL,
                     "%s entry %" PRIu64 " on node %u is not what compaction up to offset %" PRId64
                     " leaves",

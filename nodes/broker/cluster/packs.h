@@ -1,6 +1,6 @@
 /* Whether the members with the log know packs (log/records/pack.h). An older version can replicate
- * their entries, but hashes them differently and ignores what they say about producers. The links
- * tell the versions, so this also works in a cluster without `meta`. Loop thread only. */
+ * their entries, but hashes them differently and ignores what they say about producers. Below
+ * level 2 of the log, and without `meta`, the links tell the versions. Loop thread only. */
 #ifndef NODES_BROKER_CLUSTER_PACKS_H
 #define NODES_BROKER_CLUSTER_PACKS_H
 

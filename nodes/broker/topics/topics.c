@@ -117,10 +117,6 @@ static void take_settings(const struct broker *b, struct topic *t, const struct 
     bool deletes = (policy & TOPIC_CLEANUP_DELETE) != 0;
     int64_t bytes = values[TOPIC_RETENTION_BYTES], within_ms = values[TOPIC_MAX_COMPACTION_LAG_MS];
     int64_t after_ms = MIN(values[TOPIC_MIN_COMPACTION_LAG_MS], (int64_t)TOPIC_MS_MAX);
-    if (topic_setting_is_given(s, TOPIC_SEGMENT_MS) &&
-        values[TOPIC_SEGMENT_MS] < within_ms - after_ms) {
-        within_ms = after_ms + values[TOPIC_SEGMENT_MS];
-    }
     t->settings = *s;
     t->compact = (policy & TOPIC_CLEANUP_COMPACT) != 0;
     t->retain_ms = deletes ? duration_ms(values[TOPIC_RETENTION_MS]) : 0;

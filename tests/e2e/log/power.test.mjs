@@ -11,6 +11,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
+import { OPEN_PORT } from '../lib/kafka.mjs';
+import { CODECS, codecsOf, createCompacted, keysOf, writeKeyed } from '../lib/keyed.mjs';
 import { PowerDisk, forgetKept, loseNames } from '../lib/power.mjs';
 import { Producer, audit } from '../lib/producer.mjs';
 
@@ -20,8 +22,9 @@ const MIB = 320;
 const PATIENCE_MS = FAULTS ? 20_000 : 60_000; // with a fault, the condition may never hold
 const KEEPS = [0, 0.5, 0.95]; // fraction of unflushed sectors that survive, in turn
 const TOPIC = 'journal';
+const STATE = 'state'; // compacted, with compressed batches
 const CONFIG = ['node.roles = log', 'log.own_topics = no', 'log.free_mib_min = 4', `log.topic = ${TOPIC} partitions=6`, 'log.topic = groups partitions=1',
-  'log.topic = meta partitions=1'].join('\n');
+  'log.topic = meta partitions=1', ...OPEN_PORT, 'kafka.events = no'].join('\n');
 
 async function powerFails(cluster, disks, keeps) {
   for (const n of cluster.nodes) n.process.kill('SIGKILL');
@@ -47,10 +50,13 @@ async function audited(cluster, acked) {
 
 async function rounds(t, cluster, disks, folder, so) {
   let acked = [];
+  const keys = [];
+  await createCompacted(cluster, STATE, 'max.compaction.lag.ms=1');
   for (let round = 1; round <= ROUNDS; round++) {
     const producer = new Producer(cluster.nodes[0].config, TOPIC, join(folder, `acks.${round}`), '--rate', '20000', '--window', '8192',
       '--timeout', '1500');
     await until('acknowledgements', () => producer.acked() > 0).catch((e) => { producer.kill(); throw e; });
+    keys.push(...await writeKeyed(cluster, STATE, round).catch((e) => { producer.kill(); throw e; }));
     await sleep(300 + 150 * (round % 7));
     const lost = await powerFails(cluster, disks, KEEPS[round % KEEPS.length]).catch((e) => { producer.kill(); throw e; });
     const { lines } = await producer.stop();
@@ -61,6 +67,8 @@ async function rounds(t, cluster, disks, folder, so) {
     t.diagnostic(`round ${round}: ${found.stored} stored, ${found.lost.length} lost, ${found.doubled.length} doubled`);
     assert.deepEqual([found.lost, found.doubled], [[], []]);
   }
+  await until('compaction', async () => (await keysOf(cluster, STATE)).join() === [...keys, 'hot'].join(), PATIENCE_MS, 500);
+  assert.deepEqual(new Set(await codecsOf(cluster, STATE)), new Set(CODECS));
   await until('all replicas are equal', () => cluster.cli('log', 'verify'), PATIENCE_MS, 500);
 }
 
@@ -71,6 +79,7 @@ test('acknowledged records survive a power failure of all nodes', { timeout: 180
   const so = { far: 0 };
   try {
     cluster = await Cluster.start(CONFIG, folder, 3, {
+      kafka: true,
       prepare(node) {
         const at = join(node.dir, 'disk');
         const disk = PowerDisk.make(join(folder, `${node.name}.power`), at, MIB);

@@ -483,7 +483,8 @@ static bool is_quiet(struct cluster *cl)
     struct log_offset upto;
     struct group *leader = leading(cl);
     if (leader == NULL || leader->retain.pending ||
-        partition_compactable(group_partition(leader), LOG_OFFSET(INT64_MAX), &upto)) {
+        partition_compactable(group_partition(leader), &(struct compact_rule){.limit = {INT64_MAX}},
+                              &upto)) {
         return false;
     }
     uint64_t last = partition_last_index(group_partition(leader)).v;

@@ -20,6 +20,7 @@
 
 static struct harness h, other;
 static struct error err;
+static const struct compact_rule by_half = {.limit = {INT64_MAX}};
 static struct model_entry original[MODEL_MAX + 1];
 
 static uint32_t next_random(uint32_t *seed)
@@ -495,7 +496,7 @@ static void compactable__when_half_of_the_closed_segments_is_new(void **state)
     struct log_offset upto;
     struct partition_compaction c;
     live(61);
-    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
+    assert_true(partition_compactable(h.p, &by_half, &upto));
     assert_int_equal(upto.v, closed_end(&h));
     partition_compact(h.p, upto, 0);
     partition_compaction(h.p, &c);
@@ -505,12 +506,61 @@ static void compactable__when_half_of_the_closed_segments_is_new(void **state)
     assert_true(!c.running && c.clean.v == upto.v);
     assert_true(partition_time_at(h.p, upto) > 0);
     assert_int_equal(partition_time_at(h.p, partition_high_watermark(h.p)), 0);
-    assert_false(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
+    assert_false(partition_compactable(h.p, &by_half, &upto));
     append_many(&h, 100, 7);
-    assert_false(
-        partition_compactable(h.p, partition_high_watermark(h.p), &upto)); /* not committed */
+    assert_false(partition_compactable(h.p, &by_half, &upto)); /* not committed */
     partition_set_commit(h.p, partition_last_index(h.p));
-    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
+    assert_true(partition_compactable(h.p, &by_half, &upto));
+    harness_close(&h);
+}
+
+static bool is_compactable(uint32_t dirty_ppm, bool is_idle)
+{
+    const struct compact_rule rule = {LOG_OFFSET(INT64_MAX), dirty_ppm, is_idle};
+    struct log_offset upto;
+    return partition_compactable(h.p, &rule, &upto);
+}
+
+static void compactable__follows_the_dirty_ratio(void **state)
+{
+    (void)state;
+    live(61);
+    assert_true(is_compactable(1000000, false));
+    assert_false(is_compactable(1000001, true));
+    partition_compact(h.p, partition_end_offset(h.p), 0);
+    append_keyed(&h, &(uint32_t){7});
+    harness_run(&h);
+    partition_set_commit(h.p, partition_last_index(h.p));
+    settle(&h);
+    assert_false(is_compactable(1, false));
+    assert_true(is_compactable(1000, true));
+    assert_false(is_compactable(0, true));
+    append_many(&h, 100, 7);
+    partition_set_commit(h.p, partition_last_index(h.p));
+    assert_true(is_compactable(600000, false));
+    assert_false(is_compactable(950000, false));
+    harness_close(&h);
+}
+
+/* The leader's wait for tombstones would start again. */
+static void clean_offset__does_not_fall_during_a_round(void **state)
+{
+    (void)state;
+    struct partition_compaction c = {.running = true};
+    bool was_unsynced = false;
+    live(61);
+    partition_compact(h.p, LOG_OFFSET(closed_end(&h) / 2), 0);
+    settle(&h);
+    partition_compact(h.p, LOG_OFFSET(closed_end(&h)), 0);
+    while (c.running) {
+        fault_env_run(h.env);
+        h.p->compact.timer.cb(&h.p->compact.timer); /* one step, without its disk's answer */
+        partition_compaction(h.p, &c);
+        was_unsynced |= h.p->compact.unsynced;
+        assert_in_range(c.clean.v, closed_end(&h) / 2, closed_end(&h) - h.p->compact.unsynced);
+    }
+    settle(&h);
+    assert_true(was_unsynced);
     harness_close(&h);
 }
 
@@ -532,7 +582,7 @@ static void retention__of_all_compacted_segments_leaves_nothing_pending(void **s
     assert_false(c.running);
     append_many(&h, 100, 11);
     partition_set_commit(h.p, partition_last_index(h.p));
-    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
+    assert_true(partition_compactable(h.p, &by_half, &upto));
     die(&h);
     h.p = NULL;
     fault_env_free(h.env);
@@ -690,6 +740,8 @@ int main(void)
         cmocka_unit_test(offset_for_time__is_the_same_as_before),
         cmocka_unit_test(control__takes_effect_when_committed),
         cmocka_unit_test(compactable__when_half_of_the_closed_segments_is_new),
+        cmocka_unit_test(compactable__follows_the_dirty_ratio),
+        cmocka_unit_test(clean_offset__does_not_fall_during_a_round),
         cmocka_unit_test(retention__of_all_compacted_segments_leaves_nothing_pending),
         cmocka_unit_test(crash__at_every_step_leaves_the_old_or_the_new),
         cmocka_unit_test(disk_error__at_every_step_costs_nothing_but_time),

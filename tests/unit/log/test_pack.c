@@ -11,16 +11,19 @@
 #include <cmocka.h>
 
 #include "base/logging.h"
+#include "compress.h"
 #include "damage.h"
 #include "log/dump.h"
 #include "log/partition_priv.h"
 
-#define GOLDEN  "tests/golden/log/frame_v2.bin"
-#define ENTRIES 120
-#define NOBODY  (-1)
+#define GOLDEN           "tests/golden/log/frame_v2.bin"
+#define GOLDEN_DECISIONS "tests/golden/log/frame_v2_decisions.bin"
+#define ENTRIES          120
+#define NOBODY           (-1)
 
 static struct harness h, other;
 static struct error err;
+static const struct compact_rule by_half = {.limit = {INT64_MAX}};
 static int64_t now_ms;
 static int32_t sequences[4];
 
@@ -64,7 +67,7 @@ static void open_empty(struct harness *of)
     assert_int_equal(harness_open(of, &err), 0);
 }
 
-/* Every second batch has its producer's times. */
+/* Every second batch has its producer's times. Those with more than three records are compressed. */
 static void append(const char *key, unsigned records, int64_t producer)
 {
     struct bytes out;
@@ -80,6 +83,9 @@ static void append(const char *key, unsigned records, int64_t producer)
         sequences[producer] += (int32_t)records;
     }
     assert_true(batch_finish(&b) > 0);
+    if (records > 3) {
+        compress_batch((enum encoder)(records - 3), &out);
+    }
     if (h.last % 2 == 0) {
         assert_non_null(bytes_reserve(&out, ENTRY_TRAILER_SIZE));
         entry_stamp(out.data, &stamp);
@@ -97,6 +103,14 @@ static void decide(void)
 {
     partition_compact(h.p, partition_end_offset(h.p), 0);
     harness_append_type(&h, LOG_ENTRY_BARRIER);
+    harness_run(&h);
+}
+
+static void append_decision(void)
+{
+    uint8_t payload[CONTROL_SIZE];
+    control_encode(&(struct control){CONTROL_COMPACT, partition_end_offset(h.p), now_ms}, payload);
+    harness_append_raw(&h, h.term, LOG_ENTRY_CONTROL, payload, sizeof(payload));
     harness_run(&h);
 }
 
@@ -183,6 +197,14 @@ static void open_follower(uint64_t first, uint64_t last)
     }
 }
 
+static void expect_as_without_packs(void)
+{
+    open_follower(0, 0);
+    compact(&other);
+    expected = summary_of(&other);
+    harness_close(&other);
+}
+
 /* Two keys and two terms. Producer 0 expires, 1 stops early, and 2 writes until the end. */
 static int setup(void **state)
 {
@@ -199,10 +221,25 @@ static int setup(void **state)
         append("often", 1 + (unsigned)(h.last % 7 / 3), h.last % 30 == 0 ? NOBODY : producer);
     }
     decide();
-    open_follower(0, 0);
-    compact(&other);
-    expected = summary_of(&other);
-    harness_close(&other);
+    expect_as_without_packs();
+    return 0;
+}
+
+/* A batch of each encoder loses records, and decisions lie between the updates of a key. */
+static int setup_mixed(void **state)
+{
+    (void)state;
+    now_ms = 1000;
+    open_empty(&h);
+    for (unsigned encoder = ENCODER_GZIP; encoder < ENCODERS; encoder++) {
+        append((char[]){(char)('a' + encoder), 0}, 3 + encoder, NOBODY);
+    }
+    while (h.last < ENTRIES / 2) {
+        append("often", 1 + (unsigned)(h.last % 7 / 3), NOBODY);
+        append_decision();
+    }
+    decide();
+    expect_as_without_packs();
     return 0;
 }
 
@@ -255,11 +292,55 @@ static void compacted_log__is_packed_and_merged_only_when_allowed(void **state)
     }
 }
 
+static int check_codec(void *data, const struct partition_entry *e)
+{
+    struct batch_info info;
+    enum encoder encoder = *(const bool *)data ? (enum encoder)e->index.v : ENCODER_NONE;
+    assert_int_equal(batch_check(e->payload, e->len, &info, &err), 0);
+    assert_int_equal(info.record_count, 1);
+    assert_int_equal(batch_codec_of(&info), encoder_codec(encoder));
+    return e->index.v + 1 == ENCODERS;
+}
+
+static void assert_codecs(struct harness *of, bool are_kept)
+{
+    assert_int_equal(partition_read(of->p, LOG_INDEX(1), UINT64_MAX, check_codec, &are_kept, &err),
+                     1);
+    assert_expected(of);
+}
+
+static void codecs__are_kept_only_when_allowed_and_do_not_change_the_hash(void **state)
+{
+    (void)state;
+    open_follower(0, 0);
+    compact(&other);
+    assert_codecs(&other, false);
+    harness_close(&other);
+    pack(&h);
+    assert_codecs(&h, true);
+}
+
+static void many_rounds__leave_a_few_bytes_each(void **state)
+{
+    (void)state;
+    pack(&h);
+    for (unsigned round = 0; round < 50; round++) {
+        append("often", 1, NOBODY);
+        append_decision();
+        compact(&h);
+        append_decision(); /* closes the segment */
+        compact(&h);
+    }
+    assert_small();
+    expect_as_without_packs();
+    assert_expected(&h);
+}
+
 static void follower__can_change_leaders_inside_a_pack(void **state)
 {
     (void)state;
     pack(&h);
-    for (uint64_t first = 1; first < ENTRIES; first += 9) {
+    for (uint64_t first = 1; first + 1 < h.last; first += 9) {
         open_follower(first, first == 1 ? h.last : first + 23);
         pack(&other);
         assert_expected(&other);
@@ -408,7 +489,11 @@ static void crash_or_disk_error__at_every_step_loses_nothing(void **state)
     static const struct {
         enum fault_restart how;
         int status; /* 0: a crash */
-    } faults[] = {{FAULT_KILL, 0}, {FAULT_LOSE_ALL, 0}, {FAULT_TEAR, 0}, {FAULT_TEAR, WEIR_EIO}};
+    } faults[] = {{FAULT_KILL, 0},
+                  {FAULT_LOSE_ALL, 0},
+                  {FAULT_TEAR, 0},
+                  {FAULT_TEAR, WEIR_EIO},
+                  {FAULT_LOSE_ALL, WEIR_ENOSPC}};
     struct fault_image *image = save();
     load(image);
     unsigned before = fault_env_steps(h.env);
@@ -534,32 +619,79 @@ static void pack__ends_at_its_limits_of_entries_offsets_and_bytes(void **state)
     }
 }
 
+/* Closes the pack. */
+static void assert_golden(struct pack *p, const char *path)
+{
+    uint8_t made[256], golden[sizeof(made)];
+    assert_int_equal(pack_finish(p, 77), 0);
+    size_t size = frame_size(p->frame.len);
+    assert_true(size < sizeof(made));
+    frame_write(made, &p->frame, p->payload.data);
+    frame_seal(made, frame_seed(42), LOG_INDEX(9));
+    pack_close(p);
+    if (getenv("WEIR_MAKE_GOLDEN") != NULL) {
+        FILE *out = fopen(path, "wbe");
+        assert_non_null(out);
+        assert_int_equal(fwrite(made, 1, size, out), size);
+        assert_int_equal(fclose(out), 0);
+    }
+    FILE *in = fopen(path, "rbe");
+    assert_non_null(in);
+    assert_int_equal(fread(golden, 1, sizeof(golden), in), size);
+    assert_int_equal(fclose(in), 0);
+    assert_memory_equal(made, golden, size);
+}
+
 static void pack__has_the_bytes_of_the_golden_file(void **state)
 {
     (void)state;
     static const uint32_t sizes[] = {1, 1, 1, 1, 300, 2, 2, 1};
-    uint8_t made[120], golden[sizeof(made)];
     struct pack p;
     pack_init(&p);
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         assert_true(add_entry(&p, sizes[i]));
     }
-    assert_int_equal(pack_finish(&p, 77), 0);
-    assert_int_equal(frame_size(p.frame.len), sizeof(made));
-    frame_write(made, &p.frame, p.payload.data);
-    frame_seal(made, frame_seed(42), LOG_INDEX(9));
-    pack_close(&p);
-    if (getenv("WEIR_MAKE_GOLDEN") != NULL) {
-        FILE *out = fopen(GOLDEN, "wbe");
-        assert_non_null(out);
-        assert_int_equal(fwrite(made, 1, sizeof(made), out), sizeof(made));
-        assert_int_equal(fclose(out), 0);
+    assert_golden(&p, GOLDEN);
+}
+
+static bool add_decision(struct pack *p, int64_t offset, int64_t time_ms)
+{
+    uint8_t payload[CONTROL_SIZE];
+    const struct frame f = {.len = sizeof(payload),
+                            .type = LOG_ENTRY_CONTROL,
+                            .term = LOG_TERM(3),
+                            .index = LOG_INDEX(10 + p->entries)};
+    control_encode(&(struct control){CONTROL_COMPACT, {offset}, time_ms}, payload);
+    if (!pack_has_room(p, &f, payload)) {
+        return false;
     }
-    FILE *in = fopen(GOLDEN, "rbe");
-    assert_non_null(in);
-    assert_int_equal(fread(golden, 1, sizeof(golden), in), sizeof(golden));
-    assert_int_equal(fclose(in), 0);
-    assert_memory_equal(made, golden, sizeof(made));
+    pack_add(p, &f, payload);
+    return true;
+}
+
+static void pack_with_decisions__has_the_bytes_of_the_golden_file(void **state)
+{
+    (void)state;
+    struct pack p;
+    pack_init(&p);
+    assert_false(add_decision(&p, 500, 0));
+    assert_true(add_entry(&p, 2) && add_decision(&p, 502, 0) && add_entry(&p, 2));
+    assert_true(add_decision(&p, 504, 8000) && add_decision(&p, 503, 8000));
+    assert_golden(&p, GOLDEN_DECISIONS);
+}
+
+static void pack_with_decisions__ends_at_its_limit_of_bytes(void **state)
+{
+    (void)state;
+    struct pack p;
+    pack_init(&p);
+    assert_true(add_entry(&p, 1));
+    for (int64_t value = INT64_MAX; add_decision(&p, value, value); value = INT64_MAX - value) {}
+    assert_int_equal(pack_finish(&p, 77), 0);
+    assert_in_range(p.frame.len, PACK_BYTES_MAX - 40, PACK_BYTES_MAX);
+    p.payload.data[BATCH_HEADER_SIZE + 2] ^= 1; /* a negative offset */
+    assert_false(pack_is_valid(&p.frame, p.payload.data));
+    pack_close(&p);
 }
 
 static void open_segment__is_compactable_once_it_is_large(void **state)
@@ -570,14 +702,24 @@ static void open_segment__is_compactable_once_it_is_large(void **state)
     h.options.segment_bytes = 4 << 20;
     assert_int_equal(harness_open(&h, &err), 0);
     while (partition_size_bytes(h.p) <= 1 << 20) {
-        assert_false(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
+        assert_false(partition_compactable(h.p, &by_half, &upto));
         harness_append(&h, 1, 5000);
         harness_run(&h);
         partition_set_commit(h.p, LOG_INDEX(h.last));
     }
-    assert_false(partition_compactable(h.p, LOG_OFFSET(1), &upto));
-    assert_true(partition_compactable(h.p, partition_high_watermark(h.p), &upto));
+    assert_false(partition_compactable(h.p, &(struct compact_rule){.limit = {1}}, &upto));
+    assert_true(partition_compactable(h.p, &by_half, &upto));
     assert_int_equal(upto.v, partition_high_watermark(h.p).v);
+
+    struct compact_rule lagging = {0}; /* younger records keep arriving */
+    for (unsigned i = 0; i < 5; i++) {
+        lagging.limit = partition_end_offset(h.p);
+        harness_append(&h, 1, 5000);
+        harness_run(&h);
+    }
+    partition_set_commit(h.p, LOG_INDEX(h.last));
+    assert_true(partition_compactable(h.p, &lagging, &upto));
+    assert_int_equal(upto.v, lagging.limit.v);
     harness_close(&h);
 }
 
@@ -598,7 +740,8 @@ static void segment_that_a_round_closes__returns_its_reserve(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name)  cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define MIXED(name) {#name " (mixed)", name, setup_mixed, teardown, NULL}
     const struct CMUnitTest tests[] = {
         TEST(compacted_log__is_packed_and_merged_only_when_allowed),
         TEST(follower__can_change_leaders_inside_a_pack),
@@ -611,6 +754,14 @@ int main(void)
         TEST(lack_of_memory__at_every_allocation_costs_only_time),
         TEST(retention__at_any_time_of_a_merge_leaves_a_whole_log),
         TEST(damaged_pack__is_repaired_from_single_entries),
+        MIXED(codecs__are_kept_only_when_allowed_and_do_not_change_the_hash),
+        MIXED(many_rounds__leave_a_few_bytes_each),
+        MIXED(follower__can_change_leaders_inside_a_pack),
+        MIXED(crash_or_disk_error__at_every_step_loses_nothing),
+        MIXED(lack_of_memory__at_every_allocation_costs_only_time),
+        MIXED(damaged_pack__is_repaired_from_single_entries),
+        cmocka_unit_test(pack_with_decisions__has_the_bytes_of_the_golden_file),
+        cmocka_unit_test(pack_with_decisions__ends_at_its_limit_of_bytes),
         cmocka_unit_test(pack__ends_at_its_limits_of_entries_offsets_and_bytes),
         cmocka_unit_test(pack__has_the_bytes_of_the_golden_file),
         cmocka_unit_test(open_segment__is_compactable_once_it_is_large),

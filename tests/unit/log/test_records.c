@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "compress.h"
+#include "log/records/batch_compress.h"
 #include "log/records/batch_priv.h"
 #include "log/records/compression.h"
 #include "log/records/entry.h"
@@ -357,7 +358,7 @@ static bool is_not_first(void *data, const struct batch_record *r)
 static void thinned_entries__are_equal_for_all_codecs(void **state)
 {
     (void)state;
-    const struct entry_filter filter = {is_not_first, NULL, &scratch};
+    const struct entry_filter filter = {is_not_first, NULL, &scratch, .keeps_codec = false};
     uint32_t first_crc = 0;
     for (size_t i = 0; i < CLIENT_BATCHES; i++) {
         struct entry_info info;
@@ -371,6 +372,82 @@ static void thinned_entries__are_equal_for_all_codecs(void **state)
         assert_records(&out, "-1000" SECOND "2" THIRD);
         first_crc = i == 0 ? load_be32(out.data + AT_CRC) : first_crc;
         assert_int_equal(load_be32(out.data + AT_CRC), first_crc);
+    }
+}
+
+static bool is_any(void *data, const struct batch_record *r)
+{
+    (void)r;
+    return *(const bool *)data;
+}
+
+static enum batch_codec codec_of(const struct bytes *entry)
+{
+    struct entry_info info;
+    assert_int_equal(entry_check(entry->data, entry->len, &info, &err), 0);
+    assert_int_equal(info.size, entry->len);
+    return batch_codec_of(&info.batch);
+}
+
+static void thin(batch_keep_cb keep, void *data)
+{
+    const struct entry_filter filter = {keep, data, &scratch, .keeps_codec = true};
+    uint32_t removed;
+    bytes_reset(&out);
+    assert_int_equal(entry_thin(batch.data, batch.len, &filter, &out, &removed, &err), 0);
+    assert_int_equal(entry_append_ms(out.data, out.len), APPEND_MS);
+}
+
+static void thinned_entries__keep_their_codec_while_they_have_records(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < CLIENT_BATCHES; i++) {
+        load_batch(client_batches[i]);
+        make_entry();
+        thin(is_any, &(bool){true});
+        assert_int_equal(out.len, batch.len);
+        assert_memory_equal(out.data, batch.data, batch.len);
+        thin(is_not_first, NULL);
+        assert_int_equal(codec_of(&out), codec_of(&batch));
+        assert_records(&out, "-1000" SECOND "2" THIRD);
+        thin(is_any, &(bool){false});
+        assert_int_equal(codec_of(&out), BATCH_CODEC_NONE);
+    }
+}
+
+static void assert_round_trip(struct batch_compression how)
+{
+    const uint8_t *plain;
+    size_t len;
+    bytes_reset(&out);
+    assert_int_equal(batch_compress(batch.data, batch.len, how, &out, &err), 0);
+    assert_int_equal(codec_of(&out), how.codec);
+    assert_int_equal(batch_expand(out.data, out.len, &scratch, &plain, &len, &err), 0);
+    assert_int_equal(len, batch.len);
+    assert_memory_equal(plain, batch.data, len);
+}
+
+static void encoders__take_noise_of_any_size_at_any_level(void **state)
+{
+    (void)state;
+    static const int levels[] = {-131072, -1, 0, 1, 9, 22};
+    static uint8_t noise[140000];
+    uint32_t seed = 1;
+    for (size_t i = 0; i < sizeof(noise); i++) {
+        seed = seed * 1664525U + 1013904223U;
+        noise[i] = (uint8_t)(seed >> 24U);
+    }
+    for (size_t size = sizeof(noise); size > 0; size /= 4) {
+        struct batch_builder b;
+        bytes_reset(&batch);
+        batch_begin(&b, &batch, TIME_MS);
+        batch_add(&b, TIME_MS, NULL, 0, noise, size);
+        assert_true(batch_finish(&b) > 0);
+        for (enum batch_codec codec = BATCH_CODEC_NONE; codec <= BATCH_CODEC_ZSTD; codec++) {
+            for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+                assert_round_trip((struct batch_compression){codec, levels[i]});
+            }
+        }
     }
 }
 
@@ -404,6 +481,8 @@ int main(void)
         TEST(entry_of_version_2__reads_and_writes_the_same),
         TEST(damaged_append_time__is_never_used),
         TEST(thinned_entries__are_equal_for_all_codecs),
+        TEST(thinned_entries__keep_their_codec_while_they_have_records),
+        TEST(encoders__take_noise_of_any_size_at_any_level),
         TEST(older_clients__get_plain_batches_with_the_append_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

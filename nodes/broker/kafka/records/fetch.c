@@ -297,7 +297,10 @@ static bool read_piece(struct source *s, size_t limit)
     if (n <= limit || s->result->records.len == 0) {
         now->left_bytes -= MIN(n, now->left_bytes);
     }
-    if (n == 0 || n > limit || (is_empty && request->header.api_version < VERSION_EMPTY_BATCHES)) {
+    /* An empty batch is only sent alone: the log may grow by another one between two pieces. */
+    bool takes_empty =
+        s->result->records.len == 0 && request->header.api_version >= VERSION_EMPTY_BATCHES;
+    if (n == 0 || n > limit || (is_empty && !takes_empty)) {
         buffer->len = at;
         return true;
     }
@@ -305,7 +308,7 @@ static bool read_piece(struct source *s, size_t limit)
     s->result->records.len += n;
     now->has_records |= !is_empty;
     now->share_bytes -= MIN(n, wanted);
-    return wanted <= PIECE_BYTES || n >= wanted;
+    return is_empty || wanted <= PIECE_BYTES || n >= wanted;
 }
 
 /* Each partition gets an equal share of what is left. One batch may exceed its share. The first
