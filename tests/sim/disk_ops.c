@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/env_call.h"
 #include "sim.h"
 
 #define SECTOR 512u
@@ -478,7 +479,24 @@ void files_abandon(struct process *p)
     }
 }
 
+static void on_call(struct event *event)
+{
+    struct env_io *io = event->data;
+    struct env_call *call = io->data;
+    free(event);
+    io->cb(io, call->fn(call));
+}
+
+/* All calls take equally long, which keeps their order. */
+static void op_call_start(struct env *env, uint64_t key, struct env_io *io)
+{
+    (void)key;
+    struct event *event = sim_alloc(sizeof(*event));
+    event_at(event, process_of(env), sim.now_ns + 5 * SIM_MS, on_call, io);
+}
+
 const struct env_ops sim_disk_ops = {
+    .call_start = op_call_start,
     .file_open = op_open,
     .file_close = op_close,
     .file_size = op_size,

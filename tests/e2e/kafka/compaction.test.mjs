@@ -18,7 +18,12 @@ const write = (topic, line) => kcat(cluster, ['-P', '-t', topic, '-K:', '-Z'], `
 const countHot = async (topic) => (await keysOf(cluster, topic)).filter((k) => k === 'hot').length;
 
 function compacted(topic) {
-  return until(`compaction of ${topic}`, async () => (await countHot(topic)) === 1, PATIENCE_MS, 300);
+  return until(
+    `compaction of ${topic}`,
+    async () => (await countHot(topic)) === 1,
+    PATIENCE_MS,
+    300,
+  );
 }
 
 test('the dirty ratio and both lags decide when an idle topic is compacted', async () => {
