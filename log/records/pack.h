@@ -2,7 +2,7 @@
  * records. Each entry keeps its index, term and offsets. So a pack only concerns the file that has
  * it: Raft reads its entries one by one, and other replicas may pack them differently, or not.
  *
- * Behind its first entry, it also takes the decisions of compaction (CONTROL_COMPACT). They are read
+ * Behind its first entry, it also takes decisions of compaction (CONTROL_COMPACT). They are read
  * unchanged.
  *
  * A batch of a pack is read as a blank: a batch without records and producer (log/batch.h).

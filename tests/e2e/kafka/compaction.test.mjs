@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { kcat, startKafka } from '../lib/kafka.mjs';
-import { CODECS, codecsOf, createCompacted, keysOf, writeKeyed } from '../lib/keyed.mjs';
+import { CODECS, codecsOf, createCompacted, keysOf, writeKeyed } from './keyed.mjs';
 
 const PATIENCE_MS = 120_000;
 

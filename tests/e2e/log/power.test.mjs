@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, sleep, until, weir } from '../lib/cluster.mjs';
 import { OPEN_PORT } from '../lib/kafka.mjs';
-import { CODECS, codecsOf, createCompacted, keysOf, writeKeyed } from '../lib/keyed.mjs';
+import { CODECS, codecsOf, createCompacted, keysOf, writeKeyed } from '../kafka/keyed.mjs';
 import { PowerDisk, forgetKept, loseNames } from '../lib/power.mjs';
 import { Producer, audit } from '../lib/producer.mjs';
 

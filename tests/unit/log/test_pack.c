@@ -67,7 +67,7 @@ static void open_empty(struct harness *of)
     assert_int_equal(harness_open(of, &err), 0);
 }
 
-/* Every second batch has its producer's times. Those with more than three records are compressed. */
+/* Every second batch has its producer's times. Those with over three records are compressed. */
 static void append(const char *key, unsigned records, int64_t producer)
 {
     struct bytes out;

@@ -1,5 +1,5 @@
 // Compacted topics of one partition, with compressed batches from a Kafka client.
-import { python } from './kafka.mjs';
+import { python } from '../lib/kafka.mjs';
 
 /** In the order of their numbers, from 1. */
 export const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'];
