@@ -182,7 +182,7 @@ void group_set_unfit(struct group *g, uint32_t id, bool unfit);
 /* Too many voters are out of disk space: refuses proposals with WEIR_ENOSPC, as if this node's own
  * disk were full. */
 void group_set_scarce(struct group *g, bool scarce);
-/* Takes these options anew: those of retention and compaction, and partition.segment_span_ms. */
+/* Takes these options anew: those of retention and compaction, and the spans of segments. */
 void group_set_limits(struct group *g, const struct group_options *options);
 /* While set, this server decides no retention and no compaction as a leader. */
 void group_set_keeps_all(struct group *g, bool keeps_all);
@@ -195,6 +195,7 @@ struct group_member {
     enum group_role role;
     struct log_index match; /* known to be on its disk; for other servers 0, except on the leader */
     bool connected;
+    bool is_unconfirmed; /* it may have lost its disk since it acknowledged `match` */
 };
 /* The newest configuration that this replica has, committed or not. */
 unsigned group_members(const struct group *g, struct group_member *out, unsigned max);

@@ -393,7 +393,7 @@ void group_fail(struct group *g, const struct error *error);
 raft_time group_now_ms(const struct group *g);
 
 /* peers.c */
-struct group_peer *group_peer(struct group *g, uint32_t id);
+struct group_peer *group_peer(const struct group *g, uint32_t id);
 /* Finds or adds a peer. NULL: no memory, or this node itself. */
 struct group_peer *peers_add(struct group *g, uint32_t id);
 void peers_follow(struct group *g); /* the configuration may have changed */

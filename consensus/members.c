@@ -419,11 +419,13 @@ unsigned group_members(const struct group *g, struct group_member *out, unsigned
     for (unsigned i = 0; g->raft_started && i < c->n && n < max; i++) {
         uint32_t id = (uint32_t)c->servers[i].id;
         bool self = id == g->self_id;
+        const struct group_peer *peer = group_peer(g, id);
         out[n++] = (struct group_member){
             .id = id,
             .role = configuration_role(c, id),
             .match = self ? partition_durable_index(g->partition) : group_match_index(g, id),
             .connected = self || transport_connected(g->transport, id),
+            .is_unconfirmed = peer != NULL && peer->lost,
         };
     }
     return n;

@@ -6,7 +6,7 @@
 
 #include "consensus/group_impl.h"
 
-struct group_peer *group_peer(struct group *g, uint32_t id)
+struct group_peer *group_peer(const struct group *g, uint32_t id)
 {
     for (unsigned i = 0; i < g->n_peers; i++) {
         if (g->peers[i]->id == id) {

@@ -370,7 +370,9 @@ void group_set_limits(struct group *g, const struct group_options *options)
     g->options.compact_dirty_ppm = options->compact_dirty_ppm;
     g->options.decide_ms = options->decide_ms;
     g->options.partition.segment_span_ms = options->partition.segment_span_ms;
-    partition_set_span(g->partition, options->partition.segment_span_ms);
+    g->options.partition.segment_span_bytes = options->partition.segment_span_bytes;
+    partition_set_span(g->partition, options->partition.segment_span_ms,
+                       options->partition.segment_span_bytes);
 }
 
 void group_set_keeps_all(struct group *g, bool keeps_all)

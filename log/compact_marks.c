@@ -79,6 +79,7 @@ uint32_t compact_mergeable(const struct partition *p, uint32_t i)
         bytes += seg->s.end - SEGMENT_HEADER_SIZE;
         if (!compact_takes_part(p, seg) || bytes > MERGE_BYTES_MAX ||
             bytes > p->options.segment_bytes ||
+            (p->options.segment_span_bytes != 0 && bytes > p->options.segment_span_bytes) ||
             seg->s.last_index.v - first->first_index.v >= MERGE_ENTRIES_MAX) {
             break;
         }

@@ -23,6 +23,8 @@ struct partition_options {
     /* A segment is also rolled before a batch that is this much newer than its first one. So
      * retention can delete the file soon after its records. 0: never. */
     uint64_t segment_span_ms;
+    /* And before it exceeds this size, whatever its file has room for. 0: never. */
+    uint64_t segment_span_bytes;
     uint64_t tail_bytes;  /* memory for the newest entries, served without disk reads */
     uint32_t index_bytes; /* one sparse index entry per this many bytes of log */
     /* For the background reads and writes of all partitions of a loop. Outlives them. */
@@ -114,8 +116,8 @@ int partition_reset(struct partition *p, const struct partition_begin *begin, co
 void partition_set_start(struct partition *p, struct log_offset start);
 /* Entries above `index`, the newest snapshot on disk, must stay. 0 at first. */
 void partition_set_keep(struct partition *p, struct log_index index);
-/* Changes the option segment_span_ms. */
-void partition_set_span(struct partition *p, uint64_t span_ms);
+/* Changes the options segment_span_ms and segment_span_bytes. */
+void partition_set_span(struct partition *p, uint64_t span_ms, uint64_t span_bytes);
 /* Last entry that could be deleted if partition_set_keep allowed it; 0: none. */
 struct log_index partition_removable(const struct partition *p);
 /* Bytes of all frames, headers of segments included. */

@@ -34,9 +34,10 @@ static int status_of(const struct partition_append *req)
 
 /* --- Accepting entries --- */
 
-void partition_set_span(struct partition *p, uint64_t span_ms)
+void partition_set_span(struct partition *p, uint64_t span_ms, uint64_t span_bytes)
 {
     p->options.segment_span_ms = span_ms;
+    p->options.segment_span_bytes = span_bytes;
 }
 
 static bool deletes_all_records(const struct segment *seg, const struct log_entry *e)
@@ -50,7 +51,10 @@ static bool deletes_all_records(const struct segment *seg, const struct log_entr
 static bool ends_span(const struct partition *p, const struct segment *seg,
                       const struct log_entry *e)
 {
-    uint64_t span_ms = p->options.segment_span_ms;
+    uint64_t span_ms = p->options.segment_span_ms, span_bytes = p->options.segment_span_bytes;
+    if (span_bytes != 0 && seg->s.end + frame_size(e->len) > span_bytes) {
+        return true;
+    }
     if (span_ms != 0 && e->type == LOG_ENTRY_CONTROL) {
         return deletes_all_records(seg, e);
     }

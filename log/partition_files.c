@@ -276,7 +276,8 @@ void segment_finish(struct partition *p, struct segment *seg)
     if (gap_in_segment(&p->gaps, seg->first_index.v)) {
         return; /* written after the repair */
     }
-    if (p->options.segment_span_ms != 0 || p->options.on_demand || p->begin.compacted.v > 0) {
+    if (p->options.segment_span_ms != 0 || p->options.segment_span_bytes != 0 ||
+        p->options.on_demand || p->begin.compacted.v > 0) {
         release_reserve(seg);
     }
     index_save(p, seg);

@@ -65,6 +65,8 @@ export const LISTS = {
   IncrementalAlterConfigs: (n) => kafka(44, 0, times(n, bytes(2), A, NONE), bytes(1)),
   DeleteRecords: (n) => kafka(21, 0, inPartition(8, n, int64(0)), TIMEOUT),
   DescribeLogDirs: (n) => kafka(35, 0, times(n >> 1, WIDE, one(NONE))),
+  AlterPartitionReassignments: (n) =>
+    kafka(45, 0, NO_TAGS, TIMEOUT, compactTimes(n, compact('wide0'), bytes(1, 0)), NO_TAGS),
   ListPartitionReassignments: (n) =>
     kafka(46, 0, NO_TAGS, TIMEOUT, compactTimes(n, compact('wide0'), bytes(1, 0)), NO_TAGS),
   CreateAcls: (n) => kafka(30, 1, times(n, acl('0'))),

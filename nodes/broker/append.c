@@ -57,9 +57,32 @@ static int check_times(const struct batch_summary *s, const struct replica *r, s
     return 0;
 }
 
+bool append_needs_codec(const struct topic *topic, const void *data, size_t n)
+{
+    struct batch_info header;
+    return topic->has_codec && n <= topic->batch_bytes_max &&
+           batch_parse(data, n, &header, NULL) == 0 &&
+           batch_codec_of(&header) != topic->compression.codec;
+}
+
+bool append_plan_codec(struct append *a, const struct topic *topic, const void *data, size_t n,
+                       struct bytes *room)
+{
+    if (!append_needs_codec(topic, data, n)) {
+        return false;
+    }
+    bytes_init(room, 2 * (size_t)BATCH_PLAIN_MAX); /* compressors reserve for the worst case */
+    a->compression = topic->compression;
+    a->converted = room;
+    return true;
+}
+
 int append_read(struct append *a, const void *data, size_t n, size_t plain_max, struct error *err)
 {
     int rv = batch_validate(data, n, plain_max, &a->summary, err);
+    if (rv == 0 && a->converted != NULL) {
+        rv = batch_compress(data, n, a->compression, a->converted, err);
+    }
     a->is_read = rv == 0;
     return rv;
 }
@@ -85,6 +108,10 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
     int rv = a->is_read ? 0 : append_read(a, data, n, BATCH_PLAIN_MAX, err);
     if (rv != 0) {
         return rv;
+    }
+    if (a->converted != NULL && a->converted->len > topic->batch_bytes_max) {
+        return error_set(err, WEIR_ETOOBIG, "batch of %zu bytes with the topic's codec, limit %u",
+                         a->converted->len, topic->batch_bytes_max);
     }
     a->options = (struct propose_options){
         .keeps_times = client->has_times && !topic->append_time && !entry_asks_append_time(data),
@@ -152,11 +179,16 @@ int append_start(struct append *a, struct replica *r, const void *batch, append_
 {
     const struct batch_info *info = &a->summary.info;
     struct broker *b = r->broker;
+    uint32_t size = info->size;
+    if (a->converted != NULL) {
+        batch = a->converted->data;
+        size = (uint32_t)a->converted->len;
+    }
     if (event_topic_source(r->topic->name) != NULL &&
         info->base_offset.v != partition_end_offset(group_partition(r->group)).v) {
         return error_set(err, WEIR_EFENCED, "another node has written these events");
     }
-    if (b->inflight_bytes > 0 && b->inflight_bytes + info->size > b->inflight_bytes_max) {
+    if (b->inflight_bytes > 0 && b->inflight_bytes + size > b->inflight_bytes_max) {
         return error_set(err, WEIR_EBUSY, "too much uncommitted data on this node; try again");
     }
     a->propose.data = a;
@@ -165,11 +197,10 @@ int append_start(struct append *a, struct replica *r, const void *batch, append_
     a->cb = cb;
     a->started_ns = env_now_ns(b->env);
     a->bytes = 0;
-    int rv =
-        group_propose_with(r->group, &a->propose, batch, info->size, &a->options, on_committed);
+    int rv = group_propose_with(r->group, &a->propose, batch, size, &a->options, on_committed);
     if (rv == 0) {
-        a->bytes = info->size;
-        b->inflight_bytes += info->size;
+        a->bytes = size;
+        b->inflight_bytes += size;
     } else if (rv == WEIR_ESEQUENCE) {
         /* A deposed leader lacks the batches that its successor has stored. The error ends the
          * client's sequence, so a majority confirms the leadership first. */

@@ -3,12 +3,14 @@
 #define NODES_BROKER_APPEND_H
 
 #include "consensus/group.h"
+#include "log/records/batch_compress.h"
 #include "log/records/validate.h"
 
 /* The records of a user's larger batch are read off the loop. */
 #define APPEND_QUICK_BYTES_MAX (512u << 10)
 
 struct replica;
+struct topic;
 
 /* Whether this node accepts batches for the partition now. WEIR_EINVAL: clients never write there.
  * WEIR_EUNAVAILABLE, WEIR_ENOTLEADER: another node may accept them. */
@@ -21,6 +23,9 @@ typedef void (*append_cb)(struct append *a, int status);
 struct append {
     void *data;                   /* the caller's */
     struct group_propose propose; /* the caller sets its inputs, and reads its outputs */
+    /* append_plan_codec */
+    struct batch_compression compression;
+    struct bytes *converted; /* NULL: the batch is stored as it is */
     /* append_read */
     bool is_read;
     struct batch_summary summary;
@@ -39,8 +44,14 @@ struct append_client {
     bool is_kafka;  /* Kafka's rules for keys and producer ids apply */
     bool has_times; /* it has chosen the records' timestamps, and expects to read them again */
 };
+/* Before append_read. True: the topic has another codec than the batch. append_read must follow,
+ * and writes the converted batch to `room`. The caller closes `room` after append_start. */
+bool append_plan_codec(struct append *a, const struct topic *topic, const void *data, size_t n,
+                       struct bytes *room);
+/* Whether append_plan_codec would be true. */
+bool append_needs_codec(const struct topic *topic, const void *data, size_t n);
 /* The costly part of append_check, for a caller that wants it off the loop. Any thread. Errors:
- * those of batch_validate; pass them to append_refuse. */
+ * those of batch_validate and batch_compress; pass them to append_refuse. */
 int append_read(struct append *a, const void *data, size_t n, size_t plain_max, struct error *err);
 /* Counts and logs an invalid batch. */
 void append_refuse(const struct replica *r, const struct append_client *client, const char *reason);

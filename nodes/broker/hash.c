@@ -85,7 +85,7 @@ static bool charge_hash(struct conn *c, const struct replica *r, uint32_t bytes_
     if (access_charge(b, &c->session, ACCESS_FETCHED, 0) > 0) {
         return false;
     }
-    uint64_t most = bytes_max + ((uint64_t)b->config->log_batch_kib_max << 10);
+    uint64_t most = (uint64_t)bytes_max + r->topic->batch_bytes_max;
     uint64_t size = partition_size_bytes(group_partition(r->group));
     (void)access_charge(b, &c->session, ACCESS_FETCHED, MIN(most, size));
     return true;

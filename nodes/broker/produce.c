@@ -100,14 +100,16 @@ static void produce(struct conn *c, const struct frame *frame, const Weir__Broke
     c->produce_bytes += p->append.bytes;
 }
 
-/* --- Large batches of users. The connection's further requests wait, which keeps the order. --- */
+/* --- Large batches of users, and batches that get another codec --- */
 
+/* The connection's further requests wait, which keeps the order. */
 struct reading {
     struct turn turn;
     struct conn *conn;
     struct frame frame; /* without its head */
     ProtobufCMessage *head;
     struct append append;
+    struct bytes converted;
     struct error error;
     uint8_t batch[];
 };
@@ -132,6 +134,7 @@ static void on_read(struct turn *turn)
     } else if (c->state != CONN_CLOSED) {
         produce(c, &r->frame, m, r->append);
     }
+    bytes_close(&r->converted);
     message_free(r->head);
     free(r);
     c->n_produces--;
@@ -142,8 +145,13 @@ static void on_read(struct turn *turn)
 int broker_handle_produce(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
                           struct error *err)
 {
-    if (c->session.kind != ACCESS_USER || frame->attachment_len <= APPEND_QUICK_BYTES_MAX) {
-        produce(c, frame, (const Weir__BrokerProduce *)head, (struct append){0});
+    const Weir__BrokerProduce *m = (const Weir__BrokerProduce *)head;
+    const struct topic *topic = broker_topic(c->broker, m->topic);
+    bool converts =
+        topic != NULL && append_needs_codec(topic, frame->attachment, frame->attachment_len);
+    if (!converts &&
+        (c->session.kind != ACCESS_USER || frame->attachment_len <= APPEND_QUICK_BYTES_MAX)) {
+        produce(c, frame, m, (struct append){0});
         return 0;
     }
     struct reading *r = calloc(1, sizeof(*r) + frame->attachment_len);
@@ -153,6 +161,9 @@ int broker_handle_produce(struct conn *c, const struct frame *frame, const Proto
         return 0;
     }
     memcpy(r->batch, frame->attachment, frame->attachment_len);
+    if (converts) {
+        (void)append_plan_codec(&r->append, topic, r->batch, frame->attachment_len, &r->converted);
+    }
     r->conn = c;
     r->frame = (struct frame){.correlation = frame->correlation,
                               .attachment = r->batch,

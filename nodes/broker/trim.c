@@ -23,18 +23,32 @@ static uint64_t span_ms_for(uint64_t retain_ms)
     return MAX(retain_ms / 7 * 2, short_ms);
 }
 
-static void set_options_of_created(const struct topic *t, struct group_options *options)
+/* With the jitter, which differs between partitions. */
+static uint64_t segment_ms_of(const struct replica *r)
 {
+    const int64_t *values = r->topic->settings.values;
+    uint64_t ms = (uint64_t)values[TOPIC_SEGMENT_MS];
+    uint64_t jitter_ms = MIN((uint64_t)values[TOPIC_SEGMENT_JITTER_MS], ms);
+    return jitter_ms == 0 ? ms : ms - map_hash(&r->group_id, sizeof(r->group_id)) % jitter_ms;
+}
+
+static void set_options_of_created(const struct replica *r, struct group_options *options)
+{
+    const struct topic *t = r->topic;
     uint64_t span_ms = t->retain_ms != 0 ? span_ms_for(t->retain_ms) : UINT64_MAX;
     uint64_t soonest_ms = t->retain_ms != 0 ? t->retain_ms : UINT64_MAX;
-    if (t->compact || topic_setting_is_given(&t->settings, TOPIC_SEGMENT_MS)) {
-        span_ms = MIN(span_ms, (uint64_t)t->settings.values[TOPIC_SEGMENT_MS]);
+    if (t->compact || topic_setting_is_given(&t->settings, TOPIC_SEGMENT_MS) ||
+        topic_setting_is_given(&t->settings, TOPIC_SEGMENT_JITTER_MS)) {
+        span_ms = MIN(span_ms, segment_ms_of(r));
+    }
+    if (topic_setting_is_given(&t->settings, TOPIC_SEGMENT_BYTES)) {
+        options->partition.segment_span_bytes =
+            MAX((uint64_t)t->settings.values[TOPIC_SEGMENT_BYTES], TOPIC_SEGMENT_BYTES_MIN);
     }
     if (t->compact) {
         soonest_ms = MIN(soonest_ms, span_ms);
         /* The ratio must be exceeded, so 1 is never reached. */
-        options->compact_dirty_ppm =
-            (uint32_t)t->settings.values[topic_setting_find("min.cleanable.dirty.ratio")] + 1;
+        options->compact_dirty_ppm = (uint32_t)t->settings.values[TOPIC_DIRTY_RATIO] + 1;
     }
     if (t->compact_within_ms != 0) {
         soonest_ms = MIN(soonest_ms, t->compact_within_ms);
@@ -57,7 +71,7 @@ void trim_set_options(const struct replica *r, struct group_options *options)
     options->tombstone_ms = sizes->tombstone_ms > 0 ? sizes->tombstone_ms : r->topic->tombstone_ms;
     options->decide_ms = sizes->decide_ms;
     if (r->topic->line == NULL) {
-        set_options_of_created(r->topic, options);
+        set_options_of_created(r, options);
         return;
     }
     if (is_snapshots(r->topic)) {

@@ -6,7 +6,7 @@
 #include "proto/kafka/messages.h"
 
 #define KAFKA_NEVER       INT16_MAX /* as a first version */
-#define KAFKA_API_KEY_MAX 68
+#define KAFKA_API_KEY_MAX 74
 
 enum kafka_kind {
     KAFKA_KIND_BOOL,

@@ -523,10 +523,11 @@ void partition_rest(struct partition *p)
     (void)p;
 }
 
-void partition_set_span(struct partition *p, uint64_t span_ms)
+void partition_set_span(struct partition *p, uint64_t span_ms, uint64_t span_bytes)
 {
     (void)p;
     (void)span_ms;
+    (void)span_bytes;
 }
 
 /* --- Damage: not modelled here --- */

@@ -67,6 +67,9 @@ static enum access_operation operation_of(uint32_t action)
 static int check_topic_change(const struct conn *c, const Weir__TopicChange *m, struct error *err)
 {
     enum access_operation operation = operation_of(m->action);
+    if (m->action == TOPIC_MOVE) {
+        return need(c, ACCESS_ALTER, ACCESS_CLUSTER, "", err);
+    }
     if (m->id.len > 0) {
         const struct topic *t =
             m->id.len == TOPIC_ID_SIZE ? broker_topic_with_id(c->broker, m->id.data) : NULL;

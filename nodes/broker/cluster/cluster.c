@@ -165,6 +165,13 @@ bool cluster_has_level(const struct cluster *c, uint32_t level)
     return c->level >= level || cluster_meta_index(c->config) < 0;
 }
 
+unsigned cluster_replicas_now(const struct cluster *c)
+{
+    uint32_t ids[CLUSTER_NODES_MAX];
+    unsigned n = cluster_log_nodes(c, ids);
+    return n < c->replicas ? n : c->replicas;
+}
+
 /* --- Bootstrap --- */
 
 static bool node_set(struct cluster *c, const struct cluster_node *n)

@@ -99,6 +99,8 @@ int cluster_reserve(struct cluster *c, uint32_t n_placements);
 bool cluster_has_open_log(const struct cluster *c);
 /* The same for any level of MetaLevel. */
 bool cluster_has_level(const struct cluster *c, uint32_t level);
+/* Of each partition: `replicas`, or fewer while nodes are lacking. */
+unsigned cluster_replicas_now(const struct cluster *c);
 
 /* Adds an active node, as configured. False: too many. */
 bool cluster_add_node(struct cluster *c, const struct config_node *node);

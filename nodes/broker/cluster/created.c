@@ -181,7 +181,7 @@ size_t settings_to_message(const struct topic_settings *s, bool given, struct se
         if (topic_setting_is_given(s, id) == given) {
             weir__topic_setting__init(&m->items[n]);
             m->items[n].name = message_text(topic_setting_table[id].name);
-            m->items[n].value = message_text(topic_setting_text(id, s->values[id], m->texts[n]));
+            m->items[n].value = message_text(topic_setting_text(s, id, m->texts[n]));
             m->list[n] = &m->items[n];
             n++;
         }

@@ -20,7 +20,7 @@ static bool names_topic(const struct kafka_type *type, const struct kafka_field 
                type == KAFKA_TYPE(create_partitions_response_result);
     }
     if (strcmp(field->name, "resource_name") == 0) {
-        return strstr(type->name, "_configs_") != NULL;
+        return strstr(type->name, "_config") != NULL;
     }
     return strcmp(field->name, "topic") == 0 || strcmp(field->name, "topic_name") == 0 ||
            ends_with(field->name, "topic_names");

@@ -38,6 +38,8 @@ void kafka_handle_alter_configs(struct kafka_request *r);
 void kafka_handle_incremental_alter_configs(struct kafka_request *r);
 void kafka_handle_delete_records(struct kafka_request *r);
 void kafka_handle_describe_log_dirs(struct kafka_request *r);
+void kafka_handle_list_config_resources(struct kafka_request *r);
+void kafka_handle_alter_reassignments(struct kafka_request *r);
 void kafka_handle_list_reassignments(struct kafka_request *r);
 
 /* access/ */

@@ -161,9 +161,9 @@ static void describe_partition(struct kafka_request *r, const struct live_nodes 
         uint32_t node_id = route.replicas.at[i];
         int32_t id = kafka_broker_id(node_id, route.shard);
         out->replica_nodes[out->n_replica_nodes++] = id;
-        if (cluster_ids_have(&route.reachable, node_id)) {
+        if (cluster_ids_have(&route.in_sync, node_id)) {
             out->isr_nodes[out->n_isr_nodes++] = id;
-        } else {
+        } else if (!cluster_ids_have(&route.reachable, node_id)) {
             out->offline_replicas[out->n_offline_replicas++] = id;
         }
     }

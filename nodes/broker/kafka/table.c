@@ -64,6 +64,10 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
                                              .is_sliced = true},
     [KAFKA_API_DELETE_RECORDS] = {kafka_handle_delete_records, .is_sliced = true},
     [KAFKA_API_DESCRIBE_LOG_DIRS] = {kafka_handle_describe_log_dirs, .is_sliced = true},
+    [KAFKA_API_LIST_CONFIG_RESOURCES] = {kafka_handle_list_config_resources, .is_sliced = true,
+                                         .catches_up = true},
+    [KAFKA_API_ALTER_PARTITION_REASSIGNMENTS] = {kafka_handle_alter_reassignments,
+                                                 .is_sliced = true, .catches_up = true},
     [KAFKA_API_LIST_PARTITION_REASSIGNMENTS] = {kafka_handle_list_reassignments, .is_sliced = true},
 
     /* access/ */

@@ -54,8 +54,8 @@ static bool has_work_as_leader(const struct replica *r)
     bool has_work = p->leaving.n > 0 || p->founders.n > 0 || n != p->replicas.n ||
                     r->broker->space.full || (self != NULL && self->state != CLUSTER_ACTIVE);
     for (unsigned i = 0; i < n && !has_work; i++) {
-        has_work =
-            members[i].role != GROUP_VOTER || (members[i].connected && members[i].match.v < last);
+        bool lags = members[i].match.v < last || members[i].is_unconfirmed;
+        has_work = members[i].role != GROUP_VOTER || (members[i].connected && lags);
     }
     return has_work;
 }

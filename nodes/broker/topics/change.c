@@ -66,7 +66,7 @@ static bool has_all_leaders(struct topic_request *request, uint64_t now_ns)
         for (; t != NULL && request->partition < t->partitions; request->partition++) {
             struct partition_route route;
             replica_route(t->replicas[request->partition], &route);
-            if (route.leader.node_id == 0) {
+            if (route.leader.node_id == 0 || route.leader.in_sync.n == 0) {
                 return false;
             }
             request->progress_ns = now_ns;
@@ -211,6 +211,8 @@ static void pack_change(struct bytes *out, const struct topic_change *change)
     m.replicas = change->replicas;
     m.assignment = change->assignment;
     m.n_assignment = change->n_assignment;
+    m.moved = change->moved;
+    m.n_moved = change->n_moved;
     if (change->name != NULL) {
         m.name = message_text(change->name);
     } else {

@@ -11,6 +11,7 @@
 /* The controller plans a request in one piece, so a user's reaches it in parts of this size. */
 #define TOPIC_USER_CHANGES_MAX 64
 #define TOPIC_NAMED_TWICE      "The request names this topic twice"
+#define TOPIC_FIXED_REPLICAS   "Every partition of this cluster has %u replicas: ask for that many"
 
 struct broker;
 struct replica;
@@ -23,6 +24,7 @@ enum topic_action {
     TOPIC_REPLACE_SETTINGS = 3, /* resets those that are not named */
     TOPIC_ENLARGE = 4,
     TOPIC_DELETE = 5,
+    TOPIC_MOVE = 6,
 };
 
 struct topic_change {
@@ -36,6 +38,9 @@ struct topic_change {
     /* For each new partition, the ids of `replicas` nodes. Empty: the controller chooses. */
     uint32_t *assignment;
     size_t n_assignment;
+    /* Of a move: the assignment is for these partitions. */
+    uint32_t *moved;
+    size_t n_moved;
     const struct topic_setting_change *settings;
     unsigned n_settings;
 };
@@ -54,6 +59,7 @@ enum topic_outcome {
     TOPIC_BAD_SETTING = 40,
     TOPIC_BAD_REQUEST = 42,
     TOPIC_FORBIDDEN = 44, /* a limit, a log.topic line, or a node that is not upgraded */
+    TOPIC_IS_MOVING = 60,
     TOPIC_UNKNOWN_ID = 100,
 };
 

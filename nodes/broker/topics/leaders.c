@@ -1,9 +1,12 @@
 #include "nodes/broker/topics/leaders.h"
 
+#include <string.h>
+
 #include "nodes/broker/broker_priv.h"
 
 #define MESSAGE_GROUPS 1024
 #define ASK_UNKNOWN_NS 200000000ULL
+#define ASK_LAGGING_NS 2000000000ULL
 #define ASK_KNOWN_NS   10000000000ULL
 
 /* --- What this shard knows --- */
@@ -14,10 +17,12 @@ static struct partition_leader known_leader(const struct replica *r)
     if (r->gone) {
         return (struct partition_leader){0};
     }
+    struct partition_leader leader = {.node_id = id, .term = replica_term(r)};
     if (id == 0 && r->leaders.heard.node_id != 0 && r->leaders.heard.term >= replica_term(r)) {
-        return r->leaders.heard;
+        leader = r->leaders.heard;
     }
-    return (struct partition_leader){.node_id = id, .term = replica_term(r)};
+    leader.in_sync = r->leaders.in_sync.nodes;
+    return leader;
 }
 
 void replica_route(const struct replica *r, struct partition_route *ret_route)
@@ -38,6 +43,12 @@ void replica_route(const struct replica *r, struct partition_route *ret_route)
             cluster_ids_add(&ret_route->reachable, id);
         }
     }
+    for (unsigned i = 0; i < ret_route->reachable.n; i++) {
+        uint32_t id = ret_route->reachable.at[i];
+        if (id == ret_route->leader.node_id || cluster_ids_have(&ret_route->leader.in_sync, id)) {
+            cluster_ids_add(&ret_route->in_sync, id);
+        }
+    }
 }
 
 /* Without memory it is tried again while the replica is active. */
@@ -48,7 +59,8 @@ static void share(struct replica *r)
         return;
     }
     struct partition_leader leader = known_leader(r), *shared = &r->leaders.shared;
-    if ((leader.node_id != shared->node_id || leader.term != shared->term) &&
+    if ((leader.node_id != shared->node_id || leader.term != shared->term ||
+         memcmp(&leader.in_sync, &shared->in_sync, sizeof(leader.in_sync)) != 0) &&
         bus_set_partition_leader(b->bus, r->group_id, leader) == 0) {
         *shared = leader;
     }
@@ -70,6 +82,7 @@ struct outgoing {
     Weir__Leaders message;
     uint32_t groups[MESSAGE_GROUPS], asked[MESSAGE_GROUPS];
     uint64_t terms[MESSAGE_GROUPS];
+    uint32_t in_sync[MESSAGE_GROUPS * (CLUSTER_REPLICAS_MAX + 1)];
 };
 
 static void outgoing_init(struct outgoing *out, struct broker *b, uint32_t to)
@@ -80,6 +93,7 @@ static void outgoing_init(struct outgoing *out, struct broker *b, uint32_t to)
     out->message.groups = out->groups;
     out->message.terms = out->terms;
     out->message.asked = out->asked;
+    out->message.in_sync = out->in_sync;
 }
 
 static void flush(struct outgoing *out)
@@ -94,11 +108,16 @@ static void flush(struct outgoing *out)
             report_send(b, id, REPORT_LEADERS, &m->base);
         }
     }
-    m->n_groups = m->n_terms = m->n_asked = 0;
+    m->n_groups = m->n_terms = m->n_asked = m->n_in_sync = 0;
 }
 
 static void announce(struct outgoing *out, const struct replica *r)
 {
+    const struct cluster_ids *in_sync = &r->leaders.in_sync.nodes;
+    for (unsigned i = 0; i < in_sync->n; i++) {
+        out->in_sync[out->message.n_in_sync++] = in_sync->at[i];
+    }
+    out->in_sync[out->message.n_in_sync++] = 0;
     out->groups[out->message.n_groups++] = r->group_id;
     out->terms[out->message.n_terms++] = replica_term(r);
     if (out->message.n_groups == MESSAGE_GROUPS) {
@@ -111,26 +130,62 @@ static bool leads(const struct replica *r)
     return r != NULL && r->group != NULL && group_is_leader(r->group);
 }
 
+/* It leads. The first review of a term always announces. */
+static void review(struct outgoing *out, struct replica *r, uint64_t now_ns)
+{
+    struct group_member members[CLUSTER_NODES_MAX];
+    const struct partition *p = group_partition(r->group);
+    const struct in_sync_leader leader = {
+        .id = r->broker->self->id,
+        .term = replica_term(r),
+        .commit = partition_commit_index(p),
+        .has_records = partition_high_watermark(p).v > 0,
+        .members = members,
+        .n_members = group_members(r->group, members, CLUSTER_NODES_MAX),
+    };
+    if (in_sync_review(&r->leaders.in_sync, &leader, now_ns)) {
+        announce(out, r);
+        share(r);
+    }
+}
+
 void leaders_announce(struct broker *b)
 {
     struct outgoing out;
-    uint32_t ids[CLUSTER_NODES_MAX];
-    unsigned n_nodes = cluster_log_nodes(&b->cluster_view.cluster, ids);
     outgoing_init(&out, b, 0);
     LIST_FOREACH(it, &b->news)
     {
-        const struct replica *r = list_entry(it, struct replica, news_link);
-        if (leads(r) && r->placement->replicas.n < n_nodes) {
-            announce(&out, r);
+        struct replica *r = list_entry(it, struct replica, news_link);
+        if (leads(r)) {
+            review(&out, r, env_now_ns(b->env));
         }
     }
     flush(&out);
 }
 
+static bool misses_linked_replica(const struct replica *r)
+{
+    const struct broker *b = r->broker;
+    for (unsigned i = 0; i < r->placement->replicas.n; i++) {
+        uint32_t id = r->placement->replicas.at[i];
+        if (!cluster_ids_have(&r->leaders.in_sync.nodes, id) &&
+            (id == b->self->id || transport_connected(b->transport, id))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_time_to_ask(const struct replica *r, uint64_t now_ns)
 {
-    uint64_t every_ns = known_leader(r).node_id == 0 ? ASK_UNKNOWN_NS : ASK_KNOWN_NS;
-    return now_ns >= r->leaders.asked_ns + every_ns;
+    uint64_t waited_ns = now_ns - r->leaders.asked_ns;
+    if (known_leader(r).node_id == 0 || r->leaders.in_sync.nodes.n == 0) {
+        return waited_ns >= ASK_UNKNOWN_NS;
+    }
+    if (replica_leader(r) == 0 && waited_ns >= ASK_KNOWN_NS) {
+        return true;
+    }
+    return waited_ns >= ASK_LAGGING_NS && !r->topic->hidden && misses_linked_replica(r);
 }
 
 void leaders_tick(struct broker *b, uint64_t now_ns)
@@ -140,8 +195,11 @@ void leaders_tick(struct broker *b, uint64_t now_ns)
     LIST_FOREACH(it, &b->activity.replicas)
     {
         struct replica *r = list_entry(it, struct replica, active_link);
+        if (leads(r)) {
+            review(&out, r, now_ns);
+        }
         share(r);
-        if (replica_leader(r) != 0 || !r->topic->served) {
+        if (leads(r) || !r->topic->served) {
             continue;
         }
         if (known_leader(r).node_id == 0) {
@@ -158,6 +216,28 @@ void leaders_tick(struct broker *b, uint64_t now_ns)
     flush(&out);
 }
 
+/* The list at *at, which is moved behind it. */
+static struct cluster_ids next_in_sync(const Weir__Leaders *m, size_t *at)
+{
+    struct cluster_ids ids = {0};
+    for (; *at < m->n_in_sync && m->in_sync[*at] != 0; ++*at) {
+        cluster_ids_add(&ids, m->in_sync[*at]);
+    }
+    ++*at;
+    return ids;
+}
+
+static void take_leader(struct replica *r, struct partition_leader leader)
+{
+    if (replica_leader(r) == 0 && leader.term >= r->leaders.heard.term) {
+        r->leaders.heard = leader;
+    }
+    if (!leads(r) && leader.term >= known_leader(r).term) {
+        r->leaders.in_sync.nodes = leader.in_sync;
+    }
+    share(r);
+}
+
 bool leaders_take(struct broker *b, uint32_t peer_id, const void *body, size_t len)
 {
     struct outgoing out;
@@ -165,12 +245,16 @@ bool leaders_take(struct broker *b, uint32_t peer_id, const void *body, size_t l
     if (m == NULL) {
         return false;
     }
-    for (size_t i = 0; i < m->n_groups && i < m->n_terms; i++) {
+    for (size_t i = 0, at = 0; i < m->n_groups && i < m->n_terms; i++) {
         struct replica *r = broker_replica_of_group(b, m->groups[i]);
-        if (r != NULL && replica_leader(r) == 0 && m->terms[i] >= r->leaders.heard.term) {
-            r->leaders.heard = (struct partition_leader){.node_id = peer_id, .term = m->terms[i]};
-            share(r);
+        struct partition_leader leader = {peer_id, m->terms[i], next_in_sync(m, &at)};
+        if (r == NULL) {
+            continue;
         }
+        if (m->n_in_sync == 0) { /* a leader of 0.3 does not tell */
+            leader.in_sync = r->placement->replicas;
+        }
+        take_leader(r, leader);
     }
     outgoing_init(&out, b, peer_id);
     for (size_t i = 0; i < m->n_asked; i++) {
@@ -191,6 +275,9 @@ void leaders_link(struct broker *b, uint32_t peer_id, bool up)
         r->leaders.asked_ns = 0;
         if (!up && r->leaders.heard.node_id == peer_id) {
             r->leaders.heard = (struct partition_leader){0};
+        }
+        if (!up) {
+            in_sync_drop(&r->leaders.in_sync, peer_id);
             share(r);
         }
     }

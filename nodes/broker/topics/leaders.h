@@ -1,12 +1,12 @@
 /* The leader of any partition, for any shard of any node.
  *
- * A replica knows its leader from Raft. A leader announces itself to the nodes without a replica,
- * and such a node asks while it knows none. The shards of a node share what they know (bus.h). The
- * answer is a hint: it may be old. Loop thread. */
+ * A replica knows its leader from Raft. A leader announces itself and the replicas that are in
+ * sync. A node asks while it knows no leader, or misses a linked replica among those. The shards of
+ * a node share what they know (bus.h). The answer is a hint: it may be old. Loop thread. */
 #ifndef NODES_BROKER_TOPICS_LEADERS_H
 #define NODES_BROKER_TOPICS_LEADERS_H
 
-#include "nodes/broker/cluster/cluster.h"
+#include "nodes/broker/topics/in_sync.h"
 
 struct broker;
 struct replica;
@@ -14,6 +14,7 @@ struct replica;
 struct partition_leader {
     uint32_t node_id; /* 0: none known */
     uint64_t term;
+    struct cluster_ids in_sync;
 };
 
 struct partition_route {
@@ -21,12 +22,14 @@ struct partition_route {
     uint32_t shard;               /* the same on every node */
     struct cluster_ids replicas;  /* the preferred leader first */
     struct cluster_ids reachable; /* of these: the leader, this node, and those linked to it */
+    struct cluster_ids in_sync;   /* of the reachable ones */
 };
 
 /* A replica's part. */
 struct replica_leaders {
     struct partition_leader heard;  /* from the leader itself */
     struct partition_leader shared; /* with the other shards */
+    struct in_sync in_sync;         /* on other nodes than the leader, only its `nodes` */
     uint64_t asked_ns;
 };
 

@@ -8,8 +8,11 @@
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/topics/epochs.h"
+#include "nodes/broker/topics/settings_check.h"
 
 #define RECORD_EXTRA 128 /* bytes of a record beside its value, and the record of skip_numbers */
+
+#define NEEDS_DIFFERENT_NODES "The replicas of a partition must be on different, active nodes"
 
 /* The state of one request. A struct error has an enum topic_outcome as its code here. */
 struct planning {
@@ -82,8 +85,7 @@ static int assign(const struct planning *p, const uint32_t *nodes, unsigned n,
     for (unsigned i = 0; i < n; i++) {
         if (position_of(p, nodes[i]) == p->n_ids ||
             cluster_ids_have(&assigned.replicas, nodes[i])) {
-            return error_set(why, TOPIC_BAD_ASSIGNMENT,
-                             "The replicas of a partition must be on different, active nodes");
+            return error_set(why, TOPIC_BAD_ASSIGNMENT, NEEDS_DIFFERENT_NODES);
         }
         cluster_ids_add(&assigned.replicas, nodes[i]);
     }
@@ -150,25 +152,90 @@ static int add_partitions(struct planning *p, const Weir__TopicChange *m, int32_
     return place_new(p, m, more, why);
 }
 
-/* --- One change --- */
+/* --- Moving --- */
 
-/* A topic of an older version may have such a pair. Its other settings can still be changed. */
-static int check_lags(const struct topic_settings *before, const struct topic_settings *s,
-                      struct error *why)
+static int check_target(const struct planning *p, const struct cluster_placement *from,
+                        const struct cluster_ids *chosen, uint32_t node_id, struct error *why)
 {
-    int64_t min = s->values[TOPIC_MIN_COMPACTION_LAG_MS];
-    int64_t max = s->values[TOPIC_MAX_COMPACTION_LAG_MS];
-    if (min <= max || (min == before->values[TOPIC_MIN_COMPACTION_LAG_MS] &&
-                       max == before->values[TOPIC_MAX_COMPACTION_LAG_MS])) {
+    unsigned at = position_of(p, node_id);
+    if (at == p->n_ids || cluster_ids_have(chosen, node_id)) {
+        return error_set(why, TOPIC_BAD_ASSIGNMENT, NEEDS_DIFFERENT_NODES);
+    }
+    if (cluster_ids_have(&from->replicas, node_id)) {
         return 0;
     }
-    return error_set(why, TOPIC_BAD_SETTING,
-                     "min.compaction.lag.ms (%lld) can't be above max.compaction.lag.ms (%lld)",
-                     (long long)min, (long long)max);
+    if (at >= p->n_usable) {
+        return error_set(why, TOPIC_BAD_ASSIGNMENT, "Node %u is down, or its disk is bad or full",
+                         node_id);
+    }
+    if (from->leaving.n > 0) {
+        return error_set(why, TOPIC_IS_MOVING, "A partition is still moving: repeat it later");
+    }
+    return 0;
 }
 
-static int change_settings(struct topic_settings *s, const Weir__TopicChange *m, struct error *why)
+/* Its leader has announced all founders. That comes seconds before the controller records it. */
+static bool has_begun(const struct replica *r)
 {
+    struct partition_route route;
+    replica_route(r, &route);
+    return route.leader.in_sync.n >= r->placement->founders.n;
+}
+
+/* `index` is that of its placement. The group's leader then changes the members (reconcile.h). */
+static int move(const struct planning *p, uint32_t index, const uint32_t *nodes,
+                struct cluster_placement *ret_placement, struct error *why)
+{
+    const struct cluster_placement *from = &p->cluster->placements[index];
+    struct cluster_placement to = *from;
+    to.replicas.n = 0;
+    for (unsigned i = 0; i < replicas_of(p); i++) {
+        int rv = check_target(p, from, &to.replicas, nodes[i], why);
+        if (rv != 0) {
+            return rv;
+        }
+        cluster_ids_add(&to.replicas, nodes[i]);
+    }
+    for (unsigned i = 0; i < from->replicas.n; i++) {
+        if (!cluster_ids_have(&to.replicas, from->replicas.at[i])) {
+            cluster_ids_add(&to.leaving, from->replicas.at[i]);
+        }
+    }
+    if (has_begun(p->broker->replicas[index])) {
+        to.founders.n = 0;
+    }
+    if (to.leaving.n > 0 && to.founders.n > 0) {
+        return error_set(why, TOPIC_IS_MOVING, "A partition is still starting: repeat it later");
+    }
+    *ret_placement = to;
+    return 0;
+}
+
+static int move_partitions(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    uint32_t first = created_numbered(&p->cluster->created, p->topic.number)->first;
+    size_t each = replicas_of(p);
+    if (m->replicas != (int32_t)each || m->n_assignment != each * m->n_moved) {
+        return error_set(why, TOPIC_BAD_REPLICAS, TOPIC_FIXED_REPLICAS, replicas_of(p));
+    }
+    for (size_t i = 0; i < m->n_moved; i++) {
+        uint32_t k = m->moved[i];
+        if (k >= p->topic.partitions) {
+            return error_set(why, TOPIC_UNKNOWN, "The topic has no partition %u", k);
+        }
+        int rv = move(p, first + k, &m->assignment[i * each], &p->placements[k], why);
+        if (rv != 0) {
+            return rv;
+        }
+    }
+    return 0;
+}
+
+/* --- One change --- */
+
+static int change_settings(struct planning *p, const Weir__TopicChange *m, struct error *why)
+{
+    struct topic_settings *s = &p->topic.settings;
     const struct topic_settings before = *s;
     if (m->action == TOPIC_REPLACE_SETTINGS) {
         topic_settings_init(s);
@@ -189,7 +256,12 @@ static int change_settings(struct topic_settings *s, const Weir__TopicChange *m,
             return why->code;
         }
     }
-    return check_lags(&before, s, why);
+    int rv = topic_settings_check(p->cluster, &before, s, why);
+    if (rv != 0) {
+        why->code = rv == WEIR_EVERSION ? TOPIC_FORBIDDEN : TOPIC_BAD_SETTING;
+        return why->code;
+    }
+    return 0;
 }
 
 /* Kafka's tools can't take an id whose base64 form starts with a dash, or one of the lowest. */
@@ -244,7 +316,7 @@ static int plan_create(struct planning *p, const Weir__TopicChange *m, struct er
     (void)snprintf(t->name, sizeof(t->name), "%s", m->name);
     make_id(p->broker->env, t->id);
     topic_settings_init(&t->settings);
-    rv = change_settings(&t->settings, m, why);
+    rv = change_settings(p, m, why);
     if (rv != 0) {
         return rv;
     }
@@ -295,9 +367,11 @@ static int plan_existing(struct planning *p, const Weir__TopicChange *m, struct 
     switch (m->action) {
     case TOPIC_REPLACE_SETTINGS:
     case TOPIC_CONFIGURE:
-        return change_settings(&p->topic.settings, m, why);
+        return change_settings(p, m, why);
     case TOPIC_ENLARGE:
         return add_partitions(p, m, m->partitions, why);
+    case TOPIC_MOVE:
+        return move_partitions(p, m, why);
     case TOPIC_DELETE:
         return 0;
     default:
@@ -334,6 +408,7 @@ static int write_change(struct planning *p, const Weir__TopicChange *m, struct e
                                          [TOPIC_CONFIGURE] = "topic_configured",
                                          [TOPIC_REPLACE_SETTINGS] = "topic_configured",
                                          [TOPIC_ENLARGE] = "topic_enlarged",
+                                         [TOPIC_MOVE] = "topic_reassigned",
                                          [TOPIC_DELETE] = "topic_deleted"};
     const struct created_topic *t = &p->topic;
     const struct created_slot *was = created_numbered(&p->cluster->created, t->number);

@@ -11,68 +11,13 @@
 #include "config/config.h"
 #include "nodes/broker/topics/names.h"
 
-#define HOUR_MS    INT64_C(3600000)
-#define DAY_MS     (24 * HOUR_MS)
-#define RATIO_UNIT 1000000
-#define VALUE_MAX  128 /* bytes of a value's text */
+#define DIGITS "0123456789"
 
-static_assert(TOPIC_SETTINGS <= 32, "a bit for each");
-
-static const char *const booleans[] = {"false", "true", NULL};
-static const char *const policies[] = {"delete", "compact", NULL};
-static const char *const timestamps[] = {"CreateTime", "LogAppendTime", NULL};
-static const char *const compressions[] = {"producer", "uncompressed", "gzip", "snappy",
-                                           "lz4",      "zstd",         NULL};
-static const char *const nothing[] = {NULL};
-
-const struct topic_setting topic_setting_table[TOPIC_SETTINGS] = {
-    [TOPIC_CLEANUP_POLICY] = {"cleanup.policy", TOPIC_TYPE_LIST, TOPIC_CLEANUP_DELETE, 1, policies,
-                              "delete applies the retention; compact keeps the newest record of "
-                              "each key."},
-    [TOPIC_RETENTION_MS] = {"retention.ms", TOPIC_TYPE_LONG, 7 * DAY_MS, -1, NULL,
-                            "Records that were appended earlier are deleted; -1: never."},
-    [TOPIC_RETENTION_BYTES] = {"retention.bytes", TOPIC_TYPE_LONG, -1, -1, NULL,
-                               "Size of a partition above which its oldest records are deleted; "
-                               "-1: none."},
-    [TOPIC_DELETE_RETENTION_MS] = {"delete.retention.ms", TOPIC_TYPE_LONG, DAY_MS, 0, NULL,
-                                   "Compaction keeps a null value at least this long."},
-    [TOPIC_MIN_COMPACTION_LAG_MS] = {"min.compaction.lag.ms", TOPIC_TYPE_LONG, 0, 0, NULL,
-                                     "Compaction keeps every record at least this long."},
-    [TOPIC_MAX_COMPACTION_LAG_MS] = {"max.compaction.lag.ms", TOPIC_TYPE_LONG, INT64_MAX, 1, NULL,
-                                     "Compaction starts when a record has waited this long."},
-    [TOPIC_SEGMENT_MS] = {"segment.ms", TOPIC_TYPE_LONG, 7 * DAY_MS, 1, NULL,
-                          "Longest time between the first and the last record of a file."},
-    [TOPIC_TIMESTAMP_TYPE] = {"message.timestamp.type", TOPIC_TYPE_STRING, TOPIC_CREATE_TIME, 0,
-                              timestamps, "Whether a record has its producer's time or the log's."},
-    [TOPIC_TIMESTAMP_BEFORE_MAX_MS] = {"message.timestamp.before.max.ms", TOPIC_TYPE_LONG,
-                                       INT64_MAX, 0, NULL,
-                                       "How far a producer's time may be in the past."},
-    [TOPIC_TIMESTAMP_AFTER_MAX_MS] = {"message.timestamp.after.max.ms", TOPIC_TYPE_LONG, HOUR_MS, 0,
-                                      NULL, "How far a producer's time may be in the future."},
-    [TOPIC_MAX_MESSAGE_BYTES] = {"max.message.bytes", TOPIC_TYPE_INT, 1048588, 0, NULL,
-                                 "The largest batch. log.batch_kib_max limits it too."},
-    {"compression.type", TOPIC_TYPE_STRING, 0, 0, compressions, NULL},
-    {"file.delete.delay.ms", TOPIC_TYPE_LONG, 60000, 0, NULL, NULL},
-    {"flush.messages", TOPIC_TYPE_LONG, INT64_MAX, 1, NULL, NULL},
-    {"flush.ms", TOPIC_TYPE_LONG, INT64_MAX, 0, NULL, NULL},
-    {"follower.replication.throttled.replicas", TOPIC_TYPE_LIST, 0, 0, nothing, NULL},
-    {"index.interval.bytes", TOPIC_TYPE_INT, 4096, 0, NULL, NULL},
-    {"leader.replication.throttled.replicas", TOPIC_TYPE_LIST, 0, 0, nothing, NULL},
-    {"local.retention.bytes", TOPIC_TYPE_LONG, -2, -2, NULL, NULL},
-    {"local.retention.ms", TOPIC_TYPE_LONG, -2, -2, NULL, NULL},
-    {"message.downconversion.enable", TOPIC_TYPE_BOOLEAN, 1, 0, booleans, NULL},
-    {"min.cleanable.dirty.ratio", TOPIC_TYPE_DOUBLE, RATIO_UNIT / 2, 0, NULL, NULL},
-    {"min.insync.replicas", TOPIC_TYPE_INT, 1, 1, NULL, NULL},
-    {"preallocate", TOPIC_TYPE_BOOLEAN, 0, 0, booleans, NULL},
-    {"segment.bytes", TOPIC_TYPE_INT, 1073741824, 14, NULL, NULL},
-    {"segment.index.bytes", TOPIC_TYPE_INT, 10485760, 4, NULL, NULL},
-    {"segment.jitter.ms", TOPIC_TYPE_LONG, 0, 0, NULL, NULL},
-    {"unclean.leader.election.enable", TOPIC_TYPE_BOOLEAN, 0, 0, booleans, NULL},
-};
+static_assert(TOPIC_SETTINGS <= 64, "a bit for each");
 
 void topic_settings_init(struct topic_settings *s)
 {
-    s->given = 0;
+    *s = (struct topic_settings){0};
     for (unsigned i = 0; i < TOPIC_SETTINGS; i++) {
         s->values[i] = topic_setting_table[i].initial;
     }
@@ -96,7 +41,7 @@ bool topic_setting_is_given(const struct topic_settings *s, unsigned id)
 void topic_setting_give(struct topic_settings *s, unsigned id, int64_t value)
 {
     s->values[id] = value;
-    s->given |= 1U << id;
+    s->given |= UINT64_C(1) << id;
 }
 
 /* --- Reading values --- */
@@ -117,7 +62,7 @@ static char *trimmed(char *text)
 static int parse_choice(const struct topic_setting *row, const char *text, int64_t *ret_value,
                         struct error *err)
 {
-    char valid[VALUE_MAX] = "";
+    char valid[TOPIC_SETTING_TEXT_MAX] = "";
     for (int i = 0; row->choices[i] != NULL; i++) {
         if (strcasecmp(row->choices[i], text) == 0) {
             *ret_value = i;
@@ -127,21 +72,44 @@ static int parse_choice(const struct topic_setting *row, const char *text, int64
         (void)snprintf(valid + n, sizeof(valid) - n, "%s%s", i > 0 ? ", " : "", row->choices[i]);
     }
     return error_set(err, WEIR_EINVAL, "Invalid value %.40s for %s: write %s", text, row->name,
-                     valid[0] != '\0' ? valid : "nothing");
+                     valid);
 }
 
-static int parse_list(const struct topic_setting *row, char *text, int64_t *ret_value,
-                      struct error *err)
+static int parse_policy(const struct topic_setting *row, char *text, int64_t *ret_value,
+                        struct error *err)
 {
     char *rest = NULL;
-    *ret_value = 0;
+    unsigned policy = 0;
     for (char *word = strtok_r(text, ",", &rest); word != NULL; word = strtok_r(NULL, ",", &rest)) {
         int64_t choice = 0;
         int rv = parse_choice(row, trimmed(word), &choice, err);
         if (rv != 0) {
             return rv;
         }
-        *ret_value |= 1U << (unsigned)choice;
+        unsigned bit = 1U << (unsigned)choice;
+        if (policy == TOPIC_CLEANUP_DELETE && bit == TOPIC_CLEANUP_COMPACT) {
+            policy |= TOPIC_CLEANUP_DELETE_FIRST;
+        }
+        policy |= bit;
+    }
+    *ret_value = policy;
+    return 0;
+}
+
+static int check_replicas(const struct topic_setting *row, char *text, struct error *err)
+{
+    char *rest = NULL;
+    if (strcmp(text, "*") == 0) {
+        return 0;
+    }
+    for (char *word = strtok_r(text, ",", &rest); word != NULL; word = strtok_r(NULL, ",", &rest)) {
+        const char *pair = trimmed(word), *colon = pair + strspn(pair, DIGITS);
+        if (colon == pair || *colon != ':' || colon[1] == '\0' ||
+            colon[1 + strspn(colon + 1, DIGITS)] != '\0') {
+            return error_set(err, WEIR_EINVAL,
+                             "Invalid value %.40s for %s: write PARTITION:BROKER,... or only *",
+                             pair, row->name);
+        }
     }
     return 0;
 }
@@ -155,7 +123,7 @@ static int parse_ratio(const struct topic_setting *row, const char *text, int64_
         return error_set(err, WEIR_EINVAL, "Invalid value %.40s for %s: write a number from 0 to 1",
                          text, row->name);
     }
-    *ret_value = ((int64_t)(ratio * RATIO_UNIT * 2) + 1) / 2;
+    *ret_value = ((int64_t)(ratio * TOPIC_RATIO_UNIT * 2) + 1) / 2;
     return 0;
 }
 
@@ -164,6 +132,9 @@ static int parse_number(const struct topic_setting *row, const char *text, int64
 {
     char *end = NULL;
     long long max = row->type == TOPIC_TYPE_INT ? INT32_MAX : INT64_MAX;
+    if (row->max != 0) {
+        max = row->max;
+    }
     errno = 0;
     long long value = strtoll(text, &end, 10);
     if (end == text || *end != '\0' || errno != 0 || value < row->min || value > max) {
@@ -175,13 +146,21 @@ static int parse_number(const struct topic_setting *row, const char *text, int64
     return 0;
 }
 
+static int refuse_length(const struct topic_setting *row, struct error *err)
+{
+    return error_set(err, WEIR_EINVAL, "The value for %s is too long: the limit is %d characters",
+                     row->name, TOPIC_SETTING_TEXT_MAX - 1);
+}
+
 static int parse(const struct topic_setting *row, const char *value, int64_t *ret_value,
                  struct error *err)
 {
-    char copy[VALUE_MAX];
-    if (value == NULL || strlen(value) >= sizeof(copy)) {
-        return error_set(err, WEIR_EINVAL, "The value for %s is %s", row->name,
-                         value == NULL ? "missing" : "too long");
+    char copy[TOPIC_SETTING_TEXT_MAX];
+    if (value == NULL) {
+        return error_set(err, WEIR_EINVAL, "The value for %s is missing", row->name);
+    }
+    if (strlen(value) >= sizeof(copy)) {
+        return refuse_length(row, err);
     }
     (void)snprintf(copy, sizeof(copy), "%s", value);
     char *text = trimmed(copy);
@@ -190,12 +169,79 @@ static int parse(const struct topic_setting *row, const char *value, int64_t *re
     case TOPIC_TYPE_STRING:
         return parse_choice(row, text, ret_value, err);
     case TOPIC_TYPE_LIST:
-        return parse_list(row, text, ret_value, err);
+        return row->choices != NULL ? parse_policy(row, text, ret_value, err)
+                                    : check_replicas(row, text, err);
     case TOPIC_TYPE_DOUBLE:
         return parse_ratio(row, text, ret_value, err);
     default:
         return parse_number(row, text, ret_value, err);
     }
+}
+
+/* --- Changing --- */
+
+static bool lists_replicas(unsigned id)
+{
+    return id == TOPIC_LEADER_THROTTLED || id == TOPIC_FOLLOWER_THROTTLED;
+}
+
+static bool has_word(const char *list, const char *wanted)
+{
+    char copy[TOPIC_SETTING_TEXT_MAX], *rest = NULL;
+    (void)snprintf(copy, sizeof(copy), "%s", list);
+    for (char *word = strtok_r(copy, ",", &rest); word != NULL; word = strtok_r(NULL, ",", &rest)) {
+        if (strcasecmp(trimmed(word), wanted) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends the words that neither `list` nor `except` has. False: they don't fit. */
+static bool add_words(char list[TOPIC_SETTING_TEXT_MAX], const char *words, const char *except)
+{
+    char copy[TOPIC_SETTING_TEXT_MAX], *rest = NULL;
+    (void)snprintf(copy, sizeof(copy), "%s", words);
+    for (char *word = strtok_r(copy, ",", &rest); word != NULL; word = strtok_r(NULL, ",", &rest)) {
+        size_t len = strlen(list);
+        word = trimmed(word);
+        if (word[0] == '\0' || has_word(list, word) || has_word(except, word)) {
+            continue;
+        }
+        if (len + (len > 0) + strlen(word) >= TOPIC_SETTING_TEXT_MAX) {
+            return false;
+        }
+        if (len > 0) {
+            list[len++] = ',';
+        }
+        memcpy(list + len, word, strlen(word) + 1);
+    }
+    return true;
+}
+
+/* `change` has passed parse(). */
+static int change_list(struct topic_settings *s, unsigned id,
+                       const struct topic_setting_change *change, struct error *err)
+{
+    const struct topic_setting *row = &topic_setting_table[id];
+    char before[TOPIC_SETTING_TEXT_MAX] = "", list[TOPIC_SETTING_TEXT_MAX] = "";
+    const char *removed = change->operation == TOPIC_SETTING_SUBTRACT ? change->value : "";
+    int64_t value = 0;
+    if (change->operation != TOPIC_SETTING_SET) {
+        (void)topic_setting_text(s, id, before);
+    }
+    if (!add_words(list, before, removed) || !add_words(list, change->value, removed)) {
+        return refuse_length(row, err);
+    }
+    int rv = parse(row, list, &value, err);
+    if (rv != 0) {
+        return rv;
+    }
+    if (lists_replicas(id)) {
+        memcpy(s->throttled[id - TOPIC_LEADER_THROTTLED], list, sizeof(list));
+    }
+    topic_setting_give(s, id, value);
+    return 0;
 }
 
 int topic_settings_change(struct topic_settings *s, const struct topic_setting_change *change,
@@ -209,7 +255,7 @@ int topic_settings_change(struct topic_settings *s, const struct topic_setting_c
     const struct topic_setting *row = &topic_setting_table[id];
     if (change->operation == TOPIC_SETTING_RESET) {
         s->values[id] = row->initial;
-        s->given &= ~(1U << (unsigned)id);
+        s->given &= ~(UINT64_C(1) << (unsigned)id);
         return 0;
     }
     if (change->operation != TOPIC_SETTING_SET &&
@@ -220,13 +266,12 @@ int topic_settings_change(struct topic_settings *s, const struct topic_setting_c
     if (rv != 0) {
         return rv;
     }
-    if (change->operation == TOPIC_SETTING_APPEND) {
-        value |= s->values[id];
-    } else if (change->operation == TOPIC_SETTING_SUBTRACT) {
-        value = s->values[id] & ~value;
+    if (row->type == TOPIC_TYPE_LIST) {
+        return change_list(s, (unsigned)id, change, err);
     }
-    if (value < row->min) {
-        return error_set(err, WEIR_EINVAL, "%s can't be empty", row->name);
+    if (id == TOPIC_GZIP_LEVEL && value == 0) {
+        return error_set(err, WEIR_EINVAL, "Invalid value 0 for %s: write 1 to 9, or -1",
+                         row->name);
     }
     topic_setting_give(s, (unsigned)id, value);
     return 0;
@@ -234,32 +279,28 @@ int topic_settings_change(struct topic_settings *s, const struct topic_setting_c
 
 /* --- Writing values --- */
 
-/* The last choice first: Kafka's tools expect "compact,delete". */
-static void write_list(const struct topic_setting *row, int64_t value, char *text)
+static const char *policy_text(int64_t policy)
 {
-    unsigned n = 0;
-    while (row->choices[n] != NULL) {
-        n++;
-    }
-    text[0] = '\0';
-    while (n-- > 0) {
-        size_t len = strlen(text);
-        if (((uint64_t)value >> n & 1U) != 0) {
-            (void)snprintf(text + len, TOPIC_SETTING_TEXT_MAX - len, "%s%s", len > 0 ? "," : "",
-                           row->choices[n]);
-        }
-    }
+    static const char *const texts[] = {"", "delete", "compact", "compact,delete"};
+    return policy >= TOPIC_CLEANUP_DELETE_FIRST ? "delete,compact" : texts[policy];
 }
 
-const char *topic_setting_text(unsigned id, int64_t value, char ret_text[TOPIC_SETTING_TEXT_MAX])
+const char *topic_setting_text(const struct topic_settings *s, unsigned id,
+                               char ret_text[TOPIC_SETTING_TEXT_MAX])
 {
     const struct topic_setting *row = &topic_setting_table[id];
-    if (row->type == TOPIC_TYPE_LIST) {
-        write_list(row, value, ret_text);
+    int64_t value = s != NULL ? s->values[id] : row->initial;
+    if (lists_replicas(id)) {
+        bool is_given = s != NULL && topic_setting_is_given(s, id);
+        (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%s",
+                       is_given ? s->throttled[id - TOPIC_LEADER_THROTTLED] : "");
+    } else if (id == TOPIC_CLEANUP_POLICY) {
+        (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%s", policy_text(value));
     } else if (row->choices != NULL) {
         (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%s", row->choices[value]);
     } else if (row->type == TOPIC_TYPE_DOUBLE) {
-        (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%g", (double)value / RATIO_UNIT);
+        (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%g%s", (double)value / TOPIC_RATIO_UNIT,
+                       value % TOPIC_RATIO_UNIT == 0 ? ".0" : "");
     } else {
         (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%lld", (long long)value);
     }

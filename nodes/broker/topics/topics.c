@@ -99,9 +99,33 @@ struct replica *broker_replica_of_group(struct broker *b, uint32_t group_id)
 
 /* --- Settings --- */
 
-static uint32_t node_batch_bytes_max(const struct broker *b)
+uint32_t topic_batch_bytes_max(const struct broker *b, const struct topic_settings *s)
 {
-    return (b->config->log_batch_kib_max << 10U) + BROKER_BATCH_EXTRA;
+    uint32_t initial = (b->config->log_batch_kib_max << 10U) + BROKER_BATCH_EXTRA;
+    if (s == NULL || !topic_setting_is_given(s, TOPIC_MAX_MESSAGE_BYTES)) {
+        return initial;
+    }
+    uint32_t most = MAX(initial, TOPIC_BATCH_BYTES_MAX); /* 0.3 has stored any value */
+    return MIN((uint32_t)s->values[TOPIC_MAX_MESSAGE_BYTES], most);
+}
+
+/* compression.type names a codec. */
+static struct batch_compression compression_of(const struct topic_settings *s)
+{
+    struct batch_compression how = {.codec =
+                                        (enum batch_codec)(s->values[TOPIC_COMPRESSION_TYPE] - 1)};
+    unsigned id = TOPIC_ZSTD_LEVEL;
+    if (how.codec == BATCH_CODEC_GZIP) {
+        id = TOPIC_GZIP_LEVEL;
+    } else if (how.codec == BATCH_CODEC_LZ4) {
+        id = TOPIC_LZ4_LEVEL;
+    } else if (how.codec != BATCH_CODEC_ZSTD) {
+        return how;
+    }
+    if (s->values[id] != topic_setting_table[id].initial) {
+        how.level = (int)s->values[id];
+    }
+    return how;
 }
 
 /* 0: never. */
@@ -128,11 +152,11 @@ static void take_settings(const struct broker *b, struct topic *t, const struct 
     t->compact_after_ms = (uint64_t)after_ms;
     t->compact_within_ms = t->compact ? duration_ms(within_ms) : 0;
     t->append_time = values[TOPIC_TIMESTAMP_TYPE] == TOPIC_LOG_APPEND_TIME;
-    t->batch_bytes_max = node_batch_bytes_max(b);
-    if (topic_setting_is_given(s, TOPIC_MAX_MESSAGE_BYTES)) {
-        t->batch_bytes_max = MIN(t->batch_bytes_max, (uint32_t)values[TOPIC_MAX_MESSAGE_BYTES]);
-    } else {
-        t->settings.values[TOPIC_MAX_MESSAGE_BYTES] = t->batch_bytes_max;
+    t->batch_bytes_max = topic_batch_bytes_max(b, s);
+    t->settings.values[TOPIC_MAX_MESSAGE_BYTES] = t->batch_bytes_max;
+    t->has_codec = values[TOPIC_COMPRESSION_TYPE] != 0 && !t->own;
+    if (t->has_codec) {
+        t->compression = compression_of(s);
     }
 }
 

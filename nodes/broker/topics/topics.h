@@ -10,6 +10,7 @@
 #define NODES_BROKER_TOPICS_TOPICS_H
 
 #include "base/map.h"
+#include "log/records/batch_compress.h"
 #include "nodes/broker/cluster/cluster.h"
 #include "nodes/broker/topics/events.h"
 #include "nodes/broker/topics/names.h"
@@ -32,6 +33,8 @@ struct topic {
     uint64_t retain_ms, retain_bytes; /* 0: unlimited */
     uint64_t tombstone_ms, compact_after_ms, compact_within_ms;
     uint32_t batch_bytes_max;
+    bool has_codec; /* batches are converted to `compression` */
+    struct batch_compression compression;
     bool compact;
     bool append_time; /* the log's time replaces the producer's */
     /* topics.c */
@@ -66,6 +69,9 @@ const struct topic *broker_topic_numbered(const struct broker *b, uint32_t numbe
 const struct topic *broker_next_topic(const struct broker *b, uint32_t *cursor);
 /* NULL: the topic is NULL, or has no such partition. */
 struct replica *topic_replica(const struct topic *t, uint32_t partition);
+
+/* The max.message.bytes in force. With NULL for `s`: the default. */
+uint32_t topic_batch_bytes_max(const struct broker *b, const struct topic_settings *s);
 
 /* Replaces the retention of a created topic on this shard, until its record changes. 0: none. */
 void topics_set_retention(struct broker *b, const char *name, uint64_t retain_ms);

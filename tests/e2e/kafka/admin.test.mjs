@@ -277,7 +277,7 @@ test('IncrementalAlterConfigs changes single settings, or none if one is invalid
   const alter = (...changes) => alterIncrementally('tuned', ...changes);
   assert.equal(await alter(['cleanup.policy', APPEND, 'compact'], ['segment.ms', SET, '9']), 0);
   await becomes('the additions', () => settingsOf('tuned'), {
-    'cleanup.policy': 'compact,delete',
+    'cleanup.policy': 'delete,compact',
     'retention.ms': '1000',
     'segment.ms': '9',
   });
@@ -388,6 +388,19 @@ test('ListPartitionReassignments is empty while no replica moves', async () => {
   assert.deepEqual(await admin.listPartitionReassignments({}), { topics: [] });
   const topics = ['orders', 'nowhere'].map((topic) => ({ topic, partitions: [0, 7] }));
   assert.deepEqual(await admin.listPartitionReassignments({ topics }), { topics: [] });
+});
+
+test('AlterPartitionReassignments reorders replicas, but only of created topics', async () => {
+  const partitionAssignment = [{ partition: 1, replicas: [48, 16, 32] }];
+  const reassign = (topic) =>
+    admin.alterPartitionReassignments({
+      topics: [{ topic, partitionAssignment }],
+      timeout: PATIENCE_MS,
+    });
+  await reassign('placed');
+  const nodes = async () => (await describe('placed')).placements.map((p) => p.replicas.join());
+  await becomes('the replicas', nodes, ['n3,n2,n1', 'n3,n1,n2', 'n1,n3,n2']);
+  await assert.rejects(reassign('chat'), ({ errors }) => errors[0].code === 29);
 });
 
 test('a rule that denies applies to a client without a log-in, by its address', async () => {

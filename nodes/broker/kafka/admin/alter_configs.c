@@ -1,10 +1,78 @@
 /* AlterConfigs replaces all settings of a topic. IncrementalAlterConfigs changes single ones. */
+#include <string.h>
+
 #include "nodes/broker/kafka/admin/changes.h"
 #include "nodes/broker/kafka/handlers.h"
 
-/* Room for the resource's `count` settings. NULL: the entry is refused, or the arena is full. */
+/* --- Brokers. Their settings can't be changed, so the refusal names what to do instead. --- */
+
+struct counterpart {
+    const char *name, *instead;
+};
+
+static const struct counterpart node_options[] = {
+    {"auto.create.topics.enable", "kafka.auto_partitions"},
+    {"num.partitions", "kafka.auto_partitions"},
+    {"group.initial.rebalance.delay.ms", "kafka.group_delay_ms"},
+    {"offsets.retention.minutes", "log.group_retain_ms"},
+    {"message.max.bytes", "log.batch_kib_max"},
+    {"log.segment.bytes", "log.segment_mib"},
+    {"leader.replication.throttled.rate", "log.catchup_mib_s"},
+    {"follower.replication.throttled.rate", "log.catchup_mib_s"},
+    {NULL, NULL},
+};
+
+static const struct counterpart other_units[] = {
+    {"log.retention.hours", "retention.ms"},
+    {"log.retention.minutes", "retention.ms"},
+    {"log.roll.hours", "segment.ms"},
+    {"log.roll.jitter.hours", "segment.jitter.ms"},
+    {NULL, NULL},
+};
+
+/* NULL: none. */
+static const char *counterpart_of(const struct counterpart *row, const char *name)
+{
+    while (row->name != NULL && strcmp(row->name, name) != 0) {
+        row++;
+    }
+    return row->instead;
+}
+
+static const char *topic_setting_for(const char *name)
+{
+    for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
+        const struct topic_setting *row = &topic_setting_table[id];
+        if (row->broker_name != NULL && strcmp(row->broker_name, name) == 0) {
+            return row->name;
+        }
+    }
+    return counterpart_of(other_units, name);
+}
+
+static void refuse_broker_setting(struct admin_entry entry, const char *name)
+{
+    const char *option = counterpart_of(node_options, name), *setting = topic_setting_for(name);
+    if (option != NULL) {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST,
+                     "%s can't be changed here: set %s in each node's configuration file", name,
+                     option);
+    } else if (setting != NULL) {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST,
+                     "the default %s can't be changed: set %s on each topic", name, setting);
+    } else {
+        admin_refuse(entry, KAFKA_INVALID_REQUEST, "Weir's brokers have no setting '%s' to change",
+                     name);
+    }
+}
+
+/* --- Requests --- */
+
+/* Room for the resource's `count` settings. NULL: it is no topic, the entry is refused, or the
+ * arena is full. `first_set` is the first that gets a value; without one, a broker is done. */
 static struct topic_setting_change *settings_for(struct admin_entry entry, int8_t type,
-                                                 const char *name, size_t count)
+                                                 const char *name, size_t count,
+                                                 const char *first_set)
 {
     struct kafka_request *r = entry.request;
     if (type == ADMIN_RESOURCE_TOPIC) {
@@ -18,9 +86,8 @@ static struct topic_setting_change *settings_for(struct admin_entry entry, int8_
     } else if (!kafka_allows(r, ACCESS_ALTER_CONFIGS, ACCESS_CLUSTER, "")) {
         admin_refuse(entry, KAFKA_CLUSTER_AUTHORIZATION_FAILED,
                      "the right AlterConfigs is missing for the cluster");
-    } else {
-        admin_refuse(entry, KAFKA_INVALID_REQUEST,
-                     "a broker's settings are changed in its node's configuration file");
+    } else if (first_set != NULL) {
+        refuse_broker_setting(entry, first_set);
     }
     return NULL;
 }
@@ -34,7 +101,8 @@ static void add_replacement(struct kafka_request *r, size_t at)
     response->responses[at].resource_type = in->resource_type;
     response->responses[at].resource_name = in->resource_name;
     struct topic_setting_change *settings =
-        settings_for(entry, in->resource_type, in->resource_name, in->n_configs);
+        settings_for(entry, in->resource_type, in->resource_name, in->n_configs,
+                     in->n_configs > 0 ? in->configs[0].name : NULL);
     if (settings == NULL) {
         return;
     }
@@ -62,6 +130,16 @@ void kafka_handle_alter_configs(struct kafka_request *r)
                                              .validate_only = request->validate_only});
 }
 
+static const char *first_set_of(const struct kafka_incremental_alter_configs_request_resource *in)
+{
+    for (size_t i = 0; i < in->n_configs; i++) {
+        if (in->configs[i].config_operation != TOPIC_SETTING_RESET) {
+            return in->configs[i].name;
+        }
+    }
+    return NULL;
+}
+
 static void add_increment(struct kafka_request *r, size_t at)
 {
     const struct kafka_incremental_alter_configs_request *request = r->body;
@@ -71,7 +149,7 @@ static void add_increment(struct kafka_request *r, size_t at)
     response->responses[at].resource_type = in->resource_type;
     response->responses[at].resource_name = in->resource_name;
     struct topic_setting_change *settings =
-        settings_for(entry, in->resource_type, in->resource_name, in->n_configs);
+        settings_for(entry, in->resource_type, in->resource_name, in->n_configs, first_set_of(in));
     if (settings == NULL) {
         return;
     }

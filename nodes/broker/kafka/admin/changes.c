@@ -139,7 +139,7 @@ static void stop_waiting(struct kafka_request *r)
 {
     struct admin_changes *c = r->data;
     if (--c->n_waiting == 0) {
-        kafka_each(r, c->n, finish_item, kafka_reply);
+        kafka_each(r, c->n, finish_item, c->plan.reply != NULL ? c->plan.reply : kafka_reply);
     }
 }
 

@@ -12,6 +12,8 @@ enum admin_resource {
     ADMIN_RESOURCE_TOPIC = 2,
     ADMIN_RESOURCE_BROKER = 4,
     ADMIN_RESOURCE_BROKER_LOGGER = 8,
+    ADMIN_RESOURCE_CLIENT_METRICS = 16,
+    ADMIN_RESOURCE_GROUP = 32,
 };
 #define ADMIN_NO_SETTINGS "only topics and brokers have settings"
 
@@ -46,8 +48,9 @@ void admin_changes_add(struct admin_entry entry, const char *topic,
 
 struct admin_plan {
     size_t n_entries;
-    kafka_visit add;    /* for each entry of the request */
-    admin_done_cb done; /* may be NULL */
+    kafka_visit add;     /* for each entry of the request */
+    admin_done_cb done;  /* may be NULL */
+    kafka_handler reply; /* when all outcomes are written; NULL: kafka_reply */
     bool validate_only;
     int32_t timeout_ms; /* 0 or less: the default */
 };

@@ -10,7 +10,7 @@
 #include "nodes/broker/kafka/slices.h"
 
 #define KEYS_MAX            1024 /* named for one resource; each is compared with every setting */
-#define BROKER_SETTINGS_MAX 24
+#define BROKER_SETTINGS_MAX (16 + TOPIC_SETTINGS)
 #define NUMBER_SIZE         24
 #define MS_PER_MINUTE       60000
 /* Tools choose their requests by this release of Kafka, whose versions the port covers. */
@@ -79,21 +79,31 @@ static void add(struct listing *l, const struct setting *s)
 
 /* --- Topics --- */
 
+static const char *default_text(const struct broker *b, unsigned id,
+                                char ret_text[TOPIC_SETTING_TEXT_MAX])
+{
+    if (id != TOPIC_MAX_MESSAGE_BYTES) {
+        return topic_setting_text(NULL, id, ret_text);
+    }
+    (void)snprintf(ret_text, TOPIC_SETTING_TEXT_MAX, "%u", topic_batch_bytes_max(b, NULL));
+    return ret_text;
+}
+
 static void add_topic_setting(struct listing *l, const struct topic *topic, unsigned id)
 {
     const struct topic_setting *row = &topic_setting_table[id];
     char value[TOPIC_SETTING_TEXT_MAX], initial[TOPIC_SETTING_TEXT_MAX];
     struct setting s = {
         .name = row->name,
-        .value = topic_setting_text(id, topic->settings.values[id], value),
-        .help = row->help != NULL ? row->help : "Weir stores this setting, but it has no effect.",
+        .value = topic_setting_text(&topic->settings, id, value),
+        .help = row->help,
         .type = row->type,
         .source = ADMIN_SOURCE_DEFAULT,
         .is_read_only = topic->own || topic->line != NULL,
     };
     if (topic_setting_is_given(&topic->settings, id)) {
         s.source = ADMIN_SOURCE_TOPIC;
-        s.default_value = topic_setting_text(id, row->initial, initial);
+        s.default_value = default_text(l->request->broker, id, initial);
     }
     add(l, &s);
 }
@@ -143,23 +153,11 @@ static void add_number(struct listing *l, const char *name, int64_t value, const
 /* The broker's names for the defaults of topics. */
 static void add_topic_defaults(struct listing *l)
 {
-    static const char *const names[TOPIC_SETTINGS_IN_EFFECT] = {
-        [TOPIC_CLEANUP_POLICY] = "log.cleanup.policy",
-        [TOPIC_RETENTION_MS] = "log.retention.ms",
-        [TOPIC_RETENTION_BYTES] = "log.retention.bytes",
-        [TOPIC_DELETE_RETENTION_MS] = "log.cleaner.delete.retention.ms",
-        [TOPIC_MIN_COMPACTION_LAG_MS] = "log.cleaner.min.compaction.lag.ms",
-        [TOPIC_MAX_COMPACTION_LAG_MS] = "log.cleaner.max.compaction.lag.ms",
-        [TOPIC_SEGMENT_MS] = "log.roll.ms",
-        [TOPIC_TIMESTAMP_TYPE] = "log.message.timestamp.type",
-        [TOPIC_TIMESTAMP_BEFORE_MAX_MS] = "log.message.timestamp.before.max.ms",
-        [TOPIC_TIMESTAMP_AFTER_MAX_MS] = "log.message.timestamp.after.max.ms",
-    };
-    for (unsigned id = 0; id < TOPIC_SETTINGS_IN_EFFECT; id++) {
+    for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
         const struct topic_setting *row = &topic_setting_table[id];
         char text[TOPIC_SETTING_TEXT_MAX];
-        if (names[id] != NULL) {
-            add(l, &(struct setting){names[id], topic_setting_text(id, row->initial, text),
+        if (row->broker_name != NULL && id != TOPIC_MAX_MESSAGE_BYTES) {
+            add(l, &(struct setting){row->broker_name, topic_setting_text(NULL, id, text),
                                      row->help, row->type, ADMIN_SOURCE_DEFAULT, NULL, true});
         }
     }
@@ -181,13 +179,13 @@ static void add_broker_settings(struct listing *l, int32_t id)
     add_text(l, "delete.topic.enable", TOPIC_TYPE_BOOLEAN, "true", "Clients can delete topics.");
     add_number(l, "num.partitions", auto_partitions > 0 ? auto_partitions : 1,
                "Follows kafka.auto_partitions.");
-    add_number(l, "default.replication.factor", b->cluster_view.cluster.replicas,
-               "Follows log.replicas.");
+    add_number(l, "default.replication.factor", cluster_replicas_now(&b->cluster_view.cluster),
+               "Follows log.replicas, up to the number of nodes.");
     add_number(l, "group.initial.rebalance.delay.ms", config->kafka_group_delay_ms,
                "Follows kafka.group_delay_ms.");
     add_number(l, "offsets.retention.minutes", config->log_group_retain_ms / MS_PER_MINUTE,
                "Follows log.group_retain_ms.");
-    add_number(l, "message.max.bytes", (config->log_batch_kib_max << 10U) + BROKER_BATCH_EXTRA,
+    add_number(l, "message.max.bytes", topic_batch_bytes_max(b, NULL),
                "Follows log.batch_kib_max.");
     add_number(l, "socket.request.max.bytes", KAFKA_FRAME_MAX, "The largest request.");
     add_topic_defaults(l);

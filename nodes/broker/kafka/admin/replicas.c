@@ -86,14 +86,28 @@ static void describe_topic(struct kafka_request *r, size_t i)
     add_sizes(r, select_some(r, topic, in->partitions, in->n_partitions), response->results);
 }
 
-/* These versions have no error code. Clients take an answer without folders as a missing right. */
+static void describe_disk(const struct broker *b,
+                          struct kafka_describe_log_dirs_response_result *dir)
+{
+    uint64_t bytes = 0;
+    if (env_dir_total_bytes(b->env, b->config->data_dir, &bytes, NULL) == 0) {
+        dir->total_bytes = (int64_t)bytes;
+    }
+    if (env_dir_free_bytes(b->env, b->config->data_dir, &bytes, NULL) == 0) {
+        dir->usable_bytes = (int64_t)bytes;
+    }
+}
+
+/* Before version 3, clients take an answer without folders as a missing right. */
 void kafka_handle_describe_log_dirs(struct kafka_request *r)
 {
     const struct kafka_describe_log_dirs_request *request = r->body;
     struct kafka_describe_log_dirs_response *response = r->response;
     size_t n = request->n_topics;
-    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "") ||
-        !KAFKA_ALLOC(&r->arena, response, results, 1)) {
+    if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "")) {
+        response->error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    }
+    if (response->error_code != KAFKA_NONE || !KAFKA_ALLOC(&r->arena, response, results, 1)) {
         kafka_reply(r);
         return;
     }
@@ -102,6 +116,7 @@ void kafka_handle_describe_log_dirs(struct kafka_request *r)
     }
     struct kafka_describe_log_dirs_response_result *dir = response->results;
     dir->log_dir = kafka_arena_printf(&r->arena, "%s/log", r->broker->config->data_dir);
+    describe_disk(r->broker, dir);
     (void)KAFKA_ALLOC(&r->arena, dir, topics, n);
     dir->n_topics = 0;
     kafka_each(r, n, describe_topic, kafka_reply);

@@ -52,13 +52,14 @@ static void on_created(struct admin_entry entry, const struct topic_result *resu
     }
     out->num_partitions = (int32_t)result->partitions;
     out->replication_factor = (int16_t)result->replicas;
+    struct topic_settings settings = result->settings;
+    settings.values[TOPIC_MAX_MESSAGE_BYTES] = topic_batch_bytes_max(r->broker, &settings);
     KAFKA_ALLOC(&r->arena, out, configs, TOPIC_SETTINGS);
     for (unsigned i = 0; i < out->n_configs; i++) {
         char text[TOPIC_SETTING_TEXT_MAX];
         struct kafka_create_topics_response_config *config = &out->configs[i];
         config->name = topic_setting_table[i].name;
-        config->value =
-            kafka_arena_strdup(&r->arena, topic_setting_text(i, result->settings.values[i], text));
+        config->value = kafka_arena_strdup(&r->arena, topic_setting_text(&settings, i, text));
         config->config_source = topic_setting_is_given(&result->settings, i) ? ADMIN_SOURCE_TOPIC
                                                                              : ADMIN_SOURCE_DEFAULT;
     }

@@ -23,6 +23,8 @@
 /* Larger compressed batches are read off the loop: as sent; after decompression. */
 #define QUICK_PACKED_MAX   (32u << 10)
 #define QUICK_EXPANDED_MAX (256u << 10)
+/* Larger plain batches are compressed off the loop. */
+#define QUICK_CONVERTED_MAX (16u << 10)
 
 /* What became of the attempt to start a batch. */
 enum attempt { ATTEMPT_DONE, ATTEMPT_BUSY, ATTEMPT_NEEDS_READING };
@@ -54,6 +56,7 @@ struct produce {
     enum kafka_error first_error;
     enum kafka_error refusal; /* of all batches that have not started */
     struct error read_error;  /* of the next batch */
+    struct bytes converted;   /* the same */
 };
 
 static uint64_t now_ns(const struct produce *p)
@@ -216,6 +219,11 @@ static bool read_quickly(struct batch *b, const struct replica *r)
         return true; /* append_check refuses it */
     }
     bool is_plain = batch_codec_of(&header) == BATCH_CODEC_NONE;
+    if (append_plan_codec(b->append, r->topic, b->records.data, b->records.len,
+                          &b->produce->converted) &&
+        (!is_plain || b->records.len > QUICK_CONVERTED_MAX || r->topic->compression.level != 0)) {
+        return false;
+    }
     if (b->records.len > (is_plain ? APPEND_QUICK_BYTES_MAX : QUICK_PACKED_MAX)) {
         return false;
     }
@@ -394,12 +402,14 @@ static void start_batches(struct kafka_request *request)
             kafka_offload(request, read_off_loop, start_batches);
             return;
         }
+        bytes_close(&p->converted);
         if (++p->n_started < p->n_batches && !kafka_has_time(request)) {
             kafka_yield(request, start_batches);
             return;
         }
     }
     if (request->arena.failed) {
+        bytes_close(&p->converted);
         p->n_started = p->n_batches;
         kafka_close_after(request);
     }

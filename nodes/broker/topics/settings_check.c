@@ -1,0 +1,89 @@
+#include "nodes/broker/topics/settings_check.h"
+
+#include <sys/param.h>
+
+/* As in Kafka, a value above the number of replicas means all of them. A topic gains replicas when
+ * nodes are added. */
+static int check_min_insync(const struct cluster *c, int64_t value, struct error *err)
+{
+    for (unsigned n = cluster_replicas_now(c); n <= c->replicas; n++) {
+        unsigned majority = n / 2 + 1;
+        if (MIN(value, n) > majority) {
+            return error_set(err, WEIR_EINVAL,
+                             "min.insync.replicas can't be above %u: Weir acknowledges a batch "
+                             "when a majority of %u replicas has fsynced it",
+                             majority, n);
+        }
+    }
+    return 0;
+}
+
+static int check_lags(const struct topic_settings *s, struct error *err)
+{
+    int64_t min = s->values[TOPIC_MIN_COMPACTION_LAG_MS];
+    int64_t max = s->values[TOPIC_MAX_COMPACTION_LAG_MS];
+    if (min <= max) {
+        return 0;
+    }
+    return error_set(err, WEIR_EINVAL,
+                     "min.compaction.lag.ms (%lld) can't be above max.compaction.lag.ms (%lld)",
+                     (long long)min, (long long)max);
+}
+
+static int check_value(const struct cluster *c, const struct topic_settings *s, unsigned id,
+                       struct error *err)
+{
+    const struct topic_setting *row = &topic_setting_table[id];
+    int64_t value = s->values[id];
+    if (id == TOPIC_MIN_COMPACTION_LAG_MS || id == TOPIC_MAX_COMPACTION_LAG_MS) {
+        return check_lags(s, err);
+    }
+    if (id == TOPIC_MIN_INSYNC_REPLICAS) {
+        return check_min_insync(c, value, err);
+    }
+    if (id == TOPIC_MAX_MESSAGE_BYTES && value > TOPIC_BATCH_BYTES_MAX) {
+        return error_set(err, WEIR_EINVAL, "%s can't be above %u: Weir stores no larger batch",
+                         row->name, TOPIC_BATCH_BYTES_MAX);
+    }
+    if (id == TOPIC_SEGMENT_BYTES && value < TOPIC_SEGMENT_BYTES_MIN) {
+        return error_set(err, WEIR_EINVAL, "Invalid value %lld for %s: write at least %u",
+                         (long long)value, row->name, TOPIC_SEGMENT_BYTES_MIN);
+    }
+    if ((id == TOPIC_UNCLEAN_ELECTION || id == TOPIC_REMOTE_STORAGE) && value != 0) {
+        return error_set(err, WEIR_EINVAL, "%s can't be true. %s", row->name, row->help);
+    }
+    return 0;
+}
+
+/* 0.3 would drop it from the topic's record. */
+static bool needs_level_2(const struct topic_settings *s, unsigned id)
+{
+    switch (id) {
+    case TOPIC_CLEANUP_POLICY:
+        return s->values[id] == 0;
+    case TOPIC_RETENTION_BYTES:
+        return s->values[id] < -1;
+    case TOPIC_LEADER_THROTTLED:
+    case TOPIC_FOLLOWER_THROTTLED:
+        return s->throttled[id - TOPIC_LEADER_THROTTLED][0] != '\0';
+    default:
+        return topic_setting_table[id].needs_level_2;
+    }
+}
+
+int topic_settings_check(const struct cluster *c, const struct topic_settings *before,
+                         const struct topic_settings *s, struct error *err)
+{
+    for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
+        int rv = s->values[id] != before->values[id] ? check_value(c, s, id, err) : 0;
+        if (rv != 0) {
+            return rv;
+        }
+        if (topic_setting_is_given(s, id) && needs_level_2(s, id) && !cluster_has_level(c, 2)) {
+            return error_set(err, WEIR_EVERSION,
+                             "This value of %s needs 0.4 or later on every node with the log",
+                             topic_setting_table[id].name);
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,12 @@
+/* Refuses valid settings that a cluster can't honour. Pure; any thread. */
+#ifndef NODES_BROKER_TOPICS_SETTINGS_CHECK_H
+#define NODES_BROKER_TOPICS_SETTINGS_CHECK_H
+
+#include "nodes/broker/cluster/cluster.h"
+
+/* Checks only what differs from `before`: a topic of 0.3 may have any value, and its other settings
+ * can still be changed. WEIR_EINVAL: never possible. WEIR_EVERSION: not before level 2. */
+int topic_settings_check(const struct cluster *c, const struct topic_settings *before,
+                         const struct topic_settings *s, struct error *err);
+
+#endif
