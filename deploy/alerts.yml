@@ -32,7 +32,7 @@ groups:
         expr: weir_disk_free_bytes < 2 * 1024 * 1024 * 1024
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "Video stops soon. The limit is twice the default of media.free_mib_min."}
+        annotations: {summary: "The disk is nearly full. The limit is twice the default of media.free_mib_min."}
       - alert: WeirDiskFills
         expr: weir_disk_full_hours >= 0 and weir_disk_full_hours < 72
         for: 1h

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "config/records_only.h"
 #include "nodes/doctor/request.h"
 #include "nodes/founding/members.h"
 #include "nodes/program/check.h"
@@ -118,6 +119,17 @@ static void check_owners(const struct doctor *d)
     }
 }
 
+static void report_self_signed(const struct doctor *d, const char *remedy)
+{
+    if (config_is_records_only(d->config)) {
+        doctor_report(d, FINDING_UNUSED, remedy,
+                      "there is no public certificate, so Kafka's clients need a file to trust");
+        return;
+    }
+    doctor_report(d, FINDING_WARNING, remedy,
+                  "viewers get a self-signed certificate, which browsers warn about");
+}
+
 static void check_for_viewers(const struct doctor *d)
 {
     static const char what[] = "the certificate for viewers";
@@ -138,8 +150,7 @@ static void check_for_viewers(const struct doctor *d)
     } else if (https_open_certificate(blocking_env(), config, &net, &err) != 0) {
         report_unusable(d, &err);
     } else if (net == NULL || (config->https_cert[0] == '\0' && tls_net_is_self_signed(net))) {
-        doctor_report(d, FINDING_WARNING, remedy.text,
-                      "viewers get a self-signed certificate, which browsers warn about");
+        report_self_signed(d, remedy.text);
     } else if (must_name_site(config) && !tls_net_names(net, site.name)) {
         doctor_report(d, FINDING_PROBLEM, remedy.text, "%s is not for %s", what, site.name);
     } else if (check_end(d, net, what, remedy.text)) {

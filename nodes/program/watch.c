@@ -101,6 +101,12 @@ static void probe_init(struct watch_probe *p, struct env *env, const struct conf
 static void report_space(const struct watch_probe *p)
 {
     disk_space_set(p->measured ? &p->space : NULL);
+    if (p->measured) {
+        metric_set(
+            metric_gauge("weir_disk_free_bytes", "",
+                         "Free space of the video's disk; without video, of the data folder."),
+            (int64_t)p->space.free_bytes);
+    }
     if (p->reserve_used) {
         log_error("disk_reserve_used",
                   "reason=\"the disk is full; delete recordings or add space\"");

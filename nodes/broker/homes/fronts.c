@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "config/homes.h"
+#include "config/records_only.h"
 #include "nodes/broker/homes/priv.h"
 #include "nodes/homes/wire.h"
 
@@ -123,6 +124,9 @@ bool fronts_is_too_old(const struct fronts *f, uint32_t id)
 
 const char *fronts_obstacle(const struct fronts *f)
 {
+    if (config_is_records_only(f->config)) {
+        return "it is for records only, and has no channels";
+    }
     if (f->config->homes_divide == CONFIG_DIVIDE_NO) {
         return "the controller has homes.divide = no";
     }

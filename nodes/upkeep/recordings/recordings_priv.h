@@ -162,7 +162,6 @@ struct space {
     struct recordings *recordings;
     struct env_timer timer;
     enum space_state state;
-    struct metric *free_bytes;
 };
 int space_open(struct recordings *r, struct error *err);
 void space_close(struct recordings *r);

@@ -40,7 +40,6 @@ static void on_timer(struct env_timer *timer)
         return;
     }
     enum space_state state = space_judge(disk.free_bytes, limit);
-    metric_set(s->free_bytes, (int64_t)disk.free_bytes);
     if (state != s->state) {
         s->state = state;
         report(state, disk.free_bytes, limit);
@@ -55,7 +54,6 @@ int space_open(struct recordings *r, struct error *err)
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
     s->timer.data = s;
-    s->free_bytes = metric_gauge("weir_disk_free_bytes", "", "Free space of the video's disk.");
     env_timer_start(&s->timer, 0, on_timer);
     return 0;
 }

@@ -87,6 +87,9 @@ test('a cluster for records only', async (t) => {
     const commands = ['cluster status', 'log verify', 'doctor cluster ports site backup'];
     for (const words of commands) await cli(third, words);
     await succeed(third.cli(['health']));
+    const metrics = async () => (await fetch(`${third.http}/metrics`)).text();
+    await until('readiness', async () => /^weir_ready 1$/m.test(await metrics()));
+    assert.match(await metrics(), /^weir_disk_free_bytes [1-9]/m);
     await cli(first, 'cluster drain n3 --shrink --wait');
     await cli(first, 'cluster remove n3 --shrink --wait');
   });
