@@ -407,6 +407,7 @@ void coordinator_sweep(struct coordinator *co, uint64_t now_ns)
             continue;
         }
         check_leadership(part, r);
+        part_places_sweep(part, now_ns);
         if (part->fold_failed) {
             fold_later(part);
         }
@@ -464,6 +465,7 @@ void coordinator_free(struct coordinator *co)
     for (uint32_t i = 0; co != NULL && i < co->n_parts; i++) {
         struct groups_part *part = &co->parts[i];
         env_timer_close(&part->fold);
+        group_places_close(&part->places);
         while (!list_empty(&part->states)) {
             state_forget(part, list_entry(part->states.next, struct group_state, link));
         }

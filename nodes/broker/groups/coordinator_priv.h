@@ -9,6 +9,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/groups/classic/classic.h"
 #include "nodes/broker/groups/coordinator.h"
+#include "nodes/broker/groups/places.h"
 #include "nodes/broker/groups/state.h"
 #include "nodes/broker/groups/view.h"
 
@@ -38,6 +39,7 @@ struct groups_part {
     uint64_t expire_at_ns;
     struct list reads; /* struct groups_read.link: waiting for commits */
     struct group_commits commits;
+    struct group_places places;
     bool expiring; /* a batch of expire.c is in flight */
 };
 

@@ -122,7 +122,10 @@ static int poll(struct conn *c, const struct frame *frame, struct groups_part *p
                            .session_ms = m->session_ms};
     struct group_state *g = NULL;
     struct membership *member = NULL;
-    int rv = part_state_make(part, m->group, &g);
+    int rv = part_take_place(part, &c->session, m->group);
+    if (rv == 0) {
+        rv = part_state_make(part, m->group, &g);
+    }
     if (rv != 0) {
         return rv;
     }

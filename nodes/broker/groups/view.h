@@ -21,7 +21,7 @@
 #define GROUP_VIEW_BYTES_MAX   (256u << 20) /* of one partition of `groups` */
 #define GROUP_VIEW_GROUPS_MAX  50000        /* of one partition of `groups` */
 #define GROUP_VIEW_OFFSETS_MAX 1048576      /* of one partition of `groups` */
-#define GROUP_ACTIVE_MAX       4096         /* of those groups: with one kind of members */
+#define GROUP_ACTIVE_MAX       8192         /* of those groups: with members */
 #define GROUP_PRODUCERS_MAX    4096         /* of one partition of `groups` */
 #define GROUP_PARTITIONS_MAX   65536        /* limit for the partition in a record */
 

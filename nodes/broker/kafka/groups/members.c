@@ -140,7 +140,10 @@ static int16_t open_group(const struct kafka_request *r, struct groups_part **re
     if (part_awaits_members(*ret_part, in->group_id)) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
-    int rv = part_classic_make(*ret_part, in->group_id, ret_group);
+    int rv = part_take_place(*ret_part, &r->session->access, in->group_id);
+    if (rv == 0) {
+        rv = part_classic_make(*ret_part, in->group_id, ret_group);
+    }
     if (rv == WEIR_EBUSY) {
         return KAFKA_GROUP_MAX_SIZE_REACHED;
     }
