@@ -1,5 +1,7 @@
 #include "nodes/broker/topics/in_sync.h"
 
+#include "consensus/group.h"
+
 static bool qualifies(const struct in_sync *s, const struct in_sync_leader *leader,
                       const struct group_member *m, bool is_due)
 {

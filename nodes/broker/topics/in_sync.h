@@ -5,10 +5,12 @@
 #ifndef NODES_BROKER_TOPICS_IN_SYNC_H
 #define NODES_BROKER_TOPICS_IN_SYNC_H
 
-#include "consensus/group.h"
+#include "log/types.h"
 #include "nodes/broker/cluster/cluster.h"
 
 #define IN_SYNC_LAG_NS 10000000000ULL
+
+struct group_member;
 
 /* Zero-initialise it. */
 struct in_sync {

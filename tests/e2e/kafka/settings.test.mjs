@@ -299,6 +299,15 @@ for (const [name, { initial, valid, invalid, refused = {} }] of Object.entries(S
   test(`${name}: effect`, () => (EFFECTS[name] ?? keepsRecords)(name));
 }
 
+test('converted batches keep their order when many are in flight', async () => {
+  const topic = await create({ 'compression.type': 'zstd' });
+  const lines = Array.from({ length: 30_000 }, (_, i) => `${i}`.padEnd(i % 2000 < 1000 ? 9 : 400));
+  const text = `${lines.join('\n')}\n`;
+  await produce(cluster, topic, 0, lines);
+  await kcat(cluster, ['-P', '-t', topic, '-X', 'batch.num.messages=100'], text);
+  assert.ok((await read(topic, '%s\n')) === text + text);
+});
+
 test('a list keeps its order when items are added and removed', async () => {
   const name = 'leader.replication.throttled.replicas';
   const topic = await create({ [name]: '2:16, 0:16' });

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "consensus/group.h"
 #include "nodes/broker/topics/in_sync.h"
 
 static struct in_sync set;
