@@ -6,4 +6,4 @@
 #   groups/   consumer groups and named producers
 weir_layer(nodes/broker
   DEPS base config net proto proto/kafka log consensus nodes/homes
-  PKGS libuv libsodium)
+  PKGS libuv libsodium libpcre2-8)

@@ -83,7 +83,9 @@ static bool is_string(const struct kafka_field *field)
 static int64_t read_length(struct decoder *d, const struct kafka_field *field)
 {
     int64_t len;
-    if (d->is_flexible) {
+    if (field->is_optional) {
+        len = (int8_t)cursor_u8(d->in) < 0 ? NULL_LENGTH : 1;
+    } else if (d->is_flexible) {
         len = (int64_t)read_uvarint(d) - 1;
     } else if (is_string(field)) {
         len = (int16_t)cursor_be16(d->in);

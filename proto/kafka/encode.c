@@ -46,7 +46,9 @@ static void put_length(struct encoder *e, const struct kafka_field *field, const
         e->too_long = field->name;
     }
     bool is_null = data == NULL && kafka_field_nullable(field, e->version);
-    if (e->is_flexible) {
+    if (field->is_optional) {
+        put_number(e, len == 0 ? UINT64_MAX : 1, 1);
+    } else if (e->is_flexible) {
         put_uvarint(e, is_null ? 0 : len + 1);
     } else {
         put_number(e, is_null ? UINT64_MAX : len, is_string ? 2 : 4);

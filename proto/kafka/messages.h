@@ -19,6 +19,7 @@
  *   option                       meaning
  *   SINCE(v), UNTIL(v)           the first and the last version that has the field
  *   NULLABLE, NULLABLE_SINCE(v)  it may be null
+ *   OPTIONAL                     an ARRAY that is null or has one element: a nullable struct
  *   DEFAULT(n)                   its value in other versions, and after kafka_init; otherwise 0
  *   TAG(n)                       a tagged field, sent unless it has its default; tags ascend
  *

@@ -8,6 +8,7 @@
 #define UNTIL(version)          .before = ((version) + 1)
 #define NULLABLE                .is_nullable = true
 #define NULLABLE_SINCE(version) .is_nullable = true, .nullable_since = (version)
+#define OPTIONAL                .is_nullable = true, .is_optional = true
 #define DEFAULT(value)          .default_value = (value)
 #define TAG(number)             .is_tagged = true, .tag = (number)
 

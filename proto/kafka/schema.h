@@ -31,7 +31,7 @@ struct kafka_field {
     uint16_t type;         /* of an array's elements, or of a struct: an enum kafka_type_id */
     int16_t since, before; /* the versions that have it; `before` is 0 if there is no last one */
     int16_t nullable_since;
-    bool is_nullable, is_tagged;
+    bool is_nullable, is_tagged, is_optional;
     uint8_t tag;
     int32_t default_value;
 };

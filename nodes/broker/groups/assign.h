@@ -1,6 +1,6 @@
-/* Assigns partitions to the members of a consumer group: a pure function. Any thread; no memory of
- * its own.
+/* Assigns partitions to the members of a consumer group: pure functions. Any thread.
  *
+ * group_assign is Kafka's `uniform`.
  * Sticky: a partition only leaves its owner for the balance. Balanced: no single move would make
  * the loads of two members more equal. When all members subscribe to the same topics, loads differ
  * by one partition at most, with as few moves as that takes. */
@@ -10,26 +10,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define GROUP_TOPICS_MAX 64 /* of one group: bits of assign_member.topics */
+#include "nodes/broker/groups/topic_set.h"
 
 struct assign_member {
-    uint64_t topics; /* those it subscribes to, one bit each */
-    uint32_t load;   /* out: partitions it gets */
+    struct topic_set topics; /* those it subscribes to */
+    uint32_t load;           /* out: partitions it gets */
     /* Used during the call: */
-    uint64_t owned_topics;
-    int32_t first_slot[GROUP_TOPICS_MAX]; /* of each owned topic */
-    bool is_settled;                      /* it had nothing to give away */
+    struct topic_set owned_topics;
+    int32_t *first_slot; /* of each owned topic */
+    bool is_settled;     /* it had nothing to give away */
 };
 
 struct assign_slot {
-    uint32_t topic; /* bit */
+    uint32_t topic; /* index */
     int32_t owner;  /* index of a member, -1: none; before and after */
     int32_t next;   /* used during the call: of the same owner and topic; -1: none */
 };
 
 /* Slots that no member subscribes to end with owner -1. Takes O(slots) plus O(members)
- * for each partition that moves. */
-void group_assign(struct assign_member *members, uint32_t n_members, struct assign_slot *slots,
+ * for each partition that moves. False: no memory. */
+bool group_assign(struct assign_member *members, uint32_t n_members, struct assign_slot *slots,
                   uint32_t n_slots);
+/* Kafka's `range`: the subscribers of a topic get consecutive partitions, in the members' order. So
+ * equal partitions of equally large topics meet at one member. A topic's slots must be adjacent. */
+void group_assign_ranges(const struct assign_member *members, uint32_t n_members,
+                         struct assign_slot *slots, uint32_t n_slots);
 
 #endif

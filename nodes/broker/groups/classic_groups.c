@@ -28,7 +28,7 @@ struct classic_group *part_classic(struct groups_part *part, const char *group)
 bool part_has_classic_members(struct groups_part *part, const char *group)
 {
     const struct classic_group *g = part_classic(part, group);
-    return g != NULL && g->n_members > 0;
+    return (g != NULL && g->n_members > 0) || part_managed(part, group) != NULL;
 }
 
 static void forget(struct groups_part *part, struct classic_group *g)
@@ -159,6 +159,7 @@ static int store_group(struct groups_part *part, const struct classic_group *g, 
     int rv = bytes_error(&record);
     if (rv == 0) {
         groups_batch_begin(&batch, part);
+        group_drop_managed(&batch.builder, batch.now_ms, group_view_find(&part->view, g->name));
         group_put_members(&batch.builder, batch.now_ms, g->name, &record);
         rv = part_write(part, &store->write, &batch, on_stored);
     }

@@ -179,7 +179,7 @@ int part_ready(struct groups_part *part)
         fold(part);
     }
     if (part->next < partition_high_watermark(group_partition(r->group)).v ||
-        part_classics_load(part) != 0) {
+        part_classics_load(part) != 0 || part_managed_load(part) != 0) {
         return WEIR_EUNAVAILABLE;
     }
     follow_topics(part);
@@ -363,6 +363,7 @@ static void resign(struct groups_part *part)
         state_forget(part, g);
     }
     part_classics_drop(part);
+    part_managed_drop(part);
     part->term = 0;
 }
 
@@ -423,6 +424,7 @@ void coordinator_sweep(struct coordinator *co, uint64_t now_ns)
         }
         if (ready) {
             part_classics_sweep(part, now_ns);
+            part_managed_sweep(part, now_ns);
             part_expire(part, now_ns);
         }
     }
@@ -470,6 +472,7 @@ void coordinator_free(struct coordinator *co)
             state_forget(part, list_entry(part->states.next, struct group_state, link));
         }
         part_classics_drop(part);
+        part_managed_drop(part);
         group_view_close(&part->view);
     }
     if (co != NULL) {

@@ -5,8 +5,8 @@
  * Committed offsets are records. Every replica folds them continuously (view.h), so a new
  * leader answers as soon as it may propose, with everything that its predecessors acknowledged.
  * Members and their partitions (state.h) are soft state: lost with the leadership, and
- * restored from the members' polls. Kafka's members (classic/classic.h) are stored instead. A group
- * has one kind of members at a time. Loop thread only. */
+ * restored from the members' polls. Kafka's members (classic/classic.h, managed/managed.h) are
+ * stored instead. A group has either Weir's or Kafka's members. Loop thread only. */
 #ifndef NODES_BROKER_GROUPS_COORDINATOR_H
 #define NODES_BROKER_GROUPS_COORDINATOR_H
 

@@ -1,5 +1,6 @@
 /* The coordinator's internals: coordinator.c (partitions of `groups`, folding, members, timeouts),
  * store.c (writes, reads and the topics of offsets), classic_groups.c (groups of Kafka's members),
+ * managed_groups.c (those of KIP-848),
  * requests.c (requests of consumers), describe.c (requests of operators) and expire.c (abandoned
  * groups, deleted topics). Kafka's handlers use them, too. */
 #ifndef NODES_BROKER_GROUPS_COORDINATOR_PRIV_H
@@ -10,6 +11,7 @@
 #include "nodes/broker/groups/classic/classic.h"
 #include "nodes/broker/groups/coordinator.h"
 #include "nodes/broker/groups/places.h"
+#include "nodes/broker/groups/managed/managed.h"
 #include "nodes/broker/groups/state.h"
 #include "nodes/broker/groups/view.h"
 
@@ -34,6 +36,9 @@ struct groups_part {
     struct map classics; /* struct classic_group.link */
     struct classic_host classic_host;
     bool classics_loaded;
+    struct map managed; /* struct managed_group.link */
+    struct managed_host managed_host;
+    bool managed_loaded;
     struct log_throttle refusals;
     uint64_t topics_version; /* that the states follow */
     uint64_t expire_at_ns;
@@ -133,6 +138,19 @@ int part_classic_make(struct groups_part *part, const char *group,
 void part_classic_run(struct groups_part *part, struct classic_group *g);
 /* Weir's own members may have this group, and not have reached this new coordinator yet. */
 bool part_awaits_members(struct groups_part *part, const char *group);
+
+/* managed_groups.c */
+int part_managed_load(struct groups_part *part); /* once per term; WEIR_ENOMEM */
+void part_managed_sweep(struct groups_part *part, uint64_t now_ns);
+void part_managed_drop(struct groups_part *part);
+struct managed_group *part_managed(struct groups_part *part, const char *group); /* or NULL */
+/* managed_heartbeat for a group that part_managed lacks. If it succeeds, the new group replaces a
+ * classic one, and has its members. */
+int16_t part_managed_found(struct groups_part *part, const char *group,
+                           const struct managed_beat *beat, struct managed_answer *ret_answer);
+/* Call after any change. Stores the group when due, and frees an empty one. `waiter` may be NULL. */
+void part_managed_run(struct groups_part *part, struct managed_group *g,
+                      struct managed_waiter *waiter);
 
 /* requests.c. The partition that coordinates the group; NULL: the request was refused. */
 struct groups_part *groups_part_for(struct conn *c, const struct frame *frame, const char *group);

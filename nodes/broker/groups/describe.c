@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/broker/groups/classic/consumer.h"
+#include "nodes/broker/groups/share.h"
 #include "nodes/broker/groups/summary.h"
 #include "proto/kafka/arena.h"
 
@@ -92,7 +93,7 @@ static void fill_brief(Weir__BrokerGroupDescription *d, const struct group_summa
     d->committed_ms = s->known != NULL ? s->known->committed_ms : 0;
     if (s->protocol_type[0] != '\0') {
         d->kafka_type = unconst(s->protocol_type);
-        d->kafka_state = unconst(classic_state_name(s->state));
+        d->kafka_state = unconst(s->state);
     }
 }
 
@@ -138,21 +139,16 @@ static void fill_held(struct kafka_arena *arena, const struct membership *m,
                       Weir__BrokerGroupMember *out)
 {
     const struct group_state *g = m->group;
-    out->assigned = kafka_arena_alloc(arena, g->n_topics, sizeof(void *));
-    for (uint32_t t = 0; t < g->n_topics && out->assigned != NULL; t++) {
-        uint32_t n = g->topics[t].n_partitions;
-        Weir__BrokerGroupTopic *topic = topic_new(arena, g->topics[t].name, MIN(n, m->n_held));
+    struct group_share share = {.member = m, .kind = SHARE_HELD};
+    out->assigned = kafka_arena_alloc(arena, MIN(g->n_topics, m->n_held), sizeof(void *));
+    while (out->assigned != NULL && group_share_next(&share)) {
+        Weir__BrokerGroupTopic *topic = topic_new(arena, share.topic->name, share.n);
         if (topic == NULL) {
             return;
         }
-        for (uint32_t i = 0; i < n; i++) {
-            if (g->slots[g->topics[t].first_slot + i].holder == m) {
-                topic->partitions[topic->n_partitions++] = i;
-            }
-        }
-        if (topic->n_partitions > 0) {
-            out->assigned[out->n_assigned++] = topic;
-        }
+        topic->n_partitions = share.n;
+        memcpy(topic->partitions, share.partitions, share.n * sizeof(uint32_t));
+        out->assigned[out->n_assigned++] = topic;
     }
 }
 
@@ -183,6 +179,24 @@ static void fill_native_members(struct kafka_arena *arena, const struct group_st
         out->client = m->client;
         out->peer = unconst(m->conn != NULL ? m->peer : "");
         fill_held(arena, m, out);
+    }
+}
+
+static void fill_managed_members(struct kafka_arena *arena, const struct managed_group *g,
+                                 Weir__BrokerGroupDescription *d)
+{
+    LIST_FOREACH(it, &g->state->members)
+    {
+        struct managed_member *m = managed_member_at(it);
+        Weir__BrokerGroupMember *out = add_member(arena, d);
+        if (out == NULL) {
+            return;
+        }
+        out->member = m->base.id;
+        out->instance = m->instance_id;
+        out->client = m->base.client;
+        out->peer = m->base.peer;
+        fill_held(arena, &m->base, out);
     }
 }
 
@@ -291,6 +305,8 @@ int broker_handle_group_describe(struct conn *c, const struct frame *frame,
     one.members = kafka_arena_alloc(&arena, s.n_members, sizeof(void *));
     if (s.native != NULL) {
         fill_native_members(&arena, s.native, &one);
+    } else if (s.managed != NULL) {
+        fill_managed_members(&arena, s.managed, &one);
     } else if (s.classic != NULL) {
         fill_classic_members(c->broker, &arena, s.classic, &one);
     }

@@ -73,9 +73,9 @@ static int check_poll(struct groups_part *part, const Weir__BrokerGroupPoll *m, 
 }
 
 static int take_topics(struct groups_part *part, struct group_state *g,
-                       const Weir__BrokerGroupPoll *m, uint64_t *ret_topics)
+                       const Weir__BrokerGroupPoll *m, struct topic_set *ret_topics)
 {
-    uint64_t topics = 0;
+    struct topic_set topics = {0};
     for (size_t i = 0; i < m->n_topics; i++) {
         const struct topic *t = broker_topic(part->coordinator->broker, m->topics[i]);
         uint32_t n = t->partitions;
@@ -89,7 +89,7 @@ static int take_topics(struct groups_part *part, struct group_state *g,
             group_state_committed(g, bit, k,
                                   group_view_generation(&part->view, m->group, m->topics[i], k));
         }
-        topics |= UINT64_C(1) << bit;
+        topic_set_add(&topics, bit);
     }
     *ret_topics = topics;
     return 0;

@@ -16,6 +16,7 @@ int group_state_new(const char *name, const struct group_commits *commits, uint6
     }
     (void)snprintf(g->name, sizeof(g->name), "%s", name);
     g->commits = commits;
+    g->limits = (struct group_limits){GROUP_TOPICS_MAX, GROUP_MEMBERS_MAX, GROUP_SLOTS_MAX};
     g->generation = generation;
     g->assign_at_ns = now_ns + settle_ns;
     list_init(&g->members);
@@ -31,20 +32,31 @@ void group_state_free(struct group_state *g)
         free(m);
     }
     free(g->slots);
+    free(g->topics);
+    free(g->by_name);
     free(g);
 }
 
-static void changed(struct group_state *g)
+void group_state_changed(struct group_state *g)
 {
     g->generation++;
     g->dirty = true;
 }
 
-static void release(const struct group_state *g, struct group_slot *s)
+void membership_hold(struct membership *m, struct group_slot *slot)
 {
-    s->holder->n_held--;
-    s->holder = NULL;
-    s->after = g->commits->proposed;
+    assert(slot->holder == NULL);
+    slot->holder = slot->target = m;
+    slot->assigned = slot->since = m->group->generation;
+    m->n_held++;
+}
+
+void group_state_release(const struct group_state *g, struct group_slot *slot)
+{
+    slot->holder->n_held--;
+    slot->holder = NULL;
+    slot->is_revoking = false;
+    slot->after = g->commits->proposed;
 }
 
 /* --- Topics --- */
@@ -54,18 +66,20 @@ static int resize(struct group_state *g, uint32_t topic, uint32_t n_partitions)
 {
     struct group_topic *t = &g->topics[topic];
     uint32_t n_others = g->n_slots - t->n_partitions;
-    if (n_partitions > GROUP_SLOTS_MAX - n_others) {
+    if (n_partitions > g->limits.slots - n_others) {
         return WEIR_ETOOBIG;
     }
     if (n_partitions == t->n_partitions) {
         return 0;
     }
-    if (n_partitions > t->n_partitions) {
-        struct group_slot *slots = realloc(g->slots, (n_others + n_partitions) * sizeof(*slots));
+    if (n_others + n_partitions > g->cap_slots) {
+        uint32_t cap = n_others + n_others / 2 + n_partitions;
+        struct group_slot *slots = realloc(g->slots, cap * sizeof(*slots));
         if (slots == NULL) {
             return WEIR_ENOMEM;
         }
         g->slots = slots;
+        g->cap_slots = cap;
     }
     struct group_slot *own = g->slots + t->first_slot;
     memmove(own + n_partitions, own + t->n_partitions, (n_others - t->first_slot) * sizeof(*own));
@@ -88,28 +102,75 @@ static int enlarge(struct group_state *g, uint32_t topic, uint32_t n_partitions)
     }
     int rv = resize(g, topic, n_partitions);
     if (rv == 0) {
-        changed(g);
+        group_state_changed(g);
     }
     return rv;
+}
+
+/* Where it is, or belongs, in by_name. */
+static uint32_t rank_of(const struct group_state *g, const char *topic)
+{
+    uint32_t low = 0, high = g->n_topics;
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        if (strcmp(g->topics[g->by_name[middle]].name, topic) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct group_topic *group_state_find_topic(const struct group_state *g, const char *topic)
+{
+    uint32_t rank = rank_of(g, topic);
+    if (rank == g->n_topics || strcmp(g->topics[g->by_name[rank]].name, topic) != 0) {
+        return NULL;
+    }
+    return &g->topics[g->by_name[rank]];
+}
+
+static bool grow_topics(struct group_state *g)
+{
+    uint32_t cap = 2 * g->cap_topics + 1;
+    struct group_topic *topics = realloc(g->topics, cap * sizeof(*topics));
+    if (topics == NULL) {
+        return false;
+    }
+    g->topics = topics;
+    uint32_t *by_name = realloc(g->by_name, cap * sizeof(*by_name));
+    if (by_name == NULL) {
+        return false;
+    }
+    g->by_name = by_name;
+    g->cap_topics = cap;
+    return true;
 }
 
 int group_state_topic(struct group_state *g, const char *topic, uint32_t n_partitions,
                       uint32_t *ret_topic)
 {
-    for (uint32_t i = 0; i < g->n_topics; i++) {
-        if (strcmp(g->topics[i].name, topic) == 0) {
-            *ret_topic = i;
-            return enlarge(g, i, n_partitions);
-        }
+    const struct group_topic *known = group_state_find_topic(g, topic);
+    if (known != NULL) {
+        *ret_topic = (uint32_t)(known - g->topics);
+        return enlarge(g, *ret_topic, n_partitions);
     }
-    if (g->n_topics == GROUP_TOPICS_MAX) {
+    if (g->n_topics == g->limits.topics) {
         return WEIR_ETOOBIG;
+    }
+    if (g->n_topics == g->cap_topics && !grow_topics(g)) {
+        return WEIR_ENOMEM;
     }
     struct group_topic *t = &g->topics[g->n_topics];
     *t = (struct group_topic){.first_slot = g->n_slots};
     (void)snprintf(t->name, sizeof(t->name), "%s", topic);
     int rv = resize(g, g->n_topics, n_partitions);
     if (rv == 0) {
+        uint32_t rank = rank_of(g, topic);
+        memmove(g->by_name + rank + 1, g->by_name + rank,
+                (g->n_topics - rank) * sizeof(*g->by_name));
+        g->by_name[rank] = g->n_topics;
         *ret_topic = g->n_topics++;
     }
     return rv;
@@ -118,7 +179,7 @@ int group_state_topic(struct group_state *g, const char *topic, uint32_t n_parti
 void group_state_replace_topic(struct group_state *g, uint32_t topic, uint32_t n_partitions)
 {
     struct group_topic *t = &g->topics[topic];
-    changed(g);
+    group_state_changed(g);
     t->since = g->generation;
     for (uint32_t i = 0; i < t->n_partitions; i++) {
         struct group_slot *s = &g->slots[t->first_slot + i];
@@ -127,7 +188,7 @@ void group_state_replace_topic(struct group_state *g, uint32_t topic, uint32_t n
         if (s->holder != NULL) {
             s->holder->refused = true;
             s->refused = s->holder;
-            release(g, s);
+            group_state_release(g, s);
         }
     }
     (void)resize(g, topic, n_partitions); /* if it can't grow, the next poll gets the error */
@@ -142,13 +203,69 @@ void group_state_committed(struct group_state *g, uint32_t topic, uint32_t parti
 
 struct group_slot *group_state_slot(struct group_state *g, const char *topic, uint32_t partition)
 {
-    for (uint32_t i = 0; i < g->n_topics; i++) {
-        const struct group_topic *t = &g->topics[i];
-        if (strcmp(t->name, topic) == 0) {
-            return partition < t->n_partitions ? &g->slots[t->first_slot + partition] : NULL;
+    const struct group_topic *t = group_state_find_topic(g, topic);
+    return t != NULL && partition < t->n_partitions ? &g->slots[t->first_slot + partition] : NULL;
+}
+
+static struct topic_set used_topics(const struct group_state *g)
+{
+    struct topic_set used = {0};
+    LIST_FOREACH(it, &g->members)
+    {
+        for (uint32_t i = 0; i < TOPIC_SET_WORDS; i++) {
+            used.words[i] |= list_entry(it, struct membership, link)->topics.words[i];
         }
     }
-    return NULL;
+    for (uint32_t i = 0; i < g->n_slots; i++) {
+        if (g->slots[i].holder != NULL) {
+            topic_set_add(&used, g->slots[i].topic);
+        }
+    }
+    return used;
+}
+
+/* To a lower index, which is unused. */
+static void move_topic(struct group_state *g, uint32_t from, uint32_t to, uint32_t first_slot)
+{
+    struct group_topic *t = &g->topics[to];
+    *t = g->topics[from];
+    for (uint32_t i = 0; i < t->n_partitions; i++) {
+        g->slots[first_slot + i] = g->slots[t->first_slot + i];
+        g->slots[first_slot + i].topic = to;
+    }
+    t->first_slot = first_slot;
+    LIST_FOREACH(it, &g->members)
+    {
+        struct topic_set *topics = &list_entry(it, struct membership, link)->topics;
+        if (topic_set_has(topics, from)) {
+            topic_set_remove(topics, from);
+            topic_set_add(topics, to);
+        }
+    }
+}
+
+void group_state_prune(struct group_state *g)
+{
+    struct topic_set used = used_topics(g);
+    uint32_t new_index[TOPIC_SET_MAX];
+    uint32_t n_topics = 0, n_slots = 0;
+    for (uint32_t i = 0; i < g->n_topics; i++) {
+        new_index[i] = n_topics;
+        if (!topic_set_has(&used, i)) {
+            continue;
+        }
+        if (i != n_topics) {
+            move_topic(g, i, n_topics, n_slots);
+        }
+        n_slots += g->topics[n_topics++].n_partitions;
+    }
+    for (uint32_t i = 0, rank = 0; i < g->n_topics; i++) {
+        if (topic_set_has(&used, g->by_name[i])) {
+            g->by_name[rank++] = new_index[g->by_name[i]];
+        }
+    }
+    g->n_topics = n_topics;
+    g->n_slots = n_slots;
 }
 
 /* --- Members --- */
@@ -165,12 +282,13 @@ struct membership *group_state_member(struct group_state *g, const char *id)
     return NULL;
 }
 
-static int join(struct group_state *g, const char *id, struct membership **ret_member)
+int group_state_join(struct group_state *g, const char *id, size_t size,
+                     struct membership **ret_member)
 {
-    if (g->n_members == GROUP_MEMBERS_MAX) {
+    if (g->n_members == g->limits.members) {
         return WEIR_EBUSY;
     }
-    struct membership *m = calloc(1, sizeof(*m));
+    struct membership *m = calloc(1, size);
     if (m == NULL) {
         return WEIR_ENOMEM;
     }
@@ -179,7 +297,7 @@ static int join(struct group_state *g, const char *id, struct membership **ret_m
     list_init(&m->conn_link);
     list_push_back(&g->members, &m->link);
     g->n_members++;
-    changed(g);
+    group_state_changed(g);
     *ret_member = m;
     return 0;
 }
@@ -196,7 +314,7 @@ void membership_leave(struct membership *m, uint64_t now_ns)
     for (uint32_t i = 0; i < g->n_slots; i++) {
         struct group_slot *s = &g->slots[i];
         if (s->holder == m) {
-            release(g, s);
+            group_state_release(g, s);
         }
         if (s->target == m) {
             s->target = NULL;
@@ -206,7 +324,7 @@ void membership_leave(struct membership *m, uint64_t now_ns)
     assert(m->n_held == 0 && list_empty(&m->conn_link));
     list_remove(&m->link);
     g->n_members--;
-    changed(g);
+    group_state_changed(g);
     if (g->n_members == 0) {
         g->assign_at_ns = now_ns + GROUP_SETTLE_NS;
     }
@@ -223,12 +341,12 @@ int group_poll_begin(struct group_state *g, const struct group_poll *poll, uint6
         return WEIR_EFENCED;
     }
     if (m == NULL) {
-        int rv = join(g, poll->member, &m);
+        int rv = group_state_join(g, poll->member, sizeof(*m), &m);
         if (rv != 0) {
             return rv;
         }
-    } else if (m->topics != poll->topics) {
-        changed(g);
+    } else if (!topic_set_equal(&m->topics, &poll->topics)) {
+        group_state_changed(g);
     }
     (void)str_shorten(m->client, sizeof(m->client), "%s", poll->client);
     (void)snprintf(m->peer, sizeof(m->peer), "%s", poll->peer);
@@ -250,11 +368,9 @@ void group_poll_owned(struct group_state *g, struct membership *m, uint64_t gene
     assert(m != NULL);
     bool free_for_it = slot->holder == NULL && (slot->target == NULL || slot->target == m);
     slot->listed = true;
-    if (free_for_it && generation >= slot->assigned && (m->topics >> slot->topic & 1) != 0) {
-        slot->holder = slot->target = m;
-        slot->assigned = g->generation;
+    if (free_for_it && generation >= slot->assigned && topic_set_has(&m->topics, slot->topic)) {
+        membership_hold(m, slot);
         slot->since = generation;
-        m->n_held++;
     }
     if (slot->holder != m) {
         m->refused = true;
@@ -267,7 +383,7 @@ void group_poll_end(struct group_state *g, struct membership *m)
     for (uint32_t i = 0; i < g->n_slots; i++) {
         struct group_slot *s = &g->slots[i];
         if (s->holder == m && !s->listed) {
-            release(g, s); /* released, or its assignment never arrived */
+            group_state_release(g, s); /* released, or its assignment never arrived */
         }
     }
 }
@@ -278,9 +394,10 @@ static bool assign(struct group_state *g)
 {
     struct assign_member *members = calloc(g->n_members + 1, sizeof(*members));
     struct assign_slot *slots = calloc(g->n_slots + 1, sizeof(*slots));
-    struct membership *by_index[GROUP_MEMBERS_MAX];
+    struct membership **by_index = calloc(g->n_members + 1, sizeof(struct membership *));
     uint32_t n = 0;
-    if (members == NULL || slots == NULL) {
+    if (members == NULL || slots == NULL || by_index == NULL) {
+        free(by_index);
         free(members);
         free(slots);
         return false;
@@ -294,17 +411,24 @@ static bool assign(struct group_state *g)
     }
     for (uint32_t i = 0; i < g->n_slots; i++) {
         const struct group_slot *s = &g->slots[i];
-        const struct membership *owner = s->holder != NULL ? s->holder : s->target;
+        const struct membership *owner =
+            s->holder != NULL && !s->is_revoking ? s->holder : s->target;
         slots[i] = (struct assign_slot){.topic = s->topic,
                                         .owner = owner != NULL ? (int32_t)owner->index : -1};
     }
-    group_assign(members, n, slots, g->n_slots);
-    for (uint32_t i = 0; i < g->n_slots; i++) {
+    bool is_done = true;
+    if (g->assigns_ranges) {
+        group_assign_ranges(members, n, slots, g->n_slots);
+    } else {
+        is_done = group_assign(members, n, slots, g->n_slots);
+    }
+    for (uint32_t i = 0; is_done && i < g->n_slots; i++) {
         g->slots[i].target = slots[i].owner >= 0 ? by_index[slots[i].owner] : NULL;
     }
     free(members);
     free(slots);
-    return true;
+    free(by_index);
+    return is_done;
 }
 
 bool group_state_assign(struct group_state *g, uint64_t now_ns)
@@ -338,9 +462,7 @@ void membership_give(struct membership *m)
     for (uint32_t i = 0; i < g->n_slots; i++) {
         struct group_slot *s = &g->slots[i];
         if (is_free_for(g, s, m)) {
-            s->holder = m;
-            s->assigned = s->since = g->generation;
-            m->n_held++;
+            membership_hold(m, s);
         }
         s->refused = s->refused == m ? NULL : s->refused;
     }

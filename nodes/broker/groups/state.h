@@ -8,7 +8,9 @@
  * it since.
  *
  * The generation grows with every change of members. Each holding remembers the generation it was
- * assigned in; a commit of an older one is fenced. Loop thread only. */
+ * assigned in; a commit of an older one is fenced.
+ *
+ * Groups of KIP-848 (managed/managed.h) use it without polls, and store it. Loop thread only. */
 #ifndef NODES_BROKER_GROUPS_STATE_H
 #define NODES_BROKER_GROUPS_STATE_H
 
@@ -20,6 +22,8 @@
 #include "nodes/broker/groups/assign.h"
 #include "nodes/broker/groups/view.h"
 
+/* For Weir's own members. */
+#define GROUP_TOPICS_MAX     64
 #define GROUP_MEMBERS_MAX    256u
 #define GROUP_SLOTS_MAX      4096u /* partitions of all topics of a group */
 #define GROUP_MEMBER_ID_MAX  63    /* bytes */
@@ -32,10 +36,10 @@
 struct membership {
     struct list link; /* group_state.members, in the order of joining */
     struct group_state *group;
-    char id[GROUP_MEMBER_ID_MAX + 1];
-    char client[64];
+    char id[GROUP_NAME_MAX + 1];
+    char client[128];
     char peer[64];
-    uint64_t topics; /* bits of group_state.topics */
+    struct topic_set topics; /* of group_state.topics */
     uint64_t sequence;
     uint64_t session_ns, deadline_ns;
     uint32_t n_held;
@@ -63,14 +67,20 @@ struct group_slot {
     /* The member whose claim was rejected in a poll that is not answered yet. The answer omits the
      * slot, even if it is free by now: the member would continue at its old position. */
     const struct membership *refused;
-    bool listed; /* in the current poll */
+    bool listed;      /* in the current poll */
+    bool is_revoking; /* KIP-848: its holder was told to release it */
 };
 
 struct group_topic {
     char name[TOPIC_NAME_MAX];
     uint32_t n_partitions, first_slot;
-    uint32_t number; /* the coordinator's: topic.number */
-    uint64_t since;  /* older generations had another topic of this name */
+    uint8_t id[TOPIC_ID_SIZE]; /* KIP-848 */
+    uint32_t number;           /* the coordinator's: topic.number */
+    uint64_t since;            /* older generations had another topic of this name */
+};
+
+struct group_limits {
+    uint32_t topics, members, slots;
 };
 
 struct group_state {
@@ -79,10 +89,13 @@ struct group_state {
     char name[GROUP_NAME_MAX + 1];
     const struct group_commits *commits;
     uint64_t generation;
-    struct group_topic topics[GROUP_TOPICS_MAX];
-    uint32_t n_topics;
+    struct group_limits limits; /* at first those above */
+    bool assigns_ranges;
+    struct group_topic *topics;
+    uint32_t *by_name; /* their indexes, sorted */
+    uint32_t n_topics, cap_topics;
     struct group_slot *slots;
-    uint32_t n_slots;
+    uint32_t n_slots, cap_slots;
     struct list members;
     uint32_t n_members;
     bool dirty; /* assign again, not before: */
@@ -94,7 +107,7 @@ struct group_poll {
     const char *member, *client, *peer;
     uint64_t generation, sequence;
     uint32_t session_ms;
-    uint64_t topics; /* bits, see group_state_topic */
+    struct topic_set topics; /* see group_state_topic */
 };
 
 /* New generations are above `generation`. `commits` is kept, and updated by the caller. */
@@ -102,8 +115,8 @@ int group_state_new(const char *name, const struct group_commits *commits, uint6
                     uint64_t now_ns, uint64_t settle_ns, struct group_state **ret_group);
 void group_state_free(struct group_state *g);
 
-/* Finds, adds or enlarges a topic, and returns its bit. WEIR_ETOOBIG (too many topics or partitions),
- * WEIR_ENOMEM. */
+/* Finds, adds or enlarges a topic, and returns its index. WEIR_ETOOBIG (too many topics or
+ * partitions), WEIR_ENOMEM. */
 int group_state_topic(struct group_state *g, const char *topic, uint32_t n_partitions,
                       uint32_t *ret_topic);
 /* The topic was deleted. Its holders lose their partitions, and their claims and commits are
@@ -113,8 +126,19 @@ void group_state_replace_topic(struct group_state *g, uint32_t topic, uint32_t n
  * that had timed out, are rejected. */
 void group_state_committed(struct group_state *g, uint32_t topic, uint32_t partition,
                            uint64_t generation);
+/* Removes the topics without subscribers and holders. The others get new indexes. */
+void group_state_prune(struct group_state *g);
+struct group_topic *group_state_find_topic(const struct group_state *g, const char *topic);
 struct group_slot *group_state_slot(struct group_state *g, const char *topic, uint32_t partition);
 struct membership *group_state_member(struct group_state *g, const char *id);
+/* Adds a member, as the beginning of `size` zeroed bytes. WEIR_EBUSY: too many; WEIR_ENOMEM. */
+int group_state_join(struct group_state *g, const char *id, size_t size,
+                     struct membership **ret_member);
+/* Starts a generation, which needs a new assignment. */
+void group_state_changed(struct group_state *g);
+/* The slot must have no holder. */
+void membership_hold(struct membership *m, struct group_slot *slot);
+void group_state_release(const struct group_state *g, struct group_slot *slot);
 
 /* A poll, in three steps: begin, owned for each partition that the member lists, end. Begin adds an
  * unknown member. WEIR_EBUSY: too many members; WEIR_ENOMEM; WEIR_EFENCED: an outdated poll,

@@ -62,6 +62,7 @@ void groups_batch_forget(struct groups_batch *batch, struct groups_part *part, c
     const struct view_group *known = group_view_find(&part->view, group);
     /* Members may be in flight. Earlier versions ignore this tombstone. */
     group_put_members(&batch->builder, batch->now_ms, group, NULL);
+    group_drop_managed(&batch->builder, batch->now_ms, known);
     if (known == NULL) {
         return;
     }

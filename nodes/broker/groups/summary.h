@@ -7,12 +7,14 @@
 
 struct group_summary {
     const char *name;
-    /* Each may be NULL; at most one of the first two is set. */
+    /* Each may be NULL; at most one of the first three is set. */
     const struct group_state *native;
     const struct classic_group *classic;
+    const struct managed_group *managed;
     const struct view_group *known;
     const char *protocol_type; /* of Kafka's members, also after they left; else "" */
-    enum classic_state state;
+    const char *state;         /* Kafka's name; a constant */
+    bool is_managed;           /* by KIP-848, also after its members left */
     uint64_t generation;
     uint32_t n_members;
 };

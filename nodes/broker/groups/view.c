@@ -11,12 +11,13 @@
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
-#define KEY_MAX (GROUP_NAME_MAX + TOPIC_NAME_MAX + 32)
+#define KEY_MAX (4 * GROUP_NAME_MAX + 32) /* with an escaped member id */
 
 #define OFFSET_KEY "offset/"
 /* For a group with '/'. An earlier version would read its tombstones as those of another group. */
 #define COMMIT_KEY   "commit/"
 #define MEMBERS_KEY  "members/"
+#define MEMBER_KEY   "member/"
 #define PRODUCER_KEY "producer/"
 
 bool group_name_valid(const char *name)
@@ -89,8 +90,23 @@ static void members_free(struct group_view *v, struct view_group *g)
     }
 }
 
+static void member_free(struct group_view *v, struct view_group *g, const char *id)
+{
+    struct view_member *m = MAP_GET(&g->managed_by_id, id, struct view_member, id);
+    if (m != NULL) {
+        v->bytes -= sizeof(*m) + m->record_len;
+        map_remove(&g->managed_by_id, &m->link);
+        list_remove(&m->order);
+        free(m);
+    }
+}
+
 static void group_free(struct group_view *v, struct view_group *g)
 {
+    LIST_FOREACH_SAFE(it, nx, &g->managed)
+    {
+        member_free(v, g, list_entry(it, struct view_member, order)->id);
+    }
     LIST_FOREACH_SAFE(it, nx, &g->topics)
     {
         topic_free(v, g, list_entry(it, struct view_topic, link));
@@ -203,6 +219,7 @@ static struct view_group *group_make(struct group_view *v, const char *name)
     if (g != NULL) {
         (void)snprintf(g->name, sizeof(g->name), "%s", name);
         list_init(&g->topics);
+        list_init(&g->managed);
         list_init(&g->stale_link);
         list_push_back(&v->in_order, &g->order);
         map_add(&v->groups, &g->link, map_hash_text(name));
@@ -254,7 +271,7 @@ static void drop_if_empty(struct group_view *v, struct view_group *g, struct vie
     if (g != NULL) {
         charge(v, g, g->user);
     }
-    if (g != NULL && g->n_offsets == 0 && g->members == NULL) {
+    if (g != NULL && g->n_offsets == 0 && g->members == NULL && list_empty(&g->managed)) {
         group_free(v, g);
     }
 }
@@ -394,6 +411,7 @@ static int put_members(struct group_view *v, const Weir__GroupMembers *m,
     members->time_ms = r->timestamp_ms;
     members->n_members = (uint32_t)m->n_members;
     members->generation = m->generation;
+    members->is_managed = m->is_managed;
     (void)snprintf(members->protocol_type, sizeof(members->protocol_type), "%s", m->protocol_type);
     members->record_len = (size_t)r->value_len;
     memcpy(members->record, r->value, members->record_len);
@@ -408,6 +426,50 @@ static void remove_members(struct group_view *v, const char *name)
     struct view_group *g = group_view_find(v, name);
     if (g != NULL) {
         members_free(v, g);
+        drop_if_empty(v, g, NULL);
+    }
+}
+
+static int put_member(struct group_view *v, const Weir__ManagedMember *m,
+                      const struct batch_record *r)
+{
+    struct view_member *member = malloc(sizeof(*member) + (size_t)r->value_len);
+    struct view_group *g = member != NULL ? group_make(v, m->group) : NULL;
+    if (g == NULL) {
+        free(member);
+        return WEIR_ENOMEM;
+    }
+    (void)snprintf(member->id, sizeof(member->id), "%s", m->member->id);
+    member->record_len = (size_t)r->value_len;
+    memcpy(member->record, r->value, member->record_len);
+    member_free(v, g, member->id);
+    map_add(&g->managed_by_id, &member->link, map_hash_text(member->id));
+    list_push_back(&g->managed, &member->order);
+    v->bytes += sizeof(*member) + member->record_len;
+    return 0;
+}
+
+static void unescape_id(char *id)
+{
+    for (const char *in = id; *in != '\0'; id++) {
+        if (strncmp(in, "%2F", 3) == 0 || strncmp(in, "%25", 3) == 0) {
+            *id = in[2] == 'F' ? '/' : '%';
+            in += 3;
+        } else {
+            *id = *in++;
+        }
+    }
+    *id = '\0';
+}
+
+/* GROUP/ID; changes `key`. */
+static void remove_member(struct group_view *v, char *key)
+{
+    char *id = cut_last(key);
+    struct view_group *g = group_view_find(v, key);
+    if (id != NULL && g != NULL) {
+        unescape_id(id);
+        member_free(v, g, id);
         drop_if_empty(v, g, NULL);
     }
 }
@@ -456,6 +518,8 @@ static void apply_tombstone(struct group_view *v, const struct batch_record *r)
         remove_offset(v, strchr(key, '/') + 1);
     } else if (has_prefix(key, MEMBERS_KEY)) {
         remove_members(v, key + strlen(MEMBERS_KEY));
+    } else if (has_prefix(key, MEMBER_KEY)) {
+        remove_member(v, key + strlen(MEMBER_KEY));
     } else if (has_prefix(key, PRODUCER_KEY)) {
         remove_producer(v, key + strlen(PRODUCER_KEY));
     } else {
@@ -470,13 +534,43 @@ static bool offset_good(const Weir__GroupOffset *m)
            m->metadata.len <= GROUP_METADATA_MAX;
 }
 
+static void *allocate(void *has_failed, size_t size)
+{
+    void *memory = malloc(size);
+    if (memory == NULL) {
+        *(bool *)has_failed = true;
+    }
+    return memory;
+}
+
+static void deallocate(void *has_failed, void *memory)
+{
+    (void)has_failed;
+    free(memory);
+}
+
+int group_record_unpack(const void *data, size_t len, struct Weir__GroupsRecord **ret_record)
+{
+    bool has_failed = false;
+    ProtobufCAllocator allocator = {allocate, deallocate, &has_failed};
+    Weir__GroupsRecord *m = weir__groups_record__unpack(&allocator, len, data);
+    if (m == NULL) {
+        return has_failed ? WEIR_ENOMEM : WEIR_ECORRUPT;
+    }
+    *ret_record = m;
+    return 0;
+}
+
 int group_view_apply(struct group_view *v, const struct batch_record *r)
 {
     if (r->value == NULL) {
         apply_tombstone(v, r);
         return 0;
     }
-    Weir__GroupsRecord *m = weir__groups_record__unpack(NULL, (size_t)r->value_len, r->value);
+    Weir__GroupsRecord *m = NULL;
+    if (group_record_unpack(r->value, (size_t)r->value_len, &m) == WEIR_ENOMEM) {
+        return WEIR_ENOMEM;
+    }
     int rv = 0;
     if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_OFFSET && offset_good(m->offset)) {
         rv = put_offset(v, m->offset, r->timestamp_ms);
@@ -486,6 +580,10 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
     } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_MEMBERS &&
                group_name_valid(m->members->group)) {
         rv = put_members(v, m->members, r);
+    } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_MEMBER &&
+               group_name_valid(m->member->group) && m->member->member != NULL &&
+               group_name_valid(m->member->member->id)) {
+        rv = put_member(v, m->member, r);
     } else {
         v->n_ignored++;
     }
@@ -542,6 +640,38 @@ void group_put_members(struct batch_builder *b, int64_t now_ms, const char *grou
         batch_add(b, now_ms, key, n, NULL, 0);
     } else {
         batch_add(b, now_ms, key, n, record->data, record->len);
+    }
+}
+
+void group_put_member(struct batch_builder *b, int64_t now_ms, const char *group, const char *id,
+                      const struct bytes *record)
+{
+    char key[KEY_MAX];
+    size_t n = str_print(key, sizeof(key), MEMBER_KEY "%s/", group);
+    assert(strlen(id) <= GROUP_NAME_MAX);
+    for (; *id != '\0'; id++) {
+        if (*id == '/' || *id == '%') {
+            n += str_print(key + n, sizeof(key) - n, "%%%02X", (unsigned)*id);
+        } else {
+            key[n++] = *id;
+        }
+    }
+    if (record == NULL) {
+        batch_add(b, now_ms, key, n, NULL, 0);
+    } else {
+        batch_add(b, now_ms, key, n, record->data, record->len);
+    }
+}
+
+void group_drop_managed(struct batch_builder *b, int64_t now_ms, const struct view_group *known)
+{
+    if (known == NULL) {
+        return;
+    }
+    LIST_FOREACH(it, &known->managed)
+    {
+        group_put_member(b, now_ms, known->name, list_entry(it, struct view_member, order)->id,
+                         NULL);
     }
 }
 

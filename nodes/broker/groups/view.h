@@ -52,9 +52,19 @@ struct view_members {
     int64_t time_ms; /* append time */
     uint32_t n_members;
     int32_t generation;
+    bool is_managed; /* by KIP-848: see view_group.managed */
     char protocol_type[GROUP_NAME_MAX + 1];
     size_t record_len;
     uint8_t record[]; /* for classic_decode */
+};
+
+/* A stored member of a group of KIP-848. */
+struct view_member {
+    struct map_link link;
+    struct list order;
+    char id[GROUP_NAME_MAX + 1];
+    size_t record_len;
+    uint8_t record[]; /* for managed_load */
 };
 
 /* Exists while it has offsets or stored members. */
@@ -65,6 +75,8 @@ struct view_group {
     char name[GROUP_NAME_MAX + 1];
     struct list topics; /* struct view_topic.link, in order of appearance */
     struct map topics_by_name;
+    struct list managed; /* struct view_member.order */
+    struct map managed_by_id;
     struct view_members *members; /* NULL: none */
     uint32_t n_offsets;           /* committed ones */
     /* The newest of those. Deleted and overwritten offsets don't count: compaction drops them. */
@@ -100,6 +112,10 @@ static inline void *unconst(const void *p)
 {
     return (void *)(uintptr_t)p;
 }
+
+struct Weir__GroupsRecord;
+/* Tells WEIR_ENOMEM from WEIR_ECORRUPT. Free it with protobuf-c's default allocator. */
+int group_record_unpack(const void *data, size_t len, struct Weir__GroupsRecord **ret_record);
 
 void group_view_init(struct group_view *v);
 void group_view_close(struct group_view *v);
@@ -145,6 +161,11 @@ void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group
 /* Same for the result of classic_encode; NULL makes it a tombstone. */
 void group_put_members(struct batch_builder *b, int64_t now_ms, const char *group,
                        const struct bytes *record);
+/* Same for one member of a group of KIP-848. */
+void group_put_member(struct batch_builder *b, int64_t now_ms, const char *group, const char *id,
+                      const struct bytes *record);
+/* Tombstones for all of those. `known` may be NULL. */
+void group_drop_managed(struct batch_builder *b, int64_t now_ms, const struct view_group *known);
 /* Same for a named producer. */
 void group_put_producer(struct batch_builder *b, int64_t now_ms,
                         const struct view_producer *producer);

@@ -27,6 +27,7 @@ void kafka_handle_offset_delete(struct kafka_request *r);
 void kafka_handle_describe_groups(struct kafka_request *r);
 void kafka_handle_list_groups(struct kafka_request *r);
 void kafka_handle_delete_groups(struct kafka_request *r);
+void kafka_handle_consumer_group_describe(struct kafka_request *r);
 void kafka_handle_consumer_group_heartbeat(struct kafka_request *r);
 
 /* admin/ */

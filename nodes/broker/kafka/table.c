@@ -49,6 +49,7 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups, .is_sliced = true},
     [KAFKA_API_LIST_GROUPS] = {kafka_handle_list_groups, .is_sliced = true},
     [KAFKA_API_DELETE_GROUPS] = {kafka_handle_delete_groups, .is_sliced = true},
+    [KAFKA_API_CONSUMER_GROUP_DESCRIBE] = {kafka_handle_consumer_group_describe, .is_sliced = true},
     [KAFKA_API_CONSUMER_GROUP_HEARTBEAT] = {kafka_handle_consumer_group_heartbeat,
                                             .is_sliced = true},
 

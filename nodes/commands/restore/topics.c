@@ -99,7 +99,7 @@ static int copy_group_record(const struct copy *c, const struct batch_record *re
     struct bytes value;
     bytes_init(&value, GROUP_RECORD_MAX);
     int rc = history_unpack(record, &weir__groups_record__descriptor, &m, c->err);
-    if (m != NULL && lacks_topic(c, m)) {
+    if (m != NULL && (lacks_topic(c, m) || m->body_case == WEIR__GROUPS_RECORD__BODY_MEMBER)) {
         written.value = NULL;
         written.value_len = -1;
     } else if (m != NULL && adjust(c, m)) {

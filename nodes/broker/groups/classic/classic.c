@@ -170,7 +170,7 @@ static void try_to_end_joining(struct classic_group *g, uint64_t now_ns)
     }
 }
 
-static void rebalance(struct classic_group *g, uint64_t now_ns)
+void classic_rebalance(struct classic_group *g, uint64_t now_ns)
 {
     begin_rebalance(g, now_ns);
     try_to_end_joining(g, now_ns);
@@ -235,7 +235,7 @@ static void admit(struct classic_group *g, struct classic_member *m,
     if (g->state == CLASSIC_JOINING && g->delay_until_ns != 0) {
         g->delay_until_ns = now_ns + g->host->delay_ms * CLASSIC_NS_PER_MS;
     }
-    rebalance(g, now_ns);
+    classic_rebalance(g, now_ns);
 }
 
 static void join_new(struct classic_group *g, const struct classic_join *join,
@@ -297,7 +297,7 @@ static void replace(struct classic_group *g, struct classic_member *m,
         m->owes_sync = false;
         answer_join(g, m, leader, now_ns);
     } else {
-        rebalance(g, now_ns);
+        classic_rebalance(g, now_ns);
     }
 }
 
@@ -315,7 +315,7 @@ static void join_again(struct classic_group *g, struct classic_member *m,
         assert(g->leader != NULL); /* its removal starts a rebalance */
         answer_join(g, m, g->leader->id, now_ns);
     } else {
-        rebalance(g, now_ns);
+        classic_rebalance(g, now_ns);
     }
 }
 
@@ -433,7 +433,7 @@ void classic_sync(struct classic_group *g, const struct classic_sync *sync,
     }
     if (result != CLASSIC_OK) {
         answer_sync(g, m, result);
-        rebalance(g, now_ns);
+        classic_rebalance(g, now_ns);
     }
 }
 
@@ -513,7 +513,7 @@ enum classic_result classic_leave(struct classic_group *g, const struct classic_
     refuse_waiters(g, m, CLASSIC_UNKNOWN_MEMBER);
     classic_member_free(g, m);
     if (was_member) {
-        rebalance(g, now_ns);
+        classic_rebalance(g, now_ns);
     }
     return CLASSIC_OK;
 }
@@ -531,7 +531,7 @@ void classic_abandon(struct classic_group *g, const struct classic_waiter *waite
         classic_member_renew(m, now_ns);
         if (!m->knows_id && m->instance_id[0] == '\0') {
             classic_member_free(g, m);
-            rebalance(g, now_ns);
+            classic_rebalance(g, now_ns);
         }
         return;
     }

@@ -177,6 +177,8 @@ enum classic_result classic_leave(struct classic_group *g, const struct classic_
 /* Members of this generation may commit offsets. Others may while the group is empty. */
 enum classic_result classic_may_commit(struct classic_group *g, const struct classic_sender *sender,
                                        uint64_t now_ns);
+/* Makes all members join again. */
+void classic_rebalance(struct classic_group *g, uint64_t now_ns);
 /* Applies the timeouts. */
 void classic_tick(struct classic_group *g, uint64_t now_ns);
 

@@ -38,6 +38,23 @@ bool consumer_next_topic(struct consumer_reader *r, struct consumer_topic *ret_t
     return true;
 }
 
+void consumer_read_owned(struct consumer_reader *r, struct classic_data subscription)
+{
+    struct consumer_topic t;
+    consumer_read_subscription(r, subscription);
+    while (consumer_next_topic(r, &t)) {}
+    if (!cursor_ok(&r->cursor) || load_be16(subscription.data) == 0) {
+        return;
+    }
+    int32_t user_len = (int32_t)cursor_be32(&r->cursor);
+    if (user_len > 0) {
+        (void)cursor_take(&r->cursor, (size_t)user_len);
+    }
+    /* Some clients state version 1 and end here. */
+    r->left = cursor_left(&r->cursor) > 0 ? cursor_be32(&r->cursor) : 0;
+    r->is_assignment = true;
+}
+
 static uint64_t sum_topics(struct classic_data subscription)
 {
     struct consumer_reader r;

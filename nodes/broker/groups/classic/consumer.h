@@ -1,5 +1,5 @@
-/* Metadata and assignments of the protocol type `consumer`. The coordinator reads them only to show
- * them and to protect offsets. All versions begin alike, in big endian:
+/* Metadata and assignments of the protocol type `consumer`. The coordinator reads them to show
+ * them, to protect offsets, and in groups of KIP-848. All versions begin alike, in big endian:
  *
  *   subscription  version i16, count i32, topics
  *   assignment    version i16, count i32, and for each: topic, count i32, partitions i32
@@ -30,6 +30,9 @@ struct consumer_topic {
 
 void consumer_read_subscription(struct consumer_reader *r, struct classic_data data);
 void consumer_read_assignment(struct consumer_reader *r, struct classic_data data);
+/* The partitions that a subscription claims. Since version 1 they follow its user data, in the form
+ * of an assignment. */
+void consumer_read_owned(struct consumer_reader *r, struct classic_data subscription);
 /* False: the end, or malformed. */
 bool consumer_next_topic(struct consumer_reader *r, struct consumer_topic *ret_topic);
 /* Compares checksums of the topics of two subscriptions, in any order. */

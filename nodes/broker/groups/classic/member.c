@@ -166,14 +166,12 @@ size_t classic_protocols_size(const struct classic_protocol *protocols, size_t n
     return size;
 }
 
-bool classic_member_set_protocols(struct classic_group *g, struct classic_member *m,
-                                  const struct classic_protocol *protocols, size_t n)
+struct classic_protocol *classic_protocols_copy(const struct classic_protocol *protocols, size_t n)
 {
     assert(n > 0 && n <= CLASSIC_PROTOCOLS_MAX);
-    size_t size = classic_protocols_size(protocols, n);
-    struct classic_protocol *copy = malloc(size);
+    struct classic_protocol *copy = malloc(classic_protocols_size(protocols, n));
     if (copy == NULL) {
-        return false;
+        return NULL;
     }
     uint8_t *at = (uint8_t *)(copy + n);
     for (size_t i = 0; i < n; i++) {
@@ -186,6 +184,17 @@ bool classic_member_set_protocols(struct classic_group *g, struct classic_member
             memcpy(at, protocols[i].metadata.data, len);
         }
         at += len;
+    }
+    return copy;
+}
+
+bool classic_member_set_protocols(struct classic_group *g, struct classic_member *m,
+                                  const struct classic_protocol *protocols, size_t n)
+{
+    size_t size = classic_protocols_size(protocols, n);
+    struct classic_protocol *copy = classic_protocols_copy(protocols, n);
+    if (copy == NULL) {
+        return false;
     }
     account(g, size, m->protocol_bytes);
     free(m->protocols);

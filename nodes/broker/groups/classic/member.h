@@ -1,4 +1,5 @@
-/* The members of a classic group: their ids, protocols and memory. Private to this folder. */
+/* The members of a classic group: their ids, protocols and memory. For this folder, and for
+ * groups that change their protocol. */
 #ifndef NODES_BROKER_GROUPS_CLASSIC_MEMBER_H
 #define NODES_BROKER_GROUPS_CLASSIC_MEMBER_H
 
@@ -37,6 +38,8 @@ uint64_t classic_id_serial(const char *id); /* 0: not an id of classic_make_id *
 /* The limits allow `added` bytes in place of `removed`. */
 bool classic_has_room(const struct classic_group *g, size_t added, size_t removed);
 size_t classic_protocols_size(const struct classic_protocol *protocols, size_t n);
+/* One allocation; NULL: no memory. */
+struct classic_protocol *classic_protocols_copy(const struct classic_protocol *protocols, size_t n);
 /* These copy. False: no memory, and nothing changed. */
 bool classic_member_set_protocols(struct classic_group *g, struct classic_member *m,
                                   const struct classic_protocol *protocols, size_t n);

@@ -7,6 +7,7 @@
 #include "nodes/broker/kafka/slices.h"
 
 #define COMMIT_BYTES_MAX (4u << 20) /* of the batch */
+#define HAS_EPOCH_SINCE  9
 #define COMPLAIN_NS      10000000000u
 
 struct commit {
@@ -59,6 +60,10 @@ static int16_t check_sender(const struct kafka_request *r, struct groups_part *p
     }
     if (part_awaits_members(part, in->group_id)) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    }
+    const struct managed_group *managed = part_managed(part, in->group_id);
+    if (managed != NULL) {
+        return managed_may_commit(managed, &sender, r->header.api_version >= HAS_EPOCH_SINCE);
     }
     if (g != NULL) {
         return (int16_t)classic_may_commit(g, &sender, env_now_ns(r->broker->env));

@@ -180,6 +180,10 @@ static int16_t find_subscribed(struct subscribed *s, const struct group_summary 
         const char *name = summary->native->topics[i].name;
         add_subscribed(s, name, strlen(name));
     }
+    for (uint32_t i = 0; summary->managed != NULL && i < summary->managed->state->n_topics; i++) {
+        const char *name = summary->managed->state->topics[i].name;
+        add_subscribed(s, name, strlen(name));
+    }
     if (summary->classic == NULL || summary->n_members == 0) {
         return KAFKA_NONE;
     }

@@ -4,13 +4,14 @@
 #include <strings.h>
 
 #include "nodes/broker/groups/classic/consumer.h"
+#include "nodes/broker/groups/share.h"
 #include "nodes/broker/groups/summary.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
 
 #define NATIVE_PROTOCOL  "weir"
-#define NATIVE_BYTES_MAX (1u << 20) /* of a subscription or assignment */
+#define NATIVE_BYTES_MAX (2u << 20) /* of a subscription or assignment */
 
 static const char *protocol_type_of(const struct group_summary *s)
 {
@@ -18,14 +19,6 @@ static const char *protocol_type_of(const struct group_summary *s)
 }
 
 /* --- DescribeGroups --- */
-
-/* Kafka writes "/127.0.0.1". */
-static const char *host_of(struct kafka_request *r, const char *peer)
-{
-    const char *colon = strrchr(peer, ':');
-    size_t len = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
-    return kafka_arena_printf(&r->arena, "/%.*s", (int)len, peer);
-}
 
 static void fill_classic(struct kafka_request *r, const struct classic_group *g,
                          struct kafka_describe_groups_response_group *out)
@@ -40,7 +33,7 @@ static void fill_classic(struct kafka_request *r, const struct classic_group *g,
         next->group_instance_id =
             m->instance_id[0] != '\0' ? kafka_keep_text(r, m->instance_id) : NULL;
         next->client_id = kafka_keep_text(r, m->client_id);
-        next->client_host = host_of(r, m->host);
+        next->client_host = kafka_group_host(r, m->host);
         if (is_stable) {
             struct classic_data metadata = classic_member_protocol(m, g->protocol)->metadata;
             next->member_metadata = kafka_keep_bytes(r, metadata.data, metadata.len);
@@ -50,19 +43,19 @@ static void fill_classic(struct kafka_request *r, const struct classic_group *g,
     }
 }
 
-static void put_held(struct bytes *out, const struct membership *m, const struct group_topic *t)
+static void put_subscription(struct bytes *out, const struct membership *m)
 {
-    const struct group_slot *slots = m->group->slots + t->first_slot;
     uint32_t n = 0;
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        n += slots[i].holder == m;
+    for (uint32_t i = 0; i < m->group->n_topics; i++) {
+        n += topic_set_has(&m->topics, i);
     }
-    bytes_put_be32(out, n);
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        if (slots[i].holder == m) {
-            bytes_put_be32(out, i);
+    consumer_put_begin(out, n);
+    for (uint32_t i = 0; i < m->group->n_topics; i++) {
+        if (topic_set_has(&m->topics, i)) {
+            consumer_put_topic(out, m->group->topics[i].name);
         }
     }
+    consumer_put_end(out);
 }
 
 /* Its subscription, or with partitions its assignment. */
@@ -71,17 +64,11 @@ static struct kafka_bytes encode_native(struct kafka_request *r, const struct me
 {
     struct bytes out;
     bytes_init(&out, NATIVE_BYTES_MAX);
-    consumer_put_begin(&out, (uint32_t)__builtin_popcountll(m->topics));
-    for (uint32_t i = 0; i < m->group->n_topics; i++) {
-        if ((m->topics >> i & 1) == 0) {
-            continue;
-        }
-        consumer_put_topic(&out, m->group->topics[i].name);
-        if (with_partitions) {
-            put_held(&out, m, &m->group->topics[i]);
-        }
+    if (with_partitions) {
+        group_share_encode(m, SHARE_HELD, &out);
+    } else {
+        put_subscription(&out, m);
     }
-    consumer_put_end(&out);
     struct kafka_bytes copy = {0};
     if (bytes_error(&out) == 0) {
         copy = kafka_keep_bytes(r, out.data, out.len);
@@ -100,9 +87,28 @@ static void fill_native(struct kafka_request *r, const struct group_state *g,
         const struct membership *m = list_entry(it, struct membership, link);
         next->member_id = kafka_keep_text(r, m->id);
         next->client_id = kafka_keep_text(r, m->client);
-        next->client_host = host_of(r, m->peer);
+        next->client_host = kafka_group_host(r, m->peer);
         next->member_metadata = encode_native(r, m, false);
         next->member_assignment = encode_native(r, m, true);
+        next++;
+    }
+}
+
+/* Kafka calls such a group dead here. But many tools that show lag know only this request. */
+static void fill_managed(struct kafka_request *r, const struct managed_group *g,
+                         struct kafka_describe_groups_response_group *out)
+{
+    struct kafka_describe_groups_response_member *next = out->members;
+    fill_native(r, g->state, out);
+    out->protocol_data = managed_assignor_in_use(g);
+    if (out->n_members > 0) {
+        out->group_state =
+            classic_state_name(managed_is_stable(g) ? CLASSIC_STABLE : CLASSIC_SYNCING);
+    }
+    LIST_FOREACH(it, &g->state->members)
+    {
+        const char *instance_id = managed_member_at(it)->instance_id;
+        next->group_instance_id = instance_id[0] != '\0' ? kafka_keep_text(r, instance_id) : NULL;
         next++;
     }
 }
@@ -127,13 +133,15 @@ static void describe(struct kafka_request *r, size_t i)
         out->group_state = "Dead";
         return;
     }
-    out->group_state = classic_state_name(s.state);
+    out->group_state = s.state;
     out->protocol_type = kafka_keep_text(r, protocol_type_of(&s));
     if (!KAFKA_ALLOC(&r->arena, out, members, s.n_members)) {
         return;
     }
     if (s.native != NULL) {
         fill_native(r, s.native, out);
+    } else if (s.managed != NULL) {
+        fill_managed(r, s.managed, out);
     } else if (s.classic != NULL) {
         fill_classic(r, s.classic, out);
     }
@@ -152,21 +160,46 @@ void kafka_handle_describe_groups(struct kafka_request *r)
 
 /* --- ListGroups --- */
 
+static const char *const states[] = {"Empty",  "PreparingRebalance", "CompletingRebalance",
+                                     "Stable", "Assigning",          "Reconciling"};
+#define N_STATES (sizeof(states) / sizeof(states[0]))
+static const char *const types[] = {"classic", "consumer"}; /* by group_summary.is_managed */
+
 struct listing {
     struct kafka_request *request;
     bool sees_all;
-    bool wants[CLASSIC_STABLE + 1]; /* by state */
-    size_t room;                    /* in the response's list */
+    bool wants_state[N_STATES], wants_type[2];
+    size_t room; /* in the response's list */
 };
 
-static void choose_states(struct listing *l, const struct kafka_list_groups_request *in)
+static bool passes(const char *const *filter, size_t n, const char *name)
 {
-    for (enum classic_state state = CLASSIC_EMPTY; state <= CLASSIC_STABLE; state++) {
-        l->wants[state] = in->n_states_filter == 0;
-        for (size_t i = 0; i < in->n_states_filter && !l->wants[state]; i++) {
-            l->wants[state] = strcasecmp(in->states_filter[i], classic_state_name(state)) == 0;
+    for (size_t i = 0; i < n; i++) {
+        if (strcasecmp(filter[i], name) == 0) {
+            return true;
         }
     }
+    return n == 0;
+}
+
+static void read_filters(struct listing *l, const struct kafka_list_groups_request *in)
+{
+    for (size_t i = 0; i < N_STATES; i++) {
+        l->wants_state[i] = passes(in->states_filter, in->n_states_filter, states[i]);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        l->wants_type[i] = passes(in->types_filter, in->n_types_filter, types[i]);
+    }
+}
+
+static bool is_wanted(const struct listing *l, const struct group_summary *s)
+{
+    for (size_t i = 0; i < N_STATES; i++) {
+        if (strcmp(states[i], s->state) == 0) {
+            return l->wants_state[i] && l->wants_type[s->is_managed];
+        }
+    }
+    return false;
 }
 
 static void list_group(void *data, const struct group_summary *s)
@@ -174,11 +207,12 @@ static void list_group(void *data, const struct group_summary *s)
     const struct listing *l = data;
     struct kafka_request *r = l->request;
     struct kafka_list_groups_response *out = r->response;
-    if (l->wants[s->state]) {
+    if (is_wanted(l, s)) {
         out->groups[out->n_groups++] = (struct kafka_list_groups_response_group){
             .group_id = kafka_keep_text(r, s->name),
             .protocol_type = kafka_keep_text(r, protocol_type_of(s)),
-            .group_state = classic_state_name(s->state)};
+            .group_state = s->state,
+            .group_type = types[s->is_managed]};
     }
 }
 
@@ -239,7 +273,7 @@ void kafka_handle_list_groups(struct kafka_request *r)
     }
     l->request = r;
     l->sees_all = kafka_allows(r, ACCESS_DESCRIBE, ACCESS_CLUSTER, "");
-    choose_states(l, r->body);
+    read_filters(l, r->body);
     r->data = l;
     kafka_each(r, r->broker->coordinator->n_parts, list_part, filter_groups);
 }

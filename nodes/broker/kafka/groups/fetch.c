@@ -108,6 +108,18 @@ static void begin_group(struct fetching *f, const struct kafka_offset_fetch_requ
     out->n_topics = 0;
 }
 
+/* A member of KIP-848 names itself. Tools and classic members don't. */
+static int16_t check_member(struct groups_part *part,
+                            const struct kafka_offset_fetch_request_group *in)
+{
+    const struct managed_group *g = part_managed(part, in->group_id);
+    if (g == NULL || in->member_id == NULL || in->member_epoch < 0) {
+        return KAFKA_NONE;
+    }
+    struct classic_sender sender = kafka_group_sender(in->member_id, NULL, in->member_epoch);
+    return managed_may_commit(g, &sender, true);
+}
+
 static bool fill_group(struct kafka_request *r, size_t i, size_t step)
 {
     struct fetching *f = r->data;
@@ -118,6 +130,9 @@ static bool fill_group(struct kafka_request *r, size_t i, size_t step)
     out->group_id = f->groups[i].group_id;
     if (out->error_code == KAFKA_NONE) {
         out->error_code = kafka_confirmed_part(f->confirmed, out->group_id, &part);
+    }
+    if (out->error_code == KAFKA_NONE && step == 0) {
+        out->error_code = check_member(part, &f->groups[i]);
     }
     if (out->error_code == KAFKA_NONE) {
         known = group_view_find(&part->view, out->group_id);

@@ -59,6 +59,46 @@ struct classic_sender kafka_group_sender(const char *member_id, const char *inst
                                    .generation = generation};
 }
 
+const char *kafka_group_host(struct kafka_request *r, const char *peer)
+{
+    const char *colon = strrchr(peer, ':');
+    size_t len = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
+    return kafka_arena_printf(&r->arena, "/%.*s", (int)len, peer);
+}
+
+/* --- Replies that wait for their group --- */
+
+struct held_reply {
+    struct managed_waiter waiter;
+    struct kafka_request *request;
+    int16_t *error_code;
+};
+
+static void on_stored(struct managed_waiter *waiter, int status)
+{
+    struct held_reply *held = container_of(waiter, struct held_reply, waiter);
+    struct kafka_request *r = held->request;
+    if (status != 0) {
+        kafka_init(kafka_api(r->header.api_key)->response, r->response);
+        *held->error_code = kafka_group_error(status);
+    }
+    kafka_reply(r);
+}
+
+void kafka_reply_when_stored(struct kafka_request *r, struct groups_part *part,
+                             struct managed_group *g, uint64_t version, int16_t *error_code)
+{
+    struct held_reply *held = kafka_arena_alloc(&r->arena, 1, sizeof(*held));
+    if (held == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    held->waiter = (struct managed_waiter){.version = version, .stored = on_stored};
+    held->request = r;
+    held->error_code = error_code;
+    part_managed_run(part, g, &held->waiter);
+}
+
 /* --- Linearizable requests --- */
 
 struct confirmation {

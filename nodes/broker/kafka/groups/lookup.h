@@ -1,11 +1,12 @@
 /* What Kafka's requests about groups share. The coordinator itself is in nodes/broker/groups.
  *
  *   lookup.c    FindCoordinator; the partition of `groups` for a request
- *   members.c   JoinGroup, SyncGroup, Heartbeat, LeaveGroup, ConsumerGroupHeartbeat
+ *   members.c   JoinGroup, SyncGroup, Heartbeat, LeaveGroup
  *   commit.c    OffsetCommit
  *   fetch.c     OffsetFetch
  *   delete.c    OffsetDelete, DeleteGroups
- *   describe.c  DescribeGroups, ListGroups */
+ *   describe.c  DescribeGroups, ListGroups
+ *   managed_heartbeat.c, managed_describe.c  ConsumerGroupHeartbeat, ConsumerGroupDescribe */
 #ifndef NODES_BROKER_KAFKA_GROUPS_LOOKUP_H
 #define NODES_BROKER_KAFKA_GROUPS_LOOKUP_H
 
@@ -32,6 +33,12 @@ int16_t kafka_group_error(int status);
 bool kafka_groups_fit(struct kafka_request *r, size_t n_groups);
 struct classic_sender kafka_group_sender(const char *member_id, const char *instance_id,
                                          int32_t generation);
+/* Kafka's form of a member's address, "/127.0.0.1", in the arena. */
+const char *kafka_group_host(struct kafka_request *r, const char *peer);
+/* Runs the group, and replies once its `version` is stored. The response must not point into the
+ * group. If storing fails, the response has only that error, in its member `error_code`. */
+void kafka_reply_when_stored(struct kafka_request *r, struct groups_part *part,
+                             struct managed_group *g, uint64_t version, int16_t *error_code);
 
 /* Runs part_read for the partitions of these groups, and then `next` as in slices.h. r->data is the
  * struct kafka_confirmed then. If the arena is full, it may end the request instead. */

@@ -1,7 +1,11 @@
-/* Requests of members: they drive the state machine of nodes/broker/groups/classic. */
+/* Requests of classic members. They drive the state machine of nodes/broker/groups/classic, or that
+ * of nodes/broker/groups/managed while their group has members of KIP-848. */
 #include <string.h>
 
 #include "base/text/utf8.h"
+#include "nodes/broker/groups/classic/consumer.h"
+#include "nodes/broker/groups/managed/mixed.h"
+#include "nodes/broker/groups/share.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
@@ -65,6 +69,16 @@ static int16_t find_group(const struct kafka_request *r, const char *name,
     }
     *ret_group = part_classic(*ret_part, name);
     return *ret_group != NULL ? KAFKA_NONE : KAFKA_UNKNOWN_MEMBER_ID;
+}
+
+/* NULL: it is no group of KIP-848, or find_group has the error. */
+static struct managed_group *find_managed(const struct kafka_request *r, const char *name,
+                                          struct groups_part **ret_part)
+{
+    if (kafka_group_part(r, name, ACCESS_READ, ret_part) != KAFKA_NONE) {
+        return NULL;
+    }
+    return part_managed(*ret_part, name);
 }
 
 /* --- JoinGroup --- */
@@ -150,19 +164,15 @@ static int16_t open_group(const struct kafka_request *r, struct groups_part **re
     return kafka_group_error(rv);
 }
 
-static void join(struct kafka_request *r, struct classic_group *g)
+static struct classic_join read_join(const struct kafka_request *r,
+                                     struct classic_protocol protocols[CLASSIC_PROTOCOLS_MAX])
 {
     const struct kafka_join_group_request *in = r->body;
-    struct classic_protocol protocols[CLASSIC_PROTOCOLS_MAX];
-    struct waiting *w = begin_waiting(r, g);
-    if (w == NULL) {
-        return;
-    }
     for (size_t i = 0; i < in->n_protocols; i++) {
         const struct kafka_join_group_request_protocol *p = &in->protocols[i];
         protocols[i] = (struct classic_protocol){p->name, {p->metadata.data, p->metadata.len}};
     }
-    struct classic_join request = {
+    return (struct classic_join){
         .sender = kafka_group_sender(in->member_id, in->group_instance_id, -1),
         .client_id = r->header.client_id,
         .host = r->session->peer,
@@ -174,8 +184,45 @@ static void join(struct kafka_request *r, struct classic_group *g)
         .requires_id = r->header.api_version >= JOIN_REQUIRES_ID_SINCE,
         .random = env_random_u64(r->broker->env),
     };
+}
+
+static void join(struct kafka_request *r, struct classic_group *g)
+{
+    struct classic_protocol protocols[CLASSIC_PROTOCOLS_MAX];
+    struct waiting *w = begin_waiting(r, g);
+    if (w == NULL) {
+        return;
+    }
+    struct classic_join request = read_join(r, protocols);
     w->waiter.joined = on_joined;
     classic_join(g, &request, &w->waiter, now_of(r));
+}
+
+static bool may_describe(const void *request, const char *topic)
+{
+    return kafka_allows(request, ACCESS_DESCRIBE, ACCESS_TOPIC, topic);
+}
+
+/* The answer names no leader, so no member assigns. */
+static void join_managed(struct kafka_request *r, struct groups_part *part, struct managed_group *g)
+{
+    struct kafka_join_group_response *out = r->response;
+    struct classic_protocol protocols[CLASSIC_PROTOCOLS_MAX];
+    struct mixed_join request = {
+        .join = read_join(r, protocols), .may_describe = may_describe, .data = r};
+    struct managed_answer answer = {0};
+    classic_make_id(&part->classic_host, &request.join, request.new_id);
+    out->error_code = mixed_join(g, &request, now_of(r), &answer);
+    out->member_id = request.join.sender.member_id;
+    if (out->error_code == KAFKA_MEMBER_ID_REQUIRED) {
+        out->member_id = kafka_keep_text(r, request.new_id);
+    } else if (out->error_code == KAFKA_NONE) {
+        out->member_id = kafka_keep_text(r, answer.member->base.id);
+        out->generation_id = answer.member->epoch;
+        out->protocol_type = CONSUMER_PROTOCOL_TYPE;
+        out->protocol_name = kafka_keep_text(r, answer.member->protocols[0].name);
+    }
+    kafka_reply_when_stored(r, part, g, answer.version, &out->error_code);
 }
 
 void kafka_handle_join_group(struct kafka_request *r)
@@ -184,6 +231,11 @@ void kafka_handle_join_group(struct kafka_request *r)
     struct kafka_join_group_response *out = r->response;
     struct groups_part *part = NULL;
     struct classic_group *g = NULL;
+    struct managed_group *managed = find_managed(r, in->group_id, &part);
+    if (managed != NULL && check_names(in) == KAFKA_NONE) {
+        join_managed(r, part, managed);
+        return;
+    }
     out->error_code = open_group(r, &part, &g);
     if (out->error_code != KAFKA_NONE) {
         out->member_id = in->member_id;
@@ -210,12 +262,45 @@ static void on_synced(struct classic_waiter *waiter, enum classic_result result,
     kafka_reply(r);
 }
 
+static void sync_managed(struct kafka_request *r, struct groups_part *part, struct managed_group *g)
+{
+    const struct kafka_sync_group_request *in = r->body;
+    struct kafka_sync_group_response *out = r->response;
+    struct classic_sync request = {
+        .sender = kafka_group_sender(in->member_id, in->group_instance_id, in->generation_id),
+        .protocol_type = in->protocol_type,
+        .protocol = in->protocol_name,
+    };
+    struct managed_answer answer = {0};
+    out->error_code = mixed_sync(g, &request, now_of(r), &answer);
+    if (out->error_code != KAFKA_NONE) {
+        kafka_reply(r);
+        return;
+    }
+    struct bytes assignment;
+    bytes_init(&assignment, CLASSIC_GROUP_BYTES_MAX);
+    group_share_encode(&answer.member->base, SHARE_ASSIGNED, &assignment);
+    out->error_code = kafka_group_error(bytes_error(&assignment));
+    if (out->error_code == KAFKA_NONE) {
+        out->protocol_type = CONSUMER_PROTOCOL_TYPE;
+        out->protocol_name = kafka_keep_text(r, answer.member->protocols[0].name);
+        out->assignment = kafka_keep_bytes(r, assignment.data, assignment.len);
+    }
+    bytes_close(&assignment);
+    kafka_reply_when_stored(r, part, g, answer.version, &out->error_code);
+}
+
 void kafka_handle_sync_group(struct kafka_request *r)
 {
     const struct kafka_sync_group_request *in = r->body;
     struct kafka_sync_group_response *out = r->response;
     struct groups_part *part = NULL;
     struct classic_group *g = NULL;
+    struct managed_group *managed = find_managed(r, in->group_id, &part);
+    if (managed != NULL) {
+        sync_managed(r, part, managed);
+        return;
+    }
     struct classic_assignment *assignments =
         kafka_arena_alloc(&r->arena, in->n_assignments, sizeof(*assignments));
     out->error_code = find_group(r, in->group_id, &part, &g);
@@ -252,10 +337,16 @@ void kafka_handle_heartbeat(struct kafka_request *r)
     struct kafka_heartbeat_response *out = r->response;
     struct groups_part *part = NULL;
     struct classic_group *g = NULL;
+    struct classic_sender sender =
+        kafka_group_sender(in->member_id, in->group_instance_id, in->generation_id);
+    struct managed_group *managed = find_managed(r, in->group_id, &part);
+    if (managed != NULL) {
+        out->error_code = mixed_heartbeat(managed, &sender, now_of(r));
+        kafka_reply(r);
+        return;
+    }
     out->error_code = find_group(r, in->group_id, &part, &g);
     if (out->error_code == KAFKA_NONE) {
-        struct classic_sender sender =
-            kafka_group_sender(in->member_id, in->group_instance_id, in->generation_id);
         out->error_code = (int16_t)classic_heartbeat(g, &sender, now_of(r));
     }
     kafka_reply(r);
@@ -269,6 +360,12 @@ static int16_t leave(const struct kafka_request *r, const char *member_id, const
     struct classic_sender sender = kafka_group_sender(member_id, instance_id, -1);
     struct groups_part *part = NULL;
     struct classic_group *g = NULL;
+    struct managed_group *managed = find_managed(r, in->group_id, &part);
+    if (managed != NULL) {
+        int16_t result = mixed_leave(managed, &sender);
+        part_managed_run(part, managed, NULL);
+        return result;
+    }
     int16_t error = find_group(r, in->group_id, &part, &g);
     if (error == KAFKA_NONE) {
         error = (int16_t)classic_leave(g, &sender, now_of(r));
@@ -307,16 +404,4 @@ void kafka_handle_leave_group(struct kafka_request *r)
     }
     (void)KAFKA_ALLOC(&r->arena, out, members, in->n_members);
     kafka_each(r, out->n_members, leave_listed, kafka_reply);
-}
-
-/* --- KIP-848 --- */
-
-/* If this request were not listed, librdkafka would wait without a message. On this error, clients
- * name the cause or use the classic protocol. */
-void kafka_handle_consumer_group_heartbeat(struct kafka_request *r)
-{
-    struct kafka_consumer_group_heartbeat_response *out = r->response;
-    out->error_code = KAFKA_UNSUPPORTED_VERSION;
-    out->error_message = "Weir supports only classic groups. Set group.protocol=classic.";
-    kafka_reply(r);
 }

@@ -34,7 +34,7 @@ static void group_assign__balances_equal_subscribers_with_the_fewest_moves(void 
                  k = (uint32_t)(next_random(&seed) % 50);
         uint32_t had[12] = {0}, moved = 0, needed = 0;
         for (uint32_t i = 0; i < n; i++) {
-            members[i] = (struct assign_member){.topics = 1};
+            members[i] = (struct assign_member){.topics = {{1}}};
         }
         for (uint32_t i = 0; i < k; i++) {
             int32_t owner = (int32_t)(next_random(&seed) % (n + 1)) - 1;
@@ -59,7 +59,7 @@ static void group_assign__balances_equal_subscribers_with_the_fewest_moves(void 
 
 static void group_assign__assigns_a_topic_only_to_its_subscribers(void **state)
 {
-    struct assign_member members[3] = {{.topics = 1}, {.topics = 2}, {.topics = 3}};
+    struct assign_member members[3] = {{.topics = {{1}}}, {.topics = {{2}}}, {.topics = {{3}}}};
     struct assign_slot slots[12];
     (void)state;
     for (uint32_t i = 0; i < 12; i++) {
@@ -70,7 +70,7 @@ static void group_assign__assigns_a_topic_only_to_its_subscribers(void **state)
         if (slots[i].topic == 2) {
             assert_int_equal(slots[i].owner, -1);
         } else {
-            assert_true((members[slots[i].owner].topics >> slots[i].topic & 1) != 0);
+            assert_true(topic_set_has(&members[slots[i].owner].topics, slots[i].topic));
         }
     }
     for (int i = 0; i < 3; i++) {
@@ -94,7 +94,7 @@ static struct membership *poll(struct group_state *g, const char *id, uint64_t n
                            .session_ms = 10000};
     uint32_t bit = 0;
     assert_int_equal(group_state_topic(g, "t", 4, &bit), 0);
-    p.topics = UINT64_C(1) << bit;
+    topic_set_add(&p.topics, bit);
     assert_int_equal(group_poll_begin(g, &p, now_ns, &m), 0);
     for (unsigned i = 0; i < n; i++) {
         group_poll_owned(g, m, generation, group_state_slot(g, "t", owned[i]));
