@@ -103,6 +103,11 @@ conda_need() {
     micromamba create --yes --quiet --prefix "$1" --channel conda-forge "${@:3}"
 }
 
+# Installs build/librdkafka/bin/python, whose librdkafka has KIP-848.
+librdkafka_need() {
+    conda_need "$PWD/build/librdkafka" python python-confluent-kafka=2.14.0 typing_extensions
+}
+
 # reported WHAT LOG COMMAND...: runs it with its output in LOG, and says every ten seconds how far that is. The command stays
 # in the foreground, so that Ctrl-C reaches it.
 reported() {

@@ -121,6 +121,7 @@ find_stray_files() {
         # These need programs that Debian lacks: ./dev deployments
         tests/trials/compose.test.mjs | tests/trials/kubernetes.test.mjs) ;;
         tests/trials/drill.test.mjs) ;; # likewise: ./dev drill
+        tests/trials/consumer_groups.test.mjs) ;; # likewise: ./dev librdkafka
         tests/*.c) grep -qF "/$file" build-asan/build.ninja || echo "no test compiles $file" ;;
         *.c) ;;
         *) echo "no kind of test runs $file" ;;

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { AssignerProtocol } from 'kafkajs';
 import { Child } from '../lib/child.mjs';
 import { until, weir } from '../lib/cluster.mjs';
-import { kcat, python, rawConnection, startKafka } from '../lib/kafka.mjs';
+import { int32, kcat, python, rawConnection, startKafka } from '../lib/kafka.mjs';
 import * as groups from './group_clients.mjs';
 
 const PARTITIONS = [0, 1, 2, 3];
@@ -20,7 +20,6 @@ const ERROR = {
   inconsistentProtocol: 23,
   invalidGroup: 24,
   unknownMember: 25,
-  unsupportedVersion: 35,
   transactions: 53,
   notEmpty: 68,
   noSuchGroup: 69,
@@ -278,20 +277,39 @@ print(json.dumps({
   team.forEach(({ child }) => child.kill());
 });
 
-test('transactions, long names and the groups of KIP-848 are refused', async () => {
+test('transactions and long names are refused', async () => {
   await onNode(cluster.nodes[0], async (socket) => {
     const [error, message] = await groups.findCoordinator(socket, 'payments', 1);
     assert.equal(error, ERROR.transactions);
     assert.match(message, /does not support transactions/);
     assert.equal((await groups.findCoordinator(socket, 'x'.repeat(256), 0))[0], ERROR.invalidGroup);
-
-    // ConsumerGroupHeartbeat is flexible: a 0 is null, or ends a list of tagged fields.
-    const names = Buffer.from('\0\x02g\x02m');
-    const reply = await groups.ask(socket, 68, 1, names, Buffer.alloc(15));
-    reply.take(5);
-    assert.equal(reply.int16(), ERROR.unsupportedVersion);
-    assert.match(String(reply.take(100)), /group\.protocol=classic/);
   });
+});
+
+test('a member of KIP-848 shares a group with a classic one', async () => {
+  // The request is flexible: a length is one too high, and 0 is null or ends the tagged fields.
+  const text = (value) => Buffer.from([value.length + 1, ...Buffer.from(value)]);
+  const beat = async (socket, epoch) => {
+    const sender = [Buffer.of(0), text('mixed'), text('m'), int32(epoch), Buffer.of(0, 0)];
+    const topics = [Buffer.of(2), text('orders'), Buffer.of(0, 0, 1, 0)];
+    const reply = await groups.ask(socket, 68, 1, ...sender, int32(LIMIT_MS), ...topics);
+    reply.take(5);
+    return reply.int16();
+  };
+  const owners = async () => (await shownByWeir('mixed')).partitions.map(({ member }) => member);
+  const classic = groups.kafkaPythonMember(cluster, 'mixed', 'orders');
+  const isAlone = async () => (await owners()).filter((id) => id && id !== 'm').length === 4;
+  await eventually('the classic member', isAlone);
+  assert.equal(await atCoordinator(beat, 7), ERROR.unknownMember);
+  await eventually('half of the partitions', async () => {
+    assert.equal(await atCoordinator(beat, 0), 0);
+    return (await owners()).filter((id) => id === 'm').length === 2;
+  });
+  assert.equal((await describe('mixed')).protocol, 'uniform');
+  assert.equal(await atCoordinator(beat, -1), 0);
+  await eventually('a classic group', async () => (await describe('mixed')).protocol === 'range');
+  await eventually('all partitions', isAlone);
+  await classic.stop();
 });
 
 test('four clients consume in groups, and a killed coordinator moves no partition', async (t) => {

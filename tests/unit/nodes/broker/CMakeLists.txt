@@ -41,6 +41,10 @@ weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
 weir_test(classic SOURCES test_classic.c DEPS nodes/broker log proto config base)
 weir_fuzz(classic_group SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/classic_group.c
   DEPS nodes/broker log proto config base)
+weir_test(managed SOURCES test_managed.c LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+  DEPS nodes/broker log proto proto/kafka config base)
+weir_fuzz(managed_group SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/managed_group.c
+  DEPS nodes/broker log proto config base)
 weir_test(messages SOURCES test_messages.c DEPS proto base)
 weir_fuzz(broker_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker_message.c DEPS proto base)
 weir_test(cluster SOURCES test_cluster.c DEPS nodes/broker log proto config base)
