@@ -25,7 +25,7 @@ struct classic_group *part_classic(struct groups_part *part, const char *group)
     return MAP_GET(&part->classics, group, struct classic_group, name);
 }
 
-bool part_has_classic_members(struct groups_part *part, const char *group)
+bool part_has_kafka_members(struct groups_part *part, const char *group)
 {
     const struct classic_group *g = part_classic(part, group);
     return (g != NULL && g->n_members > 0) || part_managed(part, group) != NULL;
@@ -224,7 +224,7 @@ static bool has_native_commit(const struct view_topic *t)
 bool part_awaits_members(struct groups_part *part, const char *group)
 {
     if (now_of(part) - part->leading_since_ns >= GROUP_FAILOVER_NS ||
-        part_has_classic_members(part, group)) {
+        part_has_kafka_members(part, group)) {
         return false;
     }
     const struct view_group *known = group_view_find(&part->view, group);

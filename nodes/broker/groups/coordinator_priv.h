@@ -129,7 +129,7 @@ void part_classics_sweep(struct groups_part *part, uint64_t now_ns);
 void part_classic_tick(struct groups_part *part, const char *group);
 void part_classics_drop(struct groups_part *part);
 struct classic_group *part_classic(struct groups_part *part, const char *group); /* or NULL */
-bool part_has_classic_members(struct groups_part *part, const char *group);
+bool part_has_kafka_members(struct groups_part *part, const char *group);
 /* Finds or creates it; call part_classic_run afterwards. WEIR_EBUSY: too many groups.
  * WEIR_ENOMEM. */
 int part_classic_make(struct groups_part *part, const char *group,

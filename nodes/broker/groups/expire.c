@@ -56,7 +56,7 @@ static enum fate fate_of(struct groups_part *part, const struct view_group *g, i
 {
     int64_t retain_ms = part->coordinator->broker->config->log_group_retain_ms;
     int64_t age_ms = now_ms - g->committed_ms;
-    if (part_state(part, g->name) != NULL || part_has_classic_members(part, g->name)) {
+    if (part_state(part, g->name) != NULL || part_has_kafka_members(part, g->name)) {
         return age_ms > retain_ms / RENEW_AT_FRACTION ? FATE_RENEW : FATE_KEEP;
     }
     if (g->members != NULL) {

@@ -79,6 +79,7 @@ int part_managed_load(struct groups_part *part)
         .find_topic = find_topic,
         .lags = lags,
         .lost = on_lost,
+        .names = part->coordinator->broker->topics.names,
         .topics_version = &part->coordinator->broker->topics.version,
     };
     LIST_FOREACH(it, &part->view.in_order)
@@ -191,7 +192,7 @@ int16_t part_managed_found(struct groups_part *part, const char *group,
     if (part_awaits_members(part, group)) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
-    if (part->managed.n >= GROUP_VIEW_GROUPS_MAX ||
+    if (part->managed.n >= GROUP_ACTIVE_MAX ||
         (known == NULL && part->view.groups.n >= GROUP_VIEW_GROUPS_MAX)) {
         return KAFKA_GROUP_MAX_SIZE_REACHED;
     }

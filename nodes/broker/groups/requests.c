@@ -65,7 +65,7 @@ static int check_poll(struct groups_part *part, const Weir__BrokerGroupPoll *m, 
             return error_set(why, WEIR_ENOTFOUND, "no topic '%.64s'", m->topics[i]);
         }
     }
-    if (part_has_classic_members(part, m->group)) {
+    if (part_has_kafka_members(part, m->group)) {
         return error_set(why, WEIR_EINVAL,
                          "Kafka clients are members of the group; stop them, or use another group");
     }
@@ -295,7 +295,7 @@ static int check_commit(struct groups_part *part, uint16_t user, const Weir__Bro
         return error_set(why, WEIR_EFENCED, "group %s does not know member %.63s", m->group,
                          m->member);
     }
-    if ((g != NULL && (member == NULL || m->forget)) || part_has_classic_members(part, m->group)) {
+    if ((g != NULL && (member == NULL || m->forget)) || part_has_kafka_members(part, m->group)) {
         return error_set(why, WEIR_EBUSY, "group %s has members", m->group);
     }
     if (m->member[0] == '\0' && part_is_new(part)) {

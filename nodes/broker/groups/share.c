@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "nodes/broker/groups/classic/consumer.h"
+#include "nodes/broker/topics/names.h"
 
 static_assert(CONFIG_PARTITIONS_MAX <= TOPIC_PARTITIONS_MAX, "a share has room for any topic");
 
@@ -49,7 +50,7 @@ void group_share_encode(const struct membership *m, enum share_kind kind, struct
     struct group_share share = {.member = m, .kind = kind};
     consumer_put_begin(out, group_share_count_topics(m, kind));
     while (group_share_next(&share)) {
-        consumer_put_topic(out, share.topic->name);
+        consumer_put_topic(out, topic_public_name(share.topic->name));
         bytes_put_be32(out, share.n);
         for (uint32_t i = 0; i < share.n; i++) {
             bytes_put_be32(out, share.partitions[i]);

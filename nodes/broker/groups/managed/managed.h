@@ -16,6 +16,7 @@
 
 #include "nodes/broker/groups/classic/classic.h"
 #include "nodes/broker/groups/state.h"
+#include "nodes/broker/topics/names.h"
 
 #define MANAGED_HEARTBEAT_MS 5000
 #define MANAGED_SESSION_MS   45000
@@ -67,6 +68,7 @@ struct managed_host {
     /* A member is removed because of a timeout. May be NULL. */
     void (*lost)(const struct membership *m);
     const uint64_t *topics_version;
+    enum topic_names names; /* the metadata of classic members has no aliases */
     size_t bytes;
 };
 

@@ -10,14 +10,16 @@
 
 /* --- Subscriptions --- */
 
-static bool copy_name(const struct consumer_topic *t, char ret_name[TOPIC_NAME_MAX])
+/* It may be in `room`. NULL: no topic can have this name. */
+static const char *stored_name(const struct managed_group *g, const struct consumer_topic *t,
+                               char room[TOPIC_NAME_MAX])
 {
     if (t->name_len >= TOPIC_NAME_MAX || memchr(t->name, '\0', t->name_len) != NULL) {
-        return false;
+        return NULL;
     }
-    memcpy(ret_name, t->name, t->name_len);
-    ret_name[t->name_len] = '\0';
-    return true;
+    memcpy(room, t->name, t->name_len);
+    room[t->name_len] = '\0';
+    return topic_stored_name(g->host->names, room);
 }
 
 static bool is_consumer(const struct classic_join *join)
@@ -44,11 +46,12 @@ static bool is_consumer(const struct classic_join *join)
 static void list_partitions(struct managed_group *g, struct consumer_reader *r)
 {
     struct consumer_topic t;
-    char name[TOPIC_NAME_MAX];
+    char room[TOPIC_NAME_MAX];
     managed_list_all(g, false);
     while (consumer_next_topic(r, &t)) {
+        const char *name = stored_name(g, &t, room);
         const struct group_topic *own =
-            copy_name(&t, name) ? group_state_find_topic(g->state, name) : NULL;
+            name != NULL ? group_state_find_topic(g->state, name) : NULL;
         for (size_t i = 0; own != NULL && i < t.n_partitions; i++) {
             uint32_t partition = load_be32(t.partitions + i * sizeof(uint32_t));
             if (partition < own->n_partitions) {
@@ -65,13 +68,14 @@ static int admit(struct managed_group *g, const struct mixed_join *request, uint
     struct consumer_reader r;
     struct consumer_topic t;
     struct bytes names;
-    char name[TOPIC_NAME_MAX];
+    char room[TOPIC_NAME_MAX];
     bytes_init(&names, CLASSIC_GROUP_BYTES_MAX);
     consumer_read_subscription(&r, join->protocols[0].metadata);
     while (consumer_next_topic(&r, &t)) {
-        if (copy_name(&t, name) &&
+        const char *name = stored_name(g, &t, room);
+        if (name != NULL &&
             (request->may_describe == NULL || request->may_describe(request->data, name))) {
-            bytes_put(&names, name, t.name_len + 1);
+            bytes_put(&names, name, strlen(name) + 1);
         }
     }
     struct managed_beat beat = {

@@ -52,7 +52,7 @@ static void put_subscription(struct bytes *out, const struct membership *m)
     consumer_put_begin(out, n);
     for (uint32_t i = 0; i < m->group->n_topics; i++) {
         if (topic_set_has(&m->topics, i)) {
-            consumer_put_topic(out, m->group->topics[i].name);
+            consumer_put_topic(out, topic_public_name(m->group->topics[i].name));
         }
     }
     consumer_put_end(out);

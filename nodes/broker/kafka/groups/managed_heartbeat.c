@@ -178,7 +178,7 @@ static void match_topic(struct kafka_request *r, size_t i)
     if (has_failed(r) || !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, h->topics[i])) {
         return;
     }
-    int rv = topic_pattern_match(h->pattern, h->topics[i], &why);
+    int rv = topic_pattern_match(h->pattern, topic_public_name(h->topics[i]), &why);
     if (rv < 0) {
         refuse_pattern(r, &why);
     } else if (rv == 1) {
@@ -247,7 +247,8 @@ static void check_name(struct kafka_request *r, size_t i)
     const char *name = in->subscribed_topic_names[i];
     if (!has_failed(r) && !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, name)) {
         refuse(r, KAFKA_TOPIC_AUTHORIZATION_FAILED,
-               kafka_arena_printf(&r->arena, "The user has no right to the topic %.249s.", name));
+               kafka_arena_printf(&r->arena, "The user has no right to the topic %.249s.",
+                                  topic_public_name(name)));
     }
 }
 
