@@ -1,5 +1,5 @@
 // Groups of KIP-848 with librdkafka 2.14, on three nodes. A step takes up to two heartbeats of 5 s,
-// so the cases without a failure of a node run at once.
+// so the cases without a failure of a node run at once. The topics `meta` and `groups` have aliases.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -15,21 +15,37 @@ const PYTHON = join(top, 'build/librdkafka/bin/python');
 const CONFIG = [...LOG_ONLY, 'log.free_mib_min = 64', 'log.topic = groups partitions=1'];
 let cluster;
 
-before(async () => { cluster = await startKafka(CONFIG); });
+before(async () => {
+  cluster = await startKafka(CONFIG);
+});
 after(() => cluster?.stop());
 
 const eventually = (what, ask) => until(what, ask, 90_000, 300);
-const create = (name, n, site = cluster) => site.cli('topic', 'create', name, '--partitions', `${n}`);
-const shown = async (group, site = cluster) => JSON.parse(await site.cli('log', 'groups', group, '--json'));
-const committed = (group, site) => eventually(`commits of ${group}`, async () => {
-  const { lag, partitions } = await shown(group, site);
-  return lag === 0 && partitions.some((p) => p.committed > 0);
-});
+const create = (name, n, site = cluster) =>
+  site.cli('topic', 'create', name, '--partitions', `${n}`);
+const shown = async (group, site = cluster) =>
+  JSON.parse(await site.cli('log', 'groups', group, '--json'));
+const committed = (group, site) =>
+  eventually(`commits of ${group}`, async () => {
+    const { lag, partitions } = await shown(group, site);
+    return lag === 0 && partitions.some((p) => p.committed > 0);
+  });
 
 class Member {
   constructor(group, topics, settings = {}) {
-    const all = { 'bootstrap.servers': bootstrap(cluster), 'group.id': group, 'group.protocol': 'consumer', 'auto.offset.reset': 'earliest', 'auto.commit.interval.ms': 300, ...settings };
-    this.child = new Child(PYTHON, [join(top, 'tests/trials/consumer.py'), JSON.stringify(all), ...topics]);
+    const all = {
+      'bootstrap.servers': bootstrap(cluster),
+      'group.id': group,
+      'group.protocol': 'consumer',
+      'auto.offset.reset': 'earliest',
+      'auto.commit.interval.ms': 300,
+      ...settings,
+    };
+    this.child = new Child(PYTHON, [
+      join(top, 'tests/trials/consumer.py'),
+      JSON.stringify(all),
+      ...topics,
+    ]);
   }
 
   events(...kinds) {
@@ -37,11 +53,18 @@ class Member {
     return lines.map((line) => JSON.parse(line)).filter(({ kind }) => kinds.includes(kind));
   }
 
-  values(...kinds) { return this.events(...kinds).flatMap(({ value }) => value); }
+  values(...kinds) {
+    return this.events(...kinds).flatMap(({ value }) => value);
+  }
 
-  failsWith(pattern) { return eventually(`${pattern}`, () => pattern.test(this.child.out + this.child.err)); }
+  failsWith(pattern) {
+    return eventually(`${pattern}`, () => pattern.test(this.child.out + this.child.err));
+  }
 
-  stop() { this.child.kill('SIGTERM'); return this.child.ended; }
+  stop() {
+    this.child.kill('SIGTERM');
+    return this.child.ended;
+  }
 }
 
 /** Their partitions now. Throws if one has ever had two owners. */
@@ -57,10 +80,14 @@ function owned(...members) {
   return [...partitions].sort();
 }
 
-const eachOwns = (n, ...members) => eventually(`${n} partitions each`, () => {
-  assert.deepEqual(members.map((member) => owned(member).length), members.map(() => n));
-  return owned(...members);
-});
+const eachOwns = (n, ...members) =>
+  eventually(`${n} partitions each`, () => {
+    assert.deepEqual(
+      members.map((member) => owned(member).length),
+      members.map(() => n),
+    );
+    return owned(...members);
+  });
 
 /** The value of a Python expression. */
 async function admin(expression) {
@@ -77,8 +104,12 @@ print(json.dumps(${expression}, default=lambda o: getattr(o, 'name', None) or
   return JSON.parse((await promisify(execFile)(PYTHON, ['-c', script])).stdout);
 }
 
-async function rollBothWays(name, extra = () => ({})) {
-  const classic = { 'group.protocol': 'classic', 'partition.assignment.strategy': name, 'heartbeat.interval.ms': 500 };
+async function rollBothWays(name, strategy, extra = () => ({})) {
+  const classic = {
+    'group.protocol': 'classic',
+    'partition.assignment.strategy': strategy,
+    'heartbeat.interval.ms': 500,
+  };
   await create(name, 2);
   const start = (i, settings) => new Member(name, [name], { ...settings, ...extra(i % 2) });
   const all = [start(0, classic), start(1, classic)];
@@ -104,14 +135,21 @@ async function rollBothWays(name, extra = () => ({})) {
   await check();
   assert.equal(owned(...all).length, 2);
   assert.deepEqual(read(), sent.sort());
-  assert.deepEqual(all.flatMap((member) => member.values('lost', 'error')), []);
+  assert.deepEqual(
+    all.flatMap((member) => member.values('lost', 'error')),
+    [],
+  );
   await Promise.all(all.map((member) => member.stop()));
 }
 
 async function staticRanges() {
-  await create('left', 2);
+  await create('meta', 2);
   await create('right', 2);
-  const start = (id) => new Member('static', ['left', 'right'], { 'group.instance.id': id, 'group.remote.assignor': 'range' });
+  const start = (id) =>
+    new Member('static', ['^met.', 'right'], {
+      'group.instance.id': id,
+      'group.remote.assignor': 'range',
+    });
   const [x, y] = [start('x'), start('y')];
   await eachOwns(2, x, y);
   const moves = y.values('assigned', 'revoked', 'lost');
@@ -119,7 +157,7 @@ async function staticRanges() {
   await x.stop();
   const next = start('x');
   await eachOwns(2, next, y);
-  assert.deepEqual(owned(next), ['left-0', 'right-0']);
+  assert.deepEqual(owned(next), ['meta-0', 'right-0']);
   assert.deepEqual(y.values('assigned', 'revoked', 'lost'), moves);
   const group = await admin("describe('static')");
   assert.deepEqual([group.state, group.partition_assignor], ['STABLE', 'range']);
@@ -175,14 +213,18 @@ async function expiry(t) {
   await eventually('no group', async () => !/old/.test(await site.cli('log', 'groups')));
 }
 
-test('groups on a healthy cluster', { concurrency: 6 }, (t) => Promise.all([
-  t.test('eager members change the protocol', () => rollBothWays('range')),
-  t.test('cooperative members do', () => rollBothWays('cooperative-sticky')),
-  t.test('static members do', () => rollBothWays('roundrobin', (i) => ({ 'group.instance.id': `i${i}` }))),
-  t.test('a static member keeps its ranges, and tools show them', staticRanges),
-  t.test('a pattern follows topics and rights, and mistakes are named', patternsAndRights),
-  t.test('a dead member times out, and its group expires', expiry),
-]));
+test('groups on a healthy cluster', { concurrency: 6 }, (t) =>
+  Promise.all([
+    t.test('eager members change the protocol', () => rollBothWays('eager', 'range')),
+    t.test('cooperative members do', () => rollBothWays('groups', 'cooperative-sticky')),
+    t.test('static members do', () =>
+      rollBothWays('fixed', 'roundrobin', (i) => ({ 'group.instance.id': `i${i}` })),
+    ),
+    t.test('a static member keeps its ranges, and tools show them', staticRanges),
+    t.test('a pattern follows topics and rights, and mistakes are named', patternsAndRights),
+    t.test('a dead member times out, and its group expires', expiry),
+  ]),
+);
 
 test('members outlive their coordinator, but not a restore', async (t) => {
   await create('orders', 2);
@@ -199,7 +241,10 @@ test('members outlive their coordinator, but not a restore', async (t) => {
   assert.deepEqual(moves(), earlier);
   await members[1].stop();
   await eachOwns(2, members[0]);
-  assert.deepEqual(members.flatMap((member) => member.values('record', 'lost')), ['x', 'x']);
+  assert.deepEqual(
+    members.flatMap((member) => member.values('record', 'lost')),
+    ['x', 'x'],
+  );
   assert.equal((await shown('shop/eu')).members, 1);
 
   const backup = await Backup.make(cluster, cluster.dir);
