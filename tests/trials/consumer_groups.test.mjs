@@ -1,5 +1,6 @@
 // Groups of KIP-848 with librdkafka 2.14, on three nodes. A step takes up to two heartbeats of 5 s,
-// so the cases without a failure of a node run at once. The topics `meta` and `groups` have aliases.
+// so the cases without a failure of a node run at once.
+// The topics `meta` and `groups` have aliases.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

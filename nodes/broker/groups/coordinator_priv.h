@@ -10,8 +10,8 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/groups/classic/classic.h"
 #include "nodes/broker/groups/coordinator.h"
-#include "nodes/broker/groups/places.h"
 #include "nodes/broker/groups/managed/managed.h"
+#include "nodes/broker/groups/places.h"
 #include "nodes/broker/groups/state.h"
 #include "nodes/broker/groups/view.h"
 
@@ -146,8 +146,9 @@ void part_managed_drop(struct groups_part *part);
 struct managed_group *part_managed(struct groups_part *part, const char *group); /* or NULL */
 /* managed_heartbeat for a group that part_managed lacks. If it succeeds, the new group replaces a
  * classic one, and has its members. */
-int16_t part_managed_found(struct groups_part *part, const char *group,
-                           const struct managed_beat *beat, struct managed_answer *ret_answer);
+int16_t part_managed_found(struct groups_part *part, const struct access_session *session,
+                           const char *group, const struct managed_beat *beat,
+                           struct managed_answer *ret_answer);
 /* Call after any change. Stores the group when due, and frees an empty one. `waiter` may be NULL. */
 void part_managed_run(struct groups_part *part, struct managed_group *g,
                       struct managed_waiter *waiter);

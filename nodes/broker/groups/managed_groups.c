@@ -178,8 +178,9 @@ void part_managed_run(struct groups_part *part, struct managed_group *g,
 
 /* --- Changes of the protocol --- */
 
-int16_t part_managed_found(struct groups_part *part, const char *group,
-                           const struct managed_beat *beat, struct managed_answer *ret_answer)
+int16_t part_managed_found(struct groups_part *part, const struct access_session *session,
+                           const char *group, const struct managed_beat *beat,
+                           struct managed_answer *ret_answer)
 {
     const struct view_group *known = group_view_find(&part->view, group);
     struct classic_group *classic = part_classic(part, group);
@@ -192,11 +193,11 @@ int16_t part_managed_found(struct groups_part *part, const char *group,
     if (part_awaits_members(part, group)) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
-    if (part->managed.n >= GROUP_ACTIVE_MAX ||
-        (known == NULL && part->view.groups.n >= GROUP_VIEW_GROUPS_MAX)) {
+    int rv = part_take_place(part, session, group);
+    if (rv == WEIR_EBUSY) {
         return KAFKA_GROUP_MAX_SIZE_REACHED;
     }
-    struct managed_group *g = managed_new(&part->managed_host, group, known);
+    struct managed_group *g = rv == 0 ? managed_new(&part->managed_host, group, known) : NULL;
     if (g == NULL) {
         return KAFKA_COORDINATOR_NOT_AVAILABLE;
     }

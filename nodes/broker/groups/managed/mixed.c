@@ -146,7 +146,7 @@ static int16_t check_join(const struct managed_group *g, const struct classic_jo
 {
     struct managed_member *m = managed_find_instance(g, join->sender.instance_id);
     if (g->state->n_members == 0) {
-        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* once that is stored, any protocol may have it */
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* it is free once that is stored */
     }
     if (join->session_ms < CLASSIC_SESSION_MS_MIN || join->session_ms > CLASSIC_SESSION_MS_MAX) {
         return KAFKA_INVALID_SESSION_TIMEOUT;

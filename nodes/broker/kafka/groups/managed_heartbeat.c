@@ -126,7 +126,8 @@ static void apply(struct kafka_request *r)
     if (g != NULL) {
         out->error_code = managed_heartbeat(g, &h->beat, env_now_ns(r->broker->env), &answer);
     } else {
-        out->error_code = part_managed_found(part, in->group_id, &h->beat, &answer);
+        out->error_code =
+            part_managed_found(part, &r->session->access, in->group_id, &h->beat, &answer);
     }
     if (out->error_code != KAFKA_NONE) {
         out->error_message = explain(out->error_code);
