@@ -112,7 +112,7 @@ async function rollBothWays(name, strategy, extra = () => ({})) {
     'heartbeat.interval.ms': 500,
   };
   await create(name, 2);
-  const start = (i, settings) => new Member(name, [name], { ...settings, ...extra(i % 2) });
+  const start = (i, settings) => new Member(name, [name.replace('+', '')], { ...settings, ...extra(i % 2) });
   const all = [start(0, classic), start(1, classic)];
   const sent = [];
   const read = () => all.flatMap((member) => member.values('record')).sort();
@@ -144,7 +144,7 @@ async function rollBothWays(name, strategy, extra = () => ({})) {
 }
 
 async function staticRanges() {
-  await create('meta', 2);
+  await create('meta+', 2);
   await create('right', 2);
   const start = (id) =>
     new Member('static', ['^met.', 'right'], {
@@ -188,12 +188,9 @@ async function patternsAndRights() {
   assert.equal(await admin("describe('pattern').state"), 'EMPTY');
   await admin("delete('pattern')");
   await assert.rejects(shown('pattern'));
-  await create('a'.repeat(60), 1);
   for (const [error, ...args] of [
     [/Topic authorization/, 'refused', ['p.s']],
     [/no right to this group/, 'closed', ['p.longer']],
-    [/regular expression/, 'refused', ['^p[']],
-    [/regular expression/, 'refused', ['^(a|aa)+[bc]']],
     [/assignor/, 'refused', ['p.longer'], { 'group.remote.assignor': 'fair' }],
   ]) {
     const refused = new Member(...args);
@@ -217,7 +214,7 @@ async function expiry(t) {
 test('groups on a healthy cluster', { concurrency: 6 }, (t) =>
   Promise.all([
     t.test('eager members change the protocol', () => rollBothWays('eager', 'range')),
-    t.test('cooperative members do', () => rollBothWays('groups', 'cooperative-sticky')),
+    t.test('cooperative members do', () => rollBothWays('groups+', 'cooperative-sticky')),
     t.test('static members do', () =>
       rollBothWays('fixed', 'roundrobin', (i) => ({ 'group.instance.id': `i${i}` })),
     ),

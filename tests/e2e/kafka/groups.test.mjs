@@ -24,6 +24,7 @@ const ERROR = {
   notEmpty: 68,
   noSuchGroup: 69,
   subscribed: 86,
+  invalidPattern: 128,
 };
 const TRANSIENT = [ERROR.loading, ERROR.unavailable, ERROR.notCoordinator];
 
@@ -289,25 +290,29 @@ test('transactions and long names are refused', async () => {
 test('a member of KIP-848 shares a group with a classic one', async () => {
   // The request is flexible: a length is one too high, and 0 is null or ends the tagged fields.
   const text = (value) => Buffer.from([value.length + 1, ...Buffer.from(value)]);
-  const beat = async (socket, epoch) => {
+  const beat = async (socket, epoch, pattern = '') => {
     const sender = [Buffer.of(0), text('mixed'), text('m'), int32(epoch), Buffer.of(0, 0)];
-    const topics = [Buffer.of(2), text('orders'), Buffer.of(0, 0, 1, 0)];
+    const topics = [Buffer.of(2), text('orders'), text(pattern), Buffer.of(0, 1, 0)];
     const reply = await groups.ask(socket, 68, 1, ...sender, int32(LIMIT_MS), ...topics);
     reply.take(5);
     return reply.int16();
   };
+  const protocol = async () => (await admin.describeGroups(['mixed'])).groups[0].protocol;
   const owners = async () => (await shownByWeir('mixed')).partitions.map(({ member }) => member);
   const classic = groups.kafkaPythonMember(cluster, 'mixed', 'orders');
   const isAlone = async () => (await owners()).filter((id) => id && id !== 'm').length === 4;
   await eventually('the classic member', isAlone);
   assert.equal(await atCoordinator(beat, 7), ERROR.unknownMember);
+  for (const pattern of ['orders[', '(.?|.?|.?){30}[XY]']) {
+    assert.equal(await atCoordinator(beat, 0, pattern), ERROR.invalidPattern);
+  }
   await eventually('half of the partitions', async () => {
     assert.equal(await atCoordinator(beat, 0), 0);
     return (await owners()).filter((id) => id === 'm').length === 2;
   });
-  assert.equal((await describe('mixed')).protocol, 'uniform');
+  assert.equal(await protocol(), 'uniform');
   assert.equal(await atCoordinator(beat, -1), 0);
-  await eventually('a classic group', async () => (await describe('mixed')).protocol === 'range');
+  await eventually('a classic group', async () => (await protocol()) === 'range');
   await eventually('all partitions', isAlone);
   await classic.stop();
 });

@@ -9,6 +9,7 @@
 
 #define MANAGED_LEVEL   2
 #define BRINGS_ID_SINCE 1
+#define COMPLAIN_NS     10000000000u
 #define NAMES_MAX       8192
 
 /* r->data */
@@ -164,8 +165,14 @@ static struct managed_texts join_texts(struct kafka_request *r, const char *cons
     return (struct managed_texts){data, len};
 }
 
+/* librdkafka does not report this error, so the node logs it. */
 static void refuse_pattern(struct kafka_request *r, const struct error *why)
 {
+    const struct kafka_consumer_group_heartbeat_request *in = r->body;
+    struct groups_part *part = part_of(r->broker->coordinator, in->group_id);
+    if (log_throttle_pass(&part->refusals, env_now_ns(r->broker->env), COMPLAIN_NS)) {
+        log_warn("group_refused", "group=" LOG_Q " reason=" LOG_Q, in->group_id, why->text);
+    }
     refuse(r,
            why->code == WEIR_EINVAL ? KAFKA_INVALID_REGULAR_EXPRESSION
                                     : KAFKA_COORDINATOR_NOT_AVAILABLE,
