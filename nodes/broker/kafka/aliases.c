@@ -44,9 +44,7 @@ static void walk(const struct kafka_type *type, char *message, rename_cb other_n
         struct kafka_array values = {.items = message + f->offset, .count = 1};
         if (f->kind == KAFKA_KIND_ARRAY) {
             memcpy(&values, message + f->offset, sizeof(values));
-        }
-        if (values.items == NULL) {
-            continue;
+            values.count = values.items != NULL ? values.count : 0;
         }
         if ((f->kind == KAFKA_KIND_STRING || inner == KAFKA_TYPE(string)) && names_topic(type, f)) {
             rename_all((const char **)values.items, values.count, other_name);
