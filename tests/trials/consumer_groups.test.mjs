@@ -112,7 +112,8 @@ async function rollBothWays(name, strategy, extra = () => ({})) {
     'heartbeat.interval.ms': 500,
   };
   await create(name, 2);
-  const start = (i, settings) => new Member(name, [name.replace('+', '')], { ...settings, ...extra(i % 2) });
+  const start = (i, settings) =>
+    new Member(name, [name.replace('+', '')], { ...settings, ...extra(i % 2) });
   const all = [start(0, classic), start(1, classic)];
   const sent = [];
   const read = () => all.flatMap((member) => member.values('record')).sort();
