@@ -20,26 +20,11 @@ producer = Producer({**SETTINGS, 'linger.ms': 0})
 members = []
 readers = {}  # by partition: the member that has read its last record
 read_at = {}
-rebalanced = set()
-
-
-def on_rebalance(member, _):
-    rebalanced.add(member)
-
-
-def wake_fetchers():
-    """librdkafka pauses all partitions of a member for a rebalance callback. Its fetcher can then
-    sleep for a second, unless it has a request to send."""
-    while rebalanced:
-        member = rebalanced.pop()
-        if member in members:
-            for partition in member.assignment():
-                member.get_watermark_offsets(partition)
 
 
 def join():
     members.append(Consumer({**SETTINGS, 'group.id': TOPIC, 'group.protocol': 'consumer'}))
-    members[-1].subscribe([TOPIC], on_assign=on_rebalance, on_revoke=on_rebalance)
+    members[-1].subscribe([TOPIC])
 
 
 def is_balanced():
@@ -67,7 +52,6 @@ def run_until_balanced(more_s):
                 else:
                     gaps.pop(partition, None)
                 readers[partition], read_at[partition] = member, now
-        wake_fetchers()
         if end is None and set(readers.values()) == set(members) and is_balanced():
             end = time.monotonic() + more_s
         if time.monotonic() > start + LIMIT_S:
