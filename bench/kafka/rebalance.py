@@ -3,11 +3,11 @@ member joins a group of KIP-848. Each partition gets a record every 10 ms.
 
 usage: rebalance.py BOOTSTRAP JOINS
 """
-import statistics
 import sys
 import time
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Producer
+from plain_consumer import PlainConsumer
 
 TOPIC = 's16'
 MEMBERS = 10
@@ -23,12 +23,12 @@ read_at = {}
 
 
 def join():
-    members.append(Consumer({**SETTINGS, 'group.id': TOPIC, 'group.protocol': 'consumer'}))
-    members[-1].subscribe([TOPIC])
+    settings = {**SETTINGS, 'group.id': TOPIC, 'group.protocol': 'consumer'}
+    members.append(PlainConsumer(settings, TOPIC))
 
 
 def is_balanced():
-    shares = [[p.partition for p in member.assignment()] for member in members]
+    shares = [member.assigned(range(PARTITIONS)) for member in members]
     sizes = [len(share) for share in shares]
     are_read = all(readers.get(p) is m for m, share in zip(members, shares) for p in share)
     return are_read and sum(sizes) == PARTITIONS and max(sizes) - min(sizes) <= 1
@@ -45,7 +45,7 @@ def run_until_balanced(more_s):
         producer.poll(0)
         time.sleep(EVERY_S)
         for member in members:
-            for partition in {m.partition() for m in member.consume(1000, 0) if not m.error()}:
+            for partition in member.read():
                 now = time.monotonic()
                 if partition in gaps and readers[partition] is member:
                     gaps[partition] = max(gaps[partition], now - read_at[partition])
@@ -70,8 +70,8 @@ for _ in range(int(sys.argv[2])):
     pauses.append(run_until_balanced(1))
     print(f'# join: {pauses[-1]:.0f} ms; the 5 s before it: {steady[-1]:.0f} ms', flush=True)
     members.pop().close()
-print(f'kafka.rebalance_pause_ms {statistics.median(pauses):.0f} ms')
-print(f'kafka.steady_pause_ms {statistics.median(steady):.0f} ms')
+print(f'kafka.rebalance_pause_ms {max(pauses):.0f} ms')
+print(f'kafka.steady_pause_ms {max(steady):.0f} ms')
 for consumer in members:
     consumer.close()
 producer.flush()

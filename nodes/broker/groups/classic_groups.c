@@ -101,7 +101,8 @@ int part_classics_load(struct groups_part *part)
         const struct view_group *known = list_entry(it, struct view_group, order);
         struct classic_group *g = NULL;
         if (known->members != NULL && known->members->n_members > 0 &&
-            load(part, known->name, known->members, &g) != 0) {
+            (load(part, known->name, known->members, &g) != 0 ||
+             group_places_add(&part->places, g->user, g->name) != 0)) {
             part_classics_drop(part);
             return WEIR_ENOMEM;
         }

@@ -123,6 +123,9 @@ static void on_fold(struct env_timer *timer)
     struct groups_part *part = timer->data;
     part->folding = false;
     fold(part);
+    if (part->managed_next[0] != '\0' && !part->fold_failed) {
+        (void)part_ready(part); /* loads more, and starts the timer again */
+    }
 }
 
 bool part_is_led(const struct groups_part *part)

@@ -39,6 +39,7 @@ struct groups_part {
     struct map managed; /* struct managed_group.link */
     struct managed_host managed_host;
     bool managed_loaded;
+    char managed_next[GROUP_NAME_MAX + 1]; /* loading continues with this group; or "" */
     struct log_throttle refusals;
     uint64_t topics_version; /* that the states follow */
     uint64_t expire_at_ns;
@@ -140,7 +141,8 @@ void part_classic_run(struct groups_part *part, struct classic_group *g);
 bool part_awaits_members(struct groups_part *part, const char *group);
 
 /* managed_groups.c */
-int part_managed_load(struct groups_part *part); /* once per term; WEIR_ENOMEM */
+/* Loads some more groups of this term. WEIR_EUNAVAILABLE: others remain. WEIR_ENOMEM. */
+int part_managed_load(struct groups_part *part);
 void part_managed_sweep(struct groups_part *part, uint64_t now_ns);
 void part_managed_drop(struct groups_part *part);
 struct managed_group *part_managed(struct groups_part *part, const char *group); /* or NULL */

@@ -6,6 +6,9 @@
 #include "nodes/broker/groups/managed/mixed.h"
 #include "proto/kafka/errors.h"
 
+#define LOAD_BYTES  (1u << 20) /* of groups in memory, at a time */
+#define COMPLAIN_NS 10000000000u
+
 struct store {
     struct groups_write write;
     uint64_t version, term;
@@ -70,34 +73,63 @@ static void on_lost(const struct membership *m)
              m->group->name, m->id, m->client, m->peer);
 }
 
+static void on_full(struct managed_host *host, const char *group)
+{
+    struct groups_part *part = container_of(host, struct groups_part, managed_host);
+    if (log_throttle_pass(&part->refusals, now_of(part), COMPLAIN_NS)) {
+        log_warn("group_refused", "group=" LOG_Q " reason=" LOG_Q, group,
+                 "its further topics exceed the memory for members");
+    }
+}
+
+static int load(struct groups_part *part, const struct view_group *known)
+{
+    struct managed_group *g = managed_load(&part->managed_host, known, now_of(part));
+    if (g == NULL) {
+        return WEIR_ENOMEM;
+    }
+    if (g->state->n_members != known->managed_by_id.n) { /* the others join again */
+        log_error("group_members_invalid", "group=" LOG_Q, g->name);
+    }
+    map_add(&part->managed, &g->link, map_hash_text(g->name));
+    return group_places_add(&part->places, g->user, g->name);
+}
+
 int part_managed_load(struct groups_part *part)
 {
     if (part->managed_loaded) {
         return 0;
     }
-    part->managed_host = (struct managed_host){
-        .find_topic = find_topic,
-        .lags = lags,
-        .lost = on_lost,
-        .names = part->coordinator->broker->topics.names,
-        .topics_version = &part->coordinator->broker->topics.version,
-    };
-    LIST_FOREACH(it, &part->view.in_order)
-    {
+    struct view_group *next = group_view_find(&part->view, part->managed_next);
+    if (next == NULL) {
+        part_managed_drop(part);
+        part->managed_host = (struct managed_host){
+            .find_topic = find_topic,
+            .lags = lags,
+            .lost = on_lost,
+            .full = on_full,
+            .names = part->coordinator->broker->topics.names,
+            .topics_version = &part->coordinator->broker->topics.version,
+        };
+    }
+    size_t pause_at = part->managed_host.bytes + LOAD_BYTES;
+    struct list *all = &part->view.in_order;
+    for (struct list *it = next != NULL ? &next->order : all->next; it != all; it = it->next) {
         const struct view_group *known = list_entry(it, struct view_group, order);
-        if (known->managed_by_id.n == 0 || part_classic(part, known->name) != NULL) {
+        if (known->managed_by_id.n == 0 || part_classic(part, known->name) != NULL ||
+            part_managed(part, known->name) != NULL) {
             continue;
         }
-        struct managed_group *g = managed_load(&part->managed_host, known, now_of(part));
-        if (g == NULL) {
+        if (part->managed_host.bytes >= pause_at) {
+            memcpy(part->managed_next, known->name, sizeof(part->managed_next));
+            return WEIR_EUNAVAILABLE;
+        }
+        if (load(part, known) != 0) {
             part_managed_drop(part);
             return WEIR_ENOMEM;
         }
-        if (g->state->n_members != known->managed_by_id.n) { /* the others join again */
-            log_error("group_members_invalid", "group=" LOG_Q, g->name);
-        }
-        map_add(&part->managed, &g->link, map_hash_text(g->name));
     }
+    part->managed_next[0] = '\0';
     part->managed_loaded = true;
     return 0;
 }
@@ -105,6 +137,7 @@ int part_managed_load(struct groups_part *part)
 void part_managed_drop(struct groups_part *part)
 {
     part->managed_loaded = false;
+    part->managed_next[0] = '\0';
     MAP_FOREACH(it, &part->managed)
     {
         forget(part, container_of(it, struct managed_group, link));
@@ -124,6 +157,7 @@ static void on_stored(struct groups_write *write, int status)
         return;
     }
     g->is_storing = false;
+    g->store_error = status;
     if (status != 0) {
         answer_waiters(g, status); /* the sweep tries again */
         return;
@@ -167,9 +201,11 @@ void part_managed_run(struct groups_part *part, struct managed_group *g,
         return;
     }
     if (g->version != g->version_stored) {
-        int rv = store_changes(part, g);
-        g->is_storing = rv == 0;
-        answer_waiters(g, rv);
+        if (g->store_error == 0) {
+            g->store_error = store_changes(part, g);
+        }
+        g->is_storing = g->store_error == 0;
+        answer_waiters(g, g->store_error);
     } else if (g->state->n_members == 0) {
         log_info("group_empty", "group=" LOG_Q " generation=%d", g->name, managed_epoch(g));
         forget(part, g);
@@ -201,12 +237,16 @@ int16_t part_managed_found(struct groups_part *part, const struct access_session
     if (g == NULL) {
         return KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
+    g->user = group_user_of(session);
     int16_t error = KAFKA_NONE;
     if (classic != NULL) {
         error = mixed_from_classic(g, classic, now_of(part));
     }
     if (error == KAFKA_NONE) {
         error = managed_heartbeat(g, beat, now_of(part), ret_answer);
+    }
+    if (error == KAFKA_NONE && g->lacks_room) {
+        error = KAFKA_GROUP_MAX_SIZE_REACHED;
     }
     if (error != KAFKA_NONE) {
         managed_free(g);
@@ -226,6 +266,7 @@ void part_managed_sweep(struct groups_part *part, uint64_t now_ns)
     MAP_FOREACH(it, &part->managed)
     {
         struct managed_group *g = container_of(it, struct managed_group, link);
+        g->store_error = 0;
         managed_tick(g, now_ns);
         struct classic_group *classic = mixed_to_classic(g, &part->classic_host, now_ns);
         if (classic == NULL) {

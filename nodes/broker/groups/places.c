@@ -50,6 +50,22 @@ int part_take_place(struct groups_part *part, const struct access_session *sessi
         }
         return WEIR_EBUSY;
     }
+    return group_places_add(places, user, group);
+}
+
+static void release(struct group_places *places, struct place *place)
+{
+    places->n_of_user[place->user]--;
+    map_remove(&places->by_group, &place->link);
+    free(place);
+}
+
+int group_places_add(struct group_places *places, uint16_t user, const char *group)
+{
+    struct place *former = MAP_GET(&places->by_group, group, struct place, group);
+    if (former != NULL) {
+        release(places, former);
+    }
     size_t size = strlen(group) + 1;
     struct place *place = calloc(1, sizeof(*place) + size);
     if (place == NULL) {
@@ -60,13 +76,6 @@ int part_take_place(struct groups_part *part, const struct access_session *sessi
     map_add(&places->by_group, &place->link, map_hash_text(group));
     places->n_of_user[user]++;
     return 0;
-}
-
-static void release(struct group_places *places, struct place *place)
-{
-    places->n_of_user[place->user]--;
-    map_remove(&places->by_group, &place->link);
-    free(place);
 }
 
 void part_places_sweep(struct groups_part *part, uint64_t now_ns)

@@ -7,6 +7,11 @@ uint16_t group_user_of(const struct access_session *session)
     return (uint16_t)(session->kind == ACCESS_USER ? session->slot + 1 : 0);
 }
 
+uint16_t group_user_stored(uint32_t user)
+{
+    return (uint16_t)(user < GROUP_USERS ? user : 0);
+}
+
 bool group_share_allows(size_t own, size_t total, size_t more, size_t limit)
 {
     return more == 0 ||

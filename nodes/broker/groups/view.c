@@ -52,14 +52,15 @@ static void subtract_bytes(struct group_view *v, struct view_group *g, size_t n)
     g->bytes -= n;
 }
 
-/* After each change of the group's offsets. */
+/* After each change of the group's offsets or members. */
 static void charge(struct group_view *v, struct view_group *g, uint16_t user)
 {
     group_usage_subtract(&v->users[g->user], &g->charged);
-    g->user = user;
-    g->charged = (struct group_usage){
-        .groups = g->n_offsets > 0, .offsets = g->n_offsets, .bytes = g->bytes};
-    group_usage_add(&v->users[user], &g->charged);
+    g->user = g->n_offsets == 0 && g->members != NULL ? g->members->user : user;
+    g->charged = (struct group_usage){.groups = g->n_offsets > 0 || g->members != NULL,
+                                      .offsets = g->n_offsets,
+                                      .bytes = g->bytes};
+    group_usage_add(&v->users[g->user], &g->charged);
 }
 
 static void offset_clear(struct group_view *v, struct view_group *g, struct view_offset *o)
@@ -84,7 +85,7 @@ static void topic_free(struct group_view *v, struct view_group *g, struct view_t
 static void members_free(struct group_view *v, struct view_group *g)
 {
     if (g->members != NULL) {
-        v->bytes -= sizeof(*g->members) + g->members->record_len;
+        subtract_bytes(v, g, sizeof(*g->members) + g->members->record_len);
         free(g->members);
         g->members = NULL;
     }
@@ -94,7 +95,7 @@ static void member_free(struct group_view *v, struct view_group *g, const char *
 {
     struct view_member *m = MAP_GET(&g->managed_by_id, id, struct view_member, id);
     if (m != NULL) {
-        v->bytes -= sizeof(*m) + m->record_len;
+        subtract_bytes(v, g, sizeof(*m) + m->record_len);
         map_remove(&g->managed_by_id, &m->link);
         list_remove(&m->order);
         free(m);
@@ -199,7 +200,7 @@ int group_view_check_room(struct group_view *v, uint16_t user, const char *group
         return error_set(why, WEIR_EBUSY, "too many offsets are committed, %zu by this user",
                          own->offsets);
     }
-    if (n_new > 0 && (g == NULL || g->n_offsets == 0) &&
+    if (n_new > 0 && (g == NULL || (g->n_offsets == 0 && g->user != user)) &&
         !group_share_allows(own->groups, v->groups.n, 1, GROUP_VIEW_GROUPS_MAX)) {
         return error_set(why, WEIR_EBUSY, "too many groups have offsets, %zu of this user",
                          own->groups);
@@ -346,7 +347,7 @@ static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t 
                               .generation = m->generation,
                               .time_ms = time_ms,
                               .topic_number = m->topic_number,
-                              .user = (uint16_t)(m->user < GROUP_USERS ? m->user : 0),
+                              .user = group_user_stored(m->user),
                               .by_kafka = m->by_kafka,
                               .leader_epoch = m->leader_epoch,
                               .cluster_id = m->cluster_id,
@@ -411,13 +412,15 @@ static int put_members(struct group_view *v, const Weir__GroupMembers *m,
     members->time_ms = r->timestamp_ms;
     members->n_members = (uint32_t)m->n_members;
     members->generation = m->generation;
+    members->user = group_user_stored(m->user);
     members->is_managed = m->is_managed;
     (void)snprintf(members->protocol_type, sizeof(members->protocol_type), "%s", m->protocol_type);
     members->record_len = (size_t)r->value_len;
     memcpy(members->record, r->value, members->record_len);
     members_free(v, g);
     g->members = members;
-    v->bytes += sizeof(*members) + members->record_len;
+    add_bytes(v, g, sizeof(*members) + members->record_len);
+    charge(v, g, g->user);
     return 0;
 }
 
@@ -445,7 +448,8 @@ static int put_member(struct group_view *v, const Weir__ManagedMember *m,
     member_free(v, g, member->id);
     map_add(&g->managed_by_id, &member->link, map_hash_text(member->id));
     list_push_back(&g->managed, &member->order);
-    v->bytes += sizeof(*member) + member->record_len;
+    add_bytes(v, g, sizeof(*member) + member->record_len);
+    charge(v, g, g->user);
     return 0;
 }
 

@@ -52,6 +52,7 @@ struct view_members {
     int64_t time_ms; /* append time */
     uint32_t n_members;
     int32_t generation;
+    uint16_t user;   /* who has opened the group */
     bool is_managed; /* by KIP-848: see view_group.managed */
     char protocol_type[GROUP_NAME_MAX + 1];
     size_t record_len;
@@ -82,8 +83,8 @@ struct view_group {
     /* The newest of those. Deleted and overwritten offsets don't count: compaction drops them. */
     int64_t committed_ms;
     uint64_t generation_max;
-    uint16_t user;              /* of its last commit */
-    size_t bytes;               /* of its topics, offsets and metadata */
+    uint16_t user;              /* see usage.h */
+    size_t bytes;               /* of its topics, offsets, metadata and members */
     struct group_usage charged; /* to that user */
 };
 

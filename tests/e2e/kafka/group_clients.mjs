@@ -203,3 +203,15 @@ export async function findCoordinator(socket, key, type) {
   reply.int32();
   return [reply.int16(), reply.string()];
 }
+
+/** A short string of a flexible request: a length is one too high, and 0 is null. */
+export const compact = (value) => Buffer.from([value.length + 1, ...Buffer.from(value)]);
+
+/** A heartbeat of KIP-848 from the member `m`, which lists no partitions. */
+export async function managedBeat(socket, { group, topic, epoch = 0, pattern = '' }) {
+  const sender = [Buffer.of(0), compact(group), compact('m'), int32(epoch), Buffer.of(0, 0)];
+  const topics = [Buffer.of(2), compact(topic), compact(pattern), Buffer.of(0, 1, 0)];
+  const reply = await ask(socket, 68, 1, ...sender, int32(200_000), ...topics);
+  reply.take(5);
+  return reply.int16();
+}

@@ -24,6 +24,7 @@ const ERROR = {
   notEmpty: 68,
   noSuchGroup: 69,
   subscribed: 86,
+  staleEpoch: 113,
   invalidPattern: 128,
 };
 const TRANSIENT = [ERROR.loading, ERROR.unavailable, ERROR.notCoordinator];
@@ -287,16 +288,47 @@ test('transactions and long names are refused', async () => {
   });
 });
 
-test('a member of KIP-848 shares a group with a classic one', async () => {
-  // The request is flexible: a length is one too high, and 0 is null or ends the tagged fields.
-  const text = (value) => Buffer.from([value.length + 1, ...Buffer.from(value)]);
-  const beat = async (socket, epoch, pattern = '') => {
-    const sender = [Buffer.of(0), text('mixed'), text('m'), int32(epoch), Buffer.of(0, 0)];
-    const topics = [Buffer.of(2), text('orders'), text(pattern), Buffer.of(0, 1, 0)];
-    const reply = await groups.ask(socket, 68, 1, ...sender, int32(LIMIT_MS), ...topics);
-    reply.take(5);
+test('a member of KIP-848 outlasts a failed match, and commits with an older epoch', async () => {
+  const beat = (socket, epoch, topic) =>
+    groups.managedBeat(socket, {
+      group: 'older',
+      topic,
+      epoch,
+      pattern: 'slow(.?|.?|.?){30}[XY]|orders',
+    });
+  const commit = async (socket, epoch, topic) => {
+    const { ask, compact } = groups;
+    const sender = [Buffer.of(0), compact('older'), int32(epoch), compact('m'), Buffer.of(0)];
+    const zeros = Buffer.alloc(20); // partition, offset, leader epoch, metadata and tagged fields
+    const reply = await ask(
+      socket,
+      8,
+      9,
+      ...sender,
+      Buffer.of(2),
+      compact(topic),
+      Buffer.of(2),
+      zeros,
+    );
+    reply.take(12 + topic.length);
     return reply.int16();
   };
+  assert.equal(await atCoordinator(beat, 0, 'orders'), 0);
+  const first = (await shownByWeir('older')).generation;
+  await cluster.cli('topic', 'create', 'slow-to-match', '--partitions', '1');
+  await eventually(
+    'a refused join',
+    async () => (await atCoordinator(beat, 0, 'orders')) === ERROR.invalidPattern,
+  );
+  assert.equal(await atCoordinator(beat, first, 'shared'), 0);
+  assert.equal(await atCoordinator(commit, first, 'orders'), 0);
+  assert.equal(await atCoordinator(commit, first, 'shared'), ERROR.staleEpoch);
+  assert.equal(await atCoordinator(beat, -1, 'shared'), 0);
+});
+
+test('a member of KIP-848 shares a group with a classic one', async () => {
+  const beat = (socket, epoch, pattern) =>
+    groups.managedBeat(socket, { group: 'mixed', topic: 'orders', epoch, pattern });
   const protocol = async () => (await admin.describeGroups(['mixed'])).groups[0].protocol;
   const owners = async () => (await shownByWeir('mixed')).partitions.map(({ member }) => member);
   const classic = groups.kafkaPythonMember(cluster, 'mixed', 'orders');

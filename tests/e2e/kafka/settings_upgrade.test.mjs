@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until, weir } from '../lib/cluster.mjs';
-import { kcat, startKafka } from '../lib/kafka.mjs';
+import { kcat, rawConnection, startKafka } from '../lib/kafka.mjs';
 import { releasedProgram } from '../lib/released.mjs';
 import { LOG_ONLY } from './created_topics.mjs';
+import { managedBeat } from './group_clients.mjs';
 
 const STORED = {
   'compression.type': 'zstd',
@@ -14,7 +15,25 @@ const STORED = {
   'unclean.leader.election.enable': 'true',
 };
 
-test('the topic keeps working, and new settings wait for the last node', async (t) => {
+const UNSUPPORTED_VERSION = 35;
+const NO_COORDINATOR = [14, 15, 16];
+
+/** The coordinator's error for a join of KIP-848. */
+async function joinError(nodes) {
+  const found = await until('a coordinator', async () => {
+    for (const node of nodes) {
+      const socket = await rawConnection(node);
+      const error = await managedBeat(socket, { group: 'new', topic: 'old' }).finally(() =>
+        socket.destroy(),
+      );
+      if (!NO_COORDINATOR.includes(error)) return { error };
+    }
+    return null;
+  });
+  return found.error;
+}
+
+test('the topic keeps working, and new settings and groups wait for the last node', async (t) => {
   const prepare = (node) => Object.assign(node, { program: releasedProgram() });
   const cluster = await startKafka(LOG_ONLY, { prepare });
   t.after(() => cluster.stop());
@@ -25,6 +44,9 @@ test('the topic keeps working, and new settings wait for the last node', async (
   for (const node of cluster.nodes) {
     await assert.rejects(configure(), { stderr: /Unknown topic setting|needs 0\.4/ });
     await node.kill('SIGTERM');
+    if (node === cluster.nodes[2]) {
+      assert.equal(await joinError(cluster.nodes.slice(0, 2)), UNSUPPORTED_VERSION);
+    }
     Object.assign(node, { program: weir }).start();
     await until('all replicas in sync', async () => {
       const { topics } = JSON.parse(await kcat({ nodes: [node] }, ['-L', '-J', '-t', 'old']));
@@ -33,6 +55,7 @@ test('the topic keeps working, and new settings wait for the last node', async (
     await kcat(cluster, ['-P', '-t', 'old', '-p', '0', '-X', 'enable.idempotence=true'], node.name);
   }
   await until('the new setting', configure);
+  await until('a group of KIP-848', async () => (await joinError(cluster.nodes)) === 0);
   assert.equal(await kcat(cluster, ['-C', '-e', '-t', 'old']), 'n1\nn2\nn3\n');
   const shown = JSON.parse(await cluster.cli('topic', 'describe', 'old', '--json')).settings;
   assert.deepEqual(shown, {

@@ -18,6 +18,7 @@
 #include "base/bytes.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "nodes/broker/groups/usage.h"
 
 #define CLASSIC_NAME_MAX        255 /* bytes of a group, instance id, protocol type or protocol */
 #define CLASSIC_CLIENT_MAX      127 /* bytes of a client id that are kept */
@@ -104,7 +105,7 @@ struct classic_host {
     void (*lost)(const struct classic_group *g, const struct classic_member *m);
     uint32_t delay_ms; /* the first rebalance waits this long for each further member */
     uint64_t serial;   /* of the newest member id; starts above those of earlier coordinators */
-    size_t bytes;
+    size_t bytes, bytes_of_user[GROUP_USERS];
 };
 
 struct classic_group {
@@ -120,6 +121,7 @@ struct classic_group {
     uint32_t n_members, n_candidates;
     struct classic_member *leader; /* NULL: gone */
     size_t bytes;
+    uint16_t user;           /* who has opened it; may change while `bytes` is 0 */
     uint64_t deadline_ns;    /* for all members to join, or to sync */
     uint64_t delay_until_ns; /* of the first rebalance; 0: this is a later one */
     bool assigned;           /* while syncing: the leader has sent the assignments */

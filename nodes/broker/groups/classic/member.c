@@ -13,12 +13,14 @@ static void account(struct classic_group *g, size_t added, size_t removed)
 {
     g->bytes = g->bytes + added - removed;
     g->host->bytes = g->host->bytes + added - removed;
+    g->host->bytes_of_user[g->user] = g->host->bytes_of_user[g->user] + added - removed;
 }
 
 bool classic_has_room(const struct classic_group *g, size_t added, size_t removed)
 {
     return added <= removed || (g->bytes + added - removed <= CLASSIC_GROUP_BYTES_MAX &&
-                                g->host->bytes + added - removed <= CLASSIC_HOST_BYTES_MAX);
+                                group_share_allows(g->host->bytes_of_user[g->user], g->host->bytes,
+                                                   added - removed, CLASSIC_HOST_BYTES_MAX));
 }
 
 /* --- Members --- */

@@ -58,6 +58,7 @@ void classic_encode(const struct classic_group *g, struct bytes *out)
         }
         body.members = list;
         body.group = unconst(g->name);
+        body.user = g->user;
         body.generation = g->generation;
         body.protocol_type = unconst(g->protocol_type);
         body.protocol = unconst(g->protocol);
@@ -118,6 +119,7 @@ static int take_group(struct classic_group *g, const Weir__GroupMembers *in, uin
         return WEIR_ECORRUPT;
     }
     g->generation = in->generation;
+    g->user = group_user_stored(in->user);
     (void)snprintf(g->protocol_type, sizeof(g->protocol_type), "%s", in->protocol_type);
     if (in->n_members == 0) {
         return 0;

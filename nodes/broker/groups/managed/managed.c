@@ -20,10 +20,14 @@ const char *managed_assignor_in_use(const struct managed_group *g)
     return managed_assignor_names[g->state->assigns_ranges ? ASSIGNOR_RANGE : ASSIGNOR_UNIFORM];
 }
 
+int32_t managed_epoch_of(uint64_t generation)
+{
+    return generation == 0 ? 0 : (int32_t)((generation - 1) % INT32_MAX) + 1;
+}
+
 int32_t managed_epoch(const struct managed_group *g)
 {
-    uint64_t generation = g->state->generation;
-    return generation == 0 ? 0 : (int32_t)((generation - 1) % INT32_MAX) + 1;
+    return managed_epoch_of(g->state->generation);
 }
 
 bool managed_is_stable(const struct managed_group *g)
@@ -66,6 +70,16 @@ int16_t managed_may_commit(const struct managed_group *g, const struct classic_s
         return KAFKA_UNSUPPORTED_VERSION;
     }
     return sender->generation == m->epoch ? KAFKA_NONE : KAFKA_STALE_MEMBER_EPOCH;
+}
+
+bool managed_has_held(const struct managed_member *m, const struct group_topic *topic,
+                      uint32_t partition, int32_t epoch)
+{
+    if (topic == NULL || partition >= topic->n_partitions || epoch > m->epoch) {
+        return false;
+    }
+    const struct group_slot *s = &m->base.group->slots[topic->first_slot + partition];
+    return s->holder == &m->base && epoch >= managed_epoch_of(s->since);
 }
 
 /* --- Reconciling --- */

@@ -67,9 +67,11 @@ struct managed_host {
     bool (*lags)(struct managed_host *host, const char *name, uint32_t number);
     /* A member is removed because of a timeout. May be NULL. */
     void (*lost)(const struct membership *m);
+    /* A running group does not get further topics or partitions. May be NULL. */
+    void (*full)(struct managed_host *host, const char *group);
     const uint64_t *topics_version;
     enum topic_names names; /* the metadata of classic members has no aliases */
-    size_t bytes;
+    size_t bytes, bytes_of_user[GROUP_USERS];
 };
 
 struct managed_waiter {
@@ -83,14 +85,20 @@ struct managed_group {
     char name[GROUP_NAME_MAX + 1];
     struct group_state *state; /* members are sorted by instance id, or else by id */
     uint64_t topics_version;
-    bool follows_topics; /* of that version, completely */
-    size_t bytes;
+    bool follows_topics;    /* of that version, completely */
+    bool lacks_room;        /* for some of those */
+    bool is_loading;        /* stored members need no room in the user's share */
+    uint16_t user;          /* who has opened it; set it before the first member */
+    size_t bytes;           /* of its members */
+    size_t topic_bytes;     /* of its topics and slots */
+    uint64_t fresh_serial;  /* no classic member with this or a later id was removed */
     struct list departures; /* whose tombstones are not stored yet */
     uint64_t version, version_stored;
     /* The caller's */
     struct map_link link;
     struct list waiters;
     bool is_storing;
+    int store_error; /* since the last sweep */
 };
 
 struct managed_claim {
@@ -109,6 +117,7 @@ struct managed_beat {
     enum managed_assignor assignor;
     struct managed_subscription subscription;
     uint64_t matched_at; /* with `matches`: the caller's version of topics and rights */
+    bool keeps_matches;  /* instead of `matches`: matching has failed at that version */
     const struct managed_claim *owned;
     size_t n_owned;
 };
@@ -137,6 +146,10 @@ int16_t managed_heartbeat(struct managed_group *g, const struct managed_beat *be
 /* `knows_epochs`: the request's version has the error for a stale epoch. */
 int16_t managed_may_commit(const struct managed_group *g, const struct classic_sender *sender,
                            bool knows_epochs);
+/* After KAFKA_STALE_MEMBER_EPOCH: it may still commit a partition that it has held since that epoch
+ * (KIP-1251). `topic` may be NULL. */
+bool managed_has_held(const struct managed_member *m, const struct group_topic *topic,
+                      uint32_t partition, int32_t epoch);
 /* Applies the timeouts. */
 void managed_tick(struct managed_group *g, uint64_t now_ns);
 

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/text/utf8.h"
 
@@ -89,16 +90,44 @@ static size_t member_size(const struct managed_member *m)
     return m != NULL ? size_of(&m->subscription, m->protocols, m->n_protocols) : 0;
 }
 
+bool managed_share_allows(const struct managed_group *g, size_t more_bytes)
+{
+    return group_share_allows(g->host->bytes_of_user[g->user], g->host->bytes, more_bytes,
+                              CLASSIC_HOST_BYTES_MAX);
+}
+
 static bool has_room(const struct managed_group *g, size_t added, size_t removed)
 {
     return added <= removed || (g->bytes + added - removed <= CLASSIC_GROUP_BYTES_MAX &&
-                                g->host->bytes + added - removed <= CLASSIC_HOST_BYTES_MAX);
+                                (g->is_loading || managed_share_allows(g, added - removed)));
+}
+
+static void charge_share(const struct managed_group *g, size_t added, size_t removed)
+{
+    g->host->bytes = g->host->bytes + added - removed;
+    g->host->bytes_of_user[g->user] = g->host->bytes_of_user[g->user] + added - removed;
 }
 
 static void account(struct managed_group *g, size_t added, size_t removed)
 {
     g->bytes = g->bytes + added - removed;
-    g->host->bytes = g->host->bytes + added - removed;
+    charge_share(g, added, removed);
+}
+
+void managed_charge_topics(struct managed_group *g)
+{
+    const struct group_state *s = g->state;
+    size_t bytes = s->cap_topics * (sizeof(*s->topics) + sizeof(*s->by_name)) +
+                   s->cap_slots * sizeof(*s->slots);
+    charge_share(g, bytes, g->topic_bytes);
+    g->topic_bytes = bytes;
+}
+
+void managed_report_full(const struct managed_group *g)
+{
+    if (g->host->full != NULL) {
+        g->host->full(g->host, g->name);
+    }
 }
 
 static char *move_texts(struct managed_texts *texts, char *to)
@@ -229,6 +258,8 @@ int managed_remove(struct managed_group *g, struct managed_member *m)
 {
     int rv = managed_add_departure(g, m->base.id);
     if (rv == 0) {
+        uint64_t serial = m->protocols != NULL ? classic_id_serial(m->base.id) : 0;
+        g->fresh_serial = MAX(g->fresh_serial, serial + 1);
         account(g, 0, member_size(m));
         free_parts(m);
         membership_leave(&m->base, 0);
@@ -271,7 +302,12 @@ static int update_subscription(struct managed_group *g, struct managed_member *m
     struct topic_set before = m->base.topics;
     bool differs = take_texts(&s.names, beat->subscription.names);
     differs |= take_texts(&s.pattern, beat->subscription.pattern);
-    differs |= take_texts(&s.matches, beat->subscription.matches);
+    bool has_other_matches = take_texts(&s.matches, beat->subscription.matches);
+    if (differs || has_room(g, size_of(&s, NULL, 0), member_size(m))) {
+        differs |= has_other_matches;
+    } else {
+        managed_report_full(g); /* an error would end a client that has changed nothing */
+    }
     if (differs) {
         size_t added = size_of(&s, NULL, 0);
         if (!has_room(g, added, member_size(m))) {
@@ -285,7 +321,8 @@ static int update_subscription(struct managed_group *g, struct managed_member *m
         m->subscription = s;
         managed_touch(g, m);
     }
-    bool has_matched = s.pattern.len > 0 && beat->subscription.matches.data != NULL;
+    bool has_matched =
+        s.pattern.len > 0 && (beat->subscription.matches.data != NULL || beat->keeps_matches);
     if (differs || has_matched) {
         managed_resolve(g, m);
     }
@@ -326,6 +363,7 @@ struct managed_group *managed_new(struct managed_host *host, const char *name,
         return NULL;
     }
     g->host = host;
+    g->fresh_serial = UINT64_MAX;
     g->state->limits = (struct group_limits){TOPIC_SET_MAX, CLASSIC_MEMBERS_MAX, MANAGED_SLOTS_MAX};
     (void)snprintf(g->name, sizeof(g->name), "%s", name);
     list_init(&g->departures);
@@ -366,7 +404,7 @@ void managed_free(struct managed_group *g)
         free_parts(managed_member_at(it));
     }
     managed_stored(g, g->version);
-    account(g, 0, g->bytes);
+    charge_share(g, 0, g->bytes + g->topic_bytes);
     group_state_free(g->state);
     free(g);
 }

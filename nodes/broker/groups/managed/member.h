@@ -33,6 +33,10 @@ int managed_add_departure(struct managed_group *g, const char *id);
 void managed_touch(struct managed_group *g, struct managed_member *m);
 void managed_renew(struct managed_member *m, uint64_t now_ns); /* its session */
 int16_t managed_error(int status);
+bool managed_share_allows(const struct managed_group *g, size_t more_bytes);
+/* After the tables of topics and slots may have grown. */
+void managed_charge_topics(struct managed_group *g);
+void managed_report_full(const struct managed_group *g);
 
 /* topics.c */
 
@@ -47,6 +51,7 @@ bool managed_same_texts(struct managed_texts a, struct managed_texts b);
 /* managed.c */
 
 extern const char *const managed_assignor_names[ASSIGNOR_RANGE + 1];
+int32_t managed_epoch_of(uint64_t generation);
 /* Follows the topics, and sets the targets. */
 int managed_assign(struct managed_group *g);
 /* Sets group_slot.listed of all slots. */

@@ -1,6 +1,7 @@
 #include "nodes/broker/groups/managed/mixed.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "nodes/broker/groups/classic/consumer.h"
 #include "nodes/broker/groups/managed/member.h"
@@ -132,14 +133,17 @@ static bool has_common_protocol(const struct managed_group *g,
     return false;
 }
 
-/* It returns with the id that it was just given. One that claims partitions has timed out. */
-static bool is_candidate(const struct classic_join *join)
+/* It returns with the id that it was just given. One that claims partitions with an older id has
+ * timed out, and must learn that. The claims of a new member have no effect: it holds nothing. */
+static bool is_candidate(const struct managed_group *g, const struct classic_join *join)
 {
     const char *id = join->sender.member_id;
     struct consumer_reader owned;
     consumer_read_owned(&owned, join->protocols[0].metadata);
-    return owned.left == 0 && join->sender.instance_id[0] == '\0' && group_name_valid(id) &&
-           strlen(id) <= CLASSIC_MEMBER_ID_MAX && classic_id_serial(id) != 0;
+    bool is_fresh = classic_id_serial(id) >= g->fresh_serial;
+    return (is_fresh || owned.left == 0) && join->sender.instance_id[0] == '\0' &&
+           group_name_valid(id) && strlen(id) <= CLASSIC_MEMBER_ID_MAX &&
+           classic_id_serial(id) != 0;
 }
 
 static int16_t check_join(const struct managed_group *g, const struct classic_join *join)
@@ -156,7 +160,7 @@ static int16_t check_join(const struct managed_group *g, const struct classic_jo
     }
     if (join->sender.member_id[0] != '\0') {
         int16_t error = managed_identify(g, &join->sender, &m);
-        if (error != KAFKA_NONE && !is_candidate(join)) {
+        if (error != KAFKA_NONE && !is_candidate(g, join)) {
             return error;
         }
         if (m != NULL && m->protocols == NULL) {
@@ -176,6 +180,9 @@ int16_t mixed_join(struct managed_group *g, const struct mixed_join *request, ui
     struct managed_member *m = NULL;
     struct consumer_reader owned;
     int16_t error = check_join(g, &request->join);
+    if (error == KAFKA_MEMBER_ID_REQUIRED) {
+        g->fresh_serial = MIN(g->fresh_serial, classic_id_serial(request->new_id));
+    }
     if (error != KAFKA_NONE) {
         return error;
     }
@@ -333,6 +340,9 @@ int16_t mixed_from_classic(struct managed_group *g, const struct classic_group *
                            uint64_t now_ns)
 {
     g->state->generation = (uint32_t)from->generation;
+    if (from->n_members > 0) {
+        g->user = from->user;
+    }
     LIST_FOREACH(it, &from->members)
     {
         int16_t error = adopt(g, from, classic_member_at(it), now_ns);
@@ -341,6 +351,9 @@ int16_t mixed_from_classic(struct managed_group *g, const struct classic_group *
         }
     }
     int rv = managed_follow_topics(g);
+    if (g->lacks_room) {
+        return KAFKA_GROUP_MAX_SIZE_REACHED;
+    }
     if (rv == 0) {
         adopt_partitions(g, from, false);
         adopt_partitions(g, from, true); /* a cooperative member keeps those during a rebalance */
@@ -398,6 +411,7 @@ struct classic_group *mixed_to_classic(const struct managed_group *g, struct cla
     if (to == NULL) {
         return NULL;
     }
+    to->user = g->user;
     LIST_FOREACH(it, &g->state->members)
     {
         if (!hand_over(to, managed_member_at(it))) {

@@ -17,6 +17,12 @@ static ProtobufCBinaryData binary(const void *data, size_t len)
     return (ProtobufCBinaryData){.data = unconst(data), .len = len};
 }
 
+/* Counts through `assigned`, then through `revoking`. */
+static uint32_t partition_at(const Weir__ManagedTopic *t, size_t i)
+{
+    return i < t->n_assigned ? t->assigned[i] : t->revoking[i - t->n_assigned];
+}
+
 static void fill_held(struct kafka_arena *arena, const struct membership *m,
                       Weir__ManagedMember *out)
 {
@@ -24,7 +30,7 @@ static void fill_held(struct kafka_arena *arena, const struct membership *m,
     out->held = (Weir__ManagedTopic **)kafka_arena_alloc(arena, m->n_held, sizeof(void *));
     while (group_share_next(&share)) {
         Weir__ManagedTopic *t = kafka_arena_alloc(arena, 1, sizeof(*t));
-        uint32_t *partitions = kafka_arena_alloc(arena, share.n, 2 * sizeof(*partitions));
+        uint32_t *partitions = kafka_arena_alloc(arena, share.n, 3 * sizeof(*partitions));
         if (arena->failed) {
             return;
         }
@@ -41,6 +47,12 @@ static void fill_held(struct kafka_arena *arena, const struct membership *m,
             } else {
                 t->assigned[t->n_assigned++] = partition;
             }
+        }
+        t->held_since = t->revoking + share.n;
+        t->n_held_since = share.n;
+        for (uint32_t i = 0; i < share.n; i++) {
+            uint64_t since = m->group->slots[share.topic->first_slot + partition_at(t, i)].since;
+            t->held_since[i] = (uint32_t)managed_epoch_of(since);
         }
         out->held[out->n_held++] = t;
     }
@@ -95,6 +107,7 @@ static void encode_group(const struct managed_group *g, struct bytes *out)
     Weir__GroupsRecord record = WEIR__GROUPS_RECORD__INIT;
     Weir__GroupMembers body = WEIR__GROUP_MEMBERS__INIT;
     body.group = unconst(g->name);
+    body.user = g->user;
     body.generation = managed_epoch(g);
     body.protocol_type = unconst(CONSUMER_PROTOCOL_TYPE);
     body.is_managed = true;
@@ -195,12 +208,15 @@ static int take_held(struct managed_group *g, struct managed_member *m, const We
     int rv = managed_take_topic(g, t->name, &topic, &index);
     for (size_t i = 0; rv == 0 && i < t->n_assigned + t->n_revoking; i++) {
         bool is_revoking = i >= t->n_assigned;
-        uint32_t partition = is_revoking ? t->revoking[i - t->n_assigned] : t->assigned[i];
+        uint32_t partition = partition_at(t, i);
         struct group_slot *s = &g->state->slots[g->state->topics[index].first_slot + partition];
         if (s->holder != NULL) {
             return WEIR_ECORRUPT;
         }
         membership_hold(&m->base, s);
+        if (i < t->n_held_since) {
+            s->since = t->held_since[i];
+        }
         if (is_revoking) {
             s->is_revoking = true;
             s->target = NULL;
@@ -258,6 +274,8 @@ struct managed_group *managed_load(struct managed_host *host, const struct view_
         return NULL;
     }
     uint64_t generation = MAX(g->state->generation, 1);
+    g->user = known->members != NULL ? known->members->user : 0;
+    g->is_loading = true;
     LIST_FOREACH(it, &known->managed)
     {
         const struct view_member *stored = list_entry(it, struct view_member, order);
@@ -272,6 +290,7 @@ struct managed_group *managed_load(struct managed_host *host, const struct view_
             return NULL;
         }
     }
+    g->is_loading = false;
     (void)managed_assign(g); /* or at the first heartbeat */
     if (g->state->n_members == known->managed_by_id.n) {
         g->state->generation = generation;

@@ -15,11 +15,27 @@ int managed_take_topic(struct managed_group *g, const char *name, const struct m
         group_state_replace_topic(state, (uint32_t)(own - state->topics), 0);
     }
     int rv = group_state_topic(state, name, topic->n_partitions, ret_index);
+    managed_charge_topics(g);
     if (rv == 0) {
         memcpy(state->topics[*ret_index].id, topic->id, TOPIC_ID_SIZE);
         state->topics[*ret_index].number = topic->number;
     }
     return rv;
+}
+
+/* For the topic to have that many partitions. `own` is NULL for a new one. */
+static bool check_room(struct managed_group *g, const struct group_topic *own,
+                       uint32_t n_partitions)
+{
+    uint32_t n_before = own != NULL ? own->n_partitions : 0;
+    if (n_partitions <= n_before ||
+        managed_share_allows(g, sizeof(*own) +
+                                    (n_partitions - n_before) * sizeof(struct group_slot))) {
+        return true;
+    }
+    g->lacks_room = true;
+    g->follows_topics = false;
+    return false;
 }
 
 static int add_named(struct managed_group *g, struct managed_texts names, struct topic_set *set)
@@ -31,7 +47,8 @@ static int add_named(struct managed_group *g, struct managed_texts names, struct
         uint32_t index = 0;
         if (own != NULL && own->n_partitions > 0) {
             topic_set_add(set, (uint32_t)(own - g->state->topics));
-        } else if (g->host->find_topic(g->host, name, &topic)) {
+        } else if (g->host->find_topic(g->host, name, &topic) &&
+                   check_room(g, own, topic.n_partitions)) {
             int rv = managed_take_topic(g, name, &topic, &index);
             if (rv != 0) {
                 return rv;
@@ -106,6 +123,7 @@ int managed_follow_topics(struct managed_group *g)
     if (g->follows_topics && g->topics_version == *g->host->topics_version) {
         return 0;
     }
+    g->lacks_room = false;
     for (uint32_t i = 0; i < g->state->n_topics && rv == 0; i++) {
         const struct group_topic *own = &g->state->topics[i];
         struct managed_topic topic;
@@ -113,6 +131,9 @@ int managed_follow_topics(struct managed_group *g)
         if (g->host->lags(g->host, own->name, own->number)) {
             lags = true;
         } else if (g->host->find_topic(g->host, own->name, &topic)) {
+            if (!check_room(g, own, topic.n_partitions)) {
+                topic.n_partitions = own->n_partitions;
+            }
             rv = managed_take_topic(g, own->name, &topic, &index);
         } else {
             drop_topic(g->state, i);
@@ -123,7 +144,10 @@ int managed_follow_topics(struct managed_group *g)
         rv = resolve_all(g);
     }
     g->topics_version = *g->host->topics_version;
-    g->follows_topics = rv == 0 && !lags;
+    g->follows_topics = rv == 0 && !lags && !g->lacks_room;
+    if (g->lacks_room) {
+        managed_report_full(g);
+    }
     return rv;
 }
 

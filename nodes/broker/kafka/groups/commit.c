@@ -49,6 +49,23 @@ static void mirror_partitions(struct kafka_request *r)
     }
 }
 
+static bool has_held_all(const struct kafka_offset_commit_request *in,
+                         const struct managed_group *g)
+{
+    const struct managed_member *m = managed_find(g, in->member_id);
+    for (size_t i = 0; i < in->n_topics; i++) {
+        const struct kafka_offset_commit_request_topic *t = &in->topics[i];
+        const struct group_topic *topic = group_state_find_topic(g->state, t->name);
+        for (size_t k = 0; k < t->n_partitions; k++) {
+            if (!managed_has_held(m, topic, (uint32_t)t->partitions[k].partition_index,
+                                  in->generation_id_or_member_epoch)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 static int16_t check_sender(const struct kafka_request *r, struct groups_part *part)
 {
     const struct kafka_offset_commit_request *in = r->body;
@@ -63,7 +80,12 @@ static int16_t check_sender(const struct kafka_request *r, struct groups_part *p
     }
     const struct managed_group *managed = part_managed(part, in->group_id);
     if (managed != NULL) {
-        return managed_may_commit(managed, &sender, r->header.api_version >= HAS_EPOCH_SINCE);
+        int16_t error =
+            managed_may_commit(managed, &sender, r->header.api_version >= HAS_EPOCH_SINCE);
+        if (error == KAFKA_STALE_MEMBER_EPOCH && has_held_all(in, managed)) {
+            return KAFKA_NONE;
+        }
+        return error;
     }
     if (g != NULL) {
         return (int16_t)classic_may_commit(g, &sender, env_now_ns(r->broker->env));

@@ -19,6 +19,7 @@ struct heartbeat {
     struct topic_pattern *pattern;
     const char **topics; /* all; those that match move to the front */
     size_t n_matches;
+    bool is_rematch; /* of the unchanged pattern of a running member */
 };
 
 static void refuse(struct kafka_request *r, int16_t error, const char *message)
@@ -169,9 +170,14 @@ static struct managed_texts join_texts(struct kafka_request *r, const char *cons
 static void refuse_pattern(struct kafka_request *r, const struct error *why)
 {
     const struct kafka_consumer_group_heartbeat_request *in = r->body;
+    struct heartbeat *h = r->data;
     struct groups_part *part = part_of(r->broker->coordinator, in->group_id);
     if (log_throttle_pass(&part->refusals, env_now_ns(r->broker->env), COMPLAIN_NS)) {
         log_warn("group_refused", "group=" LOG_Q " reason=" LOG_Q, in->group_id, why->text);
+    }
+    if (h->is_rematch && why->code == WEIR_EINVAL) {
+        h->beat.keeps_matches = true;
+        return;
     }
     refuse(r,
            why->code == WEIR_EINVAL ? KAFKA_INVALID_REGULAR_EXPRESSION
@@ -183,7 +189,8 @@ static void match_topic(struct kafka_request *r, size_t i)
 {
     struct heartbeat *h = r->data;
     struct error why = {0};
-    if (has_failed(r) || !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, h->topics[i])) {
+    if (has_failed(r) || h->beat.keeps_matches ||
+        !kafka_allows(r, ACCESS_DESCRIBE, ACCESS_TOPIC, h->topics[i])) {
         return;
     }
     int rv = topic_pattern_match(h->pattern, topic_public_name(h->topics[i]), &why);
@@ -198,24 +205,23 @@ static void end_matching(struct kafka_request *r)
 {
     struct heartbeat *h = r->data;
     topic_pattern_free(h->pattern);
-    h->beat.subscription.matches = join_texts(r, h->topics, h->n_matches);
+    if (!h->beat.keeps_matches) {
+        h->beat.subscription.matches = join_texts(r, h->topics, h->n_matches);
+    }
     apply(r);
 }
 
-/* The request's, or the member's if topics or rights have changed. NULL: its matches stay. */
-static const char *pattern_to_match(const struct kafka_request *r, struct groups_part *part)
+/* The sender, if it is a running member with a pattern; or NULL. */
+static const struct managed_member *find_with_pattern(const struct kafka_request *r,
+                                                      struct groups_part *part)
 {
     const struct kafka_consumer_group_heartbeat_request *in = r->body;
-    const struct heartbeat *h = r->data;
-    if (in->subscribed_topic_regex != NULL || in->member_epoch == MANAGED_JOIN) {
-        return in->subscribed_topic_regex;
-    }
     const struct managed_group *g = part_managed(part, in->group_id);
-    const struct managed_member *m = g != NULL ? managed_find(g, in->member_id) : NULL;
-    if (m == NULL || m->subscription.pattern.len == 0 || m->matched_at == h->beat.matched_at) {
+    if (g == NULL || in->member_epoch == MANAGED_JOIN) {
         return NULL;
     }
-    return m->subscription.pattern.data;
+    const struct managed_member *m = managed_find(g, in->member_id);
+    return m != NULL && m->subscription.pattern.len > 0 ? m : NULL;
 }
 
 static void read_subscription(struct kafka_request *r)
@@ -233,11 +239,16 @@ static void read_subscription(struct kafka_request *r)
             join_texts(r, in->subscribed_topic_names, in->n_subscribed_topic_names);
     }
     h->beat.matched_at = 1 + r->broker->topics.version + access_version(r->broker);
-    const char *pattern = pattern_to_match(r, part);
+    const struct managed_member *m = find_with_pattern(r, part);
+    const char *pattern = in->subscribed_topic_regex;
+    if (pattern == NULL && m != NULL && m->matched_at != h->beat.matched_at) {
+        pattern = m->subscription.pattern.data; /* topics or rights have changed */
+    }
     if (pattern == NULL) {
         apply(r);
         return;
     }
+    h->is_rematch = m != NULL && strcmp(pattern, m->subscription.pattern.data) == 0;
     if (pattern[0] == '\0') {
         h->beat.subscription.pattern.data = "";
     } else if (topic_pattern_new(pattern, &h->pattern, &why) != 0) {

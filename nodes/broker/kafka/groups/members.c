@@ -158,6 +158,9 @@ static int16_t open_group(const struct kafka_request *r, struct groups_part **re
     if (rv == 0) {
         rv = part_classic_make(*ret_part, in->group_id, ret_group);
     }
+    if (rv == 0 && (*ret_group)->bytes == 0) {
+        (*ret_group)->user = group_user_of(&r->session->access);
+    }
     if (rv == WEIR_EBUSY) {
         return KAFKA_GROUP_MAX_SIZE_REACHED;
     }
@@ -362,9 +365,7 @@ static int16_t leave(const struct kafka_request *r, const char *member_id, const
     struct classic_group *g = NULL;
     struct managed_group *managed = find_managed(r, in->group_id, &part);
     if (managed != NULL) {
-        int16_t result = mixed_leave(managed, &sender);
-        part_managed_run(part, managed, NULL);
-        return result;
+        return mixed_leave(managed, &sender);
     }
     int16_t error = find_group(r, in->group_id, &part, &g);
     if (error == KAFKA_NONE) {
@@ -384,6 +385,23 @@ static void leave_listed(struct kafka_request *r, size_t i)
     m->error_code = leave(r, m->member_id, m->group_instance_id);
 }
 
+static void end_leaving(struct kafka_request *r)
+{
+    const struct kafka_leave_group_request *in = r->body;
+    struct kafka_leave_group_response *out = r->response;
+    struct groups_part *part = NULL;
+    if (out->error_code == KAFKA_NONE) {
+        out->error_code = kafka_group_part(r, in->group_id, ACCESS_READ, &part);
+    }
+    struct managed_group *g =
+        out->error_code == KAFKA_NONE ? part_managed(part, in->group_id) : NULL;
+    if (g != NULL) {
+        kafka_reply_when_stored(r, part, g, g->version, &out->error_code);
+    } else {
+        kafka_reply(r);
+    }
+}
+
 void kafka_handle_leave_group(struct kafka_request *r)
 {
     const struct kafka_leave_group_request *in = r->body;
@@ -399,9 +417,9 @@ void kafka_handle_leave_group(struct kafka_request *r)
     }
     if (r->header.api_version < LEAVE_HAS_LIST_SINCE) {
         out->error_code = leave(r, in->member_id, NULL);
-        kafka_reply(r);
+        end_leaving(r);
         return;
     }
     (void)KAFKA_ALLOC(&r->arena, out, members, in->n_members);
-    kafka_each(r, out->n_members, leave_listed, kafka_reply);
+    kafka_each(r, out->n_members, leave_listed, end_leaving);
 }

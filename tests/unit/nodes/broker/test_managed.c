@@ -10,6 +10,7 @@
 
 #include "../../nomem.h"
 #include "nodes/broker/groups/classic/consumer.h"
+#include "nodes/broker/groups/classic/member.h"
 #include "nodes/broker/groups/managed/mixed.h"
 #include "nodes/broker/groups/share.h"
 #include "proto/kafka/errors.h"
@@ -467,6 +468,150 @@ static void mixed__keeps_partitions_through_both_changes_of_the_protocol(void **
     assert_int_equal(__builtin_popcount(clients[0].owned), 1);
 }
 
+/* The partitions of "a" that it may commit with this epoch. */
+static uint32_t held_since(const struct client *c, int32_t epoch)
+{
+    const struct group_topic *t = group_state_find_topic(group->state, "a");
+    uint32_t held = 0;
+    for (uint32_t i = 0; i < 8; i++) {
+        held |= (uint32_t)managed_has_held(managed_find(group, c->id), t, i, epoch) << i;
+    }
+    return held;
+}
+
+static void managed__knows_since_when_a_partition_is_held(void **state)
+{
+    (void)state;
+    struct client *a = start(0, "", 1);
+    settle();
+    int32_t first = a->epoch;
+    start(1, "", 1);
+    settle();
+    uint32_t kept = a->owned;
+    assert_int_equal(held_since(a, first), kept);
+    stop(&clients[1], MANAGED_LEAVE);
+    settle();
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(held_since(a, first - 1), 0);
+        assert_int_equal(held_since(a, first), kept);
+        assert_int_equal(held_since(a, a->epoch - 1), kept);
+        assert_int_equal(held_since(a, a->epoch), 0xf);
+        assert_int_equal(held_since(a, a->epoch + 1), 0);
+        fail_over();
+    }
+}
+
+static void mixed__ignores_the_claims_of_a_fresh_id(void **state)
+{
+    struct managed_answer answer;
+    struct bytes metadata;
+    (void)state;
+    step(start(0, "", 1));
+    struct client *c = start(1, "", 1);
+    c->owned = 3;
+    encode_subscription(c, &metadata);
+    struct classic_protocol protocol = {"sticky", {metadata.data, metadata.len}};
+    struct mixed_join request = {.join = {.sender = sender_of(c),
+                                          .client_id = "c",
+                                          .host = "h:1",
+                                          .session_ms = 1000,
+                                          .protocol_type = "consumer",
+                                          .protocols = &protocol,
+                                          .n_protocols = 1,
+                                          .requires_id = true}};
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(mixed_join(group, &request, now, &answer), KAFKA_UNKNOWN_MEMBER_ID);
+        request.join.sender.member_id = "";
+        classic_make_id(&classic_host, &request.join, request.new_id);
+        assert_int_equal(mixed_join(group, &request, now, &answer), KAFKA_MEMBER_ID_REQUIRED);
+        request.join.sender.member_id = request.new_id;
+        assert_int_equal(mixed_join(group, &request, now, &answer), KAFKA_NONE);
+        assert_int_equal(answer.member->base.n_held, 0);
+        now += 1000 * MS;
+        managed_tick(group, now);
+    }
+    bytes_close(&metadata);
+}
+
+static void managed__keeps_matches_that_it_cannot_replace(void **state)
+{
+    struct managed_answer answer;
+    (void)state;
+    step(start(0, "", 0));
+    struct managed_beat b = {.sender = sender_of(&clients[0]),
+                             .rebalance_ms = -1,
+                             .subscription = {.pattern = {".", 2}, .matches = {"a", 2}}};
+    assert_int_equal(managed_heartbeat(group, &b, now, &answer), KAFKA_NONE);
+    b.sender.generation = answer.member->epoch;
+    group->bytes += CLASSIC_GROUP_BYTES_MAX;
+    for (b.matched_at = 1; b.matched_at <= 2; b.matched_at++) {
+        b.keeps_matches = b.matched_at == 1;
+        b.subscription.matches = (struct managed_texts){b.keeps_matches ? NULL : "b\0c", 4};
+        assert_int_equal(managed_heartbeat(group, &b, now, &answer), KAFKA_NONE);
+        assert_string_equal(answer.member->subscription.matches.data, "a");
+        assert_int_equal(answer.member->matched_at, b.matched_at);
+    }
+    b.subscription.pattern.data = "b";
+    assert_int_equal(managed_heartbeat(group, &b, now, &answer), KAFKA_GROUP_MAX_SIZE_REACHED);
+    group->bytes -= CLASSIC_GROUP_BYTES_MAX;
+}
+
+static void managed__stays_within_the_share_of_its_user(void **state)
+{
+    const size_t share = (size_t)CLASSIC_HOST_BYTES_MAX / 4 * 3;
+    (void)state;
+    group->user = 7;
+    topics[1].n_partitions = 0;
+    struct client *a = start(0, "", 3);
+    settle();
+    assert_true(host.bytes_of_user[7] >=
+                group->bytes + sizeof(struct group_topic) + 4 * sizeof(struct group_slot));
+    host.bytes += share;
+    host.bytes_of_user[7] += share;
+    topics[0].n_partitions = topics[1].n_partitions = 5;
+    topics_version++;
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(beat(start(1, "", 1)), KAFKA_GROUP_MAX_SIZE_REACHED);
+        assert_int_equal(beat(a), KAFKA_NONE);
+        assert_int_equal(a->assigned, 0xf);
+        fail_over();
+    }
+    host.bytes_of_user[7] -= share; /* as if another user had it */
+    step(a);
+    assert_int_equal(a->assigned, 0x1f1f);
+    host.bytes -= share;
+    stop(a, MANAGED_LEAVE);
+    assert_true(view.users[7].groups == 1 && view.users[0].groups == 0);
+    assert_int_equal(view.users[7].bytes, view.bytes);
+}
+
+static void mixed__hands_the_user_to_the_classic_group(void **state)
+{
+    struct bytes record;
+    (void)state;
+    group->user = 7;
+    start(0, "", 1);
+    start(1, "", 1)->is_classic = true;
+    settle();
+    stop(&clients[0], MANAGED_LEAVE);
+    settle();
+    struct classic_group *g = mixed_to_classic(group, &classic_host, now);
+    g->leader = classic_member_at(g->members.next);
+    bytes_init(&record, 4096);
+    classic_encode(g, &record);
+    classic_free(g);
+    g = classic_new(&classic_host, GROUP);
+    assert_int_equal(classic_decode(g, record.data, record.len, now), 0);
+    assert_int_equal(classic_host.bytes_of_user[7], g->bytes);
+    classic_host.bytes = classic_host.bytes_of_user[7] = (size_t)CLASSIC_HOST_BYTES_MAX / 4 * 3;
+    assert_false(classic_has_room(g, 1, 0));
+    classic_host.bytes_of_user[7] = g->bytes;
+    assert_true(classic_has_room(g, 1, 0));
+    classic_host.bytes = g->bytes;
+    classic_free(g);
+    bytes_close(&record);
+}
+
 /* WEIR_MAKE_GOLDEN writes the file: once, for a new format. */
 static void managed__reads_and_writes_the_golden_file(void **state)
 {
@@ -568,6 +713,11 @@ int main(void)
         TEST(managed__follows_topics_but_not_a_coordinator_that_lags),
         TEST(managed__takes_thousands_of_topics_and_a_thousand_members),
         TEST(mixed__keeps_partitions_through_both_changes_of_the_protocol),
+        TEST(managed__knows_since_when_a_partition_is_held),
+        TEST(mixed__ignores_the_claims_of_a_fresh_id),
+        TEST(managed__keeps_matches_that_it_cannot_replace),
+        TEST(managed__stays_within_the_share_of_its_user),
+        TEST(mixed__hands_the_user_to_the_classic_group),
         TEST(managed__reads_and_writes_the_golden_file),
         TEST(managed__never_gives_a_partition_two_owners),
     };
