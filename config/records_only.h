@@ -4,6 +4,8 @@
 
 #include "config/config.h"
 
+/* One of Weir's own topics, other than `meta` and `groups`. */
+bool config_is_site_topic(const char *name);
 /* log.own_topics = no, and the node has none of the topics of a site. */
 bool config_is_records_only(const struct config *config);
 

@@ -75,9 +75,14 @@ void config_add_own_topics(struct config *config)
     }
 }
 
-static bool is_of_site(const char *name)
+bool config_is_site_topic(const char *name)
 {
-    return strcmp(name, CONFIG_TOPIC_META) != 0 && strcmp(name, CONFIG_TOPIC_GROUPS) != 0;
+    for (size_t i = 0; i < N_OWN; i++) {
+        if (strcmp(name, own_topics[i].name) == 0) {
+            return strcmp(name, CONFIG_TOPIC_META) != 0 && strcmp(name, CONFIG_TOPIC_GROUPS) != 0;
+        }
+    }
+    return false;
 }
 
 bool config_is_records_only(const struct config *config)
@@ -87,7 +92,7 @@ bool config_is_records_only(const struct config *config)
     }
     for (size_t i = 0; i < N_OWN; i++) {
         const char *name = own_topics[i].name;
-        if (is_of_site(name) && config_topic_named(config, name) != NULL) {
+        if (config_is_site_topic(name) && config_topic_named(config, name) != NULL) {
             return false;
         }
     }
@@ -100,7 +105,7 @@ void config_set_topics(struct config *config)
     bool has_lines = config->n_topics > 0;
     for (size_t i = 0; i < N_OWN; i++) {
         const char *name = own_topics[i].name;
-        bool is_wanted = config->log_own_topics != 0 || !is_of_site(name);
+        bool is_wanted = config->log_own_topics != 0 || !config_is_site_topic(name);
         if ((is_wanted && !has_lines) || strcmp(name, CONFIG_TOPIC_GROUPS) == 0) {
             add(config, &own_topics[i]);
         }

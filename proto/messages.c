@@ -5,7 +5,7 @@
 
 /* The replies about groups have no pages. A partition of `groups` can hold thousands of groups, and
  * a group as many topics, each with a long name. */
-#define GROUPS_HEAD_MAX (16u << 20)
+#define GROUPS_HEAD_MAX (FRAME_SIZE_MAX - FRAME_HEADER_SIZE)
 
 static const struct {
     const char *name;

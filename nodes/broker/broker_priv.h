@@ -244,6 +244,7 @@ struct conn {
     struct list searches; /* offsets.c: by time; the first one runs */
     unsigned n_searches;
     bool is_hashing;
+    bool is_listing; /* groups */
     bool stream_gone;
     struct list members; /* struct membership.conn_link: of consumer groups */
 };

@@ -307,7 +307,7 @@ static int take_request(struct conn *c, const struct frame *frame, struct error 
 
 static bool must_pause(const struct conn *c)
 {
-    return c->refuse_ns != 0 || c->throttled || c->awaits_turn || c->is_hashing ||
+    return c->refuse_ns != 0 || c->throttled || c->awaits_turn || c->is_hashing || c->is_listing ||
            c->n_searches >= BROKER_SEARCHES_MAX || broker_conn_queued(c) > BROKER_OUT_HIGH ||
            c->n_produces >= BROKER_PRODUCES_MAX || c->produce_bytes >= BROKER_CONN_INFLIGHT_MAX;
 }
@@ -388,7 +388,7 @@ void broker_conn_settle(struct conn *c)
 {
     if (c->state == CONN_CLOSED) {
         if (c->stream_gone && c->n_produces == 0 && c->n_reads == 0 && c->n_searches == 0 &&
-            !c->is_hashing) {
+            !c->is_hashing && !c->is_listing) {
             conn_release(c);
         }
         return;

@@ -7,7 +7,7 @@
 #include "base/text/strbuf.h"
 #include "config/records_only.h"
 #include "nodes/broker/cluster/file.h"
-#include "nodes/broker/topics/names.h"
+#include "nodes/broker/cluster/site.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 
@@ -45,11 +45,15 @@ static int see_folder(void *data, const char *name)
     return 0;
 }
 
-/* A cluster without the topic `meta` has no record of its topics. */
+/* A cluster without the topic `meta` has no record of its topics. No node can join such a cluster,
+ * and a joining node's folders show only what it has received so far. */
 static bool made_without(struct env *env, const struct config *config)
 {
     char path[PATH_SIZE];
     struct folders f = {.config = config};
+    if (config->cluster_join != 0) {
+        return false;
+    }
     (void)snprintf(path, sizeof(path), "%s/log", config->data_dir);
     return env_dir_list(env, path, see_folder, &f, NULL) == 0 && f.any && !f.own;
 }
@@ -91,21 +95,29 @@ static void keep_to_cluster(struct config *config, const struct cluster *c, bool
     }
 }
 
-/* A site would fold the records of such a topic, and hide it from its users. */
-static int check_names(const struct config *config, const struct cluster *c, struct error *err)
+/* As `weir init --records-only` creates it: only `meta` and `groups`. */
+static bool is_bare(const struct cluster *c)
 {
-    for (uint32_t i = 0; c->id != 0 && i < config->n_topics; i++) {
-        const char *name = config->topics[i].name;
-        bool is_taken =
-            topic_name_is_own(NAMES_OF_SITE, name) &&
-            created_named(&c->created, topic_stored_name(NAMES_OF_RECORDS, name)) != NULL;
-        if (is_taken) {
-            return error_set(
-                err, WEIR_ECONFIG,
-                "this cluster is for records only, and clients have created the topic %s: write "
-                "log.own_topics = no, and no log.topic line for a topic of a site",
-                name);
-        }
+    return c->id != 0 && cluster_has_level(c, 2) && c->n_topics == 2 &&
+           cluster_topic(c, CONFIG_TOPIC_GROUPS) != NULL;
+}
+
+/* For a node that is configured for a site. Topics are added for good, so a missing option must not
+ * add them. */
+static int check_site(const struct cluster *c, bool listed, struct error *err)
+{
+    const char *obstacle = c->id != 0 ? cluster_site_obstacle(c) : NULL;
+    if (obstacle != NULL) {
+        return error_set(err, WEIR_ECONFIG,
+                         "this cluster is for records only, and clients have created the topic "
+                         "%.60s: write log.own_topics = no, and no log.topic line for a topic of a "
+                         "site",
+                         obstacle);
+    }
+    if (!listed && is_bare(c)) {
+        return error_set(err, WEIR_ECONFIG,
+                         "this cluster is for records only, but this node is configured for a "
+                         "site: write log.own_topics = no");
     }
     return 0;
 }
@@ -137,15 +149,16 @@ int topics_settle(struct env *env, struct config *config, struct error *err)
     config_add_own_topics(config);
     int rv = read_cluster(env, config, cluster, err);
     if (rv == 0 && !is_records_only) {
-        rv = check_names(config, cluster, err);
+        rv = check_site(cluster, listed, err);
     }
     if (rv == 0) {
         keep_to_cluster(config, cluster,
                         listed && (cluster->id != 0 || config->log_own_topics == 0 ||
                                    made_without(env, config)));
     }
-    for (uint32_t i = 0; i < config->n_topics && !listed; i++) {
-        /* Without any log.topic line a running cluster gets its missing topics. */
+    for (uint32_t i = 0; i < config->n_topics && !listed && cluster->id != 0; i++) {
+        /* Without any log.topic line a running cluster gets its missing topics. An unknown one may
+         * be for records only. */
         config->topics[i].implicit = false;
     }
     cluster_close(cluster);

@@ -8,7 +8,8 @@
 #include "base/env.h"
 #include "config/config.h"
 
-/* Completes config->topics and adds a warning for omitted ones. Only reads the data folder. */
+/* Completes config->topics and adds a warning for omitted ones. Only reads the data folder.
+ * WEIR_ECONFIG: the node is configured for a site, and its cluster is for records only. */
 int topics_settle(struct env *env, struct config *config, struct error *err);
 
 #endif

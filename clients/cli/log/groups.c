@@ -11,6 +11,7 @@
 #include "clients/cli/log/groups.h"
 #include "clients/cli/log/log.h"
 #include "config/config.h"
+#include "proto/lag.h"
 
 struct arguments {
     struct cli_cluster cluster;
@@ -270,8 +271,7 @@ static int64_t lag_of(const struct group_row *row)
     if (row->committed < 0 || row->end < row->committed) {
         return -1;
     }
-    int64_t next = MAX(row->committed, row->start); /* expired records can't be read */
-    return MAX(row->end - next, 0);
+    return lag_between(row->committed, row->start, row->end);
 }
 
 static int compare(const void *a, const void *b)

@@ -26,5 +26,7 @@ int broker_handle_access_change(struct conn *c, const struct frame *frame,
                                 const ProtobufCMessage *head, struct error *err);
 int broker_handle_access_describe(struct conn *c, const struct frame *frame,
                                   const ProtobufCMessage *head, struct error *err);
+/* For a list that is built in slices. */
+bool access_sees_group(const struct conn *c, const char *name);
 
 #endif

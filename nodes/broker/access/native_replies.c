@@ -22,7 +22,7 @@ static bool sees_leader(const struct conn *c, const char *name)
     return strcmp(name, CONFIG_TOPIC_GROUPS) == 0 || sees_topic(c, name);
 }
 
-static bool sees_group(const struct conn *c, const char *name)
+bool access_sees_group(const struct conn *c, const char *name)
 {
     return access_allows(c->broker, &c->session, ACCESS_DESCRIBE, ACCESS_GROUP, name) ||
            access_allows(c->broker, &c->session, ACCESS_DESCRIBE, ACCESS_CLUSTER, "");
@@ -40,7 +40,7 @@ static const struct list_field {
     {&weir__broker_leaders__descriptor, "leaders", "topic", sees_leader},
     {&weir__broker_status__descriptor, "replicas", "topic", sees_topic},
     {&weir__broker_group_offsets__descriptor, "offsets", "topic", sees_topic},
-    {&weir__broker_groups__descriptor, "groups", "group", sees_group},
+    {&weir__broker_groups__descriptor, "groups", "group", access_sees_group},
     {&weir__broker_group_description__descriptor, "offsets", "topic", sees_topic},
     {&weir__broker_group_description__descriptor, "members", NULL, NULL},
     {&weir__broker_group_member__descriptor, "assigned", "topic", sees_topic},

@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/logging.h"
+#include "config/records_only.h"
 #include "config/shard.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/homes/fronts.h"
@@ -405,6 +406,11 @@ static void describe(struct conn *c, uint64_t correlation, struct description_me
     }
     for (uint32_t i = 0; i < b->n_replicas; i++) {
         bool meta = b->replicas[i] == b->cluster_view.meta;
+        const struct topic *topic = b->replicas[i]->topic;
+        if (!topic->served && topic->line != NULL && topic->line->implicit &&
+            config_is_site_topic(topic->name)) {
+            continue; /* the cluster was made without it */
+        }
         /* This topic begins when the last node is upgraded; the upgrade must not wait for it. */
         if (controller_part(&b->controller, i)->term == 0 && b->replicas[i]->topic->own &&
             config_is_late_topic(b->replicas[i]->topic->name)) {

@@ -4,7 +4,9 @@
 
 #include "base/logging.h"
 #include "base/system/period.h"
+#include "config/records_only.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/site.h"
 #include "nodes/broker/homes/fronts.h"
 
 #define TICK_NS         200000000u
@@ -463,17 +465,34 @@ static bool is_taken(struct controller *k, const char *name)
     return taken;
 }
 
+/* A cluster that was made without some of Weir's own topics gets them only when a log.topic line
+ * names them. */
+static bool is_wanted(struct controller *k, const struct config_topic *t)
+{
+    const struct cluster *c = &k->broker->cluster_view.cluster;
+    if (config_is_site_topic(t->name) && !cluster_is_site(c) &&
+        (t->implicit || cluster_site_obstacle(c) != NULL)) {
+        if (!k->line_ignored) {
+            log_warn("topic_line_ignored",
+                     "topic=%s reason=\"this cluster is for records only: write "
+                     "log.own_topics = no\"",
+                     t->name);
+        }
+        k->line_ignored = true;
+        return false;
+    }
+    if (config_is_late_topic(t->name)) {
+        return all_know(k, t->name);
+    }
+    return !t->implicit || strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0;
+}
+
 static const struct config_topic *next_topic(struct controller *k)
 {
     const struct cluster *c = &k->broker->cluster_view.cluster;
     for (uint32_t i = 0; i < c->config->n_topics; i++) {
         const struct config_topic *t = &c->config->topics[i];
-        /* A cluster that was made without some of Weir's own topics gets them only when a log.topic
-         * line names them. */
-        bool wanted = config_is_late_topic(t->name)
-                          ? all_know(k, t->name)
-                          : !t->implicit || strcmp(t->name, CONFIG_TOPIC_GROUPS) == 0;
-        if (wanted && cluster_topic(c, t->name) == NULL && !is_taken(k, t->name)) {
+        if (cluster_topic(c, t->name) == NULL && is_wanted(k, t) && !is_taken(k, t->name)) {
             return t;
         }
     }

@@ -1,14 +1,19 @@
 /* Groups for operators: offsets of one, all of one partition of `groups`, or one with its
  * members. */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "nodes/broker/access/native.h"
 #include "nodes/broker/groups/classic/consumer.h"
 #include "nodes/broker/groups/share.h"
 #include "nodes/broker/groups/summary.h"
 #include "proto/kafka/arena.h"
 
 #define DESCRIPTION_BYTES_MAX (64u << 20)
+#define BRIEF_BYTES_MAX       (2 * GROUP_NAME_MAX + 60) /* name, protocol type, state and numbers */
+#define LIST_BYTES_MAX        ((size_t)(GROUP_VIEW_GROUPS_MAX + GROUP_ACTIVE_MAX) * BRIEF_BYTES_MAX)
+_Static_assert(LIST_BYTES_MAX + FRAME_HEADER_SIZE <= FRAME_SIZE_MAX, "a list is one frame");
 
 /* With room for n partitions. NULL: the arena is full. */
 static Weir__BrokerGroupTopic *topic_new(struct kafka_arena *arena, const char *name, size_t n)
@@ -97,17 +102,101 @@ static void fill_brief(Weir__BrokerGroupDescription *d, const struct group_summa
     }
 }
 
+/* Only the names are copied at once. The connection is not read until the reply. */
 struct listing {
-    Weir__BrokerGroups reply;
-    Weir__BrokerGroupDescription *memory;
+    struct turn turn;
+    struct conn *conn;
+    struct groups_part *part;
+    uint64_t correlation;
+    struct bytes names; /* a NUL follows each */
+    size_t next;        /* in `names` */
+    struct bytes head;  /* packed BrokerGroups: protobuf joins their lists */
 };
 
-static void list_group(void *data, const struct group_summary *s)
+static void note_unless_stored(struct listing *l, const char *name)
 {
-    struct listing *l = data;
-    Weir__BrokerGroupDescription *d = &l->memory[l->reply.n_groups];
-    fill_brief(d, s);
-    l->reply.groups[l->reply.n_groups++] = d;
+    if (group_view_find(&l->part->view, name) == NULL) {
+        bytes_put(&l->names, name, strlen(name) + 1);
+    }
+}
+
+static void note_names(struct listing *l)
+{
+    LIST_FOREACH(it, &l->part->view.in_order)
+    {
+        const char *name = list_entry(it, struct view_group, order)->name;
+        bytes_put(&l->names, name, strlen(name) + 1);
+    }
+    LIST_FOREACH(it, &l->part->states)
+    {
+        note_unless_stored(l, list_entry(it, struct group_state, link)->name);
+    }
+    MAP_FOREACH(it, &l->part->managed)
+    {
+        note_unless_stored(l, container_of(it, struct managed_group, link)->name);
+    }
+    MAP_FOREACH(it, &l->part->classics)
+    {
+        const char *name = container_of(it, struct classic_group, link)->name;
+        if (part_state(l->part, name) == NULL) {
+            note_unless_stored(l, name);
+        }
+    }
+}
+
+static void list_group(struct listing *l, const char *name)
+{
+    Weir__BrokerGroups m = WEIR__BROKER_GROUPS__INIT;
+    Weir__BrokerGroupDescription one, *list[1] = {&one};
+    struct group_summary s;
+    if (access_sees_group(l->conn, name) && part_summary(l->part, name, &s)) {
+        fill_brief(&one, &s);
+        m.groups = list;
+        m.n_groups = 1;
+        message_pack(&l->head, &m.base);
+    }
+}
+
+static void end_listing(struct listing *l, int status)
+{
+    const Weir__BrokerGroups empty = WEIR__BROKER_GROUPS__INIT;
+    struct conn *c = l->conn;
+    if (status == 0) {
+        struct bytes *out = broker_conn_out(c);
+        size_t start = message_begin(out, &empty.base);
+        bytes_put(out, l->head.data, l->head.len);
+        message_end(out, start, BROKER_GROUPS, l->correlation, l->head.len);
+        broker_conn_wrote(c);
+    } else {
+        broker_conn_reply_error(c, l->correlation, status, error_name(status), NULL);
+    }
+    bytes_close(&l->names);
+    bytes_close(&l->head);
+    free(l);
+    c->is_listing = false;
+    broker_conn_settle(c);
+}
+
+static void list_slice(struct turn *turn)
+{
+    struct listing *l = container_of(turn, struct listing, turn);
+    struct conn *c = l->conn;
+    int rv = bytes_error(&l->names);
+    /* A busy partition is not ready at every slice, but its view only gets newer. */
+    if (c->state == CONN_CLOSED || !part_is_led(l->part)) {
+        rv = WEIR_ENOTLEADER;
+    }
+    while (rv == 0 && l->next < l->names.len) {
+        const char *name = (const char *)l->names.data + l->next;
+        l->next += strlen(name) + 1;
+        list_group(l, name);
+        rv = bytes_error(&l->head);
+        if (rv == 0 && !turn_has_time(c->share)) {
+            turn_wait(c->share, turn, list_slice);
+            return;
+        }
+    }
+    end_listing(l, rv);
 }
 
 static int handle_all(struct conn *c, const struct frame *frame, uint32_t partition,
@@ -121,16 +210,18 @@ static int handle_all(struct conn *c, const struct frame *frame, uint32_t partit
                                 part != NULL ? part_replica(part) : NULL);
         return 0;
     }
-    size_t n = part_groups_max(part);
-    struct listing l = {.reply = WEIR__BROKER_GROUPS__INIT};
-    struct kafka_arena arena;
-    kafka_arena_init(&arena, DESCRIPTION_BYTES_MAX);
-    l.memory = kafka_arena_alloc(&arena, n, sizeof(*l.memory));
-    l.reply.groups = kafka_arena_alloc(&arena, n, sizeof(void *));
-    if (!arena.failed) {
-        part_each_group(part, list_group, &l);
+    struct listing *l = malloc(sizeof(*l));
+    if (l == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
     }
-    return reply_from(&arena, c, BROKER_GROUPS, frame->correlation, &l.reply.base, err);
+    *l = (struct listing){.conn = c, .part = part, .correlation = frame->correlation};
+    bytes_init(&l->names, LIST_BYTES_MAX);
+    bytes_init(&l->head, LIST_BYTES_MAX);
+    note_names(l);
+    c->is_listing = true;
+    turn_init(&l->turn);
+    turn_wait(c->share, &l->turn, list_slice);
+    return 0;
 }
 
 /* --- One --- */

@@ -4,7 +4,7 @@
 
 #include "nodes/broker/topics/names.h"
 
-/* NULL: the name stays. */
+/* Returns its argument if the name stays. */
 typedef const char *(*rename_cb)(const char *name);
 
 static bool ends_with(const char *text, const char *end)
@@ -30,7 +30,7 @@ static void rename_all(const char **names, size_t n, rename_cb other_name)
 {
     for (size_t i = 0; i < n; i++) {
         const char *other = names[i] != NULL ? other_name(names[i]) : NULL;
-        if (other != NULL) {
+        if (other != names[i]) {
             names[i] = other;
         }
     }
@@ -56,12 +56,17 @@ static void walk(const struct kafka_type *type, char *message, rename_cb other_n
     }
 }
 
+static const char *stored_name(const char *name)
+{
+    return topic_stored_name(NAMES_OF_RECORDS, name);
+}
+
 void kafka_aliases_apply(const struct kafka_type *type, void *request)
 {
-    walk(type, request, topic_alias_of);
+    walk(type, request, stored_name);
 }
 
 void kafka_aliases_remove(const struct kafka_type *type, void *response)
 {
-    walk(type, response, topic_name_of_alias);
+    walk(type, response, topic_public_name);
 }

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "nodes/broker/groups/summary.h"
+#include "proto/lag.h"
 
 #define ROUND_SWEEPS  (5000000U / BROKER_SWEEP_US)
 #define REPEAT_SWEEPS (30000000U / BROKER_SWEEP_US) /* for lost messages, and restarted nodes */
@@ -13,18 +14,25 @@
 #define ROWS_MAX      ((size_t)2 * LAG_SERIES_MAX)
 #define LABELS_SIZE   (2 * GROUP_NAME_MAX + TOPIC_NAME_MAX + 32)
 
+/* An offset is one step. A sweep ends with a whole group, which the limit of partitions bounds. */
+#define SWEEP_STEPS  131072
+#define LOOKUP_STEPS 24
+#define SORT_STEPS   32768
+
 struct row {
-    const char *group, *topic;
+    char group[GROUP_NAME_MAX + 1], topic[TOPIC_NAME_MAX];
     int64_t lag;
     bool is_in_use;
     size_t position; /* keeps the choice among equal rows stable */
 };
 
-struct ranking {
-    struct groups_part *part;
+struct lag_round {
+    uint32_t next_part;
+    char next_group[GROUP_NAME_MAX + 1]; /* "": the first one */
+    size_t steps;                        /* of this sweep */
     int64_t now_ms;
     size_t n_rows, n_seen;
-    struct row rows[ROWS_MAX];
+    struct row rows[]; /* ROWS_MAX */
 };
 
 /* --- Choosing the series --- */
@@ -42,13 +50,14 @@ static int by_rank(const void *left, const void *right)
     return (a->position > b->position) - (a->position < b->position);
 }
 
-static void keep_best(struct ranking *r)
+static void keep_best(struct lag_round *r)
 {
+    r->steps += SORT_STEPS;
     qsort(r->rows, r->n_rows, sizeof(r->rows[0]), by_rank);
     r->n_rows = MIN(r->n_rows, LAG_SERIES_MAX);
 }
 
-static void add_row(struct ranking *r, struct row row)
+static void add_row(struct lag_round *r, struct row row)
 {
     bool is_sorted = r->n_seen >= ROWS_MAX;
     row.position = r->n_seen++;
@@ -67,28 +76,30 @@ static int64_t lag_in(const struct topic *topic, const struct view_topic *commit
     for (uint32_t i = 0; i < MIN(topic->partitions, committed->n_partitions); i++) {
         const struct view_offset *o = &committed->offsets[i];
         const struct partition_bounds *bounds = &topic->replicas[i]->bounds;
-        int64_t next = MAX(o->offset, bounds->start); /* expired records can't be read */
-        if (o->offset >= 0 && o->topic_number == topic->number && next < bounds->end) {
-            sum += MIN(bounds->end - next, INT64_MAX - sum);
+        if (o->offset >= 0 && o->topic_number == topic->number) {
+            sum += lag_between(o->offset, bounds->start, bounds->end);
         }
     }
     return sum;
 }
 
-static void add_group(struct ranking *r, const struct view_group *g)
+static void add_group(struct lag_round *r, struct groups_part *part, const struct view_group *g)
 {
     struct group_summary s;
     bool is_in_use = g->committed_ms > r->now_ms - IN_USE_MS ||
-                     (part_summary(r->part, g->name, &s) && s.n_members > 0);
+                     (part_summary(part, g->name, &s) && s.n_members > 0);
+    r->steps += LOOKUP_STEPS;
     LIST_FOREACH(it, &g->topics)
     {
         const struct view_topic *t = list_entry(it, struct view_topic, link);
-        const struct topic *topic = broker_topic(r->part->coordinator->broker, t->name);
+        const struct topic *topic = broker_topic(part->coordinator->broker, t->name);
+        r->steps += LOOKUP_STEPS;
         if (topic != NULL) {
-            add_row(r, (struct row){.group = g->name,
-                                    .topic = t->name,
-                                    .lag = lag_in(topic, t),
-                                    .is_in_use = is_in_use});
+            struct row row = {.lag = lag_in(topic, t), .is_in_use = is_in_use};
+            memcpy(row.group, g->name, sizeof(row.group));
+            memcpy(row.topic, t->name, sizeof(row.topic));
+            add_row(r, row);
+            r->steps += MIN(topic->partitions, t->n_partitions);
         }
     }
 }
@@ -112,8 +123,8 @@ static struct metric *gauge_of(const struct row *row)
                         "Offsets between a consumer group's commits and the ends of a topic.");
 }
 
-/* The former series are released last, so that no scrape misses one that stays. */
-static void publish(struct broker *b, const struct ranking *r)
+/* Ends the round. The former series are released last, so that no scrape misses one that stays. */
+static void publish(struct broker *b, const struct lag_round *r)
 {
     struct lag *lag = &b->lag;
     struct lag former = *lag;
@@ -125,38 +136,70 @@ static void publish(struct broker *b, const struct ranking *r)
     lag->omitted = metric_gauge("weir_group_lag_omitted", b->metric_labels,
                                 "Pairs of a group and a topic beyond the limit of series.");
     metric_set(lag->omitted, (int64_t)(r->n_seen - r->n_rows));
+    lag->round = NULL;
     lag_close(&former);
 }
 
-/* Without memory, the series keep their values until the next round. */
-static void measure(struct broker *b)
+/* --- Rounds --- */
+
+/* False: the round goes on at the next sweep. */
+static bool add_part(struct lag_round *r, struct groups_part *part)
 {
-    struct ranking *r = calloc(1, sizeof(*r));
-    if (r == NULL) {
-        return;
+    struct list *it = part->view.in_order.next;
+    if (r->next_group[0] != '\0') {
+        struct view_group *g = group_view_find(&part->view, r->next_group);
+        if (g == NULL) { /* deleted since the last sweep: start again */
+            *r = (struct lag_round){0};
+            return false;
+        }
+        it = &g->order;
     }
+    for (; it != &part->view.in_order; it = it->next) {
+        const struct view_group *g = list_entry(it, struct view_group, order);
+        if (r->steps >= SWEEP_STEPS) {
+            memcpy(r->next_group, g->name, sizeof(r->next_group));
+            return false;
+        }
+        add_group(r, part, g);
+    }
+    return true;
+}
+
+static void continue_round(struct broker *b, struct lag_round *r)
+{
+    r->steps = 0;
     r->now_ms = env_wall_ms(b->env);
-    for (uint32_t i = 0; i < b->coordinator->n_parts; i++) {
-        r->part = &b->coordinator->parts[i];
-        if (part_ready(r->part) != 0) {
-            continue;
+    for (; r->next_part < b->coordinator->n_parts; r->next_part++) {
+        struct groups_part *part = &b->coordinator->parts[r->next_part];
+        if (part_ready(part) == 0 && !add_part(r, part)) {
+            return;
         }
-        LIST_FOREACH(it, &r->part->view.in_order)
-        {
-            add_group(r, list_entry(it, struct view_group, order));
-        }
+        r->next_group[0] = '\0';
     }
     keep_best(r);
     publish(b, r);
-    free(r);
+}
+
+/* Without memory, the series keep their values until the next round. */
+static struct lag_round *round_new(void)
+{
+    struct lag_round *r = malloc(sizeof(*r) + ROWS_MAX * sizeof(r->rows[0]));
+    if (r != NULL) {
+        *r = (struct lag_round){0};
+    }
+    return r;
 }
 
 void lag_tick(struct broker *b)
 {
-    uint64_t sweep = b->lag.sweeps++;
+    struct lag *lag = &b->lag;
+    uint64_t sweep = lag->sweeps++;
     if (sweep % ROUND_SWEEPS == 0) {
         bounds_announce(b, sweep % REPEAT_SWEEPS == 0);
-        measure(b);
+        lag->round = lag->round != NULL ? lag->round : round_new();
+    }
+    if (lag->round != NULL) {
+        continue_round(b, lag->round);
     }
 }
 
@@ -166,5 +209,6 @@ void lag_close(struct lag *lag)
         metric_release(lag->series[i]);
     }
     metric_release(lag->omitted);
+    free(lag->round);
     *lag = (struct lag){0};
 }

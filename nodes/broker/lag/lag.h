@@ -13,6 +13,7 @@ struct broker;
 /* Begins zeroed. */
 struct lag {
     uint64_t sweeps;
+    struct lag_round *round; /* takes several sweeps if there are many groups; NULL: none runs */
     struct metric *series[LAG_SERIES_MAX];
     size_t n_series;
     struct metric *omitted;

@@ -6,15 +6,14 @@
 #include "nodes/broker/topics/settings.h"
 #include "proto/event_topics.h"
 
+#define FORMS(name) name, name "+", name "+ "
+
 static const struct {
     const char *name, *alias;
+    const char *invalid; /* stands for the alias when a client of Kafka writes that itself */
 } aliases[] = {
-    {CONFIG_TOPIC_META, CONFIG_TOPIC_META "+"},
-    {CONFIG_TOPIC_GROUPS, CONFIG_TOPIC_GROUPS "+"},
-    {CONFIG_TOPIC_SNAPSHOTS, CONFIG_TOPIC_SNAPSHOTS "+"},
-    {EVENT_TOPIC_CHAT, EVENT_TOPIC_CHAT "+"},
-    {EVENT_TOPIC_LIFECYCLE, EVENT_TOPIC_LIFECYCLE "+"},
-    {EVENT_TOPIC_LEDGER, EVENT_TOPIC_LEDGER "+"},
+    {FORMS(CONFIG_TOPIC_META)}, {FORMS(CONFIG_TOPIC_GROUPS)},   {FORMS(CONFIG_TOPIC_SNAPSHOTS)},
+    {FORMS(EVENT_TOPIC_CHAT)},  {FORMS(EVENT_TOPIC_LIFECYCLE)}, {FORMS(EVENT_TOPIC_LEDGER)},
 };
 #define N_ALIASES (sizeof(aliases) / sizeof(aliases[0]))
 
@@ -66,12 +65,22 @@ const char *topic_name_of_alias(const char *alias)
 
 const char *topic_public_name(const char *stored)
 {
+    for (size_t i = 0; i < N_ALIASES; i++) {
+        if (strcmp(stored, aliases[i].invalid) == 0) {
+            return aliases[i].alias;
+        }
+    }
     const char *name = topic_name_of_alias(stored);
     return name != NULL ? name : stored;
 }
 
 const char *topic_stored_name(enum topic_names names, const char *name)
 {
+    for (size_t i = 0; names == NAMES_OF_RECORDS && i < N_ALIASES; i++) {
+        if (strcmp(name, aliases[i].alias) == 0) {
+            return aliases[i].invalid;
+        }
+    }
     const char *alias = names == NAMES_OF_RECORDS ? topic_alias_of(name) : NULL;
     return alias != NULL ? alias : name;
 }

@@ -22,7 +22,7 @@ const char *topic_alias_of(const char *name);
 const char *topic_name_of_alias(const char *alias);
 /* What Kafka's clients and the rules of access call the topic with this stored name. */
 const char *topic_public_name(const char *stored);
-/* The reverse. */
+/* The reverse. An alias becomes a name that no topic can have. */
 const char *topic_stored_name(enum topic_names names, const char *name);
 
 #endif

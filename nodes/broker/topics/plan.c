@@ -7,6 +7,7 @@
 
 #include "base/logging.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/cluster/site.h"
 #include "nodes/broker/topics/epochs.h"
 #include "nodes/broker/topics/settings_check.h"
 
@@ -397,9 +398,10 @@ static bool is_named_twice(const struct planning *p, const char *name)
 static bool may_change(const struct planning *p, const char *name)
 {
     bool has_prefix = strncmp(name, TOPIC_OWN_PREFIX, strlen(TOPIC_OWN_PREFIX)) == 0;
-    return !topic_name_is_own(p->broker->topics.names, name) ||
-           (p->request->as_weir && has_prefix &&
-            !topic_name_is_hidden(p->broker->topics.names, name));
+    /* A node with log.own_topics = no may have joined a site. */
+    enum topic_names names = cluster_is_site(p->cluster) ? NAMES_OF_SITE : p->broker->topics.names;
+    return !topic_name_is_own(names, name) ||
+           (p->request->as_weir && has_prefix && !topic_name_is_hidden(names, name));
 }
 
 static int write_change(struct planning *p, const Weir__TopicChange *m, struct error *why)

@@ -5,6 +5,7 @@
 #include "nodes/commands/recover/recover.h"
 #include "proto/event_topics.h"
 #include "proto/groups.pb-c.h"
+#include "proto/lag.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/snapshot/format.h"
@@ -13,6 +14,8 @@
 #define EPOCH_GAP       1024
 #define VALUE_BYTES_MAX 4096
 #define PRODUCER_KEY    "producer/"
+
+_Static_assert(FOUNDING_OFFSET_GAP % LAG_JUMP == 0, "the gap must not count as lag");
 
 struct copy {
     const struct survivors *survivors;

@@ -10,6 +10,7 @@ import { Machine } from '../lib/setup.mjs';
 
 const PLAIN = ['accounts', 'ledger', 'chat', 'lifecycle', 'private', 'weir.orders'];
 const NAMES = [...PLAIN, 'meta', 'groups', 'weir.chat', 'weir.snapshots'];
+const INVALID_TOPIC = 17;
 const TOPIC_RESOURCE = 2;
 
 async function succeed(running) {
@@ -68,6 +69,9 @@ test('a cluster for records only', async (t) => {
     assert.ok(await admin.createTopics({ topics: [{ topic }], timeout: 120_000 }));
     const resources = [{ type: TOPIC_RESOURCE, name: topic }];
     assert.equal((await admin.describeConfigs({ resources })).resources[0].resourceName, topic);
+    const alias = `${topic}+`;
+    await assert.rejects(admin.fetchTopicMetadata({ topics: [alias] }), { code: INVALID_TOPIC });
+    assert.match(await kcatAt(first, password, '-L -t meta+'), /"meta\+" .*Invalid topic/);
     await admin.deleteTopics({ topics: [topic], timeout: 120_000 });
     await cli(first, 'access deny shop write --topic meta');
     await assert.rejects(kcatAt(first, password, '-P -t meta', 'x'), /authorization failed/);
@@ -109,8 +113,8 @@ test('a cluster for records only', async (t) => {
         await assertRecords(spare, password, group);
         const { partitions } = JSON.parse(await cli(spare, 'log groups billing --json'));
         assert.deepEqual(
-          partitions.map((p) => p.committed),
-          NAMES.map(() => 1),
+          partitions.map((p) => [p.committed, p.lag]),
+          NAMES.map(() => [1, 0]),
         );
       } finally {
         await spare.stop();

@@ -51,6 +51,8 @@ test('an older node that is added takes no part until it is upgraded', async () 
 
   await restart(node, weir);
   await until('its first replica', () => / member_changes .* id=4 /.test(logs()));
+  assert.doesNotMatch(logs(), /created without the topics/);
+  await cluster.cli('cluster', 'balance', '--wait', '--timeout', '120000');
 });
 
 test('a node that returns to 0.3 takes no part until it is upgraded again', async () => {

@@ -60,7 +60,7 @@ static void assert_topics(const char *expected)
 }
 
 /* The data folder of a cluster that was made with these topics. */
-static void found(const char *topics)
+static void found_at(uint32_t level, const char *topics)
 {
     char path[96];
     struct cluster c;
@@ -74,9 +74,15 @@ static void found(const char *topics)
                                                         .value = r.value.data,
                                                         .value_len = (int32_t)r.value.len}));
     cluster_record_close(&r);
+    c.level = level;
     (void)snprintf(path, sizeof(path), "%s/cluster", top);
     assert_int_equal(cluster_file_save(env, top, path, &c, 7, &err), 0);
     cluster_close(&c);
+}
+
+static void found(const char *topics)
+{
+    found_at(0, topics);
 }
 
 static void make_partition(const char *name)
@@ -142,6 +148,30 @@ static void topics_settle__detects_a_cluster_without_meta_by_its_partitions(void
     assert_topics("orders=2 groups=4 " OWN PRIVATE);
 }
 
+static void topics_settle__makes_no_site_for_a_missing_option(void **state)
+{
+    (void)state;
+    found_at(2, "log.own_topics = no\n");
+    configure("");
+    assert_int_equal(topics_settle(env, &config, &err), WEIR_ECONFIG);
+    assert_non_null(strstr(err.text, "write log.own_topics = no"));
+    configure("log.topic = meta partitions=1\n");
+    assert_topics("meta=1 groups=4");
+    configure("log.topic = chat partitions=2\n");
+    assert_topics("chat=2 groups=4 meta=1");
+    found_at(1, "log.topic = meta partitions=1\n");
+    configure("");
+    assert_topics(OWN " groups=4" PRIVATE);
+}
+
+static void topics_settle__keeps_a_site_despite_the_option(void **state)
+{
+    (void)state;
+    found_at(2, "");
+    configure("log.own_topics = no\n");
+    assert_topics("meta=1 groups=4 chat=8 lifecycle=8 ledger=4 accounts=1" PRIVATE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_env, close_env)
 
 int main(void)
@@ -151,6 +181,8 @@ int main(void)
         TEST(topics_settle__keeps_a_cluster_as_it_was_made),
         TEST(topics_settle__restores_topics_that_other_lines_left_out),
         TEST(topics_settle__detects_a_cluster_without_meta_by_its_partitions),
+        TEST(topics_settle__makes_no_site_for_a_missing_option),
+        TEST(topics_settle__keeps_a_site_despite_the_option),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

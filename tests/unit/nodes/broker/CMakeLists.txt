@@ -38,6 +38,11 @@ weir_test(kafka_shares SOURCES test_kafka_shares.c DEPS nodes/broker base)
 weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)
 weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)
+weir_test(lag SOURCES test_lag.c LIBS -Wl,--wrap=broker_replica_of_group
+  DEPS nodes/broker consensus log proto config base)
+weir_fuzz(partition_bounds SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker/partition_bounds.c
+  DEPS nodes/broker consensus log proto config base)
+target_link_libraries(fuzz_partition_bounds PRIVATE -Wl,--wrap=broker_replica_of_group)
 weir_test(classic SOURCES test_classic.c DEPS nodes/broker log proto config base)
 weir_fuzz(classic_group SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/classic_group.c
   DEPS nodes/broker log proto config base)

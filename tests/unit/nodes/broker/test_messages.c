@@ -101,7 +101,7 @@ static void message_unpack__rejects_unknown_types_large_heads_and_garbage(void *
 
 static void message_unpack__takes_a_full_list_of_groups_with_the_longest_names(void **state)
 {
-    enum { GROUPS = 4096, NAME_BYTES = 255 };
+    enum { GROUPS = 50000 + 8192, NAME_BYTES = 255 };
     static Weir__BrokerGroupDescription *list[GROUPS];
     Weir__BrokerGroupDescription group = WEIR__BROKER_GROUP_DESCRIPTION__INIT;
     Weir__BrokerGroups m = WEIR__BROKER_GROUPS__INIT;
