@@ -1,5 +1,7 @@
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "log/partition_hasher.h"
@@ -439,14 +441,15 @@ static void hash_entry(struct partition_hasher *h, const struct frame *f, const 
     crypto_generichash_update(&h->state, head, sizeof(head));
     crypto_generichash_update(&h->state, payload, len);
     h->bytes_left -= MIN(h->bytes_left, (uint64_t)f->len + 1);
+    h->bytes_hashed += f->len;
 }
 
 /* Hashes the uncompressed entry, and sets f->len to its size. */
 static int hash_expanded(struct partition_hasher *h, struct frame *f, const uint8_t *payload,
-                         struct error *err)
+                         size_t plain_max, struct error *err)
 {
     struct bytes plain;
-    bytes_init(&plain, FRAME_PAYLOAD_MAX);
+    bytes_init(&plain, plain_max);
     int rc = entry_expand(payload, f->len, &plain, err);
     if (rc == 0) {
         f->len = (uint32_t)plain.len;
@@ -454,6 +457,27 @@ static int hash_expanded(struct partition_hasher *h, struct frame *f, const uint
     }
     bytes_close(&plain);
     return rc;
+}
+
+struct deferred_entry {
+    struct frame frame;
+    uint8_t payload[];
+};
+
+static int hash_or_defer(struct partition_hasher *h, struct frame *f, const uint8_t *payload,
+                         struct error *err)
+{
+    /* An error other than the size comes again without the limit. */
+    if (hash_expanded(h, f, payload, PARTITION_HASH_QUICK_BYTES, NULL) == 0) {
+        return 0;
+    }
+    h->deferred = malloc(sizeof(*h->deferred) + f->len);
+    if (h->deferred == NULL) {
+        return error_set(err, WEIR_ENOMEM, "out of memory");
+    }
+    h->deferred->frame = *f;
+    memcpy(h->deferred->payload, payload, f->len);
+    return PARTITION_HASH_DEFERRED;
 }
 
 static int check_entry(struct partition_hasher *h, struct frame *f, const uint8_t *payload,
@@ -466,7 +490,7 @@ static int check_entry(struct partition_hasher *h, struct frame *f, const uint8_
         return rc;
     }
     if (is_batch && entry_is_recompressed(&info)) {
-        return hash_expanded(h, f, payload, err);
+        return hash_or_defer(h, f, payload, err);
     }
     hash_entry(h, f, payload);
     return 0;
@@ -493,7 +517,7 @@ static int check_range(struct partition *p, uint64_t first, uint64_t last, uint6
             break;
         }
         rc = check_entry(hash, &f, payload, err);
-        if (rc == 0) {
+        if (rc >= 0) {
             bytes += f.len + 1;
             *ret_done = frame_last(&f);
         }
@@ -523,6 +547,15 @@ int partition_hasher_init(struct partition_hasher *h, struct log_index first, st
     return 0;
 }
 
+static int finish_if_done(struct partition_hasher *h, uint8_t ret_hash[PARTITION_HASH_SIZE])
+{
+    if (h->done.v < h->last.v && h->bytes_left > 0) {
+        return 0;
+    }
+    crypto_generichash_final(&h->state, ret_hash, PARTITION_HASH_SIZE);
+    return 1;
+}
+
 int partition_hasher_step(struct partition_hasher *h, struct partition *p, uint64_t step_bytes,
                           uint8_t ret_hash[PARTITION_HASH_SIZE], struct error *err)
 {
@@ -532,11 +565,16 @@ int partition_hasher_step(struct partition_hasher *h, struct partition *p, uint6
         return rc;
     }
     rc = check_range(p, first, h->last.v, MIN(step_bytes, h->bytes_left), h, &h->done.v, err);
-    if (rc != 0 || (h->done.v < h->last.v && h->bytes_left > 0)) {
-        return rc;
-    }
-    crypto_generichash_final(&h->state, ret_hash, PARTITION_HASH_SIZE);
-    return 1;
+    return rc != 0 ? rc : finish_if_done(h, ret_hash);
+}
+
+int partition_hasher_expand(struct partition_hasher *h, uint8_t ret_hash[PARTITION_HASH_SIZE],
+                            struct error *err)
+{
+    int rc = hash_expanded(h, &h->deferred->frame, h->deferred->payload, FRAME_PAYLOAD_MAX, err);
+    free(h->deferred);
+    h->deferred = NULL;
+    return rc != 0 ? rc : finish_if_done(h, ret_hash);
 }
 
 int partition_hash(struct partition *p, struct log_index first, struct log_index last,
@@ -547,6 +585,9 @@ int partition_hash(struct partition *p, struct log_index first, struct log_index
     int rc = partition_hasher_init(&h, first, last, bytes_max, err);
     while (rc == 0) {
         rc = partition_hasher_step(&h, p, bytes_max, ret_hash, err);
+        if (rc == PARTITION_HASH_DEFERRED) {
+            rc = partition_hasher_expand(&h, ret_hash, err);
+        }
     }
     if (rc < 0) {
         return rc;

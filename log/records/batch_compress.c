@@ -14,14 +14,35 @@
 
 #define GZIP_WINDOW  (MAX_WBITS + 16) /* deflateInit2: write gzip's header */
 #define GZIP_MEMORY  8
+#define GZIP_DEFAULT 6
 #define XERIAL_BLOCK (32U << 10U)
 #define LZ4_FAST     9 /* Kafka's default level, for which it takes the fast compressor */
 #define LZ4_HIGH_MIN 3
+
+/* The highest levels would take many seconds for a large batch, and zstd's hundreds of MiB. */
+static const struct level_limits {
+    size_t len_max;
+    int gzip, lz4, zstd;
+} level_limits[] = {
+    {128U << 10U, 9, 17, 22},
+    {1U << 20U, 6, 8, 12},
+    {SIZE_MAX, 4, 3, 6},
+};
+
+static const struct level_limits *limits_for(size_t len)
+{
+    const struct level_limits *row = level_limits;
+    while (len > row->len_max) {
+        row++;
+    }
+    return row;
+}
 
 struct encoding {
     const uint8_t *from;
     size_t len;
     int level;
+    const struct level_limits *limits;
     uint8_t *to;
     size_t room;
 };
@@ -40,7 +61,7 @@ static size_t encode_gzip(const struct encoding *e)
                   .avail_in = (uInt)e->len,
                   .next_out = e->to,
                   .avail_out = (uInt)e->room};
-    int level = e->level > 0 ? MIN(e->level, Z_BEST_COMPRESSION) : Z_DEFAULT_COMPRESSION;
+    int level = MIN(e->level > 0 ? e->level : GZIP_DEFAULT, e->limits->gzip);
     if (deflateInit2(&z, level, Z_DEFLATED, GZIP_WINDOW, GZIP_MEMORY, Z_DEFAULT_STRATEGY) != Z_OK) {
         return 0;
     }
@@ -69,9 +90,10 @@ static size_t encode_snappy(const struct encoding *e)
 
 static size_t encode_lz4(const struct encoding *e)
 {
+    int level = MIN(e->level, e->limits->lz4);
     const LZ4F_preferences_t preferences = {
         .frameInfo = {.blockSizeID = LZ4F_max64KB, .blockMode = LZ4F_blockIndependent},
-        .compressionLevel = e->level == 0 || e->level == LZ4_FAST ? 0 : MAX(e->level, LZ4_HIGH_MIN),
+        .compressionLevel = e->level == 0 || e->level == LZ4_FAST ? 0 : MAX(level, LZ4_HIGH_MIN),
     };
     size_t size = LZ4F_compressFrame(e->to, e->room, e->from, e->len, &preferences);
     return LZ4F_isError(size) ? 0 : size;
@@ -79,7 +101,7 @@ static size_t encode_lz4(const struct encoding *e)
 
 static size_t encode_zstd(const struct encoding *e)
 {
-    size_t size = ZSTD_compress(e->to, e->room, e->from, e->len, e->level);
+    size_t size = ZSTD_compress(e->to, e->room, e->from, e->len, MIN(e->level, e->limits->zstd));
     return ZSTD_isError(size) ? 0 : size;
 }
 
@@ -112,6 +134,7 @@ static int compress_plain(const uint8_t *plain, size_t size, struct batch_compre
     struct encoding e = {.from = plain + BATCH_HEADER_SIZE,
                          .len = size - BATCH_HEADER_SIZE,
                          .level = how.level,
+                         .limits = limits_for(size),
                          .room = room_for(size)};
     if (how.codec == BATCH_CODEC_NONE || e.len == 0) {
         return put_batch(plain, BATCH_CODEC_NONE, e.from, e.len, out);
@@ -132,7 +155,9 @@ int batch_compress(const void *data, size_t n, struct batch_compression how, str
     struct bytes scratch;
     const uint8_t *plain;
     size_t size;
-    bytes_init(&scratch, BATCH_PLAIN_MAX);
+    /* Decompresses no more than could be kept. */
+    bytes_init(&scratch,
+               how.codec == BATCH_CODEC_NONE ? MIN(out->max, BATCH_PLAIN_MAX) : BATCH_PLAIN_MAX);
     int rc = batch_expand(data, n, &scratch, &plain, &size, err);
     if (rc == 0) {
         rc = compress_plain(plain, size, how, out);

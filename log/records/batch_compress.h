@@ -1,6 +1,6 @@
 /* Rewrites a batch (log/batch.h) with another codec, in the forms that Kafka's brokers write.
  * Versions of a compressor differ in their output, so only the decompressed results are comparable.
- * A large batch takes milliseconds. Any thread; no state. */
+ * The largest batch can take a second. Any thread; no state. */
 #ifndef LOG_RECORDS_BATCH_COMPRESS_H
 #define LOG_RECORDS_BATCH_COMPRESS_H
 
@@ -8,7 +8,8 @@
 
 struct batch_compression {
     enum batch_codec codec;
-    /* As Kafka's compression.gzip.level, .lz4.level or .zstd.level. 0: the codec's default. */
+    /* As Kafka's compression.gzip.level, .lz4.level or .zstd.level. 0: the codec's default.
+     * A batch above 128 KiB may get a lower one, which bounds time and memory. */
     int level;
 };
 

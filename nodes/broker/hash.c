@@ -1,5 +1,5 @@
 /* The hash of a range of entries, for `weir log verify`. It is computed in slices, and the
- * connection's later requests wait for it. */
+ * connection's later requests wait for it. Large batches are decompressed off the loop. */
 #include <stdalign.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -19,6 +19,11 @@ struct hash_job {
     struct partition_compaction compaction; /* at its start */
     uint32_t group_id;
     bool is_compacting; /* during any step: a different hash then proves nothing */
+    uint64_t bytes_charged;
+    /* Of the last step. */
+    int status;
+    uint8_t hash[PARTITION_HASH_SIZE];
+    struct error why;
 };
 
 static void answer(const struct hash_job *job, ProtobufCBinaryData hash)
@@ -55,40 +60,54 @@ static int step(struct hash_job *job, const struct replica *r,
     return rv;
 }
 
-static void proceed(struct turn *turn)
+/* Raises what the job has cost its user to `bytes`. */
+static void charge(struct hash_job *job, uint64_t bytes)
+{
+    struct conn *c = job->conn;
+    if (bytes > job->bytes_charged) {
+        (void)access_charge(c->broker, &c->session, ACCESS_FETCHED, bytes - job->bytes_charged);
+        job->bytes_charged = bytes;
+    }
+}
+
+static void proceed(struct turn *turn);
+
+static void end_step(struct turn *turn)
 {
     struct hash_job *job = container_of(turn, struct hash_job, turn);
     struct conn *c = job->conn;
-    const struct replica *r = broker_replica_of_group(c->broker, job->group_id);
-    uint8_t hash[PARTITION_HASH_SIZE];
-    struct error why = {0};
-    int rv = step(job, r, hash, &why);
-    if (rv == 0) {
+    charge(job, job->hasher.bytes_hashed);
+    if (job->status == 0) {
         turn_wait(c->share, turn, proceed);
         return;
     }
-    if (rv < 0) {
-        broker_conn_reply_error(c, job->correlation, rv, why.text, r);
+    if (job->status < 0) {
+        broker_conn_reply_error(c, job->correlation, job->status, job->why.text,
+                                broker_replica_of_group(c->broker, job->group_id));
     } else {
-        answer(job, (ProtobufCBinaryData){.len = sizeof(hash), .data = hash});
+        answer(job, (ProtobufCBinaryData){.len = sizeof(job->hash), .data = job->hash});
     }
     free(job);
     c->is_hashing = false;
     broker_conn_settle(c);
 }
 
-/* Counts the most that the hash may read, which ends with a whole batch. False: the user is over
- * the quota. */
-static bool charge_hash(struct conn *c, const struct replica *r, uint32_t bytes_max)
+static void expand_off_loop(struct turn *turn)
 {
-    struct broker *b = c->broker;
-    if (access_charge(b, &c->session, ACCESS_FETCHED, 0) > 0) {
-        return false;
+    struct hash_job *job = container_of(turn, struct hash_job, turn);
+    job->status = partition_hasher_expand(&job->hasher, job->hash, &job->why);
+}
+
+static void proceed(struct turn *turn)
+{
+    struct hash_job *job = container_of(turn, struct hash_job, turn);
+    const struct replica *r = broker_replica_of_group(job->conn->broker, job->group_id);
+    job->status = step(job, r, job->hash, &job->why);
+    if (job->status == PARTITION_HASH_DEFERRED) {
+        turn_offload(job->conn->share, turn, expand_off_loop, end_step);
+    } else {
+        end_step(turn);
     }
-    uint64_t most = (uint64_t)bytes_max + r->topic->batch_bytes_max;
-    uint64_t size = partition_size_bytes(group_partition(r->group));
-    (void)access_charge(b, &c->session, ACCESS_FETCHED, MIN(most, size));
-    return true;
 }
 
 int broker_handle_hash(struct conn *c, const struct frame *frame, const ProtobufCMessage *head,
@@ -103,7 +122,7 @@ int broker_handle_hash(struct conn *c, const struct frame *frame, const Protobuf
         return 0;
     }
     uint32_t bytes_max = MIN(m->bytes_max, BROKER_HASH_BYTES_MAX);
-    if (!charge_hash(c, r, bytes_max)) {
+    if (access_charge(c->broker, &c->session, ACCESS_FETCHED, 0) > 0) {
         broker_conn_reply_error(c, frame->correlation, WEIR_EBUSY, "the user is over the quota",
                                 NULL);
         return 0;
@@ -121,6 +140,9 @@ int broker_handle_hash(struct conn *c, const struct frame *frame, const Protobuf
     }
     partition_compaction(group_partition(r->group), &job->compaction);
     job->hasher.is_exact = packs_support(c->broker) == PACKS_MISSING;
+    /* In advance, the most that it may read. That ends with a whole batch. */
+    uint64_t size = partition_size_bytes(group_partition(r->group));
+    charge(job, MIN((uint64_t)bytes_max + r->topic->batch_bytes_max, size));
     c->is_hashing = true;
     turn_init(&job->turn);
     turn_run(c->share, &job->turn, proceed);

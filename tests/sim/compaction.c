@@ -9,6 +9,7 @@
 #include "base/murmur2.h"
 #include "consensus/group_impl.h"
 #include "nodes/broker/broker_priv.h"
+#include "rounds.h"
 #include "sim.h"
 
 struct kept_record {
@@ -31,6 +32,7 @@ struct kept {
     struct kept_entry *entries; /* [index] */
     size_t n_entries, entries_room;
     int64_t upto, tombstones_ms; /* the newest committed decision */
+    int64_t plain_upto;          /* batches below it may have lost their codec */
 };
 
 static struct kept *kept;
@@ -238,6 +240,22 @@ static bool is_blank_of(const struct kept *k, const struct partition_entry *e,
            now.max_timestamp_ms >= was.max_timestamp_ms && is_superseded(k, e->index.v);
 }
 
+void compaction_allow_plain(const char *dir, int64_t upto)
+{
+    for (unsigned g = 0; kept != NULL && g < sim.n_groups; g++) {
+        if (strstr(dir, topic_of(g)->name) != NULL && upto > kept[g].plain_upto) {
+            kept[g].plain_upto = upto;
+        }
+    }
+}
+
+static bool may_be_plain(const struct kept *k, const struct partition_entry *e)
+{
+    struct batch_info info;
+    return batch_parse(e->payload, e->len, &info, NULL) == 0 &&
+           (info.record_count == 0 || info.base_offset.v < k->plain_upto);
+}
+
 /* The entry equals the original without the records that the choice deletes. Decompresses it. */
 static bool equals_thinned(const struct kept *k, struct partition_entry *e, struct choice *choice)
 {
@@ -248,7 +266,7 @@ static bool equals_thinned(const struct kept *k, struct partition_entry *e, stru
         return false;
     }
     enum batch_codec codec = expand(e);
-    if (codec != was->codec && codec != BATCH_CODEC_NONE) { /* none: before packs were allowed */
+    if (codec != was->codec && (codec != BATCH_CODEC_NONE || !may_be_plain(k, e))) {
         return false;
     }
     bytes_init(&out, was->len + 1u);

@@ -174,6 +174,9 @@ bool created_folder_parse(const char *folder, uint32_t *ret_number, uint32_t *re
 
 /* --- Settings --- */
 
+/* Among a record's settings, without a value: struct topic_settings.converts. */
+#define CONVERTS_MARK "weir.converts"
+
 size_t settings_to_message(const struct topic_settings *s, bool given, struct settings_message *m)
 {
     size_t n = 0;
@@ -195,6 +198,7 @@ void settings_from_message(struct topic_settings *s, Weir__TopicSetting *const *
     for (size_t i = 0; i < n; i++) {
         struct topic_setting_change change = {.name = list[i]->name, .value = list[i]->value};
         (void)topic_settings_change(s, &change, NULL);
+        s->converts |= strcmp(change.name, CONVERTS_MARK) == 0;
     }
 }
 
@@ -360,6 +364,7 @@ void created_put(struct cluster_record *r, const struct created_topic *t, uint64
                  const struct cluster_placement *placements)
 {
     Weir__MetaCreatedTopic m = WEIR__META_CREATED_TOPIC__INIT;
+    Weir__TopicSetting mark = WEIR__TOPIC_SETTING__INIT;
     struct settings_message settings;
     Weir__MetaPlacement *items = calloc(t->partitions, sizeof(*items));
     Weir__MetaPlacement *list[TOPIC_PARTITIONS_MAX];
@@ -377,6 +382,10 @@ void created_put(struct cluster_record *r, const struct created_topic *t, uint64
     m.id = (ProtobufCBinaryData){.len = TOPIC_ID_SIZE, .data = (uint8_t *)(uintptr_t)t->id};
     m.n_settings = settings_to_message(&t->settings, true, &settings);
     m.settings = settings.list;
+    if (t->settings.converts) {
+        mark.name = message_text(CONVERTS_MARK);
+        m.settings[m.n_settings++] = &mark;
+    }
     m.n_partitions = t->partitions;
     m.partitions = list;
     put_message(r, &m);

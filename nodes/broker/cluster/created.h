@@ -95,7 +95,7 @@ int created_each_record(const struct cluster *c, struct cluster_record *r,
 
 /* Settings as they are in messages. */
 struct settings_message {
-    Weir__TopicSetting items[TOPIC_SETTINGS], *list[TOPIC_SETTINGS];
+    Weir__TopicSetting items[TOPIC_SETTINGS], *list[TOPIC_SETTINGS + 1]; /* a record has a mark */
     char texts[TOPIC_SETTINGS][TOPIC_SETTING_TEXT_MAX];
 };
 /* Those that are given, or the others. Returns their number. */

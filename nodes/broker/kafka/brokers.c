@@ -14,6 +14,11 @@ int32_t kafka_broker_id(uint32_t node_id, uint32_t shard)
     return (int32_t)(node_id * SHARDS_MAX + shard);
 }
 
+uint32_t kafka_broker_node(const struct broker *b, int32_t id)
+{
+    return id >= 0 && (uint32_t)id % SHARDS_MAX < b->n_shards ? (uint32_t)id / SHARDS_MAX : 0;
+}
+
 /* Each node writes its own `kafka` address to `meta` (cluster/own_line.h). */
 static const struct config_node *addresses_of(const struct broker *b, uint32_t node_id)
 {

@@ -16,6 +16,8 @@ struct kafka_broker {
 
 /* The node's id times SHARDS_MAX, plus the shard. KAFKA_NO_BROKER for node 0. */
 int32_t kafka_broker_id(uint32_t node_id, uint32_t shard);
+/* The node in a broker's id. 0, which no node has: the id is negative, or names no shard. */
+uint32_t kafka_broker_node(const struct broker *b, int32_t id);
 /* False: the node is no member with the log, or has no `kafka` address. */
 bool kafka_broker_of(const struct broker *b, uint32_t node_id, uint32_t shard,
                      struct kafka_broker *ret_broker);

@@ -256,6 +256,10 @@ static int change_settings(struct planning *p, const Weir__TopicChange *m, struc
             why->code = TOPIC_BAD_SETTING;
             return why->code;
         }
+        if (topic_setting_find(item->name) == TOPIC_COMPRESSION_TYPE) {
+            s->converts =
+                s->values[TOPIC_COMPRESSION_TYPE] != 0 && cluster_has_level(p->cluster, 2);
+        }
     }
     int rv = topic_settings_check(p->cluster, &before, s, why);
     if (rv != 0) {
@@ -499,7 +503,9 @@ static void put_result(struct planning *p, const struct error *why)
         m.id = (ProtobufCBinaryData){.len = TOPIC_ID_SIZE, .data = p->topic.id};
         m.partitions = p->topic.partitions;
         m.replicas = replicas_of(p);
-        m.n_settings = settings_to_message(&p->topic.settings, true, &settings);
+        const struct topic_settings shown =
+            topic_settings_in_effect(p->cluster, &p->topic.settings);
+        m.n_settings = settings_to_message(&shown, true, &settings);
         m.settings = settings.list;
     }
     reply.results = list;

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/topics/settings_check.h"
 
 #define PAGE_BYTES (32U << 10U) /* of a description, before its last topic */
 
@@ -259,8 +260,8 @@ struct description {
     const struct topic *topics[]; /* to describe */
 };
 
-static void pack_topic(struct description *d, const struct topic *t, bool with_settings,
-                       bool with_defaults)
+static void pack_topic(struct description *d, const struct cluster *cluster, const struct topic *t,
+                       bool with_settings, bool with_defaults)
 {
     Weir__BrokerTopics outer = WEIR__BROKER_TOPICS__INIT;
     Weir__TopicDescription m = WEIR__TOPIC_DESCRIPTION__INIT, *list[] = {&m};
@@ -280,7 +281,8 @@ static void pack_topic(struct description *d, const struct topic *t, bool with_s
     m.own = t->own;
     m.partitions = d->list;
     m.n_partitions = t->partitions;
-    m.n_settings = with_settings ? settings_to_message(&t->settings, true, &d->settings) : 0;
+    const struct topic_settings shown = topic_settings_in_effect(cluster, &t->settings);
+    m.n_settings = with_settings ? settings_to_message(&shown, true, &d->settings) : 0;
     m.settings = d->settings.list;
     m.n_defaults = with_defaults ? settings_to_message(&t->settings, false, &d->defaults) : 0;
     m.defaults = d->defaults.list;
@@ -337,7 +339,8 @@ int broker_handle_topic_describe(struct conn *c, const struct frame *frame,
             continue;
         }
         bool with_settings = may(c, ACCESS_DESCRIBE_CONFIGS, d->topics[at]);
-        pack_topic(d, d->topics[at], with_settings, with_settings && is_named);
+        pack_topic(d, &c->broker->cluster_view.cluster, d->topics[at], with_settings,
+                   with_settings && is_named);
     }
     end.more = at < n;
     end.last_number = created->last_number;

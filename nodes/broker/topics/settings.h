@@ -80,6 +80,7 @@ struct topic_settings {
     int64_t values[TOPIC_SETTINGS];
     char throttled[2][TOPIC_SETTING_TEXT_MAX]; /* from TOPIC_LEADER_THROTTLED on */
     uint64_t given;                            /* a bit for each one that is not a default */
+    bool converts; /* compression.type was set at level 2; otherwise it has no effect */
 };
 
 /* Kafka's numbers, as in IncrementalAlterConfigs. */

@@ -3,19 +3,27 @@
 #include <sys/param.h>
 
 /* As in Kafka, a value above the number of replicas means all of them. A topic gains replicas when
- * nodes are added. */
-static int check_min_insync(const struct cluster *c, int64_t value, struct error *err)
+ * nodes are added. Returns the first number of replicas whose majority is too small; 0: none. */
+static unsigned replicas_that_miss(const struct cluster *c, int64_t min_insync)
 {
     for (unsigned n = cluster_replicas_now(c); n <= c->replicas; n++) {
-        unsigned majority = n / 2 + 1;
-        if (MIN(value, n) > majority) {
-            return error_set(err, WEIR_EINVAL,
-                             "min.insync.replicas can't be above %u: Weir acknowledges a batch "
-                             "when a majority of %u replicas has fsynced it",
-                             majority, n);
+        if (MIN(min_insync, n) > n / 2 + 1) {
+            return n;
         }
     }
     return 0;
+}
+
+static int check_min_insync(const struct cluster *c, int64_t value, struct error *err)
+{
+    unsigned n = replicas_that_miss(c, value);
+    if (n == 0) {
+        return 0;
+    }
+    return error_set(err, WEIR_EINVAL,
+                     "min.insync.replicas can't be above %u: Weir acknowledges a batch "
+                     "when a majority of %u replicas has fsynced it",
+                     n / 2 + 1, n);
 }
 
 static int check_lags(const struct topic_settings *s, struct error *err)
@@ -44,10 +52,6 @@ static int check_value(const struct cluster *c, const struct topic_settings *s, 
     if (id == TOPIC_MAX_MESSAGE_BYTES && value > TOPIC_BATCH_BYTES_MAX) {
         return error_set(err, WEIR_EINVAL, "%s can't be above %u: Weir stores no larger batch",
                          row->name, TOPIC_BATCH_BYTES_MAX);
-    }
-    if (id == TOPIC_SEGMENT_BYTES && value < TOPIC_SEGMENT_BYTES_MIN) {
-        return error_set(err, WEIR_EINVAL, "Invalid value %lld for %s: write at least %u",
-                         (long long)value, row->name, TOPIC_SEGMENT_BYTES_MIN);
     }
     if ((id == TOPIC_UNCLEAN_ELECTION || id == TOPIC_REMOTE_STORAGE) && value != 0) {
         return error_set(err, WEIR_EINVAL, "%s can't be true. %s", row->name, row->help);
@@ -86,4 +90,20 @@ int topic_settings_check(const struct cluster *c, const struct topic_settings *b
         }
     }
     return 0;
+}
+
+struct topic_settings topic_settings_in_effect(const struct cluster *c,
+                                               const struct topic_settings *stored)
+{
+    struct topic_settings s = *stored;
+    unsigned n = replicas_that_miss(c, s.values[TOPIC_MIN_INSYNC_REPLICAS]);
+    if (n != 0) {
+        s.values[TOPIC_MIN_INSYNC_REPLICAS] = n / 2 + 1;
+    }
+    if (!s.converts) {
+        s.values[TOPIC_COMPRESSION_TYPE] = 0;
+    }
+    s.values[TOPIC_SEGMENT_BYTES] = MAX(s.values[TOPIC_SEGMENT_BYTES], TOPIC_SEGMENT_BYTES_MIN);
+    s.values[TOPIC_UNCLEAN_ELECTION] = 0;
+    return s;
 }

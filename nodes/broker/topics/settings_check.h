@@ -1,4 +1,4 @@
-/* Refuses valid settings that a cluster can't honour. Pure; any thread. */
+/* Valid settings that a cluster can't honour. Pure; any thread. */
 #ifndef NODES_BROKER_TOPICS_SETTINGS_CHECK_H
 #define NODES_BROKER_TOPICS_SETTINGS_CHECK_H
 
@@ -8,5 +8,8 @@
  * can still be changed. WEIR_EINVAL: never possible. WEIR_EVERSION: not before level 2. */
 int topic_settings_check(const struct cluster *c, const struct topic_settings *before,
                          const struct topic_settings *s, struct error *err);
+/* What clients are shown: each stored value is replaced by the one that applies. */
+struct topic_settings topic_settings_in_effect(const struct cluster *c,
+                                               const struct topic_settings *stored);
 
 #endif

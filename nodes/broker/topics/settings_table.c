@@ -72,12 +72,13 @@ const struct topic_setting topic_setting_table[TOPIC_SETTINGS] = {
     [TOPIC_DIRTY_RATIO] = {"min.cleanable.dirty.ratio", TOPIC_TYPE_DOUBLE, TOPIC_RATIO_UNIT / 2, 0,
                            .help = "Compaction starts when this share of a partition is new.",
                            .broker_name = "log.cleaner.min.cleanable.ratio"},
-    [TOPIC_MIN_INSYNC_REPLICAS] =
-        {"min.insync.replicas", TOPIC_TYPE_INT, 1, 1,
-         .help = "Always met: a majority of the replicas has each acknowledged batch.",
-         .broker_name = "min.insync.replicas"},
+    [TOPIC_MIN_INSYNC_REPLICAS] = {"min.insync.replicas", TOPIC_TYPE_INT, 1, 1,
+                                   .help =
+                                       "A majority of the replicas has each acknowledged batch.",
+                                   .broker_name = "min.insync.replicas"},
     [TOPIC_SEGMENT_BYTES] = {"segment.bytes", TOPIC_TYPE_INT, 1073741824, 14,
-                             .help = "The largest file. log.segment_mib limits it too.",
+                             .help =
+                                 "The largest file, at least 1 MiB. log.segment_mib limits it too.",
                              .broker_name = "log.segment.bytes"},
     [TOPIC_SEGMENT_JITTER_MS] = {"segment.jitter.ms", TOPIC_TYPE_LONG, 0, 0,
                                  .help = "Each partition shortens segment.ms by up to this much.",

@@ -141,6 +141,11 @@ static void take_settings(const struct broker *b, struct topic *t, const struct 
     bool deletes = (policy & TOPIC_CLEANUP_DELETE) != 0;
     int64_t bytes = values[TOPIC_RETENTION_BYTES], within_ms = values[TOPIC_MAX_COMPACTION_LAG_MS];
     int64_t after_ms = MIN(values[TOPIC_MIN_COMPACTION_LAG_MS], (int64_t)TOPIC_MS_MAX);
+    if (topic_setting_is_given(s, TOPIC_SEGMENT_MS) &&
+        !topic_setting_is_given(s, TOPIC_DIRTY_RATIO) &&
+        values[TOPIC_SEGMENT_MS] < within_ms - after_ms) {
+        within_ms = after_ms + values[TOPIC_SEGMENT_MS];
+    }
     t->settings = *s;
     t->compact = (policy & TOPIC_CLEANUP_COMPACT) != 0;
     t->retain_ms = deletes ? duration_ms(values[TOPIC_RETENTION_MS]) : 0;
@@ -154,7 +159,7 @@ static void take_settings(const struct broker *b, struct topic *t, const struct 
     t->append_time = values[TOPIC_TIMESTAMP_TYPE] == TOPIC_LOG_APPEND_TIME;
     t->batch_bytes_max = topic_batch_bytes_max(b, s);
     t->settings.values[TOPIC_MAX_MESSAGE_BYTES] = t->batch_bytes_max;
-    t->has_codec = values[TOPIC_COMPRESSION_TYPE] != 0 && !t->own;
+    t->has_codec = values[TOPIC_COMPRESSION_TYPE] != 0 && s->converts && !t->own;
     if (t->has_codec) {
         t->compression = compression_of(s);
     }

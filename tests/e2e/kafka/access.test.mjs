@@ -35,6 +35,7 @@ const CONFIG = [
   'log.topic = groups partitions=2',
 ];
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
+const GZIP = 1;
 const PATIENT = ['--timeout', '120000'];
 const REFUSED = /name or password is wrong/;
 const ACL = { any: 1, topic: 2, allow: 3, read: 3, literal: 3, prefixed: 4, match: 2 };
@@ -453,6 +454,41 @@ test('a new connection waits for the quota, which also counts hashes', async (t)
   for (const port of ports) waiting.push(fetch(await logIn(t, 'eager', port)));
   await access('quota eager --produce none --fetch none');
   assert.deepEqual(await Promise.all(waiting), [0, 0, 0, 0]);
+});
+
+test('a hash is charged with the bytes that it decompresses', async (t) => {
+  const sets = ['cleanup.policy=compact', 'segment.ms=100'].flatMap((set) => ['--set', set]);
+  await cluster.cli('topic', 'create', 'dense', '--partitions', '1', ...sets, ...PATIENT);
+  const messages = ['old', Buffer.alloc(12 << 20)].map((value) => ({ key: 'k', value }));
+  const producer = await kafkajsAs(t, 'root', 'producer');
+  await producer.send({ topic: 'dense', messages, compression: GZIP });
+  await until('compaction', async () => (await kcatAs('root', '-C -e -t dense -f %o')) === '1');
+  await until('equal replicas', () => cluster.cli('log', 'verify', 'dense'));
+  await addUser('checker', 'read --topic dense', 'describe --cluster');
+  await access('quota checker --fetch 1000000'); // far above the stored bytes
+  await untilHeldBack('checker', 'log verify dense', /over the quota/);
+  await access('quota checker --fetch none');
+});
+
+test('moving replicas and listing resources need rights on the cluster', async (t) => {
+  const DENIED = 31;
+  const move = [Buffer.of(0), int32(60_000), Buffer.of(2), short('dense'), Buffer.of(2), int32(0)];
+  move.push(Buffer.of(4), ...[48, 32, 16].map(int32), Buffer.of(0, 0, 0));
+  await addUser('mover', 'all --topic dense', 'describe --cluster');
+  const socket = await logIn(t, 'mover', cluster.nodes[0].ports.kafka);
+  const reassign = () => ask(socket, 45, 0, ...move);
+  const list = () => ask(socket, 74, 1, Buffer.of(0, 1, 0));
+  const codeOf = (reply) => reply.readInt16BE(5);
+  for (const reply of [await reassign(), await list()]) {
+    assert.equal(codeOf(reply), DENIED);
+    assert.ok(!reply.includes('dense'));
+  }
+  await access('allow mover describe-configs --cluster');
+  await until('the list', async () => (await list()).includes('dense'));
+  assert.ok(!(await list()).includes('theirs'));
+  assert.equal(codeOf(await reassign()), DENIED);
+  await access('allow mover alter --cluster');
+  await until('the move', async () => codeOf(await reassign()) === 0);
 });
 
 test("a user's connections are limited, and leave room for others", async (t) => {

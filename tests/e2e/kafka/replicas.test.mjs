@@ -67,9 +67,9 @@ async function sizeAt(node) {
 }
 
 /** Returns the partition's error code. Without nodes, it cancels. */
-async function reassign(nodes, topic = 'clicks', partition = 0) {
+async function reassign(nodes, topic = 'clicks', partition = 0, shard = 0) {
   const replicas = nodes
-    ? [bytes(nodes.length + 1), ...nodes.map((id) => int32(id * 16))]
+    ? [bytes(nodes.length + 1), ...nodes.map((id) => int32(id * 16 + shard))]
     : [bytes(0)];
   const head = [bytes(0), int32(120_000), bytes(2, topic.length + 1), Buffer.from(topic), bytes(2)];
   const reply = new Decoder(
@@ -116,14 +116,24 @@ test('an impossible reassignment is refused', async () => {
   assert.equal(await reassign([1, 2, 3, 4]), 38);
   assert.equal(await reassign([1, 2, 2]), 39);
   assert.equal(await reassign([1, 2, 9]), 39);
+  assert.equal(await reassign([1, 2, 3], 'clicks', 0, 2), 39);
+  assert.equal(await reassign([1, 2, -1]), 39);
   assert.equal(await reassign(null), 85);
   assert.equal(await reassign([1, 2, 3], 'clicks', 1), 3);
   assert.equal(await reassign([1, 2, 3], 'nowhere'), 3);
 });
 
+test('a new topic is not assigned to a shard that does not exist', () => {
+  const topics = [{ topic: 'astray', replicaAssignment: [{ partition: 0, replicas: [18] }] }];
+  return assert.rejects(
+    withAdmin(cluster, (admin) => admin.createTopics({ topics, timeout: 120_000 })),
+    ({ errors }) => errors[0].code === 39,
+  );
+});
+
 test('a reassignment moves a replica with its records', async () => {
   assert.equal(await reassign([4, 3, 2]), 0);
-  assert.equal(await reassign([4, 3, 2]), 0, 'a repeat');
+  assert.equal(await reassign([4, 3, 2], 'clicks', 0, 1), 0, 'a repeat');
   await allList('234');
   assert.ok((await sizeAt(4)) > RECORDS * RECORD_BYTES);
   await until('the old folder is gone', () => foldersOf(cluster.nodes[0], 'clicks').length === 0);

@@ -262,9 +262,20 @@ const EFFECTS = {
     await alter(topic, name, 1 << 20);
     for (const message of large(3)) await send(topic, message);
     assert.equal(countSegments(topic), 4);
+    const tiny = await filled({ [name]: 14 }, [...UPDATES, ...large(2)]);
+    assert.equal(await shown(tiny, name), `${1 << 20}`);
+    assert.equal(countSegments(tiny), 2);
   },
   'segment.jitter.ms': (name) => rolls({ 'segment.ms': 1000, [name]: HOUR_MS }),
-  'segment.ms': (name) => rolls({ [name]: 1 }),
+  async 'segment.ms'(name) {
+    await rolls({ [name]: 1 });
+    const topic = await create({ 'cleanup.policy': 'compact', [name]: 100 });
+    await send(topic, { ...large(1)[0], key: 'L' });
+    for (const round of ['the first round', 'a round for a small share']) {
+      for (const message of UPDATES) await send(topic, message);
+      await until(round, async () => (await read(topic, '%k')) === 'Lk');
+    }
+  },
 };
 
 // --- All settings ---

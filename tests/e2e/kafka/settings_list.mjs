@@ -62,7 +62,7 @@ export const SETTINGS = {
   'remote.storage.enable': onlyFalse(/no remote storage/),
   'retention.bytes': long(-1, -LONG_MAX - 1n),
   'retention.ms': long(604800000, -1),
-  'segment.bytes': int(1073741824, 1048576),
+  'segment.bytes': { ...int(1073741824, 14), valid: ['1048576', `${INT_MAX}`] }, // 14 as in Kafka 3
   'segment.index.bytes': int(10485760, 4),
   'segment.jitter.ms': long(0, 0),
   'segment.ms': long(604800000, 1),

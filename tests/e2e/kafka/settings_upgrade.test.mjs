@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import { until, weir } from '../lib/cluster.mjs';
 import { kcat, rawConnection, startKafka } from '../lib/kafka.mjs';
 import { releasedProgram } from '../lib/released.mjs';
-import { LOG_ONLY } from './created_topics.mjs';
+import { LOG_ONLY, withAdmin } from './created_topics.mjs';
 import { managedBeat } from './group_clients.mjs';
+import { CODECS, codecsOf, writeKeyed } from './keyed.mjs';
 
 const STORED = {
   'compression.type': 'zstd',
@@ -59,8 +60,24 @@ test('the topic keeps working, and new settings and groups wait for the last nod
   assert.equal(await kcat(cluster, ['-C', '-e', '-t', 'old']), 'n1\nn2\nn3\n');
   const shown = JSON.parse(await cluster.cli('topic', 'describe', 'old', '--json')).settings;
   assert.deepEqual(shown, {
-    ...STORED,
+    'compression.type': 'producer',
+    'min.insync.replicas': '2',
+    'segment.bytes': '1048576',
+    'unclean.leader.election.enable': 'false',
     'max.message.bytes': '16777216',
     'compression.zstd.level': '6',
+  });
+  const resources = [{ type: 2, name: 'old', configNames: Object.keys(STORED) }];
+  const described = await withAdmin(cluster, (admin) => admin.describeConfigs({ resources }));
+  const entries = described.resources[0].configEntries;
+  assert.equal(entries.length, Object.keys(STORED).length);
+  for (const { configName, configValue } of entries) assert.equal(configValue, shown[configName]);
+
+  await writeKeyed(cluster, 'old', 'kept');
+  assert.deepEqual(await codecsOf(cluster, 'old'), ['none', 'none', 'none', ...CODECS]);
+  await cluster.cli('topic', 'configure', 'old', '--set', 'compression.type=zstd');
+  await until('conversion, once the codec is set again', async () => {
+    await kcat(cluster, ['-P', '-t', 'old', '-p', '0'], 'plain');
+    return (await codecsOf(cluster, 'old')).at(-1) === 'zstd';
   });
 });

@@ -37,6 +37,7 @@ weir_fuzz(log_recovery SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_recovery.c
 weir_test(partition_random SOURCES test_partition_random.c LIBS log_harness DEPS log base)
 weir_test(log_writer SOURCES test_writer.c
   LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS log base)
+weir_test(hasher SOURCES test_hasher.c LIBS log_harness DEPS log base)
 weir_test(records SOURCES test_records.c LIBS log_harness DEPS log base)
 weir_test(client_times SOURCES test_client_times.c LIBS log_harness DEPS log base)
 weir_fuzz(entry SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/entry.c DEPS log base)

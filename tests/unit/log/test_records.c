@@ -451,6 +451,30 @@ static void encoders__take_noise_of_any_size_at_any_level(void **state)
     }
 }
 
+static size_t size_at(enum batch_codec codec, int level)
+{
+    assert_round_trip((struct batch_compression){codec, level});
+    return out.len;
+}
+
+static void encoders__lower_the_level_of_a_large_batch(void **state)
+{
+    (void)state;
+    struct batch_builder b;
+    bytes_reset(&batch);
+    batch_begin(&b, &batch, TIME_MS);
+    for (uint32_t i = 0; batch.len <= 1U << 20U; i++) {
+        const uint32_t value[] = {i * i % 997, i % 13, i % 7, i % 101};
+        batch_add(&b, TIME_MS, NULL, 0, value, sizeof(value));
+        assert_int_equal(bytes_error(&batch), 0);
+    }
+    assert_true(batch_finish(&b) > 0);
+    assert_int_equal(size_at(BATCH_CODEC_GZIP, 9), size_at(BATCH_CODEC_GZIP, 4));
+    assert_int_equal(size_at(BATCH_CODEC_LZ4, 17), size_at(BATCH_CODEC_LZ4, 3));
+    assert_int_equal(size_at(BATCH_CODEC_ZSTD, 22), size_at(BATCH_CODEC_ZSTD, 6));
+    assert_true(size_at(BATCH_CODEC_ZSTD, 6) < size_at(BATCH_CODEC_ZSTD, -100));
+}
+
 static void older_clients__get_plain_batches_with_the_append_time(void **state)
 {
     (void)state;
@@ -483,6 +507,7 @@ int main(void)
         TEST(thinned_entries__are_equal_for_all_codecs),
         TEST(thinned_entries__keep_their_codec_while_they_have_records),
         TEST(encoders__take_noise_of_any_size_at_any_level),
+        TEST(encoders__lower_the_level_of_a_large_batch),
         TEST(older_clients__get_plain_batches_with_the_append_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

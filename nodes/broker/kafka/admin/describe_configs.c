@@ -8,6 +8,7 @@
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/topics/settings_check.h"
 
 #define KEYS_MAX            1024 /* named for one resource; each is compared with every setting */
 #define BROKER_SETTINGS_MAX (16 + TOPIC_SETTINGS)
@@ -89,13 +90,14 @@ static const char *default_text(const struct broker *b, unsigned id,
     return ret_text;
 }
 
-static void add_topic_setting(struct listing *l, const struct topic *topic, unsigned id)
+static void add_topic_setting(struct listing *l, const struct topic *topic,
+                              const struct topic_settings *shown, unsigned id)
 {
     const struct topic_setting *row = &topic_setting_table[id];
     char value[TOPIC_SETTING_TEXT_MAX], initial[TOPIC_SETTING_TEXT_MAX];
     struct setting s = {
         .name = row->name,
-        .value = topic_setting_text(&topic->settings, id, value),
+        .value = topic_setting_text(shown, id, value),
         .help = row->help,
         .type = row->type,
         .source = ADMIN_SOURCE_DEFAULT,
@@ -130,8 +132,10 @@ static void describe_topic(struct listing *l)
         return;
     }
     listing_open(l, TOPIC_SETTINGS);
+    const struct topic_settings shown =
+        topic_settings_in_effect(&l->request->broker->cluster_view.cluster, &topic->settings);
     for (unsigned id = 0; id < TOPIC_SETTINGS; id++) {
-        add_topic_setting(l, topic, id);
+        add_topic_setting(l, topic, &shown, id);
     }
 }
 

@@ -2,6 +2,7 @@
  * and share its outcome. That is written to a spare element behind the response's partitions. */
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/admin/changes.h"
+#include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
@@ -24,7 +25,8 @@ static void add_partition(struct admin_entry entry, const struct topic *topic,
     } else {
         change->moved[change->n_moved++] = replica->partition;
         for (size_t i = 0; i < in->n_replicas; i++) {
-            change->assignment[change->n_assignment++] = (uint32_t)in->replicas[i] / SHARDS_MAX;
+            change->assignment[change->n_assignment++] =
+                kafka_broker_node(entry.request->broker, in->replicas[i]);
         }
     }
 }

@@ -3,6 +3,7 @@
 
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/admin/changes.h"
+#include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
@@ -31,7 +32,8 @@ static bool assign(struct admin_entry entry, struct topic_change *change, size_t
             kafka_arena_alloc(&entry.request->arena, change->n_assignment, sizeof(uint32_t));
     }
     for (size_t i = 0; change->assignment != NULL && i < n_brokers; i++) {
-        change->assignment[partition * n_brokers + i] = (uint32_t)brokers[i] / SHARDS_MAX;
+        change->assignment[partition * n_brokers + i] =
+            kafka_broker_node(entry.request->broker, brokers[i]);
     }
     return change->assignment != NULL;
 }
