@@ -40,7 +40,8 @@ int part_take_place(struct groups_part *part, const struct access_session *sessi
     struct group_places *places = &part->places;
     struct error why = {0};
     uint16_t user = group_user_of(session);
-    if (MAP_GET(&places->by_group, group, struct place, group) != NULL || is_active(part, group)) {
+    const struct place *place = MAP_GET(&places->by_group, group, struct place, group);
+    if ((place != NULL && place->user == user) || is_active(part, group)) {
         return 0;
     }
     if (check_share(part, user, group, &why) != 0) {

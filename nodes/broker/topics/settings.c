@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text/strbuf.h"
 #include "config/config.h"
 #include "nodes/broker/topics/names.h"
 
@@ -238,7 +239,8 @@ static int change_list(struct topic_settings *s, unsigned id,
         return rv;
     }
     if (lists_replicas(id)) {
-        memcpy(s->throttled[id - TOPIC_LEADER_THROTTLED], list, sizeof(list));
+        (void)str_shorten(s->throttled[id - TOPIC_LEADER_THROTTLED], sizeof(s->throttled[0]), "%s",
+                          list);
     }
     topic_setting_give(s, id, value);
     return 0;

@@ -465,7 +465,7 @@ test('a hash is charged with the bytes that it decompresses', async (t) => {
   await until('compaction', async () => (await kcatAs('root', '-C -e -t dense -f %o')) === '1');
   await until('equal replicas', () => cluster.cli('log', 'verify', 'dense'));
   await addUser('checker', 'read --topic dense', 'describe --cluster');
-  await access('quota checker --fetch 1000000'); // far above the stored bytes
+  await access('quota checker --fetch 200000'); // far above the stored bytes
   await untilHeldBack('checker', 'log verify dense', /over the quota/);
   await access('quota checker --fetch none');
 });

@@ -120,7 +120,7 @@ struct classic_group {
     struct map by_id;                /* both */
     uint32_t n_members, n_candidates;
     struct classic_member *leader; /* NULL: gone */
-    size_t bytes;
+    size_t bytes, peak_bytes;
     uint16_t user;           /* who has opened it; may change while `bytes` is 0 */
     uint64_t deadline_ns;    /* for all members to join, or to sync */
     uint64_t delay_until_ns; /* of the first rebalance; 0: this is a later one */

@@ -12,12 +12,20 @@
 static void account(struct classic_group *g, size_t added, size_t removed)
 {
     g->bytes = g->bytes + added - removed;
+    if (g->bytes == 0 || g->bytes > g->peak_bytes) {
+        g->peak_bytes = g->bytes;
+    }
     g->host->bytes = g->host->bytes + added - removed;
     g->host->bytes_of_user[g->user] = g->host->bytes_of_user[g->user] + added - removed;
 }
 
 bool classic_has_room(const struct classic_group *g, size_t added, size_t removed)
 {
+    /* Each rebalance frees the assignments. They may return although the share has shrunk. */
+    if (g->state == CLASSIC_SYNCING && g->bytes + added - removed <= g->peak_bytes &&
+        g->host->bytes + added - removed <= CLASSIC_HOST_BYTES_MAX) {
+        return true;
+    }
     return added <= removed || (g->bytes + added - removed <= CLASSIC_GROUP_BYTES_MAX &&
                                 group_share_allows(g->host->bytes_of_user[g->user], g->host->bytes,
                                                    added - removed, CLASSIC_HOST_BYTES_MAX));

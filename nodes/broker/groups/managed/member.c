@@ -303,7 +303,8 @@ static int update_subscription(struct managed_group *g, struct managed_member *m
     bool differs = take_texts(&s.names, beat->subscription.names);
     differs |= take_texts(&s.pattern, beat->subscription.pattern);
     bool has_other_matches = take_texts(&s.matches, beat->subscription.matches);
-    if (differs || has_room(g, size_of(&s, NULL, 0), member_size(m))) {
+    bool takes_matches = differs || has_room(g, size_of(&s, NULL, 0), member_size(m));
+    if (takes_matches) {
         differs |= has_other_matches;
     } else {
         managed_report_full(g); /* an error would end a client that has changed nothing */
@@ -326,7 +327,7 @@ static int update_subscription(struct managed_group *g, struct managed_member *m
     if (differs || has_matched) {
         managed_resolve(g, m);
     }
-    if (has_matched) {
+    if (has_matched && takes_matches) {
         m->matched_at = beat->matched_at;
         anticipate_matches(g, m, &before);
     }

@@ -256,6 +256,23 @@ static void form_pair(void)
 
 /* --- Examples --- */
 
+static void classic__rebalances_after_its_share_has_shrunk(void **state)
+{
+    const size_t of_other_groups = (size_t)CLASSIC_HOST_BYTES_MAX / 8 * 7;
+    (void)state;
+    group->user = 7;
+    form_pair();
+    host.bytes += of_other_groups;
+    host.bytes_of_user[7] += of_other_groups;
+    assert_int_equal(join(a), WAITING);
+    assert_int_equal(join(b), CLASSIC_OK);
+    assert_int_equal(send_sync(a), WAITING);
+    store();
+    assert_int_equal(a->result, CLASSIC_OK);
+    assert_int_not_equal(join(c), WAITING);
+    host.bytes -= of_other_groups;
+}
+
 static void classic__waits_for_each_further_first_member(void **state)
 {
     (void)state;
@@ -636,6 +653,7 @@ static void classic__never_forgets_a_live_member_in_concurrent_rebalances(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(classic__rebalances_after_its_share_has_shrunk),
         TEST(classic__waits_for_each_further_first_member),
         TEST(classic__answers_no_sync_before_the_generation_is_stored),
         TEST(classic__accepts_commits_while_members_join_again),

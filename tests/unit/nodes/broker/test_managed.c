@@ -549,7 +549,7 @@ static void managed__keeps_matches_that_it_cannot_replace(void **state)
         b.subscription.matches = (struct managed_texts){b.keeps_matches ? NULL : "b\0c", 4};
         assert_int_equal(managed_heartbeat(group, &b, now, &answer), KAFKA_NONE);
         assert_string_equal(answer.member->subscription.matches.data, "a");
-        assert_int_equal(answer.member->matched_at, b.matched_at);
+        assert_int_equal(answer.member->matched_at, 1); /* so it is tried again */
     }
     b.subscription.pattern.data = "b";
     assert_int_equal(managed_heartbeat(group, &b, now, &answer), KAFKA_GROUP_MAX_SIZE_REACHED);
