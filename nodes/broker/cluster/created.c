@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "nodes/broker/cluster/cluster.h"
+#include "proto/allocator.h"
 #include "proto/messages.h"
 
 #define PREFIX_MASK     (UINT32_MAX >> GROUP_PARTITION_BITS)
@@ -323,23 +324,9 @@ static bool take(struct cluster *c, uint32_t at, const Weir__MetaCreatedTopic *m
     return true;
 }
 
-static void *note_alloc(void *data, size_t size)
-{
-    struct cluster *c = data;
-    void *p = malloc(size);
-    c->lacked_memory = c->lacked_memory || p == NULL;
-    return p;
-}
-
-static void plain_free(void *data, void *p)
-{
-    (void)data;
-    free(p);
-}
-
 bool created_fold(struct cluster *c, const char *slot, const uint8_t *value, size_t len)
 {
-    ProtobufCAllocator allocator = {.alloc = note_alloc, .free = plain_free, .allocator_data = c};
+    ProtobufCAllocator allocator = allocator_noting_failure(&c->lacked_memory);
     uint32_t at = 0;
     if (take_number(slot, '\0', &at) == NULL) {
         return false;

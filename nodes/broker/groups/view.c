@@ -8,6 +8,7 @@
 
 #include "base/text/strbuf.h"
 #include "base/text/utf8.h"
+#include "proto/allocator.h"
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
@@ -538,25 +539,10 @@ static bool offset_good(const Weir__GroupOffset *m)
            m->metadata.len <= GROUP_METADATA_MAX;
 }
 
-static void *allocate(void *has_failed, size_t size)
-{
-    void *memory = malloc(size);
-    if (memory == NULL) {
-        *(bool *)has_failed = true;
-    }
-    return memory;
-}
-
-static void deallocate(void *has_failed, void *memory)
-{
-    (void)has_failed;
-    free(memory);
-}
-
 int group_record_unpack(const void *data, size_t len, struct Weir__GroupsRecord **ret_record)
 {
     bool has_failed = false;
-    ProtobufCAllocator allocator = {allocate, deallocate, &has_failed};
+    ProtobufCAllocator allocator = allocator_noting_failure(&has_failed);
     Weir__GroupsRecord *m = weir__groups_record__unpack(&allocator, len, data);
     if (m == NULL) {
         return has_failed ? WEIR_ENOMEM : WEIR_ECORRUPT;

@@ -10,6 +10,7 @@
 
 #include "clients/backup/verify.h"
 #include "nodes/commands/restore/restore.h"
+#include "proto/allocator.h"
 #include "proto/ledger.pb-c.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
@@ -314,24 +315,11 @@ static int is_current(struct history *h, const Weir__PrivateRecord *m)
     return rc;
 }
 
-static void *note_allocation(void *failed, size_t size)
-{
-    void *memory = malloc(size);
-    *(bool *)failed = *(bool *)failed || (memory == NULL && size > 0);
-    return memory;
-}
-
-static void release(void *failed, void *memory)
-{
-    (void)failed;
-    free(memory);
-}
-
 int history_unpack(const struct batch_record *record, const ProtobufCMessageDescriptor *type,
                    void *ret_message, struct error *err)
 {
     bool failed = false;
-    ProtobufCAllocator allocator = {note_allocation, release, &failed};
+    ProtobufCAllocator allocator = allocator_noting_failure(&failed);
     ProtobufCMessage *m = NULL;
     if (!rules_is_record(record) && record->value_len > 0) {
         m = protobuf_c_message_unpack(type, &allocator, (size_t)record->value_len, record->value);
