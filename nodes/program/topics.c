@@ -102,8 +102,8 @@ static bool is_bare(const struct cluster *c)
            cluster_topic(c, CONFIG_TOPIC_GROUPS) != NULL;
 }
 
-/* For a node that is configured for a site. Topics are added for good, so a missing option must not
- * add them. */
+/* For a node that is configured for a site. Topics are added permanently, so a missing option must
+ * not add them. */
 static int check_site(const struct cluster *c, bool listed, struct error *err)
 {
     const char *obstacle = c->id != 0 ? cluster_site_obstacle(c) : NULL;

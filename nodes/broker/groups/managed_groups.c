@@ -58,7 +58,7 @@ static bool find_topic(struct managed_host *host, const char *name, struct manag
     return true;
 }
 
-/* Not for ever: a recovery may have lost the topic. */
+/* It waits for at most one session timeout, because a recovery may have lost the topic. */
 static bool lags(struct managed_host *host, const char *name, uint32_t number)
 {
     const struct groups_part *part = container_of(host, struct groups_part, managed_host);
