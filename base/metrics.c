@@ -14,9 +14,10 @@ enum kind { COUNTER, TIME_COUNTER, GAUGE, HISTOGRAM };
 struct family {
     struct list link;
     enum kind kind;
-    char *name, *help;
+    const char *name, *help; /* in `texts` */
     struct list members;
     struct map by_labels;
+    char texts[];
 };
 
 struct member {
@@ -24,24 +25,17 @@ struct member {
     struct map_link labels_link;
     struct family *family;
     uint64_t n_users;
-    char *labels;
     union {
         struct metric metric;
         struct metric_histogram histogram;
     };
+    char labels[];
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct list families = {&families, &families};
-
-static void *must(void *p)
-{
-    if (p == NULL) {
-        log_error("metrics_no_memory", "reason=" LOG_Q, "out of memory at start");
-        abort();
-    }
-    return p;
-}
+/* Takes the updates of all series that there was no memory for. It is never rendered. */
+static struct member unlisted;
 
 static struct family *family_get(enum kind kind, const char *name, const char *help)
 {
@@ -52,13 +46,39 @@ static struct family *family_get(enum kind kind, const char *name, const char *h
             return f;
         }
     }
-    struct family *f = must(calloc(1, sizeof(*f)));
+    size_t name_size = strlen(name) + 1, help_size = strlen(help) + 1;
+    struct family *f = calloc(1, sizeof(*f) + name_size + help_size);
+    if (f == NULL) {
+        return NULL;
+    }
     f->kind = kind;
-    f->name = must(strdup(name));
-    f->help = must(strdup(help));
+    f->name = memcpy(f->texts, name, name_size);
+    f->help = memcpy(f->texts + name_size, help, help_size);
     list_init(&f->members);
     list_push_back(&families, &f->link);
     return f;
+}
+
+static struct member *family_get_member(struct family *f, const char *labels)
+{
+    uint32_t hash = map_hash_text(labels);
+    MAP_FIND(it, &f->by_labels, hash)
+    {
+        struct member *m = container_of(it, struct member, labels_link);
+        if (strcmp(m->labels, labels) == 0) {
+            return m;
+        }
+    }
+    size_t labels_size = strlen(labels) + 1;
+    struct member *m = calloc(1, sizeof(*m) + labels_size);
+    if (m == NULL) {
+        return NULL;
+    }
+    memcpy(m->labels, labels, labels_size);
+    m->family = f;
+    list_push_back(&f->members, &m->link);
+    map_add(&f->by_labels, &m->labels_link, hash);
+    return m;
 }
 
 static struct member *member_get(enum kind kind, const char *name, const char *labels,
@@ -66,23 +86,16 @@ static struct member *member_get(enum kind kind, const char *name, const char *l
 {
     pthread_mutex_lock(&lock);
     struct family *f = family_get(kind, name, help);
-    struct member *found = NULL;
-    uint32_t hash = map_hash_text(labels);
-    MAP_FIND(it, &f->by_labels, hash)
-    {
-        struct member *m = container_of(it, struct member, labels_link);
-        found = strcmp(m->labels, labels) == 0 ? m : found;
+    struct member *m = f != NULL ? family_get_member(f, labels) : NULL;
+    if (m != NULL) {
+        m->n_users++;
     }
-    if (found == NULL) {
-        found = must(calloc(1, sizeof(*found)));
-        found->labels = must(strdup(labels));
-        list_push_back(&f->members, &found->link);
-        map_add(&f->by_labels, &found->labels_link, hash);
-        found->family = f;
-    }
-    found->n_users++;
     pthread_mutex_unlock(&lock);
-    return found;
+    if (m == NULL) {
+        log_error("metrics_no_memory", "metric=%s", name);
+        return &unlisted;
+    }
+    return m;
 }
 
 struct metric *metric_counter(const char *name, const char *labels, const char *help)
@@ -107,7 +120,7 @@ struct metric_histogram *metric_histogram(const char *name, const char *labels, 
 
 void metric_release(struct metric *gauge)
 {
-    if (gauge == NULL) {
+    if (gauge == NULL || gauge == &unlisted.metric) {
         return;
     }
     struct member *m = container_of(gauge, struct member, metric);
@@ -115,7 +128,6 @@ void metric_release(struct metric *gauge)
     if (--m->n_users == 0) {
         list_remove(&m->link);
         map_remove(&m->family->by_labels, &m->labels_link);
-        free(m->labels);
         free(m);
     }
     pthread_mutex_unlock(&lock);

@@ -22,7 +22,8 @@ struct metric_histogram {
 };
 
 /* `labels` is the text between the braces ("topic=\"chat\"") or "". The same name and labels return
- * the same metric. Aborts when out of memory (only at start). */
+ * the same metric. Never NULL: without memory, the series is not rendered, and its value means
+ * nothing. */
 struct metric *metric_counter(const char *name, const char *labels, const char *help);
 struct metric *metric_gauge(const char *name, const char *labels, const char *help);
 struct metric_histogram *metric_histogram(const char *name, const char *labels, const char *help);

@@ -2,7 +2,8 @@ weir_test(bytes SOURCES test_bytes.c DEPS base)
 weir_test(env_cost SOURCES test_env_cost.c
   LIBS -Wl,--wrap=uv_write,--wrap=fdatasync,--wrap=posix_fadvise,--wrap=pwritev,--wrap=open
   DEPS base PKGS libuv)
-weir_test(metrics SOURCES test_metrics.c DEPS base)
+weir_test(metrics SOURCES test_metrics.c
+  LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS base)
 weir_test(env_uv SOURCES test_env_uv.c LIBS -Wl,--wrap=calloc -Wl,--wrap=uv_async_send
   -Wl,--wrap=pthread_mutex_lock -Wl,--wrap=pthread_mutex_unlock DEPS base PKGS libuv)
 weir_test(process SOURCES test_process.c DEPS base PKGS libuv)

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../nomem_countdown.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 
@@ -51,6 +52,32 @@ static void histogram__counts_cumulatively_in_seconds(void **state)
     bytes_close(&out);
 }
 
+static bool is_rendered(const char *text)
+{
+    struct bytes out;
+    bytes_init(&out, 1 << 20);
+    metrics_render(&out);
+    bytes_put_u8(&out, 0);
+    bool found = strstr((const char *)out.data, text) != NULL;
+    bytes_close(&out);
+    return found;
+}
+
+static void gauge_without_memory__is_left_out_until_it_is_registered_again(void **state)
+{
+    (void)state;
+    for (unsigned failing = 1; failing <= 2; failing++) { /* the family, then the series */
+        countdown = failing;
+        struct metric *lost = metric_gauge("weir_test_lag", "g=\"a\"", "Lag.");
+        assert_int_equal(countdown, 0);
+        metric_set(lost, 7);
+        assert_false(is_rendered("weir_test_lag{"));
+        metric_release(lost);
+    }
+    metric_add(metric_gauge("weir_test_lag", "g=\"a\"", "Lag."), 8);
+    assert_true(is_rendered("weir_test_lag{g=\"a\"} 8\n"));
+}
+
 static void log_event__writes_one_line_for_any_value(void **state)
 {
     (void)state;
@@ -75,6 +102,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(metrics__same_name_and_labels_are_one_metric),
         cmocka_unit_test(histogram__counts_cumulatively_in_seconds),
+        cmocka_unit_test(gauge_without_memory__is_left_out_until_it_is_registered_again),
         cmocka_unit_test(log_event__writes_one_line_for_any_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
