@@ -96,6 +96,7 @@ test('many groups with the longest names are listed', async () => {
 
 const LONGEST_TOPIC = 't'.repeat(249);
 const ODD_NAMES = ['a\nb', '\x1b[2J', '\x9b2J', '\x7f', '"} 1', '\\', '%s%n'];
+const ODD_LABELS = ['a\\nb', '\\\\u001b[2J', '\\\\u009b2J', '\\\\u007f', '\\"} 1', '\\\\', '%s%n'];
 
 async function storeExtremeTimes() {
   const anyTime = `message.timestamp.after.max.ms=${2n ** 63n - 1n}`;
@@ -110,14 +111,14 @@ for time in [2**63 - 1, 1, -1, -2**63, 2**62]:
   );
 }
 
-async function storeOddGroups() {
+async function storeOddOffsets(groupNames) {
   const offsets = [2n ** 63n - 1n, 2n ** 63n - 1n, -(2n ** 63n), -2n].map((offset, partition) => ({
     partition,
     offset,
     epoch: -(2 ** 31),
     metadata: ODD_NAMES.join(),
   }));
-  const names = ['extreme', ...ODD_NAMES, ...range(2000).map((i) => `many${i}`)];
+  const names = [...groupNames];
   const commitSome = async () => {
     const own = await rawConnection(cluster.nodes[0]);
     while (names.length > 0) await commitOffsets(own, names.pop(), 'orders', offsets);
@@ -128,7 +129,14 @@ async function storeOddGroups() {
 
 test("operators' commands and the metrics work after extreme numbers and odd names", async () => {
   await storeExtremeTimes();
-  await storeOddGroups();
+  await storeOddOffsets(['extreme', ...ODD_NAMES, '\x01'.repeat(255)]);
+  await until('the lag of the odd groups', async () => {
+    const series = (await samplesOf(cluster.nodes[0])).map((sample) => sample.series);
+    return [...ODD_LABELS, 'extreme', '\\\\u0001'.repeat(255)].every((label) =>
+      series.includes(`weir_group_lag_records{group="${label}",topic="orders"}`),
+    );
+  });
+  await storeOddOffsets(range(2000).map((i) => `many${i}`));
   assert.ok((await groups()).length > 2000);
   const withJson = [
     'doctor cluster clocks ports',
@@ -147,7 +155,7 @@ test("operators' commands and the metrics work after extreme numbers and odd nam
   for (const command of withJson) JSON.parse(await cluster.cli(...command.split(' '), '--json'));
   const samples = await samplesOf(cluster.nodes[0]);
   for (const { series, value } of samples) {
-    assert.match(series, /^\w+(\{(\w+="[^"\\\p{Cc}]*",?)+\})?$/u);
+    assert.match(series, /^\w+(\{(\w+="([^"\\\p{Cc}]|\\["\\n])*",?)+\})?$/u);
     assert.ok(Math.abs(value) <= Number.MAX_SAFE_INTEGER, series);
   }
   const stored = () => total(cluster, `weir_broker_high_watermark{topic="${LONGEST_TOPIC}"`);

@@ -8,7 +8,9 @@ export async function samplesOf(node) {
   for (const line of (await (await node.get('/metrics')).text()).trimEnd().split('\n')) {
     const words = line.split(' ');
     if (words[1] === 'TYPE') type = words[3];
-    else if (words[0] !== '#') samples.push({ series: words[0], type, value: Number(words[1]) });
+    if (words[0] === '#') continue;
+    const value = Number(words.pop());
+    samples.push({ series: words.join(' '), type, value });
   }
   return samples;
 }
