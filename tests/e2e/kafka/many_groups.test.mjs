@@ -1,6 +1,7 @@
 // One client opens as many groups as it may.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
 import { int32, kcat, rawConnection, requestFrame, startKafka, string } from '../lib/kafka.mjs';
 
 const JOIN_GROUP = 11;
@@ -27,7 +28,8 @@ test('another user still gets a new group', async (t) => {
 
   const socket = await rawConnection(cluster.nodes[0]);
   t.after(() => socket.destroy());
-  for (let i = 0; i < SHARE; i++) assert.equal(await join(socket, `run-${i}`), MEMBER_ID_REQUIRED);
+  await until('the coordinator', async () => (await join(socket, 'run-0')) === MEMBER_ID_REQUIRED);
+  for (let i = 1; i < SHARE; i++) assert.equal(await join(socket, `run-${i}`), MEMBER_ID_REQUIRED);
   assert.equal(await join(socket, 'one-more'), GROUP_MAX_SIZE_REACHED);
   assert.equal(await join(socket, 'run-0'), MEMBER_ID_REQUIRED);
 

@@ -35,9 +35,9 @@ async function start(t, url, token, options) {
 /** Waits for new segments; returns the broadcast. */
 async function grows(name, segments = 1) {
   const { playlist, broadcast } = await until(`${name} ready`, () => liveReady(n1, name));
-  const newest = async () => (await mediaPlaylist(n1, playlist.replace('master', 'source'))).last;
-  const goal = (await newest()) + segments;
-  await until(`segments of ${name}`, async () => (await newest()) > goal);
+  const source = () => mediaPlaylist(n1, playlist.replace('master', 'source'));
+  const goal = (await until(`the playlist of ${name}`, source)).last + segments;
+  await until(`segments of ${name}`, async () => (await source()).last > goal);
   return broadcast;
 }
 
@@ -305,7 +305,7 @@ describe('WHIP', () => {
     await n2.kill();
     await isFrom('backup');
     assert.equal(await grows('pair'), broadcast);
-    await start(t, n3.whip, key);
+    await until('the end of the failover', () => start(t, n3.whip, key));
     await isFrom('primary');
     assert.equal(await grows('pair'), broadcast);
   });

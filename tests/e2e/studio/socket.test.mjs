@@ -129,7 +129,7 @@ test('a page that has sent its end continues only its own broadcast', async () =
   lost.socket.send(Buffer.of(9, 7));
   await lost.last();
   await (await onAir(node.http, query, token)).end();
-  await recording(node, 'late');
+  for (const each of cluster.nodes) await recording(each, 'late');
   for (const { http } of cluster.nodes)
     assert.deepEqual((await connect(http, query, token)).first, { type: 'ended' });
   const next = await onAir(node.http, 'late', token);
