@@ -20,7 +20,8 @@ weir_test(media_pool_nomem SOURCES test_pool_nomem.c DEPS media base
     -Wl,--wrap=mmap,--wrap=munmap,--wrap=madvise,--wrap=ftruncate)
 weir_test(sandbox SOURCES test_sandbox.c DEPS media base)
 weir_test(playlist SOURCES package/test_playlist.c DEPS media base)
-weir_test(worker SOURCES worker/test_worker.c media_golden.c media_encode.c DEPS media base)
+weir_test(worker SOURCES worker/test_worker.c media_golden.c media_encode.c
+  LIBS -Wl,--wrap=overload_frame DEPS media base)
 weir_test(encoder SOURCES worker/test_encoder.c media_golden.c media_encode.c DEPS media base PKGS libavcodec libavutil
   LIBS -Wl,--wrap=av_hwdevice_ctx_create,--wrap=avcodec_find_encoder_by_name,--wrap=avcodec_open2,--wrap=avcodec_send_frame)
 weir_test(media_ladder SOURCES worker/test_ladder.c media_golden.c LIBS -Wl,--wrap=overload_frame DEPS media base)

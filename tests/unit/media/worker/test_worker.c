@@ -17,10 +17,19 @@
 #include "media/worker/decoder.h"
 #include "media/worker/encoder.h"
 #include "media/worker/moment.h"
+#include "media/worker/overload.h"
 #include "media/worker/worker.h"
 #include "media/worker_wire.h"
 
 #define LOW_RENDITION_HEIGHT 60
+
+/* The tests send all frames at once. On a busy machine their wait would count as overload. */
+void __wrap_overload_frame(struct overload *o, const struct overload_frame *frame);
+void __wrap_overload_frame(struct overload *o, const struct overload_frame *frame)
+{
+    (void)o;
+    (void)frame;
+}
 
 struct input {
     struct bytes all;
