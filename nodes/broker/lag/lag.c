@@ -1,10 +1,10 @@
 #include "nodes/broker/lag/lag.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "base/text/utf8.h"
 #include "nodes/broker/groups/summary.h"
 #include "proto/lag.h"
@@ -14,8 +14,7 @@
 #define IN_USE_MS     86400000                      /* after a group's last commit */
 #define ROWS_MAX      ((size_t)2 * LAG_SERIES_MAX)
 #define ESCAPE_BYTES  7
-#define ESCAPED_SIZE  (ESCAPE_BYTES * GROUP_NAME_MAX + 1)
-#define LABELS_SIZE   (ESCAPED_SIZE + TOPIC_NAME_MAX + 32)
+#define LABELS_SIZE   (ESCAPE_BYTES * GROUP_NAME_MAX + TOPIC_NAME_MAX + 32)
 
 /* An offset is one step. A sweep ends with a whole group, which the limit of partitions bounds. */
 #define SWEEP_STEPS  131072
@@ -110,31 +109,30 @@ static void add_group(struct lag_round *r, struct groups_part *part, const struc
 /* --- Publishing --- */
 
 /* Prometheus has escapes for three characters. Other control characters become the text \uXXXX. */
-static void escape_name(char out[ESCAPED_SIZE], const char *name)
+static void put_escaped(struct strbuf *out, const char *name)
 {
     for (size_t left = strlen(name); left > 0;) {
         size_t n = utf8_length(name, left);
         uint32_t code = n > 0 ? utf8_code_point(name, n) : (uint8_t)*name;
         if (code == '\\' || code == '"' || code == '\n') {
-            *out++ = '\\';
-            *out++ = (char)(code == '\n' ? 'n' : code);
+            strbuf_printf(out, "\\%c", code == '\n' ? 'n' : *name);
         } else if (n == 0 || utf8_is_control(code)) {
-            out += snprintf(out, ESCAPE_BYTES + 1, "\\\\u%04x", (uint16_t)code);
+            strbuf_printf(out, "\\\\u%04x", code);
         } else {
-            out = mempcpy(out, name, n);
+            strbuf_put_n(out, name, n);
         }
         name += MAX(n, 1);
         left -= MAX(n, 1);
     }
-    *out = '\0';
 }
 
 static struct metric *gauge_of(const struct row *row)
 {
     char labels[LABELS_SIZE];
-    char group[ESCAPED_SIZE];
-    escape_name(group, row->group);
-    (void)snprintf(labels, sizeof(labels), "group=\"%s\",topic=\"%s\"", group, row->topic);
+    struct strbuf out = strbuf_over(labels, sizeof(labels));
+    strbuf_put(&out, "group=\"");
+    put_escaped(&out, row->group);
+    strbuf_printf(&out, "\",topic=\"%s\"", row->topic);
     return metric_gauge("weir_group_lag_records", labels,
                         "Offsets between a consumer group's commits and the ends of a topic.");
 }
