@@ -24,11 +24,13 @@
 #define LOW_RENDITION_HEIGHT 60
 
 /* The tests send all frames at once. On a busy machine their wait would count as overload. */
+void __real_overload_frame(struct overload *o, const struct overload_frame *frame);
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *frame);
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *frame)
 {
-    (void)o;
-    (void)frame;
+    struct overload_frame in_time = *frame;
+    in_time.waited_us = 0;
+    __real_overload_frame(o, &in_time);
 }
 
 struct input {
