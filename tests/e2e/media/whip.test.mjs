@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { whenAvailable } from '../lib/available.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { liveReady, mediaPlaylist } from '../lib/hls.mjs';
 import { lossyRelay, makeClip, pictures } from '../lib/inputs.mjs';
@@ -305,7 +306,7 @@ describe('WHIP', () => {
     await n2.kill();
     await isFrom('backup');
     assert.equal(await grows('pair'), broadcast);
-    await until('the end of the failover', () => start(t, n3.whip, key));
+    await whenAvailable(() => start(t, n3.whip, key));
     await isFrom('primary');
     assert.equal(await grows('pair'), broadcast);
   });

@@ -2,6 +2,7 @@
 // loss.mjs, their media takes that way.
 import { execFileSync } from 'node:child_process';
 import rtc from 'node-datachannel';
+import { refusal } from '../available.mjs';
 import { sleep, until } from '../cluster.mjs';
 
 const RATES = { video: 90000, audio: 48000 };
@@ -96,8 +97,8 @@ export class WhipSender {
 
   async connect(url, token, { line, headers, edit = (offer) => offer }) {
     const answer = await postOffer(url, token, edit(this.offer), headers);
+    if (answer.status !== 201) throw await refusal(`POST ${url}`, answer);
     this.answer = await answer.text();
-    if (answer.status !== 201) throw new Error(`POST ${url}: ${answer.status} ${this.answer}`);
     this.location = answer.headers.get('Location');
     this.session = new URL(this.location, url);
     // With candidates in either description, the handshake can overtake the library's own set-up.
