@@ -1,6 +1,6 @@
 /* The golden files hold a request and a response for every key and version, in ascending order.
  * Another encoder wrote them from Kafka's message definitions, with the values of fill_field.
- * The frames of ListOffsets 7 are those of version 6, which has the same fields. */
+ * ListOffsets 7, Produce 12 and TxnOffsetCommit 5 have the fields of the version before. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -395,7 +395,7 @@ static void decode_header__keeps_the_numbers_of_an_unknown_version(void **state)
     assert_int_equal(header.correlation_id, 7);
     assert_string_equal(err.text, "ApiVersions is supported in versions 0 to 4, not 99");
     assert_null(kafka_api(-1));
-    assert_null(kafka_api(24)); /* the first request of transactions */
+    assert_null(kafka_api(27)); /* WriteTxnMarkers: clients never write markers */
 }
 
 static void encode__sends_missing_records_as_empty_and_no_default_tags(void **state)
