@@ -5,6 +5,7 @@
 #include "consensus/group.h"
 #include "log/records/batch_compress.h"
 #include "log/records/validate.h"
+#include "nodes/broker/transactions/state.h"
 
 /* The records of a user's larger batch are read off the loop. */
 #define APPEND_QUICK_BYTES_MAX (512u << 10)
@@ -23,6 +24,11 @@ typedef void (*append_cb)(struct append *a, int status);
 struct append {
     void *data;                   /* the caller's */
     struct group_propose propose; /* the caller sets its inputs, and reads its outputs */
+    /* The caller sets these two before append_check, which refuses a transactional batch without
+     * an id. append_start copies the id. */
+    const char *transactional_id; /* or NULL */
+    bool adds_partition;          /* txn_claim.adds */
+    enum txn_refusal refusal;     /* out, with WEIR_EFENCED: the reason, or 0 for an old epoch */
     /* append_plan_codec */
     struct batch_compression compression;
     struct bytes *converted; /* NULL: the batch is stored as it is */
@@ -62,9 +68,14 @@ int append_check(struct append *a, const struct replica *r, const void *data, si
                  const struct append_client *client, struct error *err);
 /* Proposes a batch that has passed both checks; it is copied. An error is returned without calling
  * cb, and the batch is not stored. WEIR_EBUSY: the same call may succeed soon. For the others see
- * group_propose; WEIR_ESEQUENCE comes only through cb. */
+ * group_propose; WEIR_ESEQUENCE comes only through cb.
+ *
+ * A transaction's first batch waits for its coordinator, and the producer's next batches wait
+ * behind it. Then cb can get any of those errors; WEIR_EBUSY also if the coordinator is silent. */
 int append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
                  struct error *err);
+/* Batches of the producer wait, so the partition's table of producers lacks them. */
+bool append_is_waiting(const struct replica *r, int64_t producer_id);
 /* In the callback of a committed batch: the time that has replaced its records' own; -1: none. */
 int64_t append_record_time_ms(const struct append *a);
 
