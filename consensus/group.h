@@ -14,6 +14,7 @@
 #include "consensus/vote_log.h"
 #include "log/control.h"
 #include "log/partition.h"
+#include "log/transactions/marker.h"
 
 struct group;
 
@@ -123,12 +124,25 @@ struct propose_options {
     bool keeps_times;
     int64_t max_timestamp_ms; /* with keeps_times: from batch_validate */
     bool may_resume;          /* a producer that is unknown here may start at any sequence */
+    /* Of a transactional batch: the serial that its coordinator has confirmed, in this term and
+     * since the producer's last group_propose_marker. 0: it can only join an open transaction. */
+    uint64_t serial;
 };
+/* A batch with BATCH_ATTRIBUTE_TRANSACTIONAL that is no repeat, and has the right epoch and
+ * sequence, has further errors:
+ *
+ *   WEIR_ENOTFOUND     serial 0, and its producer has no open transaction with this epoch
+ *   WEIR_EBUSY         the producer's earlier transaction still lacks its marker
+ *   WEIR_EFENCED       a later transaction of the producer is open
+ *   WEIR_EUNAVAILABLE  OPEN_TRANSACTIONS_MAX are open, or damage hides which are
+ *
+ * WEIR_EEXISTS: the batch is not transactional, but its producer has an open transaction.
+ * WEIR_EINVAL: a control batch. */
 int group_propose_with(struct group *g, struct group_propose *req, const void *batch, size_t len,
                        const struct propose_options *options, group_propose_cb cb);
 
 /* Proposes a control entry (log/control.h). Same results, except that a full disk does not refuse
- * it. */
+ * it. WEIR_ERANGE: a CONTROL_START above partition_deletable_offset. */
 int group_propose_control(struct group *g, struct group_propose *req, const struct control *control,
                           group_propose_cb cb);
 
@@ -219,6 +233,23 @@ int group_read_index(struct group *g, struct group_read *req, group_read_cb cb);
 /* For longer than an election takes, this replica had no leader or missed committed entries. Its
  * commit index may not advance, so waiting consumers should ask another replica. */
 bool group_behind(const struct group *g);
+
+struct group_marker;
+/* 0: the transaction is not open here, on this and on any later leader. Else repeat the request. */
+typedef void (*group_marker_cb)(struct group_marker *req, int status);
+struct group_marker {
+    void *data;
+    group_marker_cb cb;
+    struct group *group;
+    struct group_propose propose; /* out: `repeated` if nothing was written, else `base` */
+    struct group_read confirm;
+};
+/* Appends the marker if the transaction with its producer and serial is open. Otherwise it waits
+ * until earlier markers are committed, and a majority has confirmed this leader. Neither a full disk
+ * nor the bytes in flight refuse it. Errors, returned without calling cb: WEIR_ENOTLEADER,
+ * WEIR_EBUSY, WEIR_EIO, WEIR_ENOMEM, WEIR_EUNAVAILABLE (damage hides the open transactions). */
+int group_propose_marker(struct group *g, struct group_marker *req, const struct marker *marker,
+                         group_marker_cb cb);
 
 /* The disk has not completed a request for two election timeouts: the group neither leads nor
  * campaigns. */

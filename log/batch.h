@@ -48,8 +48,10 @@
 /* The timestamp of a record that has none. */
 #define BATCH_NO_TIME (-1)
 
-#define BATCH_ATTRIBUTE_CODEC       0x7U
-#define BATCH_ATTRIBUTE_APPEND_TIME 0x8U
+#define BATCH_ATTRIBUTE_CODEC         0x7U
+#define BATCH_ATTRIBUTE_APPEND_TIME   0x8U
+#define BATCH_ATTRIBUTE_TRANSACTIONAL 0x10U
+#define BATCH_ATTRIBUTE_CONTROL       0x20U /* a marker (log/transactions/marker.h) */
 
 enum batch_codec {
     BATCH_CODEC_NONE,
@@ -129,6 +131,7 @@ struct batch_producer batch_producer_of(const void *data);
 /* maxTimestamp: the append time of a batch that batch_stamp has stamped. */
 int64_t batch_append_ms(const void *data);
 struct log_offset batch_base_offset(const void *data);
+uint16_t batch_attributes(const void *data);
 /* Writes them into the batch and renews the CRC. */
 void batch_set_producer(void *data, const struct batch_producer *producer);
 

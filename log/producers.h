@@ -92,6 +92,18 @@ bool producers_unknown(const struct producers *t, const struct batch_producer *b
 void producers_add(struct producers *t, const struct batch_producer *b, struct log_offset base,
                    int64_t append_ms);
 
+/* Adds a marker that raises the epoch. Needs memory for one more producer. */
+void producers_fence(struct producers *t, const struct batch_producer *b, int64_t append_ms);
+
+struct producer_summary {
+    int64_t id;
+    int16_t epoch;
+    int32_t sequence;  /* of its last record; -1: none in this epoch */
+    int64_t append_ms; /* of its last batch; -1: unknown */
+};
+/* i < t->n; in no order. */
+struct producer_summary producers_at(const struct producers *t, uint32_t i);
+
 void producers_encode(const struct producers *t, struct bytes *out);
 /* WEIR_ECORRUPT, WEIR_ENOMEM: `t` is unchanged. */
 int producers_decode(struct producers *t, const void *data, size_t n, struct error *err);

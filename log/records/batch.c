@@ -112,6 +112,11 @@ void batch_stamp(void *data, struct log_offset base, struct log_term term, int64
     batch_seal(p, size);
 }
 
+uint16_t batch_attributes(const void *data)
+{
+    return load_be16((const uint8_t *)data + AT_ATTRIBUTES);
+}
+
 /* --- Producers --- */
 
 struct batch_producer batch_producer_of(const void *data)

@@ -259,6 +259,7 @@ struct fetch {
     uint64_t correlation;
     int64_t offset;
     enum fetch_form form;
+    bool reads_uncommitted;
     uint32_t bytes_max;
     uint32_t follow_bytes; /* left of the request's */
     uint64_t deadline_ns;
