@@ -222,9 +222,10 @@ struct group_reads {
 
 /* repair.c */
 struct repair {
-    uint64_t since_ns; /* when damage was first found; 0: none */
-    uint64_t next_ns;  /* no request before this time */
-    raft_index asked;  /* first index of the pending request; 0: none */
+    uint64_t since_ns;  /* when damage was first found; 0: none */
+    uint64_t next_ns;   /* no request before this time */
+    uint64_t refold_ns; /* nor another attempt to read the transactions */
+    raft_index asked;   /* first index of the pending request; 0: none */
     uint32_t asked_id;
     unsigned turn, gap; /* of peers, of gaps */
     bool unrepairable;  /* no connected replica has the entries */

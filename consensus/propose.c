@@ -6,6 +6,7 @@
 #include "consensus/entry_heap.h"
 #include "consensus/group_impl.h"
 #include "log/records/entry.h"
+#include "log/transactions/stable.h"
 
 #define SPACE_CHECK_NS 200000000ull
 
@@ -190,14 +191,17 @@ static int await_commit(struct group *g, struct group_propose *req, struct log_o
     return 0;
 }
 
-/* Copies the batch into a new entry. */
+/* Copies the batch into a new entry. A transaction with serial 0 is none. */
 static int make_entry(struct group *g, const struct group_propose *req, const void *batch,
                       size_t len, const struct propose_options *options,
-                      struct raft_buffer *ret_buf)
+                      const struct entry_transaction *transaction, struct raft_buffer *ret_buf)
 {
     struct log_term term = LOG_TERM(g->raft.current_term);
     bool keeps_times = options->keeps_times && !entry_asks_append_time(batch);
     size_t size = len + (keeps_times ? ENTRY_TRAILER_SIZE : 0);
+    if (transaction->serial != 0) {
+        size = len + ENTRY_TRANSACTION_SIZE;
+    }
     void *entry = entry_heap_alloc(size);
     if (entry == NULL) {
         return WEIR_ENOMEM;
@@ -209,8 +213,40 @@ static int make_entry(struct group *g, const struct group_propose *req, const vo
     } else {
         batch_stamp(entry, req->base, term, req->append_ms);
     }
+    if (transaction->serial != 0) {
+        entry_set_transaction(entry, req->append_ms, transaction);
+    }
     *ret_buf = (struct raft_buffer){.base = entry, .len = size};
     return 0;
+}
+
+static int64_t next_append_ms(struct group *g)
+{
+    return append_clock_stamp(&g->append_clock, log_time_now(g), env_now_ns(g->env),
+                              partition_last_timestamp_ms(g->partition));
+}
+
+/* Sets *transaction only for a transactional batch. */
+static int check_transaction(struct group *g, const void *batch, uint64_t serial,
+                             struct entry_transaction *transaction)
+{
+    const struct open_table *open = partition_transactions(g->partition);
+    struct batch_producer producer = batch_producer_of(batch);
+    unsigned attributes = batch_attributes(batch);
+    if ((attributes & BATCH_ATTRIBUTE_CONTROL) != 0) {
+        return WEIR_EINVAL;
+    }
+    if ((attributes & BATCH_ATTRIBUTE_TRANSACTIONAL) == 0) {
+        return open_table_find(open, producer.id) != NULL ? WEIR_EEXISTS : 0;
+    }
+    if (producer.id < 0 || producer.epoch < 0) {
+        return WEIR_EINVAL;
+    }
+    if (!open_table_is_complete(open)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    return open_table_admit(open, &producer, serial, partition_end_offset(g->partition),
+                            transaction);
 }
 
 int group_propose(struct group *g, struct group_propose *req, const void *batch, size_t len,
@@ -229,8 +265,7 @@ int group_propose_with(struct group *g, struct group_propose *req, const void *b
     /* Includes all entries that this leader has appended, committed or not: see log/state.h. */
     struct batch_producer producer = batch_producer_of(batch);
     struct log_offset base;
-    int64_t now_ms = append_clock_stamp(&g->append_clock, log_time_now(g), env_now_ns(g->env),
-                                        partition_last_timestamp_ms(g->partition));
+    int64_t now_ms = next_append_ms(g);
     if (guard_on(GUARD_REPEAT) && !fault_on("no_dedup")) {
         rv = producers_check(partition_producers(g->partition), &producer, now_ms, req->age_ms,
                              &base);
@@ -242,6 +277,8 @@ int group_propose_with(struct group *g, struct group_propose *req, const void *b
     if (rv == 1) {
         return await_commit(g, req, base, producer.records, cb);
     }
+    struct entry_transaction transaction = {0};
+    rv = rv == 0 ? check_transaction(g, batch, options->serial, &transaction) : rv;
     rv = rv == 0 ? check_limits(g, len) : rv;
     if (rv != 0) {
         return rv;
@@ -249,7 +286,7 @@ int group_propose_with(struct group *g, struct group_propose *req, const void *b
     struct raft_buffer buf;
     req->base = partition_end_offset(g->partition);
     req->append_ms = now_ms;
-    rv = make_entry(g, req, batch, len, options, &buf);
+    rv = make_entry(g, req, batch, len, options, &transaction, &buf);
     return rv == 0 ? propose_entry(g, req, &buf, cb) : rv;
 }
 
@@ -261,6 +298,10 @@ int group_propose_control(struct group *g, struct group_propose *req, const stru
     if (rv != 0 && rv != WEIR_ENOSPC) { /* entries that free space must not wait for space */
         return rv;
     }
+    if (control->kind == CONTROL_START &&
+        control->offset.v > partition_deletable_offset(g->partition).v) {
+        return WEIR_ERANGE;
+    }
     struct raft_buffer buf = {.base = entry_heap_alloc(CONTROL_SIZE), .len = CONTROL_SIZE};
     if (buf.base == NULL) {
         return WEIR_ENOMEM;
@@ -268,4 +309,59 @@ int group_propose_control(struct group *g, struct group_propose *req, const stru
     control_encode(control, buf.base);
     req->base = partition_end_offset(g->partition);
     return propose_entry(g, req, &buf, cb);
+}
+
+/* --- Markers --- */
+
+static void on_marker_confirmed(struct group_read *read, int status)
+{
+    struct group_marker *req = read->data;
+    req->cb(req, status);
+}
+
+static void on_marker_committed(struct group_propose *propose, int status)
+{
+    struct group_marker *req = propose->data;
+    if (status == 0 && propose->repeated) { /* a later leader may have opened the transaction */
+        req->confirm.data = req;
+        status = group_read_index(req->group, &req->confirm, on_marker_confirmed);
+        if (status == 0) {
+            return;
+        }
+    }
+    req->cb(req, status);
+}
+
+int group_propose_marker(struct group *g, struct group_marker *req, const struct marker *marker,
+                         group_marker_cb cb)
+{
+    int rv = leads(g);
+    if (rv != 0) {
+        return rv;
+    }
+    const struct open_table *open = partition_transactions(g->partition);
+    if (marker->epoch < 0) {
+        return WEIR_EINVAL;
+    }
+    if (g->transfer.req != NULL) {
+        return WEIR_EBUSY;
+    }
+    if (!open_table_is_complete(open)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    struct group_propose *propose = &req->propose;
+    struct entry_transaction transaction;
+    req->cb = cb;
+    req->group = g;
+    *propose = (struct group_propose){.data = req, .base = partition_end_offset(g->partition)};
+    if (!open_table_end(open, marker, propose->base, &transaction)) {
+        return await_commit(g, propose, LOG_OFFSET(open->markers_end), 0, on_marker_committed);
+    }
+    uint8_t batch[MARKER_BATCH_SIZE];
+    struct raft_buffer buf;
+    marker_encode(marker, batch);
+    propose->append_ms = next_append_ms(g);
+    rv = make_entry(g, propose, batch, sizeof(batch), &(struct propose_options){0}, &transaction,
+                    &buf);
+    return rv == 0 ? propose_entry(g, propose, &buf, on_marker_committed) : rv;
 }

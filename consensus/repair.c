@@ -23,6 +23,7 @@
 #include "base/text/strbuf.h"
 #include "consensus/bootstrap.h"
 #include "log/damage.h"
+#include "log/transactions/stable.h"
 
 METRIC_STATIC(counter, repaired_total, "weir_raft_repaired_entries_total",
               "Entries repaired from other replicas.");
@@ -216,6 +217,14 @@ static void ask(struct group *g, const struct partition_gap *gap, struct group_p
     r->next_ns = env_now_ns(g->env) + REPEAT_NS;
 }
 
+/* Such a leader could end no transaction. A sole voter leads anyway, for its other records. */
+static bool lacks_transactions(const struct group *g)
+{
+    const struct open_table *t = partition_transactions(g->partition);
+    return !open_table_is_complete(t) && open_table_is_used(t) && g->raft_started &&
+           !members_sole_voter(g, &g->raft.configuration);
+}
+
 /* A leader that can't read its log transfers leadership to another replica. */
 static void handed_over(struct group_transfer *req, int status)
 {
@@ -228,7 +237,7 @@ static void hand_over(struct group *g)
 {
     struct repair *r = &g->repair;
     uint64_t now_ns = env_now_ns(g->env);
-    if (!g->raft_started || g->raft.state != RAFT_LEADER || r->transferring || r->unrepairable ||
+    if (!g->raft_started || g->raft.state != RAFT_LEADER || r->transferring || !repair_pending(g) ||
         now_ns - r->since_ns < HAND_OVER_NS || g->leaving) {
         return;
     }
@@ -244,7 +253,7 @@ static void hand_over(struct group *g)
 
 bool repair_pending(const struct group *g)
 {
-    return partition_damaged(g->partition) && !g->repair.unrepairable;
+    return (partition_damaged(g->partition) && !g->repair.unrepairable) || lacks_transactions(g);
 }
 
 void repair_tick(struct group *g)
@@ -252,6 +261,10 @@ void repair_tick(struct group *g)
     struct repair *r = &g->repair;
     struct partition_gap gap;
     uint64_t now_ns = env_now_ns(g->env);
+    if (now_ns >= r->refold_ns && may_repair(g)) {
+        r->refold_ns = now_ns + REPEAT_NS;
+        partition_complete_transactions(g->partition);
+    }
     if (!partition_damaged(g->partition)) {
         if (r->since_ns != 0) {
             log_info("raft_repaired", "group=%u", g->options.id);

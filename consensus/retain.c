@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "consensus/bootstrap.h"
+#include "log/transactions/stable.h"
 
 METRIC_STATIC(counter, resets_total, "weir_raft_resets_total",
               "Replicas that restarted with an empty log.");
@@ -154,6 +155,7 @@ static struct log_offset expired_below(struct group *g)
 
 static void propose_start(struct group *g, struct log_offset start)
 {
+    start.v = MIN(start.v, partition_deletable_offset(g->partition).v);
     if (start.v > partition_start_offset(g->partition).v) {
         propose(g, &(struct control){.kind = CONTROL_START, .offset = start});
     }
@@ -315,16 +317,20 @@ static bool is_idle(struct group *g)
 /* Where the next round ends. If that is in the open segment, the next entry closes it. */
 static bool is_round_due(struct group *g, struct log_offset compacted, struct log_offset *ret_upto)
 {
-    struct compact_rule rule = {.limit = partition_high_watermark(g->partition),
+    struct compact_rule rule = {.limit = partition_stable_offset(g->partition),
                                 .dirty_ppm = g->options.compact_dirty_ppm,
                                 .is_idle = is_idle(g)};
     struct log_offset unlimited;
+    if (!open_table_is_complete(partition_transactions(g->partition))) {
+        return false;
+    }
     bool overdue = is_overdue(g, compacted);
     if (!overdue && !partition_compactable(g->partition, &rule, &unlimited)) {
         return false; /* before the search by time, which would open an idle partition's files */
     }
     if (g->options.compact_after_ms > 0) {
-        rule.limit = log_time_older(g, g->options.compact_after_ms);
+        struct log_offset old_end = log_time_older(g, g->options.compact_after_ms);
+        rule.limit.v = MIN(rule.limit.v, old_end.v);
     }
     if (overdue && rule.limit.v > compacted.v) {
         *ret_upto = rule.limit;

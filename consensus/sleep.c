@@ -19,6 +19,7 @@
 #include "base/metrics.h"
 #include "consensus/bootstrap.h"
 #include "log/damage.h"
+#include "log/transactions/stable.h"
 
 METRIC_STATIC(gauge, sleeping, "weir_raft_groups_sleeping",
               "Idle replicas on this node that send and expect no heartbeats.");
@@ -55,7 +56,8 @@ static bool is_calm(struct group *g)
     }
     bool changing = g->members.req != NULL || g->transfer.req != NULL;
     bool held = g->n_held > 0 || g->n_gated > 0 || !gate_is_open(g);
-    bool repairing = g->repair.since_ns != 0 || partition_damaged(g->partition);
+    bool repairing = g->repair.since_ns != 0 || partition_damaged(g->partition) ||
+                     !open_table_is_complete(partition_transactions(g->partition));
     return !changing && !held && !repairing && !group_recovering(g);
 }
 

@@ -13,6 +13,9 @@
  * A compressed batch that loses records is compressed again. Versions of a compressor differ in
  * their output, so replicas compare such a batch decompressed (partition_hash).
  *
+ * Transactions are settled on the way (log/transactions/outcomes.h), so aborted records replace
+ * nothing.
+ *
  * Entries that have lost all records are packed (log/records/pack.h), and a round ends by merging
  * small segments. Each replica decides both alone.
  *
@@ -28,6 +31,7 @@
 #include "base/logging.h"
 #include "log/partition_priv.h"
 #include "log/records/compact_step.h"
+#include "log/transactions/outcomes.h"
 
 #define MAP_BYTES_MAX (16u << 20)
 #define CALL_KEY      1 /* the same for all partitions, so that they occupy one I/O thread */
@@ -306,6 +310,22 @@ static int start_job(struct partition *p, struct compact_step *s, step_end_fn en
     return 0;
 }
 
+static int take_settled(struct partition *p, struct compact_step *s, const struct frame *f,
+                        const uint8_t *payload)
+{
+    int rc = outcomes_settle(p, &s->clean, f, payload, &s->settled);
+    if (rc == 0) {
+        return compact_step_take(s, f, payload);
+    }
+    if (rc < 0 || p->compact.phase == COMPACT_CHECKING) {
+        return rc;
+    }
+    struct frame settled = *f;
+    settled.len = (uint32_t)s->settled.len;
+    s->bytes += f->len - settled.len;
+    return compact_step_take(s, &settled, s->settled.data);
+}
+
 static int read_entries(struct partition *p, struct compact_step *s, uint64_t last)
 {
     struct walk w;
@@ -324,7 +344,7 @@ static int read_entries(struct partition *p, struct compact_step *s, uint64_t la
             break;
         }
         bytes += frame_size(f.len);
-        rc = compact_step_take(s, &f, payload);
+        rc = take_settled(p, s, &f, payload);
         if (rc == 0) {
             rc = note_frames(&p->compact, &s->out, noted);
         }

@@ -2,6 +2,7 @@
 #include <sys/param.h>
 
 #include "log/partition_priv.h"
+#include "log/transactions/stable.h"
 
 #define BUFFER_MAX (64u << 20)
 /* An open segment of more bytes counts for the next round, so that a topic with few keys stays small. */
@@ -37,7 +38,11 @@ int64_t compact_reach(const struct partition *p, uint32_t *ret_n)
     }
     *ret_n = n;
     if (p->segments[n]->first_offset.v >= p->begin.compacted.v) {
-        return p->begin.compacted.v; /* retention may have deleted all of it */
+        upto = p->begin.compacted.v; /* retention may have deleted all of it */
+    }
+    /* A follower can learn the limit before it has the markers. */
+    if (open_table_is_used(partition_transactions(p))) {
+        upto = MIN(upto, partition_stable_offset(p).v);
     }
     return upto;
 }

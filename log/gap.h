@@ -39,6 +39,8 @@ void gaps_drop(struct gaps *gaps, uint64_t first);
 void gaps_close(struct gaps *gaps);
 /* "file: at byte 1: entries 2 to 3 are damaged: why", for errors. */
 int gap_error(struct partition *p, const struct gap *gap, struct error *err);
+/* WEIR_ECORRUPT: a gap overlaps the offsets [from, upto). */
+int gaps_check_offsets(struct partition *p, int64_t from, int64_t upto, struct error *err);
 
 /* Reads a segment's frames from seg->s.end on into its descriptor; bad frames become gaps.
  *

@@ -13,8 +13,9 @@
 #define POSITION_SIZE     32
 #define RECORD_TIME_SIZE  8
 #define RUN_SIZE          24
+#define ABORTED_SIZE      32
 
-enum { VERSION_APPEND_TIMES = 1, VERSION_CLIENT_TIMES = 2 };
+enum { VERSION_APPEND_TIMES = 1, VERSION_CLIENT_TIMES = 2, VERSION_MARKERS = 3 };
 
 void index_init(struct index *x, uint32_t every_bytes)
 {
@@ -25,6 +26,7 @@ void index_close(struct index *x)
 {
     free(x->positions);
     free(x->runs);
+    aborted_close(&x->aborted);
     index_init(x, x->every_bytes);
 }
 
@@ -84,8 +86,10 @@ void index_add(struct index *x, const struct frame *f, uint64_t at, int64_t time
     }
 }
 
-void index_cut(struct index *x, uint64_t from)
+void index_cut(struct index *x, uint64_t from, struct log_offset offset)
 {
+    x->aborted.n = aborted_count_below(&x->aborted, offset.v);
+    x->stable = 0;
     while (x->n_positions > 0 && x->positions[x->n_positions - 1].index >= from) {
         x->n_positions--;
     }
@@ -203,6 +207,37 @@ void index_repair(struct index *x, const struct frame *f, uint64_t at, int64_t t
     x->n_positions++;
 }
 
+bool index_is_abort(const struct frame *f, const uint8_t *payload)
+{
+    struct entry_transaction trailer;
+    return f->type == LOG_ENTRY_BATCH && entry_transaction_of(payload, f->len, &trailer) &&
+           trailer.kind == ENTRY_ABORT && !entry_is_empty(payload);
+}
+
+static void note_marker(struct index *x, const struct frame *f, const uint8_t *payload)
+{
+    struct entry_transaction trailer;
+    if (!entry_transaction_of(payload, f->len, &trailer)) {
+        return;
+    }
+    x->stable = MAX(x->stable, trailer.stable);
+    if (index_is_abort(f, payload)) {
+        const struct aborted_range range = {batch_producer_of(payload).id, trailer.first,
+                                            f->base_offset.v, trailer.stable};
+        aborted_insert(&x->aborted, &range);
+    }
+}
+
+struct index_markers index_markers(const struct index *x)
+{
+    struct index_markers markers = {
+        .is_known = true, .stable = x->stable, .aborted_from = INT64_MAX};
+    for (uint32_t i = 0; i < x->aborted.n; i++) {
+        markers.aborted_from = MIN(markers.aborted_from, x->aborted.all[i].first);
+    }
+    return markers;
+}
+
 void index_note_records(struct index *x, const struct frame *f, const uint8_t *payload)
 {
     if (f->type != LOG_ENTRY_BATCH) {
@@ -215,6 +250,7 @@ void index_note_records(struct index *x, const struct frame *f, const uint8_t *p
     int64_t record_ms = entry_record_ms(payload);
     position->record_ms = MAX(position->record_ms, record_ms);
     x->has_client_times |= entry_has_client_times(payload, f->len);
+    note_marker(x, f, payload);
 }
 
 int64_t index_record_ms(const struct index *x)
@@ -229,13 +265,36 @@ int64_t index_record_ms(const struct index *x)
     return newest_ms;
 }
 
+static uint32_t version_of(const struct index *x)
+{
+    if (x->stable > 0 || x->aborted.n > 0) {
+        return VERSION_MARKERS;
+    }
+    return x->has_client_times ? VERSION_CLIENT_TIMES : VERSION_APPEND_TIMES;
+}
+
+static void encode_markers(const struct index *x, struct bytes *out)
+{
+    bytes_put_le64(out, (uint64_t)x->stable);
+    bytes_put_le32(out, x->has_client_times);
+    bytes_put_le32(out, x->aborted.n);
+    for (uint32_t i = 0; i < x->aborted.n; i++) {
+        const struct aborted_range *range = &x->aborted.all[i];
+        bytes_put_le64(out, (uint64_t)range->producer_id);
+        bytes_put_le64(out, (uint64_t)range->first);
+        bytes_put_le64(out, (uint64_t)range->marker);
+        bytes_put_le64(out, (uint64_t)range->stable);
+    }
+}
+
 void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t end,
                   struct bytes *out)
 {
     size_t start = out->len;
+    uint32_t version = version_of(x);
     bytes_put(out, INDEX_MAGIC, 8);
     bytes_put_le32(out, 0);
-    bytes_put_le32(out, x->has_client_times ? VERSION_CLIENT_TIMES : VERSION_APPEND_TIMES);
+    bytes_put_le32(out, version);
     bytes_put_le64(out, first);
     bytes_put_le64(out, salt);
     bytes_put_le64(out, end);
@@ -246,7 +305,7 @@ void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t
         bytes_put_le64(out, (uint64_t)x->positions[i].offset);
         bytes_put_le64(out, (uint64_t)x->positions[i].time_ms);
         bytes_put_le64(out, x->positions[i].at);
-        if (x->has_client_times) {
+        if (version >= VERSION_CLIENT_TIMES) {
             bytes_put_le64(out, (uint64_t)x->positions[i].record_ms);
         }
     }
@@ -255,6 +314,9 @@ void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t
         bytes_put_le64(out, x->runs[i].term);
         bytes_put_le32(out, x->runs[i].type);
         bytes_put_le32(out, 0);
+    }
+    if (version == VERSION_MARKERS) {
+        encode_markers(x, out);
     }
     if (bytes_error(out) == 0) {
         uint8_t *p = out->data + start;
@@ -283,6 +345,29 @@ static const uint8_t *decode_positions(struct index *x, const uint8_t *p, uint32
     return p;
 }
 
+static int decode_markers(struct index *x, const uint8_t *data, size_t n)
+{
+    struct cursor c;
+    cursor_init(&c, data, n);
+    x->stable = (int64_t)cursor_le64(&c);
+    uint32_t has_client_times = cursor_le32(&c), count = cursor_le32(&c);
+    if (!cursor_ok(&c) || has_client_times > 1 ||
+        cursor_left(&c) != (uint64_t)count * ABORTED_SIZE) {
+        return WEIR_ECORRUPT;
+    }
+    x->has_client_times = has_client_times == 1;
+    int rc = aborted_reserve(&x->aborted, count);
+    for (uint32_t i = 0; rc == 0 && i < count; i++) {
+        struct aborted_range range;
+        range.producer_id = (int64_t)cursor_le64(&c);
+        range.first = (int64_t)cursor_le64(&c);
+        range.marker = (int64_t)cursor_le64(&c);
+        range.stable = (int64_t)cursor_le64(&c);
+        aborted_insert(&x->aborted, &range);
+    }
+    return rc;
+}
+
 int index_decode(struct index *x, const void *data, size_t n, uint64_t first, uint64_t salt,
                  uint64_t end)
 {
@@ -295,16 +380,18 @@ int index_decode(struct index *x, const void *data, size_t n, uint64_t first, ui
     uint32_t version = load_le32(p + 12);
     uint32_t n_positions = load_le32(p + 40), n_runs = load_le32(p + 44);
     uint64_t position_size =
-        POSITION_SIZE + (version == VERSION_CLIENT_TIMES ? RECORD_TIME_SIZE : 0);
-    if ((version != VERSION_APPEND_TIMES && version != VERSION_CLIENT_TIMES) ||
-        n - INDEX_HEADER_SIZE != n_positions * position_size + (uint64_t)n_runs * RUN_SIZE) {
+        POSITION_SIZE + (version >= VERSION_CLIENT_TIMES ? RECORD_TIME_SIZE : 0);
+    uint64_t runs_end =
+        INDEX_HEADER_SIZE + n_positions * position_size + (uint64_t)n_runs * RUN_SIZE;
+    if (version < VERSION_APPEND_TIMES || version > VERSION_MARKERS || n < runs_end ||
+        (n > runs_end && version != VERSION_MARKERS)) {
         return WEIR_ECORRUPT;
     }
     int rc = index_reserve(x, n_positions > n_runs ? n_positions : n_runs);
     if (rc != 0) {
         return rc;
     }
-    x->has_client_times = version == VERSION_CLIENT_TIMES;
+    x->has_client_times = version >= VERSION_CLIENT_TIMES;
     p = decode_positions(x, p + INDEX_HEADER_SIZE, n_positions);
     for (uint32_t i = 0; i < n_runs; i++, p += RUN_SIZE) {
         x->runs[i] = (struct index_run){
@@ -315,5 +402,9 @@ int index_decode(struct index *x, const void *data, size_t n, uint64_t first, ui
     }
     x->n_positions = n_positions;
     x->n_runs = n_runs;
-    return 0;
+    rc = version == VERSION_MARKERS ? decode_markers(x, p, n - runs_end) : 0;
+    if (rc != 0) {
+        index_close(x);
+    }
+    return rc;
 }

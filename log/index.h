@@ -5,7 +5,7 @@
  *   at size field
  *    0  8  magic "WEIRIDX1"
  *    8  4  crc32c of bytes 12..end
- *   12  4  version: 1, or 2 if an entry has client times (log/records/entry.h)
+ *   12  4  version: 1; 2 if an entry has client times (log/records/entry.h); 3 with markers
  *   16  8  first index of the segment
  *   24  8  salt of the segment
  *   32  8  end of the segment's frames, bytes
@@ -17,6 +17,13 @@
  * In version 2 a position has 8 more bytes: the newest timestamp of the records from it to the next
  * position. Unlike a running maximum, this lets a search pass a single time in the far future.
  *
+ * Version 3 has the positions of version 2, and behind the runs:
+ *
+ *    0  8  every transaction that begins below this offset has its marker here or earlier
+ *    8  4  1: an entry has client times; else 0
+ *   12  4  number of aborted transactions with their marker here, a
+ *   16  32 a   producer id 8, first offset 8, offset of the marker 8, its stable offset 8
+ *
  * First index, salt and end identify the frames that it describes; a file that does not match is
  * rebuilt. Loop thread only. */
 #ifndef LOG_INDEX_H
@@ -24,6 +31,7 @@
 
 #include "base/bytes.h"
 #include "log/frame.h"
+#include "log/transactions/aborted.h"
 
 struct index_position {
     uint64_t index;
@@ -48,7 +56,17 @@ struct index {
     uint32_t n_runs, cap_runs;
     uint32_t every_bytes; /* one position per this many bytes of log */
     bool has_client_times;
+    struct aborted_ranges aborted;
+    int64_t stable; /* at most the highest stable offset of its markers */
 };
+
+/* Enough to pass a segment in a search for aborted transactions. */
+struct index_markers {
+    bool is_known;
+    int64_t stable;
+    int64_t aborted_from; /* the lowest first offset; INT64_MAX: none */
+};
+struct index_markers index_markers(const struct index *x);
 
 void index_init(struct index *x, uint32_t every_bytes);
 void index_close(struct index *x);
@@ -58,12 +76,15 @@ int index_reserve(struct index *x, unsigned n);
 void index_add(struct index *x, const struct frame *f, uint64_t at, int64_t time_ms);
 /* Adds a frame restored in a gap; needs memory reserved for two more frames. */
 void index_repair(struct index *x, const struct frame *f, uint64_t at, int64_t time_ms);
-/* Notes the timestamps of a frame that was added or restored. It has passed frame_meaning. */
+/* The frame, which has passed frame_meaning, is the marker of an abort. */
+bool index_is_abort(const struct frame *f, const uint8_t *payload);
+/* Notes the timestamps and the marker of a frame that was added or restored. It has passed
+ * frame_meaning. An abort needs reserved memory in x->aborted. */
 void index_note_records(struct index *x, const struct frame *f, const uint8_t *payload);
 /* The newest record_ms of all positions, at least 1. 0: no entry has client times. */
 int64_t index_record_ms(const struct index *x);
-/* Removes the entries at and above `from`. */
-void index_cut(struct index *x, uint64_t from);
+/* Removes the entries at and above `from`, which begin at `offset`. */
+void index_cut(struct index *x, uint64_t from, struct log_offset offset);
 /* The last position at or before an index or offset, or before a time; the first one when there is
  * none, NULL when empty. */
 const struct index_position *index_by_index(const struct index *x, uint64_t index);

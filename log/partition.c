@@ -187,6 +187,20 @@ uint32_t partition_segment_at(const struct partition *p, uint64_t index)
     return lo;
 }
 
+uint32_t partition_segment_of_offset(const struct partition *p, int64_t offset)
+{
+    uint32_t lo = 0, hi = p->n_segments;
+    while (hi - lo > 1) {
+        uint32_t mid = lo + (hi - lo) / 2;
+        if (p->segments[mid]->first_offset.v <= offset) {
+            lo = mid;
+        } else {
+            hi = mid;
+        }
+    }
+    return lo;
+}
+
 struct log_index partition_first_index(const struct partition *p)
 {
     return p->segments[0]->first_index;

@@ -136,7 +136,7 @@ static int take_entries(struct partition *p, const struct partition_append *req)
         segment_pop(p);
     }
     partition_active(p)->s = before;
-    index_cut(&partition_active(p)->index, req->first.v);
+    index_cut(&partition_active(p)->index, req->first.v, before.next_offset);
     tail_cut(&p->tail, req->first.v);
     return rc;
 }

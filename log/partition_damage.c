@@ -322,6 +322,18 @@ void gap_discover(struct partition *p, uint64_t index, const struct error *why)
 
 /* --- Accessors --- */
 
+int gaps_check_offsets(struct partition *p, int64_t from, int64_t upto, struct error *err)
+{
+    for (uint32_t i = 0; i < p->gaps.n; i++) {
+        const struct gap *gap = &p->gaps.all[i];
+        if (gap->end_offset > from && gap->first_offset < upto) {
+            (void)gap_error(p, gap, err);
+            return WEIR_ECORRUPT;
+        }
+    }
+    return 0;
+}
+
 bool partition_damaged(const struct partition *p)
 {
     return p->gaps.n > 0;

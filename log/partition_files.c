@@ -172,7 +172,8 @@ int segment_note(struct segment *seg, const struct frame *f, const uint8_t *payl
     if (rc != 0) {
         return rc;
     }
-    if (index_reserve(&seg->index, 1) != 0) {
+    if (index_reserve(&seg->index, 1) != 0 ||
+        (index_is_abort(f, payload) && aborted_reserve(&seg->index.aborted, 1) != 0)) {
         return error_set(err, WEIR_ENOMEM, "index: out of memory");
     }
     if (time_ms > seg->s.last_time_ms) {
@@ -319,6 +320,7 @@ void segment_unload(struct segment *seg)
     env_file_close(seg->file);
     seg->file = NULL;
     seg->s.record_ms = index_record_ms(&seg->index);
+    seg->markers = index_markers(&seg->index);
     index_close(&seg->index);
     seg->loaded = false;
 }

@@ -64,6 +64,7 @@ struct segment {
     uint64_t used; /* last use, by p->use_clock */
     struct env_file *file;
     struct index index;
+    struct index_markers markers; /* set when the index leaves the memory */
 };
 
 /* A request that may outlive the partition: close() awaits the disk, but not the callback. */
@@ -115,6 +116,7 @@ struct compaction {
 #define STATE_FILES_MAX  8
 struct partition_state {
     struct log_state now;
+    int64_t stable;    /* the last stable offset at the last commit */
     uint64_t guessed;  /* the state skipped a gap here, so it is not saved; 0: no gap */
     uint64_t floor;    /* index of a state imported from another replica; 0: none */
     uint64_t imported; /* index of the last reset's state file, found at opening; 0: none */
@@ -209,6 +211,7 @@ static inline uint64_t last_index_of(const struct partition *p)
 }
 /* The one that holds or will hold `index`; first <= index. */
 uint32_t partition_segment_at(const struct partition *p, uint64_t index);
+uint32_t partition_segment_of_offset(const struct partition *p, int64_t offset);
 /* Fails the partition: it takes no more appends, and waiting ones complete with an error. */
 void partition_fail(struct partition *p, int status, const char *what);
 
@@ -304,6 +307,8 @@ int state_reserve(struct partition *p, const struct log_entry *e, uint32_t *need
 void state_take(struct partition *p, const struct partition_append *req, uint32_t segments);
 /* After a repair: rebuilds a state that skipped a gap, once no gap is left. */
 void state_repaired(struct partition *p);
+/* After the commit index moved. */
+void state_committed(struct partition *p);
 /* After entries were removed. */
 void state_rewind(struct partition *p);
 /* After the log was reset. */
@@ -421,6 +426,22 @@ void walk_init(struct walk *w, struct partition *p, uint64_t first);
 void walk_close(struct walk *w);
 /* 1: the next entry, its payload valid until the next call. 0: behind the last one. */
 int walk_next(struct walk *w, struct frame *ret_frame, const uint8_t **ret_payload,
+              struct error *err);
+
+/* The caller sets the first four members. */
+struct fetching {
+    enum fetch_form form;
+    int64_t next; /* first offset that is wanted; moves behind each batch */
+    uint32_t bytes_max;
+    struct bytes *out;
+    int64_t end;  /* first offset that may not be read */
+    size_t start; /* length of `out` before */
+    size_t used;  /* of bytes_max; a converted batch counts with all that was decompressed */
+    bool has_transactions; /* some entry had version 3 */
+    int64_t unsettled_end; /* offset behind the last transactional batch or marker; 0: none */
+};
+/* partition_fetch_as, up to `end`. */
+int fetch_run(struct partition *p, struct fetching *fetch, struct log_offset end,
               struct error *err);
 
 /* --- partition_search.c --- */

@@ -177,6 +177,7 @@ void partition_set_commit(struct partition *p, struct log_index index)
     }
     p->commit = commit;
     p->high_watermark = mark > p->high_watermark ? mark : p->high_watermark;
+    state_committed(p);
     compact_committed(p);
 }
 
@@ -185,16 +186,7 @@ static int seek_offset(struct partition *p, int64_t offset, uint64_t *ret_index,
 {
     uint64_t index = tail_find_offset(&p->tail, offset);
     if (index == 0) {
-        uint32_t lo = 0, hi = p->n_segments;
-        while (hi - lo > 1) {
-            uint32_t mid = lo + (hi - lo) / 2;
-            if (p->segments[mid]->first_offset.v <= offset) {
-                lo = mid;
-            } else {
-                hi = mid;
-            }
-        }
-        struct segment *seg = p->segments[lo];
+        struct segment *seg = p->segments[partition_segment_of_offset(p, offset)];
         int rc = segment_use(p, seg, err);
         if (rc != 0) {
             return rc;
@@ -212,15 +204,6 @@ static int seek_offset(struct partition *p, int64_t offset, uint64_t *ret_index,
     *ret_index = index;
     return 0;
 }
-
-struct fetching {
-    enum fetch_form form;
-    int64_t next; /* first offset that is wanted; moves behind each batch */
-    uint32_t bytes_max;
-    struct bytes *out;
-    size_t start; /* length of `out` before */
-    size_t used;  /* of bytes_max; a converted batch counts with all that was decompressed */
-};
 
 /* Returns the bytes that it counts as, or an error. */
 static int put_batch(struct fetching *fetch, const struct frame *f, const uint8_t *payload,
@@ -263,19 +246,23 @@ static int fetch_entry(struct fetching *fetch, const struct frame *f, const uint
         return 0;
     }
     fetch->next = end;
+    fetch->has_transactions |= f->len == info.size + ENTRY_TRANSACTION_SIZE;
+    if ((info.attributes & BATCH_ATTRIBUTE_TRANSACTIONAL) != 0) {
+        fetch->unsettled_end = end;
+    }
     fetch->used += (size_t)size;
     return fetch->used < fetch->bytes_max;
 }
 
 /* Gives the part of a pack that is wanted and known to be committed as one batch. */
 static int fetch_pack(struct fetching *fetch, const struct frame *f, const uint8_t *payload,
-                      int64_t high_watermark, struct error *err)
+                      struct error *err)
 {
     uint8_t blank[BATCH_HEADER_SIZE];
     if (f->base_offset.v + batch_producer_of(payload).records <= fetch->next) {
         return 1;
     }
-    blank_clip(payload, fetch->next, high_watermark, blank);
+    blank_clip(payload, fetch->next, fetch->end, blank);
     const struct frame part = {.len = sizeof(blank), .base_offset = batch_base_offset(blank)};
     int rc = fetch_entry(fetch, &part, blank, err);
     fetch->used += f->len - sizeof(blank); /* limits the work */
@@ -294,11 +281,11 @@ static int fetch_from(struct partition *p, uint64_t index, struct fetching *fetc
         struct frame f;
         const uint8_t *payload;
         rc = walk_next(&w, &f, &payload, err);
-        if (rc != 1 || f.base_offset.v >= p->high_watermark) {
+        if (rc != 1 || f.base_offset.v >= fetch->end) {
             break;
         }
         if (f.more > 0) {
-            rc = fetch_pack(fetch, &f, payload, p->high_watermark, err);
+            rc = fetch_pack(fetch, &f, payload, err);
         } else if (f.type == LOG_ENTRY_BATCH) {
             rc = fetch_entry(fetch, &f, payload, err);
         }
@@ -325,7 +312,7 @@ static int fetch_at(struct partition *p, struct fetching *fetch, struct error *e
 static int fetch_past_empty(struct partition *p, int64_t offset, struct fetching *fetch,
                             struct error *err)
 {
-    struct partition_record found = {.offset = LOG_OFFSET(p->high_watermark - 1)};
+    struct partition_record found = {.offset = LOG_OFFSET(fetch->end - 1)};
     struct bytes unread; /* the batch's offset is enough */
     bytes_init(&unread, FRAME_PAYLOAD_MAX);
     int rc = search_records(p, offset, ENTRY_NO_RECORDS + 1, &unread, &found, err);
@@ -335,31 +322,42 @@ static int fetch_past_empty(struct partition *p, int64_t offset, struct fetching
     }
     fetch->out->len = fetch->start;
     fetch->used = 0;
-    fetch->next = found.offset.v;
+    fetch->next = MIN(found.offset.v, fetch->end - 1);
     return fetch_at(p, fetch, err);
+}
+
+int fetch_run(struct partition *p, struct fetching *fetch, struct log_offset end, struct error *err)
+{
+    struct bytes *out = fetch->out;
+    int64_t offset = fetch->next, start = partition_start_offset(p).v;
+    fetch->end = end.v;
+    fetch->start = out->len;
+    fetch->bytes_max = MAX(fetch->bytes_max, 1);
+    if (offset < start || offset > p->high_watermark) {
+        return error_set(err, WEIR_ERANGE, "offset %" PRId64 " is not in %" PRId64 "..%" PRId64,
+                         offset, start, p->high_watermark);
+    }
+    int rc = bytes_error(out) == 0 && offset < end.v ? fetch_at(p, fetch, err) : 0;
+    if (rc == 0 && fetch->form == FETCH_FROM_RECORDS && out->len > fetch->start &&
+        entry_is_empty(out->data + fetch->start)) {
+        rc = fetch_past_empty(p, offset, fetch, err);
+    }
+    if (rc != 0) {
+        out->len = fetch->start;
+    }
+    return rc;
 }
 
 int partition_fetch_as(struct partition *p, enum fetch_form form, struct log_offset offset,
                        uint32_t bytes_max, struct bytes *out, struct log_offset *ret_next,
                        struct error *err)
 {
-    int64_t start = partition_start_offset(p).v;
-    if (offset.v < start || offset.v > p->high_watermark) {
-        return error_set(err, WEIR_ERANGE, "offset %" PRId64 " is not in %" PRId64 "..%" PRId64,
-                         offset.v, start, p->high_watermark);
+    struct fetching fetch = {.form = form, .next = offset.v, .bytes_max = bytes_max, .out = out};
+    int rc = fetch_run(p, &fetch, partition_high_watermark(p), err);
+    if (rc == 0) {
+        *ret_next = LOG_OFFSET(fetch.next);
     }
-    struct fetching fetch = {form, offset.v, bytes_max > 0 ? bytes_max : 1, out, out->len, 0};
-    int rc = bytes_error(out) == 0 && offset.v < p->high_watermark ? fetch_at(p, &fetch, err) : 0;
-    if (rc == 0 && form == FETCH_FROM_RECORDS && out->len > fetch.start &&
-        entry_record_ms(out->data + fetch.start) == ENTRY_NO_RECORDS) {
-        rc = fetch_past_empty(p, offset.v, &fetch, err);
-    }
-    if (rc != 0) {
-        out->len = fetch.start;
-        return rc;
-    }
-    *ret_next = LOG_OFFSET(fetch.next);
-    return 0;
+    return rc;
 }
 
 int partition_fetch(struct partition *p, struct log_offset offset, uint32_t bytes_max,

@@ -179,6 +179,7 @@ static int repair_in_place(struct partition *p, struct segment *seg, struct gap 
 {
     uint64_t segment = seg->first_index.v;
     int rc = index_reserve(&seg->index, 2 * made->n + 1);
+    rc = rc == 0 ? aborted_reserve(&seg->index.aborted, made->n) : rc;
     if (rc != 0) {
         return error_set(err, rc, "%s: repair: out of memory", p->dir);
     }

@@ -95,19 +95,6 @@ static int search_segment(struct search *s, struct segment *seg, struct error *e
     return rc;
 }
 
-/* The times in a gap are unknown, so nothing behind one is certain to be the first. */
-static int check_gaps(struct partition *p, int64_t from, int64_t upto, struct error *err)
-{
-    for (uint32_t i = 0; i < p->gaps.n; i++) {
-        const struct gap *gap = &p->gaps.all[i];
-        if (gap->end_offset > from && gap->first_offset < upto) {
-            (void)gap_error(p, gap, err);
-            return WEIR_ECORRUPT;
-        }
-    }
-    return 0;
-}
-
 int search_records(struct partition *p, int64_t from, int64_t ms, struct bytes *aside,
                    struct partition_record *ret_record, struct error *err)
 {
@@ -118,7 +105,8 @@ int search_records(struct partition *p, int64_t from, int64_t ms, struct bytes *
     }
     bool has_stopped = rc == 1 || rc == WEIR_EBUSY;
     int64_t upto = has_stopped ? s.found.offset.v : p->high_watermark;
-    if ((rc == 0 || has_stopped) && check_gaps(p, from, upto, err) != 0) {
+    /* The times in a gap are unknown, so nothing behind one is certain to be the first. */
+    if ((rc == 0 || has_stopped) && gaps_check_offsets(p, from, upto, err) != 0) {
         return WEIR_ECORRUPT;
     }
     if (has_stopped) {

@@ -1,6 +1,7 @@
 /* The state folded from a partition's entries. Every append updates it. Copies are made at
  * intervals, to go back when entries are removed. Files save reading the whole log at opening. A
- * failure here costs reading, or forgets producers; it never stops the log. */
+ * failure here costs reading, or forgets producers; it never stops the log. A state that may lack
+ * a transaction is never copied, saved or exported. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "base/logging.h"
 #include "base/system/files.h"
 #include "log/partition_priv.h"
+#include "log/transactions/stable.h"
 
 #define NAME_SIZE 32
 #define TMP_NAME  "state.tmp"
@@ -178,12 +180,13 @@ static int fold_some(struct partition *p, struct log_state *s, uint64_t last, st
     walk_init(&w, p, s->index.v + 1);
     while (rc == 0 && s->index.v < last) {
         uint32_t need = 0;
+        w.unpacks = s->transactions.n > 0; /* a pack may have the decision that ends them */
         rc = walk_next(&w, &f, &payload, err);
         if (rc != 1) {
             rc = rc == 0 ? error_set(err, WEIR_ECORRUPT, "%s: the log ends too early", p->dir) : rc;
             break;
         }
-        rc = log_state_reserve(s, f.type, payload, &need);
+        rc = log_state_reserve(s, f.type, payload, f.len, &need);
         if (rc == 0) {
             log_state_fold(s, LOG_INDEX(MIN(frame_last(&f), last)), f.term, f.type, payload, f.len);
         } else {
@@ -211,6 +214,7 @@ static void fold_upto(struct partition *p, struct log_state *s, uint64_t last)
                  "dir=" LOG_Q " first=%" PRIu64 " last=%" PRIu64 " reason=" LOG_Q, p->dir,
                  s->index.v + 1, upto.v, err.text);
         producers_forget(&s->producers, seg->s.last_time_ms);
+        open_table_skip(&s->transactions, seg->first_offset, seg->s.next_offset);
         s->index = upto;
         s->term = LOG_TERM(0);
         (void)partition_term_at(p, upto, &s->term);
@@ -228,9 +232,11 @@ static void begin_at_first(struct partition *p, struct log_state *s)
     }
 }
 
-static bool copy_load(const struct bytes *copy, uint64_t index, uint64_t upto, struct log_state *s)
+static bool copy_load(const struct partition *p, const struct bytes *copy, uint64_t index,
+                      uint64_t upto, struct log_state *s)
 {
-    return copy->len > 0 && index <= upto && log_state_decode(s, copy->data, copy->len, NULL) == 0;
+    return copy->len > 0 && index <= upto && index + 1 >= partition_first_index(p).v &&
+           log_state_decode(s, copy->data, copy->len, NULL) == 0;
 }
 
 /* Loads the newest file, or the state of the last reset when no file is newer. */
@@ -258,8 +264,8 @@ static void state_at(struct partition *p, uint64_t upto, struct log_state *s)
 {
     struct partition_state *st = &p->state;
     uint64_t reach = upto < st->floor ? st->floor : upto;
-    if (!copy_load(&st->young, st->young_index, reach, s) &&
-        !copy_load(&st->safe, st->safe_index, reach, s)) {
+    if (!copy_load(p, &st->young, st->young_index, reach, s) &&
+        !copy_load(p, &st->safe, st->safe_index, reach, s)) {
         if (!stored_load(p, upto, s)) {
             begin_at_first(p, s);
         }
@@ -279,6 +285,7 @@ void state_reset(struct partition *p)
     bytes_reset(&st->waiting);
     st->writing_index = UINT64_MAX; /* a running write has the state of the old log */
     st->floor = st->imported = st->since_bytes = 0;
+    st->stable = 0;
     begin_at_first(p, &st->now);
 }
 
@@ -330,7 +337,7 @@ void state_load(struct partition *p)
 
 int state_reserve(struct partition *p, const struct log_entry *e, uint32_t *need)
 {
-    return log_state_reserve(&p->state.now, e->type, e->payload, need);
+    return log_state_reserve(&p->state.now, e->type, e->payload, e->len, need);
 }
 
 static void copy_perhaps(struct partition *p)
@@ -366,6 +373,15 @@ void state_take(struct partition *p, const struct partition_append *req, uint32_
     copy_perhaps(p);
 }
 
+void state_committed(struct partition *p)
+{
+    struct open_table *transactions = &p->state.now.transactions;
+    open_table_commit(transactions, partition_high_watermark(p));
+    if (open_table_is_complete(transactions)) {
+        p->state.stable = partition_stable_offset(p).v;
+    }
+}
+
 void state_rewind(struct partition *p)
 {
     struct partition_state *st = &p->state;
@@ -399,6 +415,14 @@ void state_repaired(struct partition *p)
     remove_files_from(p, st->guessed);
     st->guessed = 0;
     state_at(p, last_index_of(p), &st->now);
+}
+
+void partition_complete_transactions(struct partition *p)
+{
+    struct log_state *now = &p->state.now;
+    if (!open_table_is_complete(&now->transactions) && !partition_damaged(p)) {
+        state_at(p, last_index_of(p), now);
+    }
 }
 
 /* --- Export and import --- */

@@ -10,7 +10,7 @@ static void apply_state(struct partition *p, const struct segment_close *state)
 {
     struct segment *seg = partition_active(p);
     uint64_t from = state->last_index.v + 1;
-    index_cut(&seg->index, from);
+    index_cut(&seg->index, from, state->next_offset);
     seg->s = *state;
     tail_cut(&p->tail, from);
     repairing_drop(p);

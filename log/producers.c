@@ -254,10 +254,10 @@ bool producers_may_resume(const struct producers *t, const struct batch_producer
 bool producers_need(const struct producers *t, const struct batch_producer *b,
                     struct log_offset base, int64_t append_ms)
 {
-    if (!is_numbered(b)) {
-        return false;
-    }
     const struct producer *p = find(t, b->id);
+    if (!is_numbered(b)) { /* it may be the marker that has fenced the producer */
+        return p != NULL && p->n_batches == 0 && p->epoch == b->epoch;
+    }
     if (p != NULL && p->n_batches > 0 && base.v >= p->batches[0].base) {
         return true;
     }
@@ -305,6 +305,20 @@ void producers_add(struct producers *t, const struct batch_producer *b, struct l
         p->n_batches--;
     }
     p->batches[p->n_batches++] = (struct numbered){(uint32_t)b->sequence, b->records, base.v};
+}
+
+void producers_fence(struct producers *t, const struct batch_producer *b, int64_t append_ms)
+{
+    struct producer *p = touch(t, b->id, append_ms);
+    p->epoch = b->epoch;
+    p->n_batches = 0;
+}
+
+struct producer_summary producers_at(const struct producers *t, uint32_t i)
+{
+    const struct producer *p = &t->all[i];
+    int32_t sequence = p->n_batches > 0 ? (int32_t)((next_sequence(p) - 1) & SEQUENCE) : -1;
+    return (struct producer_summary){p->id, p->epoch, sequence, p->append_ms};
 }
 
 /* --- Encoding --- */

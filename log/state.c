@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "log/control.h"
 #include "log/records/entry.h"
 #include "log/records/pack.h"
 
@@ -19,7 +20,7 @@ enum {
     HEADER_SIZE = 40,
 };
 
-enum section { SECTION_PRODUCERS = 1, N_SECTIONS = 1 };
+enum section { SECTION_PRODUCERS = 1, SECTION_TRANSACTIONS = 2, N_SECTIONS = 2 };
 
 void log_state_init(struct log_state *s)
 {
@@ -30,18 +31,35 @@ void log_state_init(struct log_state *s)
 void log_state_close(struct log_state *s)
 {
     producers_close(&s->producers);
+    open_table_close(&s->transactions);
     log_state_init(s);
 }
 
 int log_state_reserve(struct log_state *s, enum log_entry_type type, const void *payload,
-                      uint32_t *need)
+                      size_t len, uint32_t *need)
 {
     if (type != LOG_ENTRY_BATCH) {
         return 0;
     }
     struct batch_producer b = batch_producer_of(payload);
-    *need += producers_unknown(&s->producers, &b);
-    return producers_reserve(&s->producers, *need);
+    struct entry_transaction trailer;
+    bool has_transaction = entry_transaction_of(payload, len, &trailer);
+    *need += has_transaction || producers_unknown(&s->producers, &b);
+    int rc = has_transaction ? open_table_reserve(&s->transactions, *need) : 0;
+    return rc == 0 ? producers_reserve(&s->producers, *need) : rc;
+}
+
+static void fold_transaction(struct log_state *s, const struct batch_producer *b,
+                             const void *payload, size_t len)
+{
+    struct entry_transaction trailer;
+    if (!entry_transaction_of(payload, len, &trailer)) {
+        return;
+    }
+    open_table_fold(&s->transactions, payload, &trailer);
+    if (trailer.fences) {
+        producers_fence(&s->producers, b, entry_append_ms(payload, len));
+    }
 }
 
 void log_state_fold(struct log_state *s, struct log_index index, struct log_term term,
@@ -57,9 +75,15 @@ void log_state_fold(struct log_state *s, struct log_index index, struct log_term
         if (b.id >= 0) {
             producers_add(&s->producers, &b, batch_base_offset(payload),
                           entry_append_ms(payload, len));
+            fold_transaction(s, &b, payload, len);
         } else if (blank_forgotten_ms(payload) > s->producers.forgotten_ms) {
             s->producers.forgotten_ms = blank_forgotten_ms(payload);
         }
+    }
+    /* No decision passes an open transaction. This ends those whose markers are gone. */
+    struct control control;
+    if (type == LOG_ENTRY_CONTROL && control_decode(payload, len, &control, NULL) == 0) {
+        open_table_settle(&s->transactions, control.offset);
     }
 }
 
@@ -82,16 +106,26 @@ static void section_end(struct bytes *out, size_t start)
 void log_state_encode(const struct log_state *s, struct bytes *out)
 {
     size_t start = out->len;
+    bool has_transactions = open_table_is_used(&s->transactions);
+    if (!open_table_is_complete(&s->transactions)) {
+        out->error = WEIR_ECORRUPT;
+        return;
+    }
     bytes_put(out, MAGIC, 8);
     bytes_put_le32(out, 0);
     bytes_put_le32(out, VERSION);
     bytes_put_le64(out, s->index.v);
     bytes_put_le64(out, s->term.v);
-    bytes_put_le32(out, N_SECTIONS);
+    bytes_put_le32(out, has_transactions ? SECTION_TRANSACTIONS : SECTION_PRODUCERS);
     bytes_put_le32(out, 0);
     size_t at = section_begin(out, SECTION_PRODUCERS);
     producers_encode(&s->producers, out);
     section_end(out, at);
+    if (has_transactions) {
+        at = section_begin(out, SECTION_TRANSACTIONS);
+        open_table_encode(&s->transactions, out);
+        section_end(out, at);
+    }
     if (bytes_error(out) == 0) {
         uint8_t *data = out->data + start;
         store_le32(data + AT_CRC, crc32c(0, data + AT_VERSION, out->len - start - AT_VERSION));
@@ -100,23 +134,22 @@ void log_state_encode(const struct log_state *s, struct bytes *out)
 
 static int decode_sections(struct log_state *s, struct cursor *c, uint32_t n, struct error *err)
 {
-    uint32_t seen = 0;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t kind = cursor_le32(c), len = cursor_le32(c);
         const uint8_t *data = cursor_take(c, len);
         if (!cursor_ok(c)) {
             break;
         }
-        if (kind == 0 || kind > N_SECTIONS || (seen & 1U << kind) != 0) {
+        if (kind != i + 1 || kind > N_SECTIONS) {
             return error_set(err, WEIR_EVERSION, "state: section %u", kind);
         }
-        seen |= 1U << kind;
-        int rc = producers_decode(&s->producers, data, len, err);
+        int rc = kind == SECTION_PRODUCERS ? producers_decode(&s->producers, data, len, err)
+                                           : open_table_decode(&s->transactions, data, len, err);
         if (rc != 0) {
             return rc;
         }
     }
-    if (!cursor_ok(c) || cursor_left(c) != 0 || n != N_SECTIONS) {
+    if (!cursor_ok(c) || cursor_left(c) != 0 || n == 0) {
         return error_set(err, WEIR_ECORRUPT, "state: malformed, %u sections", n);
     }
     return 0;

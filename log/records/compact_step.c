@@ -17,10 +17,13 @@ METRIC_STATIC(counter, compacted_total, "weir_log_compacted_records_total",
 /* --- The map --- */
 
 /* Records without a readable key stay. Only a lack of memory is an error, because it differs
- * between replicas. 1: `it` is ready; 0: unreadable. */
+ * between replicas. 1: `it` is ready; 0: unreadable, or a marker. */
 static int open_batch(struct compact_step *s, const uint8_t *payload, uint32_t len,
                       struct batch_iter *it)
 {
+    if ((batch_attributes(payload) & BATCH_ATTRIBUTE_CONTROL) != 0) {
+        return 0;
+    }
     int rc = batch_iter_expand(it, payload, len, &s->plain, NULL);
     if (rc == 0 && it->info.size > len) {
         s->bytes += it->info.size - len;
@@ -233,6 +236,7 @@ void compact_step_init(struct compact_step *s, compact_entry_fn visit)
     bytes_init(&s->postponed, BUFFER_MAX);
     bytes_init(&s->plain, BATCH_PLAIN_MAX);
     bytes_init(&s->thinned, BUFFER_MAX);
+    bytes_init(&s->settled, BUFFER_MAX);
 }
 
 static void free_scratch(struct compact_step *s)
@@ -240,6 +244,7 @@ static void free_scratch(struct compact_step *s)
     bytes_close(&s->postponed);
     bytes_close(&s->plain);
     bytes_close(&s->thinned);
+    bytes_close(&s->settled);
 }
 
 void compact_step_close(struct compact_step *s)

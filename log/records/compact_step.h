@@ -42,7 +42,7 @@ struct compact_step {
     struct bytes out;
     uint64_t salt;
     struct bytes postponed; /* for each entry a struct frame, then the payload */
-    struct bytes plain, thinned;
+    struct bytes plain, thinned, settled;
     uint64_t bytes; /* read, gained by decompression, and copied */
     uint64_t records;
 };

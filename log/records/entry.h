@@ -58,7 +58,7 @@ int entry_check(const void *data, size_t n, struct entry_info *ret_info, struct 
 bool entry_has_client_times(const void *data, size_t len);
 int64_t entry_append_ms(const void *data, size_t len);
 bool entry_is_empty(const void *data); /* it has no records */
-/* No record of the entry has a later timestamp. A marker counts as having no records. */
+/* No record of the entry has a later timestamp. That of a marker is below all others. */
 int64_t entry_record_ms(const void *data);
 
 /* The batch has BATCH_ATTRIBUTE_APPEND_TIME, so it can't become an entry of version 2. */

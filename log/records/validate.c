@@ -19,11 +19,14 @@ static int check_header(const struct batch_info *info, size_t n, struct error *e
         return error_set(err, WEIR_EINVAL, "producer %lld with epoch %d and sequence %d",
                          (long long)info->producer_id, info->producer_epoch, info->base_sequence);
     }
-    if ((info->attributes & ~(BATCH_ATTRIBUTE_CODEC | BATCH_ATTRIBUTE_APPEND_TIME)) != 0) {
-        return error_set(
-            err, WEIR_EINVAL,
-            "batch attributes %#x: transactional and control batches are not supported",
-            info->attributes);
+    unsigned allowed =
+        BATCH_ATTRIBUTE_CODEC | BATCH_ATTRIBUTE_APPEND_TIME | BATCH_ATTRIBUTE_TRANSACTIONAL;
+    if ((info->attributes & ~allowed) != 0) {
+        return error_set(err, WEIR_EINVAL, "batch attributes %#x: only brokers may set them",
+                         info->attributes);
+    }
+    if ((info->attributes & BATCH_ATTRIBUTE_TRANSACTIONAL) != 0 && info->producer_id < 0) {
+        return error_set(err, WEIR_EINVAL, "a transactional batch without a producer id");
     }
     return 0;
 }

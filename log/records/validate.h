@@ -22,7 +22,7 @@ struct batch_summary {
  *   WEIR_ETOOBIG   too large after decompression
  *   WEIR_EVERSION  a message set of Kafka's formats 0 and 1
  *   WEIR_EINVAL    not for a client to send: bytes behind the batch, missing records, a producer
- *                  without epoch or sequence, a transactional or control batch
+ *                  without epoch or sequence, a control batch, a transaction without a producer
  *   WEIR_ENOMEM */
 int batch_validate(const void *data, size_t n, size_t plain_max, struct batch_summary *ret_summary,
                    struct error *err);

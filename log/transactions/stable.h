@@ -12,9 +12,11 @@ const struct open_table *partition_transactions(const struct partition *p);
 void partition_complete_transactions(struct partition *p);
 
 /* The last stable offset: every transaction that begins below it has a committed marker. From the
- * start offset to the high watermark. It never moves back while the partition is open. On a
+ * start offset to the high watermark. It never moves back while the partition is open and its table complete. On a
  * follower it may lag. */
 struct log_offset partition_stable_offset(const struct partition *p);
+/* The high watermark, or the last stable offset. */
+struct log_offset partition_readable_end(const struct partition *p, bool reads_uncommitted);
 /* The highest offset for a CONTROL_START: the last stable offset, unless a marker may be lost. */
 struct log_offset partition_deletable_offset(const struct partition *p);
 

@@ -1,8 +1,9 @@
-/* Fetches read from this node's replica, up to its high watermark. Beyond it a fetch waits: for a
- * commit, for its deadline, or for its connection to drain earlier output. */
+/* Fetches read from this node's replica, up to its last stable offset or its high watermark. Beyond
+ * it a fetch waits: for a commit, for its deadline, or for its connection to drain its output. */
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 
 static const char behind_text[] = "this replica is behind, or has no leader";
@@ -16,16 +17,25 @@ static void fetch_release(struct fetch *f)
     free(f);
 }
 
-static void put_marks(const struct replica *r, Weir__BrokerFetched *m)
+static void put_marks(const struct fetch *f, Weir__BrokerFetched *m)
 {
-    m->high_watermark = partition_high_watermark(group_partition(r->group)).v;
-    m->start_offset = partition_start_offset(group_partition(r->group)).v;
+    const struct partition *p = group_partition(f->replica->group);
+    m->high_watermark = partition_readable_end(p, f->reads_uncommitted).v;
+    m->start_offset = partition_start_offset(p).v;
 }
 
 static bool has_records(const struct fetch *f)
 {
     struct group *g = f->replica->group;
-    return g != NULL && f->offset < partition_high_watermark(group_partition(g)).v;
+    return g != NULL &&
+           f->offset < partition_readable_end(group_partition(g), f->reads_uncommitted).v;
+}
+
+/* Its last stable offset may not advance. */
+static bool is_behind(struct group *g)
+{
+    const struct open_table *t = partition_transactions(group_partition(g));
+    return group_behind(g) || (open_table_is_used(t) && !open_table_is_complete(t));
 }
 
 /* Its user may have lost the right while it waited. */
@@ -94,15 +104,17 @@ static void fetch_answer(struct fetch *f)
         return;
     }
     bool sends_records = may_send_records(f);
-    put_marks(r, &m);
+    put_marks(f, &m);
     m.continues = sends_records && may_continue(f);
     size_t start = message_begin(out, &m.base);
     size_t head_len = bytes_error(out) == 0 ? out->len - start - FRAME_HEADER_SIZE : 0;
     size_t before = out->len;
     int rv = 0;
     if (sends_records) {
-        rv = partition_fetch_as(group_partition(r->group), f->form, next, f->bytes_max, out, &next,
-                                &err);
+        struct partition *p = group_partition(r->group);
+        rv = f->reads_uncommitted
+                 ? partition_fetch_as(p, f->form, next, f->bytes_max, out, &next, &err)
+                 : partition_fetch_committed(p, f->form, next, f->bytes_max, out, &next, &err);
     }
     if (rv != 0 && bytes_error(out) == 0) {
         out->len = start;
@@ -187,7 +199,7 @@ static void sweep(struct turn *turn)
             bool has_changed = c->session.kind == ACCESS_USER && (ready(f) || !is_allowed(f));
             if (now_ns >= f->deadline_ns || has_changed) {
                 turn_run(c->share, &f->turn, answer_if_due);
-            } else if (f->replica->group != NULL && group_behind(f->replica->group) && !ready(f)) {
+            } else if (f->replica->group != NULL && is_behind(f->replica->group) && !ready(f)) {
                 /* Its high watermark may be stuck, so the client must ask another replica. */
                 fetch_fail(f, WEIR_EUNAVAILABLE, behind_text, f->replica);
             }
@@ -220,11 +232,12 @@ static int check(const struct replica *r, const Weir__BrokerFetch *m, struct err
     }
     const struct partition *p = group_partition(r->group);
     int64_t start = partition_start_offset(p).v, end = partition_end_offset(p).v;
-    if (r->failed[0] != '\0' && m->offset >= partition_high_watermark(p).v) {
+    bool must_wait = m->offset >= partition_readable_end(p, m->uncommitted).v;
+    if (r->failed[0] != '\0' && must_wait) {
         /* It receives no more commits: the client asks another replica. */
         return error_set(err, WEIR_EUNAVAILABLE, "this replica has stopped: %s", r->failed);
     }
-    if (m->offset >= partition_high_watermark(p).v && group_behind(r->group)) {
+    if (must_wait && is_behind(r->group)) {
         return error_set(err, WEIR_EUNAVAILABLE, "%s", behind_text);
     }
     /* A follower may simply not have it yet. */
@@ -268,6 +281,7 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
         .replica = r,
         .correlation = frame->correlation,
         .form = form_of(c, m),
+        .reads_uncommitted = m->uncommitted,
         .offset = m->offset,
         .bytes_max = MIN(m->bytes_max, most),
         .follow_bytes = has_room ? MIN(m->follow_bytes, BROKER_FETCH_BYTES_MAX) : 0,

@@ -2,8 +2,10 @@
  * linearizable one is answered by the leader only, after a majority has confirmed its leadership:
  * the answer then covers everything that was acknowledged before the request. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "log/records/time_search.h"
+#include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 
 /* A request that waits for a majority, or searches. It keeps the connection's memory. */
@@ -13,21 +15,22 @@ struct offsets_read {
     struct replica *replica; /* valid until it is confirmed */
     uint32_t group_id;
     uint64_t correlation;
-    bool by_time, by_record_time;
+    bool by_time, by_record_time, reads_uncommitted;
     struct list link; /* in conn.searches */
     struct turn turn;
     struct time_search search;
 };
 
-static void answer(struct conn *c, const struct replica *r, uint64_t correlation, int64_t by_time)
+static void answer(struct conn *c, const struct replica *r, uint64_t correlation,
+                   bool reads_uncommitted, int64_t by_time)
 {
     Weir__BrokerOffsets reply = WEIR__BROKER_OFFSETS__INIT;
     const struct partition *p = group_partition(r->group);
     reply.start = partition_start_offset(p).v;
-    reply.high_watermark = partition_high_watermark(p).v;
+    reply.high_watermark = partition_readable_end(p, reads_uncommitted).v;
     reply.end = partition_end_offset(p).v;
     reply.leader = group_is_leader(r->group);
-    reply.by_time = by_time;
+    reply.by_time = MIN(by_time, reply.high_watermark);
     broker_conn_reply(c, BROKER_OFFSETS, correlation, &reply.base);
 }
 
@@ -76,7 +79,7 @@ static void search(struct turn *turn)
         return;
     }
     if (rv == 0) {
-        answer(c, r, read->correlation, at.v);
+        answer(c, r, read->correlation, read->reads_uncommitted, at.v);
     } else {
         broker_conn_reply_error(c, read->correlation, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv,
                                 why.text, r);
@@ -115,7 +118,7 @@ static void on_read(struct group_read *req, int status)
         return;
     }
     if (status == 0) {
-        answer(read->conn, r, read->correlation, 0);
+        answer(read->conn, r, read->correlation, read->reads_uncommitted, 0);
     } else {
         broker_conn_reply_error(read->conn, read->correlation, status, error_name(status), r);
     }
@@ -137,6 +140,7 @@ static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
                                   .replica = r,
                                   .correlation = correlation,
                                   .group_id = r->group_id,
+                                  .reads_uncommitted = m->uncommitted,
                                   .by_time = m->by_time,
                                   .by_record_time = m->by_record_time};
     turn_init(&read->turn);
@@ -167,7 +171,7 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
         return 0;
     }
     if (!m->linearizable && !m->by_time) {
-        answer(c, r, frame->correlation, 0);
+        answer(c, r, frame->correlation, m->uncommitted, 0);
         return 0;
     }
     int rv = begin_read(c, r, frame->correlation, m);

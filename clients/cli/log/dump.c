@@ -58,6 +58,9 @@ static void print_records(const struct dump_state *s, const struct dump_entry *e
     struct error err = {0};
     struct batch_headers headers;
     struct bytes expanded;
+    if ((batch_attributes(e->payload) & BATCH_ATTRIBUTE_CONTROL) != 0) {
+        return;
+    }
     bytes_init(&expanded, BATCH_PLAIN_MAX);
     int rc = batch_iter_expand(&it, e->payload, e->frame.len, &expanded, &err);
     while (rc == 0 && (rc = batch_iter_next_with_headers(&it, &r, &headers, &err)) == 1) {
@@ -69,6 +72,14 @@ static void print_records(const struct dump_state *s, const struct dump_entry *e
     if (rc != 0) {
         printf("  records: %s\n", err.text);
     }
+}
+
+static const char *transaction_part(const struct dump_entry *e, const struct entry_transaction *t)
+{
+    static const char *const names[] = {
+        [ENTRY_RECORDS] = "records", [ENTRY_COMMIT] = "commit", [ENTRY_ABORT] = "abort"};
+    bool is_settled = (batch_attributes(e->payload) & BATCH_ATTRIBUTE_TRANSACTIONAL) == 0;
+    return is_settled ? "settled" : names[t->kind];
 }
 
 static void describe_batch_json(json_t *o, const struct dump_entry *e,
@@ -86,6 +97,13 @@ static void describe_batch_json(json_t *o, const struct dump_entry *e,
     if (codec != BATCH_CODEC_NONE) {
         json_object_set_new(o, "compression", json_string(compression_name(codec)));
     }
+    struct entry_transaction t;
+    if (entry_transaction_of(e->payload, e->frame.len, &t)) {
+        json_object_set_new(o, "transaction", json_string(transaction_part(e, &t)));
+        json_object_set_new(o, "producer", json_sprintf("%" PRId64, info->batch.producer_id));
+        json_object_set_new(o, "serial", json_sprintf("%" PRIu64, t.serial));
+        json_object_set_new(o, "first_offset", json_integer(t.first));
+    }
 }
 
 static void describe_batch(const struct dump_entry *e, const struct entry_info *info)
@@ -100,6 +118,11 @@ static void describe_batch(const struct dump_entry *e, const struct entry_info *
     }
     if (codec != BATCH_CODEC_NONE) {
         printf(" compression=%s", compression_name(codec));
+    }
+    struct entry_transaction t;
+    if (entry_transaction_of(e->payload, e->frame.len, &t)) {
+        printf(" transaction=%s producer=%" PRId64 " serial=%" PRIu64 " first_offset=%" PRId64,
+               transaction_part(e, &t), info->batch.producer_id, t.serial, t.first);
     }
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 
 #define TIMEOUT_MS   30000U
@@ -274,8 +275,13 @@ int replica_delete_records(struct replica *r, int64_t offset, struct group_propo
                          "Offset %lld is outside the partition, which ends at %lld",
                          (long long)offset, (long long)end);
     }
+    int64_t stable = partition_deletable_offset(group_partition(r->group)).v;
+    if (offset > stable) {
+        return error_set(err, WEIR_ERANGE, "A transaction is open from offset %lld on",
+                         (long long)stable);
+    }
     struct control control = {.kind = CONTROL_START,
-                              .offset = LOG_OFFSET(offset == -1 ? end : offset)};
+                              .offset = LOG_OFFSET(offset == -1 ? stable : offset)};
     int rv = group_propose_control(r->group, req, &control, cb);
     return rv == 0 ? 0 : error_set(err, rv, "%s", error_name(rv));
 }

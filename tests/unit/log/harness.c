@@ -366,7 +366,7 @@ static void check_state(struct harness *h)
     for (uint64_t i = first; i <= partition_last_index(h->p).v; i++) {
         const struct model_entry *e = &h->model[i];
         uint32_t need = 0;
-        assert_int_equal(log_state_reserve(&state, e->type, e->payload, &need), 0);
+        assert_int_equal(log_state_reserve(&state, e->type, e->payload, e->len, &need), 0);
         log_state_fold(&state, LOG_INDEX(i), LOG_TERM(e->term), e->type, e->payload, e->len);
     }
     producers_encode(&state.producers, &expected);

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "consensus/contact.h"
+#include "log/transactions/stable.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/slices.h"
@@ -60,7 +61,8 @@ struct fetch_job {
     struct source *sources;
     size_t n, n_confirming;
     struct review now;
-    bool has_time;
+    bool has_time, reads_uncommitted;
+    struct aborted_ranges aborted; /* of the batches that were read last */
     struct env_timer deadline;
     struct env_defer review;
 };
@@ -158,7 +160,7 @@ static void set_error(struct source *s, enum kafka_error error)
 static void set_marks(const struct source *s)
 {
     s->result->high_watermark = partition_high_watermark(partition_of(s)).v;
-    s->result->last_stable_offset = s->result->high_watermark;
+    s->result->last_stable_offset = partition_stable_offset(partition_of(s)).v;
     s->result->log_start_offset = partition_start_offset(partition_of(s)).v;
 }
 
@@ -178,7 +180,8 @@ static void refresh(struct source *s)
 
 static bool has_batches(const struct source *s, int64_t offset)
 {
-    return s->replica != NULL && offset < partition_high_watermark(partition_of(s)).v;
+    return s->replica != NULL &&
+           offset < partition_readable_end(partition_of(s), s->job->reads_uncommitted).v;
 }
 
 static size_t partition_bytes_max(const struct source *s)
@@ -221,8 +224,13 @@ static size_t read_batches(struct source *s, int64_t *offset, size_t bytes_max, 
     struct error err = {0};
     struct log_offset next = LOG_OFFSET(*offset);
     size_t before = out->len;
-    int rv = partition_fetch_as(partition_of(s), FETCH_FROM_RECORDS, next,
-                                (uint32_t)MIN(bytes_max, PIECE_BYTES), out, &next, &err);
+    struct partition *p = partition_of(s);
+    uint32_t most = (uint32_t)MIN(bytes_max, PIECE_BYTES);
+    aborted_close(&s->job->aborted);
+    int rv = s->job->reads_uncommitted
+                 ? partition_fetch_as(p, FETCH_FROM_RECORDS, next, most, out, &next, &err)
+                 : partition_fetch_stable(p, FETCH_FROM_RECORDS, next, most, out, &s->job->aborted,
+                                          &next, &err);
     if (rv != 0) {
         set_error(s, RECORDS_READ_ERROR);
         return 0;
@@ -282,6 +290,19 @@ static void set_epochs(const struct replica *r, uint8_t *batches, size_t n)
     }
 }
 
+static void list_aborted(const struct source *s)
+{
+    const struct aborted_ranges *aborted = &s->job->aborted;
+    struct kafka_fetch_response_partition *result = s->result;
+    if (!KAFKA_ALLOC(&s->job->request->arena, result, aborted_transactions, aborted->n)) {
+        return; /* the request fails */
+    }
+    for (uint32_t i = 0; i < aborted->n; i++) {
+        result->aborted_transactions[i].producer_id = aborted->all[i].producer_id;
+        result->aborted_transactions[i].first_offset = aborted->all[i].first;
+    }
+}
+
 /* Keeps what it reads if that has at most `limit` bytes. True: the partition has its share. */
 static bool read_piece(struct source *s, size_t limit)
 {
@@ -308,6 +329,10 @@ static bool read_piece(struct source *s, size_t limit)
     s->result->records.len += n;
     now->has_records |= !is_empty;
     now->share_bytes -= MIN(n, wanted);
+    if (s->job->aborted.n > 0) {
+        list_aborted(s);
+        return true; /* so a partition has one list */
+    }
     return is_empty || wanted <= PIECE_BYTES || n >= wanted;
 }
 
@@ -354,6 +379,7 @@ static size_t first_source(const struct fetch_job *job)
 
 static void stop_waiting(struct fetch_job *job)
 {
+    aborted_close(&job->aborted);
     env_timer_close(&job->deadline);
     env_defer_cancel(&job->review);
     for (size_t i = 0; i < job->n; i++) {
@@ -381,6 +407,7 @@ static void send_answer(struct fetch_job *job)
 static void wait_again(struct fetch_job *job)
 {
     bytes_close(&job->request->records);
+    aborted_close(&job->aborted);
     job->now.is_running = false;
     if (job->now.has_news) {
         review_soon(job);
@@ -542,6 +569,7 @@ void kafka_handle_fetch(struct kafka_request *request)
         return;
     }
     job->request = request;
+    job->reads_uncommitted = body->isolation_level == 0;
     request->data = job;
     kafka_prepare(request, list_sources, begin);
 }

@@ -1,6 +1,7 @@
 /* ListOffsets and OffsetForLeaderEpoch. Each partition is answered after a majority has confirmed
  * that this node leads it, so the answer covers all that was acknowledged before the request. */
 #include "log/records/time_search.h"
+#include "log/transactions/stable.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/slices.h"
@@ -159,6 +160,12 @@ static struct inquiry *inquiry_new(struct kafka_request *request, size_t n, answ
 
 /* --- ListOffsets --- */
 
+static int64_t readable_end(const struct question *q, const struct partition *p)
+{
+    const struct kafka_list_offsets_request *body = q->inquiry->request->body;
+    return partition_readable_end(p, body->isolation_level == 0).v;
+}
+
 /* Version 0 has a list of offsets, of which clients use the first. */
 static void set_old_style(const struct question *q, const struct partition *p)
 {
@@ -185,7 +192,7 @@ static enum kafka_error find_record(struct question *q, struct partition *p)
     }
     int rv = time_search_step(&in->search, p, &record, &err);
     q->needs_step = rv == WEIR_EBUSY;
-    if (rv == 1) {
+    if (rv == 1 && record.offset.v < readable_end(q, p)) {
         result->offset = record.offset.v;
         result->timestamp = record.timestamp_ms;
     }
@@ -204,7 +211,7 @@ static enum kafka_error answer_offset(struct question *q, const struct replica *
     struct partition *p = group_partition(r->group);
     enum kafka_error error = KAFKA_NONE;
     if (asked->timestamp == TIME_LATEST) {
-        result->offset = partition_high_watermark(p).v;
+        result->offset = readable_end(q, p);
     } else if (asked->timestamp == TIME_EARLIEST) {
         result->offset = partition_start_offset(p).v;
     } else if (q->is_search) {
