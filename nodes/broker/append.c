@@ -1,10 +1,13 @@
 #include "nodes/broker/append.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
 #include "log/records/entry.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/groups/view.h"
+#include "nodes/broker/transactions/priv.h"
 #include "proto/event_topics.h"
 
 #define COMPLAINT_NS 1000000000u /* between two lines about invalid batches */
@@ -87,6 +90,25 @@ int append_read(struct append *a, const void *data, size_t n, size_t plain_max, 
     return rv;
 }
 
+static bool is_transactional(const struct append *a)
+{
+    return (a->summary.info.attributes & BATCH_ATTRIBUTE_TRANSACTIONAL) != 0;
+}
+
+static int check_transaction(const struct append *a, const struct replica *r, struct error *err)
+{
+    const struct batch_info *info = &a->summary.info;
+    if (r->topic->own) {
+        return error_set(err, WEIR_EINVAL, "topic %s takes no transactions", r->topic->name);
+    }
+    if (a->transactional_id == NULL || !group_name_valid(a->transactional_id) ||
+        info->producer_id < 0 || info->producer_epoch < 0 || info->base_sequence < 0) {
+        return error_set(err, WEIR_EINVAL,
+                         "a transactional batch needs a transactional id and a producer");
+    }
+    return 0; /* the coordinator knows the id only if all nodes have transactions */
+}
+
 static int check_batch(struct append *a, const struct replica *r, const void *data, size_t n,
                        const struct append_client *client, struct error *err)
 {
@@ -106,6 +128,9 @@ static int check_batch(struct append *a, const struct replica *r, const void *da
         return error_set(err, WEIR_EINVAL, "compressed batches need Kafka's protocol");
     }
     int rv = a->is_read ? 0 : append_read(a, data, n, BATCH_PLAIN_MAX, err);
+    if (rv == 0 && is_transactional(a)) {
+        rv = check_transaction(a, r, err);
+    }
     if (rv != 0) {
         return rv;
     }
@@ -170,8 +195,81 @@ static void on_committed(struct group_propose *req, int status)
 static void on_confirmed(struct group_read *req, int status)
 {
     struct append *a = req->data;
+    a->replica->broker->inflight_bytes -= a->bytes;
     metric_add(a->replica->broker->metrics.refused, 1);
     a->cb(a, status == 0 ? WEIR_ESEQUENCE : status);
+}
+
+static int propose(struct append *a, const void *batch)
+{
+    struct replica *r = a->replica;
+    int rv = group_propose_with(r->group, &a->propose, batch, a->bytes, &a->options, on_committed);
+    if (rv == WEIR_ESEQUENCE) {
+        /* A deposed leader lacks the batches that its successor has stored. The error ends the
+         * client's sequence, so a majority confirms the leadership first. */
+        return group_read_index(r->group, &a->confirm, on_confirmed);
+    }
+    if (rv == WEIR_EEXISTS) {
+        a->refusal = TXN_WRONG_PHASE;
+        return WEIR_EFENCED;
+    }
+    return rv == WEIR_ENOSPC ? space_refusal(r) : rv;
+}
+
+/* A batch that waits for the coordinator of its transaction. */
+struct held {
+    struct txn_waiter waiter;
+    struct append *append;
+    uint8_t batch[];
+};
+
+static int on_verified(struct txn_waiter *waiter, int status, uint64_t serial)
+{
+    struct held *held = container_of(waiter, struct held, waiter);
+    struct append *a = held->append;
+    a->options.serial = serial;
+    int rv = status != 0 ? status : propose(a, held->batch);
+    free(held);
+    if (rv > 0) {
+        a->refusal = (enum txn_refusal)rv;
+        on_committed(&a->propose, WEIR_EFENCED);
+    } else if (rv < 0) {
+        on_committed(&a->propose, rv == WEIR_ETIMEOUT ? WEIR_EBUSY : rv);
+    }
+    return rv;
+}
+
+static int hold(struct append *a, const void *batch)
+{
+    const struct batch_info *info = &a->summary.info;
+    const struct txn_claim claim = {.id = a->transactional_id,
+                                    .producer = {info->producer_id, info->producer_epoch},
+                                    .adds = a->adds_partition};
+    struct held *held = malloc(sizeof(*held) + a->bytes);
+    if (held == NULL) {
+        return WEIR_ENOMEM;
+    }
+    held->append = a;
+    memcpy(held->batch, batch, a->bytes);
+    int rv = txn_verify(a->replica, &claim, &held->waiter, on_verified);
+    if (rv != 0) {
+        free(held);
+    }
+    return rv;
+}
+
+static int propose_or_hold(struct append *a, const void *batch)
+{
+    if (append_is_waiting(a->replica, a->summary.info.producer_id)) {
+        return is_transactional(a) ? hold(a, batch) : WEIR_EBUSY;
+    }
+    int rv = propose(a, batch);
+    return rv == WEIR_ENOTFOUND ? hold(a, batch) : rv;
+}
+
+bool append_is_waiting(const struct replica *r, int64_t producer_id)
+{
+    return txn_is_verifying(r, producer_id);
 }
 
 int append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
@@ -196,19 +294,15 @@ int append_start(struct append *a, struct replica *r, const void *batch, append_
     a->replica = r;
     a->cb = cb;
     a->started_ns = env_now_ns(b->env);
-    a->bytes = 0;
-    int rv = group_propose_with(r->group, &a->propose, batch, size, &a->options, on_committed);
-    if (rv == 0) {
-        a->bytes = size;
-        b->inflight_bytes += size;
-    } else if (rv == WEIR_ESEQUENCE) {
-        /* A deposed leader lacks the batches that its successor has stored. The error ends the
-         * client's sequence, so a majority confirms the leadership first. */
-        rv = group_read_index(r->group, &a->confirm, on_confirmed);
-    } else if (rv == WEIR_ENOSPC) {
-        rv = space_refusal(r);
+    a->bytes = size;
+    int rv = propose_or_hold(a, batch);
+    if (rv != 0) {
+        a->bytes = 0;
+        return error_set(err, rv, "%s",
+                         a->refusal != 0 ? "the producer has an open transaction" : error_name(rv));
     }
-    return rv == 0 ? 0 : error_set(err, rv, "%s", error_name(rv));
+    b->inflight_bytes += size;
+    return 0;
 }
 
 int64_t append_record_time_ms(const struct append *a)

@@ -466,6 +466,7 @@ void broker_close(struct broker *b, broker_close_cb cb, void *data)
     }
     b->parts_open = 1 + b->n_conns; /* this function's own */
     kafka_server_stop(b->kafka);
+    coordinator_stop(b->coordinator);
     meta_requests_close(b);
     topic_requests_close(b);
     LIST_FOREACH_SAFE(it, nx, &b->conns)

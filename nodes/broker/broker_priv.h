@@ -18,12 +18,13 @@
  *   cluster/report.c      reports from brokers to the controller
  *   cluster/view.c        applies the nodes and placements of `meta` on this node
  *   cluster/clocks.c      the other nodes' clocks, and this one's
- *   cluster/meta_*.c      requests of any shard to the controller
+ *   cluster/meta_*.c      requests of any shard to the controller, or to another leader
  *   topics/               the table of topics and replicas; topics that are created at run time
  *   access/               users, their rights and quotas
  *   kafka/                the port for Kafka's clients
  *   homes/                the controller's front nodes and homes
  *   lag/                  the metric of groups' lag
+ *   transactions/         their coordinator, and its calls with the leaders of partitions
  *   groups/               consumer groups and named producers */
 #ifndef NODES_BROKER_BROKER_PRIV_H
 #define NODES_BROKER_BROKER_PRIV_H

@@ -20,8 +20,8 @@ enum bus_mail_type {
     BUS_CLUSTER_ID,  /* to shard 0: a peer reported the cluster's id a */
     BUS_REPORT,      /* to shard 0: body is a packed report of node a's shard b */
     BUS_HAND_OVER,   /* from shard 0: the leader, node a, must hand group b over to node c */
-    BUS_META_ASK,    /* to shard 0: body is a packed MetaAsk */
-    BUS_META_ANSWER, /* from shard 0: body is a packed MetaAnswer */
+    BUS_META_ASK,    /* to any shard: body is a packed MetaAsk for node a */
+    BUS_META_ANSWER, /* to any shard: body is a packed MetaAnswer */
     BUS_BOUNDS,      /* to any shard: body is a packed PartitionBounds */
 };
 struct bus_mail {

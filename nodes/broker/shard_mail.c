@@ -40,7 +40,7 @@ static void on_mail(void *data, const struct bus_mail *mail)
         (void)bounds_take_from_shard(b, mail->body, mail->len);
         break;
     case BUS_META_ASK:
-        meta_request_forward(b, mail->body, mail->len);
+        meta_request_forward(b, (uint32_t)mail->a, mail->body, mail->len);
         break;
     case BUS_META_ANSWER:
         (void)meta_request_answered(b, mail->body, mail->len);

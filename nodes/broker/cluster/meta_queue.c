@@ -5,6 +5,7 @@
 #include "nodes/broker/access/change.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/topics/plan.h"
+#include "nodes/broker/transactions/priv.h"
 
 #define JOBS_MAX      4096U
 #define JOB_BYTES_MAX (32U << 20U)
@@ -37,24 +38,8 @@ struct meta_job {
 static void answer(struct broker *b, const struct meta_job *job, const struct error *err,
                    int64_t offset)
 {
-    Weir__MetaAnswer m = WEIR__META_ANSWER__INIT;
-    struct bytes packed;
-    m.token = job->ask->token;
-    m.shard = job->ask->shard;
-    m.code = err->code;
-    m.text = message_text(err->text);
-    m.offset = offset;
-    if (err->code == 0) {
-        m.body = (ProtobufCBinaryData){.len = job->reply.len, .data = job->reply.data};
-    }
-    bytes_init(&packed, META_REQUEST_BYTES_MAX + 2 * ERROR_TEXT_MAX);
-    message_pack(&packed, &m.base);
-    if (bytes_error(&packed) == 0 && job->node_id == b->self->id) {
-        (void)meta_request_answered(b, packed.data, packed.len);
-    } else if (bytes_error(&packed) == 0) {
-        report_send_packed(b, job->node_id, REPORT_META_ANSWER, packed.data, packed.len);
-    }
-    bytes_close(&packed);
+    const struct meta_caller caller = {job->node_id, job->ask->shard, job->ask->token};
+    meta_request_answer(b, &caller, err, offset, job->reply.data, job->reply.len);
 }
 
 static void ask_again(struct broker *b, const struct meta_job *job)
@@ -232,6 +217,12 @@ bool meta_queue_take(struct broker *b, uint32_t node_id, const void *body, size_
     Weir__MetaAsk *ask = weir__meta_ask__unpack(NULL, len, body);
     if (ask == NULL) {
         return false;
+    }
+    if (ask->kind == META_TXN_VERIFY || ask->kind == META_TXN_MARKER) {
+        const struct meta_caller caller = {node_id, ask->shard, ask->token};
+        txn_serve_call(b, &caller, ask->kind, ask->body.data, ask->body.len);
+        weir__meta_ask__free_unpacked(ask, NULL);
+        return true;
     }
     bool fits = !b->stopping && all->n_jobs < JOBS_MAX && all->job_bytes + len <= JOB_BYTES_MAX;
     struct meta_job *job = fits && !is_queued(all, ask->token) ? calloc(1, sizeof(*job)) : NULL;

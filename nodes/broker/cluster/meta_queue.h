@@ -10,7 +10,9 @@ struct meta_job;
 struct meta_requests {
     /* meta_request.c */
     struct list waiting; /* struct meta_request.link */
-    unsigned n_waiting;
+    struct list due;     /* the same: those to look at in this turn */
+    struct map by_token;
+    unsigned n_waiting, n_calls; /* to the controller; to other leaders */
     size_t waiting_bytes;
     struct env_defer wake;
     /* meta_queue.c */
@@ -30,8 +32,8 @@ void meta_requests_close(struct broker *b);
 void meta_requests_tick(struct broker *b, uint64_t now_ns);
 /* The view has changed. */
 void meta_requests_wake(struct broker *b);
-/* On the first shard: sends a packed MetaAsk to the controller. */
-void meta_request_forward(struct broker *b, const void *body, size_t len);
+/* On the partition's shard: sends a packed MetaAsk to its leader. */
+void meta_request_forward(struct broker *b, uint32_t to, const void *body, size_t len);
 /* Takes a packed MetaAnswer, or passes it to its shard. False: malformed. */
 bool meta_request_answered(struct broker *b, const void *body, size_t len);
 

@@ -1,25 +1,32 @@
-/* Requests to change `meta`, from any shard of any node.
+/* Requests to the leader of a partition, from any shard of any node.
  *
- * A request travels to the controller: by mail to this node's first shard, then over its link. The
- * controller takes one at a time, when it has folded everything. The planner of its kind turns it
+ * A request travels by mail to the partition's shard of this node, then over its link. It is sent
+ * again when the leader changes or stays silent.
+ *
+ * The controller takes one change of `meta` at a time, when it has folded everything. The planner of its kind turns it
  * into one batch and a reply. The caller gets the reply once its own shard has applied that batch.
- * A request is sent again when the controller changes or stays silent. Loop thread. */
+ * Loop thread. */
 #ifndef NODES_BROKER_CLUSTER_META_REQUEST_H
 #define NODES_BROKER_CLUSTER_META_REQUEST_H
 
 #include "base/env.h"
+#include "base/map.h"
 #include "nodes/broker/cluster/cluster.h"
 
 #define META_REQUEST_BYTES_MAX (768u << 10) /* of a request, and of its reply */
 #define META_PLAN_BYTES_MAX    (900u << 10) /* of its records */
 
 struct broker;
+struct replica;
 
-/* On the wire: never renumber. Each has a row in the table of planners (meta_queue.c). */
+/* On the wire: never renumber. meta_queue.c passes each to its planner or server. */
 enum meta_kind {
     META_TOPICS = 1,
     META_ACCESS = 2,
     META_CATCH_UP = 3, /* writes nothing: the caller's view then has every earlier change */
+    /* For meta_request_call */
+    META_TXN_VERIFY = 110,
+    META_TXN_MARKER = 111,
 };
 
 /* --- The caller --- */
@@ -36,7 +43,10 @@ struct meta_request {
     meta_request_cb cb;
     struct broker *broker;
     struct list link;
+    struct map_link token_link;
     enum meta_kind kind;
+    bool is_call;
+    uint32_t group_id; /* of a call */
     uint64_t token;
     struct bytes body; /* the request, then the reply */
     uint64_t deadline_ns, resend_ns;
@@ -52,8 +62,21 @@ struct meta_request {
  * Errors, without cb: WEIR_ETOOBIG, WEIR_EBUSY (too many wait), WEIR_ENOMEM, WEIR_ECLOSED. */
 int meta_request_start(struct broker *b, struct meta_request *req, enum meta_kind kind,
                        const void *body, size_t len, uint32_t timeout_ms, meta_request_cb cb);
+/* The same for the leader of another partition. cb gets WEIR_ENOTFOUND if its topic is deleted. */
+int meta_request_call(const struct replica *to, struct meta_request *req, enum meta_kind kind,
+                      const void *body, size_t len, uint32_t timeout_ms, meta_request_cb cb);
 /* Before its callback, which is then not called. */
 void meta_request_cancel(struct meta_request *req);
+
+/* --- The leader --- */
+
+struct meta_caller {
+    uint32_t node_id, shard;
+    uint64_t token;
+};
+/* After WEIR_ENOTLEADER the caller asks again. Else it waits for `offset` of `meta`. */
+void meta_request_answer(struct broker *b, const struct meta_caller *caller,
+                         const struct error *err, int64_t offset, void *body, size_t len);
 
 /* --- The planner, on the controller --- */
 

@@ -182,7 +182,8 @@ int part_ready(struct groups_part *part)
         fold(part);
     }
     if (part->next < partition_high_watermark(group_partition(r->group)).v ||
-        part_classics_load(part) != 0 || part_managed_load(part) != 0) {
+        part_classics_load(part) != 0 || part_managed_load(part) != 0 ||
+        part_txns_load(part) != 0) {
         return WEIR_EUNAVAILABLE;
     }
     follow_topics(part);
@@ -367,13 +368,14 @@ static void resign(struct groups_part *part)
     }
     part_classics_drop(part);
     part_managed_drop(part);
+    part_txns_drop(part);
     part->term = 0;
 }
 
-static void check_leadership(struct groups_part *part, const struct replica *r)
+void part_check_leadership(struct groups_part *part)
 {
     bool leads = part_is_led(part);
-    uint64_t term = leads ? replica_term(r) : 0;
+    uint64_t term = leads ? replica_term(part_replica(part)) : 0;
     if (part->term == term) {
         return;
     }
@@ -390,7 +392,7 @@ void coordinator_wake(struct coordinator *co, const struct replica *r)
 {
     if (co != NULL && strcmp(r->topic->name, CONFIG_TOPIC_GROUPS) == 0 &&
         r->partition < co->n_parts) {
-        check_leadership(&co->parts[r->partition], r);
+        part_check_leadership(&co->parts[r->partition]);
         fold_later(&co->parts[r->partition]);
     }
 }
@@ -410,7 +412,7 @@ void coordinator_sweep(struct coordinator *co, uint64_t now_ns)
         if (r == NULL) {
             continue;
         }
-        check_leadership(part, r);
+        part_check_leadership(part);
         part_places_sweep(part, now_ns);
         if (part->fold_failed) {
             fold_later(part);
@@ -429,7 +431,16 @@ void coordinator_sweep(struct coordinator *co, uint64_t now_ns)
             part_classics_sweep(part, now_ns);
             part_managed_sweep(part, now_ns);
             part_expire(part, now_ns);
+            part_txns_expire(part);
         }
+    }
+    txn_metrics_update(co->broker);
+}
+
+void coordinator_stop(struct coordinator *co)
+{
+    for (uint32_t i = 0; co != NULL && i < co->n_parts; i++) {
+        part_txns_drop(&co->parts[i]);
     }
 }
 
@@ -441,7 +452,7 @@ int coordinator_new(struct broker *b, struct coordinator **ret_coordinator, stru
     }
     co->broker = b;
     uint32_t n = coordinator_topic_partitions(co, CONFIG_TOPIC_GROUPS);
-    list_init(&co->inits);
+    txn_metrics_init(&co->txns, b->metric_labels);
     struct groups_part *parts = n > 0 ? calloc(n, sizeof(*parts)) : NULL;
     co->parts = parts;
     for (uint32_t i = 0; parts != NULL && i < n; i++) {
@@ -451,6 +462,8 @@ int coordinator_new(struct broker *b, struct coordinator **ret_coordinator, stru
         group_view_init(&part->view);
         list_init(&part->states);
         list_init(&part->reads);
+        list_init(&part->writes);
+        part_txns_init(&part->txns);
         part->fold.data = part;
         if (env_timer_init(b->env, &part->fold) != 0) {
             break;

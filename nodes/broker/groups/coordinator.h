@@ -19,6 +19,8 @@ struct replica;
 struct view_producer;
 
 int coordinator_new(struct broker *b, struct coordinator **ret_coordinator, struct error *err);
+/* Answers the requests of transactions that wait. NULL is allowed. */
+void coordinator_stop(struct coordinator *co);
 void coordinator_free(struct coordinator *co); /* NULL is allowed */
 /* The replica's leader or commit index changed. Ignores other topics. */
 void coordinator_wake(struct coordinator *co, const struct replica *r);

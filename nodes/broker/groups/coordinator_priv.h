@@ -14,6 +14,7 @@
 #include "nodes/broker/groups/places.h"
 #include "nodes/broker/groups/state.h"
 #include "nodes/broker/groups/view.h"
+#include "nodes/broker/transactions/priv.h"
 
 #define GROUP_COMMIT_MAX      GROUP_SLOTS_MAX /* partitions in one commit */
 #define GROUP_BATCH_BYTES_MAX (16u << 20)
@@ -43,14 +44,16 @@ struct groups_part {
     struct log_throttle refusals;
     uint64_t topics_version; /* that the states follow */
     uint64_t expire_at_ns;
-    struct list reads; /* struct groups_read.link: waiting for commits */
+    struct list reads;  /* struct groups_read.link: waiting for commits */
+    struct list writes; /* struct groups_write.link: in flight */
+    struct txn_part txns;
     struct group_commits commits;
     struct group_places places;
     bool expiring; /* a batch of expire.c is in flight */
 };
 
 struct coordinator {
-    struct list inits; /* of named producers, not committed yet */
+    struct txn_shard txns;
     struct broker *broker;
     struct groups_part *parts;
     uint32_t n_parts;
@@ -60,6 +63,8 @@ struct coordinator {
 struct replica *part_replica(const struct groups_part *part); /* NULL: there is none */
 struct groups_part *part_of(struct coordinator *co, const char *name);
 bool part_is_led(const struct groups_part *part); /* by this shard */
+/* Drops what belongs to an earlier term. */
+void part_check_leadership(struct groups_part *part);
 /* 0: this node leads the partition and has folded all of it. */
 int part_ready(struct groups_part *part);
 /* This node has led it so briefly that members may not have polled yet. */
@@ -80,6 +85,7 @@ struct groups_batch {
     struct bytes bytes;
     struct batch_builder builder;
     int64_t now_ms;
+    bool uses_reserve; /* a full disk takes it, too */
 };
 void groups_batch_begin(struct groups_batch *batch, const struct groups_part *part);
 /* Adds tombstones for everything that is stored of the group. */
@@ -91,6 +97,8 @@ struct groups_write {
     struct group_propose propose;
     struct groups_part *part;
     groups_write_cb cb;
+    struct list link;
+    struct bytes batch;
 };
 /* Proposes the batch and frees it. The partition must be ready. Results as of group_propose. */
 int part_write(struct groups_part *part, struct groups_write *write, struct groups_batch *batch,
@@ -114,6 +122,8 @@ enum offset_standing {
     OFFSET_STALE, /* of a topic that was deleted */
     OFFSET_AHEAD, /* of a topic that this node does not know yet */
 };
+enum offset_standing topic_standing(const struct groups_part *part, const char *topic,
+                                    uint32_t topic_number);
 enum offset_standing offset_standing(const struct groups_part *part, const char *topic,
                                      const struct view_offset *o);
 /* NULL: none is committed for this topic. `known` may be NULL. */

@@ -56,6 +56,9 @@ static enum fate fate_of(struct groups_part *part, const struct view_group *g, i
 {
     int64_t retain_ms = part->coordinator->broker->config->log_group_retain_ms;
     int64_t age_ms = now_ms - g->committed_ms;
+    if (txn_has_pending_offsets(part, g->name)) {
+        return FATE_KEEP; /* a renewed offset would count as later than the pending one */
+    }
     if (part_state(part, g->name) != NULL || part_has_kafka_members(part, g->name)) {
         return age_ms > retain_ms / RENEW_AT_FRACTION ? FATE_RENEW : FATE_KEEP;
     }

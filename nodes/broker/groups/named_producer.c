@@ -1,121 +1,74 @@
-/* Named producers. The coordinator of a name assigns its id with the next epoch, in a record of
- * topic `groups`. Leaders of partitions reject older epochs: permanently where the newer one has
- * written (log/producers.h), elsewhere as soon as their node has that record. */
+/* Named producers. The coordinator of a name assigns its id with the next epoch, as for a
+ * transactional id (transactions/state.h). Leaders of partitions reject older epochs: permanently
+ * where the newer one has written (log/producers.h), elsewhere as soon as their node has the
+ * record. */
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/broker/groups/coordinator_priv.h"
 
 struct init {
-    struct list link; /* coordinator.inits: one at a time for a name */
-    struct group_propose req;
+    struct txn_request request;
     struct conn *conn;
-    struct replica *replica;
     uint64_t correlation;
-    struct view_producer next; /* the new incarnation */
+    char name[GROUP_PLAIN_NAME_MAX + 1];
 };
 
-static void on_committed(struct group_propose *req, int status)
+static void refuse(struct conn *c, uint64_t correlation, const char *name, int status)
 {
-    struct init *init = req->data;
+    if (status > 0) {
+        status = status == TXN_CONCURRENT ? WEIR_EBUSY : WEIR_EFENCED;
+    }
+    broker_conn_reply_error(c, correlation, status, error_name(status),
+                            part_replica(part_of(c->broker->coordinator, name)));
+}
+
+static void on_named(struct txn_request *request, int status)
+{
+    struct init *init = request->data;
     struct conn *c = init->conn;
     c->n_produces--;
-    list_remove(&init->link);
     if (status == 0) {
         Weir__BrokerProducer m = WEIR__BROKER_PRODUCER__INIT;
-        m.id = init->next.id;
-        m.epoch = init->next.epoch;
-        log_info("producer_named", "name=\"%s\" id=%lld epoch=%u client=\"%s\"", init->next.name,
-                 (long long)init->next.id, init->next.epoch, c->name);
+        m.id = request->producer.id;
+        m.epoch = (uint32_t)request->producer.epoch;
+        log_info("producer_named", "name=\"%s\" id=%lld epoch=%u client=\"%s\"", init->name,
+                 (long long)m.id, m.epoch, c->name);
         broker_conn_reply(c, BROKER_PRODUCER, init->correlation, &m.base);
     } else {
-        broker_conn_reply_error(c, init->correlation, status, error_name(status), init->replica);
+        refuse(c, init->correlation, init->name, status);
     }
     free(init);
     broker_conn_settle(c);
 }
 
-static bool is_pending(const struct coordinator *co, const char *name)
+static int begin(struct conn *c, uint64_t correlation, const Weir__BrokerInitProducer *m)
 {
-    LIST_FOREACH(it, &co->inits)
-    {
-        if (strcmp(list_entry(it, struct init, link)->next.name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void next_incarnation(struct init *init, struct env *env, const struct view_producer *known)
-{
-    bool fresh = known == NULL || known->epoch >= INT16_MAX;
-    init->next.id = fresh ? (int64_t)(env_random_u64(env) >> 1) : known->id;
-    init->next.epoch = fresh ? 0 : known->epoch + 1;
-}
-
-static int propose(struct conn *c, struct init *init)
-{
-    struct broker *b = c->broker;
-    struct bytes batch;
-    struct batch_builder builder;
-    int64_t now_ms = env_wall_ms(b->env);
-    bytes_init(&batch, 4096);
-    batch_begin(&builder, &batch, now_ms);
-    group_put_producer(&builder, now_ms, &init->next);
-    int rv = batch_finish(&builder);
-    if (rv > 0) {
-        rv = group_propose(init->replica->group, &init->req, batch.data, batch.len, on_committed);
-    }
-    bytes_close(&batch);
-    return rv;
-}
-
-static int begin(struct conn *c, uint64_t correlation, const Weir__BrokerInitProducer *m,
-                 struct replica **ret_replica)
-{
-    const char *name = m->name;
-    struct coordinator *co = c->broker->coordinator;
-    struct groups_part *part = part_of(co, name);
-    *ret_replica = NULL;
-    if (!group_name_is_plain(name)) {
-        return WEIR_EINVAL;
-    }
-    int rv = part_ready(part);
-    *ret_replica = part_replica(part);
+    struct groups_part *part = part_of(c->broker->coordinator, m->name);
+    int rv = group_name_is_plain(m->name) ? part_ready(part) : WEIR_EINVAL;
     if (rv != 0) {
         return rv;
     }
-    if (is_pending(co, name)) {
-        return WEIR_EBUSY;
-    }
-    const struct view_producer *known = group_view_producer(&part->view, name);
-    /* A fenced producer that does not know it yet must not fence its successor in turn. */
-    if (m->again && known != NULL && known->owner != 0 && known->owner != m->owner &&
-        !fault_on("name_retaken")) {
-        return WEIR_EFENCED;
-    }
-    if (known == NULL && part->view.producers.n >= GROUP_PRODUCERS_MAX) {
+    if (part->view.producers.n >= GROUP_PRODUCERS_MAX &&
+        group_view_producer(&part->view, m->name) == NULL) {
         return WEIR_ETOOBIG;
     }
     struct init *init = calloc(1, sizeof(*init));
     if (init == NULL) {
         return WEIR_ENOMEM;
     }
-    init->req.data = init;
+    init->request.data = init;
+    init->request.command =
+        (struct txn_command){.verb = TXN_NAME, .owner = m->owner, .again = m->again};
     init->conn = c;
-    init->replica = *ret_replica;
     init->correlation = correlation;
-    memcpy(init->next.name, name, strlen(name) + 1);
-    init->next.owner = m->owner;
-    next_incarnation(init, c->broker->env, known);
-    rv = propose(c, init);
+    (void)snprintf(init->name, sizeof(init->name), "%s", m->name);
+    rv = txn_submit(c->broker, m->name, &init->request, on_named);
     if (rv != 0) {
         free(init);
         return rv;
     }
-    list_push_back(&co->inits, &init->link);
     c->n_produces++;
     return 0;
 }
@@ -124,11 +77,10 @@ int broker_handle_init_producer(struct conn *c, const struct frame *frame,
                                 const ProtobufCMessage *head, struct error *err)
 {
     const Weir__BrokerInitProducer *m = (const Weir__BrokerInitProducer *)head;
-    struct replica *r;
     (void)err;
-    int rv = begin(c, frame->correlation, m, &r);
+    int rv = begin(c, frame->correlation, m);
     if (rv != 0) {
-        broker_conn_reply_error(c, frame->correlation, rv, error_name(rv), r);
+        refuse(c, frame->correlation, m->name, rv);
     }
     return 0;
 }

@@ -230,6 +230,10 @@ static void put_offsets(struct groups_batch *batch, struct groups_part *part, ui
         o.topic_number = topic != NULL ? topic->number : 0;
         for (size_t k = 0; k < t->n_partitions; k++) {
             o.offset = t->offsets[k];
+            if (o.offset < 0) {
+                pending_drop_offset(&batch->builder, batch->now_ms, &part->view, m->group, t->topic,
+                                    t->partitions[k]);
+            }
             group_put_commit(&batch->builder, batch->now_ms, m->group, t->topic, t->partitions[k],
                              &o);
         }

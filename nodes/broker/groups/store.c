@@ -53,6 +53,7 @@ static void wake_reads(struct groups_part *part)
 void groups_batch_begin(struct groups_batch *batch, const struct groups_part *part)
 {
     batch->now_ms = env_wall_ms(part->coordinator->broker->env);
+    batch->uses_reserve = false;
     bytes_init(&batch->bytes, GROUP_BATCH_BYTES_MAX);
     batch_begin(&batch->builder, &batch->bytes, batch->now_ms);
 }
@@ -63,6 +64,7 @@ void groups_batch_forget(struct groups_batch *batch, struct groups_part *part, c
     /* Members may be in flight. Earlier versions ignore this tombstone. */
     group_put_members(&batch->builder, batch->now_ms, group, NULL);
     group_drop_managed(&batch->builder, batch->now_ms, known);
+    pending_drop_group(&batch->builder, batch->now_ms, &part->view, group);
     if (known == NULL) {
         return;
     }
@@ -82,6 +84,8 @@ static void on_written(struct group_propose *propose, int status)
     struct groups_write *write = propose->data;
     struct groups_part *part = write->part;
     part->commits.ended++;
+    list_remove(&write->link);
+    bytes_close(&write->batch);
     write->cb(write, status);
     wake_reads(part);
 }
@@ -92,14 +96,19 @@ int part_write(struct groups_part *part, struct groups_write *write, struct grou
     *write = (struct groups_write){.propose = {.data = write}, .part = part, .cb = cb};
     int rv = batch_finish(&batch->builder);
     if (rv > 0) {
-        rv = group_propose(part_replica(part)->group, &write->propose, batch->bytes.data,
-                           batch->bytes.len, on_written);
+        const struct propose_options options = {.uses_reserve = batch->uses_reserve};
+        rv = group_propose_with(part_replica(part)->group, &write->propose, batch->bytes.data,
+                                batch->bytes.len, &options, on_written);
     }
-    if (rv == 0) {
-        part->commits.proposed++;
+    if (rv != 0) {
+        bytes_close(&batch->bytes);
+        return rv;
     }
-    bytes_close(&batch->bytes);
-    return rv;
+    part->commits.proposed++;
+    write->batch = batch->bytes;
+    bytes_init(&batch->bytes, 0);
+    list_push_back(&part->writes, &write->link);
+    return 0;
 }
 
 /* --- Offsets and their topics --- */
@@ -107,14 +116,19 @@ int part_write(struct groups_part *part, struct groups_write *write, struct grou
 enum offset_standing offset_standing(const struct groups_part *part, const char *topic,
                                      const struct view_offset *o)
 {
+    return topic_standing(part, topic, o->topic_number);
+}
+
+enum offset_standing topic_standing(const struct groups_part *part, const char *topic,
+                                    uint32_t topic_number)
+{
     const struct broker *b = part->coordinator->broker;
     const struct topic *t = broker_topic(b, topic);
     uint32_t number = t != NULL ? t->number : 0;
-    if (o->topic_number == number) {
+    if (topic_number == number) {
         return OFFSET_VALID; /* also if a topic of the configuration is missing */
     }
-    if (o->topic_number < number ||
-        cluster_topic_is_deleted(&b->cluster_view.cluster, o->topic_number)) {
+    if (topic_number < number || cluster_topic_is_deleted(&b->cluster_view.cluster, topic_number)) {
         return OFFSET_STALE;
     }
     return OFFSET_AHEAD;

@@ -12,8 +12,6 @@
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
-#define KEY_MAX (4 * GROUP_NAME_MAX + 32) /* with an escaped member id */
-
 #define OFFSET_KEY "offset/"
 /* For a group with '/'. An earlier version would read its tombstones as those of another group. */
 #define COMMIT_KEY   "commit/"
@@ -39,6 +37,7 @@ void group_view_init(struct group_view *v)
     memset(v, 0, sizeof(*v));
     list_init(&v->in_order);
     list_init(&v->stale);
+    view_txns_init(&v->txns);
 }
 
 static void add_bytes(struct group_view *v, struct view_group *g, size_t n)
@@ -131,6 +130,8 @@ void group_view_close(struct group_view *v)
         map_remove(&v->producers, it);
         free(container_of(it, struct view_producer, link));
     }
+    view_txns_close(v);
+    view_pending_close(v);
     group_view_init(v);
 }
 
@@ -325,8 +326,10 @@ static bool was_newest(const struct view_group *g, const struct view_offset *o)
     return o->offset >= 0 && (o->time_ms == g->committed_ms || o->generation == g->generation_max);
 }
 
-static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t time_ms)
+static int put_offset(struct group_view *v, const Weir__GroupOffset *m,
+                      const struct batch_record *r)
 {
+    int64_t time_ms = r->timestamp_ms;
     struct view_group *g = group_make(v, m->group);
     struct view_topic *t = g != NULL ? topic_make(v, g, m->topic) : NULL;
     struct view_offset *o = t != NULL ? offset_make(v, g, t, m->partition) : NULL;
@@ -347,6 +350,8 @@ static int put_offset(struct group_view *v, const Weir__GroupOffset *m, int64_t 
     *o = (struct view_offset){.offset = m->offset,
                               .generation = m->generation,
                               .time_ms = time_ms,
+                              .position =
+                                  m->position > 0 ? MIN(m->position, r->offset.v) : r->offset.v + 1,
                               .topic_number = m->topic_number,
                               .user = group_user_stored(m->user),
                               .by_kafka = m->by_kafka,
@@ -493,6 +498,7 @@ static int put_producer(struct group_view *v, const Weir__NamedProducer *m)
     p->id = m->id;
     p->epoch = m->epoch;
     p->owner = m->owner;
+    p->serial = m->serial;
     return 0;
 }
 
@@ -512,7 +518,7 @@ static bool has_prefix(const char *key, const char *prefix)
 
 static void apply_tombstone(struct group_view *v, const struct batch_record *r)
 {
-    char key[KEY_MAX];
+    char key[GROUP_KEY_MAX];
     if (r->key == NULL || r->key_len <= 0 || (size_t)r->key_len >= sizeof(key)) {
         v->n_ignored++;
         return;
@@ -527,6 +533,10 @@ static void apply_tombstone(struct group_view *v, const struct batch_record *r)
         remove_member(v, key + strlen(MEMBER_KEY));
     } else if (has_prefix(key, PRODUCER_KEY)) {
         remove_producer(v, key + strlen(PRODUCER_KEY));
+    } else if (has_prefix(key, TXN_KEY)) {
+        view_txn_remove(v, key + strlen(TXN_KEY));
+    } else if (has_prefix(key, PENDING_KEY)) {
+        view_pending_remove(v, key + strlen(PENDING_KEY));
     } else {
         v->n_ignored++;
     }
@@ -563,7 +573,7 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
     }
     int rv = 0;
     if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_OFFSET && offset_good(m->offset)) {
-        rv = put_offset(v, m->offset, r->timestamp_ms);
+        rv = put_offset(v, m->offset, r);
     } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER &&
                group_name_is_plain(m->producer->name)) {
         rv = put_producer(v, m->producer);
@@ -574,24 +584,50 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
                group_name_valid(m->member->group) && m->member->member != NULL &&
                group_name_valid(m->member->member->id)) {
         rv = put_member(v, m->member, r);
+    } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_TRANSACTION) {
+        rv = view_txn_put(v, m->transaction, r->timestamp_ms);
+    } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_PENDING &&
+               m->pending->producer_id >= 0 && m->pending->offset != NULL &&
+               offset_good(m->pending->offset)) {
+        rv = view_pending_put(v, m, r);
+        m = rv == 0 ? NULL : m;
     } else {
-        v->n_ignored++;
+        rv = WEIR_ECORRUPT;
     }
     weir__groups_record__free_unpacked(m, NULL);
-    return rv;
+    v->n_ignored += rv == WEIR_ECORRUPT;
+    return rv == WEIR_ECORRUPT ? 0 : rv;
 }
 
 /* --- Writing --- */
 
+size_t group_offset_key(char ret_key[GROUP_KEY_MAX], const char *group, const char *topic,
+                        uint32_t partition)
+{
+    const char *prefix = strchr(group, '/') != NULL ? COMMIT_KEY : OFFSET_KEY;
+    return str_print(ret_key, GROUP_KEY_MAX, "%s%s/%s/%u", prefix, group, topic, partition);
+}
+
+int group_put_record(struct batch_builder *b, int64_t now_ms, const char *key,
+                     const Weir__GroupsRecord *m)
+{
+    uint8_t *value = malloc(weir__groups_record__get_packed_size(m));
+    if (value == NULL) {
+        return WEIR_ENOMEM;
+    }
+    batch_add(b, now_ms, key, strlen(key), value, weir__groups_record__pack(m, value));
+    free(value);
+    return 0;
+}
+
 void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
                       uint32_t partition, const struct view_offset *o)
 {
-    char key[KEY_MAX];
-    uint8_t value[2 * KEY_MAX + GROUP_METADATA_MAX];
+    char key[GROUP_KEY_MAX];
+    uint8_t value[2 * GROUP_KEY_MAX + GROUP_METADATA_MAX];
     Weir__GroupOffset body = WEIR__GROUP_OFFSET__INIT;
     Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
-    const char *prefix = strchr(group, '/') != NULL ? COMMIT_KEY : OFFSET_KEY;
-    size_t n = str_print(key, sizeof(key), "%s%s/%s/%u", prefix, group, topic, partition);
+    size_t n = group_offset_key(key, group, topic, partition);
     assert(o->metadata_len <= GROUP_METADATA_MAX);
     if (o->offset < 0) {
         batch_add(b, now_ms, key, n, NULL, 0);
@@ -624,7 +660,7 @@ void group_put_offset(struct batch_builder *b, int64_t now_ms, const char *group
 void group_put_members(struct batch_builder *b, int64_t now_ms, const char *group,
                        const struct bytes *record)
 {
-    char key[KEY_MAX];
+    char key[GROUP_KEY_MAX];
     size_t n = str_print(key, sizeof(key), MEMBERS_KEY "%s", group);
     if (record == NULL) {
         batch_add(b, now_ms, key, n, NULL, 0);
@@ -636,7 +672,7 @@ void group_put_members(struct batch_builder *b, int64_t now_ms, const char *grou
 void group_put_member(struct batch_builder *b, int64_t now_ms, const char *group, const char *id,
                       const struct bytes *record)
 {
-    char key[KEY_MAX];
+    char key[GROUP_KEY_MAX];
     size_t n = str_print(key, sizeof(key), MEMBER_KEY "%s/", group);
     assert(strlen(id) <= GROUP_NAME_MAX);
     for (; *id != '\0'; id++) {
@@ -668,8 +704,8 @@ void group_drop_managed(struct batch_builder *b, int64_t now_ms, const struct vi
 void group_put_producer(struct batch_builder *b, int64_t now_ms,
                         const struct view_producer *producer)
 {
-    char key[KEY_MAX];
-    uint8_t value[2 * KEY_MAX];
+    char key[GROUP_KEY_MAX];
+    uint8_t value[2 * GROUP_KEY_MAX];
     Weir__NamedProducer p = WEIR__NAMED_PRODUCER__INIT;
     Weir__GroupsRecord m = WEIR__GROUPS_RECORD__INIT;
     size_t n = str_print(key, sizeof(key), PRODUCER_KEY "%s", producer->name);
@@ -677,6 +713,7 @@ void group_put_producer(struct batch_builder *b, int64_t now_ms,
     p.id = producer->id;
     p.epoch = producer->epoch;
     p.owner = producer->owner;
+    p.serial = producer->serial;
     m.body_case = WEIR__GROUPS_RECORD__BODY_PRODUCER;
     m.producer = &p;
     batch_add(b, now_ms, key, n, value, weir__groups_record__pack(&m, value));

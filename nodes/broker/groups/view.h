@@ -1,5 +1,6 @@
 /* The fold of one partition of topic `groups` (proto/groups.proto): the committed offsets of
- * consumer groups, Kafka's members, and the named producers. The newest record of a key counts.
+ * consumer groups, Kafka's members, named producers and transactions. The newest record of a key
+ * counts.
  *
  * The coordinator limits what enters the log (see below); the fold itself accepts all of it. Loop
  * thread only. */
@@ -13,6 +14,8 @@
 #include "log/batch.h"
 #include "nodes/broker/groups/usage.h"
 #include "nodes/broker/topics/settings.h"
+#include "nodes/broker/transactions/pending.h"
+#include "nodes/broker/transactions/records.h"
 #include "proto/broker.pb-c.h"
 
 #define GROUP_NAME_MAX         255          /* bytes of UTF-8 */
@@ -25,10 +28,13 @@
 #define GROUP_PRODUCERS_MAX    4096         /* of one partition of `groups` */
 #define GROUP_PARTITIONS_MAX   65536        /* limit for the partition in a record */
 
+#define GROUP_KEY_MAX (4 * GROUP_NAME_MAX + 32) /* with an escaped member id */
+
 struct view_offset {
     int64_t offset; /* -1: none */
     uint64_t generation;
     int64_t time_ms;       /* append time */
+    int64_t position;      /* where the commit has entered the log: its offset there, plus 1 */
     uint32_t topic_number; /* topic.number at the commit */
     uint16_t user;         /* group_user_of */
     bool by_kafka;         /* committed through Kafka's protocol, with: */
@@ -93,7 +99,8 @@ struct view_producer {
     char name[GROUP_PLAIN_NAME_MAX + 1];
     int64_t id;
     uint32_t epoch;
-    uint64_t owner; /* instance that has the epoch; 0: unknown */
+    uint64_t owner;  /* instance that has the epoch; 0: unknown */
+    uint64_t serial; /* of its newest transaction */
 };
 
 struct group_view {
@@ -101,9 +108,11 @@ struct group_view {
     /* The groups, oldest first. Their order reaches the log, and a simulation must repeat it. */
     struct list in_order;
     struct list stale; /* groups that may have lost their newest offset */
+    struct view_txns txns;
+    struct view_pending pending;
     bool is_in_run;
     uint32_t n_offsets;
-    size_t bytes;       /* of topics, offsets, metadata and members */
+    size_t bytes;       /* of topics, offsets, metadata, members and transactions */
     uint64_t n_ignored; /* records of other kinds */
     struct group_usage users[GROUP_USERS];
 };
@@ -152,11 +161,17 @@ bool group_name_valid(const char *name);
 /* 1..GROUP_PLAIN_NAME_MAX bytes of letters, digits, '.', '_' and '-': the name of a producer, or of
  * a group that earlier versions accept. */
 bool group_name_is_plain(const char *name);
+/* The key of an offset's record. Returns its length. */
+size_t group_offset_key(char ret_key[GROUP_KEY_MAX], const char *group, const char *topic,
+                        uint32_t partition);
+/* Adds a record of any size to a batch. WEIR_ENOMEM; other errors stick in the builder's buffer. */
+int group_put_record(struct batch_builder *b, int64_t now_ms, const char *key,
+                     const struct Weir__GroupsRecord *m);
 /* Adds the record of a commit to a batch; offset -1 makes it a tombstone. Errors stick in the
  * builder's buffer. */
 void group_put_offset(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
                       uint32_t partition, int64_t offset, uint64_t generation);
-/* Same, with all fields but time_ms. */
+/* Same, with all fields but time_ms and position. */
 void group_put_commit(struct batch_builder *b, int64_t now_ms, const char *group, const char *topic,
                       uint32_t partition, const struct view_offset *o);
 /* Same for the result of classic_encode; NULL makes it a tombstone. */

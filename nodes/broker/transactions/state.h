@@ -92,6 +92,7 @@ struct txn_command {
     uint16_t user;
     uint64_t owner; /* as in BrokerInitProducer; 0 for Kafka's clients */
     bool again;
+    bool is_over_limit; /* set by txn_submit: no room for this id */
     /* TXN_ADD, TXN_VERIFY. The caller has checked rights, existence, and topic.own. */
     const struct txn_partition *partitions;
     size_t n_partitions;
@@ -121,8 +122,13 @@ int txn_apply(struct txn *t, const struct txn_command *command, struct txn_conte
 void txn_time_out(struct txn *t, struct txn_context *context);
 /* The decided transaction has all its markers. */
 void txn_finish(struct txn *t);
-/* Adds partitions in any phase, all or none. TXN_TOO_LARGE, WEIR_ENOMEM. */
-int txn_include(struct txn *t, const struct txn_partition *partitions, size_t n);
+/* Adds a partition to one of its topics. False: beyond a limit. */
+bool txn_topic_add(struct txn *t, struct txn_topic *topic, uint32_t index);
+
+static inline bool txn_topic_has(const struct txn_topic *topic, uint32_t index)
+{
+    return index < TOPIC_PARTITIONS_MAX && (topic->partitions[index / 64] >> (index % 64) & 1) != 0;
+}
 
 static inline bool txn_is_decided(const struct txn *t)
 {

@@ -4,7 +4,7 @@
  * A status is 0, a positive enum txn_refusal, or one of these:
  *
  *   WEIR_EINVAL      the id is not group_name_valid
- *   WEIR_EVERSION    see txn_is_supported
+ *   WEIR_EVERSION    a new id needs txn_is_supported
  *   WEIR_ENOTLEADER  another node or shard coordinates it
  *   WEIR_EUNKNOWN    the leadership was lost, and it may have happened: repeat it
  *   others           repeat it later */
@@ -57,6 +57,7 @@ void txn_each(struct groups_part *part, void (*visit)(void *data, const struct t
 struct txn_offsets {
     void *data;
     struct txn_claim claim; /* the id is copied */
+    uint16_t user;          /* group_user_of: its share must have room */
     /* Called right before the write, on a ready partition: checks the group's member again. False
      * ends the request with WEIR_EFENCED. */
     bool (*may_write)(void *data);

@@ -228,8 +228,8 @@ static size_t count_valid(const struct kafka_offset_delete_response *out)
     return n;
 }
 
-static void delete_in_topic(const struct subscribed *s, const struct view_group *known,
-                            struct groups_batch *batch,
+static void delete_in_topic(const struct subscribed *s, const struct groups_part *part,
+                            const struct group_summary *group, struct groups_batch *batch,
                             struct kafka_offset_delete_response_topic *topic)
 {
     for (size_t k = 0; k < topic->n_partitions; k++) {
@@ -239,8 +239,12 @@ static void delete_in_topic(const struct subscribed *s, const struct view_group 
         }
         if (is_subscribed(s, topic->name)) {
             topic->partitions[k].error_code = KAFKA_GROUP_SUBSCRIBED_TO_TOPIC;
-        } else if (view_group_offset(known, topic->name, partition) != NULL) {
-            group_put_offset(&batch->builder, batch->now_ms, known->name, topic->name, partition,
+            continue;
+        }
+        pending_drop_offset(&batch->builder, batch->now_ms, &part->view, group->name, topic->name,
+                            partition);
+        if (view_group_offset(group->known, topic->name, partition) != NULL) {
+            group_put_offset(&batch->builder, batch->now_ms, group->name, topic->name, partition,
                              -1, 0);
         }
     }
@@ -268,7 +272,7 @@ static void delete_offsets(struct kafka_request *r)
         struct groups_batch batch;
         groups_batch_begin(&batch, part);
         for (size_t i = 0; i < out->n_topics; i++) {
-            delete_in_topic(&subscribed, summary.known, &batch, &out->topics[i]);
+            delete_in_topic(&subscribed, part, &summary, &batch, &out->topics[i]);
         }
         write_batch(r, part, &batch, &out->error_code);
     } else {

@@ -1,0 +1,167 @@
+/* Sends the markers of one transaction in parallel, and repeats each until it is confirmed. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "nodes/broker/groups/coordinator_priv.h"
+#include "proto/groups.pb-c.h"
+
+#define CALLS_MAX   256U /* at a time */
+#define RETRY_US    100000U
+#define COMPLAIN_NS 10000000000U
+
+struct call {
+    struct meta_request request;
+    struct txn_partition partition;
+    enum { CALL_FREE, CALL_DUE, CALL_SENT } state;
+};
+
+struct txn_markers {
+    struct groups_part *part;
+    struct txn txn;
+    uint32_t cursor, n_missing;
+    struct env_timer retry;
+    bool is_retrying;
+    void (*done)(void *data);
+    void *data;
+    uint32_t n_calls;
+    struct call calls[];
+};
+
+static void on_answer(struct meta_request *request, const struct error *err, const uint8_t *reply,
+                      size_t len);
+static void on_retry(struct env_timer *timer);
+
+static void retry_later(struct txn_markers *all)
+{
+    if (!all->is_retrying) {
+        all->is_retrying = true;
+        env_timer_start(&all->retry, RETRY_US, on_retry);
+    }
+}
+
+static void complain(struct txn_markers *all, const struct call *call, int code)
+{
+    uint64_t now_ns = env_now_ns(all->part->coordinator->broker->env);
+    if (log_throttle_pass(&all->part->refusals, now_ns, COMPLAIN_NS)) {
+        log_warn("transaction_marker_waits", "id=" LOG_Q " topic=%s partition=%u reason=\"%s\"",
+                 all->txn.id, call->partition.topic, call->partition.index, error_name(code));
+    }
+}
+
+static int send_marker(struct txn_markers *all, struct call *call)
+{
+    const struct replica *r = txn_replica_of(all->part->coordinator->broker, &call->partition);
+    Weir__TransactionCall m = WEIR__TRANSACTION_CALL__INIT;
+    if (r == NULL) {
+        return WEIR_ENOTFOUND;
+    }
+    m.topic = unconst(call->partition.topic);
+    m.number = call->partition.number;
+    m.partition = call->partition.index;
+    m.producer_id = all->txn.marker.id;
+    m.epoch = (uint32_t)all->txn.marker.epoch;
+    m.serial = all->txn.serial;
+    m.commits = all->txn.phase == TXN_COMMITTING;
+    m.term = all->part->term;
+    call->request.data = all;
+    return txn_call(r, &call->request, META_TXN_MARKER, &m, on_answer);
+}
+
+/* Continues with its partition, or with the next one that still exists. */
+static void use_call(struct txn_markers *all, struct call *call)
+{
+    struct txn_partition *p = &call->partition;
+    while (call->state == CALL_DUE ||
+           (call->state == CALL_FREE && txn_next_partition(&all->txn, &all->cursor, p))) {
+        if (topic_standing(all->part, p->topic, p->number) == OFFSET_STALE) {
+            call->state = CALL_FREE;
+            all->n_missing--;
+            continue;
+        }
+        int rv = send_marker(all, call);
+        call->state = rv == 0 ? CALL_SENT : CALL_DUE;
+        if (rv != 0) {
+            complain(all, call, rv);
+            retry_later(all);
+        }
+        return;
+    }
+}
+
+static void use_calls(struct txn_markers *all)
+{
+    for (uint32_t i = 0; i < all->n_calls; i++) {
+        use_call(all, &all->calls[i]);
+    }
+}
+
+static void on_retry(struct env_timer *timer)
+{
+    struct txn_markers *all = timer->data;
+    all->is_retrying = false;
+    use_calls(all);
+    if (all->n_missing == 0) {
+        all->done(all->data);
+    }
+}
+
+static void on_answer(struct meta_request *request, const struct error *err, const uint8_t *reply,
+                      size_t len)
+{
+    struct call *call = container_of(request, struct call, request);
+    struct txn_markers *all = request->data;
+    (void)reply;
+    (void)len;
+    if (err->code == WEIR_ETIMEOUT) {
+        complain(all, call, err->code);
+    }
+    if (err->code != 0) {
+        call->state = CALL_DUE;
+        retry_later(all);
+        return;
+    }
+    call->state = CALL_FREE;
+    all->n_missing--;
+    use_call(all, call);
+    if (all->n_missing == 0) {
+        all->done(all->data);
+    }
+}
+
+struct txn_markers *txn_markers_send(struct groups_part *part, const struct txn *t,
+                                     void (*done)(void *data), void *data)
+{
+    uint32_t n_calls = MIN(t->n_partitions, CALLS_MAX);
+    struct txn_markers *all = calloc(1, sizeof(*all) + n_calls * sizeof(struct call));
+    if (all == NULL || txn_copy(&all->txn, t) != 0 ||
+        env_timer_init(part->coordinator->broker->env, &all->retry) != 0) {
+        txn_markers_free(all);
+        return NULL;
+    }
+    all->part = part;
+    all->n_missing = t->n_partitions;
+    all->n_calls = n_calls;
+    all->retry.data = all;
+    all->done = done;
+    all->data = data;
+    use_calls(all);
+    if (all->n_missing == 0) {
+        env_timer_start(&all->retry, 1, on_retry);
+    }
+    return all;
+}
+
+void txn_markers_free(struct txn_markers *markers)
+{
+    if (markers == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < markers->n_calls; i++) {
+        if (markers->calls[i].state == CALL_SENT) {
+            meta_request_cancel(&markers->calls[i].request);
+        }
+    }
+    env_timer_close(&markers->retry);
+    txn_close(&markers->txn);
+    free(markers);
+}
