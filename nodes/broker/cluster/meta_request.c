@@ -6,7 +6,6 @@
 #define SILENCE_NS        2000000000ULL /* until a request is sent again */
 #define OLDER_NS          8000000000ULL /* the longest wait in a cluster that is not upgraded */
 #define WAITING_MAX       2048U
-#define CALLS_MAX         16384U
 #define WAITING_BYTES_MAX (32U << 20U)
 
 void meta_requests_init(struct broker *b)
@@ -265,7 +264,7 @@ static int start(struct meta_request *req, const void *body, size_t len, uint64_
         return WEIR_ETOOBIG;
     }
     req->counted_bytes = req->is_call ? 0 : len;
-    if ((req->is_call ? all->n_calls == CALLS_MAX : all->n_waiting == WAITING_MAX) ||
+    if ((req->is_call ? all->n_calls >= META_CALLS_MAX : all->n_waiting == WAITING_MAX) ||
         all->waiting_bytes + req->counted_bytes > WAITING_BYTES_MAX) {
         return WEIR_EBUSY;
     }

@@ -41,7 +41,7 @@ struct txn_part {
 /* --- rounds.c --- */
 
 void part_txns_init(struct txn_part *all);
-/* Takes over the unfinished transactions, once per term. WEIR_ENOMEM. */
+/* Takes over the unfinished transactions, once per term. WEIR_ENOMEM, WEIR_EUNAVAILABLE. */
 int part_txns_load(struct groups_part *part);
 /* The leadership has ended. Requests are answered later. */
 void part_txns_drop(struct groups_part *part);

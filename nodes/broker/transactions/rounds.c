@@ -461,6 +461,9 @@ int part_txns_load(struct groups_part *part)
     if (part->txns.is_loaded || part->coordinator->broker->stopping) {
         return 0;
     }
+    if (!list_empty(&part->writes)) {
+        return WEIR_EUNAVAILABLE; /* the view may lack the decision of a dropped round */
+    }
     LIST_FOREACH(it, &part->view.txns.unfinished)
     {
         if (activate(part, list_entry(it, struct view_txn, order)->txn.id) == NULL) {

@@ -1,0 +1,15 @@
+weir_test(txn_state SOURCES test_state.c LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+  DEPS nodes/broker log proto config base)
+weir_fuzz(txn_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker/txn_record.c
+  DEPS nodes/broker log proto config base)
+
+# A second compilation of the coordinator, so that only its allocations fail.
+file(GLOB coordinator CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/nodes/broker/transactions/*.c
+  ${PROJECT_SOURCE_DIR}/nodes/broker/append.c)
+set_source_files_properties(${coordinator} PROPERTIES COMPILE_DEFINITIONS
+  "malloc=failing_malloc;calloc=failing_calloc;realloc=failing_realloc")
+set(sim ${PROJECT_SOURCE_DIR}/tests/sim)
+weir_test(txn_coordinator SOURCES test_coordinator.c stage.c ${coordinator}
+  ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+  DEPS nodes/broker nodes/homes consensus log proto config base)
+target_include_directories(test_txn_coordinator PRIVATE ${sim})
