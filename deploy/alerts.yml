@@ -103,6 +103,11 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Removed video may still be on this disk."}
+      - alert: WeirTransactionStuck
+        expr: weir_broker_transaction_oldest_seconds > 900
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "A transaction has outlived the longest timeout, and holds up readers."}
       - alert: WeirSettingsDiffer
         expr: weir_cluster_settings_differing > 0 or weir_broker_topics_differing > 0
         for: 15m

@@ -170,6 +170,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirErasurePending",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_broker_transaction_oldest_seconds{job="bad"}', values: 0+60x130}
+      - {series: 'weir_broker_transaction_oldest_seconds{job="good"}', values: 890+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirTransactionStuck",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_cluster_settings_differing{job="bad"}', values: 1+0x130}
       - {series: 'weir_cluster_settings_differing{job="good"}', values: 0+0x130}
     promql_expr_test:
