@@ -124,6 +124,7 @@ struct propose_options {
     bool keeps_times;
     int64_t max_timestamp_ms; /* with keeps_times: from batch_validate */
     bool may_resume;          /* a producer that is unknown here may start at any sequence */
+    bool uses_reserve;        /* a full disk does not refuse it */
     /* Of a transactional batch: the serial that its coordinator has confirmed, in this term and
      * since the producer's last group_propose_marker. 0: it can only join an open transaction. */
     uint64_t serial;

@@ -280,7 +280,7 @@ int group_propose_with(struct group *g, struct group_propose *req, const void *b
     struct entry_transaction transaction = {0};
     rv = rv == 0 ? check_transaction(g, batch, options->serial, &transaction) : rv;
     rv = rv == 0 ? check_limits(g, len) : rv;
-    if (rv != 0) {
+    if (rv != 0 && (rv != WEIR_ENOSPC || !options->uses_reserve)) {
         return rv;
     }
     struct raft_buffer buf;
