@@ -15,7 +15,7 @@
 
 #define META_REQUEST_BYTES_MAX (768u << 10) /* of a request, and of its reply */
 #define META_PLAN_BYTES_MAX    (900u << 10) /* of its records */
-#define META_CALLS_MAX 16384u /* in flight, of one shard */
+#define META_CALLS_MAX         16384u       /* in flight, of one shard */
 
 struct broker;
 struct replica;

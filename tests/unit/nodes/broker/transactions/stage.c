@@ -58,8 +58,9 @@ uint64_t stage_wake(void)
 {
     static struct event events[STAGE_NODES + 1];
     for (unsigned id = 1; id <= STAGE_NODES; id++) {
-        if (!list_empty(&sim.machines[id].process->deferred) && events[id].at == 0) {
-            event_at(&events[id], sim.machines[id].process, sim.now_ns, on_woken, NULL);
+        struct process *p = sim.machines[id].process;
+        if (!list_empty(&p->deferred) && p->turn.at == 0 && events[id].at == 0) {
+            event_at(&events[id], p, sim.now_ns, on_woken, NULL);
         }
     }
     return sim.now_ns;
@@ -108,9 +109,16 @@ static struct groups_part *leading_part(const char *name)
     return part_of(stage_leader(CONFIG_TOPIC_GROUPS, index)->broker->coordinator, name);
 }
 
+/* part_ready would start a timer at each step. */
+static bool is_ready(const struct groups_part *part)
+{
+    return part->txns.is_loaded &&
+           part->next >= partition_high_watermark(group_partition(part_replica(part)->group)).v;
+}
+
 struct groups_part *stage_coordinator(const char *name)
 {
-    RUN_UNTIL(part_ready(leading_part(name)) == 0);
+    RUN_UNTIL(is_ready(leading_part(name)));
     return leading_part(name);
 }
 
@@ -184,7 +192,8 @@ static void stop_nodes(void)
 {
     unsigned n_closed = 0;
     for (unsigned i = 0; i < STAGE_NODES * SHARDS; i++) {
-        broker_close(sim.machines[1 + i / SHARDS].process->shards[i % SHARDS], on_closed, &n_closed);
+        broker_close(sim.machines[1 + i / SHARDS].process->shards[i % SHARDS], on_closed,
+                     &n_closed);
     }
     RUN_UNTIL(n_closed == STAGE_NODES * SHARDS);
     stage_run_ms(100);

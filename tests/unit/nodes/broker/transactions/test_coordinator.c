@@ -342,7 +342,8 @@ static void verification__is_void_after_a_marker(void **state)
     OK(add(index));
     send_batch(&c, index, "x");
     struct broker *b = stage_leader(me.topic, index)->broker;
-    struct meta_request *question = list_entry(b->meta_requests.due.prev, struct meta_request, link);
+    struct meta_request *question =
+        list_entry(b->meta_requests.due.prev, struct meta_request, link);
     const struct meta_caller caller = {b->self->id, b->shard, question->token};
     question->sent_to = coordinator()->self->id;
     question->resend_ns = UINT64_MAX;
@@ -629,22 +630,24 @@ static void name__fences_a_transaction_and_outlives_its_id(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-cmocka_unit_test_setup(transaction__keeps_the_order_of_waiting_batches_and_shares_writes, next_client),
-cmocka_unit_test_setup(write__needs_its_partition_in_an_open_transaction, next_client),
-cmocka_unit_test_setup(verification__is_void_after_a_marker, next_client),
-cmocka_unit_test_setup(deposed_coordinator__does_not_verify, next_client),
-cmocka_unit_test_setup(delayed_end__never_ends_a_later_transaction, next_client),
-cmocka_unit_test_setup(failover__never_commits_only_the_second_half, next_client),
-cmocka_unit_test_setup(decided_transaction__finishes_without_its_producer, next_client),
-cmocka_unit_test_setup(pending_offsets__end_with_the_timeout_of_a_dead_producer, next_client),
-cmocka_unit_test_setup(pending_offsets__yield_to_a_later_commit, next_client),
-cmocka_unit_test_setup(pending_offsets__end_with_their_group, next_client),
-cmocka_unit_test_setup(pending_offsets__may_need_several_batches, next_client),
-cmocka_unit_test_setup(deleted_topic__gets_no_marker_and_blocks_nothing, next_client),
-cmocka_unit_test_setup(full_disks__take_decisions_and_markers, next_client),
-cmocka_unit_test_setup(transaction__survives_each_failed_allocation, next_client),
-cmocka_unit_test_setup(failed_disk__of_the_coordinator_tears_nothing, next_client),
-cmocka_unit_test_setup(name__fences_a_transaction_and_outlives_its_id, next_client),
+        cmocka_unit_test_setup(transaction__keeps_the_order_of_waiting_batches_and_shares_writes,
+                               next_client),
+        cmocka_unit_test_setup(write__needs_its_partition_in_an_open_transaction, next_client),
+        cmocka_unit_test_setup(verification__is_void_after_a_marker, next_client),
+        cmocka_unit_test_setup(deposed_coordinator__does_not_verify, next_client),
+        cmocka_unit_test_setup(delayed_end__never_ends_a_later_transaction, next_client),
+        cmocka_unit_test_setup(failover__never_commits_only_the_second_half, next_client),
+        cmocka_unit_test_setup(decided_transaction__finishes_without_its_producer, next_client),
+        cmocka_unit_test_setup(pending_offsets__end_with_the_timeout_of_a_dead_producer,
+                               next_client),
+        cmocka_unit_test_setup(pending_offsets__yield_to_a_later_commit, next_client),
+        cmocka_unit_test_setup(pending_offsets__end_with_their_group, next_client),
+        cmocka_unit_test_setup(pending_offsets__may_need_several_batches, next_client),
+        cmocka_unit_test_setup(deleted_topic__gets_no_marker_and_blocks_nothing, next_client),
+        cmocka_unit_test_setup(full_disks__take_decisions_and_markers, next_client),
+        cmocka_unit_test_setup(transaction__survives_each_failed_allocation, next_client),
+        cmocka_unit_test_setup(failed_disk__of_the_coordinator_tears_nothing, next_client),
+        cmocka_unit_test_setup(name__fences_a_transaction_and_outlives_its_id, next_client),
     };
     return cmocka_run_group_tests(tests, stage_open, stage_close);
 }

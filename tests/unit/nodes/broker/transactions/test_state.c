@@ -261,14 +261,14 @@ static void records__match_the_golden_file(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-cmocka_unit_test_setup(init__aborts_and_fences_the_previous_producer, open_one),
-cmocka_unit_test_setup(init__gives_a_retry_the_same_epoch, open_one),
-cmocka_unit_test_setup(end__can_be_repeated_but_not_reversed, open_one),
-cmocka_unit_test_setup(end__replaces_a_producer_id_without_epochs, open_one),
-cmocka_unit_test_setup(abort__of_nothing_fences_a_late_first_batch, open_one),
-cmocka_unit_test_setup(timeout__lets_the_producer_start_again, open_one),
-cmocka_unit_test_setup(limits__refuse_the_whole_command, open_one),
-cmocka_unit_test_setup(records__match_the_golden_file, open_one),
+        cmocka_unit_test_setup(init__aborts_and_fences_the_previous_producer, open_one),
+        cmocka_unit_test_setup(init__gives_a_retry_the_same_epoch, open_one),
+        cmocka_unit_test_setup(end__can_be_repeated_but_not_reversed, open_one),
+        cmocka_unit_test_setup(end__replaces_a_producer_id_without_epochs, open_one),
+        cmocka_unit_test_setup(abort__of_nothing_fences_a_late_first_batch, open_one),
+        cmocka_unit_test_setup(timeout__lets_the_producer_start_again, open_one),
+        cmocka_unit_test_setup(limits__refuse_the_whole_command, open_one),
+        cmocka_unit_test_setup(records__match_the_golden_file, open_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
