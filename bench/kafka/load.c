@@ -2,8 +2,12 @@
  * producer with acks=all, and a fixed number of records in flight. Prints the same JSON members.
  * RUN consecutive records go to one partition.
  *
+ * With the property transactional.id, it commits every 100 ms. If WINDOW is 1, it commits after one
+ * record for each partition instead. A commit's time starts when its records are acknowledged.
+ *
  * usage: kafka_load BROKERS TOPIC PARTITIONS RECORDS SIZE WINDOW RUN [PROPERTY=VALUE...] */
 #include <librdkafka/rdkafka.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +17,7 @@
 
 #define NUMBER_SIZE 16 /* a value starts with its number, in hexadecimal digits */
 #define RUN_MAX     2048
+#define COMMIT_NS   100000000u
 #define WAIT_MS     30000
 
 enum {
@@ -33,7 +38,9 @@ struct load {
     uint64_t partitions, records, size, window, run;
     uint64_t sent, acked, failed, turn;
     char *values; /* RUN_MAX of them */
-    struct histogram latency;
+    bool has_transactions;
+    uint64_t began_ns, began_at; /* of the transaction; records sent before it */
+    struct histogram latency, commit_latency;
 };
 
 static void fail(const char *why)
@@ -71,6 +78,7 @@ static void open_producer(struct load *l, int argc, char **argv)
         }
         *value = '\0';
         set(conf, argv[i], value + 1);
+        l->has_transactions |= strcmp(argv[i], "transactional.id") == 0;
     }
     rd_kafka_conf_set_events(conf, RD_KAFKA_EVENT_DR);
     l->kafka = rd_kafka_new(RD_KAFKA_PRODUCER, conf, why, sizeof(why));
@@ -124,14 +132,51 @@ static void take_results(struct load *l)
     rd_kafka_event_destroy(event);
 }
 
+static void check(const rd_kafka_error_t *error)
+{
+    if (error != NULL) {
+        fail(rd_kafka_error_string(error));
+    }
+}
+
+static void begin(struct load *l)
+{
+    check(rd_kafka_begin_transaction(l->kafka));
+    l->began_ns = now_ns();
+    l->began_at = l->sent;
+}
+
+static bool is_commit_due(const struct load *l)
+{
+    if (l->window == 1) {
+        return l->sent - l->began_at == l->partitions;
+    }
+    return now_ns() - l->began_ns >= COMMIT_NS;
+}
+
+static void commit(struct load *l)
+{
+    while (l->acked + l->failed < l->sent) {
+        take_results(l);
+    }
+    uint64_t started_ns = now_ns();
+    check(rd_kafka_commit_transaction(l->kafka, WAIT_MS));
+    histogram_add(&l->commit_latency, now_ns() - started_ns);
+    begin(l);
+}
+
 static void run(struct load *l, uint64_t records, uint64_t run_max)
 {
-    l->sent = l->acked = 0;
+    l->sent = l->acked = l->began_at = 0;
+    memset(&l->commit_latency, 0, sizeof(l->commit_latency));
     memset(&l->latency, 0, sizeof(l->latency));
     while (l->acked + l->failed < records) {
         uint64_t n = records - l->sent < run_max ? records - l->sent : run_max;
         if (n > 0 && l->sent + n - l->acked - l->failed <= l->window) {
             send_run(l, n);
+            if (l->has_transactions && (l->sent == records || is_commit_due(l))) {
+                commit(l);
+            }
         } else {
             take_results(l);
         }
@@ -163,17 +208,22 @@ int main(int argc, char **argv)
         fail("no memory");
     }
     open_producer(&l, argc, argv);
+    if (l.has_transactions) {
+        check(rd_kafka_init_transactions(l.kafka, WAIT_MS));
+        begin(&l);
+    }
     run(&l, l.partitions, 1); /* not measured: connections and the producer id */
 
     uint64_t started_ns = now_ns();
     run(&l, l.records, l.run);
     double seconds = (double)(now_ns() - started_ns) / 1e9;
     printf("{\"acked\": %llu, \"records_per_s\": %.0f, \"ack_p50_ms\": %.2f, \"ack_p99_ms\": %.2f, "
-           "\"ack_p999_ms\": %.2f}\n",
+           "\"ack_p999_ms\": %.2f, \"commit_p50_ms\": %.2f}\n",
            (unsigned long long)l.acked, (double)l.acked / seconds,
            (double)histogram_quantile(&l.latency, 0.5) / 1e6,
            (double)histogram_quantile(&l.latency, 0.99) / 1e6,
-           (double)histogram_quantile(&l.latency, 0.999) / 1e6);
+           (double)histogram_quantile(&l.latency, 0.999) / 1e6,
+           (double)histogram_quantile(&l.commit_latency, 0.5) / 1e6);
     rd_kafka_queue_destroy(l.results);
     rd_kafka_topic_destroy(l.topic);
     rd_kafka_destroy(l.kafka);

@@ -57,6 +57,13 @@ export const LISTS = {
   DescribeGroups: (n) => kafka(15, 3, times(n, GROUP), bytes(1)),
   ListGroups: (n) => kafka(16, 4, NO_TAGS, compactTimes(n, compact('Empty')), NO_TAGS),
   DeleteGroups: (n) => kafka(42, 0, times(n, string('unknown'))),
+  AddPartitionsToTxn: (n) => kafka(24, 0, A, int64(1), int16(0), inPartition(0, n)),
+  TxnOffsetCommit: (n) =>
+    kafka(28, 0, A, A, int64(1), int16(0), inPartition(0, n, int64(0), NULL_TEXT)),
+  DescribeProducers: (n) =>
+    kafka(61, 0, NO_TAGS, varint(2), compact('wide0'), compactTimes(n, NONE), NO_TAGS, NO_TAGS),
+  DescribeTransactions: (n) => kafka(65, 0, NO_TAGS, compactTimes(n, compact('a')), NO_TAGS),
+  ListTransactions: (n) => kafka(66, 0, NO_TAGS, varint(1), compactTimes(n, int64(1)), NO_TAGS),
   CreateTopics: (n) => kafka(19, 1, times(n, A, NULL, int16(-1), NONE, NONE), TIMEOUT, bytes(1)),
   DeleteTopics: (n) => kafka(20, 0, times(n, A), TIMEOUT),
   CreatePartitions: (n) => kafka(37, 0, times(n, A, NONE, NULL), TIMEOUT, bytes(1)),

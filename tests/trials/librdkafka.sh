@@ -10,4 +10,8 @@ packages_need build e2e
 npm_ready tests/e2e
 export WEIR_E2E_LOGS=$PWD/build/test-logs/trials/librdkafka
 mkdir -p "$WEIR_E2E_LOGS"
-exec node tests/trials/consumer_groups.test.mjs
+status=0
+for name in consumer_groups transactions; do
+    node "tests/trials/$name.test.mjs" || status=1
+done
+exit $status

@@ -122,6 +122,7 @@ find_stray_files() {
         tests/trials/compose.test.mjs | tests/trials/kubernetes.test.mjs) ;;
         tests/trials/drill.test.mjs) ;; # likewise: ./dev drill
         tests/trials/consumer_groups.test.mjs) ;; # likewise: ./dev librdkafka
+        tests/trials/transactions.test.mjs) ;; # the same
         tests/*.c) grep -qF "/$file" build-asan/build.ninja || echo "no test compiles $file" ;;
         *.c) ;;
         *) echo "no kind of test runs $file" ;;

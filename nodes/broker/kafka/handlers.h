@@ -12,7 +12,6 @@ void kafka_handle_describe_cluster(struct kafka_request *r);
 void kafka_handle_produce(struct kafka_request *request);
 void kafka_handle_fetch(struct kafka_request *request);
 void kafka_handle_list_offsets(struct kafka_request *request);
-void kafka_handle_init_producer_id(struct kafka_request *request);
 void kafka_handle_offset_for_leader_epoch(struct kafka_request *request);
 
 /* groups/ */
@@ -22,6 +21,7 @@ void kafka_handle_sync_group(struct kafka_request *r);
 void kafka_handle_heartbeat(struct kafka_request *r);
 void kafka_handle_leave_group(struct kafka_request *r);
 void kafka_handle_offset_commit(struct kafka_request *r);
+void kafka_handle_txn_offset_commit(struct kafka_request *r);
 void kafka_handle_offset_fetch(struct kafka_request *r);
 void kafka_handle_offset_delete(struct kafka_request *r);
 void kafka_handle_describe_groups(struct kafka_request *r);
@@ -29,6 +29,15 @@ void kafka_handle_list_groups(struct kafka_request *r);
 void kafka_handle_delete_groups(struct kafka_request *r);
 void kafka_handle_consumer_group_describe(struct kafka_request *r);
 void kafka_handle_consumer_group_heartbeat(struct kafka_request *r);
+
+/* transactions/ */
+void kafka_handle_init_producer_id(struct kafka_request *r);
+void kafka_handle_add_partitions_to_txn(struct kafka_request *r);
+void kafka_handle_add_offsets_to_txn(struct kafka_request *r);
+void kafka_handle_end_txn(struct kafka_request *r);
+void kafka_handle_describe_producers(struct kafka_request *r);
+void kafka_handle_describe_transactions(struct kafka_request *r);
+void kafka_handle_list_transactions(struct kafka_request *r);
 
 /* admin/ */
 void kafka_handle_create_topics(struct kafka_request *r);

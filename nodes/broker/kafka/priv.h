@@ -32,10 +32,9 @@ struct kafka_server {
     struct list conns; /* struct kafka_conn.link */
     unsigned n_conns;
     struct kafka_shares shares;
-    uint64_t producer_stamp;           /* time and counter of the last id: records/producer_id.c */
     struct admission admission;        /* connections that have not logged in */
     uint64_t awaits_elections_from_ns; /* elections.c */
-    struct log_throttle complaints, handshake_complaints;
+    struct log_throttle complaints, handshake_complaints, transaction_complaints;
     struct {
         struct metric *connections, *requests, *closed, *memory_bytes;
     } metrics;

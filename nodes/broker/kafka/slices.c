@@ -1,6 +1,7 @@
 #include "nodes/broker/kafka/slices.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "nodes/broker/kafka/priv.h"
 
@@ -153,4 +154,25 @@ const char **kafka_keep_topic_names(struct kafka_request *request, size_t *ret_n
     }
     *ret_n = n;
     return names;
+}
+
+bool kafka_reserve(struct kafka_request *request, void *list, size_t size, size_t more,
+                   size_t *room)
+{
+    struct kafka_array array;
+    memcpy(&array, list, sizeof(array));
+    if (array.count + more <= *room) {
+        return true;
+    }
+    void *larger = kafka_arena_alloc(&request->arena, 2 * array.count + more, size);
+    if (larger == NULL) {
+        return false;
+    }
+    if (array.count > 0) {
+        memcpy(larger, array.items, array.count * size);
+    }
+    array.items = larger;
+    memcpy(list, &array, sizeof(array));
+    *room = 2 * array.count + more;
+    return true;
 }

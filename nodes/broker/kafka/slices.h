@@ -37,4 +37,11 @@ const char *kafka_keep_text(struct kafka_request *request, const char *text);
 /* The names of all topics. */
 const char **kafka_keep_topic_names(struct kafka_request *request, size_t *ret_n);
 
+/* Makes room for `more` elements in a list of the response that grows over several steps. `*room`
+ * starts at 0. False: the arena is full. */
+#define KAFKA_RESERVE(request, owner, field, more, room)                                           \
+    kafka_reserve(request, &(owner)->field, sizeof(*(owner)->field), more, room)
+bool kafka_reserve(struct kafka_request *request, void *list, size_t size, size_t more,
+                   size_t *room);
+
 #endif

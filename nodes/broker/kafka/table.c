@@ -6,6 +6,11 @@
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/priv.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/transactions/transactions.h"
+
+#define TRANSACTION_FEATURE "transaction.version"
+#define TRANSACTION_VERSION 2 /* KIP-890 */
+#define FEATURES_EPOCH      1 /* clients keep the features with the highest one */
 
 /* What a handler gets by default. It may walk that much in one piece. */
 static const struct kafka_limits short_limits = {.entries = 2048, .text_bytes = 512u << 10};
@@ -34,7 +39,6 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_PRODUCE] = {kafka_handle_produce, .is_sliced = true},
     [KAFKA_API_FETCH] = {kafka_handle_fetch, .is_sliced = true},
     [KAFKA_API_LIST_OFFSETS] = {kafka_handle_list_offsets, .is_sliced = true},
-    [KAFKA_API_INIT_PRODUCER_ID] = {kafka_handle_init_producer_id},
     [KAFKA_API_OFFSET_FOR_LEADER_EPOCH] = {kafka_handle_offset_for_leader_epoch, .is_sliced = true},
 
     /* groups/ */
@@ -44,6 +48,7 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_HEARTBEAT] = {kafka_handle_heartbeat},
     [KAFKA_API_LEAVE_GROUP] = {kafka_handle_leave_group, .is_sliced = true},
     [KAFKA_API_OFFSET_COMMIT] = {kafka_handle_offset_commit, .is_sliced = true},
+    [KAFKA_API_TXN_OFFSET_COMMIT] = {kafka_handle_txn_offset_commit, .is_sliced = true},
     [KAFKA_API_OFFSET_FETCH] = {kafka_handle_offset_fetch, .is_sliced = true, .is_nested = true},
     [KAFKA_API_OFFSET_DELETE] = {kafka_handle_offset_delete, .is_sliced = true},
     [KAFKA_API_DESCRIBE_GROUPS] = {kafka_handle_describe_groups, .is_sliced = true},
@@ -52,6 +57,15 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
     [KAFKA_API_CONSUMER_GROUP_DESCRIBE] = {kafka_handle_consumer_group_describe, .is_sliced = true},
     [KAFKA_API_CONSUMER_GROUP_HEARTBEAT] = {kafka_handle_consumer_group_heartbeat,
                                             .is_sliced = true},
+
+    /* transactions/ */
+    [KAFKA_API_INIT_PRODUCER_ID] = {kafka_handle_init_producer_id},
+    [KAFKA_API_ADD_PARTITIONS_TO_TXN] = {kafka_handle_add_partitions_to_txn, .is_sliced = true},
+    [KAFKA_API_ADD_OFFSETS_TO_TXN] = {kafka_handle_add_offsets_to_txn},
+    [KAFKA_API_END_TXN] = {kafka_handle_end_txn},
+    [KAFKA_API_DESCRIBE_PRODUCERS] = {kafka_handle_describe_producers, .is_sliced = true},
+    [KAFKA_API_DESCRIBE_TRANSACTIONS] = {kafka_handle_describe_transactions, .is_sliced = true},
+    [KAFKA_API_LIST_TRANSACTIONS] = {kafka_handle_list_transactions, .is_sliced = true},
 
     /* admin/ */
     [KAFKA_API_CREATE_TOPICS] = {kafka_handle_create_topics, .is_sliced = true},
@@ -85,6 +99,21 @@ static const struct row rows[KAFKA_API_KEY_MAX + 1] = {
                                                 .is_sliced = true, .catches_up = true},
 };
 
+static void list_features(struct kafka_request *r)
+{
+    struct kafka_api_versions_response *out = r->response;
+    if (KAFKA_ALLOC(&r->arena, out, supported_features, 1)) {
+        /* Clients that send a version below 4 fail at a minimum of 0. */
+        *out->supported_features = (struct kafka_api_versions_response_supported_feature){
+            TRANSACTION_FEATURE, r->header.api_version < 4 ? 1 : 0, TRANSACTION_VERSION};
+    }
+    if (txn_is_supported(r->broker) && KAFKA_ALLOC(&r->arena, out, finalized_features, 1)) {
+        out->finalized_features_epoch = FEATURES_EPOCH;
+        *out->finalized_features = (struct kafka_api_versions_response_finalized_feature){
+            TRANSACTION_FEATURE, TRANSACTION_VERSION, TRANSACTION_VERSION};
+    }
+}
+
 static void handle_api_versions(struct kafka_request *r)
 {
     struct kafka_api_versions_response *response = r->response;
@@ -101,6 +130,7 @@ static void handle_api_versions(struct kafka_request *r)
         }
         response->n_api_keys = n;
     }
+    list_features(r);
     kafka_reply(r);
 }
 

@@ -14,6 +14,8 @@
 #include "base/list.h"
 #include "nodes/broker/transactions/state.h"
 
+#define TXN_EXPIRY_MS (7LL * 24 * 3600 * 1000) /* of an unused id */
+
 struct broker;
 struct groups_batch;
 struct groups_part;

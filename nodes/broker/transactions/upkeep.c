@@ -4,7 +4,6 @@
 
 #include "nodes/broker/groups/coordinator_priv.h"
 
-#define RETAIN_MS      (7LL * 24 * 3600 * 1000)
 #define EXPIRE_RECORDS 1024U /* in one batch */
 
 /* --- Expiry --- */
@@ -37,8 +36,8 @@ void part_txns_expire(struct groups_part *part)
     struct groups_batch batch;
     int64_t now_ms = 0;
     if (part->txns.is_expiring || list_empty(finished) ||
-        !clocks_passed(part->coordinator->broker, RETAIN_MS, &now_ms) ||
-        list_entry(finished->next, struct view_txn, order)->time_ms >= now_ms - RETAIN_MS) {
+        !clocks_passed(part->coordinator->broker, TXN_EXPIRY_MS, &now_ms) ||
+        list_entry(finished->next, struct view_txn, order)->time_ms >= now_ms - TXN_EXPIRY_MS) {
         return;
     }
     struct groups_write *write = malloc(sizeof(*write));
@@ -46,7 +45,7 @@ void part_txns_expire(struct groups_part *part)
         return;
     }
     groups_batch_begin(&batch, part);
-    put_expired(part, &batch, now_ms - RETAIN_MS);
+    put_expired(part, &batch, now_ms - TXN_EXPIRY_MS);
     part->txns.is_expiring = part_write(part, write, &batch, on_expired) == 0;
     if (!part->txns.is_expiring) {
         free(write);

@@ -20,7 +20,6 @@ const ERROR = {
   inconsistentProtocol: 23,
   invalidGroup: 24,
   unknownMember: 25,
-  transactions: 53,
   notEmpty: 68,
   noSuchGroup: 69,
   subscribed: 86,
@@ -279,11 +278,8 @@ print(json.dumps({
   team.forEach(({ child }) => child.kill());
 });
 
-test('transactions and long names are refused', async () => {
+test('long names are refused', async () => {
   await onNode(cluster.nodes[0], async (socket) => {
-    const [error, message] = await groups.findCoordinator(socket, 'payments', 1);
-    assert.equal(error, ERROR.transactions);
-    assert.match(message, /does not support transactions/);
     assert.equal((await groups.findCoordinator(socket, 'x'.repeat(256), 0))[0], ERROR.invalidGroup);
   });
 });

@@ -42,8 +42,8 @@ export function kcat(cluster, args, input) {
 }
 
 /** Runs a script, in which BOOTSTRAP is set. Returns its standard output. */
-export function python(cluster, script) {
-  return output(PYTHON, ['-'], `BOOTSTRAP = '${bootstrap(cluster)}'\n${script}`);
+export function python(cluster, script, interpreter = PYTHON) {
+  return output(interpreter, ['-'], `BOOTSTRAP = '${bootstrap(cluster)}'\n${script}`);
 }
 
 export function kafkajs(cluster, options = {}) {

@@ -2,16 +2,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/broker/broker_priv.h"
+#include "nodes/broker/groups/coordinator_priv.h"
 #include "nodes/broker/kafka/admin/changes.h"
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/catch_up.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/settings_check.h"
+#include "nodes/broker/transactions/transactions.h"
 
 #define KEYS_MAX            1024 /* named for one resource; each is compared with every setting */
-#define BROKER_SETTINGS_MAX (16 + TOPIC_SETTINGS)
+#define BROKER_SETTINGS_MAX (24 + TOPIC_SETTINGS)
 #define NUMBER_SIZE         24
 #define MS_PER_MINUTE       60000
 /* Tools choose their requests by this release of Kafka, whose versions the port covers. */
@@ -167,6 +168,25 @@ static void add_topic_defaults(struct listing *l)
     }
 }
 
+static void add_transaction_settings(struct listing *l)
+{
+    const struct broker *b = l->request->broker;
+    int64_t replicas = cluster_replicas_now(&b->cluster_view.cluster);
+    add_number(l, "transaction.max.timeout.ms", TXN_TIMEOUT_MS_MAX,
+               "The highest transaction.timeout.ms of a producer.");
+    add_number(l, "transactional.id.expiration.ms", TXN_EXPIRY_MS,
+               "An unused transactional id is forgotten after this time.");
+    add_number(l, "producer.id.expiration.ms", PRODUCER_EXPIRY_MS,
+               "A partition forgets an idle producer after this time.");
+    add_number(l, "transaction.state.log.num.partitions", b->coordinator->n_parts,
+               "The partitions of Weir's topic groups.");
+    add_number(l, "transaction.state.log.replication.factor", replicas,
+               "Follows log.replicas, up to the number of nodes.");
+    add_number(l, "transaction.state.log.min.isr", replicas / 2 + 1, "A majority of the replicas.");
+    add_text(l, "transaction.partition.verification.enable", TOPIC_TYPE_BOOLEAN, "true",
+             "A partition asks the coordinator before a transaction's first batch.");
+}
+
 static void add_broker_settings(struct listing *l, int32_t id)
 {
     const struct broker *b = l->request->broker;
@@ -192,6 +212,7 @@ static void add_broker_settings(struct listing *l, int32_t id)
     add_number(l, "message.max.bytes", topic_batch_bytes_max(b, NULL),
                "Follows log.batch_kib_max.");
     add_number(l, "socket.request.max.bytes", KAFKA_FRAME_MAX, "The largest request.");
+    add_transaction_settings(l);
     add_topic_defaults(l);
 }
 

@@ -1,18 +1,27 @@
-/* OffsetCommit. The valid partitions of a request are one batch, so all of them count or none. */
+/* OffsetCommit and TxnOffsetCommit. The valid partitions of a request are one batch, so all of them
+ * count or none. */
 #include <sys/param.h>
 
 #include "base/logging.h"
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/kafka/transactions/errors.h"
 
-#define COMMIT_BYTES_MAX (4u << 20) /* of the batch */
-#define HAS_EPOCH_SINCE  9
-#define COMPLAIN_NS      10000000000u
+#define COMMIT_BYTES_MAX        (4u << 20) /* of the batch */
+#define HAS_EPOCH_SINCE         9
+#define TXN_KNOWS_LOADING_SINCE 2
+#define TXN_ADDS_GROUP_SINCE    5 /* KIP-890 */
+#define COMPLAIN_NS             10000000000u
 
 struct commit {
     struct groups_write write;
     struct kafka_request *request;
+    /* A TxnOffsetCommit is translated to these two. */
+    const struct kafka_offset_commit_request *in;
+    struct kafka_offset_commit_response *out;
+    struct txn_claim claim; /* its id is NULL outside a transaction */
+    int16_t late_error;     /* of the check after the transaction's verification */
     struct groups_part *part;
     struct groups_batch batch;
     struct view_offset shared; /* the fields that all of its offsets have */
@@ -23,7 +32,12 @@ struct commit {
 /* `error` is that of each partition without one of its own. */
 static void finish(struct kafka_request *r, int16_t error)
 {
-    struct kafka_offset_commit_response *out = r->response;
+    const struct commit *c = r->data;
+    struct kafka_offset_commit_response *out = c->out;
+    if (error == KAFKA_COORDINATOR_LOAD_IN_PROGRESS && c->claim.id != NULL &&
+        r->header.api_version < TXN_KNOWS_LOADING_SINCE) {
+        error = KAFKA_COORDINATOR_NOT_AVAILABLE;
+    }
     for (size_t i = 0; i < out->n_topics; i++) {
         for (size_t k = 0; k < out->topics[i].n_partitions; k++) {
             if (out->topics[i].partitions[k].error_code == KAFKA_NONE) {
@@ -36,8 +50,9 @@ static void finish(struct kafka_request *r, int16_t error)
 
 static void mirror_partitions(struct kafka_request *r)
 {
-    const struct kafka_offset_commit_request *in = r->body;
-    struct kafka_offset_commit_response *out = r->response;
+    struct commit *c = r->data;
+    const struct kafka_offset_commit_request *in = c->in;
+    struct kafka_offset_commit_response *out = c->out;
     (void)KAFKA_ALLOC(&r->arena, out, topics, in->n_topics);
     for (size_t i = 0; i < out->n_topics; i++) {
         struct kafka_offset_commit_response_topic *t = &out->topics[i];
@@ -68,7 +83,8 @@ static bool has_held_all(const struct kafka_offset_commit_request *in,
 
 static int16_t check_sender(const struct kafka_request *r, struct groups_part *part)
 {
-    const struct kafka_offset_commit_request *in = r->body;
+    struct commit *c = r->data;
+    const struct kafka_offset_commit_request *in = c->in;
     struct classic_sender sender =
         kafka_group_sender(in->member_id, in->group_instance_id, in->generation_id_or_member_epoch);
     struct classic_group *g = part_classic(part, in->group_id);
@@ -78,10 +94,14 @@ static int16_t check_sender(const struct kafka_request *r, struct groups_part *p
     if (part_awaits_members(part, in->group_id)) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
+    if (c->claim.id != NULL && sender.generation < 0 && in->member_id[0] == '\0' &&
+        in->group_instance_id == NULL) {
+        return KAFKA_NONE; /* a producer need not name the consumer */
+    }
     const struct managed_group *managed = part_managed(part, in->group_id);
     if (managed != NULL) {
-        int16_t error =
-            managed_may_commit(managed, &sender, r->header.api_version >= HAS_EPOCH_SINCE);
+        int16_t error = managed_may_commit(
+            managed, &sender, c->claim.id != NULL || r->header.api_version >= HAS_EPOCH_SINCE);
         if (error == KAFKA_STALE_MEMBER_EPOCH && has_held_all(in, managed)) {
             return KAFKA_NONE;
         }
@@ -102,7 +122,7 @@ static bool is_too_large(const struct commit *c)
 static int16_t add_partition(struct commit *c, const struct topic *topic,
                              const struct kafka_offset_commit_request_partition *p)
 {
-    const struct kafka_offset_commit_request *in = c->request->body;
+    const struct kafka_offset_commit_request *in = c->in;
     uint32_t partition = (uint32_t)p->partition_index;
     if (topic == NULL || partition >= topic->partitions) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
@@ -130,10 +150,10 @@ static int16_t add_partition(struct commit *c, const struct topic *topic,
 
 static bool take_partition(struct kafka_request *r, size_t i, size_t k)
 {
-    const struct kafka_offset_commit_request *in = r->body;
-    const struct kafka_offset_commit_request_topic *t = &in->topics[i];
-    struct kafka_offset_commit_response *out = r->response;
     struct commit *c = r->data;
+    const struct kafka_offset_commit_request *in = c->in;
+    const struct kafka_offset_commit_request_topic *t = &in->topics[i];
+    struct kafka_offset_commit_response *out = c->out;
     if (k == t->n_partitions) {
         return true;
     }
@@ -168,7 +188,7 @@ static void on_written(struct groups_write *write, int status)
 
 static int16_t check_group(struct commit *c)
 {
-    const struct kafka_offset_commit_request *in = c->request->body;
+    const struct kafka_offset_commit_request *in = c->in;
     if (c->request->arena.failed) {
         return KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
@@ -179,18 +199,72 @@ static int16_t check_group(struct commit *c)
     return check_sender(c->request, c->part);
 }
 
+static int16_t check(struct commit *c)
+{
+    if (c->claim.id == NULL) {
+        return check_group(c);
+    }
+    int16_t error = kafka_txn_check(c->request, c->claim.id, ACCESS_WRITE);
+    if (error != KAFKA_NONE) {
+        return error;
+    }
+    /* Java's producer would end at these two errors. */
+    error = check_group(c);
+    if (error == KAFKA_STALE_MEMBER_EPOCH) {
+        return KAFKA_ILLEGAL_GENERATION;
+    }
+    if (error == KAFKA_REBALANCE_IN_PROGRESS) {
+        return KAFKA_NONE; /* the member has the new generation, and awaits its assignment */
+    }
+    return error;
+}
+
+static bool may_write_pending(void *data)
+{
+    struct commit *c = data;
+    c->late_error = check(c);
+    return c->late_error == KAFKA_NONE;
+}
+
+static void on_pending(void *data, int status)
+{
+    struct commit *c = data;
+    if (c->late_error != KAFKA_NONE) {
+        finish(c->request, c->late_error);
+    } else {
+        finish(c->request, kafka_txn_error(&c->request->header, status));
+    }
+}
+
+static void write_pending(struct commit *c)
+{
+    const struct txn_offsets offsets = {.data = c,
+                                        .claim = c->claim,
+                                        .user = c->shared.user,
+                                        .may_write = may_write_pending,
+                                        .done = on_pending};
+    int rv = txn_commit_offsets(c->part, &c->batch, &offsets);
+    if (rv != 0) {
+        on_pending(c, rv);
+    }
+}
+
 /* The group may have changed while the batch was built. */
 static void write_batch(struct kafka_request *r)
 {
-    const struct kafka_offset_commit_request *in = r->body;
     struct commit *c = r->data;
-    int16_t error = check_group(c);
+    const struct kafka_offset_commit_request *in = c->in;
+    int16_t error = check(c);
     if (error == KAFKA_NONE && (c->batch.builder.count == 0 || !has_room(c, in->group_id))) {
         error = KAFKA_INVALID_COMMIT_OFFSET_SIZE;
     }
     if (error != KAFKA_NONE) {
         bytes_close(&c->batch.bytes);
         finish(r, error);
+        return;
+    }
+    if (c->claim.id != NULL) {
+        write_pending(c);
         return;
     }
     int rv = part_write(c->part, &c->write, &c->batch, on_written);
@@ -201,14 +275,9 @@ static void write_batch(struct kafka_request *r)
 
 static void begin_batch(struct kafka_request *r)
 {
-    const struct kafka_offset_commit_request *in = r->body;
-    struct commit *c = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
-    if (c == NULL) {
-        kafka_reply(r);
-        return;
-    }
-    c->request = r;
-    int16_t error = check_group(c);
+    struct commit *c = r->data;
+    const struct kafka_offset_commit_request *in = c->in;
+    int16_t error = check(c);
     if (error != KAFKA_NONE) {
         finish(r, error);
         return;
@@ -220,11 +289,70 @@ static void begin_batch(struct kafka_request *r)
     c->shared.by_kafka = true;
     c->shared.cluster_id = r->broker->cluster_view.cluster.id;
     groups_batch_begin(&c->batch, c->part);
-    r->data = c;
     kafka_each_in_parts(r, in->n_topics, take_partition, write_batch);
 }
 
 void kafka_handle_offset_commit(struct kafka_request *r)
 {
+    struct commit *c = kafka_arena_alloc(&r->arena, 1, sizeof(*c));
+    if (c == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    *c = (struct commit){.request = r, .in = r->body, .out = r->response};
+    r->data = c;
     kafka_prepare(r, mirror_partitions, begin_batch);
+}
+
+/* --- TxnOffsetCommit --- */
+
+struct translated_commit {
+    struct commit commit;
+    struct kafka_offset_commit_request in;
+    struct kafka_offset_commit_response out;
+};
+
+static void translate_partitions(struct kafka_request *r)
+{
+    const struct kafka_txn_offset_commit_request *in = r->body;
+    struct kafka_txn_offset_commit_response *out = r->response;
+    struct translated_commit *t = container_of(r->data, struct translated_commit, commit);
+    (void)KAFKA_ALLOC(&r->arena, &t->in, topics, in->n_topics);
+    for (size_t i = 0; i < t->in.n_topics; i++) {
+        struct kafka_offset_commit_request_topic *topic = &t->in.topics[i];
+        topic->name = in->topics[i].name;
+        (void)KAFKA_ALLOC(&r->arena, topic, partitions, in->topics[i].n_partitions);
+        for (size_t k = 0; k < topic->n_partitions; k++) {
+            const struct kafka_txn_offset_commit_request_partition *p =
+                &in->topics[i].partitions[k];
+            topic->partitions[k] = (struct kafka_offset_commit_request_partition){
+                .partition_index = p->partition_index,
+                .committed_offset = p->committed_offset,
+                .committed_leader_epoch = p->committed_leader_epoch,
+                .committed_metadata = p->committed_metadata};
+        }
+    }
+    mirror_partitions(r);
+    out->topics = t->out.topics;
+    out->n_topics = t->out.n_topics;
+}
+
+void kafka_handle_txn_offset_commit(struct kafka_request *r)
+{
+    const struct kafka_txn_offset_commit_request *in = r->body;
+    struct translated_commit *t = kafka_arena_alloc(&r->arena, 1, sizeof(*t));
+    if (t == NULL) {
+        kafka_reply(r);
+        return;
+    }
+    t->in = (struct kafka_offset_commit_request){.group_id = in->group_id,
+                                                 .generation_id_or_member_epoch = in->generation_id,
+                                                 .member_id = in->member_id,
+                                                 .group_instance_id = in->group_instance_id};
+    t->commit = (struct commit){.request = r, .in = &t->in, .out = &t->out};
+    t->commit.claim = (struct txn_claim){.id = in->transactional_id,
+                                         .producer = {in->producer_id, in->producer_epoch},
+                                         .adds = r->header.api_version >= TXN_ADDS_GROUP_SINCE};
+    r->data = &t->commit;
+    kafka_prepare(r, translate_partitions, begin_batch);
 }

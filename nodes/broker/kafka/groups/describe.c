@@ -216,32 +216,17 @@ static void list_group(void *data, const struct group_summary *s)
     }
 }
 
-/* False: the arena is full. */
-static bool make_room(struct listing *l, size_t more)
-{
-    struct kafka_list_groups_response *out = l->request->response;
-    if (out->n_groups + more <= l->room) {
-        return true;
-    }
-    l->room = 2 * out->n_groups + more;
-    void *larger = kafka_arena_alloc(&l->request->arena, l->room, sizeof(*out->groups));
-    if (larger != NULL && out->n_groups > 0) {
-        memcpy(larger, out->groups, out->n_groups * sizeof(*out->groups));
-    }
-    out->groups = larger;
-    return larger != NULL;
-}
-
 static void list_part(struct kafka_request *r, size_t i)
 {
     struct kafka_list_groups_response *out = r->response;
     struct groups_part *part = &r->broker->coordinator->parts[i];
+    struct listing *l = r->data;
     if (!part_is_led(part)) {
         return;
     }
     if (part_ready(part) != 0) {
         out->error_code = KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
-    } else if (make_room(r->data, part_groups_max(part))) {
+    } else if (KAFKA_RESERVE(r, out, groups, part_groups_max(part), &l->room)) {
         part_each_group(part, list_group, r->data);
     }
 }

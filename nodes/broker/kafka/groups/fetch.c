@@ -5,6 +5,7 @@
 #include "nodes/broker/kafka/groups/lookup.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/transactions/transactions.h"
 
 #define HAS_GROUP_ERROR_SINCE 2
 #define HAS_GROUPS_SINCE      8
@@ -19,7 +20,8 @@ struct fetching {
     /* Of the current group: its topics, and the next partition. */
     const struct kafka_offset_fetch_request_topic *topics;
     size_t n_topics, topic, partition;
-    bool wants_all;
+    const char *group;
+    bool wants_all, wants_stable;
 };
 
 /* `o` may be NULL. */
@@ -83,10 +85,14 @@ static int16_t fill_some(struct fetching *f, const struct groups_part *part,
             continue;
         }
         struct kafka_offset_fetch_response_partition *p = &out->partitions[out->n_partitions++];
-        fill_partition(f->request, partition, o, p);
+        bool is_unstable = f->wants_stable && error == KAFKA_NONE &&
+                           txn_has_pending_offset(part, f->group, in->name, (uint32_t)partition);
+        fill_partition(f->request, partition, is_unstable ? NULL : o, p);
         p->error_code = error;
         if (error == KAFKA_NONE && !is_allowed) {
             p->error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        } else if (is_unstable) {
+            p->error_code = KAFKA_UNSTABLE_OFFSET_COMMIT;
         }
     }
     return error;
@@ -96,6 +102,7 @@ static void begin_group(struct fetching *f, const struct kafka_offset_fetch_requ
                         const struct view_group *known,
                         struct kafka_offset_fetch_response_group *out)
 {
+    f->group = in->group_id;
     f->topics = in->topics;
     f->n_topics = in->n_topics;
     f->topic = 0;
@@ -188,6 +195,7 @@ static void answer(struct kafka_request *r)
     *f = (struct fetching){
         .request = r,
         .confirmed = r->data,
+        .wants_stable = in->require_stable,
         .groups = has_list ? in->groups : &f->only_group,
         .only_group = {.group_id = in->group_id, .topics = in->topics, .n_topics = in->n_topics},
     };

@@ -3,6 +3,7 @@
 #include "nodes/broker/kafka/brokers.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/kafka/transactions/errors.h"
 #include "nodes/broker/topics/leaders.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
@@ -26,7 +27,13 @@ int16_t kafka_group_part(const struct kafka_request *r, const char *group,
     if (!is_upgraded(r)) {
         return KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
-    struct groups_part *part = part_of(r->broker->coordinator, group);
+    return kafka_ready_part(r, group, ret_part);
+}
+
+int16_t kafka_ready_part(const struct kafka_request *r, const char *key,
+                         struct groups_part **ret_part)
+{
+    struct groups_part *part = part_of(r->broker->coordinator, key);
     if (part_ready(part) != 0) {
         return part_is_led(part) ? KAFKA_COORDINATOR_LOAD_IN_PROGRESS : KAFKA_NOT_COORDINATOR;
     }
@@ -197,14 +204,29 @@ static void find_leader(struct kafka_request *r,
         replica_route(replica, &route);
     }
     if (route.leader.node_id == 0) {
-        refuse(out, KAFKA_COORDINATOR_NOT_AVAILABLE, "The group has no coordinator now.");
+        refuse(out, KAFKA_COORDINATOR_NOT_AVAILABLE, "There is no coordinator now.");
     } else if (!kafka_broker_of(r->broker, route.leader.node_id, route.shard, &leader)) {
         refuse(out, KAFKA_COORDINATOR_NOT_AVAILABLE,
-               "The group's coordinator is a node without a kafka= address.");
+               "The coordinator is a node without a kafka= address.");
     } else {
         out->node_id = leader.id;
         out->host = kafka_keep_text(r, leader.host);
         out->port = leader.port;
+    }
+}
+
+static void find_for_transactions(struct kafka_request *r,
+                                  struct kafka_find_coordinator_response_coordinator *out)
+{
+    int16_t error = kafka_txn_check(r, out->key, ACCESS_DESCRIBE);
+    if (error == KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED) {
+        refuse(out, error, "The user has no right to this transactional id.");
+    } else if (error == KAFKA_INVALID_REQUEST) {
+        refuse(out, error, "A transactional id has 1 to 255 bytes of UTF-8.");
+    } else if (error != KAFKA_NONE) {
+        refuse(out, error, KAFKA_TXN_NOT_UPGRADED);
+    } else {
+        find_leader(r, out);
     }
 }
 
@@ -214,11 +236,10 @@ static void find(struct kafka_request *r, int8_t key_type, const char *key,
     *out = (struct kafka_find_coordinator_response_coordinator){
         .key = key, .node_id = KAFKA_NO_BROKER, .host = "", .port = -1};
     if (key_type == KEY_TRANSACTION) {
-        /* Clients retry most other errors until a timeout. */
-        refuse(out, KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-               "Weir does not support transactions. Remove transactional.id.");
+        find_for_transactions(r, out);
     } else if (key_type != KEY_GROUP) {
-        refuse(out, KAFKA_INVALID_REQUEST, "Weir coordinates only consumer groups.");
+        refuse(out, KAFKA_INVALID_REQUEST,
+               "Weir coordinates only consumer groups and transactions.");
     } else if (!kafka_allows(r, ACCESS_DESCRIBE, ACCESS_GROUP, key)) {
         refuse(out, KAFKA_GROUP_AUTHORIZATION_FAILED, "The user has no right to this group.");
     } else if (key[0] != '\0' && !group_name_valid(key)) {

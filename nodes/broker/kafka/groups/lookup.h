@@ -2,7 +2,7 @@
  *
  *   lookup.c    FindCoordinator; the partition of `groups` for a request
  *   members.c   JoinGroup, SyncGroup, Heartbeat, LeaveGroup
- *   commit.c    OffsetCommit
+ *   commit.c    OffsetCommit, TxnOffsetCommit
  *   fetch.c     OffsetFetch
  *   delete.c    OffsetDelete, DeleteGroups
  *   describe.c  DescribeGroups, ListGroups
@@ -27,6 +27,9 @@ static inline size_t kafka_group_records_max(const struct kafka_request *r)
  * Otherwise Kafka's error. */
 int16_t kafka_group_part(const struct kafka_request *r, const char *group,
                          enum access_operation operation, struct groups_part **ret_part);
+/* The same for a group or a transactional id that has passed the checks. */
+int16_t kafka_ready_part(const struct kafka_request *r, const char *key,
+                         struct groups_part **ret_part);
 /* Kafka's error for the status of part_write or part_read. */
 int16_t kafka_group_error(int status);
 /* False: there are more than KAFKA_GROUPS_PER_REQUEST, and the request has ended. */

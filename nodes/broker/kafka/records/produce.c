@@ -12,9 +12,11 @@
 #include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/records/resume.h"
 #include "nodes/broker/kafka/slices.h"
+#include "nodes/broker/kafka/transactions/errors.h"
 
 #define VERSION_MIN      3 /* the first with record batches */
 #define VERSION_ZSTD     7
+#define VERSION_ADDS     12 /* KIP-890: a batch adds its partition to the transaction */
 #define CHECKSUM_AT      17
 #define RETRY_US         1000u
 #define WAIT_MS_MIN      1000 /* for a busy group, whatever the request's timeout */
@@ -47,6 +49,7 @@ struct batch {
 struct produce {
     struct kafka_request *request;
     struct producer_conn *conn;
+    const char *transactional_id; /* or NULL */
     struct order_request order;
     struct batch *batches;
     size_t n_batches, n_started, n_proposed;
@@ -77,6 +80,8 @@ static enum kafka_error error_of(int code)
         return KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
     case WEIR_EFENCED:
         return KAFKA_INVALID_PRODUCER_EPOCH;
+    case WEIR_EEXISTS:
+        return KAFKA_INVALID_TXN_STATE;
     case WEIR_ENOSPC:
     case WEIR_ENOMEM:
     case WEIR_EBUSY:
@@ -144,6 +149,17 @@ static void fail(struct batch *b, enum kafka_error error, const char *text)
     }
 }
 
+static void fail_append(struct batch *b, int status, const char *text)
+{
+    int refusal = (int)b->append->refusal;
+    if (status == WEIR_EFENCED && refusal != 0) {
+        int16_t error = kafka_txn_error(&b->produce->request->header, refusal);
+        fail(b, (enum kafka_error)error, txn_status_text(refusal));
+    } else {
+        fail(b, error_of(status), text);
+    }
+}
+
 static void fail_behind_another(struct batch *b)
 {
     set_error(b, KAFKA_NOT_LEADER_OR_FOLLOWER, "an earlier batch has failed");
@@ -185,7 +201,7 @@ static void on_appended(struct append *a, int status)
                batch_order_may_have_crossed(&p->conn->order, &p->order)) {
         fail_behind_another(b);
     } else {
-        fail(b, error_of(status), NULL);
+        fail_append(b, status, NULL);
     }
     p->n_proposed--;
     p->conn->n_proposed--;
@@ -255,6 +271,8 @@ static bool check(struct batch *b, const struct replica *r)
         fail(b, error_of(unread->code), unread->text);
         return false;
     }
+    a->transactional_id = b->produce->transactional_id;
+    a->adds_partition = request->header.api_version >= VERSION_ADDS;
     int rv = append_check(a, r, b->records.data, b->records.len, &client, &err);
     if (rv != 0) {
         fail(b, error_of(rv), err.text);
@@ -275,7 +293,8 @@ static bool check_start(struct batch *b, const struct resume_batch *numbered, st
 {
     const struct producers *known = partition_producers(group_partition(r->group));
     const struct batch_producer *producer = &numbered->producer;
-    if (producer->sequence == 0 || !producers_unknown(known, producer)) {
+    if (producer->sequence == 0 || !producers_unknown(known, producer) ||
+        append_is_waiting(r, producer->id)) {
         return true;
     }
     b->append->options.may_resume = producers_may_resume(known, producer) ||
@@ -338,7 +357,7 @@ static enum attempt propose(struct batch *b, struct replica *r)
         kafka_count_raft(p->request);
         resumptions_proposed(&p->conn->resumptions, &numbered);
     } else {
-        fail(b, error_of(rv), err.text);
+        fail_append(b, rv, err.text);
     }
     return ATTEMPT_DONE;
 }
@@ -349,8 +368,7 @@ static enum attempt start_batch(struct batch *b)
     struct replica *r = NULL;
     enum kafka_error refusal = b->produce->refusal;
     if (refusal != KAFKA_NONE) {
-        bool is_transactional = refusal == KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-        fail(b, refusal, is_transactional ? "Weir has no transactions" : NULL);
+        fail(b, refusal, NULL);
         return ATTEMPT_DONE;
     }
     enum kafka_error error =
@@ -485,7 +503,8 @@ static void begin(struct kafka_request *request)
     } else if (body->acks < -1 || body->acks > 1) {
         p->refusal = KAFKA_INVALID_REQUIRED_ACKS;
     } else if (body->transactional_id != NULL && body->transactional_id[0] != '\0') {
-        p->refusal = KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+        p->transactional_id = body->transactional_id;
+        p->refusal = (enum kafka_error)kafka_txn_check(request, p->transactional_id, ACCESS_WRITE);
     }
     start_batches(request);
 }

@@ -270,10 +270,10 @@ static void producer_ids__are_unique_across_brokers(void **state)
     }
 }
 
-static void transactions__are_refused(void **state)
+static void transactional_ids_of_weir__are_refused(void **state)
 {
     (void)state;
-    struct kafka_init_producer_id_request init = {.transactional_id = "t", .producer_id = -1};
+    struct kafka_init_producer_id_request init = {.transactional_id = "weir.t", .producer_id = -1};
     const struct kafka_init_producer_id_response *id =
         kafka_client_ask(&c, 0, KAFKA_API_INIT_PRODUCER_ID, 4, &init);
     assert_int_equal(id->error_code, KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -281,7 +281,7 @@ static void transactions__are_refused(void **state)
 
     struct kafka_produce_request *request =
         produce_request(&c, (struct target){"one", 0}, -1, make_batch(&c, (struct batch_spec){0}));
-    request->transactional_id = "t";
+    request->transactional_id = "weir.t";
     struct kafka_header sent = kafka_client_send(&c, 0, KAFKA_API_PRODUCE, 9, request);
     assert_int_equal(receive_produce(&c, 0, sent).error_code,
                      KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -360,7 +360,7 @@ int main(void)
         cmocka_unit_test(compression_bomb__is_too_large),
         cmocka_unit_test(log_append_time__replaces_the_producers_and_is_returned),
         cmocka_unit_test(producer_ids__are_unique_across_brokers),
-        cmocka_unit_test(transactions__are_refused),
+        cmocka_unit_test(transactional_ids_of_weir__are_refused),
         cmocka_unit_test(versions_before_record_batches__are_refused),
         cmocka_unit_test(repeated_batch__returns_its_first_offset_after_a_failover),
         cmocka_unit_test(leader_without_majority__claims_nothing),
