@@ -78,7 +78,7 @@ static int load(struct active *a, const char *id)
     if (known != NULL) {
         return txn_copy(&a->txn, &known->txn);
     }
-    txn_init(&a->txn, id);
+    txn_blank(&a->txn, id);
     if (named != NULL) {
         a->txn.producer = (struct txn_producer){named->id, (int16_t)MIN(named->epoch, INT16_MAX)};
         a->txn.owner = named->owner;

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/fault.h"
 
-void txn_init(struct txn *t, const char *id)
+void txn_blank(struct txn *t, const char *id)
 {
     *t = (struct txn){.producer = {.id = -1}};
     (void)snprintf(t->id, sizeof(t->id), "%s", id);

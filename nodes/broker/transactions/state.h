@@ -110,7 +110,7 @@ struct txn_context {
 };
 
 /* Of an unknown id. */
-void txn_init(struct txn *t, const char *id);
+void txn_blank(struct txn *t, const char *id);
 void txn_close(struct txn *t);
 /* `to` is not initialised. WEIR_ENOMEM. */
 int txn_copy(struct txn *to, const struct txn *from);

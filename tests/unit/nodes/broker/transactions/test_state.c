@@ -44,7 +44,7 @@ static int open_one(void **state)
 {
     (void)state;
     txn_close(&t);
-    txn_init(&t, "pay/1");
+    txn_blank(&t, "pay/1");
     context = (struct txn_context){.now_ms = NOW_MS, .fresh_id = 40};
     raises_epoch = false;
     assert_int_equal(apply(TXN_INIT, NOBODY), 0);
