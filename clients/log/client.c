@@ -30,6 +30,7 @@ void client_kick(struct weir_client *c)
     consumers_kick(c);
     offsets_kick(c);
     groups_kick(c);
+    transaction_kick(c);
 }
 
 /* --- Brokers --- */
@@ -519,6 +520,7 @@ static void teardown(struct env_defer *defer)
     consumers_close(c);
     offsets_close(c);
     producer_close(c);
+    transaction_close(c);
     client_topics_close(c);
     c->links_open = 1; /* this function's own */
     for (unsigned i = 0; i < c->n_brokers; i++) {

@@ -8,6 +8,7 @@
 #include "clients/log/linger.h"
 #include "clients/log/link.h"
 #include "clients/log/topic_name.h"
+#include "clients/log/transaction.h"
 #include "clients/log/weir_log.h"
 #include "config/config.h"
 #include "config/shard.h"
@@ -58,6 +59,7 @@ struct named {
     bool fenced;    /* another client took the name; permanent */
     uint64_t owner; /* identifies this client, constant */
     uint64_t ask_at_ns;
+    uint32_t asked_ms; /* transaction_ms of the request */
     struct broker_request request;
 };
 
@@ -154,6 +156,7 @@ struct weir_client {
     struct link_user *user; /* instead of the secret; NULL: none */
     char *name;
     struct named named;
+    struct transaction transaction;
     struct cluster_binding binding;
     /* During a `records` callback: its array, and the headers of each record. */
     struct delivery {
@@ -256,6 +259,8 @@ void producer_partition_init(struct client_partition *p, struct client_topic *t,
 void producer_sweep(struct weir_client *c, uint64_t now_ns); /* timeouts, due retries */
 /* After a change of leader: resends the batches in flight there, at once. */
 void producer_leader_moved(struct client_partition *p);
+/* Fails all records. */
+void producer_end_all(struct weir_client *c, int status);
 void producer_close(struct weir_client *c);
 void producer_flush(struct weir_client *c);
 /* An empty batch that is in no list. NULL: no memory. */

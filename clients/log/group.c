@@ -89,6 +89,10 @@ static void drop(struct held *h)
     struct weir_group *g = h->group;
     assert(g != NULL);
     g->lost = g->lost || (h->state == HELD_REVOKED && group_dirty(h));
+    if (h->in_transaction && !g->has_pending) {
+        transaction_fail(g->client, WEIR_EFENCED,
+                         "the member has lost a partition that it has read");
+    }
     stop_consumer(h);
     list_remove(&h->link);
     g->n_held--;
@@ -150,7 +154,7 @@ static void revoke(struct held *h)
 }
 
 /* Callbacks may change the list, so each search restarts. */
-static void revoke_unwanted(struct weir_group *g)
+void group_revoke_unwanted(struct weir_group *g)
 {
     struct list *it = list_next(&g->held);
     while (it != &g->held) {
@@ -171,6 +175,8 @@ static void on_records(void *data, struct weir_consumer *c, const struct batch_r
     struct weir_group *g = h->group;
     int64_t next = records[n - 1].offset.v + 1;
     (void)c;
+    h->in_transaction = g->is_transactional;
+    h->delivered = next;
     enter_callback(h);
     g->events.records(g->events.data, g, held_topic(h), h->partition, records, n, high_watermark);
     /* After a close in the callback, only weir_group_done marks its records as processed. */
@@ -205,6 +211,12 @@ static void on_failed(void *data, struct weir_consumer *c, int status, const cha
     ask_bounds(h);
 }
 
+static bool is_paused(const struct weir_group *g)
+{
+    return g->paused || g->stale ||
+           (g->is_transactional && g->client->transaction.state != TRANSACTION_OPEN);
+}
+
 void group_start(struct held *h)
 {
     struct weir_group *g = h->group;
@@ -218,7 +230,7 @@ void group_start(struct held *h)
         return;
     }
     h->state = HELD_RUNNING;
-    if (g->paused || g->stale) {
+    if (is_paused(g)) {
         weir_consumer_pause(h->consumer);
     }
     bool is_new = !h->notified;
@@ -354,7 +366,7 @@ static void take_assignment(struct weir_group *g, const Weir__BrokerGroupAssigne
         h->unwanted = !is_assigned(g, m, h);
         h->taken = h->taken || h->unwanted;
     }
-    revoke_unwanted(g);
+    group_revoke_unwanted(g);
     for (size_t i = 0; i < m->n_assigned && !g->closing; i++) {
         const Weir__BrokerGroupTopic *t = m->assigned[i];
         int topic = topic_index(g, t->topic);
@@ -366,12 +378,12 @@ static void take_assignment(struct weir_group *g, const Weir__BrokerGroupAssigne
     }
 }
 
-static void set_paused(struct weir_group *g)
+void group_set_paused(struct weir_group *g)
 {
     LIST_FOREACH(it, &g->held)
     {
         struct held *h = list_entry(it, struct held, link);
-        if (h->consumer != NULL && (g->paused || g->stale)) {
+        if (h->consumer != NULL && is_paused(g)) {
             weir_consumer_pause(h->consumer);
         } else if (h->consumer != NULL) {
             weir_consumer_resume(h->consumer);
@@ -422,7 +434,7 @@ static void on_polled(struct broker_request *req, int status, const struct frame
     take_assignment(g, m);
     if (g->stale) {
         g->stale = false;
-        set_paused(g);
+        group_set_paused(g);
     }
 }
 
@@ -503,7 +515,8 @@ static void revoked_gone(struct weir_group *g, uint64_t now_ns)
     LIST_FOREACH_SAFE(it, nx, &g->held)
     {
         struct held *h = list_entry(it, struct held, link);
-        if (h->state == HELD_REVOKED && h->next == h->committed && !g->commit.active) {
+        bool is_done = g->is_transactional ? !h->in_transaction : h->next == h->committed;
+        if (h->state == HELD_REVOKED && is_done && !g->commit.active) {
             drop(h);
         }
     }
@@ -583,7 +596,7 @@ static void fail(struct weir_group *g, int status, const char *text)
     }
     g->failed = true;
     g->stale = true;
-    set_paused(g);
+    group_set_paused(g);
     log_error("group_failed", "group=" LOG_Q " reason=\"%s\"", g->name, text);
     if (g->events.failed != NULL) {
         g->events.failed(g->events.data, g, status, text);
@@ -617,7 +630,7 @@ static void step(struct env_defer *defer)
         now - g->received_ns > (uint64_t)g->options.session_ms * 1000000u) {
         log_warn("group_coordinator_lost", "group=" LOG_Q " member=%s", g->name, g->member);
         g->stale = true;
-        set_paused(g);
+        group_set_paused(g);
     }
     const struct client_topic *t = client_topic_get(g->client, CONFIG_TOPIC_GROUPS);
     if (g->client->informed && (t == NULL || t->n_partitions == 0)) {
@@ -737,7 +750,7 @@ void weir_group_close(struct weir_group *g, void (*cb)(void *data), void *data)
     {
         list_entry(it, struct held, link)->unwanted = true;
     }
-    revoke_unwanted(g);
+    group_revoke_unwanted(g);
     group_step_soon(g);
 }
 
@@ -753,13 +766,13 @@ void weir_group_done(struct weir_group *g, const char *topic, uint32_t partition
 void weir_group_pause(struct weir_group *g)
 {
     g->paused = true;
-    set_paused(g);
+    group_set_paused(g);
 }
 
 void weir_group_resume(struct weir_group *g)
 {
     g->paused = false;
-    set_paused(g);
+    group_set_paused(g);
 }
 
 void weir_group_progress(const struct weir_group *g, unsigned *ret_held, unsigned *ret_caught_up)

@@ -8,6 +8,9 @@
 
 bool group_dirty(const struct held *h)
 {
+    if (h->group->is_transactional && h->state != HELD_SETTING) {
+        return false;
+    }
     return h->next >= 0 && h->next != h->committed && h->state != HELD_RESOLVING;
 }
 
@@ -122,7 +125,8 @@ static void on_committed(struct broker_request *req, int status, const struct fr
 struct commit_memory {
     Weir__BrokerGroupTopic topics[GROUP_TOPICS_MAX], *list[GROUP_TOPICS_MAX];
     uint32_t *partitions;
-    int64_t *offsets;
+    int64_t *offsets, *previous;
+    bool is_for_transaction;
     size_t n, n_topics;
 };
 
@@ -133,10 +137,18 @@ static void fill_topic(struct commit_memory *c, struct weir_group *g, unsigned t
     t->topic = g->topics[topic];
     t->partitions = c->partitions + c->n;
     t->offsets = c->offsets + c->n;
+    t->previous = c->previous + c->n;
     LIST_FOREACH(it, &g->held)
     {
         struct held *h = list_entry(it, struct held, link);
-        if (h->topic == topic && group_dirty(h)) {
+        if (h->topic != topic) {
+            continue;
+        }
+        if (c->is_for_transaction && h->in_transaction) {
+            t->partitions[t->n_partitions++] = h->partition;
+            t->offsets[t->n_offsets++] = h->delivered;
+            t->previous[t->n_previous++] = h->committed;
+        } else if (!c->is_for_transaction && group_dirty(h)) {
             h->committing = h->next;
             t->partitions[t->n_partitions++] = h->partition;
             t->offsets[t->n_offsets++] = h->next;
@@ -148,18 +160,20 @@ static void fill_topic(struct commit_memory *c, struct weir_group *g, unsigned t
     }
 }
 
-static void send_commit(struct weir_group *g, struct client_broker *broker)
+bool group_send_offsets(struct weir_group *g, struct client_broker *broker,
+                        Weir__BrokerTransactionId *transaction, broker_reply_cb cb)
 {
     Weir__BrokerGroupCommit m = WEIR__BROKER_GROUP_COMMIT__INIT;
     struct commit_memory c = {.partitions = calloc(g->n_held + 1, sizeof(*c.partitions)),
-                              .offsets = calloc(g->n_held + 1, sizeof(*c.offsets))};
-    uint64_t now = env_now_ns(g->client->env);
+                              .offsets = calloc(g->n_held + 1, sizeof(*c.offsets)),
+                              .previous = calloc(g->n_held + 1, sizeof(*c.previous)),
+                              .is_for_transaction = transaction != NULL};
+    bool has_memory = c.partitions != NULL && c.offsets != NULL && c.previous != NULL;
     LIST_FOREACH(it, &g->held)
     {
         list_entry(it, struct held, link)->committing = -1;
     }
-    for (unsigned i = 0; i < g->options.n_topics && c.partitions != NULL && c.offsets != NULL;
-         i++) {
+    for (unsigned i = 0; i < g->options.n_topics && has_memory; i++) {
         fill_topic(&c, g, i);
     }
     m.group = g->name;
@@ -167,23 +181,35 @@ static void send_commit(struct weir_group *g, struct client_broker *broker)
     m.generation = g->generation;
     m.offsets = c.list;
     m.n_offsets = c.n_topics;
+    m.transaction = transaction;
     g->commit.data = g;
+    bool is_sent = c.n > 0 && broker_link_request(broker->link, BROKER_GROUP_COMMIT, &m.base, NULL,
+                                                  0, BROKER_GROUP_COMMITTED, &g->commit, cb) == 0;
+    free(c.partitions);
+    free(c.offsets);
+    free(c.previous);
+    return is_sent;
+}
+
+static void send_commit(struct weir_group *g, struct client_broker *broker)
+{
+    uint64_t now = env_now_ns(g->client->env);
     g->commit_retry_ns = now + COMMIT_RETRY_NS; /* when it can't be sent */
-    if (c.n > 0 && broker_link_request(broker->link, BROKER_GROUP_COMMIT, &m.base, NULL, 0,
-                                       BROKER_GROUP_COMMITTED, &g->commit, on_committed) == 0) {
+    if (group_send_offsets(g, broker, NULL, on_committed)) {
         g->commit_due_ns = now + (uint64_t)g->options.commit_ms * 1000000u;
         g->commit_now = false;
         g->commit_retry_ns = 0;
         g->round++;
     }
-    free(c.partitions);
-    free(c.offsets);
 }
 
 void group_commit_step(struct weir_group *g, uint64_t now_ns)
 {
     bool due = g->commit_now || g->n_revoked > 0 ||
                (!g->options.no_auto_commit && now_ns >= g->commit_due_ns);
+    if (g->is_transactional) {
+        group_commits_end(g, WEIR_EINVAL);
+    }
     commits_complete(g, 0, now_ns, 0);
     if (g->lost) { /* waiting commits must fail, even if the remaining offsets get committed */
         g->lost = false;

@@ -1,4 +1,5 @@
-/* Private to a group member: group.c (joining, polls, partitions) and group_commit.c. */
+/* Private to a group member: group.c (joining, polls, partitions), group_commit.c and
+ * group_transaction.c. */
 #ifndef CLIENTS_LOG_GROUP_PRIV_H
 #define CLIENTS_LOG_GROUP_PRIV_H
 
@@ -28,7 +29,9 @@ struct held {
     int64_t next;                   /* first offset not processed; -1: unknown */
     int64_t committed;              /* last one acknowledged by the coordinator; -1: none */
     int64_t committing;             /* offset in the running commit */
-    bool notified;                  /* events.assigned was called */
+    bool in_transaction; /* the client's transaction has got its records below `delivered` */
+    int64_t delivered;
+    bool notified; /* events.assigned was called */
     /* An assignment left it out, so polls no longer report it. Another member may have it and may
      * have committed since, while our generation is already that of the assignment. */
     bool taken;
@@ -67,6 +70,8 @@ struct weir_group {
     bool commit_now;
     uint64_t round;      /* of the last commit that was sent */
     struct list commits; /* struct weir_group_commit.link, waiting for a round */
+    bool is_transactional;
+    bool has_pending; /* the coordinator has stored the offsets of the client's transaction */
     /* Closing */
     bool closing, left;
     uint64_t close_deadline_ns;
@@ -86,11 +91,16 @@ void group_report_again(struct weir_group *g);
 /* After a request failed: updates the leader and delays the next attempt. */
 void group_backoff(struct weir_group *g, int status, const ProtobufCMessage *head);
 void group_start(struct held *h);
+void group_set_paused(struct weir_group *g);
+void group_revoke_unwanted(struct weir_group *g);
 void group_drop_revoked(struct weir_group *g);
 
 /* group_commit.c */
 void group_commit_step(struct weir_group *g, uint64_t now_ns);
 bool group_dirty(const struct held *h); /* processed and not committed */
+/* Sends g->commit with the dirty offsets, or with those of the transaction. False: not sent. */
+bool group_send_offsets(struct weir_group *g, struct client_broker *broker,
+                        Weir__BrokerTransactionId *transaction, broker_reply_cb cb);
 void group_commits_end(struct weir_group *g, int status);
 
 #endif

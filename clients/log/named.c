@@ -15,6 +15,10 @@ static void on_producer(struct broker_request *req, int status, const struct fra
     if (c->closing) {
         return;
     }
+    if (n->asked_ms != 0) {
+        transaction_note_epoch(c, status, head);
+    }
+    transaction_kick(c);
     if (status == WEIR_EFENCED || status == WEIR_EAUTH) {
         n->denied = status == WEIR_EAUTH;
         n->fenced = true;
@@ -61,6 +65,7 @@ void named_ask(struct weir_client *c)
     m.name = n->name;
     m.owner = n->owner;
     m.again = n->id >= 0;
+    m.transaction_ms = n->asked_ms = c->transaction.timeout_ms;
     n->request.data = c;
     (void)broker_link_request(b->link, BROKER_INIT_PRODUCER, &m.base, NULL, 0, BROKER_PRODUCER,
                               &n->request, on_producer); /* refused: tried again at the next tick */

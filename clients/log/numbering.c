@@ -11,6 +11,7 @@
 #include <assert.h>
 
 #include "clients/log/client_priv.h"
+#include "log/records/batch_priv.h"
 
 #define SEQUENCE_MASK 0x7fffffffu
 
@@ -38,6 +39,9 @@ static void set_number(struct batch *b, struct batch_producer producer)
     if (b->finished) {
         batch_set_producer(b->data.data, &producer);
     } else {
+        if (b->partition->topic->client->transaction.is_required) {
+            store_be16(b->data.data + AT_ATTRIBUTES, BATCH_ATTRIBUTE_TRANSACTIONAL);
+        }
         int size = batch_finish(&b->builder);
         assert(size > 0); /* it has records, and their space was reserved */
         (void)size;
@@ -81,8 +85,23 @@ void numbering_give_up(struct client_partition *p, const struct batch *b)
     p->numbering.over = p->numbering.over || b->numbered;
 }
 
+/* A transaction has one epoch, and no batch of an earlier one is left. */
+static void settle_in_transaction(struct client_partition *p)
+{
+    struct weir_client *c = p->topic->client;
+    if (p->numbering.id != c->named.id || p->numbering.epoch != (int32_t)c->named.epoch) {
+        restart(p);
+    } else if (p->numbering.over) {
+        transaction_note_result(c, p->topic->name, WEIR_ESEQUENCE);
+    }
+}
+
 void numbering_settle(struct client_partition *p)
 {
+    if (p->topic->client->transaction.is_required) {
+        settle_in_transaction(p);
+        return;
+    }
     if (!p->numbering.over || p->n_inflight > 0) {
         return;
     }

@@ -125,6 +125,7 @@ static void batch_complete(struct batch *b, int status, int64_t base_offset)
     uint32_t index = p->index, n = b->n_records;
     c->inflight_bytes -= b->bytes;
     partition_settle(p);
+    transaction_note_result(c, p->topic->name, status);
     for (uint32_t i = 0; i < n; i++) {
         struct weir_produce *req = b->records[i];
         __builtin_prefetch(b->records[i + RECORDS_AHEAD < n ? i + RECORDS_AHEAD : n - 1], 1);
@@ -210,7 +211,8 @@ static void on_produced(struct broker_request *req, int status, const struct fra
         p->draining = true;
         return;
     }
-    if (status == WEIR_EFENCED) {
+    /* A transaction's timeout fences it, too. The next begin finds out who has the name. */
+    if (status == WEIR_EFENCED && !client_of(p)->transaction.is_required) {
         if (named_is_fenced(client_of(p), b->builder.producer.epoch)) {
             client_of(p)->named.fenced = client_of(p)->named.name != NULL;
         } else {
@@ -251,6 +253,8 @@ static int batch_send(struct client_partition *p, struct batch *b, struct client
     m.producer = client_of(p)->named.name != NULL ? client_of(p)->named.name : m.producer;
     m.age_ms = b->maybe_stored ? (now - b->sent_ns) / 1000000u + 1 : 0;
     m.has_times = b->has_times;
+    m.in_transaction = client_of(p)->transaction.is_required;
+    client_of(p)->transaction.has_writes = true;
     b->request.data = b;
     b->misplaced = false;
     b->sent_ns = b->sent_ns != 0 ? b->sent_ns : now;
@@ -573,20 +577,13 @@ int weir_produce(struct weir_client *c, const char *topic, uint32_t partition, c
     return weir_produce_record(c, topic, partition, &record, req, cb);
 }
 
-int weir_produce_record(struct weir_client *c, const char *topic, uint32_t partition,
-                        const struct weir_record *record, struct weir_produce *req,
-                        weir_produce_cb cb)
+static int produce(struct weir_client *c, const char *topic, uint32_t partition,
+                   const struct weir_record *record, struct weir_produce *req, weir_produce_cb cb)
 {
     struct client_topic *t = client_topic_get(c, topic);
     struct weir_record r = *record;
     r.key_len = r.key == NULL ? 0 : r.key_len;
     r.value_len = r.value == NULL ? 0 : r.value_len;
-    if (c->closing) {
-        return WEIR_ECLOSED;
-    }
-    if (c->named.fenced) {
-        return named_refusal(c);
-    }
     if (t == NULL || !is_well_formed(&r) || (partition == WEIR_PARTITION_BY_KEY && r.key == NULL) ||
         (t->n_partitions != 0 && partition != WEIR_PARTITION_BY_KEY &&
          partition >= t->n_partitions)) {
@@ -617,6 +614,24 @@ int weir_produce_record(struct weir_client *c, const char *topic, uint32_t parti
     return rv;
 }
 
+int weir_produce_record(struct weir_client *c, const char *topic, uint32_t partition,
+                        const struct weir_record *record, struct weir_produce *req,
+                        weir_produce_cb cb)
+{
+    if (c->closing) {
+        return WEIR_ECLOSED;
+    }
+    int rv = c->named.fenced ? named_refusal(c) : transaction_check_record(c);
+    if (rv != 0) {
+        return rv;
+    }
+    rv = produce(c, topic, partition, record, req, cb);
+    if (rv != 0 && rv != WEIR_EBUSY) {
+        transaction_note_result(c, topic, rv);
+    }
+    return rv;
+}
+
 /* --- Records produced before their topic was known --- */
 
 static size_t early_room(const struct early *e)
@@ -629,6 +644,7 @@ static void early_fail(struct client_topic *t, struct early *e, int status)
     struct weir_produce *req = e->req;
     t->client->inflight_bytes -= early_room(e);
     free(e);
+    transaction_note_result(t->client, t->name, status);
     req->cb(req, status);
 }
 
@@ -762,15 +778,20 @@ void producer_partition_end(struct client_partition *p, int status)
     }
 }
 
-void producer_close(struct weir_client *c)
+void producer_end_all(struct weir_client *c, int status)
 {
     for (unsigned i = 0; i < c->n_topics; i++) {
         struct client_topic *t = c->topics[i];
-        producer_topic_failed(t, WEIR_ECLOSED);
+        producer_topic_failed(t, status);
         for (uint32_t k = 0; k < t->n_partitions; k++) {
-            producer_partition_end(t->partitions[k], WEIR_ECLOSED);
+            producer_partition_end(t->partitions[k], status);
         }
     }
+}
+
+void producer_close(struct weir_client *c)
+{
+    producer_end_all(c, WEIR_ECLOSED);
     for (struct list *el = list_pop(&c->idle); el != NULL; el = list_pop(&c->idle)) {
         batch_free(list_entry(el, struct batch, link));
     }

@@ -129,7 +129,9 @@ int weir_produce_record(struct weir_client *client, const char *topic, uint32_t 
  * committed) and end set; WEIR_ENOTFOUND, WEIR_ETIMEOUT (timeout_ms of the client), WEIR_ECLOSED.
  *
  * Linearizable: the leader answers after a majority has confirmed it. So every record acknowledged
- * before the call is below high_watermark. Else any replica answers, which may lag. */
+ * before the call is below high_watermark. Else any replica answers, which may lag.
+ *
+ * Here and for consumers, the high watermark stops at the oldest unfinished transaction. */
 struct weir_offsets_req;
 typedef void (*weir_offsets_cb)(struct weir_offsets_req *req, int status);
 struct weir_offsets_req {
@@ -144,7 +146,8 @@ int weir_offsets(struct weir_client *client, const char *topic, uint32_t partiti
                  bool linearizable, struct weir_offsets_req *req, weir_offsets_cb cb);
 
 /* A consumer of one partition, which follows the log until it is closed. It reads from the first
- * seed's node if that has the partition, else from the leader. */
+ * seed's node if that has the partition, else from the leader. It skips the offsets of aborted
+ * transactions, and the one offset that ends each transaction. */
 struct weir_consumer;
 struct weir_consumer_events {
     void *data;
@@ -239,5 +242,39 @@ void weir_group_resume(struct weir_group *g);
 /* Number of partitions held now, and of those that have caught up. Caught up: delivered up to the
  * leader's high watermark at the time of the assignment. */
 void weir_group_progress(const struct weir_group *g, unsigned *ret_held, unsigned *ret_caught_up);
+
+/* Transactions of a client with a producer_name. Consumers get all records of a transaction,
+ * shortly after its commit, or none. A record's own callback does not mean that it is committed.
+ *
+ * A client has one transaction at a time. Once it has begun one, weir_produce is WEIR_EINVAL outside
+ * of them. If a record fails, except with WEIR_EBUSY, the later ones and the commit fail too.
+ * weir_client_free leaves an open transaction to its timeout, or to the name's next client.
+ *
+ * Each function takes at most the client's timeout_ms. If it returns an error, cb does not run:
+ * WEIR_EINVAL (not in this state), WEIR_ECLOSED. `text` explains a status, and is borrowed. */
+typedef void (*weir_transaction_cb)(void *data, int status, const char *text);
+/* The cluster aborts the transaction timeout_ms after its first record; 0: 60,000; at most 900,000.
+ * Returns WEIR_EBUSY while earlier records are not completed.
+ *
+ * cb: 0: it is open. WEIR_EFENCED (another client has the name) and WEIR_EAUTH are permanent.
+ * WEIR_EVERSION: a node is older than 0.4. */
+int weir_transaction_begin(struct weir_client *client, uint32_t timeout_ms, weir_transaction_cb cb,
+                           void *data);
+/* Waits for the records. cb: 0: committed. WEIR_EUNKNOWN: committed or aborted, as a whole. Else:
+ * aborted. The next transaction may begin in each case. */
+int weir_transaction_commit(struct weir_client *client, weir_transaction_cb cb, void *data);
+/* Completes the waiting records with WEIR_ECLOSED or WEIR_EUNKNOWN. The transaction is aborted with
+ * any status. After an error, consumers may wait for its timeout or the next begin. */
+int weir_transaction_abort(struct weir_client *client, weir_transaction_cb cb, void *data);
+/* A member whose offsets are committed by the client's transactions, so each record takes effect
+ * once. It gets records only while a transaction is open, and all of them belong to it. Unless the
+ * commit succeeds, their partitions are revoked, and assigned again at the group's offsets.
+ *
+ * A revoked partition waits for the commit, for half of session_ms. options.manual and
+ * weir_group_commit are WEIR_EINVAL. */
+int weir_group_join_transactional(struct weir_client *client,
+                                  const struct weir_group_options *options,
+                                  const struct weir_group_events *events,
+                                  struct weir_group **ret_group, struct error *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "nodes/broker/append.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/groups/view.h"
+#include "nodes/broker/transactions/native.h"
 
 struct produce {
     struct append append;
@@ -29,6 +30,8 @@ static void on_appended(struct append *a, int status)
         Weir__BrokerProduced m = WEIR__BROKER_PRODUCED__INIT;
         m.base_offset = a->propose.base.v;
         broker_conn_reply(c, BROKER_PRODUCED, p->correlation, &m.base);
+    } else if (a->refusal != 0) {
+        txn_native_refuse(c, p->correlation, (int)a->refusal, a->replica);
     } else {
         broker_conn_reply_error(c, p->correlation, status, error_name(status), a->replica);
     }
@@ -71,6 +74,8 @@ static void produce(struct conn *c, const struct frame *frame, const Weir__Broke
         return;
     }
     a.propose.age_ms = m->age_ms;
+    a.transactional_id = m->in_transaction ? m->producer : NULL;
+    a.adds_partition = true;
     if (rv == 0) {
         struct append_client client = {.peer = c->peer, .name = c->name, .has_times = m->has_times};
         rv = append_check(&a, r, frame->attachment, frame->attachment_len, &client, &why);

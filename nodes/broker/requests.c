@@ -202,6 +202,7 @@ static const struct {
     [BROKER_HASH_REQUEST] = {broker_handle_hash},
     [BROKER_PING] = {handle_ping},
     [BROKER_INIT_PRODUCER] = {broker_handle_init_producer},
+    [BROKER_END_TRANSACTION] = {broker_handle_end_transaction},
     [BROKER_GROUP_POLL] = {broker_handle_group_poll},
     [BROKER_GROUP_LEAVE] = {broker_handle_group_leave},
     [BROKER_GROUP_COMMIT] = {broker_handle_group_commit},

@@ -5,9 +5,11 @@
 #define POLL_MS 50
 
 const struct cli_command *const cli_log_commands[] = {
-    &log_produce_command, &log_consume_command, &log_describe_command,
-    &log_verify_command,  &log_scrub_command,   &log_dump_command,
-    &log_topics_command,  &log_groups_command,  NULL,
+    &log_produce_command,      &log_consume_command,
+    &log_describe_command,     &log_verify_command,
+    &log_scrub_command,        &log_dump_command,
+    &log_topics_command,       &log_groups_command,
+    &log_transactions_command, NULL,
 };
 
 #define CLI_ARGS struct log_topic_args

@@ -8,7 +8,8 @@
 #include "clients/log/weir_log.h"
 
 extern const struct cli_command log_produce_command, log_consume_command, log_describe_command,
-    log_verify_command, log_scrub_command, log_dump_command, log_topics_command, log_groups_command;
+    log_verify_command, log_scrub_command, log_dump_command, log_topics_command, log_groups_command,
+    log_transactions_command;
 
 /* Arguments of a command for one topic or all: [TOPIC], and the cluster. */
 struct log_topic_args {

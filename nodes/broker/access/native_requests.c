@@ -16,6 +16,23 @@ static int need(const struct conn *c, enum access_operation operation,
                      name[0] != '\0' ? " " : "", name);
 }
 
+static int check_produce(const struct conn *c, const ProtobufCMessage *head, struct error *err)
+{
+    const Weir__BrokerProduce *m = (const Weir__BrokerProduce *)head;
+    return m->in_transaction ? need(c, ACCESS_WRITE, ACCESS_PRODUCER, m->producer, err) : 0;
+}
+
+static int check_transaction(const struct conn *c, const Weir__BrokerTransactionId *id,
+                             struct error *err)
+{
+    return need(c, ACCESS_WRITE, ACCESS_PRODUCER, id != NULL ? id->name : "", err);
+}
+
+static int check_end(const struct conn *c, const ProtobufCMessage *head, struct error *err)
+{
+    return check_transaction(c, ((const Weir__BrokerEndTransaction *)head)->transaction, err);
+}
+
 static int check_poll(const struct conn *c, const ProtobufCMessage *head, struct error *err)
 {
     const Weir__BrokerGroupPoll *m = (const Weir__BrokerGroupPoll *)head;
@@ -32,7 +49,7 @@ static int check_commit(const struct conn *c, const ProtobufCMessage *head, stru
 {
     const Weir__BrokerGroupCommit *m = (const Weir__BrokerGroupCommit *)head;
     bool deletes = m->forget;
-    int rv = 0;
+    int rv = m->transaction != NULL ? check_transaction(c, m->transaction, err) : 0;
     for (size_t i = 0; rv == 0 && i < m->n_offsets; i++) {
         const Weir__BrokerGroupTopic *t = m->offsets[i];
         rv = need(c, ACCESS_READ, ACCESS_TOPIC, t->topic, err);
@@ -107,12 +124,13 @@ static const struct need {
 } needs[MESSAGE_TYPES] = {
     [BROKER_PING] = {.is_for_users = true},
     [BROKER_METADATA_REQUEST] = {.is_for_users = true},
-    [BROKER_PRODUCE] = {true, ACCESS_WRITE, ACCESS_TOPIC, "topic", NULL},
+    [BROKER_PRODUCE] = {true, ACCESS_WRITE, ACCESS_TOPIC, "topic", check_produce},
     [BROKER_FETCH] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", NULL},
     [BROKER_OFFSETS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_TOPIC, "topic", NULL},
     [BROKER_HASH_REQUEST] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", NULL},
     [BROKER_STATUS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_CLUSTER, NULL, NULL},
     [BROKER_INIT_PRODUCER] = {true, ACCESS_WRITE, ACCESS_PRODUCER, "name", NULL},
+    [BROKER_END_TRANSACTION] = {.is_for_users = true, .check_more = check_end},
     [BROKER_GROUP_POLL] = {true, ACCESS_READ, ACCESS_GROUP, "group", check_poll},
     [BROKER_GROUP_LEAVE] = {true, ACCESS_READ, ACCESS_GROUP, "group", NULL},
     [BROKER_GROUP_COMMIT] = {true, ACCESS_READ, ACCESS_GROUP, "group", check_commit},

@@ -306,6 +306,18 @@ static void member_answer(struct groups_part *part, struct membership *m)
     free(offsets);
 }
 
+/* A member that started at the committed offset would repeat the transaction's work. */
+static void note_pending(const struct groups_part *part, struct group_state *g)
+{
+    bool has_any = txn_has_pending_offsets(part, g->name);
+    for (uint32_t i = 0; i < g->n_slots; i++) {
+        struct group_slot *s = &g->slots[i];
+        s->is_pending =
+            has_any && s->holder == NULL &&
+            txn_has_pending_offset(part, g->name, g->topics[s->topic].name, s->partition);
+    }
+}
+
 void part_state_run(struct groups_part *part, struct group_state *g, uint64_t now_ns)
 {
     if (g->n_members == 0) {
@@ -314,6 +326,7 @@ void part_state_run(struct groups_part *part, struct group_state *g, uint64_t no
         state_forget(part, g);
         return;
     }
+    note_pending(part, g);
     if (group_state_assign(g, now_ns)) {
         log_info("group_assigned", "group=" LOG_Q " members=%u partitions=%u generation=%llu",
                  g->name, g->n_members, g->n_slots, (unsigned long long)g->generation);

@@ -34,6 +34,8 @@ const struct view_producer *coordinator_known_producer(struct coordinator *co, c
 /* Requests; negative: the caller closes the connection with that error. */
 int broker_handle_init_producer(struct conn *c, const struct frame *frame,
                                 const ProtobufCMessage *head, struct error *err);
+int broker_handle_end_transaction(struct conn *c, const struct frame *frame,
+                                  const ProtobufCMessage *head, struct error *err);
 int broker_handle_group_poll(struct conn *c, const struct frame *frame,
                              const ProtobufCMessage *head, struct error *err);
 int broker_handle_group_leave(struct conn *c, const struct frame *frame,

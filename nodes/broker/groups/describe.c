@@ -8,6 +8,7 @@
 #include "nodes/broker/groups/classic/consumer.h"
 #include "nodes/broker/groups/share.h"
 #include "nodes/broker/groups/summary.h"
+#include "nodes/broker/transactions/native.h"
 #include "proto/kafka/arena.h"
 
 #define DESCRIPTION_BYTES_MAX (64u << 20)
@@ -87,7 +88,7 @@ int broker_handle_group_offsets(struct conn *c, const struct frame *frame,
     return reply_from(&arena, c, BROKER_GROUP_OFFSETS, frame->correlation, &reply.base, err);
 }
 
-/* --- All groups of a partition --- */
+/* --- All groups or transactions of a partition --- */
 
 static void fill_brief(Weir__BrokerGroupDescription *d, const struct group_summary *s)
 {
@@ -108,6 +109,7 @@ struct listing {
     struct conn *conn;
     struct groups_part *part;
     uint64_t correlation;
+    bool is_of_transactions;
     struct bytes names; /* a NUL follows each */
     size_t next;        /* in `names` */
     struct bytes head;  /* packed BrokerGroups: protobuf joins their lists */
@@ -141,6 +143,15 @@ static void note_names(struct listing *l)
         if (part_state(l->part, name) == NULL) {
             note_unless_stored(l, name);
         }
+    }
+}
+
+static void note_transactions(struct listing *l)
+{
+    LIST_FOREACH(it, &l->part->view.txns.unfinished)
+    {
+        const char *id = list_entry(it, struct view_txn, order)->txn.id;
+        bytes_put(&l->names, id, strlen(id) + 1);
     }
 }
 
@@ -189,7 +200,11 @@ static void list_slice(struct turn *turn)
     while (rv == 0 && l->next < l->names.len) {
         const char *name = (const char *)l->names.data + l->next;
         l->next += strlen(name) + 1;
-        list_group(l, name);
+        if (l->is_of_transactions) {
+            txn_native_describe(c, l->part, name, &l->head);
+        } else {
+            list_group(l, name);
+        }
         rv = bytes_error(&l->head);
         if (rv == 0 && !turn_has_time(c->share)) {
             turn_wait(c->share, turn, list_slice);
@@ -199,11 +214,11 @@ static void list_slice(struct turn *turn)
     end_listing(l, rv);
 }
 
-static int handle_all(struct conn *c, const struct frame *frame, uint32_t partition,
-                      struct error *err)
+static int handle_all(struct conn *c, const struct frame *frame,
+                      const Weir__BrokerGroupDescribeRequest *m, struct error *err)
 {
     struct coordinator *co = c->broker->coordinator;
-    struct groups_part *part = partition < co->n_parts ? &co->parts[partition] : NULL;
+    struct groups_part *part = m->partition < co->n_parts ? &co->parts[m->partition] : NULL;
     int rv = part != NULL ? part_ready(part) : WEIR_ENOTFOUND;
     if (rv != 0) {
         broker_conn_reply_error(c, frame->correlation, rv, error_name(rv),
@@ -217,7 +232,12 @@ static int handle_all(struct conn *c, const struct frame *frame, uint32_t partit
     *l = (struct listing){.conn = c, .part = part, .correlation = frame->correlation};
     bytes_init(&l->names, LIST_BYTES_MAX);
     bytes_init(&l->head, LIST_BYTES_MAX);
-    note_names(l);
+    l->is_of_transactions = m->transactions;
+    if (m->transactions) {
+        note_transactions(l);
+    } else {
+        note_names(l);
+    }
     c->is_listing = true;
     turn_init(&l->turn);
     turn_wait(c->share, &l->turn, list_slice);
@@ -378,7 +398,7 @@ int broker_handle_group_describe(struct conn *c, const struct frame *frame,
     struct kafka_arena arena;
     struct group_summary s;
     if (m->group[0] == '\0') {
-        return handle_all(c, frame, m->partition, err);
+        return handle_all(c, frame, m, err);
     }
     struct groups_part *part = groups_part_for(c, frame, m->group);
     if (part == NULL) {

@@ -4,6 +4,7 @@
 
 #include "base/fault.h"
 #include "nodes/broker/groups/coordinator_priv.h"
+#include "nodes/broker/transactions/native.h"
 
 static int check_name(const struct broker *b, const char *group, struct error *why)
 {
@@ -338,6 +339,71 @@ static int check_commit(struct groups_part *part, uint16_t user, const Weir__Bro
     return 0;
 }
 
+/* A commit that waits for the coordinator of its transaction. */
+struct pending_commit {
+    struct conn *conn;
+    uint64_t correlation;
+    struct groups_part *part;
+    ProtobufCMessage *head;
+    struct error refusal;
+};
+
+static bool may_write_pending(void *data)
+{
+    struct pending_commit *p = data;
+    const Weir__BrokerGroupCommit *m = (const Weir__BrokerGroupCommit *)p->head;
+    return check_commit(p->part, group_user_of(&p->conn->session), m, &p->refusal) == 0 &&
+           txn_native_check_offsets(p->part, m, &p->refusal) == 0;
+}
+
+static void on_pending(void *data, int status)
+{
+    struct pending_commit *p = data;
+    struct conn *c = p->conn;
+    c->n_produces--;
+    if (status == 0) {
+        Weir__BrokerGroupCommitted m = WEIR__BROKER_GROUP_COMMITTED__INIT;
+        broker_conn_reply(c, BROKER_GROUP_COMMITTED, p->correlation, &m.base);
+    } else if (p->refusal.code != 0) {
+        broker_conn_reply_error(c, p->correlation, p->refusal.code, p->refusal.text, NULL);
+    } else {
+        txn_native_refuse(c, p->correlation, status, part_replica(p->part));
+    }
+    message_free(p->head);
+    free(p);
+    broker_conn_settle(c);
+}
+
+static int propose_pending(struct conn *c, const struct frame *frame, struct groups_part *part,
+                           const Weir__BrokerGroupCommit *m)
+{
+    struct groups_batch batch;
+    struct txn_offsets offsets = {
+        .user = group_user_of(&c->session), .may_write = may_write_pending, .done = on_pending};
+    if (m->member[0] == '\0' || !txn_native_claim(m->transaction, &offsets.claim)) {
+        return WEIR_EINVAL;
+    }
+    struct pending_commit *p = malloc(sizeof(*p));
+    if (p == NULL) {
+        return WEIR_EBUSY;
+    }
+    *p = (struct pending_commit){.conn = c, .correlation = frame->correlation, .part = part};
+    offsets.data = p;
+    int rv = message_unpack(frame, &p->head, NULL);
+    if (rv == 0) {
+        groups_batch_begin(&batch, part);
+        put_offsets(&batch, part, offsets.user, m);
+        rv = txn_commit_offsets(part, &batch, &offsets);
+    }
+    if (rv != 0) {
+        message_free(p->head);
+        free(p);
+        return rv;
+    }
+    c->n_produces++;
+    return 0;
+}
+
 int broker_handle_group_commit(struct conn *c, const struct frame *frame,
                                const ProtobufCMessage *head, struct error *err)
 {
@@ -350,7 +416,8 @@ int broker_handle_group_commit(struct conn *c, const struct frame *frame,
     }
     int rv = check_commit(part, group_user_of(&c->session), m, &why);
     if (rv == 0) {
-        rv = propose(c, frame, part, m);
+        rv = m->transaction != NULL ? propose_pending(c, frame, part, m)
+                                    : propose(c, frame, part, m);
         (void)error_set(&why, rv, "%s", error_name(rv));
     }
     if (rv != 0) {

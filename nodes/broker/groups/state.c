@@ -305,7 +305,8 @@ int group_state_join(struct group_state *g, const char *id, size_t size,
 static bool is_free_for(const struct group_state *g, const struct group_slot *s,
                         const struct membership *m)
 {
-    return s->holder == NULL && s->target == m && s->refused != m && g->commits->ended >= s->after;
+    return s->holder == NULL && s->target == m && s->refused != m && !s->is_pending &&
+           g->commits->ended >= s->after;
 }
 
 void membership_leave(struct membership *m, uint64_t now_ns)

@@ -69,6 +69,7 @@ struct group_slot {
     const struct membership *refused;
     bool listed;      /* in the current poll */
     bool is_revoking; /* KIP-848: its holder was told to release it */
+    bool is_pending;  /* not assignable: an unfinished transaction has an offset for it */
 };
 
 struct group_topic {
