@@ -1,7 +1,7 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
   operator.c compaction.c members.c check_groups.c clone.c trim.c sleep.c homes.c light_front.c
-  keyed.c rounds.c)
+  keyed.c rounds.c transactions.c check_transactions.c)
 set(sim_libraries weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft
   -Wl,--wrap=batch_compress,--wrap=compact_reach

@@ -11,6 +11,7 @@
 #include "consensus/group_impl.h"
 #include "nodes/broker/broker_priv.h"
 #include "sim.h"
+#include "transactions.h"
 
 #define GROUPS_MAX   SIM_GROUPS_MAX
 #define TERMS_MAX    65536
@@ -92,7 +93,7 @@ static uint64_t *refused_at(uint64_t id)
     return &refused[(id * 0x9e3779b97f4a7c15ull >> 40) % REFUSED_ROOM];
 }
 
-static void learn_record(struct oracle *o, unsigned group, uint64_t id)
+static void learn_record(struct oracle *o, unsigned group, uint64_t id, bool in_transaction)
 {
     uint64_t room = (uint64_t)o->ids_room;
     o->ids = grown(o->ids, &room, (uint64_t)o->end, sizeof(*o->ids));
@@ -100,6 +101,13 @@ static void learn_record(struct oracle *o, unsigned group, uint64_t id)
     o->ids[o->end++] = id;
     if (group >= sim.n_written || (group_compacted(group) && is_tombstone_id(id))) {
         return; /* the broker's own record, or one without a sequence */
+    }
+    if (*refused_at(id) == id && !offset_is_marker(group, o->end - 1)) {
+        sim_violate(SIM_DOUBLED, "%s offset %" PRId64 ": record %016" PRIx64 " was refused",
+                    group_text(group), o->end - 1, id);
+    }
+    if (in_transaction) {
+        return; /* check_transactions.c counts these */
     }
     unsigned client = (unsigned)(id >> 56), life = id >> 48 & 0xff;
     uint64_t sequence = id & 0xffffffffffull;
@@ -121,10 +129,6 @@ static void learn_record(struct oracle *o, unsigned group, uint64_t id)
     }
     *last = sequence;
     check_turn(o, group, client, life);
-    if (*refused_at(id) == id) {
-        sim_violate(SIM_DOUBLED, "%s offset %" PRId64 ": record %016" PRIx64 " was refused",
-                    group_text(group), o->end - 1, id);
-    }
 }
 
 static void learn(struct oracle *o, unsigned group, const struct partition_entry *e)
@@ -154,6 +158,8 @@ static void learn(struct oracle *o, unsigned group, const struct partition_entry
     if (e->type != LOG_ENTRY_BATCH) {
         return;
     }
+    bool in_transaction =
+        sim.options.transactions && group < sim.n_written && check_transaction_learn(group, e);
     struct batch_iter it;
     struct batch_record record;
     struct error err = {0};
@@ -164,7 +170,7 @@ static void learn(struct oracle *o, unsigned group, const struct partition_entry
         if (group >= sim.n_written) {
             check_groups_learn(group, &record);
         }
-        learn_record(o, group, record_id(group, &record));
+        learn_record(o, group, record_id(group, &record), in_transaction);
         rv = 0;
     }
     bytes_close(&plain);
@@ -290,6 +296,9 @@ static void check_replica(struct process *p, unsigned group, const struct replic
             compare(p->machine->id, group, g->partition, from > first ? from : first, commit);
         }
     }
+    if (sim.options.transactions && group < sim.n_written) {
+        check_transaction_replica(p->machine->id, group, g->partition);
+    }
 }
 
 const struct replica *replica_of(const struct process *p, unsigned group)
@@ -352,10 +361,27 @@ void check_named(unsigned client, unsigned life)
     named[client - sim.n_nodes - 1][life & 0xff] = true;
 }
 
+bool check_may_skip(unsigned group, int64_t from, int64_t end)
+{
+    if (sim.options.transactions && from < oracles[group].start) {
+        from = oracles[group].start; /* no record behind it may be left to read */
+    }
+    for (int64_t o = from; o < end; o++) {
+        if (!offset_is_marker(group, o) && !offset_is_aborted(group, o) &&
+            !compaction_takes(group, o, o + 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void check_consumed(unsigned group, int64_t offset, uint64_t id, int64_t *next)
 {
+    if (sim.options.transactions) {
+        check_transaction_consumed(group, offset);
+    }
     bool skipped =
-        offset > *next && (*next < oracles[group].start || compaction_takes(group, *next, offset));
+        offset > *next && (*next < oracles[group].start || check_may_skip(group, *next, offset));
     if ((offset != *next && !skipped) || !is_at(group, offset, id)) {
         sim_violate(SIM_CONSUMED,
                     "%s: a consumer got record %016" PRIx64 " at offset %" PRId64

@@ -9,6 +9,7 @@
 #include "nodes/broker/groups/coordinator_priv.h"
 #include "proto/groups.pb-c.h"
 #include "sim.h"
+#include "transactions.h"
 
 /* Progress of a crowd in one group of the log. */
 struct progress {
@@ -66,7 +67,7 @@ static bool crowd_done(unsigned crowd, unsigned group)
     const struct progress *p = &progress[crowd][group];
     int64_t end = check_end_offset(group);
     int64_t done = p->processed < p->committed ? p->processed : p->committed;
-    return check_start_offset(group) >= end || (done >= 0 && compaction_takes(group, done, end));
+    return check_start_offset(group) >= end || (done >= 0 && check_may_skip(group, done, end));
 }
 
 const char *check_crowds_missing(void)
@@ -94,6 +95,10 @@ const char *check_crowds_missing(void)
 /* A fenced member would commit an offset or generation behind its successor's. */
 static void check_offset(const Weir__GroupOffset *m)
 {
+    if (strcmp(m->group, SIM_READERS) == 0) {
+        check_transaction_offset(m);
+        return;
+    }
     unsigned crowd = m->group[strlen(m->group) - 1] == '1';
     unsigned group = group_index(m->topic) + m->partition;
     if (strncmp(m->group, "crowd-", 6) != 0 || group >= sim.n_written) {
@@ -121,8 +126,18 @@ static void check_offset(const Weir__GroupOffset *m)
     p->generation = m->generation;
 }
 
+static bool ends_pending_offset(const struct batch_record *r)
+{
+    return r->value == NULL && r->key_len > (int32_t)strlen(PENDING_KEY) &&
+           memcmp(r->key, PENDING_KEY, strlen(PENDING_KEY)) == 0;
+}
+
 static void learn_groups(unsigned part, const struct batch_record *r)
 {
+    if (ends_pending_offset(r)) {
+        (void)group_view_apply(&views[part], r);
+        return;
+    }
     Weir__GroupsRecord *m =
         r->value != NULL
             ? weir__groups_record__unpack(NULL, (size_t)r->value_len, (const uint8_t *)r->value)
@@ -134,6 +149,8 @@ static void learn_groups(unsigned part, const struct batch_record *r)
     }
     if (m->body_case == WEIR__GROUPS_RECORD__BODY_OFFSET) {
         check_offset(m->offset);
+    } else if (m->body_case == WEIR__GROUPS_RECORD__BODY_TRANSACTION) {
+        check_transaction_state(m->transaction);
     } else if (m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER) {
         sim_say("producer %s: id %" PRIx64 ", epoch %u, owner %" PRIx64, m->producer->name,
                 (uint64_t)m->producer->id, m->producer->epoch, m->producer->owner);
@@ -153,17 +170,44 @@ void check_groups_learn(unsigned group, const struct batch_record *r)
 
 /* --- Comparison at the end --- */
 
+bool check_groups_have_transactions(void)
+{
+    for (unsigned i = 0; i < n_of_groups; i++) {
+        if (!list_empty(&views[i].txns.unfinished) || views[i].pending.by_key.n > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* All of `a` are finished. */
+static bool equal_transactions(struct group_view *a, struct group_view *b)
+{
+    LIST_FOREACH(it, &a->txns.finished)
+    {
+        const struct txn *x = &list_entry(it, struct view_txn, order)->txn;
+        const struct view_txn *y = view_txn_find(b, x->id);
+        if (y == NULL || y->txn.phase != x->phase || y->txn.serial != x->serial ||
+            y->txn.producer.epoch != x->producer.epoch) {
+            return false;
+        }
+    }
+    return a->txns.by_id.n == b->txns.by_id.n && a->pending.by_key.n == b->pending.by_key.n;
+}
+
 static bool equal_views(struct group_view *a, struct group_view *b)
 {
     bool equal = a->groups.n == b->groups.n && a->n_offsets == b->n_offsets &&
-                 a->producers.n == b->producers.n;
+                 a->producers.n == b->producers.n && equal_transactions(a, b);
     const struct view_producer *x = group_view_producer(a, SIM_PRODUCER);
     const struct view_producer *y = group_view_producer(b, SIM_PRODUCER);
     equal = equal && (x == NULL) == (y == NULL) &&
             (x == NULL || (x->id == y->id && x->epoch == y->epoch && x->owner == y->owner));
-    for (unsigned crowd = 0; crowd < SIM_CROWDS_MAX; crowd++) {
-        char name[16];
-        (void)snprintf(name, sizeof(name), "crowd-%u", crowd);
+    for (unsigned crowd = 0; crowd <= SIM_CROWDS_MAX; crowd++) {
+        char name[16] = SIM_READERS;
+        if (crowd < SIM_CROWDS_MAX) {
+            (void)snprintf(name, sizeof(name), "crowd-%u", crowd);
+        }
         for (unsigned t = 0; t < sim.n_topics; t++) {
             const struct config_topic *topic = &sim.config[1].topics[t];
             for (uint32_t k = 0; k < topic->partitions; k++) {

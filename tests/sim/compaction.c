@@ -11,6 +11,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "rounds.h"
 #include "sim.h"
+#include "transactions.h"
 
 struct kept_record {
     uint64_t key;    /* hash; 0: no key */
@@ -23,6 +24,7 @@ struct kept_entry {
     uint8_t *payload; /* uncompressed; NULL: not a batch */
     uint32_t len;
     enum batch_codec codec;
+    struct entry_transaction trailer; /* serial 0: none */
 };
 
 struct kept {
@@ -105,6 +107,16 @@ static void learn_control(struct kept *k, const struct partition_entry *e)
     }
 }
 
+/* Serial 0: the entry has none. */
+static struct entry_transaction cut_trailer(struct partition_entry *e)
+{
+    struct entry_transaction trailer = {0};
+    if (entry_transaction_of(e->payload, e->len, &trailer)) {
+        e->len -= ENTRY_TRANSACTION_SIZE;
+    }
+    return trailer;
+}
+
 /* Decompresses the batch, into memory that is valid until the next call. Returns its codec. */
 static enum batch_codec expand(struct partition_entry *e)
 {
@@ -147,6 +159,7 @@ void compaction_learn(unsigned group, const struct partition_entry *e)
     }
     struct kept_entry *entry = &k->entries[e->index.v];
     struct partition_entry plain = *e;
+    entry->trailer = cut_trailer(&plain);
     entry->codec = expand(&plain);
     entry->payload = sim_alloc(plain.len);
     entry->len = plain.len;
@@ -166,7 +179,16 @@ static bool goes(const struct kept *k, int64_t offset)
     if (offset >= k->upto || r->key == 0) {
         return false;
     }
-    return r->next < k->upto || (r->tombstone && r->time_ms < k->tombstones_ms);
+    unsigned group = (unsigned)(k - kept);
+    if (offset_is_marker(group, offset)) {
+        return r->time_ms < k->tombstones_ms;
+    }
+    int64_t next = r->next;
+    while (offset_is_aborted(group, next)) {
+        next = k->records[next].next;
+    }
+    return offset_is_aborted(group, offset) || next < k->upto ||
+           (r->tombstone && r->time_ms < k->tombstones_ms);
 }
 
 bool compaction_takes(unsigned group, int64_t from, int64_t end)
@@ -216,12 +238,13 @@ static bool is_superseded(const struct kept *k, uint64_t index)
 {
     struct batch_producer own = batch_producer_of(k->entries[index].payload);
     unsigned n_later = 0;
+    unsigned n_needed = k->entries[index].trailer.kind == ENTRY_RECORDS ? PRODUCER_BATCHES : 1;
     for (uint64_t i = index + 1; own.id >= 0 && i < k->n_entries; i++) {
         if (k->entries[i].payload == NULL) {
             continue;
         }
         struct batch_producer later = batch_producer_of(k->entries[i].payload);
-        if (later.id == own.id && (later.epoch != own.epoch || ++n_later == PRODUCER_BATCHES)) {
+        if (later.id == own.id && (later.epoch != own.epoch || ++n_later == n_needed)) {
             return true;
         }
     }
@@ -256,6 +279,27 @@ static bool may_be_plain(const struct kept *k, const struct partition_entry *e)
            (info.record_count == 0 || info.base_offset.v < k->plain_upto);
 }
 
+/* Compaction turns a transaction's batch into an ordinary one, with only committed records. */
+static bool is_settled_rightly(const struct choice *choice, const struct partition_entry *e,
+                               bool is_settled)
+{
+    const struct kept *k = choice->k;
+    unsigned group = (unsigned)(k - kept);
+    int64_t offset = e->base_offset.v;
+    bool is_hidden = offset_is_marker(group, offset) || offset_is_aborted(group, offset);
+    bool is_due = is_hidden ? goes(k, offset) : offset < k->upto;
+    if (!is_settled) {
+        return !is_due || choice->e != NULL;
+    }
+    return is_due && (!is_hidden || entry_is_empty(e->payload));
+}
+
+static bool equal_trailers(struct entry_transaction a, struct entry_transaction b)
+{
+    return a.kind == b.kind && a.fences == b.fences && a.serial == b.serial && a.first == b.first &&
+           a.stable == b.stable;
+}
+
 /* The entry equals the original without the records that the choice deletes. Decompresses it. */
 static bool equals_thinned(const struct kept *k, struct partition_entry *e, struct choice *choice)
 {
@@ -265,15 +309,25 @@ static bool equals_thinned(const struct kept *k, struct partition_entry *e, stru
     if (was == NULL || was->payload == NULL || e->type != LOG_ENTRY_BATCH) {
         return false;
     }
+    bool has_same_trailer = equal_trailers(cut_trailer(e), was->trailer);
+    bool is_settled = was->trailer.serial != 0 &&
+                      (batch_attributes(e->payload) & BATCH_ATTRIBUTE_TRANSACTIONAL) == 0;
+    if (was->trailer.serial != 0 && !is_settled_rightly(choice, e, is_settled)) {
+        return false;
+    }
     enum batch_codec codec = expand(e);
     if (codec != was->codec && (codec != BATCH_CODEC_NONE || !may_be_plain(k, e))) {
         return false;
     }
     bytes_init(&out, was->len + 1u);
-    bool equal = batch_thin(was->payload, was->len, stays, choice, &out, &removed, NULL) == 0 &&
-                 ((out.len == e->len && memcmp(out.data, e->payload, e->len) == 0) ||
-                  is_blank_of(k, e, &out)) &&
-                 choice->wrong < 0;
+    bool equal = batch_thin(was->payload, was->len, stays, choice, &out, &removed, NULL) == 0;
+    if (equal && is_settled) {
+        out.len = entry_settle(out.data, out.len, true);
+    }
+    equal = equal &&
+            ((has_same_trailer && out.len == e->len && memcmp(out.data, e->payload, e->len) == 0) ||
+             is_blank_of(k, e, &out)) &&
+            choice->wrong < 0;
     bytes_close(&out);
     return equal;
 }

@@ -27,7 +27,8 @@ struct report {
     uint64_t trace, simulated_ns;
     unsigned violation;
     struct {
-        uint64_t events, acked, unknown, committed, consumed, crashes, elections, sleeps;
+        uint64_t events, acked, unknown, committed, consumed, crashes, elections, sleeps, commits,
+            aborts;
     } count;
 };
 
@@ -107,7 +108,8 @@ static void run(const struct sim_options *options, struct report *ret_report)
         .simulated_ns = sim.now_ns,
         .violation = sim.violation,
         .count = {sim.count.events, sim.count.acked, sim.count.unknown, sim.count.committed,
-                  sim.count.consumed, sim.count.crashes, sim.count.elections, sim.count.sleeps},
+                  sim.count.consumed, sim.count.crashes, sim.count.elections, sim.count.sleeps,
+                  sim.count.commits, sim.count.aborts},
     };
 }
 
@@ -167,6 +169,8 @@ static void add(struct totals *t, const struct report *r)
     t->sum.count.crashes += r->count.crashes;
     t->sum.count.elections += r->count.elections;
     t->sum.count.sleeps += r->count.sleeps;
+    t->sum.count.commits += r->count.commits;
+    t->sum.count.aborts += r->count.aborts;
 }
 
 /* Prints the other options that reproduce the run. */
@@ -183,6 +187,9 @@ static void say_options(const struct sim_options *o)
     }
     if (o->trim) {
         printf(" --trim");
+    }
+    if (o->transactions) {
+        printf(" --transactions");
     }
     if (o->idle) {
         printf(" --idle");
@@ -279,6 +286,7 @@ static void usage(void)
                     "  --shards N       shards of a node, 1 to 3; default: by seed\n"
                     "  --named          all clients share one producer name\n"
                     "  --trim           one topic is trimmed on request, like those of the views\n"
+                    "  --transactions   clients also write and read in transactions\n"
                     "  --idle           partitions are often idle, as in every eighth seed\n"
                     "  --clone          a second process starts from a copy of a node's disk\n"
                     "  --fronts N       N front nodes, 8 to 4096, lose one of four zones\n"
@@ -330,6 +338,14 @@ static void take_seeds(struct options *o, const char *text)
     }
     o->last = whole_number(end + 2);
     if (o->last < o->first) {
+        usage();
+    }
+}
+
+static void take_fronts(struct options *o, const char *text)
+{
+    o->run.fronts = (unsigned)whole_number(text);
+    if (o->run.fronts < 8 || o->run.fronts > 4096) {
         usage();
     }
 }
@@ -386,6 +402,9 @@ static void take_option(struct options *o, int c)
     case 'T':
         o->run.trim = true;
         break;
+    case 'X':
+        o->run.transactions = true;
+        break;
     case 'I':
         o->run.idle = true;
         break;
@@ -396,10 +415,7 @@ static void take_option(struct options *o, int c)
         o->run.busy = true;
         break;
     case 'H':
-        o->run.fronts = (unsigned)whole_number(optarg);
-        if (o->run.fronts < 8 || o->run.fronts > 4096) {
-            usage();
-        }
+        take_fronts(o, optarg);
         break;
     case 't':
         o->run.seconds = (unsigned)whole_number(optarg);
@@ -436,6 +452,7 @@ static void parse(int argc, char **argv, struct options *o)
         {"shards", required_argument, NULL, 'h'},
         {"named", no_argument, NULL, 'N'},
         {"trim", no_argument, NULL, 'T'},
+        {"transactions", no_argument, NULL, 'X'},
         {"idle", no_argument, NULL, 'I'},
         {"clone", no_argument, NULL, 'c'},
         {"fronts", required_argument, NULL, 'H'},
@@ -512,6 +529,11 @@ int main(int argc, char **argv)
            (unsigned long long)(t.sum.count.crashes / per),
            (unsigned long long)(t.sum.count.elections / per),
            (unsigned long long)(t.sum.count.sleeps / per));
+    if (o.run.transactions) {
+        printf("a run: %llu transactions committed, %llu aborted\n",
+               (unsigned long long)(t.sum.count.commits / per),
+               (unsigned long long)(t.sum.count.aborts / per));
+    }
     if (o.expect) {
         printf("%s: first violation at seed %llu\n", t.bad > 0 ? "found" : "NOT FOUND",
                (unsigned long long)t.first_bad);

@@ -134,18 +134,22 @@ enum sim_fault {
 };
 
 enum sim_violation {
-    SIM_DIVERGED, /* two nodes committed different entries */
-    SIM_LOST,     /* an acknowledged record is gone or was never committed */
-    SIM_LEADERS,  /* two leaders in one term */
-    SIM_BACK,     /* a commit index or term went back */
-    SIM_OFFSETS,  /* offsets with a gap, or changed ones */
-    SIM_DOUBLED,  /* a record was stored twice */
-    SIM_ORDER,    /* records of a producer out of order */
-    SIM_CONSUMED, /* a consumer's records differ from the log */
-    SIM_STALE,    /* a linearizable read missed an earlier acknowledged record */
-    SIM_STUCK,    /* no progress after healing */
-    SIM_UNEQUAL,  /* logs that differ after healing */
-    SIM_FAILED,   /* a replica rejected files that nothing had damaged */
+    SIM_DIVERGED,     /* two nodes committed different entries */
+    SIM_LOST,         /* an acknowledged record is gone or was never committed */
+    SIM_LEADERS,      /* two leaders in one term */
+    SIM_BACK,         /* a commit index or term went back */
+    SIM_OFFSETS,      /* offsets with a gap, or changed ones */
+    SIM_DOUBLED,      /* a record was stored twice */
+    SIM_ORDER,        /* records of a producer out of order */
+    SIM_CONSUMED,     /* a consumer's records differ from the log */
+    SIM_STALE,        /* a linearizable read missed an earlier acknowledged record */
+    SIM_STUCK,        /* no progress after healing */
+    SIM_UNEQUAL,      /* logs that differ after healing */
+    SIM_FAILED,       /* a replica rejected files that nothing had damaged */
+    SIM_ABORTED_READ, /* a consumer got an aborted record, or a marker */
+    SIM_OPEN_READ,    /* a record at or behind an open transaction is readable */
+    SIM_TORN,         /* the parts of a transaction have different outcomes */
+    SIM_HANGING,      /* nobody will end a transaction */
     SIM_VIOLATIONS
 };
 
@@ -158,6 +162,7 @@ struct sim_options {
     bool named;       /* all clients share one producer name; else, in half of the seeds, some do */
     bool clone;
     bool trim;
+    bool transactions;
     bool idle;       /* partitions are often left alone; also in every eighth seed */
     unsigned fronts; /* not 0: the run of homes.c, with so many front nodes */
     bool busy;       /* in that run, they get unequal loads */
@@ -194,7 +199,7 @@ struct sim {
     unsigned violation; /* enum sim_violation + 1; 0: none so far */
     struct {
         uint64_t events, acked, unknown, refused, committed, consumed, crashes, elections, rolls,
-            resets, sleeps;
+            resets, sleeps, commits, aborts;
     } count;
 };
 extern struct sim sim;
@@ -346,6 +351,8 @@ void check_refused(unsigned group, uint64_t id);
 void check_named(unsigned client, unsigned life);
 /* A consumer got a record; *next is the expected offset. */
 void check_consumed(unsigned group, int64_t offset, uint64_t id, int64_t *next);
+/* A consumer may get no record of [from, end). */
+bool check_may_skip(unsigned group, int64_t from, int64_t end);
 int64_t check_end_offset(unsigned group);
 /* Records below this offset may be deleted, and some node has done so. */
 int64_t check_start_offset(unsigned group);
@@ -363,6 +370,7 @@ void check_crowd_processed(unsigned crowd, unsigned group, int64_t upto);
 const char *check_crowds_missing(void); /* NULL: everything is processed and committed */
 /* A committed record of the broker's own topics. */
 void check_groups_learn(unsigned group, const struct batch_record *r);
+bool check_groups_have_transactions(void); /* unfinished ones, or pending offsets */
 bool check_fold_is_current(const struct process *p, unsigned group);
 void check_fold(unsigned node, const struct process *p, unsigned group);
 

@@ -9,6 +9,7 @@
 
 #include "base/murmur2.h"
 #include "sim.h"
+#include "transactions.h"
 #include "workload.h"
 
 #define GROUPS_MAX      SIM_GROUPS_MAX
@@ -180,6 +181,9 @@ static void ask_offsets(struct sim_client *c, unsigned group)
     struct question *q = sim_alloc(sizeof(*q));
     q->group = group;
     q->acked_end = work.acked_end[group];
+    if (sim.options.transactions && check_stable_offset(group) < q->acked_end) {
+        q->acked_end = check_stable_offset(group);
+    }
     q->offsets.data = q;
     if (weir_offsets(c->client, topic->name, partition, true, &q->offsets, on_offsets) != 0) {
         free(q);
@@ -306,6 +310,9 @@ static void on_client(struct event *event)
         abort();
     }
     c->member = member_new(p, c->client);
+    if (sim.options.transactions) {
+        transactions_boot(p, &options);
+    }
     c->timer.data = c;
     env_timer_start(&c->timer, 1000, on_timer);
     for (unsigned g = 0; g < sim.n_written; g++) {
@@ -333,6 +340,7 @@ void workload_init(void)
 void workload_end(void)
 {
     work.ending = true;
+    transactions_end();
 }
 
 /* --- The end --- */
@@ -340,6 +348,9 @@ void workload_end(void)
 const char *workload_missing(void)
 {
     static char text[160];
+    if (sim.options.transactions && transactions_missing() != NULL) {
+        return transactions_missing();
+    }
     for (unsigned g = 0; g < sim.n_written; g++) {
         if (work.acked_at_end[g] == 0) {
             (void)snprintf(text, sizeof(text), "%s accepts no records", group_text(g));
@@ -360,7 +371,7 @@ const char *workload_missing(void)
             const struct reader *r = &p->client->readers[g];
             if (r->consumer != NULL && r->next < check_end_offset(g) &&
                 check_start_offset(g) < check_end_offset(g) &&
-                !compaction_takes(g, r->next, check_end_offset(g))) {
+                !check_may_skip(g, r->next, check_end_offset(g))) {
                 (void)snprintf(text, sizeof(text), "client %u has read %s up to %lld of %lld", i,
                                group_text(g), (long long)r->next, (long long)check_end_offset(g));
                 return text;

@@ -9,10 +9,22 @@
 struct sim sim;
 
 static const char *const violation_names[SIM_VIOLATIONS] = {
-    [SIM_DIVERGED] = "diverged", [SIM_LOST] = "lost",         [SIM_LEADERS] = "two leaders",
-    [SIM_BACK] = "went back",    [SIM_OFFSETS] = "offsets",   [SIM_DOUBLED] = "doubled",
-    [SIM_ORDER] = "order",       [SIM_CONSUMED] = "consumed", [SIM_STUCK] = "stuck",
-    [SIM_STALE] = "stale read",  [SIM_UNEQUAL] = "unequal",   [SIM_FAILED] = "failed",
+    [SIM_DIVERGED] = "diverged",
+    [SIM_LOST] = "lost",
+    [SIM_LEADERS] = "two leaders",
+    [SIM_BACK] = "went back",
+    [SIM_OFFSETS] = "offsets",
+    [SIM_DOUBLED] = "doubled",
+    [SIM_ORDER] = "order",
+    [SIM_CONSUMED] = "consumed",
+    [SIM_STUCK] = "stuck",
+    [SIM_STALE] = "stale read",
+    [SIM_UNEQUAL] = "unequal",
+    [SIM_FAILED] = "failed",
+    [SIM_ABORTED_READ] = "aborted read",
+    [SIM_OPEN_READ] = "open read",
+    [SIM_TORN] = "torn",
+    [SIM_HANGING] = "hanging",
 };
 
 /* --- Random numbers --- */
