@@ -1,7 +1,7 @@
 weir_layer(jepsen/history SOURCES history/history.c history/edn.c history/memory.c history/ops.c)
 
 # The checker does not link any server code.
-weir_layer(jepsen/check SOURCES check/report.c check/table.c check/windows.c check/kafka.c check/linear.c check/bank.c
+weir_layer(jepsen/check SOURCES check/report.c check/table.c check/windows.c check/kafka.c check/transactions.c check/linear.c check/bank.c
   check/ledger.c check/set.c check/chat.c check/lifecycle.c check/archive.c check/probes.c check/removals.c check/stalls.c check/stats.c check/plot.c DEPS jepsen/history LIBS m)
 add_executable(weir-check check/main.c)
 target_link_libraries(weir-check PRIVATE weir_flags weir_jepsen_check weir_jepsen_history)
@@ -23,7 +23,8 @@ target_link_libraries(weir-jepsen PRIVATE weir_flags weir_jepsen_control weir_je
   weir_jepsen_history weir_clients_log weir_net weir_proto weir_log weir_base PkgConfig::jansson m)
 pkg_check_modules(rdkafka IMPORTED_TARGET rdkafka)
 if(rdkafka_FOUND)
-  target_sources(weir_jepsen_workloads PRIVATE workloads/log_kafka.c)
+  target_sources(weir_jepsen_workloads PRIVATE workloads/kafka_clients.c workloads/log_kafka.c
+    workloads/log_txn.c workloads/txn_client.c)
   target_link_libraries(weir_jepsen_workloads PRIVATE PkgConfig::rdkafka)
   target_compile_definitions(weir-jepsen PRIVATE JEPSEN_HAS_RDKAFKA)
 endif()

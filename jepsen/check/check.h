@@ -14,6 +14,8 @@ struct checker {
 
 /* kafka.c: sends and polls of a log (jepsen.tests.kafka's anomalies). */
 void check_kafka(const struct ops *ops, struct report *r);
+/* The same, but undecided without commits, aborts, reads, or offsets in a transaction. */
+void check_txn(const struct ops *ops, struct report *r);
 /* linear.c: registers, each key separately (Wing and Gong 1993; Lowe 2017). */
 void check_linear(const struct ops *ops, struct report *r);
 /* bank.c: transfers between accounts. */

@@ -9,7 +9,7 @@
  *   precommitted-read     an operation read the value that it was sending
  *   lost-write            acknowledged, never read, although its offset or a later one was read
  *   unseen                acknowledged, never read, and nothing later was read
- *   int-poll-skip, int-nonmonotonic-poll    between two values of one poll
+ *   int-poll-skip, int-nonmonotonic-poll    between two values of one operation
  *   poll-skip, nonmonotonic-poll            between a process's polls without an assignment between
  *   nonmonotonic-send     a producer's later send has the lower offset
  *
@@ -22,60 +22,19 @@
  * For consumer groups (:subscribe [k ..], :group "g"; :commit {k next}, :group "g"):
  *
  *   group-skip            committed past a value that no member received
- *   group-unseen          acknowledged, and no member received it */
+ *   group-unseen          acknowledged, and no member received it
+ *
+ * The polls of a failed transaction count as reads, but its consumer returns to where it began.
+ * transactions.c has further anomalies. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "jepsen/check/check.h"
-#include "jepsen/check/table.h"
+#include "jepsen/check/kafka_priv.h"
 #include "jepsen/history/memory.h"
-
-#define GROUPS_MAX 32
-
-struct send {
-    const struct op *invocation;
-    int64_t key, value, offset; /* negative: unknown */
-    bool acknowledged, failed, polled;
-};
-
-struct known { /* an offset of a key */
-    int64_t key, offset;
-};
-
-struct kafka {
-    const struct ops *ops;
-    struct report *report;
-    struct send *sends;
-    size_t n_sends, cap_sends;
-    struct table send_of;    /* key, value -> sends */
-    struct table value_at;   /* key, offset -> value */
-    struct table offset_of;  /* key, value -> offset */
-    struct table highest;    /* key -> highest offset polled */
-    struct table rank;       /* key, offset -> position in the version order */
-    struct table life;       /* process -> number of its assignments */
-    struct table position;   /* process and life, key -> rank last polled */
-    struct table sent_last;  /* producer, key -> offset of its last stored send */
-    struct table acked;      /* key -> highest offset acknowledged so far */
-    struct table sought;     /* process -> its assignment starts at the beginning */
-    struct table group_of;   /* process -> group */
-    struct table given;      /* group and key, offset -> a member received it */
-    struct table committed;  /* group, key -> next */
-    struct table subscribed; /* group, key */
-    struct known *known;     /* sorted: the version orders, one after another */
-    size_t n_known, cap_known;
-    const struct edn *groups[GROUPS_MAX];
-    unsigned n_groups;
-    const struct op *last_op; /* the last operation in judge_step */
-    int64_t last_key;
-};
 
 /* --- Micro-operations --- */
 
-typedef void (*pair_fn)(struct kafka *k, const struct op *op, int64_t key, int64_t offset,
-                        int64_t value);
-
-/* Every [offset value] of every poll in it, in order. */
-static void each_polled(struct kafka *k, const struct op *op, pair_fn fn)
+void kafka_each_polled(struct kafka *k, const struct op *op, pair_fn fn)
 {
     for (const struct edn *mop = op->value != NULL ? op->value->first : NULL; mop != NULL;
          mop = mop->next) {
@@ -89,8 +48,7 @@ static void each_polled(struct kafka *k, const struct op *op, pair_fn fn)
     }
 }
 
-/* Every send in it; the offset is -1 if it was not reported. */
-static void each_sent(struct kafka *k, const struct op *op, pair_fn fn)
+void kafka_each_sent(struct kafka *k, const struct op *op, pair_fn fn)
 {
     for (const struct edn *mop = op->value != NULL ? op->value->first : NULL; mop != NULL;
          mop = mop->next) {
@@ -198,19 +156,26 @@ static bool is_data(const struct op *op)
            (edn_is(op->f, "send") || edn_is(op->f, "poll") || edn_is(op->f, "txn"));
 }
 
+bool kafka_is_result(const struct op *op)
+{
+    return is_data(op) && op->type != HISTORY_INVOKE;
+}
+
 static void learn(struct kafka *k)
 {
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
         if (is_data(op) && op->type == HISTORY_INVOKE) {
-            each_sent(k, op, take_invoked);
+            kafka_each_sent(k, op, take_invoked);
         }
     }
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
         if (is_data(op) && op->type == HISTORY_OK) {
-            each_sent(k, op, take_acknowledged);
-            each_polled(k, op, take_polled);
+            kafka_each_sent(k, op, take_acknowledged);
+        }
+        if (kafka_is_result(op)) {
+            kafka_each_polled(k, op, take_polled);
         }
     }
 }
@@ -303,9 +268,9 @@ static void judge_send_order(struct kafka *k)
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
         if (is_data(op) && op->type == HISTORY_INVOKE) {
-            each_sent(k, op, judge_send_begin);
+            kafka_each_sent(k, op, judge_send_begin);
         } else if (is_data(op) && op->type == HISTORY_OK) {
-            each_sent(k, op, take_send_end);
+            kafka_each_sent(k, op, take_send_end);
         }
     }
 }
@@ -333,7 +298,7 @@ static void rank_all(struct kafka *k)
     }
 }
 
-static int group_number(struct kafka *k, const struct op *op)
+int kafka_group_number(struct kafka *k, const struct op *op)
 {
     const struct edn *name = edn_get(op->map, "group");
     if (name == NULL) {
@@ -355,7 +320,7 @@ static int group_number(struct kafka *k, const struct op *op)
 /* Forgets the process's positions; in a group every partition may move. */
 static void take_assignment(struct kafka *k, const struct op *op)
 {
-    int group = edn_is(op->f, "subscribe") ? group_number(k, op) : -1;
+    int group = edn_is(op->f, "subscribe") ? kafka_group_number(k, op) : -1;
     *table_put(&k->group_of, op->process, 0, -1) = group;
     const struct edn *seeks = edn_get(op->map, "seek-to-beginning?");
     *table_put(&k->sought, op->process, 0, 0) =
@@ -375,11 +340,14 @@ static int64_t *position_of(struct kafka *k, int64_t process, int64_t key)
 static void judge_step(struct kafka *k, const struct op *op, int64_t key, int64_t offset,
                        int64_t value)
 {
-    bool inside = k->last_op == op && k->last_key == key; /* in the same poll */
+    int64_t *poller = table_put(&k->poller, op->process, key, -1);
+    bool inside = *poller == op - k->ops->at;
     int64_t rank = table_get(&k->rank, key, offset, -1);
-    int64_t *position = position_of(k, op->process, key);
-    k->last_op = op;
-    k->last_key = key;
+    int64_t *position = table_put(&k->reached, op->process, key, -1);
+    if (!inside) {
+        *position = *position_of(k, op->process, key);
+    }
+    *poller = op - k->ops->at;
     if (*position < 0 && rank > 0 && table_get(&k->sought, op->process, 0, 0) != 0) {
         report_anomaly(k->report, "seek-skip",
                        "{:process %lld :key %lld :offset %lld :skipped %lld :index %lld}",
@@ -398,22 +366,34 @@ static void judge_step(struct kafka *k, const struct op *op, int64_t key, int64_
                        (long long)(*position - rank), (long long)op->index);
     }
     *position = rank;
+    if (op->type != HISTORY_OK) {
+        return;
+    }
+    *position_of(k, op->process, key) = rank;
     int64_t group = table_get(&k->group_of, op->process, 0, -1);
     if (group >= 0) {
         (void)table_put(&k->given, table_key(group, UINT64_C(1) << 32, key), offset, 1);
     }
 }
 
-/* Forgets keys that moved to another member and may return: [k ...]. */
-static void take_rebalance(struct kafka *k, const struct op *op)
+static void forget_keys(struct kafka *k, const struct op *op, const struct edn *keys)
 {
-    const struct edn *keys = edn_get(op->map, "rebalanced");
     for (const struct edn *key = keys != NULL ? keys->first : NULL; key != NULL; key = key->next) {
         *position_of(k, op->process, edn_int(key, -1)) = -1;
     }
 }
 
-static size_t first_known(const struct kafka *k, int64_t key, int64_t offset)
+/* Keys that moved to another member and may return: [k ..], or Jepsen's [{:keys [k ..]} ..]. */
+static void take_rebalance(struct kafka *k, const struct op *op)
+{
+    const struct edn *log = edn_get(op->map, "rebalance-log");
+    forget_keys(k, op, edn_get(op->map, "rebalanced"));
+    for (const struct edn *event = edn_at(log, 0); event != NULL; event = event->next) {
+        forget_keys(k, op, edn_get(event, "keys"));
+    }
+}
+
+size_t kafka_first_known(const struct kafka *k, int64_t key, int64_t offset)
 {
     size_t low = 0, high = k->n_known;
     struct known wanted = {.key = key, .offset = offset};
@@ -430,12 +410,12 @@ static size_t first_known(const struct kafka *k, int64_t key, int64_t offset)
 
 static void judge_commit(struct kafka *k, const struct op *op)
 {
-    int group = group_number(k, op);
+    int group = kafka_group_number(k, op);
     const struct edn *key = group >= 0 ? edn_first_key(op->value) : NULL;
     for (; key != NULL; key = edn_next_key(key)) {
         int64_t id = edn_int(key, -1), next = edn_int(key->next, -1);
         int64_t *from = table_put(&k->committed, group, id, 0);
-        for (size_t i = first_known(k, id, *from);
+        for (size_t i = kafka_first_known(k, id, *from);
              i < k->n_known && k->known[i].key == id && k->known[i].offset < next; i++) {
             if (table_find(&k->given, table_key(group, UINT64_C(1) << 32, id),
                            k->known[i].offset) == NULL) {
@@ -453,6 +433,10 @@ static void judge_order(struct kafka *k)
 {
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
+        if (kafka_is_result(op)) {
+            take_rebalance(k, op);
+            kafka_each_polled(k, op, judge_step);
+        }
         if (op->process == HISTORY_NEMESIS || op->type != HISTORY_OK) {
             continue;
         }
@@ -460,9 +444,6 @@ static void judge_order(struct kafka *k)
             take_assignment(k, op);
         } else if (edn_is(op->f, "commit")) {
             judge_commit(k, op);
-        } else if (is_data(op)) {
-            take_rebalance(k, op);
-            each_polled(k, op, judge_step);
         }
     }
 }
@@ -483,12 +464,13 @@ static void judge_groups(struct kafka *k)
     }
 }
 
-void check_kafka(const struct ops *ops, struct report *r)
+static void check(const struct ops *ops, struct report *r, bool needs_transactions)
 {
     struct kafka k = {.ops = ops, .report = r};
-    struct table *tables[] = {&k.send_of,   &k.value_at,   &k.offset_of, &k.highest,  &k.rank,
-                              &k.life,      &k.position,   &k.sent_last, &k.group_of, &k.given,
-                              &k.committed, &k.subscribed, &k.acked,     &k.sought};
+    struct table *tables[] = {&k.send_of,  &k.value_at, &k.offset_of, &k.highest,
+                              &k.rank,     &k.life,     &k.position,  &k.sent_last,
+                              &k.group_of, &k.given,    &k.committed, &k.subscribed,
+                              &k.acked,    &k.sought,   &k.poller,    &k.reached};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_open(tables[i]);
     }
@@ -498,9 +480,20 @@ void check_kafka(const struct ops *ops, struct report *r)
     rank_all(&k);
     judge_order(&k);
     judge_groups(&k);
+    transactions_check(&k, needs_transactions);
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         table_close(tables[i]);
     }
     free(k.sends);
     free(k.known);
+}
+
+void check_kafka(const struct ops *ops, struct report *r)
+{
+    check(ops, r, false);
+}
+
+void check_txn(const struct ops *ops, struct report *r)
+{
+    check(ops, r, true);
 }

@@ -14,6 +14,7 @@ enum { EXIT_VALID = 0, EXIT_INVALID = 1, EXIT_WRONG_USE = 2, EXIT_UNKNOWN = 3 };
 
 static const struct checker checkers[] = {
     {"kafka", "sends and polls of a log, consumer groups", check_kafka},
+    {"txn", "the same; the history must have commits, aborts and reads", check_txn},
     {"linear", "registers: read, write, compare-and-set", check_linear},
     {"bank", "transfers between accounts", check_bank},
     {"ledger", "bookings with idempotency keys, double entry", check_ledger},

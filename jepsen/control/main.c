@@ -17,13 +17,14 @@
 
 static const struct workload *const workloads[] = {&workload_log,
 #ifdef JEPSEN_HAS_RDKAFKA
-                                                   &workload_log_kafka,
+                                                   &workload_log_kafka, &workload_log_txn,
 #endif
                                                    &workload_register,  &workload_ledger,
                                                    &workload_chat,      &workload_session,
                                                    &workload_lifecycle, &workload_broadcast};
 #define FAULT_RUNS  10 /* seeds that are tried */
 #define N_WORKLOADS (sizeof(workloads) / sizeof(workloads[0]))
+_Static_assert(N_WORKLOADS <= MATRIX_WORKLOADS_MAX, "--all takes every workload");
 
 static int usage(void)
 {
@@ -48,7 +49,7 @@ static int usage(void)
         "  --all          every workload under every nemesis, one after the other; --for ends it "
         "earlier\n"
         "  --report DIR.. the tables of all runs in those folders (of jepsen/store)\n"
-        "  --slice        each workload but log-kafka once, with another fault\n"
+        "  --slice        each workload but log-kafka and log-txn once, with another fault\n"
         "  --other FILE   another build of weir, for upgrades\n"
         "  --fault F      nodes break a promise on purpose: F of base/fault.h, several separated "
         "by "
@@ -105,7 +106,7 @@ static const struct workload *find(const char *name, size_t len)
     return NULL;
 }
 
-/* The log's second protocol has a shorter run of its own in the long tests. */
+/* The log's second protocol has shorter runs of its own in the long tests. */
 static void take_slice(struct matrix_options *o)
 {
     for (size_t i = 0; i < N_WORKLOADS; i++) {

@@ -4,7 +4,7 @@
 
 #include "jepsen/control/run.h"
 
-#define MATRIX_WORKLOADS_MAX 8
+#define MATRIX_WORKLOADS_MAX 9
 
 struct matrix_options {
     struct run_options run; /* of each; seeds count up from its seed */

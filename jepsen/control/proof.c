@@ -46,6 +46,13 @@ static const struct line lines[] = {
      "nonlinearizable replicas-differ crashed", false},
     {"no_checksum", &workload_log, "disk-flip", 30, 300, 500, 3, 0,
      "phantom inconsistent-offsets unseen replicas-differ unreadable", false},
+#ifdef JEPSEN_HAS_RDKAFKA
+    {"txn_aborted_visible", &workload_log_txn, "none", 5, 0, 0, 3, 0, "G1a", false},
+    {"txn_reads_open", &workload_log_txn, "none", 5, 0, 0, 3, 0, "G1a G1c precommitted-read",
+     false},
+    {"txn_markers_once", &workload_log_txn, "kill-all", 20, 2500, 300, 3, 16,
+     "torn-transaction lost-write unseen", false},
+#endif
     {"ban_at_gateway", &workload_chat, "delay", 15, 500, 6000, 3, 0, "banned-message", false},
     {"slow_at_gateway", &workload_chat, "none", 15, 0, 0, 3, 0, "too-fast", false},
     {"mode_ignored", &workload_chat, "none", 15, 0, 0, 3, 0, "mode-ignored", false},

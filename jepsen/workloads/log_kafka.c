@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text/strbuf.h"
+#include "jepsen/workloads/kafka_clients.h"
 #include "jepsen/workloads/log_driver.h"
 
 #define TICK_US        2000u
@@ -28,8 +28,7 @@ struct client {
 
 struct all_clients {
     struct env_timer tick;
-    char brokers[HOSTS_MAX * 32];
-    FILE *log; /* librdkafka's messages */
+    struct kafka_clients kafka;
     bool started;
     struct client *dropped;
 };
@@ -40,7 +39,7 @@ static void on_message(const rd_kafka_t *kafka, int level, const char *facility,
 {
     const struct client *c = rd_kafka_opaque(kafka);
     const struct all_clients *all = c->worker->log->clients;
-    (void)fprintf(all->log, "%s %d %s %s\n", rd_kafka_name(kafka), level, facility, text);
+    kafka_clients_log(&all->kafka, kafka, level, facility, text);
 }
 
 /* No fault of the nodes may end an idempotent producer. */
@@ -98,65 +97,23 @@ static void on_committed(rd_kafka_t *kafka, rd_kafka_resp_err_t result,
 
 /* --- Clients --- */
 
-static int configure(rd_kafka_conf_t *conf, const char *const *pairs, struct error *err)
+static int open_role(struct client *c, rd_kafka_conf_t *conf, struct error *err)
 {
-    char why[200];
-    for (; pairs[0] != NULL; pairs += 2) {
-        if (rd_kafka_conf_set(conf, pairs[0], pairs[1], why, sizeof(why)) != RD_KAFKA_CONF_OK) {
-            return error_set(err, WEIR_ECONFIG, "librdkafka: %s", why);
-        }
-    }
-    return 0;
-}
-
-static int configure_role(rd_kafka_conf_t *conf, const struct log_worker *w, struct error *err)
-{
-    char session[16];
-    (void)snprintf(session, sizeof(session), "%d", LOG_SESSION_MS);
-    const char *const sender[] = {"enable.idempotence", "true", "linger.ms", "0",
-                                  "message.timeout.ms", "5000", NULL};
-    const char *const consumer[] = {"group.id",
-                                    w->role == LOG_MEMBER ? LOG_GROUP : "unused",
-                                    "enable.auto.commit",
-                                    "false",
-                                    "auto.offset.reset",
-                                    "earliest",
-                                    "check.crcs",
-                                    "true",
-                                    "session.timeout.ms",
-                                    session,
-                                    "heartbeat.interval.ms",
-                                    "500",
-                                    "fetch.wait.max.ms",
-                                    "100",
-                                    "fetch.error.backoff.ms",
-                                    "100",
-                                    NULL};
-    if (w->role == LOG_SENDER) {
+    static const char *const sender[] = {"enable.idempotence", "true", NULL};
+    const struct all_clients *all = c->worker->log->clients;
+    if (c->worker->role == LOG_SENDER) {
         rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
-        return configure(conf, sender, err);
+        return kafka_producer_open(&all->kafka, conf, sender, &c->kafka, err);
     }
-    if (w->role == LOG_MEMBER) {
-        rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
+    if (c->worker->role == LOG_READER) {
+        return kafka_consumer_open(&all->kafka, conf, "unused", &c->kafka, err);
     }
-    return configure(conf, consumer, err);
+    rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
+    return kafka_consumer_open(&all->kafka, conf, LOG_GROUP, &c->kafka, err);
 }
 
 static int client_open(struct log_worker *w, struct error *err)
 {
-    const struct all_clients *all = w->log->clients;
-    const char *const common[] = {"bootstrap.servers",
-                                  all->brokers,
-                                  "socket.timeout.ms",
-                                  "3000",
-                                  "socket.connection.setup.timeout.ms",
-                                  "3000",
-                                  "reconnect.backoff.max.ms",
-                                  "500",
-                                  "topic.metadata.refresh.interval.ms",
-                                  "2000",
-                                  NULL};
-    char why[200];
     struct client *c = calloc(1, sizeof(*c));
     if (c == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory");
@@ -166,20 +123,12 @@ static int client_open(struct log_worker *w, struct error *err)
     rd_kafka_conf_set_opaque(conf, c);
     rd_kafka_conf_set_log_cb(conf, on_message);
     rd_kafka_conf_set_error_cb(conf, on_error);
-    int rv = configure(conf, common, err);
-    rv = rv == 0 ? configure_role(conf, w, err) : rv;
-    if (rv == 0) {
-        rd_kafka_type_t type = w->role == LOG_SENDER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
-        c->kafka = rd_kafka_new(type, conf, why, sizeof(why));
-        rv = c->kafka == NULL ? error_set(err, WEIR_ECONFIG, "librdkafka: %s", why) : 0;
-    }
+    int rv = open_role(c, conf, err);
     if (rv != 0) {
-        rd_kafka_conf_destroy(conf);
         free(c);
         return rv;
     }
     if (w->role != LOG_SENDER) {
-        (void)rd_kafka_poll_set_consumer(c->kafka);
         c->commits = rd_kafka_queue_new(c->kafka);
     }
     w->client = c;
@@ -216,25 +165,10 @@ static void client_close(struct log_worker *w)
 
 /* --- Operations --- */
 
-static int failed(rd_kafka_resp_err_t code, struct error *err)
-{
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return 0;
-    }
-    return error_set(err, WEIR_EINVAL, "librdkafka: %s", rd_kafka_err2str(code));
-}
-
 static void send_record(struct log_worker *w, const char *text, size_t n)
 {
     const struct client *c = w->client;
-    const rd_kafka_vu_t fields[] = {
-        {.vtype = RD_KAFKA_VTYPE_TOPIC, .u.cstr = LOG_TOPIC},
-        {.vtype = RD_KAFKA_VTYPE_PARTITION, .u.i32 = (int32_t)w->key},
-        {.vtype = RD_KAFKA_VTYPE_MSGFLAGS, .u.i = RD_KAFKA_MSG_F_COPY},
-        {.vtype = RD_KAFKA_VTYPE_VALUE, .u.mem = {(void *)(uintptr_t)text, n}},
-    };
-    rd_kafka_error_t *error =
-        rd_kafka_produceva(c->kafka, fields, sizeof(fields) / sizeof(fields[0]));
+    rd_kafka_error_t *error = kafka_send(c->kafka, w->key, text, n, NULL);
     if (error != NULL) {
         log_sent(w, HISTORY_FAIL, -1, rd_kafka_error_name(error));
         rd_kafka_error_destroy(error);
@@ -244,16 +178,7 @@ static void send_record(struct log_worker *w, const char *text, size_t n)
 static int assign(struct log_worker *w, unsigned mask, struct error *err)
 {
     const struct client *c = w->client;
-    rd_kafka_topic_partition_list_t *keys = rd_kafka_topic_partition_list_new(LOG_KEYS);
-    for (int32_t k = 0; k < LOG_KEYS; k++) {
-        if ((mask >> k & 1) != 0) {
-            rd_kafka_topic_partition_list_add(keys, LOG_TOPIC, k)->offset =
-                RD_KAFKA_OFFSET_BEGINNING;
-        }
-    }
-    rd_kafka_resp_err_t code = rd_kafka_assign(c->kafka, keys);
-    rd_kafka_topic_partition_list_destroy(keys);
-    return failed(code, err);
+    return kafka_assign(c->kafka, mask, RD_KAFKA_OFFSET_BEGINNING, err);
 }
 
 static int subscribe(struct log_worker *w, struct error *err)
@@ -263,11 +188,7 @@ static int subscribe(struct log_worker *w, struct error *err)
         return rv;
     }
     const struct client *c = w->client;
-    rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
-    (void)rd_kafka_topic_partition_list_add(topics, LOG_TOPIC, RD_KAFKA_PARTITION_UA);
-    rd_kafka_resp_err_t code = rd_kafka_subscribe(c->kafka, topics);
-    rd_kafka_topic_partition_list_destroy(topics);
-    return failed(code, err);
+    return kafka_subscribe(c->kafka, err);
 }
 
 static void report_commit(struct log_worker *w, rd_kafka_resp_err_t code)
@@ -401,22 +322,13 @@ static void on_tick(struct env_timer *timer)
 
 static int open_clients(struct log *log, struct error *err)
 {
-    const struct hosts *h = run_hosts(log->run);
-    char path[512];
     struct all_clients *all = calloc(1, sizeof(*all));
     if (all == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory");
     }
     log->clients = all;
-    size_t len = 0;
-    for (unsigned i = 0; i < h->n_log; i++) {
-        len += str_print(all->brokers + len, sizeof(all->brokers) - len, "%s%s:%d",
-                         i > 0 ? "," : "", h->at[i].address, HOST_PORT_KAFKA);
-    }
-    (void)snprintf(path, sizeof(path), "%s/librdkafka.log", run_dir(log->run));
-    all->log = fopen(path, "we");
-    int rv = all->log == NULL ? error_set(err, WEIR_EIO, "%.200s can't be written", path)
-                              : env_timer_init(run_env(log->run), &all->tick);
+    int rv = kafka_clients_open(&all->kafka, log->run, err);
+    rv = rv == 0 ? env_timer_init(run_env(log->run), &all->tick) : rv;
     for (unsigned i = 0; rv == 0 && i < log->n; i++) {
         if (log->workers[i].role != LOG_MEMBER) {
             rv = client_open(&log->workers[i], err);
@@ -444,7 +356,7 @@ static void close_clients(struct log *log)
         (void)pthread_join(c->destroyer, NULL);
         free(c);
     }
-    (void)fclose(all->log);
+    kafka_clients_close(&all->kafka);
     free(all);
     log_closed(log);
 }
@@ -468,7 +380,7 @@ const struct workload workload_log_kafka = {
     .name = "log-kafka",
     .about = "the same through Kafka's protocol, with librdkafka",
     .checker = "kafka",
-    .config = LOG_CONFIG "\nkafka.tls = no\nkafka.login = no\nkafka.group_delay_ms = 0",
+    .config = KAFKA_CONFIG,
     .roles = "log, api",
     .views = true,
     .kafka = true,

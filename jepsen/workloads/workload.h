@@ -56,8 +56,8 @@ struct workload {
     /* Releases everything, then calls run_stopped. */
     void (*stop)(void *state);
 };
-extern const struct workload workload_log, workload_log_kafka, workload_register, workload_ledger,
-    workload_chat, workload_session, workload_lifecycle, workload_broadcast;
+extern const struct workload workload_log, workload_log_kafka, workload_log_txn, workload_register,
+    workload_ledger, workload_chat, workload_session, workload_lifecycle, workload_broadcast;
 
 /* --- The run, for workloads --- */
 

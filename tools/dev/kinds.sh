@@ -221,11 +221,13 @@ declare -A JEPSEN_RUNS=(
     [relays]="--workload chat --relays 2 --nodes 3 --time 7
         --nemesis kill-relay,partition-relay $BRIEF"
     [kafka]="--workload log-kafka --nodes 3 --time 6 --nemesis power-one $BRIEF"
+    [txn]="--workload log-txn --nodes 3 --time 15 --nemesis power-one,partition-one $BRIEF"
     [finds_former_home_answers]='--faults --fault former_home_answers'
     [finds_relay_ignores_cuts]='--faults --fault relay_ignores_cuts'
     [finds_report_repeats]='--faults --fault report_repeats'
     [finds_snapshot_wrong]='--faults --fault snapshot_wrong'
     [finds_trim_early]='--faults --fault trim_early'
+    [finds_txn_reads_open]='--faults --fault txn_reads_open'
 )
 
 list_jepsen() {

@@ -1,5 +1,5 @@
 /* Histories with a known result (tests/golden/history): the first line of each names its checker
- * and every expected anomaly, or "valid". */
+ * and every expected anomaly, "valid" or "undecided". */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +21,7 @@
 static const struct checker checkers[] = {
     {"kafka", "", check_kafka},         {"linear", "", check_linear}, {"bank", "", check_bank},
     {"ledger", "", check_ledger},       {"set", "", check_set},       {"chat", "", check_chat},
-    {"lifecycle", "", check_lifecycle},
+    {"lifecycle", "", check_lifecycle}, {"txn", "", check_txn},
 };
 
 static const struct checker *find(const char *name)
@@ -68,8 +68,9 @@ static void judge(const char *path)
     report_open(&r);
     find(checker)->check(&ops, &r);
     check_stats(&ops, &r);
-    if (r.unknown != NULL) {
-        fail_msg("%s: %s", path, r.unknown);
+    bool is_undecided = strcmp(names, "undecided") == 0;
+    if ((r.unknown != NULL) != is_undecided) {
+        fail_msg("%s: %s", path, is_undecided ? "it has a verdict" : r.unknown);
     }
     for (const char *c = names; *c != '\0'; c++) {
         wanted += c == names || c[-1] == ' ';
@@ -80,7 +81,7 @@ static void judge(const char *path)
         }
         found += !r.anomalies[i].harmless;
     }
-    if (found != (strcmp(names, "valid") == 0 ? 0 : wanted)) {
+    if (found != (is_undecided || strcmp(names, "valid") == 0 ? 0 : wanted)) {
         fail_msg("%s: %u of %u anomalies (%s)", path, found, wanted, names);
     }
     report_close(&r);
