@@ -156,6 +156,7 @@ static void fill_lead(const struct controller *k, struct leads *leads, uint32_t 
     struct placement_lead *lead = &leads->at[index];
     lead->leader = controller_part_is_led(k, index) ? p->leader : 0;
     lead->movable = p->settled;
+    lead->coordinates = strcmp(k->broker->replicas[index]->topic->name, CONFIG_TOPIC_GROUPS) == 0;
     for (unsigned i = 0; i < p->n_members; i++) {
         const struct part_member *m = &p->members[i];
         if (m->id != p->leader && m->voter && m->connected && m->lag < LEAD_LAG_MAX &&

@@ -201,11 +201,12 @@ int64_t placement_another(const struct cluster *c, placement_usable_cb usable, c
 
 /* --- Leaders --- */
 
-static unsigned leads_of(const struct placement_lead *leads, uint32_t n, uint32_t id)
+static unsigned leads_of(const struct placement_lead *leads, uint32_t n, uint32_t id,
+                         bool only_coordinators)
 {
     unsigned count = 0;
     for (uint32_t i = 0; i < n; i++) {
-        count += leads[i].leader == id;
+        count += leads[i].leader == id && (leads[i].coordinates || !only_coordinators);
     }
     return count;
 }
@@ -228,23 +229,42 @@ static unsigned gain_of(const struct placement_lead *lead, uint32_t target, cons
     return counts[from] > counts[to] + tolerance ? counts[from] - counts[to] : 0;
 }
 
+enum preference { MOVE_LAST, MOVE_ANY_TIME, MOVE_FIRST };
+
+/* Among transfers of equal gain. Moving a coordinator interrupts all its groups and transactions,
+ * so a new topic should not cause that, unless it also spreads the coordinators. */
+static enum preference preference_of(const struct placement_lead *lead, uint32_t target,
+                                     const uint32_t *ids, const unsigned *coordinators,
+                                     unsigned n_ids)
+{
+    if (!lead->coordinates) {
+        return MOVE_ANY_TIME;
+    }
+    return gain_of(lead, target, ids, coordinators, n_ids, 1) > 0 ? MOVE_FIRST : MOVE_LAST;
+}
+
 bool placement_lead_next(const struct placement_lead *leads, uint32_t n, const uint32_t *ids,
                          unsigned n_ids, unsigned tolerance, uint32_t *ret_partition,
                          uint32_t *ret_target)
 {
-    unsigned counts[CLUSTER_NODES_MAX], best = 0;
+    unsigned counts[CLUSTER_NODES_MAX], coordinators[CLUSTER_NODES_MAX], best = 0;
+    enum preference best_preference = MOVE_LAST;
     n_ids = n_ids < CLUSTER_NODES_MAX ? n_ids : CLUSTER_NODES_MAX;
     tolerance = tolerance > 0 ? tolerance : 1;
     for (unsigned i = 0; i < n_ids; i++) {
-        counts[i] = leads_of(leads, n, ids[i]);
+        counts[i] = leads_of(leads, n, ids[i], false);
+        coordinators[i] = leads_of(leads, n, ids[i], true);
     }
     for (uint32_t i = 0; i < n; i++) {
         for (unsigned k = 0; leads[i].movable && leads[i].leader != 0 && k < leads[i].candidates.n;
              k++) {
             unsigned gain =
                 gain_of(&leads[i], leads[i].candidates.at[k], ids, counts, n_ids, tolerance);
-            if (gain > best) {
+            enum preference preference =
+                preference_of(&leads[i], leads[i].candidates.at[k], ids, coordinators, n_ids);
+            if (gain > best || (gain == best && gain > 0 && preference > best_preference)) {
                 best = gain;
+                best_preference = preference;
                 *ret_partition = i;
                 *ret_target = leads[i].candidates.at[k];
             }

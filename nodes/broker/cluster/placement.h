@@ -29,6 +29,7 @@ int64_t placement_another(const struct cluster *c, placement_usable_cb usable, c
 struct placement_lead {
     uint32_t leader;               /* 0: none known */
     bool movable;                  /* settled, and `candidates` are known */
+    bool coordinates;              /* a partition of `groups` */
     struct cluster_ids candidates; /* caught up, live, active: may lead; without the leader */
 };
 /* The transfer that balances leaders best: *ret_partition to *ret_target. Nodes that are not among

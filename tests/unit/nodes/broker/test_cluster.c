@@ -604,6 +604,22 @@ static void leaders__are_evened_out_one_at_a_time(void **state)
     assert_true(counts[1] <= 4 && counts[2] >= 2 && counts[3] >= 2);
 }
 
+static void coordinators__move_only_to_spread_them(void **state)
+{
+    (void)state;
+    static const uint32_t ids[] = {1, 2};
+    const struct placement_lead plain = {.leader = 1, .movable = true, .candidates = {{2}, 1}};
+    struct placement_lead leads[3] = {plain, plain, plain};
+    uint32_t partition = 9, target = 9;
+    leads[0].coordinates = true;
+    assert_true(placement_lead_next(leads, 3, ids, 2, 1, &partition, &target));
+    assert_int_equal(partition, 1);
+    leads[1] = leads[2] = leads[0];
+    leads[0] = plain;
+    assert_true(placement_lead_next(leads, 3, ids, 2, 1, &partition, &target));
+    assert_true(leads[partition].coordinates);
+}
+
 static void unusable_node__loses_all_leaderships(void **state)
 {
     (void)state;
@@ -640,6 +656,7 @@ int main(void)
         cmocka_unit_test(dead_node__gets_no_partitions),
         cmocka_unit_test(placement_next__leaves_moving_partitions),
         cmocka_unit_test(leaders__are_evened_out_one_at_a_time),
+        cmocka_unit_test(coordinators__move_only_to_spread_them),
         cmocka_unit_test(unusable_node__loses_all_leaderships),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
