@@ -163,7 +163,7 @@ each(
     assert.equal((await producer.call('EndTxn', 3, { producer_id: 1 })).error_code, ERROR.mapping);
     assert.equal(
       await tryWrite(producer, topic, 0, ['plain'], { transactional: false }),
-      ERROR.state,
+      ERROR.abortable,
     );
     const nameless = { ...(await producer.request(topic, 1, ['x'])), transactional_id: null };
     assert.equal(await producer.tryProduce(nameless), ERROR.invalidRecord);
@@ -233,7 +233,10 @@ test("tools see a transaction, also in topics with the names of Weir's own", asy
   const producer = await Producer.start(client, 'shown', ONE_EPOCH);
   const { producer_id } = producer.identity;
   const names = ['groups', 'meta'];
-  for (const name of names) await producer.write(await createTopic(cluster, name, 2), 1, 'a', 'b');
+  for (const name of names) {
+    await createTopic(cluster, `${name}+`, 2);
+    await producer.write(name, 1, 'a', 'b');
+  }
   await producer.offset('shown', 'groups', 2);
   const described = await producer.describe();
   assert.deepEqual(
@@ -284,6 +287,24 @@ test("tools see a transaction, also in topics with the names of Weir's own", asy
   assert.deepEqual(await producers(), [[producer_id, 1, -1n]]);
   assert.equal(await client.stableOffset('shown', 'groups'), 2);
 });
+
+each(
+  'DeleteRecords waits for the markers',
+  async (producer, name) => {
+    for (let offset = 1; offset < 20; offset += 2) {
+      await producer.write(name, 0, 'a');
+      const body = { topics: [{ name, partitions: [{ offset }] }], timeout_ms: 30_000 };
+      const pick = (response) => response.topics[0].partitions[0];
+      const deleting = client.call(() => client.leader(name), 'DeleteRecords', 2, body, pick);
+      await producer.commit();
+      assert.equal((await deleting).low_watermark, BigInt(offset));
+    }
+    await producer.write(name, 0, 'kept');
+    await producer.commit();
+    assert.deepEqual(await client.settled(name), ['kept']);
+  },
+  [KIP_890],
+);
 
 test('a broker states its longest timeout', async () => {
   const resources = [{ type: 4, name: '16', configNames: ['transaction.max.timeout.ms'] }];

@@ -1,15 +1,27 @@
-/* DeleteRecords: the leader proposes each new start. The reply waits for all commits. */
+/* DeleteRecords: the leader proposes each new start. The reply waits for all commits.
+ *
+ * Records of open transactions are never deleted. A commit is acknowledged before its markers are
+ * written, so the request first waits a while for them. */
+#include <sys/param.h>
+
+#include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/change.h"
 
-#define NO_OFFSET      (-1)
-#define HIGH_WATERMARK (-1) /* as an offset of the request */
+#define NO_OFFSET           (-1)
+#define HIGH_WATERMARK      (-1) /* as an offset of the request */
+#define MARKERS_WAIT_MS_MAX 5000
+#define MARKERS_POLL_US     20000u
 
 struct deletions {
     struct kafka_request *request;
     unsigned n_waiting;
+    struct env_timer poll;
+    uint64_t deadline_ns; /* of the wait for markers */
+    bool lacks_markers, has_waited;
 };
 
 struct deletion {
@@ -97,10 +109,6 @@ static bool start_partition(struct kafka_request *r, size_t t, size_t i)
     const struct kafka_delete_records_request_topic *in = &request->topics[t];
     struct kafka_delete_records_response *response = r->response;
     struct kafka_delete_records_response_topic *out = &response->topics[t];
-    if (i == 0) {
-        out->name = in->name;
-        KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
-    }
     if (i == out->n_partitions) {
         return true;
     }
@@ -115,6 +123,61 @@ static bool start_partition(struct kafka_request *r, size_t t, size_t i)
     return false;
 }
 
+/* --- Waiting for markers --- */
+
+static bool check_partition(struct kafka_request *r, size_t t, size_t i)
+{
+    const struct kafka_delete_records_request *request = r->body;
+    const struct kafka_delete_records_request_topic *in = &request->topics[t];
+    struct kafka_delete_records_response *response = r->response;
+    struct kafka_delete_records_response_topic *out = &response->topics[t];
+    struct deletions *all = r->data;
+    const struct topic *topic = NULL;
+    struct replica *replica = NULL;
+    if (out->partitions == NULL) {
+        out->name = in->name;
+        (void)KAFKA_ALLOC(&r->arena, out, partitions, in->n_partitions);
+    }
+    if (i == out->n_partitions ||
+        records_find_topic(r, in->name, ACCESS_DELETE, &topic) != KAFKA_NONE) {
+        return true;
+    }
+    if (records_find_leader(topic, in->partitions[i].partition_index, -1, &replica) == KAFKA_NONE) {
+        const struct partition *p = group_partition(replica->group);
+        int64_t end = partition_high_watermark(p).v;
+        int64_t *goal =
+            &out->partitions[i].low_watermark; /* later records don't prolong the wait */
+        if (!all->has_waited) {
+            *goal = in->partitions[i].offset == HIGH_WATERMARK ? end : in->partitions[i].offset;
+        }
+        all->lacks_markers |= *goal > partition_deletable_offset(p).v && *goal <= end;
+    }
+    return false;
+}
+
+static void check_partitions(struct env_timer *poll);
+
+static void start_or_wait(struct kafka_request *r)
+{
+    const struct kafka_delete_records_request *request = r->body;
+    struct deletions *all = r->data;
+    if (all->lacks_markers && !r->arena.failed && env_now_ns(r->broker->env) < all->deadline_ns) {
+        all->has_waited = true;
+        env_timer_start(&all->poll, MARKERS_POLL_US, check_partitions);
+        return;
+    }
+    env_timer_close(&all->poll);
+    kafka_each_in_parts(r, request->n_topics, start_partition, stop_waiting);
+}
+
+static void check_partitions(struct env_timer *poll)
+{
+    struct deletions *all = container_of(poll, struct deletions, poll);
+    const struct kafka_delete_records_request *request = all->request->body;
+    all->lacks_markers = false;
+    kafka_each_in_parts(all->request, request->n_topics, check_partition, start_or_wait);
+}
+
 void kafka_handle_delete_records(struct kafka_request *r)
 {
     const struct kafka_delete_records_request *request = r->body;
@@ -125,6 +188,12 @@ void kafka_handle_delete_records(struct kafka_request *r)
         return;
     }
     *all = (struct deletions){.request = r, .n_waiting = 1};
+    if (env_timer_init(r->broker->env, &all->poll) != 0) {
+        kafka_fail(r, "a request needs too much memory");
+        return;
+    }
+    int32_t wait_ms = MIN(request->timeout_ms / 2, MARKERS_WAIT_MS_MAX);
+    all->deadline_ns = r->received_ns + (uint64_t)MAX(wait_ms, 0) * 1000000;
     r->data = all;
-    kafka_each_in_parts(r, request->n_topics, start_partition, stop_waiting);
+    check_partitions(&all->poll);
 }
