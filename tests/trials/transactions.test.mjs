@@ -17,8 +17,10 @@ after(() => cluster?.stop());
 
 test('librdkafka commits, aborts and is fenced', () => commitAbortAndFence(cluster, python));
 
-// A killed member keeps its partitions for 45 s.
+// A killed member keeps its partitions for 45 s, so only one node is killed by itself.
 test('members of KIP-848 count each record once, while they and the nodes are killed', (t) => {
   const settings = { 'group.protocol': 'consumer' };
-  return countThroughKills(t, new Counter(cluster, 'count', { python, settings }));
+  return countThroughKills(t, new Counter(cluster, 'count', { python, settings }), [
+    cluster.nodes[0],
+  ]);
 });

@@ -14,7 +14,8 @@ const SHORT_SESSION = { 'session.timeout.ms': 3000, 'heartbeat.interval.ms': 300
 /** After a restore, make a new one with the new cluster and the same name, without createTopics. */
 export class Counter {
   instances = [];
-  commits = 0;
+  #commits = 0;
+  #hold = null;
   #runs = [];
   #isRunning = false;
 
@@ -53,9 +54,10 @@ export class Counter {
       JSON.stringify(this.settings),
     ];
     while (this.#isRunning) {
-      const child = new Child(this.python, args);
+      const child = new Child(this.python, args, { stdio: 'pipe' });
       this.instances[i] = child;
-      child.process.stdout.on('data', () => this.commits++);
+      child.stdin.on('error', () => {});
+      child.process.stdout.on('data', () => this.#beforeCommit(child));
       const { signal } = await child.ended;
       if (signal !== 'SIGKILL') console.log(`instance ${i}: ${child.err.slice(-300)}`);
       await sleep(100);
@@ -68,12 +70,18 @@ export class Counter {
     await Promise.all(this.#runs);
   }
 
-  /** Resolves after some commits, while more input is waiting. */
-  async untilBusy() {
-    const goal = this.commits + 5;
-    const isBusy = () => this.commits >= goal;
+  #beforeCommit(child) {
+    const transaction = { commit: () => child.stdin.write('\n'), kill: () => child.kill() };
+    if (++this.#commits === this.#hold?.at) this.#hold.transaction = transaction;
+    else transaction.commit();
+  }
+
+  /** Feeds 300 records, and stops an instance that has sent its records and offsets. Call `commit`
+   * or `kill` of the result. */
+  async holdTransaction() {
+    this.#hold = { at: this.#commits + 5 };
     await this.feed(300);
-    await until('commits', isBusy, LIMIT_MS, 5);
+    return until('an open transaction', () => this.#hold.transaction, LIMIT_MS, 5);
   }
 
   /** Waits until all input is processed, and stops the program. Returns the number of records. */
@@ -97,28 +105,32 @@ export class Counter {
   }
 }
 
-/** Kills each node with an instance, and then everything, always in the middle of the work. */
-export async function countThroughKills(t, counter) {
+/** Kills instances before and during commits, each node during one, and then everything. */
+export async function countThroughKills(t, counter, victims = counter.cluster.nodes) {
   const { cluster } = counter;
   await counter.createTopics();
   counter.start();
   t.after(() => counter.stop());
-  for (const [i, node] of cluster.nodes.entries()) {
-    await counter.untilBusy();
-    counter.instances[i % 2].kill();
+  for (const [i, node] of victims.entries()) {
+    (await counter.holdTransaction()).kill();
+    (await counter.holdTransaction()).commit();
     await node.kill();
-    await counter.untilBusy();
+    const held = await counter.holdTransaction();
+    held.commit();
+    await sleep(i);
+    held.kill();
     node.start();
     await healthyPartitions(cluster);
   }
-  await counter.untilBusy();
+  await counter.holdTransaction();
   for (const child of counter.instances) child.kill();
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) node.start();
   await healthyPartitions(cluster);
   const counted = await counter.assertCountedOnce();
-  assert.equal(counted, 2100);
+  assert.equal(counted, 300 * (3 * victims.length + 1));
   const written = await valuesOf(cluster, `${counter.name}.out`, 'read_uncommitted');
+  assert.ok(written.length > counted, 'no kill has aborted a transaction');
   t.diagnostic(`${counted} records counted, ${written.length - counted} aborted`);
   await until('equal replicas', () => cluster.cli('log', 'verify'));
 }

@@ -2,7 +2,7 @@
 
 usage: counter.py BROKERS NAME INSTANCE CONSUMER_SETTINGS_JSON
 
-It prints a line for each commit, and ends at any error that a repeat can't cure.
+It asks for a line of input before each commit. It ends at any error that a repeat can't cure.
 """
 import json
 import sys
@@ -62,5 +62,5 @@ while True:
     ends = {record.partition(): record.offset() + 1 for record in records}
     offsets = [TopicPartition(f'{name}.in', *end) for end in ends.items()]
     repeat(producer.send_offsets_to_transaction, offsets, member)
+    input('commit?')
     repeat(producer.commit_transaction)
-    print(len(records), flush=True)

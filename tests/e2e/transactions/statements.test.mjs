@@ -15,7 +15,7 @@ import {
   startLog,
   valuesOf,
 } from './client.mjs';
-import { ask, connectTo } from './wire.mjs';
+import { ask, connectTo, send } from './wire.mjs';
 
 let cluster, client;
 let topics = 0;
@@ -56,7 +56,8 @@ statement('a delayed EndTxn never ends a later transaction', async (producer, to
     assert.equal(await producer.tryEnd(committed), 0);
 
     await producer.write(topic, 0, committed ? 'aborted' : 'b');
-    await ask(slow, 'EndTxn', producer.versions.end, delayed).finally(() => slow.destroy());
+    send(slow, 'EndTxn', producer.versions.end, delayed);
+    await slow.next().finally(() => slow.destroy()); // an error, or the end of the connection
     assert.equal((await producer.describe()).transaction_state, 'Ongoing');
     await producer.write(topic, 0, committed ? 'aborted' : 'c');
     assert.equal(await producer.tryEnd(!committed), 0);
@@ -161,17 +162,23 @@ statement(
       await producer.write(topic, 0, value);
       await producer.commit();
     }
-    await producer.write(topic, 0, 'aborted');
-    await producer.abort();
-    await client.settled(topic);
-    await until('only the marker of the last value', async () => {
+    // Like tombstones, markers are removed only by a later round, which needs new records.
+    let end = 6;
+    await until('the removal of the first four markers', async () => {
+      await producer.write(topic, 0, 'aborted');
+      await producer.abort();
+      end += 2;
+      await client.settled(topic);
       const { batches } = await client.fetch(topic);
-      return batches.filter((b) => b.isControlBatch && b.records.length > 0).length <= 1;
+      return !batches.some((b) => b.isControlBatch && Number(b.firstOffset) < 8);
     });
+    await until(
+      'the removal of aborted records',
+      async () => `${await valuesOf(cluster, topic, 'read_uncommitted')}` === 'a3',
+    );
     assert.deepEqual(await valuesOf(cluster, topic), ['a3']);
-    assert.deepEqual(await valuesOf(cluster, topic, 'read_uncommitted'), ['a3']);
-    assert.equal(await client.end(topic), 8);
-    for (let position = 0; position < 8;) {
+    assert.equal(await client.end(topic), end);
+    for (let position = 0; position < end;) {
       const last = (await client.fetch(topic, 0, position)).batches.at(-1);
       assert.ok(last, `no batch from offset ${position}`);
       position = Number(last.firstOffset) + last.lastOffsetDelta + 1;

@@ -14,7 +14,7 @@ import {
   untilTransactions,
 } from './client.mjs';
 
-async function assertRefused(client, node) {
+async function assertRefusedByLevel(client, node) {
   const ask = (...request) => client.once(node.ports.kafka, ...request);
   assert.deepEqual(await features(node), {});
   const found = await ask('FindCoordinator', 3, { key: 'early', key_type: TRANSACTION });
@@ -28,10 +28,19 @@ async function assertRefused(client, node) {
   const batch = await new Producer(client, 'early').request('old', 0, ['early'], { producerId: 1 });
   const { responses } = await ask('Produce', 12, batch);
   assert.equal(responses[0].partition_responses[0].error_code, ERROR.notEnoughReplicas);
-  await until('the warning', () => node.logTail(1000).includes('kafka_transaction_refused'));
+}
+
+/** Only a coordinator refuses, so it tries the ids of several. */
+async function assertRefusedByLinks(client, node) {
+  assert.deepEqual(await features(node), {});
+  for (let i = 0; i < 20; i++) {
+    const body = { transactional_id: `early-${i}`, transaction_timeout_ms: 1000 };
+    assert.equal((await client.once(node.ports.kafka, 'InitProducerId', 4, body)).producer_id, -1n);
+  }
 }
 
 for (const topics of [['old', 'meta'], ['old']]) {
+  const assertRefused = topics.includes('meta') ? assertRefusedByLevel : assertRefusedByLinks;
   test(`transactions are refused beside a node of 0.3, with the topics ${topics}`, async (t) => {
     const lines = topics.map((name) => `log.topic = ${name} partitions=1`);
     const prepare = (node) => Object.assign(node, { program: releasedProgram() });
@@ -42,7 +51,15 @@ for (const topics of [['old', 'meta'], ['old']]) {
     const client = new Client(cluster);
     for (const node of cluster.nodes) {
       await node.kill('SIGTERM');
-      if (node.id === 3) await assertRefused(client, cluster.nodes[0]);
+      if (node.id === 3) {
+        const upgraded = cluster.nodes.slice(0, 2);
+        await until('a refusal in a log', async () => {
+          for (const other of upgraded) await assertRefused(client, other);
+          return upgraded.some((other) =>
+            other.logTail(1000).includes('kafka_transaction_refused'),
+          );
+        });
+      }
       Object.assign(node, { program: weir }).start();
       await cluster.ready();
       await kcat(cluster, ['-P', '-t', 'old', '-X', 'enable.idempotence=true'], node.name);

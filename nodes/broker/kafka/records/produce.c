@@ -80,8 +80,6 @@ static enum kafka_error error_of(int code)
         return KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
     case WEIR_EFENCED:
         return KAFKA_INVALID_PRODUCER_EPOCH;
-    case WEIR_EEXISTS:
-        return KAFKA_INVALID_TXN_STATE;
     case WEIR_ENOSPC:
     case WEIR_ENOMEM:
     case WEIR_EBUSY:
