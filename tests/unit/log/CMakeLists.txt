@@ -41,3 +41,8 @@ weir_test(hasher SOURCES test_hasher.c LIBS log_harness DEPS log base)
 weir_test(records SOURCES test_records.c LIBS log_harness DEPS log base)
 weir_test(client_times SOURCES test_client_times.c LIBS log_harness DEPS log base)
 weir_fuzz(entry SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/entry.c DEPS log base)
+weir_test(log_transactions SOURCES test_transactions.c transaction_model.c
+  LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS log base)
+weir_test(log_transactions_random SOURCES test_transactions_random.c transaction_model.c
+  LIBS log_harness DEPS log base)
+weir_fuzz(log_transactions SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_transactions.c DEPS log base)
