@@ -287,7 +287,8 @@ static void replica_without_its_transactions__leads_only_after_it_has_read_them(
     uint32_t other = leader % CLUSTER_NODES + 1;
     assert_int_equal(write_batch((struct batch_spec){.serial = 1}), 0);
     cluster_await_equal(&c);
-    struct open_table *table = (struct open_table *)(uintptr_t)partition_transactions(log_of(other));
+    struct open_table *table =
+        (struct open_table *)(uintptr_t)partition_transactions(log_of(other));
     open_table_skip(table, LOG_OFFSET(0), LOG_OFFSET(RECORDS));
     c.nodes[other].group->repair.refold_ns = UINT64_MAX;
     assert_int_not_equal(cluster_transfer(&c, other), 0);

@@ -67,7 +67,8 @@ void model_write(struct model *m, int64_t producer, uint8_t key, unsigned record
     struct entry_transaction trailer;
     uint8_t entry[PAYLOAD_MAX];
     for (unsigned i = 0; i < records; i++) {
-        m->records[base.v + i] = (struct model_record){producer, ENTRY_RECORDS, (uint8_t)(key + i), base.v};
+        m->records[base.v + i] =
+            (struct model_record){producer, ENTRY_RECORDS, (uint8_t)(key + i), base.v};
     }
     m->now_ms++;
     size_t len = build_batch(m, &b, entry);
@@ -150,7 +151,8 @@ static enum entry_kind outcome_of(const struct model *m, int64_t offset, int64_t
 static int64_t first_open(const struct model *m, const struct partition *p, int64_t settled)
 {
     int64_t offset = partition_start_offset(p).v, end = partition_high_watermark(p).v;
-    while (offset < end && (m->records[offset].batch < settled || outcome_of(m, offset, end) != ENTRY_RECORDS)) {
+    while (offset < end &&
+           (m->records[offset].batch < settled || outcome_of(m, offset, end) != ENTRY_RECORDS)) {
         offset++;
     }
     return offset;

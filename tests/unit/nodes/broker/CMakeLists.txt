@@ -20,7 +20,7 @@ add_library(kafka_client STATIC kafka_client.c kafka_records.c)
 target_link_libraries(kafka_client PUBLIC broker_harness PRIVATE log_harness weir_flags
   weir_nodes_broker weir_clients_log weir_log weir_proto_kafka weir_proto weir_config weir_base
   PkgConfig::cmocka PkgConfig::libuv)
-foreach(name kafka_produce kafka_fetch kafka_limits)
+foreach(name kafka_produce kafka_fetch committed_reads kafka_limits)
   weir_test(${name} SOURCES test_${name}.c LIBS kafka_client
     DEPS nodes/broker clients/log log proto proto/kafka config base PKGS libuv)
 endforeach()
