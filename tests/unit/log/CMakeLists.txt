@@ -45,4 +45,4 @@ weir_test(log_transactions SOURCES test_transactions.c transaction_model.c
   LIBS log_harness -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc DEPS log base)
 weir_test(log_transactions_random SOURCES test_transactions_random.c transaction_model.c
   LIBS log_harness DEPS log base)
-weir_fuzz(log_transactions SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log_transactions.c DEPS log base)
+weir_fuzz(log_transactions SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/log/transactions.c DEPS log base)
