@@ -12,8 +12,8 @@ const struct open_table *partition_transactions(const struct partition *p);
 void partition_complete_transactions(struct partition *p);
 
 /* The last stable offset: every transaction that begins below it has a committed marker. From the
- * start offset to the high watermark. It never moves back while the partition is open and its table complete. On a
- * follower it may lag. */
+ * start offset to the high watermark. It never moves back while the partition is open and its
+ * table complete. On a follower it may lag. */
 struct log_offset partition_stable_offset(const struct partition *p);
 /* The high watermark, or the last stable offset. */
 struct log_offset partition_readable_end(const struct partition *p, bool reads_uncommitted);
@@ -21,8 +21,8 @@ struct log_offset partition_readable_end(const struct partition *p, bool reads_u
 struct log_offset partition_deletable_offset(const struct partition *p);
 
 /* As partition_fetch_as, but only up to the last stable offset; from there to the high watermark it
- * gives 0 bytes. Fills the empty list `aborted` with the ranges that overlap the batches; the caller
- * closes it, also after an error. WEIR_ECORRUPT also if damage hides a transaction's outcome. */
+ * gives 0 bytes. Fills the empty list `aborted` with the ranges that overlap the batches; the
+ * caller closes it, also after an error. WEIR_ECORRUPT also if damage hides an outcome. */
 int partition_fetch_stable(struct partition *p, enum fetch_form form, struct log_offset offset,
                            uint32_t bytes_max, struct bytes *out, struct aborted_ranges *aborted,
                            struct log_offset *ret_next, struct error *err);
