@@ -106,7 +106,7 @@ static int check_transaction(const struct append *a, const struct replica *r, st
         return error_set(err, WEIR_EINVAL,
                          "a transactional batch needs a transactional id and a producer");
     }
-    return 0; /* the coordinator knows the id only if all nodes have transactions */
+    return 0;
 }
 
 static int check_batch(struct append *a, const struct replica *r, const void *data, size_t n,

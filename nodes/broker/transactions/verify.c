@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/fault.h"
+#include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/groups/coordinator_priv.h"
 #include "proto/groups.pb-c.h"
 
@@ -148,6 +149,10 @@ int txn_verify(struct replica *r, const struct txn_claim *claim, struct txn_wait
 {
     if (!group_name_valid(claim->id)) {
         return WEIR_EINVAL;
+    }
+    if (!cluster_has_level(&r->broker->cluster_view.cluster, 2) ||
+        packs_support(r->broker) == PACKS_MISSING) {
+        return WEIR_EUNAVAILABLE; /* this view may only lag behind the coordinator's */
     }
     *waiter = (struct txn_waiter){.cb = cb, .epoch = claim->producer.epoch, .adds = claim->adds};
     (void)snprintf(waiter->id, sizeof(waiter->id), "%s", claim->id);

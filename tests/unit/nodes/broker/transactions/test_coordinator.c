@@ -521,6 +521,44 @@ static void pending_offsets__may_need_several_batches(void **state)
     assert_int_equal(group_view_find(&part->view, me.group)->n_offsets, 4201);
 }
 
+static void pending_offsets__delay_the_next_native_member(void **state)
+{
+    struct group_poll poll = {.member = "m", .client = "", .peer = "", .session_ms = 60000};
+    struct group_state *g = NULL;
+    struct membership *m = NULL;
+    uint32_t topic = 0;
+    (void)state;
+    OK(send_offset(4));
+    struct groups_part *part = stage_coordinator(me.group);
+    OK(part_state_make(part, me.group, &g));
+    OK(group_state_topic(g, me.topic, PARTITIONS, &topic));
+    topic_set_add(&poll.topics, topic);
+    OK(group_poll_begin(g, &poll, env_now_ns(part->coordinator->broker->env), &m));
+    group_poll_end(g, m);
+    RUN_UNTIL(membership_news(m));
+    membership_give(m);
+    assert_int_equal(m->n_held, PARTITIONS - 1);
+    OK(end(TXN_COMMIT));
+    RUN_UNTIL(membership_news(m));
+    assert_int_equal(stable_offset(), 4);
+    part_member_leave(part, m);
+}
+
+static void new_id__needs_upgraded_nodes_and_room_in_its_users_share(void **state)
+{
+    (void)state;
+    (void)snprintf(me.id, sizeof(me.id), "new");
+    struct cluster *cluster = &coordinator()->cluster_view.cluster;
+    cluster->level = 1;
+    assert_int_equal(start(1000), WEIR_EVERSION);
+    cluster->level = CLUSTER_LEVEL;
+    uint32_t *n_own = &stage_coordinator(me.id)->view.txns.n_of_user[0];
+    *n_own += 3 * TXN_IDS_MAX;
+    assert_int_equal(start(1000), TXN_TOO_LARGE);
+    OK(run((struct txn_command){.verb = TXN_INIT, .timeout_ms = 1000, .user = 1}));
+    *n_own -= 3 * TXN_IDS_MAX;
+}
+
 static void deleted_topic__gets_no_marker_and_blocks_nothing(void **state)
 {
     (void)state;
@@ -643,6 +681,9 @@ int main(void)
         cmocka_unit_test_setup(pending_offsets__yield_to_a_later_commit, next_client),
         cmocka_unit_test_setup(pending_offsets__end_with_their_group, next_client),
         cmocka_unit_test_setup(pending_offsets__may_need_several_batches, next_client),
+        cmocka_unit_test_setup(pending_offsets__delay_the_next_native_member, next_client),
+        cmocka_unit_test_setup(new_id__needs_upgraded_nodes_and_room_in_its_users_share,
+                               next_client),
         cmocka_unit_test_setup(deleted_topic__gets_no_marker_and_blocks_nothing, next_client),
         cmocka_unit_test_setup(full_disks__take_decisions_and_markers, next_client),
         cmocka_unit_test_setup(transaction__survives_each_failed_allocation, next_client),
