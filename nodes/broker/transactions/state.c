@@ -33,6 +33,7 @@ int txn_copy(struct txn *to, const struct txn *from)
     }
     *to = *from;
     to->topics = topics;
+    to->n_topics = topics != NULL ? from->n_topics : 0;
     return 0;
 }
 
