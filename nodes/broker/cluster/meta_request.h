@@ -3,9 +3,9 @@
  * A request travels by mail to the partition's shard of this node, then over its link. It is sent
  * again when the leader changes or stays silent.
  *
- * The controller takes one change of `meta` at a time, when it has folded everything. The planner of its kind turns it
- * into one batch and a reply. The caller gets the reply once its own shard has applied that batch.
- * Loop thread. */
+ * The controller takes one change of `meta` at a time, when it has folded everything. The planner
+ * of its kind turns it into one batch and a reply. The caller gets the reply once its own shard has
+ * applied that batch. Loop thread. */
 #ifndef NODES_BROKER_CLUSTER_META_REQUEST_H
 #define NODES_BROKER_CLUSTER_META_REQUEST_H
 

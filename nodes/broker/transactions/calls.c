@@ -1,4 +1,4 @@
-/* The calls between coordinators and the leaders of partitions. Both may be repeated at any time. */
+/* Calls between coordinators and the leaders of partitions. Both may be repeated at any time. */
 #include <stdlib.h>
 #include <string.h>
 

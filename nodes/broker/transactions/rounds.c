@@ -9,7 +9,7 @@
 
 #define MS_NS          UINT64_C(1000000)
 #define RETRY_NS       (100 * MS_NS)
-#define LINGER_NS      (1000 * MS_NS) /* the next transaction's record may make "finished" needless */
+#define LINGER_NS      (1000 * MS_NS) /* the next record may make "finished" needless */
 #define ROUND_COMMANDS 1024
 
 struct active {

@@ -1,5 +1,5 @@
 /* A write that follows its transaction's marker would never end. So a leader asks the coordinator
- * first. The answer counts only if neither a marker nor another term has come since the question. */
+ * first. The answer counts only if neither a marker nor another term has come meanwhile. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

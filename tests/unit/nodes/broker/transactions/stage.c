@@ -66,6 +66,12 @@ uint64_t stage_wake(void)
     return sim.now_ns;
 }
 
+bool stage_step(uint64_t since_ns, bool is_done)
+{
+    assert_true(is_done || (sim.now_ns - since_ns < 120 * SIM_S && sim_step()));
+    return !is_done;
+}
+
 void stage_run_ms(unsigned ms)
 {
     uint64_t end_ns = sim.now_ns + ms * SIM_MS;

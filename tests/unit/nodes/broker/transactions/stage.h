@@ -10,8 +10,8 @@
 
 /* Fails the test after two simulated minutes. */
 #define RUN_UNTIL(condition)                                                                       \
-    for (uint64_t since_ns = stage_wake(); !(condition); (void)sim_step())                         \
-    assert_true(sim.now_ns - since_ns < 120 * SIM_S)
+    for (uint64_t since_ns = stage_wake(); stage_step(since_ns, condition);) {}
+bool stage_step(uint64_t since_ns, bool is_done);
 
 int stage_open(void **state);
 int stage_close(void **state);
