@@ -588,7 +588,7 @@ int group_view_apply(struct group_view *v, const struct batch_record *r)
         rv = view_txn_put(v, m->transaction, r->timestamp_ms);
     } else if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_PENDING &&
                m->pending->producer_id >= 0 && m->pending->offset != NULL &&
-               offset_good(m->pending->offset)) {
+               offset_good(m->pending->offset) && strchr(m->pending->offset->topic, '/') == NULL) {
         rv = view_pending_put(v, m, r);
         m = rv == 0 ? NULL : m;
     } else {

@@ -338,6 +338,7 @@ static void verification__is_void_after_a_marker(void **state)
     uint8_t open[] = {8 << 3, 1}; /* TransactionCall.serial */
     (void)state;
     me.is_modern = false;
+    stage_run_ms(1000); /* all shards know the coordinator */
     uint32_t index = remote_partition();
     OK(add(index));
     send_batch(&c, index, "x");
