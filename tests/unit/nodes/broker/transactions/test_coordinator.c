@@ -341,12 +341,13 @@ static void verification__is_void_after_a_marker(void **state)
     stage_run_ms(1000); /* all shards know the coordinator */
     uint32_t index = remote_partition();
     OK(add(index));
+    uint32_t coordinator_id = coordinator()->self->id;
     send_batch(&c, index, "x");
     struct broker *b = stage_leader(me.topic, index)->broker;
     struct meta_request *question =
         list_entry(b->meta_requests.due.prev, struct meta_request, link);
     const struct meta_caller caller = {b->self->id, b->shard, question->token};
-    question->sent_to = coordinator()->self->id;
+    question->sent_to = coordinator_id; /* so only this test answers it */
     question->resend_ns = UINT64_MAX;
     OK(end(TXN_ABORT));
     await_markers();
