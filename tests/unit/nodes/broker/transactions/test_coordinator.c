@@ -672,6 +672,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(transaction__keeps_the_order_of_waiting_batches_and_shares_writes,
                                next_client),
+        /* Before any failover: a leader that moves back would free its member. */
+        cmocka_unit_test_setup(pending_offsets__delay_the_next_native_member, next_client),
         cmocka_unit_test_setup(write__needs_its_partition_in_an_open_transaction, next_client),
         cmocka_unit_test_setup(verification__is_void_after_a_marker, next_client),
         cmocka_unit_test_setup(deposed_coordinator__does_not_verify, next_client),
@@ -683,7 +685,6 @@ int main(void)
         cmocka_unit_test_setup(pending_offsets__yield_to_a_later_commit, next_client),
         cmocka_unit_test_setup(pending_offsets__end_with_their_group, next_client),
         cmocka_unit_test_setup(pending_offsets__may_need_several_batches, next_client),
-        cmocka_unit_test_setup(pending_offsets__delay_the_next_native_member, next_client),
         cmocka_unit_test_setup(new_id__needs_upgraded_nodes_and_room_in_its_users_share,
                                next_client),
         cmocka_unit_test_setup(deleted_topic__gets_no_marker_and_blocks_nothing, next_client),
