@@ -1,6 +1,15 @@
 #include "jepsen/workloads/kafka_clients.h"
 
+#include <time.h>
+
 #include "base/text/strbuf.h"
+
+static double now_s(void)
+{
+    struct timespec t;
+    (void)clock_gettime(CLOCK_MONOTONIC, &t);
+    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+}
 
 int kafka_clients_open(struct kafka_clients *all, struct run *run, struct error *err)
 {
@@ -11,7 +20,7 @@ int kafka_clients_open(struct kafka_clients *all, struct run *run, struct error 
         strbuf_printf(&brokers, "%s%s:%d", i > 0 ? "," : "", h->at[i].address, HOST_PORT_KAFKA);
     }
     (void)snprintf(path, sizeof(path), "%s/librdkafka.log", run_dir(run));
-    all->history = run_history(run);
+    all->began_s = now_s() - (double)history_now_ns(run_history(run)) / 1e9;
     all->log = fopen(path, "we");
     return all->log == NULL ? error_set(err, WEIR_EIO, "%.200s can't be written", path) : 0;
 }
@@ -24,8 +33,8 @@ void kafka_clients_close(struct kafka_clients *all)
 void kafka_clients_log(const struct kafka_clients *all, const rd_kafka_t *kafka, int level,
                        const char *facility, const char *text)
 {
-    (void)fprintf(all->log, "%.3f %s %d %s %s\n", (double)history_now_ns(all->history) / 1e9,
-                  rd_kafka_name(kafka), level, facility, text);
+    (void)fprintf(all->log, "%.3f %s %d %s %s\n", now_s() - all->began_s, rd_kafka_name(kafka),
+                  level, facility, text);
 }
 
 static int configure(rd_kafka_conf_t *conf, const char *const *pairs, struct error *err)

@@ -11,8 +11,8 @@
 
 struct kafka_clients {
     char brokers[HOSTS_MAX * 32];
-    FILE *log; /* librdkafka's messages, with the history's time */
-    const struct history *history;
+    FILE *log;      /* librdkafka's messages, with the history's time */
+    double began_s; /* the history, which a stuck client can outlive */
 };
 
 int kafka_clients_open(struct kafka_clients *all, struct run *run, struct error *err);

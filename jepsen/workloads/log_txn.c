@@ -13,12 +13,14 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/text/strbuf.h"
 #include "jepsen/history/memory.h"
 #include "jepsen/workloads/txn_client.h"
 
 #define TICK_US    2000u
+#define STOP_S     60
 #define STEPS_MAX  5   /* of a random transaction */
 #define REREAD_MIN 500 /* sends */
 #define KEYS       "[0 1 2 3 4 5]"
@@ -400,27 +402,37 @@ static int start(struct run *run, void **ret_state, struct error *err)
     return 0;
 }
 
-static void await_jobs(const struct workers *all)
+static bool await_jobs(const struct workers *all)
 {
+    const struct timespec limit = {.tv_sec = time(NULL) + STOP_S};
     for (unsigned i = 0; i < all->n; i++) {
-        if (all->at[i].job != NULL) {
-            (void)pthread_join(all->at[i].thread, NULL);
+        if (all->at[i].job != NULL && pthread_timedjoin_np(all->at[i].thread, NULL, &limit) != 0) {
+            return false;
         }
     }
+    return true;
+}
+
+static bool close_clients(struct workers *all)
+{
+    for (unsigned i = 0; i < all->n; i++) {
+        start_job(&all->at[i], txn_client_close, NULL);
+    }
+    return await_jobs(all);
 }
 
 static void stop(void *state)
 {
     struct workers *all = state;
+    struct run *run = all->run;
     env_timer_close(&all->tick);
-    await_jobs(all);
-    for (unsigned i = 0; i < all->n; i++) {
-        start_job(&all->at[i], txn_client_close, NULL);
+    if (await_jobs(all) && close_clients(all)) {
+        kafka_clients_close(&all->kafka);
+        free(all);
+    } else { /* its thread keeps the memory */
+        run_failed(run, "a call of librdkafka does not return");
     }
-    await_jobs(all);
-    kafka_clients_close(&all->kafka);
-    run_stopped(all->run);
-    free(all);
+    run_stopped(run);
 }
 
 const struct workload workload_log_txn = {

@@ -11,6 +11,9 @@
 #define HASTY_MS   1
 #define POLL_MS    20
 #define ALL_KEYS   ((1u << LOG_KEYS) - 1)
+/* rd_kafka_send_offsets_to_transaction ignores its timeout. If it has not found the coordinator, it
+ * can wait until any connection opens or closes. So idle ones are closed. */
+#define IDLE_MS "5000"
 
 /* --- Errors --- */
 
@@ -116,6 +119,7 @@ static void close_consumer(struct txn_client *c)
         c->consumer = NULL;
     }
     set_membership(c, NULL);
+    c->is_stalled = false;
 }
 
 void txn_client_close(struct txn_client *c)
@@ -142,8 +146,15 @@ void txn_client_connect(struct txn_client *c)
     }
     char id[32];
     (void)snprintf(id, sizeof(id), "jepsen-%u-%u", c->slot, c->n_vanished);
-    const char *const pairs[] = {"transactional.id",       id,         "client.id", id,
-                                 "transaction.timeout.ms", TIMEOUT_MS, NULL};
+    const char *const pairs[] = {"connections.max.idle.ms",
+                                 IDLE_MS,
+                                 "transactional.id",
+                                 id,
+                                 "client.id",
+                                 id,
+                                 "transaction.timeout.ms",
+                                 TIMEOUT_MS,
+                                 NULL};
     rd_kafka_conf_t *conf = new_conf(c);
     rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
     if (kafka_producer_open(c->all, conf, pairs, &c->producer, &c->failure) != 0) {
@@ -208,6 +219,7 @@ static void poll_records(struct txn_client *c, struct txn_step *step)
             find(c, "unreadable", rd_kafka_message_errstr(m));
         } else {
             on_message(c->consumer, 0, "POLL", rd_kafka_message_errstr(m));
+            c->is_stalled |= strstr(rd_kafka_message_errstr(m), "committed offset") != NULL;
         }
         rd_kafka_message_destroy(m);
     }
@@ -362,6 +374,8 @@ void txn_client_perform(struct txn_client *c)
     c->op.outcome = end(c, has_failed(c) ? TXN_ABORT : c->op.ending);
     if (c->op.outcome == HISTORY_INFO) {
         txn_client_close(c);
+    } else if (c->is_stalled) {
+        close_consumer(c);
     } else if (c->op.outcome == HISTORY_FAIL) {
         rewind_consumer(c);
     }

@@ -53,6 +53,7 @@ struct txn_client {
     rd_kafka_t *producer, *consumer; /* NULL: not open */
     /* Private */
     unsigned n_vanished;
+    bool is_stalled; /* the consumer has given up fetching its offsets */
     rd_kafka_consumer_group_metadata_t *membership; /* in which it got its keys */
     int64_t first[LOG_KEYS]; /* polled in this operation and this assignment; negative: none */
 };
