@@ -11,5 +11,6 @@ set_source_files_properties(${coordinator} PROPERTIES COMPILE_DEFINITIONS
 set(sim ${PROJECT_SOURCE_DIR}/tests/sim)
 weir_test(txn_coordinator SOURCES test_coordinator.c stage.c ${coordinator}
   ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+  LIBS -Wl,--wrap=controller_balance
   DEPS nodes/broker nodes/homes consensus log proto config base)
 target_include_directories(test_txn_coordinator PRIVATE ${sim})

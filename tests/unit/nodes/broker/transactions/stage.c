@@ -91,6 +91,14 @@ void stage_isolate(uint32_t node_id)
 
 /* --- Leaders --- */
 
+/* Only the tests move leaders: during a hand-over, requests would have to be repeated. */
+void __wrap_controller_balance(struct controller *k, uint64_t now_ns);
+void __wrap_controller_balance(struct controller *k, uint64_t now_ns)
+{
+    (void)k;
+    (void)now_ns;
+}
+
 static struct replica *find_leader(const char *topic, uint32_t partition)
 {
     for (unsigned i = 0; i < STAGE_NODES * SHARDS; i++) {

@@ -279,10 +279,13 @@ static void heal(void)
 /* A partition that another node than the coordinator leads. */
 static uint32_t remote_partition(void)
 {
-    uint32_t index = 0;
-    RUN_UNTIL(stage_leader(me.topic, ++index % PARTITIONS)->broker->self->id !=
-              coordinator()->self->id);
-    return index % PARTITIONS;
+    uint32_t id = coordinator()->self->id, index = PARTITIONS - 1;
+    struct replica *r = stage_leader(me.topic, index);
+    if (r->broker->self->id == id) {
+        reconcile_hand_over(r, id % STAGE_NODES + 1);
+    }
+    RUN_UNTIL(stage_leader(me.topic, index)->broker->self->id != id);
+    return index;
 }
 
 static void transaction__keeps_the_order_of_waiting_batches_and_shares_writes(void **state)
@@ -672,7 +675,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(transaction__keeps_the_order_of_waiting_batches_and_shares_writes,
                                next_client),
-        /* Before any failover: a leader that moves back would free its member. */
         cmocka_unit_test_setup(pending_offsets__delay_the_next_native_member, next_client),
         cmocka_unit_test_setup(write__needs_its_partition_in_an_open_transaction, next_client),
         cmocka_unit_test_setup(verification__is_void_after_a_marker, next_client),
