@@ -273,7 +273,8 @@ static void producer_ids__are_unique_across_brokers(void **state)
 static void transactional_ids_of_weir__are_refused(void **state)
 {
     (void)state;
-    struct kafka_init_producer_id_request init = {.transactional_id = "weir.t", .producer_id = -1};
+    struct kafka_init_producer_id_request init = {
+        .transactional_id = "weir.t", .producer_id = -1, .producer_epoch = -1};
     const struct kafka_init_producer_id_response *id =
         kafka_client_ask(&c, 0, KAFKA_API_INIT_PRODUCER_ID, 4, &init);
     assert_int_equal(id->error_code, KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
