@@ -10,6 +10,7 @@
  *
  *   consumed-twice    by committed transactions of one group
  *   not-consumed      by a group, although it has consumed a later record of the key */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "jepsen/check/kafka_priv.h"
@@ -114,6 +115,7 @@ static void search_from(struct kafka *k, size_t root)
             reader = t->parent;
             continue;
         }
+        assert(all->writers != NULL);
         t->visit = VISIT_OPEN;
         size_t writer = all->writers[t->edge++];
         if (all->at[writer].visit == VISIT_OPEN) {
