@@ -199,6 +199,10 @@ void group_set_unfit(struct group *g, uint32_t id, bool unfit);
 void group_set_scarce(struct group *g, bool scarce);
 /* Takes these options anew: those of retention and compaction, and the spans of segments. */
 void group_set_limits(struct group *g, const struct group_options *options);
+/* A compacted partition postpones its next decisions of retention and compaction. The pause ends by
+ * itself, and repeating it postpones no decision for more than GROUP_PAUSE_MS. */
+#define GROUP_PAUSE_MS 30000
+void group_pause_compaction(struct group *g, bool pauses);
 /* While set, this server decides no retention and no compaction as a leader. */
 void group_set_keeps_all(struct group *g, bool keeps_all);
 /* On the leader of a group with trims_on_request: proposes to delete the expired records below

@@ -344,6 +344,7 @@ struct group {
     struct catchup catchup; /* 8 */
     struct {
         uint64_t decided_ns;
+        uint64_t paused_until_ns;
         struct group_propose req;
         bool pending;
         raft_index compact_index; /* commit index at the last compaction decision; 0: long ago */

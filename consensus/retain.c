@@ -386,6 +386,12 @@ void group_set_keeps_all(struct group *g, bool keeps_all)
     g->keeps_all = keeps_all;
 }
 
+void group_pause_compaction(struct group *g, bool pauses)
+{
+    uint64_t until_ns = env_now_ns(g->env) + GROUP_PAUSE_MS * UINT64_C(1000000);
+    g->retain.paused_until_ns = pauses && g->options.compact ? until_ns : 0;
+}
+
 void retain_tick(struct group *g)
 {
     uint64_t now_ns = env_now_ns(g->env);
@@ -393,6 +399,9 @@ void retain_tick(struct group *g)
     if (every_ms == 0) {
         every_ms = g->options.retain_ms / 4;
         every_ms = every_ms == 0 || every_ms > DECIDE_MS ? DECIDE_MS : every_ms;
+    }
+    if (now_ns < g->retain.paused_until_ns) {
+        every_ms += GROUP_PAUSE_MS;
     }
     if (g->phase != GROUP_UP || now_ns - g->retain.decided_ns < every_ms * 1000000) {
         return;

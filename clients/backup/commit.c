@@ -344,6 +344,8 @@ void writer_unload(struct writer *w)
     media_close(w);
     overview_close(w);
     manifest_close(&w->m);
+    serials_close(&w->cut.late);
+    w->cut = (struct cut){0};
     bytes_close(&w->pack);
     bytes_init(&w->pack, FILE_BYTES_MAX);
     free(w->files.at);

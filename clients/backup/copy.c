@@ -5,6 +5,7 @@
 #include "clients/backup/writer_priv.h"
 #include "log/keymap.h"
 #include "log/records/pack.h"
+#include "log/transactions/scan.h"
 #include "views/snapshot/format.h"
 #include "views/views.h"
 
@@ -80,6 +81,7 @@ struct sealer {
     int (*store)(struct sealer *z, struct extent *e);
     struct extents *out;
     struct keymap newest; /* of a fresh copy */
+    struct transaction_scan transactions;
     struct bytes thinned, expanded;
 };
 
@@ -108,6 +110,7 @@ static void sealer_close(struct sealer *z)
     bytes_close(&z->thinned);
     bytes_close(&z->expanded);
     keymap_close(&z->newest);
+    transaction_scan_close(&z->transactions);
 }
 
 static int end_block(struct sealer *z, bool ends_extent)
@@ -225,12 +228,21 @@ int copy_new(struct writer *w, struct stream *s, struct error *err)
 
 /* --- A fresh copy of a compacted partition --- */
 
+static int note_transactions(void *data, const uint8_t *batch, const struct entry_info *info)
+{
+    struct sealer *z = data;
+    return transaction_scan_add(&z->transactions, batch, info->size, z->err);
+}
+
 /* A full map keeps more records, but loses none. */
 static int note_keys(void *data, const uint8_t *batch, const struct entry_info *info)
 {
     struct sealer *z = data;
     struct batch_iter it;
     struct batch_record r;
+    if (transaction_scan_judge(&z->transactions, batch, info->size) != SCANNED_COMMITTED) {
+        return 0;
+    }
     int rc = batch_iter_expand(&it, batch, info->size, &z->expanded, z->err);
     if (rc != 0) {
         return rc;
@@ -256,13 +268,17 @@ static int add_thinned(void *data, const uint8_t *batch, const struct entry_info
     const struct entry_filter filter = {is_newest, z, &z->expanded, .keeps_codec = true};
     struct entry_info left;
     uint32_t removed = 0;
+    enum scanned_entry kind = transaction_scan_judge(&z->transactions, batch, info->size);
+    if (kind != SCANNED_COMMITTED) {
+        return kind == SCANNED_ABORTED ? 0 : add_batch(z, batch, info);
+    }
     bytes_reset(&z->thinned);
     int rc = entry_thin(batch, info->size, &filter, &z->thinned, &removed, NULL);
     if (rc != 0 || entry_parse(z->thinned.data, z->thinned.len, &left, NULL) != 0) {
         return writer_no_memory(z->err);
     }
     /* The last batch stays, because it shows where the partition ends. */
-    if (left.batch.record_count == 0 && entry_end(info) < z->s->p.end) {
+    if (left.batch.record_count == 0 && entry_end(info) < z->s->copied) {
         return 0;
     }
     return add_batch(z, z->thinned.data, &left);
@@ -281,7 +297,8 @@ static int store_fresh(struct sealer *z, struct extent *e)
 static int read_remaining(struct sealer *z, backup_batch_cb cb)
 {
     struct stream *s = z->s;
-    struct source_range range = {.topic = s->p.topic, .partition = s->p.partition, .end = s->p.end};
+    struct source_range range = {
+        .topic = s->p.topic, .partition = s->p.partition, .end = s->copied};
     while (s->served) {
         range.start = s->log_start;
         int rc = read_range(z->w, &range, cb, z, z->err);
@@ -301,7 +318,11 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
     struct sealer z = sealer_begin(w, s, s->log_start, err);
     z.store = store_fresh;
     z.out = out;
-    int rc = s->keeps_versions ? 0 : read_remaining(&z, note_keys);
+    z.transactions.lists_aborted = true;
+    int rc = s->p.has_transactions ? read_remaining(&z, note_transactions) : 0;
+    if (rc == 0 && !s->keeps_versions) {
+        rc = read_remaining(&z, note_keys);
+    }
     if (rc == 0) {
         rc = read_remaining(&z, add_thinned);
     }
@@ -331,6 +352,7 @@ int copy_again(struct writer *w, struct stream *s, struct extent *e, struct erro
                     target_path(w->o.target, name.text));
         return 0;
     }
+    s->needs_copy |= s->p.compacted && s->p.has_transactions;
     struct sealer z = sealer_begin(w, s, e->from, err);
     int rc = copy_each_batch(w, s, e->from, e->to, add_batch, &z, err);
     if (rc == 0) {

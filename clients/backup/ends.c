@@ -10,7 +10,6 @@
  *   first ends (required_end) -> the cluster's time (until_ms) -> second ends (log_end)
  *
  * A wrong clock only moves an end between those two, so the order of the turns always holds. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "clients/backup/writer_priv.h"
@@ -50,29 +49,18 @@ static bool takes_part(const struct stream *s, enum turn turn)
     return s->served && turn_of(s) == turn;
 }
 
+static bool is_in_turn(const struct stream *s)
+{
+    return s->is_in_turn;
+}
+
 static int ask_bounds(struct writer *w, enum turn turn, struct error *err)
 {
-    struct manifest *m = &w->m;
-    struct source_range *ranges = calloc(m->n_streams + 1, sizeof(*ranges));
-    if (ranges == NULL) {
-        return writer_no_memory(err);
+    const struct bounds_round round = {is_in_turn, stream_take_bounds, PAUSE_NONE};
+    for (size_t i = 0; i < w->m.n_streams; i++) {
+        w->m.streams[i].is_in_turn = turn_of(&w->m.streams[i]) == turn;
     }
-    size_t n = 0;
-    for (size_t i = 0; i < m->n_streams; i++) {
-        const struct stream *s = &m->streams[i];
-        if (takes_part(s, turn)) {
-            ranges[n++] = (struct source_range){.topic = s->p.topic, .partition = s->p.partition};
-        }
-    }
-    int rc = n > 0 ? w->o.source->ops->bounds(w->o.source, ranges, n, err) : 0;
-    n = 0;
-    for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
-        if (takes_part(&m->streams[i], turn)) {
-            rc = stream_take_bounds(&m->streams[i], &ranges[n++], err);
-        }
-    }
-    free(ranges);
-    return rc;
+    return streams_ask(w, &round, err);
 }
 
 static bool has_new_records(const struct manifest *m, enum turn turn)
@@ -110,7 +98,7 @@ static int take_turn(struct writer *w, enum turn turn, const struct census *firs
                      struct error *err)
 {
     struct source_cluster cluster;
-    int rc = ask_bounds(w, turn, err);
+    int rc = turn == TURN_GROUPS ? cut_take(w, err) : ask_bounds(w, turn, err);
     if (rc != 0 || turn > TURN_OUTSIDE_PLAIN || !has_new_records(&w->m, turn)) {
         return rc;
     }
@@ -132,27 +120,38 @@ static int take_turn(struct writer *w, enum turn turn, const struct census *firs
     return ask_bounds(w, turn, err);
 }
 
+static int take_turns(struct writer *w, const struct census *first, struct error *err)
+{
+    for (size_t i = 0; i < w->m.n_streams; i++) {
+        w->m.streams[i].until_ms = 0;
+    }
+    int rc = cut_begin(w, err);
+    for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
+        rc = take_turn(w, turn, first, err);
+    }
+    return rc;
+}
+
 int ends_find(struct writer *w, const struct source_cluster *cluster, struct error *err)
 {
     const struct census first = census_of(cluster);
-    int rc = 0;
     for (size_t i = 0; i < w->m.n_streams; i++) {
         struct stream *s = &w->m.streams[i];
         s->log_start = s->log_end = s->copied;
-        s->until_ms = 0;
         s->failure = 0;
     }
-    for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
-        rc = take_turn(w, turn, &first, err);
+    int rc = take_turns(w, &first, err);
+    if (rc == 0 && cut_has_missed_stream(&w->m)) {
+        rc = take_turns(w, &first, err);
     }
-    return rc;
+    return rc == 0 ? cut_find_late(w, err) : rc;
 }
 
 bool ends_exclude(const struct stream *s, const struct entry_info *info)
 {
     int64_t offset = info->batch.base_offset.v;
     if (offset >= s->log_end) { /* compaction has removed the batches before it */
-        return stream_may_have_positions(s);
+        return stream_may_have_positions(s) || s->p.has_transactions;
     }
     return s->until_ms != 0 && offset >= s->required_end && info->append_ms > s->until_ms;
 }

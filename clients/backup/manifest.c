@@ -100,6 +100,22 @@ struct manifest_recording *manifest_recording(const struct manifest *m, uint64_t
     return NULL;
 }
 
+bool manifest_has_transactions(const struct manifest *m)
+{
+    for (size_t i = 0; i < m->n_streams; i++) {
+        if (m->streams[i].p.has_transactions) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t manifest_newest_point_ms(const struct manifest *m)
+{
+    const struct stream *s = m->streams;
+    return m->n_streams > 0 && s->n_points > 0 ? s->points[s->n_points - 1].time_ms : 0;
+}
+
 bool manifest_is_share(const struct manifest *m)
 {
     return m->n_shares != 0 && m->share != SHARE_NONE;
@@ -171,6 +187,7 @@ void manifest_close(struct manifest *m)
         stream_close(&m->streams[i]);
     }
     free(m->streams);
+    serials_close(&m->late);
     extents_close(&m->settings);
     map_close(&m->recordings_by_id);
     for (size_t i = 0; i < m->n_recordings; i++) {

@@ -18,7 +18,7 @@
  *   manifest   "WEIRBKUP", le32 version, le64 id, cluster, sequence, 32 public key, le64
  *              started_ms, oldest_ms, newest_ms, gap_ms, media_ms, checkpoint_ms, extent of the
  *              index, list of streams, list of open recordings, 16 hash of all this
- *   stream     topic, le32 partition, partitions, u8 compacted, le64 start, end, whole_from,
+ *   stream     topic, le32 partition, partitions, u8 flags, le64 start, end, whole_from,
  *              copied, gap_to, cut_to, last_ms, list of recent extents
  *   index      for each stream: list of points, list of earlier extents; list of extents of
  *              settings; list of the other recordings
@@ -31,12 +31,18 @@
  * with their extent. A divided backup and its shares have version 4: as 3, with le32 n_shares and
  * share behind the version.
  *
+ * The version is 5 while a stream has transactions: as 4, where n_shares and share may both be 0.
+ * Before the hash follow le64 uncut_ms, and a list of late commits: le64 producer id, serial.
+ * A stream's flags are 1 compacted, and since version 5 also 2 has_transactions, 4 needs_copy.
+ *
  * Hashes are BLAKE2b. Any thread; no state. */
 #ifndef CLIENTS_BACKUP_MANIFEST_H
 #define CLIENTS_BACKUP_MANIFEST_H
 
 #include "base/map.h"
 #include "clients/backup/reader.h"
+#include "clients/backup/source.h"
+#include "log/transactions/serials.h"
 #include "views/name.h"
 
 #define MANIFEST_NAME      "manifest"
@@ -63,6 +69,14 @@ struct point {
     struct extents copy; /* of a compacted topic: replaces all offsets below its end */
 };
 
+/* A partition with transactions just before a cut (transactions/cut.h). */
+struct stream_cut {
+    bool has_begun;
+    int64_t start; /* of the log */
+    int64_t copied, last_ms;
+    struct pause_stamp compaction, commits;
+};
+
 /* A partition. Its members in `p` are those of the last complete pass. */
 struct stream {
     struct backup_partition p;
@@ -74,14 +88,17 @@ struct stream {
     size_t n_settled;       /* so many of them are in the index */
     struct point *points;   /* oldest first */
     size_t n_points, points_cap;
+    bool needs_copy; /* a fresh one, because its extents may lack markers */
     /* The writer's, in this pass; not stored. */
     bool served;  /* else the cluster does not list its topic now, or `failure` is set */
     bool deleted; /* its topic */
     bool checked; /* it has been compared with the log since it was loaded */
     int failure;  /* why its leader has not answered; only for a created topic */
     bool keeps_versions;
+    bool is_in_turn; /* ends.c */
     int64_t log_start, log_end;
     int64_t required_end, until_ms; /* ends.c; until_ms 0: the pass ends at log_end */
+    struct stream_cut cut;
 };
 
 #define STAMP_LIVE 0
@@ -118,6 +135,8 @@ struct manifest {
     int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
     int64_t media_ms;                                 /* the same for media */
     int64_t checkpoint_ms;                            /* of the newest points; 1: more are due */
+    int64_t uncut_ms;    /* fresh copies from this time on are newer than the cut; 0: none */
+    struct serials late; /* of each producer, the first commit behind the cut */
     struct extent index;
     struct stream *streams;
     size_t n_streams, streams_cap;
@@ -138,6 +157,8 @@ int manifest_decode_index(struct manifest *m, const void *data, size_t len);
 /* Frees its memory, and zeroes it. */
 void manifest_close(struct manifest *m);
 
+bool manifest_has_transactions(const struct manifest *m);
+int64_t manifest_newest_point_ms(const struct manifest *m); /* 0: there is none */
 bool manifest_is_share(const struct manifest *m);
 bool manifest_is_valid_share(uint32_t share, uint32_t n_shares);
 /* Its identity and the size of its media, without times. */

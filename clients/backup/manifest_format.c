@@ -10,7 +10,14 @@
 #define PARTITIONS_MAX 1024
 #define NAME_LETTERS   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+"
 
-enum { VERSION_CONFIGURED = 1, VERSION_CREATED = 2, VERSION_ADDITIONS = 3, VERSION_DIVIDED = 4 };
+enum {
+    VERSION_CONFIGURED = 1,
+    VERSION_CREATED = 2,
+    VERSION_ADDITIONS = 3,
+    VERSION_DIVIDED = 4,
+    VERSION_TRANSACTIONS = 5,
+};
+enum { STREAM_COMPACTED = 1, STREAM_TRANSACTIONS = 2, STREAM_NEEDS_COPY = 4, STREAM_FLAGS = 7 };
 enum { FLAG_SHARED = 1, FLAG_LOST = 2 };
 
 void manifest_hash(const void *data, size_t len, uint8_t ret_hash[MANIFEST_HASH_SIZE])
@@ -66,9 +73,9 @@ static bool has_additions(const struct manifest *m)
     return false;
 }
 
-static void put_recordings(struct bytes *out, const struct manifest *m, bool open)
+static void put_recordings(struct bytes *out, const struct manifest *m, bool open,
+                           bool with_additions)
 {
-    bool with_additions = open && (has_additions(m) || m->n_shares != 0);
     uint32_t n = 0;
     for (size_t i = 0; i < m->n_recordings; i++) {
         n += m->recordings[i]->open == open;
@@ -92,6 +99,9 @@ static void put_recordings(struct bytes *out, const struct manifest *m, bool ope
 
 static uint32_t version_of(const struct manifest *m)
 {
+    if (manifest_has_transactions(m)) {
+        return VERSION_TRANSACTIONS;
+    }
     if (m->n_shares != 0) {
         return VERSION_DIVIDED;
     }
@@ -106,13 +116,31 @@ static uint32_t version_of(const struct manifest *m)
     return VERSION_CONFIGURED;
 }
 
+static uint8_t flags_of(const struct stream *s)
+{
+    return (uint8_t)(s->p.compacted * STREAM_COMPACTED +
+                     s->p.has_transactions * STREAM_TRANSACTIONS +
+                     s->needs_copy * STREAM_NEEDS_COPY);
+}
+
+static void put_cut(struct bytes *out, const struct manifest *m)
+{
+    PUT_NUMBERS(out, m->uncut_ms);
+    bytes_put_le32(out, (uint32_t)m->late.n);
+    for (size_t i = 0; i < m->late.n; i++) {
+        PUT_NUMBERS(out, m->late.at[i].producer_id);
+        bytes_put_le64(out, m->late.at[i].serial);
+    }
+}
+
 void manifest_encode(const struct manifest *m, struct bytes *out)
 {
     uint8_t hash[MANIFEST_HASH_SIZE];
+    const uint32_t version = version_of(m);
     size_t start = out->len;
     bytes_put(out, MAGIC, MAGIC_SIZE);
-    bytes_put_le32(out, version_of(m));
-    if (m->n_shares != 0) {
+    bytes_put_le32(out, version);
+    if (version >= VERSION_DIVIDED) {
         bytes_put_le32(out, m->n_shares);
         bytes_put_le32(out, m->share);
     }
@@ -129,12 +157,15 @@ void manifest_encode(const struct manifest *m, struct bytes *out)
         bytes_put(out, s->p.topic, strlen(s->p.topic) + 1);
         bytes_put_le32(out, s->p.partition);
         bytes_put_le32(out, s->p.n_partitions);
-        bytes_put_u8(out, s->p.compacted);
+        bytes_put_u8(out, flags_of(s));
         PUT_NUMBERS(out, s->p.start, s->p.end, s->p.whole_from, s->copied, s->gap_to, s->cut_to,
                     s->last_ms);
         put_extents(out, &s->extents, s->n_settled, s->extents.n);
     }
-    put_recordings(out, m, true);
+    put_recordings(out, m, true, version >= VERSION_ADDITIONS);
+    if (version >= VERSION_TRANSACTIONS) {
+        put_cut(out, m);
+    }
     if (bytes_error(out) == 0) {
         manifest_hash(out->data + start, out->len - start, hash);
         bytes_put(out, hash, sizeof(hash));
@@ -154,7 +185,7 @@ void manifest_encode_index(const struct manifest *m, struct bytes *out)
         put_extents(out, &s->extents, 0, s->n_settled);
     }
     put_extents(out, &m->settings, 0, m->settings.n);
-    put_recordings(out, m, false);
+    put_recordings(out, m, false, false);
 }
 
 /* --- Decoding: a wrong value fails the cursor --- */
@@ -291,7 +322,11 @@ static int take_stream(struct cursor *c, struct manifest *m, bool last)
     take_topic(c, s->p.topic);
     s->p.partition = cursor_le32(c);
     s->p.n_partitions = cursor_le32(c);
-    s->p.compacted = cursor_u8(c) != 0;
+    uint8_t flags = cursor_u8(c);
+    s->p.compacted = (flags & STREAM_COMPACTED) != 0;
+    s->p.has_transactions = (flags & STREAM_TRANSACTIONS) != 0;
+    s->needs_copy = (flags & STREAM_NEEDS_COPY) != 0;
+    require(c, flags <= STREAM_FLAGS && (s->p.has_transactions || !s->needs_copy));
     int64_t *const numbers[] = {&s->p.start, &s->p.end,  &s->p.whole_from, &s->copied,
                                 &s->gap_to,  &s->cut_to, &s->last_ms};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
@@ -302,6 +337,21 @@ static int take_stream(struct cursor *c, struct manifest *m, bool last)
     require(c, !last || s->p.partition + 1 == s->p.n_partitions);
     require(c, s->p.start <= s->p.end && s->p.end <= s->copied);
     return take_extents(c, &s->extents);
+}
+
+static int take_cut(struct cursor *c, struct manifest *m)
+{
+    int64_t before = -1;
+    int rc = 0;
+    m->uncut_ms = manifest_take_number(c);
+    for (uint32_t n = cursor_le32(c); rc == 0 && n > 0; n--) {
+        int64_t producer_id = (int64_t)cursor_le64(c);
+        uint64_t serial = cursor_le64(c);
+        require(c, producer_id > before && serial > 0);
+        before = producer_id;
+        rc = cursor_ok(c) ? serials_put(&m->late, producer_id, serial) : WEIR_ECORRUPT;
+    }
+    return rc;
 }
 
 bool manifest_open_checked(const char *magic, const void *data, size_t len,
@@ -325,13 +375,14 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
         return WEIR_ECORRUPT;
     }
     uint32_t version = cursor_le32(&c);
-    if (version < VERSION_CONFIGURED || version > VERSION_DIVIDED) {
+    if (version < VERSION_CONFIGURED || version > VERSION_TRANSACTIONS) {
         return WEIR_EVERSION;
     }
-    if (version == VERSION_DIVIDED) {
+    if (version >= VERSION_DIVIDED) {
         m->n_shares = cursor_le32(&c);
         m->share = cursor_le32(&c);
-        require(&c, manifest_is_valid_share(m->share, m->n_shares));
+        require(&c, (m->n_shares == 0 && m->share == 0) ||
+                        manifest_is_valid_share(m->share, m->n_shares));
     }
     m->id = cursor_le64(&c);
     m->cluster_id = cursor_le64(&c);
@@ -349,6 +400,9 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
     }
     if (rc == 0) {
         rc = take_recordings(&c, m, true, version >= VERSION_ADDITIONS);
+    }
+    if (rc == 0 && version >= VERSION_TRANSACTIONS) {
+        rc = take_cut(&c, m);
     }
     require(&c, version == version_of(m));
     require(&c, !manifest_is_share(m) || m->n_streams == 0);

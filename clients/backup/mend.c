@@ -88,9 +88,10 @@ static int mend_point(struct writer *w, struct stream *s, size_t i, struct error
         if (rc == 1 && i > 0) {
             warn_of(w, &point->copy.at[k], "other files replace it");
             extents_close(&point->copy);
+            s->needs_copy = s->p.has_transactions;
         } else if (rc == 1) {
             warn_of(w, &point->copy.at[k], "only the newest state stays restorable");
-            w->spoiled_ms = retain_newest_point_ms(&w->m);
+            w->spoiled_ms = manifest_newest_point_ms(&w->m);
         } else if (rc < 0) {
             return rc;
         }

@@ -235,7 +235,7 @@ static void walk_end(struct walk *w)
 static int64_t choose_copy(const struct backup *b, const struct stream *s)
 {
     int64_t copy_ms = ALL_RECORDS;
-    for (size_t i = 0; i < s->n_points; i++) {
+    for (size_t i = 0; i < s->n_points && s->points[i].time_ms <= b->copies_until_ms; i++) {
         const struct point *point = &s->points[i];
         if (point->copy.n > 0 && (i == 0 || point->time_ms <= MIN(b->time_ms, b->info.newest_ms))) {
             copy_ms = point->time_ms;
@@ -256,7 +256,8 @@ int backup_batches(struct backup *b, const struct backup_partition *p, int64_t f
     struct walk w = walk_begin(b, p, data);
     w.next = MAX(from, p->start);
     w.cb = cb;
-    if (s == NULL || (s->p.start > w.next && !p->compacted)) {
+    bool has_lost_copy = b->m.oldest_ms > MAX(b->copies_until_ms, b->info.oldest_ms);
+    if (s == NULL || (p->compacted ? has_lost_copy : s->p.start > w.next)) {
         return expired(&w, err);
     }
     int64_t copy_ms = choose_copy(b, s);

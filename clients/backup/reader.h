@@ -24,7 +24,8 @@ struct backup_partition {
     char topic[BACKUP_TOPIC_SIZE];    /* topic_name.h */
     uint32_t partition, n_partitions; /* the latter: of its topic */
     bool compacted;
-    int64_t start, end; /* the backup has offsets [start, end) */
+    bool has_transactions; /* or had some; then also all partitions of `groups` */
+    int64_t start, end;    /* the backup has offsets [start, end) */
     /* The offset behind the last gap, else `start`. A gap: the log was trimmed past the backup.
      * In a topic of outside programs, the log had deleted all earlier records at the last pass. */
     int64_t whole_from;

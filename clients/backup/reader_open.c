@@ -62,6 +62,19 @@ static int describe_shares(struct backup *b, struct error *err)
     return rc;
 }
 
+static void keep_cut(struct backup *b)
+{
+    b->late = b->m.late;
+    b->m.late = (struct serials){0};
+    if (b->m.uncut_ms != 0) {
+        b->copies_until_ms = b->m.uncut_ms - 1;
+    } else if (manifest_has_transactions(&b->m)) {
+        b->copies_until_ms = manifest_newest_point_ms(&b->m);
+    } else {
+        b->copies_until_ms = BACKUP_NEWEST;
+    }
+}
+
 static int load(struct backup *b, struct error *err)
 {
     int rc = files_load_manifest(b->target, &b->m, err);
@@ -81,6 +94,7 @@ static int load(struct backup *b, struct error *err)
                          "%s: the first pass is not complete; let `weir backup run` continue it",
                          path);
     }
+    keep_cut(b);
     rc = describe(b, err);
     return rc == 0 && b->m.n_shares != 0 ? describe_shares(b, err) : rc;
 }
@@ -115,6 +129,7 @@ static void close_one(struct backup *b)
     manifest_close(&b->m);
     sodium_memzero(&b->key, sizeof(b->key));
     map_close(&b->starts_by_name);
+    serials_close(&b->late);
     free(b->starts);
     free(b->partitions);
     free(b->recordings);

@@ -21,6 +21,9 @@ struct backup {
     uint64_t *recordings;      /* their ids */
     size_t n_recordings;
     int64_t time_ms;
+    /* Of the cut that it was opened with */
+    struct serials late;
+    int64_t copies_until_ms; /* later fresh copies don't fit it */
     uint64_t bytes_read;
     bool has_prefetched; /* the small files of records */
     struct summary *summaries;

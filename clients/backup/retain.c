@@ -95,11 +95,21 @@ static int add_point(const struct checkpoint *c, struct stream *s)
     point->time_ms = w->m.newest_ms;
     point->start = s->deleted ? s->p.end : s->p.start;
     /* The first pass has just copied the log, with the history that earlier times need. */
-    if (w->m.checkpoint_ms == 0 || !s->served) {
+    if ((w->m.checkpoint_ms == 0 && !s->needs_copy) || !s->served) {
         return 0;
     }
-    point->start = MAX(s->log_start, covered_below(c, s));
-    return s->p.compacted ? copy_fresh(w, s, &point->copy, c->err) : 0;
+    point->start = MIN(MAX(stream_start(s), covered_below(c, s)), s->p.end);
+    if (!s->p.compacted) {
+        s->needs_copy = false;
+        return 0;
+    }
+    /* Transactions behind the cut may replace its records. */
+    if (cut_binds(w, s) && w->m.uncut_ms == 0) {
+        w->m.uncut_ms = point->time_ms;
+    }
+    int rc = copy_fresh(w, s, &point->copy, c->err);
+    s->needs_copy = s->needs_copy && !s->served;
+    return rc;
 }
 
 void retain_request_checkpoint(struct writer *w)
@@ -107,18 +117,12 @@ void retain_request_checkpoint(struct writer *w)
     w->m.checkpoint_ms = MIN(w->m.checkpoint_ms, 1);
 }
 
-int64_t retain_newest_point_ms(const struct manifest *m)
-{
-    const struct stream *s = m->streams;
-    return m->n_streams > 0 && s->n_points > 0 ? s->points[s->n_points - 1].time_ms : 0;
-}
-
 int retain_checkpoint(struct writer *w, bool forced, struct error *err)
 {
     struct manifest *m = &w->m;
     struct checkpoint c = {.w = w, .err = err};
     int rc = 0;
-    if (m->newest_ms <= retain_newest_point_ms(m) ||
+    if (m->newest_ms <= manifest_newest_point_ms(m) ||
         (!forced && m->checkpoint_ms != 0 &&
          m->newest_ms - m->checkpoint_ms < w->o.keep_ms / CHECKPOINTS)) {
         return 0;
@@ -145,8 +149,10 @@ static int64_t floor_time(const struct writer *w)
 {
     const struct stream *s = &w->m.streams[0];
     int64_t horizon_ms = MAX(writer_now_ms(w) - w->o.keep_ms, w->spoiled_ms + 1);
+    int64_t uncut_ms = w->m.uncut_ms != 0 ? w->m.uncut_ms : INT64_MAX;
     size_t i = 0;
-    while (i + 1 < s->n_points && s->points[i].time_ms < horizon_ms) {
+    while (i + 1 < s->n_points && s->points[i].time_ms < horizon_ms &&
+           s->points[i + 1].time_ms < uncut_ms) {
         i++;
     }
     return s->points[i].time_ms;

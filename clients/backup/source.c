@@ -48,7 +48,7 @@ struct cluster_source {
     int64_t read_end;
     unsigned n_waiting;
     /* They can't be cancelled, so they live as long as the client. */
-    struct weir_offsets_req offsets[BOUNDS_AT_ONCE];
+    struct copying_offsets offsets[BOUNDS_AT_ONCE];
     int offsets_status[BOUNDS_AT_ONCE];
 };
 
@@ -315,7 +315,7 @@ static int confirm_topic(struct cluster_source *c, struct source_range range, st
 static void on_offsets(struct weir_offsets_req *req, int status)
 {
     struct cluster_source *c = req->data;
-    c->offsets_status[req - c->offsets] = status;
+    c->offsets_status[container_of(req, struct copying_offsets, req) - c->offsets] = status;
     if (--c->n_waiting == 0) {
         blocking_done(&c->wait);
     }
@@ -327,9 +327,10 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
     for (size_t i = 0; i < n && !c->wait.is_interrupted; i++) {
         char name[WEIR_TOPIC_NAME_SIZE];
         (void)backup_topic_split(ranges[i].topic, name);
-        c->offsets[i].data = c;
-        c->offsets_status[i] =
-            weir_offsets(c->client, name, ranges[i].partition, true, &c->offsets[i], on_offsets);
+        c->offsets[i].req.data = c;
+        c->offsets[i].pause = ranges[i].pause;
+        c->offsets_status[i] = client_copying_offsets(c->client, name, ranges[i].partition,
+                                                      &c->offsets[i], on_offsets);
         c->n_waiting += c->offsets_status[i] == 0;
     }
     if (c->wait.is_interrupted ||
@@ -337,9 +338,13 @@ static int some_bounds(struct cluster_source *c, struct source_range *ranges, si
         return error_set(err, WEIR_ECLOSED, "interrupted");
     }
     for (size_t i = 0; i < n; i++) {
+        const struct copying_offsets *answer = &c->offsets[i];
         ranges[i].status = c->offsets_status[i];
-        ranges[i].start = c->offsets[i].start;
-        ranges[i].end = c->offsets[i].high_watermark;
+        ranges[i].start = answer->req.start;
+        ranges[i].end = answer->req.high_watermark;
+        ranges[i].has_transactions = answer->has_transactions;
+        ranges[i].stamp = (struct pause_stamp){answer->term, answer->progress};
+        ranges[i].tombstones_ms = answer->tombstones_ms;
     }
     return confirm_topics(c, ranges, n, err);
 }

@@ -27,12 +27,29 @@ struct source_cluster {
     uint32_t last_number; /* of all topics that were ever created */
 };
 
+/* As BrokerOffsetsRequest.Pause. */
+enum source_pause {
+    PAUSE_NONE = 0,
+    PAUSE_COMMITS = 1,
+    RESUME_COMMITS = 2,
+    PAUSE_COMPACTION = 3,
+    RESUME_COMPACTION = 4,
+};
+/* It is the same at both ends of a pause that was not interrupted. */
+struct pause_stamp {
+    uint64_t term, progress;
+};
+
 /* Offsets [start, end) of a partition. */
 struct source_range {
     const char *topic;
     uint32_t partition;
     int64_t start, end;
-    int status; /* set by `bounds`; not 0: the offsets are unknown */
+    enum source_pause pause; /* for `bounds`, which sets the following */
+    int status;              /* not 0: the offsets are unknown */
+    bool has_transactions;
+    struct pause_stamp stamp;
+    int64_t tombstones_ms; /* compaction may have removed earlier markers */
 };
 
 struct source;

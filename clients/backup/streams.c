@@ -1,4 +1,5 @@
 /* Makes the manifest's streams follow the cluster's topics, and their offsets. */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -113,9 +114,14 @@ bool stream_is_outside(const struct stream *s)
            strcmp(topic, CONFIG_TOPIC_SNAPSHOTS) != 0;
 }
 
+int64_t stream_start(const struct stream *s)
+{
+    return s->cut.has_begun ? s->cut.start : s->log_start;
+}
+
 int64_t stream_deleted_below(const struct stream *s)
 {
-    return s->served && stream_is_outside(s) ? MIN(s->log_start, s->p.end) : 0;
+    return s->served && stream_is_outside(s) ? MIN(stream_start(s), s->p.end) : 0;
 }
 
 bool stream_is_created(const struct stream *s)
@@ -130,12 +136,16 @@ int stream_failure(const struct stream *s, struct error *err)
 }
 
 /* A partition of a created topic may stay at its earlier end; see ends_hold_positions. */
-int stream_take_bounds(struct stream *s, const struct source_range *range, struct error *err)
+int stream_take_bounds(struct writer *w, struct stream *s, const struct source_range *range,
+                       struct error *err)
 {
     s->served = range->status == 0;
     s->log_start = s->served ? range->start : s->copied;
     s->log_end = s->served ? range->end : s->copied;
     s->failure = range->status;
+    if (s->served && range->has_transactions && !s->p.has_transactions) {
+        cut_note_transactions(&w->m, s);
+    }
     if (!stream_is_created(s)) {
         return s->served ? 0 : stream_failure(s, err);
     }
@@ -143,6 +153,32 @@ int stream_take_bounds(struct stream *s, const struct source_range *range, struc
         s->failure = 0;
     }
     return 0;
+}
+
+int streams_ask(struct writer *w, const struct bounds_round *round, struct error *err)
+{
+    struct manifest *m = &w->m;
+    struct source_range *ranges = calloc(m->n_streams + 1, sizeof(*ranges));
+    if (ranges == NULL) {
+        return writer_no_memory(err);
+    }
+    size_t n = 0;
+    for (size_t i = 0; i < m->n_streams; i++) {
+        const struct stream *s = &m->streams[i];
+        if (s->served && round->selects(s)) {
+            ranges[n++] = (struct source_range){
+                .topic = s->p.topic, .partition = s->p.partition, .pause = round->pause};
+        }
+    }
+    int rc = n > 0 ? w->o.source->ops->bounds(w->o.source, ranges, n, err) : 0;
+    n = 0;
+    for (size_t i = 0; rc == 0 && i < m->n_streams; i++) {
+        if (ranges[n].topic == m->streams[i].p.topic) {
+            rc = round->take(w, &m->streams[i], &ranges[n++], err);
+        }
+    }
+    free(ranges);
+    return rc;
 }
 
 int stream_catch_up(struct writer *w, struct stream *s, int64_t offset, struct error *err)
@@ -158,5 +194,5 @@ int stream_catch_up(struct writer *w, struct stream *s, int64_t offset, struct e
     if (range.status == 0 && range.start <= offset) {
         return WEIR_ERANGE;
     }
-    return stream_take_bounds(s, &range, err);
+    return stream_take_bounds(w, s, &range, err);
 }

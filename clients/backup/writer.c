@@ -10,7 +10,7 @@
 #include "clients/backup/writer_priv.h"
 #include "views/views.h"
 
-#define PASS_TRIES         10 /* when the log is trimmed during a pass */
+#define PASS_TRIES         10 /* when the log is trimmed or compacted during a pass */
 #define CLOCK_AHEAD_MAX_MS (60 * 60 * 1000)
 #define SKEW_MAX_MS        5000 /* twice that is left of an idle writer's lease */
 #define FAILED_PASSES_MAX  3
@@ -140,10 +140,10 @@ static int copy_stream(struct writer *w, struct stream *s, struct error *err)
 }
 
 /* Returns true if the pass has ended a gap in a topic with a view. */
-static bool complete_stream(struct stream *s, bool first_pass)
+static bool complete_stream(const struct writer *w, struct stream *s, bool first_pass)
 {
     bool gap = s->gap_to > s->p.whole_from;
-    if (!s->served && stream_may_have_positions(s)) {
+    if ((!s->served && stream_may_have_positions(s)) || (w->cut.is_void && cut_binds(w, s))) {
         return false;
     }
     s->p.end = s->copied;
@@ -155,12 +155,14 @@ static bool complete_stream(struct stream *s, bool first_pass)
     return gap && stream_view(s) != VIEW_TOPICS;
 }
 
-static void complete(struct manifest *m, int64_t time_ms)
+static void complete(struct writer *w, int64_t time_ms)
 {
+    struct manifest *m = &w->m;
     bool first_pass = m->newest_ms == 0, gap = false;
     ends_hold_positions(m);
+    cut_end(w);
     for (size_t i = 0; i < m->n_streams; i++) {
-        gap |= complete_stream(&m->streams[i], first_pass);
+        gap |= complete_stream(w, &m->streams[i], first_pass);
     }
     m->newest_ms = time_ms;
     if (gap && first_pass) {
@@ -189,12 +191,15 @@ static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
     w->committed_ms = writer_now_ms(w);  /* only a long pass commits before its end */
     int rc = copy_streams(w, true, err); /* first, before compaction replaces them */
     if (rc == 0) {
+        rc = cut_check_compaction(w, err);
+    }
+    if (rc == 0) {
         rc = copy_streams(w, false, err);
     }
     if (rc != 0) {
         return rc;
     }
-    complete(&w->m, time_ms);
+    complete(w, time_ms);
     rc = writer_commit(w, err);
     if (rc == 0) {
         idle_note_stored(w);
@@ -210,6 +215,8 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
     }
     if (rc == 0) {
         rc = store_pass(w, time_ms, err);
+    } else if (rc == 1) {
+        rc = cut_check_compaction(w, err);
     }
     if (rc < 0) {
         return rc;
@@ -279,7 +286,17 @@ static int check_clock(const struct writer *w, const struct source_cluster *clus
                      ahead_ms / 60000);
 }
 
-static int run_pass(struct writer *w, const struct source_cluster *cluster, struct error *err)
+/* A pass that only makes up for a missing cut must not need yet another one. */
+static int add_checkpoint(struct writer *w, bool is_repeated, struct error *err)
+{
+    const struct manifest *m = &w->m;
+    bool forced =
+        m->gap_ms > m->checkpoint_ms || w->spoiled_ms >= m->checkpoint_ms || cut_needs_copies(m);
+    return forced || !is_repeated ? retain_checkpoint(w, forced, err) : 0;
+}
+
+static int run_pass(struct writer *w, const struct source_cluster *cluster, bool is_repeated,
+                    struct error *err)
 {
     int rc = w->o.divides ? writer_check_skew(cluster, err) : check_clock(w, cluster, err);
     if (rc == 0) {
@@ -299,8 +316,7 @@ static int run_pass(struct writer *w, const struct source_cluster *cluster, stru
         rc = copy_all(w, time_ms, err);
     }
     if (rc == 0) {
-        bool forced = w->m.gap_ms > w->m.checkpoint_ms || w->spoiled_ms >= w->m.checkpoint_ms;
-        rc = retain_checkpoint(w, forced, err);
+        rc = add_checkpoint(w, is_repeated, err);
     }
     if (rc == 0) {
         rc = retain_expire(w, err);
@@ -320,13 +336,19 @@ static void yield_if_failing(struct writer *w, int result)
     }
 }
 
+static bool lacks_cut(const struct writer *w)
+{
+    return w->cut.is_worth_repeating && (w->cut.is_void || w->m.uncut_ms != 0);
+}
+
 int writer_pass(struct writer *w, struct error *err)
 {
     struct source_cluster cluster;
     int rc = WEIR_ERANGE;
-    for (unsigned i = 0; i < PASS_TRIES && rc == WEIR_ERANGE; i++) {
+    for (unsigned i = 0; i < PASS_TRIES && (rc == WEIR_ERANGE || (rc == 0 && lacks_cut(w))); i++) {
+        const bool is_repeated = rc == 0;
         rc = writer_describe(w->o.source, &cluster, err);
-        if (rc == 0 && (rc = run_pass(w, &cluster, err)) != 0) {
+        if (rc == 0 && (rc = run_pass(w, &cluster, is_repeated, err)) != 0) {
             writer_unload(w);
         }
         if (rc == WEIR_ERANGE && w->overtaken_ms == 0) {
@@ -363,7 +385,7 @@ int writer_check_complete(const struct writer *w, struct error *err)
         }
     }
     if (first == NULL) {
-        return 0;
+        return w->cut.is_void ? error_set(err, WEIR_EUNAVAILABLE, "%s", w->cut.why.text) : 0;
     }
     return error_set(err, WEIR_EUNAVAILABLE,
                      "%zu of %zu partitions were not copied; %s-%u: its leader does not answer: %s",

@@ -6,6 +6,7 @@
 
 #include "clients/backup/block.h"
 #include "clients/backup/files.h"
+#include "clients/backup/transactions/cut.h"
 #include "clients/backup/writer.h"
 
 #define WRITER_FILE_BYTES (16u << 20) /* files of records grow up to about this size */
@@ -47,6 +48,7 @@ struct writer {
     struct bytes pack; /* small extents of this pass, which share a file */
     uint64_t pack_file;
     struct writer_idle idle;
+    struct cut cut;
     bool has_lock;
     unsigned failed_passes; /* in a row, with the lock of a divided backup */
     enum pass_result last_pass;
@@ -93,13 +95,24 @@ int streams_add_created(struct manifest *m, const struct source_cluster *cluster
                         struct error *err);
 /* Its topic belongs to outside programs. */
 bool stream_is_outside(const struct stream *s);
+/* Where its log has started in this pass; with transactions, before the cut. */
+int64_t stream_start(const struct stream *s);
 /* The log has deleted the records below this offset, and a restore must not bring them back. */
 int64_t stream_deleted_below(const struct stream *s);
 bool stream_is_created(const struct stream *s); /* its topic, at run time */
 /* WEIR_EUNAVAILABLE, with the text for s->failure. */
 int stream_failure(const struct stream *s, struct error *err);
 /* Takes the source's answer. A stream without offsets is not served for the rest of the pass. */
-int stream_take_bounds(struct stream *s, const struct source_range *range, struct error *err);
+int stream_take_bounds(struct writer *w, struct stream *s, const struct source_range *range,
+                       struct error *err);
+/* Asks for the bounds of some served streams at once. */
+struct bounds_round {
+    bool (*selects)(const struct stream *s);
+    int (*take)(struct writer *w, struct stream *s, const struct source_range *range,
+                struct error *err);
+    enum source_pause pause;
+};
+int streams_ask(struct writer *w, const struct bounds_round *round, struct error *err);
 /* After a read at `offset` has failed with WEIR_ERANGE. Trimming waits for a backup, but the
  * retention and the deletion of created topics don't. So these must not fail a pass. 0: the stream
  * starts behind `offset` now, or is no longer served. WEIR_ERANGE: the read's error stands. */
@@ -144,7 +157,7 @@ bool writer_has_file(const struct writer *w, uint64_t file);
 /* --- copy.c --- */
 /* Each one returns at once if there is nothing to do. */
 int copy_new(struct writer *w, struct stream *s, struct error *err);
-/* The newest record of each key below s->p.end. `out` stays empty if the stream ceases to be
+/* The newest committed record of each key below s->copied. `out` stays empty if the stream ceases to be
  * served. */
 int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err);
 /* Replaces a damaged extent with the log's records, or marks it as lost. */
@@ -185,7 +198,6 @@ int merge_all(struct writer *w, struct error *err);
 int retain_checkpoint(struct writer *w, bool forced, struct error *err);
 /* Makes the next checkpoint due. The next commit stores that, so it outlasts a crash. */
 void retain_request_checkpoint(struct writer *w);
-int64_t retain_newest_point_ms(const struct manifest *m); /* 0: there is none */
 /* Deletes what only times before backup.keep_days need. Commits. */
 int retain_expire(struct writer *w, struct error *err);
 

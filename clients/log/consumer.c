@@ -457,6 +457,7 @@ static void consumer_step(struct weir_consumer *c)
     m.wait_ms_max = c->wait_ms = fetch_wait_ms(c, p, broker);
     m.form =
         c->batch_cb != NULL ? WEIR__BROKER_FETCH__FORM__ENTRIES : WEIR__BROKER_FETCH__FORM__BATCHES;
+    m.uncommitted = c->batch_cb != NULL;
     m.follow_bytes = wants_to_follow(c) ? FOLLOW_BYTES : 0;
     c->fetch.data = c;
     c->fetching_from = broker;

@@ -7,10 +7,23 @@
 #include "log/records/entry.h"
 
 /* The consumer passes whole entries to `cb` instead of calling `records`, also those without a
- * record. The first one may begin below its offset. Call it before the loop runs again. */
+ * record, markers and uncommitted ones. The first one may begin below its offset. Call it before the loop runs again. */
 typedef void (*consumer_batch_cb)(void *data, struct weir_consumer *c, const uint8_t *batch,
                                   const struct entry_info *info);
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb);
+
+/* A linearizable weir_offsets that counts uncommitted records. The other members are those of
+ * BrokerOffsetsRequest and BrokerOffsets. */
+struct copying_offsets {
+    struct weir_offsets_req req;
+    unsigned pause;
+    /* Out */
+    bool has_transactions;
+    uint64_t term, progress;
+    int64_t tombstones_ms;
+};
+int client_copying_offsets(struct weir_client *client, const char *topic, uint32_t partition,
+                           struct copying_offsets *offsets, weir_offsets_cb cb);
 
 /* The connected broker that has sent something last, for requests of one's own; NULL: none. Valid
  * until the loop runs again, or until a request on it completes. */

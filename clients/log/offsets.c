@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clients/log/client_priv.h"
+#include "clients/log/copying.h"
 
 #define RETRY_NS 20000000u /* between two attempts */
 
@@ -15,6 +16,7 @@ struct query {
     uint64_t since; /* lookup.n_sent at its start */
     uint32_t partition;
     bool linearizable;
+    struct copying_offsets *copying; /* or NULL */
 };
 static_assert(sizeof(struct query) <= sizeof(((struct weir_offsets_req *)0)->priv), "grow priv");
 
@@ -42,6 +44,12 @@ static void on_offsets(struct broker_request *request, int status, const struct 
         req->start = m->start;
         req->high_watermark = m->high_watermark;
         req->end = m->end;
+        if (q->copying != NULL) {
+            q->copying->has_transactions = m->has_transactions;
+            q->copying->term = m->term;
+            q->copying->progress = m->progress;
+            q->copying->tombstones_ms = m->tombstones_ms;
+        }
         complete(req, 0);
     } else if (status == WEIR_EAUTH ||
                (status == WEIR_ENOTFOUND && !client_topic_doubt(q->topic))) {
@@ -77,6 +85,10 @@ static void ask(struct weir_offsets_req *req)
     m.topic = q->topic->name;
     m.partition = q->partition;
     m.linearizable = q->linearizable;
+    if (q->copying != NULL) {
+        m.uncommitted = true;
+        m.pause = (Weir__BrokerOffsetsRequest__Pause)q->copying->pause;
+    }
     q->request.data = req;
     if (broker == NULL || broker_link_request(broker->link, BROKER_OFFSETS_REQUEST, &m.base, NULL,
                                               0, BROKER_OFFSETS, &q->request, on_offsets) != 0) {
@@ -123,6 +135,14 @@ int weir_offsets(struct weir_client *client, const char *topic, uint32_t partiti
     list_push_back(&client->offsets_reqs, &req->link);
     client_flush_soon(client);
     return 0;
+}
+
+int client_copying_offsets(struct weir_client *client, const char *topic, uint32_t partition,
+                           struct copying_offsets *offsets, weir_offsets_cb cb)
+{
+    int rv = weir_offsets(client, topic, partition, true, &offsets->req, cb);
+    query_of(&offsets->req)->copying = offsets;
+    return rv;
 }
 
 /* A callback may start or free requests, so the loop uses a detached list. */

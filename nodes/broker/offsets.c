@@ -7,6 +7,7 @@
 #include "log/records/time_search.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/transactions/pause.h"
 
 /* A request that waits for a majority, or searches. It keeps the connection's memory. */
 struct offsets_read {
@@ -19,10 +20,10 @@ struct offsets_read {
     struct list link; /* in conn.searches */
     struct turn turn;
     struct time_search search;
+    struct txn_pause pause;
 };
 
-static void answer(struct conn *c, const struct replica *r, uint64_t correlation,
-                   bool reads_uncommitted, int64_t by_time)
+static Weir__BrokerOffsets offsets_of(const struct replica *r, bool reads_uncommitted)
 {
     Weir__BrokerOffsets reply = WEIR__BROKER_OFFSETS__INIT;
     const struct partition *p = group_partition(r->group);
@@ -30,6 +31,14 @@ static void answer(struct conn *c, const struct replica *r, uint64_t correlation
     reply.high_watermark = partition_readable_end(p, reads_uncommitted).v;
     reply.end = partition_end_offset(p).v;
     reply.leader = group_is_leader(r->group);
+    reply.has_transactions = reads_uncommitted && txn_is_used_in(r);
+    return reply;
+}
+
+static void answer(struct conn *c, const struct replica *r, uint64_t correlation,
+                   bool reads_uncommitted, int64_t by_time)
+{
+    Weir__BrokerOffsets reply = offsets_of(r, reads_uncommitted);
     reply.by_time = MIN(by_time, reply.high_watermark);
     broker_conn_reply(c, BROKER_OFFSETS, correlation, &reply.base);
 }
@@ -125,10 +134,31 @@ static void on_read(struct group_read *req, int status)
     end_read(read);
 }
 
+static void on_paused(struct txn_pause *pause, int status)
+{
+    struct offsets_read *read = container_of(pause, struct offsets_read, pause);
+    if (status != 0) {
+        on_read(&read->req, status);
+        return;
+    }
+    Weir__BrokerOffsets reply = offsets_of(read->replica, true);
+    reply.term = pause->term;
+    reply.progress = pause->progress;
+    reply.tombstones_ms = pause->tombstones_ms;
+    read->conn->n_reads--;
+    broker_conn_reply(read->conn, BROKER_OFFSETS, read->correlation, &reply.base);
+    end_read(read);
+}
+
+static bool needs_majority(const Weir__BrokerOffsetsRequest *m)
+{
+    return m->linearizable || m->pause != 0;
+}
+
 static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
                       const Weir__BrokerOffsetsRequest *m)
 {
-    if (m->linearizable && c->n_reads >= BROKER_READS_MAX) {
+    if (needs_majority(m) && c->n_reads >= BROKER_READS_MAX) {
         return WEIR_EBUSY;
     }
     struct offsets_read *read = malloc(sizeof(*read));
@@ -145,11 +175,12 @@ static int begin_read(struct conn *c, struct replica *r, uint64_t correlation,
                                   .by_record_time = m->by_record_time};
     turn_init(&read->turn);
     time_search_init(&read->search, m->time_ms);
-    if (!m->linearizable) {
+    if (!needs_majority(m)) {
         queue_search(read);
         return 0;
     }
-    int rv = group_read_index(r->group, &read->req, on_read);
+    int rv = m->pause != 0 ? txn_pause(r, m->pause, &read->pause, on_paused)
+                           : group_read_index(r->group, &read->req, on_read);
     if (rv != 0) {
         free(read);
         return rv;
@@ -170,7 +201,7 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
                                 r == NULL ? "no such topic or partition" : replica_trouble(r), r);
         return 0;
     }
-    if (!m->linearizable && !m->by_time) {
+    if (!needs_majority(m) && !m->by_time) {
         answer(c, r, frame->correlation, m->uncommitted, 0);
         return 0;
     }

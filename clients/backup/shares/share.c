@@ -28,7 +28,7 @@ static int find_changes(struct writer *w, struct error *err)
     (void)snprintf(s.p.topic, sizeof(s.p.topic), "%s", view_topic_names[VIEW_LIFECYCLE]);
     int rc = w->o.source->ops->bounds(w->o.source, &range, 1, err);
     if (rc == 0) {
-        rc = stream_take_bounds(&s, &range, err);
+        rc = stream_take_bounds(w, &s, &range, err);
     }
     if (rc != 0) {
         return rc;

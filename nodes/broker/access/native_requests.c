@@ -115,6 +115,15 @@ static int check_topic_changes(const struct conn *c, const ProtobufCMessage *hea
     return rv;
 }
 
+static int check_offsets(const struct conn *c, const ProtobufCMessage *head, struct error *err)
+{
+    (void)c;
+    if (((const Weir__BrokerOffsetsRequest *)head)->pause != 0) {
+        return error_set(err, WEIR_EAUTH, "a pause for a backup needs the cluster secret");
+    }
+    return 0;
+}
+
 static const struct need {
     bool is_for_users;
     enum access_operation operation; /* 0: none */
@@ -126,7 +135,7 @@ static const struct need {
     [BROKER_METADATA_REQUEST] = {.is_for_users = true},
     [BROKER_PRODUCE] = {true, ACCESS_WRITE, ACCESS_TOPIC, "topic", check_produce},
     [BROKER_FETCH] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", NULL},
-    [BROKER_OFFSETS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_TOPIC, "topic", NULL},
+    [BROKER_OFFSETS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_TOPIC, "topic", check_offsets},
     [BROKER_HASH_REQUEST] = {true, ACCESS_READ, ACCESS_TOPIC, "topic", NULL},
     [BROKER_STATUS_REQUEST] = {true, ACCESS_DESCRIBE, ACCESS_CLUSTER, NULL, NULL},
     [BROKER_INIT_PRODUCER] = {true, ACCESS_WRITE, ACCESS_PRODUCER, "name", NULL},

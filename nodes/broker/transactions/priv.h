@@ -35,6 +35,8 @@ struct txn_part {
     struct list in_order;   /* the same ids */
     struct list unfinished; /* of those, the oldest transaction first */
     uint32_t n_unfinished;
+    uint64_t n_commits;       /* decisions that were proposed */
+    uint64_t paused_until_ns; /* commits wait (pause.h) */
     bool is_loaded, is_expiring;
 };
 
@@ -45,6 +47,8 @@ void part_txns_init(struct txn_part *all);
 int part_txns_load(struct groups_part *part);
 /* The leadership has ended. Requests are answered later. */
 void part_txns_drop(struct groups_part *part);
+/* Ends a pause of commits. */
+void part_txns_resume(struct groups_part *part);
 bool part_txn_is_active(const struct groups_part *part, const char *id);
 const struct txn *part_oldest_txn(const struct groups_part *part); /* unfinished; or NULL */
 

@@ -251,11 +251,18 @@ static void on_confirmed(struct group_read *read, int status)
     end_round(read->data, status);
 }
 
+/* The next command is a commit, and a backup is taking its cut. */
+static bool is_paused(const struct active *a)
+{
+    return !list_empty(&a->waiting) && env_now_ns(a->env) < a->part->txns.paused_until_ns &&
+           list_entry(a->waiting.next, struct txn_request, link)->command.verb == TXN_COMMIT;
+}
+
 /* A command that must wait stays in front of the later ones. */
 static void apply_waiting(struct active *a, struct txn_context *context)
 {
     uint64_t now_ns = env_now_ns(a->env);
-    for (unsigned n = 0; n < ROUND_COMMANDS && !list_empty(&a->waiting); n++) {
+    for (unsigned n = 0; n < ROUND_COMMANDS && !list_empty(&a->waiting) && !is_paused(a); n++) {
         struct txn_request *request = list_entry(a->waiting.next, struct txn_request, link);
         request->status = txn_apply(&a->next, &request->command, context);
         if (request->status == TXN_CONCURRENT && now_ns < request->deadline_ns) {
@@ -294,6 +301,7 @@ static int begin_round(struct active *a)
     }
     apply_waiting(a, &context);
     if (context.has_changed) {
+        a->part->txns.n_commits += a->next.phase == TXN_COMMITTING;
         rv = store(a, &a->next, &a->write, on_stored);
         a->is_in_round = rv == 0;
     } else if (!list_empty(&a->applied)) {
@@ -321,6 +329,8 @@ static void set_timer(struct active *a, bool has_failed)
     uint64_t now_ns = env_now_ns(a->env), at_ns = UINT64_MAX;
     if (has_failed || (txn_is_decided(&a->txn) && a->markers == NULL)) {
         at_ns = now_ns;
+    } else if (!list_empty(&a->waiting) && !txn_is_decided(&a->txn)) {
+        at_ns = a->part->txns.paused_until_ns;
     } else if (!list_empty(&a->waiting)) {
         at_ns = list_entry(a->waiting.next, struct txn_request, link)->deadline_ns;
     } else if (a->txn.phase == TXN_OPEN) {
@@ -481,6 +491,18 @@ void part_txns_drop(struct groups_part *part)
         drop(list_entry(it, struct active, order));
     }
     part->txns.is_loaded = false;
+}
+
+void part_txns_resume(struct groups_part *part)
+{
+    LIST_FOREACH(it, &part->txns.in_order)
+    {
+        struct active *a = list_entry(it, struct active, order);
+        if (is_paused(a)) {
+            run_soon(a);
+        }
+    }
+    part->txns.paused_until_ns = 0;
 }
 
 bool part_txn_is_active(const struct groups_part *part, const char *id)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "clients/backup/transactions/check.h"
 #include "clients/backup/verify.h"
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
@@ -265,6 +266,9 @@ static enum cli_exit verify(struct inspection *in)
     struct verify_result result = {0};
     struct error err;
     int rc = backup_check_files(in->backup, on_file, in, &err);
+    if (rc == 0) {
+        rc = backup_check_transactions(in->backup, &err);
+    }
     if (rc == 0) {
         rc = fold(in, &result, &err);
     }

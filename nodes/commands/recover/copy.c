@@ -10,8 +10,6 @@
 #include "proto/rules.pb-c.h"
 #include "views/snapshot/format.h"
 
-/* More starts of a named producer than the lost records can have held. */
-#define EPOCH_GAP       1024
 #define VALUE_BYTES_MAX 4096
 #define PRODUCER_KEY    "producer/"
 
@@ -19,7 +17,9 @@ _Static_assert(FOUNDING_OFFSET_GAP % LAG_JUMP == 0, "the gap must not count as l
 
 struct copy {
     const struct survivors *survivors;
+    const struct remains *transactions;
     struct log_writer *writer;
+    struct ending_log log;
     int64_t now_ms;
     uint32_t level; /* of the fold rules */
 };
@@ -64,8 +64,8 @@ static int append(struct copy *c, const void *key, size_t key_len, const Protobu
 
 static int copy_batch(void *data, const uint8_t *batch, size_t len, struct error *err)
 {
-    const struct copy *c = data;
-    return log_writer_batch(c->writer, batch, len, err);
+    struct copy *c = data;
+    return ending_log_add(&c->log, batch, len, err);
 }
 
 /* --- Topics of views --- */
@@ -109,7 +109,7 @@ static int copy_notes(void *data, const uint8_t *batch, size_t len, struct error
     return each_record(data, batch, len, copy_note, err);
 }
 
-/* --- Named producers --- */
+/* --- Named producers and transactions --- */
 
 static int raise_epoch(struct copy *c, const struct batch_record *r, struct error *err)
 {
@@ -123,8 +123,7 @@ static int raise_epoch(struct copy *c, const struct batch_record *r, struct erro
     Weir__GroupsRecord *m = weir__groups_record__unpack(NULL, (size_t)r->value_len, r->value);
     int rc = 0;
     if (m != NULL && m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER) {
-        uint32_t epoch = m->producer->epoch;
-        m->producer->epoch = epoch < INT16_MAX - EPOCH_GAP ? epoch + EPOCH_GAP : INT16_MAX;
+        coordinators_fence_name(m->producer);
         rc = append(c, r->key, (size_t)r->key_len, &m->base, err);
     }
     weir__groups_record__free_unpacked(m, NULL);
@@ -134,6 +133,24 @@ static int raise_epoch(struct copy *c, const struct batch_record *r, struct erro
 static int raise_epochs(void *data, const uint8_t *batch, size_t len, struct error *err)
 {
     return each_record(data, batch, len, raise_epoch, err);
+}
+
+static int append_record(void *data, struct batch_record record, struct error *err)
+{
+    const struct copy *c = data;
+    record.offset = log_writer_next(c->writer);
+    record.timestamp_ms = c->now_ms;
+    return log_writer_record(c->writer, &record, err);
+}
+
+static int close_groups(struct copy *c, const struct survivor_partition *p, struct error *err)
+{
+    int rc = survivors_read(c->survivors, p, raise_epochs, c, err);
+    if (rc != 0) {
+        return rc;
+    }
+    return coordinators_close(remains_coordinators(c->transactions), p->partition, c->log.judge,
+                              append_record, c, err);
 }
 
 /* --- Partitions --- */
@@ -165,24 +182,32 @@ static int write_partition(struct copy *c, const struct survivor_partition *p, s
         rc = repeat_level(c, err);
     }
     if (rc == 0 && strcmp(p->topic, CONFIG_TOPIC_GROUPS) == 0) {
-        rc = survivors_read(s, p, raise_epochs, c, err);
+        rc = close_groups(c, p, err);
     }
-    return rc;
+    return rc == 0 ? ending_log_finish(&c->log, err) : rc;
 }
 
-int recover_copy(const struct survivors *s, struct founding *f, struct error *err)
+int recover_copy(const struct survivors *s, const struct remains *transactions, struct founding *f,
+                 struct error *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < s->n_partitions; i++) {
         const struct survivor_partition *p = &s->partitions[i];
-        struct copy c = {.survivors = s, .now_ms = env_wall_ms(s->env), .level = VIEW_RULES_1};
+        struct copy c = {.survivors = s,
+                         .transactions = transactions,
+                         .now_ms = env_wall_ms(s->env),
+                         .level = VIEW_RULES_1};
         if (p->partition == 0) {
             printf("copying %s\n", p->topic);
             (void)fflush(stdout);
         }
         rc = founding_partition(f, p->topic, p->partition, LOG_OFFSET(p->start), &c.writer, err);
         if (rc == 0) {
+            c.log = (struct ending_log){.writer = c.writer,
+                                        .judge = remains_judge(transactions),
+                                        .whole = remains_scan(transactions, p)};
             rc = founding_end_log(c.writer, write_partition(&c, p, err), err);
+            ending_log_close(&c.log);
         }
     }
     return rc;

@@ -173,25 +173,21 @@ static int remove_former_homes(struct survivors *s, struct error *err)
     return 0;
 }
 
-static enum cli_exit recover(const struct arguments *a, struct survivors *s, struct founding *f)
+static enum cli_exit found(const struct arguments *a, const struct survivors *s,
+                           const struct remains *transactions, struct founding *f)
 {
     struct error err = {0};
     struct founding_cluster former = s->cluster;
     uint64_t id = 0;
-    if (founding_is_replaced(s->config->data_dir)) {
-        return cli_fail(CLI_FAILED, FOUNDING_REPLACED_TEXT);
-    }
-    if (prepare(s, f, &err) != 0 || remove_former_homes(s, &err) != 0) {
-        return cli_fail(CLI_FAILED, "%s", err.text);
-    }
-    recover_report(s);
+    recover_report(s, transactions);
     enum cli_exit rv = confirm(a, "Are all other nodes stopped, and will they stay so?");
     if (rv != CLI_OK) {
         return rv;
     }
     founding_above_term(f, s->term);
     former.meta_offset.v += FOUNDING_OFFSET_GAP;
-    if (recover_copy(s, f, &err) != 0 || founding_commit(f, &former, &id, &err) != 0) {
+    if (recover_copy(s, transactions, f, &err) != 0 ||
+        founding_commit(f, &former, &id, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s; remove the cause, and run the command again", err.text);
     }
     printf("Recovered as cluster %016" PRIx64 ". Start node %s, then the others.\n"
@@ -199,6 +195,22 @@ static enum cli_exit recover(const struct arguments *a, struct survivors *s, str
            "Keep the old backup, and start a new one with an empty target.\n",
            id, s->config->node_name);
     return CLI_OK;
+}
+
+static enum cli_exit recover(const struct arguments *a, struct survivors *s, struct founding *f)
+{
+    struct error err = {0};
+    struct remains *transactions = NULL;
+    if (founding_is_replaced(s->config->data_dir)) {
+        return cli_fail(CLI_FAILED, FOUNDING_REPLACED_TEXT);
+    }
+    if (prepare(s, f, &err) != 0 || remove_former_homes(s, &err) != 0 ||
+        remains_read(s, &transactions, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    enum cli_exit rv = found(a, s, transactions, f);
+    remains_free(transactions);
+    return rv;
 }
 
 static enum cli_exit run_locked(const struct arguments *a, struct survivors *s, struct founding *f)

@@ -4,6 +4,7 @@
 
 #include "clients/cli/cli.h"
 #include "nodes/founding/survivors.h"
+#include "nodes/founding/transactions/remains.h"
 
 /* probe.c: CLI_OK when no node accepts connections; else the reason is on stderr. */
 enum cli_exit recover_require_stopped(const struct survivors *s);
@@ -17,9 +18,10 @@ int recover_plan_snapshots(struct survivors *s, struct error *err);
 bool recover_keeps_note(const struct survivors *s, const struct batch_record *record);
 
 /* report.c: prints what remains and what may be lost. */
-void recover_report(const struct survivors *s);
+void recover_report(const struct survivors *s, const struct remains *transactions);
 
-/* copy.c: writes all partitions of the new cluster, each followed by unused offsets. */
-int recover_copy(const struct survivors *s, struct founding *f, struct error *err);
+/* copy.c: writes all partitions of the new cluster, each followed by unused offsets, and by what ends its transactions. */
+int recover_copy(const struct survivors *s, const struct remains *transactions, struct founding *f,
+                 struct error *err);
 
 #endif

@@ -1,4 +1,5 @@
 /* Tells the operator what a recovery keeps and loses. */
+#include <ctype.h>
 #include <inttypes.h>
 
 #include "clients/log/topic_name.h"
@@ -46,7 +47,23 @@ static void print_members(const struct survivors *s)
     }
 }
 
-void recover_report(const struct survivors *s)
+static void print_torn(const struct remains *transactions)
+{
+    struct torn_range t;
+    for (size_t cursor = 0; remains_next_torn(transactions, &cursor, &t);) {
+        if (cursor == 1) {
+            printf("- Parts of these transactions, while their other parts stay committed:\n");
+        }
+        printf("  %s", t.id[0] == '\0' ? "(unknown id)" : "");
+        for (const char *c = t.id; *c != '\0'; c++) { /* clients choose it */
+            (void)putchar(iscntrl((unsigned char)*c) ? '?' : *c);
+        }
+        printf(": producer %" PRId64 ", serials %" PRIu64 " to %" PRIu64 "\n", t.producer_id,
+               t.first, t.last);
+    }
+}
+
+void recover_report(const struct survivors *s, const struct remains *transactions)
 {
     int64_t newest_ms = 0;
     size_t incomplete = 0;
@@ -67,6 +84,7 @@ void recover_report(const struct survivors *s)
     if (incomplete > 0) {
         printf("- Records of the %zu partitions that are marked LOST or DAMAGED.\n", incomplete);
     }
+    print_torn(transactions);
     printf("If another node's disk has survived, copy its data folder here and add --from FOLDER.\n"
            "\n");
     print_members(s);

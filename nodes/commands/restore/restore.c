@@ -197,7 +197,7 @@ static int restore_views(struct restore *r, struct error *err)
 
 static int restore_others(struct restore *r, struct error *err)
 {
-    int rc = 0;
+    int rc = transactions_read(r, err);
     for (unsigned i = 0; rc == 0 && i < r->info->n_partitions; i++) {
         const struct backup_partition *p = &r->info->partitions[i];
         if (view_topic_named(p->topic) != VIEW_TOPICS || strcmp(p->topic, CONFIG_TOPIC_META) == 0 ||
@@ -207,6 +207,7 @@ static int restore_others(struct restore *r, struct error *err)
         bool has_snapshots = strcmp(p->topic, SNAPSHOT_TOPIC) == 0;
         rc = has_snapshots ? snapshots_restore(r, p, err) : topic_restore(r, p, err);
     }
+    transactions_close(r);
     return rc;
 }
 

@@ -11,6 +11,7 @@
 #include "clients/backup/reader.h"
 #include "nodes/commands/restore/rules.h"
 #include "nodes/founding/founding.h"
+#include "nodes/founding/transactions/coordinators.h"
 #include "proto/messages.h"
 #include "views/snapshot/catalog.h"
 
@@ -42,6 +43,7 @@ struct restore {
     struct views *views;                /* at T; `lifecycle` and `private` then get the rest */
     struct views *original;             /* gets all records, for their verdicts; NULL without T */
     struct names payers, paid_channels; /* with a plan after T */
+    struct coordinators *coordinators;  /* at the backup's cut */
     uint64_t reported_ns;
     bool splits;         /* `partitions` differs from the backup */
     struct views *split; /* the new partitions */
@@ -137,6 +139,14 @@ int snapshots_restore(struct restore *r, const struct backup_partition *source, 
 
 /* --- media.c: files and closing records of a lifecycle partition --- */
 int media_restore(struct history *h, struct error *err);
+
+/* --- transactions.c --- */
+/* Before topic_restore. Close it also after a failure. */
+int transactions_read(struct restore *r, struct error *err);
+struct txn_judge transactions_judge(const struct restore *r);
+/* Calls backup_choose_time for this partition. */
+void transactions_choose_copy(struct restore *r, const struct backup_partition *source);
+void transactions_close(struct restore *r);
 
 /* --- topics.c: a partition without a view --- */
 /* The backup's partition of a topic of the new cluster. NULL: there is none. */

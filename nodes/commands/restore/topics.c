@@ -3,19 +3,19 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "clients/backup/transactions/check.h"
 #include "nodes/commands/restore/restore.h"
 #include "proto/event_topics.h"
 #include "proto/groups.pb-c.h"
 #include "proto/messages.h"
 
 #define GROUP_RECORD_MAX 8192
-/* More starts of a named producer than the original can have seen after the backup. */
-#define EPOCH_GAP 1024
 
 struct copy {
     struct restore *restore;
     const struct backup_partition *source;
     struct log_writer *writer;
+    struct ending_log log;
     struct error *err;
 };
 
@@ -42,9 +42,36 @@ bool topic_is_due(const struct restore *r, const struct backup_partition *source
 
 static int copy_batch(void *data, const uint8_t *batch, const struct entry_info *info)
 {
-    const struct copy *c = data;
+    struct copy *c = data;
     restore_progress(c->restore, c->source);
-    return log_writer_batch(c->writer, batch, info->size, c->err);
+    return ending_log_add(&c->log, batch, info->size, c->err);
+}
+
+static int copy_batches(struct copy *c, int64_t start)
+{
+    struct backup *backup = c->restore->backup;
+    const struct backup_partition *source = c->source;
+    struct transaction_scan whole = {0};
+    int rc = 0;
+    c->log = (struct ending_log){
+        .writer = c->writer, .judge = transactions_judge(c->restore), .whole = &whole};
+    /* Only holes can hide markers. */
+    if (source->has_transactions && (source->compacted || start < source->whole_from)) {
+        rc = backup_scan_transactions(backup, source, start, &whole, c->err);
+    }
+    if (rc == 0) {
+        rc = backup_batches(backup, source, start, copy_batch, c, c->err);
+    }
+    if (rc == 0) {
+        rc = log_writer_skip_to(c->writer, LOG_OFFSET(source->end), c->err);
+    }
+    if (rc == 0) {
+        rc = ending_log_finish(&c->log, c->err);
+    }
+    ending_log_close(&c->log);
+    c->log.whole = NULL;
+    transaction_scan_close(&whole);
+    return rc;
 }
 
 /* Members of the original must join again: their positions may lie behind the backup's end. */
@@ -73,7 +100,7 @@ static bool lacks_topic(const struct copy *c, const Weir__GroupsRecord *m)
 static bool adjust(const struct copy *c, Weir__GroupsRecord *m)
 {
     if (m->body_case == WEIR__GROUPS_RECORD__BODY_PRODUCER) {
-        m->producer->epoch = MIN(m->producer->epoch + EPOCH_GAP, (uint32_t)INT16_MAX);
+        coordinators_fence_name(m->producer);
         return true;
     }
     if (m->body_case == WEIR__GROUPS_RECORD__BODY_MEMBERS) {
@@ -125,6 +152,28 @@ static int copy_group_records(void *data, const struct batch_record *records, un
     return rc;
 }
 
+static int append_group_record(void *data, struct batch_record record, struct error *err)
+{
+    const struct copy *c = data;
+    (void)err;
+    record.offset = log_writer_next(c->writer);
+    return copy_group_record(c, &record);
+}
+
+static int copy_groups(struct copy *c, int64_t start)
+{
+    struct restore *r = c->restore;
+    int rc = backup_records(r->backup, c->source, start, copy_group_records, c, c->err);
+    if (rc == 0) {
+        rc = log_writer_skip_to(c->writer, LOG_OFFSET(c->source->end), c->err);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    return coordinators_close(r->coordinators, c->source->partition, transactions_judge(r),
+                              append_group_record, c, c->err);
+}
+
 /* Records that the log has deleted stay deleted, unless --exempt names their topic. */
 static int64_t start_of(const struct restore *r, const char *name,
                         const struct backup_partition *source)
@@ -150,11 +199,11 @@ int topic_restore(struct restore *r, const struct backup_partition *source, stru
     if (rc != 0) {
         return rc;
     }
-    if (strcmp(source->topic, CONFIG_TOPIC_GROUPS) == 0) {
-        rc = backup_records(r->backup, source, start, copy_group_records, &c, err);
-    } else {
-        rc = backup_batches(r->backup, source, start, copy_batch, &c, err);
+    if (start >= source->whole_from) { /* only an earlier copy has the exempt records */
+        transactions_choose_copy(r, source);
     }
-    rc = rc == 0 ? log_writer_skip_to(c.writer, LOG_OFFSET(source->end), err) : rc;
+    bool is_groups = strcmp(source->topic, CONFIG_TOPIC_GROUPS) == 0;
+    rc = is_groups ? copy_groups(&c, start) : copy_batches(&c, start);
+    backup_choose_time(r->backup, r->facts.time_ms);
     return founding_end_log(c.writer, rc, err);
 }

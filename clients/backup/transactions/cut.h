@@ -1,0 +1,43 @@
+/* The cut: the moment that decides which transactions a backup has as committed. A pass with
+ * transactions runs these steps; docs/internals/transactions.md has the reasons.
+ *
+ *   cut_begin        pauses compaction
+ *   cut_take         pauses commits, takes the ends of `groups`, and resumes them
+ *   (ends.c)         takes the other ends
+ *   cut_find_late    lists the commits since the cut
+ *   (copy.c)         copies; cut_check_compaction follows the compacted topics
+ *   cut_end          replaces the backup's cut, unless this one is void
+ *
+ * Without transactions, they ask the cluster nothing. */
+#ifndef CLIENTS_BACKUP_TRANSACTIONS_CUT_H
+#define CLIENTS_BACKUP_TRANSACTIONS_CUT_H
+
+#include "clients/backup/manifest.h"
+
+struct writer;
+
+/* Of the running pass. */
+struct cut {
+    bool is_wanted; /* the backup knew of transactions at its begin */
+    bool is_void;
+    bool is_worth_repeating; /* at once */
+    struct error why;        /* it is void */
+    struct serials late;
+};
+
+/* Marks a stream, and with it those of `groups`. */
+void cut_note_transactions(struct manifest *m, struct stream *s);
+int cut_begin(struct writer *w, struct error *err);
+int cut_take(struct writer *w, struct error *err);
+/* The ends have shown transactions in a partition that cut_begin has left out. */
+bool cut_has_missed_stream(const struct manifest *m);
+int cut_find_late(struct writer *w, struct error *err);
+int cut_check_compaction(struct writer *w, struct error *err);
+void cut_end(struct writer *w);
+
+/* The stream's end moves only together with the cut. */
+bool cut_binds(const struct writer *w, const struct stream *s);
+/* A checkpoint must come before the next cut. */
+bool cut_needs_copies(const struct manifest *m);
+
+#endif
