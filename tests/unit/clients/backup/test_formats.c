@@ -132,7 +132,7 @@ static void golden_backup__is_read_and_encoded_alike(void **state)
     assert_true(files_extent_matches(&m.index, encoded.data, encoded.len));
 
     manifest_close(&m);
-    stored.data[8] = 5; /* the version */
+    stored.data[8] = 6; /* the version */
     stored.len -= MANIFEST_HASH_SIZE;
     manifest_hash(stored.data, stored.len, stored.data + stored.len);
     assert_int_equal(manifest_decode(&m, stored.data, stored.len + MANIFEST_HASH_SIZE),
@@ -215,6 +215,32 @@ static void golden_files__of_a_share__are_encoded_alike(void **state)
         assert_int_equal(summary_decode(stored + n, more, &s), WEIR_ECORRUPT);
         stored[i] ^= 1;
     }
+    bytes_close(&encoded);
+    manifest_close(&m);
+}
+
+static void golden_manifest__with_transactions__is_encoded_alike(void **state)
+{
+    uint8_t stored[1024];
+    struct manifest m = {0};
+    struct bytes encoded;
+    (void)state;
+    size_t n = read_golden(GOLDEN "manifest_v5.bin", stored, sizeof(stored));
+    assert_int_equal(manifest_decode(&m, stored, n), 0);
+    assert_true(m.uncut_ms == 4000 && m.late.n == 2 && serials_get(&m.late, 11) == 3);
+    assert_true(m.streams[0].needs_copy && m.streams[0].p.compacted);
+    assert_true(m.streams[1].p.has_transactions && !m.streams[1].p.compacted);
+    bytes_init(&encoded, sizeof(stored));
+    manifest_encode(&m, &encoded);
+    assert_int_equal(encoded.len, n);
+    assert_memory_equal(encoded.data, stored, n);
+    m.n_shares = 8;
+    m.share = SHARE_NONE;
+    bytes_reset(&encoded);
+    manifest_encode(&m, &encoded);
+    manifest_close(&m);
+    assert_int_equal(manifest_decode(&m, encoded.data, encoded.len), 0);
+    assert_true(m.n_shares == 8 && m.late.n == 2);
     bytes_close(&encoded);
     manifest_close(&m);
 }
@@ -373,6 +399,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(key_text__survives_copying_and_shows_mistakes, model_setup,
                                         model_teardown),
         cmocka_unit_test(golden_files__of_a_share__are_encoded_alike),
+        cmocka_unit_test(golden_manifest__with_transactions__is_encoded_alike),
         cmocka_unit_test_setup_teardown(block__has_version_2_only_with_client_times, model_setup,
                                         model_teardown),
         cmocka_unit_test_setup_teardown(bucket_address__takes_both_forms_and_names_mistakes,

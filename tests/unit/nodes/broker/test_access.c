@@ -360,6 +360,12 @@ static void native_requests__need_a_right_or_the_secret(void **state)
     RULE(ACCESS_ALL, ACCESS_EVERY, .resource = ACCESS_PRODUCER);
     RULE(ACCESS_ALL, ACCESS_CLUSTER_NAME, .resource = ACCESS_CLUSTER);
     assert_int_equal(access_check_request(&conn, BROKER_PRODUCE, &produce.base, &err), 0);
+    Weir__BrokerOffsetsRequest ends = WEIR__BROKER_OFFSETS_REQUEST__INIT;
+    ends.topic = produce.topic;
+    assert_int_equal(access_check_request(&conn, BROKER_OFFSETS_REQUEST, &ends.base, &err), 0);
+    ends.pause = WEIR__BROKER_OFFSETS_REQUEST__PAUSE__PAUSE_COMPACTION;
+    assert_int_equal(access_check_request(&conn, BROKER_OFFSETS_REQUEST, &ends.base, &err),
+                     WEIR_EAUTH);
     named.name = message_text("weir.events");
     assert_int_equal(access_check_request(&conn, BROKER_INIT_PRODUCER, &named.base, &err),
                      WEIR_EAUTH);

@@ -2,3 +2,16 @@ weir_test(restore SOURCES test_restore.c ../../views/feed.c
   DEPS nodes/commands clients/cli views clients/log log proto config base)
 weir_test(site_address SOURCES test_site_address.c DEPS nodes/commands clients/cli config base)
 weir_test(service_unit SOURCES test_service_unit.c DEPS nodes/commands clients/cli config base)
+
+# The new cluster's logs, and those of the survivors, are in the model's memory.
+set(wrapped founding_partition founding_end_log log_writer_batch log_writer_record log_writer_next
+  log_writer_skip_to survivors_read malloc calloc realloc)
+list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
+foreach(subject backup recover)
+  weir_test(txn_${subject}
+    SOURCES transactions/test_${subject}.c transactions/world.c transactions/founded.c
+      ../../clients/backup/model.c
+    LIBS log_harness ${wrapped}
+    DEPS nodes/commands nodes/founding nodes/broker clients/cli clients/backup views store
+      clients/log consensus log net proto config base)
+endforeach()

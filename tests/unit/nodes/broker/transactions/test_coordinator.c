@@ -10,6 +10,7 @@
 
 #include "log/transactions/stable.h"
 #include "nodes/broker/append.h"
+#include "nodes/broker/transactions/pause.h"
 #include "stage.h"
 
 #define PARTITIONS 4
@@ -33,6 +34,7 @@ struct call {
     struct txn_partition partition;
     struct append append;
     struct groups_write write;
+    struct txn_pause pause;
 };
 
 static int await(const struct call *c)
@@ -670,12 +672,101 @@ static void name__fences_a_transaction_and_outlives_its_id(void **state)
                      TXN_FENCED);
 }
 
+/* --- Pauses for backups --- */
+
+#define STEP(name) WEIR__BROKER_OFFSETS_REQUEST__PAUSE__##name
+
+static void on_paused(struct txn_pause *pause, int status)
+{
+    container_of(pause, struct call, pause)->status = status;
+}
+
+static struct txn_pause ask_pause(Weir__BrokerOffsetsRequest__Pause step)
+{
+    struct call c = {.status = WAITING};
+    OK(txn_pause(part_replica(stage_coordinator(me.id)), step, &c.pause, on_paused));
+    OK(await(&c));
+    return c.pause;
+}
+
+static void pause__delays_only_commits_and_covers_those_in_flight(void **state)
+{
+    const struct groups_part *part = stage_coordinator(me.id);
+    struct call c;
+    (void)state;
+    OK(produce(0, "a"));
+    const uint64_t n_commits = part->txns.n_commits;
+    me.is_modern = false;
+    submit(&c, coordinator(), (struct txn_command){.verb = TXN_COMMIT});
+    RUN_UNTIL(part->txns.n_commits > n_commits);
+    const struct txn_pause first = ask_pause(STEP(PAUSE_COMMITS));
+    OK(c.status);
+    me.is_modern = true;
+    OK(produce(0, "b"));
+    OK(end(TXN_ABORT));
+    OK(produce(0, "c"));
+    submit(&c, coordinator(), (struct txn_command){.verb = TXN_COMMIT});
+    stage_run_ms(100);
+    assert_int_equal(c.status, WAITING);
+    const struct txn_pause second = ask_pause(STEP(RESUME_COMMITS));
+    assert_true(second.term == first.term && second.progress == first.progress);
+    assert_int_equal(part->txns.n_commits, n_commits + 2);
+    OK(await(&c));
+    await_markers();
+    assert_string_equal(committed(0), "ac");
+}
+
+static void pause__ends_without_its_backup(void **state)
+{
+    struct call c;
+    (void)state;
+    OK(produce(0, "a"));
+    const struct txn_pause first = ask_pause(STEP(PAUSE_COMMITS));
+    submit(&c, coordinator(), (struct txn_command){.verb = TXN_COMMIT});
+    stage_run_ms(TXN_PAUSE_MS * 2 / 3);
+    (void)ask_pause(STEP(PAUSE_COMMITS));
+    stage_run_ms(TXN_PAUSE_MS * 2 / 3);
+    OK(c.status);
+    assert_int_not_equal(ask_pause(STEP(RESUME_COMMITS)).progress, first.progress);
+    await_markers();
+}
+
+static void pause__shows_a_change_of_coordinator(void **state)
+{
+    const struct txn_pause first = ask_pause(STEP(PAUSE_COMMITS));
+    struct call c = {.status = WAITING};
+    (void)state;
+    assert_int_equal(txn_pause(stage_leader(me.topic, 0), STEP(PAUSE_COMMITS), &c.pause, on_paused),
+                     WEIR_EINVAL);
+    stage_isolate(coordinator()->self->id);
+    OK(txn_pause(first.replica, STEP(RESUME_COMMITS), &c.pause, on_paused));
+    assert_true(await(&c) < 0);
+    assert_int_not_equal(ask_pause(STEP(RESUME_COMMITS)).term, first.term);
+    heal();
+}
+
+static void pause__postpones_compaction_only_for_a_while(void **state)
+{
+    const struct group_options eager = {.compact = true, .compact_within_ms = 1, .decide_ms = 100};
+    (void)state;
+    group_set_limits(part_replica(stage_coordinator(me.id))->group, &eager);
+    stage_run_ms(1000);
+    const uint64_t first = ask_pause(STEP(PAUSE_COMPACTION)).progress;
+    OK(start(60000));
+    stage_run_ms(GROUP_PAUSE_MS * 2 / 3);
+    assert_int_equal(ask_pause(STEP(PAUSE_COMPACTION)).progress, first);
+    stage_run_ms(GROUP_PAUSE_MS * 2 / 3);
+    assert_true(ask_pause(STEP(RESUME_COMPACTION)).progress > first);
+    replica_set_limits(part_replica(stage_coordinator(me.id)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(transaction__keeps_the_order_of_waiting_batches_and_shares_writes,
                                next_client),
         cmocka_unit_test_setup(pending_offsets__delay_the_next_native_member, next_client),
+        cmocka_unit_test_setup(pause__postpones_compaction_only_for_a_while, next_client),
         cmocka_unit_test_setup(write__needs_its_partition_in_an_open_transaction, next_client),
         cmocka_unit_test_setup(verification__is_void_after_a_marker, next_client),
         cmocka_unit_test_setup(deposed_coordinator__does_not_verify, next_client),
@@ -694,6 +785,9 @@ int main(void)
         cmocka_unit_test_setup(transaction__survives_each_failed_allocation, next_client),
         cmocka_unit_test_setup(failed_disk__of_the_coordinator_tears_nothing, next_client),
         cmocka_unit_test_setup(name__fences_a_transaction_and_outlives_its_id, next_client),
+        cmocka_unit_test_setup(pause__delays_only_commits_and_covers_those_in_flight, next_client),
+        cmocka_unit_test_setup(pause__ends_without_its_backup, next_client),
+        cmocka_unit_test_setup(pause__shows_a_change_of_coordinator, next_client),
     };
     return cmocka_run_group_tests(tests, stage_open, stage_close);
 }
