@@ -157,8 +157,8 @@ bool writer_has_file(const struct writer *w, uint64_t file);
 /* --- copy.c --- */
 /* Each one returns at once if there is nothing to do. */
 int copy_new(struct writer *w, struct stream *s, struct error *err);
-/* The newest committed record of each key below s->copied. `out` stays empty if the stream ceases to be
- * served. */
+/* The newest committed record of each key below s->copied. `out` stays empty if the stream ceases
+ * to be served. */
 int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err);
 /* Replaces a damaged extent with the log's records, or marks it as lost. */
 int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err);

@@ -7,7 +7,8 @@
 #include "log/records/entry.h"
 
 /* The consumer passes whole entries to `cb` instead of calling `records`, also those without a
- * record, markers and uncommitted ones. The first one may begin below its offset. Call it before the loop runs again. */
+ * record, markers and uncommitted ones. The first one may begin below its offset. Call it before
+ * the loop runs again. */
 typedef void (*consumer_batch_cb)(void *data, struct weir_consumer *c, const uint8_t *batch,
                                   const struct entry_info *info);
 void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb);

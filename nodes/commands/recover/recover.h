@@ -20,7 +20,8 @@ bool recover_keeps_note(const struct survivors *s, const struct batch_record *re
 /* report.c: prints what remains and what may be lost. */
 void recover_report(const struct survivors *s, const struct remains *transactions);
 
-/* copy.c: writes all partitions of the new cluster, each followed by unused offsets, and by what ends its transactions. */
+/* copy.c: writes all partitions of the new cluster, each followed by unused offsets, and by what
+ * ends its transactions. */
 int recover_copy(const struct survivors *s, const struct remains *transactions, struct founding *f,
                  struct error *err);
 

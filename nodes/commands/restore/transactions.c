@@ -39,7 +39,8 @@ int transactions_read(struct restore *r, struct error *err)
     return rc;
 }
 
-/* Only a producer's last commit can lack markers. Its coordinator may show it as finished, because markers continue while the ends of `groups` are taken. */
+/* Only a producer's last commit can lack markers. Its coordinator may show it as finished, because
+ * markers continue while the ends of `groups` are taken. */
 static bool commits(const void *data, int64_t producer_id, uint64_t serial, bool has_commit_marker)
 {
     const struct restore *r = data;

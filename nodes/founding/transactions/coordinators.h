@@ -17,9 +17,9 @@ const struct group_view *coordinators_view(const struct coordinators *all, uint3
 /* The serial of its last record "committing", also if later ones have replaced it. 0: none. */
 uint64_t coordinators_last_commit(const struct coordinators *all, int64_t producer_id);
 
-/* Gives the records that must follow a partition: they commit or drop its pending offsets, and fence
- * the producers of its transactional ids. The callback chooses their offsets. A result other than 0
- * ends the walk, and is returned. */
+/* Gives the records that must follow a partition: they commit or drop its pending offsets, and
+ * fence the producers of its transactional ids. The callback chooses their offsets. A result other
+ * than 0 ends the walk, and is returned. */
 typedef int (*closing_record_cb)(void *data, struct batch_record record, struct error *err);
 int coordinators_close(struct coordinators *all, uint32_t partition, struct txn_judge judge,
                        closing_record_cb cb, void *data, struct error *err);

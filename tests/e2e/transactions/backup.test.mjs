@@ -7,7 +7,15 @@ import { Backup } from '../lib/backup.mjs';
 import { until } from '../lib/cluster.mjs';
 import { Backup as Restorable } from '../lib/restore.mjs';
 import {
-  Client, createTopic, ERROR, KIP_890, ONE_EPOCH, Producer, startLog, untilTransactions, valuesOf,
+  Client,
+  createTopic,
+  ERROR,
+  KIP_890,
+  ONE_EPOCH,
+  Producer,
+  startLog,
+  untilTransactions,
+  valuesOf,
 } from './client.mjs';
 import { Counter } from './counter.mjs';
 
@@ -101,7 +109,8 @@ test('a recovery ends open transactions, and lists one that has lost a partition
   await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
   const [survivor, ...others] = cluster.nodes.map((node) => join(node.dir, 'data'));
   const lost = readdirSync(join(survivor, 'log')).find((name) => name.includes('lost'));
-  for (const folder of [...others, join(survivor, 'log', lost)]) rmSync(folder, { recursive: true });
+  for (const folder of [...others, join(survivor, 'log', lost)])
+    rmSync(folder, { recursive: true });
 
   const report = await cluster.cli('cluster', 'recover', '--yes');
   assert.match(report, /stay committed:\n {2}torn: producer \d+, serials 1 to 1\nIf another/);
