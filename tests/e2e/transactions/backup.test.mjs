@@ -62,7 +62,7 @@ test('a program counts each record once across the restore of a backup under loa
   await counter.createTopics();
   counter.start();
   t.after(() => counter.stop());
-  await counter.untilBusy();
+  (await counter.holdTransaction()).commit();
 
   const restorable = await Restorable.make(cluster, cluster.dir);
   const backup = new Backup(cluster, restorable.target);
@@ -70,12 +70,11 @@ test('a program counts each record once across the restore of a backup under loa
   t.after(() => running.kill());
   await backup.current();
   await cluster.nodes[1].kill();
-  await counter.untilBusy();
+  (await counter.holdTransaction()).commit();
   await counter.feed(5000);
   await backup.current();
   running.kill();
   await running.ended;
-  await counter.untilBusy();
   await producer.commit();
   await counter.stop();
   await Promise.all([0, 2].map((i) => cluster.nodes[i].kill()));
