@@ -22,6 +22,7 @@ add_test(NAME sim_small_limits COMMAND sim_faults --seeds 1..10)
 add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
 add_test(NAME sim_idle COMMAND sim --seeds 1..4 --idle)
+add_test(NAME sim_transactions COMMAND sim --seeds 1..6 --transactions)
 add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)
 add_test(NAME sim_homes_busy COMMAND sim --seed 1 --fronts 12 --busy)
 add_test(NAME sim_same_seed_same_trace COMMAND sim --seeds 41..42 --twice)
@@ -48,5 +49,9 @@ add_test(NAME sim_finds_commit_any
   COMMAND sim_faults --seeds 4..200 --without 0x1ef0e --trouble 60 --fault commit_any --expect-violation)
 add_test(NAME sim_finds_name_retaken
   COMMAND sim_faults --seeds 6..200 --named --fault name_retaken --expect-violation)
+foreach(fault aborted_visible marker_early markers_once not_verified reads_open stable_early)
+  add_test(NAME sim_finds_txn_${fault}
+    COMMAND sim_faults --seeds 1..200 --transactions --fault txn_${fault} --expect-violation)
+endforeach()
 # The longest ones begin first, so that none runs alone at the end.
 set_tests_properties(sim sim_small_limits PROPERTIES COST 100)

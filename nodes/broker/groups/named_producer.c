@@ -21,7 +21,7 @@ static void refuse(struct conn *c, uint64_t correlation, const char *name, int s
 {
     const struct replica *r = part_replica(part_of(c->broker->coordinator, name));
     if (status == TXN_FENCED) {
-        status = WEIR_EFENCED;
+        status = WEIR_EFENCED; /* with the text that 0.3 sends */
     }
     txn_native_refuse(c, correlation, status, r);
 }

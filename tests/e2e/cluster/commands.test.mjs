@@ -448,6 +448,10 @@ command('log groups', async (run) => {
   assert.match(await run('readers'), /^notes-0 +committed 2 +end 3 +lag 1 /m);
 });
 
+command('log transactions', async (run) => {
+  assert.deepEqual(JSON.parse(await run('notes', '--json')), []);
+});
+
 command('log describe', async (run) => {
   const nodes = [...(await run('notes')).matchAll(/^notes-0 on (\w+) /gm)].map(([, name]) => name);
   assert.deepEqual(nodes.sort(), ['n1', 'n2', 'n3']);

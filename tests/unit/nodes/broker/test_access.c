@@ -374,6 +374,34 @@ static void native_requests__need_a_right_or_the_secret(void **state)
     }
 }
 
+static void native_transactions__need_the_right_to_their_name(void **state)
+{
+    const struct conn conn = {.broker = &broker, .session = app};
+    Weir__BrokerTransactionId id = WEIR__BROKER_TRANSACTION_ID__INIT;
+    Weir__BrokerProduce produce = WEIR__BROKER_PRODUCE__INIT;
+    Weir__BrokerGroupCommit commit = WEIR__BROKER_GROUP_COMMIT__INIT;
+    Weir__BrokerEndTransaction end = WEIR__BROKER_END_TRANSACTION__INIT;
+    struct error err = {0};
+    (void)state;
+    RULE(ACCESS_WRITE, "orders");
+    RULE(ACCESS_READ, "orders", .resource = ACCESS_GROUP);
+    RULE(ACCESS_WRITE, "mine", .resource = ACCESS_PRODUCER);
+    assert_int_equal(access_check_request(&conn, BROKER_END_TRANSACTION, &end.base, &err),
+                     WEIR_EAUTH);
+    produce.topic = commit.group = message_text("orders");
+    produce.in_transaction = true;
+    commit.transaction = end.transaction = &id;
+    for (int is_mine = 0; is_mine < 2; is_mine++) {
+        int status = is_mine ? 0 : WEIR_EAUTH;
+        produce.producer = id.name = message_text(is_mine ? "mine" : "theirs");
+        assert_int_equal(access_check_request(&conn, BROKER_PRODUCE, &produce.base, &err), status);
+        assert_int_equal(access_check_request(&conn, BROKER_GROUP_COMMIT, &commit.base, &err),
+                         status);
+        assert_int_equal(access_check_request(&conn, BROKER_END_TRANSACTION, &end.base, &err),
+                         status);
+    }
+}
+
 static void group_poll__is_refused_for_a_hidden_topic(void **state)
 {
     const struct conn conn = {.broker = &broker, .session = app};
@@ -494,6 +522,7 @@ int main(void)
         TEST(quota__allows_one_second_at_once_and_then_its_rate),
         TEST(limits__refuse_the_whole_change_and_slots_are_used_again),
         TEST(native_requests__need_a_right_or_the_secret),
+        TEST(native_transactions__need_the_right_to_their_name),
         TEST(group_poll__is_refused_for_a_hidden_topic),
         TEST(golden_file__has_users_rules_and_quotas),
     };

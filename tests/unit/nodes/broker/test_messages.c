@@ -218,14 +218,13 @@ static size_t read_golden(const char *path, uint8_t data[GOLDEN_MAX])
 
 /* The binary file has the type u16, the length u16 and the head of each message. Protobuf's own encoder
  * has made the heads from the lines of the text file, which set every field. */
-static void messages_of_topics_and_access__are_read_and_written_as_in_the_golden_file(void **state)
+static void assert_golden(const char *binary_path, const char *text_path)
 {
     static uint8_t golden[GOLDEN_MAX], expected[GOLDEN_MAX];
     struct cursor in;
     struct bytes text, packed;
-    (void)state;
-    cursor_init(&in, golden, read_golden("tests/golden/broker/messages_v1.bin", golden));
-    (void)read_golden("tests/golden/broker/messages_v1.txt", expected);
+    cursor_init(&in, golden, read_golden(binary_path, golden));
+    (void)read_golden(text_path, expected);
     bytes_init(&text, GOLDEN_MAX);
     bytes_init(&packed, GOLDEN_MAX);
     while (cursor_left(&in) > 0) {
@@ -251,6 +250,19 @@ static void messages_of_topics_and_access__are_read_and_written_as_in_the_golden
     bytes_close(&packed);
 }
 
+static void messages_of_topics_and_access__are_read_and_written_as_in_the_golden_file(void **state)
+{
+    (void)state;
+    assert_golden("tests/golden/broker/messages_v1.bin", "tests/golden/broker/messages_v1.txt");
+}
+
+static void messages_of_transactions__are_read_and_written_as_in_the_golden_file(void **state)
+{
+    (void)state;
+    assert_golden("tests/golden/broker/messages_transactions_v1.bin",
+                  "tests/golden/broker/messages_transactions_v1.txt");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +273,7 @@ int main(void)
         cmocka_unit_test(message_unpack__takes_a_full_list_of_groups_with_the_longest_names),
         cmocka_unit_test(auth_check__accepts_only_the_right_secret_side_and_nonces),
         cmocka_unit_test(messages_of_topics_and_access__are_read_and_written_as_in_the_golden_file),
+        cmocka_unit_test(messages_of_transactions__are_read_and_written_as_in_the_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

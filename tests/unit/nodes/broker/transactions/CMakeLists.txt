@@ -14,3 +14,13 @@ weir_test(txn_coordinator SOURCES test_coordinator.c stage.c ${coordinator}
   LIBS -Wl,--wrap=controller_balance
   DEPS nodes/broker nodes/homes consensus log proto config base)
 target_include_directories(test_txn_coordinator PRIVATE ${sim})
+
+set(native clients/log/group_commit.c clients/log/producer.c nodes/broker/groups/requests.c
+  nodes/broker/groups/named_producer.c)
+list(TRANSFORM native PREPEND ${PROJECT_SOURCE_DIR}/)
+set_source_files_properties(${native} PROPERTIES COMPILE_DEFINITIONS
+  "malloc=failing_malloc;calloc=failing_calloc;realloc=failing_realloc")
+weir_test(txn_client SOURCES test_client.c stage.c ${native}
+  ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+  DEPS nodes/broker nodes/homes clients/log consensus log proto config base)
+target_include_directories(test_txn_client PRIVATE ${sim})
