@@ -168,6 +168,15 @@ static void follow_topics(struct groups_part *part)
     }
 }
 
+/* A new leader's high watermark rises only at the end of the turn. Groups and transactions that were
+ * loaded before that would lack records of earlier terms. */
+static bool has_committed_own_term(const struct replica *r)
+{
+    struct partition *p = group_partition(r->group);
+    struct log_term term;
+    return partition_term_at(p, partition_commit_index(p), &term) == 0 && term.v == replica_term(r);
+}
+
 int part_ready(struct groups_part *part)
 {
     struct replica *r = part_replica(part);
@@ -178,6 +187,9 @@ int part_ready(struct groups_part *part)
         return WEIR_ENOTLEADER;
     }
     coordinator_wake(part->coordinator, r);
+    if (!part->txns.is_loaded && !has_committed_own_term(r)) {
+        return WEIR_EUNAVAILABLE;
+    }
     if (part->next < partition_high_watermark(group_partition(r->group)).v) {
         fold(part);
     }

@@ -426,6 +426,27 @@ static void transaction__survives_each_failed_allocation(void **state)
     begin_and_read(me, last);
 }
 
+/* It would miss an open transaction, and never end it. About half of the elections have a moment
+ * in which the node leads, and its partition lacks the new commit index. */
+static void new_coordinator__loads_nothing_before_its_high_watermark_rises(void **state)
+{
+    unsigned n_early = 0;
+    (void)state;
+    for (unsigned i = 0; i < 30 && n_early == 0; i++) {
+        const struct groups_part *former = stage_coordinator(name);
+        stage_isolate(former->coordinator->broker->self->id);
+        struct replica *r = stage_leader(CONFIG_TOPIC_GROUPS, former->index);
+        struct partition *p = group_partition(r->group);
+        if (partition_commit_index(p).v < partition_last_index(p).v) {
+            n_early++;
+            assert_int_equal(part_ready(part_of(r->broker->coordinator, name)), WEIR_EUNAVAILABLE);
+        }
+        stage_isolate(0);
+        stage_run_ms(3000);
+    }
+    assert_int_equal(n_early, 1);
+}
+
 static int set_up(void **state)
 {
     static unsigned n;
@@ -468,6 +489,7 @@ int main(void)
         TEST(revoked_partition__waits_for_the_commit_but_not_forever),
         TEST(offsets__are_refused_after_an_outdated_assignment),
         TEST(transaction__survives_each_failed_allocation),
+        TEST(new_coordinator__loads_nothing_before_its_high_watermark_rises),
     };
     return cmocka_run_group_tests(tests, stage_open, stage_close);
 }
