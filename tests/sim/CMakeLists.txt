@@ -5,7 +5,7 @@ set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.
 set(sim_libraries weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft
   -Wl,--wrap=batch_compress,--wrap=compact_reach
-  -Wl,--wrap=group_propose_with,--wrap=trim_set_options)
+  -Wl,--wrap=group_propose_with,--wrap=trim_set_options,--wrap=propose_notify)
 add_executable(sim ${sim_sources})
 target_link_libraries(sim PRIVATE ${sim_libraries})
 
@@ -23,6 +23,7 @@ add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
 add_test(NAME sim_idle COMMAND sim --seeds 1..4 --idle)
 add_test(NAME sim_transactions COMMAND sim --seeds 1..6 --transactions)
+add_test(NAME sim_transactions_small_limits COMMAND sim_faults --seeds 268..271 --transactions)
 add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)
 add_test(NAME sim_homes_busy COMMAND sim --seed 1 --fronts 12 --busy)
 add_test(NAME sim_same_seed_same_trace COMMAND sim --seeds 41..42 --twice)

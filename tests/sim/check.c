@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/crc32c.h"
 #include "consensus/group_impl.h"
@@ -321,6 +322,22 @@ void check_process(struct process *p)
             check_replica(p, i, r);
         }
     }
+}
+
+__typeof__(propose_notify) __real_propose_notify, __wrap_propose_notify;
+
+/* check_process can't see a stopping node, which may still commit a marker and confirm it. The
+ * linker puts this function in front of the results of proposals. */
+void __wrap_propose_notify(struct group *g)
+{
+    bool is_unseen = sim.options.transactions && sim.running->closing && !list_empty(&g->done);
+    for (unsigned i = 0; is_unseen && i < sim.n_groups; i++) {
+        if (strcmp(strrchr(g->dir, '/') + 1, group_text(i)) == 0) {
+            compare(g->self_id, i, g->partition, oracles[i].last + 1,
+                    MIN(g->raft.last_applied, partition_last_index(g->partition).v));
+        }
+    }
+    __real_propose_notify(g);
 }
 
 /* --- Clients --- */
