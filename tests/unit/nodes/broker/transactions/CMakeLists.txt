@@ -22,5 +22,6 @@ set_source_files_properties(${native} PROPERTIES COMPILE_DEFINITIONS
   "malloc=failing_malloc;calloc=failing_calloc;realloc=failing_realloc")
 weir_test(txn_client SOURCES test_client.c stage.c ${native}
   ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+  LIBS -Wl,--wrap=controller_balance
   DEPS nodes/broker nodes/homes clients/log consensus log proto config base)
 target_include_directories(test_txn_client PRIVATE ${sim})
