@@ -55,7 +55,7 @@ static void leader_lost(struct group *g, uint32_t id)
     r->follower_state.current_leader.id = 0;
     g->failover_tries = 0;
     g->failover_ns = env_now_ns(g->env);
-    uint64_t delay_us = members_defers(g, id) ? UNFIT_DELAY_US : 0;
+    uint64_t delay_us = members_defers(g, id) || repair_lacks_transactions(g) ? UNFIT_DELAY_US : 0;
     env_timer_start(&g->failover_timer, FIRST_US + delay_us + rank(g, id) * RANK_STEP_US, campaign);
     group_later(g);
 }

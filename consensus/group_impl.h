@@ -537,6 +537,9 @@ int repair_start(struct group *g, struct error *err);
 raft_index repair_first_whole(struct group *g, raft_index start);
 /* The log is damaged and another replica may have the missing entries: no campaign. */
 bool repair_pending(const struct group *g);
+/* As a leader it could end no transaction, so other voters go first. If none does, it leads for the
+ * other records, and so that the damage can be deleted. */
+bool repair_lacks_transactions(const struct group *g);
 void repair_tick(struct group *g);
 void repair_head(struct group *g, const struct peer_repair_ask *ask, struct peer_repair *ret);
 void repair_asked(struct group *g, struct group_peer *from, const struct peer_repair_ask *ask);

@@ -640,8 +640,8 @@ static void deliver(struct group *g, struct group_peer *from, struct message *m)
         /* Guard 5: no campaign on a log, or a configuration, that is still being written. */
         if (!guard_on(GUARD_TICK) ||
             (g->n_appends == 0 && !members_sole_voter(g, &g->raft.configuration) &&
-             !repair_pending(g) && !g->recovering && !group_disk_stalls(g) &&
-             !members_defers(g, from->id))) {
+             !repair_pending(g) && !repair_lacks_transactions(g) && !g->recovering &&
+             !group_disk_stalls(g) && !members_defers(g, from->id))) {
             pass_on(g, from, m);
         }
         break;
@@ -716,7 +716,7 @@ static void tick_follower(struct group *g)
 static bool fit_server_goes_first(const struct group *g)
 {
     const struct raft *r = &g->raft;
-    return r->state == RAFT_FOLLOWER && members_defers(g, 0) &&
+    return r->state == RAFT_FOLLOWER && (members_defers(g, 0) || repair_lacks_transactions(g)) &&
            group_now_ms(g) - r->election_timer_start <
                (raft_time)UNFIT_ELECTIONS * r->election_timeout;
 }

@@ -217,8 +217,7 @@ static void ask(struct group *g, const struct partition_gap *gap, struct group_p
     r->next_ns = env_now_ns(g->env) + REPEAT_NS;
 }
 
-/* Such a leader could end no transaction. A sole voter leads anyway, for its other records. */
-static bool lacks_transactions(const struct group *g)
+bool repair_lacks_transactions(const struct group *g)
 {
     const struct open_table *t = partition_transactions(g->partition);
     return !open_table_is_complete(t) && open_table_is_used(t) && g->raft_started &&
@@ -253,7 +252,7 @@ static void hand_over(struct group *g)
 
 bool repair_pending(const struct group *g)
 {
-    return (partition_damaged(g->partition) && !g->repair.unrepairable) || lacks_transactions(g);
+    return partition_damaged(g->partition) ? !g->repair.unrepairable : repair_lacks_transactions(g);
 }
 
 void repair_tick(struct group *g)

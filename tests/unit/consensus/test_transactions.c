@@ -1,7 +1,10 @@
 /* Transactions in a group of three: proposals, markers, new leaders, retention and damage. */
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -302,6 +305,52 @@ static void replica_without_its_transactions__leads_only_after_it_has_read_them(
     assert_int_equal(committed_records(other), RECORDS);
 }
 
+/* Removes up to n of the files with this suffix. */
+static void remove_files(uint32_t node, const char *suffix, size_t first, size_t n)
+{
+    char pattern[128];
+    glob_t found;
+    (void)snprintf(pattern, sizeof(pattern), "%s/%u/0*%s", c.dir, node, suffix);
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    for (size_t i = first; i < found.gl_pathc && i - first < n; i++) {
+        assert_int_equal(unlink(found.gl_pathv[i]), 0);
+    }
+    globfree(&found);
+}
+
+/* All lose a segment, and their states. */
+static void restart_with_a_gap(void)
+{
+    c.segment_bytes = 1U << 20U;
+    start();
+    assert_int_equal(write_batch((struct batch_spec){.serial = 1}), 0);
+    cluster_propose_many(&c, 160, 8, 60000);
+    cluster_await_equal(&c);
+    for (uint32_t id = 1; id <= CLUSTER_NODES; id++) {
+        cluster_stop(&c, id);
+        remove_files(id, ".log", 1, 1);
+        remove_files(id, ".state", 0, SIZE_MAX);
+    }
+    start();
+}
+
+static void gap_on_all_replicas__leaves_a_leader_that_can_delete_it(void **state)
+{
+    struct group_propose req = {0};
+    (void)state;
+    restart_with_a_gap();
+    assert_int_equal(write_batch((struct batch_spec){.other_producer = 1, .serial = 1}),
+                     WEIR_EUNAVAILABLE);
+    cluster_propose_many(&c, 1, 1, 100);
+    const struct control all = {.kind = CONTROL_START,
+                                .offset = partition_high_watermark(log_of(leader))};
+    assert_int_equal(group_propose_control(c.nodes[leader].group, &req, &all, on_proposed), 0);
+    waiting++;
+    assert_int_equal(await_answers(), 0);
+    assert_int_equal(write_marker((struct marker){.serial = 1}), 0);
+    assert_int_equal(partition_stable_offset(log_of(leader)).v, all.offset.v);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -314,6 +363,7 @@ int main(void)
         TEST(leader_without_a_majority__does_not_report_that_nothing_is_open),
         TEST(retention_and_compaction__end_at_the_stable_offset),
         TEST(replica_without_its_transactions__leads_only_after_it_has_read_them),
+        TEST(gap_on_all_replicas__leaves_a_leader_that_can_delete_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
