@@ -40,9 +40,15 @@ int64_t compact_reach(const struct partition *p, uint32_t *ret_n)
     if (p->segments[n]->first_offset.v >= p->begin.compacted.v) {
         upto = p->begin.compacted.v; /* retention may have deleted all of it */
     }
-    /* A follower can learn the limit before it has the markers. */
-    if (open_table_is_used(partition_transactions(p))) {
-        upto = MIN(upto, partition_stable_offset(p).v);
+    /* A follower can learn the limit before it has the markers. Its start offset, which also
+     * raises the stable offset, may be within a batch without a marker. */
+    const struct open_table *open = partition_transactions(p);
+    if (open_table_is_used(open)) {
+        struct log_offset stable = partition_stable_offset(p);
+        if (stable.v == p->begin.start_offset.v) {
+            stable = open_table_stable(open, partition_high_watermark(p));
+        }
+        upto = MIN(upto, stable.v);
     }
     return upto;
 }
