@@ -70,4 +70,8 @@ int partition_check(struct partition *p, struct log_index first, uint64_t bytes_
 int partition_repair(struct partition *p, struct log_index first, const struct log_entry *entries,
                      unsigned n, struct error *err);
 
+/* Counts partition_reset since the opening. When it changes, a fold of a compacted log must start
+ * again: the new log may lack the tombstones of records that were folded. */
+uint32_t partition_resets(const struct partition *p);
+
 #endif

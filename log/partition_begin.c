@@ -262,6 +262,7 @@ int partition_reset(struct partition *p, const struct partition_begin *to, const
     if (rc == 0) {
         take_empty(p);
         state_reset(p);
+        p->n_resets++;
         rc = begin_finish_reset(p, &why);
     }
     if (rc != 0) {
@@ -270,6 +271,11 @@ int partition_reset(struct partition *p, const struct partition_begin *to, const
     }
     retention_later(p);
     return 0;
+}
+
+uint32_t partition_resets(const struct partition *p)
+{
+    return p->n_resets;
 }
 
 /* --- Adopting another replica's start --- */

@@ -111,6 +111,13 @@ struct compaction {
     struct segment_clean stored; /* the limits in the file `begin` */
 };
 
+/* An earlier state, in memory. */
+struct state_copy {
+    struct bytes encoded; /* empty: none */
+    uint64_t index;
+    int64_t unread_from, unread_end; /* of its open_table; the encoding lacks them */
+};
+
 /* The folded state, and copies to restart from when the log's end is removed. */
 #define STATE_FILES_KEPT 2
 #define STATE_FILES_MAX  8
@@ -120,10 +127,8 @@ struct partition_state {
     uint64_t guessed;  /* the state skipped a gap here, so it is not saved; 0: no gap */
     uint64_t floor;    /* index of a state imported from another replica; 0: none */
     uint64_t imported; /* index of the last reset's state file, found at opening; 0: none */
-    /* Encoded copies of earlier states; `safe` is committed, `young` maybe not. Empty: none. */
-    struct bytes safe, young;
-    uint64_t safe_index, young_index;
-    uint64_t since_bytes; /* folded since the newest copy */
+    struct state_copy safe, young; /* `safe` is committed, `young` maybe not */
+    uint64_t since_bytes;          /* folded since the newest copy */
     /* A copy made at a segment's end, written once that is durable. */
     struct bytes waiting, writing;
     uint64_t waiting_index, writing_index;
@@ -141,7 +146,8 @@ struct partition {
     char dir[PARTITION_PATH_MAX];
     char path[PARTITION_PATH_MAX + SEGMENT_NAME_SIZE + 16];
     bool failed;
-    int failure;    /* error code for appends */
+    int failure; /* error code for appends */
+    uint32_t n_resets;
     bool recovered; /* opening is complete */
     bool in_use;    /* a segment's file was needed since the last partition_rest */
     bool rests;     /* that call has closed the files */

@@ -1,7 +1,7 @@
 /* The state folded from a partition's entries. Every append updates it. Copies are made at
  * intervals, to go back when entries are removed. Files save reading the whole log at opening. A
  * failure here costs reading, or forgets producers; it never stops the log. A state that may lack
- * a transaction is never copied, saved or exported. */
+ * a transaction is never saved or exported. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,8 +28,8 @@ int state_init(struct partition *p)
 {
     struct partition_state *st = &p->state;
     log_state_init(&st->now);
-    bytes_init(&st->safe, STATE_BYTES_MAX);
-    bytes_init(&st->young, STATE_BYTES_MAX);
+    bytes_init(&st->safe.encoded, STATE_BYTES_MAX);
+    bytes_init(&st->young.encoded, STATE_BYTES_MAX);
     bytes_init(&st->waiting, STATE_BYTES_MAX);
     bytes_init(&st->writing, STATE_BYTES_MAX);
     st->op = calloc(1, sizeof(*st->op));
@@ -46,8 +46,8 @@ void state_free(struct partition *p)
     env_file_close(st->file);
     background_release(st->op);
     log_state_close(&st->now);
-    bytes_close(&st->safe);
-    bytes_close(&st->young);
+    bytes_close(&st->safe.encoded);
+    bytes_close(&st->young.encoded);
     bytes_close(&st->waiting);
     bytes_close(&st->writing);
 }
@@ -232,11 +232,18 @@ static void begin_at_first(struct partition *p, struct log_state *s)
     }
 }
 
-static bool copy_load(const struct partition *p, const struct bytes *copy, uint64_t index,
-                      uint64_t upto, struct log_state *s)
+/* An incomplete copy serves only while reading the log would give no more. */
+static bool copy_load(const struct partition *p, const struct state_copy *copy, uint64_t upto,
+                      struct log_state *s)
 {
-    return copy->len > 0 && index <= upto && index + 1 >= partition_first_index(p).v &&
-           log_state_decode(s, copy->data, copy->len, NULL) == 0;
+    if (copy->encoded.len == 0 || copy->index > upto ||
+        copy->index + 1 < partition_first_index(p).v ||
+        (copy->unread_end != 0 && !partition_damaged(p)) ||
+        log_state_decode(s, copy->encoded.data, copy->encoded.len, NULL) != 0) {
+        return false;
+    }
+    open_table_skip(&s->transactions, LOG_OFFSET(copy->unread_from), LOG_OFFSET(copy->unread_end));
+    return true;
 }
 
 /* Loads the newest file, or the state of the last reset when no file is newer. */
@@ -264,8 +271,7 @@ static void state_at(struct partition *p, uint64_t upto, struct log_state *s)
 {
     struct partition_state *st = &p->state;
     uint64_t reach = upto < st->floor ? st->floor : upto;
-    if (!copy_load(p, &st->young, st->young_index, reach, s) &&
-        !copy_load(p, &st->safe, st->safe_index, reach, s)) {
+    if (!copy_load(p, &st->young, reach, s) && !copy_load(p, &st->safe, reach, s)) {
         if (!stored_load(p, upto, s)) {
             begin_at_first(p, s);
         }
@@ -280,8 +286,8 @@ void state_reset(struct partition *p)
         env_file_wait(st->file);
     }
     remove_files_from(p, 0);
-    bytes_reset(&st->safe);
-    bytes_reset(&st->young);
+    bytes_reset(&st->safe.encoded);
+    bytes_reset(&st->young.encoded);
     bytes_reset(&st->waiting);
     st->writing_index = UINT64_MAX; /* a running write has the state of the old log */
     st->floor = st->imported = st->since_bytes = 0;
@@ -300,6 +306,18 @@ static void copy_make(const struct log_state *s, struct bytes *copy, uint64_t *r
     *ret_index = s->index.v;
 }
 
+/* Copies the current state, also if damage has left it incomplete. */
+static void copy_keep(const struct partition *p, struct state_copy *copy)
+{
+    struct log_state s = p->state.now;
+    copy->unread_from = s.transactions.unread_from;
+    copy->unread_end = s.transactions.unread_end;
+    if (partition_damaged(p)) {
+        s.transactions.unread_from = s.transactions.unread_end = 0;
+    }
+    copy_make(&s, &copy->encoded, &copy->index);
+}
+
 /* Loads the state of the last reset; true: it is ahead of the log and becomes the current one. */
 static bool load_imported(struct partition *p)
 {
@@ -313,7 +331,7 @@ static bool load_imported(struct partition *p)
         log_state_close(&st->now);
         st->now = s;
         st->floor = s.index.v;
-        copy_make(&st->now, &st->safe, &st->safe_index);
+        copy_keep(p, &st->safe);
     } else {
         log_state_close(&s);
     }
@@ -329,7 +347,7 @@ void state_load(struct partition *p)
         return;
     }
     state_at(p, last, &st->now);
-    copy_make(&st->now, &st->young, &st->young_index); /* later requests need not read */
+    copy_keep(p, &st->young); /* later requests need not read */
     keep_newest(p);
 }
 
@@ -343,16 +361,16 @@ int state_reserve(struct partition *p, const struct log_entry *e, uint32_t *need
 static void copy_perhaps(struct partition *p)
 {
     struct partition_state *st = &p->state;
-    uint64_t every = st->safe.len * COPY_TIMES;
-    if (st->young.len > 0 && st->young_index <= p->commit) {
-        struct bytes old = st->safe;
+    uint64_t every = st->safe.encoded.len * COPY_TIMES;
+    if (st->young.encoded.len > 0 && st->young.index <= p->commit) {
+        struct state_copy old = st->safe;
         st->safe = st->young;
-        st->safe_index = st->young_index;
         st->young = old;
-        bytes_reset(&st->young);
+        bytes_reset(&st->young.encoded);
     }
-    if (st->young.len == 0 && st->since_bytes >= (every > COPY_BYTES ? every : COPY_BYTES)) {
-        copy_make(&st->now, &st->young, &st->young_index);
+    if (st->young.encoded.len == 0 &&
+        st->since_bytes >= (every > COPY_BYTES ? every : COPY_BYTES)) {
+        copy_keep(p, &st->young);
         st->since_bytes = 0;
     }
 }
@@ -392,11 +410,11 @@ void state_rewind(struct partition *p)
     if (st->waiting_index > last) {
         bytes_reset(&st->waiting);
     }
-    if (st->young_index > last) {
-        bytes_reset(&st->young);
+    if (st->young.index > last) {
+        bytes_reset(&st->young.encoded);
     }
-    if (st->safe_index > last && st->safe_index > st->floor) {
-        bytes_reset(&st->safe);
+    if (st->safe.index > last && st->safe.index > st->floor) {
+        bytes_reset(&st->safe.encoded);
     }
     remove_files_from(p, last + 1);
     state_at(p, last, &st->now);
@@ -410,8 +428,8 @@ void state_repaired(struct partition *p)
         return;
     }
     bytes_reset(&st->waiting);
-    bytes_reset(&st->young);
-    bytes_reset(&st->safe);
+    bytes_reset(&st->young.encoded);
+    bytes_reset(&st->safe.encoded);
     remove_files_from(p, st->guessed);
     st->guessed = 0;
     state_at(p, last_index_of(p), &st->now);
@@ -447,8 +465,8 @@ int partition_import_state(struct partition *p, const void *data, size_t n, stru
     }
     uint64_t last = last_index_of(p);
     st->floor = st->now.index.v > last ? st->now.index.v : 0;
-    bytes_reset(&st->young);
-    copy_make(&st->now, &st->safe, &st->safe_index);
+    bytes_reset(&st->young.encoded);
+    copy_keep(p, &st->safe);
     return 0;
 }
 

@@ -261,6 +261,23 @@ static void old_copy_of_the_state__reopens_no_transaction_whose_marker_is_packed
     assert_int_equal(partition_transactions(m.h.p)->n, 0);
 }
 
+/* As on a follower, which learns both limits before it has the marker. */
+static void start_within_a_batch__does_not_settle_it_before_its_marker(void **state)
+{
+    (void)state;
+    model_write(&m, 1, 0, 3);
+    fill_segments(1);
+    model_commit(&m);
+    partition_set_start(m.h.p, LOG_OFFSET(1));
+    partition_compact(m.h.p, LOG_OFFSET(3), 0);
+    fault_env_advance(m.h.env, 5000000);
+    end(1, ENTRY_ABORT);
+    model_commit(&m);
+    fault_env_advance(m.h.env, 5000000);
+    assert_int_equal(read_all(), stable() - 4);
+    assert_false(has_records_at(1));
+}
+
 /* --- Damage and shortages --- */
 
 /* Segment 1 has the marker of an abort, and all of a transaction that stays open. */
@@ -295,6 +312,22 @@ static void lost_segment__hides_outcomes_until_it_is_repaired(void **state)
     assert_true(is_complete());
     assert_int_equal(stable(), first);
     assert_int_equal(read_all(), first - 3);
+}
+
+static void truncation_behind_damage__reads_no_old_segment_and_remembers_the_gap(void **state)
+{
+    (void)state;
+    fill_segments(4);
+    stop_and_keep_only_the_log();
+    fault_env_remove(m.h.env, damage_segment(&m.h, 1));
+    start();
+    model_write(&m, NO_PRODUCER, 0, 1);
+    const struct open_table before = *partition_transactions(m.h.p);
+    fault_env_resize(m.h.env, damage_segment(&m.h, 0), SEGMENT_HEADER_SIZE); /* a read would fail */
+    assert_int_equal(harness_truncate(&m.h, m.h.last), 0);
+    assert_false(is_complete());
+    assert_int_equal(partition_transactions(m.h.p)->unread_from, before.unread_from);
+    assert_int_equal(partition_transactions(m.h.p)->unread_end, before.unread_end);
 }
 
 static void damaged_marker__fails_the_reads_of_its_records(void **state)
@@ -464,6 +497,8 @@ int main(void)
         TEST(search_for_aborts__ends_with_the_transactions_that_were_read),
         TEST(reader__reaches_the_end_after_markers_are_compacted),
         TEST(old_copy_of_the_state__reopens_no_transaction_whose_marker_is_packed),
+        TEST(start_within_a_batch__does_not_settle_it_before_its_marker),
+        TEST(truncation_behind_damage__reads_no_old_segment_and_remembers_the_gap),
         TEST(lost_segment__hides_outcomes_until_it_is_repaired),
         TEST(damaged_marker__fails_the_reads_of_its_records),
         TEST(damage_without_a_repair__ends_with_its_deletion),
