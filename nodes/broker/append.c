@@ -5,9 +5,7 @@
 
 #include "base/logging.h"
 #include "log/records/entry.h"
-#include "nodes/broker/broker_priv.h"
-#include "nodes/broker/groups/view.h"
-#include "nodes/broker/transactions/priv.h"
+#include "nodes/broker/groups/coordinator_priv.h"
 #include "proto/event_topics.h"
 
 #define COMPLAINT_NS 1000000000u /* between two lines about invalid batches */
@@ -220,6 +218,7 @@ static int propose(struct append *a, const void *batch)
 struct held {
     struct txn_waiter waiter;
     struct append *append;
+    struct groups_part *asked;
     uint8_t batch[];
 };
 
@@ -227,6 +226,8 @@ static int on_verified(struct txn_waiter *waiter, int status, uint64_t serial)
 {
     struct held *held = container_of(waiter, struct held, waiter);
     struct append *a = held->append;
+    held->asked->held_bytes -= a->bytes;
+    held->asked->coordinator->txns.held_bytes -= a->bytes;
     a->options.serial = serial;
     int rv = status != 0 ? status : propose(a, held->batch);
     free(held);
@@ -239,23 +240,41 @@ static int on_verified(struct txn_waiter *waiter, int status, uint64_t serial)
     return rv;
 }
 
+/* A silent coordinator must leave room for the producers of other coordinators, and half of the
+ * shard's budget for batches that need none. */
+static bool may_hold(const struct groups_part *asked, size_t bytes)
+{
+    const struct coordinator *co = asked->coordinator;
+    return co->txns.held_bytes == 0 ||
+           group_share_allows(asked->held_bytes, co->txns.held_bytes, bytes,
+                              co->broker->inflight_bytes_max / 2);
+}
+
 static int hold(struct append *a, const void *batch)
 {
     const struct batch_info *info = &a->summary.info;
     const struct txn_claim claim = {.id = a->transactional_id,
                                     .producer = {info->producer_id, info->producer_epoch},
                                     .adds = a->adds_partition};
+    struct groups_part *asked = part_of(a->replica->broker->coordinator, claim.id);
+    if (!may_hold(asked, a->bytes)) {
+        return WEIR_EBUSY;
+    }
     struct held *held = malloc(sizeof(*held) + a->bytes);
     if (held == NULL) {
         return WEIR_ENOMEM;
     }
     held->append = a;
+    held->asked = asked;
     memcpy(held->batch, batch, a->bytes);
     int rv = txn_verify(a->replica, &claim, &held->waiter, on_verified);
     if (rv != 0) {
         free(held);
+        return rv;
     }
-    return rv;
+    asked->held_bytes += a->bytes;
+    asked->coordinator->txns.held_bytes += a->bytes;
+    return 0;
 }
 
 static int propose_or_hold(struct append *a, const void *batch)

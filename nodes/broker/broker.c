@@ -243,6 +243,7 @@ static void on_replica_closed(void *data)
     struct broker *b = r->broker;
     r->closing = false;
     b->n_closing--;
+    coordinator_forget(b->coordinator, r);
     replica_continue(r);
     if (b->stopping) {
         broker_part_closed(b);

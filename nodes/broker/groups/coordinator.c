@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/murmur2.h"
+#include "log/damage.h"
 #include "nodes/broker/groups/coordinator_priv.h"
 
 #define FOLD_BYTES       (256u << 10) /* at a time */
@@ -62,15 +63,23 @@ static int fold_batches(struct groups_part *part, const struct bytes *in, struct
     return 0;
 }
 
+/* Tombstones wait only for members, and only for their present logs. */
+static void forget_view(struct groups_part *part, uint32_t n_resets)
+{
+    group_view_close(&part->view);
+    part->next = 0;
+    part->n_resets = n_resets;
+}
+
 /* Folds some committed records; 1: there are more. */
 static int fold_piece(struct groups_part *part, struct partition *p, struct error *err)
 {
     struct bytes in;
     struct log_offset next;
     int64_t start = partition_start_offset(p).v;
-    if (part->next < start) {
-        /* The replica was set up again and starts later. Its log is complete: folds all of it. */
-        group_view_close(&part->view);
+    if (part->next < start || part->n_resets != partition_resets(p)) {
+        /* The replica was set up again. Its log is complete: folds all of it. */
+        forget_view(part, partition_resets(p));
         part->next = start;
     }
     if (part->next >= partition_high_watermark(p).v) {
@@ -190,9 +199,7 @@ int part_ready(struct groups_part *part)
     if (!part->txns.is_loaded && !has_committed_own_term(r)) {
         return WEIR_EUNAVAILABLE;
     }
-    if (part->next < partition_high_watermark(group_partition(r->group)).v) {
-        fold(part);
-    }
+    fold(part);
     if (part->next < partition_high_watermark(group_partition(r->group)).v ||
         part_classics_load(part) != 0 || part_managed_load(part) != 0 ||
         part_txns_load(part) != 0) {
@@ -413,12 +420,25 @@ void part_check_leadership(struct groups_part *part)
     }
 }
 
+static bool is_part(const struct coordinator *co, const struct replica *r)
+{
+    return co != NULL && strcmp(r->topic->name, CONFIG_TOPIC_GROUPS) == 0 &&
+           r->partition < co->n_parts;
+}
+
 void coordinator_wake(struct coordinator *co, const struct replica *r)
 {
-    if (co != NULL && strcmp(r->topic->name, CONFIG_TOPIC_GROUPS) == 0 &&
-        r->partition < co->n_parts) {
+    if (is_part(co, r)) {
         part_check_leadership(&co->parts[r->partition]);
         fold_later(&co->parts[r->partition]);
+    }
+}
+
+void coordinator_forget(struct coordinator *co, const struct replica *r)
+{
+    if (is_part(co, r) && !co->broker->stopping) {
+        part_check_leadership(&co->parts[r->partition]);
+        forget_view(&co->parts[r->partition], 0);
     }
 }
 

@@ -24,6 +24,8 @@ void coordinator_stop(struct coordinator *co);
 void coordinator_free(struct coordinator *co); /* NULL is allowed */
 /* The replica's leader or commit index changed. Ignores other topics. */
 void coordinator_wake(struct coordinator *co, const struct replica *r);
+/* The replica is closed. Drops what was folded from it. Ignores other topics. */
+void coordinator_forget(struct coordinator *co, const struct replica *r);
 void coordinator_sweep(struct coordinator *co, uint64_t now_ns);
 /* Its members have GROUP_LOST_LINK_NS to reconnect. */
 void coordinator_conn_closed(struct conn *c);

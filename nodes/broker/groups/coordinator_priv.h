@@ -24,10 +24,12 @@ struct groups_part {
     struct coordinator *coordinator;
     uint32_t index;
     struct group_view view;
-    int64_t next;     /* offset to be folded next */
-    bool fold_failed; /* logged */
+    int64_t next;      /* offset to be folded next */
+    uint32_t n_resets; /* partition_resets of the log that is folded */
+    bool fold_failed;  /* logged */
     struct env_timer fold;
-    bool folding; /* the timer runs */
+    bool folding;      /* the timer runs */
+    size_t held_bytes; /* of txn_shard.held_bytes, those that wait for its leader */
     /* As leader */
     uint64_t term; /* 0: not leading */
     uint64_t leading_since_ns;

@@ -1,4 +1,5 @@
-/* Sends the markers of one transaction in parallel, and repeats each until it is confirmed. */
+/* Sends the markers of one transaction in parallel, and repeats each until it is confirmed. A
+ * marker that has failed waits for the next pass, so that it keeps no call from the others. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -8,19 +9,21 @@
 #define CALLS_MAX   256U /* at a time */
 #define RETRY_US    100000U
 #define COMPLAIN_NS 10000000000U
+#define ELECTION_NS 5000000000U
 
 struct call {
     struct meta_request request;
     struct txn_partition partition;
-    enum { CALL_FREE, CALL_DUE, CALL_SENT } state;
+    bool is_sent;
 };
 
 struct txn_markers {
     struct groups_part *part;
-    struct txn txn;
+    struct txn txn; /* with the partitions that are neither confirmed nor in a call */
+    uint64_t started_ns;
     uint32_t cursor, n_missing;
     struct env_timer retry;
-    bool is_retrying;
+    bool is_retrying, has_passed_all;
     void (*done)(void *data);
     void *data;
     uint32_t n_calls;
@@ -42,7 +45,8 @@ static void retry_later(struct txn_markers *all)
 static void complain(struct txn_markers *all, const struct call *call, int code)
 {
     uint64_t now_ns = env_now_ns(all->part->coordinator->broker->env);
-    if (log_throttle_pass(&all->part->refusals, now_ns, COMPLAIN_NS)) {
+    bool may_be_election = code == WEIR_EUNAVAILABLE && now_ns - all->started_ns < ELECTION_NS;
+    if (!may_be_election && log_throttle_pass(&all->part->refusals, now_ns, COMPLAIN_NS)) {
         log_warn("transaction_marker_waits", "id=" LOG_Q " topic=%s partition=%u reason=\"%s\"",
                  all->txn.id, call->partition.topic, call->partition.index, error_name(code));
     }
@@ -54,6 +58,11 @@ static int send_marker(struct txn_markers *all, struct call *call)
     Weir__TransactionCall m = WEIR__TRANSACTION_CALL__INIT;
     if (r == NULL) {
         return WEIR_ENOTFOUND;
+    }
+    struct partition_route route;
+    replica_route(r, &route);
+    if (route.leader.node_id == 0) {
+        return WEIR_EUNAVAILABLE; /* the call would only wait */
     }
     m.topic = unconst(call->partition.topic);
     m.number = call->partition.number;
@@ -67,24 +76,24 @@ static int send_marker(struct txn_markers *all, struct call *call)
     return txn_call(r, &call->request, META_TXN_MARKER, &m, on_answer);
 }
 
-/* Continues with its partition, or with the next one that still exists. */
+/* Gives a free call the next partition of this pass that can be asked. */
 static void use_call(struct txn_markers *all, struct call *call)
 {
     struct txn_partition *p = &call->partition;
-    while (call->state == CALL_DUE ||
-           (call->state == CALL_FREE && txn_next_partition(&all->txn, &all->cursor, p))) {
-        if (topic_standing(all->part, p->topic, p->number) == OFFSET_STALE) {
-            call->state = CALL_FREE;
-            all->n_missing--;
-            continue;
-        }
-        int rv = send_marker(all, call);
-        call->state = rv == 0 ? CALL_SENT : CALL_DUE;
+    while (!call->is_sent && txn_next_partition(&all->txn, &all->cursor, p)) {
+        bool is_deleted = topic_standing(all->part, p->topic, p->number) == OFFSET_STALE;
+        int rv = is_deleted ? 0 : send_marker(all, call);
         if (rv != 0) {
             complain(all, call, rv);
-            retry_later(all);
+            continue;
         }
-        return;
+        txn_set_partition(&all->txn, p, false);
+        all->n_missing -= is_deleted;
+        call->is_sent = !is_deleted;
+    }
+    if (!call->is_sent && all->txn.n_partitions > 0) {
+        all->has_passed_all = true;
+        retry_later(all);
     }
 }
 
@@ -99,6 +108,10 @@ static void on_retry(struct env_timer *timer)
 {
     struct txn_markers *all = timer->data;
     all->is_retrying = false;
+    if (all->has_passed_all) {
+        all->has_passed_all = false;
+        all->cursor = 0;
+    }
     use_calls(all);
     if (all->n_missing == 0) {
         all->done(all->data);
@@ -116,12 +129,11 @@ static void on_answer(struct meta_request *request, const struct error *err, con
         complain(all, call, err->code);
     }
     if (err->code != 0) {
-        call->state = CALL_DUE;
-        retry_later(all);
-        return;
+        txn_set_partition(&all->txn, &call->partition, true);
+    } else {
+        all->n_missing--;
     }
-    call->state = CALL_FREE;
-    all->n_missing--;
+    call->is_sent = false;
     use_call(all, call);
     if (all->n_missing == 0) {
         all->done(all->data);
@@ -139,6 +151,7 @@ struct txn_markers *txn_markers_send(struct groups_part *part, const struct txn 
         return NULL;
     }
     all->part = part;
+    all->started_ns = env_now_ns(part->coordinator->broker->env);
     all->n_missing = t->n_partitions;
     all->n_calls = n_calls;
     all->retry.data = all;
@@ -157,7 +170,7 @@ void txn_markers_free(struct txn_markers *markers)
         return;
     }
     for (uint32_t i = 0; i < markers->n_calls; i++) {
-        if (markers->calls[i].state == CALL_SENT) {
+        if (markers->calls[i].is_sent) {
             meta_request_cancel(&markers->calls[i].request);
         }
     }

@@ -29,6 +29,7 @@ static int code_of(int status)
         return WEIR_EBUSY;
     case TXN_BAD_TIMEOUT:
         return WEIR_EINVAL;
+    case TXN_NO_ROOM:
     case TXN_TOO_LARGE: /* after WEIR_ETOOBIG, a client would split its batch */
         return WEIR_ERANGE;
     default:
@@ -60,7 +61,7 @@ static bool is_current(struct groups_part *part, const Weir__BrokerGroupCommit *
     return k < t->n_previous && t->previous[k] == (o != NULL ? o->offset : -1);
 }
 
-/* Holding a partition is not enough: a deposed coordinator may have assigned it at an old offset. */
+/* Holding a partition is not enough: a deposed coordinator may have given it at an old offset. */
 int txn_native_check_offsets(struct groups_part *part, const Weir__BrokerGroupCommit *m,
                              struct error *err)
 {

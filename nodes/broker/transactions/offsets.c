@@ -53,7 +53,7 @@ static void write_pending(struct adding *a, uint64_t serial)
     rv = rv != 0 ? rv : bytes_error(&batch.bytes);
     if (rv == 0 && !group_share_allows(v->users[a->caller.user].bytes, v->bytes, batch.bytes.len,
                                        GROUP_VIEW_BYTES_MAX)) {
-        rv = TXN_TOO_LARGE;
+        rv = TXN_NO_ROOM;
     }
     if (rv != 0 || batch.builder.count == 0) {
         bytes_close(&batch.bytes);

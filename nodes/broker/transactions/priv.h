@@ -23,7 +23,8 @@ struct replica;
 /* Of one shard. */
 struct txn_shard {
     struct map verifications;
-    unsigned n_calls; /* being served */
+    unsigned n_calls;  /* being served */
+    size_t held_bytes; /* of the batches that wait for a verification */
     uint64_t producer_stamp;
     struct metric *open, *oldest, *committed, *aborted, *timed_out;
 };
@@ -37,6 +38,7 @@ struct txn_part {
     uint32_t n_unfinished;
     uint64_t n_commits;       /* decisions that were proposed */
     uint64_t paused_until_ns; /* commits wait (pause.h) */
+    uint64_t loaded_ns;
     bool is_loaded, is_expiring;
 };
 

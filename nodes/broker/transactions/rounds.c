@@ -114,7 +114,7 @@ static struct active *activate(struct groups_part *part, const char *id)
         return NULL;
     }
     /* The connection that opened the transaction is unknown. */
-    a->txn.connected_ns = part->leading_since_ns;
+    a->txn.connected_ns = part->txns.loaded_ns;
     a->has_all_markers = txn_is_decided(&a->txn) && fault_on("txn_markers_once");
     list_init(&a->age_link);
     list_init(&a->waiting);
@@ -156,7 +156,8 @@ static int store(struct active *a, const struct txn *t, struct groups_write *wri
 {
     struct groups_batch batch;
     groups_batch_begin(&batch, a->part);
-    batch.uses_reserve = t->phase != TXN_EMPTY && t->phase != TXN_OPEN;
+    /* Only to end a stored transaction: a client could repeat anything else without limit. */
+    batch.uses_reserve = write == &a->finish || (a->txn.phase == TXN_OPEN && txn_is_decided(t));
     if (a->is_named) {
         struct view_producer named = {.id = t->producer.id,
                                       .epoch = (uint32_t)t->producer.epoch,
@@ -281,15 +282,18 @@ static bool is_overdue(const struct active *a)
     return a->txn.phase == TXN_OPEN && env_now_ns(a->env) >= a->deadline_ns;
 }
 
+static bool has_room(const struct group_view *v, uint16_t user, size_t bytes)
+{
+    return group_share_allows(v->users[user].bytes, v->bytes, bytes, GROUP_VIEW_BYTES_MAX);
+}
+
 static int begin_round(struct active *a)
 {
     struct broker *b = a->part->coordinator->broker;
-    const struct group_view *v = &a->part->view;
     struct txn_context context = {
         .now_ms = clocks_now_ms(b),
         .fresh_id = broker_issue_producer_id(b),
-        .is_out_of_room = !group_share_allows(v->users[a->txn.user].bytes, v->bytes,
-                                              sizeof(struct txn_topic), GROUP_VIEW_BYTES_MAX),
+        .is_out_of_room = !has_room(&a->part->view, a->txn.user, sizeof(struct txn_topic)),
     };
     int rv = txn_copy(&a->next, &a->txn);
     if (rv != 0) {
@@ -397,11 +401,14 @@ static void on_run(struct env_defer *defer)
 /* --- Requests --- */
 
 /* Active ids may be missing from the view yet. */
-static bool has_room_for_id(const struct groups_part *part, uint16_t user)
+static int check_room_for_id(const struct groups_part *part, uint16_t user)
 {
     const struct view_txns *all = &part->view.txns;
-    return part->txns.active.n < TXN_IDS_MAX &&
-           group_share_allows(all->n_of_user[user], all->by_id.n, 1, TXN_IDS_MAX);
+    if (part->txns.active.n >= TXN_IDS_MAX ||
+        !group_share_allows(all->n_of_user[user], all->by_id.n, 1, TXN_IDS_MAX)) {
+        return TXN_TOO_LARGE;
+    }
+    return has_room(&part->view, user, sizeof(struct view_txn)) ? 0 : TXN_NO_ROOM;
 }
 
 int txn_submit(struct broker *b, const char *id, struct txn_request *request, txn_request_cb cb)
@@ -419,7 +426,7 @@ int txn_submit(struct broker *b, const char *id, struct txn_request *request, tx
     if (is_new && !txn_is_supported(b)) {
         return WEIR_EVERSION;
     }
-    request->command.is_over_limit = is_new && !has_room_for_id(part, request->command.user);
+    request->command.refusal = is_new ? check_room_for_id(part, request->command.user) : 0;
     struct active *a = activate(part, id);
     if (a == NULL) {
         return WEIR_ENOMEM;
@@ -474,6 +481,7 @@ int part_txns_load(struct groups_part *part)
     if (!list_empty(&part->writes)) {
         return WEIR_EUNAVAILABLE; /* the view may lack the decision of a dropped round */
     }
+    part->txns.loaded_ns = env_now_ns(part->coordinator->broker->env);
     LIST_FOREACH(it, &part->view.txns.unfinished)
     {
         if (activate(part, list_entry(it, struct view_txn, order)->txn.id) == NULL) {

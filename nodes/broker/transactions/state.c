@@ -48,8 +48,9 @@ const char *txn_status_text(int status)
         [TXN_OLD_CONNECTION] = "an old connection can't end the transaction",
         [TXN_BAD_TIMEOUT] = "the timeout of a transaction must be between 1 ms and 15 minutes",
         [TXN_TOO_LARGE] = "too many transactional ids, or partitions in transactions",
+        [TXN_NO_ROOM] = "the user's share of the memory for groups and transactions is full",
     };
-    return status > 0 && status <= TXN_TOO_LARGE ? texts[status] : error_name(status);
+    return status > 0 && status <= TXN_NO_ROOM ? texts[status] : error_name(status);
 }
 
 /* --- Partitions --- */
@@ -79,8 +80,11 @@ static int include(struct txn *t, const struct txn_partition *p, const struct tx
 {
     struct txn_topic *topic = find_topic(t, p);
     if (topic == NULL) {
-        if (t->n_topics == TXN_TOPICS_MAX || context->is_out_of_room) {
+        if (t->n_topics == TXN_TOPICS_MAX) {
             return TXN_TOO_LARGE;
+        }
+        if (context->is_out_of_room) {
+            return TXN_NO_ROOM;
         }
         struct txn_topic *more = realloc(t->topics, (t->n_topics + 1) * sizeof(*more));
         if (more == NULL) {
@@ -107,12 +111,21 @@ bool txn_topic_add(struct txn *t, struct txn_topic *topic, uint32_t index)
     return true;
 }
 
+void txn_set_partition(struct txn *t, const struct txn_partition *p, bool is_included)
+{
+    struct txn_topic *topic = find_topic(t, p);
+    if (topic != NULL && txn_topic_has(topic, p->index) != is_included) {
+        topic->partitions[p->index / 64] ^= UINT64_C(1) << (p->index % 64);
+        t->n_partitions = is_included ? t->n_partitions + 1 : t->n_partitions - 1;
+    }
+}
+
 bool txn_next_partition(const struct txn *t, uint32_t *cursor, struct txn_partition *ret_partition)
 {
     while (*cursor / TOPIC_PARTITIONS_MAX < t->n_topics) {
         const struct txn_topic *topic = &t->topics[*cursor / TOPIC_PARTITIONS_MAX];
         uint32_t index = *cursor % TOPIC_PARTITIONS_MAX;
-        *cursor += topic->partitions[index / 64] == 0 ? 64 : 1;
+        *cursor += topic->partitions[index / 64] == 0 ? 64 - index % 64 : 1;
         if (txn_topic_has(topic, index)) {
             *ret_partition = (struct txn_partition){topic->name, topic->number, index};
             return true;
@@ -176,8 +189,8 @@ static int take_id(struct txn *t, const struct txn_command *c, struct txn_contex
     if (c->verb == TXN_INIT && (c->timeout_ms <= 0 || c->timeout_ms > TXN_TIMEOUT_MS_MAX)) {
         return TXN_BAD_TIMEOUT;
     }
-    if (c->is_over_limit) {
-        return TXN_TOO_LARGE;
+    if (c->refusal != 0) {
+        return c->refusal;
     }
     /* A fenced producer that does not know it yet must not fence its successor in turn. */
     if ((continues && !has_missed_epoch && !is_same(t->producer, c->producer)) ||

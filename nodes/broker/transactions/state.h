@@ -34,7 +34,8 @@ enum txn_refusal {
     TXN_CONCURRENT = 5,       /* the previous transaction still lacks markers: try again */
     TXN_OLD_CONNECTION = 6,   /* close the connection: a live client repeats it on a new one */
     TXN_BAD_TIMEOUT = 7,
-    TXN_TOO_LARGE = 8, /* too many partitions or ids, or the user's share is full */
+    TXN_TOO_LARGE = 8, /* too many partitions or ids */
+    TXN_NO_ROOM = 9,   /* the user's share of memory is full, perhaps briefly */
 };
 
 /* Why the epoch was raised. Stored: never renumber. */
@@ -92,7 +93,7 @@ struct txn_command {
     uint16_t user;
     uint64_t owner; /* as in BrokerInitProducer; 0 for Kafka's clients */
     bool again;
-    bool is_over_limit; /* set by txn_submit: no room for this id */
+    int refusal; /* set by txn_submit if there is no room for this id */
     /* TXN_ADD, TXN_VERIFY. The caller has checked rights, existence, and topic.own. */
     const struct txn_partition *partitions;
     size_t n_partitions;
@@ -124,6 +125,8 @@ void txn_time_out(struct txn *t, struct txn_context *context);
 void txn_finish(struct txn *t);
 /* Adds a partition to one of its topics. False: beyond a limit. */
 bool txn_topic_add(struct txn *t, struct txn_topic *topic, uint32_t index);
+/* Removes a partition, or puts it back. Its topic stays, and so do cursors. */
+void txn_set_partition(struct txn *t, const struct txn_partition *p, bool is_included);
 
 static inline bool txn_topic_has(const struct txn_topic *topic, uint32_t index)
 {

@@ -102,7 +102,7 @@ static int read_answer(const uint8_t *reply, size_t len, uint64_t *ret_serial)
     if (m == NULL) {
         return WEIR_ENOMEM;
     }
-    int status = m->refusal <= TXN_TOO_LARGE ? (int)m->refusal : TXN_WRONG_PHASE;
+    int status = m->refusal <= TXN_NO_ROOM ? (int)m->refusal : TXN_WRONG_PHASE;
     *ret_serial = m->serial;
     weir__transaction_call__free_unpacked(m, NULL);
     if (*ret_serial != 0 && fault_on("txn_not_verified")) {

@@ -52,6 +52,11 @@ int16_t kafka_txn_error(const struct kafka_header *header, int status)
         return KAFKA_INVALID_TRANSACTION_TIMEOUT;
     case TXN_TOO_LARGE:
         return KAFKA_POLICY_VIOLATION;
+    case TXN_NO_ROOM:
+        if (knows_abortable(header)) {
+            return KAFKA_TRANSACTION_ABORTABLE; /* the abort frees memory */
+        }
+        return retried_error(header, status);
     case WEIR_EINVAL:
         return KAFKA_INVALID_REQUEST;
     default:

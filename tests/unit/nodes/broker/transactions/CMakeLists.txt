@@ -9,7 +9,7 @@ file(GLOB coordinator CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/nodes/broker/trans
 set_source_files_properties(${coordinator} PROPERTIES COMPILE_DEFINITIONS
   "malloc=failing_malloc;calloc=failing_calloc;realloc=failing_realloc")
 set(sim ${PROJECT_SOURCE_DIR}/tests/sim)
-weir_test(txn_coordinator SOURCES test_coordinator.c stage.c ${coordinator}
+weir_test(txn_coordinator SOURCES test_coordinator.c producer.c stage.c ${coordinator}
   ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
   LIBS -Wl,--wrap=controller_balance
   DEPS nodes/broker nodes/homes consensus log proto config base)

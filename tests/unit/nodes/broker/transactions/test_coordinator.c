@@ -8,287 +8,14 @@
 
 #include <cmocka.h>
 
-#include "log/transactions/stable.h"
-#include "nodes/broker/append.h"
+#include "nodes/broker/kafka/transactions/errors.h"
 #include "nodes/broker/transactions/pause.h"
-#include "stage.h"
+#include "producer.h"
 
-#define PARTITIONS 4
-#define WAITING    1000 /* no status yet */
-#define DAY_MS     86400000LL
+#define DAY_MS 86400000LL
 
-/* The producer of the current test. */
-static struct client {
-    char id[16], group[16];
-    const char *topic;
-    struct txn_producer producer;
-    bool is_modern; /* KIP-890 */
-    uint64_t connected_ns;
-    int32_t sequences[PARTITIONS];
-    int64_t starts[PARTITIONS];
-} me;
-
-struct call {
-    int status;
-    struct txn_request request;
-    struct txn_partition partition;
-    struct append append;
-    struct groups_write write;
-    struct txn_pause pause;
-};
-
-static int await(const struct call *c)
-{
-    RUN_UNTIL(c->status != WAITING);
-    return c->status;
-}
-
-static void set_status(void *call, int status)
-{
-    ((struct call *)call)->status = status;
-}
-
-/* --- Commands --- */
-
-static struct broker *coordinator(void)
-{
-    return stage_coordinator(me.id)->coordinator->broker;
-}
-
-static void on_answer(struct txn_request *request, int status)
-{
-    set_status(request->data, status);
-}
-
-static void submit(struct call *c, struct broker *b, struct txn_command command)
-{
-    command.producer = me.producer;
-    command.raises_epoch = me.is_modern;
-    command.connected_ns = me.connected_ns;
-    c->request = (struct txn_request){.data = c, .command = command};
-    int rv = txn_submit(b, me.id, &c->request, on_answer);
-    c->status = rv == 0 ? WAITING : rv;
-}
-
-static int run(struct txn_command command)
-{
-    struct call c;
-    submit(&c, coordinator(), command);
-    if (await(&c) == 0 && c.request.producer.epoch != me.producer.epoch) {
-        memset(me.sequences, 0, sizeof(me.sequences));
-    }
-    if (c.status == 0) {
-        me.producer = c.request.producer;
-    }
-    return c.status;
-}
-
-static void reconnect(void)
-{
-    me.connected_ns = env_now_ns(coordinator()->env);
-}
-
-static int start(int32_t timeout_ms)
-{
-    me.producer = (struct txn_producer){-1, -1};
-    reconnect();
-    return run((struct txn_command){.verb = TXN_INIT, .timeout_ms = timeout_ms});
-}
-
-static struct txn_partition named(uint32_t index)
-{
-    return (struct txn_partition){me.topic, stage_leader(me.topic, index)->topic->number, index};
-}
-
-static int add(uint32_t index)
-{
-    struct txn_partition p = named(index);
-    return run((struct txn_command){.verb = TXN_ADD, .partitions = &p, .n_partitions = 1});
-}
-
-static int end(enum txn_verb verb)
-{
-    return run((struct txn_command){.verb = verb});
-}
-
-static const struct txn *stored(void)
-{
-    return txn_find(stage_coordinator(me.id), me.id);
-}
-
-static void await_markers(void)
-{
-    RUN_UNTIL(!txn_is_unfinished(stored()));
-}
-
-/* --- Batches --- */
-
-static void on_appended(struct append *a, int status)
-{
-    set_status(a->data, a->refusal != 0 ? (int)a->refusal : status);
-}
-
-static void send_batch(struct call *c, uint32_t index, const char *letter)
-{
-    const struct append_client client = {.peer = "", .name = ""};
-    const struct batch_producer numbered = {me.producer.id, me.producer.epoch,
-                                            me.sequences[index]++, 1};
-    struct replica *r = stage_leader(me.topic, index);
-    struct batch_builder builder;
-    struct bytes batch;
-    struct error err = {0};
-    bytes_init(&batch, 1024);
-    batch_begin(&builder, &batch, 0);
-    batch_add(&builder, 0, NULL, 0, letter, 1);
-    assert_true(batch_finish(&builder) > 0);
-    batch.data[22] |= BATCH_ATTRIBUTE_TRANSACTIONAL;
-    batch_set_producer(batch.data, &numbered);
-    c->append =
-        (struct append){.data = c, .transactional_id = me.id, .adds_partition = me.is_modern};
-    assert_int_equal(append_check(&c->append, r, batch.data, batch.len, &client, &err), 0);
-    int rv = append_start(&c->append, r, batch.data, on_appended, &err);
-    c->status = rv == 0 ? WAITING : rv;
-    bytes_close(&batch);
-}
-
-static int produce(uint32_t index, const char *letter)
-{
-    struct call c;
-    send_batch(&c, index, letter);
-    me.sequences[index] -= await(&c) != 0;
-    return c.status;
-}
-
-static struct partition *log_of(uint32_t index)
-{
-    return group_partition(stage_leader(me.topic, index)->group);
-}
-
-/* The committed letters of this test. No transaction may be open. */
-static const char *committed(uint32_t index)
-{
-    static char letters[512];
-    struct partition *p = log_of(index);
-    struct log_offset at = LOG_OFFSET(me.starts[index]);
-    struct batch_iter it;
-    struct batch_record r;
-    struct bytes in;
-    size_t n = 0;
-    assert_int_equal(partition_stable_offset(p).v, partition_end_offset(p).v);
-    bytes_init(&in, 1U << 20U);
-    while (at.v < partition_end_offset(p).v) {
-        assert_int_equal(partition_fetch_committed(p, FETCH_BATCHES, at, 65536, &in, &at, NULL), 0);
-    }
-    for (size_t used = 0; used < in.len; used += it.info.size) {
-        assert_int_equal(batch_iter_init(&it, in.data + used, in.len - used, NULL), 0);
-        while (batch_iter_next(&it, &r, NULL) == 1) {
-            letters[n++] = (char)r.value[0];
-        }
-    }
-    bytes_close(&in);
-    letters[n] = '\0';
-    return letters;
-}
-
-/* --- Offsets --- */
-
-static struct groups_part *build_commit(struct groups_batch *batch, int64_t offset)
-{
-    const struct view_offset o = {.offset = offset, .topic_number = named(0).number};
-    struct groups_part *part = stage_coordinator(me.group);
-    groups_batch_begin(batch, part);
-    group_put_commit(&batch->builder, batch->now_ms, me.group, me.topic, 0, &o);
-    return part;
-}
-
-static bool is_member(void *data)
-{
-    return data != NULL;
-}
-
-static int send_offsets(struct groups_part *part, struct groups_batch *batch)
-{
-    struct call c = {.status = WAITING};
-    const struct txn_offsets offsets = {.data = &c,
-                                        .claim = {me.id, me.producer, me.is_modern},
-                                        .may_write = is_member,
-                                        .done = set_status};
-    int rv = txn_commit_offsets(part, batch, &offsets);
-    return rv != 0 ? rv : await(&c);
-}
-
-static int send_offset(int64_t offset)
-{
-    struct groups_batch batch;
-    return send_offsets(build_commit(&batch, offset), &batch);
-}
-
-static void on_written(struct groups_write *write, int status)
-{
-    container_of(write, struct call, write)->status = status;
-}
-
-static void write_plainly(struct groups_part *part, struct groups_batch *batch)
-{
-    struct call c = {.status = WAITING};
-    assert_int_equal(part_write(part, &c.write, batch, on_written), 0);
-    assert_int_equal(await(&c), 0);
-}
-
-static void commit_plainly(int64_t offset)
-{
-    struct groups_batch batch;
-    write_plainly(build_commit(&batch, offset), &batch);
-}
-
-static bool is_pending(void)
-{
-    return txn_has_pending_offset(stage_coordinator(me.group), me.group, me.topic, 0);
-}
-
-static int64_t stable_offset(void)
-{
-    assert_false(is_pending());
-    return group_view_offset(&stage_coordinator(me.group)->view, me.group, me.topic, 0);
-}
-
-/* --- Tests --- */
-
-#define OK(call) assert_int_equal(call, 0)
-
-static int next_client(void **state)
-{
-    static unsigned n;
-    (void)state;
-    if (n++ == 0) {
-        stage_change_topic(TOPIC_CREATE, "orders", PARTITIONS);
-    }
-    me = (struct client){.topic = "orders", .is_modern = true};
-    (void)snprintf(me.id, sizeof(me.id), "id-%u", n);
-    (void)snprintf(me.group, sizeof(me.group), "group/%u", n);
-    for (uint32_t i = 0; i < PARTITIONS; i++) {
-        me.starts[i] = partition_end_offset(log_of(i)).v;
-    }
-    return start(60000);
-}
-
-static void heal(void)
-{
-    stage_isolate(0);
-    stage_run_ms(3000);
-}
-
-/* A partition that another node than the coordinator leads. */
-static uint32_t remote_partition(void)
-{
-    uint32_t id = coordinator()->self->id, index = PARTITIONS - 1;
-    struct replica *r = stage_leader(me.topic, index);
-    if (r->broker->self->id == id) {
-        reconcile_hand_over(r, id % STAGE_NODES + 1);
-    }
-    RUN_UNTIL(stage_leader(me.topic, index)->broker->self->id != id);
-    return index;
-}
+/* Of consensus/group_impl.h, whose names clash with those of the broker. */
+void retain_reset(struct group *g);
 
 static void transaction__keeps_the_order_of_waiting_batches_and_shares_writes(void **state)
 {
@@ -304,9 +31,9 @@ static void transaction__keeps_the_order_of_waiting_batches_and_shares_writes(vo
     }
     assert_in_range(part->commits.proposed - n_writes, 1, PARTITIONS - 1);
     n_writes = part->commits.proposed;
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     OK(produce(0, "x"));
-    OK(end(TXN_ABORT));
+    OK(finish(TXN_ABORT));
     assert_int_equal(part->commits.proposed - n_writes, 3);
     await_markers();
     for (uint32_t i = 0; i < PARTITIONS; i++) {
@@ -327,7 +54,7 @@ static void write__needs_its_partition_in_an_open_transaction(void **state)
     assert_int_equal(produce(1, "x"), TXN_WRONG_PHASE);
     assert_int_equal(send_offset(5), TXN_WRONG_PHASE);
     OK(produce(0, "a"));
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     await_markers();
     assert_int_equal(produce(0, "x"), TXN_WRONG_PHASE);
     me.sequences[0]--;
@@ -354,7 +81,7 @@ static void verification__is_void_after_a_marker(void **state)
     const struct meta_caller caller = {b->self->id, b->shard, question->token};
     question->sent_to = coordinator_id; /* so only this test answers it */
     question->resend_ns = UINT64_MAX;
-    OK(end(TXN_ABORT));
+    OK(finish(TXN_ABORT));
     await_markers();
     meta_request_answer(b, &caller, &(struct error){0}, 0, open, sizeof(open));
     assert_int_equal(await(&c), TXN_WRONG_PHASE);
@@ -371,7 +98,7 @@ static void deposed_coordinator__does_not_verify(void **state)
     submit(&c, b,
            (struct txn_command){.verb = TXN_VERIFY, .partitions = &c.partition, .n_partitions = 1});
     assert_int_equal(await(&c), WEIR_ENOTLEADER);
-    OK(end(TXN_ABORT));
+    OK(finish(TXN_ABORT));
     heal();
 }
 
@@ -379,7 +106,7 @@ static int end_as(struct client earlier, enum txn_verb verb)
 {
     struct client now = me;
     me = earlier;
-    int rv = end(verb);
+    int rv = finish(verb);
     me = now;
     return rv;
 }
@@ -394,14 +121,14 @@ static void delayed_end__never_ends_a_later_transaction(void **state)
         OK(produce(0, "a"));
         struct client earlier = me;
         reconnect();
-        OK(end(TXN_COMMIT));
+        OK(finish(TXN_COMMIT));
         OK(add(0));
         OK(produce(0, "x"));
         assert_int_equal(end_as(earlier, TXN_COMMIT), refusal);
         stage_isolate(coordinator()->self->id);
         assert_int_equal(end_as(earlier, TXN_COMMIT), refusal);
         reconnect();
-        OK(end(TXN_ABORT));
+        OK(finish(TXN_ABORT));
         heal();
     }
     assert_string_equal(committed(0), "aa");
@@ -413,13 +140,13 @@ static void failover__never_commits_only_the_second_half(void **state)
     OK(produce(0, "a"));
     stage_isolate(coordinator()->self->id);
     OK(produce(1, "b"));
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     heal();
     OK(start(100)); /* it times out during the election */
     OK(produce(0, "x"));
     stage_isolate(coordinator()->self->id);
     assert_int_equal(produce(2, "y"), TXN_TIMED_OUT);
-    assert_int_equal(end(TXN_COMMIT), TXN_TIMED_OUT);
+    assert_int_equal(finish(TXN_COMMIT), TXN_TIMED_OUT);
     heal();
     assert_string_equal(committed(0), "a");
     assert_string_equal(committed(1), "b");
@@ -478,7 +205,7 @@ static void pending_offsets__yield_to_a_later_commit(void **state)
     (void)state;
     for (int64_t i = 0; i < 40; i++) { /* at each step of the marker */
         OK(send_offset(1));
-        OK(end(TXN_COMMIT));
+        OK(finish(TXN_COMMIT));
         uint64_t until_ns = sim.now_ns + (uint64_t)i * 40 * SIM_US;
         RUN_UNTIL(sim.now_ns >= until_ns);
         commit_plainly(100 + i);
@@ -493,7 +220,7 @@ static void pending_offsets__yield_to_a_later_commit(void **state)
     OK(end_as(first, TXN_COMMIT));
     stage_run_ms(500);
     assert_true(is_pending());
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     await_markers();
     assert_int_equal(stable_offset(), 3);
 }
@@ -507,7 +234,7 @@ static void pending_offsets__end_with_their_group(void **state)
     groups_batch_begin(&batch, part);
     groups_batch_forget(&batch, part, me.group);
     write_plainly(part, &batch);
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     await_markers();
     assert_int_equal(stable_offset(), -1);
 }
@@ -521,7 +248,7 @@ static void pending_offsets__may_need_several_batches(void **state)
         group_put_offset(&batch.builder, batch.now_ms, me.group, "fixed", i, 1, 0);
     }
     OK(send_offsets(part, &batch));
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     await_markers();
     part = stage_coordinator(me.group);
     assert_false(txn_has_pending_offsets(part, me.group));
@@ -545,7 +272,7 @@ static void pending_offsets__delay_the_next_native_member(void **state)
     RUN_UNTIL(membership_news(m));
     membership_give(m);
     assert_int_equal(m->n_held, PARTITIONS - 1);
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     RUN_UNTIL(membership_news(m));
     assert_int_equal(stable_offset(), 4);
     part_member_leave(part, m);
@@ -576,20 +303,12 @@ static void deleted_topic__gets_no_marker_and_blocks_nothing(void **state)
     OK(send_offset(1));
     stage_change_topic(TOPIC_DELETE, me.topic, 0);
     stage_change_topic(TOPIC_CREATE, me.topic, 1);
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     await_markers();
     assert_int_equal(partition_end_offset(log_of(0)).v, 0);
     assert_int_equal(stable_offset(), -1);
     me.topic = "orders";
     assert_string_equal(committed(1), "a");
-}
-
-static void set_free_bytes(uint64_t n)
-{
-    for (unsigned id = 1; id <= STAGE_NODES; id++) {
-        sim.machines[id].disk.capacity = disk_used(&sim.machines[id].disk) + n;
-    }
-    stage_run_ms(2000);
 }
 
 static void full_disks__take_decisions_and_markers(void **state)
@@ -599,7 +318,7 @@ static void full_disks__take_decisions_and_markers(void **state)
     OK(send_offset(6));
     set_free_bytes(32U << 20U);
     assert_int_equal(add(1), WEIR_ENOSPC);
-    OK(end(TXN_COMMIT));
+    OK(finish(TXN_COMMIT));
     await_markers();
     assert_string_equal(committed(0), "a");
     assert_int_equal(stable_offset(), 6);
@@ -618,7 +337,7 @@ static void transaction__survives_each_failed_allocation(void **state)
         TWICE(start(60000));
         TWICE(produce(0, "a"));
         TWICE(send_offset(n));
-        TWICE(end(TXN_COMMIT));
+        TWICE(finish(TXN_COMMIT));
         await_markers();
         assert_int_equal(strlen(committed(0)), n);
         assert_int_equal(stable_offset(), n);
@@ -634,7 +353,7 @@ static void failed_disk__of_the_coordinator_tears_nothing(void **state)
     OK(produce(1, "b"));
     struct disk *disk = &sim.machines[coordinator()->self->id].disk;
     disk->eio_one_in = 1;
-    RUN_UNTIL(end(TXN_COMMIT) == 0);
+    RUN_UNTIL(finish(TXN_COMMIT) == 0);
     await_markers();
     assert_string_equal(committed(0), "a");
     assert_string_equal(committed(1), "b");
@@ -703,7 +422,7 @@ static void pause__delays_only_commits_and_covers_those_in_flight(void **state)
     OK(c.status);
     me.is_modern = true;
     OK(produce(0, "b"));
-    OK(end(TXN_ABORT));
+    OK(finish(TXN_ABORT));
     OK(produce(0, "c"));
     submit(&c, coordinator(), (struct txn_command){.verb = TXN_COMMIT});
     stage_run_ms(100);
@@ -760,6 +479,178 @@ static void pause__postpones_compaction_only_for_a_while(void **state)
     replica_set_limits(part_replica(stage_coordinator(me.id)));
 }
 
+/* --- Shortages and outages --- */
+
+static void full_disks__refuse_an_abort_of_nothing(void **state)
+{
+    (void)state;
+    set_free_bytes(32U << 20U);
+    int status = finish(TXN_ABORT);
+    set_free_bytes(STAGE_DISK_BYTES);
+    assert_int_equal(status, WEIR_ENOSPC);
+    OK(finish(TXN_ABORT));
+}
+
+static void waiting_batches__leave_room_for_other_producers(void **state)
+{
+    struct call calls[41];
+    const size_t plain = 40;
+    (void)state;
+    struct broker *b = stage_leader(me.topic, 0)->broker;
+    const uint64_t budget = b->inflight_bytes_max;
+    const int64_t id = me.producer.id;
+    for (int round = 0; round < 2; round++) { /* the room returns */
+        b->inflight_bytes_max = 2000;
+        for (size_t i = 0; i <= plain; i++) {
+            me.producer.id = i == plain ? -1 : id;
+            send_batch(&calls[i], 0, "a");
+        }
+        me.producer.id = id;
+        b->inflight_bytes_max = budget;
+        for (size_t i = 0; i <= plain; i++) {
+            (void)await(&calls[i]);
+        }
+        OK(finish(TXN_ABORT));
+        await_markers();
+        OK(calls[5].status);
+        assert_int_equal(calls[plain - 1].status, WEIR_EBUSY);
+        OK(calls[plain].status);
+    }
+    assert_string_equal(committed(0), "aa");
+}
+
+static int16_t kafka_error_of(int16_t key, int16_t version, int status)
+{
+    return kafka_txn_error(&(struct kafka_header){.api_key = key, .api_version = version}, status);
+}
+
+static void full_share__gives_errors_that_producers_survive(void **state)
+{
+    const size_t full = (size_t)3 * GROUP_VIEW_BYTES_MAX;
+    (void)state;
+    OK(send_offset(1));
+    const struct client running = me;
+    struct groups_part *parts[] = {stage_coordinator(me.id), stage_coordinator(me.group),
+                                   stage_coordinator("one more")};
+    for (size_t i = 0; i < 3; i++) {
+        parts[i]->view.users[0].bytes += full;
+    }
+    int of_batch = produce(0, "x");
+    int of_offset = send_offset(2);
+    (void)snprintf(me.id, sizeof(me.id), "one more");
+    int of_id = start(1000);
+    for (size_t i = 0; i < 3; i++) {
+        parts[i]->view.users[0].bytes -= full;
+    }
+    me = running;
+    OK(produce(0, "a"));
+    OK(finish(TXN_COMMIT));
+    await_markers();
+    assert_int_equal(kafka_error_of(KAFKA_API_PRODUCE, 12, of_batch), KAFKA_TRANSACTION_ABORTABLE);
+    assert_int_equal(kafka_error_of(KAFKA_API_ADD_OFFSETS_TO_TXN, 3, of_batch),
+                     KAFKA_COORDINATOR_NOT_AVAILABLE);
+    assert_int_equal(kafka_error_of(KAFKA_API_TXN_OFFSET_COMMIT, 3, of_offset),
+                     KAFKA_COORDINATOR_NOT_AVAILABLE);
+    assert_int_equal(kafka_error_of(KAFKA_API_INIT_PRODUCER_ID, 4, of_id),
+                     KAFKA_COORDINATOR_NOT_AVAILABLE);
+}
+
+static void unavailable_partitions__keep_no_marker_from_the_others(void **state)
+{
+    struct txn_partition unknown[300];
+    (void)state;
+    stage_change_topic(TOPIC_CREATE, "earlier", 1);
+    uint32_t number = stage_leader("earlier", 0)->topic->number + 1;
+    for (uint32_t i = 0; i < 300; i++) {
+        unknown[i] = (struct txn_partition){"later", number, 3 * i + 1};
+    }
+    OK(run((struct txn_command){.verb = TXN_ADD, .partitions = unknown, .n_partitions = 300}));
+    OK(produce(0, "a"));
+    OK(send_offset(8));
+    OK(finish(TXN_COMMIT));
+    stage_run_ms(1000);
+    bool has_markers = partition_transactions(log_of(0))->n == 0 && !is_pending();
+    assert_int_equal(stored()->phase, TXN_COMMITTING);
+    stage_change_topic(TOPIC_CREATE, "later", 1);
+    stage_change_topic(TOPIC_DELETE, "later", 0);
+    await_markers();
+    assert_true(has_markers);
+    assert_string_equal(committed(0), "a");
+}
+
+static void unanswered_marker__is_sent_in_the_next_pass(void **state)
+{
+    const unsigned too_many = 1000000;
+    (void)state;
+    OK(produce(0, "a"));
+    unsigned *n_served = &stage_leader(me.topic, 0)->broker->coordinator->txns.n_calls;
+    *n_served += too_many;
+    OK(finish(TXN_COMMIT));
+    stage_run_ms(3 * TXN_WAIT_MS);
+    *n_served -= too_many;
+    assert_int_equal(stored()->phase, TXN_COMMITTING);
+    await_markers();
+    assert_string_equal(committed(0), "a");
+}
+
+static void delayed_end__is_refused_after_a_reload_within_the_term(void **state)
+{
+    (void)state;
+    me.is_modern = false;
+    const struct client earlier = me;
+    reconnect();
+    OK(add(0));
+    part_txns_drop(stage_coordinator(me.id)); /* as after a failed round */
+    assert_int_equal(end_as(earlier, TXN_COMMIT), TXN_OLD_CONNECTION);
+    reconnect();
+    OK(finish(TXN_ABORT));
+}
+
+/* A follower that has folded a pending offset, but will never see its tombstone. */
+static struct groups_part *follower_with_a_stale_view(void)
+{
+    const struct broker *leader = stage_coordinator(me.group)->coordinator->broker;
+    struct broker *b =
+        sim.machines[leader->self->id % STAGE_NODES + 1].process->shards[leader->shard];
+    struct groups_part *part = part_of(b->coordinator, me.group);
+    OK(send_offset(5));
+    RUN_UNTIL(txn_has_pending_offsets(part, me.group));
+    part->next = INT64_MAX;
+    OK(finish(TXN_COMMIT));
+    stage_run_ms(3000);
+    part->next = stage_coordinator(me.group)->next;
+    assert_true(txn_has_pending_offsets(part, me.group));
+    return part;
+}
+
+static void expect_fresh_view(struct groups_part *part)
+{
+    stage_run_ms(10000);
+    assert_false(txn_has_pending_offsets(part, me.group));
+    assert_int_equal(group_view_offset(&part->view, me.group, me.topic, 0), 5);
+}
+
+static void returning_replica__folds_its_log_again(void **state)
+{
+    (void)state;
+    struct groups_part *part = follower_with_a_stale_view();
+    struct replica *r = part_replica(part);
+    r->wanted = false;
+    replica_settle(r);
+    RUN_UNTIL(!r->closing);
+    r->wanted = true;
+    replica_settle(r);
+    expect_fresh_view(part);
+}
+
+static void reset_replica__folds_its_log_again(void **state)
+{
+    (void)state;
+    struct groups_part *part = follower_with_a_stale_view();
+    retain_reset(part_replica(part)->group);
+    expect_fresh_view(part);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -782,6 +673,14 @@ int main(void)
                                next_client),
         cmocka_unit_test_setup(deleted_topic__gets_no_marker_and_blocks_nothing, next_client),
         cmocka_unit_test_setup(full_disks__take_decisions_and_markers, next_client),
+        cmocka_unit_test_setup(full_disks__refuse_an_abort_of_nothing, next_client),
+        cmocka_unit_test_setup(waiting_batches__leave_room_for_other_producers, next_client),
+        cmocka_unit_test_setup(full_share__gives_errors_that_producers_survive, next_client),
+        cmocka_unit_test_setup(unavailable_partitions__keep_no_marker_from_the_others, next_client),
+        cmocka_unit_test_setup(unanswered_marker__is_sent_in_the_next_pass, next_client),
+        cmocka_unit_test_setup(delayed_end__is_refused_after_a_reload_within_the_term, next_client),
+        cmocka_unit_test_setup(returning_replica__folds_its_log_again, next_client),
+        cmocka_unit_test_setup(reset_replica__folds_its_log_again, next_client),
         cmocka_unit_test_setup(transaction__survives_each_failed_allocation, next_client),
         cmocka_unit_test_setup(failed_disk__of_the_coordinator_tears_nothing, next_client),
         cmocka_unit_test_setup(name__fences_a_transaction_and_outlives_its_id, next_client),

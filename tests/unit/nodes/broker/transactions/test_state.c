@@ -160,7 +160,7 @@ static void limits__refuse_the_whole_command(void **state)
     }
     c.n_partitions = 1;
     context.is_out_of_room = true;
-    assert_int_equal(txn_apply(&t, &c, &context), TXN_TOO_LARGE);
+    assert_int_equal(txn_apply(&t, &c, &context), TXN_NO_ROOM);
     c.verb = TXN_INIT;
     assert_int_equal(txn_apply(&t, &c, &context), TXN_BAD_TIMEOUT);
     c.timeout_ms = TXN_TIMEOUT_MS_MAX + 1;
