@@ -34,7 +34,7 @@ static int find_news(void *data, const uint8_t *batch, const struct entry_info *
 static int stream_news(struct writer *w, const struct stream *s, struct error *err)
 {
     char prefix[PRIVATE_KEY_MAX];
-    if (s->needs_copy || s->p.end != s->copied || s->log_start > s->copied ||
+    if ((s->needs_copy && s->served) || s->p.end != s->copied || s->log_start > s->copied ||
         stream_deleted_below(s) > s->p.whole_from) {
         return 1;
     }
@@ -51,7 +51,7 @@ static int stream_news(struct writer *w, const struct stream *s, struct error *e
 static bool is_commit_due(const struct writer *w)
 {
     return !w->o.target->remote || w->idle.passes_left == 0 || w->has_mended ||
-           w->m.uncut_ms != 0 || w->files.n != w->n_committed ||
+           cut_is_outdated(&w->m) || w->files.n != w->n_committed ||
            llabs(writer_now_ms(w) - w->idle.stored_ms) >= COMMIT_MS ||
            (w->m.media_ms != 0 && !w->idle.has_stored_media);
 }

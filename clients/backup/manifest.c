@@ -112,8 +112,14 @@ bool manifest_has_transactions(const struct manifest *m)
 
 int64_t manifest_newest_point_ms(const struct manifest *m)
 {
-    const struct stream *s = m->streams;
-    return m->n_streams > 0 && s->n_points > 0 ? s->points[s->n_points - 1].time_ms : 0;
+    int64_t newest_ms = 0;
+    for (size_t i = 0; i < m->n_streams; i++) {
+        const struct stream *s = &m->streams[i];
+        if (s->n_points > 0 && s->points[s->n_points - 1].time_ms > newest_ms) {
+            newest_ms = s->points[s->n_points - 1].time_ms;
+        }
+    }
+    return newest_ms;
 }
 
 bool manifest_is_share(const struct manifest *m)

@@ -32,8 +32,9 @@
  * share behind the version.
  *
  * The version is 5 while a stream has transactions: as 4, where n_shares and share may both be 0.
- * Before the hash follow le64 uncut_ms, and a list of late commits: le64 producer id, serial.
- * A stream's flags are 1 compacted, and since version 5 also 2 has_transactions, 4 needs_copy.
+ * Before the hash follow le64 cut_ms, uncut_ms, and a list of late commits: le64 producer id,
+ * serial. A stream's flags are 1 compacted, and since version 5 also 2 has_transactions,
+ * 4 needs_copy, 8 is_behind_cut. A stream with transactions may have points between checkpoints.
  *
  * Hashes are BLAKE2b. Any thread; no state. */
 #ifndef CLIENTS_BACKUP_MANIFEST_H
@@ -69,11 +70,13 @@ struct point {
     struct extents copy; /* of a compacted topic: replaces all offsets below its end */
 };
 
-/* A partition with transactions just before a cut (transactions/cut.h). */
+/* A partition just before a cut (transactions/cut.h). */
 struct stream_cut {
-    bool has_begun;
-    int64_t start; /* of the log */
+    bool has_start;
+    bool has_begun; /* its compaction was paused */
+    int64_t start;  /* of the log */
     int64_t copied, last_ms;
+    int64_t searched_to; /* of `groups`, for offsets in deleted input */
     struct pause_stamp compaction, commits;
 };
 
@@ -135,6 +138,7 @@ struct manifest {
     int64_t started_ms, oldest_ms, newest_ms, gap_ms; /* newest_ms 0: no pass is complete */
     int64_t media_ms;                                 /* the same for media */
     int64_t checkpoint_ms;                            /* of the newest points; 1: more are due */
+    int64_t cut_ms;                                   /* as in backup_info */
     int64_t uncut_ms;    /* fresh copies from this time on are newer than the cut; 0: none */
     struct serials late; /* of each producer, the first commit behind the cut */
     struct extent index;

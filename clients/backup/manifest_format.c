@@ -17,7 +17,13 @@ enum {
     VERSION_DIVIDED = 4,
     VERSION_TRANSACTIONS = 5,
 };
-enum { STREAM_COMPACTED = 1, STREAM_TRANSACTIONS = 2, STREAM_NEEDS_COPY = 4, STREAM_FLAGS = 7 };
+enum {
+    STREAM_COMPACTED = 1,
+    STREAM_TRANSACTIONS = 2,
+    STREAM_NEEDS_COPY = 4,
+    STREAM_BEHIND_CUT = 8,
+    STREAM_FLAGS = 15
+};
 enum { FLAG_SHARED = 1, FLAG_LOST = 2 };
 
 void manifest_hash(const void *data, size_t len, uint8_t ret_hash[MANIFEST_HASH_SIZE])
@@ -120,12 +126,12 @@ static uint8_t flags_of(const struct stream *s)
 {
     return (uint8_t)(s->p.compacted * STREAM_COMPACTED +
                      s->p.has_transactions * STREAM_TRANSACTIONS +
-                     s->needs_copy * STREAM_NEEDS_COPY);
+                     s->needs_copy * STREAM_NEEDS_COPY + s->p.is_behind_cut * STREAM_BEHIND_CUT);
 }
 
 static void put_cut(struct bytes *out, const struct manifest *m)
 {
-    PUT_NUMBERS(out, m->uncut_ms);
+    PUT_NUMBERS(out, m->cut_ms, m->uncut_ms);
     bytes_put_le32(out, (uint32_t)m->late.n);
     for (size_t i = 0; i < m->late.n; i++) {
         PUT_NUMBERS(out, m->late.at[i].producer_id);
@@ -326,7 +332,8 @@ static int take_stream(struct cursor *c, struct manifest *m, bool last)
     s->p.compacted = (flags & STREAM_COMPACTED) != 0;
     s->p.has_transactions = (flags & STREAM_TRANSACTIONS) != 0;
     s->needs_copy = (flags & STREAM_NEEDS_COPY) != 0;
-    require(c, flags <= STREAM_FLAGS && (s->p.has_transactions || !s->needs_copy));
+    s->p.is_behind_cut = (flags & STREAM_BEHIND_CUT) != 0;
+    require(c, flags <= (s->p.has_transactions ? STREAM_FLAGS : STREAM_COMPACTED));
     int64_t *const numbers[] = {&s->p.start, &s->p.end,  &s->p.whole_from, &s->copied,
                                 &s->gap_to,  &s->cut_to, &s->last_ms};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
@@ -343,6 +350,7 @@ static int take_cut(struct cursor *c, struct manifest *m)
 {
     int64_t before = -1;
     int rc = 0;
+    m->cut_ms = manifest_take_number(c);
     m->uncut_ms = manifest_take_number(c);
     for (uint32_t n = cursor_le32(c); rc == 0 && n > 0; n--) {
         int64_t producer_id = (int64_t)cursor_le64(c);
@@ -393,6 +401,7 @@ int manifest_decode(struct manifest *m, const void *data, size_t len)
     for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
         *times[i] = manifest_take_number(&c);
     }
+    m->cut_ms = m->newest_ms;
     m->index = take_extent(&c);
     int rc = 0;
     for (uint32_t n = cursor_le32(&c); rc == 0 && n > 0; n--) {

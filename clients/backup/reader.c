@@ -11,6 +11,7 @@
 #include "clients/backup/files.h"
 #include "clients/backup/reader_priv.h"
 #include "clients/backup/settings.h"
+#include "clients/backup/transactions/cut.h"
 #include "config/text.h"
 
 #define RECORDS_CHUNK    256
@@ -231,11 +232,28 @@ static void walk_end(struct walk *w)
     bytes_close(&w->contents);
 }
 
+static int64_t copies_until(const struct backup *b, const struct stream *s)
+{
+    return cut_may_bind(s) ? b->copies_until_ms : BACKUP_NEWEST;
+}
+
+/* Since the backup was opened, a copy that is too new for its cut has replaced the records. */
+static bool has_lost_copy(const struct backup *b, const struct stream *s)
+{
+    const int64_t until_ms = copies_until(b, s);
+    if (b->m.oldest_ms > MAX(until_ms, b->info.oldest_ms)) {
+        return true;
+    }
+    /* It may have been held below the floor until a newer cut. */
+    return b->m.cut_ms != b->info.cut_ms && s->n_points > 0 && s->points[0].copy.n > 0 &&
+           s->points[0].time_ms > until_ms && s->points[0].time_ms <= b->m.oldest_ms;
+}
+
 /* The time of the fresh copy to start with, or ALL_RECORDS. */
 static int64_t choose_copy(const struct backup *b, const struct stream *s)
 {
     int64_t copy_ms = ALL_RECORDS;
-    for (size_t i = 0; i < s->n_points && s->points[i].time_ms <= b->copies_until_ms; i++) {
+    for (size_t i = 0; i < s->n_points && s->points[i].time_ms <= copies_until(b, s); i++) {
         const struct point *point = &s->points[i];
         if (point->copy.n > 0 && (i == 0 || point->time_ms <= MIN(b->time_ms, b->info.newest_ms))) {
             copy_ms = point->time_ms;
@@ -256,8 +274,7 @@ int backup_batches(struct backup *b, const struct backup_partition *p, int64_t f
     struct walk w = walk_begin(b, p, data);
     w.next = MAX(from, p->start);
     w.cb = cb;
-    bool has_lost_copy = b->m.oldest_ms > MAX(b->copies_until_ms, b->info.oldest_ms);
-    if (s == NULL || (p->compacted ? has_lost_copy : s->p.start > w.next)) {
+    if (s == NULL || (p->compacted ? has_lost_copy(b, s) : s->p.start > w.next)) {
         return expired(&w, err);
     }
     int64_t copy_ms = choose_copy(b, s);

@@ -25,6 +25,7 @@ struct backup_partition {
     uint32_t partition, n_partitions; /* the latter: of its topic */
     bool compacted;
     bool has_transactions; /* or had some; then also all partitions of `groups` */
+    bool is_behind_cut;    /* it has transactions, and its topic was gone at the backup's cut */
     int64_t start, end;    /* the backup has offsets [start, end) */
     /* The offset behind the last gap, else `start`. A gap: the log was trimmed past the backup.
      * In a topic of outside programs, the log had deleted all earlier records at the last pass. */
@@ -35,6 +36,9 @@ struct backup_info {
     uint64_t cluster_id;
     int64_t oldest_ms; /* earlier times can't be restored; 0: every time since the first record */
     int64_t newest_ms; /* everything that was acknowledged before it is in the backup */
+    /* The same for groups and transactions: the time of the last pass with a cut; 0: none had one.
+     * Without transactions, it is newest_ms. */
+    int64_t cut_ms;
     /* The end of the last gap in a topic with a view; 0: none. Erasures before it may be missing,
      * so earlier times are not restored by default. */
     int64_t gap_ms;

@@ -24,6 +24,7 @@ static int describe(struct backup *b, struct error *err)
     b->info = (struct backup_info){.cluster_id = m->cluster_id,
                                    .oldest_ms = m->oldest_ms,
                                    .newest_ms = m->newest_ms,
+                                   .cut_ms = m->cut_ms,
                                    .gap_ms = m->gap_ms,
                                    .has_media = m->media_ms != 0 || m->n_recordings > 0,
                                    .media_ms = m->media_ms,

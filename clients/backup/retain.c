@@ -1,6 +1,7 @@
 /* Retention. At each checkpoint, every partition gets a point: where its log could start at that
  * time, or a fresh copy if it is compacted. The oldest checkpoint within backup.keep_days is the
- * floor, and everything below its points is deleted. */
+ * floor, and everything below its points is deleted. A partition keeps what the backup's cut needs,
+ * also below the floor. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -85,6 +86,26 @@ static int64_t covered_below(const struct checkpoint *c, const struct stream *s)
     return is_usable(&c->w->m, s, older) ? older->offset - 1 : 0;
 }
 
+/* Fills the newest point. Its copy replaces those that no cut has used. */
+static int add_copy(struct writer *w, struct stream *s, struct error *err)
+{
+    struct point *point = &s->points[s->n_points - 1];
+    if (!s->p.compacted) {
+        s->needs_copy = false;
+        return 0;
+    }
+    /* Transactions behind the cut may replace its records. */
+    if (cut_binds(w, s) && w->m.uncut_ms == 0) {
+        w->m.uncut_ms = point->time_ms;
+    }
+    int rc = copy_fresh(w, s, &point->copy, err);
+    if (rc == 0 && s->served) {
+        (void)cut_drop_waiting_copies(&w->m, s, point->time_ms);
+        s->needs_copy = false;
+    }
+    return rc;
+}
+
 static int add_point(const struct checkpoint *c, struct stream *s)
 {
     struct writer *w = c->w;
@@ -99,17 +120,10 @@ static int add_point(const struct checkpoint *c, struct stream *s)
         return 0;
     }
     point->start = MIN(MAX(stream_start(s), covered_below(c, s)), s->p.end);
-    if (!s->p.compacted) {
-        s->needs_copy = false;
-        return 0;
+    if (cut_keeps_start(w, s)) {
+        point->start = MIN(point->start, s->p.whole_from);
     }
-    /* Transactions behind the cut may replace its records. */
-    if (cut_binds(w, s) && w->m.uncut_ms == 0) {
-        w->m.uncut_ms = point->time_ms;
-    }
-    int rc = copy_fresh(w, s, &point->copy, c->err);
-    s->needs_copy = s->needs_copy && !s->served;
-    return rc;
+    return add_copy(w, s, c->err);
 }
 
 void retain_request_checkpoint(struct writer *w)
@@ -142,6 +156,52 @@ int retain_checkpoint(struct writer *w, bool forced, struct error *err)
     return rc == 0 ? writer_commit(w, err) : rc;
 }
 
+/* --- Copies between checkpoints --- */
+
+/* Each stream of that time has a point of it. */
+static bool is_checkpoint(const struct manifest *m, int64_t time_ms)
+{
+    for (const struct stream *s = m->streams; s < m->streams + m->n_streams; s++) {
+        size_t n = s->n_points;
+        while (n > 0 && s->points[n - 1].time_ms > time_ms) {
+            n--;
+        }
+        if (n > 0 && s->points[n - 1].time_ms != time_ms) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int add_own_point(struct writer *w, struct stream *s, struct error *err)
+{
+    struct point *point = stream_add_point(s);
+    if (point == NULL) {
+        return writer_no_memory(err);
+    }
+    *point = (struct point){.time_ms = w->m.newest_ms, .start = s->p.start};
+    int rc = add_copy(w, s, err);
+    if (s->n_points > 1 && point[-1].copy.n == 0 && !is_checkpoint(&w->m, point[-1].time_ms)) {
+        point[-1] = *point;
+        s->n_points--;
+    }
+    return rc;
+}
+
+int retain_needed_copies(struct writer *w, struct error *err)
+{
+    bool has_copied = false;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
+        struct stream *s = &w->m.streams[i];
+        if (s->served && s->needs_copy) {
+            rc = add_own_point(w, s, err);
+            has_copied = true;
+        }
+    }
+    return rc == 0 && has_copied ? writer_commit(w, err) : rc;
+}
+
 /* --- Expiry --- */
 
 /* The first stream is as old as the backup, so it has a point of each checkpoint. */
@@ -149,13 +209,43 @@ static int64_t floor_time(const struct writer *w)
 {
     const struct stream *s = &w->m.streams[0];
     int64_t horizon_ms = MAX(writer_now_ms(w) - w->o.keep_ms, w->spoiled_ms + 1);
-    int64_t uncut_ms = w->m.uncut_ms != 0 ? w->m.uncut_ms : INT64_MAX;
-    size_t i = 0;
-    while (i + 1 < s->n_points && s->points[i].time_ms < horizon_ms &&
-           s->points[i + 1].time_ms < uncut_ms) {
-        i++;
+    int64_t floor_ms = s->points[0].time_ms;
+    horizon_ms = MAX(horizon_ms, w->m.oldest_ms);
+    for (size_t i = 1; i < s->n_points && floor_ms < horizon_ms; i++) {
+        if (!s->p.has_transactions || is_checkpoint(&w->m, s->points[i].time_ms)) {
+            floor_ms = s->points[i].time_ms;
+        }
     }
-    return s->points[i].time_ms;
+    return floor_ms;
+}
+
+static bool is_past_deletion(const struct stream *s, const struct point *point)
+{
+    return s->deleted && point->start == s->p.end;
+}
+
+/* A stream's own floor stays before the points that wait for a cut. A deleted one gets no cut, and
+ * leaves with its first point that needs no records. */
+static int64_t floor_of(const struct manifest *m, const struct stream *s, int64_t floor_ms)
+{
+    int64_t held_ms = 0;
+    bool is_held = false;
+    for (size_t i = 0; i < s->n_points && s->points[i].time_ms <= floor_ms; i++) {
+        const struct point *point = &s->points[i];
+        is_held = cut_is_awaited(m, s, point) && !is_past_deletion(s, point);
+        held_ms = is_held ? held_ms : point->time_ms;
+    }
+    return is_held ? held_ms : floor_ms;
+}
+
+static bool has_expired_points(const struct manifest *m, int64_t floor_ms)
+{
+    for (const struct stream *s = m->streams; s < m->streams + m->n_streams; s++) {
+        if (s->n_points > 1 && s->points[0].time_ms < floor_of(m, s, floor_ms)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* The first offset that the stream's own extents must have. */
@@ -163,6 +253,9 @@ static int64_t needed_from(const struct stream *s, int64_t floor_ms)
 {
     if (s->n_points == 0 || s->points[0].time_ms > floor_ms) {
         return s->p.start;
+    }
+    if (is_past_deletion(s, &s->points[0])) {
+        return s->copied; /* passes without a cut have copied records behind its end */
     }
     const struct extents *copy = &s->points[0].copy;
     return MAX(s->p.start, copy->n > 0 ? copy->at[copy->n - 1].to : s->points[0].start);
@@ -173,7 +266,8 @@ static void drop_first_point(struct stream *s)
 {
     struct extents *copy = &s->points[0].copy;
     struct point *next = &s->points[1];
-    if (copy->n > 0 && next->copy.n == 0 && copy->at[copy->n - 1].to > next->start) {
+    if (copy->n > 0 && next->copy.n == 0 && copy->at[copy->n - 1].to > next->start &&
+        !is_past_deletion(s, next)) {
         next->copy = *copy;
     } else {
         extents_close(copy);
@@ -203,7 +297,7 @@ static int raise_floor(struct writer *w, int64_t floor_ms, struct error *err)
 {
     struct manifest *m = &w->m;
     for (size_t i = 0; i < m->n_streams; i++) {
-        drop_below(&m->streams[i], floor_ms);
+        drop_below(&m->streams[i], floor_of(m, &m->streams[i], floor_ms));
     }
     while (m->settings.n > 1 && m->settings.at[1].from <= floor_ms) {
         extents_drop_first(&m->settings, 1);
@@ -261,10 +355,11 @@ static int cut_all(struct writer *w, int64_t floor_ms, struct error *err)
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < w->m.n_streams; i++) {
         struct stream *s = &w->m.streams[i];
-        int64_t from = needed_from(s, floor_ms);
+        const int64_t own_ms = floor_of(&w->m, s, floor_ms);
+        int64_t from = needed_from(s, own_ms);
         if (from > s->cut_to) {
             changed = true;
-            drop_below(s, floor_ms);
+            drop_below(s, own_ms);
             rc = cut_stream(w, s, from, err);
         }
     }
@@ -277,6 +372,6 @@ int retain_expire(struct writer *w, struct error *err)
         return 0;
     }
     int64_t floor_ms = floor_time(w);
-    int rc = floor_ms > w->m.streams[0].points[0].time_ms ? raise_floor(w, floor_ms, err) : 0;
+    int rc = has_expired_points(&w->m, floor_ms) ? raise_floor(w, floor_ms, err) : 0;
     return rc == 0 ? cut_all(w, floor_ms, err) : rc;
 }

@@ -116,7 +116,7 @@ bool stream_is_outside(const struct stream *s)
 
 int64_t stream_start(const struct stream *s)
 {
-    return s->cut.has_begun ? s->cut.start : s->log_start;
+    return s->cut.has_start ? s->cut.start : s->log_start;
 }
 
 int64_t stream_deleted_below(const struct stream *s)

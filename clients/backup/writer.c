@@ -146,6 +146,10 @@ static bool complete_stream(const struct writer *w, struct stream *s, bool first
     if ((!s->served && stream_may_have_positions(s)) || (w->cut.is_void && cut_binds(w, s))) {
         return false;
     }
+    if (cut_keeps_start(w, s)) {
+        s->p.end = gap ? s->p.end : s->copied; /* a restored program would skip the gap */
+        return false;
+    }
     s->p.end = s->copied;
     s->p.whole_from = MAX(s->p.whole_from, s->gap_to);
     s->p.whole_from = MAX(s->p.whole_from, stream_deleted_below(s));
@@ -160,7 +164,7 @@ static void complete(struct writer *w, int64_t time_ms)
     struct manifest *m = &w->m;
     bool first_pass = m->newest_ms == 0, gap = false;
     ends_hold_positions(m);
-    cut_end(w);
+    cut_end(w, time_ms);
     for (size_t i = 0; i < m->n_streams; i++) {
         gap |= complete_stream(w, &m->streams[i], first_pass);
     }
@@ -196,6 +200,9 @@ static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
     if (rc == 0) {
         rc = copy_streams(w, false, err);
     }
+    if (rc == 0) {
+        rc = cut_check_inputs(w, err);
+    }
     if (rc != 0) {
         return rc;
     }
@@ -216,6 +223,7 @@ static int copy_all(struct writer *w, int64_t time_ms, struct error *err)
     if (rc == 0) {
         rc = store_pass(w, time_ms, err);
     } else if (rc == 1) {
+        w->m.cut_ms = time_ms; /* nothing was committed since the last one */
         rc = cut_check_compaction(w, err);
     }
     if (rc < 0) {
@@ -290,9 +298,9 @@ static int check_clock(const struct writer *w, const struct source_cluster *clus
 static int add_checkpoint(struct writer *w, bool is_repeated, struct error *err)
 {
     const struct manifest *m = &w->m;
-    bool forced =
-        m->gap_ms > m->checkpoint_ms || w->spoiled_ms >= m->checkpoint_ms || cut_needs_copies(m);
-    return forced || !is_repeated ? retain_checkpoint(w, forced, err) : 0;
+    bool forced = m->gap_ms > m->checkpoint_ms || w->spoiled_ms >= m->checkpoint_ms;
+    int rc = forced || !is_repeated ? retain_checkpoint(w, forced, err) : 0;
+    return rc == 0 ? retain_needed_copies(w, err) : rc;
 }
 
 static int run_pass(struct writer *w, const struct source_cluster *cluster, bool is_repeated,

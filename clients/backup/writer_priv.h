@@ -196,6 +196,8 @@ int merge_all(struct writer *w, struct error *err);
 /* --- retain.c --- */
 /* After a complete pass: adds a point to each stream if that is due, or `forced`. Commits. */
 int retain_checkpoint(struct writer *w, bool forced, struct error *err);
+/* Between checkpoints: fresh copies of only those streams that need one for the next cut. */
+int retain_needed_copies(struct writer *w, struct error *err);
 /* Makes the next checkpoint due. The next commit stores that, so it outlasts a crash. */
 void retain_request_checkpoint(struct writer *w);
 /* Deletes what only times before backup.keep_days need. Commits. */

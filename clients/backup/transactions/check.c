@@ -43,6 +43,11 @@ static int check_partition(struct backup *b, const struct backup_partition *p, s
 
 int backup_check_transactions(struct backup *b, struct error *err)
 {
+    if (b->info.cut_ms == 0) {
+        return error_set(err, WEIR_ECORRUPT,
+                         "no pass has got a cut, so the backup lacks " BACKUP_CUT_SUBJECTS
+                         "; let `weir backup run` continue it");
+    }
     int rc = 0;
     for (unsigned i = 0; rc == 0 && i < b->info.n_partitions; i++) {
         rc = b->partitions[i].has_transactions ? check_partition(b, &b->partitions[i], err) : 0;

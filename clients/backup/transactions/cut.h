@@ -1,11 +1,12 @@
 /* The cut: the moment that decides which transactions a backup has as committed. A pass with
  * transactions runs these steps; docs/internals/transactions.md has the reasons.
  *
- *   cut_begin        pauses compaction
+ *   cut_begin        pauses compaction, and notes where the logs start
  *   cut_take         pauses commits, takes the ends of `groups`, and resumes them
  *   (ends.c)         takes the other ends
  *   cut_find_late    lists the commits since the cut
  *   (copy.c)         copies; cut_check_compaction follows the compacted topics
+ *   cut_check_inputs looks for input of transactions that was deleted before its copy
  *   cut_end          replaces the backup's cut, unless this one is void
  *
  * Without transactions, they ask the cluster nothing. */
@@ -33,11 +34,20 @@ int cut_take(struct writer *w, struct error *err);
 bool cut_has_missed_stream(const struct manifest *m);
 int cut_find_late(struct writer *w, struct error *err);
 int cut_check_compaction(struct writer *w, struct error *err);
-void cut_end(struct writer *w);
+int cut_check_inputs(struct writer *w, struct error *err);
+void cut_end(struct writer *w, int64_t time_ms);
 
 /* The stream's end moves only together with the cut. */
 bool cut_binds(const struct writer *w, const struct stream *s);
-/* A checkpoint must come before the next cut. */
-bool cut_needs_copies(const struct manifest *m);
+/* The same in any backup with transactions. */
+bool cut_may_bind(const struct stream *s);
+/* After cut_end: the earlier cut stays, and its programs may need what this log has deleted. */
+bool cut_keeps_start(const struct writer *w, const struct stream *s);
+/* The last pass, or a fresh copy, is newer than the backup's cut. */
+bool cut_is_outdated(const struct manifest *m);
+/* The point counts only from the next cut on. */
+bool cut_is_awaited(const struct manifest *m, const struct stream *s, const struct point *point);
+/* Drops the copies of such points before that time. False: there was none. */
+bool cut_drop_waiting_copies(const struct manifest *m, struct stream *s, int64_t before_ms);
 
 #endif

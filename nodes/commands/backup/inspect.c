@@ -101,12 +101,13 @@ static json_t *info_json(const struct backup_info *info)
                                   (int)p->partition, "start", (json_int_t)p->start, "whole_from",
                                   (json_int_t)p->whole_from, "end", (json_int_t)p->end));
     }
-    return json_pack(
-        "{s:s, s:o, s:I, s:o, s:I, s:o, s:I, s:I, s:o, s:o}", "cluster", cluster, "oldest_ms",
-        time_json(info->oldest_ms), "newest_ms", (json_int_t)info->newest_ms, "gap_ms",
-        time_json(info->gap_ms), "record_bytes", (json_int_t)info->record_bytes, "media_ms",
-        time_json(info->media_ms), "media_files", (json_int_t)info->media_files, "media_bytes",
-        (json_int_t)info->media_bytes, "partitions", partitions, "shares", shares_json(info));
+    return json_pack("{s:s, s:o, s:I, s:o, s:I, s:o, s:I, s:I, s:o, s:o, s:o}", "cluster", cluster,
+                     "oldest_ms", time_json(info->oldest_ms), "newest_ms",
+                     (json_int_t)info->newest_ms, "gap_ms", time_json(info->gap_ms), "record_bytes",
+                     (json_int_t)info->record_bytes, "media_ms", time_json(info->media_ms),
+                     "media_files", (json_int_t)info->media_files, "media_bytes",
+                     (json_int_t)info->media_bytes, "partitions", partitions, "shares",
+                     shares_json(info), "cut_ms", time_json(info->cut_ms));
 }
 
 /* Prints nothing for one that is current. */
@@ -130,6 +131,12 @@ static void print_info(const struct backup_info *info)
     printf("restorable  from %s to %s\n",
            from_ms != 0 ? backup_time_text(from_ms).text : "the cluster's start",
            backup_time_text(info->newest_ms).text);
+    if (info->cut_ms == 0) {
+        printf("cut         none: the backup lacks " BACKUP_CUT_SUBJECTS "\n");
+    } else if (info->cut_ms < info->newest_ms) {
+        printf("cut         is old: " BACKUP_CUT_SUBJECTS " end at %s\n",
+               backup_time_text(info->cut_ms).text);
+    }
     if (info->gap_ms != 0) {
         printf("gap         before %s: the log was trimmed past the backup\n",
                backup_time_text(info->gap_ms).text);

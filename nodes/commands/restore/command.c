@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/text/strbuf.h"
+#include "clients/backup/transactions/check.h"
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
@@ -64,8 +65,8 @@ static void check_arguments(struct cli_parser *p)
     const struct restore *r = &c->restore;
     bool needs_time = r->facts.exempt.map.n > 0 || r->ignores_gap;
     bool makes_node = c->time != NULL || needs_time || r->bucket_is_lost || r->partitions != 0 ||
-                      r->defers_media || c->config_only || c->acme != NULL ||
-                      setup_has_node_options(&c->setup);
+                      r->defers_media || r->ignores_missing_cut || c->config_only ||
+                      c->acme != NULL || setup_has_node_options(&c->setup);
     if (c->at_homes && (makes_node || c->finish)) {
         cli_refuse(p, "--at-homes is a step of its own: restore with --media-later, start all "
                       "nodes, then run it on each machine");
@@ -109,6 +110,9 @@ static const struct cli_option options[] = {
     {"--ignore-gap", NULL,
      "Allow a time before a gap in the backup; what was erased during the gap comes back",
      CLI_FLAG(restore.ignores_gap)},
+    {"--ignore-missing-cut", NULL,
+     "Allow a backup in which no pass has got a cut; " BACKUP_CUT_SUBJECTS " are then empty",
+     CLI_FLAG(restore.ignores_missing_cut)},
     {"--bucket-lost", NULL,
      "Also take the recordings that were in the site's bucket from the backup",
      CLI_FLAG(restore.bucket_is_lost)},
@@ -300,6 +304,16 @@ static void print_records_only(const struct command *c)
     printf("- Add further machines with `weir cluster invite`.\n");
 }
 
+static void warn_of_cut(const struct backup_info *info)
+{
+    if (info->cut_ms == 0) {
+        (void)fputs("the backup has no cut: " BACKUP_CUT_SUBJECTS " are empty\n", stderr);
+    } else if (info->cut_ms < info->newest_ms) {
+        (void)fprintf(stderr, "the backup's cut is old: " BACKUP_CUT_SUBJECTS " end at %s\n",
+                      time_text(info->cut_ms).text);
+    }
+}
+
 static enum cli_exit print_summary(const struct command *c)
 {
     const struct restore *r = &c->restore;
@@ -309,6 +323,8 @@ static enum cli_exit print_summary(const struct command *c)
         json_t *summary = summary_json(r);
         (void)json_object_set_new(summary, "deferred_media_files",
                                   json_integer((json_int_t)r->totals.media_deferred));
+        (void)json_object_set_new(
+            summary, "cut_ms", r->info->cut_ms != 0 ? json_integer(r->info->cut_ms) : json_null());
         (void)json_object_set_new(summary, "url", json_string(url));
         (void)json_object_set_new(summary, "started", json_boolean(c->is_started));
         return cli_print_json(summary);
@@ -406,8 +422,8 @@ static enum cli_exit plan(struct command *c)
     r->env = blocking_env();
     r->config = &s->config;
     if (setup_open(s, path, &err) != 0 || open_backup(c, path, &err) != 0 ||
-        check_time(r, &err) != 0 || partitions_check(r, &err) != 0 ||
-        setup_plan(s, r->backup, undeleted_ms, &err) != 0 ||
+        check_time(r, &err) != 0 || transactions_check_cut(r, &err) != 0 ||
+        partitions_check(r, &err) != 0 || setup_plan(s, r->backup, undeleted_ms, &err) != 0 ||
         partitions_check_config(r, path, &err) != 0 || user_act_as_root(&s->machine, &err) != 0 ||
         restore_check_folder(&s->config, &err) != 0) {
         return failed(&err);
@@ -437,6 +453,7 @@ static enum cli_exit write_data(struct command *c)
         user_act_as_root(m, &err) != 0 || setup_write_site_certificate(&c->setup, &err) != 0) {
         return failed(&err);
     }
+    warn_of_cut(r->info);
     return CLI_OK;
 }
 

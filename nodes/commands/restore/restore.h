@@ -27,7 +27,7 @@ struct restore {
     const struct config *config;
     struct backup *backup;
     const struct backup_info *info;
-    bool ignores_gap, bucket_is_lost;
+    bool ignores_gap, ignores_missing_cut, bucket_is_lost;
     uint32_t partitions;        /* of `chat` and `lifecycle`; 0: as in the backup */
     struct restore_facts facts; /* its time is BACKUP_NEWEST without --time */
     struct restore_totals totals;
@@ -141,9 +141,11 @@ int snapshots_restore(struct restore *r, const struct backup_partition *source, 
 int media_restore(struct history *h, struct error *err);
 
 /* --- transactions.c --- */
+/* WEIR_ERANGE: the backup has no cut, and the options do not allow that. */
+int transactions_check_cut(const struct restore *r, struct error *err);
 /* Before topic_restore. Close it also after a failure. */
 int transactions_read(struct restore *r, struct error *err);
-struct txn_judge transactions_judge(const struct restore *r);
+struct txn_judge transactions_judge(const struct restore *r, const struct backup_partition *source);
 /* Calls backup_choose_time for this partition. */
 void transactions_choose_copy(struct restore *r, const struct backup_partition *source);
 void transactions_close(struct restore *r);

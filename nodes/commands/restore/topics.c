@@ -54,7 +54,7 @@ static int copy_batches(struct copy *c, int64_t start)
     struct transaction_scan whole = {0};
     int rc = 0;
     c->log = (struct ending_log){
-        .writer = c->writer, .judge = transactions_judge(c->restore), .whole = &whole};
+        .writer = c->writer, .judge = transactions_judge(c->restore, source), .whole = &whole};
     /* Only holes can hide markers. */
     if (source->has_transactions && (source->compacted || start < source->whole_from)) {
         rc = backup_scan_transactions(backup, source, start, &whole, c->err);
@@ -170,8 +170,8 @@ static int copy_groups(struct copy *c, int64_t start)
     if (rc != 0) {
         return rc;
     }
-    return coordinators_close(r->coordinators, c->source->partition, transactions_judge(r),
-                              append_group_record, c, c->err);
+    return coordinators_close(r->coordinators, c->source->partition,
+                              transactions_judge(r, c->source), append_group_record, c, c->err);
 }
 
 /* Records that the log has deleted stay deleted, unless --exempt names their topic. */

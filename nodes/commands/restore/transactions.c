@@ -25,6 +25,16 @@ void transactions_choose_copy(struct restore *r, const struct backup_partition *
     backup_choose_time(r->backup, source->has_transactions ? BACKUP_NEWEST : r->facts.time_ms);
 }
 
+int transactions_check_cut(const struct restore *r, struct error *err)
+{
+    if (r->info->cut_ms != 0 || r->ignores_missing_cut) {
+        return 0;
+    }
+    return error_set(err, WEIR_ERANGE,
+                     "no pass has got a cut, so " BACKUP_CUT_SUBJECTS " would be empty; let `weir "
+                     "backup run` continue, or add --ignore-missing-cut");
+}
+
 int transactions_read(struct restore *r, struct error *err)
 {
     const struct backup_partition *groups = backup_partition(r->backup, CONFIG_TOPIC_GROUPS, 0);
@@ -50,9 +60,16 @@ static bool commits(const void *data, int64_t producer_id, uint64_t serial, bool
     return coordinators_last_commit(r->coordinators, producer_id) == serial;
 }
 
-struct txn_judge transactions_judge(const struct restore *r)
+/* In a partition that ends before the cut, only a marker shows that no records are missing. */
+static bool commits_if_marked(const void *data, int64_t producer_id, uint64_t serial,
+                              bool has_commit_marker)
 {
-    return (struct txn_judge){commits, r};
+    return has_commit_marker && commits(data, producer_id, serial, true);
+}
+
+struct txn_judge transactions_judge(const struct restore *r, const struct backup_partition *source)
+{
+    return (struct txn_judge){source->is_behind_cut ? commits_if_marked : commits, r};
 }
 
 void transactions_close(struct restore *r)

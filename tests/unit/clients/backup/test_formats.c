@@ -228,6 +228,7 @@ static void golden_manifest__with_transactions__is_encoded_alike(void **state)
     size_t n = read_golden(GOLDEN "manifest_v5.bin", stored, sizeof(stored));
     assert_int_equal(manifest_decode(&m, stored, n), 0);
     assert_true(m.uncut_ms == 4000 && m.late.n == 2 && serials_get(&m.late, 11) == 3);
+    assert_true(m.cut_ms == 3000 && m.streams[0].p.is_behind_cut);
     assert_true(m.streams[0].needs_copy && m.streams[0].p.compacted);
     assert_true(m.streams[1].p.has_transactions && !m.streams[1].p.compacted);
     bytes_init(&encoded, sizeof(stored));

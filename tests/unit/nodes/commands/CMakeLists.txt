@@ -10,7 +10,7 @@ list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
 foreach(subject backup recover)
   weir_test(txn_${subject}
     SOURCES transactions/test_${subject}.c transactions/world.c transactions/founded.c
-      ../../clients/backup/model.c
+      transactions/scene.c ../../clients/backup/model.c
     LIBS log_harness ${wrapped}
     DEPS nodes/commands nodes/founding nodes/broker clients/cli clients/backup views store
       clients/log consensus log net proto config base)

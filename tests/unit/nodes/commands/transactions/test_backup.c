@@ -1,114 +1,15 @@
 /* The real writer copies the model while it changes, and the real restore reads that backup. */
 #include <string.h>
 
+#include "clients/backup/reader_priv.h"
 #include "clients/backup/transactions/check.h"
 #include "nodes/commands/restore/restore.h"
-#include "world.h"
-
-static struct scene {
-    void (*in_pause)(void);  /* between the ends of the two partitions of `groups` */
-    void (*after_cut)(void); /* once */
-    void (*at_each_call)(void);
-    bool lacks_leader; /* `input` */
-    unsigned n_pauses, n_calls;
-    uint64_t term, random;
-    int64_t time_ms; /* of the restore */
-    bool is_exempt;  /* `plain` */
-} scene;
-
-/* --- The source --- */
-
-static void call(void (*hook)(void))
-{
-    unsigned left = world_fail_allocation(0);
-    if (hook != NULL) {
-        hook();
-    }
-    (void)world_fail_allocation(left);
-}
-
-static int describe(struct source *s, struct source_cluster *ret_cluster, struct error *err)
-{
-    static const struct source_topic input = {.name = "input@1", .partitions = 1};
-    (void)s;
-    (void)err;
-    *ret_cluster = (struct source_cluster){.id = 7,
-                                           .time_ms = model.now_ms,
-                                           .topics = {{"groups", 2, true, false},
-                                                      {"plain", 1, false, false},
-                                                      {"table", 1, true, false}},
-                                           .n_topics = 3,
-                                           .created = &input,
-                                           .n_created = 1,
-                                           .last_number = 1};
-    return 0;
-}
-
-static void answer(struct source_range *range)
-{
-    const enum world_log which = world_log_of(range->topic, range->partition);
-    const struct log *log = &world.logs[which];
-    call(scene.at_each_call);
-    if (which == GROUPS_1 && range->pause == PAUSE_NONE && world.programs[1].is_paused) {
-        call(scene.in_pause);
-    }
-    range->status = which == INPUT && scene.lacks_leader ? WEIR_ETIMEOUT : 0;
-    range->start = log->start;
-    range->end = log->n;
-    range->has_transactions =
-        which <= GROUPS_1 ? world.programs[which].txn.serial > 0 : open_table_is_used(&log->open);
-    range->stamp = (struct pause_stamp){scene.term, (uint64_t)log->compacted};
-    range->tombstones_ms = log->tombstones_ms;
-    scene.n_pauses += range->pause != PAUSE_NONE;
-    if (range->pause == PAUSE_COMMITS || range->pause == RESUME_COMMITS) {
-        world.programs[range->partition].is_paused = range->pause == PAUSE_COMMITS;
-        range->stamp.progress = world.programs[range->partition].commits;
-    }
-}
-
-static int bounds(struct source *s, struct source_range *ranges, size_t n, struct error *err)
-{
-    (void)s;
-    (void)err;
-    for (size_t i = 0; i < n; i++) {
-        answer(&ranges[i]);
-    }
-    if (ranges[0].pause == RESUME_COMMITS) {
-        call(scene.after_cut);
-        scene.after_cut = NULL;
-    }
-    return 0;
-}
-
-static int read_entries(struct source *s, const struct source_range *range, struct bytes *out,
-                        struct error *err)
-{
-    const struct log *log = &world.logs[world_log_of(range->topic, range->partition)];
-    (void)s;
-    call(scene.at_each_call);
-    assert_true(range->start >= log->start && range->end <= log->n);
-    bytes_reset(out);
-    for (int64_t i = range->start; i < range->end && i < range->start + 32; i++) {
-        bytes_put(out, log->entries[i].bytes, log->entries[i].len);
-    }
-    return bytes_error(out) == 0 ? 0 : error_set(err, WEIR_ENOMEM, "out of memory");
-}
-
-static int setup(void **state)
-{
-    static struct source_ops ops = {.describe = describe, .bounds = bounds, .read = read_entries};
-    OK(world_setup(state));
-    ops.now_ms = model.source.ops->now_ms;
-    model.source.ops = &ops;
-    fault_env_advance(model.env, 1); /* at time 0, a restore reports each batch */
-    scene = (struct scene){.time_ms = BACKUP_NEWEST};
-    return 0;
-}
+#include "scene.h"
 
 static void start_again(void **state)
 {
     OK(world_teardown(state));
-    OK(setup(state));
+    OK(scene_setup(state));
 }
 
 /* --- The restore --- */
@@ -134,7 +35,8 @@ static void restore(void)
 {
     struct backup *b = model_open();
     OK(backup_check_files(b, NULL, NULL, &model.err));
-    OK(backup_check_transactions(b, &model.err));
+    const bool has_cut = backup_info(b)->cut_ms != 0;
+    assert_int_equal(backup_check_transactions(b, &model.err), has_cut ? 0 : WEIR_ECORRUPT);
     OK(try_restore(b));
     backup_close(b);
 }
@@ -416,6 +318,307 @@ static void exempt_records__stay_hidden_without_their_marker(void **state)
     assert_int_equal(world.founded[PLAIN].start, 0);
 }
 
+static void topic_that_is_gone__commits_nothing_without_a_marker(void **state)
+{
+    (void)state;
+    commit();
+    world_run(0, WRITE_TABLE); /* more records may follow in `plain` */
+    model_pass(1);
+    commit();
+    scene.is_plain_gone = true;
+    model_pass(1);
+    restore();
+    assert_int_equal(founded_outcome(0).plain, 1);
+    assert_int_equal(founded_outcome(0).table, 2);
+    scene.is_plain_gone = false;
+    world_run(0, MARK_PLAIN);
+    model_pass(1);
+    EXPECT(3, 0);
+}
+
+/* --- Input without transactions --- */
+
+static const struct source_topic read_input = {.name = "in", .partitions = 1};
+
+static void feed(unsigned n)
+{
+    struct log *log = &world.logs[INPUT];
+    for (unsigned i = 0; i < n; i++) {
+        log_add_record(log, &(struct batch_record){.offset = LOG_OFFSET(log->n),
+                                                   .timestamp_ms = model.now_ms,
+                                                   .key = (const uint8_t *)"k",
+                                                   .key_len = 1});
+    }
+}
+
+static void purge(void)
+{
+    world.logs[INPUT].start = world.programs[0].commits;
+}
+
+static void commit_and_purge(void)
+{
+    commit();
+    purge();
+}
+
+static void decide_and_purge(void)
+{
+    world_run(0, MARK_PLAIN);
+    purge();
+}
+
+static int count_records(void *data, const struct batch_record *records, unsigned n)
+{
+    (void)records;
+    *(int64_t *)data += n;
+    return 0;
+}
+
+static int64_t records_of(struct backup *b, const struct backup_partition *p)
+{
+    int64_t n = 0;
+    OK(backup_records(b, p, p->whole_from, count_records, &n, &model.err));
+    return n;
+}
+
+static void expect_input(int64_t from, int64_t to)
+{
+    struct backup *b = model_open();
+    const struct backup_partition *p = backup_partition(b, scene.twin.name, 0);
+    assert_int_equal(p->whole_from, from);
+    assert_int_equal(p->end, to);
+    assert_int_equal(records_of(b, p), to - from);
+    backup_close(b);
+}
+
+static void pass_without_cut(int64_t after_ms)
+{
+    model.now_ms += after_ms;
+    scene.in_pause = change_coordinator;
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    scene.in_pause = NULL;
+}
+
+static void input__that_a_late_commit_deletes__is_restored(void **state)
+{
+    (void)state;
+    scene.twin = read_input;
+    feed(3);
+    back_up_one_commit();
+    scene.after_cut = commit_and_purge;
+    model_pass(1);
+    EXPECT(1, 0);
+    expect_input(0, 3);
+    model_pass(1);
+    expect_input(2, 3);
+}
+
+static void input__that_is_deleted_before_its_copy__repeats_the_pass(void **state)
+{
+    (void)state;
+    scene.twin = read_input;
+    feed(1);
+    back_up_one_commit();
+    for (unsigned n = 2; n <= 3; n++) {
+        feed(1);
+        world_run(0, DECIDE);
+        scene.after_cut = n == 2 ? commit_and_purge : decide_and_purge;
+        model_pass(1);
+        EXPECT(n, 0);
+        expect_input(n, n);
+    }
+}
+
+static void input__stays_whole_for_an_earlier_cut(void **state)
+{
+    (void)state;
+    scene.twin = read_input;
+    feed(2);
+    back_up_one_commit();
+    commit_and_purge();
+    feed(1);
+    pass_without_cut(20 * DAY_MS);
+    expect_input(0, 3);
+    feed(2);
+    commit();
+    commit_and_purge(); /* a gap */
+    pass_without_cut(20 * DAY_MS);
+    EXPECT(1, 0);
+    expect_input(0, 3);
+    model_pass(1);
+    expect_input(4, 5);
+}
+
+static void consume_plainly_and_purge(void)
+{
+    feed(2);
+    world.logs[INPUT].start = world.logs[INPUT].n;
+    world_commit_plainly(1, world.logs[INPUT].n);
+    scene.n_calls++;
+}
+
+static void deletions__that_no_transaction_has_read__keep_the_cut(void **state)
+{
+    (void)state;
+    scene.twin = read_input;
+    feed(1);
+    commit_and_purge();
+    model_pass(1);
+    scene.in_pause = consume_plainly_and_purge;
+    model_pass(1);
+    assert_int_equal(scene.n_calls, 1);
+    expect_input(3, 3);
+}
+
+static void process_and_purge_all(void)
+{
+    feed(1);
+    world.logs[PLAIN].start = world.logs[PLAIN].n;
+    commit_and_purge();
+}
+
+/* As Kafka Streams: every third pass meets a deletion, before or behind its cut. */
+static void regular_deletions__leave_a_cut_in_each_interval(void **state)
+{
+    (void)state;
+    scene.twin = read_input;
+    for (unsigned i = 0; i < 12; i++) {
+        feed(1);
+        commit();
+        if (i % 6 == 3) {
+            process_and_purge_all();
+        }
+        scene.after_cut = i % 6 == 0 ? process_and_purge_all : NULL;
+        model_pass(10000);
+        EXPECT(world.programs[0].commits, 0);
+    }
+}
+
+/* --- Passes without a cut --- */
+
+static void first_pass_without_cut__is_refused(void **state)
+{
+    (void)state;
+    commit();
+    pass_without_cut(1);
+    struct backup *b = model_open();
+    struct restore r = {.info = backup_info(b)};
+    assert_int_equal(backup_check_transactions(b, &model.err), WEIR_ECORRUPT);
+    assert_int_equal(transactions_check_cut(&r, &model.err), WEIR_ERANGE);
+    r.ignores_missing_cut = true;
+    OK(transactions_check_cut(&r, &model.err));
+    OK(try_restore(b));
+    assert_int_equal(founded_commits(0), 0);
+    backup_close(b);
+    model_pass(1);
+    EXPECT(1, 0);
+}
+
+static void old_cut__keeps_its_time(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) { /* the first one is from before any transaction */
+        model_pass(HOUR_MS);
+        const int64_t cut_ms = model.now_ms;
+        model_stop();
+        commit();
+        pass_without_cut(HOUR_MS);
+        struct backup *b = model_open();
+        assert_int_equal(backup_info(b)->cut_ms, cut_ms);
+        assert_int_equal(backup_info(b)->newest_ms, model.now_ms);
+        backup_close(b);
+    }
+}
+
+static void expect_points(const char *topic, size_t n_points, size_t n_copies)
+{
+    struct backup *b = model_open();
+    const struct stream *s = manifest_stream(&b->m, topic, 0);
+    assert_int_equal(s->n_points, n_points);
+    for (size_t i = 0; i < n_points; i++) {
+        n_copies -= s->points[i].copy.n > 0;
+    }
+    assert_int_equal(n_copies, 0);
+    backup_close(b);
+}
+
+static void commit_and_remove_markers(void)
+{
+    commit();
+    world_compact(TABLE, true);
+}
+
+static void markers_that_keep_vanishing__cost_one_copy_of_their_partition(void **state)
+{
+    (void)state;
+    back_up_one_commit();
+    scene.before_cut = commit_and_remove_markers;
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    expect_points("groups", 1, 0);
+    expect_points("table", 2, 1);
+    EXPECT(1, 0);
+    scene.before_cut = NULL;
+    model_pass(1);
+    EXPECT(world.programs[0].commits, 0);
+}
+
+static void copy_between_checkpoints__is_no_floor(void **state)
+{
+    (void)state;
+    back_up_one_commit();
+    commit_and_compact_groups();
+    world.logs[GROUPS_0].tombstones_ms = model.now_ms;
+    model_pass(2 * HOUR_MS);
+    expect_points("groups", 2, 1);
+    model_pass(14 * DAY_MS - HOUR_MS);
+    struct backup *b = model_open();
+    assert_int_equal(backup_info(b)->oldest_ms, model.now_ms);
+    backup_close(b);
+    EXPECT(2, 0);
+}
+
+static void old_cut__delays_only_the_expiry_of_its_topics(void **state)
+{
+    (void)state;
+    scene.twin = (struct source_topic){.name = "meta", .partitions = 1, .compacted = true};
+    feed(1);
+    back_up_one_commit();
+    for (unsigned i = 0; i < 3; i++) {
+        feed(1);
+        commit();
+        pass_without_cut(20 * DAY_MS);
+        expect_points("meta", 1, 1);
+        expect_points("table", 2 + i, 1);
+        EXPECT(1, 0);
+    }
+    struct backup *b = model_open();
+    assert_int_equal(records_of(b, backup_partition(b, "meta", 0)), 1);
+    model_pass(1);
+    expect_points("table", 1, 1);
+    EXPECT(4, 0);
+    for (unsigned i = 0; i < 2; i++) { /* before and after it has loaded the new manifest */
+        assert_int_equal(try_restore(b), WEIR_EUNAVAILABLE);
+    }
+    backup_close(b);
+}
+
+static void deleted_topic__leaves_with_the_records_behind_its_end(void **state)
+{
+    (void)state;
+    feed(1);
+    back_up_one_commit();
+    feed(2);
+    commit_and_purge();
+    pass_without_cut(1);
+    scene.is_input_deleted = true;
+    pass_without_cut(20 * DAY_MS);
+    pass_without_cut(1);
+    struct backup *b = model_open();
+    assert_null(backup_partition(b, "input@1", 0));
+    backup_close(b);
+}
+
 /* --- Faults and schedules --- */
 
 static void failed_allocation__in_a_pass__tears_nothing(void **state)
@@ -504,7 +707,7 @@ static void any_schedule__restores_the_commits_up_to_one_moment(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, scene_setup, world_teardown)
 
 int main(void)
 {
@@ -523,6 +726,18 @@ int main(void)
         TEST(verify__finds_a_missing_marker),
         TEST(deletion_behind_the_cut__loses_nothing_before_it),
         TEST(exempt_records__stay_hidden_without_their_marker),
+        TEST(topic_that_is_gone__commits_nothing_without_a_marker),
+        TEST(input__that_a_late_commit_deletes__is_restored),
+        TEST(input__that_is_deleted_before_its_copy__repeats_the_pass),
+        TEST(input__stays_whole_for_an_earlier_cut),
+        TEST(deletions__that_no_transaction_has_read__keep_the_cut),
+        TEST(regular_deletions__leave_a_cut_in_each_interval),
+        TEST(first_pass_without_cut__is_refused),
+        TEST(old_cut__keeps_its_time),
+        TEST(markers_that_keep_vanishing__cost_one_copy_of_their_partition),
+        TEST(copy_between_checkpoints__is_no_floor),
+        TEST(old_cut__delays_only_the_expiry_of_its_topics),
+        TEST(deleted_topic__leaves_with_the_records_behind_its_end),
         TEST(failed_allocation__in_a_pass__tears_nothing),
         TEST(failed_allocation__in_a_restore__is_reported),
         TEST(any_schedule__restores_the_commits_up_to_one_moment),
