@@ -57,6 +57,25 @@ test('each record is copied once, while copiers and coordinators are killed', as
   copiers.forEach((copier) => copier.kill());
 });
 
+test('a compressed backlog is copied, and a record that is too large ends it', async (t) => {
+  const cluster = await startLog([]);
+  t.after(() => cluster.stop());
+  await createTopic(cluster, 'in');
+  await createTopic(cluster, 'out');
+  const options = ['-P', '-t', 'in', '-z', 'zstd', '-Xmessage.max.bytes=3000000'];
+  const write = (bytes, n) => kcat(cluster, options, `${'x'.repeat(bytes)}\n`.repeat(n));
+  await write(500_000, 160);
+  const copier = copy(cluster, 'only');
+  t.after(() => copier.kill());
+  const group = async () => JSON.parse(await cluster.cli('log', 'groups', 'out', '--json'));
+  const client = new Client(cluster);
+  await until('copies', async () => (await client.end('out')) > 0);
+  await until('the offset', async () => (await group()).partitions[0]?.committed === 160);
+  await write(2_000_000, 1);
+  assert.equal((await copier.ended).code, 1);
+  assert.match(copier.err, /a record for out failed/);
+});
+
 test('a coordinator of 0.3, and one beside such a node, name the version', async (t) => {
   const prepare = (node) => Object.assign(node, { program: releasedProgram() });
   const cluster = await startLog([], { prepare });

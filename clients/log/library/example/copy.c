@@ -12,11 +12,15 @@
 
 #define COMMIT_EVERY_US 100000
 #define TIMEOUT_MS      10000
+/* Together with one array of records, this stays below the client's inflight_bytes_max. */
+#define COMMIT_BYTES (4U << 20U)
+#define RECORD_BYTES 64 /* besides its key and value */
 
 struct copy {
     struct weir_client *client;
     struct env_timer timer;
     const char *to;
+    size_t bytes; /* of this transaction */
 };
 
 static void check(int status, const char *text)
@@ -27,21 +31,37 @@ static void check(int status, const char *text)
     }
 }
 
+/* Ends the program if the same records would fail again. */
+static void report(int status, const char *text)
+{
+    if (status == WEIR_ETOOBIG || status == WEIR_EINVAL || status == WEIR_EAUTH ||
+        status == WEIR_ENOTFOUND || status == WEIR_ERANGE) {
+        check(status, text);
+    } else if (status != 0) {
+        (void)fprintf(stderr, "copy: %s\n", text);
+    }
+}
+
 static void begin(struct copy *c);
 
 /* After a failure, the group delivers again whatever is not committed. */
 static void on_ended(void *data, int status, const char *text)
 {
-    if (status != 0) {
-        (void)fprintf(stderr, "copy: %s\n", text);
-    }
+    report(status, text);
     begin(data);
+}
+
+/* The group delivers nothing until the next transaction is open. */
+static void commit(struct copy *c)
+{
+    env_timer_stop(&c->timer);
+    c->bytes = 0;
+    check(weir_transaction_commit(c->client, on_ended, c), "commit");
 }
 
 static void on_timer(struct env_timer *timer)
 {
-    struct copy *c = timer->data;
-    check(weir_transaction_commit(c->client, on_ended, c), "commit");
+    commit(timer->data);
 }
 
 static void on_begun(void *data, int status, const char *text)
@@ -62,18 +82,21 @@ static void on_produced(struct weir_produce *req, int status)
     free(req);
 }
 
-static int produce(struct copy *c, const struct batch_record *r)
+static void produce(struct copy *c, const struct batch_record *r)
 {
+    size_t key_len = r->key != NULL ? (size_t)r->key_len : 0;
+    size_t value_len = r->value != NULL ? (size_t)r->value_len : 0;
     struct weir_produce *req = malloc(sizeof(*req));
-    if (req == NULL) {
-        return WEIR_ENOMEM;
-    }
+    check(req != NULL ? 0 : WEIR_ENOMEM, "produce");
     int rc = weir_produce(c->client, c->to, r->key != NULL ? WEIR_PARTITION_BY_KEY : 0, r->key,
-                          (size_t)r->key_len, r->value, (size_t)r->value_len, req, on_produced);
+                          key_len, r->value, value_len, req, on_produced);
     if (rc != 0) {
         free(req);
     }
-    return rc;
+    if (rc == WEIR_EBUSY) { /* any other error fails the commit */
+        check(rc, "the records exceed inflight_bytes_max");
+    }
+    c->bytes += key_len + value_len + RECORD_BYTES;
 }
 
 static void on_records(void *data, struct weir_group *g, const char *topic, uint32_t partition,
@@ -81,15 +104,14 @@ static void on_records(void *data, struct weir_group *g, const char *topic, uint
 {
     struct copy *c = data;
     (void)g;
+    (void)topic;
+    (void)partition;
     (void)high_watermark;
     for (unsigned i = 0; i < n; i++) {
-        int rc = produce(c, &records[i]);
-        if (rc != 0) {
-            (void)fprintf(stderr, "copy: %s-%u: %s\n", topic, partition, error_name(rc));
-            env_timer_stop(&c->timer);
-            check(weir_transaction_abort(c->client, on_ended, c), "abort");
-            return;
-        }
+        produce(c, &records[i]);
+    }
+    if (c->bytes >= COMMIT_BYTES) {
+        commit(c);
     }
 }
 
