@@ -50,11 +50,14 @@ void transaction_fail(struct weir_client *c, int status, const char *text)
     }
 }
 
-int transaction_check_record(const struct weir_client *c)
+int transaction_check_record(struct weir_client *c)
 {
     const struct transaction *t = &c->transaction;
     if (t->state == TRANSACTION_OPEN) {
         return t->failure.code;
+    }
+    if (t->state == TRANSACTION_FLUSHING) { /* the offsets may cover this record's input */
+        transaction_fail(c, WEIR_EINVAL, "a record was produced after weir_transaction_commit");
     }
     return t->state == TRANSACTION_NONE && !t->is_required ? 0 : WEIR_EINVAL;
 }

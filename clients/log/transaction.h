@@ -42,8 +42,8 @@ void transaction_kick(struct weir_client *c);
 void transaction_close(struct weir_client *c);
 /* It can't be committed anymore. No effect once the decision is on its way. */
 void transaction_fail(struct weir_client *c, int status, const char *text);
-/* 0, or the status for a record that is produced now. */
-int transaction_check_record(const struct weir_client *c);
+/* 0, or the status for a record that is produced now. A refusal fails a waiting commit. */
+int transaction_check_record(struct weir_client *c);
 /* After records were completed or refused. */
 void transaction_note_result(struct weir_client *c, const char *topic, int status);
 /* After the reply to a BrokerInitProducer with transaction_ms. */

@@ -261,7 +261,10 @@ typedef void (*weir_transaction_cb)(void *data, int status, const char *text);
 int weir_transaction_begin(struct weir_client *client, uint32_t timeout_ms, weir_transaction_cb cb,
                            void *data);
 /* Waits for the records. cb: 0: committed. WEIR_EUNKNOWN: committed or aborted, as a whole. Else:
- * aborted. The next transaction may begin in each case. */
+ * aborted. The next transaction may begin in each case.
+ *
+ * Produce all results first: inside `records`, the commit covers the whole array. A later record is
+ * WEIR_EINVAL, and fails the commit unless that has been sent. */
 int weir_transaction_commit(struct weir_client *client, weir_transaction_cb cb, void *data);
 /* Completes the waiting records with WEIR_ECLOSED or WEIR_EUNKNOWN. The transaction is aborted with
  * any status. After an error, consumers may wait for its timeout or the next begin. */
