@@ -302,7 +302,7 @@ void named_ask(struct weir_client *c);
 int named_refusal(const struct weir_client *c);
 /* After a batch of this epoch was refused as fenced. True: by another client; false: by our own
  * next epoch. */
-bool named_is_fenced(const struct weir_client *c, int16_t epoch);
+bool named_is_fenced(const struct weir_client *c, int64_t id, int16_t epoch);
 
 /* consumer.c */
 void consumers_kick(struct weir_client *c);

@@ -71,8 +71,8 @@ void named_ask(struct weir_client *c)
                               &n->request, on_producer); /* refused: tried again at the next tick */
 }
 
-bool named_is_fenced(const struct weir_client *c, int16_t epoch)
+bool named_is_fenced(const struct weir_client *c, int64_t id, int16_t epoch)
 {
     const struct named *n = &c->named;
-    return n->name == NULL || (!n->wanted && epoch >= (int32_t)n->epoch);
+    return n->name == NULL || (!n->wanted && id == n->id && epoch >= (int32_t)n->epoch);
 }

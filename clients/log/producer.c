@@ -213,7 +213,7 @@ static void on_produced(struct broker_request *req, int status, const struct fra
     }
     /* A transaction's timeout fences it, too. The next begin finds out who has the name. */
     if (status == WEIR_EFENCED && !client_of(p)->transaction.is_required) {
-        if (named_is_fenced(client_of(p), b->builder.producer.epoch)) {
+        if (named_is_fenced(client_of(p), b->builder.producer.id, b->builder.producer.epoch)) {
             client_of(p)->named.fenced = client_of(p)->named.name != NULL;
         } else {
             status = WEIR_ESEQUENCE; /* our own next epoch overtook it */

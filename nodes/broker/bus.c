@@ -289,14 +289,10 @@ int bus_producer_fold(struct bus *bus, const struct batch_record *r)
     return rv;
 }
 
-bool bus_producer_known(struct bus *bus, const char *name, int64_t *ret_id, uint32_t *ret_epoch)
+bool bus_producer_fences(struct bus *bus, const char *name, int64_t id, int16_t epoch)
 {
     pthread_mutex_lock(&bus->lock);
-    const struct view_producer *p = group_view_producer(&bus->producers, name);
-    if (p != NULL) {
-        *ret_id = p->id;
-        *ret_epoch = p->epoch;
-    }
+    bool fences = view_producer_fences(group_view_producer(&bus->producers, name), id, epoch);
     pthread_mutex_unlock(&bus->lock);
-    return p != NULL;
+    return fences;
 }

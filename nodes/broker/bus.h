@@ -4,7 +4,7 @@
  * fenced. Nothing else is shared: no shard touches anything on another one's loop.
  *
  * Functions: any thread, unless noted. None waits for another loop. Only
- * bus_producer_known is called for produced batches. */
+ * bus_producer_fences is called for produced batches. */
 #ifndef NODES_BROKER_BUS_H
 #define NODES_BROKER_BUS_H
 
@@ -75,7 +75,7 @@ struct partition_leader bus_partition_leader(struct bus *bus, uint32_t group_id)
 
 /* Folds a record of `groups`; only those of named producers count. WEIR_ENOMEM. */
 int bus_producer_fold(struct bus *bus, const struct batch_record *record);
-/* The newest incarnation. False: unknown. */
-bool bus_producer_known(struct bus *bus, const char *name, int64_t *ret_id, uint32_t *ret_epoch);
+/* view_producer_fences for that name. */
+bool bus_producer_fences(struct bus *bus, const char *name, int64_t id, int16_t epoch);
 
 #endif

@@ -42,18 +42,14 @@ static void on_appended(struct append *a, int status)
 /* According to the records of `groups` that any shard of this node has folded. */
 static bool is_fenced(const struct broker *b, const char *name, const struct batch_info *info)
 {
-    int64_t id = 0;
-    uint32_t epoch = 0;
     if (!group_name_valid(name)) {
         return false;
     }
     if (b->bus != NULL) {
-        return bus_producer_known(b->bus, name, &id, &epoch) && id == info->producer_id &&
-               (int32_t)epoch > info->producer_epoch;
+        return bus_producer_fences(b->bus, name, info->producer_id, info->producer_epoch);
     }
-    const struct view_producer *known = coordinator_known_producer(b->coordinator, name);
-    return known != NULL && known->id == info->producer_id &&
-           (int32_t)known->epoch > info->producer_epoch;
+    return view_producer_fences(coordinator_known_producer(b->coordinator, name), info->producer_id,
+                                info->producer_epoch);
 }
 
 /* `a` is zeroed, or has passed append_read. */

@@ -177,6 +177,15 @@ struct view_producer *group_view_producer(struct group_view *v, const char *name
     return MAP_GET(&v->producers, name, struct view_producer, name);
 }
 
+bool view_producer_fences(const struct view_producer *p, int64_t id, int16_t epoch)
+{
+    if (p == NULL) {
+        return false;
+    }
+    /* A name's ids grow, except with a coordinator of 0.3. None is left after a transaction. */
+    return p->id == id ? (int32_t)p->epoch > epoch : p->serial > 0 && p->id > id;
+}
+
 int group_view_check_limits(struct group_view *v, uint16_t user, const Weir__BrokerGroupCommit *m,
                             struct error *why)
 {

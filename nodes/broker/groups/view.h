@@ -155,6 +155,8 @@ int group_view_check_limits(struct group_view *v, uint16_t user, const Weir__Bro
 int group_view_check_room(struct group_view *v, uint16_t user, const char *group, size_t n_new,
                           size_t bytes, struct error *why);
 struct view_producer *group_view_producer(struct group_view *v, const char *name);
+/* It has replaced that producer of its name. `p` may be outdated, or NULL. */
+bool view_producer_fences(const struct view_producer *p, int64_t id, int16_t epoch);
 
 /* 1..GROUP_NAME_MAX bytes of UTF-8. */
 bool group_name_valid(const char *name);

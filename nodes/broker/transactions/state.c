@@ -157,12 +157,20 @@ static int check_producer(const struct txn *t, struct txn_producer p)
     return p.epoch == t->producer.epoch ? 0 : TXN_FENCED;
 }
 
+/* A higher one, so that it fences all earlier ids of a named producer. The fresh id may be lower
+ * after a random id of 0.3, or a wrong clock. Its low bits then give a random step. */
+static int64_t id_after(int64_t id, int64_t fresh_id)
+{
+    int64_t step = 1 + (int64_t)(uint32_t)fresh_id;
+    return fresh_id > id || id > INT64_MAX - step ? fresh_id : id + step;
+}
+
 static void raise_epoch(struct txn *t, enum txn_cause cause, struct txn_context *context)
 {
     t->former = t->producer;
     t->cause = cause;
     if (t->producer.id < 0 || t->producer.epoch >= TXN_EPOCH_MAX) {
-        t->producer = (struct txn_producer){.id = context->fresh_id};
+        t->producer = (struct txn_producer){.id = id_after(t->producer.id, context->fresh_id)};
     } else {
         t->producer.epoch++;
     }

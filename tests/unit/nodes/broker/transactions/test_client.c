@@ -332,6 +332,33 @@ static void timeout__aborts_but_only_another_client_fences(void **state)
     client_free(next);
 }
 
+/* The second name has a random id of 0.3, which is above those that are issued now. */
+static void named_producer__stays_fenced_when_its_name_gets_a_new_id(void **state)
+{
+    const char *const names[] = {"issued", "random"};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        struct weir_client *old = client_new(names[i]);
+        store(old, 'a');
+        stage_run_ms(200);
+        struct view_producer *p = group_view_producer(&stage_coordinator(names[i])->view, names[i]);
+        p->epoch = TXN_EPOCH_MAX - 1;
+        p->id += i * (INT64_MAX / 4);
+        struct weir_client *next = client_new(names[i]);
+        assert_int_equal(begin(next, 0), 0);
+        int64_t id = next->named.id;
+        assert_int_equal(produce_to(next, name, 1, 'b'), 0);
+        assert_int_equal(commit(next), 0);
+        stage_run_ms(200);
+        store(old, 'x');
+        assert_true(old->named.fenced);
+        assert_true(next->named.id > id);
+        client_free(old);
+        client_free(next);
+    }
+    assert_string_equal(committed(0), "aa");
+}
+
 static void commit__aborts_on_full_disks(void **state)
 {
     (void)state;
@@ -371,6 +398,19 @@ static void member__reads_again_only_what_is_not_committed(void **state)
     assert_int_equal(group_offset(), 1);
     assert_int_equal(commit(me), 0);
     assert_int_equal(group_offset(), 2);
+}
+
+static void record_behind_the_commit__aborts_it_and_is_read_again(void **state)
+{
+    (void)state;
+    store(me, 'a');
+    (void)join(me);
+    begin_and_read(me, "a");
+    assert_int_equal(weir_transaction_commit(me, on_result, NULL), 0);
+    assert_int_equal(produce_to(me, name, 1, 'x'), WEIR_EINVAL);
+    assert_int_equal(await(0), WEIR_EINVAL);
+    assert_non_null(strstr(reason, "after weir_transaction_commit"));
+    begin_and_read(me, "a");
 }
 
 static void revoked_partition__waits_for_the_commit_but_not_forever(void **state)
@@ -484,8 +524,10 @@ int main(void)
         TEST(commit__without_an_answer_is_repeated_or_unknown),
         TEST(commit__that_is_fenced_when_repeated_is_unknown),
         TEST(timeout__aborts_but_only_another_client_fences),
+        TEST(named_producer__stays_fenced_when_its_name_gets_a_new_id),
         TEST(commit__aborts_on_full_disks),
         TEST(member__reads_again_only_what_is_not_committed),
+        TEST(record_behind_the_commit__aborts_it_and_is_read_again),
         TEST(revoked_partition__waits_for_the_commit_but_not_forever),
         TEST(offsets__are_refused_after_an_outdated_assignment),
         TEST(transaction__survives_each_failed_allocation),
