@@ -14,6 +14,8 @@
 
 #include "log/partition.h"
 
+#define DAMAGED_DIR "damaged" /* the only subfolder of a partition */
+
 #define PARTITION_GAP_TEXT 160
 
 struct partition_gap {

@@ -453,9 +453,44 @@ static void on_reserved(struct env_io *io, int status)
     }
 }
 
+static void on_declared(struct env_io *io, int status)
+{
+    struct partition *p = io->data;
+    p->writing = false;
+    if (status != 0) {
+        partition_fail(p, status, "sync of the folder");
+    }
+    if (p->failed) {
+        kick(p);
+        return;
+    }
+    p->state.is_transactional = true;
+    append_write(p);
+}
+
+/* Otherwise a log whose transactions are all unreadable would look like one without any. */
+static void declare_transactional(struct partition *p)
+{
+    struct env_file *file = NULL;
+    int rc = env_file_open(p->env, partition_path(p, TRANSACTIONAL_NAME),
+                           ENV_OPEN_WRITE | ENV_OPEN_CREATE, &file, NULL);
+    if (rc != 0) {
+        reject_waiting(p, rc);
+        return;
+    }
+    env_file_close(file);
+    p->writing = true;
+    p->io = (struct env_io){.data = p};
+    env_dir_sync_start(p->env, p->dir, &p->io, on_declared);
+}
+
 void append_write(struct partition *p)
 {
     if (p->writing || p->failed || p->submitted == last_index_of(p)) {
+        return;
+    }
+    if (!p->state.is_transactional && open_table_is_used(&p->state.now.transactions)) {
+        declare_transactional(p);
         return;
     }
     uint32_t i = partition_segment_at(p, p->submitted + 1);

@@ -41,7 +41,8 @@
 #define NEXT_NAME        "next.tmp"
 #define REPAIR_NAME      "mend.tmp"
 #define COMPACT_NAME     "compact.tmp"
-#define DAMAGED_DIR      "damaged"
+/* An empty file. It is durable before the first entry of a transaction is written. */
+#define TRANSACTIONAL_NAME "transactional"
 
 struct segment {
     struct log_index first_index;
@@ -136,6 +137,7 @@ struct partition_state {
     struct background *op;
     uint64_t files[STATE_FILES_MAX]; /* indexes of the existing files, ascending */
     unsigned n_files;
+    bool is_transactional; /* the folder has TRANSACTIONAL_NAME */
 };
 
 enum next_state { NEXT_NONE, NEXT_ALLOCATING, NEXT_READY };

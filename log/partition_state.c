@@ -100,6 +100,8 @@ void state_name(struct partition *p, const char *name)
     uint64_t next = segment_name_parse(name, STATE_SUFFIX);
     if (next > 1) {
         file_add(p, next - 1); /* names come in order */
+    } else if (strcmp(name, TRANSACTIONAL_NAME) == 0) {
+        p->state.is_transactional = true;
     }
 }
 
@@ -215,6 +217,7 @@ static void fold_upto(struct partition *p, struct log_state *s, uint64_t last)
                  s->index.v + 1, upto.v, err.text);
         producers_forget(&s->producers, seg->s.last_time_ms);
         open_table_skip(&s->transactions, seg->first_offset, seg->s.next_offset);
+        s->transactions.may_hide = p->state.is_transactional;
         s->index = upto;
         s->term = LOG_TERM(0);
         (void)partition_term_at(p, upto, &s->term);
@@ -243,6 +246,7 @@ static bool copy_load(const struct partition *p, const struct state_copy *copy, 
         return false;
     }
     open_table_skip(&s->transactions, LOG_OFFSET(copy->unread_from), LOG_OFFSET(copy->unread_end));
+    s->transactions.may_hide = p->state.is_transactional;
     return true;
 }
 

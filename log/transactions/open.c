@@ -30,7 +30,7 @@ void open_table_close(struct open_table *t)
 
 bool open_table_is_used(const struct open_table *t)
 {
-    return t->n > 0 || t->markers_end > 0;
+    return t->n > 0 || t->markers_end > 0 || (t->may_hide && !open_table_is_complete(t));
 }
 
 bool open_table_is_complete(const struct open_table *t)
@@ -127,7 +127,7 @@ struct log_offset open_table_stable(const struct open_table *t, struct log_offse
         return high_watermark;
     }
     int64_t stable = MIN(oldest_offset(t), high_watermark.v);
-    for (uint32_t i = 0; i < t->holds->n; i++) {
+    for (uint32_t i = 0; t->holds != NULL && i < t->holds->n; i++) {
         const struct hold *hold = &t->holds->all[i];
         if (hold->until > high_watermark.v && !fault_on("txn_stable_early")) {
             stable = MIN(stable, hold->stable);

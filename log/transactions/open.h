@@ -44,10 +44,11 @@ struct open_table {
     struct stable_holds *holds; /* of the markers that may not be committed */
     /* The entries with these offsets were not folded. Both 0: the table is complete. */
     int64_t unread_from, unread_end;
+    bool may_hide; /* those entries may have transactions, because the log has had one */
 };
 
 void open_table_close(struct open_table *t);
-/* It has seen a transaction. Otherwise it needs no encoding. */
+/* It has seen a transaction, or may have missed one. Otherwise it needs no encoding. */
 bool open_table_is_used(const struct open_table *t);
 bool open_table_is_complete(const struct open_table *t);
 /* NULL: none. Valid until the table changes. */

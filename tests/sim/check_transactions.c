@@ -190,12 +190,11 @@ void check_transaction_consumed(unsigned group, int64_t offset)
     }
 }
 
-/* This also finds a start that has passed an open transaction. Where damage hides transactions,
- * reads of them fail instead: the consumers check that. */
+/* This also finds a start that has passed an open transaction. */
 void check_transaction_replica(unsigned node, unsigned group, const struct partition *p)
 {
     int64_t stable = partition_stable_offset(p).v;
-    if (stable > check_stable_offset(group) && open_table_is_complete(partition_transactions(p))) {
+    if (stable > check_stable_offset(group)) {
         sim_violate(SIM_OPEN_READ,
                     "%s on node %u is readable up to %" PRId64
                     ", but a transaction is open from %" PRId64,

@@ -314,6 +314,65 @@ static void lost_segment__hides_outcomes_until_it_is_repaired(void **state)
     assert_int_equal(read_all(), first - 3);
 }
 
+static bool is_declared_transactional(void)
+{
+    size_t size;
+    return fault_env_data(m.h.env, HARNESS_DIR "/transactional", &size) != NULL;
+}
+
+/* Loses segment 1, with the only batch of this producer. Returns its first offset. */
+static int64_t lose_batch_of(int64_t producer)
+{
+    fill_segments(1);
+    int64_t first = partition_active(m.h.p)->first_offset.v;
+    model_write(&m, producer, 0, 1);
+    fill_segments(2);
+    stop_and_keep_only_the_log();
+    fault_env_remove(m.h.env, damage_segment(&m.h, 1));
+    start();
+    return first;
+}
+
+static void damage_that_hides_all_transactions__holds_the_stable_offset(void **state)
+{
+    (void)state;
+    int64_t first = lose_batch_of(1);
+    assert_int_equal(stable(), first);
+    assert_int_equal(read_all(), first);
+    model_write(&m, NO_PRODUCER, 0, 1);
+    assert_int_equal(harness_truncate(&m.h, m.h.last), 0); /* loads a copy of the state */
+    assert_int_equal(stable(), first);
+    m.h.no_commit = true;
+    assert_true(damage_repair_all(&m.h, 2) > 0);
+    assert_int_equal(stable(), model_stable(&m, m.h.p));
+}
+
+static void damage_without_transactions__holds_nothing(void **state)
+{
+    (void)state;
+    (void)lose_batch_of(NO_PRODUCER);
+    assert_false(is_complete() || is_declared_transactional());
+    assert_int_equal(stable(), partition_end_offset(m.h.p).v);
+}
+
+static void first_transaction__is_stored_only_after_its_declaration(void **state)
+{
+    bool has_failed = true;
+    for (unsigned n = 0; has_failed; n++) {
+        unsigned step = fault_env_steps(m.h.env) + 1 + n / 2;
+        fault_env_fail_at(m.h.env, step, n % 2 == 0 ? WEIR_EIO : WEIR_ENOSPC);
+        model_write(&m, 1, 0, 1);
+        has_failed = fault_env_steps(m.h.env) >= step;
+        fault_env_fail_at(m.h.env, 0, 0);
+        stop();
+        fault_env_restart(m.h.env, FAULT_TEAR);
+        assert_int_equal(harness_open(&m.h, NULL), 0);
+        assert_true(partition_end_offset(m.h.p).v == 0 ? has_failed : is_declared_transactional());
+        (void)teardown(state);
+        (void)setup(state);
+    }
+}
+
 static void truncation_behind_damage__reads_no_old_segment_and_remembers_the_gap(void **state)
 {
     (void)state;
@@ -498,6 +557,9 @@ int main(void)
         TEST(reader__reaches_the_end_after_markers_are_compacted),
         TEST(old_copy_of_the_state__reopens_no_transaction_whose_marker_is_packed),
         TEST(start_within_a_batch__does_not_settle_it_before_its_marker),
+        TEST(damage_that_hides_all_transactions__holds_the_stable_offset),
+        TEST(damage_without_transactions__holds_nothing),
+        TEST(first_transaction__is_stored_only_after_its_declaration),
         TEST(truncation_behind_damage__reads_no_old_segment_and_remembers_the_gap),
         TEST(lost_segment__hides_outcomes_until_it_is_repaired),
         TEST(damaged_marker__fails_the_reads_of_its_records),
