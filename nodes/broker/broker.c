@@ -276,8 +276,7 @@ static bool is_settled(const struct replica *r)
     if (r->closing || r->broker->stopping) {
         return true;
     }
-    return r->wanted ? r->group != NULL || r->failed[0] != '\0' || folders_is_erasing(r)
-                     : r->group == NULL;
+    return r->wanted ? r->group != NULL || r->failed[0] != '\0' : r->group == NULL;
 }
 
 static void settle_now(struct replica *r)

@@ -100,8 +100,8 @@ struct replica {
     uint64_t moving_ns;          /* space.c: writers wait for another leader since then; 0: no */
     struct group_change change;
     struct group_transfer transfer;
-    bool deleted;                /* none of its files is left */
-    unsigned n_deleted;          /* files so far */
+    bool deleted;                /* it has no folder */
+    uint64_t discard_ns;         /* next try, if its folder could not be renamed */
     char failed[ERROR_TEXT_MAX]; /* "": healthy */
     int failed_code;
     uint64_t reopen_ns;      /* next try to open it after it ran out of space */

@@ -4,6 +4,8 @@
  * changes survive a power loss in part: of writes each 512-byte sector by itself, of sizes and of a
  * directory's names a prefix, as with journaling file systems. A failed sync drops its changes, as
  * on Linux: the page cache still shows them, a power loss deletes them. */
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -211,18 +213,64 @@ void disk_names_sync(struct disk *d, const char *dir)
     }
 }
 
+static bool has_prefix(const struct disk *d, size_t i, const char *prefix)
+{
+    return i < d->n_names && strncmp(d->names[i]->path, prefix, strlen(prefix)) == 0;
+}
+
 int disk_walk(struct disk *d, const char *dir, disk_name_cb cb, void *data)
 {
+    char name[NAME_MAX + 1] = "";
     int rv = 0;
-    for (size_t i = name_place(d, dir); i < d->n_names && rv == 0; i++) {
-        const struct name *n = d->names[i];
-        const char *name = n->now != NULL ? name_in(n->path, dir) : NULL;
-        if (strncmp(n->path, dir, strlen(dir)) != 0) {
-            break;
+    for (size_t i = name_place(d, dir); has_prefix(d, i, dir) && rv == 0; i++) {
+        const char *rest = d->names[i]->path + strlen(dir);
+        if (d->names[i]->now == NULL || rest[0] != '/') {
+            continue;
         }
-        rv = name != NULL ? cb(data, name) : 0;
+        size_t len = strcspn(rest + 1, "/");
+        if (len != strlen(name) || strncmp(name, rest + 1, len) != 0) {
+            (void)snprintf(name, sizeof(name), "%.*s", (int)len, rest + 1);
+            rv = cb(data, name);
+        }
     }
     return rv;
+}
+
+static int stop_walk(void *data, const char *name)
+{
+    (void)data;
+    (void)name;
+    return 1;
+}
+
+bool disk_has_folder(struct disk *d, const char *dir)
+{
+    return disk_walk(d, dir, stop_walk, NULL) != 0;
+}
+
+static void move_name(struct disk *d, struct name *from, struct name *to)
+{
+    to->now = from->now;
+    to->durable = from->durable;
+    from->now = from->durable = NULL;
+    LIST_FOREACH(it, &d->journal)
+    {
+        struct name_change *c = list_entry(it, struct name_change, link);
+        c->name = c->name == from ? to : c->name;
+    }
+}
+
+void disk_rename_folder(struct disk *d, const char *from, const char *to)
+{
+    char path[PATH_MAX];
+    for (size_t i = name_place(d, from); has_prefix(d, i, from); i++) {
+        struct name *old = d->names[i];
+        if (old->path[strlen(from)] == '/') {
+            (void)snprintf(path, sizeof(path), "%s%s", to, old->path + strlen(from));
+            move_name(d, old, name_get(d, path, true));
+            i = name_place(d, old->path); /* the new name may precede it */
+        }
+    }
 }
 
 uint64_t disk_used(const struct disk *d)

@@ -4,6 +4,8 @@
  * callback runs at a later one; the process may die in between. A synchronous call blocks the whole
  * loop. */
 #include <assert.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -301,16 +303,19 @@ static int op_rename(struct env *env, const char *from, const char *to, struct e
     struct disk *d = disk_of(env);
     struct inode *inode = disk_find(d, from);
     wait_for(env, COST_NAME);
-    if (inode == NULL) {
+    if (inode == NULL && !disk_has_folder(d, from)) {
         return error_set(err, WEIR_ENOTFOUND, "rename %s: not found", from);
     }
     if (change_fails(env)) {
         return failed(err, WEIR_EIO);
     }
     sim_trace(7, crc32c(0, to, strlen(to)), 0);
-    /* Two journal entries: the worst crash leaves both names. */
-    disk_set_name(d, to, inode);
-    disk_set_name(d, from, NULL);
+    if (inode == NULL) {
+        disk_rename_folder(d, from, to);
+    } else { /* two journal entries: the worst crash leaves both names */
+        disk_set_name(d, to, inode);
+        disk_set_name(d, from, NULL);
+    }
     changed(env);
     return 0;
 }
@@ -344,6 +349,39 @@ static int path_size(struct env *env, struct env_io *io)
     return inode != NULL ? 0 : WEIR_ENOTFOUND;
 }
 
+struct emptying {
+    struct disk *disk;
+    const char *dir;
+    uint64_t n_left;
+};
+
+static int remove_file(void *data, const char *name)
+{
+    struct emptying *e = data;
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof(path), "%s/%s", e->dir, name);
+    if (e->n_left == 0) {
+        return WEIR_EBUSY;
+    }
+    if (disk_find(e->disk, path) == NULL) {
+        return WEIR_EIO; /* a subfolder */
+    }
+    e->n_left--;
+    disk_set_name(e->disk, path, NULL);
+    return 0;
+}
+
+static int dir_empty(struct env *env, const struct env_io *io)
+{
+    struct emptying e = {.disk = disk_of(env), .dir = io->impl[1], .n_left = io->offset};
+    if (change_fails(env)) {
+        return WEIR_EIO;
+    }
+    int rv = disk_walk(e.disk, e.dir, remove_file, &e);
+    changed(env);
+    return rv;
+}
+
 static int perform(struct env *env, struct env_io *io)
 {
     int rv = 0;
@@ -370,8 +408,9 @@ static int perform(struct env *env, struct env_io *io)
         return do_dir_sync(env, io->impl[1]);
     case ENV_IO_PATH_SIZE:
         return path_size(env, io);
-    case ENV_IO_DIR_LIST:
     case ENV_IO_DIR_EMPTY:
+        return dir_empty(env, io);
+    case ENV_IO_DIR_LIST:
         return WEIR_EINVAL; /* brokers do not use it */
     }
     return rv == 0 && io->sync ? do_sync(io->file) : rv;

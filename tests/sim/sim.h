@@ -244,7 +244,11 @@ struct inode *disk_find(struct disk *d, const char *path);
 void disk_set_name(struct disk *d, const char *path, struct inode *inode); /* NULL: none */
 void disk_names_sync(struct disk *d, const char *dir);
 typedef int (*disk_name_cb)(void *data, const char *name);
+/* Files and subfolders. A folder exists as long as it has a file. */
 int disk_walk(struct disk *d, const char *dir, disk_name_cb cb, void *data);
+bool disk_has_folder(struct disk *d, const char *dir);
+/* Atomic, and durable at once. */
+void disk_rename_folder(struct disk *d, const char *from, const char *to);
 /* Damages a random file while nothing runs: flips a bit, truncates or removes it. */
 void disk_damage(struct disk *d);
 void disk_wipe(struct disk *d);

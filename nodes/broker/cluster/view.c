@@ -16,8 +16,6 @@
 #define FOLD_PARTITIONS 512u       /* new ones, after which a turn ends */
 #define FORGET_NS       3000000000u
 #define SAVE_HOMES_NS   2000000000u /* between two writes of the file for homes alone */
-#define FILE_NAME_MAX   64
-#define DELETE_FILES    4 /* at once */
 
 /* --- Between shards --- */
 
@@ -257,45 +255,6 @@ bool cluster_view_may_found(const struct cluster_view *m, const struct replica *
 
 /* --- Files of partitions that have moved away --- */
 
-struct sweep_files {
-    struct env *env;
-    const char *dir;
-    unsigned n;
-};
-
-static int delete_one(void *data, const char *name)
-{
-    struct sweep_files *s = data;
-    char path[BROKER_DIR_MAX + FILE_NAME_MAX * 4];
-    struct error err = {0};
-    (void)snprintf(path, sizeof(path), "%s/%s", s->dir, name);
-    int rv = env_unlink(s->env, path, &err);
-    if (rv != 0 && rv != WEIR_ENOTFOUND) {
-        log_warn("file_not_deleted", "path=%s reason=\"%s\"", path, err.text);
-        return 0;
-    }
-    return ++s->n == DELETE_FILES;
-}
-
-/* Deletes some of them; the next ticks delete the rest. */
-static void delete_files(struct cluster_view *m, struct replica *r)
-{
-    struct broker *b = m->broker;
-    char dir[BROKER_DIR_MAX];
-    struct error err = {0};
-    replica_dir(r, dir, sizeof(dir));
-    struct sweep_files s = {.env = b->env, .dir = dir};
-    (void)env_dir_list(b->env, dir, delete_one, &s, &err);
-    r->deleted = s.n < DELETE_FILES;
-    r->n_deleted += s.n;
-    if (r->deleted && r->n_deleted > 0) {
-        (void)env_dir_sync(b->env, dir, &err);
-        log_info("replica_deleted", "topic=%s partition=%u files=%u", r->topic->name, r->partition,
-                 r->n_deleted);
-        r->n_deleted = 0;
-    }
-}
-
 bool cluster_view_may_delete(const struct cluster_view *m, const struct replica *r)
 {
     const struct cluster_node *self = cluster_view_self(m);
@@ -502,8 +461,8 @@ void cluster_view_tick(struct cluster_view *m, uint64_t now_ns)
         cluster_view_news(m);
     }
     for (uint32_t i = 0; i < m->cluster.n_configured; i++) {
-        if (cluster_view_may_delete(m, b->replicas[i])) {
-            delete_files(m, b->replicas[i]);
+        if (cluster_view_may_delete(m, b->replicas[i]) && now_ns >= b->replicas[i]->discard_ns) {
+            folders_discard(b->replicas[i]);
             return; /* one at a time: each takes the disk's time */
         }
     }

@@ -58,9 +58,8 @@ test('records of all shards are written, consumed by a group and kept during kil
   await until('n4 healthy', () => n4.healthy());
   await cli('cluster', 'add', 'n4', 'id=4', ...n4.addresses(), '--wait');
   await cli('cluster', 'drain', 'n1', '--wait');
-  const folders = readdirSync(join(cluster.nodes[0].dir, 'data/log'));
-  await until('n1 has deleted the moved replicas', () => folders.filter((f) => !f.startsWith('meta-'))
-    .every((f) => readdirSync(join(cluster.nodes[0].dir, 'data/log', f)).length === 0));
+  const folders = () => readdirSync(join(cluster.nodes[0].dir, 'data/log'));
+  await until('n1 has deleted the moved replicas', () => folders().every((f) => f.startsWith('meta-')));
   await cli('cluster', 'remove', 'n1', '--wait');
   await cluster.nodes[0].kill('SIGTERM');
 

@@ -77,3 +77,10 @@ weir_test(access SOURCES test_access.c
   DEPS nodes/broker consensus proto log config base PKGS libsodium)
 weir_fuzz(access SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/access.c
   DEPS nodes/broker proto log config base)
+
+set(sim ${PROJECT_SOURCE_DIR}/tests/sim)
+weir_test(replica_folders SOURCES test_folders.c transactions/stage.c
+  ${sim}/world.c ${sim}/env.c ${sim}/disk.c ${sim}/disk_ops.c ${sim}/net.c
+  LIBS -Wl,--wrap=controller_balance
+  DEPS nodes/broker nodes/homes consensus log proto config base)
+target_include_directories(test_replica_folders PRIVATE ${sim})
