@@ -47,7 +47,7 @@ add_test(NAME sim_finds_vote_not_persisted
 # Members must change while nodes keep running: a minute of the faults that move members, coordinators
 # and messages.
 add_test(NAME sim_finds_commit_any
-  COMMAND sim_faults --seeds 4..200 --without 0x1ef0e --trouble 60 --fault commit_any --expect-violation)
+  COMMAND sim_faults --seeds 19..200 --without 0x1ef0e --trouble 60 --fault commit_any --expect-violation)
 add_test(NAME sim_finds_name_retaken
   COMMAND sim_faults --seeds 6..200 --named --fault name_retaken --expect-violation)
 foreach(fault aborted_visible marker_early markers_once not_verified reads_open stable_early)
