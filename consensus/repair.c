@@ -384,6 +384,7 @@ void repair_answered(struct group *g, struct group_peer *from, const struct peer
         start_if_repaired(g);
     } else if (rv == WEIR_EBUSY) {
         r->turn--;
+        r->gap++; /* a segment that is being rewritten may wait for another one */
     } else {
         from->no_repair = true;
         if (n > 0) {

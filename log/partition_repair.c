@@ -358,6 +358,9 @@ static int repair_again(struct partition *p, uint32_t i, struct gap *gap,
     if (rc == 0) {
         rc = repairing_copy(p, gap->next - 1, err);
     }
+    if (rc == 0 && m->fresh.s.last_index.v + 1 != gap->next) {
+        return error_set(err, WEIR_EBUSY, "%s: repair: the new file needs another gap", p->dir);
+    }
     if (rc == 0) {
         rc = make_frames(p, gap, m->fresh.salt, &m->fresh.s, entries, n, &made, err);
         if (rc == WEIR_EPROTO) {

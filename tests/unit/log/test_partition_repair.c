@@ -12,6 +12,7 @@
 #include "base/logging.h"
 #include "damage.h"
 #include "log/frame.h"
+#include "log/partition_priv.h"
 
 static struct harness h;
 static struct error err;
@@ -248,10 +249,34 @@ static void repair__writes_a_new_file_for_an_entry_of_another_length(void **stat
 
 #define T(f) cmocka_unit_test(f)
 
+static void new_file__takes_the_gaps_of_its_segment_in_order(void **state)
+{
+    (void)state;
+    size_t size;
+    fault_image_free(damage_image(&h, true));
+    uint8_t *at = fault_env_data(h.env, damage_segment(&h, 0), &size) + SEGMENT_HEADER_SIZE;
+    for (unsigned index = 1; index <= 4; index++) {
+        at[0] ^= index == 1 || index == 4;
+        at += frame_size(h.model[index].len);
+    }
+    fault_env_remove(h.env, HARNESS_DIR "/00000000000000000001.index");
+    assert_int_equal(harness_open(&h, &err), 0);
+    assert_int_equal(harness_read_all(&h, &err), WEIR_ECORRUPT);
+    assert_int_equal(h.p->gaps.n, 2);
+    h.p->gaps.all[1].rewrite = true; /* as after a compacted entry */
+    const struct model_entry *e = &h.model[4];
+    const struct log_entry later = {
+        .term = LOG_TERM(e->term), .type = e->type, .payload = e->payload, .len = e->len};
+    assert_int_equal(partition_repair(h.p, LOG_INDEX(4), &later, 1, &err), WEIR_EBUSY);
+    assert_int_equal(damage_repair_all(&h, 1), 2);
+    harness_close(&h);
+}
+
 int main(void)
 {
     log_set_level(LOG_ERROR);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(new_file__takes_the_gaps_of_its_segment_in_order),
         T(repair__refuses_wrong_entries_without_changes),
         T(repair__writes_a_new_file_for_an_entry_of_another_length),
         T(power_loss__at_every_step_of_opening_and_repairing_costs_only_the_work),
