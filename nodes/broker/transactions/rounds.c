@@ -411,6 +411,28 @@ static int check_room_for_id(const struct groups_part *part, uint16_t user)
     return has_room(&part->view, user, sizeof(struct view_txn)) ? 0 : TXN_NO_ROOM;
 }
 
+static void on_verification_confirmed(struct group_read *read, int status)
+{
+    struct txn_request *request = container_of(read, struct txn_request, confirm);
+    request->cb(request, status);
+}
+
+/* A verification that the committed state grants needs no round. So it neither waits for further
+ * partitions to be stored, nor delays them. A later marker voids it (verify.c). */
+static bool start_verification(struct active *a, struct txn_request *request)
+{
+    struct txn_context unused = {0};
+    bool is_ending = is_overdue(a) || (a->is_in_round && a->next.phase != TXN_OPEN);
+    if (request->command.verb != TXN_VERIFY || is_ending ||
+        txn_apply(&a->txn, &request->command, &unused) != 0) {
+        return false;
+    }
+    request->producer = a->txn.producer;
+    request->serial = a->txn.serial;
+    return group_read_index(part_replica(a->part)->group, &request->confirm,
+                            on_verification_confirmed) == 0;
+}
+
 int txn_submit(struct broker *b, const char *id, struct txn_request *request, txn_request_cb cb)
 {
     struct groups_part *part = part_of(b->coordinator, id);
@@ -432,6 +454,9 @@ int txn_submit(struct broker *b, const char *id, struct txn_request *request, tx
         return WEIR_ENOMEM;
     }
     request->cb = cb;
+    if (start_verification(a, request)) {
+        return 0;
+    }
     request->deadline_ns = env_now_ns(b->env) + TXN_WAIT_MS * MS_NS;
     list_push_back(&a->waiting, &request->link);
     run_soon(a);

@@ -12,6 +12,7 @@
 #define NODES_BROKER_TRANSACTIONS_TRANSACTIONS_H
 
 #include "base/list.h"
+#include "consensus/group.h"
 #include "nodes/broker/transactions/state.h"
 
 #define TXN_EXPIRY_MS (7LL * 24 * 3600 * 1000) /* of an unused id */
@@ -37,6 +38,7 @@ struct txn_request {
     uint64_t serial;
     /* Private */
     struct list link;
+    struct group_read confirm;
     txn_request_cb cb;
     uint64_t deadline_ns;
     int status;
