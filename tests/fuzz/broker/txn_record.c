@@ -1,8 +1,10 @@
 /* Any record of a transaction folds or is ignored. From each one that folds, any commands lead to
- * states that can be stored. Input: the number of commands, a byte for each, then the value. */
+ * states that can be stored. Input: the number of commands, a byte for each, then the value.
+ * Those bytes are first served as a TransactionCall. */
 #include <assert.h>
 
 #include "nodes/broker/groups/view.h"
+#include "txn_call.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -49,8 +51,12 @@ static void run_commands(struct batch_builder *b, const struct txn *stored, cons
     struct txn t;
     int rv = txn_copy(&t, stored);
     assert(rv == 0);
-    for (size_t i = 0; i < n; i++) {
-        step(&t, commands[i]);
+    for (size_t i = 0; i <= n; i++) {
+        if (i == 0) {
+            serve_as_calls(&t, commands, n);
+        } else {
+            step(&t, commands[i - 1]);
+        }
         rv = txn_put(b, 0, &t);
         fold(b);
         stored = &view_txn_find(&view, t.id)->txn;

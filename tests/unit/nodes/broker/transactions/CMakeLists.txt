@@ -1,7 +1,12 @@
 weir_test(txn_state SOURCES test_state.c LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
   DEPS nodes/broker log proto config base)
 weir_fuzz(txn_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker/txn_record.c
-  DEPS nodes/broker log proto config base)
+  ${CMAKE_SOURCE_DIR}/tests/fuzz/broker/txn_call.c
+  DEPS nodes/broker nodes/homes consensus log proto config base)
+set(wrapped broker_topic txn_submit txn_verify_again txn_end_offsets group_propose_marker
+  meta_request_answer)
+list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
+target_link_libraries(fuzz_txn_record PRIVATE ${wrapped})
 
 # A second compilation of the coordinator, so that only its allocations fail.
 file(GLOB coordinator CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/nodes/broker/transactions/*.c

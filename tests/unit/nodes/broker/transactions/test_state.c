@@ -11,9 +11,12 @@
 
 #include "../../../nomem_countdown.h"
 #include "nodes/broker/groups/view.h"
+#include "proto/groups.pb-c.h"
+#include "proto/messages.h"
 
-#define NOW_MS 1700000000000
-#define NOBODY ((struct txn_producer){-1, -1})
+#define NOW_MS     1700000000000
+#define GOLDEN_MAX 1024
+#define NOBODY     ((struct txn_producer){-1, -1})
 
 static struct txn t;
 static struct txn_context context;
@@ -221,25 +224,29 @@ static size_t write_and_fold(struct group_view *v, struct bytes *out)
 }
 
 /* WEIR_MAKE_GOLDEN writes the file: once, for a new format. */
+static void expect_golden(const char *path, const struct bytes *out)
+{
+    uint8_t golden[GOLDEN_MAX];
+    bool makes = getenv("WEIR_MAKE_GOLDEN") != NULL;
+    FILE *f = fopen(path, makes ? "w+b" : "rb");
+    assert_non_null(f);
+    assert_true(!makes || (fwrite(out->data, out->len, 1, f) == 1 && fseek(f, 0, SEEK_SET) == 0));
+    assert_int_equal(fread(golden, 1, sizeof(golden), f), out->len);
+    assert_int_equal(fclose(f), 0);
+    assert_memory_equal(golden, out->data, out->len);
+}
+
 static void records__match_the_golden_file(void **state)
 {
-    static const char path[] = "tests/golden/broker/groups_transactions_v1.bin";
     static struct group_view v;
-    uint8_t golden[1024];
     struct bytes out;
     (void)state;
     raises_epoch = true;
     assert_int_equal(apply(TXN_COMMIT, t.producer), 0);
     group_view_init(&v);
-    bytes_init(&out, sizeof(golden));
+    bytes_init(&out, GOLDEN_MAX);
     size_t first = write_and_fold(&v, &out);
-    bool makes = getenv("WEIR_MAKE_GOLDEN") != NULL;
-    FILE *f = fopen(path, makes ? "w+b" : "rb");
-    assert_non_null(f);
-    assert_true(!makes || (fwrite(out.data, out.len, 1, f) == 1 && fseek(f, 0, SEEK_SET) == 0));
-    assert_int_equal(fread(golden, 1, sizeof(golden), f), out.len);
-    assert_int_equal(fclose(f), 0);
-    assert_memory_equal(golden, out.data, out.len);
+    expect_golden("tests/golden/broker/groups_transactions_v1.bin", &out);
 
     const struct txn *read = &view_txn_find(&v, "pay/1")->txn;
     assert_true(read->phase == TXN_COMMITTING && read->cause == TXN_BY_END && read->serial == 1);
@@ -248,13 +255,61 @@ static void records__match_the_golden_file(void **state)
     assert_true(read->timeout_ms == 60000 && read->started_ms == NOW_MS && read->n_partitions == 3);
     assert_true(read->topics[0].number == 7 && txn_topic_has(&read->topics[0], 1023));
     assert_int_equal(v.txns.n_of_user[3], 1);
-    fold(&v, golden + first, out.len - first);
+    fold(&v, out.data + first, out.len - first);
     assert_null(view_txn_find(&v, "pay/1"));
     assert_int_equal(v.users[3].bytes, 0);
     assert_null(pending_of_producer(&v, 41));
     assert_int_equal(group_view_offset(&v, "billing", "orders", 5), 100);
     assert_false(pending_is_superseded(&v, pending_find(&v, "offset/billing/orders/5", 77)));
     group_view_close(&v);
+    bytes_close(&out);
+}
+
+static void put_call(struct bytes *out, const Weir__TransactionCall *m)
+{
+    bytes_put_le32(out, (uint32_t)weir__transaction_call__get_packed_size(m));
+    message_pack(out, &m->base);
+}
+
+/* A verification, a marker, and an answer with each refusal; each behind its length. */
+static void calls__match_the_golden_file(void **state)
+{
+    static const uint32_t refusals[] = {0,
+                                        TXN_FENCED,
+                                        TXN_TIMED_OUT,
+                                        TXN_UNKNOWN_PRODUCER,
+                                        TXN_WRONG_PHASE,
+                                        TXN_CONCURRENT,
+                                        TXN_OLD_CONNECTION,
+                                        TXN_BAD_TIMEOUT,
+                                        TXN_TOO_LARGE,
+                                        TXN_NO_ROOM};
+    char topic[] = "orders";
+    char id[] = "pay/1";
+    struct bytes out;
+    (void)state;
+    Weir__TransactionCall verification = WEIR__TRANSACTION_CALL__INIT;
+    verification.topic = topic;
+    verification.number = 7;
+    verification.partition = 1023;
+    verification.producer_id = INT64_MAX - 41;
+    verification.epoch = 32766;
+    Weir__TransactionCall marker = verification;
+    verification.id = id;
+    verification.adds = true;
+    marker.serial = UINT64_C(5) << 32U;
+    marker.commits = true;
+    marker.term = UINT64_C(9) << 32U;
+    bytes_init(&out, GOLDEN_MAX);
+    put_call(&out, &verification);
+    put_call(&out, &marker);
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
+        Weir__TransactionCall answer = WEIR__TRANSACTION_CALL__INIT;
+        answer.serial = 3;
+        answer.refusal = refusals[i];
+        put_call(&out, &answer);
+    }
+    expect_golden("tests/golden/broker/transaction_calls_v1.bin", &out);
     bytes_close(&out);
 }
 
@@ -269,6 +324,7 @@ int main(void)
         cmocka_unit_test_setup(timeout__lets_the_producer_start_again, open_one),
         cmocka_unit_test_setup(limits__refuse_the_whole_command, open_one),
         cmocka_unit_test_setup(records__match_the_golden_file, open_one),
+        cmocka_unit_test(calls__match_the_golden_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
