@@ -454,6 +454,9 @@ int partition_export_state(struct partition *p, struct bytes *out, struct error 
     struct log_state s;
     log_state_init(&s);
     state_at(p, p->commit, &s);
+    if (!open_table_is_used(&s.transactions)) { /* unread entries hide no transaction */
+        s.transactions.unread_from = s.transactions.unread_end = 0;
+    }
     log_state_encode(&s, out);
     log_state_close(&s);
     int rc = bytes_error(out);

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "log/begin.h"
+#include "log/partition_priv.h"
 #include "log/records/entry.h"
 #include "log/segment.h"
 
@@ -24,6 +25,7 @@ struct log_writer {
     uint64_t segment_bytes;
     struct begin begin; /* first_index 0: no entry yet */
     struct meta meta;
+    bool has_transactions;
     struct env_file *file; /* the open segment */
     uint64_t salt;
     bool has_client_times;    /* in the open segment */
@@ -213,6 +215,8 @@ int log_writer_batch(struct log_writer *w, const void *batch, size_t len, struct
     if (entry_end(&info) <= w->begin.start_offset.v) {
         return 0;
     }
+    struct entry_transaction trailer;
+    w->has_transactions |= entry_transaction_of(batch, len, &trailer);
     int rc = advance(w, info.batch.base_offset.v, info.append_ms, err);
     return rc == 0 ? put_batch(w, batch, info.size, batch_offsets(&info.batch), err) : rc;
 }
@@ -278,7 +282,7 @@ static int write_file(const struct log_writer *w, const char *name, const void *
 {
     struct env_file *file = NULL;
     int rc = create(w, name, &file, err);
-    rc = rc == 0 ? env_file_pwrite(file, data, len, 0, err) : rc;
+    rc = rc == 0 && len > 0 ? env_file_pwrite(file, data, len, 0, err) : rc;
     rc = rc == 0 ? env_file_sync(file, err) : rc;
     env_file_close(file);
     return rc;
@@ -327,6 +331,9 @@ int log_writer_finish(struct log_writer *w, struct error *err)
     rc = rc == 0 ? write_meta(w, err) : rc;
     if (rc == 0 && w->begin.first_index.v > 1) {
         rc = write_begin(w, err);
+    }
+    if (rc == 0 && w->has_transactions) {
+        rc = write_file(w, TRANSACTIONAL_NAME, NULL, 0, err);
     }
     rc = rc == 0 ? write_mark(w, err) : rc;
     log_writer_abandon(w);

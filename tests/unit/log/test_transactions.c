@@ -12,6 +12,7 @@
 #include "damage.h"
 #include "log/partition_priv.h"
 #include "log/records/time_search.h"
+#include "log/writer.h"
 #include "transaction_model.h"
 
 #define GOLDEN "tests/golden/log/"
@@ -355,6 +356,57 @@ static void damage_without_transactions__holds_nothing(void **state)
     assert_int_equal(stable(), partition_end_offset(m.h.p).v);
 }
 
+static void damage_without_transactions__still_exports_the_state(void **state)
+{
+    (void)state;
+    struct bytes out;
+    struct log_state exported;
+    (void)lose_batch_of(NO_PRODUCER);
+    bytes_init(&out, STATE_BYTES_MAX);
+    log_state_init(&exported);
+    assert_int_equal(partition_export_state(m.h.p, &out, NULL), 0);
+    assert_int_equal(log_state_decode(&exported, out.data, out.len, NULL), 0);
+    assert_int_equal(exported.index.v, m.h.last);
+    assert_true(exported.producers.forgotten_ms > 0);
+    log_state_close(&exported);
+    bytes_close(&out);
+}
+
+/* Writes the last entry to another disk, which then loses power. False: no step has failed. */
+static bool write_copy(unsigned failing_step, int status, bool has_transaction)
+{
+    const struct log_writer_options options = {
+        .term = LOG_TERM(1), .config = "members", .config_len = 7, .segment_bytes = 8192};
+    struct env *env = fault_env_new(1);
+    struct log_writer *w = NULL;
+    size_t size;
+    assert_int_equal(log_writer_open(env, "/copy", &options, &w, NULL), 0);
+    assert_int_equal(
+        log_writer_batch(w, m.h.model[m.h.last].payload, m.h.model[m.h.last].len, NULL), 0);
+    failing_step += fault_env_steps(env);
+    fault_env_fail_at(env, failing_step, status);
+    int rc = log_writer_finish(w, NULL);
+    assert_int_equal(rc, fault_env_steps(env) >= failing_step ? status : 0);
+    fault_env_fail_at(env, 0, 0);
+    fault_env_restart(env, FAULT_LOSE_ALL);
+    if (rc == 0 || log_writer_has_finished(env, "/copy")) {
+        assert_int_equal(fault_env_data(env, "/copy/transactional", &size) != NULL,
+                         has_transaction);
+    }
+    fault_env_free(env);
+    return rc != 0;
+}
+
+static void writer__declares_transactions_before_it_finishes(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        model_write(&m, i == 1 ? 1 : NO_PRODUCER, 0, 1);
+        for (unsigned n = 0; write_copy(1 + n / 2, n % 2 == 0 ? WEIR_EIO : WEIR_ENOSPC, i == 1);
+             n++) {}
+    }
+}
+
 static void first_transaction__is_stored_only_after_its_declaration(void **state)
 {
     bool has_failed = true;
@@ -559,6 +611,8 @@ int main(void)
         TEST(start_within_a_batch__does_not_settle_it_before_its_marker),
         TEST(damage_that_hides_all_transactions__holds_the_stable_offset),
         TEST(damage_without_transactions__holds_nothing),
+        TEST(damage_without_transactions__still_exports_the_state),
+        TEST(writer__declares_transactions_before_it_finishes),
         TEST(first_transaction__is_stored_only_after_its_declaration),
         TEST(truncation_behind_damage__reads_no_old_segment_and_remembers_the_gap),
         TEST(lost_segment__hides_outcomes_until_it_is_repaired),
