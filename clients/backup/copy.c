@@ -320,7 +320,7 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
     z.out = out;
     z.transactions.lists_aborted = true;
     int rc = s->p.has_transactions ? read_remaining(&z, note_transactions) : 0;
-    if (rc == 0 && !s->keeps_versions) {
+    if (rc == 0 && s->p.compacted && !s->keeps_versions) {
         rc = read_remaining(&z, note_keys);
     }
     if (rc == 0) {
@@ -352,7 +352,8 @@ int copy_again(struct writer *w, struct stream *s, struct extent *e, struct erro
                     target_path(w->o.target, name.text));
         return 0;
     }
-    s->needs_copy |= s->p.compacted && s->p.has_transactions;
+    const bool was_compacted = s->p.compacted || s->cut.compaction.progress > (uint64_t)e->from;
+    s->needs_copy |= was_compacted && s->p.has_transactions;
     struct sealer z = sealer_begin(w, s, e->from, err);
     int rc = copy_each_batch(w, s, e->from, e->to, add_batch, &z, err);
     if (rc == 0) {

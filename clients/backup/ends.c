@@ -129,6 +129,9 @@ static int take_turns(struct writer *w, const struct census *first, struct error
     for (enum turn turn = 0; rc == 0 && turn < TURNS; turn++) {
         rc = take_turn(w, turn, first, err);
     }
+    for (size_t i = 0; i < w->m.n_streams; i++) {
+        w->m.streams[i].cut.has_vanished = false; /* the turn of `meta` came later */
+    }
     return rc;
 }
 

@@ -67,14 +67,15 @@ struct extents {
 /* What a partition needs so that this time, and all later ones, can be restored. */
 struct point {
     int64_t time_ms, start;
-    struct extents copy; /* of a compacted topic: replaces all offsets below its end */
+    struct extents copy; /* of a log that was compacted: replaces all offsets below its end */
 };
 
 /* A partition just before a cut (transactions/cut.h). */
 struct stream_cut {
     bool has_start;
-    bool has_begun; /* its compaction was paused */
-    int64_t start;  /* of the log */
+    bool has_begun;    /* its compaction was paused */
+    bool has_vanished; /* its topic was deleted, and the pass may end before that in `meta` */
+    int64_t start;     /* of the log */
     int64_t copied, last_ms;
     int64_t searched_to; /* of `groups`, for offsets in deleted input */
     struct pause_stamp compaction, commits;

@@ -249,6 +249,15 @@ static bool has_lost_copy(const struct backup *b, const struct stream *s)
            s->points[0].time_ms > until_ms && s->points[0].time_ms <= b->m.oldest_ms;
 }
 
+static bool has_lost_records(const struct walk *w, const struct stream *s)
+{
+    if (w->p->compacted) {
+        return has_lost_copy(w->b, s);
+    }
+    const bool was_compacted = s->n_points > 0 && s->points[0].copy.n > 0;
+    return s->p.start > w->next || (was_compacted && has_lost_copy(w->b, s));
+}
+
 /* The time of the fresh copy to start with, or ALL_RECORDS. */
 static int64_t choose_copy(const struct backup *b, const struct stream *s)
 {
@@ -274,7 +283,7 @@ int backup_batches(struct backup *b, const struct backup_partition *p, int64_t f
     struct walk w = walk_begin(b, p, data);
     w.next = MAX(from, p->start);
     w.cb = cb;
-    if (s == NULL || (p->compacted ? has_lost_copy(b, s) : s->p.start > w.next)) {
+    if (s == NULL || has_lost_records(&w, s)) {
         return expired(&w, err);
     }
     int64_t copy_ms = choose_copy(b, s);

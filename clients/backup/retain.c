@@ -86,12 +86,18 @@ static int64_t covered_below(const struct checkpoint *c, const struct stream *s)
     return is_usable(&c->w->m, s, older) ? older->offset - 1 : 0;
 }
 
+/* A topic that is no longer compacted may still lack markers, or depend on a damaged copy. */
+static bool is_copy_due(const struct writer *w, const struct stream *s)
+{
+    return s->p.compacted || s->needs_copy ||
+           (s->points[0].copy.n > 0 && s->points[0].time_ms <= w->spoiled_ms);
+}
+
 /* Fills the newest point. Its copy replaces those that no cut has used. */
 static int add_copy(struct writer *w, struct stream *s, struct error *err)
 {
     struct point *point = &s->points[s->n_points - 1];
-    if (!s->p.compacted) {
-        s->needs_copy = false;
+    if (!is_copy_due(w, s)) {
         return 0;
     }
     /* Transactions behind the cut may replace its records. */

@@ -151,6 +151,7 @@ int stream_take_bounds(struct writer *w, struct stream *s, const struct source_r
     }
     if (range->status == WEIR_ERANGE) { /* the next pass marks it as deleted */
         s->failure = 0;
+        s->cut.has_vanished = true;
     }
     return 0;
 }

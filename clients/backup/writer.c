@@ -201,6 +201,9 @@ static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
         rc = copy_streams(w, false, err);
     }
     if (rc == 0) {
+        rc = cut_check_policies(w, err);
+    }
+    if (rc == 0) {
         rc = cut_check_inputs(w, err);
     }
     if (rc != 0) {

@@ -9,6 +9,7 @@
 #define PAUSE_TRIES      3
 #define PHASE_COMMITTING 2 /* Transaction.phase */
 #define OVERTAKEN        "its records are deleted faster than they are copied"
+#define VANISHED         "its topic was deleted during the copy"
 
 static bool is_of_groups(const struct stream *s)
 {
@@ -104,11 +105,10 @@ static bool has_failure(const struct manifest *m)
 /* --- Compaction --- */
 
 /* The backup may have a batch whose marker the log has removed. Only the log's own version of that
- * batch still tells the outcome. */
+ * batch still tells the outcome. The topic's policy may have changed since. */
 static void check_markers(struct stream *s, const struct source_range *range)
 {
-    s->needs_copy |= s->p.compacted && s->cut.last_ms != 0 &&
-                     range->tombstones_ms > s->cut.last_ms &&
+    s->needs_copy |= s->cut.last_ms != 0 && range->tombstones_ms > s->cut.last_ms &&
                      range->stamp.progress > (uint64_t)s->cut.copied;
 }
 
@@ -179,6 +179,18 @@ int cut_check_compaction(struct writer *w, struct error *err)
 {
     const struct bounds_round round = {is_compacted, on_compaction_resumed, RESUME_COMPACTION};
     return w->cut.is_wanted ? streams_ask(w, &round, err) : 0;
+}
+
+static bool is_copied_as_plain(const struct stream *s)
+{
+    return s->cut.has_begun && !s->p.compacted && s->copied > s->cut.copied;
+}
+
+int cut_check_policies(struct writer *w, struct error *err)
+{
+    const struct bounds_round round = {is_copied_as_plain, on_compaction_resumed,
+                                       RESUME_COMPACTION};
+    return streams_ask(w, &round, err);
 }
 
 /* --- Commits --- */
@@ -288,7 +300,7 @@ int cut_find_late(struct writer *w, struct error *err)
 
 static bool is_overtaken_input(const struct stream *s)
 {
-    return s->served && s->gap_to > s->cut.start && is_plain_input(s);
+    return (s->cut.has_vanished || (s->served && s->gap_to > s->cut.start)) && is_plain_input(s);
 }
 
 /* NULL: it has no offset that a transaction has sent. */
@@ -311,7 +323,7 @@ static int note_input(struct writer *w, const Weir__GroupsRecord *m)
     (void)backup_topic_join(sent->topic, sent->topic_number, topic);
     const struct stream *s = manifest_stream(&w->m, topic, sent->partition);
     if (s != NULL && is_overtaken_input(s) && sent->offset > s->cut.start) {
-        make_void(w, s, OVERTAKEN);
+        make_void(w, s, s->cut.has_vanished ? VANISHED : OVERTAKEN);
     }
     return 0;
 }
@@ -401,6 +413,8 @@ void cut_end(struct writer *w, int64_t time_ms)
         }
         if (s->served && s->p.has_transactions) {
             check_stream(w, s);
+        } else if (s->cut.has_vanished && cut_binds(w, s)) {
+            make_void(w, s, VANISHED); /* a restore would have it, without its last records */
         }
     }
     if (!w->cut.is_void) {

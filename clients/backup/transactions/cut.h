@@ -5,7 +5,8 @@
  *   cut_take         pauses commits, takes the ends of `groups`, and resumes them
  *   (ends.c)         takes the other ends
  *   cut_find_late    lists the commits since the cut
- *   (copy.c)         copies; cut_check_compaction follows the compacted topics
+ *   (copy.c)         copies; cut_check_compaction follows the compacted topics, and
+ *                    cut_check_policies the others
  *   cut_check_inputs looks for input of transactions that was deleted before its copy
  *   cut_end          replaces the backup's cut, unless this one is void
  *
@@ -34,6 +35,8 @@ int cut_take(struct writer *w, struct error *err);
 bool cut_has_missed_stream(const struct manifest *m);
 int cut_find_late(struct writer *w, struct error *err);
 int cut_check_compaction(struct writer *w, struct error *err);
+/* The same for the other topics: their policy may have become "compact" during the pass. */
+int cut_check_policies(struct writer *w, struct error *err);
 int cut_check_inputs(struct writer *w, struct error *err);
 void cut_end(struct writer *w, int64_t time_ms);
 

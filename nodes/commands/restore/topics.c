@@ -55,8 +55,8 @@ static int copy_batches(struct copy *c, int64_t start)
     int rc = 0;
     c->log = (struct ending_log){
         .writer = c->writer, .judge = transactions_judge(c->restore, source), .whole = &whole};
-    /* Only holes can hide markers. */
-    if (source->has_transactions && (source->compacted || start < source->whole_from)) {
+    /* Holes can hide markers, and any topic may have been compacted once. */
+    if (source->has_transactions) {
         rc = backup_scan_transactions(backup, source, start, &whole, c->err);
     }
     if (rc == 0) {

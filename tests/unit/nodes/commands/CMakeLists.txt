@@ -7,10 +7,10 @@ weir_test(service_unit SOURCES test_service_unit.c DEPS nodes/commands clients/c
 set(wrapped founding_partition founding_end_log log_writer_batch log_writer_record log_writer_next
   log_writer_skip_to survivors_read malloc calloc realloc)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap=)
-foreach(subject backup recover)
+foreach(subject backup changes recover)
   weir_test(txn_${subject}
     SOURCES transactions/test_${subject}.c transactions/world.c transactions/founded.c
-      transactions/scene.c ../../clients/backup/model.c
+      transactions/scene.c transactions/steps.c ../../clients/backup/model.c
     LIBS log_harness ${wrapped}
     DEPS nodes/commands nodes/founding nodes/broker clients/cli clients/backup views store
       clients/log consensus log net proto config base)

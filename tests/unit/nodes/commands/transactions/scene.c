@@ -13,14 +13,15 @@ static void call(void (*hook)(void))
 
 static int describe(struct source *s, struct source_cluster *ret_cluster, struct error *err)
 {
-    static const struct source_topic input = {.name = "input@1", .partitions = 1};
+    static struct source_topic input = {.name = "input@1", .partitions = 1};
     (void)s;
     (void)err;
+    input.compacted = scene.is_input_compacted;
     *ret_cluster = (struct source_cluster){.id = 7,
                                            .time_ms = model.now_ms,
                                            .topics = {{"groups", 2, true, false},
                                                       {"plain", 1, false, false},
-                                                      {"table", 1, true, false}},
+                                                      {"table", 1, !scene.is_table_plain, false}},
                                            .n_topics = 3,
                                            .created = &input,
                                            .n_created = scene.is_input_deleted ? 0 : 1,
@@ -43,6 +44,9 @@ static void answer(struct source_range *range)
         call(scene.in_pause);
     }
     range->status = which == INPUT && scene.lacks_leader ? WEIR_ETIMEOUT : 0;
+    if (which == INPUT && scene.is_input_deleted) {
+        range->status = WEIR_ERANGE;
+    }
     range->start = log->start;
     range->end = log->n;
     range->has_transactions =
@@ -79,6 +83,11 @@ static int read_entries(struct source *s, const struct source_range *range, stru
     const struct log *log = &world.logs[world_log_of(range->topic, range->partition)];
     (void)s;
     call(scene.at_each_call);
+    call(scene.before_read);
+    scene.before_read = NULL;
+    if (log == &world.logs[INPUT] && scene.is_input_deleted) {
+        return error_set(err, WEIR_ERANGE, "the topic is deleted");
+    }
     assert_true(range->start >= log->start && range->end <= log->n);
     bytes_reset(out);
     for (int64_t i = range->start; i < range->end && i < range->start + 32; i++) {

@@ -9,9 +9,11 @@ struct scene {
     void (*after_cut)(void); /* once */
     void (*at_each_call)(void);
     void (*before_cut)(void);
-    struct source_topic twin; /* a further topic with the records of `input` */
+    void (*before_read)(void); /* once */
+    struct source_topic twin;  /* a further topic with the records of `input` */
     bool is_plain_gone, is_input_deleted;
-    bool lacks_leader; /* `input` */
+    bool is_table_plain, is_input_compacted; /* their policies */
+    bool lacks_leader;                       /* `input` */
     unsigned n_pauses, n_calls;
     uint64_t term, random;
     int64_t time_ms; /* of the restore */

@@ -4,59 +4,12 @@
 #include "clients/backup/reader_priv.h"
 #include "clients/backup/transactions/check.h"
 #include "nodes/commands/restore/restore.h"
-#include "scene.h"
+#include "steps.h"
 
 static void start_again(void **state)
 {
     OK(world_teardown(state));
     OK(scene_setup(state));
-}
-
-/* --- The restore --- */
-
-static int try_restore(struct backup *b)
-{
-    struct restore r = {.env = model.env, .backup = b, .info = backup_info(b)};
-    r.facts.time_ms = scene.time_ms;
-    r.reported_ns = env_now_ns(model.env);
-    if (scene.is_exempt) {
-        OK(names_put(&r.facts.exempt, "topic:plain", 0));
-    }
-    int rc = transactions_read(&r, &model.err);
-    for (unsigned i = 0; rc == 0 && i < INPUT; i++) {
-        rc = topic_restore(&r, &r.info->partitions[i], &model.err);
-    }
-    transactions_close(&r);
-    restore_facts_close(&r.facts);
-    return rc;
-}
-
-static void restore(void)
-{
-    struct backup *b = model_open();
-    OK(backup_check_files(b, NULL, NULL, &model.err));
-    const bool has_cut = backup_info(b)->cut_ms != 0;
-    assert_int_equal(backup_check_transactions(b, &model.err), has_cut ? 0 : WEIR_ECORRUPT);
-    OK(try_restore(b));
-    backup_close(b);
-}
-
-#define EXPECT(a, b)                                                                               \
-    do {                                                                                           \
-        restore();                                                                                 \
-        assert_int_equal(founded_commits(0), a);                                                   \
-        assert_int_equal(founded_commits(1), b);                                                   \
-    } while (0)
-
-static void commit(void)
-{
-    world_run(0, BEGIN);
-}
-
-static void back_up_one_commit(void)
-{
-    commit();
-    model_pass(1);
 }
 
 /* --- The cut --- */
@@ -145,12 +98,6 @@ static void expire_pause(void)
 {
     world.programs[0].is_paused = false;
     commit();
-    scene.n_calls++;
-}
-
-static void change_coordinator(void)
-{
-    scene.term++;
     scene.n_calls++;
 }
 
@@ -339,17 +286,6 @@ static void topic_that_is_gone__commits_nothing_without_a_marker(void **state)
 /* --- Input without transactions --- */
 
 static const struct source_topic read_input = {.name = "in", .partitions = 1};
-
-static void feed(unsigned n)
-{
-    struct log *log = &world.logs[INPUT];
-    for (unsigned i = 0; i < n; i++) {
-        log_add_record(log, &(struct batch_record){.offset = LOG_OFFSET(log->n),
-                                                   .timestamp_ms = model.now_ms,
-                                                   .key = (const uint8_t *)"k",
-                                                   .key_len = 1});
-    }
-}
 
 static void purge(void)
 {

@@ -245,7 +245,8 @@ static void send_offset(unsigned i)
 {
     const struct program *p = &world.programs[i];
     struct records plain, all;
-    group_put_offset(begin_records(&plain), model.now_ms, p->txn.id, "in", 0, value_of(p), 1);
+    group_put_offset(begin_records(&plain), model.now_ms, p->txn.id,
+                     world.reads_input ? world_topics[INPUT] : "in", 0, value_of(p), 1);
     assert_true(batch_finish(&plain.builder) > 0);
     OK(pending_put_all(begin_records(&all), model.now_ms, &plain.bytes, p->txn.producer.id,
                        p->txn.serial));
@@ -296,6 +297,9 @@ void world_step(unsigned program)
         break;
     case WRITE_PLAIN:
         write_value(p, &world.logs[PLAIN]);
+        if (world.writes_input) {
+            write_value(p, &world.logs[INPUT]);
+        }
         break;
     case WRITE_TABLE:
         write_value(p, &world.logs[TABLE]);
@@ -308,6 +312,9 @@ void world_step(unsigned program)
         break;
     case MARK_PLAIN:
         mark(&p->txn, &world.logs[PLAIN]);
+        if (world.writes_input) {
+            mark(&p->txn, &world.logs[INPUT]);
+        }
         break;
     case MARK_TABLE:
         mark(&p->txn, &world.logs[TABLE]);

@@ -51,6 +51,8 @@ struct program {
 struct world {
     struct log logs[LOGS], founded[LOGS];
     struct program programs[PROGRAMS];
+    bool writes_input; /* as `plain` */
+    bool reads_input;  /* else the offsets are of the topic `in` */
     int64_t last_id;
     unsigned order[512], n_commits; /* the programs, by their commits */
 };
