@@ -176,7 +176,8 @@ static void on_ended(struct broker_request *req, int status, const struct frame 
     } else if (status == WEIR_ETIMEOUT) {
         t->may_be_committed = false;
         give_up(c, status, text_of(status, head));
-    } else if (status == WEIR_EFENCED || status == WEIR_EAUTH || status == WEIR_EINVAL) {
+    } else if (status == WEIR_EFENCED || status == WEIR_EAUTH || status == WEIR_EINVAL ||
+               (status == WEIR_ENOSPC && t->state == TRANSACTION_ABORTING)) {
         give_up(c, status, text_of(status, head));
     } else {
         t->may_be_committed |= status != WEIR_ENOTLEADER;

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "nodes/broker/broker_priv.h"
+#include "proto/allocator.h"
 #include "proto/groups.pb-c.h"
 
 #define MESSAGE_PARTITIONS 1024
@@ -82,8 +83,13 @@ void bounds_announce(struct broker *b, bool all)
 
 bool bounds_take_from_shard(struct broker *b, const void *body, size_t len)
 {
-    Weir__PartitionBounds *m = weir__partition_bounds__unpack(NULL, len, body);
-    bool is_valid = m != NULL && m->n_starts == m->n_groups && m->n_ends == m->n_groups;
+    bool lacks_memory = false;
+    ProtobufCAllocator allocator = allocator_noting_failure(&lacks_memory);
+    Weir__PartitionBounds *m = weir__partition_bounds__unpack(&allocator, len, body);
+    if (m == NULL) {
+        return lacks_memory; /* then it is skipped: leaders repeat their bounds */
+    }
+    bool is_valid = m->n_starts == m->n_groups && m->n_ends == m->n_groups;
     for (size_t i = 0; is_valid && i < m->n_groups; i++) {
         struct replica *r = broker_replica_of_group(b, m->groups[i]);
         if (r != NULL) {

@@ -169,6 +169,10 @@ int view_txn_put(struct group_view *v, const Weir__Transaction *m, int64_t time_
         free(known);
         return rv;
     }
+    const struct view_txn *before = view_txn_find(v, m->id);
+    if (before != NULL) {
+        known->txn.notes = before->txn.notes;
+    }
     view_txn_remove(v, m->id);
     known->time_ms = time_ms;
     map_add(&v->txns.by_id, &known->link, map_hash_text(m->id));

@@ -130,6 +130,10 @@ static struct active *activate(struct groups_part *part, const char *id)
 /* on_run frees it. */
 static void drop(struct active *a)
 {
+    struct view_txn *known = view_txn_find(&a->part->view, a->txn.id);
+    if (known != NULL) {
+        known->txn.notes = a->txn.notes;
+    }
     a->is_dropped = true;
     map_remove(&a->part->txns.active, &a->link);
     list_remove(&a->order);
@@ -151,13 +155,12 @@ static void answer_all(struct list *requests, int status)
 
 /* --- Records and markers --- */
 
-static int store(struct active *a, const struct txn *t, struct groups_write *write,
-                 groups_write_cb cb)
+static int store(struct active *a, const struct txn *t, bool uses_reserve,
+                 struct groups_write *write, groups_write_cb cb)
 {
     struct groups_batch batch;
     groups_batch_begin(&batch, a->part);
-    /* Only to end a stored transaction: a client could repeat anything else without limit. */
-    batch.uses_reserve = write == &a->finish || (a->txn.phase == TXN_OPEN && txn_is_decided(t));
+    batch.uses_reserve = uses_reserve;
     if (a->is_named) {
         struct view_producer named = {.id = t->producer.id,
                                       .epoch = (uint32_t)t->producer.epoch,
@@ -287,6 +290,22 @@ static bool has_room(const struct group_view *v, uint16_t user, size_t bytes)
     return group_share_allows(v->users[user].bytes, v->bytes, bytes, GROUP_VIEW_BYTES_MAX);
 }
 
+/* A full disk takes the end of a stored transaction. It also takes the abort that follows a refused
+ * first batch, but only once: a client could repeat that without limit. */
+static int store_next(struct active *a)
+{
+    struct txn *next = &a->next;
+    bool decides = a->txn.phase == TXN_OPEN && txn_is_decided(next);
+    bool aborts_nothing = next->phase == TXN_ABORTED && next->serial != a->txn.serial;
+    next->notes.has_used_reserve = false;
+    int rv = store(a, next, decides, &a->write, on_stored);
+    if (rv == WEIR_ENOSPC && aborts_nothing && !a->txn.notes.has_used_reserve) {
+        next->notes.has_used_reserve = true;
+        rv = store(a, next, true, &a->write, on_stored);
+    }
+    return rv;
+}
+
 static int begin_round(struct active *a)
 {
     struct broker *b = a->part->coordinator->broker;
@@ -306,7 +325,7 @@ static int begin_round(struct active *a)
     apply_waiting(a, &context);
     if (context.has_changed) {
         a->part->txns.n_commits += a->next.phase == TXN_COMMITTING;
-        rv = store(a, &a->next, &a->write, on_stored);
+        rv = store_next(a);
         a->is_in_round = rv == 0;
     } else if (!list_empty(&a->applied)) {
         rv = group_read_index(part_replica(a->part)->group, &a->confirm, on_confirmed);
@@ -359,7 +378,7 @@ static void advance(struct active *a)
     }
     send_markers(a, &a->txn);
     if (a->finish_at_ns != 0 && now_ns >= a->finish_at_ns && !a->is_finishing &&
-        store(a, &a->txn, &a->finish, on_finish_stored) == 0) {
+        store(a, &a->txn, true, &a->finish, on_finish_stored) == 0) {
         a->is_finishing = true;
         a->finish_at_ns = 0;
     }

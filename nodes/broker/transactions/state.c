@@ -167,6 +167,7 @@ static int64_t id_after(int64_t id, int64_t fresh_id)
 
 static void raise_epoch(struct txn *t, enum txn_cause cause, struct txn_context *context)
 {
+    t->notes.ender_ns = 0;
     t->former = t->producer;
     t->cause = cause;
     if (t->producer.id < 0 || t->producer.epoch >= TXN_EPOCH_MAX) {
@@ -237,7 +238,7 @@ static void begin(struct txn *t, const struct txn_context *context)
     t->serial++;
     t->started_ms = context->now_ms;
     t->cause = TXN_NO_FORMER;
-    t->connected_ns = 0;
+    t->connected_ns = t->adder_ns = 0;
 }
 
 static int include_all(struct txn *t, const struct txn_command *c, struct txn_context *context)
@@ -268,7 +269,9 @@ static int add(struct txn *t, const struct txn_command *c, struct txn_context *c
     }
     if (t->phase != TXN_OPEN) {
         begin(t, context);
+        t->connected_ns = c->connected_ns != 0 ? c->connected_ns : t->notes.ender_ns;
     }
+    t->adder_ns = MAX(t->adder_ns, c->connected_ns);
     t->connected_ns = MAX(t->connected_ns, c->connected_ns);
     return 0;
 }
@@ -285,7 +288,8 @@ static int end_in_same_epoch(struct txn *t, const struct txn_command *c,
     if (t->phase != TXN_OPEN) {
         return repeat_end(t, c);
     }
-    if (c->connected_ns < t->connected_ns) {
+    bool is_adder = t->adder_ns != 0 && c->connected_ns == t->adder_ns;
+    if (c->connected_ns < t->connected_ns && !is_adder) {
         return TXN_OLD_CONNECTION;
     }
     t->phase = c->verb == TXN_COMMIT ? TXN_COMMITTING : TXN_ABORTING;
@@ -341,8 +345,14 @@ int txn_apply(struct txn *t, const struct txn_command *command, struct txn_conte
     if (command->verb == TXN_VERIFY) {
         return t->phase == TXN_OPEN && has_all(t, command) ? 0 : TXN_WRONG_PHASE;
     }
-    return command->raises_epoch ? end_with_new_epoch(t, command, context)
-                                 : end_in_same_epoch(t, command, context);
+    if (command->raises_epoch) {
+        return end_with_new_epoch(t, command, context);
+    }
+    rv = end_in_same_epoch(t, command, context);
+    if (rv == 0) {
+        t->notes.ender_ns = MAX(t->notes.ender_ns, command->connected_ns);
+    }
+    return rv;
 }
 
 void txn_time_out(struct txn *t, struct txn_context *context)

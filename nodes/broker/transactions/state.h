@@ -59,6 +59,12 @@ struct txn_topic {
     uint64_t partitions[TOPIC_PARTITIONS_MAX / 64]; /* a bit for each */
 };
 
+/* What a shard remembers of an id between its transactions. */
+struct txn_notes {
+    uint64_t ender_ns;     /* the newest connection that has ended a transaction of this epoch */
+    bool has_used_reserve; /* for its last record, an abort without an open transaction */
+};
+
 struct txn {
     char id[TXN_ID_MAX + 1];
     struct txn_producer producer;
@@ -73,7 +79,10 @@ struct txn {
     uint16_t user;      /* group_user_of */
     uint32_t n_topics, n_partitions;
     struct txn_topic *topics;
-    uint64_t connected_ns; /* not stored: older connections can't end the transaction */
+    /* Not stored. A connection is known by txn_command.connected_ns. */
+    uint64_t connected_ns; /* older connections can't end the transaction, except the adder */
+    uint64_t adder_ns;     /* the newest one that has added to it on this coordinator; 0: none */
+    struct txn_notes notes;
 };
 
 enum txn_verb {
@@ -99,7 +108,7 @@ struct txn_command {
     size_t n_partitions;
     /* TXN_COMMIT, TXN_ABORT */
     bool raises_epoch; /* KIP-890 */
-    /* Those, and TXN_ADD: env_now_ns when the client's connection was accepted. */
+    /* Those, and TXN_ADD: env_now_ns when the client's connection was accepted; 0: unknown. */
     uint64_t connected_ns;
 };
 

@@ -54,6 +54,27 @@ test('KafkaJS writes records and offsets, and reads the committed ones', async (
   assert.deepEqual(read, ['0', '2', 'last']);
 });
 
+test('KafkaJS skips aborted transactions that overlap, from any offset', async (t) => {
+  const topic = await createTopic(cluster, 'overlaps');
+  const writers = {};
+  for (const id of 'abc') writers[id] = await Producer.start(client, id, KIP_890);
+  for (const id of 'abccba') await writers[id].write(topic, 0, 'aborted');
+  for (const id of 'bca') await writers[id].abort();
+  await client.settled(topic);
+  await kcat(cluster, ['-P', '-t', topic], 'last');
+  assert.deepEqual(await client.settled(topic), ['last']);
+  const consumer = patientKafkajs(cluster, 20).consumer({ groupId: topic, maxWaitTimeInMs: 100 });
+  t.after(() => consumer.disconnect());
+  const read = [];
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: ({ message }) => read.push(`${message.value}`) });
+  for (let offset = 0; offset < 6; offset++) {
+    if (offset > 0) consumer.seek({ topic, partition: 0, offset: `${offset}` });
+    await until('the last record', () => read.includes('last'));
+    assert.deepEqual(read.splice(0), ['last']);
+  }
+});
+
 test("a user needs a rule for its id, from Weir's command or from CreateAcls", async () => {
   const topic = await createTopic(cluster, 'shop');
   const password = (await cluster.cli('access', 'add', 'shop')).trim();

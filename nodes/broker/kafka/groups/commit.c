@@ -168,17 +168,23 @@ static bool take_partition(struct kafka_request *r, size_t i, size_t k)
     return false;
 }
 
-static bool has_room(const struct commit *c, const char *group)
+static int16_t check_room(const struct commit *c, const char *group)
 {
     struct error why = {0};
+    if (c->batch.builder.count == 0 || is_too_large(c)) {
+        return KAFKA_INVALID_COMMIT_OFFSET_SIZE;
+    }
     if (group_view_check_room(&c->part->view, c->shared.user, group, c->n_new, c->more_bytes,
                               &why) == 0) {
-        return !is_too_large(c);
+        return KAFKA_NONE;
     }
     if (log_throttle_pass(&c->part->refusals, env_now_ns(c->request->broker->env), COMPLAIN_NS)) {
         log_warn("group_commit_refused", "group=" LOG_Q " reason=" LOG_Q, group, why.text);
     }
-    return false;
+    if (c->claim.id != NULL) {
+        return kafka_txn_error(&c->request->header, TXN_NO_ROOM);
+    }
+    return KAFKA_INVALID_COMMIT_OFFSET_SIZE;
 }
 
 static void on_written(struct groups_write *write, int status)
@@ -255,8 +261,8 @@ static void write_batch(struct kafka_request *r)
     struct commit *c = r->data;
     const struct kafka_offset_commit_request *in = c->in;
     int16_t error = check(c);
-    if (error == KAFKA_NONE && (c->batch.builder.count == 0 || !has_room(c, in->group_id))) {
-        error = KAFKA_INVALID_COMMIT_OFFSET_SIZE;
+    if (error == KAFKA_NONE) {
+        error = check_room(c, in->group_id);
     }
     if (error != KAFKA_NONE) {
         bytes_close(&c->batch.bytes);

@@ -10,6 +10,7 @@
 #include "consensus/contact.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/kafka/handlers.h"
+#include "nodes/broker/kafka/records/aborted_list.h"
 #include "nodes/broker/kafka/records/partitions.h"
 #include "nodes/broker/kafka/slices.h"
 #include "nodes/broker/topics/epochs.h"
@@ -290,16 +291,16 @@ static void set_epochs(const struct replica *r, uint8_t *batches, size_t n)
     }
 }
 
-static void list_aborted(const struct source *s)
+static void list_aborted(struct source *s, const uint8_t *batches, size_t n)
 {
     const struct aborted_ranges *aborted = &s->job->aborted;
     struct kafka_fetch_response_partition *result = s->result;
     if (!KAFKA_ALLOC(&s->job->request->arena, result, aborted_transactions, aborted->n)) {
         return; /* the request fails */
     }
-    for (uint32_t i = 0; i < aborted->n; i++) {
-        result->aborted_transactions[i].producer_id = aborted->all[i].producer_id;
-        result->aborted_transactions[i].first_offset = aborted->all[i].first;
+    if (aborted_list_fill(aborted, batches, n, result->aborted_transactions) != 0) {
+        result->n_aborted_transactions = 0;
+        set_error(s, RECORDS_READ_ERROR);
     }
 }
 
@@ -330,7 +331,7 @@ static bool read_piece(struct source *s, size_t limit)
     now->has_records |= !is_empty;
     now->share_bytes -= MIN(n, wanted);
     if (s->job->aborted.n > 0) {
-        list_aborted(s);
+        list_aborted(s, buffer->data + at, n);
         return true; /* so a partition has one list */
     }
     return is_empty || wanted <= PIECE_BYTES || n >= wanted;

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/crc32c.h"
+#include "log/transactions/stable.h"
 #include "nodes/broker/append.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/order.h"
@@ -147,12 +148,20 @@ static void fail(struct batch *b, enum kafka_error error, const char *text)
     }
 }
 
+static bool is_full_of_transactions(const struct replica *r)
+{
+    return r->group != NULL &&
+           partition_transactions(group_partition(r->group))->n >= OPEN_TRANSACTIONS_MAX;
+}
+
 static void fail_append(struct batch *b, int status, const char *text)
 {
     int refusal = (int)b->append->refusal;
     if (status == WEIR_EFENCED && refusal != 0) {
         int16_t error = kafka_txn_error(&b->produce->request->header, refusal);
         fail(b, (enum kafka_error)error, txn_status_text(refusal));
+    } else if (status == WEIR_EUNAVAILABLE && is_full_of_transactions(b->append->replica)) {
+        fail(b, KAFKA_NOT_ENOUGH_REPLICAS, "the partition has too many open transactions");
     } else {
         fail(b, error_of(status), text);
     }

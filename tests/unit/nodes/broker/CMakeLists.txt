@@ -29,6 +29,9 @@ if(TARGET test_kafka_fetch)
     -Wl,--wrap=group_view_apply,--wrap=group_hears_majority,--wrap=group_read_index
     -Wl,--wrap=replica_route,--wrap=records_find_topic,--wrap=transport_connected)
 endif()
+if(TARGET test_committed_reads)
+  target_link_libraries(test_committed_reads PRIVATE -Wl,--wrap=group_view_check_room)
+endif()
 if(TARGET test_kafka_limits)
   target_link_libraries(test_kafka_limits PRIVATE weir_consensus -Wl,--wrap=append_start)
 endif()
@@ -39,6 +42,7 @@ weir_test(groups SOURCES test_groups.c DEPS nodes/broker log proto config base)
 weir_fuzz(groups_record SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/groups_record.c
   DEPS nodes/broker log proto config base)
 weir_test(lag SOURCES test_lag.c LIBS -Wl,--wrap=broker_replica_of_group
+  -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
   DEPS nodes/broker consensus log proto config base)
 weir_fuzz(partition_bounds SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker/partition_bounds.c
   DEPS nodes/broker consensus log proto config base)

@@ -3,6 +3,7 @@
  *   0, 1 committed   2 marker   3, 4 aborted   5 marker   6, 7 open */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -11,6 +12,8 @@
 #include "kafka_records.h"
 #include "log/records/batch_priv.h"
 #include "log/records/entry.h"
+#include "log/transactions/open.h"
+#include "nodes/broker/groups/view.h"
 
 #define PLENTY         1000000
 #define LONG_WAIT_MS   300000
@@ -20,30 +23,34 @@
 
 static struct harness h;
 static struct kafka_client c;
-static char name[32]; /* of the topic, and the transactional id */
+static char name[32]; /* of the topic */
+static char id[48];   /* transactional */
 static const struct target target = {name, 0};
 static int64_t producer;
 static int16_t epoch;
 
-static void init_producer(void)
+static void init_producer(unsigned number)
 {
-    const struct kafka_init_producer_id_request request = {.transactional_id = name,
+    static unsigned node;
+    (void)snprintf(id, sizeof(id), "%s-%u", name, number);
+    const struct kafka_init_producer_id_request request = {.transactional_id = id,
                                                            .transaction_timeout_ms =
                                                                2 * LONG_WAIT_MS,
                                                            .producer_id = -1,
                                                            .producer_epoch = -1};
     for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
         const struct kafka_init_producer_id_response *response =
-            kafka_client_ask(&c, pauses % HARNESS_NODES, KAFKA_API_INIT_PRODUCER_ID, 4, &request);
+            kafka_client_ask(&c, node, KAFKA_API_INIT_PRODUCER_ID, 4, &request);
         if (response->error_code == KAFKA_NONE) {
             producer = response->producer_id;
             epoch = response->producer_epoch;
             return;
         }
+        node = (node + 1) % HARNESS_NODES;
     }
 }
 
-static void write_two_records(int64_t time_ms)
+static struct kafka_produce_response_partition send_two_records(int64_t time_ms)
 {
     const int64_t times[] = {time_ms, time_ms};
     struct kafka_bytes batch = make_batch(
@@ -54,19 +61,21 @@ static void write_two_records(int64_t time_ms)
     batch_seal(copy, batch.len);
     batch.data = copy;
     struct kafka_produce_request *request = produce_request(&c, target, -1, batch);
-    request->transactional_id = name;
-    for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
-        unsigned node = kafka_client_leader(&c, name, 0, NULL);
-        struct kafka_header sent = kafka_client_send(&c, node, KAFKA_API_PRODUCE, 12, request);
-        if (receive_produce(&c, node, sent).error_code == KAFKA_NONE) {
-            return;
-        }
+    request->transactional_id = id;
+    unsigned node = kafka_client_leader(&c, name, 0, NULL);
+    return receive_produce(&c, node, kafka_client_send(&c, node, KAFKA_API_PRODUCE, 12, request));
+}
+
+static void write_two_records(int64_t time_ms)
+{
+    for (unsigned pauses = 0; send_two_records(time_ms).error_code != KAFKA_NONE;) {
+        kafka_client_pause(&pauses);
     }
 }
 
 static void end_transaction(bool commits)
 {
-    const struct kafka_end_txn_request request = {name, producer, epoch, commits};
+    const struct kafka_end_txn_request request = {id, producer, epoch, commits};
     for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
         const struct kafka_end_txn_response *response =
             kafka_client_ask(&c, pauses % HARNESS_NODES, KAFKA_API_END_TXN, 5, &request);
@@ -83,7 +92,7 @@ static int setup(void **state)
     (void)state;
     (void)snprintf(name, sizeof(name), "reads-%u", number++);
     (void)kafka_client_create(&c, name, 1, NULL);
-    init_producer();
+    init_producer(0);
     write_two_records(1000);
     end_transaction(true);
     write_two_records(2000);
@@ -206,6 +215,95 @@ static void delete_records__spares_an_open_transaction(void **state)
     assert_int_equal(delete_records(-1).low_watermark, STABLE);
 }
 
+static void expect_aborted(int64_t offset, const int64_t firsts[3])
+{
+    const struct kafka_fetch_response_partition *result =
+        fetch_with(&c, target, 12, committed_request(offset));
+    assert_int_equal(result->n_aborted_transactions, 3);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(result->aborted_transactions[i].first_offset, firsts[i]);
+    }
+}
+
+static void fetch__lists_aborted_transactions_as_they_appear(void **state)
+{
+    (void)state;
+    init_producer(1);
+    write_two_records(0); /* 8, 9 */
+    init_producer(2);
+    write_two_records(0); /* 10, 11 */
+    init_producer(1);     /* each aborts, and waits for the marker */
+    init_producer(2);
+    init_producer(0);
+    expect_aborted(6, (int64_t[]){6, 8, 10});
+    expect_aborted(8, (int64_t[]){8, 10, 6});
+    expect_aborted(11, (int64_t[]){10, 8, 6});
+}
+
+/* --- Limits --- */
+
+static atomic_bool is_share_full;
+
+__typeof__(group_view_check_room) __wrap_group_view_check_room, __real_group_view_check_room;
+int __wrap_group_view_check_room(struct group_view *v, uint16_t user, const char *group,
+                                 size_t n_new, size_t bytes, struct error *why)
+{
+    return __real_group_view_check_room(v, user, group, n_new,
+                                        is_share_full ? GROUP_VIEW_BYTES_MAX : bytes, why);
+}
+
+static int16_t send_offset(int version)
+{
+    struct kafka_txn_offset_commit_request_partition partition = {.committed_offset = 1};
+    struct kafka_txn_offset_commit_request_topic topic = {
+        .name = name, .partitions = &partition, .n_partitions = 1};
+    const struct kafka_txn_offset_commit_request request = {.transactional_id = id,
+                                                            .group_id = name,
+                                                            .producer_id = producer,
+                                                            .producer_epoch = epoch,
+                                                            .generation_id = -1,
+                                                            .member_id = "",
+                                                            .topics = &topic,
+                                                            .n_topics = 1};
+    for (unsigned pauses = 0;; kafka_client_pause(&pauses)) {
+        const struct kafka_txn_offset_commit_response *response = kafka_client_ask(
+            &c, pauses % HARNESS_NODES, KAFKA_API_TXN_OFFSET_COMMIT, version, &request);
+        int16_t error = response->topics->partitions->error_code;
+        if (error != KAFKA_NOT_COORDINATOR && error != KAFKA_COORDINATOR_LOAD_IN_PROGRESS &&
+            error != KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+            return error;
+        }
+    }
+}
+
+static void new_offset__in_a_full_share_ends_no_producer(void **state)
+{
+    (void)state;
+    is_share_full = true;
+    assert_int_equal(send_offset(3), KAFKA_COORDINATOR_NOT_AVAILABLE);
+    assert_int_equal(send_offset(5), KAFKA_TRANSACTION_ABORTABLE);
+    is_share_full = false;
+}
+
+static void produce__names_the_limit_of_open_transactions(void **state)
+{
+    (void)state;
+    for (unsigned i = 1; i < OPEN_TRANSACTIONS_MAX; i++) {
+        init_producer(i);
+        write_two_records(0);
+    }
+    init_producer(OPEN_TRANSACTIONS_MAX);
+    struct kafka_produce_response_partition result = send_two_records(0);
+    for (unsigned pauses = 0; is_leader_error(result.error_code); kafka_client_pause(&pauses)) {
+        result = send_two_records(0);
+    }
+    assert_int_equal(result.error_code, KAFKA_NOT_ENOUGH_REPLICAS);
+    assert_string_equal(result.error_message, "the partition has too many open transactions");
+    init_producer(0);
+    kafka_client_disconnect(&c, kafka_client_leader(&c, name, 0, NULL));
+    write_two_records(0);
+}
+
 /* --- Weir's protocol --- */
 
 static void ask_leader(enum message_type type, const ProtobufCMessage *head,
@@ -277,6 +375,9 @@ int main(void)
         cmocka_unit_test_setup(list_offsets__finds_no_record_of_an_open_transaction, setup),
         cmocka_unit_test_setup(delete_records__spares_an_open_transaction, setup),
         cmocka_unit_test_setup(native_fetch__shows_transactions_only_on_request, setup),
+        cmocka_unit_test_setup(fetch__lists_aborted_transactions_as_they_appear, setup),
+        cmocka_unit_test_setup(new_offset__in_a_full_share_ends_no_producer, setup),
+        cmocka_unit_test_setup(produce__names_the_limit_of_open_transactions, setup),
         cmocka_unit_test_setup(fetch__ends_at_the_stable_offset_also_on_a_new_leader, setup),
     };
     return cmocka_run_group_tests(tests, start, stop);

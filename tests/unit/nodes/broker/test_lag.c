@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "../../nomem_countdown.h"
 #include "nodes/broker/broker_priv.h"
 #include "proto/lag.h"
 
@@ -29,6 +30,8 @@ static void bounds__reads_the_golden_file_but_no_part_of_it(void **state)
     for (size_t n = 1; n < len; n++) {
         assert_false(bounds_take_from_shard(NULL, golden, n));
     }
+    countdown = 1; /* a lack of memory is not the sender's fault */
+    assert_true(bounds_take_from_shard(NULL, golden, len));
     assert_int_equal(replica.bounds.end, 0);
     assert_true(bounds_take_from_shard(NULL, golden, len));
     assert_int_equal(replica.bounds.start, 5);

@@ -361,6 +361,7 @@ static void named_producer__stays_fenced_when_its_name_gets_a_new_id(void **stat
 
 static void commit__aborts_on_full_disks(void **state)
 {
+    int aborts[2]; /* of transactions that never opened */
     (void)state;
     begin_with('x');
     for (unsigned id = 1; id <= STAGE_NODES; id++) {
@@ -369,10 +370,19 @@ static void commit__aborts_on_full_disks(void **state)
     stage_run_ms(3000);
     store(me, 'x');
     assert_int_equal(commit(me), WEIR_ENOSPC);
+    for (size_t i = 0; i < 2; i++) {
+        aborts[i] = begin(me, 0);
+        if (aborts[i] == 0) {
+            store(me, 'x');
+            aborts[i] = await(weir_transaction_abort(me, on_result, NULL));
+        }
+    }
     for (unsigned id = 1; id <= STAGE_NODES; id++) {
         sim.machines[id].disk.capacity = STAGE_DISK_BYTES;
     }
     stage_run_ms(3000);
+    assert_int_equal(aborts[0], 0);
+    assert_int_equal(aborts[1], WEIR_ENOSPC);
     begin_with('a');
     assert_int_equal(commit(me), 0);
     assert_string_equal(committed(0), "a");

@@ -481,14 +481,19 @@ static void pause__postpones_compaction_only_for_a_while(void **state)
 
 /* --- Shortages and outages --- */
 
-static void full_disks__refuse_an_abort_of_nothing(void **state)
+static void full_disks__take_one_abort_of_nothing(void **state)
 {
     (void)state;
-    set_free_bytes(32U << 20U);
-    int status = finish(TXN_ABORT);
-    set_free_bytes(STAGE_DISK_BYTES);
-    assert_int_equal(status, WEIR_ENOSPC);
-    OK(finish(TXN_ABORT));
+    for (int round = 0; round < 2; round++) {
+        set_free_bytes(32U << 20U);
+        int first = finish(TXN_ABORT);
+        RUN_UNTIL(!part_txn_is_active(stage_coordinator(me.id), me.id));
+        int second = finish(TXN_ABORT);
+        set_free_bytes(STAGE_DISK_BYTES);
+        OK(first);
+        assert_int_equal(second, WEIR_ENOSPC);
+        OK(finish(TXN_ABORT));
+    }
 }
 
 static void waiting_batches__leave_room_for_other_producers(void **state)
@@ -606,6 +611,42 @@ static void delayed_end__is_refused_after_a_reload_within_the_term(void **state)
     OK(finish(TXN_ABORT));
 }
 
+static void old_connection__may_end_what_it_has_added_to(void **state)
+{
+    (void)state;
+    me.is_modern = false;
+    OK(add(0));
+    const struct client oldest = me;
+    part_txns_drop(stage_coordinator(me.id));
+    OK(add(0));
+    me.connected_ns++;
+    assert_int_equal(finish(TXN_ABORT), TXN_OLD_CONNECTION);
+    OK(add(1));
+    assert_int_equal(end_as(oldest, TXN_ABORT), TXN_OLD_CONNECTION);
+    OK(finish(TXN_COMMIT));
+}
+
+static void delayed_end__spares_a_transaction_that_a_batch_opened(void **state)
+{
+    (void)state;
+    for (unsigned idle_ms = 0; idle_ms <= 3000; idle_ms += 3000) {
+        OK(produce(0, "a"));
+        me.is_modern = false;
+        const struct client earlier = me;
+        reconnect();
+        const struct client later = me;
+        OK(finish(TXN_COMMIT));
+        await_markers();
+        stage_run_ms(idle_ms);
+        me.is_modern = true;
+        OK(produce(0, "x"));
+        assert_int_equal(end_as(earlier, TXN_COMMIT), TXN_OLD_CONNECTION);
+        OK(end_as(later, TXN_ABORT));
+        await_markers();
+    }
+    assert_string_equal(committed(0), "aa");
+}
+
 /* A follower that has folded a pending offset, but will never see its tombstone. */
 static struct groups_part *follower_with_a_stale_view(void)
 {
@@ -673,7 +714,9 @@ int main(void)
                                next_client),
         cmocka_unit_test_setup(deleted_topic__gets_no_marker_and_blocks_nothing, next_client),
         cmocka_unit_test_setup(full_disks__take_decisions_and_markers, next_client),
-        cmocka_unit_test_setup(full_disks__refuse_an_abort_of_nothing, next_client),
+        cmocka_unit_test_setup(full_disks__take_one_abort_of_nothing, next_client),
+        cmocka_unit_test_setup(old_connection__may_end_what_it_has_added_to, next_client),
+        cmocka_unit_test_setup(delayed_end__spares_a_transaction_that_a_batch_opened, next_client),
         cmocka_unit_test_setup(waiting_batches__leave_room_for_other_producers, next_client),
         cmocka_unit_test_setup(full_share__gives_errors_that_producers_survive, next_client),
         cmocka_unit_test_setup(unavailable_partitions__keep_no_marker_from_the_others, next_client),
