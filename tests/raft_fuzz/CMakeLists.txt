@@ -1,6 +1,7 @@
 # The production sources of consensus/, compiled with switches for the guards, on a fake partition, transport and env.
 set(consensus ${CMAKE_SOURCE_DIR}/consensus)
 add_executable(raft_fuzz main.c checks.c members.c producers.c stream.c leaver.c transfers.c fake_env.c fake_partition.c fake_transport.c fake_vote_log.c
+  fake_transactions.c ${CMAKE_SOURCE_DIR}/log/transactions/open.c
   ${consensus}/group.c ${consensus}/append_clock.c ${consensus}/cluster_clock.c ${consensus}/ages.c ${consensus}/log_time.c ${consensus}/propose.c ${consensus}/guard.c ${consensus}/flow.c ${consensus}/storage.c
   ${consensus}/catchup.c ${consensus}/failover.c ${consensus}/retain.c ${consensus}/bootstrap.c ${consensus}/gate.c ${consensus}/reads.c ${consensus}/repair.c ${consensus}/members.c ${consensus}/peers.c
   ${consensus}/sleep.c ${consensus}/contradiction.c ${consensus}/message.c ${consensus}/entry_heap.c

@@ -493,6 +493,11 @@ void batch_stamp(void *data, struct log_offset base, struct log_term term, int64
     store_le64((uint8_t *)data + 8, term.v);
 }
 
+struct log_offset batch_base_offset(const void *data)
+{
+    return LOG_OFFSET((int64_t)load_le64(data));
+}
+
 bool entry_asks_append_time(const void *batch)
 {
     (void)batch;
