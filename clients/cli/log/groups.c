@@ -255,6 +255,7 @@ static void find_ends(struct ask *ask, struct group_rows *rows)
         Weir__BrokerOffsetsRequest m = WEIR__BROKER_OFFSETS_REQUEST__INIT;
         m.topic = row->topic;
         m.partition = row->partition;
+        m.uncommitted = true; /* records behind an open transaction are lag, too */
         const Weir__BrokerOffsets *offsets = ask_offsets(ask, &m, patience_ms);
         if (offsets != NULL) {
             row->start = offsets->start;

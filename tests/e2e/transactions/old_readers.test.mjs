@@ -109,3 +109,13 @@ test('weir log transactions lists those that readers wait for', async () => {
   await bank.abort();
   await until('their ends', async () => (await list()) === '');
 });
+
+test('the lag of a group includes the records of an open transaction', async () => {
+  await createTopic(cluster, 'held');
+  await cluster.cli('log', 'groups', 'late', '--set', 'held=0');
+  const producer = await Producer.start(client, 'holder', KIP_890);
+  await producer.write('held', 0, 'open');
+  const lag = async () => JSON.parse(await cluster.cli('log', 'groups', 'late', '--json')).lag;
+  await until('a lag of one', async () => (await lag()) === 1);
+  await producer.commit();
+});
