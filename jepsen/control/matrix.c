@@ -10,7 +10,8 @@
 #include "jepsen/control/diagnosis.h"
 #include "jepsen/history/memory.h"
 
-#define PATH_SIZE 512
+#define NAMES_IN_FOLDER 120 /* bytes of the list of faults; a folder's name has at most 255 */
+#define PATH_SIZE       512
 
 struct table {
     const struct matrix_options *o;
@@ -97,8 +98,8 @@ static void run_cell(struct table *t, const struct workload *w, const char *neme
     o.workload = w;
     o.nemesis = nemesis;
     o.seed = t->seed++;
-    (void)snprintf(dir, sizeof(dir), "%s/%s-%s-%llu", t->o->store, w->name, nemesis,
-                   (unsigned long long)o.seed);
+    (void)snprintf(dir, sizeof(dir), "%s/%s-%.*s-%llu", t->o->store, w->name, NAMES_IN_FOLDER,
+                   nemesis, (unsigned long long)o.seed);
     for (char *c = dir + strlen(t->o->store); *c != '\0'; c++) {
         *c = *c == ',' ? '+' : *c;
     }
