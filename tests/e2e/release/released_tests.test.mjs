@@ -38,7 +38,8 @@ const DIFFERENCES = [
       "const all = commands(); covered.push('relays trust', 'relays distrust', " +
       "'relays drain', 'relays undrain', 'cluster partitions', 'channel pull', " +
       "'schedule list', 'schedule add', 'schedule replace', 'schedule delete', " +
-      "'recording upload', 'captions list', 'captions set', 'captions delete');",
+      "'recording upload', 'captions list', 'captions set', 'captions delete', " +
+      "'log transactions');",
   },
   {
     file: 'cluster/commands',
