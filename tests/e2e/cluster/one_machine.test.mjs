@@ -50,9 +50,11 @@ test('a new site is announced, and has every metric of the alert rules', async (
   assert.match(log(), /founds a new, empty site/);
   // Each relay has a series of its own, also one that has never run.
   await cluster.cli('relays', 'add', 'r1', '--public', 'https://r1.weir.test');
-  await until('its series', async () =>
-    /^weir_relays_up/m.test(await (await n1.get('/metrics')).text()),
-  );
+  // So has each group, from the next calculation of the lag on.
+  await cluster.cli('log', 'groups', 'audit', '--set', 'ledger=begin');
+  for (const series of [/^weir_relays_up/m, /^weir_group_lag_records/m]) {
+    await until(`${series}`, async () => series.test(await (await n1.get('/metrics')).text()));
+  }
   const metrics = await (await n1.get('/metrics')).text();
   const names = readFileSync(join(top, 'deploy/alerts.yml'), 'utf8').match(/\bweir_\w+/g);
   assert.deepEqual(
