@@ -67,7 +67,8 @@ test('the meaning of the records is unchanged', async () => {
   const chat = await Chat.open('ws://127.0.0.1:24312/chat', { token, room: 'alice_live', history: 100 });
   const { items } = await chat.wait((m) => m.type === 'history');
   assert.equal(items.length, 31);
-  assert.equal((await chat.send('I am back')).type, 'ack');
+  const answer = await chat.send('I am back');
+  assert.equal(answer.type, 'ack', JSON.stringify(answer));
   await chat.close();
   const { broadcasts: [past] } = await json(2, '/api/channels/alice_live/broadcasts');
   assert.deepEqual([past.broadcast, past.duration_ms], ['9e50453e871c98b5', 19999]);
