@@ -19,10 +19,11 @@ static int configure(const struct hosts *h, const struct host *original)
                    "cd %s && { grep -v '^node.\\(data\\|roles\\) ' %s/node.conf; printf '%%s\\n' "
                    "\"node.data = $PWD/data\" 'node.roles = log' 'listen.peer = %s:%d' "
                    "'listen.broker = %s:%d' 'listen.http = %s:%d' 'listen.internal = %s:%d'; "
-                   "} >node.conf",
+                   "} >node.conf && if grep -q ' kafka=' node.conf; then "
+                   "echo 'listen.kafka = %s:%d' >>node.conf; fi",
                    clone_host.dir, original->dir, at, HOST_PORT_PEER - PORT_SHIFT, at,
                    HOST_PORT_LOG - PORT_SHIFT, at, HOST_PORT_HTTP - PORT_SHIFT, at,
-                   HOST_PORT_HTTP - PORT_SHIFT + 1);
+                   HOST_PORT_HTTP - PORT_SHIFT + 1, at, HOST_PORT_KAFKA - PORT_SHIFT);
     return hosts_run(h, (const char *const[]){"sh", "-c", script, NULL});
 }
 
