@@ -1,5 +1,6 @@
 /* Each id has one round at a time. A round applies the waiting commands to a copy of the state. It
- * stores that copy, or has a majority confirm this leader if nothing changed. Then it answers. */
+ * stores that copy, or has a majority confirm this leader if nothing changed. Then it answers.
+ * Only start_verification answers outside a round. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

@@ -45,7 +45,8 @@ struct txn_request {
 };
 /* Runs the command after the earlier ones of this id. It waits up to 5 s for the markers of the
  * previous transaction. cb is called once, later, when the result is committed, and also when the
- * broker stops. A negative status is returned without calling cb. */
+ * broker stops. A negative status is returned without calling cb.
+ * A TXN_VERIFY that the committed state grants may overtake earlier commands. */
 int txn_submit(struct broker *b, const char *id, struct txn_request *request, txn_request_cb cb);
 /* What TXN_ADD needs for the offsets of a group. */
 struct txn_partition txn_partition_of_group(struct broker *b, const char *group);
