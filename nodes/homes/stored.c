@@ -9,6 +9,7 @@
 #include "nodes/homes/wire.h"
 
 #define PATH_SIZE     (CONFIG_PATH_MAX + 16)
+#define CALL_KEY      1
 #define SAVE_PAUSE_NS 1000000000U
 #define RETRY_NS      UINT64_C(30000000000)
 
@@ -110,7 +111,7 @@ void homes_save(struct homes *h, uint64_t now_ns)
     h->saving = s;
     h->is_unsaved = false;
     h->saved_ns = now_ns;
-    env_call_start(h->env, (uintptr_t)h, &s->call, write_file, on_written);
+    env_call_start(h->env, CALL_KEY, &s->call, write_file, on_written);
 }
 
 void homes_save_detach(struct homes *h)

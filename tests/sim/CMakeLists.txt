@@ -1,7 +1,7 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
   operator.c compaction.c members.c check_groups.c clone.c trim.c sleep.c homes.c light_front.c
-  keyed.c rounds.c transactions.c check_transactions.c)
+  keyed.c rounds.c transactions.c check_transactions.c campaign.c machines.c)
 set(sim_libraries weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft
   -Wl,--wrap=batch_compress,--wrap=compact_reach
@@ -56,3 +56,15 @@ foreach(fault aborted_visible marker_early markers_once not_verified reads_open 
 endforeach()
 # The longest ones begin first, so that none runs alone at the end.
 set_tests_properties(sim sim_small_limits PROPERTIES COST 100)
+
+# weir_wrap_functions(PROGRAM SOURCE...): tells the linker of each WRAP (wrap.h) in these files.
+function(weir_wrap_functions program)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
+  foreach(source ${ARGN})
+    file(STRINGS ${source} wrapped REGEX "^WRAP\\(")
+    list(TRANSFORM wrapped REPLACE "^WRAP\\([^,]+, ([a-z0-9_]+),.*" "-Wl,--wrap=\\1")
+    target_link_options(${program} PRIVATE ${wrapped})
+  endforeach()
+endfunction()
+
+add_subdirectory(streams)

@@ -55,12 +55,21 @@ static uint64_t cost_ns(const struct disk *d, enum cost cost)
     return cost == COST_SYNC ? ns * d->slow : ns;
 }
 
+uint64_t disk_sync_ns(const struct disk *d)
+{
+    return cost_ns(d, COST_SYNC);
+}
+
 /* A synchronous call takes time; on a stuck disk it blocks until the disk works again. */
 static void wait_for(struct env *env, enum cost cost)
 {
     struct process *p = process_of(env);
     const struct disk *d = disk_of(env);
     if (sim.inspecting) {
+        return;
+    }
+    if (p->thread_syncs != NULL) {
+        *p->thread_syncs += cost == COST_SYNC;
         return;
     }
     process_busy(p, cost_ns(d, cost));
@@ -382,7 +391,13 @@ static int dir_empty(struct env *env, const struct env_io *io)
     return rv;
 }
 
-static int perform(struct env *env, struct env_io *io)
+static int put_name(void *names, const char *name)
+{
+    bytes_put(names, name, strlen(name) + 1);
+    return bytes_error(names);
+}
+
+int disk_request_perform(struct env *env, struct env_io *io)
 {
     int rv = 0;
     uint64_t at = io->offset;
@@ -411,7 +426,7 @@ static int perform(struct env *env, struct env_io *io)
     case ENV_IO_DIR_EMPTY:
         return dir_empty(env, io);
     case ENV_IO_DIR_LIST:
-        return WEIR_EINVAL; /* brokers do not use it */
+        return disk_walk(disk_of(env), io->impl[1], put_name, io->impl[2]);
     }
     return rv == 0 && io->sync ? do_sync(io->file) : rv;
 }
@@ -427,7 +442,7 @@ static void on_completed(struct event *event)
 static void complete(struct process *p, struct env_io *io)
 {
     struct completion *c = sim_alloc(sizeof(*c));
-    io->status = perform(&p->env, io);
+    io->status = disk_request_perform(&p->env, io);
     c->io = io;
     event_at(&c->event, p, sim.now_ns + sim_below(40 * SIM_US), on_completed, c);
 }

@@ -45,8 +45,9 @@ struct end {
     struct end *other;
     struct process *process; /* NULL: not accepted yet */
     unsigned machine;
-    bool up;      /* connected */
-    bool closing; /* by its owner */
+    uint16_t port; /* of the listener */
+    bool up;       /* connected */
+    bool closing;  /* by its owner */
     bool reading;
     env_connect_cb connect_cb;
     env_read_cb read_cb;
@@ -70,7 +71,6 @@ struct end {
 struct signal {
     struct event event;
     struct end *end;
-    uint16_t port;
     unsigned tries;
     int status;
 };
@@ -103,9 +103,12 @@ static struct end *end_of(const struct env_stream *stream)
     return container_of((void *)(uintptr_t)stream, struct end, base);
 }
 
-static bool cut(unsigned from, unsigned to)
+/* True while packets from this end to the other one are lost. */
+static bool is_cut_from(const struct end *e)
 {
-    return sim.cut[from][to] || sim.machines[to].power == MACHINE_OFF;
+    unsigned to = e->other->machine;
+    bool is_port_affected = sim.cut_port == 0 || sim.cut_port == e->port;
+    return (sim.cut[e->machine][to] && is_port_affected) || sim.machines[to].power == MACHINE_OFF;
 }
 
 static uint64_t delay_ns(unsigned from, unsigned to)
@@ -207,7 +210,7 @@ static void on_reset(struct event *event)
 {
     struct signal *s = event->data;
     struct end *e = s->end;
-    if (cut(e->other->machine, e->machine) && ++s->tries < 1000) {
+    if (is_cut_from(e->other) && ++s->tries < 1000) {
         event_at(event, NULL, sim.now_ns + stall_ns(), on_reset, s);
         return;
     }
@@ -293,7 +296,7 @@ static void on_deliver(struct event *event)
 {
     struct end *e = event->data; /* the sender */
     struct end *to = e->other;
-    if (cut(e->machine, to->machine)) {
+    if (is_cut_from(e)) {
         event_at(event, NULL, sim.now_ns + stall_ns(), on_deliver, e); /* resent and lost again */
         return;
     }
@@ -378,7 +381,7 @@ static void pump(struct end *e)
 static void on_window(struct event *event)
 {
     struct end *e = event->data;
-    if (cut(e->other->machine, e->machine)) {
+    if (is_cut_from(e->other)) {
         event_at(event, NULL, sim.now_ns + stall_ns(), on_window, e);
         return;
     }
@@ -483,14 +486,13 @@ static int op_detach_fd(struct env_stream *stream)
 
 static struct listener *listener_at(const struct machine *m, uint16_t port)
 {
-    if (m->process == NULL || m->process->dead) {
-        return NULL;
-    }
-    LIST_FOREACH(it, &m->process->listeners)
-    {
-        struct listener *l = list_entry(it, struct listener, link);
-        if (l->base.port == port && !l->closed) {
-            return l;
+    for (struct process *p = m->process; p != NULL && !p->dead; p = p->next_loop) {
+        LIST_FOREACH(it, &p->listeners)
+        {
+            struct listener *l = list_entry(it, struct listener, link);
+            if (l->base.port == port && !l->closed) {
+                return l;
+            }
         }
     }
     return NULL;
@@ -515,7 +517,7 @@ static void on_accept(struct event *event)
 {
     struct signal *s = event->data;
     struct end *e = s->end;
-    struct listener *l = listener_at(&sim.machines[e->machine], s->port);
+    struct listener *l = listener_at(&sim.machines[e->machine], e->port);
     free(s);
     if (e->broken != 0 && !e->closing) {
         e->rx_end = true;
@@ -546,7 +548,7 @@ static void on_syn(struct event *event)
         free(s);
         return;
     }
-    if (cut(e->machine, to) || cut(to, e->machine)) {
+    if (is_cut_from(e) || is_cut_from(e->other)) {
         if (++s->tries == SYN_TRIES_MAX) {
             finish_connect(s, -ETIMEDOUT);
             return;
@@ -554,19 +556,18 @@ static void on_syn(struct event *event)
         event_at(event, NULL, sim.now_ns + (SIM_S << s->tries), on_syn, s);
         return;
     }
-    struct listener *l = listener_at(&sim.machines[to], s->port);
+    struct listener *l = listener_at(&sim.machines[to], e->port);
     if (l == NULL) {
         finish_connect(s, -ECONNREFUSED);
         return;
     }
-    struct process *p = sim.machines[to].process;
+    struct process *p = process_of(l->base.env);
     struct signal *accepted = sim_alloc(sizeof(*accepted));
     e->other->process = p;
     e->other->base.env = &p->env;
     e->other->up = true;
     list_push_back(&p->ends, &e->other->link);
     accepted->end = e->other;
-    accepted->port = s->port;
     event_at(&accepted->event, p, sim.now_ns, on_accept, accepted);
     finish_connect(s, 0);
 }
@@ -585,6 +586,7 @@ static int op_connect(struct env *env, const char *host, uint16_t port, env_conn
     struct end *e = end_new(p, p->machine->id);
     e->other = end_new(NULL, to);
     e->other->other = e;
+    e->port = e->other->port = port;
     e->connect_cb = cb;
     e->base.data = data;
     (void)snprintf(e->base.peer, sizeof(e->base.peer), "%s:%u", host, port);
@@ -592,7 +594,6 @@ static int op_connect(struct env *env, const char *host, uint16_t port, env_conn
                    (unsigned)sim_between(30000, 60000));
     struct signal *s = sim_alloc(sizeof(*s));
     s->end = e;
-    s->port = port;
     event_at(&s->event, NULL, sim.now_ns + delay_ns(e->machine, to), on_syn, s);
     *ret_stream = &e->base;
     return 0;

@@ -99,6 +99,10 @@ struct process {
     struct list files, ends, listeners;
     struct list dir_ios; /* queue of requests about directories */
     struct event dir_event;
+    /* Only in streams/, where each loop of a program is a `struct process`. */
+    struct process *next_loop;
+    struct io_threads *io_threads;
+    unsigned *thread_syncs; /* not NULL: an I/O thread runs, and counts its syncs here */
     /* The running program. */
     struct broker *broker; /* its first shard, once all are open; NULL: none */
     struct broker *shards[SIM_SHARDS_MAX];
@@ -150,6 +154,8 @@ enum sim_violation {
     SIM_OPEN_READ,    /* a record at or behind an open transaction is readable */
     SIM_TORN,         /* the parts of a transaction have different outcomes */
     SIM_HANGING,      /* nobody will end a transaction */
+    SIM_STALLED,      /* a viewer lost more video than the fault explains */
+    SIM_ENDED,        /* a broadcast ended while its encoder was sending */
     SIM_VIOLATIONS
 };
 
@@ -167,6 +173,11 @@ struct sim_options {
     unsigned fronts; /* not 0: the run of homes.c, with so many front nodes */
     bool busy;       /* in that run, they get unequal loads */
     bool verbose;
+};
+
+struct sim_counts {
+    uint64_t events, acked, unknown, refused, committed, consumed, crashes, elections, rolls,
+        resets, sleeps, commits, aborts, parts;
 };
 
 struct sim {
@@ -191,16 +202,14 @@ struct sim {
     unsigned keys;      /* of the compacted topic; 0: there is none */
     /* The network: by (from, to) */
     bool cut[SIM_MACHINES_MAX + 1][SIM_MACHINES_MAX + 1];
+    uint16_t cut_port; /* cuts affect only connections to this port; 0: all */
     uint64_t delay_ns[SIM_MACHINES_MAX + 1][SIM_MACHINES_MAX + 1];
     struct process *running;
     bool inspecting; /* a checker reads: no faults, no time, no trace */
     jmp_buf crash_now;
     bool healing;
     unsigned violation; /* enum sim_violation + 1; 0: none so far */
-    struct {
-        uint64_t events, acked, unknown, refused, committed, consumed, crashes, elections, rolls,
-            resets, sleeps, commits, aborts;
-    } count;
+    struct sim_counts count;
 };
 extern struct sim sim;
 
@@ -218,6 +227,8 @@ void event_at(struct event *event, struct process *owner, uint64_t due_ns,
 void event_cancel(struct event *event);
 /* Runs the next event; false: there is none. */
 bool sim_step(void);
+/* Runs events until that time, or until a violation. */
+void sim_run_until(uint64_t end_ns);
 /* The first violation ends the run. */
 void sim_violate(enum sim_violation v, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Prints a line with --verbose. */
@@ -259,6 +270,10 @@ void disk_power_loss(struct disk *d);
 
 /* disk_ops.c */
 extern const struct env_ops sim_disk_ops; /* the file part */
+/* How long the next sync takes, unless the disk is stuck. */
+uint64_t disk_sync_ns(const struct disk *d);
+/* Carries out a request at once. impl[0] is its kind, and impl[1] its path. */
+int disk_request_perform(struct env *env, struct env_io *io);
 /* After the process died: pending writes may have reached the disk. */
 void files_abandon(struct process *p);
 
@@ -273,10 +288,12 @@ void net_free_all(void);
 /* The machine's monotonic clock. */
 uint64_t machine_now_ns(const struct machine *m);
 
-/* cluster.c */
-void cluster_init(void);
+/* machines.c */
 /* Machines and their network, for sim.n_nodes and sim.n_clients. */
 void machines_init(void);
+
+/* cluster.c */
+void cluster_init(void);
 /* The process's shard that has the group; NULL: none is open. */
 struct broker *process_shard(const struct process *p, unsigned group);
 void node_boot(struct machine *m);

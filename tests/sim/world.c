@@ -25,6 +25,8 @@ static const char *const violation_names[SIM_VIOLATIONS] = {
     [SIM_OPEN_READ] = "open read",
     [SIM_TORN] = "torn",
     [SIM_HANGING] = "hanging",
+    [SIM_STALLED] = "stalled",
+    [SIM_ENDED] = "ended",
 };
 
 /* --- Random numbers --- */
@@ -243,6 +245,11 @@ bool sim_step(void)
         check_process(p);
     }
     return true;
+}
+
+void sim_run_until(uint64_t end_ns)
+{
+    while (sim.violation == 0 && sim.now_ns < end_ns && sim_step()) {}
 }
 
 void sim_init(const struct sim_options *options)

@@ -15,12 +15,7 @@ target_include_directories(fuzz_node PRIVATE . ${sim} $<TARGET_PROPERTY:weir,INC
 target_compile_definitions(fuzz_node PRIVATE WEIR_PROGRAM="$<TARGET_FILE:weir>"
   WEIR_FUZZ_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data" WEIR_FUZZ_CORPUS="${corpus}")
 
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
-foreach(source ${sources})
-  file(STRINGS ${source} wrapped REGEX "^WRAP\\(")
-  list(TRANSFORM wrapped REPLACE "^WRAP\\([^,]+, ([a-z0-9_]+),.*" "-Wl,--wrap=\\1")
-  target_link_options(fuzz_node PRIVATE ${wrapped})
-endforeach()
+weir_wrap_functions(fuzz_node ${sources})
 
 if(WEIR_FUZZ)
   # The clients' own branches are no reason to keep an input.

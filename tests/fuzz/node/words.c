@@ -9,7 +9,7 @@
 #include "net/http.h"
 #include "speak/protocol.h"
 #include "world/world.h"
-#include "world/wrap.h"
+#include "wrap.h"
 
 #define NAMES_MAX         4000
 #define ANSWERED_MAX      8 /* values of a name */

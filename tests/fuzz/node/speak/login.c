@@ -4,7 +4,7 @@
 #include "net/totp.h"
 #include "proto/scram.h"
 #include "speak/protocol.h"
-#include "world/wrap.h"
+#include "wrap.h"
 
 #define PASSWORD "correct horse 7"
 

@@ -9,7 +9,7 @@
 #include "nodes/common/site_settings.h"
 #include "speak/protocol.h"
 #include "words.h"
-#include "world/wrap.h"
+#include "wrap.h"
 
 #define CALL_LINE "PUT /internal/calls/"
 #define CAPITALS  "ABCDEFGHIJKLMNOPQRSTUVWXYZ"

@@ -6,7 +6,7 @@
 
 #include "media/sandbox.h"
 #include "world/world.h"
-#include "world/wrap.h"
+#include "wrap.h"
 
 int weir_main(int argc, char **argv);
 

@@ -16,7 +16,7 @@
 #include "finding.h"
 #include "nodes/api/search/worker.h"
 #include "world/world.h"
-#include "world/wrap.h"
+#include "wrap.h"
 
 #define PAUSE_US 50
 

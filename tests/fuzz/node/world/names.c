@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/uv/name_query.h"
-#include "world/wrap.h"
+#include "wrap.h"
 
 struct name_query {
     struct env_timer timer;

@@ -1,0 +1,23 @@
+# Whole nodes with live streams (streams.h). The programs link the objects of `weir`.
+weir_folder_sources(sources)
+set(world campaign.c disk.c disk_ops.c env.c machines.c net.c world.c)
+list(TRANSFORM world PREPEND ../)
+get_target_property(libraries weir LINK_LIBRARIES)
+
+function(weir_streams_program program)
+  add_executable(${program} ${sources} ${world} ${ARGN})
+  target_link_libraries(${program} PRIVATE ${libraries} weir_consensus)
+  target_include_directories(${program} PRIVATE .. $<TARGET_PROPERTY:weir,INCLUDE_DIRECTORIES>)
+  target_compile_definitions(${program} PRIVATE
+    SIM_VIDEO="${PROJECT_SOURCE_DIR}/tests/fuzz/node/data/video.flv")
+  weir_wrap_functions(${program} ${sources})
+endfunction()
+
+weir_streams_program(sim_streams "$<FILTER:$<TARGET_OBJECTS:weir>,EXCLUDE,/(main|reports).c.o$>")
+
+get_target_property(with_faults weir_faults SOURCES)
+list(REMOVE_ITEM with_faults ${PROJECT_SOURCE_DIR}/nodes/main.c)
+weir_streams_program(sim_streams_faults ${with_faults})
+target_compile_definitions(sim_streams_faults PRIVATE WEIR_FAULTS)
+
+add_test(NAME sim_streams COMMAND sim_streams --seed 1 --nodes 3 --only kill)

@@ -1,0 +1,202 @@
+/* The faults of a run with streams, and the video that each may cost.
+ *
+ *   steady -> fault -> healed -> steady again, within RECOVERY_LIMIT_S
+ *
+ * While a majority works, all losses count, up to LOSS_MAX_S. Otherwise they count from the end of
+ * the fault, up to its length again and AFTERMATH_S. */
+#include <string.h>
+
+#include "streams.h"
+
+#define LOSS_MAX_S       6
+#define AFTERMATH_S      3
+#define STEADY_S         4
+#define RECOVERY_LIMIT_S 30
+#define CHECK_NS         (250 * SIM_MS)
+/* An fsync takes 0.2 to 2 s on average. */
+#define SLOWNESS_MIN 400
+#define SLOWNESS_MAX 4000
+
+struct fault {
+    const struct fault_kind *kind;
+    struct machine *node, *peer;
+    uint64_t length_ns;
+};
+
+enum fault_reach {
+    REACH_LINK,     /* every node must go on serving */
+    REACH_NODE,     /* every other node must */
+    REACH_MAJORITY, /* none can */
+};
+
+struct fault_kind {
+    const char *name;
+    void (*inject)(const struct fault *f);
+    enum fault_reach reach;
+    unsigned shortest_s, longest_s;
+    bool may_move_encoders;
+};
+
+/* --- The kinds --- */
+
+static void pause_disks(const struct fault *f)
+{
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        sim.machines[id].disk.stuck_until_ns = sim.now_ns + f->length_ns;
+    }
+}
+
+static void slow_disk(const struct fault *f)
+{
+    f->node->disk.slow = (unsigned)sim_between(SLOWNESS_MIN, SLOWNESS_MAX);
+    sim_say("fault: syncs are %u times slower", f->node->disk.slow);
+}
+
+static void freeze_disk(const struct fault *f)
+{
+    f->node->disk.stuck_until_ns = sim.now_ns + f->length_ns;
+}
+
+static void cut_one_way(const struct fault *f)
+{
+    sim.cut[f->node->id][f->peer->id] = true;
+}
+
+static void cut_link(const struct fault *f)
+{
+    sim.cut[f->node->id][f->peer->id] = sim.cut[f->peer->id][f->node->id] = true;
+}
+
+static void cut_port(const struct fault *f)
+{
+    static const uint16_t ports[] = {PORT_PEER, PORT_BROKER, PORT_HTTP};
+    sim.cut_port = ports[sim_below(sizeof(ports) / sizeof(ports[0]))];
+    sim_say("fault: only port %u", sim.cut_port);
+    cut_link(f);
+}
+
+static void cut_all_links(const struct fault *f)
+{
+    (void)f;
+    for (unsigned from = 1; from <= sim.n_nodes; from++) {
+        for (unsigned to = 1; to <= sim.n_nodes; to++) {
+            sim.cut[from][to] = from != to;
+        }
+    }
+}
+
+static void kill_node(const struct fault *f)
+{
+    machine_crash(f->node, CRASH_KILL, f->length_ns);
+}
+
+/* How long an encoder waits for a silent machine is not up to the cluster. */
+static void cut_power(const struct fault *f)
+{
+    machine_crash(f->node, CRASH_POWER, f->length_ns);
+    encoders_leave(f->node->id);
+}
+
+/* Some outlast media.grace_ms, and the timeout of the log's client. */
+static const struct fault_kind kinds[] = {
+    {"pause", pause_disks, REACH_MAJORITY, 5, 15, false},
+    {"slow", slow_disk, REACH_NODE, 10, 40, true},
+    {"frozen", freeze_disk, REACH_NODE, 10, 40, true},
+    {"link", cut_link, REACH_LINK, 10, 40, false},
+    {"one-way", cut_one_way, REACH_LINK, 10, 40, false},
+    {"port", cut_port, REACH_LINK, 10, 40, false},
+    {"split", cut_all_links, REACH_MAJORITY, 5, 40, true},
+    {"kill", kill_node, REACH_NODE, 1, 20, true},
+    {"power", cut_power, REACH_NODE, 5, 40, true},
+};
+#define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
+
+const struct fault_kind *fault_kind_named(const char *name)
+{
+    for (size_t i = 0; i < N_KINDS; i++) {
+        if (strcmp(kinds[i].name, name) == 0) {
+            return &kinds[i];
+        }
+    }
+    return NULL;
+}
+
+const struct fault_kind *fault_kind_random(void)
+{
+    return &kinds[sim_below(N_KINDS)];
+}
+
+/* --- The bounds --- */
+
+static double seconds(uint64_t ns)
+{
+    return (double)ns / 1e9;
+}
+
+bool run_until_steady(unsigned limit_s)
+{
+    uint64_t limit_ns = sim.now_ns + limit_s * SIM_S, since_ns = sim.now_ns;
+    while (sim.violation == 0 && since_ns < limit_ns) {
+        uint64_t lost_ns = viewers_total_loss_ns();
+        sim_run_until(sim.now_ns + CHECK_NS);
+        if (viewers_total_loss_ns() > lost_ns) {
+            since_ns = sim.now_ns;
+        } else if (sim.now_ns >= since_ns + STEADY_S * SIM_S) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report(const struct fault *f, struct viewer_loss loss, const char *verdict)
+{
+    sim_violate(SIM_STALLED, "%s for %.1f s: " CHANNEL_FORMAT " lost %.1f s at n%u; %s",
+                f->kind->name, seconds(f->length_ns), loss.stream, seconds(loss.ns), loss.node,
+                verdict);
+}
+
+static void check_loss(const struct fault *f)
+{
+    enum fault_reach reach = f->kind->reach;
+    struct viewer_loss loss = viewers_worst_loss(reach == REACH_NODE ? f->node->id : 0);
+    sim_say("fault: %s has cost %.1f s", f->kind->name, seconds(loss.ns));
+    if (reach != REACH_MAJORITY && loss.ns > LOSS_MAX_S * SIM_S) {
+        report(f, loss, "a majority was working");
+    } else if (reach == REACH_MAJORITY && loss.ns > f->length_ns + AFTERMATH_S * SIM_S) {
+        report(f, loss, "the fault was over");
+    }
+}
+
+static struct fault choose(const struct fault_kind *kind)
+{
+    uint64_t node = sim_below(sim.n_nodes);
+    uint64_t peer = (node + sim_between(1, sim.n_nodes - 1)) % sim.n_nodes;
+    return (struct fault){kind, &sim.machines[1 + node], &sim.machines[1 + peer],
+                          sim_between(kind->shortest_s * SIM_S, kind->longest_s * SIM_S)};
+}
+
+void fault_run(const struct fault_kind *kind)
+{
+    const struct fault f = choose(kind);
+    unsigned slowness = f.node->disk.slow, disconnects = encoders_disconnects();
+    sim_say("fault: %s for %.1f s, node n%u, peer n%u", kind->name, seconds(f.length_ns),
+            f.node->id, f.peer->id);
+    viewers_reset_losses();
+    kind->inject(&f);
+    sim_run_until(sim.now_ns + f.length_ns);
+
+    sim_say("fault: healed");
+    memset(sim.cut, 0, sizeof(sim.cut));
+    sim.cut_port = 0;
+    f.node->disk.slow = slowness;
+    if (kind->reach == REACH_MAJORITY) {
+        viewers_reset_losses();
+    }
+    if (!run_until_steady(RECOVERY_LIMIT_S)) {
+        report(&f, viewers_worst_loss(0), "the streams don't recover");
+    }
+    check_loss(&f);
+    if (!kind->may_move_encoders && encoders_disconnects() > disconnects) {
+        sim_violate(SIM_ENDED, "%s: an encoder was disconnected", kind->name);
+    }
+}

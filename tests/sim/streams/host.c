@@ -1,0 +1,132 @@
+/* What nodes take from their host and not from an env. Nothing of it may influence a run, and the
+ * nodes must not see each other through it.
+ *
+ * The configuration, the lock file and the views' RocksDB are real files in a temporary folder. */
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/env_uv.h"
+#include "base/logging.h"
+#include "base/metrics.h"
+#include "base/system/cpu_limit.h"
+#include "base/system/resources.h"
+#include "base/text/strbuf.h"
+#include "streams.h"
+#include "views/store.h"
+#include "wrap.h"
+
+#define TEXT_SIZE        1024
+#define OPEN_FOLDERS_MAX 8
+
+void require(bool has_worked, const char *step)
+{
+    if (!has_worked) {
+        fprintf(stderr, "sim: failed: %s\n", step);
+        abort();
+    }
+}
+
+/* --- Files --- */
+
+static char folder[sizeof("weir-sim-") + 6];
+
+void host_enter_folder(const char *parent)
+{
+    (void)snprintf(folder, sizeof(folder), "weir-sim-XXXXXX");
+    require(chdir(parent) == 0 && mkdtemp(folder) != NULL && chdir(folder) == 0,
+            "making a temporary folder");
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)status, (void)type, (void)place;
+    (void)remove(path);
+    return 0;
+}
+
+void host_leave_folder(void)
+{
+    require(chdir("..") == 0, "leaving the temporary folder");
+    (void)nftw(folder, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS);
+}
+
+/* The store of a dead node stays open. Its successor folds the log again, as after a crash before
+ * the first flush. */
+WRAP(int, view_store_open,
+     (const char *dir, struct view_store **ret_store, bool *ret_rebuilt, struct error *err))
+{
+    char own[TEXT_SIZE];
+    (void)snprintf(own, sizeof(own), "%s-%u", dir, sim.running->life);
+    return __real_view_store_open(own, ret_store, ret_rebuilt, err);
+}
+
+/* --- Processors --- */
+
+WRAP(void, resources_read, (struct resources * ret_resources))
+{
+    *ret_resources = (struct resources){.millicores = 8000};
+}
+
+WRAP(uint64_t, cpu_thread_time_ns, (void))
+{
+    return 0;
+}
+
+/* For libwebsockets. Nobody opens a WebSocket, so this loop never runs. */
+WRAP(uv_loop_t *, env_uv_loop, (struct env * env))
+{
+    (void)env;
+    return uv_default_loop();
+}
+
+/* --- Metrics, through which the parts of a node report their condition --- */
+
+static const char *labels_of_node(const char *labels, char ret_labels[TEXT_SIZE])
+{
+    if (sim.running == NULL) {
+        return labels;
+    }
+    (void)snprintf(ret_labels, TEXT_SIZE, "process=\"%u.%u\",%s", sim.running->machine->id,
+                   sim.running->life, labels);
+    return ret_labels;
+}
+
+WRAP(struct metric *, metric_gauge, (const char *name, const char *labels, const char *help))
+{
+    char own[TEXT_SIZE];
+    return __real_metric_gauge(name, labels_of_node(labels, own), help);
+}
+
+WRAP(struct metric *, metric_counter, (const char *name, const char *labels, const char *help))
+{
+    char own[TEXT_SIZE];
+    return __real_metric_counter(name, labels_of_node(labels, own), help);
+}
+
+/* --- The operational log, with the simulated time and the node --- */
+
+WRAP(void, log_never_wait, (void))
+{
+}
+
+__attribute__((format(printf, 3, 0))) static void say_event(unsigned node, const char *event,
+                                                            const char *fmt, va_list args)
+{
+    char fields[TEXT_SIZE];
+    (void)str_vshorten(fields, sizeof(fields), fmt, args);
+    sim_say("n%u %s %s", node, event, fields);
+}
+
+WRAP(void, log_event, (enum log_level level, const char *event, const char *fmt, ...))
+{
+    if (!sim.options.verbose || level == LOG_DEBUG) {
+        return;
+    }
+    va_list args;
+    va_start(args, fmt);
+    say_event(sim.running != NULL ? sim.running->machine->id : 0, event, fmt, args);
+    va_end(args);
+}

@@ -1,0 +1,193 @@
+/* The I/O threads of a loop, with the queues and the order of base/uv/io.c. They limit the fsyncs
+ * that run at once, so a disk can be overloaded.
+ *
+ * A thread carries out a job at once, and then stays busy for each of the job's syncs. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/env_call.h"
+#include "base/uv/priv.h"
+#include "streams.h"
+
+#define JOB_NS (50 * SIM_US) /* without its syncs */
+
+/* Calls have the queues below these. A file's address names its queue. */
+enum { QUEUE_DIRS = IO_CALL_QUEUES + CALL_KEYS_SLOW, QUEUE_NAMES };
+
+struct job {
+    struct list link; /* waiting or running */
+    struct event event;
+    struct process *loop;
+    struct env_io *io;
+    uintptr_t queue; /* its jobs run one after the other */
+    unsigned syncs_left;
+};
+
+struct io_threads {
+    struct list waiting, running;
+    unsigned n_running;
+    struct event dispatch;
+};
+
+static struct job *first_in_queue(struct list *jobs, uintptr_t queue)
+{
+    LIST_FOREACH(it, jobs)
+    {
+        struct job *job = list_entry(it, struct job, link);
+        if (job->queue == queue) {
+            return job;
+        }
+    }
+    return NULL;
+}
+
+static void perform(struct job *job)
+{
+    struct env_io *io = job->io;
+    if (job->queue >= QUEUE_DIRS) {
+        io->status = disk_request_perform(&job->loop->env, io);
+        job->syncs_left = io->sync || job->queue == QUEUE_DIRS;
+        return;
+    }
+    struct env_call *call = io->data;
+    job->loop->thread_syncs = &job->syncs_left;
+    io->status = call->fn(call);
+    job->loop->thread_syncs = NULL;
+}
+
+static void on_completed(struct event *event)
+{
+    struct job *job = event->data;
+    job->io->cb(job->io, job->io->status);
+    free(job);
+}
+
+static void on_dispatch(struct event *event);
+
+static void dispatch_soon(struct process *loop)
+{
+    event_at(&loop->io_threads->dispatch, loop, sim.now_ns, on_dispatch, NULL);
+}
+
+/* Queues take turns, so the rest of this one goes to the end. */
+static void finish(struct job *job)
+{
+    struct io_threads *threads = job->loop->io_threads;
+    struct list rest;
+    list_init(&rest);
+    LIST_FOREACH_SAFE(it, next, &threads->waiting)
+    {
+        if (list_entry(it, struct job, link)->queue == job->queue) {
+            list_remove(it);
+            list_push_back(&rest, it);
+        }
+    }
+    list_move_all(&threads->waiting, &rest);
+    list_remove(&job->link);
+    threads->n_running--;
+    event_at(&job->event, job->loop, sim.now_ns, on_completed, job);
+    dispatch_soon(job->loop);
+}
+
+static uint64_t sync_end_ns(const struct job *job, uint64_t start_ns)
+{
+    const struct disk *disk = &job->loop->machine->disk;
+    return MAX(start_ns, disk->stuck_until_ns) + disk_sync_ns(disk);
+}
+
+static void on_step(struct event *event)
+{
+    struct job *job = event->data;
+    if (job->syncs_left == 0) {
+        finish(job);
+        return;
+    }
+    job->syncs_left--;
+    event_at(event, job->loop, sync_end_ns(job, sim.now_ns), on_step, job);
+}
+
+static void begin(struct job *job)
+{
+    struct io_threads *threads = job->loop->io_threads;
+    list_remove(&job->link);
+    list_push_back(&threads->running, &job->link);
+    threads->n_running++;
+    perform(job);
+    event_at(&job->event, job->loop, sim.now_ns + JOB_NS, on_step, job);
+}
+
+static void on_dispatch(struct event *event)
+{
+    struct io_threads *threads = event->owner->io_threads;
+    LIST_FOREACH_SAFE(it, next, &threads->waiting)
+    {
+        struct job *job = list_entry(it, struct job, link);
+        if (threads->n_running == IO_THREADS) {
+            return;
+        }
+        if (first_in_queue(&threads->running, job->queue) == NULL) {
+            begin(job);
+        }
+    }
+}
+
+/* --- Operations of the env --- */
+
+static void enqueue(struct env *env, uintptr_t queue, struct env_io *io)
+{
+    struct job *job = sim_alloc(sizeof(*job));
+    *job = (struct job){.loop = process_of(env), .io = io, .queue = queue};
+    list_push_back(&job->loop->io_threads->waiting, &job->link);
+    dispatch_soon(job->loop);
+}
+
+static void op_io_start(struct env *env, struct env_file *file, const char *path, struct env_io *io,
+                        enum env_io_kind kind)
+{
+    uintptr_t by_name = kind == ENV_IO_DIR_SYNC ? QUEUE_DIRS : QUEUE_NAMES;
+    io->impl[0] = (void *)(uintptr_t)kind;
+    io->impl[1] = (void *)(uintptr_t)path;
+    enqueue(env, file != NULL ? (uintptr_t)file : by_name, io);
+}
+
+static void op_call_start(struct env *env, uint64_t key, struct env_io *io)
+{
+    bool is_slow = key >= CALL_KEY_SLOW_FIRST;
+    enqueue(env, is_slow ? IO_CALL_QUEUES + (key - CALL_KEY_SLOW_FIRST) : key % IO_CALL_QUEUES, io);
+}
+
+static void block_loop_for(struct job *job)
+{
+    struct process *loop = job->loop;
+    loop->busy_until_ns = MAX(loop->busy_until_ns, job->event.due_ns);
+    for (; job->syncs_left > 0; job->syncs_left--) {
+        loop->busy_until_ns = sync_end_ns(job, loop->busy_until_ns);
+    }
+    finish(job);
+}
+
+static void op_file_wait(struct env_file *file)
+{
+    struct io_threads *threads = process_of(file->env)->io_threads;
+    struct job *job = first_in_queue(&threads->running, (uintptr_t)file);
+    if (job != NULL) {
+        block_loop_for(job);
+    }
+    while ((job = first_in_queue(&threads->waiting, (uintptr_t)file)) != NULL) {
+        begin(job);
+        block_loop_for(job);
+    }
+}
+
+void io_threads_attach(struct process *loop)
+{
+    static struct env_ops ops;
+    ops = *loop->env.ops;
+    ops.io_start = op_io_start;
+    ops.call_start = op_call_start;
+    ops.file_wait = op_file_wait;
+    loop->env.ops = &ops;
+    loop->io_threads = sim_alloc(sizeof(*loop->io_threads));
+    list_init(&loop->io_threads->waiting);
+    list_init(&loop->io_threads->running);
+}

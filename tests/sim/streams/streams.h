@@ -1,0 +1,70 @@
+/* Whole nodes with live streams, in simulated time (docs/internals/testing.md).
+ *
+ *   encoder.c -RTMP-> `weir node`, unchanged, on three to five machines -LL-HLS-> viewer.c
+ *
+ * faults.c injects one fault after another, and bounds the video that each may cost. The other
+ * files replace what a node takes from outside its env: loops, I/O threads, workers and the host. */
+#ifndef TESTS_SIM_STREAMS_STREAMS_H
+#define TESTS_SIM_STREAMS_STREAMS_H
+
+#include "sim.h"
+
+#define STREAMS_SECRET       "the secret of the simulation"
+#define STREAMS_PER_NODE_MAX 6
+#define STREAMS_MAX          (SIM_NODES_MAX * STREAMS_PER_NODE_MAX)
+#define CHANNEL_FORMAT       "channel%u" /* of a stream's number */
+
+enum node_port { PORT_PEER = 7101, PORT_BROKER = 7201, PORT_HTTP = 8080, PORT_RTMP = 1935 };
+
+/* --- host.c --- */
+
+/* Makes a temporary folder below `parent` the working directory. */
+void host_enter_folder(const char *parent);
+/* Removes it, and continues in its parent. */
+void host_leave_folder(void);
+/* Aborts if a step of the simulator itself has failed. */
+void require(bool has_worked, const char *step);
+
+/* --- nodes.c; it also has node_boot and machine_crash --- */
+
+/* Front nodes without the log have the highest ids. */
+void nodes_configure(unsigned n_with_log);
+
+/* --- io_threads.c --- */
+
+/* From now on, the loop's disk requests and calls share a few threads. */
+void io_threads_attach(struct process *loop);
+
+/* --- encoder.c --- */
+
+/* Creates the channels, and then streams to them. */
+void encoders_start(struct env *env, unsigned n_streams);
+/* The encoders at this node give up their connections, as after a timeout. */
+void encoders_leave(unsigned node);
+unsigned encoders_disconnects(void); /* so far */
+
+/* --- viewer.c --- */
+
+struct viewer_loss {
+    uint64_t ns; /* without a picture */
+    unsigned stream, node;
+};
+
+void viewer_start(struct env *env, unsigned stream, unsigned node);
+void viewers_reset_losses(void);
+uint64_t viewers_total_loss_ns(void);
+/* The greatest loss since the reset. Viewers at `ignored_node` don't count; 0: all do. */
+struct viewer_loss viewers_worst_loss(unsigned ignored_node);
+
+/* --- faults.c --- */
+
+struct fault_kind;
+/* NULL: unknown. */
+const struct fault_kind *fault_kind_named(const char *name);
+const struct fault_kind *fault_kind_random(void);
+/* Runs until all viewers have played for a while without a loss. False: not within `limit_s`. */
+bool run_until_steady(unsigned limit_s);
+/* Injects the fault into a steady site, heals it, and runs until the site is steady again. */
+void fault_run(const struct fault_kind *kind);
+
+#endif
