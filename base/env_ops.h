@@ -11,6 +11,7 @@
 struct env {
     const struct env_ops *ops;
     struct scheduler scheduler;
+    bool is_encrypted;
 };
 struct env_file {
     struct env *env;
@@ -93,6 +94,11 @@ struct env_ops {
     void (*listener_close)(struct env_listener *listener);
     int (*connect)(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
                    struct env_stream **ret_stream, struct error *err);
+    /* base/system/socket_options.h; both may be NULL. */
+    int (*connect_with_small_packets)(struct env *env, const char *host, uint16_t port,
+                                      env_connect_cb cb, void *data, struct env_stream **ret_stream,
+                                      struct error *err);
+    int (*stream_send_small_packets)(struct env_stream *stream);
     void (*stream_read_start)(struct env_stream *stream, env_read_cb cb);
     void (*stream_read_stop)(struct env_stream *stream);
     /* May be NULL */

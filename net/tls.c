@@ -9,6 +9,7 @@
 #include "base/admission.h"
 #include "base/descriptors.h"
 #include "base/logging.h"
+#include "base/system/socket_options.h"
 #include "base/text/strbuf.h"
 #include "net/tls_priv.h"
 
@@ -513,14 +514,15 @@ static bool expect_host(struct stream *s, const char *host)
            (SSL_set1_host(s->ssl, host) == 1 && SSL_set_tlsext_host_name(s->ssl, host) == 1);
 }
 
-static int tls_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb,
-                       void *data, struct env_stream **ret_stream, struct error *err)
+static int connect_with(__typeof__(env_connect) *connect_inner, struct env *env, const char *host,
+                        uint16_t port, env_connect_cb cb, void *data,
+                        struct env_stream **ret_stream, struct error *err)
 {
     struct tls_net *net = net_of(env);
     struct stream *s = stream_new(net);
     int rv = s == NULL || !expect_host(s, host)
                  ? error_set(err, WEIR_ENOMEM, "connect: out of memory")
-                 : env_connect(net->inner, host, port, on_connected, s, &s->inner, err);
+                 : connect_inner(net->inner, host, port, on_connected, s, &s->inner, err);
     ERR_clear_error();
     if (rv != 0) {
         if (s != NULL) {
@@ -536,6 +538,24 @@ static int tls_connect(struct env *env, const char *host, uint16_t port, env_con
     return 0;
 }
 
+static int tls_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb,
+                       void *data, struct env_stream **ret_stream, struct error *err)
+{
+    return connect_with(env_connect, env, host, port, cb, data, ret_stream, err);
+}
+
+static int tls_connect_with_small_packets(struct env *env, const char *host, uint16_t port,
+                                          env_connect_cb cb, void *data,
+                                          struct env_stream **ret_stream, struct error *err)
+{
+    return connect_with(env_connect_with_small_packets, env, host, port, cb, data, ret_stream, err);
+}
+
+static int tls_send_small_packets(struct env_stream *stream)
+{
+    return env_stream_send_small_packets(stream_of(stream)->inner);
+}
+
 static int tls_detach_fd(struct env_stream *stream)
 {
     (void)stream; /* an encrypted stream is more than its descriptor */
@@ -546,6 +566,8 @@ static const struct env_ops ops = {
     .listen = tls_listen,
     .listener_close = tls_listener_close,
     .connect = tls_connect,
+    .connect_with_small_packets = tls_connect_with_small_packets,
+    .stream_send_small_packets = tls_send_small_packets,
     .stream_read_start = tls_stream_read_start,
     .stream_read_stop = tls_stream_read_stop,
     .stream_send = tls_stream_send,
@@ -559,7 +581,7 @@ static struct tls_net *net_new(struct env *env)
 {
     struct tls_net *net = calloc(1, sizeof(*net));
     if (net != NULL) {
-        *net = (struct tls_net){.base = {.ops = &ops},
+        *net = (struct tls_net){.base = {.ops = &ops, .is_encrypted = true},
                                 .inner = env,
                                 .key_records = TLS_KEY_RECORDS,
                                 .key_updates = metric_counter("weir_tls_key_updates_total", "",

@@ -1,4 +1,5 @@
 # A role is a folder and a layer; it never includes another one. Roles share nodes/common.
+add_subdirectory(detour)
 add_subdirectory(homes)
 add_subdirectory(upstream)
 add_subdirectory(common)
@@ -19,7 +20,7 @@ add_custom_target(weir_version VERBATIM
 target_sources(weir PRIVATE ${PROJECT_BINARY_DIR}/version.c)
 set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_include_directories(weir PRIVATE ${main_root})
-target_link_libraries(weir PRIVATE weir_flags weir_nodes_homes weir_nodes_common weir_nodes_broker weir_nodes_founding weir_nodes_commands weir_clients_cli weir_media_input
+target_link_libraries(weir PRIVATE weir_flags weir_nodes_detour weir_nodes_homes weir_nodes_common weir_nodes_broker weir_nodes_founding weir_nodes_commands weir_clients_cli weir_media_input
   weir_base weir_config weir_proto weir_net weir_log weir_clients_log weir_store weir_media weir_views PkgConfig::libuv PkgConfig::jansson
   Threads::Threads)
 add_subdirectory(program)

@@ -13,6 +13,7 @@
 #include "base/descriptors.h"
 #include "base/system/shared_ports.h"
 #include "base/uv/priv.h"
+#include "base/uv/small_packets.h"
 
 #define ACCEPTS_MAX 16 /* in one turn of the loop: a rush must not delay open connections */
 #define READS_MAX   32 /* in a row, so that one sender can't occupy the loop */
@@ -47,8 +48,9 @@ struct stream {
     struct resolver_request resolve_req;
     uint16_t port; /* to connect to once the name is resolved */
     bool closing;
-    bool is_shared;    /* from a shared port */
-    unsigned n_writes; /* sends that libuv holds */
+    bool is_shared;                    /* from a shared port */
+    unsigned n_writes;                 /* sends that libuv holds */
+    struct small_writer *small_writer; /* NULL: packets have the full size */
     env_connect_cb connect_cb;
     env_read_cb read_cb;
     env_close_cb close_cb;
@@ -425,6 +427,7 @@ static void on_stream_closed(uv_handle_t *handle)
     e->n_handles--;
     env_close_cb cb = s->close_cb;
     void *data = s->close_data;
+    free(s->small_writer);
     free(s);
     if (cb != NULL) {
         cb(data);
@@ -477,6 +480,15 @@ static void on_connect(uv_connect_t *req, int status)
     connected(req->data, status);
 }
 
+static int connect_tcp(struct stream *s, const struct sockaddr_storage *addr)
+{
+    int rc = s->small_writer != NULL ? small_packets_open_socket(&s->uv.tcp, addr->ss_family) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    return uv_tcp_connect(&s->connect_req, &s->uv.tcp, (const struct sockaddr *)addr, on_connect);
+}
+
 static void on_resolved(struct resolver_request *request, const struct sockaddr_storage *found)
 {
     struct stream *s = container_of(request, struct stream, resolve_req);
@@ -484,7 +496,7 @@ static void on_resolved(struct resolver_request *request, const struct sockaddr_
     if (found != NULL) {
         struct sockaddr_storage addr = *found;
         set_port(&addr, s->port);
-        rc = uv_tcp_connect(&s->connect_req, &s->uv.tcp, (struct sockaddr *)&addr, on_connect);
+        rc = connect_tcp(s, &addr);
     }
     if (rc != 0) {
         connected(s, rc);
@@ -502,13 +514,14 @@ static int start_connecting(struct stream *s, const char *host)
         return 0;
     }
     if (numeric_address(host, s->port, &addr) == 0) {
-        return uv_tcp_connect(&s->connect_req, &s->uv.tcp, (struct sockaddr *)&addr, on_connect);
+        return connect_tcp(s, &addr);
     }
     return resolver_start(&env_uv_of(s->base.env)->resolver, host, &s->resolve_req, on_resolved);
 }
 
-int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
-                struct env_stream **ret_stream, struct error *err)
+static int open_stream(struct env *env, const char *host, uint16_t port, bool has_small_packets,
+                       env_connect_cb cb, void *data, struct env_stream **ret_stream,
+                       struct error *err)
 {
     struct stream *s = stream_new(env, is_path(host));
     if (s == NULL) {
@@ -519,7 +532,8 @@ int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb
     s->connect_cb = cb;
     s->connect_req.data = s;
     (void)snprintf(s->base.peer, sizeof(s->base.peer), "%s", ADDRESS_TEXT(host, port));
-    int rc = start_connecting(s, host);
+    bool lacks_memory = has_small_packets && net_send_small_packets(&s->base) != 0;
+    int rc = lacks_memory ? UV_ENOMEM : start_connecting(s, host);
     if (rc != 0) {
         rc = error_set(err, env_uv_status(rc), "connect to %s: %s", ADDRESS_TEXT(host, port),
                        uv_strerror(rc));
@@ -528,6 +542,19 @@ int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb
     }
     *ret_stream = &s->base;
     return 0;
+}
+
+int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
+                struct env_stream **ret_stream, struct error *err)
+{
+    return open_stream(env, host, port, false, cb, data, ret_stream, err);
+}
+
+int net_connect_with_small_packets(struct env *env, const char *host, uint16_t port,
+                                   env_connect_cb cb, void *data, struct env_stream **ret_stream,
+                                   struct error *err)
+{
+    return open_stream(env, host, port, true, cb, data, ret_stream, err);
 }
 
 /* --- Reading --- */
@@ -617,6 +644,19 @@ static void end_send(struct stream *s, struct env_send *send, int uv_status)
     env_uv_stay_awake(e);
 }
 
+static void end_small_send(uv_stream_t *stream, struct env_send *send, int uv_status)
+{
+    end_send(stream->data, send, uv_status);
+}
+
+int net_send_small_packets(struct env_stream *stream)
+{
+    struct stream *s = stream_of(stream);
+    assert(s->small_writer == NULL);
+    s->small_writer = small_writer_new(&s->uv.stream, end_small_send);
+    return s->small_writer != NULL ? 0 : WEIR_ENOMEM;
+}
+
 static void on_write(uv_write_t *req, int status)
 {
     struct env_send *send = req->data;
@@ -646,6 +686,10 @@ void net_send(struct env_stream *stream, struct env_send *send, const struct iov
               unsigned n_iov)
 {
     struct stream *s = stream_of(stream);
+    if (s->small_writer != NULL) {
+        small_writer_send(s->small_writer, send, iov, n_iov);
+        return;
+    }
     uv_stream_t *tcp = &s->uv.stream;
     uv_write_t *req = (uv_write_t *)(void *)send->impl;
     uv_buf_t bufs[1024];
@@ -680,6 +724,10 @@ ssize_t net_try_send(struct env_stream *stream, const struct iovec *iov, unsigne
     if (s->closing) {
         return WEIR_ECLOSED;
     }
+    if (s->small_writer != NULL) {
+        ssize_t written = small_writer_try_send(s->small_writer, iov, n_iov);
+        return written >= 0 ? written : env_uv_status((int)written);
+    }
     for (unsigned i = 0; i < n; i++) {
         bufs[i] = uv_buf_init(iov[i].iov_base, (unsigned)iov[i].iov_len);
     }
@@ -698,7 +746,8 @@ size_t net_try_send_file(struct env_stream *stream, const struct iovec *head,
     off_t at = (off_t)part->from;
     uv_os_fd_t socket = -1;
     ssize_t n = 0;
-    if (s->closing || uv_stream_get_write_queue_size(&s->uv.stream) > 0 ||
+    if (s->closing || s->small_writer != NULL ||
+        uv_stream_get_write_queue_size(&s->uv.stream) > 0 ||
         uv_fileno(&s->uv.handle, &socket) != 0) {
         return 0;
     }
@@ -715,5 +764,6 @@ size_t net_try_send_file(struct env_stream *stream, const struct iovec *head,
 size_t net_queued_bytes(const struct env_stream *stream)
 {
     const struct stream *s = (const struct stream *)(const void *)stream; /* base is first */
-    return uv_stream_get_write_queue_size(&s->uv.stream);
+    size_t in_writer = s->small_writer != NULL ? small_writer_queued_bytes(s->small_writer) : 0;
+    return in_writer + uv_stream_get_write_queue_size(&s->uv.stream);
 }

@@ -139,6 +139,10 @@ int net_listen(struct env *env, const char *host, uint16_t port, env_accept_cb c
 void net_listener_close(struct env_listener *listener);
 int net_connect(struct env *env, const char *host, uint16_t port, env_connect_cb cb, void *data,
                 struct env_stream **ret_stream, struct error *err);
+int net_connect_with_small_packets(struct env *env, const char *host, uint16_t port,
+                                   env_connect_cb cb, void *data, struct env_stream **ret_stream,
+                                   struct error *err);
+int net_send_small_packets(struct env_stream *stream);
 void net_read_start(struct env_stream *stream, env_read_cb cb);
 void net_read_stop(struct env_stream *stream);
 void net_read_now(struct env_stream *stream, env_read_cb cb);

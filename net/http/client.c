@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system/socket_options.h"
 #include "net/http/request.h"
 #include "net/http/streamed.h"
 
@@ -517,7 +518,7 @@ static void ignore_answer(void *data, int status, struct http_body *body)
  * timeout, and no handshake would ever complete. False: the connection is not worth it. */
 static bool call_abandon(struct http_call *call)
 {
-    bool has_tls = call->client->sockets != call->client->env;
+    bool has_tls = env_is_encrypted(call->client->sockets);
     if (!has_tls || call->conn == NULL || call->cb == NULL || call->cb == ignore_answer) {
         return false;
     }

@@ -5,5 +5,5 @@
 #   homes/    front nodes, and the homes of channel partitions
 #   groups/   consumer groups and named producers
 weir_layer(nodes/broker
-  DEPS base config net proto proto/kafka log consensus nodes/homes
+  DEPS base config net proto proto/kafka log consensus nodes/detour nodes/homes
   PKGS libuv libsodium libpcre2-8)

@@ -568,6 +568,7 @@ static int open_transport(struct broker *b, struct error *err)
                                                  .port = shard_port(node->peer.port, b->shard)};
         }
     }
+    cluster_view_list_members(&b->cluster_view);
     struct transport_options options = {
         .sockets = b->sockets,
         .self_id = b->self->id,
@@ -678,6 +679,7 @@ int broker_open(struct env *env, struct env *sockets, const struct config *confi
     }
     b->env = env;
     b->sockets = sockets != NULL ? sockets : env;
+    b->detours = o->detours;
     b->config = config;
     b->bus = o->bus;
     b->shard = o->bus != NULL ? o->shard : 0;

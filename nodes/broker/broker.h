@@ -23,7 +23,8 @@ struct broker_options {
      * others, and may close before them. */
     struct bus *bus;
     uint32_t shard;
-    struct env *kafka_tls; /* sockets of the Kafka port, with kafka.tls */
+    struct env *kafka_tls;        /* sockets of the Kafka port, with kafka.tls */
+    struct detour_table *detours; /* gets the members' addresses; may be NULL */
 };
 
 /* Opens the replicas placed on its shard and listens for peers and clients. A replica that can't be

@@ -132,6 +132,7 @@ struct broker {
     struct env_defer detached;
     struct env *env;
     struct env *sockets;
+    struct detour_table *detours; /* may be NULL */
     struct transport *transport;
     struct bandwidth pace;
     struct bandwidth compact_pace;

@@ -12,6 +12,7 @@
 #include "net/tls.h"
 #include "nodes/broker/broker.h"
 #include "nodes/broker/bus.h"
+#include "nodes/detour/sockets.h"
 
 struct broker_thread {
     const struct config *config;
@@ -22,6 +23,8 @@ struct broker_thread {
     struct env_post stop, reload, renew;
     struct tls_net *tls, *kafka_tls;       /* NULL: plain */
     struct broker_certificate certificate; /* under `lock`; "": none */
+    struct detour_table *detours;          /* NULL: peers are always dialled directly */
+    struct detour_sockets *sockets;
     struct broker *broker;
     bool closed;
     pthread_mutex_t lock;
@@ -33,6 +36,7 @@ struct broker_thread {
 
 struct broker_threads {
     struct bus *bus;
+    struct detour_table *detours;
     uint32_t n;
     struct broker_thread *at[SHARDS_MAX];
 };
@@ -64,12 +68,26 @@ static void on_stop(struct env_post *post)
     stop(post->data);
 }
 
+static int open_broker(struct broker_thread *t, const struct broker_options *options,
+                       struct error *err)
+{
+    struct env *sockets = t->tls != NULL ? tls_net_env(t->tls) : t->env;
+    if (t->detours != NULL) {
+        int rv = detour_sockets_new(t->env, sockets, t->detours, &t->sockets, err);
+        if (rv != 0) {
+            return rv;
+        }
+        sockets = detour_sockets_env(t->sockets);
+    }
+    return broker_open(t->env, sockets, t->config, options, &t->broker, err);
+}
+
 static void *run(void *arg)
 {
     struct broker_thread *t = arg;
     struct error err = {0};
     struct env_loop *loop;
-    struct broker_options options = {.bus = t->bus, .shard = t->shard};
+    struct broker_options options = {.bus = t->bus, .shard = t->shard, .detours = t->detours};
     int rv = env_loop_new(&loop, &err);
     if (rv != 0) {
         report_start(t, rv, &err);
@@ -86,8 +104,7 @@ static void *run(void *arg)
         options.kafka_tls = rv == 0 ? tls_net_env(t->kafka_tls) : NULL;
     }
     if (rv == 0) {
-        rv = broker_open(t->env, t->tls != NULL ? tls_net_env(t->tls) : NULL, t->config, &options,
-                         &t->broker, &err);
+        rv = open_broker(t, &options, &err);
     }
     if (rv != 0) {
         stop(t);
@@ -95,6 +112,7 @@ static void *run(void *arg)
         report_start(t, 0, &err);
     }
     env_loop_run_until(loop, &t->closed);
+    detour_sockets_free(t->sockets);
     env_loop_free(loop);
     tls_net_free(t->tls);
     tls_net_free(t->kafka_tls);
@@ -195,6 +213,7 @@ static int shard_start(struct broker_threads *all, const struct config *config,
     }
     t->config = config;
     t->bus = all->bus;
+    t->detours = all->detours;
     t->shard = all->n;
     pthread_mutex_init(&t->lock, NULL);
     pthread_barrier_init(&t->started, NULL, 2);
@@ -210,17 +229,19 @@ static int shard_start(struct broker_threads *all, const struct config *config,
 int broker_start(const struct config *config, struct broker_threads **ret_threads,
                  struct error *err)
 {
-    return broker_start_with(config, NULL, ret_threads, err);
+    return broker_start_with(config, NULL, NULL, ret_threads, err);
 }
 
 int broker_start_with(const struct config *config, const struct broker_certificate *certificate,
-                      struct broker_threads **ret_threads, struct error *err)
+                      struct detour_table *detours, struct broker_threads **ret_threads,
+                      struct error *err)
 {
     uint32_t shards = config->log_shards;
     struct broker_threads *all = calloc(1, sizeof(*all));
     if (all == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for the broker");
     }
+    all->detours = detours;
     int rv = shards > 1 ? bus_new(shards, &all->bus, err) : 0;
     /* One after the other: the first shard provides the cluster view. */
     do {

@@ -6,6 +6,7 @@
 #include "config/config.h"
 
 struct broker_threads;
+struct detour_table;
 
 /* The files of the certificate that Kafka's clients see. */
 struct broker_certificate {
@@ -16,9 +17,11 @@ struct broker_certificate {
  * outlive the threads. */
 int broker_start(const struct config *config, struct broker_threads **ret_threads,
                  struct error *err);
-/* The same for a node that may need a certificate. It is copied; NULL: none. */
+/* The same for a whole node. The certificate is copied, and the table of detours is borrowed. Each
+ * may be NULL. */
 int broker_start_with(const struct config *config, const struct broker_certificate *certificate,
-                      struct broker_threads **ret_threads, struct error *err);
+                      struct detour_table *detours, struct broker_threads **ret_threads,
+                      struct error *err);
 /* For new connections of Kafka's clients. Does not block. */
 void broker_use_certificate(struct broker_threads *threads,
                             const struct broker_certificate *certificate);

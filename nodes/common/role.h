@@ -16,6 +16,7 @@
 #include "views/views.h"
 
 struct calls;
+struct detour_monitor;
 struct endpoint;
 struct homes;
 struct node_directory;
@@ -61,6 +62,7 @@ struct node {
     struct http_server *internal;        /* for other nodes, over TLS; NULL without tls.* */
     struct http_client *http_client;     /* to other nodes' `internal`, at config_internal */
     struct calls *calls;                 /* between nodes; NULL on a relay */
+    struct detour_monitor *links;        /* to other nodes; NULL on a relay */
     struct transfers *transfers;         /* to outside services */
     const struct role *const *described; /* all roles with endpoints, also those that are off */
     /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */

@@ -31,6 +31,7 @@
 #include "nodes/program/acme.h"
 #include "nodes/program/check.h"
 #include "nodes/program/data_dir.h"
+#include "nodes/program/detours.h"
 #include "nodes/program/https.h"
 #include "nodes/program/invitations.h"
 #include "nodes/program/kafka_certificate.h"
@@ -61,6 +62,8 @@ struct process {
     struct tls_net *tls;          /* NULL: connections between nodes are not encrypted */
     struct https *https;          /* NULL: plain ports only */
     struct supervisor *processes; /* in front of the public ports; NULL: none */
+    struct detour_table *detour_table;
+    struct detours *detours;
     struct acme *acme;
     struct invitations *invitations;
     struct watch watch;
@@ -171,7 +174,7 @@ static int http_start(struct process *p, struct error *err)
         rv = http_server_trust(p->node.http, p->config.http_proxies, err);
     }
     rv = rv == 0 ? https_start(&p->node, &p->https, err) : rv;
-    if (rv == 0 && p->node.sockets != NULL) {
+    if (rv == 0 && p->tls != NULL) {
         rv =
             serve(p, "listen.internal", p->node.sockets, &listen->internal, &p->node.internal, err);
     }
@@ -181,6 +184,9 @@ static int http_start(struct process *p, struct error *err)
     /* Routes come last: node_routes must know whether there is an internal server. */
     if (rv == 0) {
         rv = calls_start(&p->node, err);
+    }
+    if (rv == 0) {
+        rv = detours_add_routes(p->detours, err);
     }
     if (rv == 0) {
         rv = acme_start(&p->node, p->https, &p->acme, err);
@@ -374,14 +380,34 @@ static int processes_start(struct process *p, struct error *err)
 
 /* --- Starting --- */
 
+static int sockets_open(struct process *p, struct error *err)
+{
+    struct env *direct = p->node.env;
+    if (config_has_tls(&p->config)) {
+        const struct tls_files files = {p->config.tls_ca, p->config.tls_cert, p->config.tls_key};
+        int rv = tls_net_new(p->node.env, &files, &p->tls, err);
+        if (rv != 0) {
+            return rv;
+        }
+        check_certificate(p->tls, &p->config);
+        direct = tls_net_env(p->tls);
+    }
+    p->detour_table = detour_table_new(&p->config);
+    if (p->detour_table == NULL) {
+        return error_set(err, WEIR_ENOMEM, "no memory for detours");
+    }
+    return detours_start(&p->node, direct, p->detour_table, &p->detours, err);
+}
+
 static int log_start(struct process *p, struct error *err)
 {
     struct broker_certificate certificate;
     if (!config_has_kafka_tls(&p->config)) {
-        return broker_start(&p->config, &p->broker, err);
+        return broker_start_with(&p->config, NULL, p->detour_table, &p->broker, err);
     }
     int rv = kafka_certificate_choose(&p->node, &certificate, err);
-    return rv == 0 ? broker_start_with(&p->config, &certificate, &p->broker, err) : rv;
+    return rv == 0 ? broker_start_with(&p->config, &certificate, p->detour_table, &p->broker, err)
+                   : rv;
 }
 
 static int start(struct process *p, struct error *err)
@@ -394,13 +420,8 @@ static int start(struct process *p, struct error *err)
         watch_reserve(p->node.env, &p->config);
     }
     rv = rv == 0 ? topics_settle(p->node.env, &p->config, err) : rv;
-    if (rv == 0 && config_has_tls(&p->config)) {
-        const struct tls_files files = {p->config.tls_ca, p->config.tls_cert, p->config.tls_key};
-        rv = tls_net_new(p->node.env, &files, &p->tls, err);
-        p->node.sockets = rv == 0 ? tls_net_env(p->tls) : NULL;
-    }
-    if (p->tls != NULL) {
-        check_certificate(p->tls, &p->config);
+    if (rv == 0) {
+        rv = sockets_open(p, err);
     }
     for (; logged < p->config.n_warnings; logged++) {
         log_warn("configuration", "what=\"%s\"", p->config.warnings[logged]);
@@ -463,6 +484,7 @@ static int run(struct process *p)
         systemd_notify_ready();
     }
     env_loop_run_until(p->loop, &p->down);
+    detours_free(p->detours);
     if (p->broker != NULL) {
         broker_stop(p->broker);
     }
@@ -471,6 +493,7 @@ static int run(struct process *p)
     https_free(p->https);
     supervisor_free(p->processes);
     env_loop_free(p->loop);
+    detour_table_free(p->detour_table);
     tls_net_free(p->tls);
     if (p->lock_fd >= 0) {
         (void)close(p->lock_fd);

@@ -9,6 +9,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/file.h"
 #include "nodes/broker/cluster/placement.h"
+#include "nodes/detour/table.h"
 #include "nodes/homes/table.h"
 
 #define FOLD_BYTES      (1u << 20) /* in one turn of the loop */
@@ -271,11 +272,28 @@ void cluster_view_hold_back_older(const struct cluster_view *m)
     transport_hold_back_older(m->broker->transport, level);
 }
 
+void cluster_view_list_members(const struct cluster_view *m)
+{
+    struct broker *b = m->broker;
+    if (b->detours == NULL || b->shard != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < m->cluster.n_nodes; i++) {
+        const struct cluster_node *n = &m->cluster.nodes[i];
+        const struct config_node *at = own_line_addresses(b, n);
+        if (at != NULL && n->state != CLUSTER_REMOVED) {
+            detour_table_list(b->detours, DETOUR_FROM_LOG, at);
+        }
+    }
+    detour_table_end_list(b->detours, DETOUR_FROM_LOG);
+}
+
 static void add_peers(struct cluster_view *m)
 {
     struct broker *b = m->broker;
     cluster_view_hold_back_older(m);
     own_line_compare(b);
+    cluster_view_list_members(m);
     for (unsigned i = 0; i < m->cluster.n_nodes; i++) {
         const struct cluster_node *n = &m->cluster.nodes[i];
         const struct config_node *at = own_line_addresses(b, n);

@@ -53,6 +53,9 @@ void cluster_view_close(struct cluster_view *m);
  * lose created topics. Called when the transport is opened, and with each change of the view. */
 void cluster_view_hold_back_older(const struct cluster_view *m);
 
+/* Gives the members' addresses to the table of detours, at the same times. */
+void cluster_view_list_members(const struct cluster_view *m);
+
 /* For all shards but the first: applies the newer view of the bus. */
 void cluster_view_follow(struct cluster_view *m);
 /* A peer reported the cluster's id. */

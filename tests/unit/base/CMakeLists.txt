@@ -1,4 +1,5 @@
 weir_test(bytes SOURCES test_bytes.c DEPS base)
+weir_test(small_packets SOURCES test_small_packets.c DEPS base PKGS libuv)
 weir_test(env_cost SOURCES test_env_cost.c
   LIBS -Wl,--wrap=uv_write,--wrap=fdatasync,--wrap=posix_fadvise,--wrap=pwritev,--wrap=open
   DEPS base PKGS libuv)
