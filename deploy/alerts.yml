@@ -128,6 +128,29 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations: {summary: "Channels are live, but no video is stored."}
+      # The objective is 99.99 %. The short windows end each alert soon after its cause.
+      - alert: WeirVideoBudgetBurnsFast
+        expr: >-
+          sum by (job) (rate(weir_ingest_late_seconds_total[1h]))
+          > 14.4 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[1h]))
+          and sum by (job) (rate(weir_ingest_late_seconds_total[5m]))
+          > 14.4 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[5m]))
+          or sum by (job) (rate(weir_ingest_late_seconds_total[6h]))
+          > 6 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[6h]))
+          and sum by (job) (rate(weir_ingest_late_seconds_total[30m]))
+          > 6 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[30m]))
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Late video will use up a month's error budget within five days."}
+      - alert: WeirVideoBudgetBurns
+        expr: >-
+          sum by (job) (rate(weir_ingest_late_seconds_total[3d]))
+          > 1 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[3d]))
+          and sum by (job) (rate(weir_ingest_late_seconds_total[6h]))
+          > 1 * 0.0001 * sum by (job) (rate(weir_ingest_sent_seconds_total[6h]))
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Less than 99.99 % of the video is published in time."}
       - alert: WeirLogLinesDropped
         expr: increase(weir_logging_dropped_total[10m]) > 0
         for: 1m

@@ -1,11 +1,11 @@
-#include "nodes/ingest/feed.h"
-
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/backoff.h"
 #include "base/env_pair.h"
 #include "base/logging.h"
 #include "base/metrics.h"
@@ -13,10 +13,7 @@
 #include "media/intake/dates.h"
 #include "media/package/rendition.h"
 #include "nodes/common/stream_settings.h"
-#include "nodes/ingest/homes/candidates.h"
-#include "nodes/ingest/position.h"
-#include "nodes/ingest/sender.h"
-#include "proto/calls/media.pb-c.h"
+#include "nodes/ingest/feed_priv.h"
 #include "proto/lifecycle.pb-c.h"
 
 METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
@@ -25,7 +22,6 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 /* Two round trips to a node that has just answered: a slower one has died since. */
 #define DIAL_TIMEOUT_MS 1000
 #define RETRY_US        200000
-#define AVOID_NS        3000000000ull  /* a node that failed is not chosen for this long */
 #define NO_SPACE_NS     10000000000ull /* longer than a worker lasts without space */
 /* So many missed beats mean a dead node. 1,500 ms is above any stall of a working node's loop, and
  * below a long rebuffering of players. */
@@ -33,77 +29,14 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 /* On the link: a worker that far behind counts as dead. */
 #define QUEUED_BYTES_MAX (24u << 20)
 #define FROM_WORKER_MAX  (1u << 20)
-#define LOAD_UNKNOWN     UINT32_MAX
 #define PATH_SIZE        1024
 #define PLAN_FRAMES      8   /* between two checks of the plan */
 #define UPGRADE_FRAMES   300 /* that a new codec waits for all nodes to know it */
-/* A stream that is only packaged stays here unless this node has so much more load: that saves a hop. */
-#define OWN_NODE_BONUS 300
-/* A node that is no home is chosen when it has so much less load: each part makes more hops. */
-#define AWAY_PENALTY 300
+/* Each replacement costs a record, a process and a replay. */
+#define FREE_REPLACEMENTS 3
+#define REPLACEMENT_NS    10000000000ull /* without one: an earlier one is forgotten */
+#define PAUSE_DOUBLINGS   4
 
-/* States:
- *   EMPTY      the first key frame has come          -> CHOOSING
- *   WAITING    the retry timer fires                 -> CHOOSING
- *   CHOOSING   all nodes have answered               -> ASSIGNING
- *   ASSIGNING  the assignment is folded              -> ASSIGNED; fenced: OVER
- *   ASSIGNED   the tracker has the assignment        -> DIALLING
- *   DIALLING   the link is open and fed              -> RUNNING
- *   RUNNING    the link is lost or silent            -> CHOOSING; END has come: OVER
- * Any other failure leads to WAITING. */
-enum feed_state {
-    FEED_EMPTY,
-    FEED_WAITING,
-    FEED_CHOOSING,
-    FEED_ASSIGNING,
-    FEED_ASSIGNED,
-    FEED_DIALLING,
-    FEED_RUNNING,
-    FEED_OVER
-};
-
-struct load_query {
-    struct feed *feed;
-    struct call *call; /* NULL: none open */
-    uint32_t load;
-};
-
-struct feed {
-    struct node *node;
-    struct feed_options options;
-    struct feed_events events;
-    enum feed_state state;
-    struct backlog backlog;
-    bool finishing, freed, watched;
-    bool all_know_dates;
-    bool has_sound_failed; /* so it no longer pauses */
-    uint64_t lacks_space_until_ns;
-    struct dates dates;
-    struct dates_meter meter;
-    struct plan_input input;
-    struct plan wanted, tried; /* now; by any worker of this feed */
-    bool replaces_source;      /* the wanted ones do */
-    struct plan numbered;      /* of the present worker */
-    struct wire_start start;   /* of the present worker */
-    unsigned n_frames;
-    struct env_timer timer;
-    struct candidates candidates;
-    struct load_query queries[CANDIDATES_MAX]; /* one for each */
-    struct avoided avoided[CANDIDATES_MAX];
-    unsigned n_failures; /* of chosen nodes, and of rounds without one */
-    struct config_node chosen;
-    struct view_submit submit;
-    bool submitting; /* its callback will come */
-    int64_t worker_epoch;
-    struct position position;
-    struct http_call *dial;
-    struct env_stream *link;
-    struct sender sender;
-    unsigned beats_missed; /* since the last byte from the link */
-    struct bytes in;
-};
-
-static void choose(struct feed *f);
 static void on_link_read(struct env_stream *link, const uint8_t *data, size_t n, int status);
 
 /* --- Start and stop --- */
@@ -176,20 +109,41 @@ static void feed_end(struct feed *f, int status, const char *text)
 static void on_retry(struct env_timer *timer)
 {
     struct feed *f = timer->data;
-    choose(f);
+    feed_choose(f);
 }
 
-static void retry(struct feed *f)
+static void retry_after(struct feed *f, uint64_t pause_us)
 {
     detach(f);
     f->state = FEED_WAITING;
-    env_timer_start(&f->timer, RETRY_US, on_retry);
+    env_timer_start(&f->timer, pause_us, on_retry);
 }
 
-static void avoid_chosen(struct feed *f)
+void feed_retry(struct feed *f)
 {
-    f->avoided[f->n_failures++ % CANDIDATES_MAX] =
-        (struct avoided){f->chosen.id, env_now_ns(f->node->env) + AVOID_NS};
+    retry_after(f, RETRY_US);
+}
+
+/* Counts one, and returns the pause before it. */
+static uint64_t charge_replacement(struct feed *f)
+{
+    uint64_t now_ns = env_now_ns(f->node->env);
+    uint64_t forgotten = (now_ns - f->replaced_ns) / REPLACEMENT_NS;
+    unsigned n = f->n_replacements - (unsigned)MIN(forgotten, f->n_replacements);
+    f->replaced_ns = now_ns;
+    f->n_replacements = MIN(n + 1, FREE_REPLACEMENTS + PAUSE_DOUBLINGS);
+    return n < FREE_REPLACEMENTS ? 0 : backoff(RETRY_US, n - FREE_REPLACEMENTS, UINT32_MAX);
+}
+
+static void replace_worker(struct feed *f, uint64_t least_pause_us)
+{
+    uint64_t pause_us = charge_replacement(f);
+    if (pause_us > 0 || least_pause_us > 0) {
+        retry_after(f, MAX(pause_us, least_pause_us));
+        return;
+    }
+    detach(f);
+    feed_choose(f); /* at once: viewers wait */
 }
 
 static const struct lifecycle_channel *own_channel(const struct feed *f)
@@ -264,8 +218,7 @@ static bool plan(struct feed *f, const struct lifecycle_channel *c)
     return lacks && all_know_plans(f, c);
 }
 
-/* True when the next worker is likely to encode from its start. */
-static bool encodes(const struct feed *f)
+bool feed_encodes(const struct feed *f)
 {
     const struct lifecycle_channel *c = own_channel(f);
     uint32_t bits = c != NULL ? ~on_demand(f, c, &f->wanted) : UINT32_MAX;
@@ -275,6 +228,21 @@ static bool encodes(const struct feed *f)
         }
     }
     return encodes_any(&f->wanted, bits);
+}
+
+/* After a long fault, a replay would load the disks while viewers wait for live video. */
+static void drop_outdated(struct feed *f, const struct lifecycle_channel *c)
+{
+    struct backlog *b = &f->backlog;
+    int64_t needed_us = position_needed_us(c, 0);
+    bool has_gap = needed_us != BACKLOG_NONE && needed_us < b->first_key_us;
+    bool is_outdated = f->options.delay->age_ms >= (has_gap ? DELAY_FAR_MS : DELAY_MAX_MS);
+    if ((f->skips_ahead || is_outdated) && !f->finishing && b->last_key_us > c->end_us) {
+        log_warn("video_skipped", "channel=%s ms=%" PRId64, f->options.channel,
+                 (b->last_key_us - c->end_us) / 1000);
+        backlog_trim(b, b->last_key_us);
+    }
+    f->skips_ahead = false;
 }
 
 /* Sets f->position and f->start. */
@@ -354,88 +322,16 @@ static void push(struct feed *f, struct backlog_frame *frame)
         return;
     }
     if (f->state == FEED_EMPTY && frame->key_us != BACKLOG_NONE) {
-        choose(f);
+        feed_choose(f);
     } else if (f->state == FEED_RUNNING) {
         bool stuck = env_stream_queued_bytes(f->link) > QUEUED_BYTES_MAX;
         if (stuck || !send_frame(f, frame)) {
             log_warn("feed_stuck", "channel=%s epoch=%" PRId64, f->options.channel,
                      f->worker_epoch);
-            avoid_chosen(f);
-            retry(f);
+            feed_avoid_chosen(f);
+            replace_worker(f, RETRY_US);
         }
     }
-}
-
-/* --- Choosing a node --- */
-
-static void assign(struct feed *f);
-
-static int64_t weighted_load(const struct feed *f, unsigned candidate)
-{
-    int64_t load = f->queries[candidate].load;
-    if (candidate >= f->candidates.n_homes) {
-        return load + AWAY_PENALTY;
-    }
-    if (f->candidates.at[candidate]->id != f->node->self->id) {
-        return load;
-    }
-    return load - (encodes(f) ? 1 : OWN_NODE_BONUS);
-}
-
-static void choose_best(struct feed *f)
-{
-    const struct config_node *best = NULL;
-    int64_t least = INT64_MAX;
-    for (unsigned i = 0; i < f->candidates.n; i++) {
-        int64_t load = weighted_load(f, i);
-        if (f->queries[i].load != LOAD_UNKNOWN && load < least) {
-            least = load;
-            best = f->candidates.at[i];
-        }
-    }
-    if (best == NULL) {
-        log_warn("no_transcode_node", "channel=%s", f->options.channel);
-        memset(f->avoided, 0, sizeof(f->avoided));
-        f->n_failures++;
-        retry(f);
-        return;
-    }
-    f->chosen = *best;
-    assign(f);
-}
-
-static void choose_if_answered(struct feed *f)
-{
-    for (unsigned i = 0; i < f->candidates.n; i++) {
-        if (f->queries[i].call != NULL) {
-            return;
-        }
-    }
-    choose_best(f);
-}
-
-static void on_load(void *data, int rc, const void *reply)
-{
-    struct load_query *q = data;
-    const Weir__WorkerLoadReply *m = reply;
-    q->load = rc == 0 ? m->load : LOAD_UNKNOWN;
-    choose_if_answered(q->feed);
-}
-
-static void choose(struct feed *f)
-{
-    const Weir__WorkerLoadRequest request = WEIR__WORKER_LOAD_REQUEST__INIT;
-    env_timer_stop(&f->timer);
-    f->state = FEED_CHOOSING;
-    candidates_find(f->node, f->options.channel, f->n_failures, &f->candidates);
-    for (unsigned i = 0; i < f->candidates.n; i++) {
-        struct load_query *q = &f->queries[i];
-        *q = (struct load_query){.feed = f, .load = LOAD_UNKNOWN};
-        if (!candidate_is_avoided(f->avoided, f->candidates.at[i], env_now_ns(f->node->env))) {
-            (void)call_node(f->node, f->candidates.at[i], &request.base, on_load, q, &q->call);
-        }
-    }
-    choose_if_answered(f);
 }
 
 /* --- Assigning --- */
@@ -456,7 +352,7 @@ static void on_assigned(struct view_submit *submit, int status, enum verdict ver
     } else if (status != 0 || verdict != VERDICT_OK) {
         log_warn("assign_failed", "channel=%s error=\"%s\"", f->options.channel,
                  status != 0 ? error_name(status) : verdict_name(verdict));
-        retry(f);
+        feed_retry(f);
     } else {
         f->worker_epoch = submit->offset;
         f->state = FEED_ASSIGNED;
@@ -484,7 +380,7 @@ void feed_on_state(struct feed *f)
     }
 }
 
-static void assign(struct feed *f)
+void feed_assign(struct feed *f)
 {
     Weir__TranscodeAssign assign = WEIR__TRANSCODE_ASSIGN__INIT;
     assert(!f->submitting);
@@ -496,7 +392,7 @@ static void assign(struct feed *f)
     int rc = views_submit_message(f->node->views, VIEW_LIFECYCLE, f->options.channel, &assign.base,
                                   &f->submit, on_assigned);
     if (rc < 0) {
-        retry(f);
+        feed_retry(f);
         return;
     }
     f->submitting = true;
@@ -508,8 +404,7 @@ static void lost(struct feed *f, int status)
 {
     log_warn("transcode_lost", "channel=%s node=%s epoch=%" PRId64 " error=\"%s\"",
              f->options.channel, f->chosen.name, f->worker_epoch, error_name(status));
-    detach(f);
-    choose(f); /* at once: viewers wait */
+    replace_worker(f, 0);
 }
 
 /* Counts loop iterations instead of clock time. A stall of this loop, however long, is one missed
@@ -521,7 +416,7 @@ static void on_beat_missed(struct env_timer *timer)
         env_timer_start(timer, WIRE_BEAT_MS * 1000, on_beat_missed);
         return;
     }
-    avoid_chosen(f);
+    feed_avoid_chosen(f);
     lost(f, WEIR_ETIMEOUT);
 }
 
@@ -541,7 +436,7 @@ static bool follow_plan(struct feed *f, const struct lifecycle_channel *c)
     }
     log_info("renditions_changed", "channel=%s", f->options.channel);
     detach(f);
-    choose(f);
+    feed_choose(f);
     return true;
 }
 
@@ -553,8 +448,8 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
     if (stream == NULL) {
         log_warn("transcode_dial_failed", "channel=%s node=%s status=%d", f->options.channel,
                  f->chosen.name, status);
-        avoid_chosen(f);
-        retry(f);
+        feed_avoid_chosen(f);
+        replace_worker(f, RETRY_US);
         return;
     }
     f->link = f->sender.link = stream;
@@ -569,7 +464,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
              f->options.channel, f->chosen.name, f->worker_epoch, f->position.next[0].msn,
              f->position.next[0].part, encodes_any(&f->wanted, UINT32_MAX));
     if (!replay(f)) {
-        retry(f);
+        feed_retry(f);
         return;
     }
     sender_flush(&f->sender);
@@ -611,6 +506,7 @@ static void dial(struct feed *f)
         feed_end(f, WEIR_EFENCED, "another publisher took over");
         return;
     }
+    drop_outdated(f, c);
     prepare_start(f, c);
     bool too_new = !f->start.planned && (f->input.codec != CODEC_H264 || f->input.opus);
     if (too_new && f->n_frames > UPGRADE_FRAMES) {
@@ -620,7 +516,7 @@ static void dial(struct feed *f)
         return;
     }
     if (too_new || p->from_us == BACKLOG_NONE) { /* or its key frame is still to come */
-        retry(f);
+        feed_retry(f);
         return;
     }
     struct strbuf b = strbuf_over(path, sizeof(path));
@@ -643,7 +539,7 @@ static void dial(struct feed *f)
     f->state = FEED_DIALLING;
     if (http_dial_upgrade(f->node->http_client, &options, "weir-flv", on_dialled, f, &f->dial,
                           NULL) < 0) {
-        retry(f);
+        feed_retry(f);
     }
 }
 
@@ -744,7 +640,7 @@ void feed_track(struct feed *f, const struct wire_track *input)
     if (picture && f->all_know_dates &&
         dates_measure(&f->dates, &f->meter, &input->video, env_wall_ms(f->node->env)) &&
         f->state == FEED_RUNNING && !send_own(f, WIRE_DATE, &f->dates.all[f->dates.n - 1])) {
-        retry(f);
+        feed_retry(f);
     }
     push(f, backlog_add(&f->backlog, input));
 }
@@ -753,7 +649,29 @@ void feed_finish(struct feed *f)
 {
     f->finishing = true;
     if (f->state == FEED_RUNNING && !send_own(f, WIRE_FINISH, NULL)) {
-        retry(f);
+        feed_retry(f);
+    }
+}
+
+uint32_t feed_working_node(const struct feed *f)
+{
+    return f->state == FEED_RUNNING ? f->chosen.id : f->node->self->id;
+}
+
+void feed_move_worker(struct feed *f, uint32_t node_id)
+{
+    f->preferred_id = node_id;
+    if (f->state == FEED_RUNNING) {
+        feed_avoid_chosen(f);
+        lost(f, WEIR_EUNAVAILABLE);
+    }
+}
+
+void feed_skip_ahead(struct feed *f)
+{
+    f->skips_ahead = true;
+    if (f->state == FEED_RUNNING) {
+        replace_worker(f, 0);
     }
 }
 

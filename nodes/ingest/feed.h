@@ -3,20 +3,23 @@
  * Picks the least loaded candidate (homes/candidates.h), commits a TranscodeAssign (its offset is the worker's
  * epoch), opens the link and replays the backlog from the log's position. Repeats this when the
  * link breaks or is silent for 1,500 ms, and when the stream needs more renditions (media/intake/plan.h).
- * States: see the table in feed.c. Loop thread. */
+ * A worker that waits for storage stays. After a few replacements, each further one waits longer.
+ * States: see the table in feed_priv.h. Loop thread. */
 #ifndef NODES_INGEST_FEED_H
 #define NODES_INGEST_FEED_H
 
 #include "nodes/common/role.h"
 #include "nodes/ingest/backlog.h"
 #include "nodes/ingest/homes/tracker.h"
+#include "nodes/ingest/progress/delay.h"
 
 struct feed;
 
 struct feed_options {
     char channel[NAME_LEN_MAX + 1];
-    struct tracker *tracker; /* of the channel; borrowed */
-    struct pool *pool;       /* borrowed; may be NULL */
+    struct tracker *tracker;   /* of the channel; borrowed */
+    const struct delay *delay; /* of the session; borrowed */
+    struct pool *pool;         /* borrowed; may be NULL */
     int64_t session_epoch;
     bool on_demand;  /* qualities without viewers pause */
     int64_t wall_ms; /* start of the timeline */
@@ -46,6 +49,12 @@ void feed_track(struct feed *f, const struct wire_track *input);
 bool feed_is_watched(const struct feed *f);
 /* True when full disks have refused a part within the last seconds. */
 bool feed_lacks_space(const struct feed *f);
+/* The id of the worker's node. While no worker runs, it is this node's. */
+uint32_t feed_working_node(const struct feed *f);
+/* Replaces a running worker, if possible by one on that node. */
+void feed_move_worker(struct feed *f, uint32_t node_id);
+/* The next worker starts at the newest key frame, behind a discontinuity. Replaces a running one. */
+void feed_skip_ahead(struct feed *f);
 /* No more frames follow: the worker sends the rest of its output. */
 void feed_finish(struct feed *f);
 

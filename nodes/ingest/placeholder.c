@@ -1,6 +1,7 @@
 #include "nodes/ingest/placeholder.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "media/codec/aac.h"
 #include "media/intake/still.h"
@@ -14,9 +15,11 @@
 struct placeholder {
     struct publisher base;
     struct node *node;
+    const struct grace *grace;
+    char channel[NAME_LEN_MAX + 1];
     struct env_timer timer;
     struct bytes body;
-    uint64_t start_ns, end_ns;
+    uint64_t start_ns, end_ns, ticked_ns;
     uint32_t n_pictures, n_sounds;
 };
 
@@ -47,7 +50,7 @@ static void emit_until(struct placeholder *p, uint64_t now_ms)
         emit(p, RTMP_AUDIO, true, 0, stereo, sizeof(stereo));
     }
     for (uint32_t picture_ms; (picture_ms = p->n_pictures * PICTURE_MS) <= now_ms;) {
-        uint32_t sound_ms = p->n_sounds * FRAME_SAMPLES / SAMPLES_PER_MS;
+        uint32_t sound_ms = (uint32_t)((uint64_t)p->n_sounds * FRAME_SAMPLES / SAMPLES_PER_MS);
         if (sound_ms < picture_ms) {
             emit(p, RTMP_AUDIO, false, sound_ms, silence, len);
             p->n_sounds++;
@@ -62,7 +65,11 @@ static void on_timer(struct env_timer *timer)
 {
     struct placeholder *p = timer->data;
     uint64_t now_ns = env_now_ns(p->node->env);
-    if (now_ns >= p->end_ns) {
+    if (grace_is_paused(p->grace, p->channel)) {
+        p->end_ns += now_ns - p->ticked_ns;
+    }
+    p->ticked_ns = now_ns;
+    if (now_ns >= p->end_ns && !grace_has_report(p->grace, p->channel)) {
         session_unpublish(p->base.session);
         session_line_down(p->base.session, "timeout");
         return;
@@ -113,8 +120,8 @@ static const struct publisher_ops ops = {
 };
 
 int placeholder_session_new(struct node *node, const struct session_owner *owner,
-                            const struct lifecycle_channel *channel, uint64_t length_ms,
-                            struct session **ret_session)
+                            const struct grace *grace, const struct lifecycle_channel *channel,
+                            uint64_t length_ms, struct session **ret_session)
 {
     struct placeholder *p = calloc(1, sizeof(*p));
     if (p == NULL || env_timer_init(node->env, &p->timer) < 0) {
@@ -124,8 +131,10 @@ int placeholder_session_new(struct node *node, const struct session_owner *owner
     p->base.ops = &ops;
     p->base.origin = channel->broadcast.origin;
     p->node = node;
+    p->grace = grace;
+    memcpy(p->channel, channel->name, sizeof(p->channel));
     p->timer.data = p;
-    p->start_ns = env_now_ns(node->env);
+    p->start_ns = p->ticked_ns = env_now_ns(node->env);
     p->end_ns = p->start_ns + length_ms * MS_NS;
     bytes_init(&p->body, RTMP_MESSAGE_MAX);
     int rc = session_new(node, owner, &p->base, ret_session);

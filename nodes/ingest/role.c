@@ -1,8 +1,4 @@
-/* The ingest role: encoders' connections, and the end of abandoned broadcasts.
- *
- * Every ingest node watches the live channels that it serves. It ends a channel that has had neither a claim nor a
- * part for media.grace_ms, by this node's clock (silence.h). The record names the epoch and the
- * last activity seen: the fold counts it once, and ignores it when this node's view was behind. */
+/* The ingest role: encoders' connections, and the events and calls that their sessions need. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,9 +10,11 @@
 #include "base/metrics.h"
 #include "net/outbound/dial.h"
 #include "nodes/common/calls/calls.h"
+#include "nodes/common/encoders/path_check.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/homes/homes.h"
 #include "nodes/ingest/browser/input.h"
+#include "nodes/ingest/grace/grace.h"
 #include "nodes/ingest/homes/answers.h"
 #include "nodes/ingest/machine.h"
 #include "nodes/ingest/placeholder.h"
@@ -25,7 +23,6 @@
 #include "nodes/ingest/rerun/reruns.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/session.h"
-#include "nodes/ingest/silence.h"
 #include "nodes/ingest/srt_publisher.h"
 #include "nodes/ingest/standby.h"
 #include "nodes/ingest/udp/whip_publisher.h"
@@ -38,16 +35,6 @@
 
 #define SESSIONS_MAX 1024
 #define ENCODERS_MAX 8 /* of one channel */
-#define WATCH_US     1000000
-#define STAGGER_MS   1000 /* between nodes: mostly the first one's record ends it */
-#define ENDS_MAX     64   /* records in flight */
-
-/* The end of an abandoned broadcast, in flight. */
-struct ending {
-    struct ingest *role;
-    char channel[NAME_LEN_MAX + 1]; /* "": free */
-    struct view_submit submit;
-};
 
 /* An encoder's connection with its session. Admission counts it until its stream key is
  * verified. */
@@ -61,12 +48,13 @@ struct ingest {
     struct node *node;
     struct admission admission;
     struct env_listener *listener, *secure; /* the latter may be NULL */
-    struct env_timer watch, reach_timer;
+    struct env_timer reach_timer;
     struct reach reach;
     struct reach majority; /* also counts dead processes; only for the metric */
     struct metric *cut_off;
     struct hold_watch holds;
-    struct silence *silence;
+    struct grace *grace;
+    struct path_checks path_checks;
     struct machine *machine;
     struct pulls *pulls; /* NULL: stopped */
     struct answers answers;
@@ -76,8 +64,6 @@ struct ingest {
     struct udp_input *srt, *whip; /* NULL: no such address */
     struct seat *seats[SESSIONS_MAX];
     unsigned n_seats;
-    struct ending endings[ENDS_MAX];
-    unsigned n_endings;
     bool stopping;
     void (*stopped)(void *data);
     void *stopped_data;
@@ -118,6 +104,12 @@ static bool on_authenticated(void *data, const char *channel)
     return true;
 }
 
+static struct session_owner owner_of(struct ingest *in, struct seat *seat)
+{
+    return (struct session_owner){seat, on_session_closed, on_authenticated, &in->holds,
+                                  &in->reach};
+}
+
 static void on_evicted(struct admission_entry *entry)
 {
     struct seat *seat = container_of(entry, struct seat, admission_entry);
@@ -148,7 +140,7 @@ static void on_accept(struct env_listener *listener, struct env_stream *stream)
         env_stream_close(stream, NULL, NULL);
         return;
     }
-    struct session_owner owner = {seat, on_session_closed, on_authenticated, &in->holds};
+    struct session_owner owner = owner_of(in, seat);
     int rc = rtmp_session_new(in->node, &owner, stream, &seat->session);
     if (rc < 0) {
         log_error("ingest_failed", "error=\"%s\"", error_name(rc));
@@ -179,7 +171,7 @@ static int on_srt_caller(void *data, struct publisher *publisher)
         publisher->ops->free(publisher);
         return WEIR_EBUSY;
     }
-    const struct session_owner owner = {seat, on_session_closed, on_authenticated, &in->holds};
+    const struct session_owner owner = owner_of(in, seat);
     int rc = session_new(in->node, &owner, publisher, &seat->session);
     if (rc < 0) {
         seat_free(seat);
@@ -256,6 +248,7 @@ static void on_standby(void *data, struct incoming *call, const void *request)
     for (unsigned i = 0; i < in->n_seats; i++) {
         reply.is_held |= session_on_standby(in->seats[i]->session, m->channel, rank, m->probe);
     }
+    reply.is_reported = grace_has_report(in->grace, m->channel);
     call_reply(call, &reply.base);
 }
 
@@ -275,42 +268,9 @@ static void serve_health(void *data, struct incoming *call, const void *message)
 
 /* --- Abandoned broadcasts --- */
 
-static void stop_if_done(struct ingest *in)
+static bool is_live_here(void *data, const char *channel)
 {
-    if (in->stopping && in->n_endings == 0 && in->browser == NULL && in->pulls == NULL &&
-        in->reruns == NULL) {
-        void (*stopped)(void *data) = in->stopped;
-        void *data = in->stopped_data;
-        silence_free(in->silence);
-        free(in);
-        stopped(data);
-    }
-}
-
-static void on_ended(struct view_submit *submit, int status, enum verdict verdict)
-{
-    struct ending *e = submit->data;
-    struct ingest *in = e->role;
-    if (status == 0 && verdict == VERDICT_OK) {
-        log_info("broadcast_timed_out", "channel=%s", e->channel);
-    }
-    e->channel[0] = 0;
-    in->n_endings--;
-    stop_if_done(in);
-}
-
-static bool is_ending(const struct ingest *in, const char *channel)
-{
-    for (unsigned i = 0; i < ENDS_MAX; i++) {
-        if (strcmp(in->endings[i].channel, channel) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_live_here(const struct ingest *in, const char *channel)
-{
+    const struct ingest *in = data;
     for (unsigned i = 0; i < in->n_seats; i++) {
         if (session_is_live(in->seats[i]->session, channel)) {
             return true;
@@ -319,33 +279,11 @@ static bool is_live_here(const struct ingest *in, const char *channel)
     return false;
 }
 
-static int submit_end(struct ingest *in, struct ending *e, const struct lifecycle_channel *c)
-{
-    char reason[] = "timeout";
-    Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
-    (void)snprintf(e->channel, sizeof(e->channel), "%s", c->name);
-    m.session_epoch = c->session_epoch;
-    m.reason = reason;
-    m.idle_since_ms = lifecycle_active_ms(c);
-    e->role = in;
-    e->submit.data = e;
-    return views_submit_message(in->node->views, VIEW_LIFECYCLE, e->channel, &m.base, &e->submit,
-                                on_ended);
-}
-
-/* The silence after which this node ends a channel. */
-static uint64_t patience_ms(const struct ingest *in, const char *channel)
-{
-    const struct node *node = in->node;
-    uint64_t rank = homes_rank(node->homes, homes_partition(node->homes, channel), 0);
-    return node->config->media_grace_ms + rank * STAGGER_MS;
-}
-
 /* Every home offers one, and the first claim wins. A placeholder is never replaced by another one:
  * that would start the grace time again. */
-static void offer_placeholder(struct ingest *in, const struct lifecycle_channel *c,
-                              uint64_t silent_ms)
+static void offer_placeholder(void *data, const struct lifecycle_channel *c, uint64_t silent_ms)
 {
+    struct ingest *in = data;
     const struct config *config = in->node->config;
     struct stream_settings settings;
     if (silent_ms <= config->media_part_ms || silent_ms >= config->media_grace_ms ||
@@ -359,52 +297,12 @@ static void offer_placeholder(struct ingest *in, const struct lifecycle_channel 
     }
     stream_settings_get(in->node, c->name, &settings);
     struct seat *seat = settings.placeholder ? seat_add(in) : NULL;
-    const struct session_owner owner = {seat, on_session_closed, on_authenticated, &in->holds};
+    const struct session_owner owner = owner_of(in, seat);
     if (seat != NULL &&
-        placeholder_session_new(in->node, &owner, c, config->media_grace_ms - silent_ms,
+        placeholder_session_new(in->node, &owner, in->grace, c, config->media_grace_ms - silent_ms,
                                 &seat->session) < 0) {
         seat_free(seat);
     }
-}
-
-static int on_live(void *data, const struct lifecycle_channel *channel)
-{
-    struct ingest *in = data;
-    if (!node_serves_channel(in->node, channel->name)) {
-        return 0;
-    }
-    uint64_t silent_ms =
-        silence_ms(in->silence, channel->name, channel->session_epoch, channel->end_us);
-    if (silent_ms <= patience_ms(in, channel->name)) {
-        offer_placeholder(in, channel, silent_ms);
-        return 0;
-    }
-    if (is_live_here(in, channel->name) || is_ending(in, channel->name)) {
-        return 0;
-    }
-    for (unsigned i = 0; i < ENDS_MAX; i++) {
-        struct ending *e = &in->endings[i];
-        if (e->channel[0] == 0) {
-            if (submit_end(in, e, channel) == 0) {
-                in->n_endings++;
-            } else {
-                e->channel[0] = 0;
-            }
-            return 0;
-        }
-    }
-    return 0; /* the next round continues */
-}
-
-static void on_watch(struct env_timer *timer)
-{
-    struct ingest *in = timer->data;
-    env_timer_start_aligned(timer, WATCH_US, on_watch);
-    if (!views_ready(in->node->views)) {
-        return;
-    }
-    silence_round(in->silence, env_now_ns(in->node->env));
-    (void)lifecycle_live_each(in->node->views, on_live, in);
 }
 
 /* --- Cut off from the cluster --- */
@@ -417,6 +315,10 @@ static void on_reach_check(struct env_timer *timer)
         log_event(in->reach.cut_off ? LOG_WARN : LOG_INFO,
                   in->reach.cut_off ? "ingest_cut_off" : "ingest_reaches_others", "sessions=%u",
                   in->n_seats);
+        in->reach.cut_off_until_ms = env_wall_ms(in->node->env);
+        if (in->reach.cut_off) {
+            in->reach.cut_off_from_ms = in->reach.cut_off_until_ms;
+        }
     }
     /* Two checks early, so that the metric is set when /readyz reports the same. */
     uint64_t early_ns = 2 * (uint64_t)REACH_CHECK_MS * 1000000;
@@ -474,15 +376,9 @@ static void serve_calls(struct ingest *in)
 static int ingest_start(struct node *node, void **ret_state, struct error *err)
 {
     struct ingest *in = calloc(1, sizeof(*in));
-    int rc = in == NULL ? WEIR_ENOMEM : silence_new(&in->silence);
-    rc = rc == 0 ? env_timer_init(node->env, &in->watch) : rc;
-    if (rc == 0 && (rc = env_timer_init(node->env, &in->reach_timer)) < 0) {
-        env_timer_close(&in->watch);
-    }
-    if (rc < 0) {
-        silence_free(in != NULL ? in->silence : NULL);
+    if (in == NULL || env_timer_init(node->env, &in->reach_timer) < 0) {
         free(in);
-        return error_set(err, rc, "ingest role");
+        return error_set(err, WEIR_ENOMEM, "ingest role");
     }
     const struct config_address *at = &node->config->listen.rtmp;
     const struct admission_options rules = {
@@ -493,11 +389,9 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     in->node = node;
     in->holds = (struct hold_watch){.node = node, .available_since_ms = env_wall_ms(node->env)};
     admission_init(&in->admission, node->env, &rules);
-    rc = open_ports(in, err);
+    int rc = open_ports(in, err);
     if (rc < 0) {
-        env_timer_close(&in->watch);
         env_timer_close(&in->reach_timer);
-        silence_free(in->silence);
         free(in);
         return rc;
     }
@@ -508,8 +402,7 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     views_listen(node->views, VIEW_ACCOUNTS, &in->accounts);
     in->settings = (struct view_listener){.data = in, .event = on_settings_event};
     views_listen(node->views, VIEW_PRIVATE, &in->settings);
-    in->watch.data = in;
-    env_timer_start(&in->watch, WATCH_US, on_watch);
+    path_checks_start(&in->path_checks, node);
     in->cut_off = metric_gauge("weir_ingest_cut_off", "",
                                "1 while a majority of the nodes is down or can't be reached.");
     in->reach_timer.data = in;
@@ -517,6 +410,10 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
     log_info("ingest_listening", "rtmp=%s", ADDRESS_TEXT(at->host, at->port));
     *ret_state = in;
     rc = machine_new(node, &in->machine);
+    if (rc == 0) {
+        const struct grace_events events = {in, offer_placeholder, is_live_here};
+        rc = grace_new(node, &events, &in->grace);
+    }
     if (rc != 0) {
         return error_set(err, rc, "ingest role");
     }
@@ -529,6 +426,16 @@ static int ingest_start(struct node *node, void **ret_state, struct error *err)
         return rc;
     }
     return browser_input_new(node, on_srt_caller, in, &in->browser, err);
+}
+
+static void stop_if_done(struct ingest *in)
+{
+    if (in->stopping && in->browser == NULL && in->pulls == NULL && in->reruns == NULL) {
+        void (*stopped)(void *data) = in->stopped;
+        void *data = in->stopped_data;
+        free(in);
+        stopped(data);
+    }
 }
 
 static void on_browser_closed(void *data)
@@ -564,7 +471,6 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     in->stopped = cb;
     in->stopped_data = data;
     close_listeners(in);
-    env_timer_close(&in->watch);
     env_timer_close(&in->reach_timer);
     machine_free(in->machine);
     answers_stop(&in->answers);
@@ -576,6 +482,8 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
         session_kill(seat->session);
         seat_free(seat);
     }
+    grace_free(in->grace);
+    path_checks_stop(&in->path_checks);
     hold_watch_close(&in->holds);
     udp_input_free(in->srt);
     udp_input_free(in->whip);

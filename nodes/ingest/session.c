@@ -5,7 +5,6 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
-#include "nodes/common/disk_space.h"
 #include "nodes/common/encoders/hold.h"
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
@@ -26,9 +25,6 @@ METRIC_STATIC(counter, bytes_total, "weir_ingest_received_bytes_total", "Receive
 #define LINGER_TICKS    2                  /* after the last message, before the close */
 #define FINISH_TICKS    (20 * TICKS_PER_S) /* for the last parts */
 #define YIELD_TICKS     (2 * TICKS_PER_S)  /* the same before the placeholder */
-#define STORED_TICKS    (60 * TICKS_PER_S) /* key frame to part: more than BACKLOG_US_MAX */
-#define FULL_TICKS      (25 * TICKS_PER_S) /* the same when the disk is full */
-#define DISK_MARGIN     (16u << 20)        /* a part that did not fit may have been this large */
 #define START_MS        1000 /* of a new broadcast's timeline: times may step back a little */
 #define LIVE_AGE_MS     1000 /* of the state that a live session reads from a home */
 #define NAME_BYTES      128
@@ -52,6 +48,7 @@ static void stop_delivery(struct session *s)
     outputs_free(s->outputs, false);
     s->outputs = NULL;
     s->yield_ticks = 0;
+    failover_reset(&s->failover);
     standby_reset(&s->standby);
 }
 
@@ -123,7 +120,7 @@ static int accept_once(struct session *s, struct error *err)
         return 0;
     }
     s->accepted = true;
-    s->idle_ticks = 0;
+    s->idle_ticks = s->no_media_ticks = 0;
     return s->publisher->ops->accept(s->publisher, err);
 }
 
@@ -246,7 +243,6 @@ static void finish(struct session *s, const char *why)
 static void observe(struct session *s, const struct wire_track *input)
 {
     if (input->type == WIRE_VIDEO) {
-        s->shown = s->shown || input->video.key;
         health_video(&s->health, &input->video);
     } else if (input->type == WIRE_AUDIO) {
         health_audio(&s->health, &input->audio);
@@ -260,6 +256,9 @@ static void on_track(void *data, const struct wire_track *input)
     struct session *s = data;
     if (input->track == 0 && !input->fills) {
         observe(s, input);
+    }
+    if (input->track == 0 && input->type == WIRE_VIDEO) {
+        delay_see_picture(&s->delay, backlog_us(input->video.dts), input->video.key);
     }
     feed_track(s->feed, input);
 }
@@ -304,6 +303,7 @@ static int start_delivery(struct session *s, const struct lifecycle_channel *c)
     int64_t start_ms = c->end_us > 0 ? (c->end_us + 999) / 1000 : START_MS;
     int64_t kept_ms = recent_span_ms(&s->recent) > 0 ? recent_span_ms(&s->recent) : 0;
     struct feed_options options = {.tracker = &s->tracker,
+                                   .delay = &s->delay,
                                    .session_epoch = c->session_epoch,
                                    .wall_ms = env_wall_ms(s->node->env) - start_ms - kept_ms};
     stream_settings_get(s->node, s->channel, &settings);
@@ -350,7 +350,7 @@ static void go_live(struct session *s, int64_t epoch)
     }
     s->epoch = epoch;
     session_mark_state(s);
-    s->unstored_ticks = 0;
+    session_start_progress(s, c);
     memset(s->successor_ticks, 0, sizeof(s->successor_ticks));
     health_init(&s->health, now_ms(s));
     s->health.declared_bps = declared_bps;
@@ -523,6 +523,9 @@ void session_media(struct session *s, enum rtmp_media type, uint32_t timestamp_m
         .type = (uint8_t)type, .timestamp_ms = timestamp_ms, .body = body, .len = len};
     enum packet_kind kind =
         recent_put(&s->recent, &m, s->state < SESSION_LIVE || s->yield_ticks > 0);
+    if (kind == PACKET_START || kind == PACKET_FRAME) {
+        s->no_media_ticks = 0;
+    }
     take_in(s, &m);
     if (s->state == SESSION_LIVE) {
         outputs_put(s->outputs, &m, kind);
@@ -599,33 +602,21 @@ void session_handled(struct session *s, const char *wrong)
     }
 }
 
-/* Workers on nodes of 0.3 do not report full disks. */
-static bool is_disk_full(const struct session *s)
+/* An encoder that has been accepted waits for as long as it sends. */
+static void continue_claim(struct session *s)
 {
-    const struct config *config = s->node->config;
-    struct disk_space disk;
-    return disk_space_get(&disk) && disk.free_bytes < config_media_free_bytes(config) + DISK_MARGIN;
-}
-
-/* Parts may be slow, and the first ones are held back for up to 20 s. */
-static void check_stored(struct session *s)
-{
-    const struct lifecycle_channel *c = tracker_live(&s->tracker);
-    if (c != NULL && c->end_us != s->stored_us) {
-        s->stored_us = c->end_us;
-        s->unstored_ticks = 0;
+    if (s->ticks > CLAIM_TICKS && (!s->accepted || s->no_media_ticks > IDLE_TICKS)) {
+        session_dismiss(s, "This server can't take the stream now, try again.");
+        return;
     }
-    if (c != NULL && !s->proven && s->rank == RANK_PRIMARY && c->part_ms > c->session_ms) {
-        s->proven = true;
-        refusal_clear(s->node, s->channel, c->session_ms);
+    session_check_claim(s);
+    if (s->state != SESSION_CLAIMING) {
+        return;
     }
-    s->unstored_ticks += s->shown;
-    if (s->unstored_ticks >= FULL_TICKS && (feed_lacks_space(s->feed) || is_disk_full(s))) {
-        session_dismiss(s, DISK_FULL_TEXT);
-    } else if (s->unstored_ticks > STORED_TICKS) {
-        session_dismiss(s,
-                        "The server could not save the stream for 60 seconds: nothing was stored. "
-                        "Connect again, or use another server.");
+    if (s->claimed != LIFECYCLE_NO_EPOCH) {
+        session_proceed(s);
+    } else if (!s->submitting) {
+        claim(s);
     }
 }
 
@@ -644,13 +635,7 @@ static void on_state_timeout(struct session *s)
         session_check_probe(s);
         break;
     case SESSION_CLAIMING:
-        if (s->ticks > CLAIM_TICKS) {
-            session_dismiss(s, "This server can't take the stream now, try again.");
-        } else if (s->claimed != LIFECYCLE_NO_EPOCH) {
-            session_proceed(s);
-        } else if (!s->submitting) {
-            claim(s);
-        }
+        continue_claim(s);
         break;
     case SESSION_STANDBY:
     case SESSION_LIVE:
@@ -664,7 +649,7 @@ static void on_state_timeout(struct session *s)
             session_stand_by(s);
         } else {
             outputs_tick(s->outputs);
-            check_stored(s);
+            session_check_progress(s);
         }
         break;
     case SESSION_FINISHING:
@@ -688,6 +673,7 @@ static void on_tick(struct env_timer *timer)
     struct session *s = timer->data;
     s->ticks++;
     s->idle_ticks++;
+    s->no_media_ticks++;
     for (unsigned rank = 0; rank <= RANK_PRIMARY; rank++) {
         s->successor_ticks[rank] -= s->successor_ticks[rank] > 0;
     }
@@ -698,6 +684,9 @@ static void on_tick(struct env_timer *timer)
     }
     pool_trim(s->publisher->pool);
     track(s);
+    if (s->state < SESSION_LIVE && (!s->accepted || !tracker_is_current(&s->tracker))) {
+        session_report_presence(s);
+    }
     if (!session_compare_state(s)) {
         on_state_timeout(s); /* may end it */
     }
@@ -726,6 +715,7 @@ int session_new(struct node *node, const struct session_owner *owner, struct pub
     s->epoch = LIFECYCLE_NO_EPOCH;
     s->tracker = (struct tracker){
         .node = node, .channel = s->channel, .data = s, .answered = on_home_answered};
+    s->failover.tracker = &s->tracker;
     s->timer.data = s;
     s->rank = RANK_PRIMARY;
     recent_init(&s->recent);

@@ -2,16 +2,17 @@
  *
  * The key is checked against the accounts view, then a SessionClaim is committed and folded. Only
  * then the encoder may start. If another encoder has the channel and sends, it waits (standby.h).
- * A session ends when another primary (rank.h) takes the channel, when
- * its node is cut off (reach.h), or when nothing of the stream was stored for a minute. The backlog
- * has then lost frames. The encoder gets the reason and is disconnected, so that it dials another
- * node. States: see the table in session_priv.h. Loop thread. */
+ * A session ends when another primary (rank.h) takes the channel, when its node is cut off
+ * (reach.h), or when only another node can publish (progress/failover.h). The encoder gets the
+ * reason and is disconnected, so that it dials another node. Slow or full disks end no session.
+ * States: see the table in session_priv.h. Loop thread. */
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 
 #include "nodes/common/encoders/hold_watch.h"
 #include "nodes/common/role.h"
 #include "nodes/ingest/rank.h"
+#include "nodes/ingest/reach.h"
 #include "views/lifecycle/lifecycle.h"
 
 struct session;
@@ -22,7 +23,8 @@ struct session_owner {
     void (*closed)(void *data, struct session *s);
     /* The stream key is valid. False: the channel has too many encoders at this node. */
     bool (*authenticated)(void *data, const char *channel);
-    struct hold_watch *holds; /* borrowed */
+    struct hold_watch *holds;  /* borrowed */
+    const struct reach *reach; /* borrowed */
 };
 
 /* Ends it at once; `closed` does not run. */

@@ -89,6 +89,7 @@ void session_on_key(struct session *s, const char *channel)
 void session_on_cut_off(struct session *s)
 {
     if (s->state >= SESSION_CHECKING && s->state <= SESSION_LIVE) {
+        session_report_presence(s);
         session_dismiss(s, "This server is cut off from the others, try another one.");
     }
 }
@@ -108,8 +109,6 @@ static void on_end(struct session *s, const char *reason)
         session_end(s);
     } else if (is_unattended && by_person) {
         session_dismiss(s, HOLD_PAUSE_TEXT);
-    } else if (s->state == SESSION_LIVE && feed_lacks_space(s->feed) && !by_person) {
-        session_dismiss(s, DISK_FULL_TEXT); /* media.grace_ms has passed without a part */
     } else if (s->state == SESSION_LIVE || (is_waiting(s) && !may_restart)) {
         session_send_off(
             s, "The broadcast was ended on the server. Start the stream again for a new one.");
@@ -211,6 +210,9 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
     if (rank_is_unattended(rank) && session_has_successor_above(s, rank)) {
         return true; /* or viewers would see it for a moment */
     }
+    if (s->prefers_backup && rank == RANK_BACKUP && !is_probe) {
+        return false;
+    }
     if (is_over(s)) {
         return placeholder && s->proper_end;
     }
@@ -227,10 +229,11 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
 
 void session_report(const struct session *s, struct incoming *call)
 {
+    int64_t unpublished_ms = delay_unpublished_us(&s->delay) / 1000;
     json_t *more =
-        json_pack("{s:s, s:s, s:b, s:b, s:o}", "source", rank_name(s->rank), "protocol",
+        json_pack("{s:s, s:s, s:b, s:b, s:o, s:f}", "source", rank_name(s->rank), "protocol",
                   s->publisher->ops->protocol, "backup_ready", s->successor_ticks[RANK_BACKUP] > 0,
                   "second_encoder", s->successor_ticks[RANK_PRIMARY] > 0, "restream",
-                  outputs_json(s->outputs));
+                  outputs_json(s->outputs), "unpublished_s", (double)unpublished_ms / 1000);
     health_respond(call, &s->health, (int64_t)(env_now_ns(s->node->env) / 1000000), more);
 }

@@ -1,9 +1,10 @@
-/* Shared by session.c, which follows the encoder, session_events.c, which follows the cluster, and
- * session_turn.c, which decides when to take the channel. */
+/* Shared by session.c, which follows the encoder, session_events.c, which follows the cluster,
+ * session_turn.c, which decides when to take the channel, and session_progress.c. */
 #ifndef NODES_INGEST_SESSION_PRIV_H
 #define NODES_INGEST_SESSION_PRIV_H
 
 #include "nodes/ingest/feed.h"
+#include "nodes/ingest/progress/failover.h"
 #include "nodes/ingest/publisher.h"
 #include "nodes/ingest/restream/outputs.h"
 #include "nodes/ingest/standby.h"
@@ -12,10 +13,6 @@
 #define TICK_US     (STANDBY_TICK_MS * UINT64_C(1000))
 #define TICKS_PER_S (1000 / STANDBY_TICK_MS)
 #define SKIPPED_MAX 16
-
-#define DISK_FULL_TEXT                                                                             \
-    "The server's disk is full: the stream can't be saved. Its operator has to delete "            \
-    "recordings. Or use another server."
 
 /* A session without a byte for so long loses the channel to: */
 #define DEAD_TICKS   TICKS_PER_S           /* a primary that connects: mostly its own encoder */
@@ -33,7 +30,7 @@
  *              another claim was faster               -> PROBING or STANDBY, as before
  *   LIVE       the encoder ends, or its line does     -> FINISHING
  *              another primary claims                 -> LINGERING
- *              nothing is stored                      -> LINGERING
+ *              only another node can publish          -> LINGERING
  *              it stalls, and a placeholder waits     -> STANDBY, once its frames are committed
  *              any other claim                        -> STANDBY
  *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
@@ -73,10 +70,9 @@ struct session {
     int64_t seen_epoch;
     struct view_submit submit;
     bool submitting, freed, proper_end;
-    bool shown;                       /* a key frame has come */
     bool proven;                      /* a part is stored: earlier refusals are solved */
     int64_t stored_us;                /* end of the stored timeline */
-    unsigned unstored_ticks;          /* since it grew, or since the key frame */
+    unsigned unstored_ticks;          /* since it grew */
     struct feed *feed;                /* from LIVE on */
     const char *skipped[SKIPPED_MAX]; /* kinds of packets already logged */
     unsigned n_skipped;
@@ -91,7 +87,13 @@ struct session {
     unsigned yield_ticks; /* above 0: it stalled, and its last frames are being committed */
     /* Above 0: a session of that rank waits for the channel. */
     unsigned successor_ticks[RANK_PRIMARY + 1];
-    bool reported; /* the owner was told that this one waits */
+    bool reported;      /* the owner was told that this one waits */
+    struct delay delay; /* from LIVE on */
+    struct failover failover;
+    unsigned no_media_ticks;
+    uint64_t next_report_ns; /* of its presence */
+    bool prefers_backup;     /* this node can't publish, so a waiting backup may take the channel */
+    bool shows_full_disk;    /* in the channel's health */
 };
 
 void session_enter(struct session *s, enum session_state state);
@@ -120,6 +122,14 @@ void session_start_probe(struct session *s);
 /* The ticks of PROBING and of STANDBY. The latter may free the session. */
 void session_check_probe(struct session *s);
 void session_check_turn(struct session *s);
+
+/* Before it enters LIVE. */
+void session_start_progress(struct session *s, const struct lifecycle_channel *c);
+/* The ticks of CLAIMING and of LIVE. They may dismiss the encoder. */
+void session_check_claim(struct session *s);
+void session_check_progress(struct session *s);
+/* Keeps the broadcast open for this encoder (grace/presence.h). Limits its own rate. */
+void session_report_presence(struct session *s);
 
 /* True while a session above that rank waits for the channel. */
 bool session_has_successor_above(const struct session *s, enum rank rank);

@@ -14,11 +14,13 @@ struct sign {
     char channel[NAME_LEN_MAX + 1];
     int64_t epoch, end_us;
     uint64_t since_ns, round;
+    uint64_t reported_ns; /* 0: never */
 };
 
 struct silence {
     struct map signs;
     uint64_t now_ns, round;
+    uint64_t counted_ns; /* since the previous round */
 };
 
 int silence_new(struct silence **ret_silence)
@@ -57,7 +59,8 @@ void silence_free(struct silence *s)
 void silence_round(struct silence *s, uint64_t now_ns)
 {
     uint64_t gap_ns = s->round > 0 ? now_ns - s->now_ns : 0;
-    remove_stale(s, gap_ns > SILENCE_ROUND_MS_MAX * MS_NS ? gap_ns : 0);
+    s->counted_ns = gap_ns > SILENCE_ROUND_MS_MAX * MS_NS ? 0 : gap_ns;
+    remove_stale(s, gap_ns - s->counted_ns);
     s->now_ns = now_ns;
     s->round++;
 }
@@ -90,4 +93,30 @@ uint64_t silence_ms(struct silence *s, const char *channel, int64_t epoch, int64
         sign->since_ns = s->now_ns;
     }
     return (s->now_ns - sign->since_ns) / MS_NS;
+}
+
+void silence_pause(struct silence *s, const char *channel)
+{
+    struct sign *sign = MAP_GET(&s->signs, channel, struct sign, channel);
+    if (sign != NULL) {
+        sign->since_ns += s->counted_ns;
+    }
+}
+
+void silence_report(struct silence *s, const char *channel, uint64_t now_ns)
+{
+    struct sign *sign = MAP_GET(&s->signs, channel, struct sign, channel);
+    if (sign != NULL) {
+        sign->since_ns = s->now_ns;
+        sign->reported_ns = now_ns;
+    }
+}
+
+uint64_t silence_report_age_ms(const struct silence *s, const char *channel, uint64_t now_ns)
+{
+    const struct sign *sign = MAP_GET(&s->signs, channel, struct sign, channel);
+    if (sign == NULL || sign->reported_ns == 0) {
+        return UINT64_MAX;
+    }
+    return (now_ns - sign->reported_ns) / MS_NS;
 }

@@ -16,6 +16,7 @@
 #include "base/text/strbuf.h"
 #include "media/package/rendition.h"
 #include "nodes/common/calls/calls.h"
+#include "nodes/common/encoders/path_check.h"
 #include "nodes/common/role.h"
 #include "nodes/transcode/commit.h"
 #include "nodes/transcode/stream.h"
@@ -32,6 +33,7 @@ struct transcode {
     unsigned n_streams;
     long millicores;
     struct hardware hardware;
+    struct path_checks path_checks;
     struct metric *gauge;
 };
 
@@ -271,6 +273,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     call_serve(node, &weir__worker_load_request__descriptor, on_load, t);
     call_serve(node, &weir__divide_broadcast_request__descriptor, on_divide, t);
     call_serve(node, &weir__worker_demand_request__descriptor, on_demand, t);
+    path_checks_start(&t->path_checks, node);
     node->transcode = on_local_stream;
     node->transcode_role = t;
     *ret_state = t;
@@ -281,6 +284,7 @@ static void transcode_stop(void *state, void (*cb)(void *data), void *data)
 {
     struct transcode *t = state;
     t->node->transcode = NULL;
+    path_checks_stop(&t->path_checks);
     while (t->n_streams > 0) {
         stream_kill(t->streams[--t->n_streams]);
     }

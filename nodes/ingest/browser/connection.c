@@ -9,6 +9,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/ingest/browser/messages.h"
 #include "nodes/ingest/browser/refusals.h"
+#include "nodes/ingest/grace/presence.h"
 
 #define TICK_US      200000
 #define RIGHT_TICKS  5
@@ -179,6 +180,10 @@ static void admit(struct browser_connection *c)
 
 static void refuse_unready(struct browser_connection *c)
 {
+    const struct node *node = c->owner->node;
+    if (c->socket != NULL && browser_check_right(node, &c->pass, c->channel).code == NULL) {
+        presence_report(node, c->channel);
+    }
     refuse(c, BROWSER_UNAVAILABLE, "This server can't check log-ins now, try again.");
 }
 

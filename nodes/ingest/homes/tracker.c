@@ -74,7 +74,8 @@ static void ask(struct tracker *t)
     m.from = t->needed;
     m.wait_ms = BEHIND_MS;
     if (tracker_is_current(t) && t->has_copy) {
-        m.wait_ms = t->age_ms;
+        /* A home whose view lags waits for itself first, and then for the next home. */
+        m.wait_ms = node_serves_channel(t->node, t->channel) ? t->age_ms / 2 : t->age_ms;
         m.known_case = WEIR__CHANNEL_STATE_REQUEST__KNOWN_EPOCH;
         m.epoch = answers_epoch(t->copy.live);
     }
@@ -86,7 +87,7 @@ void tracker_tick(struct tracker *t, uint32_t age_ms)
 {
     t->age_ms = age_ms;
     t->needed = MAX(t->needed, MAX(view_offset(t), copy_offset(t)));
-    bool is_at_home = node_serves_channel(t->node, t->channel) && uses_view(t);
+    bool is_at_home = node_serves_channel(t->node, t->channel) && view_offset(t) >= t->needed;
     if (t->call == NULL && !is_at_home) {
         ask(t);
     }

@@ -101,8 +101,8 @@ static int accept_encoder(struct publisher *base, struct error *err)
 /* The session's texts for passing failures all advise another attempt. */
 static void refuse(struct publisher *base, const char *text)
 {
-    bool is_passing =
-        strcasestr(text, "try again") != NULL || strstr(text, "another server") != NULL;
+    bool is_passing = strcasestr(text, "try again") != NULL ||
+                      strstr(text, "try another") != NULL || strstr(text, "another server") != NULL;
     reply(of(base), is_passing ? 503 : 403, text);
     udp_caller_hang_up(base);
 }

@@ -59,4 +59,6 @@ test('without space, the owner and the operator get the cause', async (t) => {
 
   const refusal = async () => (await channel.ask('GET', '/health')).refusal;
   assert.match((await until('the refusal', refusal, 120_000, 500)).reason, /disk is full/);
+  const waiting = async () => (await channel.ask('GET', '/health')).unpublished_s;
+  await until('the encoder to outlast the grace time', async () => (await waiting()) > 36);
 });

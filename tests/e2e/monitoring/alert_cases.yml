@@ -378,6 +378,42 @@ tests:
         exp_samples: [{labels: '{alertname="WeirNotificationsFail",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_ingest_sent_seconds_total{job="bad"}', values: 0+60000x370}
+      - {series: 'weir_ingest_late_seconds_total{job="bad"}', values: 0+0x330 300+300x39}
+      - {series: 'weir_ingest_sent_seconds_total{job="good"}', values: 0+60000x370}
+      - {series: 'weir_ingest_late_seconds_total{job="good"}', values: 0+0x330 50+50x39}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6h
+        exp_samples:
+          - {labels: '{alertname="WeirVideoBudgetBurnsFast",job="bad"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'weir_ingest_sent_seconds_total{job="bad"}', values: 0+60000x370}
+      - {series: 'weir_ingest_late_seconds_total{job="bad"}', values: 0+7x370}
+      - {series: 'weir_ingest_sent_seconds_total{job="good"}', values: 0+60000x370}
+      - {series: 'weir_ingest_late_seconds_total{job="good"}', values: 0+5x370}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="WeirVideoBudgetBurns",job="bad"}', value: 1}
+  # A lasting burn raises both alerts. One that is over keeps only the warning.
+  - interval: 1m
+    input_series:
+      - {series: 'weir_ingest_sent_seconds_total{job="bad"}', values: 0+60000x370}
+      - {series: 'weir_ingest_late_seconds_total{job="bad"}', values: 0+40x370}
+      - {series: 'weir_ingest_sent_seconds_total{job="over"}', values: 0+60000x370}
+      - {series: 'weir_ingest_late_seconds_total{job="over"}', values: 0+1000x80 80000+0x289}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="WeirVideoBudgetBurnsFast",job="bad"}', value: 1}
+          - {labels: '{alertname="WeirVideoBudgetBurns",job="bad"}', value: 1}
+          - {labels: '{alertname="WeirVideoBudgetBurns",job="over"}', value: 1}
+  - interval: 1m
+    input_series:
       - {series: 'weir_logins_total{job="bad",method="oidc",result="failed"}', values: 0+2x130}
       - {series: 'weir_logins_total{job="bad",method="oidc",result="succeeded"}', values: 0+1x130}
       - {series: 'weir_logins_total{job="good",method="oidc",result="failed"}', values: 0+1x130}

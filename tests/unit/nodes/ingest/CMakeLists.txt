@@ -22,10 +22,21 @@ weir_test(ingest_feed SOURCES test_feed.c current_view.c
     -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=http_call_cancel,--wrap=http_dial_upgrade
     -Wl,--wrap=views_submit,--wrap=views_rules,--wrap=lifecycle_live
   DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log proto config base)
+weir_test(ingest_delay SOURCES test_delay.c DEPS nodes/ingest base)
+set(cluster_wraps -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=call_serve,--wrap=call_reply)
+weir_test(ingest_failover SOURCES test_failover.c cluster_world.c current_view.c
+  LIBS virtual_env ${view_wraps} ${cluster_wraps}
+    -Wl,--wrap=weir_offsets,--wrap=call_hold,--wrap=call_wake
+  DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log proto config base)
+weir_test(ingest_grace SOURCES test_grace.c cluster_world.c
+  LIBS virtual_env ${cluster_wraps} -Wl,--wrap=views_ready,--wrap=views_partition
+    -Wl,--wrap=views_offset,--wrap=lifecycle_live_each,--wrap=views_submit_message
+  DEPS nodes/ingest nodes/common nodes/homes views store media net clients/log log proto config base)
 set(session_wraps ${view_wraps})
 foreach(f rtmp_new rtmp_free rtmp_receive rtmp_output rtmp_encoder rtmp_publish_accept rtmp_publish_reject
         rtmp_publish_abort rtmp_set_pool feed_new feed_free feed_track feed_finish feed_is_watched
-        feed_lacks_space views_submit lifecycle_live
+        feed_lacks_space feed_working_node failover_tick presence_report feed_skip_ahead
+        views_submit lifecycle_live
         accounts_by_stream_key accounts_may_stream lifecycle_broadcasts disk_space_get
         stream_settings_get outputs_tick standby_tick refusal_store refusal_clear hold_get)
   list(APPEND session_wraps -Wl,--wrap=${f})

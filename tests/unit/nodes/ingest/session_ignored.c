@@ -33,3 +33,16 @@ bool __wrap_feed_lacks_space(const struct feed *f)
     (void)f;
     return false;
 }
+
+__typeof__(feed_working_node) __wrap_feed_working_node;
+uint32_t __wrap_feed_working_node(const struct feed *f)
+{
+    (void)f;
+    return 1;
+}
+
+__typeof__(feed_skip_ahead) __wrap_feed_skip_ahead;
+void __wrap_feed_skip_ahead(struct feed *f)
+{
+    (void)f;
+}

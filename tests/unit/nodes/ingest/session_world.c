@@ -25,7 +25,7 @@ int __wrap_rtmp_new(const struct rtmp_events *events, struct rtmp **ret_rtmp)
     return 0;
 }
 
-/* The first byte requests to publish, each further one is a key frame. */
+/* The byte 'p' requests to publish, and 'f' is a key frame. */
 int __wrap_rtmp_receive(struct rtmp *rtmp, const uint8_t *data, size_t n, struct error *err)
 {
     static const uint8_t key_frame[] = {0x17, 1, 0, 0, 0, 0, 0, 0, 1, 0x65};
@@ -35,10 +35,10 @@ int __wrap_rtmp_receive(struct rtmp *rtmp, const uint8_t *data, size_t n, struct
     (void)err;
     if (data[0] == 'p') {
         w.rtmp.publish(w.rtmp.data, "live", w.key);
-    } else {
+    } else if (data[0] == 'f') {
         memcpy(config + 5, still_config, still_config_len);
-        w.rtmp.media(w.rtmp.data, RTMP_VIDEO, 0, config, 5 + still_config_len);
-        w.rtmp.media(w.rtmp.data, RTMP_VIDEO, 0, key_frame, sizeof(key_frame));
+        w.rtmp.media(w.rtmp.data, RTMP_VIDEO, w.timestamp_ms, config, 5 + still_config_len);
+        w.rtmp.media(w.rtmp.data, RTMP_VIDEO, w.timestamp_ms, key_frame, sizeof(key_frame));
     }
     return 0;
 }
@@ -219,6 +219,24 @@ void __wrap_refusal_clear(const struct node *node, const char *channel, int64_t 
     w.refusal[0] = '\0';
 }
 
+__typeof__(presence_report) __wrap_presence_report;
+void __wrap_presence_report(const struct node *node, const char *channel)
+{
+    (void)node;
+    assert_string_equal(channel, "alice");
+    w.reports++;
+}
+
+__typeof__(failover_tick) __wrap_failover_tick;
+enum failover_decision __wrap_failover_tick(struct failover *f, uint32_t suspect_id)
+{
+    enum failover_decision decision = w.decision;
+    (void)f;
+    (void)suspect_id;
+    w.decision = FAILOVER_STAY;
+    return decision;
+}
+
 static void on_closed(void *data, struct session *s)
 {
     (void)data;
@@ -246,10 +264,11 @@ int setup(void **state)
     w.channel.session_epoch = EPOCH;
     w.holds.node = &w.node;
     w.config.media_free_mib_min = 100;
+    w.config.media_grace_ms = 30000;
     w.free_bytes = 200u << 20;
     w.key = "live_alice_abcdefghijklmnopqrstuvwxyzabcdefghijklmnopq";
     w.stream = virtual_stream_new(&w.env);
-    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds};
+    struct session_owner owner = {NULL, on_closed, on_authenticated, &w.holds, &w.reach};
     assert_int_equal(rtmp_session_new(&w.node, &owner, &w.stream->base, &w.session), 0);
     return 0;
 }
@@ -301,6 +320,7 @@ void runs(unsigned seconds, bool parts)
 {
     for (unsigned i = 0; i < seconds && w.session != NULL && !w.stream->closed; i++) {
         encoder_sends("frame");
+        w.timestamp_ms += 1000;
         virtual_env_run(&w.env, SECOND_US);
         w.channel.end_us += parts ? (int64_t)SECOND_US : 0;
     }

@@ -18,6 +18,8 @@
 #include "nodes/common/encoders/refusal.h"
 #include "nodes/common/stream_settings.h"
 #include "nodes/ingest/feed.h"
+#include "nodes/ingest/grace/presence.h"
+#include "nodes/ingest/progress/failover.h"
 #include "nodes/ingest/rtmp_publisher.h"
 #include "nodes/ingest/standby.h"
 #include "proto/lifecycle.pb-c.h"
@@ -44,6 +46,10 @@ extern struct world {
     struct lifecycle_broadcast last; /* of the channel; id 0: none */
     struct hold hold;                /* broadcast 0: none */
     struct hold_watch holds;
+    struct reach reach;
+    enum failover_decision decision; /* of the next tick in a stall */
+    unsigned reports;                /* of the encoder's presence */
+    uint32_t timestamp_ms;
     const char *key;
     int key_status; /* result of the lookup of the stream key */
     unsigned accepted, rejected, aborted, frames, closed, authenticated;

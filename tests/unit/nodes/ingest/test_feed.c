@@ -27,6 +27,7 @@ static struct world {
     struct node node;
     struct lifecycle_channel channel;
     struct tracker tracker;
+    struct delay delay;
     struct feed *feed;
     int64_t epochs, warned_dts;
     struct view_submit *submit;
@@ -204,8 +205,11 @@ static int setup(void **state)
     w.node.homes = homes_new_detached(w.node.env, &w.config, w.node.self);
     w.channel.session_epoch = EPOCH;
     w.tracker = (struct tracker){.node = &w.node, .channel = "alice"};
-    struct feed_options options = {
-        .channel = "alice", .tracker = &w.tracker, .session_epoch = EPOCH, .on_demand = true};
+    struct feed_options options = {.channel = "alice",
+                                   .tracker = &w.tracker,
+                                   .delay = &w.delay,
+                                   .session_epoch = EPOCH,
+                                   .on_demand = true};
     struct feed_events events = {.failed = on_failed, .warning = on_warning};
     assert_int_equal(feed_new(&w.node, &options, &events, &w.feed), 0);
     struct wire_video v = {90000, 0, true, frame, sizeof(frame)};
@@ -443,10 +447,78 @@ static void feed__remembers_full_disks_beyond_the_end_of_a_worker(void **state)
     assert_false(feed_lacks_space(w.feed));
 }
 
+static void feed__replaces_failing_workers_less_and_less_often(void **state)
+{
+    (void)state;
+    virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
+    for (unsigned ms = 0; ms < 2000; ms += 10) {
+        if (asked[0].cb != NULL) {
+            nodes_answer();
+            virtual_stream_read(link_opens(), NULL, 0, WEIR_ECLOSED);
+        }
+        virtual_env_run(&w.env, 10000);
+    }
+    assert_int_equal(w.dials, 7);
+}
+
+static void feed__moves_its_worker_to_a_node_with_more_load(void **state)
+{
+    (void)state;
+    struct virtual_stream *s = link_opens();
+    feed_move_worker(w.feed, 2);
+    nodes_answer();
+    assert_true(s->closed && w.dialled == 2);
+}
+
+static unsigned count_pictures(const struct virtual_stream *s)
+{
+    struct wire_frame f;
+    unsigned n = 0;
+    for (size_t at = 0; wire_next(s->sent.data + at, s->sent.len - at, &f, NULL) == 1;
+         at += f.size) {
+        n += f.type == WIRE_VIDEO;
+    }
+    return n;
+}
+
+static struct virtual_stream *link_with_ten_keys(void)
+{
+    static const uint8_t frame[8] = {0};
+    struct virtual_stream *s = link_opens();
+    for (int64_t second = 2; second <= 10; second++) {
+        send_picture(&(struct wire_video){second * 90000, 0, true, frame, sizeof(frame)});
+    }
+    return s;
+}
+
+static void feed__replays_its_backlog_unless_it_skips_ahead(void **state)
+{
+    (void)state;
+    virtual_stream_read(link_with_ten_keys(), NULL, 0, WEIR_ECLOSED);
+    nodes_answer();
+    assert_int_equal(count_pictures(link_opens()), 10);
+    feed_skip_ahead(w.feed);
+    nodes_answer();
+    assert_int_equal(count_pictures(link_opens()), 1);
+}
+
+static void feed__replays_nothing_after_a_long_fault(void **state)
+{
+    (void)state;
+    w.delay.age_ms = DELAY_MAX_MS;
+    virtual_stream_read(link_with_ten_keys(), NULL, 0, WEIR_ECLOSED);
+    nodes_answer();
+    assert_int_equal(count_pictures(link_opens()), 1);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
+        TEST(feed__replaces_failing_workers_less_and_less_often),
+        TEST(feed__moves_its_worker_to_a_node_with_more_load),
+        TEST(feed__replays_its_backlog_unless_it_skips_ahead),
+        TEST(feed__replays_nothing_after_a_long_fault),
         TEST(feed__pauses_qualities_once_all_nodes_know_that_and_until_they_fail),
         TEST(feed__replaces_a_worker_whose_paused_sound_has_failed),
         TEST(feed__leaves_a_node_that_accepts_but_stays_silent),

@@ -1,6 +1,8 @@
 /* A session with simulated RTMP, feed and views: when an encoder must use another server. */
 #include "session_world.h"
 
+#include "base/metrics.h"
+
 static void stalled_encoder__commits_its_frames_before_the_placeholder_starts(void **state)
 {
     (void)state;
@@ -122,31 +124,84 @@ static void silent_encoder__is_notified(void **state)
     assert_true(w.stream->closed);
 }
 
-static void session__is_aborted_after_a_minute_without_stored_media(void **state)
+static int64_t late_ms(void)
 {
-    (void)state;
-    goes_live();
-    runs(10, true);
-    runs(59, false);
-    assert_int_equal(w.aborted, 0);
-    runs(3, false);
-    assert_int_equal(w.aborted, 1);
-    assert_non_null(strstr(w.text, "stored"));
-    expect_close();
+    return metric_value(metric_time_counter("weir_ingest_late_seconds_total", "", ""));
 }
 
-static void session__is_aborted_earlier_when_the_disk_is_full(void **state)
+static void stalled_session__stays_and_is_reported_while_its_encoder_sends(void **state)
+{
+    (void)state;
+    int64_t before_ms = late_ms();
+    goes_live();
+    runs(10, true);
+    assert_true(w.reports == 0 && late_ms() == before_ms);
+    runs(300, false);
+    assert_int_equal(w.aborted, 0);
+    assert_in_range(w.reports, 95, 100);
+    assert_in_range(late_ms() - before_ms, 296000, 299000);
+    w.reports = 0;
+    virtual_env_run(&w.env, 10 * SECOND_US);
+    assert_int_equal(w.reports, 0);
+}
+
+static void full_disk__is_shown_to_the_owner_until_parts_are_stored(void **state)
 {
     (void)state;
     w.free_bytes = 101u << 20;
     goes_live();
     runs(10, true);
-    runs(24, false);
+    runs(100, false);
+    assert_non_null(strstr(w.refusal, "disk is full"));
+    runs(2, true);
+    assert_string_equal(w.refusal, "");
     assert_int_equal(w.aborted, 0);
-    runs(2, false);
+}
+
+static void encoder__is_disconnected_after_a_minute_without_media(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(5, true);
+    for (unsigned i = 0; i < 60; i++) {
+        assert_int_equal(w.aborted, 0);
+        encoder_sends("other message");
+        virtual_env_run(&w.env, SECOND_US);
+    }
+    assert_true(w.aborted == 1 && w.reports == 0);
+}
+
+static void refused_encoder__is_reported(void **state)
+{
+    (void)state;
+    encoder_sends("publish");
+    session_on_cut_off(w.session);
+    assert_true(w.rejected == 1 && w.reports == 1);
+}
+
+static void returning_encoder__counts_the_time_in_which_it_was_refused(void **state)
+{
+    (void)state;
+    int64_t before_ms = late_ms();
+    w.channel.part_ms = 5000;
+    w.reach = (struct reach){.cut_off_from_ms = 8000, .cut_off_until_ms = 68000};
+    goes_live();
+    assert_int_equal(late_ms() - before_ms, 60000);
+}
+
+static void stalled_session__yields_to_its_backup_before_it_releases_the_encoder(void **state)
+{
+    (void)state;
+    goes_live();
+    runs(10, false);
+    assert_true(session_on_standby(w.session, "alice", RANK_BACKUP, false));
+    w.decision = FAILOVER_RELEASE_ENCODER;
+    runs(1, false);
+    assert_false(session_on_standby(w.session, "alice", RANK_BACKUP, false));
+    assert_int_equal(w.aborted, 0);
+    w.decision = FAILOVER_RELEASE_ENCODER;
+    runs(1, false);
     assert_int_equal(w.aborted, 1);
-    assert_non_null(strstr(w.text, "disk is full"));
-    expect_close();
 }
 
 static void
@@ -297,6 +352,15 @@ static void backup__is_disconnected_when_its_key_is_replaced(void **state)
     expect_close();
 }
 
+static void backup__waits_for_a_slow_claim(void **state)
+{
+    (void)state;
+    backup_waits();
+    w.turn = true;
+    runs(100, false);
+    assert_true(w.claims == 1 && w.aborted == 0 && w.reports > 30);
+}
+
 static void second_encoder__waits_and_is_reported(void **state)
 {
     (void)state;
@@ -429,8 +493,13 @@ int main(void)
         TEST(second_encoder__keeps_waiting_when_the_first_reconnects),
         TEST(silent_encoder__yields_to_a_new_connection_before_a_waiting_one),
         TEST(silent_encoder__is_notified),
-        TEST(session__is_aborted_after_a_minute_without_stored_media),
-        TEST(session__is_aborted_earlier_when_the_disk_is_full),
+        TEST(stalled_session__stays_and_is_reported_while_its_encoder_sends),
+        TEST(full_disk__is_shown_to_the_owner_until_parts_are_stored),
+        TEST(encoder__is_disconnected_after_a_minute_without_media),
+        TEST(refused_encoder__is_reported),
+        TEST(returning_encoder__counts_the_time_in_which_it_was_refused),
+        TEST(stalled_session__yields_to_its_backup_before_it_releases_the_encoder),
+        TEST(backup__waits_for_a_slow_claim),
         TEST(second_encoder__outlasts_any_end_but_that_of_an_operator),
         TEST(hold__applies_while_the_view_still_shows_its_stream),
         TEST(hold__is_ignored_during_a_later_broadcast),

@@ -1,0 +1,18 @@
+/* Serves the call `path_check`: whether this node reaches all that a channel's parts need. That is
+ * the leader of the channel's partition, and enough of its homes. The check writes nothing, so it
+ * adds no load to slow disks, and does not fail because of them. Loop thread. */
+#ifndef NODES_COMMON_ENCODERS_PATH_CHECK_H
+#define NODES_COMMON_ENCODERS_PATH_CHECK_H
+
+#include "nodes/common/role.h"
+
+struct path_checks {
+    const struct node *node;
+    struct list open;
+};
+
+/* Several roles may start one. The last one serves the calls. */
+void path_checks_start(struct path_checks *all, const struct node *node);
+void path_checks_stop(struct path_checks *all);
+
+#endif

@@ -1,0 +1,175 @@
+/* Compares what a session's encoder sends with what the log publishes, and acts on a difference. */
+#include <sys/param.h>
+
+#include "base/logging.h"
+#include "base/metrics.h"
+#include "nodes/common/disk_space.h"
+#include "nodes/common/encoders/refusal.h"
+#include "nodes/ingest/grace/presence.h"
+#include "nodes/ingest/session_priv.h"
+
+METRIC_STATIC(time_counter, sent_total, "weir_ingest_sent_seconds_total",
+              "Time for which encoders sent video to this node.");
+METRIC_STATIC(time_counter, late_total, "weir_ingest_late_seconds_total",
+              "The part of that time in which their video was not published in time.");
+
+_Static_assert(DELAY_TICK_MS == STANDBY_TICK_MS, "sessions have one tick");
+
+#define REPORT_TICKS   (2 * TICKS_PER_S)  /* without a part; less than any grace time */
+#define NO_MEDIA_TICKS (60 * TICKS_PER_S) /* with other messages only */
+#define DISK_MARGIN    (16U << 20)        /* a part that did not fit may have been this large */
+#define MS_NS          UINT64_C(1000000)
+#define DISK_FULL                                                                                  \
+    "The server's disk is full: the stream can't be saved. Its operator has to delete "            \
+    "recordings. Or use another server."
+#define NO_MEDIA                                                                                   \
+    "The encoder has sent no video or audio for 60 seconds: nothing was stored. Connect again."
+
+/* --- Availability --- */
+
+static void count_time(int64_t ms, bool is_late)
+{
+    metric_add(sent_total, ms);
+    metric_add(late_total, is_late ? ms : 0);
+}
+
+/* No session has counted the time for which this node refused all encoders. */
+static void count_refused_time(const struct session *s, const struct lifecycle_channel *c)
+{
+    const struct reach *reach = s->owner.reach;
+    if (c->part_ms == 0 || s->rank == RANK_PLACEHOLDER) {
+        return;
+    }
+    int64_t from_ms = MAX(c->part_ms, reach->cut_off_from_ms);
+    count_time(MAX(reach->cut_off_until_ms - from_ms, 0), true);
+}
+
+void session_start_progress(struct session *s, const struct lifecycle_channel *c)
+{
+    const struct config *config = s->node->config;
+    s->unstored_ticks = 0;
+    s->prefers_backup = false;
+    s->delay =
+        (struct delay){.part_ms = config->media_part_ms, .segment_ms = config->media_segment_ms};
+    failover_reset(&s->failover);
+    count_refused_time(s, c);
+}
+
+/* --- The grace time --- */
+
+/* The server starts an unattended session itself, so only its media shows that a source exists. */
+static bool has_encoder(const struct session *s)
+{
+    if (s->rank == RANK_PLACEHOLDER || s->channel[0] == '\0') {
+        return false;
+    }
+    if (!s->accepted) {
+        return !rank_is_unattended(s->rank);
+    }
+    return s->recent.usable && s->no_media_ticks <= 1;
+}
+
+void session_report_presence(struct session *s)
+{
+    uint64_t now_ns = env_now_ns(s->node->env);
+    if (has_encoder(s) && now_ns >= s->next_report_ns) {
+        s->next_report_ns = now_ns + presence_interval_ms(s->node->config) * MS_NS;
+        presence_report(s->node, s->channel);
+    }
+}
+
+/* --- Stalls --- */
+
+/* The encoder stays connected if its backup can take over. */
+static void release(struct session *s)
+{
+    if (s->state == SESSION_LIVE && s->successor_ticks[RANK_BACKUP] > 0 && !s->prefers_backup) {
+        log_warn("publish_yields", "channel=%s", s->channel);
+        s->prefers_backup = true;
+        return;
+    }
+    session_on_cut_off(s);
+}
+
+static void check_failover(struct session *s, bool is_stalled)
+{
+    if (!is_stalled) {
+        s->prefers_backup = false;
+        failover_reset(&s->failover);
+        return;
+    }
+    uint32_t suspect_id = s->feed != NULL ? feed_working_node(s->feed) : s->node->self->id;
+    enum failover_decision decision = failover_tick(&s->failover, suspect_id);
+    if (decision == FAILOVER_RELEASE_ENCODER) {
+        release(s);
+    } else if (decision == FAILOVER_MOVE_WORKER && s->feed != NULL) {
+        feed_move_worker(s->feed, s->failover.better_id);
+    }
+}
+
+/* Workers on nodes of 0.3 do not report full disks. */
+static bool is_disk_full(const struct session *s)
+{
+    const struct config *config = s->node->config;
+    struct disk_space disk;
+    return disk_space_get(&disk) && disk.free_bytes < config_media_free_bytes(config) + DISK_MARGIN;
+}
+
+static void update_refusal(struct session *s, const struct lifecycle_channel *c)
+{
+    if (c != NULL && !s->proven && s->rank == RANK_PRIMARY && c->part_ms > c->session_ms) {
+        s->proven = true;
+        refusal_clear(s->node, s->channel, c->session_ms);
+    }
+    if (s->shows_full_disk && s->unstored_ticks == 0) {
+        s->shows_full_disk = false;
+        refusal_clear(s->node, s->channel, env_wall_ms(s->node->env));
+    } else if (!s->shows_full_disk && s->delay.stalled_ms >= DELAY_FAR_MS &&
+               (feed_lacks_space(s->feed) || is_disk_full(s))) {
+        s->shows_full_disk = true;
+        session_tell_owner(s, DISK_FULL);
+    }
+}
+
+static void follow_timeline(struct session *s, const struct lifecycle_channel *c)
+{
+    s->unstored_ticks++;
+    if (c != NULL && c->end_us != s->stored_us) {
+        s->stored_us = c->end_us;
+        s->unstored_ticks = 0;
+    }
+    if (s->unstored_ticks >= REPORT_TICKS) {
+        session_report_presence(s);
+    }
+}
+
+void session_check_claim(struct session *s)
+{
+    if (s->rank == RANK_PLACEHOLDER) {
+        return;
+    }
+    follow_timeline(s, tracker_live(&s->tracker));
+    bool is_stalled = MIN(s->ticks, s->unstored_ticks) * DELAY_TICK_MS > DELAY_LATE_MS;
+    if (is_stalled) {
+        count_time(DELAY_TICK_MS, true);
+    }
+    check_failover(s, is_stalled);
+}
+
+void session_check_progress(struct session *s)
+{
+    const struct lifecycle_channel *c = tracker_live(&s->tracker);
+    if (s->no_media_ticks > NO_MEDIA_TICKS) {
+        session_dismiss(s, NO_MEDIA);
+        return;
+    }
+    follow_timeline(s, c);
+    if (delay_tick(&s->delay, c != NULL ? c->end_us : 0)) {
+        feed_skip_ahead(s->feed);
+    }
+    if (s->rank != RANK_PLACEHOLDER && s->delay.has_pictures && s->no_media_ticks <= STALL_TICKS) {
+        count_time(DELAY_TICK_MS, s->delay.age_ms > DELAY_LATE_MS);
+    }
+    update_refusal(s, c);
+    check_failover(s, s->delay.stalled_ms >= FAILOVER_STALLED_MS);
+}

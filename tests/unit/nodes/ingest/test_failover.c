@@ -1,0 +1,196 @@
+/* The path check, and what a stalled session concludes from its results. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "cluster_world.h"
+#include "nodes/common/encoders/path_check.h"
+#include "nodes/ingest/progress/failover.h"
+#include "proto/calls/media.pb-c.h"
+
+enum path { GOOD, NO_LOG, NO_HOMES, SILENT, OLD_VERSION };
+
+static struct world {
+    struct tracker tracker;
+    struct failover failover;
+    struct weir_offsets_req *offsets;
+    Weir__PathCheckReply reply;
+    bool is_woken;
+} w;
+
+__typeof__(weir_offsets) __wrap_weir_offsets;
+int __wrap_weir_offsets(struct weir_client *client, const char *topic, uint32_t partition,
+                        bool linearizable, struct weir_offsets_req *req, weir_offsets_cb cb)
+{
+    (void)client;
+    (void)topic;
+    (void)partition;
+    assert_true(linearizable);
+    req->cb = cb;
+    w.offsets = req;
+    return 0;
+}
+
+__typeof__(call_hold) __wrap_call_hold;
+void __wrap_call_hold(struct incoming *in, void (*cb)(void *data), void *data)
+{
+    (void)in;
+    (void)cb;
+    (void)data;
+}
+
+__typeof__(call_wake) __wrap_call_wake;
+void __wrap_call_wake(struct incoming *in)
+{
+    (void)in;
+    w.is_woken = true;
+}
+
+__typeof__(call_reply) __wrap_call_reply;
+void __wrap_call_reply(struct incoming *in, const ProtobufCMessage *reply)
+{
+    (void)in;
+    w.reply = *(const Weir__PathCheckReply *)reply;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    cluster_open();
+    w = (struct world){.tracker = {.node = &cluster.node, .channel = "alice"},
+                       .failover.tracker = &w.tracker};
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    failover_reset(&w.failover);
+    cluster_close();
+    return 0;
+}
+
+static bool answer(uint32_t id, enum path path)
+{
+    static const int results[] = {[SILENT] = WEIR_ETIMEOUT, [OLD_VERSION] = CALL_NOT_SERVED};
+    const Weir__PathCheckReply reply = {
+        .reaches_log = path != NO_LOG, .reaches_homes = path != NO_HOMES, .high_watermark = 70};
+    return cluster_answer(id, results[path], &reply);
+}
+
+/* One call is answered each second. */
+static enum failover_decision stall(unsigned seconds, uint32_t suspect, enum path its,
+                                    enum path others)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        enum failover_decision decision = failover_tick(&w.failover, suspect);
+        if (decision != FAILOVER_STAY) {
+            return decision;
+        }
+        virtual_env_run(&cluster.env, 1000000);
+        for (uint32_t id = 1; id <= N_NODES; id++) {
+            if (answer(id, id == suspect ? its : others)) {
+                break;
+            }
+        }
+    }
+    return FAILOVER_STAY;
+}
+
+static void slow_disks__move_nothing_and_cost_few_calls(void **state)
+{
+    (void)state;
+    assert_int_equal(stall(60, 2, GOOD, GOOD), FAILOVER_STAY);
+    assert_in_range(cluster.n_calls, 1, 12);
+    assert_int_equal(w.tracker.needed, 70);
+}
+
+static void lost_quorum__moves_nothing_even_if_others_reconnect_first(void **state)
+{
+    (void)state;
+    assert_int_equal(stall(60, 1, NO_LOG, SILENT), FAILOVER_STAY);
+    assert_int_equal(stall(60, 1, NO_LOG, NO_LOG), FAILOVER_STAY);
+    virtual_env_run(&cluster.env, 10000000);
+    assert_int_equal(stall(5, 1, NO_LOG, GOOD), FAILOVER_STAY);
+    assert_int_equal(stall(60, 1, GOOD, GOOD), FAILOVER_STAY);
+}
+
+static void detour__that_comes_during_the_checks_moves_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(stall(2, 2, NO_LOG, GOOD), FAILOVER_STAY);
+    assert_int_equal(stall(60, 2, GOOD, GOOD), FAILOVER_STAY);
+}
+
+static void worker__moves_to_a_node_that_passes(void **state)
+{
+    (void)state;
+    assert_int_equal(stall(4, 2, NO_LOG, GOOD), FAILOVER_MOVE_WORKER);
+    assert_int_not_equal(w.failover.better_id, 2);
+    failover_reset(&w.failover);
+    assert_int_equal(stall(4, 1, NO_HOMES, GOOD), FAILOVER_MOVE_WORKER);
+}
+
+static void encoder__is_released_by_a_node_that_cannot_move_the_worker(void **state)
+{
+    (void)state;
+    assert_int_equal(stall(5, 1, NO_LOG, GOOD), FAILOVER_RELEASE_ENCODER);
+    assert_int_equal(stall(20, 1, NO_HOMES, SILENT), FAILOVER_RELEASE_ENCODER);
+}
+
+static void old_nodes__prove_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(stall(60, 2, OLD_VERSION, GOOD), FAILOVER_STAY);
+    assert_int_equal(stall(60, 1, NO_HOMES, OLD_VERSION), FAILOVER_STAY);
+}
+
+static void begin_check(struct path_checks *checks)
+{
+    const Weir__PathCheckRequest request = {.channel = message_text("alice")};
+    path_checks_start(checks, &cluster.node);
+    cluster.handler(cluster.handler_data, (struct incoming *)&w, &request);
+    assert_true(answer(1, GOOD) && answer(2, SILENT));
+}
+
+static void path_check__passes_with_the_leader_and_enough_homes(void **state)
+{
+    struct path_checks checks;
+    (void)state;
+    begin_check(&checks);
+    w.offsets->cb(w.offsets, 0);
+    assert_false(w.is_woken);
+    assert_true(answer(3, OLD_VERSION) && w.is_woken);
+    path_checks_stop(&checks);
+    assert_true(w.reply.reaches_log && w.reply.reaches_homes);
+}
+
+static void path_check__fails_before_a_late_answer(void **state)
+{
+    struct path_checks checks;
+    (void)state;
+    begin_check(&checks);
+    path_checks_stop(&checks);
+    assert_false(w.reply.reaches_log || w.reply.reaches_homes || answer(3, GOOD));
+    w.offsets->cb(w.offsets, 0);
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(slow_disks__move_nothing_and_cost_few_calls),
+        TEST(lost_quorum__moves_nothing_even_if_others_reconnect_first),
+        TEST(detour__that_comes_during_the_checks_moves_nothing),
+        TEST(worker__moves_to_a_node_that_passes),
+        TEST(encoder__is_released_by_a_node_that_cannot_move_the_worker),
+        TEST(old_nodes__prove_nothing),
+        TEST(path_check__passes_with_the_leader_and_enough_homes),
+        TEST(path_check__fails_before_a_late_answer),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
