@@ -18,6 +18,10 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "A majority of the nodes is down or can't be reached."}
+      - alert: WeirLinkBad
+        expr: weir_link_bad == 1
+        labels: {severity: warning}
+        annotations: {summary: "The link from this node to {{ $labels.peer }} fails; weir cluster status says how."}
       - alert: WeirDiskFull
         expr: weir_broker_disk_full == 1
         for: 1m

@@ -1,8 +1,8 @@
 # A configuration for Prometheus. Copy it and alerts.yml to /etc/prometheus, or add these parts to
 # yours. docs/operating/monitoring.md describes the metrics.
 global:
-  scrape_interval: 15s
-  evaluation_interval: 15s
+  scrape_interval: 10s
+  evaluation_interval: 5s
 
 rule_files:
   - alerts.yml

@@ -42,7 +42,7 @@ struct detour_link {
     struct detour_path path;
     enum link_fault fault;
     uint16_t bad_port;
-    struct metric *is_bad; /* exists during a fault, so that good links cost no series */
+    struct metric *is_bad; /* may be NULL */
 
     struct detour_observations seen; /* since the last check began */
     unsigned unused_ticks, rested_ticks;
@@ -94,24 +94,28 @@ bool detour_link_describe(const struct detour_link *l, struct bad_link *ret_bad)
 static void set_fault(struct detour_link *l, enum link_fault fault)
 {
     l->fault = fault;
-    if (l->is_bad == NULL) {
-        char labels[CONFIG_NAME_MAX + 16];
-        (void)str_print(labels, sizeof(labels), "peer=\"%s\"", l->target.node.name);
-        l->is_bad = metric_gauge("weir_link_bad", labels,
-                                 "1 while the direct link to that node fails, although it runs.");
-        metric_set(l->is_bad, 1);
-    }
     struct bad_link bad;
     if (detour_link_describe(l, &bad)) {
         log_warn("link_bad", "peer=%s port=%u state=\"%s\"", bad.peer, bad.port, bad.state);
     }
 }
 
-static void clear_fault(struct detour_link *l)
+/* Good links to front nodes have no series, because their number grows with the square. */
+static void update_metric(struct detour_link *l)
 {
-    l->fault = FAULT_NONE;
-    metric_release(l->is_bad);
-    l->is_bad = NULL;
+    bool has_log = l->target.node.broker.port != 0;
+    if (l->fault == FAULT_NONE && !has_log) {
+        metric_release(l->is_bad);
+        l->is_bad = NULL;
+        return;
+    }
+    if (l->is_bad == NULL) {
+        char labels[CONFIG_NAME_MAX + 16];
+        (void)str_print(labels, sizeof(labels), "peer=\"%s\"", l->target.node.name);
+        l->is_bad = metric_gauge("weir_link_bad", labels,
+                                 "1 while the direct link to that node fails, although it runs.");
+    }
+    metric_set(l->is_bad, l->fault != FAULT_NONE);
 }
 
 static void set_path(struct detour_link *l, struct detour_path path)
@@ -130,7 +134,7 @@ static void end_detour(struct detour_link *l)
     l->n_returns++;
     l->direct_ticks = 0;
     set_path(l, (struct detour_path){0});
-    clear_fault(l);
+    l->fault = FAULT_NONE;
     log_info("link_good", "peer=%s", l->target.node.name);
 }
 
@@ -173,7 +177,7 @@ static void note_pass(struct detour_link *l)
     l->usual_polls = (3 * l->usual_polls + MIN(l->n_polls, LATE_POLLS_MAX) + 1) / 4;
     l->n_failures = l->n_blocked = 0;
     if (!has_detour(l)) {
-        clear_fault(l);
+        l->fault = FAULT_NONE;
     }
 }
 
@@ -187,7 +191,7 @@ static void note_failure(struct detour_link *l)
         return;
     }
     if (l->n_blocked == 0) {
-        clear_fault(l);
+        l->fault = FAULT_NONE;
     } else if (l->n_blocked == BLOCKED_FAILURES) {
         l->bad_port = failed_port(l);
         set_fault(l, FAULT_UNREACHABLE);
@@ -364,6 +368,7 @@ bool detour_link_tick(struct detour_link *l)
     } else if (++l->direct_ticks == RELAPSE_TICKS) {
         l->n_returns = 0;
     }
+    update_metric(l);
     return true;
 }
 
@@ -385,6 +390,6 @@ void detour_link_free(struct detour_link *l)
     path_probe_close(&l->probe);
     path_probe_close(&l->recovery.probe);
     env_timer_close(&l->poll);
-    clear_fault(l);
+    metric_release(l->is_bad);
     free(l);
 }

@@ -30,6 +30,14 @@ tests:
         exp_samples: [{labels: '{alertname="WeirNoMajority",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_link_bad{job="bad",peer="n2"}', values: 1+0x130}
+      - {series: 'weir_link_bad{job="good",peer="n2"}', values: 0+0x130}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples: [{labels: '{alertname="WeirLinkBad",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'weir_broker_disk_full{job="bad"}', values: 1+0x130}
       - {series: 'weir_broker_disk_full{job="good"}', values: 0+0x130}
     promql_expr_test:

@@ -12,7 +12,7 @@ export class Prometheus {
     const targets = cluster.nodes.map((node) => `127.0.0.1:${node.ports.http}`);
     const config = readFileSync(join(top, 'deploy/prometheus.yml'), 'utf8')
       .replace(/targets: .*/, `targets: ${JSON.stringify(targets)}`)
-      .replaceAll('15s', '3s');
+      .replace(/_interval: \d+s/g, '_interval: 3s');
     mkdirSync(dir);
     writeFileSync(join(dir, 'prometheus.yml'), config);
     copyFileSync(join(top, 'deploy/alerts.yml'), join(dir, 'alerts.yml'));

@@ -256,7 +256,7 @@ static void expect_detour(const char *expected)
     run(12000);
     assert_string_equal(report(), "");
     assert_true(client_is_served());
-    assert_false(metrics_have("weir_link_bad{"));
+    assert_true(metrics_have("weir_link_bad{peer=\"n2\"} 0"));
     assert_non_null(strstr(env_stream_peer(accepted), "10.0.0.1:"));
 }
 
