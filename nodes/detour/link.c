@@ -83,6 +83,8 @@ bool detour_link_describe(const struct detour_link *l, struct bad_link *ret_bad)
         strbuf_put(&state, ", no detour works");
     } else if (l->path.has_small_packets) {
         strbuf_put(&state, ", small packets are used");
+    } else if (l->path.is_reversed) {
+        strbuf_put(&state, ", detoured via its outgoing connections");
     } else if (via.id == l->target.node.id) {
         strbuf_printf(&state, ", detoured via port %u", via.internal.port);
     } else {

@@ -5,8 +5,6 @@
 
 #include "nodes/detour/protocol.h"
 
-#define TIMEOUT_MS 10000 /* owners give up earlier */
-
 /* Any status passes: a node of 0.4 responds with 404. */
 static void on_response(void *data, int status, struct http_body *body)
 {
@@ -27,14 +25,9 @@ static int send_request(struct path_probe *p, const struct probe_target *target)
     char padding[DETOUR_PROBE_BYTES + 64];
     (void)snprintf(padding, sizeof(padding), "Padding-1: %0*d\r\nPadding-2: %0*d\r\n",
                    DETOUR_PROBE_BYTES / 2, 0, DETOUR_PROBE_BYTES / 2, 0);
-    const struct http_call_options request = {.method = "GET",
-                                              .host = target->node.internal.host,
-                                              .port = target->node.internal.port,
-                                              .path = DETOUR_PROBE_PATH,
-                                              .secret = detour_table_config(target->table)->secret,
-                                              .headers = padding,
-                                              .timeout_ms = TIMEOUT_MS,
-                                              .response_max = 2 * DETOUR_PROBE_BYTES};
+    struct http_call_options request =
+        detour_request(target->table, &target->node, DETOUR_PROBE_PATH);
+    request.headers = padding;
     return http_call(p->http, &request, on_response, p, NULL, NULL);
 }
 

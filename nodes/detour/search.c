@@ -13,7 +13,8 @@ enum candidate {
     DIRECT,
     THROUGH_ITS_HTTP_PORT,
     THROUGH_THIRD_NODE,
-    WITH_SMALL_PACKETS = THROUGH_THIRD_NODE + THIRD_NODES_MAX,
+    REVERSED = THROUGH_THIRD_NODE + THIRD_NODES_MAX,
+    WITH_SMALL_PACKETS,
     CANDIDATES
 };
 
@@ -53,6 +54,10 @@ struct path_search *path_search_start(const struct probe_target *target,
         detour_table_choose(target->table, id, env_random_u64(target->env), THIRD_NODES_MAX, ids);
     for (unsigned i = 0; i < n; i++) {
         try_path(s, THROUGH_THIRD_NODE + i, (struct detour_path){.via = ids[i]});
+    }
+    uint32_t rendezvous = detour_table_rendezvous(target->table, id);
+    if (rendezvous != 0) {
+        try_path(s, REVERSED, (struct detour_path){.via = rendezvous, .is_reversed = true});
     }
     try_path(s, WITH_SMALL_PACKETS, (struct detour_path){.via = id, .has_small_packets = true});
     return s;

@@ -1,12 +1,10 @@
-/* Serves probes and tunnels for other nodes (protocol.h). A tunnel connects to its target directly,
- * so a detour has one hop and can't loop. Front loop. */
+/* Serves probes and tunnels for other nodes (protocol.h). A tunnel never uses a detour itself, so
+ * detours can't loop. Front loop. */
 #ifndef NODES_DETOUR_SERVER_H
 #define NODES_DETOUR_SERVER_H
 
 #include "net/http.h"
 #include "nodes/detour/table.h"
-
-#define DETOUR_TUNNELS_MAX 2048
 
 struct detour_server;
 
@@ -19,5 +17,6 @@ void detour_server_free(struct detour_server *server);
 /* The caller has checked the cluster secret. */
 void detour_serve_probe(struct detour_server *server, struct http_exchange *ex);
 void detour_serve_tunnel(struct detour_server *server, struct http_exchange *ex);
+void detour_serve_offer(struct detour_server *server, struct http_exchange *ex);
 
 #endif

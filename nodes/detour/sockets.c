@@ -12,13 +12,9 @@
 
 #include "base/address.h"
 #include "base/system/socket_options.h"
-#include "base/text/url.h"
-#include "net/http.h"
 #include "nodes/detour/protocol.h"
 #include "nodes/detour/stall.h"
-
-#define TUNNEL_TIMEOUT_MS 5000
-#define REFUSAL_BYTES_MAX 4096
+#include "nodes/detour/tunnel.h"
 
 /* Connects directly to the nodes that serve tunnels. */
 struct first_hop {
@@ -103,32 +99,41 @@ static void on_tunnel(void *data, int status, struct env_stream *tunnel, const u
     }
     s->inner = tunnel;
     env_stream_set_data(tunnel, s);
-    uint8_t start = 0;
-    const struct iovec iov = {&start, 1};
-    bool has_started = n_early == 0 && env_stream_try_send(tunnel, &iov, 1) == 1;
+    bool has_started = n_early == 0 && tunnel_send_byte(tunnel, 0);
     dialled(s, has_started ? 0 : WEIR_EPROTO);
+}
+
+/* False: the target has left the cluster. */
+static bool write_tunnel_url(const struct stream *s, struct strbuf *url)
+{
+    struct detour_table *table = s->sockets->table;
+    if (!s->path.is_reversed) {
+        detour_write_url(url, DETOUR_TUNNEL_PATH, &s->to);
+        strbuf_put(url, s->path.has_small_packets ? "&small=1" : "");
+        return true;
+    }
+    struct detour_node target;
+    unsigned listener = 0;
+    if (!detour_table_get(table, detour_table_find(table, &s->to), &target) ||
+        !detour_listener_number(&target, &s->to, &listener)) {
+        return false;
+    }
+    detour_write_url(url, DETOUR_TUNNEL_PATH, &target.internal);
+    strbuf_printf(url, "&listener=%u", listener);
+    return true;
 }
 
 static int dial_tunnel(struct stream *s, struct error *err)
 {
     const struct detour_sockets *d = s->sockets;
     struct detour_node via;
-    if (!detour_table_get(d->table, s->path.via, &via)) {
-        return error_set(err, -EHOSTUNREACH, "connect to %s: the node of its detour has left",
+    char text[DETOUR_URL_MAX];
+    struct strbuf url = strbuf_over(text, sizeof(text));
+    if (!detour_table_get(d->table, s->path.via, &via) || !write_tunnel_url(s, &url)) {
+        return error_set(err, -EHOSTUNREACH, "connect to %s: a node of its detour has left",
                          s->base.peer);
     }
-    char target[3 * sizeof(s->to.host) + 64];
-    struct strbuf text = strbuf_over(target, sizeof(target));
-    strbuf_put(&text, DETOUR_TUNNEL_PATH "?host=");
-    url_encode(&text, s->to.host, "");
-    strbuf_printf(&text, "&port=%u%s", s->to.port, s->path.has_small_packets ? "&small=1" : "");
-    const struct http_call_options request = {.method = "GET",
-                                              .host = via.internal.host,
-                                              .port = via.internal.port,
-                                              .path = target,
-                                              .secret = detour_table_config(d->table)->secret,
-                                              .timeout_ms = TUNNEL_TIMEOUT_MS,
-                                              .response_max = REFUSAL_BYTES_MAX};
+    const struct http_call_options request = detour_request(d->table, &via, text);
     const struct first_hop *hop = s->path.has_small_packets ? &d->small_packets : &d->full_packets;
     return http_dial_upgrade(hop->http, &request, DETOUR_TUNNEL_PROTOCOL, on_tunnel, s,
                              &s->tunnel_request, err);

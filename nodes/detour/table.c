@@ -146,6 +146,30 @@ static bool is_shard_of(const struct config_address *first, uint32_t shard,
            strcmp(first->host, address->host) == 0;
 }
 
+struct config_address detour_listener_address(const struct detour_node *node, unsigned listener)
+{
+    if (listener == 0) {
+        return node->internal;
+    }
+    struct config_address address = listener % 2 == 1 ? node->broker : node->peer;
+    bool exists = address.port != 0 && listener <= 2 * SHARDS_MAX;
+    address.port = exists ? shard_port(address.port, (listener - 1) / 2) : 0;
+    return address;
+}
+
+bool detour_listener_number(const struct detour_node *node, const struct config_address *address,
+                            unsigned *ret_listener)
+{
+    for (unsigned listener = 0; listener <= 2 * SHARDS_MAX; listener++) {
+        const struct config_address candidate = detour_listener_address(node, listener);
+        if (is_shard_of(&candidate, 0, address)) {
+            *ret_listener = listener;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Lower shards come first: a shard that does not exist may have the port of another node. */
 static uint32_t find_locked(const struct detour_table *t, const struct config_address *address)
 {
@@ -199,6 +223,25 @@ unsigned detour_table_choose(struct detour_table *t, uint32_t target, uint64_t r
     }
     pthread_mutex_unlock(&t->lock);
     return n_seen < max ? n_seen : max;
+}
+
+/* Rendezvous hashing. Nodes of different versions must compute the same weights. */
+uint32_t detour_table_rendezvous(struct detour_table *t, uint32_t id)
+{
+    uint32_t best = 0, best_weight = 0;
+    pthread_mutex_lock(&t->lock);
+    MAP_FOREACH(it, &t->entries)
+    {
+        const struct detour_node *node = &container_of(it, struct entry, link)->node;
+        uint64_t pair = (uint64_t)id << 32 | node->id;
+        uint32_t weight = next_random(&pair);
+        if (node->id != id && node->broker.port != 0 && weight >= best_weight) {
+            best = node->id;
+            best_weight = weight;
+        }
+    }
+    pthread_mutex_unlock(&t->lock);
+    return best;
 }
 
 /* --- Paths --- */

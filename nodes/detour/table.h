@@ -16,15 +16,24 @@ struct detour_node {
     struct config_address broker, peer;
 };
 
+/* A node's listeners have numbers: 0 is `internal`, then `broker` and `peer` follow for each shard.
+ * The port is 0 for one that can't exist. */
+struct config_address detour_listener_address(const struct detour_node *node, unsigned listener);
+/* False: the node has no such listener. */
+bool detour_listener_number(const struct detour_node *node, const struct config_address *address,
+                            unsigned *ret_listener);
+
 /* A zeroed path is the direct one. */
 struct detour_path {
     uint32_t via;           /* the node that serves the tunnel; it may be the target itself */
     bool has_small_packets; /* up to that node */
+    bool is_reversed;       /* the target has connected to that node (offer.h) */
 };
 
 static inline bool detour_path_equals(struct detour_path a, struct detour_path b)
 {
-    return a.via == b.via && a.has_small_packets == b.has_small_packets;
+    return a.via == b.via && a.has_small_packets == b.has_small_packets &&
+           a.is_reversed == b.is_reversed;
 }
 
 /* `config` is borrowed, and must not change. NULL: no memory. */
@@ -52,6 +61,10 @@ uint32_t detour_table_find(struct detour_table *t, const struct config_address *
 /* Chooses up to `max` nodes other than this one and `target`, and returns their number. */
 unsigned detour_table_choose(struct detour_table *t, uint32_t target, uint64_t random, unsigned max,
                              uint32_t *ret_ids);
+
+/* The other node with the log to which node `id` offers a connection (offer.h); 0: none. All nodes
+ * that know the same members choose the same one. */
+uint32_t detour_table_rendezvous(struct detour_table *t, uint32_t id);
 
 /* --- Paths --- */
 

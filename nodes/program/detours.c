@@ -53,11 +53,20 @@ static void on_tunnel(void *data, struct http_exchange *ex)
     }
 }
 
+static void on_offer(void *data, struct http_exchange *ex)
+{
+    const struct detours *d = data;
+    if (node_authorised(d->node, ex)) {
+        detour_serve_offer(d->server, ex);
+    }
+}
+
 int detours_add_routes(struct detours *d, struct error *err)
 {
     const struct http_route routes[] = {
         {.method = "GET", .path = DETOUR_PROBE_PATH, .handler = on_probe, .data = d},
         {.method = "GET", .path = DETOUR_TUNNEL_PATH, .handler = on_tunnel, .data = d},
+        {.method = "GET", .path = DETOUR_OFFER_PATH, .handler = on_offer, .data = d},
     };
     return node_routes(d->node, routes, sizeof(routes) / sizeof(routes[0]), err);
 }

@@ -22,7 +22,7 @@ struct end {
     struct end *other; /* NULL: not connected, or that end is closed */
     unsigned host, other_host;
     uint16_t port;
-    bool has_small_packets, is_closed;
+    bool is_accepted, has_small_packets, is_closed;
     struct bytes in; /* on its way to this end */
     struct list sends;
     env_connect_cb connect_cb;
@@ -58,7 +58,7 @@ static struct end *end_new(unsigned host, unsigned other_host, uint16_t port)
 
 /* --- Steps --- */
 
-static bool passes(unsigned from, unsigned to, uint16_t port, bool is_large)
+static bool passes(unsigned from, unsigned to, uint16_t port, bool to_listener, bool is_large)
 {
     const struct rule *rule = &network.rules[from][to];
     if (rule->port != 0 && rule->port != port) {
@@ -67,7 +67,8 @@ static bool passes(unsigned from, unsigned to, uint16_t port, bool is_large)
     if (rule->period_ms != 0) {
         return network.clock.now_us / 1000 % rule->period_ms == 0;
     }
-    return rule->action == RULE_PASS || (rule->action == RULE_DROP_LARGE && !is_large);
+    return rule->action == RULE_PASS || (rule->action == RULE_DROP_LARGE && !is_large) ||
+           (rule->action == RULE_DROP_INCOMING && !to_listener);
 }
 
 static bool accept_at_listener(struct end *e)
@@ -78,6 +79,7 @@ static bool accept_at_listener(struct end *e)
         if (l->base.env == &network.hosts[e->other_host] && l->base.port == e->port) {
             e->other = end_new(e->other_host, e->host, e->port);
             e->other->other = e;
+            e->other->is_accepted = true;
             l->cb(&l->base, &e->other->base);
             return true;
         }
@@ -87,8 +89,8 @@ static bool accept_at_listener(struct end *e)
 
 static void step_connect(struct end *e)
 {
-    bool arrives = passes(e->host, e->other_host, e->port, false) &&
-                   passes(e->other_host, e->host, e->port, false);
+    bool arrives = passes(e->host, e->other_host, e->port, true, false) &&
+                   passes(e->other_host, e->host, e->port, false, false);
     if (arrives || network.rules[e->host][e->other_host].action == RULE_REJECT) {
         env_connect_cb cb = e->connect_cb;
         e->connect_cb = NULL;
@@ -102,7 +104,7 @@ static void step_read(struct end *e)
     size_t n = MIN(e->in.len, sizeof(copy));
     bool is_large = n > LARGE_BYTES && (e->other == NULL || !e->other->has_small_packets);
     env_read_cb cb = e->read_cb;
-    if (cb == NULL || !passes(e->other_host, e->host, e->port, is_large)) {
+    if (cb == NULL || !passes(e->other_host, e->host, e->port, e->is_accepted, is_large)) {
         return;
     }
     if (n > 0) {

@@ -8,9 +8,9 @@
 #define NETWORK_HOSTS        3
 #define NETWORK_WINDOW_BYTES 65536
 
-/* For the packets from one host to another. */
+/* For the packets from one host to another. RULE_DROP_INCOMING is for those to its listeners. */
 struct rule {
-    enum { RULE_PASS, RULE_DROP, RULE_DROP_LARGE, RULE_REJECT } action;
+    enum { RULE_PASS, RULE_DROP, RULE_DROP_LARGE, RULE_DROP_INCOMING, RULE_REJECT } action;
     uint16_t port;      /* of the server; 0: all */
     unsigned period_ms; /* not 0: packets pass only once in this time */
 };

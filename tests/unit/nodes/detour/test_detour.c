@@ -131,6 +131,8 @@ static void on_request(void *data, struct http_exchange *ex)
         http_respond_text(ex, 404, "not found");
     } else if (strcmp(http_path(ex), DETOUR_PROBE_PATH) == 0) {
         detour_serve_probe(node->server, ex);
+    } else if (strcmp(http_path(ex), DETOUR_OFFER_PATH) == 0) {
+        detour_serve_offer(node->server, ex);
     } else {
         detour_serve_tunnel(node->server, ex);
     }
@@ -262,12 +264,14 @@ static void expect_detour(const char *expected)
 
 /* --- Tests --- */
 
-static void good_link__costs_one_connection(void **state)
+static void good_link__keeps_its_connections(void **state)
 {
     (void)state;
-    run(60000);
+    run(6000);
+    network.n_connects = 0;
+    run(50000);
     assert_true(client_is_served());
-    assert_int_equal(network.n_connects, 2);
+    assert_int_equal(network.n_connects, 0);
 }
 
 static void cut_link__is_detoured(void **state)
@@ -360,8 +364,16 @@ static void silent_node__causes_few_connections(void **state)
     cut(1, 2);
     cut(3, 2);
     run(60000);
-    assert_in_range(network.n_connects, 1, 120);
+    assert_in_range(network.n_connects, 1, 150);
     assert_string_equal(report(), "");
+}
+
+static void node_that_accepts_nothing__is_reached_in_reverse(void **state)
+{
+    (void)state;
+    run(130000); /* its offer has been renewed */
+    network.rules[1][2].action = network.rules[3][2].action = RULE_DROP_INCOMING;
+    expect_detour("n2:8080 unreachable, detoured via its outgoing connections");
 }
 
 static void http_port_blocked_for_all__is_reported(void **state)
@@ -460,6 +472,8 @@ static void tunnel__leads_only_to_ports_of_nodes(void **state)
         {DETOUR_TUNNEL_PATH "?host=&port=0", 403},
         {DETOUR_TUNNEL_PATH "?host=10.0.0.2&port=73616", 400},
         {DETOUR_TUNNEL_PATH "?port=8080", 400},
+        {DETOUR_TUNNEL_PATH "?host=10.0.0.2&port=8080&listener=256", 400},
+        {DETOUR_OFFER_PATH "?host=10.0.0.2&port=8080", 400},
         {DETOUR_TUNNEL_PATH "?host=10.0.0.2&port=7102", 400}, /* without Upgrade */
         {DETOUR_TUNNEL_PATH "?host=10.0.0.1&port=7102", DETOUR_TUNNEL_REFUSED},
     };
@@ -493,12 +507,12 @@ static void failed_allocation__only_delays_the_detour(void **state)
     bool has_failed = true;
     for (unsigned nth = 1; has_failed; nth++) {
         client.message_bytes = 1;
-        cut(1, 2);
+        network.rules[1][2].action = network.rules[3][2].action = RULE_DROP_INCOMING;
         countdown = nth;
         run(DETOUR_MS);
         has_failed = countdown == 0;
         countdown = 0;
-        run(6000);
+        run(9000);
         assert_true(client_is_served());
         (void)teardown(state);
         (void)setup(state);
@@ -510,7 +524,7 @@ static void failed_allocation__only_delays_the_detour(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(good_link__costs_one_connection),
+        TEST(good_link__keeps_its_connections),
         TEST(cut_link__is_detoured),
         TEST(one_way_cut__is_detoured),
         TEST(rejecting_firewall__is_detoured),
@@ -522,6 +536,7 @@ int main(void)
         TEST(equally_slow_links__get_no_detour),
         TEST(silent_node__gets_no_detour_whenever_it_returns),
         TEST(silent_node__causes_few_connections),
+        TEST(node_that_accepts_nothing__is_reached_in_reverse),
         TEST(http_port_blocked_for_all__is_reported),
         TEST(failed_detour__is_left_at_once),
         TEST(flapping_link__keeps_its_detour),
