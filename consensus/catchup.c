@@ -22,6 +22,7 @@ METRIC_STATIC(counter, catchups_total, "weir_raft_catchups_total",
 #define FETCH_UNDURABLE_MAX (8u << 20)
 #define RESET_STATE_MAX     (4u << 20)
 #define FETCH_REPEAT_NS     1000000000ull
+#define QUEUED_REPLY_NS     30000000000ull /* after this, a reply counts as lost */
 #define COMPLAIN_NS         10000000000ull
 
 static bool may_ask(const struct group *g)
@@ -264,6 +265,16 @@ static int can_serve(struct group *g, const struct peer_fetch *fetch)
     return there ? 0 : WEIR_ENOTFOUND;
 }
 
+/* A follower repeats its request every second. On a congested link, each further reply would delay
+ * the first one of other groups, and all their new entries. */
+static bool reply_may_be_queued(const struct group *g, const struct group_peer *to,
+                                const struct peer_fetch *fetch)
+{
+    return fetch->first <= to->served.first &&
+           env_now_ns(g->env) - to->served.at_ns < QUEUED_REPLY_NS &&
+           transport_queued_bytes(g->transport, to->id) >= CATCHUP_FETCH_BYTES;
+}
+
 void catchup_serve(struct group *g, struct group_peer *to, const struct peer_fetch *fetch)
 {
     struct raft *r = &g->raft;
@@ -275,6 +286,9 @@ void catchup_serve(struct group *g, struct group_peer *to, const struct peer_fet
     }
     if (rv != 0) {
         refuse(g, to, fetch, rv);
+        return;
+    }
+    if (reply_may_be_queued(g, to, fetch)) {
         return;
     }
     struct storage_reading *reading = calloc(1, sizeof(*reading));
@@ -299,7 +313,10 @@ void catchup_serve(struct group *g, struct group_peer *to, const struct peer_fet
             .n_entries = reading->n,
         };
         retain_report(g, to->id);
-        (void)flow_send_piece(g, to, PEER_FETCHED, &a);
+        if (flow_send_piece(g, to, PEER_FETCHED, &a) == 0) {
+            to->served.first = fetch->first;
+            to->served.at_ns = env_now_ns(g->env);
+        }
     }
     storage_reading_free(reading);
     guard_settle(g);

@@ -126,6 +126,10 @@ struct flow {
 struct group_peer {
     uint32_t id;
     char address[12];
+    struct {
+        raft_index first;
+        uint64_t at_ns;
+    } served;             /* its last fetch that got entries */
     enum group_role role; /* in our newest configuration */
     raft_index match;     /* from delivered results of this term of ours as leader */
     struct flow flow;

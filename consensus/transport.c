@@ -273,6 +273,12 @@ void transport_flush_soon(struct peer *peer)
     env_defer(peer->transport->env, &peer->flush, flush);
 }
 
+uint64_t transport_queued_bytes(struct transport *t, uint32_t peer_id)
+{
+    const struct peer *peer = transport_peer(t, peer_id);
+    return peer != NULL ? peer->queued_bytes : 0;
+}
+
 int transport_send(struct transport *t, const struct transport_message *m)
 {
     struct peer *peer = transport_peer(t, m->peer_id);

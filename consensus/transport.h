@@ -157,5 +157,7 @@ struct transport_message {
 /* Queues the message. WEIR_ECLOSED (no link to that peer), WEIR_EBUSY (its queue is full),
  * WEIR_ENOMEM: release is not called. */
 int transport_send(struct transport *t, const struct transport_message *m);
+/* What waits to be sent to that peer. */
+uint64_t transport_queued_bytes(struct transport *t, uint32_t peer_id);
 
 #endif

@@ -2,6 +2,7 @@
  * then waits until this node has folded up to there. */
 #include <stdlib.h>
 
+#include "clients/log/overload.h"
 #include "views/priv.h"
 
 #define LATE_US 50000
@@ -110,6 +111,7 @@ int views_catch_up_partition(struct views *views, enum view_topic topic, uint32_
         free(c);
         return rc;
     }
+    offsets_set_deadline(&c->offsets, c->deadline_ns);
     if (list_empty(&views->catching_up)) {
         views->late_timer.data = views;
         env_timer_start(&views->late_timer, LATE_US, on_late);

@@ -92,6 +92,7 @@ struct client_partition {
     struct numbering numbering;
     /* A batch was refused: nothing is sent until all batches in flight are answered. */
     bool draining;
+    bool is_throttled;    /* the leader is overloaded: one batch at a time, until one is stored */
     uint64_t retry_at_ns; /* nothing is sent before */
     unsigned failures;    /* in a row */
     struct batch *open;   /* being filled */
@@ -188,6 +189,7 @@ struct weir_client {
     struct list idle; /* batches whose memory is reused */
     unsigned n_idle;
     uint64_t inflight_bytes;
+    const char *preferred_topic; /* overload.h; NULL: none */
     struct list consumers;
     struct list groups;       /* struct weir_group.link */
     struct list offsets_reqs; /* struct weir_offsets_req.link */
@@ -254,6 +256,7 @@ void producer_topic_failed(struct client_topic *t, int status);
 /* Fails the batches of a partition that is deleted or closed. */
 void producer_partition_end(struct client_partition *p, int status);
 void producer_pump(struct client_partition *p);
+uint64_t producer_inflight_bytes_max(const struct client_topic *t); /* overload.c */
 void producer_pump_all(struct weir_client *c);
 void producer_partition_init(struct client_partition *p, struct client_topic *t, uint32_t index);
 void producer_sweep(struct weir_client *c, uint64_t now_ns); /* timeouts, due retries */

@@ -2,11 +2,15 @@
  * until it times out: it changes nothing. */
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/backoff.h"
 #include "clients/log/client_priv.h"
 #include "clients/log/copying.h"
+#include "clients/log/overload.h"
 
-#define RETRY_NS 20000000u /* between two attempts */
+#define RETRY_FIRST_US 20000u
+#define RETRY_MAX_US   320000u
 
 struct query {
     struct weir_client *client;
@@ -15,6 +19,8 @@ struct query {
     uint64_t deadline_ns, retry_ns;
     uint64_t since; /* lookup.n_sent at its start */
     uint32_t partition;
+    uint64_t term;     /* of the partition at the last attempt */
+    unsigned failures; /* in that term */
     bool linearizable;
     struct copying_offsets *copying; /* or NULL */
 };
@@ -55,9 +61,10 @@ static void on_offsets(struct broker_request *request, int status, const struct 
                (status == WEIR_ENOTFOUND && !client_topic_doubt(q->topic))) {
         complete(req, status);
     } else {
-        q->retry_ns = env_now_ns(q->client->env) + RETRY_NS;
+        uint64_t pause_us = backoff(RETRY_FIRST_US, q->failures++, RETRY_MAX_US);
+        q->retry_ns = env_now_ns(q->client->env) + pause_us * 1000u;
         client_refresh(q->client);
-        client_tick_within(q->client, RETRY_NS / 1000u);
+        client_tick_within(q->client, pause_us);
     }
 }
 
@@ -96,11 +103,25 @@ static void ask(struct weir_offsets_req *req)
     }
 }
 
+/* A new leader is asked at once: the old one may never answer. */
+static void follow_leader(struct query *q)
+{
+    const struct client_topic *t = q->topic;
+    if (q->partition >= t->n_partitions || t->partitions[q->partition]->term == q->term) {
+        return;
+    }
+    broker_request_cancel(&q->request);
+    q->term = t->partitions[q->partition]->term;
+    q->failures = 0;
+    q->retry_ns = 0;
+}
+
 static void query_step(struct weir_offsets_req *req)
 {
     struct query *q = query_of(req);
     uint64_t now_ns = env_now_ns(q->client->env);
     struct client_topic *t = q->topic;
+    follow_leader(q);
     if (client_partition_is_missing(t, q->partition, q->since)) {
         complete(req, WEIR_ENOTFOUND);
     } else if (now_ns >= q->deadline_ns) {
@@ -135,6 +156,12 @@ int weir_offsets(struct weir_client *client, const char *topic, uint32_t partiti
     list_push_back(&client->offsets_reqs, &req->link);
     client_flush_soon(client);
     return 0;
+}
+
+void offsets_set_deadline(struct weir_offsets_req *req, uint64_t deadline_ns)
+{
+    struct query *q = query_of(req);
+    q->deadline_ns = MIN(q->deadline_ns, deadline_ns);
 }
 
 int client_copying_offsets(struct weir_client *client, const char *topic, uint32_t partition,

@@ -204,6 +204,7 @@ static void on_produced(struct broker_request *req, int status, const struct fra
     mark_dirty(p);
     if (status == 0) {
         p->failures = 0;
+        p->is_throttled = false;
         batch_complete(b, 0, ((const Weir__BrokerProduced *)head)->base_offset);
         return;
     }
@@ -228,6 +229,7 @@ static void on_produced(struct broker_request *req, int status, const struct fra
     }
     b->maybe_stored = b->maybe_stored || status == WEIR_EUNKNOWN;
     b->misplaced = status == WEIR_ESEQUENCE;
+    p->is_throttled |= status == WEIR_EBUSY;
     requeue(b);
     p->draining = true;
     if (status == WEIR_ENOTLEADER && head != NULL) {
@@ -350,7 +352,7 @@ void producer_pump(struct client_partition *p)
         retry_later(p);
         return;
     }
-    while (p->n_inflight < c->options.inflight_batches_max) {
+    while (p->n_inflight < (p->is_throttled ? 1 : c->options.inflight_batches_max)) {
         struct batch *b = take_next(p, now);
         if (b == NULL) {
             return;
@@ -593,7 +595,7 @@ static int produce(struct weir_client *c, const char *topic, uint32_t partition,
     if (is_too_big(c, contents)) {
         return WEIR_ETOOBIG;
     }
-    if (c->inflight_bytes + room > c->options.inflight_bytes_max) {
+    if (c->inflight_bytes + room > producer_inflight_bytes_max(t)) {
         return WEIR_EBUSY;
     }
     req->cb = cb;

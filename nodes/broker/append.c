@@ -291,6 +291,17 @@ bool append_is_waiting(const struct replica *r, int64_t producer_id)
     return txn_is_verifying(r, producer_id);
 }
 
+/* A backlog of other topics must not keep out the parts of live video. */
+static bool has_room(const struct replica *r, uint32_t size)
+{
+    const struct broker *b = r->broker;
+    uint64_t bytes = b->inflight_bytes + size, max = b->inflight_bytes_max;
+    if (b->inflight_bytes == 0 || bytes <= max) {
+        return true;
+    }
+    return space_reserve_is_for(r->topic->name) && bytes <= max + max / 4;
+}
+
 int append_start(struct append *a, struct replica *r, const void *batch, append_cb cb,
                  struct error *err)
 {
@@ -305,7 +316,7 @@ int append_start(struct append *a, struct replica *r, const void *batch, append_
         info->base_offset.v != partition_end_offset(group_partition(r->group)).v) {
         return error_set(err, WEIR_EFENCED, "another node has written these events");
     }
-    if (b->inflight_bytes > 0 && b->inflight_bytes + size > b->inflight_bytes_max) {
+    if (!has_room(r, size)) {
         return error_set(err, WEIR_EBUSY, "too much uncommitted data on this node; try again");
     }
     a->propose.data = a;

@@ -7,6 +7,7 @@
 #include "base/crc32c.h"
 #include "base/fault.h"
 #include "base/logging.h"
+#include "clients/log/overload.h"
 #include "nodes/common/condition.h"
 #include "nodes/common/directory/directory.h"
 #include "nodes/common/homes/in_node.h"
@@ -232,6 +233,7 @@ static int views_start(struct node *node, void **ret_state, struct error *err)
     (void)snprintf(dir, sizeof(dir), "%s/views", node->config->data_dir);
     view_store_set_cache_bytes((size_t)node->config->views_cache_mib << 20);
     view_origin_bind(node);
+    producer_prefer_topic(node->client, view_topic_names[VIEW_LIFECYCLE]); /* live parts */
     int rc = views_open(node->env, node->client, dir, &node->views, err);
     *ret_state = node->views;
     return rc;

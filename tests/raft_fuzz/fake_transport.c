@@ -123,6 +123,12 @@ static struct sim_message *copy_message(const struct transport_message *m)
     return c;
 }
 
+uint64_t transport_queued_bytes(struct transport *t, uint32_t peer_id)
+{
+    (void)t, (void)peer_id;
+    return 0;
+}
+
 int transport_send(struct transport *t, const struct transport_message *m)
 {
     uint32_t from = t->node->id;

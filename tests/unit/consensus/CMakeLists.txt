@@ -14,6 +14,8 @@ weir_test(group_repeats SOURCES test_repeats.c cluster.c DEPS consensus log prot
 weir_test(group_repair SOURCES test_repair.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_transactions SOURCES test_transactions.c cluster.c
   DEPS consensus log proto base PKGS libuv raft)
+weir_test(group_congested SOURCES test_congested.c cluster.c
+  DEPS consensus log proto base PKGS libuv raft)
 weir_test(group_members SOURCES test_members.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(group_bootstrap SOURCES test_bootstrap.c cluster.c DEPS consensus log proto base PKGS libuv)
 weir_test(transport SOURCES test_transport.c cluster.c DEPS consensus log proto base PKGS libuv raft)
