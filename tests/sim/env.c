@@ -125,6 +125,8 @@ static void ops_init(void)
     ops.listen = sim_net_ops.listen;
     ops.listener_close = sim_net_ops.listener_close;
     ops.connect = sim_net_ops.connect;
+    ops.connect_with_small_packets = sim_net_ops.connect_with_small_packets;
+    ops.stream_send_small_packets = sim_net_ops.stream_send_small_packets;
     ops.stream_read_start = sim_net_ops.stream_read_start;
     ops.stream_read_stop = sim_net_ops.stream_read_stop;
     ops.stream_send = sim_net_ops.stream_send;

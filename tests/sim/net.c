@@ -15,6 +15,7 @@
 #include "sim.h"
 
 #define PIECE_MAX     16384u
+#define SMALL_MTU     1400u
 #define SYN_TRIES_MAX 5u
 #define STALL_LOW_NS  (20 * SIM_MS)
 #define STALL_HIGH_NS (250 * SIM_MS)
@@ -49,6 +50,7 @@ struct end {
     bool up;       /* connected */
     bool closing;  /* by its owner */
     bool reading;
+    bool sends_small_packets;
     env_connect_cb connect_cb;
     env_read_cb read_cb;
     env_close_cb close_cb;
@@ -292,11 +294,17 @@ static void op_read_stop(struct env_stream *stream)
 
 /* --- Sending --- */
 
+static bool is_too_large(const struct end *e, const struct piece *piece)
+{
+    return sim.small_mtu[e->machine][e->other->machine] && piece->n > SMALL_MTU &&
+           !e->sends_small_packets;
+}
+
 static void on_deliver(struct event *event)
 {
     struct end *e = event->data; /* the sender */
     struct end *to = e->other;
-    if (is_cut_from(e)) {
+    if (is_cut_from(e) || is_too_large(e, list_entry(e->flight.next, struct piece, link))) {
         event_at(event, NULL, sim.now_ns + stall_ns(), on_deliver, e); /* resent and lost again */
         return;
     }
@@ -599,6 +607,25 @@ static int op_connect(struct env *env, const char *host, uint16_t port, env_conn
     return 0;
 }
 
+static int op_send_small_packets(struct env_stream *stream)
+{
+    end_of(stream)->sends_small_packets = true;
+    return 0;
+}
+
+/* The other side gets a small segment size with the handshake. */
+static int op_connect_with_small_packets(struct env *env, const char *host, uint16_t port,
+                                         env_connect_cb cb, void *data,
+                                         struct env_stream **ret_stream, struct error *err)
+{
+    int rc = op_connect(env, host, port, cb, data, ret_stream, err);
+    if (rc == 0) {
+        struct end *e = end_of(*ret_stream);
+        e->sends_small_packets = e->other->sends_small_packets = true;
+    }
+    return rc;
+}
+
 static int op_listen(struct env *env, const char *host, uint16_t port, env_accept_cb cb, void *data,
                      struct env_listener **ret_listener, struct error *err)
 {
@@ -680,6 +707,8 @@ const struct env_ops sim_net_ops = {
     .listen = op_listen,
     .listener_close = op_listener_close,
     .connect = op_connect,
+    .connect_with_small_packets = op_connect_with_small_packets,
+    .stream_send_small_packets = op_send_small_packets,
     .stream_read_start = op_read_start,
     .stream_read_stop = op_read_stop,
     .stream_send = op_send,

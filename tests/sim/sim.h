@@ -203,6 +203,7 @@ struct sim {
     /* The network: by (from, to) */
     bool cut[SIM_MACHINES_MAX + 1][SIM_MACHINES_MAX + 1];
     uint16_t cut_port; /* cuts affect only connections to this port; 0: all */
+    bool small_mtu[SIM_MACHINES_MAX + 1][SIM_MACHINES_MAX + 1]; /* full packets are lost */
     uint64_t delay_ns[SIM_MACHINES_MAX + 1][SIM_MACHINES_MAX + 1];
     struct process *running;
     bool inspecting; /* a checker reads: no faults, no time, no trace */

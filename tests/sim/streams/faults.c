@@ -75,6 +75,13 @@ static void cut_port(const struct fault *f)
     cut_link(f);
 }
 
+static void lose_large_packets(const struct fault *f)
+{
+    for (unsigned id = 1; id <= sim.n_nodes; id++) {
+        sim.small_mtu[f->node->id][id] = sim.small_mtu[id][f->node->id] = id != f->node->id;
+    }
+}
+
 static void cut_all_links(const struct fault *f)
 {
     (void)f;
@@ -105,6 +112,7 @@ static const struct fault_kind kinds[] = {
     {"link", cut_link, REACH_LINK, 10, 40, false},
     {"one-way", cut_one_way, REACH_LINK, 10, 40, false},
     {"port", cut_port, REACH_LINK, 10, 40, false},
+    {"packets", lose_large_packets, REACH_LINK, 10, 40, false},
     {"split", cut_all_links, REACH_MAJORITY, 5, 40, true},
     {"kill", kill_node, REACH_NODE, 1, 20, true},
     {"power", cut_power, REACH_NODE, 5, 40, true},
@@ -187,6 +195,7 @@ void fault_run(const struct fault_kind *kind)
 
     sim_say("fault: healed");
     memset(sim.cut, 0, sizeof(sim.cut));
+    memset(sim.small_mtu, 0, sizeof(sim.small_mtu));
     sim.cut_port = 0;
     f.node->disk.slow = slowness;
     if (kind->reach == REACH_MAJORITY) {

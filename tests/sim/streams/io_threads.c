@@ -1,5 +1,5 @@
-/* The I/O threads of a loop, with the queues and the order of base/uv/io.c. They limit the fsyncs
- * that run at once, so a disk can be overloaded.
+/* The I/O threads of a loop, with the queues and the order of base/uv/io.c. All threads of a machine
+ * share a disk that runs only a few syncs at once, so it can be overloaded.
  *
  * A thread carries out a job at once, and then stays busy for each of the job's syncs. */
 #include <stdlib.h>
@@ -9,7 +9,8 @@
 #include "base/uv/priv.h"
 #include "streams.h"
 
-#define JOB_NS (50 * SIM_US) /* without its syncs */
+#define DISK_SYNCS_MAX 8
+#define JOB_NS         (50 * SIM_US) /* without its syncs */
 
 /* Calls have the queues below these. A file's address names its queue. */
 enum { QUEUE_DIRS = IO_CALL_QUEUES + CALL_KEYS_SLOW, QUEUE_NAMES };
@@ -89,10 +90,19 @@ static void finish(struct job *job)
     dispatch_soon(job->loop);
 }
 
-static uint64_t sync_end_ns(const struct job *job, uint64_t start_ns)
+/* Returns when it ends. The disk takes syncs in the order of their arrival. */
+static uint64_t start_sync(const struct machine *m, uint64_t arrival_ns)
 {
-    const struct disk *disk = &job->loop->machine->disk;
-    return MAX(start_ns, disk->stuck_until_ns) + disk_sync_ns(disk);
+    static uint64_t ends_ns[SIM_NODES_MAX + 1][DISK_SYNCS_MAX];
+    uint64_t *slot = ends_ns[m->id];
+    for (unsigned i = 1; i < DISK_SYNCS_MAX; i++) {
+        if (ends_ns[m->id][i] < *slot) {
+            slot = &ends_ns[m->id][i];
+        }
+    }
+    uint64_t ready_ns = MAX(arrival_ns, m->disk.stuck_until_ns);
+    *slot = MAX(*slot, ready_ns) + disk_sync_ns(&m->disk);
+    return *slot;
 }
 
 static void on_step(struct event *event)
@@ -103,7 +113,7 @@ static void on_step(struct event *event)
         return;
     }
     job->syncs_left--;
-    event_at(event, job->loop, sync_end_ns(job, sim.now_ns), on_step, job);
+    event_at(event, job->loop, start_sync(job->loop->machine, sim.now_ns), on_step, job);
 }
 
 static void begin(struct job *job)
@@ -161,7 +171,7 @@ static void block_loop_for(struct job *job)
     struct process *loop = job->loop;
     loop->busy_until_ns = MAX(loop->busy_until_ns, job->event.due_ns);
     for (; job->syncs_left > 0; job->syncs_left--) {
-        loop->busy_until_ns = sync_end_ns(job, loop->busy_until_ns);
+        loop->busy_until_ns = start_sync(loop->machine, loop->busy_until_ns);
     }
     finish(job);
 }

@@ -10,7 +10,7 @@
 #define FOUNDING_S     5
 #define START_LIMIT_S  40
 #define DISK_BYTES     (1ULL << 40)
-/* An fsync then takes 50 ms on average, and the streams keep about half of the I/O threads busy. */
+/* An fsync then takes 50 ms on average, and the streams use about half of what the disk can do. */
 #define LOADED_DISK_SLOWNESS 100
 
 static const char *only_fault; /* NULL: several, by seed */
